@@ -156,7 +156,7 @@ func TestDeployReturnsAfterAllNodesApply(t *testing.T) {
 	reply = answer(t, c, folders("300ms", dirs...), false)
 	if !slices.ContainsFunc(reply.Pending, func(s string) bool {
 		// The second text appears if the frozen node was the Raft leader, which takes longer.
-		return strings.Contains(s, last.Name+" does not answer") || strings.Contains(s, last.Name+" is down")
+		return strings.Contains(s, last.Name+" is not responding") || strings.Contains(s, last.Name+" is down")
 	}) {
 		t.Errorf("%s is unreachable, but the reply lists as pending: %q", last.Name, reply.Pending)
 	}

@@ -32,15 +32,15 @@ var ways = []stall{
 	{"a pattern that matches nothing", func(p *site, f string) {
 		p.deploy(f)
 		p.put(f + "/in/a.txt")
-	}, `location in has taken nothing`, func(p *site, f string) { p.deploy(f, "*.edi", "*.txt") }},
+	}, `location in has received nothing`, func(p *site, f string) { p.deploy(f, "*.edi", "*.txt") }},
 
 	{"nothing comes", func(p *site, f string) { p.deploy(f, "to: [out]", "to: [out]\n    expect: [{every: 4s}]") },
-		"location in lacks what was due", func(p *site, f string) { p.put(f + "/in/a.edi") }},
+		"expected items are overdue", func(p *site, f string) { p.put(f + "/in/a.edi") }},
 
 	{"a location that is stopped", func(p *site, f string) {
 		p.deploy(f)
 		p.run("location", "stop", "in")
-	}, "location in is stopped by order", nil},
+	}, "location in was stopped by an operator", nil},
 
 	{"an unavailable source", func(p *site, f string) {
 		p.deploy(f)
@@ -58,19 +58,19 @@ var ways = []stall{
 		p.put(f + "/in/a.edi")
 		p.await("1 suspended message")
 		p.put(f + "/in/b.edi")
-	}, "held behind a suspended one", func(p *site, _ string) { p.run("message", "discard", "--all", "--yes") }},
+	}, "held behind a suspended message", func(p *site, _ string) { p.run("message", "discard", "--all", "--yes") }},
 
 	{"an item whose location was removed", func(p *site, f string) {
 		p.deploy(f, "to: [out]", "track: headers", "send_ports:", "routes: [{when: 'location == \"x\"', to: [out]}]\nsend_ports:")
 		p.put(f + "/in/a.edi")
 		p.await("1 suspended message")
 		p.deploy(f, "  in:\n", "  other:\n", f+"/in", f)
-	}, "which no location reads now", func(p *site, _ string) { p.run("message", "discard", "--all", "--yes") }},
+	}, "no deployed location reads", func(p *site, _ string) { p.run("message", "discard", "--all", "--yes") }},
 
 	{"a port that is stopped", func(p *site, f string) {
 		p.deploy(f)
 		p.run("port", "stop", "out")
-	}, "port out is stopped by order", nil},
+	}, "port out was stopped by an operator", nil},
 
 	{"an unavailable destination", func(p *site, f string) {
 		p.deploy(f)
@@ -81,7 +81,7 @@ var ways = []stall{
 	{"a host that is stopped", func(p *site, f string) {
 		p.deploy(f)
 		p.run("host", "stop", "h")
-	}, "host h is stopped by order", nil},
+	}, "host h was stopped by an operator", nil},
 
 	{"a host that no node may own", func(p *site, f string) {
 		p.deploy(f, "hosts: {h: {clustered: true}}", "hosts: {h: {clustered: true}, apart: {clustered: true, anti_affinity: [{group: h, hard: true}]}}",
@@ -106,7 +106,7 @@ var ways = []stall{
 		pid := p.process("h")
 		p.hold(pid)
 		p.deploy(f, "clustered: true", restarted)
-	}, "although it was killed", func(p *site, f string) {
+	}, "has a stuck process", func(p *site, f string) {
 		p.release()
 		p.put(f + "/in/a.edi")
 		p.arrives(f + "/out")
@@ -150,7 +150,7 @@ func TestEveryStallRaisesAlertWithFix(t *testing.T) {
 			line := p.await(w.alert)
 			t.Log(line)
 			words := suggestedCommand(line)
-			if len(words) == 0 && !strings.Contains(line, "change ") && !strings.Contains(line, "by itself") {
+			if len(words) == 0 && !strings.Contains(line, "change ") && !strings.Contains(line, "automatically") {
 				t.Errorf("the alert suggests no fix: %s", line)
 			}
 			if len(words) > 0 {
@@ -183,11 +183,11 @@ func TestStalledNodesRaiseAlerts(t *testing.T) {
 	}
 	kill(0)
 	// Once the node's lease has expired, the alert also says when.
-	if line := p.await("node " + p.c.Nodes[0].Name + " is dead"); !strings.Contains(line, ": start it") {
+	if line := p.await("node " + p.c.Nodes[0].Name + " is dead"); !strings.Contains(line, "start it") {
 		t.Errorf("the alert suggests no fix: %s", line)
 	}
 	kill(1)
-	t.Log(p.await("no quorum: nothing is owned"))
+	t.Log(p.await("no quorum"))
 	if out, status := p.run("host", "list"); status != 3 || strings.Contains(out, "starting") {
 		t.Errorf("host list without a quorum: exit status %d, want 3\n%s", status, out)
 	}
@@ -207,14 +207,14 @@ func (p *site) goBackToTheOnlyCopy() {
 	if err := os.Remove(p.path("three/in/a.edi")); err != nil {
 		p.t.Fatal(err)
 	}
-	p.await("is on the disk of node " + first + " alone")
+	p.await("the only copy of the content is on the disk of node " + first)
 	for _, n := range p.c.Nodes {
 		if n.Name != first {
 			p.mustRun("host", "move", "h", n.Name)
 			break
 		}
 	}
-	line := p.await("is on the disk of node " + first + " alone")
+	line := p.await("the only copy of the content is on the disk of node " + first)
 	p.t.Log(line)
 	p.mustRun(suggestedCommand(line)...)
 	p.rename("three/away", "three/out")
@@ -238,7 +238,7 @@ func (p *site) useAnotherProfile(i int) {
 	}
 	edit("profile: local", "profile: lan")
 	p.await(nothing)
-	if out, _ := p.run("cluster", "settings"); !strings.Contains(out, "no effect in the node files of "+n.Name+" (lan)") {
+	if out, _ := p.run("cluster", "settings"); !strings.Contains(out, "is ignored in the node files of "+n.Name+" (lan)") {
 		p.t.Errorf("the cluster settings do not mention the node file of %s:\n%s", n.Name, out)
 	}
 	edit("profile: lan", "profile: local")

@@ -79,7 +79,7 @@ func (p *site) failOverFromHungShare() {
 	if out, status := p.run("host", "move", "h"); status != 0 {
 		p.t.Fatalf("host move: exit status %d\n%s", status, out)
 	}
-	p.t.Log(p.await("on " + before + " has not ended"))
+	p.t.Log(p.await("has a stuck process on " + before))
 	p.process("h")
 	if after := p.owner("h"); after == before {
 		p.t.Errorf("host h is still on %s", before)

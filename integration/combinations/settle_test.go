@@ -325,7 +325,7 @@ func (r *run) decide(v view, discard bool) error {
 			return len(p.targets) > 0 && !r.fulfills(in, p)
 		})
 		// At least once, a crash between removing a claim's file and settling the claim repeats the claim.
-		repeatedClaim := !discard && strings.Contains(m.Reason, "does not have the claim's file") && r.faultSince(r.began, isCrash)
+		repeatedClaim := !discard && strings.Contains(m.Reason, "does not have claim file") && r.faultSince(r.began, isCrash)
 		giveUp := exact && discard || (exact || repeatedClaim) && !needed
 		for _, in := range inputs {
 			in.discarded = in.discarded || giveUp && (discard || len(r.currentPlan(in).targets) == 0)

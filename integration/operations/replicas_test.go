@@ -88,7 +88,7 @@ func TestQueuesGetThreeReplicasWhenAThirdNodeJoins(t *testing.T) {
 	a.make("cluster", "init", "edi", "--host", "127.0.0.1", "--profile", "lan")
 	a.enableQueueServer("")
 	a.startNode()
-	a.awaitOutput("waits for other nodes with a queue server", "status")
+	a.awaitOutput("is waiting for other queue servers", "status")
 	a.awaitOutput("quorum, leader", "status")
 	b := a.addQueueNode()
 	b.awaitOutput("quorum, leader", "status")

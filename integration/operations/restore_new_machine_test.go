@@ -66,7 +66,7 @@ func TestBackupWithoutCARestoresWithoutNodeFile(t *testing.T) {
 	old.run("backup", "edi.age")
 	old.stop()
 	backup := filepath.Join(old.dir, "edi.age")
-	old.refuses("move the folder raft", "restore", backup) // a ledger with a deployment stays
+	old.refuses("move the raft directory", "restore", backup) // a ledger with a deployment stays
 
 	m := newMachine(t)
 	m.make("restore", backup, "--host", "127.0.0.1")
@@ -106,8 +106,8 @@ func TestReleaseAsDeliveredCoversAllSourceItems(t *testing.T) {
 	if printed := m.run("location", "release", "--all", "--as", "delivered"); !strings.Contains(printed, "k1") || !strings.Contains(printed, "d2") {
 		t.Errorf("the release does not list its items:\n%s", printed)
 	}
-	m.awaitOutput("keeps: what its source had is noted as delivered", "events")
-	m.awaitOutput("deletes: what its source had is noted as delivered", "events")
+	m.awaitOutput("keeps: existing items were marked as delivered", "events")
+	m.awaitOutput("deletes: existing items were marked as delivered", "events")
 	keeps.put("k2")
 	deletes.put("d3")
 	out.counts(map[string]int{"k2": 1, "d3": 1})

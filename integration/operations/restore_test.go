@@ -54,7 +54,7 @@ func TestRestoreCausesNoDuplicates(t *testing.T) {
 	m.make("restore", "edi.age", "--host", "127.0.0.1")
 	m.startHeld()
 	m.awaitOutput("location keeps takes nothing", "status")
-	m.awaitOutput("the ledger is from the backup of", "status")
+	m.awaitOutput("the ledger was restored from the backup of", "status")
 	m.awaitOutput("fairlead location release deletes --as new", "status")
 	m.awaitOutput("partner", "secret", "list")
 
@@ -62,7 +62,7 @@ func TestRestoreCausesNoDuplicates(t *testing.T) {
 	out.counts(map[string]int{"k1": 1, "d1": 1, "k2": 1, "d2": 1, "d3": 1})
 	deletes.has()
 	m.run("location", "release", "--all", "--as", "delivered")
-	m.awaitOutput("what its source had is noted as delivered", "events")
+	m.awaitOutput("existing items were marked as delivered", "events")
 	keeps.put("k3")
 	out.counts(map[string]int{"k1": 1, "d1": 1, "k2": 1, "d2": 1, "d3": 1, "k3": 1})
 	keeps.has("k1", "k2", "k3")

@@ -53,7 +53,7 @@ func TestLimitedOperatorCannotTouchAnotherGroup(t *testing.T) {
 				body, want = fmt.Sprintf(`{"ids": [%q]}`, foreign), http.StatusOK
 			}
 			route = strings.NewReplacer("{name}", "bank", "{id}", foreign).Replace(route)
-			if status, reply := m.request(token, route, body); status != want || !strings.Contains(reply, "and not for") {
+			if status, reply := m.request(token, route, body); status != want || !strings.Contains(reply, "is limited to") {
 				t.Errorf("--%s shop: %s: got %d %s, want a refusal", scope, route, status, reply)
 			}
 		}

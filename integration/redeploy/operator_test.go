@@ -31,10 +31,10 @@ type operator struct {
 
 // The reasons for which a deployment can suspend a message.
 var expected = map[string]*regexp.Regexp{
-	"ports changed":        regexp.MustCompile(`^it was delivered to .* under an earlier deployment, and .* of today has not got it`),
-	"new destination":      regexp.MustCompile(`^it was delivered to an earlier destination`),
+	"ports changed":        regexp.MustCompile(`^delivered to .* under an earlier deployment, but not to .* in the current one`),
+	"new destination":      regexp.MustCompile(`^delivered to an earlier destination`),
 	"settings changed":     regexp.MustCompile(`the location's settings of today leave it out`),
-	"port is not deployed": regexp.MustCompile(`send port ".*" is not deployed any more`),
+	"port is not deployed": regexp.MustCompile(`send port ".*" is no longer deployed`),
 }
 
 // inKey finds an item's name in its key.

@@ -62,7 +62,7 @@ func TestRollingUpgradeUnderTraffic(t *testing.T) {
 	if _, err := deploy(t, a, app("    source: elsewhere")); !isConflict(err, "receive_locations.catalogue.source", b.Name+", "+c.Name) {
 		t.Errorf("deploy a key unknown to the other nodes: got %v, want an error that names them", err)
 	}
-	if _, err := setProfile(t, a, "wan"); !isConflict(err, "another profile", b.Name+", "+c.Name) {
+	if _, err := setProfile(t, a, "wan"); !isConflict(err, "changing the cluster's profile", b.Name+", "+c.Name) {
 		t.Errorf("profile change unsupported by the other nodes: got %v, want an error that names them", err)
 	}
 	for n, why := range map[*cluster.Node]string{a: b.Name + ", " + c.Name, b: "upgrade every node"} {
