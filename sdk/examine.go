@@ -207,7 +207,7 @@ func examineList(ctx context.Context, src PolledSource, x *Examination) error {
 	return nil
 }
 
-// warningHandler is a log handler that adds warningHandler to the examination.
+// warningHandler is a log handler that adds warnings to the examination.
 type warningHandler struct {
 	slog.Handler // nil; all methods are defined below
 	x            *Examination

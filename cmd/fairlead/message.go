@@ -193,7 +193,7 @@ func messageStyle(state string) style {
 	}
 }
 
-// localTime formats t in the localTime time zone. It returns "" for a nil or zero time.
+// localTime formats t in the local time zone. It returns "" for a nil or zero time.
 func localTime(t *time.Time) string {
 	if t == nil || t.IsZero() {
 		return ""

@@ -185,7 +185,7 @@ func (e *entry) commands(key, text string) {
 	}
 }
 
-// retention writes the settings for files that are retention after download.
+// retention writes the settings for files that are kept after download.
 func (e *entry) retention(keep bool) {
 	p := e.props
 	again, compare := p.interval("redownloadInterval", "pollingUnitOfMeasure"), p.flag("enableTimeComparison")

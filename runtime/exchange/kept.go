@@ -33,7 +33,7 @@ type ContentStore interface {
 	// Confirm records that the ledger has a fate for the item.
 	Confirm(record, key string) error
 	// Find returns an item's message ID and content, or nil if the store does not have the item.
-	// It returns [kept.ErrAway] if the store may have the item but is not responding.
+	// It returns [kept.ErrUnavailable] if the store may have the item but is not responding.
 	Find(ctx context.Context, record, key string) (message string, c *adapterpb.Content, err error)
 	Has(record, key string) bool
 	// IsShared reports whether the item is available to an owner on any node.

@@ -178,7 +178,7 @@ var starter = sdk.Adapter{
 
 type startingSink struct{ echoSink }
 
-// Start implements sdk.Starter.
+// Start implements sdk.AsyncSink.
 func (s startingSink) Start(ctx context.Context, m *sdk.Message, done func(error)) bool {
 	done(s.Send(ctx, m))
 	return true

@@ -39,7 +39,7 @@ type subject struct {
 	adapter sdk.Adapter
 }
 
-// inProcess is an adapter inProcess inside the test process.
+// inProcess is an adapter running inside the test process.
 type inProcess struct {
 	t      testing.TB
 	dir    string // directory of the socket

@@ -178,7 +178,7 @@ func (q *Queues) Runs() (runs bool, state string) {
 		return false, "this node has no queue server"
 	}
 	st := server.Status()
-	return st.State == "running", "its queue server " + st.Reason
+	return st.State == "running", "queue server: " + st.Reason
 }
 
 // Access returns the address and credentials for local clients of the server.
