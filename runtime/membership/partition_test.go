@@ -108,6 +108,7 @@ func TestLiveSeedsAreNotContactedAgain(t *testing.T) {
 	}
 	b := gossip(t, Config{Node: "b", Join: []string{"localhost:" + port, a.Address(), "does-not-exist.invalid:1", "no port"}})
 	sees(t, b, "a", "alive", in(Alive))
+	sees(t, a, "b", "alive", in(Alive))
 	if absent := b.joinTargets(false); len(absent) != 0 {
 		t.Errorf("join targets = %v", absent)
 	}
@@ -128,6 +129,7 @@ func TestLeaveIsAnnouncedAndRemembered(t *testing.T) {
 	a := gossip(t, Config{Node: "a"})
 	b := gossip(t, Config{Node: "b", Join: []string{a.Address()}})
 	sees(t, a, "b", "alive", in(Alive))
+	sees(t, b, "a", "alive", in(Alive)) // Leave only waits for peers that b knows
 	for range 2 {
 		if err := b.Leave(t.Context()); err != nil {
 			t.Errorf("Leave: %v", err)
