@@ -53,7 +53,7 @@ func TestRestoreCausesNoDuplicates(t *testing.T) {
 	deletes.put("d3") // arrives while the cluster is down
 	m.make("restore", "edi.age", "--host", "127.0.0.1")
 	m.startHeld()
-	m.awaitOutput("location keeps takes nothing", "status")
+	m.awaitOutput("location keeps is not receiving", "status")
 	m.awaitOutput("the ledger was restored from the backup of", "status")
 	m.awaitOutput("fairlead location release deletes --as new", "status")
 	m.awaitOutput("partner", "secret", "list")
@@ -96,7 +96,7 @@ func TestItemsReleasedAsDeliveredAreRemoved(t *testing.T) {
 	deletes.put("d1") // simulates a file that the failure prevented from being removed
 	m.run("restore", "edi.age", "-c", "node.yaml")
 	m.startHeld()
-	m.awaitOutput("location deletes takes nothing", "status")
+	m.awaitOutput("location deletes is not receiving", "status")
 	m.run("location", "release", "deletes", "keeps", "--as", "delivered")
 	deletes.has()
 	deletes.put("d2")
