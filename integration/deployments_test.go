@@ -171,7 +171,7 @@ func TestDeployReturnsAfterAllNodesApply(t *testing.T) {
 		t.Fatal(err)
 	}
 	reply = answer(t, c, folders("400ms", dirs...), false)
-	if want := "node " + last.Name + " is down; it takes the deployment when it starts"; !slices.Equal(reply.Pending, []string{want}) {
+	if want := "node " + last.Name + " is down; it will apply the deployment when it starts"; !slices.Equal(reply.Pending, []string{want}) {
 		t.Errorf("%s is dead; the reply lists as pending %q, want %q", last.Name, reply.Pending, want)
 	}
 }

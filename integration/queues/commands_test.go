@@ -61,7 +61,7 @@ func TestOperatorFixesAMisspelledQueueOnALoneNode(t *testing.T) {
 	s.prints("queue put orders saved --id first", "already has this ID")
 	s.awaitDelivery("first order")
 	s.run("queue put orders saved --id second")
-	s.prints("status", "run `fairlead queue delete orders --reader old`")
+	s.prints("status", "fairlead queue delete orders --reader old")
 	s.run("queue delete orders --reader old --yes")
 	s.prints("queue purge oders --yes", "deleted 1 waiting message of queue oders")
 	s.prints("queue peek oders", "MESSAGES none")

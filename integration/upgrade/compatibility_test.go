@@ -13,16 +13,21 @@ import (
 
 // Scripts written for the released version must keep working.
 func TestReleasedCommandsAndFlagsExist(t *testing.T) {
-	before, now := commandTree(t, firstRelease.build(t).binary), commandTree(t, currentBuild(t).binary)
+	before, current := commandTree(t, firstRelease.build(t).binary), currentBuild(t).binary
 	if len(before) < 40 {
 		t.Fatalf("found only %d commands of the released version", len(before))
 	}
 	for command, flags := range before {
-		have, there := now[command]
-		if !there {
+		// The command may be an alias now. For an unknown one, --help describes its parent.
+		words := strings.Fields(command)
+		help, err := exec.CommandContext(t.Context(), current, append(words, "--help")...).Output()
+		usage := usageLine.FindSubmatch(help)
+		if err != nil || usage == nil || len(strings.Fields(string(usage[1]))) != len(words) {
 			t.Errorf("the command `fairlead %s` was removed", command)
 			continue
 		}
+		_, options, _ := strings.Cut(string(help), "\nFlags:")
+		have := flagName.FindAllString(options, -1)
 		for _, flag := range flags {
 			if !slices.Contains(have, flag) {
 				t.Errorf("`fairlead %s` no longer has the flag %s", command, flag)
@@ -32,6 +37,8 @@ func TestReleasedCommandsAndFlagsExist(t *testing.T) {
 }
 
 var (
+	usageLine   = regexp.MustCompile(`Usage:\n  fairlead((?: [a-z][a-z-]*)*)`)
+	flagName    = regexp.MustCompile(`--[\w.-]+`)
 	flagLine    = regexp.MustCompile(`(?m)^\s+(?:-\w, )?(--[\w.-]+)`)
 	commandLine = regexp.MustCompile(`(?m)^  (\S+)\s`)
 )
