@@ -110,7 +110,11 @@ func (c *cli) loadNodeFile() (*config.Node, error) {
 }
 
 func (c *cli) authenticate(client *api.Client, to connection) error {
-	client.Token = cmp.Or(c.flags.token, c.env.getenv(tokenEnv))
+	client.Token = c.flags.token
+	// A token in the environment belongs to the address there, which --context replaces.
+	if c.flags.contextName == "" || c.env.getenv(addressEnv) == "" {
+		client.Token = cmp.Or(client.Token, c.env.getenv(tokenEnv))
+	}
 	if c.flags.token == "" && to.TokenFile != "" {
 		data, err := os.ReadFile(to.TokenFile)
 		if err != nil {

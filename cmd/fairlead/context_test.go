@@ -47,6 +47,21 @@ func TestConnectionPrecedence(t *testing.T) {
 	}
 }
 
+func TestEnvironmentTokenStaysWithItsAddress(t *testing.T) {
+	vars := map[string]string{addressEnv: "unix:/prod", tokenEnv: "prod-token"}
+	env := environment{configDir: t.TempDir(), getenv: func(name string) string { return vars[name] }}
+	if r := fairleadIn(t, env, "context", "create", "test", "--address", "unix:/test"); r.code != exitOK {
+		t.Fatalf("context create: %+v", r)
+	}
+	for name, want := range map[string]string{"": "prod-token", "test": ""} {
+		client := must2((&cli{flags: connectionFlags{contextName: name}, env: env}).dial())
+		if client.Token != want {
+			t.Errorf("--context %q: got token %q, want %q", name, client.Token, want)
+		}
+		client.Close()
+	}
+}
+
 func TestContextLifecycle(t *testing.T) {
 	address := serve(t, healthyNode())
 	env := environment{configDir: t.TempDir(), getenv: func(string) string { return "" }}

@@ -171,7 +171,7 @@ func (p *page) section(title string, header []string, rows [][]cell) {
 		p.linef(dim, "none")
 		return
 	}
-	p.writeTable(header, rows, !p.wide)
+	p.table(header, rows)
 }
 
 // fact is a labeled value.
@@ -192,16 +192,10 @@ func (p *page) facts(all []fact) {
 	}
 }
 
-// table writes a table that is a command's whole output. When piped, it has exactly one line per row
-// and truncates nothing, so its error column must be the last one.
+// table writes aligned columns. An empty cell is shown as "-", so that scripts can count columns.
+// Piped output has one line per row and truncates nothing. On a terminal the table is narrowed to
+// fit, and long errors are truncated and printed in full below it.
 func (p *page) table(header []string, rows [][]cell) {
-	p.writeTable(header, rows, p.terminal && !p.wide)
-}
-
-// writeTable writes aligned columns. An empty cell is shown as "-", so that scripts can count
-// columns. On a terminal the table is narrowed to fit. If shorten is true, long errors are
-// truncated, and printed in full below the table.
-func (p *page) writeTable(header []string, rows [][]cell, shorten bool) {
 	for _, row := range rows {
 		for i := range row {
 			row[i].text = sanitize(row[i].text)
@@ -211,7 +205,7 @@ func (p *page) writeTable(header []string, rows [][]cell, shorten bool) {
 		}
 	}
 	var errs []rowError
-	if shorten {
+	if p.terminal && !p.wide {
 		errs = truncateErrors(header, rows)
 	}
 	if p.columns > 0 && !p.wide {

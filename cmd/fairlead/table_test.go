@@ -66,14 +66,17 @@ func TestLongErrorDoesNotWidenTable(t *testing.T) {
 		line, _, _ := strings.Cut(rest, "\n")
 		return line
 	}
-	if out := fairlead(t, "status", "--address", address).out; !strings.Contains(row(out), "…") || !strings.Contains(out, "\n  supplier-orders: "+long+"\n") {
+	terminal := environment{terminal: true, columns: func() int { return 200 }, getenv: func(name string) string { return map[string]string{"NO_COLOR": "1"}[name] }}
+	if out := fairleadIn(t, terminal, "status", "--address", address).out; !strings.Contains(row(out), "…") || !strings.Contains(strings.Join(strings.Fields(out), " "), "supplier-orders: "+long) {
 		t.Errorf("want a truncated row and the full error below the table, got\n%s", out)
 	}
-	terminal := environment{terminal: true, columns: func() int { return 80 }, getenv: func(name string) string { return map[string]string{"NO_COLOR": "1"}[name] }}
 	if out := fairleadIn(t, terminal, "status", "-o", "wide", "--address", address).out; !strings.Contains(row(out), long) {
 		t.Errorf("-o wide: want the full error in its row, got\n%s", out)
 	}
-	// Scripts read one line per row from a list.
+	// Scripts read one whole row per line.
+	if out := fairlead(t, "status", "--address", address).out; !strings.Contains(row(out), long) {
+		t.Errorf("piped status: want the full error in its row, got\n%s", out)
+	}
 	if out := fairlead(t, "location", "list", "--address", address).out; strings.Count(out, "\n") != 2 || !strings.HasSuffix(out, long+"\n") {
 		t.Errorf("piped list: want one row that ends with the full error, got\n%s", out)
 	}

@@ -3,7 +3,6 @@ package main
 import (
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -144,10 +143,9 @@ func (v *validator) configure(paths, dirs []string) error {
 			v.dirs = existing
 		}
 	}
+	// Even if the socket is missing: any fallback could supply another cluster's secrets.
 	if f := &v.c.flags; f.Address == "" && f.contextName == "" {
-		if _, err := os.Stat(node.Listen.Socket); err == nil {
-			f.Address = "unix:" + node.Listen.Socket
-		}
+		f.Address = "unix:" + node.Listen.Socket
 	}
 	return nil
 }

@@ -143,3 +143,17 @@ func TestValidateLiveReadsSecretsFromNodeOfNodeFile(t *testing.T) {
 		t.Errorf("got %d exports, want 1", got)
 	}
 }
+
+func TestValidateLiveNeverReadsSecretsFromAnotherNode(t *testing.T) {
+	other := &exportingNode{fakeNode: healthyNode(), value: "value-of-bank"}
+	address, file := serve(t, other), filepath.Join(t.TempDir(), "node.yaml")
+	write(t, file, fmt.Sprintf("node: {name: node-a}\nlisten: {socket: %q}\n", strings.TrimPrefix(address, "unix:")+".missing"))
+	cmd := &cobra.Command{}
+	cmd.SetContext(t.Context())
+	c := &cli{env: environment{getenv: func(name string) string { return map[string]string{addressEnv: address}[name] }}}
+	v := &validator{c: c, cmd: cmd, inputs: map[string]input{}}
+	must(v.configure([]string{file}, nil))
+	if _, err := v.resolver.Text(t.Context(), "${secret:bank}"); err == nil || other.exports.Load() != 0 {
+		t.Errorf("got error %v and %d exports from the other node", err, other.exports.Load())
+	}
+}
