@@ -43,6 +43,17 @@ func TestFileNamePlaceholder(t *testing.T) {
 	}
 }
 
+func TestFileNamePlaceholderTruncatesLongAttachmentNames(t *testing.T) {
+	tpl, err := ParseTemplate("{{fairlead.id}}-{{filename}}")
+	if err != nil {
+		t.Fatal(err)
+	}
+	m := &Message{ID: "0190", Context: map[string]string{"fairlead.id": "0190", "mail.attachment": strings.Repeat("a", 251) + ".pdf"}}
+	if got, err := tpl.Expand(m, time.Time{}); err != nil || len(got) != nameMax || !strings.HasSuffix(got, ".pdf") {
+		t.Errorf("got %d bytes, %v; want %d bytes that end in .pdf", len(got), err, nameMax)
+	}
+}
+
 func TestFileNamePlaceholderVariesButIsNotUnique(t *testing.T) {
 	tpl, err := ParseTemplate("{{filename}}")
 	if err != nil || !tpl.Varies() || tpl.Unique() || len(tpl.Foreign()) > 0 {

@@ -27,12 +27,16 @@ var optionalMailProperties = map[string]bool{
 func (t Template) withMail(m *Message, now time.Time) *Message {
 	context := map[string]string{}
 	for _, p := range t.parts {
-		if !strings.HasPrefix(p.property, "mail.") {
+		property := p.property
+		if property == fileNamePlaceholder && m.Context["mail.attachment"] != "" {
+			property = "mail.attachment"
+		}
+		if !strings.HasPrefix(property, "mail.") {
 			continue
 		}
-		value, ok := m.Context[p.property]
-		if ok || optionalMailProperties[p.property] || strings.HasPrefix(p.property, "mail.header.") {
-			context[p.property] = mailElement(value)
+		value, ok := m.Context[property]
+		if ok || optionalMailProperties[property] || strings.HasPrefix(property, "mail.header.") {
+			context[property] = mailElement(value)
 		}
 	}
 	if len(context) == 0 {
