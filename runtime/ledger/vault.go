@@ -72,7 +72,7 @@ func (m *Machine) setKey(o *pb.SetKey) error {
 		next.Secrets[name] = &pb.Secret{Sealed: sealed, Changed: was.GetChanged(), AtMs: was.GetAtMs()}
 	}
 	m.s.Vault = next
-	m.event(&pb.Event{Kind: "key-changed", Text: "the secrets key was rotated and shared with " + strings.Join(sortedKeys(o.GetShares()), ", ")})
+	m.event(&pb.Event{Kind: "key-changed", Text: "a new key for secrets was shared with " + strings.Join(sortedKeys(o.GetShares()), ", ")})
 	return nil
 }
 

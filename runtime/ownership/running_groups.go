@@ -79,7 +79,7 @@ func (ts *runningGroups) reconcile() {
 	for group, tenure := range owned {
 		if ts.running[group] == nil {
 			if group != Local {
-				ts.log.Info("acting for group", "group", group, "epoch", tenure.Epoch)
+				ts.log.Info("took ownership of group", "group", group, "epoch", tenure.Epoch)
 			}
 			ts.begin(tenure)
 		}

@@ -177,7 +177,7 @@ func (b *assignment) noCandidates(g, not int) string {
 // obstacle returns why the node cannot get the group that was weighed, or "".
 func (b *assignment) obstacle(g, n, not int) string {
 	if n == not {
-		return "is the current owner"
+		return "must hand it over"
 	}
 	if why := Refusal(*b.nodes[n], *b.groups[g]); why != "" {
 		return why

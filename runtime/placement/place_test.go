@@ -98,7 +98,7 @@ func TestElsewhereExcludesCurrentOwner(t *testing.T) {
 		{"the other", cluster(nodes(a, b), owned("a", "g")...), "g", "a", to("g", "b", "", "the only eligible node")},
 		{"not even if it is preferred", cluster(nodes(a, b), Group{Name: "g", Owner: "a", Preferred: []string{"a"}}), "g", "a", to("g", "b", "", "the only eligible node")},
 		{"not even if it is pinned there", cluster(nodes(a, b), Group{Name: "g", Owner: "a", Pinned: "a"}), "g", "a", to("g", "b", "", "the only eligible node")},
-		{"nowhere else", cluster(nodes(a, node("w").with(witness)), owned("a", "g")...), "g", "a", to("g", "", "", "no node can own it: a: is the current owner; w: is a witness")},
+		{"nowhere else", cluster(nodes(a, node("w").with(witness)), owned("a", "g")...), "g", "a", to("g", "", "", "no node can own it: a: must hand it over; w: is a witness")},
 		{"the less loaded", cluster(nodes(a, b, c), append(owned("a", "g"), owned("b", "h")...)...), "g", "a", to("g", "c", "", "fewest groups (0)")},
 		{"it does not count where it is", cluster(nodes(a, b, c), append(owned("a", "g"), owned("b", "h")...)...), "g", "c", to("g", "a", "", "fewest groups (0)")},
 		{"anti-affinity", cluster(nodes(a, b, c), Group{Name: "g", Owner: "a", AntiAffinity: hard("h")}, Group{Name: "h", Owner: "b"}), "g", "a", to("g", "c", "", "the only eligible node")},
