@@ -103,9 +103,9 @@ func TestInvalidRoutesSchedulesAndOrdering(t *testing.T) {
 		want                          []string
 	}{
 		{"condition", "", "", `- {when: 'locaton == "x"', to: [erp]}`, []string{
-			`app.yaml:11:12: routes[0].when: is not a valid expression: column 1: there is no "locaton"; known are location, adapter, context; a property is written as context["ftp.name"]; see https://cel.dev for the syntax, and try routes with fairlead route test`}},
+			`app.yaml:11:12: routes[0].when: is not a valid expression: column 1: unknown name "locaton"; the variables are location, adapter, context, and properties are written as context["ftp.name"]; see https://cel.dev for the syntax, and try routes with fairlead route test`}},
 		{"no condition", "", "", `- {when: 'size(location)', to: [erp]}`, []string{
-			`app.yaml:11:12: routes[0].when: gives int, want bool, such as location == "orders"; see https://cel.dev for the syntax, and try routes with fairlead route test`}},
+			`app.yaml:11:12: routes[0].when: evaluates to int, but must be a bool, such as location == "orders"; see https://cel.dev for the syntax, and try routes with fairlead route test`}},
 		{"port of a route", "", "", `- {to: [erq]}`, []string{
 			`app.yaml:11:11: routes[0].to[0]: there is no send port "erq"; did you mean erp?`}},
 		{"key of a route", "", "", `- {if: 'true', to: [erp]}`, []string{
@@ -116,7 +116,7 @@ func TestInvalidRoutesSchedulesAndOrdering(t *testing.T) {
 		{"key without order", `order_by: 'location'`, "", "", []string{
 			`app.yaml:5:92: receive_locations.orders.order_by: has no effect: the location is not ordered; set ordered: true, or remove it`}},
 		{"key that is no text", `ordered: true, order_by: 'size(location)'`, "", "", []string{
-			`app.yaml:5:107: receive_locations.orders.order_by: gives int, want string, such as context["ftp.directory"]; use an expression that returns a string, such as context["ftp.directory"]`}},
+			`app.yaml:5:107: receive_locations.orders.order_by: evaluates to int, but must be a string, such as context["ftp.directory"]; use an expression that returns a string, such as context["ftp.directory"]`}},
 		{"order in parallel", `ordered: true, max_in_flight: 4`, "", "", []string{
 			`app.yaml:5:112: receive_locations.orders.max_in_flight: is 4, but an ordered location delivers one item at a time; remove it, or set order_by`}},
 		{"order and a backup", `ordered: true`, `  erp: {host: intake, adapter: file, endpoint: {}, backup: two}`, "", []string{

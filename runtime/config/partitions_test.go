@@ -9,7 +9,7 @@ import (
 func TestLocationsThatReadTheSamePartition(t *testing.T) {
 	for _, c := range []struct{ one, two, want string }{
 		{"partitions: [0, 3]", "partitions: [1, 2]", ""},
-		{"partitions: [0, 3]", "partitions: [3, 4]", "reads partition 3, as receive_locations.one.endpoint"},
+		{"partitions: [0, 3]", "partitions: [3, 4]", "reads partition 3, which receive_locations.one.endpoint"},
 		{"partitions: [0, 3]", "partitions: all", "reads the same partitions"},
 		{"partitions: all", "partitions: [0], consumer: other", ""},
 		{"partitions: all", "partitions: [0], topic: other", ""},
