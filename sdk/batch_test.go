@@ -59,7 +59,9 @@ func TestFailedFlushRetriesAfterRelisting(t *testing.T) {
 			return out, nil
 		}
 		var settled []string
+		requested := make(chan struct{}) // keeps both items in one batch
 		b.settle = func(_ context.Context, it Item) error {
+			<-requested
 			if it.Handle != session {
 				return errors.New("handle of an old session")
 			}
@@ -77,6 +79,7 @@ func TestFailedFlushRetriesAfterRelisting(t *testing.T) {
 		r := newSide(t, b.adapter(), 1, "in")
 		r.lease(time.Hour)
 		r.settle("went", "stayed")
+		close(requested)
 		synctest.Wait()
 		got := r.settledText()
 		if !strings.Contains(got, "went") || !strings.Contains(got, "stayed") || strings.Contains(got, "=") {
