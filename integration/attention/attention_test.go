@@ -248,13 +248,15 @@ func (p *site) useAnotherProfile(i int) {
 // crashRepeatedly kills a node until the cluster quarantines it.
 func (p *site) crashRepeatedly(i int) {
 	p.t.Helper()
-	name, line := p.c.Nodes[i].Name, ""
+	name := p.c.Nodes[i].Name
 	for range 5 {
 		p.restart(i)
-		if line = p.await(nothing, "node "+name+" is quarantined"); line != nothing {
+		if p.await(nothing, "node "+name+" is quarantined") != nothing {
 			break
 		}
 	}
+	// A node that has just restarted omits the command until it has found the quorum.
+	line := p.await(": fairlead node uncordon " + name)
 	p.t.Log(line)
 	p.mustRun(suggestedCommand(line)...)
 	p.await(nothing)
