@@ -15,9 +15,9 @@ var stagingChecks = []struct {
 }{
 	{"stages invisibly and publishes once", "A staged message must be invisible to consumers. Any process must be able to publish it " +
 		"from the receipt alone, even during a drain, and publishing must be idempotent.", (*sinkCheck).publishesOnce},
-	{"knows what it published after a consumer took it", "Keep evidence of each publication until Release, so that the next owner can return " +
+	{"remembers a publication after a consumer removes the message", "Keep evidence of each publication until Release, so that the next owner can return " +
 		"`arrived` without resending. A probe must not mistake that evidence for an unfinished attempt.", (*sinkCheck).remembersPublishing},
-	{"never takes a removed message for a published one", "A staged message can also disappear because of Abort, a cleanup job or a server outage. " +
+	{"never reports a deleted staged message as published", "A staged message can also disappear because of Abort, a cleanup job or a server outage. " +
 		"Returning `arrived` in those cases loses the message.", (*sinkCheck).neverGuessesArrival},
 	{"stages again without leftovers", "If the message is marked as attempted, remove anything staged by earlier attempts. " +
 		"Publishing their receipts must not deliver a second copy.", (*sinkCheck).restages},

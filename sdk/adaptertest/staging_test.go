@@ -167,8 +167,8 @@ func stagingCase(defect string) adaptertest.SinkCase {
 func TestKitFindsBrokenStaging(t *testing.T) {
 	const (
 		once      = "stages invisibly and publishes once"
-		remembers = "knows what it published after a consumer took it"
-		guesses   = "never takes a removed message for a published one"
+		remembers = "remembers a publication after a consumer removes the message"
+		guesses   = "never reports a deleted staged message as published"
 		again     = "stages again without leftovers"
 	)
 	for defect, name := range map[string]string{
