@@ -97,8 +97,9 @@ type Env struct {
 	// Log writes to the node's log and adds the endpoint's name. Do not log secrets.
 	Log *slog.Logger
 
-	note    func(text string)
-	changed func()
+	note        func(text string)
+	changed     func()
+	reportError func(err error)
 }
 
 // Note shows operators a notice about a healthy endpoint, such as a guarantee that this server
@@ -106,6 +107,15 @@ type Env struct {
 func (e Env) Note(text string) {
 	if e.note != nil {
 		e.note(text)
+	}
+}
+
+// ReportError shows an error that stops progress and that no method returns, such as a failure of
+// background work. The endpoint counts as failing, which raises an alert, until ReportError is
+// called with nil. It is safe to call at any time from any goroutine.
+func (e Env) ReportError(err error) {
+	if e.reportError != nil {
+		e.reportError(err)
 	}
 }
 

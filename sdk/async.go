@@ -28,7 +28,7 @@ func (p *port) start(m *adapterpb.Send) (started bool) {
 		return false
 	}
 	msg, err := sdkMessage(m.GetMessage(), nil)
-	if err != nil || p.s.lease.check() != nil {
+	if err != nil || p.s.lease.check() != nil || p.throttle.check() != nil {
 		p.slots.Release(1)
 		return false // the regular path reports the error
 	}
@@ -37,8 +37,9 @@ func (p *port) start(m *adapterpb.Send) (started bool) {
 	done := func(err error) {
 		if !over.Swap(true) {
 			p.slots.Release(1)
+			p.throttle.note(err)
 			p.reportResult(err)
-			p.s.emitAsync(sentMessage(m.GetCall(), msg, "", err))
+			p.s.emitAsync(p.sentMessage(m.GetCall(), msg, "", err))
 			p.s.end()
 		}
 	}
@@ -125,7 +126,7 @@ func (l *pushed) offerOf(key string, item Delivery) *adapterpb.FromAdapter {
 	}
 	return &adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Offer{Offer: &adapterpb.Offer{
 		Location: l.name, Item: wireItem(key, item.Item),
-		Content: &adapterpb.Content{Location: l.name, Key: key, Parts: []*adapterpb.Part{part}},
+		Content: &adapterpb.Content{Location: l.name, Key: key, Parts: []*adapterpb.Part{part}, Dropped: l.wireDropped(item.Item.Dropped)},
 	}}}
 }
 
@@ -185,6 +186,8 @@ func (l *pushed) finishAsync(key string, d *delivery, v Verdict, err error, answ
 	l.slots.Release(1)
 	if err == nil {
 		d.async.run.noteSuccess()
+	} else if answer {
+		d.async.run.noteSettleFailure(err)
 	}
 	d.async.done(v, err)
 	d.async.run.end()

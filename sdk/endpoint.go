@@ -46,11 +46,20 @@ type endpoint struct {
 	// pausing is used by locations only; ports are never paused.
 	pausing *pauseState
 
+	throttle throttle
+
+	dropsMu     sync.Mutex
+	loggedDrops map[string]bool // by reason
+
 	// reportMu keeps reports in order. It is held while a report is queued.
 	reportMu sync.Mutex
 	state    adapterpb.EndpointState_State
 	text     string
 	noted    string // see Env.Note
+	// background is the error given to Env.ReportError. It overrides a healthy state, so ownState
+	// and ownErr keep the state to return to.
+	background, ownErr error
+	ownState           adapterpb.EndpointState_State
 }
 
 func newEndpoint(s *scope, log *slog.Logger, c *adapterpb.Endpoint) *endpoint {
@@ -63,7 +72,9 @@ func newEndpoint(s *scope, log *slog.Logger, c *adapterpb.Endpoint) *endpoint {
 		log:     log.With("endpoint", c.GetName(), "side", side),
 		slots:   semaphore.NewWeighted(int64(max(1, c.GetMaxInFlight()))),
 		pausing: newPausing(c.GetReceive() && c.GetPaused()),
-		state:   adapterpb.EndpointState_IDLE,
+		state:   adapterpb.EndpointState_IDLE, ownState: adapterpb.EndpointState_IDLE,
+
+		loggedDrops: map[string]bool{},
 	}
 }
 
@@ -90,7 +101,21 @@ func (e *endpoint) note(text string) {
 	}
 }
 
+// reportError implements Env.ReportError.
+func (e *endpoint) reportError(err error) {
+	e.reportMu.Lock()
+	defer e.reportMu.Unlock()
+	if err != nil || e.background != nil {
+		e.background = err
+		e.reportLocked(e.ownState, e.ownErr)
+	}
+}
+
 func (e *endpoint) reportLocked(state adapterpb.EndpointState_State, err error) {
+	e.ownState, e.ownErr = state, err
+	if e.background != nil && (state == adapterpb.EndpointState_IDLE || state == adapterpb.EndpointState_POLLING) {
+		state, err = adapterpb.EndpointState_BACKING_OFF, e.background
+	}
 	if err == nil && state == adapterpb.EndpointState_IDLE && e.noted != "" {
 		err = errors.New(e.noted)
 	}
@@ -146,7 +171,18 @@ func (e *endpoint) call(ctx context.Context, what string, limit time.Duration, f
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, &timeoutError{what, limit})
 	defer cancel()
-	return e.guard(what, func() error { return withCause(ctx, f(ctx)) })
+	err := e.guard(what, func() error { return withCause(ctx, f(ctx)) })
+	e.throttle.note(err)
+	return err
+}
+
+// callUnlessThrottled is call for methods that start new work. Work that has begun, such as a
+// settle or a publish, continues during a pause, because delaying it prolongs doubt.
+func (e *endpoint) callUnlessThrottled(ctx context.Context, what string, limit time.Duration, f func(context.Context) error) error {
+	if err := e.throttle.check(); err != nil {
+		return err
+	}
+	return e.call(ctx, what, limit, f)
 }
 
 // timeoutError is the context cause when an adapter method times out.

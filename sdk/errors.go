@@ -1,6 +1,9 @@
 package sdk
 
-import "errors"
+import (
+	"errors"
+	"time"
+)
 
 // kindError tags an error with a kind, which determines what the runtime does next. A plain
 // (untagged) error is retried according to the port's policy. A plain error from a send means
@@ -9,9 +12,10 @@ import "errors"
 type kindError struct {
 	kind errorKind
 	err  error
-	// largest is set by TooLarge, unreached by Unreached.
+	// largest is set by TooLarge, unreached by Unreached, wait by Throttled.
 	largest   int64
 	unreached bool
+	wait      time.Duration
 }
 
 type errorKind int

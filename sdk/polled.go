@@ -146,7 +146,7 @@ func (l *polled) run() {
 			// whether the source is back.
 			if !paused && !l.failing() {
 				l.setListErr(err)
-				timer.timer.Reset(timer.retry.next())
+				timer.timer.Reset(max(timer.retry.next(), l.throttle.left()))
 			}
 			continue
 		case <-l.changedCh:
@@ -188,7 +188,7 @@ func (r *pollTimer) schedule(done pollResult, awaited bool) {
 	case r.paused && !awaited && (done.err != nil || !r.onDemand):
 		wait = never
 	case done.err != nil:
-		wait = r.retry.next()
+		wait = max(r.retry.next(), done.throttled)
 	case r.paused:
 		wait = done.wake
 	default:
@@ -206,6 +206,8 @@ type pollResult struct {
 	// next is the time until the next listing. wake is the time until a held-back item may be
 	// stable.
 	next, wake time.Duration
+	// throttled is the rest of the pause that the server has asked for.
+	throttled time.Duration
 }
 
 // listOnce lists the source and sends the listing.
@@ -225,7 +227,7 @@ func (l *polled) listOnce() pollResult {
 
 	var items []Item
 	err := l.inGate(l.s.accepting, func(ctx context.Context) error {
-		return l.call(ctx, "list", listTimeout, func(ctx context.Context) (err error) {
+		return l.callUnlessThrottled(ctx, "list", listTimeout, func(ctx context.Context) (err error) {
 			items, err = l.src.List(ctx)
 			return err
 		})
@@ -260,7 +262,7 @@ func (l *polled) listOnce() pollResult {
 	}
 	l.listed(err)
 	if err != nil {
-		return pollResult{err: err, next: never, wake: never}
+		return pollResult{err: err, next: never, wake: never, throttled: l.throttle.left()}
 	}
 	return pollResult{next: l.untilNext(started, m.wake), wake: m.wake}
 }

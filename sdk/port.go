@@ -27,10 +27,11 @@ func sent(call uint64, err error) *adapterpb.FromAdapter {
 }
 
 // sentMessage builds the reply to a Send that may have succeeded.
-func sentMessage(call uint64, m *Message, receipt string, err error) *adapterpb.FromAdapter {
+func (p *port) sentMessage(call uint64, m *Message, receipt string, err error) *adapterpb.FromAdapter {
 	answer := sent(call, err)
 	if err == nil {
 		answer.GetSent().Receipt, answer.GetSent().Replaced = receipt, escapeInvalid(m.replaced)
+		answer.GetSent().Dropped = p.wireDropped(m.dropped)
 	}
 	return answer
 }
@@ -55,7 +56,7 @@ func (p *port) send(m *adapterpb.Send) {
 			if msg, err = sdkMessage(m.GetMessage(), g); err != nil {
 				return err
 			}
-			err = p.call(p.s.ctx, "send", sendTimeout, func(ctx context.Context) (err error) {
+			err = p.callUnlessThrottled(p.s.ctx, "send", sendTimeout, func(ctx context.Context) (err error) {
 				defer g.endWith(ctx)()
 				if m.GetStage() {
 					receipt, err = p.stage(ctx, msg)
@@ -69,7 +70,7 @@ func (p *port) send(m *adapterpb.Send) {
 			}
 			return err
 		})
-		p.emit(sentMessage(m.GetCall(), msg, receipt, err))
+		p.emit(p.sentMessage(m.GetCall(), msg, receipt, err))
 	})
 }
 
@@ -85,7 +86,7 @@ func (p *port) probe(m *adapterpb.Probe) {
 			if err != nil {
 				return err
 			}
-			err = p.call(p.s.ctx, "probe", probeTimeout, func(ctx context.Context) (err error) {
+			err = p.callUnlessThrottled(p.s.ctx, "probe", probeTimeout, func(ctx context.Context) (err error) {
 				answer, err = prober.Probe(ctx, msg)
 				return err
 			})

@@ -187,7 +187,7 @@ func (l *pushed) run() {
 			retry.reset()
 		}
 		l.report(adapterpb.EndpointState_BACKING_OFF, err)
-		if l.sleepUnpaused(retry.next()) != nil {
+		if l.sleepUnpaused(max(retry.next(), l.throttle.left())) != nil {
 			return
 		}
 	}
@@ -228,6 +228,9 @@ func (l *pushed) receive(retry *backoff) error {
 	if err := l.s.lease.check(); err != nil {
 		return err
 	}
+	if err := l.throttle.check(); err != nil {
+		return err
+	}
 	ctx, paused, stop := l.pausing.untilPause(l.s.accepting)
 	defer stop()
 	if paused {
@@ -238,11 +241,12 @@ func (l *pushed) receive(retry *backoff) error {
 	var reporter sync.WaitGroup
 	reporting, stopReporting := context.WithCancel(ctx)
 	reporter.Go(func() {
-		if sleep(reporting, backoffFirst) == nil {
+		if sleep(reporting, backoffFirst) == nil && !r.settleFailed.Load() {
 			l.report(adapterpb.EndpointState_IDLE, nil)
 		}
 	})
 	err := l.guard("run", func() error { return l.src.Run(context.WithValue(ctx, runKey{}, r), r.deliver) })
+	l.throttle.note(err)
 	paused = errors.Is(context.Cause(ctx), errPaused)
 	stopReporting()
 	reporter.Wait()
@@ -271,6 +275,8 @@ type pushRun struct {
 	// accepting is canceled when a pause or drain begins.
 	accepting context.Context
 	wg        sync.WaitGroup
+	// settleFailed means that Run's survival is no longer evidence of health.
+	settleFailed atomic.Bool
 
 	mu    sync.Mutex
 	over  bool
@@ -311,6 +317,18 @@ func (r *pushRun) noteSuccess() {
 	r.l.report(adapterpb.EndpointState_IDLE, nil)
 }
 
+// noteSettleFailure reports that the source did not accept a verdict. The next delivery that
+// succeeds clears the error. If Run has returned, its own error is the better one.
+func (r *pushRun) noteSettleFailure(err error) {
+	r.mu.Lock()
+	over := r.over
+	r.mu.Unlock()
+	if !over && r.accepting.Err() == nil && !IsGone(err) {
+		r.settleFailed.Store(true)
+		r.l.report(adapterpb.EndpointState_BACKING_OFF, fmt.Errorf("settle: %w", err))
+	}
+}
+
 // deliver is the Deliver function passed to the adapter's Run.
 func (r *pushRun) deliver(ctx context.Context, d Delivery) (Verdict, error) {
 	if err := r.begin(); err != nil {
@@ -327,6 +345,14 @@ func (r *pushRun) deliver(ctx context.Context, d Delivery) (Verdict, error) {
 	defer release()
 	if err := r.l.s.lease.check(); err != nil {
 		return 0, err
+	}
+	settle := d.Settle
+	d.Settle = func(settling context.Context, v Verdict) error {
+		err := settle(settling, v)
+		if err != nil && ctx.Err() == nil { // otherwise the broker has reclaimed the item
+			r.noteSettleFailure(err)
+		}
+		return err
 	}
 	v, err := r.l.deliverOne(ctx, r.accepting, d)
 	if err == nil {
@@ -450,7 +476,7 @@ func (l *pushed) readInline(ctx context.Context, key string, d *delivery) *adapt
 	defer cancel()
 	d.opened = true
 	it := d.item.Item
-	request := readRequest{key: key, size: it.Size, sizeIs: it.SizeIs, pushed: true, inlineMax: limit, max: limit}
+	request := readRequest{key: key, size: it.Size, sizeIs: it.SizeIs, pushed: true, dropped: it.Dropped, inlineMax: limit, max: limit}
 	c, err := l.read(ctx, request, d.item.Open)
 	if errors.Is(err, errContentTooLarge) {
 		// The broker will redeliver the item, and with inlineMax at 0 it will go through the spool.

@@ -200,7 +200,7 @@ func (l *polled) settleItem(m *adapterpb.Settle) error {
 			if _, listed := l.current(key); !listed {
 				return nil
 			}
-		} else if sleep(l.s.accepting, retry.next()) != nil {
+		} else if sleep(l.s.accepting, max(retry.next(), RetryAfter(err))) != nil {
 			return err // on drain, the next owner tries again
 		}
 		l.mu.Lock()

@@ -136,6 +136,7 @@ type Message struct {
 	Attempted bool
 
 	replaced string
+	dropped  []Dropped
 }
 
 // ReportReplaced tells the runtime that this message overwrote another message that no consumer had

@@ -46,6 +46,8 @@ type Item struct {
 	// suffix without slashes. The runtime then keeps the delivery state of contained items until
 	// they are listed.
 	Unopened bool
+	// Dropped lists the parts and properties of the item that the message does not contain.
+	Dropped []Dropped
 	// Handle is for the adapter's own use. It stays in the process, and is passed to Open and
 	// Settle.
 	Handle any
@@ -84,7 +86,8 @@ type PolledSource interface {
 	// [Busy] means that the item can only be settled together with others that have not been
 	// delivered yet. It is retried after the next listing, and all of those items may disappear
 	// when the last one is settled. Other errors are retried with backoff until Settle succeeds
-	// or the handler drains. After a change of owner, Settle is called without Open for listed
+	// or the handler drains. An item that is listed again after Settle, with the same key and
+	// content, is not delivered again and raises an alert. After a change of owner, Settle is called without Open for listed
 	// items that a previous owner delivered. The timeout is one minute.
 	Settle(ctx context.Context, item Item) error
 
@@ -111,6 +114,8 @@ type Content struct {
 	// Context is added to the item's context. It is for properties that are known only after
 	// opening.
 	Context map[string]string
+	// Dropped is added to the item's Dropped. It is read after Close, so Parts may append to it.
+	Dropped []Dropped
 	// Parts yields the parts. A part's reader is not used after the next part was requested. An
 	// error aborts the read.
 	Parts iter.Seq2[Part, error]

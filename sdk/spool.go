@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -24,9 +25,10 @@ const inlineCap = 8 << 20
 type readRequest struct {
 	key string
 	// size is the expected size in bytes, or -1 if it is unknown.
-	size   int64
-	sizeIs SizeKind
-	pushed bool
+	size    int64
+	sizeIs  SizeKind
+	pushed  bool
+	dropped []Dropped
 	// dir is the directory for parts that do not fit into inlineMax bytes of memory.
 	dir       string
 	inlineMax int64
@@ -36,7 +38,7 @@ type readRequest struct {
 
 func readingOf(t *adapterpb.Take, it Item) readRequest {
 	return readRequest{
-		key: t.GetKey(), size: it.Size, sizeIs: it.SizeIs,
+		key: t.GetKey(), size: it.Size, sizeIs: it.SizeIs, dropped: it.Dropped,
 		dir: t.GetSpoolDir(), inlineMax: t.GetInlineMax(), max: t.GetMaxBytes(),
 	}
 }
@@ -45,7 +47,7 @@ func readingOf(t *adapterpb.Take, it Item) readRequest {
 func (e *endpoint) read(ctx context.Context, request readRequest, open func(context.Context) (*Content, error)) (*adapterpb.Content, error) {
 	sp := &spooler{dir: request.dir, inlineLeft: min(request.inlineMax, inlineCap), max: request.max, expected: request.size}
 	out := &adapterpb.Content{Location: e.name, Key: request.key}
-	err := e.call(ctx, "read", readTimeout, func(ctx context.Context) error {
+	err := e.callUnlessThrottled(ctx, "read", readTimeout, func(ctx context.Context) error {
 		ctx, cancel := context.WithCancelCause(ctx)
 		defer cancel(nil)
 		ctx = context.WithValue(ctx, spoolerKey{}, sp)
@@ -66,7 +68,7 @@ func (e *endpoint) read(ctx context.Context, request readRequest, open func(cont
 		if out.Parts, err = sp.parts(c); err != nil {
 			return withCause(ctx, err)
 		}
-		out.Gone = sp.givenOnce
+		out.Gone, out.Dropped = sp.givenOnce, e.wireDropped(slices.Concat(request.dropped, c.Dropped))
 		return request.compare(out.Parts) // last, because an error from Close is more informative
 	})
 	if err != nil {

@@ -224,7 +224,7 @@ func (x EndpointState_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use EndpointState_State.Descriptor instead.
 func (EndpointState_State) EnumDescriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{44, 0}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{45, 0}
 }
 
 type Error_Kind int32
@@ -286,7 +286,7 @@ func (x Error_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Error_Kind.Descriptor instead.
 func (Error_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{49, 0}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{50, 0}
 }
 
 type DescribeRequest struct {
@@ -2559,7 +2559,9 @@ type Content struct {
 	// The body comes first.
 	Parts []*Part `protobuf:"bytes,4,rep,name=parts,proto3" json:"parts,omitempty"`
 	// Reading the item removed it from the source.
-	Gone          bool `protobuf:"varint,5,opt,name=gone,proto3" json:"gone,omitempty"`
+	Gone bool `protobuf:"varint,5,opt,name=gone,proto3" json:"gone,omitempty"`
+	// Parts and properties of the item that the message does not contain.
+	Dropped       []*Dropped `protobuf:"bytes,6,rep,name=dropped,proto3" json:"dropped,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2629,6 +2631,67 @@ func (x *Content) GetGone() bool {
 	return false
 }
 
+func (x *Content) GetDropped() []*Dropped {
+	if x != nil {
+		return x.Dropped
+	}
+	return nil
+}
+
+// Dropped is a part or property that an adapter does not forward. The runtime adds it to the
+// message's history.
+type Dropped struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Reason        string                 `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Dropped) Reset() {
+	*x = Dropped{}
+	mi := &file_sdk_proto_adapter_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Dropped) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Dropped) ProtoMessage() {}
+
+func (x *Dropped) ProtoReflect() protoreflect.Message {
+	mi := &file_sdk_proto_adapter_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Dropped.ProtoReflect.Descriptor instead.
+func (*Dropped) Descriptor() ([]byte, []int) {
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{29}
+}
+
+func (x *Dropped) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *Dropped) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
 // Reading reports progress on a large item, so that it can be streamed to ports. It may
 // be sent any number of times before Content or ReadFailed. Only those determine
 // whether the read succeeded.
@@ -2648,7 +2711,7 @@ type Reading struct {
 
 func (x *Reading) Reset() {
 	*x = Reading{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[29]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2660,7 +2723,7 @@ func (x *Reading) String() string {
 func (*Reading) ProtoMessage() {}
 
 func (x *Reading) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[29]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2673,7 +2736,7 @@ func (x *Reading) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reading.ProtoReflect.Descriptor instead.
 func (*Reading) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{29}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Reading) GetLocation() string {
@@ -2730,7 +2793,7 @@ type Part struct {
 
 func (x *Part) Reset() {
 	*x = Part{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[30]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2742,7 +2805,7 @@ func (x *Part) String() string {
 func (*Part) ProtoMessage() {}
 
 func (x *Part) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[30]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2755,7 +2818,7 @@ func (x *Part) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Part.ProtoReflect.Descriptor instead.
 func (*Part) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{30}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Part) GetName() string {
@@ -2846,7 +2909,7 @@ type ReadFailed struct {
 
 func (x *ReadFailed) Reset() {
 	*x = ReadFailed{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[31]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2858,7 +2921,7 @@ func (x *ReadFailed) String() string {
 func (*ReadFailed) ProtoMessage() {}
 
 func (x *ReadFailed) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[31]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2871,7 +2934,7 @@ func (x *ReadFailed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadFailed.ProtoReflect.Descriptor instead.
 func (*ReadFailed) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{31}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ReadFailed) GetLocation() string {
@@ -2908,7 +2971,7 @@ type Settle struct {
 
 func (x *Settle) Reset() {
 	*x = Settle{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[32]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2920,7 +2983,7 @@ func (x *Settle) String() string {
 func (*Settle) ProtoMessage() {}
 
 func (x *Settle) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[32]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2933,7 +2996,7 @@ func (x *Settle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settle.ProtoReflect.Descriptor instead.
 func (*Settle) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{32}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Settle) GetLocation() string {
@@ -2978,7 +3041,7 @@ type Settled struct {
 
 func (x *Settled) Reset() {
 	*x = Settled{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[33]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2990,7 +3053,7 @@ func (x *Settled) String() string {
 func (*Settled) ProtoMessage() {}
 
 func (x *Settled) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[33]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3003,7 +3066,7 @@ func (x *Settled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settled.ProtoReflect.Descriptor instead.
 func (*Settled) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{33}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Settled) GetLocation() string {
@@ -3044,7 +3107,7 @@ type Message struct {
 
 func (x *Message) Reset() {
 	*x = Message{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[34]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3056,7 +3119,7 @@ func (x *Message) String() string {
 func (*Message) ProtoMessage() {}
 
 func (x *Message) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[34]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3069,7 +3132,7 @@ func (x *Message) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Message.ProtoReflect.Descriptor instead.
 func (*Message) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{34}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Message) GetId() string {
@@ -3123,7 +3186,7 @@ type Send struct {
 
 func (x *Send) Reset() {
 	*x = Send{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[35]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3135,7 +3198,7 @@ func (x *Send) String() string {
 func (*Send) ProtoMessage() {}
 
 func (x *Send) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[35]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3148,7 +3211,7 @@ func (x *Send) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Send.ProtoReflect.Descriptor instead.
 func (*Send) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{35}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Send) GetCall() uint64 {
@@ -3199,7 +3262,7 @@ type Publish struct {
 
 func (x *Publish) Reset() {
 	*x = Publish{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[36]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3211,7 +3274,7 @@ func (x *Publish) String() string {
 func (*Publish) ProtoMessage() {}
 
 func (x *Publish) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[36]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3224,7 +3287,7 @@ func (x *Publish) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Publish.ProtoReflect.Descriptor instead.
 func (*Publish) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{36}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Publish) GetCall() uint64 {
@@ -3277,7 +3340,7 @@ type Abort struct {
 
 func (x *Abort) Reset() {
 	*x = Abort{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[37]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3289,7 +3352,7 @@ func (x *Abort) String() string {
 func (*Abort) ProtoMessage() {}
 
 func (x *Abort) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[37]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3302,7 +3365,7 @@ func (x *Abort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Abort.ProtoReflect.Descriptor instead.
 func (*Abort) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{37}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Abort) GetCall() uint64 {
@@ -3339,7 +3402,7 @@ type Release struct {
 
 func (x *Release) Reset() {
 	*x = Release{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[38]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3351,7 +3414,7 @@ func (x *Release) String() string {
 func (*Release) ProtoMessage() {}
 
 func (x *Release) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[38]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3364,7 +3427,7 @@ func (x *Release) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Release.ProtoReflect.Descriptor instead.
 func (*Release) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{38}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Release) GetCall() uint64 {
@@ -3406,7 +3469,7 @@ type Resolved struct {
 
 func (x *Resolved) Reset() {
 	*x = Resolved{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[39]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3418,7 +3481,7 @@ func (x *Resolved) String() string {
 func (*Resolved) ProtoMessage() {}
 
 func (x *Resolved) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[39]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3431,7 +3494,7 @@ func (x *Resolved) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resolved.ProtoReflect.Descriptor instead.
 func (*Resolved) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{39}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Resolved) GetCall() uint64 {
@@ -3486,7 +3549,7 @@ type Growth struct {
 
 func (x *Growth) Reset() {
 	*x = Growth{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[40]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3498,7 +3561,7 @@ func (x *Growth) String() string {
 func (*Growth) ProtoMessage() {}
 
 func (x *Growth) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[40]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3511,7 +3574,7 @@ func (x *Growth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Growth.ProtoReflect.Descriptor instead.
 func (*Growth) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{40}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Growth) GetCall() uint64 {
@@ -3551,14 +3614,16 @@ type Sent struct {
 	Receipt string `protobuf:"bytes,3,opt,name=receipt,proto3" json:"receipt,omitempty"`
 	// The name under which this message overwrote another that no consumer had taken, or was
 	// itself dropped in favor of a newer one.
-	Replaced      string `protobuf:"bytes,4,opt,name=replaced,proto3" json:"replaced,omitempty"`
+	Replaced string `protobuf:"bytes,4,opt,name=replaced,proto3" json:"replaced,omitempty"`
+	// Parts and properties of the message that the destination does not get.
+	Dropped       []*Dropped `protobuf:"bytes,5,rep,name=dropped,proto3" json:"dropped,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Sent) Reset() {
 	*x = Sent{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[41]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3570,7 +3635,7 @@ func (x *Sent) String() string {
 func (*Sent) ProtoMessage() {}
 
 func (x *Sent) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[41]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3583,7 +3648,7 @@ func (x *Sent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sent.ProtoReflect.Descriptor instead.
 func (*Sent) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{41}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Sent) GetCall() uint64 {
@@ -3614,6 +3679,13 @@ func (x *Sent) GetReplaced() string {
 	return ""
 }
 
+func (x *Sent) GetDropped() []*Dropped {
+	if x != nil {
+		return x.Dropped
+	}
+	return nil
+}
+
 // Probe asks whether a message has already arrived at the port's destination.
 type Probe struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3626,7 +3698,7 @@ type Probe struct {
 
 func (x *Probe) Reset() {
 	*x = Probe{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[42]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3638,7 +3710,7 @@ func (x *Probe) String() string {
 func (*Probe) ProtoMessage() {}
 
 func (x *Probe) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[42]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3651,7 +3723,7 @@ func (x *Probe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probe.ProtoReflect.Descriptor instead.
 func (*Probe) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{42}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Probe) GetCall() uint64 {
@@ -3686,7 +3758,7 @@ type Probed struct {
 
 func (x *Probed) Reset() {
 	*x = Probed{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[43]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3698,7 +3770,7 @@ func (x *Probed) String() string {
 func (*Probed) ProtoMessage() {}
 
 func (x *Probed) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[43]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3711,7 +3783,7 @@ func (x *Probed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probed.ProtoReflect.Descriptor instead.
 func (*Probed) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{43}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Probed) GetCall() uint64 {
@@ -3748,7 +3820,7 @@ type EndpointState struct {
 
 func (x *EndpointState) Reset() {
 	*x = EndpointState{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[44]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3760,7 +3832,7 @@ func (x *EndpointState) String() string {
 func (*EndpointState) ProtoMessage() {}
 
 func (x *EndpointState) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[44]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3773,7 +3845,7 @@ func (x *EndpointState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndpointState.ProtoReflect.Descriptor instead.
 func (*EndpointState) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{44}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *EndpointState) GetEndpoint() string {
@@ -3813,7 +3885,7 @@ type Drain struct {
 
 func (x *Drain) Reset() {
 	*x = Drain{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[45]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3825,7 +3897,7 @@ func (x *Drain) String() string {
 func (*Drain) ProtoMessage() {}
 
 func (x *Drain) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[45]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3838,7 +3910,7 @@ func (x *Drain) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Drain.ProtoReflect.Descriptor instead.
 func (*Drain) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{45}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{46}
 }
 
 type Drained struct {
@@ -3849,7 +3921,7 @@ type Drained struct {
 
 func (x *Drained) Reset() {
 	*x = Drained{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[46]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3861,7 +3933,7 @@ func (x *Drained) String() string {
 func (*Drained) ProtoMessage() {}
 
 func (x *Drained) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[46]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3874,7 +3946,7 @@ func (x *Drained) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Drained.ProtoReflect.Descriptor instead.
 func (*Drained) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{46}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{47}
 }
 
 // Ping requests a Pong with the same number from the handler's main loop.
@@ -3887,7 +3959,7 @@ type Ping struct {
 
 func (x *Ping) Reset() {
 	*x = Ping{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[47]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3899,7 +3971,7 @@ func (x *Ping) String() string {
 func (*Ping) ProtoMessage() {}
 
 func (x *Ping) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[47]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3912,7 +3984,7 @@ func (x *Ping) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ping.ProtoReflect.Descriptor instead.
 func (*Ping) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{47}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Ping) GetNumber() uint64 {
@@ -3931,7 +4003,7 @@ type Pong struct {
 
 func (x *Pong) Reset() {
 	*x = Pong{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[48]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3943,7 +4015,7 @@ func (x *Pong) String() string {
 func (*Pong) ProtoMessage() {}
 
 func (x *Pong) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[48]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3956,7 +4028,7 @@ func (x *Pong) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pong.ProtoReflect.Descriptor instead.
 func (*Pong) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{48}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Pong) GetNumber() uint64 {
@@ -3982,7 +4054,7 @@ type Error struct {
 
 func (x *Error) Reset() {
 	*x = Error{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[49]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3994,7 +4066,7 @@ func (x *Error) String() string {
 func (*Error) ProtoMessage() {}
 
 func (x *Error) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[49]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4007,7 +4079,7 @@ func (x *Error) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Error.ProtoReflect.Descriptor instead.
 func (*Error) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{49}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Error) GetKind() Error_Kind {
@@ -4049,7 +4121,7 @@ type CheckResponse_Problem struct {
 
 func (x *CheckResponse_Problem) Reset() {
 	*x = CheckResponse_Problem{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[50]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4061,7 +4133,7 @@ func (x *CheckResponse_Problem) String() string {
 func (*CheckResponse_Problem) ProtoMessage() {}
 
 func (x *CheckResponse_Problem) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[50]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4105,7 +4177,7 @@ type Examination_Step struct {
 
 func (x *Examination_Step) Reset() {
 	*x = Examination_Step{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[51]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4117,7 +4189,7 @@ func (x *Examination_Step) String() string {
 func (*Examination_Step) ProtoMessage() {}
 
 func (x *Examination_Step) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[51]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4167,7 +4239,7 @@ type Examination_Item struct {
 
 func (x *Examination_Item) Reset() {
 	*x = Examination_Item{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[52]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4179,7 +4251,7 @@ func (x *Examination_Item) String() string {
 func (*Examination_Item) ProtoMessage() {}
 
 func (x *Examination_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[52]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4227,7 +4299,7 @@ type Examination_Rejected struct {
 
 func (x *Examination_Rejected) Reset() {
 	*x = Examination_Rejected{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[53]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4239,7 +4311,7 @@ func (x *Examination_Rejected) String() string {
 func (*Examination_Rejected) ProtoMessage() {}
 
 func (x *Examination_Rejected) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[53]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4293,7 +4365,7 @@ type LeftOut_Group struct {
 
 func (x *LeftOut_Group) Reset() {
 	*x = LeftOut_Group{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[55]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4305,7 +4377,7 @@ func (x *LeftOut_Group) String() string {
 func (*LeftOut_Group) ProtoMessage() {}
 
 func (x *LeftOut_Group) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[55]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4535,16 +4607,20 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\tspool_dir\x18\x03 \x01(\tR\bspoolDir\x12\x1d\n" +
 	"\n" +
 	"inline_max\x18\x04 \x01(\x03R\tinlineMax\x12\x1b\n" +
-	"\tmax_bytes\x18\x05 \x01(\x03R\bmaxBytes\"\xfd\x01\n" +
+	"\tmax_bytes\x18\x05 \x01(\x03R\bmaxBytes\"\xb5\x02\n" +
 	"\aContent\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12C\n" +
 	"\acontext\x18\x03 \x03(\v2).fairlead.adapter.v1.Content.ContextEntryR\acontext\x12/\n" +
 	"\x05parts\x18\x04 \x03(\v2\x19.fairlead.adapter.v1.PartR\x05parts\x12\x12\n" +
-	"\x04gone\x18\x05 \x01(\bR\x04gone\x1a:\n" +
+	"\x04gone\x18\x05 \x01(\bR\x04gone\x126\n" +
+	"\adropped\x18\x06 \x03(\v2\x1c.fairlead.adapter.v1.DroppedR\adropped\x1a:\n" +
 	"\fContextEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x85\x02\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"5\n" +
+	"\aDropped\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
+	"\x06reason\x18\x02 \x01(\tR\x06reason\"\x85\x02\n" +
 	"\aReading\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12C\n" +
@@ -4615,12 +4691,13 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\x04call\x18\x01 \x01(\x04R\x04call\x12\x1c\n" +
 	"\tavailable\x18\x02 \x01(\x03R\tavailable\x12\x16\n" +
 	"\x06sha256\x18\x03 \x01(\fR\x06sha256\x12\x16\n" +
-	"\x06broken\x18\x04 \x01(\tR\x06broken\"\x82\x01\n" +
+	"\x06broken\x18\x04 \x01(\tR\x06broken\"\xba\x01\n" +
 	"\x04Sent\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\x04R\x04call\x120\n" +
 	"\x05error\x18\x02 \x01(\v2\x1a.fairlead.adapter.v1.ErrorR\x05error\x12\x18\n" +
 	"\areceipt\x18\x03 \x01(\tR\areceipt\x12\x1a\n" +
-	"\breplaced\x18\x04 \x01(\tR\breplaced\"g\n" +
+	"\breplaced\x18\x04 \x01(\tR\breplaced\x126\n" +
+	"\adropped\x18\x05 \x03(\v2\x1c.fairlead.adapter.v1.DroppedR\adropped\"g\n" +
 	"\x05Probe\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\x04R\x04call\x12\x12\n" +
 	"\x04port\x18\x02 \x01(\tR\x04port\x126\n" +
@@ -4688,7 +4765,7 @@ func file_sdk_proto_adapter_proto_rawDescGZIP() []byte {
 }
 
 var file_sdk_proto_adapter_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_sdk_proto_adapter_proto_msgTypes = make([]protoimpl.MessageInfo, 59)
+var file_sdk_proto_adapter_proto_msgTypes = make([]protoimpl.MessageInfo, 60)
 var file_sdk_proto_adapter_proto_goTypes = []any{
 	(Verdict)(0),                  // 0: fairlead.adapter.v1.Verdict
 	(Arrival)(0),                  // 1: fairlead.adapter.v1.Arrival
@@ -4723,60 +4800,61 @@ var file_sdk_proto_adapter_proto_goTypes = []any{
 	(*Offer)(nil),                 // 30: fairlead.adapter.v1.Offer
 	(*Take)(nil),                  // 31: fairlead.adapter.v1.Take
 	(*Content)(nil),               // 32: fairlead.adapter.v1.Content
-	(*Reading)(nil),               // 33: fairlead.adapter.v1.Reading
-	(*Part)(nil),                  // 34: fairlead.adapter.v1.Part
-	(*ReadFailed)(nil),            // 35: fairlead.adapter.v1.ReadFailed
-	(*Settle)(nil),                // 36: fairlead.adapter.v1.Settle
-	(*Settled)(nil),               // 37: fairlead.adapter.v1.Settled
-	(*Message)(nil),               // 38: fairlead.adapter.v1.Message
-	(*Send)(nil),                  // 39: fairlead.adapter.v1.Send
-	(*Publish)(nil),               // 40: fairlead.adapter.v1.Publish
-	(*Abort)(nil),                 // 41: fairlead.adapter.v1.Abort
-	(*Release)(nil),               // 42: fairlead.adapter.v1.Release
-	(*Resolved)(nil),              // 43: fairlead.adapter.v1.Resolved
-	(*Growth)(nil),                // 44: fairlead.adapter.v1.Growth
-	(*Sent)(nil),                  // 45: fairlead.adapter.v1.Sent
-	(*Probe)(nil),                 // 46: fairlead.adapter.v1.Probe
-	(*Probed)(nil),                // 47: fairlead.adapter.v1.Probed
-	(*EndpointState)(nil),         // 48: fairlead.adapter.v1.EndpointState
-	(*Drain)(nil),                 // 49: fairlead.adapter.v1.Drain
-	(*Drained)(nil),               // 50: fairlead.adapter.v1.Drained
-	(*Ping)(nil),                  // 51: fairlead.adapter.v1.Ping
-	(*Pong)(nil),                  // 52: fairlead.adapter.v1.Pong
-	(*Error)(nil),                 // 53: fairlead.adapter.v1.Error
-	(*CheckResponse_Problem)(nil), // 54: fairlead.adapter.v1.CheckResponse.Problem
-	(*Examination_Step)(nil),      // 55: fairlead.adapter.v1.Examination.Step
-	(*Examination_Item)(nil),      // 56: fairlead.adapter.v1.Examination.Item
-	(*Examination_Rejected)(nil),  // 57: fairlead.adapter.v1.Examination.Rejected
-	nil,                           // 58: fairlead.adapter.v1.Item.ContextEntry
-	(*LeftOut_Group)(nil),         // 59: fairlead.adapter.v1.LeftOut.Group
-	nil,                           // 60: fairlead.adapter.v1.Content.ContextEntry
-	nil,                           // 61: fairlead.adapter.v1.Reading.ContextEntry
-	nil,                           // 62: fairlead.adapter.v1.Message.ContextEntry
+	(*Dropped)(nil),               // 33: fairlead.adapter.v1.Dropped
+	(*Reading)(nil),               // 34: fairlead.adapter.v1.Reading
+	(*Part)(nil),                  // 35: fairlead.adapter.v1.Part
+	(*ReadFailed)(nil),            // 36: fairlead.adapter.v1.ReadFailed
+	(*Settle)(nil),                // 37: fairlead.adapter.v1.Settle
+	(*Settled)(nil),               // 38: fairlead.adapter.v1.Settled
+	(*Message)(nil),               // 39: fairlead.adapter.v1.Message
+	(*Send)(nil),                  // 40: fairlead.adapter.v1.Send
+	(*Publish)(nil),               // 41: fairlead.adapter.v1.Publish
+	(*Abort)(nil),                 // 42: fairlead.adapter.v1.Abort
+	(*Release)(nil),               // 43: fairlead.adapter.v1.Release
+	(*Resolved)(nil),              // 44: fairlead.adapter.v1.Resolved
+	(*Growth)(nil),                // 45: fairlead.adapter.v1.Growth
+	(*Sent)(nil),                  // 46: fairlead.adapter.v1.Sent
+	(*Probe)(nil),                 // 47: fairlead.adapter.v1.Probe
+	(*Probed)(nil),                // 48: fairlead.adapter.v1.Probed
+	(*EndpointState)(nil),         // 49: fairlead.adapter.v1.EndpointState
+	(*Drain)(nil),                 // 50: fairlead.adapter.v1.Drain
+	(*Drained)(nil),               // 51: fairlead.adapter.v1.Drained
+	(*Ping)(nil),                  // 52: fairlead.adapter.v1.Ping
+	(*Pong)(nil),                  // 53: fairlead.adapter.v1.Pong
+	(*Error)(nil),                 // 54: fairlead.adapter.v1.Error
+	(*CheckResponse_Problem)(nil), // 55: fairlead.adapter.v1.CheckResponse.Problem
+	(*Examination_Step)(nil),      // 56: fairlead.adapter.v1.Examination.Step
+	(*Examination_Item)(nil),      // 57: fairlead.adapter.v1.Examination.Item
+	(*Examination_Rejected)(nil),  // 58: fairlead.adapter.v1.Examination.Rejected
+	nil,                           // 59: fairlead.adapter.v1.Item.ContextEntry
+	(*LeftOut_Group)(nil),         // 60: fairlead.adapter.v1.LeftOut.Group
+	nil,                           // 61: fairlead.adapter.v1.Content.ContextEntry
+	nil,                           // 62: fairlead.adapter.v1.Reading.ContextEntry
+	nil,                           // 63: fairlead.adapter.v1.Message.ContextEntry
 }
 var file_sdk_proto_adapter_proto_depIdxs = []int32{
 	6,  // 0: fairlead.adapter.v1.Description.receive:type_name -> fairlead.adapter.v1.Side
 	6,  // 1: fairlead.adapter.v1.Description.send:type_name -> fairlead.adapter.v1.Side
-	54, // 2: fairlead.adapter.v1.CheckResponse.problems:type_name -> fairlead.adapter.v1.CheckResponse.Problem
+	55, // 2: fairlead.adapter.v1.CheckResponse.problems:type_name -> fairlead.adapter.v1.CheckResponse.Problem
 	16, // 3: fairlead.adapter.v1.ExamineRequest.endpoint:type_name -> fairlead.adapter.v1.Endpoint
-	55, // 4: fairlead.adapter.v1.Examination.steps:type_name -> fairlead.adapter.v1.Examination.Step
-	56, // 5: fairlead.adapter.v1.Examination.items:type_name -> fairlead.adapter.v1.Examination.Item
-	57, // 6: fairlead.adapter.v1.Examination.rejected:type_name -> fairlead.adapter.v1.Examination.Rejected
+	56, // 4: fairlead.adapter.v1.Examination.steps:type_name -> fairlead.adapter.v1.Examination.Step
+	57, // 5: fairlead.adapter.v1.Examination.items:type_name -> fairlead.adapter.v1.Examination.Item
+	58, // 6: fairlead.adapter.v1.Examination.rejected:type_name -> fairlead.adapter.v1.Examination.Rejected
 	15, // 7: fairlead.adapter.v1.ToAdapter.configure:type_name -> fairlead.adapter.v1.Configure
 	22, // 8: fairlead.adapter.v1.ToAdapter.lease:type_name -> fairlead.adapter.v1.Lease
 	23, // 9: fairlead.adapter.v1.ToAdapter.poll:type_name -> fairlead.adapter.v1.Poll
 	31, // 10: fairlead.adapter.v1.ToAdapter.take:type_name -> fairlead.adapter.v1.Take
-	36, // 11: fairlead.adapter.v1.ToAdapter.settle:type_name -> fairlead.adapter.v1.Settle
-	39, // 12: fairlead.adapter.v1.ToAdapter.send:type_name -> fairlead.adapter.v1.Send
-	46, // 13: fairlead.adapter.v1.ToAdapter.probe:type_name -> fairlead.adapter.v1.Probe
-	49, // 14: fairlead.adapter.v1.ToAdapter.drain:type_name -> fairlead.adapter.v1.Drain
-	51, // 15: fairlead.adapter.v1.ToAdapter.ping:type_name -> fairlead.adapter.v1.Ping
+	37, // 11: fairlead.adapter.v1.ToAdapter.settle:type_name -> fairlead.adapter.v1.Settle
+	40, // 12: fairlead.adapter.v1.ToAdapter.send:type_name -> fairlead.adapter.v1.Send
+	47, // 13: fairlead.adapter.v1.ToAdapter.probe:type_name -> fairlead.adapter.v1.Probe
+	50, // 14: fairlead.adapter.v1.ToAdapter.drain:type_name -> fairlead.adapter.v1.Drain
+	52, // 15: fairlead.adapter.v1.ToAdapter.ping:type_name -> fairlead.adapter.v1.Ping
 	24, // 16: fairlead.adapter.v1.ToAdapter.pause:type_name -> fairlead.adapter.v1.Pause
 	25, // 17: fairlead.adapter.v1.ToAdapter.recall:type_name -> fairlead.adapter.v1.Recall
-	44, // 18: fairlead.adapter.v1.ToAdapter.growth:type_name -> fairlead.adapter.v1.Growth
-	40, // 19: fairlead.adapter.v1.ToAdapter.publish:type_name -> fairlead.adapter.v1.Publish
-	41, // 20: fairlead.adapter.v1.ToAdapter.abort:type_name -> fairlead.adapter.v1.Abort
-	42, // 21: fairlead.adapter.v1.ToAdapter.release:type_name -> fairlead.adapter.v1.Release
+	45, // 18: fairlead.adapter.v1.ToAdapter.growth:type_name -> fairlead.adapter.v1.Growth
+	41, // 19: fairlead.adapter.v1.ToAdapter.publish:type_name -> fairlead.adapter.v1.Publish
+	42, // 20: fairlead.adapter.v1.ToAdapter.abort:type_name -> fairlead.adapter.v1.Abort
+	43, // 21: fairlead.adapter.v1.ToAdapter.release:type_name -> fairlead.adapter.v1.Release
 	18, // 22: fairlead.adapter.v1.ToAdapter.open:type_name -> fairlead.adapter.v1.Open
 	20, // 23: fairlead.adapter.v1.ToAdapter.close:type_name -> fairlead.adapter.v1.Close
 	11, // 24: fairlead.adapter.v1.ToAdapterFrame.messages:type_name -> fairlead.adapter.v1.ToAdapter
@@ -4785,65 +4863,67 @@ var file_sdk_proto_adapter_proto_depIdxs = []int32{
 	28, // 27: fairlead.adapter.v1.FromAdapter.listing:type_name -> fairlead.adapter.v1.Listing
 	30, // 28: fairlead.adapter.v1.FromAdapter.offer:type_name -> fairlead.adapter.v1.Offer
 	32, // 29: fairlead.adapter.v1.FromAdapter.content:type_name -> fairlead.adapter.v1.Content
-	35, // 30: fairlead.adapter.v1.FromAdapter.read_failed:type_name -> fairlead.adapter.v1.ReadFailed
-	37, // 31: fairlead.adapter.v1.FromAdapter.settled:type_name -> fairlead.adapter.v1.Settled
-	45, // 32: fairlead.adapter.v1.FromAdapter.sent:type_name -> fairlead.adapter.v1.Sent
-	47, // 33: fairlead.adapter.v1.FromAdapter.probed:type_name -> fairlead.adapter.v1.Probed
-	48, // 34: fairlead.adapter.v1.FromAdapter.endpoint_state:type_name -> fairlead.adapter.v1.EndpointState
-	50, // 35: fairlead.adapter.v1.FromAdapter.drained:type_name -> fairlead.adapter.v1.Drained
-	52, // 36: fairlead.adapter.v1.FromAdapter.pong:type_name -> fairlead.adapter.v1.Pong
+	36, // 30: fairlead.adapter.v1.FromAdapter.read_failed:type_name -> fairlead.adapter.v1.ReadFailed
+	38, // 31: fairlead.adapter.v1.FromAdapter.settled:type_name -> fairlead.adapter.v1.Settled
+	46, // 32: fairlead.adapter.v1.FromAdapter.sent:type_name -> fairlead.adapter.v1.Sent
+	48, // 33: fairlead.adapter.v1.FromAdapter.probed:type_name -> fairlead.adapter.v1.Probed
+	49, // 34: fairlead.adapter.v1.FromAdapter.endpoint_state:type_name -> fairlead.adapter.v1.EndpointState
+	51, // 35: fairlead.adapter.v1.FromAdapter.drained:type_name -> fairlead.adapter.v1.Drained
+	53, // 36: fairlead.adapter.v1.FromAdapter.pong:type_name -> fairlead.adapter.v1.Pong
 	26, // 37: fairlead.adapter.v1.FromAdapter.recalled:type_name -> fairlead.adapter.v1.Recalled
-	33, // 38: fairlead.adapter.v1.FromAdapter.reading:type_name -> fairlead.adapter.v1.Reading
+	34, // 38: fairlead.adapter.v1.FromAdapter.reading:type_name -> fairlead.adapter.v1.Reading
 	29, // 39: fairlead.adapter.v1.FromAdapter.left_out:type_name -> fairlead.adapter.v1.LeftOut
-	43, // 40: fairlead.adapter.v1.FromAdapter.resolved:type_name -> fairlead.adapter.v1.Resolved
+	44, // 40: fairlead.adapter.v1.FromAdapter.resolved:type_name -> fairlead.adapter.v1.Resolved
 	19, // 41: fairlead.adapter.v1.FromAdapter.opened:type_name -> fairlead.adapter.v1.Opened
 	21, // 42: fairlead.adapter.v1.FromAdapter.closed:type_name -> fairlead.adapter.v1.Closed
 	16, // 43: fairlead.adapter.v1.Configure.endpoints:type_name -> fairlead.adapter.v1.Endpoint
-	48, // 44: fairlead.adapter.v1.Ready.rejected:type_name -> fairlead.adapter.v1.EndpointState
+	49, // 44: fairlead.adapter.v1.Ready.rejected:type_name -> fairlead.adapter.v1.EndpointState
 	16, // 45: fairlead.adapter.v1.Open.endpoint:type_name -> fairlead.adapter.v1.Endpoint
 	17, // 46: fairlead.adapter.v1.Opened.ready:type_name -> fairlead.adapter.v1.Ready
-	53, // 47: fairlead.adapter.v1.Recalled.error:type_name -> fairlead.adapter.v1.Error
-	58, // 48: fairlead.adapter.v1.Item.context:type_name -> fairlead.adapter.v1.Item.ContextEntry
+	54, // 47: fairlead.adapter.v1.Recalled.error:type_name -> fairlead.adapter.v1.Error
+	59, // 48: fairlead.adapter.v1.Item.context:type_name -> fairlead.adapter.v1.Item.ContextEntry
 	27, // 49: fairlead.adapter.v1.Listing.items:type_name -> fairlead.adapter.v1.Item
 	27, // 50: fairlead.adapter.v1.Listing.held_back:type_name -> fairlead.adapter.v1.Item
-	59, // 51: fairlead.adapter.v1.LeftOut.groups:type_name -> fairlead.adapter.v1.LeftOut.Group
+	60, // 51: fairlead.adapter.v1.LeftOut.groups:type_name -> fairlead.adapter.v1.LeftOut.Group
 	27, // 52: fairlead.adapter.v1.Offer.item:type_name -> fairlead.adapter.v1.Item
 	32, // 53: fairlead.adapter.v1.Offer.content:type_name -> fairlead.adapter.v1.Content
-	60, // 54: fairlead.adapter.v1.Content.context:type_name -> fairlead.adapter.v1.Content.ContextEntry
-	34, // 55: fairlead.adapter.v1.Content.parts:type_name -> fairlead.adapter.v1.Part
-	61, // 56: fairlead.adapter.v1.Reading.context:type_name -> fairlead.adapter.v1.Reading.ContextEntry
-	34, // 57: fairlead.adapter.v1.Reading.part:type_name -> fairlead.adapter.v1.Part
-	53, // 58: fairlead.adapter.v1.ReadFailed.error:type_name -> fairlead.adapter.v1.Error
-	0,  // 59: fairlead.adapter.v1.Settle.verdict:type_name -> fairlead.adapter.v1.Verdict
-	53, // 60: fairlead.adapter.v1.Settled.error:type_name -> fairlead.adapter.v1.Error
-	62, // 61: fairlead.adapter.v1.Message.context:type_name -> fairlead.adapter.v1.Message.ContextEntry
-	34, // 62: fairlead.adapter.v1.Message.parts:type_name -> fairlead.adapter.v1.Part
-	38, // 63: fairlead.adapter.v1.Send.message:type_name -> fairlead.adapter.v1.Message
-	38, // 64: fairlead.adapter.v1.Publish.message:type_name -> fairlead.adapter.v1.Message
-	1,  // 65: fairlead.adapter.v1.Resolved.arrival:type_name -> fairlead.adapter.v1.Arrival
-	53, // 66: fairlead.adapter.v1.Resolved.error:type_name -> fairlead.adapter.v1.Error
-	53, // 67: fairlead.adapter.v1.Sent.error:type_name -> fairlead.adapter.v1.Error
-	38, // 68: fairlead.adapter.v1.Probe.message:type_name -> fairlead.adapter.v1.Message
-	1,  // 69: fairlead.adapter.v1.Probed.arrival:type_name -> fairlead.adapter.v1.Arrival
-	53, // 70: fairlead.adapter.v1.Probed.error:type_name -> fairlead.adapter.v1.Error
-	2,  // 71: fairlead.adapter.v1.EndpointState.state:type_name -> fairlead.adapter.v1.EndpointState.State
-	53, // 72: fairlead.adapter.v1.EndpointState.error:type_name -> fairlead.adapter.v1.Error
-	3,  // 73: fairlead.adapter.v1.Error.kind:type_name -> fairlead.adapter.v1.Error.Kind
-	4,  // 74: fairlead.adapter.v1.Adapter.Describe:input_type -> fairlead.adapter.v1.DescribeRequest
-	7,  // 75: fairlead.adapter.v1.Adapter.Check:input_type -> fairlead.adapter.v1.CheckRequest
-	9,  // 76: fairlead.adapter.v1.Adapter.Examine:input_type -> fairlead.adapter.v1.ExamineRequest
-	11, // 77: fairlead.adapter.v1.Adapter.Run:input_type -> fairlead.adapter.v1.ToAdapter
-	12, // 78: fairlead.adapter.v1.Adapter.RunFramed:input_type -> fairlead.adapter.v1.ToAdapterFrame
-	5,  // 79: fairlead.adapter.v1.Adapter.Describe:output_type -> fairlead.adapter.v1.Description
-	8,  // 80: fairlead.adapter.v1.Adapter.Check:output_type -> fairlead.adapter.v1.CheckResponse
-	10, // 81: fairlead.adapter.v1.Adapter.Examine:output_type -> fairlead.adapter.v1.Examination
-	14, // 82: fairlead.adapter.v1.Adapter.Run:output_type -> fairlead.adapter.v1.FromAdapter
-	13, // 83: fairlead.adapter.v1.Adapter.RunFramed:output_type -> fairlead.adapter.v1.FromAdapterFrame
-	79, // [79:84] is the sub-list for method output_type
-	74, // [74:79] is the sub-list for method input_type
-	74, // [74:74] is the sub-list for extension type_name
-	74, // [74:74] is the sub-list for extension extendee
-	0,  // [0:74] is the sub-list for field type_name
+	61, // 54: fairlead.adapter.v1.Content.context:type_name -> fairlead.adapter.v1.Content.ContextEntry
+	35, // 55: fairlead.adapter.v1.Content.parts:type_name -> fairlead.adapter.v1.Part
+	33, // 56: fairlead.adapter.v1.Content.dropped:type_name -> fairlead.adapter.v1.Dropped
+	62, // 57: fairlead.adapter.v1.Reading.context:type_name -> fairlead.adapter.v1.Reading.ContextEntry
+	35, // 58: fairlead.adapter.v1.Reading.part:type_name -> fairlead.adapter.v1.Part
+	54, // 59: fairlead.adapter.v1.ReadFailed.error:type_name -> fairlead.adapter.v1.Error
+	0,  // 60: fairlead.adapter.v1.Settle.verdict:type_name -> fairlead.adapter.v1.Verdict
+	54, // 61: fairlead.adapter.v1.Settled.error:type_name -> fairlead.adapter.v1.Error
+	63, // 62: fairlead.adapter.v1.Message.context:type_name -> fairlead.adapter.v1.Message.ContextEntry
+	35, // 63: fairlead.adapter.v1.Message.parts:type_name -> fairlead.adapter.v1.Part
+	39, // 64: fairlead.adapter.v1.Send.message:type_name -> fairlead.adapter.v1.Message
+	39, // 65: fairlead.adapter.v1.Publish.message:type_name -> fairlead.adapter.v1.Message
+	1,  // 66: fairlead.adapter.v1.Resolved.arrival:type_name -> fairlead.adapter.v1.Arrival
+	54, // 67: fairlead.adapter.v1.Resolved.error:type_name -> fairlead.adapter.v1.Error
+	54, // 68: fairlead.adapter.v1.Sent.error:type_name -> fairlead.adapter.v1.Error
+	33, // 69: fairlead.adapter.v1.Sent.dropped:type_name -> fairlead.adapter.v1.Dropped
+	39, // 70: fairlead.adapter.v1.Probe.message:type_name -> fairlead.adapter.v1.Message
+	1,  // 71: fairlead.adapter.v1.Probed.arrival:type_name -> fairlead.adapter.v1.Arrival
+	54, // 72: fairlead.adapter.v1.Probed.error:type_name -> fairlead.adapter.v1.Error
+	2,  // 73: fairlead.adapter.v1.EndpointState.state:type_name -> fairlead.adapter.v1.EndpointState.State
+	54, // 74: fairlead.adapter.v1.EndpointState.error:type_name -> fairlead.adapter.v1.Error
+	3,  // 75: fairlead.adapter.v1.Error.kind:type_name -> fairlead.adapter.v1.Error.Kind
+	4,  // 76: fairlead.adapter.v1.Adapter.Describe:input_type -> fairlead.adapter.v1.DescribeRequest
+	7,  // 77: fairlead.adapter.v1.Adapter.Check:input_type -> fairlead.adapter.v1.CheckRequest
+	9,  // 78: fairlead.adapter.v1.Adapter.Examine:input_type -> fairlead.adapter.v1.ExamineRequest
+	11, // 79: fairlead.adapter.v1.Adapter.Run:input_type -> fairlead.adapter.v1.ToAdapter
+	12, // 80: fairlead.adapter.v1.Adapter.RunFramed:input_type -> fairlead.adapter.v1.ToAdapterFrame
+	5,  // 81: fairlead.adapter.v1.Adapter.Describe:output_type -> fairlead.adapter.v1.Description
+	8,  // 82: fairlead.adapter.v1.Adapter.Check:output_type -> fairlead.adapter.v1.CheckResponse
+	10, // 83: fairlead.adapter.v1.Adapter.Examine:output_type -> fairlead.adapter.v1.Examination
+	14, // 84: fairlead.adapter.v1.Adapter.Run:output_type -> fairlead.adapter.v1.FromAdapter
+	13, // 85: fairlead.adapter.v1.Adapter.RunFramed:output_type -> fairlead.adapter.v1.FromAdapterFrame
+	81, // [81:86] is the sub-list for method output_type
+	76, // [76:81] is the sub-list for method input_type
+	76, // [76:76] is the sub-list for extension type_name
+	76, // [76:76] is the sub-list for extension extendee
+	0,  // [0:76] is the sub-list for field type_name
 }
 
 func init() { file_sdk_proto_adapter_proto_init() }
@@ -4889,7 +4969,7 @@ func file_sdk_proto_adapter_proto_init() {
 		(*FromAdapter_Opened)(nil),
 		(*FromAdapter_Closed)(nil),
 	}
-	file_sdk_proto_adapter_proto_msgTypes[30].OneofWrappers = []any{
+	file_sdk_proto_adapter_proto_msgTypes[31].OneofWrappers = []any{
 		(*Part_Inline)(nil),
 		(*Part_Spooled)(nil),
 	}
@@ -4899,7 +4979,7 @@ func file_sdk_proto_adapter_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sdk_proto_adapter_proto_rawDesc), len(file_sdk_proto_adapter_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   59,
+			NumMessages:   60,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -1629,10 +1629,11 @@ type DeliverReply struct {
 	// With an error: the call was withdrawn, and had no effect.
 	Withdrawn bool `protobuf:"varint,4,opt,name=withdrawn,proto3" json:"withdrawn,omitempty"`
 	// See exchange.Reply.
-	Inferred      bool   `protobuf:"varint,5,opt,name=inferred,proto3" json:"inferred,omitempty"`
-	Receipt       string `protobuf:"bytes,6,opt,name=receipt,proto3" json:"receipt,omitempty"`
-	Replaced      string `protobuf:"bytes,7,opt,name=replaced,proto3" json:"replaced,omitempty"`
-	Destination   uint64 `protobuf:"fixed64,20,opt,name=destination,proto3" json:"destination,omitempty"`
+	Inferred      bool             `protobuf:"varint,5,opt,name=inferred,proto3" json:"inferred,omitempty"`
+	Receipt       string           `protobuf:"bytes,6,opt,name=receipt,proto3" json:"receipt,omitempty"`
+	Replaced      string           `protobuf:"bytes,7,opt,name=replaced,proto3" json:"replaced,omitempty"`
+	Dropped       []*proto.Dropped `protobuf:"bytes,8,rep,name=dropped,proto3" json:"dropped,omitempty"`
+	Destination   uint64           `protobuf:"fixed64,20,opt,name=destination,proto3" json:"destination,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1714,6 +1715,13 @@ func (x *DeliverReply) GetReplaced() string {
 		return x.Replaced
 	}
 	return ""
+}
+
+func (x *DeliverReply) GetDropped() []*proto.Dropped {
+	if x != nil {
+		return x.Dropped
+	}
+	return nil
 }
 
 func (x *DeliverReply) GetDestination() uint64 {
@@ -2116,7 +2124,7 @@ const file_runtime_transport_peerpb_peer_proto_rawDesc = "" +
 	"\x0fWithdrawRequest\x12\x12\n" +
 	"\x04port\x18\x01 \x01(\tR\x04port\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\"\x0f\n" +
-	"\rWithdrawReply\"\xac\x02\n" +
+	"\rWithdrawReply\"\xe4\x02\n" +
 	"\fDeliverReply\x120\n" +
 	"\x05error\x18\x01 \x01(\v2\x1a.fairlead.adapter.v1.ErrorR\x05error\x126\n" +
 	"\aarrival\x18\x02 \x01(\x0e2\x1c.fairlead.adapter.v1.ArrivalR\aarrival\x12 \n" +
@@ -2124,7 +2132,8 @@ const file_runtime_transport_peerpb_peer_proto_rawDesc = "" +
 	"\twithdrawn\x18\x04 \x01(\bR\twithdrawn\x12\x1a\n" +
 	"\binferred\x18\x05 \x01(\bR\binferred\x12\x18\n" +
 	"\areceipt\x18\x06 \x01(\tR\areceipt\x12\x1a\n" +
-	"\breplaced\x18\a \x01(\tR\breplaced\x12 \n" +
+	"\breplaced\x18\a \x01(\tR\breplaced\x126\n" +
+	"\adropped\x18\b \x03(\v2\x1c.fairlead.adapter.v1.DroppedR\adropped\x12 \n" +
 	"\vdestination\x18\x14 \x01(\x06R\vdestination\"\x0f\n" +
 	"\rStatusRequest\"!\n" +
 	"\vStatusReply\x12\x12\n" +
@@ -2196,7 +2205,8 @@ var file_runtime_transport_peerpb_peer_proto_goTypes = []any{
 	(*DeliverRequest_Chunk)(nil), // 31: fairlead.peer.v1.DeliverRequest.Chunk
 	(*proto.Error)(nil),          // 32: fairlead.adapter.v1.Error
 	(proto.Arrival)(0),           // 33: fairlead.adapter.v1.Arrival
-	(*proto.Message)(nil),        // 34: fairlead.adapter.v1.Message
+	(*proto.Dropped)(nil),        // 34: fairlead.adapter.v1.Dropped
+	(*proto.Message)(nil),        // 35: fairlead.adapter.v1.Message
 }
 var file_runtime_transport_peerpb_peer_proto_depIdxs = []int32{
 	12, // 0: fairlead.peer.v1.HistoryRequest.describe:type_name -> fairlead.peer.v1.MessageRef
@@ -2205,40 +2215,41 @@ var file_runtime_transport_peerpb_peer_proto_depIdxs = []int32{
 	31, // 3: fairlead.peer.v1.DeliverRequest.chunk:type_name -> fairlead.peer.v1.DeliverRequest.Chunk
 	32, // 4: fairlead.peer.v1.DeliverReply.error:type_name -> fairlead.adapter.v1.Error
 	33, // 5: fairlead.peer.v1.DeliverReply.arrival:type_name -> fairlead.adapter.v1.Arrival
-	34, // 6: fairlead.peer.v1.DeliverRequest.Head.message:type_name -> fairlead.adapter.v1.Message
-	18, // 7: fairlead.peer.v1.Peer.Renew:input_type -> fairlead.peer.v1.RenewRequest
-	20, // 8: fairlead.peer.v1.Peer.Propose:input_type -> fairlead.peer.v1.ProposeRequest
-	22, // 9: fairlead.peer.v1.Peer.Deliver:input_type -> fairlead.peer.v1.DeliverRequest
-	23, // 10: fairlead.peer.v1.Peer.Follows:input_type -> fairlead.peer.v1.FollowsRequest
-	25, // 11: fairlead.peer.v1.Peer.Withdraw:input_type -> fairlead.peer.v1.WithdrawRequest
-	28, // 12: fairlead.peer.v1.Peer.Status:input_type -> fairlead.peer.v1.StatusRequest
-	7,  // 13: fairlead.peer.v1.Peer.Died:input_type -> fairlead.peer.v1.DiedRequest
-	9,  // 14: fairlead.peer.v1.Peer.Poll:input_type -> fairlead.peer.v1.PollRequest
-	11, // 15: fairlead.peer.v1.Peer.History:input_type -> fairlead.peer.v1.HistoryRequest
-	14, // 16: fairlead.peer.v1.Peer.Content:input_type -> fairlead.peer.v1.ContentRequest
-	16, // 17: fairlead.peer.v1.Peer.Reach:input_type -> fairlead.peer.v1.ReachRequest
-	5,  // 18: fairlead.peer.v1.Peer.Applied:input_type -> fairlead.peer.v1.AppliedRequest
-	3,  // 19: fairlead.peer.v1.Messages.Suspend:input_type -> fairlead.peer.v1.SuspendRequest
-	1,  // 20: fairlead.peer.v1.Drills.Examine:input_type -> fairlead.peer.v1.ExamineRequest
-	19, // 21: fairlead.peer.v1.Peer.Renew:output_type -> fairlead.peer.v1.RenewReply
-	21, // 22: fairlead.peer.v1.Peer.Propose:output_type -> fairlead.peer.v1.ProposeReply
-	27, // 23: fairlead.peer.v1.Peer.Deliver:output_type -> fairlead.peer.v1.DeliverReply
-	24, // 24: fairlead.peer.v1.Peer.Follows:output_type -> fairlead.peer.v1.FollowsReply
-	26, // 25: fairlead.peer.v1.Peer.Withdraw:output_type -> fairlead.peer.v1.WithdrawReply
-	29, // 26: fairlead.peer.v1.Peer.Status:output_type -> fairlead.peer.v1.StatusReply
-	8,  // 27: fairlead.peer.v1.Peer.Died:output_type -> fairlead.peer.v1.DiedReply
-	10, // 28: fairlead.peer.v1.Peer.Poll:output_type -> fairlead.peer.v1.PollReply
-	13, // 29: fairlead.peer.v1.Peer.History:output_type -> fairlead.peer.v1.HistoryReply
-	15, // 30: fairlead.peer.v1.Peer.Content:output_type -> fairlead.peer.v1.ContentReply
-	17, // 31: fairlead.peer.v1.Peer.Reach:output_type -> fairlead.peer.v1.ReachReply
-	6,  // 32: fairlead.peer.v1.Peer.Applied:output_type -> fairlead.peer.v1.AppliedReply
-	4,  // 33: fairlead.peer.v1.Messages.Suspend:output_type -> fairlead.peer.v1.SuspendReply
-	2,  // 34: fairlead.peer.v1.Drills.Examine:output_type -> fairlead.peer.v1.ExamineReply
-	21, // [21:35] is the sub-list for method output_type
-	7,  // [7:21] is the sub-list for method input_type
-	7,  // [7:7] is the sub-list for extension type_name
-	7,  // [7:7] is the sub-list for extension extendee
-	0,  // [0:7] is the sub-list for field type_name
+	34, // 6: fairlead.peer.v1.DeliverReply.dropped:type_name -> fairlead.adapter.v1.Dropped
+	35, // 7: fairlead.peer.v1.DeliverRequest.Head.message:type_name -> fairlead.adapter.v1.Message
+	18, // 8: fairlead.peer.v1.Peer.Renew:input_type -> fairlead.peer.v1.RenewRequest
+	20, // 9: fairlead.peer.v1.Peer.Propose:input_type -> fairlead.peer.v1.ProposeRequest
+	22, // 10: fairlead.peer.v1.Peer.Deliver:input_type -> fairlead.peer.v1.DeliverRequest
+	23, // 11: fairlead.peer.v1.Peer.Follows:input_type -> fairlead.peer.v1.FollowsRequest
+	25, // 12: fairlead.peer.v1.Peer.Withdraw:input_type -> fairlead.peer.v1.WithdrawRequest
+	28, // 13: fairlead.peer.v1.Peer.Status:input_type -> fairlead.peer.v1.StatusRequest
+	7,  // 14: fairlead.peer.v1.Peer.Died:input_type -> fairlead.peer.v1.DiedRequest
+	9,  // 15: fairlead.peer.v1.Peer.Poll:input_type -> fairlead.peer.v1.PollRequest
+	11, // 16: fairlead.peer.v1.Peer.History:input_type -> fairlead.peer.v1.HistoryRequest
+	14, // 17: fairlead.peer.v1.Peer.Content:input_type -> fairlead.peer.v1.ContentRequest
+	16, // 18: fairlead.peer.v1.Peer.Reach:input_type -> fairlead.peer.v1.ReachRequest
+	5,  // 19: fairlead.peer.v1.Peer.Applied:input_type -> fairlead.peer.v1.AppliedRequest
+	3,  // 20: fairlead.peer.v1.Messages.Suspend:input_type -> fairlead.peer.v1.SuspendRequest
+	1,  // 21: fairlead.peer.v1.Drills.Examine:input_type -> fairlead.peer.v1.ExamineRequest
+	19, // 22: fairlead.peer.v1.Peer.Renew:output_type -> fairlead.peer.v1.RenewReply
+	21, // 23: fairlead.peer.v1.Peer.Propose:output_type -> fairlead.peer.v1.ProposeReply
+	27, // 24: fairlead.peer.v1.Peer.Deliver:output_type -> fairlead.peer.v1.DeliverReply
+	24, // 25: fairlead.peer.v1.Peer.Follows:output_type -> fairlead.peer.v1.FollowsReply
+	26, // 26: fairlead.peer.v1.Peer.Withdraw:output_type -> fairlead.peer.v1.WithdrawReply
+	29, // 27: fairlead.peer.v1.Peer.Status:output_type -> fairlead.peer.v1.StatusReply
+	8,  // 28: fairlead.peer.v1.Peer.Died:output_type -> fairlead.peer.v1.DiedReply
+	10, // 29: fairlead.peer.v1.Peer.Poll:output_type -> fairlead.peer.v1.PollReply
+	13, // 30: fairlead.peer.v1.Peer.History:output_type -> fairlead.peer.v1.HistoryReply
+	15, // 31: fairlead.peer.v1.Peer.Content:output_type -> fairlead.peer.v1.ContentReply
+	17, // 32: fairlead.peer.v1.Peer.Reach:output_type -> fairlead.peer.v1.ReachReply
+	6,  // 33: fairlead.peer.v1.Peer.Applied:output_type -> fairlead.peer.v1.AppliedReply
+	4,  // 34: fairlead.peer.v1.Messages.Suspend:output_type -> fairlead.peer.v1.SuspendReply
+	2,  // 35: fairlead.peer.v1.Drills.Examine:output_type -> fairlead.peer.v1.ExamineReply
+	22, // [22:36] is the sub-list for method output_type
+	8,  // [8:22] is the sub-list for method input_type
+	8,  // [8:8] is the sub-list for extension type_name
+	8,  // [8:8] is the sub-list for extension extendee
+	0,  // [0:8] is the sub-list for field type_name
 }
 
 func init() { file_runtime_transport_peerpb_peer_proto_init() }

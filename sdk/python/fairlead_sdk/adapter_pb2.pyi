@@ -76,7 +76,7 @@ class Configure(_message.Message):
     def __init__(self, host: _Optional[str] = ..., node: _Optional[str] = ..., endpoints: _Optional[_Iterable[_Union[Endpoint, _Mapping]]] = ..., cluster: _Optional[str] = ..., epoch: _Optional[int] = ...) -> None: ...
 
 class Content(_message.Message):
-    __slots__ = ["context", "gone", "key", "location", "parts"]
+    __slots__ = ["context", "dropped", "gone", "key", "location", "parts"]
     class ContextEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -85,16 +85,18 @@ class Content(_message.Message):
         value: str
         def __init__(self, key: _Optional[str] = ..., value: _Optional[str] = ...) -> None: ...
     CONTEXT_FIELD_NUMBER: _ClassVar[int]
+    DROPPED_FIELD_NUMBER: _ClassVar[int]
     GONE_FIELD_NUMBER: _ClassVar[int]
     KEY_FIELD_NUMBER: _ClassVar[int]
     LOCATION_FIELD_NUMBER: _ClassVar[int]
     PARTS_FIELD_NUMBER: _ClassVar[int]
     context: _containers.ScalarMap[str, str]
+    dropped: _containers.RepeatedCompositeFieldContainer[Dropped]
     gone: bool
     key: str
     location: str
     parts: _containers.RepeatedCompositeFieldContainer[Part]
-    def __init__(self, location: _Optional[str] = ..., key: _Optional[str] = ..., context: _Optional[_Mapping[str, str]] = ..., parts: _Optional[_Iterable[_Union[Part, _Mapping]]] = ..., gone: bool = ...) -> None: ...
+    def __init__(self, location: _Optional[str] = ..., key: _Optional[str] = ..., context: _Optional[_Mapping[str, str]] = ..., parts: _Optional[_Iterable[_Union[Part, _Mapping]]] = ..., gone: bool = ..., dropped: _Optional[_Iterable[_Union[Dropped, _Mapping]]] = ...) -> None: ...
 
 class DescribeRequest(_message.Message):
     __slots__ = []
@@ -121,6 +123,14 @@ class Drain(_message.Message):
 class Drained(_message.Message):
     __slots__ = []
     def __init__(self) -> None: ...
+
+class Dropped(_message.Message):
+    __slots__ = ["name", "reason"]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    REASON_FIELD_NUMBER: _ClassVar[int]
+    name: str
+    reason: str
+    def __init__(self, name: _Optional[str] = ..., reason: _Optional[str] = ...) -> None: ...
 
 class Endpoint(_message.Message):
     __slots__ = ["former_names", "max_in_flight", "name", "offer_inline_max", "ordered", "paused", "poll_every_ms", "properties", "receive"]
@@ -575,16 +585,18 @@ class Send(_message.Message):
     def __init__(self, call: _Optional[int] = ..., port: _Optional[str] = ..., message: _Optional[_Union[Message, _Mapping]] = ..., stage: bool = ...) -> None: ...
 
 class Sent(_message.Message):
-    __slots__ = ["call", "error", "receipt", "replaced"]
+    __slots__ = ["call", "dropped", "error", "receipt", "replaced"]
     CALL_FIELD_NUMBER: _ClassVar[int]
+    DROPPED_FIELD_NUMBER: _ClassVar[int]
     ERROR_FIELD_NUMBER: _ClassVar[int]
     RECEIPT_FIELD_NUMBER: _ClassVar[int]
     REPLACED_FIELD_NUMBER: _ClassVar[int]
     call: int
+    dropped: _containers.RepeatedCompositeFieldContainer[Dropped]
     error: Error
     receipt: str
     replaced: str
-    def __init__(self, call: _Optional[int] = ..., error: _Optional[_Union[Error, _Mapping]] = ..., receipt: _Optional[str] = ..., replaced: _Optional[str] = ...) -> None: ...
+    def __init__(self, call: _Optional[int] = ..., error: _Optional[_Union[Error, _Mapping]] = ..., receipt: _Optional[str] = ..., replaced: _Optional[str] = ..., dropped: _Optional[_Iterable[_Union[Dropped, _Mapping]]] = ...) -> None: ...
 
 class Settle(_message.Message):
     __slots__ = ["key", "location", "reason", "verdict"]
