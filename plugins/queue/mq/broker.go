@@ -8,6 +8,8 @@ package mq
 import (
 	"context"
 	"time"
+
+	"github.com/fairlead-io/fairlead/sdk"
 )
 
 // Broker is implemented by each driver. A context applies only to the call, not to the lifetime
@@ -106,8 +108,19 @@ type Message struct {
 	// GroupID, GroupSequence and ReplyToGroupID are the AMQP 1.0 session fields.
 	GroupID, ReplyToGroupID string
 	GroupSequence           *uint32
-	// Headers holds values in the protocol's native types.
-	Headers map[string]any
+	// ContentEncoding, Type, Subject, To, AppID and UserID are the AMQP properties of the same names.
+	ContentEncoding, Type, Subject, To, AppID, UserID string
+	// Timestamp is the sender's creation time, and ExpiresAt an absolute expiry. Both may be zero.
+	Timestamp, ExpiresAt time.Time
+	// IDType and CorrelationType are the [TypeOf] of IDs that are not strings.
+	IDType, CorrelationType string
+	// SourceID is the ID that an outgoing message had at the broker it came from, or nil.
+	SourceID any
+	// Headers and Annotations hold broker-neutral values; see values.go. Only AMQP 1.0 has
+	// annotations.
+	Headers, Annotations map[string]any
+	// BodyKind is the form of Body.
+	BodyKind BodyKind
 	// Properties are context properties that the driver sets.
 	Properties map[string]string
 	Body       []byte
@@ -123,4 +136,10 @@ type Message struct {
 	Held context.Context
 	// Raw is private to the driver.
 	Raw any
+
+	// origin and include are the arguments of encode, for an outgoing message.
+	origin  *sdk.Message
+	include func(name string) bool
+	// dropped is the result of Drop, for a received message.
+	dropped []sdk.Dropped
 }

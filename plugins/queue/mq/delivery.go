@@ -64,6 +64,7 @@ func (s *Source) key(m *Message) (key string, anonymous bool) {
 func itemOf(key string, m *Message) sdk.Item {
 	item := sdk.Item{Key: key, Context: decode(m), Size: int64(len(m.Body)), SizeIs: sdk.Exact}
 	maps.Copy(item.Context, m.Properties)
+	item.Dropped = m.dropped
 	if m.Unfit != nil {
 		item.Size, item.SizeIs = -1, sdk.Estimated
 	}
@@ -176,6 +177,9 @@ func deadLetter(key string, m *Message, reason string) *Message {
 	}
 	if m.TimeToLive > 0 {
 		dead.Headers[headerDeadTTL] = m.TimeToLive.String()
+	}
+	if !m.ExpiresAt.IsZero() {
+		dead.Headers[headerProperty+"expires_at"], dead.ExpiresAt = Text(m.ExpiresAt), time.Time{}
 	}
 	return &dead
 }

@@ -2,16 +2,10 @@ package mq
 
 import (
 	"cmp"
-	"encoding/base64"
-	"encoding/json"
 	"fmt"
 	"maps"
-	"reflect"
 	"slices"
-	"strconv"
 	"strings"
-	"time"
-	"unicode/utf8"
 
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -21,7 +15,8 @@ const (
 	headerOwn         = "Fairlead-" // common prefix
 	headerRedelivered = "Fairlead-Redelivered"
 	headerPartName    = "Fairlead-Part-Name"
-	headerContext     = "Fairlead-Context-" // followed by the property's name
+	headerContext     = "Fairlead-Context-"  // followed by the property's name
+	headerProperty    = "Fairlead-Property-" // followed by the name of a standard property
 
 	// Dead-letter headers, used to restore the original message.
 	headerDead     = "Fairlead-Dead-Letter-"
@@ -32,61 +27,37 @@ const (
 	headerDeadTTL  = headerDead + "Time-To-Live"
 )
 
-// Context properties that map to message properties in both directions.
+// Context properties of a queue message. The standard properties are listed in fields.
 const (
-	propMessageID   = "queue.message_id"
-	propDestination = "queue.destination"
-	propCorrelation = "queue.correlation_id"
-	propReplyTo     = "queue.reply_to"
-	propPriority    = "queue.priority"
-	propTimeToLive  = "queue.time_to_live"
-	propGroup       = "queue.group_id"
-	propSequence    = "queue.group_sequence"
-	propReplyGroup  = "queue.reply_to_group_id"
-	propHeader      = "queue.header." // followed by the header's name
+	propPrefix        = "queue."
+	propMessageID     = "queue.message_id"
+	propMessageIDType = "queue.message_id_type"
+	propDestination   = "queue.destination"
+
+	// These prefixes are followed by a name. A type property holds the value's [TypeOf].
+	propHeader         = "queue.header."
+	propHeaderType     = "queue.header_type."
+	propAnnotation     = "queue.annotation."
+	propAnnotationType = "queue.annotation_type."
 )
 
 // encode returns the outgoing message without its body. include selects the context properties
 // to send as headers.
 func encode(m *sdk.Message, include func(name string) bool) (*Message, error) {
-	out := &Message{
-		ID: m.ID, ContentType: m.Body().ContentType, Headers: map[string]any{},
-		CorrelationID: m.Context[propCorrelation], ReplyTo: m.Context[propReplyTo],
-		GroupID: m.Context[propGroup], ReplyToGroupID: m.Context[propReplyGroup],
+	out := &Message{ID: m.ID, ContentType: m.Body().ContentType, Headers: map[string]any{}, origin: m, include: include}
+	if id := m.Context[propMessageID]; id != "" {
+		out.SourceID = Typed(id, m.Context[propMessageIDType])
 	}
-	if v := m.Context[propSequence]; v != "" {
-		n, err := strconv.ParseUint(v, 10, 32)
-		if err != nil {
-			return nil, fmt.Errorf("%s is %q; it must be a non-negative integer", propSequence, v)
+	for _, f := range fields {
+		if text := m.Context[propPrefix+f.name]; text != "" {
+			if err := f.set(out, text); err != nil {
+				return nil, fmt.Errorf("%s%s is %q; it must be %w", propPrefix, f.name, text, err)
+			}
 		}
-		sequence := uint32(n)
-		out.GroupSequence = &sequence
 	}
-	if v := m.Context[propPriority]; v != "" {
-		n, err := strconv.ParseUint(v, 10, 8)
-		if err != nil {
-			return nil, fmt.Errorf("%s is %q; it must be between 0 and 255", propPriority, v)
-		}
-		priority := uint8(n)
-		out.Priority = &priority
-	}
-	if v := m.Context[propTimeToLive]; v != "" {
-		d, err := time.ParseDuration(v)
-		if err != nil || d < time.Millisecond {
-			return nil, fmt.Errorf("%s is %q; it must be a duration such as 30s", propTimeToLive, v)
-		}
-		out.TimeToLive = d
-	}
-	for name, value := range m.Context {
-		if !include(name) {
-			continue
-		}
-		header, native := strings.CutPrefix(name, propHeader)
-		switch {
-		case native && !strings.HasPrefix(header, headerOwn) && !isBrokerHeader(header):
-			out.Headers[header] = value
-		case !strings.HasPrefix(name, "queue.") && !strings.HasPrefix(name, "fairlead."):
-			out.Headers[headerContext+name] = value
+	for name := range m.Context {
+		if include(name) {
+			out.addProperty(name, m.Context)
 		}
 	}
 	if m.Redelivered {
@@ -96,6 +67,32 @@ func encode(m *sdk.Message, include func(name string) bool) (*Message, error) {
 		out.Headers[headerPartName] = name
 	}
 	return out, nil
+}
+
+// addProperty adds a context property to an outgoing message as a header or an annotation.
+func (m *Message) addProperty(name string, context map[string]string) {
+	header, isHeader := strings.CutPrefix(name, propHeader)
+	annotation, isAnnotation := strings.CutPrefix(name, propAnnotation)
+	switch {
+	case isHeader && (strings.HasPrefix(header, headerOwn) || countsDeliveries(header)):
+		// These describe the previous hop, not the message.
+	case isHeader && isBrokerHeader(header):
+		m.Drop("header "+header, "a forwarded message does not inherit RabbitMQ's dead-letter history")
+	case isHeader:
+		m.Headers[header] = Typed(context[name], context[propHeaderType+header])
+	case isAnnotation:
+		if m.Annotations == nil {
+			m.Annotations = map[string]any{}
+		}
+		m.Annotations[annotation] = Typed(context[name], context[propAnnotationType+annotation])
+	case !isReserved(name):
+		m.Headers[headerContext+name] = context[name]
+	}
+}
+
+// isReserved reports whether a context property is never sent as a Fairlead-Context- header.
+func isReserved(property string) bool {
+	return strings.HasPrefix(property, propPrefix) || strings.HasPrefix(property, "fairlead.")
 }
 
 // isBrokerHeader reports whether RabbitMQ uses the header to count deliveries or to record
@@ -110,69 +107,73 @@ func countsDeliveries(header string) bool {
 	return header == "x-delivery-count" || header == "x-acquired-count"
 }
 
-// decode returns the context of a received message. Fairlead-Context- headers are restored to
-// their original properties, and all others become queue.header.NAME. Headers cannot set the
-// reserved fairlead.* and queue.* properties.
+// decode returns the context of a received message. Fairlead-Context- and Fairlead-Property-
+// headers are restored to their original properties, and all others become queue.header.NAME.
+// Fairlead-Context- headers cannot set the reserved fairlead.* and queue.* properties.
 func decode(m *Message) map[string]string {
 	context := map[string]string{}
 	for _, name := range slices.Sorted(maps.Keys(m.Headers)) {
-		value := Text(m.Headers[name])
+		value := m.Headers[name]
 		property, ours := strings.CutPrefix(name, headerContext)
-		if !ours {
-			context[propHeader+validUTF8(name)] = value
-		} else if !strings.HasPrefix(property, "fairlead.") && !strings.HasPrefix(property, "queue.") {
-			context[validUTF8(property)] = value
+		switch {
+		case ours && isReserved(property):
+		case ours:
+			context[validUTF8(property)] = Text(value)
+		case !restoreField(context, name, value):
+			m.putTyped(context, propHeader, propHeaderType, name, value)
 		}
 	}
+	for name, value := range m.Annotations {
+		m.putTyped(context, propAnnotation, propAnnotationType, name, value)
+	}
 	for name, value := range map[string]string{
-		propMessageID: cmp.Or(m.ID, m.Place), propDestination: m.Destination, propCorrelation: m.CorrelationID, propReplyTo: m.ReplyTo,
-		propGroup: m.GroupID, propReplyGroup: m.ReplyToGroupID,
+		propMessageID: cmp.Or(m.ID, m.Place), propMessageIDType: m.IDType, propDestination: m.Destination,
 	} {
 		if value != "" {
 			context[name] = validUTF8(value)
 		}
 	}
-	if m.Priority != nil {
-		context[propPriority] = strconv.Itoa(int(*m.Priority))
-	}
-	if m.GroupSequence != nil {
-		context[propSequence] = strconv.FormatUint(uint64(*m.GroupSequence), 10)
-	}
-	if m.TimeToLive > 0 {
-		context[propTimeToLive] = m.TimeToLive.String()
+	for _, f := range fields {
+		if text := f.get(m); text != "" {
+			context[propPrefix+f.name] = text
+		}
 	}
 	return context
 }
 
-// Text formats a header value as a string.
-func Text(value any) string {
-	switch v := value.(type) {
-	case nil:
-		return ""
-	case string:
-		return validUTF8(v)
-	case []byte:
-		if utf8.Valid(v) {
-			return string(v)
-		}
-		return base64.StdEncoding.EncodeToString(v)
-	case time.Time:
-		return v.UTC().Format(time.RFC3339Nano)
+// restoreField sets a standard property from its Fairlead-Property- header. It returns false for
+// any other header, and for an invalid value.
+func restoreField(context map[string]string, header string, value any) bool {
+	name, ok := strings.CutPrefix(header, headerProperty)
+	if !ok {
+		return false
 	}
-	switch reflect.ValueOf(value).Kind() {
-	case reflect.Map, reflect.Slice: // such as x-death
-		if text, err := json.Marshal(value); err == nil {
-			return string(text)
-		}
+	i := slices.IndexFunc(fields, func(f field) bool { return f.name == name })
+	if i < 0 || fields[i].set(&Message{}, Text(value)) != nil {
+		return false
 	}
-	return validUTF8(fmt.Sprint(value))
+	context[propPrefix+name] = Text(value)
+	return true
 }
 
-func validUTF8(s string) string { return strings.ToValidUTF8(s, "\uFFFD") }
+// putTyped adds a value's text and, unless it is a string, its type to the context.
+func (m *Message) putTyped(context map[string]string, prefix, typePrefix, name string, value any) {
+	name = validUTF8(name)
+	context[prefix+name] = Text(value)
+	if isBrokerHeader(name) { // never forwarded
+		return
+	}
+	if description, ok := TypeOf(value); !ok {
+		m.Drop("type of "+prefix+name, "the value is nested too deeply or has an unsupported type, so only its text is kept")
+	} else if description != "" {
+		context[typePrefix+name] = description
+	}
+}
 
 // HeaderBytes estimates the encoded size of the message's headers.
 func (m *Message) HeaderBytes() int {
-	n := len(m.ID) + len(m.CorrelationID) + len(m.ReplyTo) + len(m.ContentType)
+	n := len(m.ID) + len(m.CorrelationID) + len(m.ReplyTo) + len(m.ContentType) +
+		len(m.ContentEncoding) + len(m.Type) + len(m.Subject) + len(m.To) + len(m.AppID) + len(m.UserID)
 	for name, value := range m.Headers {
 		n += len(name) + 16
 		switch v := value.(type) {
