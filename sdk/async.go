@@ -94,7 +94,7 @@ func (r *pushRun) start(item Delivery, done func(Verdict, error)) (started bool)
 	if item.Body == nil || item.Acknowledge == nil || item.Settle == nil || item.Item.Key == "" || !l.fitsInline(item.Body.Size) {
 		return false
 	}
-	if l.ordered || r.accepting.Err() != nil || r.begin() != nil {
+	if l.ordered || item.FormerKey != "" || r.accepting.Err() != nil || r.begin() != nil {
 		return false
 	}
 	if !l.slots.TryAcquire(1) {

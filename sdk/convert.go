@@ -164,6 +164,8 @@ func sdkVerdict(v adapterpb.Verdict) Verdict {
 		return Suspended
 	case adapterpb.Verdict_VERDICT_RETRY:
 		return Retry
+	case adapterpb.Verdict_VERDICT_FORMER_KEY:
+		return UseFormerKey
 	default:
 		return 0
 	}

@@ -399,6 +399,9 @@ func (l *pushed) deliverOne(ctx, accepting context.Context, item Delivery) (Verd
 	}()
 
 	offer := &adapterpb.Offer{Location: l.name, Item: wireItem(key, item.Item)}
+	if item.FormerKey != "" {
+		offer.FormerKey, offer.Fresh = wireKey(item.FormerKey), item.Fresh
+	}
 	if l.fitsInline(item.Item.Size) {
 		offer.Content = l.readInline(ctx, key, d)
 	}

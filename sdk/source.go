@@ -204,6 +204,13 @@ type Delivery struct {
 	// the SDK calls Settle.
 	Body        *MessagePart
 	Acknowledge func(done func(error)) (started bool)
+
+	// FormerKey is the key that earlier versions of the adapter gave the item, if it differs. It
+	// keeps an item that is in flight during an upgrade from being duplicated; see [UseFormerKey].
+	FormerKey string
+	// Fresh means that the source has never handed out this item before, so any delivery state
+	// under FormerKey belongs to another item.
+	Fresh bool
 }
 
 // reasonKey is the context key of the reason for a verdict.
@@ -225,4 +232,7 @@ const (
 	Suspended
 	// Retry means that the message cannot be delivered now: return it to the broker for redelivery.
 	Retry
+	// UseFormerKey means that the item is known by its [Delivery].FormerKey: keep it, and deliver it
+	// again with that as its Key and no FormerKey. Other deliveries never get this verdict.
+	UseFormerKey
 )

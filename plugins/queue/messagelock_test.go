@@ -13,7 +13,7 @@ import (
 
 // lockedQueue starts a Service Bus-style queue without sessions, holding n messages with
 // one-second locks.
-func lockedQueue(t *testing.T, n int) (*sessionBroker, *adaptertest.Handler) {
+func lockedQueue(t *testing.T, n int) (*sessionBroker, *amqpLocation) {
 	t.Helper()
 	b := newSessionBroker(t)
 	b.plain = true
@@ -25,7 +25,7 @@ func lockedQueue(t *testing.T, n int) (*sessionBroker, *adaptertest.Handler) {
 			Data:        [][]byte{[]byte("x")},
 		})
 	}
-	return b, adaptertest.Start(t, adapter(), adaptertest.Endpoint{Name: "in", Receive: true, Properties: b.properties(map[string]any{
+	return b, startAMQPLocation(t, adaptertest.Endpoint{Name: "in", Receive: true, Properties: b.properties(map[string]any{
 		"allow_loss": true, "retry_delay": "50ms",
 	})})
 }

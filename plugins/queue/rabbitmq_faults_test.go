@@ -38,7 +38,7 @@ func (r *rabbit) sender(t testing.TB, scheme string, more map[string]any) sdk.Si
 }
 
 // location starts a handler with a location that connects directly to the broker.
-func (r *rabbit) location(t testing.TB, scheme string, more map[string]any) *adaptertest.Handler {
+func (r *rabbit) location(t testing.TB, scheme string, more map[string]any) *amqpLocation {
 	t.Helper()
 	properties := map[string]any{
 		"broker": scheme + "://" + r.s.Address(0), "user": "tester", "password": "secret", "timeout": "5s", "retry_delay": "50ms",
@@ -46,7 +46,7 @@ func (r *rabbit) location(t testing.TB, scheme string, more map[string]any) *ada
 	for name, value := range more {
 		properties[name] = value
 	}
-	h := adaptertest.Start(t, adapter(), adaptertest.Endpoint{Name: "in", Receive: true, Properties: properties})
+	h := startAMQPLocation(t, adaptertest.Endpoint{Name: "in", Receive: true, Properties: properties})
 	h.SetTimeout(time.Minute) // the broker restarts in some tests
 	return h
 }
@@ -170,7 +170,7 @@ func (r *rabbit) deadLettersWithReason(t *testing.T, scheme string) {
 	queue, dead := r.queue(t, nil), r.queue(t, nil)
 	r.putAs(t, scheme, queue, "m-1", "n", "5", []byte("x"))
 	h := r.location(t, scheme, map[string]any{"queue": queue, "dead_letter_queue": dead})
-	h.WaitItem("in", "id:m-1")
+	key := h.WaitItem("in", "id:m-1").Key
 	if err := h.Suspend("in", "id:m-1", "no route matches it"); err != nil {
 		t.Fatal(err)
 	}
@@ -179,7 +179,7 @@ func (r *rabbit) deadLettersWithReason(t *testing.T, scheme string) {
 		t.Fatalf("%d dead letters, want 1", len(all))
 	}
 	for name, want := range map[string]any{
-		"Fairlead-Dead-Letter-Reason": "no route matches it", "Fairlead-Dead-Letter-Key": "id:m-1",
+		"Fairlead-Dead-Letter-Reason": "no route matches it", "Fairlead-Dead-Letter-Key": key,
 		"Fairlead-Dead-Letter-Message-Id": "m-1", "n": "5",
 	} {
 		if !r.isNative(scheme) { // the broker exposes them as one encoded blob

@@ -17,8 +17,8 @@ import (
 // hasOneActiveConsumer uses a quorum queue with single active consumer. The second location
 // continues where the first stopped.
 func (r *rabbit) hasOneActiveConsumer(t *testing.T) {
-	ordered := func(queue string) *adaptertest.Handler {
-		return adaptertest.Start(t, adapter(), adaptertest.Endpoint{Name: "in", Receive: true, Ordered: true, Properties: map[string]any{
+	ordered := func(queue string) *amqpLocation {
+		return startAMQPLocation(t, adaptertest.Endpoint{Name: "in", Receive: true, Ordered: true, Properties: map[string]any{
 			"broker": "amqp://" + r.s.Address(0), "user": "tester", "password": "secret", "queue": queue, "dead_letter_queue": r.queue(t, nil),
 		}})
 	}
@@ -94,9 +94,10 @@ func (r *rabbit) keepsDeadLettersThroughSearches(t *testing.T, scheme string) {
 	queue, dead := r.queue(t, nil), r.queue(t, amqp.Table{"x-queue-type": "quorum", "x-delivery-limit": limit})
 	at := map[string]any{"queue": queue, "dead_letter_queue": dead}
 	h := r.location(t, scheme, at)
+	keys := map[string]string{}
 	for _, id := range []string{"passed", "wanted"} {
 		r.putAs(t, scheme, queue, id, "n", "1", []byte(id))
-		h.WaitItem("in", "id:"+id)
+		keys[id] = h.WaitItem("in", "id:"+id).Key
 		if err := h.Suspend("in", "id:"+id, "no route matches it"); err != nil {
 			t.Fatal(err)
 		}
@@ -106,7 +107,7 @@ func (r *rabbit) keepsDeadLettersThroughSearches(t *testing.T, scheme string) {
 		r.noConsumer(t, dead)
 		h = r.location(t, scheme, at)
 		h.WaitWorking("in")
-		if err := h.Recall("in", "id:"+id); err != nil {
+		if err := h.Recall("in", keys[id]); err != nil {
 			t.Fatal(err)
 		}
 		item := h.WaitItem("in", "id:"+id)

@@ -34,7 +34,7 @@ type steps struct {
 	// One queue per step, and the dead-letter queue.
 	before, held, answered, sent, dead string
 
-	holding, answering *adaptertest.Handler
+	holding, answering *amqpLocation
 	sending            *stream
 	answers            sync.WaitGroup
 	mu                 sync.Mutex
@@ -71,8 +71,8 @@ func (s *steps) properties(more map[string]any) map[string]any {
 	return s.r.properties(s.p, s.scheme, all)
 }
 
-func (s *steps) location(t *testing.T, queue string) *adaptertest.Handler {
-	h := adaptertest.Start(t, adapter(), adaptertest.Endpoint{Name: "in", Receive: true, MaxInFlight: perStep, Properties: s.properties(map[string]any{
+func (s *steps) location(t *testing.T, queue string) *amqpLocation {
+	h := startAMQPLocation(t, adaptertest.Endpoint{Name: "in", Receive: true, MaxInFlight: perStep, Properties: s.properties(map[string]any{
 		"queue": queue, "dead_letter_queue": s.dead, "retry_delay": "50ms",
 	})})
 	h.SetTimeout(waitTimeout * 3) // the broker restarts in some tests
@@ -94,8 +94,8 @@ func (s *steps) answer() {
 }
 
 // finish settles and sends the remaining messages after the fault, and checks the queues.
-func (s *steps) finish(t *testing.T, late *adaptertest.Handler, forgets bool) {
-	for queue, h := range map[string]*adaptertest.Handler{s.before: late, s.held: s.holding} {
+func (s *steps) finish(t *testing.T, late *amqpLocation, forgets bool) {
+	for queue, h := range map[string]*amqpLocation{s.before: late, s.held: s.holding} {
 		for i := range perStep {
 			key := fmt.Sprint("id:", i)
 			h.WaitItem("in", key)
@@ -137,7 +137,7 @@ func (r *rabbit) inject(t *testing.T, what fault) {
 		s.answer()
 	}
 	what.begin(all)
-	late := make([]*adaptertest.Handler, len(all))
+	late := make([]*amqpLocation, len(all))
 	for i, s := range all {
 		if what.doubts || r.isNative(s.scheme) { // the 3.10 plugin does not block publishers
 			s.sending.awaitRefusal()

@@ -20,9 +20,9 @@ func (b *sessionBroker) properties(more map[string]any) map[string]any {
 	return all
 }
 
-func (b *sessionBroker) location(t *testing.T, sessions int) *adaptertest.Handler {
+func (b *sessionBroker) location(t *testing.T, sessions int) *amqpLocation {
 	t.Helper()
-	return adaptertest.Start(t, adapter(), adaptertest.Endpoint{Name: "in", Receive: true, Properties: b.properties(map[string]any{
+	return startAMQPLocation(t, adaptertest.Endpoint{Name: "in", Receive: true, Properties: b.properties(map[string]any{
 		"sessions": sessions, "session_idle": "100ms", "allow_loss": true, "retry_delay": "50ms",
 	})})
 }
@@ -41,7 +41,7 @@ func (b *sessionBroker) putSession(session string, n int) {
 func keysOf(items []adaptertest.Item) string {
 	keys := make([]string, len(items))
 	for i, item := range items {
-		keys[i] = strings.TrimPrefix(item.Key, "id:")
+		keys[i] = strings.TrimPrefix(withoutDigest(item.Key), "id:")
 	}
 	return strings.Join(keys, " ")
 }
@@ -60,7 +60,7 @@ func TestSessionsKeepTheirOrder(t *testing.T) {
 	}{{"a1", "a2"}, {"b1", "b2"}, {"a2", "a3"}, {"b2", "c1"}, {"a3", ""}, {"c1", ""}} {
 		h.WaitItem("in", "id:"+step.settle)
 		for _, item := range h.Items("in") {
-			if step.shows != "" && item.Key == "id:"+step.shows {
+			if step.shows != "" && withoutDigest(item.Key) == "id:"+step.shows {
 				t.Errorf("%s came before %s was settled: there are %s", step.shows, step.settle, keysOf(h.Items("in")))
 			}
 		}

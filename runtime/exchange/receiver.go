@@ -89,6 +89,9 @@ func (r *receiver) handle(link Link, m *adapterpb.FromAdapter) {
 		r.status.backlog.report(k.LeftOut.GetGroups())
 	case *adapterpb.FromAdapter_Offer:
 		r.handler.pushed = true
+		if r.deliveries.askForFormerKeyLocked(k.Offer) {
+			break
+		}
 		r.deliveries.enqueueLocked(candidate{item: k.Offer.GetItem(), content: k.Offer.GetContent(), pushed: true})
 	case *adapterpb.FromAdapter_Content:
 		r.deliveries.replyLocked(k.Content.GetKey(), m)

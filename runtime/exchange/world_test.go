@@ -397,6 +397,10 @@ func offerOf(key string, size int64) *adapterpb.FromAdapter {
 }
 
 func (s *source) settle(key string, v adapterpb.Verdict) *adapterpb.FromAdapter {
+	if v == adapterpb.Verdict_VERDICT_FORMER_KEY {
+		former, _, _ := strings.Cut(key, "#")
+		return offerOf(former, 3)
+	}
 	s.w.settles++
 	if v != adapterpb.Verdict_VERDICT_DELIVERED {
 		return &adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Settled{Settled: &adapterpb.Settled{Location: "in", Key: key}}}

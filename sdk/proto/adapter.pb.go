@@ -69,6 +69,8 @@ const (
 	Verdict_VERDICT_SUSPENDED Verdict = 2
 	// The message cannot be delivered now. Pushed sources only: return it for redelivery.
 	Verdict_VERDICT_RETRY Verdict = 3
+	// Keep the item, and offer it again under its former key. Only for an Offer with former_key.
+	Verdict_VERDICT_FORMER_KEY Verdict = 4
 )
 
 // Enum value maps for Verdict.
@@ -78,12 +80,14 @@ var (
 		1: "VERDICT_DELIVERED",
 		2: "VERDICT_SUSPENDED",
 		3: "VERDICT_RETRY",
+		4: "VERDICT_FORMER_KEY",
 	}
 	Verdict_value = map[string]int32{
 		"VERDICT_UNSPECIFIED": 0,
 		"VERDICT_DELIVERED":   1,
 		"VERDICT_SUSPENDED":   2,
 		"VERDICT_RETRY":       3,
+		"VERDICT_FORMER_KEY":  4,
 	}
 )
 
@@ -2414,7 +2418,13 @@ type Offer struct {
 	Location string                 `protobuf:"bytes,1,opt,name=location,proto3" json:"location,omitempty"`
 	Item     *Item                  `protobuf:"bytes,2,opt,name=item,proto3" json:"item,omitempty"`
 	// The item's content, if it is small enough. The runtime then sends no Take.
-	Content       *Content `protobuf:"bytes,3,opt,name=content,proto3" json:"content,omitempty"`
+	Content *Content `protobuf:"bytes,3,opt,name=content,proto3" json:"content,omitempty"`
+	// The key that earlier versions of the adapter gave the item, if it differs. The runtime may
+	// answer with VERDICT_FORMER_KEY.
+	FormerKey string `protobuf:"bytes,4,opt,name=former_key,json=formerKey,proto3" json:"former_key,omitempty"`
+	// With former_key: the source has never handed out this item before, so any delivery state
+	// under former_key belongs to another item.
+	Fresh         bool `protobuf:"varint,5,opt,name=fresh,proto3" json:"fresh,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2468,6 +2478,20 @@ func (x *Offer) GetContent() *Content {
 		return x.Content
 	}
 	return nil
+}
+
+func (x *Offer) GetFormerKey() string {
+	if x != nil {
+		return x.FormerKey
+	}
+	return ""
+}
+
+func (x *Offer) GetFresh() bool {
+	if x != nil {
+		return x.Fresh
+	}
+	return false
 }
 
 // Take asks for the content of an item that was listed or offered.
@@ -4596,11 +4620,14 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\x05count\x18\x02 \x01(\x03R\x05count\x12\x14\n" +
 	"\x05names\x18\x03 \x03(\tR\x05names\x12\x19\n" +
 	"\bsince_ms\x18\x04 \x01(\x03R\asinceMs\x12\x1a\n" +
-	"\bunwanted\x18\x05 \x01(\bR\bunwanted\"\x8a\x01\n" +
+	"\bunwanted\x18\x05 \x01(\bR\bunwanted\"\xbf\x01\n" +
 	"\x05Offer\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12-\n" +
 	"\x04item\x18\x02 \x01(\v2\x19.fairlead.adapter.v1.ItemR\x04item\x126\n" +
-	"\acontent\x18\x03 \x01(\v2\x1c.fairlead.adapter.v1.ContentR\acontent\"\x8d\x01\n" +
+	"\acontent\x18\x03 \x01(\v2\x1c.fairlead.adapter.v1.ContentR\acontent\x12\x1d\n" +
+	"\n" +
+	"former_key\x18\x04 \x01(\tR\tformerKey\x12\x14\n" +
+	"\x05fresh\x18\x05 \x01(\bR\x05fresh\"\x8d\x01\n" +
 	"\x04Take\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x1b\n" +
@@ -4734,12 +4761,13 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\tPERMANENT\x10\x01\x12\x10\n" +
 	"\fDISCONNECTED\x10\x02\x12\b\n" +
 	"\x04GONE\x10\x03\x12\b\n" +
-	"\x04BUSY\x10\x04*c\n" +
+	"\x04BUSY\x10\x04*{\n" +
 	"\aVerdict\x12\x17\n" +
 	"\x13VERDICT_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11VERDICT_DELIVERED\x10\x01\x12\x15\n" +
 	"\x11VERDICT_SUSPENDED\x10\x02\x12\x11\n" +
-	"\rVERDICT_RETRY\x10\x03*`\n" +
+	"\rVERDICT_RETRY\x10\x03\x12\x16\n" +
+	"\x12VERDICT_FORMER_KEY\x10\x04*`\n" +
 	"\aArrival\x12\x17\n" +
 	"\x13ARRIVAL_UNSPECIFIED\x10\x00\x12\x13\n" +
 	"\x0fARRIVAL_ARRIVED\x10\x01\x12\x12\n" +

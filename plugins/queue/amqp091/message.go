@@ -22,6 +22,7 @@ func received(d *amqp.Delivery) *mq.Message {
 		Destination: d.RoutingKey, Headers: mq.UnescapeRouting(d.Headers), Body: d.Body,
 		Raw: raw{d.DeliveryTag, d.ContentEncoding, d.Type, d.AppId, d.Timestamp},
 	}
+	m.Fresh = !d.Redelivered
 	m.Deliveries, _ = d.Headers["x-delivery-count"].(int64) // set by quorum queues
 	if d.Priority > 0 {
 		m.Priority = &d.Priority

@@ -22,6 +22,7 @@ func fromAMQP(m *amqp.Message, queue string) *mq.Message {
 	out.Number, _ = m.Annotations[sequenceNumber].(int64)
 	if h := m.Header; h != nil {
 		out.TimeToLive, out.Deliveries = h.TTL, int64(h.DeliveryCount)
+		out.Fresh = h.FirstAcquirer
 		if h.Priority != defaultPriority {
 			out.Priority = &h.Priority
 		}

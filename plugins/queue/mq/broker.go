@@ -131,6 +131,8 @@ type Message struct {
 	Number int64
 	// Deliveries is the number of previous deliveries, if the broker counts them.
 	Deliveries int64
+	// Fresh means that the broker has never delivered the message before. False means unknown.
+	Fresh bool
 	// Held is canceled if the broker reassigns the message to another consumer while the
 	// connection is up. It is nil if that cannot happen.
 	Held context.Context

@@ -18,13 +18,29 @@ const (
 	// browserIdle is how long an idle browser stays open so that the next search can reuse it.
 	// During that time the dead letters it holds are hidden from other consumers.
 	browserIdle = 5 * time.Second
-	// maxIndexed is the maximum size of the dead-letter index. Each entry takes about 200 bytes.
+	// maxIndexed is the maximum size of the dead-letter index. Each entry takes about 400 bytes.
 	maxIndexed = 100_000
 	// renewAfter is the delivery count at which a dead letter is replaced by a fresh copy. A
 	// search counts as a delivery of every dead letter it passes, and brokers drop messages at a
 	// delivery limit (20 by default for RabbitMQ 4 quorum queues).
 	renewAfter = 2
 )
+
+// headerDeadLocation names the location that suspended a message. Locations that share a
+// dead-letter queue can each suspend their own copy of one message.
+const headerDeadLocation = headerDead + "Location"
+
+// deadLetterID is the same only for copies of one dead letter. The key is not enough: keys from
+// earlier versions have no digest, and locations can share the queue.
+type deadLetterID struct {
+	key string
+	// digest is zero in a search that accepts any dead letter with the key.
+	digest digest
+}
+
+func idOf(dead *Message) deadLetterID {
+	return deadLetterID{Text(dead.Headers[headerDeadKey]), digestOf(dead)}
+}
 
 // deadLetterIndex finds dead letters by the key of the original message. A queue can only be
 // read from the front, so a search holds all messages ahead of the one it wants, unacknowledged,
@@ -36,7 +52,9 @@ type deadLetterIndex struct {
 
 	// Guarded by token:
 	browser Browser
-	at      map[string]*Message // held messages by key, without headers and body
+	at      map[deadLetterID]*Message // held dead letters, without headers and body
+	first   map[string]deadLetterID   // the first of them with each key
+	foreign int                       // held messages that other programs put in the queue
 
 	mu   sync.Mutex
 	idle *time.Timer
@@ -63,6 +81,7 @@ func (s *Source) Recall(ctx context.Context, key string) (sdk.Delivery, error) {
 	case m == nil:
 		return sdk.Delivery{}, sdk.Gone(fmt.Errorf("message %s is no longer in queue %q", key, s.cfg.DeadLetters))
 	}
+	id := idOf(m)
 	m = restore(m)
 	return sdk.Delivery{
 		Item: itemOf(key, m), Open: m.open,
@@ -70,7 +89,7 @@ func (s *Source) Recall(ctx context.Context, key string) (sdk.Delivery, error) {
 			if v != sdk.Delivered {
 				return nil // the dead letter stays in its queue
 			}
-			return s.deadLetters.remove(ctx, key)
+			return s.deadLetters.remove(ctx, id)
 		},
 	}, nil
 }
@@ -115,28 +134,39 @@ func (g *deadLetterIndex) find(ctx context.Context, key string) (*Message, error
 		return nil, err
 	}
 	defer release()
-	return g.search(ctx, key)
+	id, held := g.first[key]
+	if !held {
+		id = deadLetterID{key: key}
+	}
+	return g.search(ctx, id)
 }
 
 // remove deletes a dead letter. It returns nil if the dead letter does not exist.
-func (g *deadLetterIndex) remove(ctx context.Context, key string) error {
+func (g *deadLetterIndex) remove(ctx context.Context, id deadLetterID) error {
 	release, err := g.acquire(ctx)
 	if err != nil {
 		return err
 	}
 	defer release()
-	if g.at[key] == nil {
-		if m, err := g.search(ctx, key); m == nil || err != nil {
+	if g.at[id] == nil {
+		if m, err := g.search(ctx, id); m == nil || err != nil {
 			return err
 		}
 	}
-	err = g.browser.Accept(ctx, g.at[key])
+	err = g.browser.Accept(ctx, g.at[id])
 	if err != nil {
 		g.closeBrowser()
-		return fmt.Errorf("delete dead letter for message %s: %w", key, err)
+		return fmt.Errorf("delete dead letter for message %s: %w", id.key, err)
 	}
-	delete(g.at, key)
+	g.forget(id)
 	return nil
+}
+
+func (g *deadLetterIndex) forget(id deadLetterID) {
+	delete(g.at, id)
+	if g.first[id.key] == id {
+		delete(g.first, id.key)
+	}
 }
 
 // acquire takes the token and opens the browser if necessary.
@@ -162,7 +192,7 @@ func (g *deadLetterIndex) acquire(ctx context.Context) (release func(), err erro
 			<-g.token
 			return nil, err
 		}
-		g.at = map[string]*Message{}
+		g.at, g.first, g.foreign = map[deadLetterID]*Message{}, map[string]deadLetterID{}, 0
 	}
 	return func() {
 		if g.browser != nil {
@@ -183,9 +213,9 @@ func (g *deadLetterIndex) setIdleTimer(next *time.Timer) {
 }
 
 // search continues from where the previous search stopped.
-func (g *deadLetterIndex) search(ctx context.Context, key string) (*Message, error) {
-	if m := g.at[key]; m != nil {
-		delete(g.at, key)
+func (g *deadLetterIndex) search(ctx context.Context, want deadLetterID) (*Message, error) {
+	if m := g.at[want]; m != nil {
+		g.forget(want)
 		if err := g.browser.Return(ctx, m); err != nil {
 			g.closeBrowser()
 			return nil, err
@@ -199,23 +229,27 @@ func (g *deadLetterIndex) search(ctx context.Context, key string) (*Message, err
 			}
 			return nil, err
 		}
-		found := Text(m.Headers[headerDeadKey])
-		if found != "" && g.hasCopy(ctx, found, m) {
+		found := idOf(m)
+		if found.key != "" && g.hasCopy(ctx, found, m) {
 			if err := g.browser.Accept(ctx, m); err != nil {
 				g.closeBrowser()
 				return nil, err
 			}
 			continue
 		}
-		if found == "" {
-			found = "?" + fmt.Sprint(len(g.at)) // not ours; it is requeued when the browser closes
-		}
-		if len(g.at) >= maxIndexed {
+		if len(g.at)+g.foreign >= maxIndexed {
 			g.closeBrowser()
 			return nil, fmt.Errorf("queue %q has more than %d messages ahead of this one; remove some of them", g.source.cfg.DeadLetters, maxIndexed)
 		}
+		if found.key == "" {
+			g.foreign++ // it is requeued when the browser closes
+			continue
+		}
 		g.at[found] = &Message{Raw: m.Raw, Number: m.Number}
-		if found == key {
+		if _, ok := g.first[found.key]; !ok {
+			g.first[found.key] = found
+		}
+		if found == want || want == (deadLetterID{key: found.key}) {
 			return m, nil
 		}
 	}
@@ -224,8 +258,8 @@ func (g *deadLetterIndex) search(ctx context.Context, key string) (*Message, err
 // hasCopy reports whether a dead letter can be deleted because the queue has a copy. The copy is
 // either left over from a crash, or created here because the delivery count has reached
 // renewAfter.
-func (g *deadLetterIndex) hasCopy(ctx context.Context, key string, m *Message) bool {
-	if was := g.at[key]; was != nil {
+func (g *deadLetterIndex) hasCopy(ctx context.Context, id deadLetterID, m *Message) bool {
+	if was := g.at[id]; was != nil {
 		return was.Number == 0 || was.Number != m.Number
 	}
 	return m.Deliveries >= renewAfter && g.copyToEnd(ctx, m)
@@ -253,7 +287,7 @@ func (g *deadLetterIndex) closeBrowser() {
 	if g.browser != nil {
 		g.browser.Close()
 	}
-	g.browser, g.at = nil, nil
+	g.browser, g.at, g.first = nil, nil, nil
 }
 
 // close waits for any running search, then closes the browser.

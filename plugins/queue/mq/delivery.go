@@ -14,18 +14,13 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// Prefixes of item keys: the key contains a message ID, a place, or a random ID.
-const (
-	keyID    = "id:"
-	keyPlace = "at:"
-	keyNone  = "once:" // random, so a redelivery counts as a new message
-)
-
 // delivery is a message in flight.
 type delivery struct {
 	ses  *session
 	m    *Message
 	item sdk.Item
+	// formerKey is the key that earlier versions gave the message, if it differs.
+	formerKey string
 	// up is canceled once the broker may redeliver the message.
 	up context.Context
 	// settled is set once the broker has confirmed the acknowledgment.
@@ -35,30 +30,15 @@ type delivery struct {
 }
 
 func (ses *session) delivery(m *Message) *delivery {
-	key, anonymous := ses.s.key(m)
-	if anonymous {
+	key, formerKey := ses.s.key(m)
+	if strings.HasPrefix(key, keyNone) {
 		ses.s.env.Note("messages have no message ID, so redeliveries after a failure become duplicates; have the sender set message-id, or set message_id_header to a header that identifies each message")
 	}
 	up := ses.up
 	if m.Held != nil {
 		up = m.Held
 	}
-	return &delivery{ses: ses, m: m, item: itemOf(key, m), up: up}
-}
-
-// key returns the item key. A message without an ID gets a new key on every delivery.
-func (s *Source) key(m *Message) (key string, anonymous bool) {
-	if m.Place != "" {
-		return keyPlace + m.Place, false
-	}
-	id := m.ID
-	if s.cfg.IDHeader != "" {
-		id = Text(m.Headers[s.cfg.IDHeader])
-	}
-	if id != "" {
-		return keyID + validUTF8(id), false
-	}
-	return keyNone + uuid.Must(uuid.NewV7()).String(), true
+	return &delivery{ses: ses, m: m, item: itemOf(key, m), formerKey: formerKey, up: up}
 }
 
 func itemOf(key string, m *Message) sdk.Item {
@@ -88,7 +68,11 @@ func (m *Message) open(context.Context) (*sdk.Content, error) {
 // message that reaches their delivery limit.
 func (d *delivery) run(ctx context.Context, deliver sdk.Deliver) {
 	for {
-		_, err := deliver(d.up, sdk.Delivery{Item: d.item, Open: d.m.open, Settle: d.settle})
+		v, err := deliver(d.up, sdk.Delivery{Item: d.item, Open: d.m.open, Settle: d.settle, FormerKey: d.formerKey, Fresh: d.m.Fresh})
+		if v == sdk.UseFormerKey {
+			d.item.Key, d.formerKey = d.formerKey, ""
+			continue
+		}
 		if err != nil && d.up.Err() == nil && ctx.Err() == nil {
 			d.ses.s.env.Log.Debug("retrying message", "key", d.item.Key, "error", err)
 		}
@@ -132,7 +116,7 @@ func (d *delivery) settle(ctx context.Context, v sdk.Verdict) error {
 		err = d.ses.in.Accept(ctx, d.m)
 	case sdk.Suspended:
 		err = d.suspend(ctx)
-	case sdk.Retry:
+	case sdk.Retry, sdk.UseFormerKey:
 		return nil
 	default:
 		return fmt.Errorf("settle %s: unknown verdict %d", d.item.Key, v)
@@ -151,7 +135,7 @@ func (d *delivery) suspend(ctx context.Context) error {
 		return d.ses.in.Reject(ctx, d.m)
 	}
 	if !d.deadLettered {
-		if err := d.ses.s.deadLetterOut.publish(ctx, deadLetter(d.item.Key, d.m, sdk.Reason(ctx))); err != nil {
+		if err := d.ses.s.deadLetterOut.publish(ctx, deadLetter(d.ses.s.env.Endpoint, d.item.Key, d.m, sdk.Reason(ctx))); err != nil {
 			return fmt.Errorf("dead letter: %w", err)
 		}
 		d.deadLettered = true
@@ -160,17 +144,20 @@ func (d *delivery) suspend(ctx context.Context) error {
 }
 
 // deadLetter copies a message for the dead-letter queue, with the reason and without an expiry.
-func deadLetter(key string, m *Message, reason string) *Message {
+func deadLetter(location, key string, m *Message, reason string) *Message {
 	dead := *m
 	dead.Headers = maps.Clone(m.Headers)
 	if dead.Headers == nil {
 		dead.Headers = map[string]any{}
 	}
-	// The ID is stable across attempts and short enough for every broker.
-	dead.ID, dead.TimeToLive = uuid.NewSHA1(uuid.NameSpaceOID, []byte(key)).String(), 0
+	// The ID is stable across attempts and short enough for every broker. It differs between
+	// locations, which may share a dead-letter queue that detects duplicates.
+	dead.ID, dead.TimeToLive = uuid.NewSHA1(uuid.NameSpaceOID, []byte(location+"/"+key)).String(), 0
 	maps.DeleteFunc(dead.Headers, func(name string, _ any) bool { return countsDeliveries(name) })
 	dead.Headers[headerDeadKey] = key
-	for name, value := range map[string]string{headerDeadFrom: m.Destination, headerDeadWhy: reason, headerDeadID: m.ID} {
+	for name, value := range map[string]string{
+		headerDeadFrom: m.Destination, headerDeadWhy: reason, headerDeadID: m.ID, headerDeadLocation: location,
+	} {
 		if value != "" {
 			dead.Headers[name] = value
 		}

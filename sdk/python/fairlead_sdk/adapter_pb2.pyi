@@ -10,6 +10,7 @@ ARRIVAL_UNKNOWN: Arrival
 ARRIVAL_UNSPECIFIED: Arrival
 DESCRIPTOR: _descriptor.FileDescriptor
 VERDICT_DELIVERED: Verdict
+VERDICT_FORMER_KEY: Verdict
 VERDICT_RETRY: Verdict
 VERDICT_SUSPENDED: Verdict
 VERDICT_UNSPECIFIED: Verdict
@@ -384,14 +385,18 @@ class Message(_message.Message):
     def __init__(self, id: _Optional[str] = ..., context: _Optional[_Mapping[str, str]] = ..., parts: _Optional[_Iterable[_Union[Part, _Mapping]]] = ..., redelivered: bool = ..., attempted: bool = ...) -> None: ...
 
 class Offer(_message.Message):
-    __slots__ = ["content", "item", "location"]
+    __slots__ = ["content", "former_key", "fresh", "item", "location"]
     CONTENT_FIELD_NUMBER: _ClassVar[int]
+    FORMER_KEY_FIELD_NUMBER: _ClassVar[int]
+    FRESH_FIELD_NUMBER: _ClassVar[int]
     ITEM_FIELD_NUMBER: _ClassVar[int]
     LOCATION_FIELD_NUMBER: _ClassVar[int]
     content: Content
+    former_key: str
+    fresh: bool
     item: Item
     location: str
-    def __init__(self, location: _Optional[str] = ..., item: _Optional[_Union[Item, _Mapping]] = ..., content: _Optional[_Union[Content, _Mapping]] = ...) -> None: ...
+    def __init__(self, location: _Optional[str] = ..., item: _Optional[_Union[Item, _Mapping]] = ..., content: _Optional[_Union[Content, _Mapping]] = ..., former_key: _Optional[str] = ..., fresh: bool = ...) -> None: ...
 
 class Open(_message.Message):
     __slots__ = ["endpoint"]
