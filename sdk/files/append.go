@@ -58,10 +58,10 @@ func (k *sink) appendTo(ctx context.Context, m *sdk.Message, target string) erro
 	}
 	if err := copyAll(file, content, m.Body().Size); err != nil {
 		_ = file.Close() // the write error matters more
-		return partialAppendError(target, err)
+		return k.failedAppend(ctx, target, size, err)
 	}
 	if err := file.Close(); err != nil {
-		return partialAppendError(target, err)
+		return k.failedAppend(ctx, target, size, err)
 	}
 	info, err = k.server.Stat(ctx, target)
 	if err == nil {
@@ -74,6 +74,17 @@ func (k *sink) appendTo(ctx context.Context, m *sdk.Message, target string) erro
 		return partialAppendError(target, err)
 	}
 	return nil
+}
+
+// failedAppend classifies a failed write to a file that had the given size. If the server had no
+// space and the file has not grown, nothing arrived and the port can wait.
+func (k *sink) failedAppend(ctx context.Context, target string, size int64, err error) error {
+	if errors.Is(err, errNoSpace) {
+		if info, statErr := k.server.Stat(ctx, target); statErr == nil && k.sizeOf(ctx, target, info, -1) == size {
+			return sdk.Disconnected(fmt.Errorf("append to %s: %w", target, err))
+		}
+	}
+	return partialAppendError(target, err)
 }
 
 // partialAppendError reports that some or all of the message may be in the file. It flattens err

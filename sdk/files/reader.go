@@ -31,6 +31,9 @@ func (s *source) Open(ctx context.Context, item sdk.Item) (*sdk.Content, error) 
 		return nil, err
 	}
 	r := &fileReader{source: s, listed: l, ctx: ctx, opened: time.Now()}
+	if s.needsDigest(l) {
+		r.digest = &digest{}
+	}
 	if interval := s.Taking.RetakeInterval.D(); interval > 0 {
 		s.retakes.noteRead(l.name, r.opened, interval)
 	}
@@ -49,6 +52,7 @@ type fileReader struct {
 	path   string        // the path last opened
 	file   io.ReadCloser // nil if the transfer failed and could not be resumed
 	n      int64         // bytes read
+	digest *digest       // nil if Settle will not need it
 	ended  bool
 	failed error
 
@@ -86,6 +90,9 @@ func (r *fileReader) Read(p []byte) (n int, err error) {
 	for r.failed == nil && !r.ended {
 		n, err = r.file.Read(p)
 		r.n += int64(n)
+		if r.digest != nil {
+			_, _ = r.digest.Write(p[:n]) // never fails
+		}
 		switch {
 		case err == io.EOF:
 			r.ended = true
@@ -154,6 +161,9 @@ func (r *fileReader) Close() error {
 	}
 	if err != nil {
 		return r.explain(err)
+	}
+	if r.digest != nil {
+		r.source.reads.Add(r.source.versioned(r.listed), completedRead{r.listed.stamp, *r.digest})
 	}
 	return nil
 }

@@ -27,16 +27,17 @@ const (
 // Selection holds the endpoint properties that select which files a receive location picks up.
 // Embed it in the properties struct and call Problems from Validate.
 type Selection struct {
-	Pattern    string       `json:"pattern" jsonschema:"default=*" jsonschema_description:"Glob for the file names to pick up: * matches any characters, ? one character, and [a-z] a range. Names that start with a dot or end in .part, .tmp or .filepart are skipped unless the pattern starts or ends the same way."`
-	Regexp     string       `json:"regexp,omitempty" jsonschema_description:"Regular expression (RE2) that the whole file name must match, in addition to pattern."`
-	Exclude    []string     `json:"exclude,omitempty" jsonschema_description:"Globs for file names to skip, even if they match pattern and regexp."`
-	IgnoreCase bool         `json:"ignore_case" jsonschema:"default=false" jsonschema_description:"Match pattern, regexp, exclude, exclude_directories and done_file case-insensitively."`
-	MinAge     sdk.Duration `json:"min_age" jsonschema:"default=0s" jsonschema_description:"Minimum age of a file before it is picked up, comparing its modification time with this node's clock. If set, files with an unknown modification time are skipped."`
-	MaxSize    int64        `json:"max_size" jsonschema:"minimum=0,default=0" jsonschema_description:"Maximum file size in bytes. Larger files are left in place. 0 means no limit."`
-	Sort       string       `json:"sort" jsonschema:"enum=modified,enum=name,enum=size,default=modified" jsonschema_description:"Order in which files are picked up: modified (oldest first), name, or size (smallest first). Ties are broken by name."`
-	Descending bool         `json:"descending" jsonschema:"default=false" jsonschema_description:"Reverse the order set by sort."`
+	Pattern       string       `json:"pattern" jsonschema:"default=*" jsonschema_description:"Glob for the file names to pick up: * matches any characters, ? one character, and [a-z] a range. Names that start with a dot or ~$, or end in .part, .tmp or .filepart, are skipped unless the pattern starts or ends the same way."`
+	Regexp        string       `json:"regexp,omitempty" jsonschema_description:"Regular expression (RE2) that the whole file name must match, in addition to pattern."`
+	Exclude       []string     `json:"exclude,omitempty" jsonschema_description:"Globs for file names to skip, even if they match pattern and regexp."`
+	IgnoreCase    bool         `json:"ignore_case" jsonschema:"default=false" jsonschema_description:"Match pattern, regexp, exclude, exclude_directories and done_file case-insensitively."`
+	IncludeHidden bool         `json:"include_hidden" jsonschema:"default=false" jsonschema_description:"Also pick up hidden files and read hidden subdirectories: names that start with a dot or ~$, Thumbs.db, desktop.ini, and anything with the Windows hidden or system attribute."`
+	MinAge        sdk.Duration `json:"min_age" jsonschema:"default=0s" jsonschema_description:"Minimum age of a file before it is picked up, comparing its modification time with this node's clock. If set, files with an unknown modification time are skipped."`
+	MaxSize       int64        `json:"max_size" jsonschema:"minimum=0,default=0" jsonschema_description:"Maximum file size in bytes. Larger files are left in place. 0 means no limit."`
+	Sort          string       `json:"sort" jsonschema:"enum=modified,enum=name,enum=size,default=modified" jsonschema_description:"Order in which files are picked up: modified (oldest first), name, or size (smallest first). Ties are broken by name."`
+	Descending    bool         `json:"descending" jsonschema:"default=false" jsonschema_description:"Reverse the order set by sort."`
 
-	MaxDepth           int      `json:"max_depth" jsonschema:"minimum=0,maximum=32,default=0" jsonschema_description:"Number of subdirectory levels to read. 0 reads only the directory itself. Symbolic links and directories whose names start with a dot are skipped."`
+	MaxDepth           int      `json:"max_depth" jsonschema:"minimum=0,maximum=32,default=0" jsonschema_description:"Number of subdirectory levels to read. 0 reads only the directory itself. Symbolic links and hidden directories are skipped."`
 	ExcludeDirectories []string `json:"exclude_directories,omitempty" jsonschema_description:"Globs for the names of subdirectories to skip. Requires max_depth."`
 	DoneFile           string   `json:"done_file,omitempty" jsonschema:"example={{name}}.done" jsonschema_description:"Name of a file that must exist before a data file is picked up. With {{name}}.done, a.edi waits for a.edi.done; with {{stem}}.ok, it waits for a.ok. Such a done file is deleted after its data file. A fixed name such as READY releases the whole directory and is left in place. Done files are never delivered."`
 }
@@ -190,8 +191,8 @@ func (f *Filter) RejectsName(name string) string {
 	if isWritten(given) {
 		return "temporary file that Fairlead is writing (name starts with " + visiblePrefix + " and ends in " + temporarySuffix + ")"
 	}
-	if strings.HasPrefix(folded, ".") && !strings.HasPrefix(f.pattern, ".") {
-		return "name starts with a dot, but pattern does not"
+	if why := f.rejectsHiddenName(given); why != "" {
+		return why
 	}
 	for _, suffix := range partialSuffixes {
 		if strings.HasSuffix(folded, suffix) && !strings.HasSuffix(f.pattern, suffix) {

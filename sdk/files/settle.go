@@ -52,6 +52,9 @@ func (s *source) settle(ctx context.Context, work []*settlement) ([]error, error
 		if err == nil {
 			err = s.sameEnd(ctx, w.listed)
 		}
+		if err == nil {
+			err = s.sameContent(ctx, w.listed, infos[i])
+		}
 		if isConnectionError(err) {
 			return nil, err
 		}
@@ -75,6 +78,7 @@ func (s *source) settle(ctx context.Context, work []*settlement) ([]error, error
 	for _, i := range unchanged {
 		if l := work[i].listed; outcomes[i] == nil {
 			s.claims.Forget(l.name, s.versioned(l))
+			s.reads.Remove(s.versioned(l))
 			s.removeDone(ctx, l)
 		}
 	}
@@ -130,6 +134,9 @@ func (s *source) removeDone(ctx context.Context, l listed) {
 // move moves a file to the place given by move_to. It never overwrites an existing file there.
 func (s *source) move(ctx context.Context, l listed, from string, item sdk.Item) error {
 	to, base := s.Taking.Target(s.Directory, l.name, item, time.Now())
+	if s.WindowsNames && base != path.Base(l.name) {
+		base = windowsName(base)
+	}
 	if err := s.archive.Ensure(to, func() error { return makeDirectory(ctx, s.server, to) }); err != nil {
 		return fmt.Errorf("move %q: move_to: %w%s", Text(l.name), err, permissionHint(err))
 	}

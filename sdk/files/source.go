@@ -24,6 +24,9 @@ type Location struct {
 	Taking    Taking
 	// IgnoresCase means that file names on the server are case-insensitive.
 	IgnoresCase bool
+	// WindowsNames means that the server has the naming rules of Windows. Characters that they
+	// forbid are replaced in the names of moved files.
+	WindowsNames bool
 	// SizeIs describes how reliable listed sizes are. The default, [sdk.Listed], is for servers
 	// that may report wrong sizes or none. Each file is then read to EOF, and if its length
 	// differs from the listing, the length is confirmed before delivery.
@@ -89,6 +92,7 @@ type location struct {
 	// unknown.
 	sized   atomic.Bool
 	sizes   sizeCache
+	reads   *readCache
 	seen    firstSeen
 	retakes retakeOrder
 	// last has the items of the last listing, by name.
@@ -118,7 +122,7 @@ func NewSource(l Location, server FileSystem, env sdk.Env) (sdk.PolledSource, er
 	if l.Keys.Version == nil {
 		l.Keys.Version = versionText
 	}
-	s := &source{location: &location{Location: l, env: env, filter: filter, claims: NewClaims(env)}, server: server}
+	s := &source{location: &location{Location: l, env: env, filter: filter, claims: NewClaims(env), reads: newReadCache()}, server: server}
 	if _, ok := server.(Sessions); ok {
 		s.settling = newSettleQueue()
 	}
@@ -138,6 +142,7 @@ type listed struct {
 	size     int64     // -1 if unknown
 	modified time.Time // zero if unknown
 	coarse   bool      // modified is accurate only to the minute or day
+	stamp    uint64    // see [Stamped]; 0 if unknown
 }
 
 // file converts l for the filter.
@@ -301,7 +306,9 @@ func (s *source) sift(ctx context.Context, dir string, entries []fs.FileInfo, no
 	for _, info := range entries {
 		switch {
 		case info.IsDir():
-			below = append(below, info.Name())
+			if !s.filter.hides(info) {
+				below = append(below, info.Name())
+			}
 		case info.Mode().IsRegular() && (dir != "" || s.Marker == "" || info.Name() != s.Marker):
 			names, regular = append(names, info.Name()), append(regular, info)
 		default:
@@ -326,10 +333,14 @@ func (s *source) sift(ctx context.Context, dir string, entries []fs.FileInfo, no
 		if info == nil || !info.Mode().IsRegular() {
 			continue // removed or replaced since the listing
 		}
+		if s.filter.hidesFile(n, info) {
+			s.filter.Skip(n.Path, reasonHidden)
+			continue
+		}
 		if info.Size() > 0 {
 			s.sized.Store(true)
 		}
-		l := listed{name: n.Path, at: n.At, size: info.Size(), modified: info.ModTime(), coarse: isCoarse(info)}
+		l := listed{name: n.Path, at: n.At, size: info.Size(), modified: info.ModTime(), coarse: isCoarse(info), stamp: stampOf(info)}
 		if s.filter.Rejects(l.file(), now) == "" {
 			taken = append(taken, l)
 		}

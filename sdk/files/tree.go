@@ -96,7 +96,7 @@ func (f *Filter) Walk(ctx context.Context, read func(ctx context.Context, dir st
 }
 
 func (f *Filter) rejectsDirectory(base string) bool {
-	if strings.HasPrefix(base, ".") {
+	if strings.HasPrefix(base, ".") && !f.selection.IncludeHidden {
 		return true
 	}
 	if f.selection.IgnoreCase {

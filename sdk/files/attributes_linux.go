@@ -1,0 +1,17 @@
+package files
+
+import (
+	"io/fs"
+	"syscall"
+)
+
+// localStamp combines the inode and change time of a file that package os describes.
+func localStamp(info fs.FileInfo) uint64 {
+	stat, ok := info.Sys().(*syscall.Stat_t)
+	if !ok {
+		return 0
+	}
+	return stat.Ino<<32 ^ uint64(stat.Ctim.Nano())
+}
+
+func isLocalHidden(fs.FileInfo) bool { return false }

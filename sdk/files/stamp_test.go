@@ -1,0 +1,116 @@
+package files_test
+
+import (
+	"context"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/fairlead-io/fairlead/sdk"
+	"github.com/fairlead-io/fairlead/sdk/files"
+)
+
+// stampedFolder reports the same time and stamp for every file, and counts downloads.
+type stampedFolder struct {
+	styledFolder
+	modified     time.Time
+	stamp, opens atomic.Uint64
+}
+
+type stampedInfo struct {
+	files.Info
+	stamp uint64
+}
+
+func (i stampedInfo) Stamp() uint64 { return i.stamp }
+
+func (f *stampedFolder) describe(info fs.FileInfo) fs.FileInfo {
+	return stampedInfo{files.Info{Base: info.Name(), Bytes: info.Size(), Modified: f.modified, Type: info.Mode().Type()}, f.stamp.Load()}
+}
+
+func (f *stampedFolder) List(ctx context.Context, dir string) ([]fs.FileInfo, error) {
+	entries, err := f.styledFolder.List(ctx, dir)
+	for i, e := range entries {
+		entries[i] = f.describe(e)
+	}
+	return entries, err
+}
+
+func (f *stampedFolder) Stat(ctx context.Context, name string) (fs.FileInfo, error) {
+	info, err := f.styledFolder.Stat(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	return f.describe(info), nil
+}
+
+func (f *stampedFolder) Open(ctx context.Context, name string, offset int64) (io.ReadCloser, error) {
+	f.opens.Add(1)
+	return f.styledFolder.Open(ctx, name, offset)
+}
+
+// readOnlyItem lists a source with one file and reads it.
+func readOnlyItem(t *testing.T, src sdk.PolledSource) sdk.Item {
+	t.Helper()
+	items, err := src.List(t.Context())
+	if err != nil || len(items) != 1 {
+		t.Fatalf("List: got %v, %v; want one item", items, err)
+	}
+	content, err := src.Open(t.Context(), items[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	for part := range content.Parts {
+		if _, err := io.Copy(io.Discard, part.Reader); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := content.Close(); err != nil {
+		t.Fatal(err)
+	}
+	return items[0]
+}
+
+func TestReplacementWithSameSizeAndTimeIsNotDeleted(t *testing.T) {
+	noon := time.Date(2024, 5, 1, 12, 0, 0, 0, time.UTC)
+	for name, c := range map[string]struct {
+		modified      time.Time
+		before, after uint64 // stamps
+		content       string
+		gone          bool
+		opens         uint64
+	}{
+		"untouched":           {noon, 1, 1, "pay 10", false, 1},
+		"replaced":            {noon, 1, 2, "pay 99", true, 2},
+		"permissions changed": {noon, 1, 2, "pay 10", false, 2},
+		"no times, untouched": {time.Time{}, 0, 0, "pay 10", false, 2},
+		"no times, replaced":  {time.Time{}, 0, 0, "pay 99", true, 2},
+	} {
+		t.Run(name, func(t *testing.T) {
+			d := newDisk(t)
+			d.put(t, "a", []byte("pay 10"))
+			server := &stampedFolder{styledFolder: styledFolder{folder{d.dir}, replaces}, modified: c.modified}
+			server.stamp.Store(c.before)
+			src := newSource(t, server)
+			item := readOnlyItem(t, src)
+			d.put(t, "a", []byte(c.content))
+			server.stamp.Store(c.after)
+
+			err := src.Settle(t.Context(), item)
+			_, statErr := os.Stat(filepath.Join(d.dir, "a"))
+			if sdk.IsGone(err) != c.gone || !c.gone && err != nil || (statErr == nil) != c.gone {
+				t.Errorf("Settle: %v; stat: %v; want the file kept: %v", err, statErr, c.gone)
+			}
+			if got := server.opens.Load(); got != c.opens {
+				t.Errorf("the file was read %d times, want %d", got, c.opens)
+			}
+			if err := src.Settle(t.Context(), item); !sdk.IsGone(err) {
+				t.Errorf("repeated Settle: got %v, want gone", err)
+			}
+		})
+	}
+}
