@@ -60,7 +60,7 @@ func (s Server) SASL(ctx context.Context, mechanism string) (sasl.Client, error)
 	case "LOGIN":
 		return &fixedSASL{mechanism: mechanism, answers: []string{s.User, s.Password.Reveal()}}, nil
 	}
-	token, err := s.token(ctx)
+	token, err := s.AccessToken(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -208,7 +208,7 @@ const textMax = 300
 // Clean prepares server text for use in an error. It returns a single truncated line and redacts
 // the password and token, which a server may echo.
 func (s Server) Clean(text string) string {
-	for _, secret := range []string{s.Password.Reveal(), s.latestToken()} {
+	for _, secret := range []string{s.Password.Reveal(), s.LatestToken()} {
 		if secret == "" {
 			continue
 		}

@@ -1,4 +1,4 @@
-package mail
+package oauth
 
 import (
 	"testing"

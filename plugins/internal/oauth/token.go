@@ -1,4 +1,5 @@
-package mail
+// Package oauth obtains OAuth 2.0 access tokens from a file, a program or a token endpoint.
+package oauth
 
 import (
 	"bytes"
@@ -28,6 +29,8 @@ const (
 	// tokenMax limits the size of a token, and tokenTime the time to obtain one.
 	tokenMax  = 64 << 10
 	tokenTime = 30 * time.Second
+	// textMax limits the token endpoint's text in an error.
+	textMax = 300
 	// commandTokenFor is how long a command's token is cached if it has no expiry.
 	commandTokenFor = 5 * time.Minute
 )
@@ -72,27 +75,31 @@ func (t Tokens) Problems() []error {
 		}
 	}
 	if ways > 1 {
-		errs = append(errs, Problem("token_file", "only one of token_file, token_command and token_url can be used"))
+		errs = append(errs, problem("token_file", "only one of token_file, token_command and token_url can be used"))
 	}
 	if len(t.TokenCommand) > 0 && t.TokenCommand[0] == "" {
-		errs = append(errs, Problem("token_command", "must start with a program name"))
+		errs = append(errs, problem("token_command", "must start with a program name"))
 	}
 	if t.TokenURL == "" {
 		for name, set := range map[string]bool{"client_id": t.ClientID != "", "client_secret": t.ClientSecret != "", "scope": t.Scope != ""} {
 			if set {
-				errs = append(errs, Problem(name, "has no effect without token_url"))
+				errs = append(errs, problem(name, "has no effect without token_url"))
 			}
 		}
 		return errs
 	}
 	if t.ClientID == "" || t.ClientSecret == "" {
-		errs = append(errs, Problem("client_id", "client_id and client_secret are required with token_url"))
+		errs = append(errs, problem("client_id", "client_id and client_secret are required with token_url"))
 	}
 	at, err := url.Parse(t.TokenURL)
 	if err != nil || at.Host == "" || at.Scheme != "https" && !(at.Scheme == "http" && isLoopback(at.Hostname())) {
-		errs = append(errs, Problem("token_url", "must be an https:// URL"))
+		errs = append(errs, problem("token_url", "must be an https:// URL"))
 	}
 	return errs
+}
+
+func problem(property, text string) error {
+	return &sdk.PropertyError{Property: property, Problem: text}
 }
 
 func isLoopback(host string) bool {
@@ -100,8 +107,8 @@ func isLoopback(host string) bool {
 	return host == "localhost" || ip != nil && ip.IsLoopback()
 }
 
-// token returns an access token.
-func (t Tokens) token(ctx context.Context) (string, error) {
+// AccessToken returns an access token.
+func (t Tokens) AccessToken(ctx context.Context) (string, error) {
 	if t.cache == nil {
 		value, _, err := t.get(ctx)
 		return value, err
@@ -129,8 +136,8 @@ func (t Tokens) TokenRefused() {
 	}
 }
 
-// latestToken returns the most recently used token, or "".
-func (t Tokens) latestToken() string {
+// LatestToken returns the most recently used token, or "".
+func (t Tokens) LatestToken() string {
 	if t.cache == nil {
 		return ""
 	}
@@ -238,5 +245,5 @@ func (t Tokens) clean(text string) string {
 	if secret := t.ClientSecret.Reveal(); secret != "" {
 		text = strings.ReplaceAll(strings.ReplaceAll(text, secret, "***"), url.QueryEscape(secret), "***")
 	}
-	return cut(text, textMax)
+	return strings.ToValidUTF8(text[:min(len(text), textMax)], "")
 }
