@@ -35,6 +35,7 @@ var excluded = map[string][]string{
 	},
 	"it is for an external broker; scenarios use the embedded queue": {
 		`queue\.\w+\.(stream|topic|virtual_host|user|password|token|credentials_file|ca_file|timeout|allow_loss|create|subject)`,
+		`queue\.\w+\.(sasl_\w+(\..*)?|client_\w+|token_(file|command|url)|scope|compression)`,
 		`queue\.receive\.(ack_wait|dead_letter_subject|dead_letter_queue|partitions|batch(\..*)?|sessions|session_idle|message_id_header)`,
 		`queue\.send\.(exchange|routing_key|group_id|duplicate_window|split(\..*)?)`,
 	},

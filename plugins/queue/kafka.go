@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"time"
 
 	"github.com/fairlead-io/fairlead/plugins/queue/kafka"
 	"github.com/fairlead-io/fairlead/plugins/queue/mq"
@@ -46,8 +47,9 @@ func (kafkaDriver) checkSend(p *sendProperties) []error {
 
 func topicProblems(c connection) []error {
 	errs := unsupported(c.Broker, map[string]string{
-		"stream": c.Stream, "queue": c.Queue, "virtual_host": c.VirtualHost, "token": c.Token.Reveal(), "credentials_file": c.CredentialsFile,
+		"stream": c.Stream, "queue": c.Queue, "virtual_host": c.VirtualHost, "credentials_file": c.CredentialsFile,
 	})
+	errs = append(errs, kafkaLoginProblems(c)...)
 	if c.Topic == "" {
 		errs = append(errs, problem("topic", "is required"))
 	}
@@ -56,10 +58,15 @@ func topicProblems(c connection) []error {
 
 func (kafkaDriver) config(c connection, env sdk.Env) (kafka.Config, error) {
 	servers, err := mq.ParseServers(c.Broker, c.CAFile, c.Timeout.D())
-	return kafka.Config{
+	if err != nil {
+		return kafka.Config{}, err
+	}
+	cfg := kafka.Config{
 		Servers: servers, User: c.User, Password: c.Password.Reveal(), Name: "fairlead-" + env.Endpoint,
-		Topic: c.Topic, AllowLoss: c.AllowLoss,
-	}, err
+		Topic: c.Topic, AllowLoss: c.AllowLoss, ReportError: env.ReportError,
+	}
+	err = c.apply(&cfg)
+	return cfg, err
 }
 
 // openSource implements driver.
@@ -70,6 +77,7 @@ func (k kafkaDriver) openSource(_ context.Context, p receiveProperties, env sdk.
 	}
 	cfg.Group, cfg.FromStart, cfg.Alone, cfg.Partitions = p.Consumer, p.Create, !p.Partitions.IsZero(), p.Partitions.numbers
 	cfg.Batch = p.Batch.config()
+	cfg.Compression = "none" // for dead letters; every broker accepts it
 	return mq.NewSource(kafka.New(cfg), mq.SourceConfig{
 		DeadLetters: p.DeadLetterQueue, Most: p.maxHeld(env), RetryDelay: p.RetryDelay.D(), Timeout: p.Timeout.D(),
 	}, env), nil
@@ -81,17 +89,19 @@ func (k kafkaDriver) openSink(_ context.Context, p sendProperties, env sdk.Env) 
 	if err != nil {
 		return nil, err
 	}
+	cfg.Compression = p.Compression
 	sink := mq.SinkConfig{To: mq.Target{Queue: p.Topic}, Takes: p.selected().includes, Timeout: p.Timeout.D()}
 	if p.Split != nil {
 		cfg.Split, cfg.Transactions, sink.Most = p.Split.Separator, transactionalID(env), kafka.MaxSplit
 	}
-	return &topicSink{mq.NewSink(kafka.New(cfg), sink), kafka.NewSearch(cfg, env.Epoch > 0)}, nil
+	return &topicSink{mq.NewSink(kafka.New(cfg), sink), kafka.NewSearch(cfg, env.Epoch > 0), p.Split == nil}, nil
 }
 
 // topicSink sends to a Kafka topic.
 type topicSink struct {
 	*mq.Sink
-	search *kafka.Search
+	search          *kafka.Search
+	keepsTimestamps bool
 }
 
 var (
@@ -109,5 +119,11 @@ func (s *topicSink) Probe(ctx context.Context, m *sdk.Message) (sdk.Arrival, err
 	if err := s.Connect(ctx); err != nil {
 		return 0, err
 	}
-	return s.search.Find(ctx, m.ID, made)
+	arrival, err := s.search.Find(ctx, m.ID, made)
+	// The search goes by timestamp, and a forwarded record may have kept an earlier one.
+	kept, _ := time.Parse(time.RFC3339Nano, m.Context["queue.timestamp"])
+	if err == nil && arrival != sdk.Arrived && s.keepsTimestamps && kept.Before(made) && kept.UnixMilli() >= 0 {
+		return s.search.Find(ctx, m.ID, kept)
+	}
+	return arrival, err
 }

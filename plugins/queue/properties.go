@@ -18,13 +18,14 @@ type connection struct {
 	Queue           string       `json:"queue,omitempty" destination:"true" source:"true" jsonschema:"minLength=1" jsonschema_description:"Queue to receive from or send to. Required for AMQP (unless a send port sets exchange) and for embedded:. An AMQP queue must already exist, and AMQP 1.0 also accepts a broker-specific address. An embedded queue is created on first use."`
 	Topic           string       `json:"topic,omitempty" destination:"true" source:"true" jsonschema:"minLength=1" jsonschema_description:"Kafka topic to receive from or send to. Required for Kafka. The topic must already exist."`
 	VirtualHost     string       `json:"virtual_host,omitempty" destination:"true" source:"true" jsonschema_description:"RabbitMQ virtual host. Default: /."`
-	User            string       `json:"user,omitempty" jsonschema_description:"User name for the broker. With Kafka, the adapter uses SASL SCRAM, or PLAIN if the broker supports nothing else."`
+	User            string       `json:"user,omitempty" jsonschema_description:"User name for the broker. For Kafka, see also sasl_mechanism."`
 	Password        sdk.Secret   `json:"password,omitempty" jsonschema_description:"Password for the broker. Requires user."`
 	Token           sdk.Secret   `json:"token,omitempty" jsonschema_description:"Authentication token, as an alternative to user and password. JetStream only."`
 	CredentialsFile string       `json:"credentials_file,omitempty" jsonschema_description:"Path to a NATS credentials file (.creds) with a user JWT and its seed, as an alternative to user and password or token. JetStream only."`
 	CAFile          string       `json:"ca_file,omitempty" jsonschema_description:"Path to a PEM file with the CA certificates to trust instead of the system's. Setting it enables TLS for every connection."`
 	Timeout         sdk.Duration `json:"timeout" jsonschema:"default=10s" jsonschema_description:"Timeout for connecting, publishing and acknowledging."`
 	AllowLoss       bool         `json:"allow_loss,omitempty" jsonschema_description:"Accept broker configurations that can lose messages silently, such as a non-durable queue, an in-memory stream or a compacted topic. They are rejected by default."`
+	kafkaLogin
 }
 
 // sendProperties are the endpoint properties of a send port.
@@ -37,6 +38,7 @@ type sendProperties struct {
 	Create          bool         `json:"create" jsonschema:"default=false" jsonschema_description:"Create the stream if it does not exist, with file storage and subject as its only subject. An existing stream is never modified. JetStream only."`
 	DuplicateWindow sdk.Duration `json:"duplicate_window" jsonschema:"default=2m" jsonschema_description:"How long the stream remembers message IDs in order to drop duplicates. Applies only to a stream created by create: true. JetStream only."`
 	Split           *split       `json:"split,omitempty" jsonschema_description:"Split each message into several records, which are sent in one transaction. Use {} for one record per line. Kafka only."`
+	Compression     string       `json:"compression,omitempty" jsonschema:"enum=none,enum=gzip,enum=snappy,enum=lz4,enum=zstd" jsonschema_description:"Compression of record batches. Use none for Azure Event Hubs. Kafka only. Default: snappy."`
 	Headers         *[]string    `json:"headers,omitempty" jsonschema_description:"Context properties to send as headers, given by name (mail.subject) or by prefix (ftp.*). An empty list sends none. Default: all."`
 }
 
@@ -103,6 +105,9 @@ func (p sendProperties) Validate() error {
 		if d != driver(amqp10Driver) {
 			errs = append(errs, unsupported(p.Broker, map[string]string{"group_id": p.GroupID.String()})...)
 		}
+		if d != driver(kafkaDriver{}) {
+			errs = append(errs, unsupported(p.Broker, map[string]string{"compression": p.Compression})...)
+		}
 		if d != driver(kafkaDriver{}) && p.Split != nil {
 			errs = append(errs, problem("split", "is not supported by %s; remove it", schemeText(schemeOf(p.Broker))))
 		}
@@ -133,6 +138,9 @@ func (p receiveProperties) Validate() error {
 
 func (c connection) problems() []error {
 	errs := []error{checkBroker(c.Broker)}
+	if d := driverOf(c.Broker); d != nil && d != driver(kafkaDriver{}) {
+		errs = append(errs, unsupported(c.Broker, c.given())...)
+	}
 	if c.Password != "" && c.User == "" {
 		errs = append(errs, problem("user", "is required when password is set"))
 	}

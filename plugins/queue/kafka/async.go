@@ -9,7 +9,7 @@ import (
 
 // asyncSends tracks messages in flight without a goroutine for each.
 type asyncSends struct {
-	wg sync.WaitGroup // for watch
+	wg sync.WaitGroup // for watch and run
 
 	mu   sync.Mutex
 	over bool
@@ -20,7 +20,9 @@ type asyncSends struct {
 type send struct {
 	since time.Time
 	done  func(error)
-	ended atomic.Bool
+	// abandoned returns the result if the connection is closed first.
+	abandoned func() error
+	ended     atomic.Bool
 }
 
 func (s *send) end(err error) {
@@ -30,8 +32,8 @@ func (s *send) end(err error) {
 }
 
 // add registers a send. It returns nil if the connection is closed.
-func (s *asyncSends) add(done func(error)) *send {
-	one := &send{since: time.Now(), done: done}
+func (s *asyncSends) add(done func(error), abandoned func() error) *send {
+	one := &send{since: time.Now(), done: done, abandoned: abandoned}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.over {
@@ -41,11 +43,20 @@ func (s *asyncSends) add(done func(error)) *send {
 	return one
 }
 
+// run calls f in a goroutine, unless the connection is closed.
+func (s *asyncSends) run(f func()) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !s.over {
+		s.wg.Go(f)
+	}
+}
+
 // watch closes the connection if a send times out, because the client would wait forever for a
 // record that may have reached the broker. Once the connection is closed, watch fails all
 // remaining sends.
-func (s *asyncSends) watch(life context.Context, giveUp func(), timeout time.Duration) {
-	ticker := time.NewTicker(min(timeout, time.Second))
+func (s *asyncSends) watch(life context.Context, giveUp func(), timeout time.Duration, m *monitor) {
+	ticker := time.NewTicker(min(timeout/4+1, time.Second))
 	defer ticker.Stop()
 	for {
 		select {
@@ -55,11 +66,13 @@ func (s *asyncSends) watch(life context.Context, giveUp func(), timeout time.Dur
 			s.over, s.all = true, nil
 			s.mu.Unlock()
 			for _, one := range left {
-				one.end(errAbandoned)
+				if !one.ended.Load() {
+					one.end(one.abandoned())
+				}
 			}
 			return
 		case <-ticker.C:
-			if s.isOverdue(timeout) {
+			if s.isOverdue(timeout, m.throttledUntil()) {
 				giveUp()
 			}
 		}
@@ -67,7 +80,7 @@ func (s *asyncSends) watch(life context.Context, giveUp func(), timeout time.Dur
 }
 
 // isOverdue removes completed sends and reports whether the oldest remaining one has timed out.
-func (s *asyncSends) isOverdue(timeout time.Duration) bool {
+func (s *asyncSends) isOverdue(timeout time.Duration, throttledUntil time.Time) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	left := s.all[:0]
@@ -78,5 +91,15 @@ func (s *asyncSends) isOverdue(timeout time.Duration) bool {
 	}
 	clear(s.all[len(left):])
 	s.all = left
-	return len(left) > 0 && time.Since(left[0].since) > timeout
+	return len(left) > 0 && isOverdue(left[0].since, throttledUntil, timeout)
+}
+
+// maxThrottleWait limits how long a throttle can extend a send's timeout.
+const maxThrottleWait = 5 * time.Minute
+
+// isOverdue reports whether a send has timed out. The timeout restarts when a throttle ends, because
+// the client sends nothing until then.
+func isOverdue(since, throttledUntil time.Time, timeout time.Duration) bool {
+	age := time.Since(since)
+	return age > timeout && (time.Since(throttledUntil) > timeout || age > timeout+maxThrottleWait)
 }

@@ -13,13 +13,14 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
-	"github.com/twmb/franz-go/pkg/sasl/plain"
-	"github.com/twmb/franz-go/pkg/sasl/scram"
+	"github.com/twmb/franz-go/pkg/sasl"
 
 	"github.com/fairlead-io/fairlead/plugins/queue/mq"
 )
@@ -28,6 +29,15 @@ import (
 type Config struct {
 	Servers        mq.Servers
 	User, Password string
+	// Mechanism is the SASL mechanism for User. If empty, the strongest one that works is used.
+	Mechanism string
+	// Tokens, if set, selects OAUTHBEARER, which also sends Extensions.
+	Tokens     TokenSource
+	Extensions map[string]string
+	// Compression is none, gzip, snappy, lz4 or zstd. The default is snappy.
+	Compression string
+	// ReportError, if set, is called with an error that stalls a receiver, and with nil afterward.
+	ReportError func(error)
 	// Name is the Kafka client ID.
 	Name string
 	// Topic and Group are the topic and the consumer group of a receive location.
@@ -61,29 +71,81 @@ const (
 	closeTimeout = 2 * time.Second
 )
 
-type broker struct{ cfg Config }
+type broker struct {
+	cfg Config
+	// login is the index of the last login that worked.
+	login       atomic.Int64
+	deadLetters deadLetterIndex
+}
 
 // New returns a broker that connects on first use.
-func New(cfg Config) mq.Broker { return &broker{cfg} }
+func New(cfg Config) mq.Broker { return newBroker(cfg) }
 
-var _ mq.Store = (*broker)(nil)
+func newBroker(cfg Config) *broker {
+	return &broker{cfg: cfg, deadLetters: deadLetterIndex{token: make(chan struct{}, 1)}}
+}
+
+var (
+	_ mq.Store           = (*broker)(nil)
+	_ mq.DeadLetterStore = (*broker)(nil)
+)
 
 // client connects, and checks that a broker answers and has the topic.
 func (b *broker) client(ctx context.Context, topic string, more ...kgo.Opt) (*kgo.Client, error) {
+	return b.connect(ctx, context.WithoutCancel(ctx), b.newMonitor(), topic, more...)
+}
+
+// connect is like client, with a monitor and a context that limits the client's lifetime. life must
+// carry the lease, which is checked on every write.
+func (b *broker) connect(ctx, life context.Context, m *monitor, topic string, more ...kgo.Opt) (*kgo.Client, error) {
+	logins, first := b.logins(), int(b.login.Load())
+	var failed []*loginError
+	for i := range logins {
+		n := (first + i) % len(logins)
+		c, err := b.tryLogin(ctx, m, topic, append(b.options(life, m, logins[n]), more...))
+		refused, ok := errors.AsType[*loginError](err)
+		switch {
+		case err == nil:
+			b.login.Store(int64(n))
+			return c, nil
+		case ok && !slices.ContainsFunc(failed, func(e *loginError) bool { return e.mechanism == refused.mechanism }):
+			failed = append(failed, refused)
+		case !ok && (len(failed) == 0 || !errors.Is(err, kerr.UnsupportedSaslMechanism)):
+			b.login.Store(0)
+			return nil, withRemedy(err)
+		}
+	}
+	return nil, b.loginFailed(failed)
+}
+
+func (b *broker) options(life context.Context, m *monitor, login []sasl.Mechanism) []kgo.Opt {
 	opts := []kgo.Opt{
-		// ctx carries the lease, which is checked on every write, even after ctx is done.
-		kgo.WithContext(context.WithoutCancel(ctx)),
-		kgo.SeedBrokers(b.cfg.Servers.Addresses...), kgo.ClientID(b.cfg.Name),
+		kgo.WithContext(life), kgo.WithHooks(m), kgo.SeedBrokers(b.cfg.Servers.Addresses...), kgo.ClientID(b.cfg.Name),
 		kgo.Dialer(func(ctx context.Context, network, address string) (net.Conn, error) {
-			return b.cfg.Servers.DialOne(ctx, network, address)
+			// A request's own context may lack the lease or a deadline.
+			dialing, cancel := context.WithTimeout(life, b.cfg.Servers.Timeout)
+			defer cancel()
+			defer context.AfterFunc(ctx, cancel)()
+			c, err := b.cfg.Servers.DialOne(dialing, network, address)
+			if err != nil {
+				return nil, err
+			}
+			return countingConn{c, m, life.Done()}, nil
 		}),
 	}
-	if b.cfg.User != "" { // the client uses the first mechanism that the broker supports
-		login := scram.Auth{User: b.cfg.User, Pass: b.cfg.Password}
-		opts = append(opts, kgo.SASL(login.AsSha512Mechanism(), login.AsSha256Mechanism(),
-			plain.Auth{User: b.cfg.User, Pass: b.cfg.Password}.AsMechanism()))
+	for _, mechanism := range login {
+		opts = append(opts, kgo.SASL(observedMechanism{mechanism, m}))
 	}
-	c, err := kgo.NewClient(append(opts, more...)...)
+	return opts
+}
+
+// tryLogin creates a client and checks the topic. It stops at the first failed login, which the
+// client would repeat if the broker just closes the connection.
+func (b *broker) tryLogin(ctx context.Context, m *monitor, topic string, opts []kgo.Opt) (*kgo.Client, error) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	m.restart(cancel)
+	c, err := kgo.NewClient(opts...)
 	if err != nil {
 		return nil, err
 	}
@@ -91,11 +153,16 @@ func (b *broker) client(ctx context.Context, topic string, more ...kgo.Opt) (*kg
 	if err == nil && !b.cfg.AllowLoss {
 		err = checkTopic(ctx, c, topic)
 	}
-	if err != nil {
-		c.Close()
-		return nil, err
+	if err == nil {
+		return c, nil
 	}
-	return c, nil
+	if refused, ok := errors.AsType[*loginError](context.Cause(ctx)); ok {
+		err = refused
+	} else {
+		err = m.explain(err)
+	}
+	c.Close()
+	return nil, err
 }
 
 // partitions returns the topic's partition count.

@@ -10,7 +10,7 @@ import (
 
 // join joins the consumer group, which assigns the partitions.
 func (b *broker) join(ctx context.Context, r *receiver, more ...kgo.Opt) error {
-	c, err := b.client(ctx, b.cfg.Topic, append(more,
+	c, err := b.connect(ctx, context.WithoutCancel(ctx), r.monitor, b.cfg.Topic, append(more,
 		kgo.ConsumerGroup(b.cfg.Group), kgo.ConsumeTopics(b.cfg.Topic),
 		kgo.DisableAutoCommit(), kgo.SessionTimeout(sessionTimeout), kgo.HeartbeatInterval(heartbeatInterval),
 		// Keep the assignment stable while polled records are processed.
@@ -21,13 +21,15 @@ func (b *broker) join(ctx context.Context, r *receiver, more ...kgo.Opt) error {
 	if err != nil {
 		return err
 	}
-	if !b.cfg.FromStart {
-		if _, err := b.offsets(ctx, c); err != nil {
-			c.Close()
-			return err
-		}
+	t, err := describe(ctx, c, b.cfg.Topic)
+	if err == nil && !b.cfg.FromStart {
+		_, err = b.offsets(ctx, c)
 	}
-	r.c, r.alive = c, c.Ping
+	if err != nil {
+		c.Close()
+		return err
+	}
+	r.c, r.topicID, r.partitionCount = c, t.TopicID, len(t.Partitions)
 	r.commitOffsets = func(ctx context.Context, due map[int32]offsetCommit) (*kmsg.OffsetCommitResponse, error) {
 		return r.commitAsMember(ctx, c, due)
 	}

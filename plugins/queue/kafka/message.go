@@ -4,44 +4,11 @@ import (
 	"bytes"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/fairlead-io/fairlead/plugins/queue/mq"
 )
-
-// Conventional header names for properties that Kafka records lack.
-const (
-	headerID          = "message-id"
-	headerCorrelation = "correlation-id"
-	headerReplyTo     = "reply-to"
-	headerContentType = "content-type"
-	// headerKey carries the record's key, which determines its partition.
-	headerKey = "Kafka-Key"
-)
-
-func fromRecord(r *kgo.Record) *mq.Message {
-	m := &mq.Message{Place: placeOf(r), Destination: r.Topic, Headers: map[string]any{}, Body: r.Value}
-	for _, h := range r.Headers {
-		switch value := mq.Text(h.Value); strings.ToLower(h.Key) {
-		case headerID:
-			m.ID = value
-		case headerCorrelation:
-			m.CorrelationID = value
-		case headerReplyTo:
-			m.ReplyTo = value
-		case headerContentType:
-			m.ContentType = value
-		default:
-			m.Headers[h.Key] = h.Value
-		}
-	}
-	if len(r.Key) > 0 {
-		m.Headers[headerKey] = r.Key
-	}
-	return m
-}
 
 // Context properties set on messages when batching is on.
 const (
@@ -76,40 +43,25 @@ func (p *recordGroup) content() *mq.Message {
 	}
 	first.Headers = slices.Clone(first.Headers)
 	for _, r := range p.records[1:] {
-		if !bytes.Equal(r.Key, first.Key) {
+		if !sameValue(r.Key, first.Key) {
 			first.Key = nil
 		}
 		first.Headers = slices.DeleteFunc(first.Headers, func(h kgo.RecordHeader) bool {
-			return !slices.ContainsFunc(r.Headers, func(other kgo.RecordHeader) bool { return other.Key == h.Key && bytes.Equal(other.Value, h.Value) })
+			return !slices.ContainsFunc(r.Headers, func(other kgo.RecordHeader) bool { return other.Key == h.Key && sameValue(other.Value, h.Value) })
 		})
 	}
 	first.Value = join(p.records, p.separator)
 	m := fromRecord(&first)
 	m.Place = placeOfBatch(first.Topic, first.Partition, p.batch)
+	const reason = "a batch keeps only the key and headers that all its records share"
+	if first.Key == nil && slices.ContainsFunc(p.records, func(r *kgo.Record) bool { return r.Key != nil }) {
+		m.Drop("record keys", reason)
+	}
+	if slices.ContainsFunc(p.records, func(r *kgo.Record) bool { return len(r.Headers) > len(first.Headers) }) {
+		m.Drop("record headers", reason)
+	}
 	return m
 }
 
-func toRecord(m *mq.Message, topic string) *kgo.Record {
-	r := &kgo.Record{Topic: topic, Value: m.Body}
-	add := func(name string, value []byte) {
-		if len(value) > 0 {
-			r.Headers = append(r.Headers, kgo.RecordHeader{Key: name, Value: value})
-		}
-	}
-	add(headerID, []byte(m.ID))
-	add(headerCorrelation, []byte(m.CorrelationID))
-	add(headerReplyTo, []byte(m.ReplyTo))
-	add(headerContentType, []byte(m.ContentType))
-	for name, value := range m.Headers {
-		text, raw := value.([]byte)
-		if !raw {
-			text = []byte(mq.Text(value))
-		}
-		if name == headerKey {
-			r.Key = text
-			continue
-		}
-		add(name, text)
-	}
-	return r
-}
+// sameValue is like bytes.Equal, but distinguishes null from empty.
+func sameValue(a, b []byte) bool { return bytes.Equal(a, b) && (a == nil) == (b == nil) }

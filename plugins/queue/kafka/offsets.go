@@ -33,15 +33,22 @@ func (b *broker) offsets(ctx context.Context, c *kgo.Client) (map[int32]storedOf
 	if err != nil {
 		return nil, fmt.Errorf("offsets of group %q: %w", b.cfg.Group, err)
 	}
+	isTopic := func(topic string, id [16]byte) bool { return topic == b.cfg.Topic || topic == "" && id == t.TopicID }
 	for _, g := range answer.Groups {
 		// A group is created with its first offsets.
 		if err := kerr.ErrorForCode(g.ErrorCode); err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
-			return nil, fmt.Errorf("offsets of group %q: %w", b.cfg.Group, err)
+			return nil, withRemedy(fmt.Errorf("offsets of group %q: %w", b.cfg.Group, err))
+		}
+		// Treating an unreadable offset as missing would deliver the whole partition again.
+		for _, one := range g.Topics {
+			for _, p := range one.Partitions {
+				if err := kerr.ErrorForCode(p.ErrorCode); err != nil && isTopic(one.Topic, one.TopicID) {
+					return nil, withRemedy(fmt.Errorf("offset of group %q for partition %d: %w", b.cfg.Group, p.Partition, err))
+				}
+			}
 		}
 	}
-	found := storedOffsets(answer, func(topic string, id [16]byte) bool {
-		return topic == b.cfg.Topic || topic == "" && id == t.TopicID
-	})
+	found := storedOffsets(answer, isTopic)
 	for n, at := range found {
 		if at.offset == noOffset {
 			delete(found, n)

@@ -3,10 +3,12 @@ package kafka
 import (
 	"context"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/fairlead-io/fairlead/plugins/queue/mq"
@@ -55,6 +57,9 @@ func (b *broker) Fetch(ctx context.Context, place string) (*mq.Message, error) {
 	if err != nil {
 		return nil, err
 	}
+	if kept, err := b.retains(ctx, topic, partition, wanted); !kept {
+		return nil, err
+	}
 	from := kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{topic: {partition: kgo.NewOffset().At(wanted.first)}})
 	isolation := kgo.ReadUncommitted() // a single record was already committed when it was first received
 	if wanted.separator != "" {
@@ -83,4 +88,26 @@ func (b *broker) Fetch(ctx context.Context, place string) (*mq.Message, error) {
 			}
 		}
 	}
+}
+
+// retains reports whether the partition still has the offsets of a message. A fetch for other
+// offsets would wait for new records.
+func (b *broker) retains(ctx context.Context, topic string, partition int32, wanted batch) (bool, error) {
+	c, err := b.client(ctx, topic)
+	if errors.Is(err, kerr.UnknownTopicOrPartition) {
+		return false, nil
+	}
+	if err != nil {
+		return false, err
+	}
+	defer c.Close()
+	if n, err := partitions(ctx, c, topic); err != nil || int(partition) >= n {
+		return false, err
+	}
+	oldest, err := offsetsAt(ctx, c, topic, []int32{partition}, offsetsOldest)
+	if err != nil {
+		return false, err
+	}
+	end, err := offsetsAt(ctx, c, topic, []int32{partition}, offsetsEnd)
+	return err == nil && oldest[partition] <= wanted.first && wanted.last < end[partition], err
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -64,22 +65,36 @@ func (r *receiver) poll() error {
 	defer cancel()
 	fetched := r.c.PollRecords(ctx, limit)
 	defer r.c.AllowRebalance() // deferred so that the assignment cannot change while the records are added
-	if err := fetched.Err(); err != nil {
-		if r.reading.Err() != nil || errors.Is(err, context.DeadlineExceeded) && ctx != nil && ctx.Err() != nil {
-			return nil
+	for _, failed := range fetched.Errors() {
+		if r.reading.Err() != nil || errors.Is(failed.Err, context.DeadlineExceeded) && ctx != nil && ctx.Err() != nil {
+			continue
 		}
-		if errors.Is(err, kerr.OffsetOutOfRange) {
-			err = fmt.Errorf("messages were deleted before they were read; reset the group's offsets, or set allow_loss: true to continue from the oldest message: %w", err)
+		if err := r.fetchFailed(failed); err != nil {
+			return err
 		}
-		return fmt.Errorf("read from topic %q: %w", r.topic, err)
 	}
 	now := time.Now()
 	fetched.EachPartition(func(f kgo.FetchTopicPartition) {
 		if len(f.Records) > 0 {
+			r.stalls.note(f.Partition, nil)
 			r.add(now, f.Partition, f.Records)
 		}
 	})
 	return nil
+}
+
+// fetchFailed returns an error if the receiver cannot continue. The client retries temporary errors.
+func (r *receiver) fetchFailed(failed kgo.FetchError) error {
+	err := failed.Err
+	_, inGroup := errors.AsType[*kgo.ErrGroupSession](err)
+	switch {
+	case kerr.IsRetriable(err) && !inGroup:
+		r.stalls.note(failed.Partition, fmt.Errorf("read from partition %d of topic %q: %w", failed.Partition, r.topic, err))
+		return nil
+	case errors.Is(err, kerr.OffsetOutOfRange):
+		err = fmt.Errorf("messages were deleted before they were read; reset the group's offsets, or set allow_loss: true to continue from the oldest message: %w", err)
+	}
+	return withRemedy(fmt.Errorf("read from topic %q: %w", r.topic, err))
 }
 
 // firstDue returns when the first partial batch must be delivered, or the zero time if there is
@@ -109,7 +124,9 @@ func (r *receiver) add(now time.Time, number int32, records []*kgo.Record) {
 	if p != nil {
 		last := records[len(records)-1]
 		p.read, p.epoch = last.Offset+1, last.LeaderEpoch
-		p.add(now, records...)
+		if records = slices.DeleteFunc(records, func(r *kgo.Record) bool { return r.Attrs.IsControl() }); len(records) > 0 {
+			p.add(now, records...)
+		}
 	}
 	r.mu.Unlock()
 	r.notSettled(unsettled)

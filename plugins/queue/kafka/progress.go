@@ -37,7 +37,9 @@ type partitionState struct {
 	// next is the offset after the longest prefix of settled messages. committed is the offset
 	// that the broker has stored.
 	next, committed int64
-	epoch           int32
+	// epoch is the leader epoch of the last record read, or -1. A lower epoch than the true one would
+	// make the next consumer assume that the log was truncated, and rewind.
+	epoch int32
 }
 
 // message is a message from the batcher whose offset is not committed yet.
@@ -56,7 +58,7 @@ type message struct {
 // newPartitionState returns the state of a partition, given its committed offset and layout. end
 // is the partition's end offset.
 func (r *receiver) newPartitionState(batch *Batch, offset int64, o batchLayout, end int64) *partitionState {
-	p := &partitionState{batcher: newBatcher(batch, o, end), read: offset, next: offset, committed: offset}
+	p := &partitionState{batcher: newBatcher(batch, o, end), read: offset, next: offset, committed: offset, epoch: -1}
 	p.ctx, p.lose = context.WithCancel(r.over)
 	switch {
 	case offset == noOffset:
@@ -152,8 +154,12 @@ func (r *receiver) commit() {
 		}
 		for due := r.due(); len(due) > 0 && r.over.Err() == nil; due = r.due() {
 			err := r.commitOnce(due)
+			if err != nil {
+				r.stalls.note(activityCommit, fmt.Errorf("commit offsets of topic %q: %w", r.topic, r.monitor.explain(err)))
+			}
 			switch {
 			case err == nil:
+				r.stalls.note(activityCommit, nil)
 				continue
 			case errors.Is(err, errMembers):
 				r.end(err)
@@ -167,6 +173,7 @@ func (r *receiver) commit() {
 			}
 			pause.Stop()
 		}
+		r.stalls.note(activityCommit, nil) // the partitions may have been reassigned
 	}
 }
 

@@ -14,9 +14,14 @@ import (
 
 // receiver reads a topic's partitions, groups their records into messages, and commits offsets.
 type receiver struct {
-	c *kgo.Client
-	// alive checks that a broker answers.
-	alive func(ctx context.Context) error
+	c       *kgo.Client
+	monitor *monitor
+	stalls  stalls
+	topicID [16]byte
+	// partitionCount is the topic's last known size. readsAll is true if the receiver must restart
+	// when that changes.
+	partitionCount int
+	readsAll       bool
 	// commitOffsets commits the next offsets of partitions.
 	commitOffsets committer
 	topic         string
@@ -57,6 +62,7 @@ func (b *broker) Receive(ctx context.Context, limit int, _ bool) (mq.Receiver, e
 		topic: b.cfg.Topic, timeout: b.cfg.Servers.Timeout, batch: b.cfg.Batch, limit: limit, parts: map[int32]*partitionState{},
 		roomCh: make(chan struct{}, 1), readyCh: make(chan struct{}, 1), dueCh: make(chan struct{}, 1),
 	}
+	r.monitor, r.stalls.report, r.stalls.grace = b.newMonitor(), b.cfg.ReportError, r.timeout
 	if r.batch != nil {
 		r.limit = min(limit, batchLimit)
 	}
@@ -71,7 +77,8 @@ func (b *broker) Receive(ctx context.Context, limit int, _ bool) (mq.Receiver, e
 		open = b.readStandalone
 	}
 	// Skip the records of aborted transactions.
-	if err := open(ctx, r, kgo.ConsumeResetOffset(from), kgo.FetchIsolationLevel(kgo.ReadCommitted())); err != nil {
+	err := open(ctx, r, kgo.ConsumeResetOffset(from), kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.KeepControlRecords(), kgo.KeepRetryableFetchErrors())
+	if err != nil {
 		r.end(err)
 		return nil, err
 	}
@@ -80,24 +87,6 @@ func (b *broker) Receive(ctx context.Context, limit int, _ bool) (mq.Receiver, e
 	r.wg.Go(r.read)
 	r.wg.Go(r.commit)
 	return r, nil
-}
-
-// watch fails the receiver when the health check fails.
-func (r *receiver) watch() {
-	ticker := time.NewTicker(pingEvery)
-	defer ticker.Stop()
-	for {
-		select {
-		case <-r.over.Done():
-			return
-		case <-ticker.C:
-			ctx, cancel := context.WithTimeout(r.over, r.timeout)
-			if err := r.alive(ctx); err != nil && r.over.Err() == nil {
-				r.end(fmt.Errorf("broker health check: %w", err))
-			}
-			cancel()
-		}
-	}
 }
 
 // signal does a non-blocking send on a channel of capacity 1.
@@ -147,7 +136,7 @@ func (r *receiver) Accept(ctx context.Context, m *mq.Message) error {
 	case err := <-doneCh:
 		return err
 	case <-ctx.Done():
-		return fmt.Errorf("earlier messages in the partition are not settled yet: %w", ctx.Err())
+		return fmt.Errorf("the offset is not committed yet, because earlier messages in the partition are not settled or the broker has not accepted it: %w", ctx.Err())
 	}
 }
 
@@ -218,6 +207,7 @@ func (r *receiver) Lost() <-chan struct{} { return r.over.Done() }
 // Close implements mq.Receiver.
 func (r *receiver) Close() {
 	r.end(errClosed)
+	r.stalls.close()
 	r.wg.Wait()
 	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
 	defer cancel()

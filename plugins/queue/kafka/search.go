@@ -49,7 +49,7 @@ type query struct {
 // NewSearch returns a Search that connects on first use. final is true if no transaction from an
 // earlier process can still commit.
 func NewSearch(cfg Config, final bool) *Search {
-	return &Search{broker: &broker{cfg}, topic: cfg.Topic, transactions: cfg.Split != "" && final, token: make(chan struct{}, 1)}
+	return &Search{broker: newBroker(cfg), topic: cfg.Topic, transactions: cfg.Split != "" && final, token: make(chan struct{}, 1)}
 }
 
 // Find reports whether the topic contains the message with this ID, which was created at made.
@@ -88,10 +88,16 @@ func (s *Search) find(ctx context.Context, all []*query) {
 			since = w.since
 		}
 	}
-	whole, err := s.scan(ctx, since, func(id string) {
-		if w := byID[id]; w != nil {
-			w.answer = sdk.Arrived
+	whole, err := s.broker.scan(ctx, s.topic, since, func(r *kgo.Record) (more bool) {
+		for _, h := range r.Headers {
+			if h.Key == headerID {
+				id, _, _ := strings.Cut(string(h.Value), "/") // strip the record number of a split message
+				if w := byID[id]; w != nil {
+					w.answer = sdk.Arrived
+				}
+			}
 		}
+		return true
 	})
 	for _, w := range all {
 		switch {
@@ -112,23 +118,23 @@ func unreadable(err error) bool {
 	return errors.Is(err, context.DeadlineExceeded) || errors.Is(err, kerr.TopicAuthorizationFailed)
 }
 
-// scan calls found with the ID of every message stored since the given time. whole is false if
-// the topic may have deleted some of them.
-func (s *Search) scan(ctx context.Context, since time.Time, found func(id string)) (whole bool, err error) {
-	first, err := s.broker.client(ctx, s.topic)
+// scan calls visit with every record stored since the given time, until it returns false. whole is
+// false if the topic may have deleted some of them.
+func (b *broker) scan(ctx context.Context, topic string, since time.Time, visit func(*kgo.Record) (more bool)) (whole bool, err error) {
+	first, err := b.client(ctx, topic)
 	if err != nil {
 		return false, err
 	}
-	from, ends, whole, err := s.bounds(ctx, first, since)
+	from, ends, whole, err := b.bounds(ctx, first, topic, since)
 	first.Close()
 	if err != nil || len(from) == 0 {
 		return whole, err
 	}
 	isolation := kgo.ReadUncommitted()
-	if s.broker.cfg.Split != "" {
+	if b.cfg.Split != "" {
 		isolation = kgo.ReadCommitted()
 	}
-	c, err := s.broker.client(ctx, s.topic, kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{s.topic: from}),
+	c, err := b.client(ctx, topic, kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{topic: from}),
 		kgo.FetchIsolationLevel(isolation), kgo.KeepControlRecords()) // the last offset may be a transaction marker
 	if err != nil {
 		return false, err
@@ -139,25 +145,22 @@ func (s *Search) scan(ctx context.Context, since time.Time, found func(id string
 		if err := fetched.Err(); err != nil {
 			return false, err
 		}
-		fetched.EachRecord(func(r *kgo.Record) {
-			for _, h := range r.Headers {
-				if h.Key == headerID {
-					id, _, _ := strings.Cut(string(h.Value), "/") // strip the record number of a split message
-					found(id)
-				}
+		for r := range fetched.RecordsAll() {
+			if !visit(r) {
+				return false, nil
 			}
 			if r.Offset+1 >= ends[r.Partition] {
 				delete(ends, r.Partition)
 			}
-		})
+		}
 	}
 	return whole, nil
 }
 
 // bounds returns the start and end offsets of the partitions that have records since the given
 // time.
-func (s *Search) bounds(ctx context.Context, c *kgo.Client, since time.Time) (from map[int32]kgo.Offset, ends map[int32]int64, whole bool, err error) {
-	t, err := describe(ctx, c, s.topic)
+func (b *broker) bounds(ctx context.Context, c *kgo.Client, topic string, since time.Time) (from map[int32]kgo.Offset, ends map[int32]int64, whole bool, err error) {
+	t, err := describe(ctx, c, topic)
 	if err != nil {
 		return nil, nil, false, err
 	}
@@ -166,12 +169,12 @@ func (s *Search) bounds(ctx context.Context, c *kgo.Client, since time.Time) (fr
 		numbers[i] = int32(i)
 	}
 	var at [3]map[int32]int64
-	for i, when := range []int64{offsetsOldest, since.UnixMilli(), offsetsEnd} {
-		if at[i], err = offsetsAt(ctx, c, s.topic, numbers, when); err != nil {
+	for i, when := range []int64{offsetsOldest, max(since.UnixMilli(), 0), offsetsEnd} {
+		if at[i], err = offsetsAt(ctx, c, topic, numbers, when); err != nil {
 			return nil, nil, false, err
 		}
 	}
-	from, ends, whole = map[int32]kgo.Offset{}, map[int32]int64{}, !s.broker.cfg.AllowLoss // AllowLoss permits compacted topics
+	from, ends, whole = map[int32]kgo.Offset{}, map[int32]int64{}, !b.cfg.AllowLoss // AllowLoss permits compacted topics
 	for _, n := range numbers {
 		oldest, begin, end := at[0][n], at[1][n], at[2][n]
 		if begin < 0 {

@@ -31,9 +31,9 @@ type splitMessage struct {
 }
 
 func split(m *mq.Message, topic, separator string) *splitMessage {
-	p := &splitMessage{whole: toRecord(m, topic), id: m.ID, separator: []byte(separator)}
+	p := &splitMessage{whole: toRecord(m, topic, recordFeatures), id: m.ID, separator: []byte(separator)}
 	p.whole.Partition = partitionSeed(m.ID)
-	p.body = bytes.TrimSuffix(m.Body, p.separator)
+	p.body = bytes.TrimSuffix(p.whole.Value, p.separator)
 	p.count = bytes.Count(p.body, p.separator) + 1
 	return p
 }

@@ -21,43 +21,37 @@ func (b *broker) readStandalone(ctx context.Context, r *receiver, more ...kgo.Op
 	if err != nil {
 		return err
 	}
-	topic, numbers, from, err := b.startOffsets(ctx, first, r)
+	topic, from, err := b.startOffsets(ctx, first, r)
 	first.Close()
 	if err != nil {
 		return err
 	}
-	c, err := b.client(ctx, b.cfg.Topic, append(more, kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{b.cfg.Topic: from}))...)
+	c, err := b.connect(ctx, context.WithoutCancel(ctx), r.monitor, b.cfg.Topic, append(more, kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{b.cfg.Topic: from}))...)
 	if err != nil {
 		return err
 	}
-	r.c = c
-	r.alive = func(ctx context.Context) error {
-		n, err := partitions(ctx, c, b.cfg.Topic)
-		if err == nil && len(b.cfg.Partitions) == 0 && n != len(numbers) {
-			err = fmt.Errorf("topic %q now has %d partitions instead of %d; restarting to read all of them", b.cfg.Topic, n, len(numbers))
-		}
-		return err
-	}
+	r.c, r.topicID, r.partitionCount, r.readsAll = c, topic.TopicID, len(topic.Partitions), len(b.cfg.Partitions) == 0
 	r.commitOffsets = func(ctx context.Context, due map[int32]offsetCommit) (*kmsg.OffsetCommitResponse, error) {
 		return b.commitStandalone(ctx, c, topic, due)
 	}
 	return nil
 }
 
-// startOffsets returns the partitions to read and their start offsets, and registers them with
-// the receiver.
-func (b *broker) startOffsets(ctx context.Context, c *kgo.Client, r *receiver) (t kmsg.MetadataResponseTopic, numbers []int32, from map[int32]kgo.Offset, err error) {
+// startOffsets returns the start offsets of the partitions to read, and registers them with the
+// receiver.
+func (b *broker) startOffsets(ctx context.Context, c *kgo.Client, r *receiver) (t kmsg.MetadataResponseTopic, from map[int32]kgo.Offset, err error) {
 	if t, err = describe(ctx, c, b.cfg.Topic); err != nil {
-		return t, nil, nil, err
+		return t, nil, err
 	}
 	if err = checkPartitions(b.cfg.Topic, b.cfg.Partitions, len(t.Partitions)); err != nil {
-		return t, nil, nil, err
+		return t, nil, err
 	}
 	committed, err := b.offsets(ctx, c)
 	if err != nil && (!errors.Is(err, errNoOffsets) || !b.cfg.FromStart) {
-		return t, nil, nil, err
+		return t, nil, err
 	}
-	if numbers = b.cfg.Partitions; len(numbers) == 0 {
+	numbers := b.cfg.Partitions
+	if len(numbers) == 0 {
 		for n := range len(t.Partitions) {
 			numbers = append(numbers, int32(n))
 		}
@@ -69,7 +63,7 @@ func (b *broker) startOffsets(ctx context.Context, c *kgo.Client, r *receiver) (
 			from[n], begin[n] = kgo.NewOffset().At(at.offset), at
 		}
 	}
-	return t, numbers, from, r.begin(ctx, c, begin)
+	return t, from, r.begin(ctx, c, begin)
 }
 
 // checkPartitions returns an error if the topic lacks one of the wanted partitions.

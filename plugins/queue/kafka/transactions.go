@@ -80,6 +80,9 @@ func (t *splitter) Start(m *mq.Message, done func(error)) bool { return t.add(m,
 
 // add queues a message. If it returns an error, nothing is sent and done is not called.
 func (t *splitter) add(m *mq.Message, done func(error)) error {
+	if err := t.paused(); err != nil {
+		return err
+	}
 	b := &queuedMessage{splitMessage: split(m, t.topic, t.separator), size: len(m.Body), done: done}
 	if err := b.check(t.sender.Largest()); err != nil {
 		return err
@@ -161,11 +164,14 @@ func (t *splitter) transact(all []*queuedMessage) error {
 		err = t.produceAll(ctx, all)
 	}
 	if err == nil {
+		// The commit gets its own timeout, so that slow records do not leave it in doubt.
+		ctx, cancel = context.WithTimeout(t.life, t.timeout)
+		defer cancel()
 		err = t.c.EndTransaction(ctx, kgo.TryCommit)
 		if err == nil {
 			return nil
 		}
-		if !errors.Is(err, kerr.OperationNotAttempted) && !errors.Is(err, kerr.TransactionAbortable) {
+		if !isAny(err, kerr.OperationNotAttempted, kerr.TransactionAbortable) {
 			t.end()
 			return fmt.Errorf("transaction in topic %q: no confirmation from the broker: %w", t.topic, err)
 		}
@@ -175,14 +181,17 @@ func (t *splitter) transact(all []*queuedMessage) error {
 	if abortErr == nil {
 		abortErr = t.c.EndTransaction(ctx, kgo.TryAbort)
 	}
-	if errors.Is(err, kerr.MessageTooLarge) || errors.Is(err, kerr.InvalidRecord) {
+	if isBadRecord(err) {
+		if errors.Is(err, kerr.MessageTooLarge) && t.largest == 0 {
+			err = fmt.Errorf("%w; the adapter cannot read the topic's limit and assumes 1 MB; grant the user DescribeConfigs on the topic", err)
+		}
 		if abortErr != nil {
 			t.end()
 		}
 		return sdk.Permanent(err)
 	}
 	t.end() // the next client checks that a broker is reachable
-	return sdk.Disconnected(err)
+	return sdk.Throttled(withRemedy(t.monitor.explain(err)), time.Until(t.monitor.throttledUntil()))
 }
 
 // produceAll waits for the result of every record and returns the first error.

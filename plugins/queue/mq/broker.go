@@ -91,6 +91,13 @@ type Store interface {
 	Fetch(ctx context.Context, place string) (*Message, error)
 }
 
+// DeadLetterStore is a Store that can search its dead letters without consuming them.
+type DeadLetterStore interface {
+	// FetchDeadLetter returns a message in queue whose header has the value key, or nil. It applies
+	// its own timeout.
+	FetchDeadLetter(ctx context.Context, queue, header, key string) (*Message, error)
+}
+
 // Message is a message with the properties that all brokers have in common.
 type Message struct {
 	// ID is the message ID set by the sender, if any.

@@ -101,9 +101,14 @@ func (s *Source) recallStored(ctx context.Context, store Store, key string) (sdk
 	if !ok {
 		return sdk.Delivery{}, sdk.Permanent(fmt.Errorf("key %q is not valid for this kind of broker", key))
 	}
-	ctx, cancel := context.WithTimeout(ctx, s.cfg.Timeout)
+	fetching, cancel := context.WithTimeout(ctx, s.cfg.Timeout)
 	defer cancel()
-	m, err := store.Fetch(ctx, place)
+	m, err := store.Fetch(fetching, place)
+	if copies, ok := store.(DeadLetterStore); ok && m == nil && err == nil && s.cfg.DeadLetters != "" {
+		if m, err = copies.FetchDeadLetter(ctx, s.cfg.DeadLetters, headerDeadKey, key); m != nil {
+			m = restore(m)
+		}
+	}
 	switch {
 	case err != nil:
 		return sdk.Delivery{}, sdk.Disconnected(err)

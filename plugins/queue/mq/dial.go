@@ -23,6 +23,8 @@ type Servers struct {
 	TLS bool
 	// CAFile is a PEM file with the trusted certificates; default: the system's.
 	CAFile string
+	// Certificate, if set, is the TLS client certificate.
+	Certificate *tls.Certificate
 	// Timeout limits each write.
 	Timeout time.Duration
 }
@@ -87,6 +89,10 @@ func (s Servers) DialOne(ctx context.Context, network, address string) (net.Conn
 		return nil, err
 	}
 	cfg := &tls.Config{ServerName: host, MinVersion: tls.VersionTLS12}
+	if s.Certificate != nil {
+		// Send it even if the server lists other CAs, so that the server reports why it is rejected.
+		cfg.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return s.Certificate, nil }
+	}
 	if s.CAFile != "" {
 		pem, err := os.ReadFile(s.CAFile)
 		if err != nil {

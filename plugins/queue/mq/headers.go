@@ -69,6 +69,9 @@ func encode(m *sdk.Message, include func(name string) bool) (*Message, error) {
 	return out, nil
 }
 
+// Includes reports whether the port's headers setting selects a context property.
+func (m *Message) Includes(property string) bool { return m.include == nil || m.include(property) }
+
 // addProperty adds a context property to an outgoing message as a header or an annotation.
 func (m *Message) addProperty(name string, context map[string]string) {
 	header, isHeader := strings.CutPrefix(name, propHeader)

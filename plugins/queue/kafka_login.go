@@ -1,0 +1,95 @@
+package main
+
+import (
+	"crypto/tls"
+	"encoding/pem"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/fairlead-io/fairlead/plugins/internal/oauth"
+	"github.com/fairlead-io/fairlead/plugins/queue/kafka"
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+// kafkaLogin holds the authentication properties that only Kafka supports.
+type kafkaLogin struct {
+	SASLMechanism     string            `json:"sasl_mechanism,omitempty" jsonschema:"enum=SCRAM-SHA-512,enum=SCRAM-SHA-256,enum=PLAIN,enum=OAUTHBEARER" jsonschema_description:"SASL mechanism. By default, a token uses OAUTHBEARER, and a user tries SCRAM-SHA-512, SCRAM-SHA-256 and PLAIN in turn. Without TLS, PLAIN is tried only if the broker has no SCRAM. Kafka only."`
+	SASLExtensions    map[string]string `json:"sasl_extensions,omitempty" jsonschema_description:"Extensions to send with an OAUTHBEARER token, such as logicalCluster and identityPoolId for Confluent Cloud. Kafka only."`
+	ClientCertificate string            `json:"client_certificate,omitempty" jsonschema_description:"Client certificate and its chain in PEM format. This is the certificate itself, not a path; use a reference such as ${file:/etc/fairlead/kafka.crt}. Setting it enables TLS. Kafka only."`
+	ClientKey         sdk.Secret        `json:"client_key,omitempty" jsonschema_description:"Private key for client_certificate in PEM format. This is the key itself, not a path; use a reference such as ${file:/etc/fairlead/kafka.key}. Kafka only."`
+	oauth.Tokens
+}
+
+// given returns a non-empty value for each property that is set.
+func (l kafkaLogin) given() map[string]string {
+	return map[string]string{
+		"sasl_mechanism": l.SASLMechanism, "sasl_extensions": strings.Join(slices.Collect(maps.Keys(l.SASLExtensions)), ","),
+		"client_certificate": l.ClientCertificate, "client_key": l.ClientKey.Reveal(),
+		"token_file": l.TokenFile, "token_command": strings.Join(l.TokenCommand, " "), "token_url": l.TokenURL,
+		"client_id": l.ClientID, "client_secret": l.ClientSecret.Reveal(), "scope": l.Scope,
+	}
+}
+
+// The syntax of an extension is from RFC 7628, section 3.1.
+var extensionName, extensionValue = regexp.MustCompile(`^[A-Za-z]+$`), regexp.MustCompile(`^[ -~\t\r\n]+$`)
+
+func kafkaLoginProblems(c connection) []error {
+	_, err := c.certificate()
+	errs := append(c.Problems(), err)
+	switch token := c.UsesToken(); {
+	case c.Token != "":
+		errs = append(errs, problem("token", "is not supported by Kafka, whose tokens expire; use token_file, token_command or token_url"))
+	case token && c.User != "":
+		errs = append(errs, problem("user", "cannot be used with a token; remove one of them"))
+	case token && c.SASLMechanism != "" && c.SASLMechanism != kafka.OAuthBearer:
+		errs = append(errs, problem("sasl_mechanism", "is %s, but a token requires OAUTHBEARER", c.SASLMechanism))
+	case !token && c.SASLMechanism == kafka.OAuthBearer:
+		errs = append(errs, problem("sasl_mechanism", "OAUTHBEARER requires token_file, token_command or token_url"))
+	case !token && c.SASLMechanism != "" && c.User == "":
+		errs = append(errs, problem("sasl_mechanism", "%s requires user and password", c.SASLMechanism))
+	case !token && len(c.SASLExtensions) > 0:
+		errs = append(errs, problem("sasl_extensions", "has no effect without token_file, token_command or token_url"))
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.SASLExtensions)) {
+		if name == "auth" || !extensionName.MatchString(name) || !extensionValue.MatchString(c.SASLExtensions[name]) {
+			errs = append(errs, problem("sasl_extensions", "%q is invalid: use a name of letters other than auth, and a value of printable ASCII", name))
+		}
+	}
+	return errs
+}
+
+// certificate returns the client certificate, or nil if none is configured.
+func (l kafkaLogin) certificate() (*tls.Certificate, error) {
+	chain, key := []byte(l.ClientCertificate), []byte(l.ClientKey.Reveal())
+	first, _ := pem.Decode(chain)
+	block, _ := pem.Decode(key)
+	switch {
+	case len(chain) == 0 && len(key) == 0:
+		return nil, nil
+	case first == nil:
+		return nil, problem("client_certificate", "must contain a PEM certificate; use the file's content, such as ${file:/etc/fairlead/kafka.crt}")
+	case block == nil:
+		return nil, problem("client_key", "must contain a PEM private key; use the file's content, such as ${file:/etc/fairlead/kafka.key}")
+	case block.Type == "ENCRYPTED PRIVATE KEY" || block.Headers["DEK-Info"] != "":
+		return nil, problem("client_key", "is encrypted; decrypt it with openssl pkey -in KEY -out PLAIN")
+	}
+	pair, err := tls.X509KeyPair(chain, key)
+	if err != nil {
+		return nil, problem("client_key", "cannot be used with client_certificate: %v", err)
+	}
+	return &pair, nil
+}
+
+// apply adds the login to the driver's configuration.
+func (l kafkaLogin) apply(cfg *kafka.Config) (err error) {
+	cfg.Mechanism, cfg.Extensions = l.SASLMechanism, l.SASLExtensions
+	if l.UsesToken() {
+		l.KeepToken()
+		cfg.Tokens = l.Tokens
+	}
+	cfg.Servers.Certificate, err = l.certificate()
+	cfg.Servers.TLS = cfg.Servers.TLS || cfg.Servers.Certificate != nil
+	return err
+}
