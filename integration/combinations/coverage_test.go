@@ -41,7 +41,7 @@ var excluded = map[string][]string{
 	},
 	"it selects or rewrites mails before delivery starts; the oracle knows only attachments in INBOX": {
 		`imap\.receive\.(mailboxes|copy_to|search_(from|subject|flag|days)|content|body_index|body_type|text_charset)`,
-		`imap\.receive\.(part_types|part_min_size|part_max_size|unmatched)`,
+		`imap\.receive\.(part_types|part_min_size|part_max_size|unmatched|unpack)`,
 	},
 	"it changes the form of a mail; the consumer reads one attachment for one recipient": {
 		`smtp\.send\.(cc|bcc|send_as|text|max_size)`,

@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"bytes"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"sync/atomic"
@@ -19,6 +18,9 @@ type bufferedMail struct {
 	at   io.ReaderAt
 	size int64
 	file *os.File // nil if it is in memory
+	// parsed and scratch are set by split, before the email is shared.
+	parsed  parseResult
+	scratch scratchFile
 
 	next int64 // offset for Read
 	refs atomic.Int32
@@ -52,12 +54,10 @@ func store(r io.Reader, memory int64) (*bufferedMail, error) {
 		m.at, m.size = bytes.NewReader(bytes.Clone(held.Bytes())), n
 		return m, nil
 	}
-	if m.file, err = os.CreateTemp("", "fairlead-mail-"); err != nil {
-		return nil, fmt.Errorf("create temporary file for email: %w", err)
+	if m.file, err = createTemp(); err != nil {
+		return nil, err
 	}
 	m.at = m.file
-	// Unlink the open file where the OS allows it, so that a killed process leaves nothing behind.
-	_ = os.Remove(m.file.Name())
 	w := bufio.NewWriterSize(m.file, 256<<10)
 	m.size, err = io.Copy(struct{ io.Writer }{w}, io.MultiReader(&held, r)) // hide ReadFrom to force large writes
 	return m, errors.Join(err, w.Flush())
@@ -91,10 +91,8 @@ func (m *bufferedMail) hold() bool {
 
 // Close releases one reference.
 func (m *bufferedMail) Close() error {
-	if m.refs.Add(-1) > 0 || m.file == nil {
+	if m.refs.Add(-1) > 0 {
 		return nil
 	}
-	err := m.file.Close()
-	_ = os.Remove(m.file.Name())
-	return err
+	return errors.Join(removeTemp(m.file), removeTemp(m.scratch.file))
 }

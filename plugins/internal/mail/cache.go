@@ -10,6 +10,8 @@ const (
 	cacheEntryMemory = 256 << 10
 	// cacheMax limits the cache's memory, in bytes. An email in a file counts as cacheEntryMemory.
 	cacheMax = 16 << 20
+	// partCost estimates the memory for one parsed part.
+	partCost = 400
 	// cacheIdle is how long an entry must be unused before hasRoom considers it evictable.
 	cacheIdle = 2 * time.Second
 )
@@ -28,10 +30,11 @@ type cacheEntry struct {
 }
 
 func (t *cacheEntry) cost() int64 {
-	if t.file != nil {
-		return cacheEntryMemory
+	index := int64(len(t.parsed.items)+len(t.parsed.dropped)) * partCost
+	if t.file != nil || t.scratch.file != nil {
+		return cacheEntryMemory + index
 	}
-	return t.size + 1<<10
+	return t.size + 1<<10 + index
 }
 
 func newMailCache() *mailCache { return &mailCache{byKey: map[string]*cacheEntry{}} }

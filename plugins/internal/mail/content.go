@@ -4,9 +4,10 @@ import (
 	"bufio"
 	"bytes"
 	"errors"
+	"fmt"
 	"io"
-	"io/fs"
 	"mime"
+	"strconv"
 	"strings"
 
 	"github.com/emersion/go-message/charset"
@@ -46,8 +47,8 @@ func (d PartOptions) Open(r io.ReadCloser, content, uid string) (*sdk.Content, e
 		return nil, err
 	}
 	taken, err := parts.Read(m.at, m.size)
-	if broken := (*fs.PathError)(nil); errors.As(err, &broken) {
-		return nil, errors.Join(err, m.Close()) // a disk error, not a malformed email
+	if isDiskError(err) {
+		return nil, errors.Join(err, m.Close())
 	}
 	if err != nil {
 		out, openErr := openRaw(m, uid)
@@ -58,9 +59,11 @@ func (d PartOptions) Open(r io.ReadCloser, content, uid string) (*sdk.Content, e
 	}
 	body, err := d.body(taken.Parts)
 	if err != nil {
+		about := identity(taken.Header)
+		err = fmt.Errorf("email from %q with subject %q: %w", about["mail.from"], about["mail.subject"], err)
 		return nil, errors.Join(sdk.Permanent(err), m.Close())
 	}
-	out := &sdk.Content{Context: contextOf(taken, uid), Close: m.Close}
+	out := &sdk.Content{Context: contextOf(taken, uid), Dropped: droppedFrom(taken, content, body), Close: m.Close}
 	out.Parts = func(yield func(sdk.Part, error) bool) {
 		if !yield(d.part(taken, body), nil) || content == ContentBody {
 			return
@@ -72,6 +75,20 @@ func (d PartOptions) Open(r io.ReadCloser, content, uid string) (*sdk.Content, e
 		}
 	}
 	return out, nil
+}
+
+// droppedFrom returns the parts of an email that its message does not contain.
+func droppedFrom(m *parts.Mail, content string, body int) (all []sdk.Dropped) {
+	for i := range m.Parts {
+		if content == ContentBody && i != body {
+			l := leaf{mail: m, index: i, number: strconv.Itoa(i + 1)}
+			all = append(all, sdk.Dropped{Name: "part " + l.label(), Reason: "content: body"})
+		}
+	}
+	if m.StrayText {
+		all = append(all, droppedStrayText)
+	}
+	return all
 }
 
 // openRaw streams an email unchanged.

@@ -95,6 +95,21 @@ func properties(header parts.Header, uid string) map[string]string {
 	return props
 }
 
+// identityMax limits the sender and subject in a listing, which holds them for every item.
+const identityMax = 200
+
+// identity returns the properties by which an operator recognizes an email.
+func identity(header parts.Header) map[string]string {
+	props := map[string]string{}
+	if from := addresses(header.Get("From")); from != "" {
+		props["mail.from"] = cut(from, identityMax)
+	}
+	if subject := text(header.Get("Subject")); subject != "" {
+		props["mail.subject"] = cut(subject, identityMax)
+	}
+	return props
+}
+
 // cut truncates s to at most n bytes, at a rune boundary.
 func cut(s string, n int) string {
 	if len(s) <= n {

@@ -1,6 +1,7 @@
 package mail
 
 import (
+	"cmp"
 	"fmt"
 	"path"
 	"strings"
@@ -43,36 +44,42 @@ var extensions = map[string]string{
 	"message/rfc822": ".eml", "image/png": ".png", "image/jpeg": ".jpg", "image/gif": ".gif", "image/tiff": ".tif",
 }
 
-// attachmentNames returns a file name for each part. The names are non-empty, deterministic and
-// unique within the email.
-func attachmentNames(all []parts.Part) []string {
-	names, taken := make([]string, len(all)), map[string]bool{}
-	for i, p := range all {
-		name := fileName(p.Name)
-		if name == "" {
-			ending := extensions[p.MediaType]
-			if ending == "" {
-				ending = ".bin"
-			}
-			name = fmt.Sprintf("part-%d%s", i+1, ending)
+// nameParts gives each part a file name that is non-empty, deterministic and unique within the
+// email. The email's own parts are named first, so that unpacking does not rename them.
+func nameParts(top *parts.Mail, all []*leaf) {
+	taken := map[string]bool{}
+	for _, l := range all {
+		if l.mail == top {
+			l.name = uniqueName(l, taken)
 		}
-		if name[0] == '.' {
-			name = "_" + name[1:] // avoid hidden files, which are easily overlooked
-		}
-		ending := path.Ext(name)
-		if len(ending) > 20 {
-			ending = ""
-		}
-		stem := strings.TrimSuffix(name, ending)
-		name = cut(stem, attachmentMax-len(ending)) + ending
-		for n := 2; taken[strings.ToLower(name)]; n++ {
-			mark := fmt.Sprintf("-%d", n)
-			name = cut(stem, attachmentMax-len(ending)-len(mark)) + mark + ending
-		}
-		taken[strings.ToLower(name)] = true
-		names[i] = name
 	}
-	return names
+	for _, l := range all {
+		if l.mail != top && l.dropped == "" {
+			l.name = uniqueName(l, taken)
+		}
+	}
+}
+
+func uniqueName(l *leaf, taken map[string]bool) string {
+	name := fileName(l.part().Name)
+	if name == "" {
+		name = "part-" + l.number + cmp.Or(extensions[l.part().MediaType], ".bin")
+	}
+	if name[0] == '.' {
+		name = "_" + name[1:] // avoid hidden files, which are easily overlooked
+	}
+	ending := path.Ext(name)
+	if len(ending) > 20 {
+		ending = ""
+	}
+	stem := strings.TrimSuffix(name, ending)
+	name = cut(stem, attachmentMax-len(ending)) + ending
+	for n := 2; taken[strings.ToLower(name)]; n++ {
+		mark := fmt.Sprintf("-%d", n)
+		name = cut(stem, attachmentMax-len(ending)-len(mark)) + mark + ending
+	}
+	taken[strings.ToLower(name)] = true
+	return name
 }
 
 // mailName returns the file name for an email that split delivers whole.

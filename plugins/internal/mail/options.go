@@ -24,6 +24,12 @@ const (
 	UnmatchedLeave   = "leave"
 )
 
+// Values of the unpack property.
+const (
+	UnpackSkipped = "skipped"
+	UnpackAll     = "all"
+)
+
 // Values of the text_charset property.
 const (
 	CharsetKeep = "keep"
@@ -38,6 +44,7 @@ type PartOptions struct {
 	PartMinSize int64    `json:"part_min_size" jsonschema:"minimum=0,default=0" jsonschema_description:"Minimum size of a part to deliver, in bytes. Useful for skipping logos in signatures. Requires split."`
 	PartMaxSize int64    `json:"part_max_size" jsonschema:"minimum=0,default=0" jsonschema_description:"Maximum size of a part to deliver, in bytes. 0 means no limit. Requires split."`
 	Unmatched   string   `json:"unmatched" jsonschema:"enum=suspend,enum=deliver,enum=leave,default=suspend" jsonschema_description:"What to do with an email in which no part matches: suspend it for an operator, deliver it whole, or leave it in the mailbox. Requires split."`
+	Unpack      string   `json:"unpack" jsonschema:"enum=skipped,enum=all,default=skipped" jsonschema_description:"Which containers (forwarded emails, winmail.dat and signed S/MIME) to search for parts: those that the part filters skip, or all. With skipped, a container that passes the filters is delivered as it is. Requires split."`
 	BodyIndex   int      `json:"body_index" jsonschema:"minimum=0,default=0" jsonschema_description:"Position of the body among the parts that match body_type, or among all parts, counting from 1. 0 selects the first part that matches body_type or, without body_type, chooses automatically: the part described as body, then the first text/xml, text/plain or other text part, then the first part. Requires content: parts or body."`
 	BodyType    string   `json:"body_type,omitempty" jsonschema:"example=text/xml" jsonschema_description:"Content type of the body, such as text/xml or text/*. An email without such a part is suspended. Requires content: parts or body."`
 	TextCharset string   `json:"text_charset" jsonschema:"enum=keep,enum=utf-8,default=keep" jsonschema_description:"Character set of text parts: keep the original, or convert to utf-8. XML declares its own encoding and is never converted. Requires split, or content: parts or body."`
@@ -48,6 +55,7 @@ type PartOptions struct {
 func (d PartOptions) Problems(content string) []error {
 	d.Split, d.Unmatched, d.TextCharset = cmp.Or(d.Split, SplitNone), cmp.Or(d.Unmatched, UnmatchedSuspend), cmp.Or(d.TextCharset, CharsetKeep)
 	errs := []error{
+		OneOf("unpack", cmp.Or(d.Unpack, UnpackSkipped), UnpackSkipped, UnpackAll),
 		OneOf("content", content, ContentRaw, ContentParts, ContentBody),
 		OneOf("split", d.Split, SplitNone, SplitAttachments, SplitParts),
 		OneOf("unmatched", d.Unmatched, UnmatchedSuspend, UnmatchedDeliver, UnmatchedLeave),
@@ -67,6 +75,7 @@ func (d PartOptions) Problems(content string) []error {
 		{"part_min_size", d.PartMinSize > 0, divided, "split: attachments or parts"},
 		{"part_max_size", d.PartMaxSize > 0, divided, "split: attachments or parts"},
 		{"unmatched", d.Unmatched != UnmatchedSuspend, divided, "split: attachments or parts"},
+		{"unpack", d.Unpack == UnpackAll, divided, "split: attachments or parts"},
 		{"body_index", d.BodyIndex > 0, apart, "content: parts or body"},
 		{"body_type", d.BodyType != "", apart, "content: parts or body"},
 		{"text_charset", d.TextCharset == CharsetUTF8, divided || apart, "split, or content: parts or body"},
@@ -108,6 +117,8 @@ func isOfType(mediaType, wanted string) bool {
 	return mediaType == wanted
 }
 
+const droppedByType = "part_types"
+
 // dropReason returns why a part does not become a message of its own, or "" if it does.
 func (d PartOptions) dropReason(p parts.Part) string {
 	matches := func(wanted []string, fits func(string) bool) bool {
@@ -117,37 +128,29 @@ func (d PartOptions) dropReason(p parts.Part) string {
 		fits, _ := path.Match(strings.ToLower(pattern), strings.ToLower(fileName(p.Name)))
 		return fits
 	}
+	fitsType := func(wanted string) bool {
+		return isOfType(p.MediaType, wanted) || p.Guessed && p.MediaType == "text/xml" && isOfType("application/xml", wanted)
+	}
 	attachments := d.Split == SplitAttachments
 	switch {
 	case attachments && p.Shown && strings.HasPrefix(p.MediaType, "image/"):
 		return "inline image"
 	case attachments && p.Shown:
 		return "mail signature"
+	case attachments && p.ResourceFork:
+		return "resource fork"
 	case attachments && p.Prose && !p.Attached && p.Name == "":
 		return "mail text"
 	case !matches(d.PartNames, fitsName):
 		return "part_names"
-	case !matches(d.PartTypes, func(wanted string) bool { return isOfType(p.MediaType, wanted) }):
-		return "part_types"
+	case !matches(d.PartTypes, fitsType):
+		return droppedByType
 	case p.Size < d.PartMinSize:
 		return "part_min_size"
 	case d.PartMaxSize > 0 && p.Size > d.PartMaxSize:
 		return "part_max_size"
 	}
 	return ""
-}
-
-// droppedMax limits mail.dropped_parts to what the history stores of one property.
-const droppedMax = 2000
-
-// dropped describes each part that does not become a message.
-func (d PartOptions) dropped(all []parts.Part) (list []string) {
-	for i, p := range all {
-		if why := d.dropReason(p); why != "" {
-			list = append(list, fmt.Sprintf("%d %s (%d bytes): %s", i+1, parts.OneLine(cmp.Or(p.Name, p.MediaType)), p.Size, why))
-		}
-	}
-	return list
 }
 
 // body chooses the body the way BizTalk's POP3 adapter does. The default order of preference is

@@ -199,7 +199,7 @@ func (s Connection) ConnectError(step string, err error) error {
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		hint = fmt.Sprintf("; no response from the server within %s", s.Timeout)
 	}
-	return sdk.Disconnected(fmt.Errorf("%s %s: %w%s", step, s.Address, err, hint))
+	return Unavailable(fmt.Errorf("%s %s: %w%s", step, s.Address, err, hint))
 }
 
 // textMax is the maximum length of server text quoted in an error.

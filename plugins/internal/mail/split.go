@@ -7,9 +7,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"log/slog"
-	"strconv"
+	"maps"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -86,24 +86,25 @@ type mailState struct {
 	readCh chan struct{}
 
 	mu    sync.Mutex
-	parts map[int]part // wanted parts by number; nil until inspected
-	order []int
+	parts []part // wanted parts; nil until inspected
+	// identity holds the sender and subject, for items that are suspended without being read.
+	identity map[string]string
 	// whole, if not empty, is the reason why the email is delivered as a single item.
 	whole   string
 	failed  int // number of failed reads
-	settled map[int]bool
+	settled map[string]bool
 }
 
 // part holds what a listing needs to know about a part.
 type part struct {
-	name string
-	size int64
+	number, name string
+	size         int64
 }
 
-// handle locates an item's part. number is 0 for the whole email.
+// handle locates an item's part. number is empty for the whole email.
 type handle struct {
 	mail   *mailState
-	number int
+	number string
 }
 
 // List implements [sdk.PolledSource]. It inspects new emails for a limited time, and lists the
@@ -209,7 +210,7 @@ func (d *splitSource) known(mail sdk.Item) *mailState {
 	defer d.mu.Unlock()
 	m := d.mails[mail.Key]
 	if m == nil {
-		m = &mailState{readCh: make(chan struct{}, 1), settled: map[int]bool{}}
+		m = &mailState{readCh: make(chan struct{}, 1), settled: map[string]bool{}}
 		d.mails[mail.Key] = m
 	}
 	m.mu.Lock()
@@ -226,7 +227,7 @@ func (m *mailState) isKnown() bool {
 
 // inspect reads an email and records its parts.
 func (d *splitSource) inspect(ctx context.Context, mail sdk.Item, m *mailState) error {
-	text, taken, err := d.read(ctx, m, mail)
+	text, err := d.read(ctx, m, mail)
 	if err != nil {
 		m.mu.Lock()
 		defer m.mu.Unlock()
@@ -238,48 +239,56 @@ func (d *splitSource) inspect(ctx context.Context, mail sdk.Item, m *mailState) 
 		}
 		return err
 	}
-	d.learn(m, taken)
+	d.learn(m, text.parsed)
 	return text.Close()
 }
 
-// read returns an email's content, which the caller must close, and the result of parsing it.
-func (d *splitSource) read(ctx context.Context, m *mailState, mail sdk.Item) (*bufferedMail, parseResult, error) {
+// read returns a parsed email, which the caller must close.
+func (d *splitSource) read(ctx context.Context, m *mailState, mail sdk.Item) (*bufferedMail, error) {
 	select {
 	case m.readCh <- struct{}{}:
 		defer func() { <-m.readCh }()
 	case <-ctx.Done():
-		return nil, parseResult{}, Waited(context.Cause(ctx))
+		return nil, Waited(context.Cause(ctx))
 	}
 	if text := d.cache.get(mail.Key); text != nil {
-		return d.parse(text)
+		return text, nil
 	}
 	r, err := d.box.Read(ctx, mail)
 	if err != nil {
-		return nil, parseResult{}, err
+		return nil, err
+	}
+	if r, err = RejectSubstitute(r, mail.Size); err != nil {
+		return nil, err
 	}
 	text, err := storeAll(r, cacheEntryMemory)
 	if err != nil {
-		return nil, parseResult{}, err
+		return nil, err
+	}
+	if text.parsed, err = d.parse(text); err != nil {
+		return nil, errors.Join(err, text.Close())
 	}
 	d.cache.put(mail.Key, text)
-	return d.parse(text)
+	return text, nil
 }
 
 // parseResult is a parsed email, or the reason why it could not be parsed.
 type parseResult struct {
 	mail *parts.Mail // nil if parsing failed
 	why  string
+	selection
 }
 
-func (d *splitSource) parse(text *bufferedMail) (*bufferedMail, parseResult, error) {
+func (d *splitSource) parse(text *bufferedMail) (parseResult, error) {
 	mail, err := parts.Read(text.at, text.size)
-	if broken := (*fs.PathError)(nil); errors.As(err, &broken) {
-		return nil, parseResult{}, errors.Join(err, text.Close())
+	if isDiskError(err) {
+		return parseResult{}, err
 	}
 	if err != nil {
-		return text, parseResult{why: parts.OneLine(err.Error())}, nil
+		return parseResult{why: parts.OneLine(err.Error())}, nil
 	}
-	return text, parseResult{mail: mail}, nil
+	selected, err := d.selectParts(mail, text.scratch.store)
+	return parseResult{mail: mail, selection: selected}, err
 }
 
 // learn records which parts of an email are wanted.
@@ -290,20 +299,15 @@ func (d *splitSource) learn(m *mailState, taken parseResult) {
 		m.whole = "the email cannot be parsed: " + taken.why
 		return
 	}
-	m.parts, m.order = map[int]part{}, nil
-	names := attachmentNames(taken.mail.Parts)
-	for i, p := range taken.mail.Parts {
-		if d.dropReason(p) != "" {
-			continue
-		}
-		size := p.Size
-		if d.converts(p) {
+	m.parts, m.identity = make([]part, len(taken.items)), identity(taken.mail.Header)
+	for i, l := range taken.items {
+		size := l.part().Size
+		if d.converts(l.part()) {
 			size *= 2 // an estimate; a few characters triple in size
 		}
-		m.parts[i+1] = part{names[i], size}
-		m.order = append(m.order, i+1)
+		m.parts[i] = part{l.number, l.name, size}
 	}
-	if len(m.order) == 0 {
+	if len(m.parts) == 0 {
 		m.whole = unmatched
 	}
 }
@@ -317,6 +321,8 @@ func (d *splitSource) itemsOf(m *mailState) []sdk.Item {
 	defer m.mu.Unlock()
 	whole := m.mail
 	whole.Key, whole.Handle = mailKey(m.mail.Key), handle{mail: m}
+	whole.Context = map[string]string{"mail.uid": m.mail.Context["mail.uid"]}
+	maps.Copy(whole.Context, m.identity)
 	switch {
 	case m.whole == unmatched && d.Unmatched == UnmatchedLeave:
 		return nil
@@ -326,16 +332,14 @@ func (d *splitSource) itemsOf(m *mailState) []sdk.Item {
 		whole.Unopened = true
 		return []sdk.Item{whole}
 	}
-	items := make([]sdk.Item, 0, len(m.order))
-	for _, number := range m.order {
-		p := m.parts[number]
+	items := make([]sdk.Item, 0, len(m.parts))
+	for _, p := range m.parts {
 		item := m.mail
-		item.Key = partKey(m.mail.Key, number)
-		item.Context = map[string]string{
-			"mail.uid": m.mail.Context["mail.uid"], "mail.attachment": p.name, "mail.part": strconv.Itoa(number),
-		}
+		item.Key = partKey(m.mail.Key, p.number)
+		item.Context = maps.Clone(whole.Context)
+		item.Context["mail.attachment"], item.Context["mail.part"] = p.name, p.number
 		item.Size, item.SizeIs = p.size, sdk.Estimated // the whole email is buffered, so the size is not needed to detect truncation
-		item.Handle = handle{m, number}
+		item.Handle = handle{m, p.number}
 		items = append(items, item)
 	}
 	return items
@@ -353,7 +357,7 @@ func mailKey(mail string) string {
 
 const keyMax = 900
 
-func partKey(mail string, number int) string { return mailKey(mail) + "/" + strconv.Itoa(number) }
+func partKey(mail, number string) string { return mailKey(mail) + "/" + number }
 
 // Open implements [sdk.PolledSource].
 func (d *splitSource) Open(ctx context.Context, item sdk.Item) (*sdk.Content, error) {
@@ -365,7 +369,7 @@ func (d *splitSource) Open(ctx context.Context, item sdk.Item) (*sdk.Content, er
 	if whole == unmatched && d.Unmatched == UnmatchedSuspend {
 		return nil, sdk.Permanent(errors.New(whole + "; discard it, or set unmatched"))
 	}
-	text, taken, err := d.read(ctx, h.mail, mail)
+	text, err := d.read(ctx, h.mail, mail)
 	switch {
 	case err != nil:
 		return nil, err
@@ -378,15 +382,30 @@ func (d *splitSource) Open(ctx context.Context, item sdk.Item) (*sdk.Content, er
 		out.Context["mail.parse_error"] = cut(whole, valueMax)
 		out.Context["mail.attachment"] = mailName(out.Context["mail.subject"])
 		return out, nil
-	case h.number == 0: // earlier reads of this email failed
-		d.learn(h.mail, taken)
+	case h.number == "": // earlier reads of this email failed
+		d.learn(h.mail, text.parsed)
 		return nil, errors.Join(sdk.Gone(errors.New("the email is now readable; its parts will appear in the next listing")), text.Close())
-	case taken.mail == nil || h.number > len(taken.mail.Parts):
-		return nil, errors.Join(fmt.Errorf("the email has changed: part %d no longer exists", h.number), text.Close())
 	}
-	p := d.part(taken.mail, h.number-1)
-	properties := contextOf(taken.mail, uid)
-	if dropped := strings.Join(d.dropped(taken.mail.Parts), "; "); dropped != "" {
+	out, err := d.openPart(text.parsed, h.number, mail)
+	if err != nil {
+		return nil, errors.Join(err, text.Close())
+	}
+	out.Close = text.Close
+	return out, nil
+}
+
+func (d *splitSource) openPart(taken parseResult, number string, mail sdk.Item) (*sdk.Content, error) {
+	i := slices.IndexFunc(taken.items, func(l *leaf) bool { return l.number == number })
+	if i < 0 {
+		return nil, fmt.Errorf("the email has changed: part %s no longer exists", number)
+	}
+	l := taken.items[i]
+	if l.blocked != nil {
+		return nil, sdk.Permanent(fmt.Errorf("part %s: %w", l.label(), l.blocked))
+	}
+	p := d.part(l.mail, l.index)
+	properties := contextOf(taken.mail, mail.Context["mail.uid"])
+	if dropped := strings.Join(taken.summary(), "; "); dropped != "" {
 		properties["mail.dropped_parts"] = cut(dropped, droppedMax)
 		if len(dropped) > droppedMax {
 			d.log.Warn("too many dropped parts to list in mail.dropped_parts", "mail", mail.Key, "parts", dropped)
@@ -394,8 +413,8 @@ func (d *splitSource) Open(ctx context.Context, item sdk.Item) (*sdk.Content, er
 	}
 	return &sdk.Content{
 		Context: properties,
+		Dropped: taken.droppedWith(l),
 		Parts:   func(yield func(sdk.Part, error) bool) { yield(p, nil) },
-		Close:   text.Close,
 	}, nil
 }
 
@@ -404,17 +423,17 @@ func (d *splitSource) Settle(ctx context.Context, item sdk.Item) error {
 	h := item.Handle.(handle)
 	h.mail.mu.Lock()
 	mail := h.mail.mail
-	if h.number > 0 {
+	if h.number != "" {
 		h.mail.settled[h.number] = true
 	}
 	left := 0
-	for _, number := range h.mail.order {
-		if !h.mail.settled[number] {
+	for _, p := range h.mail.parts {
+		if !h.mail.settled[p.number] {
 			left++
 		}
 	}
 	h.mail.mu.Unlock()
-	if left > 0 && h.number > 0 {
+	if left > 0 && h.number != "" {
 		return sdk.Busy(fmt.Errorf("%d other parts of the email are not delivered yet", left))
 	}
 	return d.box.Settle(ctx, mail)

@@ -40,6 +40,8 @@ type Mail struct {
 	Parts []Part
 	// Remarks describes the defects that were tolerated.
 	Remarks []string
+	// StrayText is set if text after the end of a part was dropped.
+	StrayText bool
 
 	at io.ReaderAt
 }
@@ -62,7 +64,14 @@ type Part struct {
 	Prose bool
 	// Size is the decoded size in bytes.
 	Size int64
+	// ResourceFork is set for the Macintosh metadata that accompanies a file (RFC 1740).
+	ResourceFork bool
+	// Guessed is set if the part comes from a container that did not declare its type. Missing is
+	// set if the container lacks the content.
+	Guessed, Missing bool
 
+	sealed   string // why the files that the part may contain cannot be extracted
+	returned bool   // the part belongs to a bounce, so its files are the recipient's own
 	imageID  string // the Content-ID of an inline image in a multipart/related
 	encoding string
 	from, to int64
@@ -80,21 +89,30 @@ func Read(at io.ReaderAt, size int64) (*Mail, error) {
 	if len(s.mail.Parts) == 0 {
 		return nil, errors.New("multipart without parts")
 	}
-	for i := range s.mail.Parts {
-		content := s.mail.Open(i)
-		n, err := io.Copy(io.Discard, content)
-		if err != nil {
-			return nil, fmt.Errorf("part %d: %w", i+1, err)
-		}
-		if d, ok := content.(*base64Reader); ok && d.footer != "" {
-			s.mail.remark("dropped text after the end of part %d: %q", i+1, d.footer)
-		}
-		s.mail.Parts[i].Size = n
+	if err := s.mail.measure(); err != nil {
+		return nil, err
 	}
 	if err := s.mail.markShownImages(); err != nil {
 		return nil, err
 	}
 	return s.mail, nil
+}
+
+// measure decodes every part to find its size and any encoding errors.
+func (m *Mail) measure() error {
+	for i := range m.Parts {
+		content := m.Open(i)
+		n, err := io.Copy(io.Discard, content)
+		if err != nil {
+			return fmt.Errorf("part %d: %w", i+1, err)
+		}
+		if d, ok := content.(*base64Reader); ok && d.footer != "" {
+			m.StrayText = true
+			m.remark("dropped text after the end of part %d: %q", i+1, d.footer)
+		}
+		m.Parts[i].Size = n
+	}
+	return nil
 }
 
 // Open returns a reader for a part's decoded content. Several readers may be used concurrently.
@@ -259,6 +277,7 @@ func (s *scan) leave(from int, at int64) error {
 				return err
 			}
 		case m.late:
+			s.mail.StrayText = true
 			s.mail.remark("dropped text after the last part")
 		}
 	}
@@ -312,7 +331,14 @@ func (s *scan) entity(h Header, usual string) error {
 		Attached: disposition == "attachment",
 		Shown:    parent.mediaType == "multipart/signed" && parent.parts == 2 && signatures[mediaType], // RFC 1847, 2.1
 		Prose:    isProse(mediaType, parent.mediaType),
+		returned: parent.mediaType == "multipart/report",
 		from:     s.pos,
+	}
+	if parent.mediaType == "multipart/encrypted" && parent.parts == 2 { // RFC 1847, 2.2
+		p.sealed = "the content is encrypted"
+	}
+	if n := len(s.mail.Parts); parent.mediaType == "multipart/appledouble" && parent.parts == 2 && n > 0 {
+		pairForks(&s.mail.Parts[n-1], &p)
 	}
 	if parent.mediaType == "multipart/related" && strings.HasPrefix(mediaType, "image/") && !p.Attached {
 		p.imageID = strings.Trim(h.Get("Content-Id"), "<> \t")
@@ -323,6 +349,21 @@ func (s *scan) entity(h Header, usual string) error {
 	}
 	s.within = true
 	return s.add(p)
+}
+
+// pairForks gives the file name of a multipart/appledouble to the data fork. Senders put it on
+// either part, or on both.
+func pairForks(resource, data *Part) {
+	if resource.MediaType != "application/applefile" {
+		return
+	}
+	if data.Name == "" {
+		data.Name = strings.TrimPrefix(resource.Name, "%") // RFC 1740 suggests this prefix
+	}
+	resource.ResourceFork, data.Attached = true, true
+	if data.Name != "" {
+		resource.Name = data.Name + ".rsrc"
+	}
 }
 
 // signatures are the types that the signature of a multipart/signed can have.
