@@ -16,7 +16,7 @@ const doneFlag = imap.Flag("$FairleadDelivered")
 func (se *session) markDeleted(uid imap.UID) error {
 	if se.keywords {
 		err := se.flag(uid, imap.FlagDeleted, doneFlag)
-		if !isServerReply(err) {
+		if !isServerReply(err) || isTemporary(err) || isLostLogin(err) {
 			return err
 		}
 		se.keywords = false // some servers limit the number of keywords
@@ -29,11 +29,11 @@ func (se *session) finishRemovals() error {
 	if !se.keywords || !se.uidExpunge {
 		return nil
 	}
-	found, err := se.client.UIDSearch(&imap.SearchCriteria{Flag: []imap.Flag{imap.FlagDeleted, doneFlag}}, nil).Wait()
+	uids, err := se.find(imap.SearchCriteria{Flag: []imap.Flag{imap.FlagDeleted, doneFlag}})
 	if err != nil {
 		return err
 	}
-	if uids := found.AllUIDs(); len(uids) > 0 {
+	if len(uids) > 0 {
 		return se.client.UIDExpunge(imap.UIDSetNum(uids...)).Close()
 	}
 	return nil
@@ -53,9 +53,33 @@ func (se *session) flag(uid imap.UID, flag imap.Flag, more ...imap.Flag) error {
 	}
 	err := command.Close()
 	if err == nil && ignored {
-		return &imap.Error{Type: imap.StatusResponseTypeNo, Text: fmt.Sprintf("the server did not store the flag %s; set after_delivery: keep", flag)}
+		return refusal(fmt.Sprintf("the server did not store the flag %s; set after_delivery: keep", flag))
 	}
 	return err
+}
+
+// confirmRemoval runs a deletion or move, and fails if the server accepts it but keeps the email.
+func (se *session) confirmRemoval(uid imap.UID, remove func() error) error {
+	before := se.count()
+	if err := remove(); err != nil || se.count() < before {
+		return err
+	}
+	if stays, err := se.exists(uid); err != nil || !stays {
+		return err
+	}
+	cause := "it may be a virtual mailbox, or the account may lack the permission"
+	if se.client.Caps().Has("X-GM-EXT-1") {
+		cause = "Gmail only removes a label, so emails never leave All Mail"
+	}
+	return refusal(fmt.Sprintf("the server confirmed the removal but kept the email in %s: %s; read another mailbox, or set after_delivery: mark or keep", se.mailbox, cause))
+}
+
+// count returns the number of emails in the selected mailbox, as the server has announced it.
+func (se *session) count() uint32 {
+	if mailbox := se.client.Mailbox(); mailbox != nil {
+		return mailbox.NumMessages
+	}
+	return 0
 }
 
 // remove deletes one email and no other. Without UIDPLUS, a server can only expunge everything
@@ -68,11 +92,11 @@ func (s *source) remove(se *session, uid imap.UID) error {
 	if se.uidExpunge {
 		return se.client.UIDExpunge(imap.UIDSetNum(uid)).Close()
 	}
-	found, err := se.client.UIDSearch(&imap.SearchCriteria{Flag: []imap.Flag{imap.FlagDeleted}}, nil).Wait()
+	marked, err := se.find(imap.SearchCriteria{Flag: []imap.Flag{imap.FlagDeleted}})
 	if err != nil {
 		return err
 	}
-	switch marked := found.AllUIDs(); {
+	switch {
 	case len(marked) == 1 && marked[0] == uid:
 		return se.client.Expunge().Close()
 	case len(marked) > 0:

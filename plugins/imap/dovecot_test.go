@@ -75,6 +75,21 @@ func TestDovecot(t *testing.T) {
 			t.Errorf("keys are %q", keys)
 		}
 	})
+	t.Run("file in a forwarded winmail.dat", func(t *testing.T) {
+		winmail := mailtest.Base64Entity("application/ms-tnef", mailtest.TNEF(mailtest.TNEFFile("a.pdf", "PDF")))
+		server.Deliver(t, []byte("Subject: =?iso-8859-1?q?M=E4rz?=\r\n"+mailtest.Entity("message/rfc822", winmail)))
+		s := newAnySource(t, mailtest.With(base, "split", "attachments", "part_names", []string{"*.pdf"}, "search_subject", "MÄRZ"))
+		items, err := s.List(testContext(t))
+		if err != nil || len(items) != 1 {
+			t.Fatalf("listed %v, %v", items, err)
+		}
+		if data, _, err := read(testContext(t), s, items[0]); string(data) != "PDF" {
+			t.Errorf("read %q, %v", data, err)
+		}
+		if err := s.Settle(testContext(t), items[0]); err != nil || len(server.Mails(t)) != 1 {
+			t.Errorf("settle: %v; %d emails are left, want 1", err, len(server.Mails(t)))
+		}
+	})
 	t.Run("wrong password", func(t *testing.T) {
 		s := newTestSource(t, mailtest.With(base, "password", "wr0ng"))
 		_, err := s.List(testContext(t))

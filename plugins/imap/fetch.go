@@ -108,7 +108,6 @@ func (s *source) fetch(ctx context.Context, se *session, r ref) (*fetchReader, e
 		BodySection: []*imap.FetchItemBodySection{{Peek: true}},
 	})
 	assigned := make(chan struct{})
-	listed := false
 	go func() { // runs until the content arrives or the command ends
 		defer close(assigned)
 		var found response
@@ -117,7 +116,6 @@ func (s *source) fetch(ctx context.Context, se *session, r ref) (*fetchReader, e
 			if data == nil {
 				break
 			}
-			listed = true
 			found = toContent(data)
 		}
 		contentCh <- found
@@ -129,13 +127,38 @@ func (s *source) fetch(ctx context.Context, se *session, r ref) (*fetchReader, e
 		}, nil
 	}
 	<-assigned
-	if err := command.Close(); err != nil {
-		return nil, err
+	se.expect(nil)
+	return nil, s.explainNoContent(se, r, command.Close())
+}
+
+// explainNoContent returns the error for a FETCH that produced no content. err is its result.
+func (s *source) explainNoContent(se *session, r ref, err error) error {
+	if hasCode(err, imap.ResponseCodeUnavailable) && !isOverload(err) && s.servesOthers(se, r) {
+		// Some servers always answer this way for a damaged email, which must not block the others.
+		return refusal(fmt.Sprintf("the server cannot send UID %d, although it sends other emails", r.uid))
 	}
-	if !listed {
-		return nil, s.gone(r)
+	if err != nil {
+		return err
 	}
-	return nil, &imap.Error{Type: imap.StatusResponseTypeNo, Text: fmt.Sprintf("no content for UID %d", r.uid)}
+	switch there, err := se.exists(r.uid); {
+	case err != nil:
+		return err
+	case !there:
+		return s.gone(r)
+	}
+	return refusal(fmt.Sprintf("the server lists UID %d but sends no content for it; check the email with a mail client, then resume or discard it", r.uid))
+}
+
+// servesOthers reports whether the server sends the first byte of another listed email.
+func (s *source) servesOthers(se *session, r ref) bool {
+	for other := range s.sizes {
+		if other != r && other.mailbox == r.mailbox {
+			first := []*imap.FetchItemBodySection{{Peek: true, Partial: &imap.SectionPartial{Size: 1}}}
+			mails, err := se.client.Fetch(imap.UIDSetNum(other.uid), &imap.FetchOptions{UID: true, BodySection: first}).Collect()
+			return err == nil && len(mails) > 0 && len(mails[0].BodySection) > 0
+		}
+	}
+	return false
 }
 
 // Read never touches the literal after an error, because the client's read goroutine then takes

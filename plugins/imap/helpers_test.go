@@ -88,6 +88,11 @@ func (s *testServer) mails(t testing.TB) []stored {
 
 func newTestSource(t testing.TB, props map[string]any) *source {
 	t.Helper()
+	return newAnySource(t, props).(*source)
+}
+
+func newAnySource(t testing.TB, props map[string]any) sdk.PolledSource {
+	t.Helper()
 	data, err := json.Marshal(props)
 	if err != nil {
 		t.Fatal(err)
@@ -101,7 +106,7 @@ func newTestSource(t testing.TB, props map[string]any) *source {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { s.Close() })
-	return s.(*source)
+	return s
 }
 
 func testContext(t testing.TB) context.Context {
@@ -122,7 +127,7 @@ func mustList(t testing.TB, s *source, want int) []sdk.Item {
 	return items
 }
 
-func read(ctx context.Context, s *source, item sdk.Item) ([]byte, *sdk.Content, error) {
+func read(ctx context.Context, s sdk.PolledSource, item sdk.Item) ([]byte, *sdk.Content, error) {
 	content, err := s.Open(ctx, item)
 	if err != nil {
 		return nil, nil, err

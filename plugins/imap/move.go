@@ -1,7 +1,6 @@
 package main
 
 import (
-	"errors"
 	"fmt"
 
 	"github.com/emersion/go-imap/v2"
@@ -32,22 +31,31 @@ func (s *source) move(se *session, r ref) error {
 		}
 		return s.remove(se, r.uid)
 	}
-	return se.withMailbox(s.props.MoveTo, func() error {
+	if s.copied[r] {
+		return nil // the server kept the original, and another MOVE would add another copy
+	}
+	err := se.withMailbox(s.props.MoveTo, func() error {
 		_, err := se.client.Move(imap.UIDSetNum(r.uid), s.props.MoveTo).Wait()
 		return err
 	})
+	if err == nil {
+		s.copied[r] = true
+	}
+	return err
 }
 
-// withMailbox runs do. If the server reports that the mailbox is missing, it creates the mailbox
-// and retries.
+// withMailbox runs do. If the mailbox is missing, it creates the mailbox and retries. Not every
+// server reports that with TRYCREATE.
 func (se *session) withMailbox(mailbox string, do func() error) error {
 	err := do()
-	var missing *imap.Error
-	if !errors.As(err, &missing) || missing.Code != imap.ResponseCodeTryCreate {
+	if !isServerReply(err) || isServerTrouble(err) {
 		return err
 	}
-	if err := se.client.Create(mailbox, nil).Wait(); err != nil {
-		return fmt.Errorf("create mailbox %s: %w", mailbox, err)
+	switch createErr := se.client.Create(mailbox, nil).Wait(); {
+	case createErr == nil:
+		return do()
+	case hasCode(err, imap.ResponseCodeTryCreate) || !isServerReply(createErr):
+		return fmt.Errorf("create mailbox %s: %w", mailbox, createErr)
 	}
-	return do()
+	return err
 }

@@ -26,6 +26,10 @@ type scriptedServer struct {
 	ignoresFlags bool
 	// breaks is a fetch item and a UID. Requesting them closes the connection.
 	breaks string
+	// caps holds additional capabilities.
+	caps string
+	// intercept replaces the response to a command if it returns a tagged response.
+	intercept func(command string) (untagged []string, done string)
 
 	mu     sync.Mutex
 	flags  map[int]string
@@ -94,6 +98,11 @@ func asksFor(command, uid string) bool {
 func (s *scriptedServer) answer(command string) (untagged []string, done string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if s.intercept != nil {
+		if untagged, done = s.intercept(command); done != "" {
+			return untagged, done
+		}
+	}
 	for words, refusal := range s.refusals {
 		if strings.Contains(command, words) {
 			return nil, refusal
@@ -102,7 +111,7 @@ func (s *scriptedServer) answer(command string) (untagged []string, done string)
 	uids := slices.Sorted(maps.Keys(s.flags))
 	switch words := strings.Fields(command); {
 	case words[0] == "CAPABILITY":
-		untagged = []string{"CAPABILITY IMAP4rev1 UIDPLUS"}
+		untagged = []string{"CAPABILITY IMAP4rev1 UIDPLUS" + s.caps}
 	case words[0] == "SELECT", words[0] == "EXAMINE":
 		untagged = append([]string{"2 EXISTS", "FLAGS (\\Seen \\Deleted)", "OK [UIDVALIDITY 7] valid"}, s.selected...)
 		if words[0] == "EXAMINE" {
@@ -121,7 +130,7 @@ func (s *scriptedServer) answer(command string) (untagged []string, done string)
 		s.copies++
 	case strings.HasPrefix(command, "UID FETCH"), strings.HasPrefix(command, "UID STORE"):
 		for i, uid := range uids {
-			if strings.Contains(words[2], fmt.Sprint(uid)) || words[2] == "11:12" {
+			if strings.Contains(words[2], fmt.Sprint(uid)) || words[2] == "11:12" || words[2] == "1:*" {
 				untagged = append(untagged, fmt.Sprintf("%d FETCH (%s)", i+1, s.items(uid, command)))
 			}
 		}
@@ -133,6 +142,9 @@ func (s *scriptedServer) items(uid int, command string) string {
 	switch {
 	case strings.Contains(command, "BODY.PEEK[]"):
 		return s.content(uid, scriptedMail(uid))
+	case strings.Contains(command, "HEADER.FIELDS"):
+		header := fmt.Sprintf("Subject: =?utf-8?q?F=C3=BCr?= Order %d\r\n\r\n", uid)
+		return fmt.Sprintf("UID %d BODY[HEADER.FIELDS (From Subject)] {%d}\r\n%s", uid, len(header), header)
 	case strings.Contains(command, "RFC822.SIZE"):
 		return fmt.Sprintf("RFC822.SIZE %d UID %d", len(scriptedMail(uid)), uid)
 	case strings.Contains(command, "STORE") && !s.ignoresFlags:

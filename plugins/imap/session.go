@@ -17,7 +17,6 @@ import (
 	"github.com/emersion/go-sasl"
 
 	"github.com/fairlead-io/fairlead/plugins/internal/mail"
-	"github.com/fairlead-io/fairlead/sdk"
 )
 
 // session is an authenticated connection with a mailbox selected. One goroutine uses it at a
@@ -149,20 +148,23 @@ func (se *session) login(ctx context.Context, p receiveProperties) error {
 	default:
 		err = se.client.Login(p.User, p.Password.Reveal()).Wait()
 	}
-	var reply *imap.Error
-	if errors.As(err, &reply) && reply.Type != imap.StatusResponseTypeBye {
-		switch reply.Code {
-		case imap.ResponseCodeUnavailable, imap.ResponseCodeInUse, imap.ResponseCodeLimit, imap.ResponseCodeServerBug:
-		default:
-			p.TokenRefused()
-			return fmt.Errorf("%w; check user and password", err)
-		}
+	if isServerReply(err) && !isTemporary(err) && !isOverload(err) && !hasCode(err, imap.ResponseCodeServerBug) {
+		p.TokenRefused()
+		return fmt.Errorf("%w; check user and password", err)
 	}
 	return err
 }
 
-// selectFirst selects the first mailbox.
+// selectFirst selects the first mailbox. Some servers refuse that until the client has sent ID
+// (RFC 2971). ID is not sent otherwise, because the client library cannot parse every valid reply.
 func (se *session) selectFirst(_ context.Context, p receiveProperties) error {
+	err := se.open(p, p.Mailbox)
+	if !isServerReply(err) || isServerTrouble(err) || !se.client.Caps().Has(imap.CapID) {
+		return err
+	}
+	if _, idErr := se.client.ID(&imap.IDData{Name: "Fairlead", Version: version}).Wait(); idErr != nil {
+		return err
+	}
 	return se.open(p, p.Mailbox)
 }
 
@@ -203,26 +205,4 @@ func (se *session) open(p receiveProperties, mailbox string) error {
 // hasFlag compares flags case-insensitively, as IMAP does.
 func hasFlag(flags []imap.Flag, wanted imap.Flag) bool {
 	return slices.ContainsFunc(flags, func(f imap.Flag) bool { return strings.EqualFold(string(f), string(wanted)) })
-}
-
-// isServerReply reports whether err is a server response that leaves the connection usable.
-func isServerReply(err error) bool {
-	var e *imap.Error
-	return errors.As(err, &e) && e.Type != imap.StatusResponseTypeBye
-}
-
-// sanitize removes secrets from a server response and truncates it. Other errors are returned
-// unchanged. Temporary server failures (RFC 5530) are marked as [sdk.Disconnected], because the
-// requested email is not at fault.
-func sanitize(p receiveProperties, err error) error {
-	var e *imap.Error
-	if !errors.As(err, &e) {
-		return err
-	}
-	err = errors.New(p.Clean(err.Error()))
-	switch imap.ResponseCode(strings.ToUpper(string(e.Code))) {
-	case imap.ResponseCodeUnavailable, imap.ResponseCodeInUse:
-		return sdk.Disconnected(err)
-	}
-	return err
 }

@@ -23,7 +23,9 @@ func (s *source) measure(se *session, refs []ref, sizes map[ref]int64) error {
 		n := min(len(unknown), s.sizeBatch)
 		mails, err := se.client.Fetch(imap.UIDSetNum(unknown[:n]...), &imap.FetchOptions{UID: true, RFC822Size: true}).Collect()
 		if err != nil {
-			s.narrow(se, unknown[:n], err)
+			if !isOverload(err) && !isLostLogin(err) {
+				s.narrow(se, unknown[:n], err)
+			}
 			return err
 		}
 		for _, m := range mails {

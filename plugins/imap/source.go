@@ -36,15 +36,20 @@ type source struct {
 	session *session // nil if not connected
 	// sizes holds the sizes from the latest listing. The size for a UID never changes.
 	sizes map[ref]int64
+	// matches records whether an email's header matches the search. It never changes either.
+	matches map[ref]bool
+	// unmatchable is set if the latest listing had to omit an email without a header.
+	unmatchable error
 	// sizeBatch is the number of sizes to fetch per command.
 	sizeBatch int
 	// copied holds the emails that have been copied but not yet marked or deleted.
 	copied map[ref]bool
 
-	watch     *watch // nil if IDLE is disabled
-	onNewMail func()
-	ctx       context.Context // for the IDLE goroutine; canceled by Close
-	stop      context.CancelFunc
+	watch       *watch // nil if IDLE is disabled
+	onNewMail   func()
+	reportError func(error)
+	ctx         context.Context // for the IDLE goroutine; canceled by Close
+	stop        context.CancelFunc
 }
 
 // ref permanently identifies an email (RFC 3501, 2.3.1.1).
@@ -60,7 +65,10 @@ func openSource(ctx context.Context, p receiveProperties, env sdk.Env) (sdk.Poll
 		return nil, err
 	}
 	p.KeepToken()
-	s := &source{props: p, tls: cfg, log: env.Log, busyCh: make(chan struct{}, 1), sizeBatch: fetchMax, copied: map[ref]bool{}, onNewMail: env.Changed}
+	s := &source{
+		props: p, tls: cfg, log: env.Log, onNewMail: env.Changed, reportError: env.ReportError,
+		busyCh: make(chan struct{}, 1), sizeBatch: fetchMax, copied: map[ref]bool{}, matches: map[ref]bool{},
+	}
 	s.ctx, s.stop = context.WithCancel(context.WithoutCancel(ctx))
 	if p.Idle {
 		s.watch = newWatch()
@@ -128,7 +136,7 @@ func (s *source) attempt(ctx context.Context, do func(*session) error) error {
 		}
 		fresh := s.session != before
 		err := s.session.during(ctx, func() error { return do(s.session) })
-		if err == nil || isServerReply(err) || sdk.IsGone(err) {
+		if err == nil || isServerReply(err) && !isLostLogin(err) || sdk.IsGone(err) {
 			return sanitize(s.props, err)
 		}
 		s.drop()
@@ -157,12 +165,13 @@ func (s *source) List(ctx context.Context) ([]sdk.Item, error) {
 
 func (s *source) list(se *session) ([]sdk.Item, error) {
 	var items []sdk.Item
-	sizes := map[ref]int64{}
+	sizes, matches := map[ref]int64{}, map[ref]bool{}
+	s.unmatchable = nil
 	for _, mailbox := range s.props.mailboxes() {
 		if err := se.open(s.props, mailbox); err != nil {
 			return nil, err
 		}
-		refs, err := s.search(se)
+		refs, err := s.search(se, matches)
 		if err != nil {
 			return nil, err
 		}
@@ -173,42 +182,9 @@ func (s *source) list(se *session) ([]sdk.Item, error) {
 			items = append(items, s.item(r, sizes))
 		}
 	}
-	s.sizes = sizes
+	s.sizes, s.matches = sizes, matches
+	s.reportError(s.unmatchable)
 	return items, nil
-}
-
-// search finds the matching emails in the selected mailbox.
-func (s *source) search(se *session) ([]ref, error) {
-	// A server may omit emails that it has not yet announced to this session.
-	if err := se.client.Noop().Wait(); err != nil {
-		return nil, err
-	}
-	p := s.props
-	criteria := &imap.SearchCriteria{NotFlag: []imap.Flag{imap.FlagDeleted}}
-	if p.Search == searchUnseen {
-		criteria.NotFlag = append(criteria.NotFlag, imap.FlagSeen)
-	}
-	if p.SearchFlag != "" {
-		criteria.Flag = []imap.Flag{imap.Flag(p.SearchFlag)}
-	}
-	if p.SearchDays > 0 {
-		criteria.Since = time.Now().AddDate(0, 0, -p.SearchDays)
-	}
-	for _, h := range []imap.SearchCriteriaHeaderField{{Key: "From", Value: p.SearchFrom}, {Key: "Subject", Value: p.SearchSubject}} {
-		if h.Value != "" {
-			criteria.Header = append(criteria.Header, h)
-		}
-	}
-	found, err := se.client.UIDSearch(criteria, nil).Wait()
-	if err != nil {
-		return nil, err
-	}
-	uids := found.AllUIDs()
-	refs := make([]ref, len(uids))
-	for i, uid := range uids {
-		refs[i] = ref{se.mailbox, se.validity, uid}
-	}
-	return refs, nil
 }
 
 func (s *source) item(r ref, sizes map[ref]int64) sdk.Item {
@@ -236,6 +212,9 @@ func (s *source) gone(r ref) error {
 func (s *source) Open(ctx context.Context, item sdk.Item) (*sdk.Content, error) {
 	r, err := s.Read(ctx, item)
 	if err != nil {
+		return nil, err
+	}
+	if r, err = mail.RejectSubstitute(r, item.Size); err != nil {
 		return nil, err
 	}
 	return s.props.Open(r, s.props.Content, item.Context["mail.uid"])
@@ -287,9 +266,9 @@ func (s *source) Settle(ctx context.Context, item sdk.Item) error {
 		case afterMark:
 			return se.flag(r.uid, imap.FlagSeen)
 		case afterDelete:
-			return s.remove(se, r.uid)
+			return se.confirmRemoval(r.uid, func() error { return s.remove(se, r.uid) })
 		case afterMove:
-			return s.move(se, r)
+			return se.confirmRemoval(r.uid, func() error { return s.move(se, r) })
 		}
 		return nil
 	})

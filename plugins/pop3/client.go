@@ -231,6 +231,8 @@ func (c *client) login(ctx context.Context) error {
 		return err
 	}
 	switch {
+	case mail.IsOverload(r.text):
+		return err
 	case r.locked():
 		return fmt.Errorf("mailbox of %s is locked by another session: %w", c.props.User, err)
 	case r.code == "LOGIN-DELAY":

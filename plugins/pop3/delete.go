@@ -85,7 +85,7 @@ func (s *source) remove(ctx context.Context) error {
 	release := se.bind(ctx)
 	defer release()
 	if quitErr := se.quit(); quitErr != nil {
-		return fmt.Errorf("delete %d emails: %w", len(settled), mail.Ended(ctx, quitErr))
+		return markTemporary(fmt.Errorf("delete %d emails: %w", len(settled), mail.Ended(ctx, quitErr)))
 	}
 	return err
 }
@@ -116,7 +116,7 @@ func (s *source) mark(ctx context.Context, settled map[string]bool) error {
 		}
 		refused, err := s.session.markDeleted(some)
 		for uidl, reason := range refused {
-			reason = fmt.Errorf("DELE %d (UIDL %s): %w", s.session.numbers[uidl], uidl, reason)
+			reason = markTemporary(fmt.Errorf("DELE %d (UIDL %s): %w", s.session.numbers[uidl], uidl, reason))
 			s.refused[uidl] = reason
 			errs = append(errs, reason)
 		}

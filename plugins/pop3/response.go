@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/sdk"
+	"github.com/fairlead-io/fairlead/plugins/internal/mail"
 )
 
 const (
@@ -47,18 +47,18 @@ func (r *refusal) locked() bool {
 	return r.code == "IN-USE" || r.code == "" && (strings.Contains(text, "lock") || strings.Contains(text, "in use"))
 }
 
-// temporary reports whether the response code indicates a temporary failure (RFC 3206, RFC 2449,
-// 8).
+// temporary reports whether the failure concerns the server or the login (RFC 3206, RFC 2449, 8).
 func (r *refusal) temporary() bool {
-	return r.code == "SYS/TEMP" || strings.HasPrefix(r.code, "SYS/TEMP/") || r.code == "IN-USE" || r.code == "LOGIN-DELAY"
+	return r.code == "SYS/TEMP" || strings.HasPrefix(r.code, "SYS/TEMP/") || r.code == "IN-USE" || r.code == "LOGIN-DELAY" || r.code == "AUTH" ||
+		mail.IsOverload(r.text) || mail.IsLostLogin(r.text)
 }
 
-// markTemporary marks temporary server failures as [sdk.Disconnected], because the requested
-// email is not at fault.
+// markTemporary makes temporary server failures pause the endpoint, because the requested email is
+// not at fault.
 func markTemporary(err error) error {
 	var r *refusal
 	if errors.As(err, &r) && r.temporary() {
-		return sdk.Disconnected(err)
+		return mail.Unavailable(err)
 	}
 	return err
 }

@@ -46,7 +46,7 @@ func (s *source) openSession(ctx context.Context) (*session, error) {
 	defer release()
 	if err := se.list(); err != nil {
 		c.close()
-		return nil, sdk.Disconnected(mail.Ended(ctx, err))
+		return nil, mail.Unavailable(mail.Ended(ctx, err))
 	}
 	return se, nil
 }
@@ -80,7 +80,7 @@ func (se *session) list() error {
 		return nil
 	}
 	if _, err := se.command("UIDL"); err != nil {
-		if isRefusal(err) {
+		if r := (*refusal)(nil); errors.As(err, &r) && !r.temporary() {
 			return fmt.Errorf("list UIDLs: %w; emails cannot be identified without UIDL, so use the imap adapter or a different server", err)
 		}
 		return fmt.Errorf("list UIDLs: %w", err)

@@ -277,7 +277,7 @@ func (s *source) retrieve(ctx context.Context, uidl string) error {
 			s.session.read[uidl] = true
 			return nil
 		}
-		again := !fresh && ctx.Err() == nil
+		again := !fresh && ctx.Err() == nil && !mail.IsOverload(err.Error()) // another login would add to the load
 		if !isRefusal(err) {
 			s.drop()
 		} else if again {
@@ -297,6 +297,9 @@ func (s *source) gone(uidl string) error {
 func (s *source) Open(ctx context.Context, item sdk.Item) (*sdk.Content, error) {
 	r, err := s.Read(ctx, item)
 	if err != nil {
+		return nil, err
+	}
+	if r, err = mail.RejectSubstitute(r, item.Size); err != nil {
 		return nil, err
 	}
 	return s.props.Open(r, s.props.Content, item.Key)
