@@ -33,12 +33,13 @@ type email struct {
 	header gomail.Header
 	text   string
 	names  []string // attachment names, by part
+	types  []partType
 	// measured is the email's exact size, or 0 if not measured.
 	measured int64
 }
 
 // compose builds everything except the content. The result is the same on every attempt. Errors
-// are permanent.
+// are permanent, unless the content cannot be read.
 func compose(p sendProperties, m *sdk.Message) (*email, error) {
 	made := idTime(m.ID)
 	if p.SendAs == asMail && m.Body().ContentType == claimType {
@@ -86,7 +87,7 @@ func compose(p sendProperties, m *sdk.Message) (*email, error) {
 	return l, l.describe(made)
 }
 
-// describe sets the subject, text and attachment names.
+// describe sets the subject, the text, and the names and types of the attachments.
 func (l *email) describe(made time.Time) error {
 	subject, err := l.expandText(l.props.Subject, made)
 	if err != nil {
@@ -104,7 +105,16 @@ func (l *email) describe(made time.Time) error {
 				return err
 			}
 		}
-		l.names = append(l.names, oneLine(l.nameOr(name, i)))
+		name = oneLine(l.nameOr(name, i))
+		if len(name) > nameMax {
+			l.m.ReportDropped("end of the attachment name "+shortName(name), "longer than 255 bytes")
+		}
+		l.names = append(l.names, shortName(name))
+		t, err := l.typeOf(i)
+		if err != nil {
+			return sdk.Disconnected(fmt.Errorf("%w: %w", errContent, err))
+		}
+		l.types = append(l.types, t)
 	}
 	return nil
 }
@@ -128,8 +138,12 @@ func (l *email) nameOr(name string, i int) string {
 	if name != "" {
 		return name
 	}
+	extension := ""
+	if strings.HasPrefix(strings.ToLower(l.m.Parts[i].ContentType), mailType) {
+		extension = ".eml"
+	}
 	if i > 0 {
-		return fmt.Sprintf("part-%d", i+1)
+		return fmt.Sprintf("part-%d%s", i+1, extension)
 	}
 	if name := l.m.Context["mail.attachment"]; name != "" {
 		return name
@@ -139,8 +153,10 @@ func (l *email) nameOr(name string, i int) string {
 			return path.Base(l.m.Context[property])
 		}
 	}
-	return l.m.ID
+	return l.m.ID + extension
 }
+
+func (l *email) boundary() string { return "fairlead-" + l.m.ID }
 
 // claimType is the content type of a claim check, which a port receives in place of an oversized
 // message.
@@ -215,9 +231,12 @@ func (l *email) size() int64 {
 			continue
 		}
 		size += 1<<10 + 3*int64(len(l.names[i]))
-		if l.isText(i) {
+		switch {
+		case l.isText(i):
 			size += 3*part.Size + part.Size/6
-		} else {
+		case l.types[i].isMessage():
+			size += part.Size
+		default:
 			size += (part.Size+2)/3*4 + part.Size/57*2 + 2
 		}
 	}
@@ -241,7 +260,7 @@ func (l *email) write(w io.Writer) error {
 		return copyPart(w, l.m.Body())
 	}
 	parts := multipart.NewWriter(w)
-	if err := parts.SetBoundary("fairlead-" + l.m.ID); err != nil {
+	if err := parts.SetBoundary(l.boundary()); err != nil {
 		return err
 	}
 	l.header.Set("Content-Type", mime.FormatMediaType("multipart/mixed", map[string]string{"boundary": parts.Boundary()}))
@@ -265,24 +284,27 @@ func (l *email) write(w io.Writer) error {
 }
 
 func (l *email) writePart(parts *multipart.Writer, i int) error {
-	part := &l.m.Parts[i]
-	contentType, params := typeOf(part, l.names[i])
+	part, t := &l.m.Parts[i], l.types[i]
 	if l.isText(i) {
-		if !strings.HasPrefix(contentType, "text/") {
-			contentType, params = "text/plain", map[string]string{"charset": "utf-8"}
-		}
-		return writeText(parts, mime.FormatMediaType(contentType, params), func(w io.Writer) error { return copyPart(w, part) })
+		return writeText(parts, mime.FormatMediaType(t.mediaType, t.params), func(w io.Writer) error { return copyPart(w, part) })
 	}
 	// Also set the legacy name parameter, in RFC 2047 encoding, for clients that understand
 	// nothing else.
-	params["name"] = mime.QEncoding.Encode("utf-8", l.names[i])
+	t.params["name"] = mime.QEncoding.Encode("utf-8", l.names[i])
+	encoding := "base64"
+	if t.isMessage() {
+		encoding = "7bit"
+	}
 	w, err := parts.CreatePart(nettextproto.MIMEHeader{
-		"Content-Type":              {mime.FormatMediaType(contentType, params)},
+		"Content-Type":              {foldWords(mime.FormatMediaType(t.mediaType, t.params))},
 		"Content-Disposition":       {mime.FormatMediaType("attachment", map[string]string{"filename": l.names[i]})},
-		"Content-Transfer-Encoding": {"base64"},
+		"Content-Transfer-Encoding": {encoding},
 	})
 	if err != nil {
 		return err
+	}
+	if t.isMessage() {
+		return copyPart(w, part)
 	}
 	lines := &base64Lines{w: w}
 	encoder := base64.NewEncoder(base64.StdEncoding, lines)
@@ -307,21 +329,6 @@ func writeText(parts *multipart.Writer, contentType string, write func(io.Writer
 		return err
 	}
 	return encoder.Close()
-}
-
-// typeOf returns a part's content type, or guesses it from the name.
-func typeOf(part *sdk.MessagePart, name string) (contentType string, params map[string]string) {
-	contentType, params, err := mime.ParseMediaType(part.ContentType)
-	if err != nil || !strings.Contains(contentType, "/") || strings.HasPrefix(contentType, "multipart/") {
-		contentType, params, err = mime.ParseMediaType(mime.TypeByExtension(path.Ext(name)))
-	}
-	if err != nil {
-		contentType = "application/octet-stream"
-	}
-	if params == nil {
-		params = map[string]string{}
-	}
-	return contentType, params
 }
 
 // errContent marks errors from reading the message's content, for which the destination is not

@@ -53,8 +53,19 @@ func TestEximAcceptsEmails(t *testing.T) {
 	if err := wrong.Send(t.Context(), large); !sdk.IsDisconnected(err) || !strings.Contains(err.Error(), "check user") {
 		t.Errorf("wrong password: %v", err)
 	}
+	anonymous := newSink(t, map[string]any{"address": server.Address(0), "from": base["from"], "to": base["to"]})
+	if err := anonymous.Send(t.Context(), message(nil, sdk.InlinePart("", "", nil))); !sdk.IsDisconnected(err) || !strings.Contains(err.Error(), "check user") {
+		t.Errorf("no login: %v", err)
+	}
 	if n := len(waitForMails(t, server.Data, 2)); n != 2 {
 		t.Errorf("%d mails arrived, want 2", n)
+	}
+	named := newSink(t, mailtest.With(base, "address", server.Address(0), "tls", "starttls", "hello_name", "node1.example.org"))
+	if err := named.Send(t.Context(), message(nil, sdk.InlinePart("", mailType, []byte(attachedMail)))); err != nil {
+		t.Fatal(err)
+	}
+	if all := strings.Join(waitForMails(t, server.Data, 3), ""); !strings.Contains(all, "node1.example.org") || !strings.Contains(all, "\nSubject: Order 7\n") {
+		t.Error("no email has the EHLO name and a readable attached email")
 	}
 }
 

@@ -46,6 +46,11 @@ func (p sendProperties) server() mail.Server {
 	return mail.Server{Connection: p.Connection, User: p.User, Password: p.Password, Tokens: p.Tokens}
 }
 
+// recipientsVary reports whether the recipients depend on the message.
+func (p sendProperties) recipientsVary() bool {
+	return p.To.Varies() || p.Cc.Varies() || p.Bcc.Varies()
+}
+
 // Validate returns the errors that the schema cannot express.
 func (p sendProperties) Validate() error {
 	errs := append(p.Connection.Problems(), mail.OneOf("send_as", p.SendAs, asAttachment, asText, asMail))

@@ -65,40 +65,47 @@ func (se *session) bind(ctx context.Context) (release func()) {
 	return func() { stop() }
 }
 
-func (se *session) encrypt(ctx context.Context, p sendProperties, cfg *tls.Config) (err error) {
-	switch p.TLS {
-	case mail.TLSImplicit:
-		t := tls.Client(se.conn, cfg)
-		if err := t.HandshakeContext(ctx); err != nil {
-			return err
-		}
-		se.client = smtp.NewClient(t)
-	case mail.TLSStart: // never fall back to plain text
-		if se.client, err = smtp.NewClientStartTLS(se.conn, cfg); err != nil {
+func (se *session) encrypt(ctx context.Context, p sendProperties, cfg *tls.Config) error {
+	if p.TLS == mail.TLSNone {
+		se.client = smtp.NewClient(se.conn)
+		return nil
+	}
+	t := tls.Client(se.conn, cfg)
+	conn := net.Conn(t)
+	if p.TLS == mail.TLSStart { // never fall back to plain text
+		if err := requestTLS(se.conn, se.helloName(p)); err != nil {
 			return fmt.Errorf("STARTTLS: %w", err)
 		}
-	default:
-		se.client = smtp.NewClient(net.Conn(se.conn))
+		conn = afterGreeting(t)
 	}
-	return nil
+	se.client = smtp.NewClient(conn)
+	return t.HandshakeContext(ctx)
 }
 
 func (se *session) greet(_ context.Context, p sendProperties, _ *tls.Config) error {
-	name := p.HelloName
-	if name == "" {
-		name, _ = os.Hostname()
+	return se.client.Hello(se.helloName(p))
+}
+
+// helloName returns the name for EHLO. A machine without a name uses its address (RFC 5321, 4.1.4).
+func (se *session) helloName(p sendProperties) string {
+	if p.HelloName != "" {
+		return p.HelloName
 	}
-	if name == "" {
-		name = "localhost"
+	if name, _ := os.Hostname(); name != "" && name != "localhost" && name != "localhost.localdomain" {
+		return name
 	}
-	return se.client.Hello(name)
+	host, _, _ := net.SplitHostPort(se.conn.LocalAddr().String())
+	if strings.Contains(host, ":") {
+		host = "IPv6:" + host
+	}
+	return "[" + host + "]"
 }
 
 func (se *session) login(ctx context.Context, p sendProperties, _ *tls.Config) error {
 	if p.User == "" {
 		return nil
 	}
-	_, offered := se.client.Extension("AUTH")
+	offered := se.mechanisms()
 	mechanism := se.server.Mechanism(p.Auth, func(name string) bool { return containsWord(offered, name) })
 	if mechanism == "" {
 		return errors.New("the server offers no supported authentication method; set tls, or remove user")
@@ -108,10 +115,25 @@ func (se *session) login(ctx context.Context, p sendProperties, _ *tls.Config) e
 		return err
 	}
 	if err := se.client.Auth(client); err != nil {
+		if reply := (*smtp.SMTPError)(nil); !errors.As(err, &reply) || isSendingLimit(reply) {
+			return err
+		}
 		p.TokenRefused()
 		return fmt.Errorf("%w; check user, password and auth", err)
 	}
 	return nil
+}
+
+// mechanisms returns the SASL mechanisms that the server offers. Old servers announce them only as
+// "AUTH=LOGIN PLAIN".
+func (se *session) mechanisms() string {
+	_, offered := se.client.Extension("AUTH")
+	for _, first := range []string{"PLAIN", "LOGIN"} {
+		if ok, others := se.client.Extension("AUTH=" + first); ok {
+			offered += " " + first + " " + others
+		}
+	}
+	return offered
 }
 
 func containsWord(text, word string) bool {
@@ -170,6 +192,25 @@ func (se *session) failed(step string, err error) error {
 	return replyError(se.server, step, err)
 }
 
+// refused is like failed, for MAIL and RCPT. Many servers answer them with a permanent code if the
+// client has not logged in, although no email is at fault.
+//
+// An address that varies by message must not stop the port, unless the port has no login.
+func (se *session) refused(p sendProperties, step string, varies bool, err error) error {
+	var reply *smtp.SMTPError
+	if !errors.As(err, &reply) {
+		return se.failed(step, err)
+	}
+	anonymous := p.User == ""
+	login := needsLogin(reply) && (!varies || anonymous)
+	relay := deniesRelay(reply) && (!varies || anonymous && se.mechanisms() != "")
+	if !login && !relay {
+		return se.failed(step, err)
+	}
+	se.broken = true // the login may have expired
+	return sdk.Disconnected(fmt.Errorf("%w; check user, password and tls, or allow this node to relay", replyError(se.server, step, err)))
+}
+
 // address sends MAIL and RCPT. It fails unless all recipients are accepted, because a retry
 // would send duplicates to the accepted ones.
 func (se *session) address(l *email) error {
@@ -181,12 +222,12 @@ func (se *session) address(l *email) error {
 		opts.UTF8 = true
 	}
 	if err := se.client.Mail(l.from, opts); err != nil {
-		return se.failed("sender "+l.from, err)
+		return se.refused(l.props, "sender "+l.from, false, err)
 	}
 	var errs []error
 	for _, to := range l.to {
 		if err := se.client.Rcpt(to, nil); err != nil {
-			errs = append(errs, se.failed("recipient "+to, err))
+			errs = append(errs, se.refused(l.props, "recipient "+to, l.props.recipientsVary(), err))
 			if se.broken {
 				break
 			}

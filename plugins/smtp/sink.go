@@ -78,7 +78,8 @@ func (s *sink) checkSize(l *email, se *session) error {
 	if own := s.props.MaxSize; own > 0 && (limit == 0 || own < limit) {
 		limit, whose = own, "max_size allows"
 	}
-	if limit == 0 || l.size() <= limit {
+	// The estimate for text is up to three times too high, and the server acts on the declared size.
+	if limit == 0 || l.size() <= limit && !l.isText(0) {
 		return nil
 	}
 	if err := l.measure(limit); err != nil {
