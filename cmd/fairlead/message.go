@@ -164,13 +164,23 @@ func nameOf(m *api.Message) string {
 }
 
 func renderMessages(p *page, messages []api.Message) {
+	header := []string{"ID", "LOCATION", "STATE", "SINCE", "PENDING", "NAME", "KEY", "REASON"}
+	senders := slices.ContainsFunc(messages, func(m api.Message) bool { return m.From != "" })
+	const senderColumn = 7
+	if senders {
+		header = slices.Insert(header, senderColumn, "FROM", "SUBJECT")
+	}
 	rows := make([][]cell, 0, len(messages))
 	for _, m := range messages {
 		// Highlighted columns survive on a narrow terminal; see narrow.
-		rows = append(rows, []cell{{text: m.ID}, {text: m.Location}, {m.State, messageStyle(m.State)}, {text: localTime(&m.Since)},
-			{text: strings.Join(m.Pending, ",")}, {p.fit(m.Name, 40), bold}, {text: p.fit(m.Key, 48)}, {cmp.Or(m.Reason, noticeSummary(m.Notices)), warn}})
+		row := []cell{{text: m.ID}, {text: m.Location}, {m.State, messageStyle(m.State)}, {text: localTime(&m.Since)},
+			{text: strings.Join(m.Pending, ",")}, {p.fit(m.Name, 40), bold}, {text: p.fit(m.Key, 48)}, {cmp.Or(m.Reason, noticeSummary(m.Notices)), warn}}
+		if senders {
+			row = slices.Insert(row, senderColumn, cell{p.fit(m.From, 32), bold}, cell{p.fit(m.Subject, 40), bold})
+		}
+		rows = append(rows, row)
 	}
-	p.table([]string{"ID", "LOCATION", "STATE", "SINCE", "PENDING", "NAME", "KEY", "REASON"}, rows)
+	p.table(header, rows)
 }
 
 // noticeSummary names each kind of notice once per port.
@@ -209,7 +219,7 @@ func renderMessage(p *page, m *api.Message) {
 	p.linef(bold, "message %s of location %s", m.ID, m.Location)
 	p.linef(messageStyle(m.State), "%s%s%s", m.State, since, withReason(m.Reason))
 	p.facts([]fact{
-		{"name", m.Name}, {"key", m.Key}, {"size", formatBytes(m.Size)}, {"node", m.Node},
+		{"name", m.Name}, {"from", m.From}, {"subject", m.Subject}, {"key", m.Key}, {"size", formatBytes(m.Size)}, {"node", m.Node},
 		{"received", localTime(m.Received)}, {"settled", localTime(m.Settled)},
 		{"pending", strings.Join(m.Pending, ", ")}, {"delivered", strings.Join(m.Delivered, ", ")},
 		{"content", m.Where},

@@ -34,8 +34,7 @@ func listMessages(r *http.Request, x Exchange) (any, error) {
 	result := MessageList{Messages: append([]Message{}, found.Messages...), Truncated: found.Truncated}
 	for i := range result.Messages {
 		m := result.Messages[i].withoutNulls()
-		// Keep long lists small. The context was needed only for filtering.
-		m.Context, m.History = nil, nil
+		m.Summarize() // keeps long lists small
 		result.Messages[i] = m
 	}
 	return result, nil
@@ -50,7 +49,9 @@ func showMessage(r *http.Request, x Exchange) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return m.withoutNulls(), nil
+	shown := m.withoutNulls()
+	shown.identify()
+	return shown, nil
 }
 
 // SizeIn returns the size in a message's context, and whether there is one.

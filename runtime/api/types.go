@@ -346,6 +346,10 @@ type Message struct {
 	Key string `json:"key"`
 	// Name is a display name, such as the file name.
 	Name string `json:"name"`
+	// From and Subject are the properties ADAPTER.from and ADAPTER.subject of a message that has a
+	// sender, such as an email.
+	From    string `json:"from,omitempty"`
+	Subject string `json:"subject,omitempty"`
 	// State is one of MessageStates.
 	State string `json:"state"`
 	// Node is delivering the message, or was the last to do so. It is empty if delivery has not

@@ -233,6 +233,13 @@ func TestKeptContextIsBounded(t *testing.T) {
 	if got := boundedContext(many, nil); len(got) > maxKeptContext/100 {
 		t.Errorf("%d properties are kept", len(got))
 	}
+	mail := map[string]string{"mail.subject": "Order 7"}
+	for name, value := range many {
+		mail["mail.header."+name] = value
+	}
+	if got := boundedContext(mail, nil); got["mail.subject"] != "Order 7" {
+		t.Errorf("header fields displaced the subject: %v", got)
+	}
 }
 
 func TestLocationPausesOutsideWindowAndWhenStopped(t *testing.T) {

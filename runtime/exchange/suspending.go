@@ -179,7 +179,11 @@ func boundedContext(item, message map[string]string) map[string]string {
 	all := maps.Clone(item)
 	maps.Copy(all, message)
 	kept, size := map[string]string{}, 0
-	for _, name := range slices.Sorted(maps.Keys(all)) {
+	// Properties such as mail.subject come before the many of the form mail.header.NAME.
+	byImportance := func(a, b string) int {
+		return cmp.Or(strings.Count(a, ".")-strings.Count(b, "."), strings.Compare(a, b))
+	}
+	for _, name := range slices.SortedFunc(maps.Keys(all), byImportance) {
 		value := shortened(mask.Data(all[name]))
 		if size += len(name) + len(value); size > maxKeptContext {
 			break

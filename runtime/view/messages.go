@@ -42,7 +42,7 @@ func (v *View) Messages(ctx context.Context, f api.MessageFilter) (*api.MessageL
 		}
 	}
 	for i := range s.found {
-		s.found[i].Context = nil // only Message returns the context
+		s.found[i].Summarize()
 	}
 	return &api.MessageList{Messages: s.found, Truncated: truncated || s.more}, nil
 }

@@ -29,7 +29,7 @@ func (s *selection) add(m api.Message) (bool, error) {
 	if err != nil || !ok {
 		return false, err
 	}
-	m.Context, m.History = nil, nil // only Message returns these
+	m.Summarize()
 	if s.found = append(s.found, m); len(s.found) > 2*s.matcher.Filter.Limit {
 		s.cut()
 	}

@@ -1,0 +1,22 @@
+package main
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/fairlead-io/fairlead/runtime/api"
+)
+
+func TestMessageListShowsSenderAndSubjectOnlyIfKnown(t *testing.T) {
+	for context, want := range map[string]bool{"mail": true, "custom": false} {
+		m := api.Message{ID: "1", Context: map[string]string{context + ".from": "ann@example.org", context + ".subject": "Order 7"}}
+		m.Summarize()
+		p := &page{}
+		renderMessages(p, []api.Message{m})
+		for _, text := range []string{"FROM", "SUBJECT", "ann@example.org", "Order 7"} {
+			if strings.Contains(p.String(), text) != want {
+				t.Errorf("%s: want %q shown: %v, got:\n%s", context, text, want, p.String())
+			}
+		}
+	}
+}
