@@ -46,6 +46,9 @@ var excluded = map[string][]string{
 	"it changes the form of a mail; the consumer reads one attachment for one recipient": {
 		`smtp\.send\.(cc|bcc|send_as|text|max_size)`,
 	},
+	"it only selects which files are picked up; the producer writes no hidden files": {
+		`(file|ftp)\.receive\.include_hidden`,
+	},
 	"it asks for all but the last message to be lost, which leaves nothing to check": {
 		`(file|ftp)\.send\.latest_only`,
 	},

@@ -27,11 +27,7 @@ func TestOpenFileIsNeitherReadNorDeleted(t *testing.T) {
 	source, err := openSource(ctx, p, sdk.Env{Log: slog.New(slog.DiscardHandler)})
 	must(err)
 	defer source.Close()
-	dialer, err := p.Proxy.Dialer(p.Timeout.D())
-	must(err)
-	writer, err := p.connect(ctx, dialer)
-	must(err)
-	defer writer.Close()
+	writer := server.client(t)
 
 	list := func() sdk.Item {
 		t.Helper()

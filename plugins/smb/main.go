@@ -1,12 +1,13 @@
 // Command fairlead-adapter-smb receives files from Windows shares and sends files to them over
 // SMB 2 and 3 ([MS-SMB2]), without mounting anything on the node.
 //
-// Package sdk/files selects, claims, writes and probes the files. This adapter adds connections
-// and the mapping of SMB status codes.
+// Package sdk/files selects, claims, writes and probes the files. This adapter adds connections,
+// Kerberos, DFS referrals and the mapping of SMB status codes.
 package main
 
 import (
 	"context"
+	"time"
 
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/files"
@@ -18,6 +19,10 @@ var version = "0.1.0"
 // operations is the number of operations that share a connection. SMB matches replies to
 // requests by ID.
 const operations = 8
+
+// kerberosAge is the maximum age of a connection that logged in with Kerberos. Servers end a session
+// when its ticket expires, by default after ten hours.
+const kerberosAge = time.Hour
 
 func adapter() sdk.Adapter {
 	return sdk.Adapter{
@@ -33,41 +38,44 @@ func adapter() sdk.Adapter {
 }
 
 func openSource(_ context.Context, p receiveProperties, env sdk.Env) (sdk.PolledSource, error) {
-	server, err := p.server(func(s *share) files.FileSystem { return sourceShare{s} })
+	server, err := p.server(p.Directory, func(s *share) files.FileSystem { return sourceShare{s} }, env)
 	if err != nil {
 		return nil, err
 	}
 	return files.NewSource(files.Location{
 		Protocol: "smb", Directory: p.Directory, Selection: p.Selection, Taking: p.Taking,
-		IgnoresCase: true, SizeIs: sdk.Exact,
+		IgnoresCase: true, WindowsNames: true, SizeIs: sdk.Exact,
 	}, server, env)
 }
 
 func openSink(_ context.Context, p sendProperties, env sdk.Env) (sdk.Sink, error) {
-	server, err := p.server(func(s *share) files.FileSystem { return s })
+	server, err := p.server(files.Fixed(p.Directory), func(s *share) files.FileSystem { return s }, env)
 	if err != nil {
 		return nil, err
 	}
 	return files.NewSink(files.Port{
 		Directory: p.Directory, Name: p.Name, Placement: p.Placement, TemporaryDirectory: p.TemporaryDirectory,
 		Server: p.Address + " " + p.Share, SizeIs: sdk.Exact,
-	}, server, env), nil
+	}, checkedNames{server}, env), nil
 }
 
-// server returns a pool of connections, each of which is used through wrap.
-func (c connection) server(wrap func(*share) files.FileSystem) (files.FileSystem, error) {
-	dialer, err := c.Proxy.Dialer(c.Timeout.D())
+// server returns a pool of connections, which use each share through view.
+func (c connection) server(directory string, view func(*share) files.FileSystem, env sdk.Env) (*files.Connections, error) {
+	e, err := newEndpoint(c, env.Log)
 	if err != nil {
 		return nil, err
 	}
-	connect := func(ctx context.Context) (files.FileSystem, error) {
-		s, err := c.connect(ctx, dialer)
+	limits := files.Limits{Connections: c.Connections, Shared: operations, Timeout: c.Timeout.D()}
+	if e.kerberos != nil {
+		limits.Age = kerberosAge
+	}
+	return files.NewConnections(func(ctx context.Context) (files.FileSystem, error) {
+		n, err := e.connect(ctx, directory, view)
 		if err != nil {
 			return nil, err
 		}
-		return wrap(s), nil
-	}
-	return files.NewConnections(connect, files.Limits{Connections: c.Connections, Shared: operations, Timeout: c.Timeout.D()}), nil
+		return n, nil
+	}, limits), nil
 }
 
 func main() { sdk.Serve(adapter()) }

@@ -14,11 +14,13 @@ const defaultPort = "445"
 
 // connection holds the properties common to receive locations and send ports.
 type connection struct {
-	Address     string       `json:"address" reach:"445" source:"true" jsonschema:"required,minLength=1" jsonschema_description:"Server address, as host or host:port. The default port is 445."`
-	Share       string       `json:"share" destination:"true" source:"true" jsonschema:"required,minLength=1" jsonschema_description:"Name of the share, such as orders for \\\\server\\orders."`
+	Address     string       `json:"address" reach:"445" source:"true" jsonschema:"required,minLength=1" jsonschema_description:"Server address, as host or host:port. The default port is 445. For a domain-based DFS namespace, this is the DNS name of the domain."`
+	Share       string       `json:"share" destination:"true" source:"true" jsonschema:"required,minLength=1" jsonschema_description:"Name of the share or DFS namespace, such as orders for \\\\server\\orders."`
 	User        string       `json:"user" source:"true" jsonschema:"required,minLength=1" jsonschema_description:"User name to log in with, without the domain."`
 	Domain      string       `json:"domain,omitempty" jsonschema_description:"Windows domain of the user. Omit it for a local account on the server."`
-	Password    sdk.Secret   `json:"password,omitempty" jsonschema_description:"Password to log in with."`
+	Password    sdk.Secret   `json:"password,omitempty" jsonschema_description:"Password to log in with, using NTLMv2."`
+	Keytab      sdk.Secret   `json:"keytab,omitempty" jsonschema_description:"Keytab of the user, in base64, to log in with Kerberos instead of a password. This is the content, not a path; use a reference such as ${file:/etc/fairlead/files01.keytab.b64}. The realm is taken from the keytab."`
+	KDCs        []string     `json:"kdcs,omitempty" jsonschema_description:"Kerberos servers (domain controllers), as host or host:port. Requires keytab. By default, they are looked up in DNS."`
 	Connections int          `json:"connections" jsonschema:"minimum=1,maximum=16,default=2" jsonschema_description:"Maximum number of concurrent connections to the server. Each carries up to 8 operations at a time."`
 	Timeout     sdk.Duration `json:"timeout" jsonschema:"default=30s" jsonschema_description:"Maximum time that connecting, logging in, a request or a transfer may go without progress."`
 	proxy.Proxy
@@ -52,7 +54,7 @@ var (
 // Validate checks the constraints that the schema cannot express.
 func (p receiveProperties) Validate() error {
 	errs := slices.Concat(p.connection.problems(), p.Selection.Problems(), p.Taking.Problems(p.Directory))
-	errs = append(errs, checkPath("directory", p.Directory), checkPath("move_to", p.MoveTo.String()))
+	errs = append(errs, checkPath("directory", p.Directory), checkPath("move_to", p.MoveTo.String()), checkTemplate("move_to", p.MoveTo))
 	return errors.Join(errs...)
 }
 
@@ -64,6 +66,7 @@ func (p sendProperties) Validate() error {
 	if strings.ContainsAny(p.Name.String(), "/\\\x00") {
 		errs = append(errs, files.Problem("name", "%q contains a slash, a backslash or a NUL; put the path in the directory property", p.Name))
 	}
+	errs = append(errs, checkTemplate("name", p.Name), checkTemplate("directory", p.Directory), checkSample("temporary_directory", p.TemporaryDirectory))
 	if p.Mode != "" {
 		errs = append(errs, files.Problem("mode", "is not supported on a Windows share, where files inherit permissions from the directory; remove it"))
 	}
@@ -95,10 +98,24 @@ func (c connection) problems() []error {
 	if strings.ContainsAny(c.User, `\`) {
 		errs = append(errs, files.Problem("user", "%q contains a backslash; put the part before it in domain", c.User))
 	}
+	errs = append(errs, c.kerberosProblem())
 	if c.Timeout.D() <= 0 {
 		errs = append(errs, files.Problem("timeout", "must be greater than 0s"))
 	}
 	return errs
+}
+
+func (c connection) kerberosProblem() error {
+	switch {
+	case c.Keytab.Reveal() == "" && len(c.KDCs) > 0:
+		return files.Problem("kdcs", "has no effect without keytab")
+	case c.Keytab.Reveal() == "":
+		return nil
+	case c.Password.Reveal() != "":
+		return files.Problem("password", "conflicts with keytab; remove one of them")
+	}
+	_, err := newKerberos(c)
+	return err
 }
 
 // hostPort returns the address, adding the default port if necessary.

@@ -1,48 +1,13 @@
 package main
 
 import (
-	"encoding/json"
 	"os"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/google/uuid"
-
-	"github.com/fairlead-io/fairlead/internal/testlog"
-	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
-
-func send(t *testing.T, properties map[string]any, contents ...string) {
-	t.Helper()
-	data, err := json.Marshal(properties)
-	if err != nil {
-		t.Fatal(err)
-	}
-	p, err := sdk.DecodeProperties[sendProperties](data)
-	if err != nil {
-		t.Fatal(err)
-	}
-	k, err := openSink(t.Context(), p, sdk.Env{Endpoint: "out", Log: testlog.New(t)})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer k.Close()
-	for _, content := range contents {
-		id, err := uuid.NewV7()
-		if err != nil {
-			t.Fatal(err)
-		}
-		m := &sdk.Message{
-			ID: id.String(), Context: map[string]string{"smb.modified": "2020-02-29T01:02:03Z"},
-			Parts: []sdk.MessagePart{sdk.InlinePart("body", "", []byte(content))},
-		}
-		if err := k.Send(t.Context(), m); err != nil {
-			t.Fatal(err)
-		}
-	}
-}
 
 func TestMessagesAreAppendedAndFilesKeepTheirTime(t *testing.T) {
 	s := startSamba(t)

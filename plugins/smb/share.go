@@ -3,67 +3,35 @@ package main
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"net"
 	"os"
 	"path"
+	"reflect"
 	"time"
 
 	"github.com/cloudsoda/go-smb2"
 
 	"github.com/fairlead-io/fairlead/sdk/files"
-	"github.com/fairlead-io/fairlead/sdk/proxy"
 )
 
-// share is one connection to a share.
+// share is a mounted share.
 type share struct {
 	*smb2.Share
 	tcp   net.Conn
-	about string // returned by Describe
+	about string // for [namespace.Describe]
 }
 
-var (
-	_ files.FileSystem = (*share)(nil)
-	_ files.Appender   = (*share)(nil)
-	_ files.TimeSetter = (*share)(nil)
-	_ files.Describer  = (*share)(nil)
-)
+var _ files.FileSystem = (*share)(nil)
 
-// connect dials, logs in and opens the share.
-func (c connection) connect(ctx context.Context, dialer *proxy.Dialer) (*share, error) {
-	address, err := c.hostPort()
-	if err != nil {
-		return nil, err
-	}
-	host, _, err := net.SplitHostPort(address)
-	if err != nil {
-		return nil, err
-	}
-	tcp, err := dialer.DialContext(ctx, "tcp", address)
-	if err != nil {
-		return nil, fmt.Errorf("connect to %s: %w", address, err)
-	}
-	client := smb2.Dialer{
-		Negotiator: smb2.Negotiator{RequireMessageSigning: true},
-		Initiator:  &smb2.NTLMInitiator{User: c.User, Password: c.Password.Reveal(), Domain: c.Domain},
-	}
-	session, err := client.DialConn(ctx, tcp, host)
-	if err != nil {
-		_ = tcp.Close()
-		return nil, fmt.Errorf("log in to %s as %s: %w", address, c.User, explain(err))
-	}
-	mounted, err := session.WithContext(ctx).Mount(c.Share)
-	if err != nil {
-		_ = tcp.Close()
-		return nil, fmt.Errorf("open share %s on %s: %w", c.Share, address, explain(err))
-	}
-	return &share{mounted, tcp, fmt.Sprintf("%s as %s, share %s", address, c.User, c.Share)}, nil
+// isNamespace reports whether the server flagged the share as part of DFS. The library keeps the
+// flags ([MS-SMB2], section 2.2.10) but does not export them.
+func (s *share) isNamespace() bool {
+	const dfsFlags = 0x1 | 0x2
+	flags := reflect.ValueOf(s.Share).Elem().FieldByName("shareFlags")
+	return !flags.CanUint() || flags.Uint()&dfsFlags != 0
 }
-
-// Describe implements [files.Describer].
-func (s *share) Describe(context.Context) (string, error) { return s.about, nil }
 
 // Close implements [files.FileSystem].
 func (s *share) Close() error { return s.tcp.Close() }
@@ -71,13 +39,16 @@ func (s *share) Close() error { return s.tcp.Close() }
 // List implements [files.FileSystem].
 func (s *share) List(ctx context.Context, dir string) ([]fs.FileInfo, error) {
 	entries, err := s.WithContext(ctx).ReadDir(inShare(dir))
+	for i, e := range entries {
+		entries[i] = withAttributes(e)
+	}
 	return entries, classify(err)
 }
 
 // Stat implements [files.FileSystem].
 func (s *share) Stat(ctx context.Context, name string) (fs.FileInfo, error) {
 	info, err := s.WithContext(ctx).Lstat(inShare(name))
-	return info, classify(err)
+	return withAttributes(info), classify(err)
 }
 
 // Open implements [files.FileSystem].
@@ -103,6 +74,9 @@ func (s *share) Append(ctx context.Context, name string, _ int64) (io.WriteClose
 
 func (s *share) open(ctx context.Context, name string, flag int, begin func(*smb2.File) error) (*file, error) {
 	f, err := s.WithContext(ctx).OpenFile(inShare(name), flag, 0o666)
+	if err != nil && flag&os.O_CREATE != 0 {
+		err = s.explainVeto(ctx, name, err)
+	}
 	if err != nil {
 		return nil, classify(err)
 	}
@@ -118,6 +92,11 @@ func (s *share) Rename(ctx context.Context, from, to string, replace bool) error
 		return errors.ErrUnsupported
 	}
 	err := classify(s.WithContext(ctx).Rename(inShare(from), inShare(to)))
+	if errors.Is(err, fs.ErrNotExist) {
+		if _, statErr := s.Stat(ctx, from); statErr == nil {
+			return s.explainVeto(ctx, to, err)
+		}
+	}
 	if errors.Is(err, fs.ErrPermission) {
 		// Windows gives the same reply when another program has the old file open.
 		if f, openErr := s.WithContext(ctx).OpenFile(inShare(to), os.O_RDWR, 0); openErr != nil {

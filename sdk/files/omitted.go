@@ -88,7 +88,7 @@ func (f *Filter) kind(name, reason string) (same string, unwanted bool) {
 		// A former owner stops within its lease, so if this persists, the ledger was rolled back.
 		return "claimed under a later epoch than the ledger's, which happens after a restore from backup; check the destination, then delete the file or restore its original name", false
 	case reason == reasonHidden:
-		// Samba leaves the attribute on a file that was uploaded under a name with a leading dot.
+		// The file may be a message that was hidden by accident, so it must not stay unnoticed.
 		return reason, false
 	case strings.Contains(reason, "cannot be read"), strings.HasPrefix(reason, "claimed under earlier settings"):
 		return reason, false
