@@ -1,6 +1,7 @@
 package main
 
 import (
+	"net/url"
 	"testing"
 	"time"
 
@@ -51,7 +52,7 @@ func newSourceFixture(t testing.TB) adaptertest.SourceFixture {
 		},
 		Put: func(t testing.TB, name string, content []byte) {
 			t.Helper()
-			msg := &nats.Msg{Subject: "orders.in", Data: content, Header: nats.Header{header: {escapeValue(name)}}}
+			msg := &nats.Msg{Subject: "orders.in", Data: content, Header: nats.Header{header: {url.PathEscape(name)}}}
 			if _, err := b.js.PublishMsg(t.Context(), msg); err != nil {
 				t.Fatal(err)
 			}
@@ -60,7 +61,11 @@ func newSourceFixture(t testing.TB) adaptertest.SourceFixture {
 			t.Helper()
 			all := []string{}
 			for _, m := range b.messages(t, "ORDERS") {
-				all = append(all, unescape(m.Header.Get(header)))
+				name, err := url.PathUnescape(m.Header.Get(header))
+				if err != nil {
+					t.Fatal(err)
+				}
+				all = append(all, name)
 			}
 			return all
 		},

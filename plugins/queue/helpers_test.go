@@ -32,6 +32,16 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 // waitTimeout limits every wait for a condition.
 const waitTimeout = 20 * time.Second
 
+// Parts of the JetStream wire format.
+const (
+	ackProgress        = "+WPI"
+	headerContext      = "Fairlead-Context-"
+	headerDeadStream   = "Fairlead-Dead-Letter-Stream"
+	headerDeadSubject  = "Fairlead-Dead-Letter-Subject"
+	headerDeadSequence = "Fairlead-Dead-Letter-Sequence"
+	headerDeadID       = "Fairlead-Dead-Letter-Message-Id"
+)
+
 // broker is a NATS server that can be restarted on the same address.
 type broker struct {
 	cfg natsd.Config
@@ -164,7 +174,7 @@ func decode[P any](t testing.TB, properties map[string]any) P {
 var quiet = sdk.Env{Endpoint: "test", Log: slog.New(slog.DiscardHandler)}
 
 // newSink opens a port to subject orders.in of stream ORDERS.
-func newSink(t testing.TB, url string, more map[string]any) *sink {
+func newSink(t testing.TB, url string, more map[string]any) *streamSink {
 	t.Helper()
 	properties := map[string]any{"broker": url, "stream": "ORDERS", "subject": "orders.in"}
 	for k, v := range more {
@@ -180,7 +190,7 @@ func newSink(t testing.TB, url string, more map[string]any) *sink {
 			t.Errorf("close: %v", err)
 		}
 	})
-	return s.(*sink)
+	return s.(*streamSink)
 }
 
 func message(id, content string) *sdk.Message {

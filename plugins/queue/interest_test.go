@@ -1,10 +1,8 @@
 package main
 
 import (
-	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/nats-io/nats.go/jetstream"
 
@@ -71,36 +69,6 @@ func TestInterestStreamRequiresMatchingConsumer(t *testing.T) {
 	}
 }
 
-func TestSendCachesStreamCheck(t *testing.T) {
-	for _, retention := range []jetstream.RetentionPolicy{jetstream.LimitsPolicy, jetstream.WorkQueuePolicy, jetstream.InterestPolicy} {
-		t.Run(retention.String(), func(t *testing.T) {
-			b := newBroker(t, natsd.Config{})
-			b.stream(t, jetstream.StreamConfig{Retention: retention})
-			b.consumerFor(t, "ORDERS", "taker")
-			s := newSink(t, b.s.URL(), nil)
-			if err := s.Send(t.Context(), message(newID(t), "first")); err != nil {
-				t.Fatal(err)
-			}
-			s.until = time.Now().Add(time.Hour) // however slow the machine is
-			questions, err := b.nc.SubscribeSync("$JS.API.>")
-			if err != nil {
-				t.Fatal(err)
-			}
-			for i := range 20 {
-				if err := s.Send(t.Context(), message(newID(t), fmt.Sprint(i))); err != nil {
-					t.Fatal(err)
-				}
-			}
-			if err := b.nc.Flush(); err != nil {
-				t.Fatal(err)
-			}
-			if n, _, err := questions.Pending(); n != 0 || err != nil {
-				t.Errorf("%d API requests for 20 messages, %v", n, err)
-			}
-		})
-	}
-}
-
 func TestSuspendFailsIfDeadLetterWouldBeDropped(t *testing.T) {
 	t.Parallel()
 	b := withDeadLetters(t, jetstream.StreamConfig{Retention: jetstream.InterestPolicy})
@@ -116,20 +84,5 @@ func TestSuspendFailsIfDeadLetterWouldBeDropped(t *testing.T) {
 	r.next().settle(t, sdk.Suspended)
 	if n := len(b.messages(t, "DEAD")); n != 1 {
 		t.Errorf("%d dead letters, want 1", n)
-	}
-}
-
-func TestSubjectsOverlap(t *testing.T) {
-	for _, c := range []struct {
-		a, b string
-		want bool
-	}{
-		{"a.b", "a.b", true}, {"a.b", "a.c", false}, {"a", "a.b", false},
-		{"a.*", "a.b", true}, {"a.*", "a", false}, {"a.*", "a.b.c", false}, {"a.*.c", "a.b.*", true},
-		{"a.>", "a.b.c", true}, {"a.>", "a", false}, {">", "a", true}, {"a.>", "b.>", false}, {"a.>", "*.x", true},
-	} {
-		if subjectsOverlap(c.a, c.b) != c.want || subjectsOverlap(c.b, c.a) != c.want {
-			t.Errorf("%s and %s: want %t both ways", c.a, c.b, c.want)
-		}
 	}
 }

@@ -4,7 +4,10 @@ import (
 	"context"
 	"time"
 
+	"github.com/fairlead-io/fairlead/plugins/queue/internal/natsjs"
+	"github.com/fairlead-io/fairlead/plugins/queue/mq"
 	"github.com/fairlead-io/fairlead/sdk"
+	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
 // jetStream is the driver for NATS with JetStream.
@@ -14,13 +17,59 @@ var _ driver = jetStream{}
 
 // openSource implements driver.
 func (jetStream) openSource(ctx context.Context, p receiveProperties, env sdk.Env) (sdk.PushedSource, error) {
-	return &source{p: p, env: env, link: newLink(ctx, p.connection, env.Log), deadLetters: newDeadLetterIndex(), dedup: newDeduper()}, nil
+	return mq.NewSource(natsjs.New(ctx, p.streamConfig(), env), p.streamSourceConfig(env), env), nil
+}
+
+func (p *receiveProperties) streamConfig() natsjs.Config {
+	cfg := p.connection.streamConfig()
+	cfg.Subject, cfg.Create, cfg.Consumer, cfg.OneAtATime = p.Subject, p.Create, p.Consumer, p.Prefetch == 1
+	cfg.AckWait, cfg.RetryDelay, cfg.DeadLetterSubject = p.AckWait.D(), p.RetryDelay.D(), p.DeadLetterSubject
+	return cfg
+}
+
+func (p *receiveProperties) streamSourceConfig(env sdk.Env) mq.SourceConfig {
+	return mq.SourceConfig{DeadLetters: p.DeadLetterSubject, Most: p.maxHeld(env), RetryDelay: p.RetryDelay.D(), Timeout: p.Timeout.D()}
+}
+
+func (c connection) streamConfig() natsjs.Config {
+	return natsjs.Config{
+		Servers: c.Broker, Embedded: c.Broker == protocol.EmbeddedQueue, Stream: c.Stream,
+		User: c.User, Password: c.Password, Token: c.Token, CredentialsFile: c.CredentialsFile, CAFile: c.CAFile,
+		Timeout: c.Timeout.D(), AllowLoss: c.AllowLoss,
+	}
 }
 
 // openSink implements driver.
 func (jetStream) openSink(ctx context.Context, p sendProperties, env sdk.Env) (sdk.Sink, error) {
-	return &sink{p: p, env: env, link: newLink(ctx, p.connection, env.Log), checking: make(chan struct{}, 1)}, nil
+	cfg := p.streamConfig()
+	cfg.Subject, cfg.Create, cfg.DuplicateWindow = p.Subject, p.Create, p.DuplicateWindow.D()
+	b := natsjs.New(ctx, cfg, env)
+	sink := mq.SinkConfig{To: mq.Target{Queue: p.Subject}, Takes: p.selected().includes, Timeout: p.Timeout.D()}
+	return &streamSink{mq.NewSink(b, sink), b}, nil
 }
+
+// streamSink sends to a stream.
+type streamSink struct {
+	*mq.Sink
+	broker *natsjs.Broker
+}
+
+var (
+	_ sdk.Prober    = (*streamSink)(nil)
+	_ sdk.AsyncSink = (*streamSink)(nil)
+)
+
+// Probe implements sdk.Prober.
+func (s *streamSink) Probe(ctx context.Context, m *sdk.Message) (sdk.Arrival, error) {
+	made, ok := idTime(m.ID)
+	if !ok {
+		return sdk.Unknown, nil
+	}
+	return s.broker.Find(ctx, m.ID, made)
+}
+
+// The driver's duplicate detection is sized for MaxPrefetch.
+const _ uint = natsjs.MaxPrefetch - maxPrefetch
 
 // minDuplicateWindow is the smallest window that the broker accepts.
 const minDuplicateWindow = 100 * time.Millisecond

@@ -1,6 +1,5 @@
 // Command fairlead-adapter-queue receives from and sends to message queues. It has one driver
-// per kind of broker. The NATS JetStream driver is in this package; the others are built on
-// package mq.
+// per kind of broker. All drivers are built on package mq.
 //
 // A send succeeds when the broker has confirmed the message. A received message is acknowledged
 // after its delivery is committed; until then the broker keeps it, whatever happens to this

@@ -212,18 +212,3 @@ func checkSubject(property, subject string, wildcards bool) error {
 	}
 	return nil
 }
-
-// subjectCovers reports whether every subject that matches inner also matches outer. Both may
-// contain wildcards.
-func subjectCovers(outer, inner string) bool {
-	o, in := strings.Split(outer, "."), strings.Split(inner, ".")
-	for i, token := range o {
-		if token == ">" {
-			return len(in) > i
-		}
-		if i >= len(in) || in[i] == ">" || token != "*" && token != in[i] {
-			return false
-		}
-	}
-	return len(o) == len(in)
-}

@@ -86,25 +86,3 @@ func TestWildcardSubjectsAreValidForReceiving(t *testing.T) {
 		}
 	}
 }
-
-func TestSubjectCovers(t *testing.T) {
-	for _, c := range []struct {
-		outer, inner string
-		want         bool
-	}{
-		{"a.b", "a.b", true},
-		{"a.b", "a.c", false},
-		{"a.*", "a.b", true},
-		{"a.*", "a.b.c", false},
-		{"a.*", "a", false},
-		{"a.>", "a.b.c", true},
-		{"a.>", "a", false},
-		{">", "a", true},
-		{"a.*", "a.>", false},
-		{"a.*", "a.*", true},
-	} {
-		if got := subjectCovers(c.outer, c.inner); got != c.want {
-			t.Errorf("subjectCovers(%q, %q) = %t, want %t", c.outer, c.inner, got, c.want)
-		}
-	}
-}

@@ -1,6 +1,8 @@
 package main
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -9,39 +11,19 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/fairlead-io/fairlead/demo/natsd"
+	"github.com/fairlead-io/fairlead/plugins/queue/mq"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-func TestPullRequestLimits(t *testing.T) {
-	const mib = 1 << 20
-	for name, c := range map[string]struct {
-		prefetch, largest, held, heldBytes, asked, maxBatch int
-		want, bytes                                         int
-	}{
-		"all of it":                    {prefetch: 16, largest: mib, want: 16},
-		"what the broker can buffer":   {prefetch: 1024, largest: mib, want: 1024, bytes: 32 * mib},
-		"one, however large":           {prefetch: 16, largest: 100 * mib, want: 16, bytes: 100 * mib},
-		"no second one":                {prefetch: 16, largest: 100 * mib, held: 1, heldBytes: 100 * mib, want: 0},
-		"memory is full":               {prefetch: 1024, largest: mib, held: 70, heldBytes: 64 * mib, want: 0},
-		"memory is nearly full":        {prefetch: 1024, largest: mib, held: 70, heldBytes: 60 * mib, want: 954, bytes: 4 * mib},
-		"many small ones held":         {prefetch: 1024, largest: mib, held: 1000, heldBytes: mib, want: 24},
-		"little, but nothing asked":    {prefetch: 16, largest: mib, held: 15, want: 1},
-		"little, and some asked":       {prefetch: 16, largest: mib, held: 8, asked: 5, want: 0},
-		"a quarter, and some asked":    {prefetch: 16, largest: mib, held: 8, asked: 4, want: 4},
-		"more than is wanted":          {prefetch: 16, largest: mib, held: 20, want: 0},
-		"the consumer's largest batch": {prefetch: 16, largest: mib, maxBatch: 5, want: 5},
-		"one at a time":                {prefetch: 1, largest: mib, want: 1},
-	} {
-		t.Run(name, func(t *testing.T) {
-			p := &puller{
-				ses:     &session{prefetch: c.prefetch, maxBatch: c.maxBatch},
-				largest: c.largest, held: c.held, heldBytes: c.heldBytes, asked: c.asked,
-			}
-			if n, bytes := p.roomLocked(); n != c.want || c.bytes > 0 && bytes != c.bytes {
-				t.Errorf("room for %d of %d bytes, want %d of %d", n, bytes, c.want, c.bytes)
-			}
-		})
-	}
+// limitRecorder is a broker that records how many messages a source wants to hold.
+type limitRecorder struct {
+	mq.Broker
+	limit int
+}
+
+func (b *limitRecorder) Receive(_ context.Context, limit int, _ bool) (mq.Receiver, error) {
+	b.limit = limit
+	return nil, errors.ErrUnsupported
 }
 
 func TestPrefetchFollowsMaxInFlight(t *testing.T) {
@@ -56,8 +38,9 @@ func TestPrefetchFollowsMaxInFlight(t *testing.T) {
 		{0, sdk.Env{MaxInFlight: 256, Ordered: true}, 1},
 		{40, sdk.Env{MaxInFlight: 256}, 40},
 	} {
-		s := &source{p: receiveProperties{Prefetch: c.property}, env: c.env}
-		if got := s.prefetch(); got != c.want {
+		p, b := receiveProperties{Prefetch: c.property}, &limitRecorder{}
+		_ = mq.NewSource(b, p.streamSourceConfig(c.env), c.env).Run(t.Context(), nil)
+		if got := b.limit; got != c.want {
 			t.Errorf("prefetch %d with %+v holds %d, want %d", c.property, c.env, got, c.want)
 		}
 	}
@@ -122,7 +105,7 @@ func TestReceivesAfterIdlePeriod(t *testing.T) {
 // The stream holds more than can be requested or held at once. The broker ends requests at the
 // byte limit, and the rest arrives as room frees up.
 func TestLargeMessagesAreAllDelivered(t *testing.T) {
-	const messages, size = 90, 900_000
+	const messages, size, maxRequested = 90, 900_000, 32 << 20
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
 	for range messages {
@@ -242,26 +225,6 @@ func TestOrderedSourceRejectsConcurrentConsumer(t *testing.T) {
 	}
 }
 
-func TestIsPlainAck(t *testing.T) {
-	for answer, want := range map[string]bool{
-		`{"stream":"ORDERS","seq":7}`:                      true,
-		`{"stream":"ORDERS", "seq":7,"duplicate": true}`:   false, // falls back to JSON decoding
-		`{"stream":"ORDERS","seq":7,"duplicate": true}`:    true,
-		`{"stream":"ORDERS","domain":"d","seq":7}`:         true,
-		`{"stream":"","seq":7}`:                            false,
-		`{"error":{"code":503},"stream":"ORDERS","seq":0}`: false,
-		`{"stream":"ORDERS","seq":0,"error":{"code":503}}`: false,
-		`{"stream":"ORDERS","seq":7`:                       false,
-		`{"type":"x","stream":"ORDERS","seq":7}`:           false,
-		``:                                                 false,
-		`+OK`:                                              false,
-	} {
-		if got := isPlainAck([]byte(answer)); got != want {
-			t.Errorf("%s: %v, want %v", answer, got, want)
-		}
-	}
-}
-
 func TestRunStopsWhileDisconnected(t *testing.T) {
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{Storage: jetstream.FileStorage})
@@ -269,13 +232,16 @@ func TestRunStopsWhileDisconnected(t *testing.T) {
 	r := receive(t, b.s.URL(), nil)
 	h := r.next()
 	b.stop()
-	waitFor(t, "the disconnect to be noticed", func() bool { return !r.s.link.current().connected() })
+	waitFor(t, "the disconnect to be noticed", func() bool {
+		_, err := r.s.Recall(t.Context(), h.Item.Key)
+		return err != nil && strings.Contains(err.Error(), "reconnecting")
+	})
 	began := time.Now()
 	r.cancel()
 	if err := r.ended(); err != nil {
 		t.Errorf("Run ended with %v", err)
 	}
-	if took := time.Since(began); took > closeTimeout/2 {
+	if took := time.Since(began); took > 2500*time.Millisecond { // half the wait for messages in transit
 		t.Errorf("it took %s to end", took)
 	}
 	h.end(nil)

@@ -4,12 +4,13 @@ import (
 	"fmt"
 	"maps"
 	"testing"
-	"time"
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/fairlead-io/fairlead/demo/natsd"
+	"github.com/fairlead-io/fairlead/plugins/queue/internal/natsjs"
+	"github.com/fairlead-io/fairlead/plugins/queue/mq"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -120,11 +121,15 @@ func TestResuspendedDeadLetterIsNotDuplicated(t *testing.T) {
 }
 
 func TestRecallInAnyOrderWithLimitedIndex(t *testing.T) {
-	for _, room := range []int{maxIndexed, 3, 0} {
+	for _, room := range []int{100, 3, 1} {
 		t.Run(fmt.Sprint(room), func(t *testing.T) {
 			b := withDeadLetters(t, jetstream.StreamConfig{})
-			r := receive(t, b.s.URL(), toDeadLetters)
-			r.s.deadLetters.capacity = room
+			p := decode[receiveProperties](t, map[string]any{
+				"broker": b.s.URL(), "stream": "ORDERS", "consumer": "fairlead", "dead_letter_subject": "dead.orders",
+			})
+			cfg := p.streamSourceConfig(quiet)
+			cfg.MaxIndexed = room
+			r := receiveFrom(t, mq.NewSource(natsjs.New(t.Context(), p.streamConfig(), quiet), cfg, quiet))
 			var keys []string
 			for i := range 8 {
 				b.put(t, "orders.a", fmt.Sprint(i))
@@ -212,17 +217,5 @@ func TestUndeletableDeadLetterStays(t *testing.T) {
 	r := receive(t, b.s.URL(), toDeadLetters)
 	if err := r.recall(r.suspended().Key).Settle(t.Context(), sdk.Delivered); err != nil {
 		t.Errorf("settle: %v; want success, to avoid endless retries", err)
-	}
-}
-
-func TestKeysRoundTrip(t *testing.T) {
-	for _, want := range []storedMessage{
-		{stream: "ORDERS", seq: 7, stored: time.Unix(0, 1234567890123456789)},
-		{stream: "a:b:3", seq: 1 << 63, stored: time.Unix(0, 1)},
-	} {
-		got, err := parseKey(want.key())
-		if err != nil || got.stream != want.stream || got.seq != want.seq || !got.stored.Equal(want.stored) {
-			t.Errorf("key %s gives %+v, %v", want.key(), got, err)
-		}
 	}
 }

@@ -3,8 +3,6 @@ package main
 import (
 	"slices"
 	"strings"
-
-	"github.com/nats-io/nats.go"
 )
 
 // selection lists the context properties to send as headers, by name or by a prefix followed by
@@ -35,13 +33,4 @@ func (s selection) check() error {
 		}
 	}
 	return nil
-}
-
-// filter removes the headers of properties that are not selected.
-func (s selection) filter(h nats.Header, context map[string]string) {
-	for name := range context {
-		if !s.includes(name) {
-			delete(h, headerContext+escapeName(name))
-		}
-	}
 }

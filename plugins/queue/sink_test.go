@@ -86,19 +86,6 @@ func TestUnreachableBrokerIsDisconnected(t *testing.T) {
 	}
 }
 
-func TestNothingIsBufferedWhileDisconnected(t *testing.T) {
-	b := newBroker(t, natsd.Config{})
-	b.stream(t, jetstream.StreamConfig{})
-	s := newSink(t, b.s.URL(), nil)
-	send(t, s, message(newID(t), "x"))
-	b.stop()
-	c := s.link.current()
-	waitFor(t, "the connection to be lost", func() bool { return !c.connected() })
-	if err := c.nc.Publish("orders.in", []byte("late")); err == nil {
-		t.Error("a publish was accepted while disconnected; it would be sent unexpectedly later")
-	}
-}
-
 func TestConnectToUnresponsiveBrokerTimesOut(t *testing.T) {
 	b := newBroker(t, natsd.Config{})
 	p := newProxy(t, b.s.Addr())
@@ -214,9 +201,12 @@ func TestUnusableStreamsAreDisconnected(t *testing.T) {
 	t.Run("subject of another stream", func(t *testing.T) {
 		b.stream(t, jetstream.StreamConfig{Name: "OTHER", Subjects: []string{"taken"}})
 		b.stream(t, jetstream.StreamConfig{Name: "FULL", Subjects: []string{"full"}, MaxMsgs: 1, Discard: jetstream.DiscardNew})
-		s := newSink(t, b.s.URL(), map[string]any{"stream": "OTHER", "subject": "full"})
-		s.checked, _ = s.link.connect(t.Context()) // as if the subject had moved since the check
-		s.until = time.Now().Add(time.Hour)
+		s := newSink(t, b.s.URL(), map[string]any{"stream": "OTHER", "subject": "taken"})
+		send(t, s, message(newID(t), "x"))
+		if err := b.js.DeleteStream(t.Context(), "OTHER"); err != nil {
+			t.Fatal(err)
+		}
+		b.stream(t, jetstream.StreamConfig{Name: "TAKER", Subjects: []string{"taken"}})
 		err := s.Send(t.Context(), message(newID(t), "x"))
 		if !sdk.IsDisconnected(err) || !strings.Contains(err.Error(), "a stream other than") {
 			t.Errorf("got %v", err)

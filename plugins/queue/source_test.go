@@ -12,13 +12,14 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/fairlead-io/fairlead/demo/natsd"
+	"github.com/fairlead-io/fairlead/plugins/queue/mq"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
 // receiver stands in for the SDK. It runs a source and holds each delivery until the test ends it.
 type receiver struct {
 	t      testing.TB
-	s      *source
+	s      *mq.Source
 	cancel context.CancelFunc
 	held   chan *held
 	// endCh receives the result of Run and is then closed.
@@ -62,7 +63,12 @@ func receiveAs(t testing.TB, env sdk.Env, url string, more map[string]any) *rece
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := &receiver{t: t, s: s.(*source)}
+	return receiveFrom(t, s.(*mq.Source))
+}
+
+// receiveFrom runs a source until the test ends.
+func receiveFrom(t testing.TB, s *mq.Source) *receiver {
+	r := &receiver{t: t, s: s}
 	r.run()
 	t.Cleanup(func() {
 		r.cancel()
@@ -261,7 +267,7 @@ func TestRecreatedStreamGivesNewKeys(t *testing.T) {
 		t.Errorf("both have the key %q", old.Item.Key)
 	}
 	made := time.Now()
-	waitFor(t, "the verification to expire", func() bool { return time.Since(made) > verifyEvery })
+	waitFor(t, "the verification to expire", func() bool { return time.Since(made) > time.Second })
 	if err := old.Settle(t.Context(), sdk.Delivered); err == nil {
 		t.Error("a message of the old stream was settled")
 	}

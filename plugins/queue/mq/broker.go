@@ -128,6 +128,10 @@ type Message struct {
 	Headers, Annotations map[string]any
 	// BodyKind is the form of Body.
 	BodyKind BodyKind
+	// Key, Context and PartName are set by a driver whose messages have a layout of their own. They
+	// replace the values that this package derives from the other fields.
+	Key, PartName string
+	Context       map[string]string
 	// Properties are context properties that the driver sets.
 	Properties map[string]string
 	Body       []byte

@@ -1,6 +1,7 @@
 package mq
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -39,22 +40,26 @@ type deadLetterID struct {
 }
 
 func idOf(dead *Message) deadLetterID {
-	return deadLetterID{Text(dead.Headers[headerDeadKey]), digestOf(dead)}
+	return deadLetterID{cmp.Or(dead.Key, Text(dead.Headers[headerDeadKey])), digestOf(dead)}
 }
 
 // deadLetterIndex finds dead letters by the key of the original message. A queue can only be
 // read from the front, so a search holds all messages ahead of the one it wants, unacknowledged,
-// and indexes them without their content. Consecutive searches read the queue only once.
+// and indexes them without their content. Consecutive searches read the queue only once. A
+// [Scanner] holds nothing, so its index never expires.
 type deadLetterIndex struct {
 	source *Source
 	// token is held during a search.
-	token chan struct{}
+	token    chan struct{}
+	capacity int // maximum number of entries
 
 	// Guarded by token:
 	browser Browser
 	at      map[deadLetterID]*Message // held dead letters, without headers and body
 	first   map[string]deadLetterID   // the first of them with each key
 	foreign int                       // held messages that other programs put in the queue
+	// partial means that a Scanner has passed dead letters that are not in the index.
+	partial bool
 
 	mu   sync.Mutex
 	idle *time.Timer
@@ -62,6 +67,9 @@ type deadLetterIndex struct {
 
 // Recall implements sdk.Recaller.
 func (s *Source) Recall(ctx context.Context, key string) (sdk.Delivery, error) {
+	if log, ok := s.broker.(Log); ok {
+		return s.recallFromLog(ctx, log, key)
+	}
 	if store, keeps := s.broker.(Store); keeps {
 		return s.recallStored(ctx, store, key)
 	}
@@ -81,17 +89,20 @@ func (s *Source) Recall(ctx context.Context, key string) (sdk.Delivery, error) {
 	case m == nil:
 		return sdk.Delivery{}, sdk.Gone(fmt.Errorf("message %s is no longer in queue %q", key, s.cfg.DeadLetters))
 	}
-	id := idOf(m)
-	m = restore(m)
+	return s.resumed(idOf(m), restore(m)), nil
+}
+
+// resumed returns the delivery of a dead letter's original message.
+func (s *Source) resumed(id deadLetterID, m *Message) sdk.Delivery {
 	return sdk.Delivery{
-		Item: itemOf(key, m), Open: m.open,
+		Item: itemOf(id.key, m), Open: m.open,
 		Settle: func(ctx context.Context, v sdk.Verdict) error {
 			if v != sdk.Delivered {
 				return nil // the dead letter stays in its queue
 			}
 			return s.deadLetters.remove(ctx, id)
 		},
-	}, nil
+	}
 }
 
 // recallStored rereads a message that the broker has retained. The message needs no further
@@ -153,14 +164,14 @@ func (g *deadLetterIndex) remove(ctx context.Context, id deadLetterID) error {
 		return err
 	}
 	defer release()
-	if g.at[id] == nil {
-		if m, err := g.search(ctx, id); m == nil || err != nil {
+	m := g.at[id]
+	if m == nil {
+		if m, err = g.search(ctx, id); m == nil || err != nil {
 			return err
 		}
 	}
-	err = g.browser.Accept(ctx, g.at[id])
-	if err != nil {
-		g.closeBrowser()
+	if err := g.browser.Accept(ctx, m); err != nil {
+		g.abandon()
 		return fmt.Errorf("delete dead letter for message %s: %w", id.key, err)
 	}
 	g.forget(id)
@@ -182,29 +193,55 @@ func (g *deadLetterIndex) acquire(ctx context.Context) (release func(), err erro
 		return nil, ctx.Err()
 	}
 	g.setIdleTimer(nil)
+	if err := g.open(ctx); err != nil {
+		<-g.token
+		return nil, err
+	}
+	return func() {
+		if g.holds() {
+			g.setIdleTimer(time.AfterFunc(browserIdle, g.close))
+		}
+		<-g.token
+	}, nil
+}
+
+// open opens the browser, unless the current one is still valid.
+func (g *deadLetterIndex) open(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, g.source.cfg.Timeout)
+	defer cancel()
+	if scanner, ok := g.browser.(Scanner); ok {
+		if err := scanner.Refresh(ctx); err != nil {
+			return err
+		}
+	}
 	if g.browser != nil {
 		select {
 		case <-g.browser.Lost():
 			g.closeBrowser()
 		default:
+			return nil
 		}
 	}
-	if g.browser == nil {
-		opening, cancel := context.WithTimeout(ctx, g.source.cfg.Timeout)
-		defer cancel()
-		if g.browser, err = g.source.broker.Shelf(opening, g.source.cfg.DeadLetters); err != nil {
-			g.browser = nil
-			<-g.token
-			return nil, err
-		}
-		g.at, g.first, g.foreign = map[deadLetterID]*Message{}, map[string]deadLetterID{}, 0
+	browser, err := g.source.broker.Shelf(ctx, g.source.cfg.DeadLetters)
+	if err != nil {
+		return err
 	}
-	return func() {
-		if g.browser != nil {
-			g.setIdleTimer(time.AfterFunc(browserIdle, g.close))
-		}
-		<-g.token
-	}, nil
+	g.browser, g.foreign, g.partial = browser, 0, false
+	g.at, g.first = map[deadLetterID]*Message{}, map[string]deadLetterID{}
+	return nil
+}
+
+// holds reports whether the browser hides the messages that it has returned.
+func (g *deadLetterIndex) holds() bool {
+	_, scans := g.browser.(Scanner)
+	return g.browser != nil && !scans
+}
+
+// abandon releases the held messages after an error. A Scanner continues where it stopped.
+func (g *deadLetterIndex) abandon() {
+	if g.holds() {
+		g.closeBrowser()
+	}
 }
 
 // setIdleTimer replaces the timer that closes an idle browser.
@@ -217,47 +254,86 @@ func (g *deadLetterIndex) setIdleTimer(next *time.Timer) {
 	g.idle = next
 }
 
-// search continues from where the previous search stopped.
+// search returns a dead letter from the index, or else continues from where the previous search
+// stopped.
 func (g *deadLetterIndex) search(ctx context.Context, want deadLetterID) (*Message, error) {
-	if m := g.at[want]; m != nil {
-		g.forget(want)
-		if err := g.browser.Return(ctx, m); err != nil {
-			g.closeBrowser()
-			return nil, err
-		}
+	if m, err := g.revisit(ctx, want); m != nil || err != nil {
+		return m, err
 	}
+	skipped := g.partial
+	m, err := g.advance(ctx, want)
+	if m != nil || err != nil || !skipped {
+		return m, err
+	}
+	g.closeBrowser() // start again from the front
+	if err := g.open(ctx); err != nil {
+		return nil, err
+	}
+	return g.advance(ctx, want)
+}
+
+// revisit reads an indexed dead letter again, or requeues it so that advance finds it.
+func (g *deadLetterIndex) revisit(ctx context.Context, id deadLetterID) (*Message, error) {
+	indexed := g.at[id]
+	if indexed == nil {
+		return nil, nil
+	}
+	if scanner, ok := g.browser.(Scanner); ok {
+		m, err := scanner.Reread(ctx, indexed)
+		if m == nil && err == nil {
+			g.forget(id)
+		}
+		return m, err
+	}
+	g.forget(id)
+	err := g.browser.Return(ctx, indexed)
+	if err != nil {
+		g.abandon()
+	}
+	return nil, err
+}
+
+// advance indexes messages until it reaches the wanted one or the end of the queue.
+func (g *deadLetterIndex) advance(ctx context.Context, want deadLetterID) (*Message, error) {
 	for {
 		m, err := g.browser.Next(ctx)
-		if m == nil || err != nil {
-			if err != nil {
-				g.closeBrowser()
-			}
+		if m == nil && err == nil {
+			return nil, nil
+		}
+		var found deadLetterID
+		if err == nil {
+			found, err = g.add(ctx, m)
+		}
+		if err != nil {
+			g.abandon()
 			return nil, err
 		}
-		found := idOf(m)
-		if found.key != "" && g.hasCopy(ctx, found, m) {
-			if err := g.browser.Accept(ctx, m); err != nil {
-				g.closeBrowser()
-				return nil, err
-			}
-			continue
-		}
-		if len(g.at)+g.foreign >= maxIndexed {
-			g.closeBrowser()
-			return nil, fmt.Errorf("queue %q has more than %d messages ahead of this one; remove some of them", g.source.cfg.DeadLetters, maxIndexed)
-		}
-		if found.key == "" {
-			g.foreign++ // it is requeued when the browser closes
-			continue
-		}
-		g.at[found] = &Message{Raw: m.Raw, Number: m.Number}
-		if _, ok := g.first[found.key]; !ok {
-			g.first[found.key] = found
-		}
-		if found == want || want == (deadLetterID{key: found.key}) {
+		if found.key != "" && (found == want || want == deadLetterID{key: found.key}) {
 			return m, nil
 		}
 	}
+}
+
+// add indexes a message. The ID has no key if the message is foreign or was deleted as a copy.
+func (g *deadLetterIndex) add(ctx context.Context, m *Message) (deadLetterID, error) {
+	id, full := idOf(m), len(g.at)+g.foreign >= g.capacity
+	switch holds := g.holds(); {
+	case !holds && id.key == "":
+	case !holds && (full || g.at[id] != nil): // a copy may belong to another location
+		g.partial = true
+	case holds && id.key != "" && g.hasCopy(ctx, id, m):
+		return deadLetterID{}, g.browser.Accept(ctx, m)
+	case full:
+		return id, fmt.Errorf("queue %q has more than %d messages ahead of this one; remove some of them", g.source.cfg.DeadLetters, g.capacity)
+	case id.key == "":
+		g.foreign++ // it is requeued when the browser closes
+	default:
+		g.at[id] = &Message{Raw: m.Raw, Number: m.Number}
+		if _, ok := g.first[id.key]; !ok {
+			g.first[id.key] = id
+		}
+	}
+	return id, nil
 }
 
 // hasCopy reports whether a dead letter can be deleted because the queue has a copy. The copy is

@@ -2,6 +2,7 @@ package mq
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -23,6 +24,8 @@ type delivery struct {
 	formerKey string
 	// up is canceled once the broker may redeliver the message.
 	up context.Context
+	// settling is set once the runtime has given its verdict.
+	settling atomic.Bool
 	// settled is set once the broker has confirmed the acknowledgment.
 	settled atomic.Bool
 	// deadLettered is set once the dead-letter queue has the message. Only settle uses it.
@@ -42,7 +45,10 @@ func (ses *session) delivery(m *Message) *delivery {
 }
 
 func itemOf(key string, m *Message) sdk.Item {
-	item := sdk.Item{Key: key, Context: decode(m), Size: int64(len(m.Body)), SizeIs: sdk.Exact}
+	item := sdk.Item{Key: cmp.Or(m.Key, key), Context: m.Context, Size: int64(len(m.Body)), SizeIs: sdk.Exact}
+	if item.Context == nil {
+		item.Context = decode(m)
+	}
 	maps.Copy(item.Context, m.Properties)
 	item.Dropped = m.dropped
 	if m.Unfit != nil {
@@ -51,12 +57,14 @@ func itemOf(key string, m *Message) sdk.Item {
 	return item
 }
 
+func (m *Message) partName() string { return cmp.Or(m.PartName, Text(m.Headers[headerPartName])) }
+
 // open returns the content of a message.
 func (m *Message) open(context.Context) (*sdk.Content, error) {
 	if m.Unfit != nil {
 		return nil, sdk.Permanent(m.Unfit)
 	}
-	part := sdk.Part{Name: Text(m.Headers[headerPartName]), ContentType: validUTF8(m.ContentType), Reader: bytes.NewReader(m.Body)}
+	part := sdk.Part{Name: m.partName(), ContentType: validUTF8(m.ContentType), Reader: bytes.NewReader(m.Body)}
 	return &sdk.Content{
 		Parts: func(yield func(sdk.Part, error) bool) { yield(part, nil) },
 		Close: func() error { return nil },
@@ -67,6 +75,11 @@ func (m *Message) open(context.Context) (*sdk.Content, error) {
 // or ctx is done. It does not requeue the message between attempts, because brokers drop a
 // message that reaches their delivery limit.
 func (d *delivery) run(ctx context.Context, deliver sdk.Deliver) {
+	if d.ses.leases != nil {
+		_, err := deliver(d.up, sdk.Delivery{Item: d.item, Open: d.m.open, Settle: d.settle})
+		d.endLease(ctx, err)
+		return
+	}
 	for {
 		v, err := deliver(d.up, sdk.Delivery{Item: d.item, Open: d.m.open, Settle: d.settle, FormerKey: d.formerKey, Fresh: d.m.Fresh})
 		if v == sdk.UseFormerKey {
@@ -110,13 +123,19 @@ func (d *delivery) pause(ctx context.Context, delay time.Duration) {
 func (d *delivery) settle(ctx context.Context, v sdk.Verdict) error {
 	ctx, cancel := context.WithTimeout(ctx, d.ses.s.cfg.Timeout)
 	defer cancel()
+	d.settling.Store(true)
 	var err error
 	switch v {
 	case sdk.Delivered:
 		err = d.ses.in.Accept(ctx, d.m)
 	case sdk.Suspended:
 		err = d.suspend(ctx)
-	case sdk.Retry, sdk.UseFormerKey:
+	case sdk.Retry:
+		if d.ses.leases == nil {
+			return nil
+		}
+		err = d.ses.leases.Requeue(ctx, d.m)
+	case sdk.UseFormerKey:
 		return nil
 	default:
 		return fmt.Errorf("settle %s: unknown verdict %d", d.item.Key, v)

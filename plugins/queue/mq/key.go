@@ -22,6 +22,9 @@ const (
 // IDs, such as an order number, so an ID is combined with a digest. A message without an ID gets
 // a new key on every delivery.
 func (s *Source) key(m *Message) (key, former string) {
+	if m.Key != "" {
+		return m.Key, ""
+	}
 	if m.Place != "" {
 		return keyPlace + m.Place, ""
 	}

@@ -81,7 +81,7 @@ func TestResumeKeepsDifferentDeadLettersWithSameKey(t *testing.T) {
 	if err := d.Settle(t.Context(), sdk.Delivered); err != nil {
 		t.Fatal(err)
 	}
-	if len(q.deleted) != 1 || q.deleted[0].Raw != "created" {
+	if len(q.deleted) != 1 || q.deleted[0].Raw != created.Raw {
 		t.Errorf("deleted %+v, want only the delivered message", q.deleted)
 	}
 }

@@ -27,7 +27,7 @@ type SinkConfig struct {
 	Most int64
 }
 
-// Sink sends to one target. It does not implement sdk.Prober, because these brokers cannot tell
+// Sink sends to one target. It does not implement sdk.Prober, because only some brokers can tell
 // whether they have received a message.
 type Sink struct {
 	cfg    SinkConfig
@@ -48,7 +48,7 @@ func NewSink(b Broker, cfg SinkConfig) *Sink {
 // Close implements sdk.Sink.
 func (s *Sink) Close() error {
 	s.out.close()
-	return nil
+	return closeBroker(s.broker)
 }
 
 // Send implements sdk.Sink.
@@ -72,6 +72,10 @@ func (s *Sink) withoutBody(m *sdk.Message) (*Message, error) {
 	if n := len(m.Parts); n != 1 {
 		return nil, sdk.Permanent(fmt.Errorf("message has %d parts, but a queue message can hold only one; route it to another adapter", n))
 	}
+	if e, ok := s.broker.(Encoder); ok {
+		out, err := e.Encode(m, s.cfg.Takes)
+		return out, sdk.Permanent(err)
+	}
 	out, err := encode(m, s.cfg.Takes)
 	if err == nil && s.cfg.Group != nil {
 		out.GroupID, err = s.cfg.Group(m)
@@ -84,7 +88,11 @@ func (s *Sink) addBody(out *Message, body *sdk.MessagePart, to Sender) (err erro
 	if s.cfg.Most > 0 && body.Size > s.cfg.Most {
 		return sdk.Permanent(fmt.Errorf("content is %d bytes; the limit for split is %d bytes", body.Size, s.cfg.Most))
 	}
-	if limit := to.Largest(); limit > 0 && body.Size+int64(out.HeaderBytes()) > limit {
+	if c, ok := to.(SizeChecker); ok {
+		if err := c.CheckSize(out, body.Size); err != nil {
+			return err
+		}
+	} else if limit := to.Largest(); limit > 0 && body.Size+int64(out.HeaderBytes()) > limit {
 		return TooLarge(body.Size, out.HeaderBytes(), limit)
 	}
 	if out.Body, err = read(body); err != nil {
@@ -137,6 +145,9 @@ func (s *Sink) Connect(ctx context.Context) error {
 func (s *Sink) Examine(ctx context.Context, x *sdk.Examination) error {
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.Timeout)
 	defer cancel()
+	if c, ok := s.broker.(Checker); ok {
+		return c.ExamineSink(ctx, x)
+	}
 	found, err := s.broker.Look(ctx, s.cfg.To)
 	if err == nil {
 		x.Step("target", found)
@@ -192,11 +203,8 @@ func (o *publisher) sender(ctx context.Context) (Sender, error) {
 	}
 	o.replace(nil)
 	now, err := o.broker.Send(ctx, o.to)
-	switch {
-	case sdk.IsDisconnected(err):
-		return nil, err
-	case err != nil:
-		return nil, sdk.Disconnected(err)
+	if err != nil {
+		return nil, disconnected(err)
 	}
 	o.replace(now)
 	return now, nil

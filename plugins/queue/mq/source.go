@@ -1,12 +1,14 @@
 package mq
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"sync"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/workers"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -23,6 +25,8 @@ type SourceConfig struct {
 	RetryDelay time.Duration
 	// Timeout limits each connection attempt and each acknowledgment.
 	Timeout time.Duration
+	// MaxIndexed is the maximum size of the dead-letter index. The default is 100,000.
+	MaxIndexed int
 }
 
 // errLost is the cancellation cause when the connection drops.
@@ -49,7 +53,7 @@ var (
 func NewSource(b Broker, cfg SourceConfig, env sdk.Env) *Source {
 	s := &Source{cfg: cfg, env: env, broker: b}
 	s.deadLetterOut = newPublisher(b, Target{Queue: cfg.DeadLetters}, cfg.Timeout)
-	s.deadLetters = deadLetterIndex{source: s, token: make(chan struct{}, 1)}
+	s.deadLetters = deadLetterIndex{source: s, token: make(chan struct{}, 1), capacity: cmp.Or(cfg.MaxIndexed, maxIndexed)}
 	return s
 }
 
@@ -58,7 +62,7 @@ func (s *Source) Close() error {
 	s.sessions.Wait() // the SDK has already waited for all deliveries
 	s.deadLetters.close()
 	s.deadLetterOut.close()
-	return nil
+	return closeBroker(s.broker)
 }
 
 // Run receives until ctx is done or the connection is lost. Messages are delivered concurrently,
@@ -67,9 +71,10 @@ func (s *Source) Close() error {
 func (s *Source) Run(ctx context.Context, deliver sdk.Deliver) error {
 	in, err := s.receiver(ctx)
 	if err != nil {
-		return sdk.Disconnected(err)
+		return disconnected(err)
 	}
 	ses := &session{s: s, in: in}
+	ses.leases, _ = in.(LeaseReceiver)
 	ses.up, ses.down = context.WithCancelCause(context.WithoutCancel(ctx))
 	s.sessions.Go(ses.watch)
 	err = ses.receive(ctx, deliver)
@@ -78,23 +83,23 @@ func (s *Source) Run(ctx context.Context, deliver sdk.Deliver) error {
 		in.Close()
 		ses.down(nil)
 	}
-	if err != nil {
+	if err != nil && ses.leases == nil {
 		ses.down(errLost)
 		end() // returns quickly, because the deliveries were just canceled
-		return sdk.Disconnected(err)
+		return disconnected(err)
 	}
 	stopping, cancel := context.WithTimeout(ses.up, s.cfg.Timeout)
 	defer cancel()
 	in.Stop(stopping)
 	s.sessions.Go(end)
-	return nil
+	return disconnected(err)
 }
 
 // receiver connects, and checks that the dead-letter queue exists.
 func (s *Source) receiver(ctx context.Context) (Receiver, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.Timeout)
 	defer cancel()
-	if s.cfg.DeadLetters != "" {
+	if _, checks := s.broker.(Checker); !checks && s.cfg.DeadLetters != "" {
 		if _, err := s.broker.Look(ctx, Target{Queue: s.cfg.DeadLetters}); err != nil {
 			return nil, fmt.Errorf("dead_letter_queue: %w", err)
 		}
@@ -110,6 +115,8 @@ func (s *Source) receiver(ctx context.Context) (Receiver, error) {
 type session struct {
 	s  *Source
 	in Receiver
+	// leases is in, or nil if it is not a LeaseReceiver.
+	leases LeaseReceiver
 	// up is canceled when the connection is lost.
 	up         context.Context
 	down       context.CancelCauseFunc
@@ -126,6 +133,9 @@ func (ses *session) watch() {
 
 // receive delivers messages until the receiver fails. It returns nil when ctx is done.
 func (ses *session) receive(ctx context.Context, deliver sdk.Deliver) error {
+	pool := workers.New()
+	working, stop := context.WithCancel(ctx)
+	defer stop()
 	for {
 		m, err := ses.in.Next(ctx)
 		switch {
@@ -138,11 +148,19 @@ func (ses *session) receive(ctx context.Context, deliver sdk.Deliver) error {
 			return err
 		}
 		d := ses.delivery(m)
+		ses.deliveries.Add(1)
+		if d.start(ctx) {
+			continue
+		}
 		endCh := make(chan struct{})
-		ses.deliveries.Go(func() {
+		job := func() {
+			defer ses.deliveries.Done()
 			defer close(endCh)
 			d.run(ctx, deliver)
-		})
+		}
+		if !pool.Take(job) {
+			go pool.Work(working, job)
+		}
 		if !ses.s.env.Ordered {
 			continue
 		}
@@ -157,6 +175,9 @@ func (ses *session) receive(ctx context.Context, deliver sdk.Deliver) error {
 func (s *Source) Examine(ctx context.Context, x *sdk.Examination) error {
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.Timeout)
 	defer cancel()
+	if c, ok := s.broker.(Checker); ok {
+		return c.ExamineSource(ctx, x)
+	}
 	found, err := s.broker.Look(ctx, Target{})
 	if err != nil {
 		return err

@@ -1,4 +1,4 @@
-package main
+package natsjs
 
 import (
 	"fmt"
@@ -28,53 +28,83 @@ const (
 	propMessageID   = "queue.message_id"
 	propDestination = "queue.destination"
 	propCorrelation = "queue.correlation_id"
-	propHeader      = "queue.header." // followed by the header's name
+
+	// These prefixes are followed by a name.
+	propHeader         = "queue.header."
+	propHeaderType     = "queue.header_type."
+	propAnnotation     = "queue.annotation."
+	propAnnotationType = "queue.annotation_type."
 )
 
-// encodeHeaders returns the headers of an outgoing message, except for the Nats- headers.
-func encodeHeaders(m *sdk.Message) nats.Header {
-	h := nats.Header{}
-	for name, value := range m.Context {
-		h[headerContext+escapeName(name)] = []string{escapeValue(value)}
+// encodeHeaders returns the headers of an outgoing message, except for the Nats- headers. include
+// selects the context properties.
+func encodeHeaders(m *sdk.Message, include func(name string) bool) nats.Header {
+	const fixed = 7 // headers that do not come from the context, including the Nats- headers
+	h := make(nats.Header, len(m.Context)+fixed)
+	values := make([]string, 0, len(m.Context)+fixed) // saves an allocation per header
+	set := func(name, value string) {
+		values = append(values, value)
+		h[name] = values[len(values)-1 : len(values) : len(values)]
 	}
-	h[headerID] = []string{m.ID}
+	for name, value := range m.Context {
+		if !include(name) {
+			continue
+		}
+		set(headerContext+escapeName(name), escapeValue(value))
+		if header, ok := strings.CutPrefix(name, propHeader); ok {
+			if native := nativeValues(header, value, m.Context[propHeaderType+header]); native != nil {
+				h[header] = native
+			}
+		}
+	}
+	set(headerID, m.ID)
 	if m.Redelivered {
-		h[headerRedelivered] = []string{"true"}
+		set(headerRedelivered, "true")
 	}
 	if v := m.Context[propCorrelation]; v != "" {
-		h[headerCorrelation] = []string{escapeValue(v)}
+		set(headerCorrelation, escapeValue(v))
 	}
 	if v := m.Body().ContentType; v != "" {
-		h[headerContentType] = []string{escapeValue(v)}
+		set(headerContentType, escapeValue(v))
 	}
 	if v := m.Body().Name; v != "" {
-		h[headerPartName] = []string{escapeValue(v)}
+		set(headerPartName, escapeValue(v))
 	}
 	return h
 }
 
 // decodeHeaders returns the context of a received message. Fairlead-Context- headers are
 // restored to their original properties, and all others become queue.header.NAME. Headers cannot
-// set the reserved fairlead.* and queue.* properties.
+// set fairlead.* properties, or the queue.* properties that describe this hop.
 func decodeHeaders(h nats.Header) map[string]string {
-	context := map[string]string{}
+	context := make(map[string]string, len(h)+2)
+	var forwarded map[string]string
 	for _, key := range sortedKeys(h) {
-		value := strings.ToValidUTF8(strings.Join(h[key], ", "), "\uFFFD")
 		name, ours := strings.CutPrefix(key, headerContext)
 		if !ours {
-			context[propHeader+strings.ToValidUTF8(key, "\uFFFD")] = value
+			putHeader(context, validUTF8(key), h[key])
 			continue
 		}
-		name = unescape(name)
-		if !strings.HasPrefix(name, "fairlead.") && !strings.HasPrefix(name, "queue.") {
-			context[name] = unescape(value)
+		name, value := unescape(validUTF8(name)), unescape(validUTF8(strings.Join(h[key], ", ")))
+		switch {
+		case strings.HasPrefix(name, "fairlead."):
+		case !strings.HasPrefix(name, "queue."):
+			context[name] = value
+		case isForwarded(name, value):
+			if forwarded == nil {
+				forwarded = map[string]string{}
+			}
+			forwarded[name] = value
 		}
 	}
+	restoreForwarded(context, forwarded, h)
 	if v := textValue(h, headerCorrelation); v != "" {
 		context[propCorrelation] = v
 	}
 	return context
 }
+
+func validUTF8(s string) string { return strings.ToValidUTF8(s, "\uFFFD") }
 
 // textValue returns the value of a header that other programs may also set. The value is
 // unescaped only if Fairlead sent the message.
@@ -83,7 +113,7 @@ func textValue(h nats.Header, name string) string {
 	if _, ours := h[headerID]; ours {
 		return unescape(v)
 	}
-	return strings.ToValidUTF8(v, "\uFFFD")
+	return validUTF8(v)
 }
 
 // headerValue looks up a header case-insensitively. NATS header names are case-sensitive, but
@@ -136,6 +166,13 @@ func escapeValue(s string) string {
 }
 
 func escape(s string, keep func(i int) bool) string {
+	plain := 0
+	for plain < len(s) && keep(plain) {
+		plain++
+	}
+	if plain == len(s) {
+		return s
+	}
 	var b strings.Builder
 	for i := range len(s) {
 		if keep(i) {
@@ -150,6 +187,9 @@ func escape(s string, keep func(i int) bool) string {
 // unescape reverses escapeName and escapeValue. Headers are untrusted, so it leaves invalid
 // escapes unchanged and always returns valid UTF-8.
 func unescape(s string) string {
+	if !strings.Contains(s, "%") {
+		return validUTF8(s)
+	}
 	var b strings.Builder
 	for i := 0; i < len(s); i++ {
 		if s[i] == '%' && i+2 < len(s) {
@@ -162,7 +202,7 @@ func unescape(s string) string {
 		}
 		b.WriteByte(s[i])
 	}
-	return strings.ToValidUTF8(b.String(), "\uFFFD")
+	return validUTF8(b.String())
 }
 
 func hexDigit(c byte) int {

@@ -1,4 +1,4 @@
-package main
+package natsjs
 
 import (
 	"context"
@@ -42,7 +42,7 @@ var (
 // has stopped reconnecting. Nothing is buffered while disconnected: a publish fails immediately
 // instead of taking effect later.
 type link struct {
-	p   connection
+	cfg *Config
 	log *slog.Logger
 
 	// dialing is a semaphore held during a dial.
@@ -60,6 +60,7 @@ type conn struct {
 	js       jetstream.JetStream
 	mux      atomic.Pointer[requestMux] // nil until connected
 	closedCh chan struct{}              // closed after the last callback
+	denials
 
 	mu   sync.Mutex
 	up   context.Context // canceled on disconnect, replaced on reconnect
@@ -123,9 +124,9 @@ func requestError(ctx context.Context, err error) error {
 
 // newLink returns a link. ctx is the context in which the endpoint is opened. Its cancellation
 // is ignored, but it carries the lease that every write to the broker requires.
-func newLink(ctx context.Context, p connection, log *slog.Logger) *link {
+func newLink(ctx context.Context, cfg *Config, log *slog.Logger) *link {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	return &link{p: p, log: log, dialing: make(chan struct{}, 1), ctx: ctx, cancel: cancel}
+	return &link{cfg: cfg, log: log, dialing: make(chan struct{}, 1), ctx: ctx, cancel: cancel}
 }
 
 // connect returns the connection, dialing if necessary. Its errors are sdk.Disconnected.
@@ -175,10 +176,11 @@ func (l *link) current() *conn {
 }
 
 func (l *link) dial(ctx context.Context) (*conn, error) {
-	d := &dialer{life: l.ctx, first: ctx, timeout: l.p.Timeout.D()}
+	d := &dialer{life: l.ctx, first: ctx, timeout: l.cfg.Timeout}
 	c := newConn()
-	servers, auth := l.p.Broker, l.auth()
-	if l.p.isEmbedded() {
+	c.relevantFor = 2 * max(l.cfg.Timeout, pullExpiry)
+	servers, auth := l.cfg.Servers, l.auth()
+	if l.cfg.Embedded {
 		if _, err := protocol.ReadQueueAccess(); err != nil {
 			return nil, err
 		}
@@ -187,11 +189,12 @@ func (l *link) dial(ctx context.Context) (*conn, error) {
 	nc, err := nats.Connect(servers, append(auth,
 		nats.Name("fairlead"),
 		nats.SetCustomDialer(d), nats.SkipHostLookup(),
-		nats.Timeout(l.p.Timeout.D()), nats.FlusherTimeout(l.p.Timeout.D()),
+		nats.Timeout(l.cfg.Timeout), nats.FlusherTimeout(l.cfg.Timeout),
 		nats.MaxReconnects(reconnects), nats.ReconnectWait(reconnectWait),
 		nats.ReconnectBufSize(-1),
 		nats.PingInterval(pingEvery), nats.MaxPingsOutstanding(pingsOut),
 		nats.ErrorHandler(func(_ *nats.Conn, _ *nats.Subscription, err error) {
+			c.note(err)
 			l.log.Warn("broker reported an error", "error", err)
 		}),
 		nats.DisconnectErrHandler(func(_ *nats.Conn, err error) {
@@ -214,17 +217,17 @@ func (l *link) dial(ctx context.Context) (*conn, error) {
 		return nil, err
 	}
 	d.connected()
-	js, err := jetstream.New(nc, jetstream.WithDefaultTimeout(l.p.Timeout.D()))
+	js, err := jetstream.New(nc, jetstream.WithDefaultTimeout(l.cfg.Timeout))
 	if err != nil {
 		nc.Close()
 		return nil, err
 	}
-	asker, err := newRequestMux(nc)
+	mux, err := newRequestMux(nc)
 	if err != nil {
 		nc.Close()
 		return nil, err
 	}
-	c.mux.Store(asker)
+	c.mux.Store(mux)
 	c.nc, c.js = nc, js
 	return c, nil
 }
@@ -232,15 +235,15 @@ func (l *link) dial(ctx context.Context) (*conn, error) {
 func (l *link) auth() []nats.Option {
 	var opts []nats.Option
 	switch {
-	case l.p.CredentialsFile != "":
-		opts = append(opts, nats.UserCredentials(l.p.CredentialsFile))
-	case l.p.Token != "":
-		opts = append(opts, nats.Token(l.p.Token.Reveal()))
-	case l.p.User != "":
-		opts = append(opts, nats.UserInfo(l.p.User, l.p.Password.Reveal()))
+	case l.cfg.CredentialsFile != "":
+		opts = append(opts, nats.UserCredentials(l.cfg.CredentialsFile))
+	case l.cfg.Token != "":
+		opts = append(opts, nats.Token(l.cfg.Token.Reveal()))
+	case l.cfg.User != "":
+		opts = append(opts, nats.UserInfo(l.cfg.User, l.cfg.Password.Reveal()))
 	}
-	if l.p.CAFile != "" {
-		opts = append(opts, nats.RootCAs(l.p.CAFile))
+	if l.cfg.CAFile != "" {
+		opts = append(opts, nats.RootCAs(l.cfg.CAFile))
 	}
 	return opts
 }

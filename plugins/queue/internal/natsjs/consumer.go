@@ -1,4 +1,4 @@
-package main
+package natsjs
 
 import (
 	"context"
@@ -10,46 +10,46 @@ import (
 )
 
 // openConsumer finds or creates the consumer.
-func (s *source) openConsumer(ctx context.Context, stream jetstream.Stream) (jetstream.Consumer, error) {
-	consumer, err := stream.Consumer(ctx, s.p.Consumer)
+func (b *Broker) openConsumer(ctx context.Context, stream jetstream.Stream) (jetstream.Consumer, error) {
+	consumer, err := stream.Consumer(ctx, b.cfg.Consumer)
 	switch {
 	case errors.Is(err, jetstream.ErrConsumerNotFound):
-		return s.createConsumer(ctx, stream)
+		return b.createConsumer(ctx, stream)
 	case errors.Is(err, jetstream.ErrNotPullConsumer):
 		return nil, errors.New("is a push consumer; use a durable pull consumer")
 	case err != nil:
 		return nil, err
 	}
-	if consumer, err = s.syncOrdering(ctx, stream, consumer); err != nil {
+	if consumer, err = b.syncOrdering(ctx, stream, consumer); err != nil {
 		return nil, err
 	}
-	if err := s.checkConsumer(consumer.CachedInfo().Config); err != nil {
+	if err := b.checkConsumer(consumer.CachedInfo().Config); err != nil {
 		return nil, err
 	}
-	return s.keepConsumer(ctx, stream, consumer)
+	return b.keepConsumer(ctx, stream, consumer)
 }
 
 // createConsumer creates the consumer, starting at the stream's first message. It does not
 // recreate a consumer that was deleted while in use, because that would deliver old messages
 // again. A new process cannot know that a consumer existed, since neither the broker nor the
 // ledger stores its position, so in that case the create property decides.
-func (s *source) createConsumer(ctx context.Context, stream jetstream.Stream) (jetstream.Consumer, error) {
+func (b *Broker) createConsumer(ctx context.Context, stream jetstream.Stream) (jetstream.Consumer, error) {
 	in := stream.CachedInfo()
-	if s.streamSeen.Equal(in.Created) {
+	if b.streamSeen.Equal(in.Created) {
 		return nil, errors.New("was deleted while in use; recreate it at the position where the location should continue (if the location restarts first, it may start again from the stream's first message)")
 	}
-	if err := checkDurability(in.Config, s.p.AllowLoss); err != nil {
+	if err := checkDurability(in.Config, b.cfg.AllowLoss); err != nil {
 		return nil, err
 	}
-	if !s.p.Create {
+	if !b.cfg.Create {
 		return nil, errors.New("does not exist; create it at the position where the location should start, or set create: true to start from the stream's first message")
 	}
 	if limit := in.Config.ConsumerLimits.InactiveThreshold; limit > 0 && in.Config.Retention != jetstream.WorkQueuePolicy {
 		return nil, inactiveThresholdError(limit)
 	}
-	consumer, err := stream.CreateConsumer(ctx, s.consumerConfig())
+	consumer, err := stream.CreateConsumer(ctx, b.consumerConfig())
 	if err == nil && in.State.Msgs > 0 {
-		s.env.Log.Warn("created missing consumer, starting from the stream's first message", "stream", s.p.Stream, "consumer", s.p.Consumer, "messages", in.State.Msgs)
+		b.env.Log.Warn("created missing consumer, starting from the stream's first message", "stream", b.cfg.Stream, "consumer", b.cfg.Consumer, "messages", in.State.Msgs)
 	}
 	return consumer, err
 }
@@ -67,8 +67,8 @@ func memoryConsumerError(info *jetstream.ConsumerInfo) error {
 // keepConsumer makes sure that the consumer survives a stopped host or a broker restart, because
 // a new consumer would redeliver everything. Work queues are exempt, since they delete
 // acknowledged messages.
-func (s *source) keepConsumer(ctx context.Context, stream jetstream.Stream, consumer jetstream.Consumer) (jetstream.Consumer, error) {
-	s.streamSeen = stream.CachedInfo().Created // even a consumer that we reject may have delivered messages
+func (b *Broker) keepConsumer(ctx context.Context, stream jetstream.Stream, consumer jetstream.Consumer) (jetstream.Consumer, error) {
+	b.streamSeen = stream.CachedInfo().Created // even a consumer that we reject may have delivered messages
 	in, info := stream.CachedInfo().Config, consumer.CachedInfo()
 	cfg := info.Config
 	threshold := cfg.InactiveThreshold
@@ -87,20 +87,20 @@ func (s *source) keepConsumer(ctx context.Context, stream jetstream.Stream, cons
 	if err != nil {
 		return nil, fmt.Errorf("is deleted after %s of inactivity, which would redeliver all messages; set its inactive_threshold to 0 (the automatic update failed): %w", threshold, err)
 	}
-	s.env.Log.Warn("removed the consumer's inactive_threshold so that the broker does not delete it when idle", "stream", s.p.Stream, "consumer", s.p.Consumer, "inactive_threshold", threshold)
+	b.env.Log.Warn("removed the consumer's inactive_threshold so that the broker does not delete it when idle", "stream", b.cfg.Stream, "consumer", b.cfg.Consumer, "inactive_threshold", threshold)
 	return kept, nil
 }
 
-func (s *source) consumerConfig() jetstream.ConsumerConfig {
+func (b *Broker) consumerConfig() jetstream.ConsumerConfig {
 	cfg := jetstream.ConsumerConfig{
-		Durable:       s.p.Consumer,
-		FilterSubject: s.p.Subject,
+		Durable:       b.cfg.Consumer,
+		FilterSubject: b.cfg.Subject,
 		DeliverPolicy: jetstream.DeliverAllPolicy,
 		AckPolicy:     jetstream.AckExplicitPolicy,
-		AckWait:       s.p.AckWait.D(),
+		AckWait:       b.cfg.AckWait,
 		MaxDeliver:    -1,
 	}
-	if s.p.Prefetch == 1 || s.env.Ordered {
+	if b.cfg.OneAtATime || b.env.Ordered {
 		cfg.MaxAckPending = 1
 	}
 	return cfg
@@ -108,7 +108,7 @@ func (s *source) consumerConfig() jetstream.ConsumerConfig {
 
 // checkConsumer returns an error if an existing consumer could lose messages or does not match
 // the location's settings.
-func (s *source) checkConsumer(cfg jetstream.ConsumerConfig) error {
+func (b *Broker) checkConsumer(cfg jetstream.ConsumerConfig) error {
 	filters := filtersOf(cfg)
 	switch {
 	case cfg.Durable == "":
@@ -119,10 +119,10 @@ func (s *source) checkConsumer(cfg jetstream.ConsumerConfig) error {
 		return fmt.Errorf("stops redelivering a message after %d attempts, even if it is not settled; set max_deliver to -1", cfg.MaxDeliver)
 	case cfg.HeadersOnly:
 		return errors.New("delivers headers only; disable headers_only")
-	case s.env.Ordered && cfg.MaxAckPending != 1:
-		return fmt.Errorf("allows %s messages in flight (max_ack_pending), which breaks ordering; run `nats consumer edit %s %s --max-pending=1`, or set ordered: false on the location", pendingText(cfg.MaxAckPending), s.p.Stream, s.p.Consumer)
-	case s.p.Subject != "" && (len(filters) != 1 || filters[0] != s.p.Subject):
-		return fmt.Errorf("has subject filter %q, but the location's subject is %q; change one of them", filters, s.p.Subject)
+	case b.env.Ordered && cfg.MaxAckPending != 1:
+		return fmt.Errorf("allows %s messages in flight (max_ack_pending), which breaks ordering; run `nats consumer edit %s %s --max-pending=1`, or set ordered: false on the location", pendingText(cfg.MaxAckPending), b.cfg.Stream, b.cfg.Consumer)
+	case b.cfg.Subject != "" && (len(filters) != 1 || filters[0] != b.cfg.Subject):
+		return fmt.Errorf("has subject filter %q, but the location's subject is %q; change one of them", filters, b.cfg.Subject)
 	}
 	return nil
 }

@@ -1,4 +1,4 @@
-package main
+package natsjs
 
 import (
 	"context"
@@ -53,6 +53,9 @@ type puller struct {
 	// release to be called when the message is no longer held.
 	take func(m *nats.Msg)
 
+	// takeMu is held while a message is taken, so that none is taken after stop.
+	takeMu sync.Mutex
+
 	// deliveries counts messages that were taken and not yet released. None are added after stop.
 	deliveries sync.WaitGroup
 	// wakeCh signals that there may be work to do.
@@ -71,6 +74,7 @@ type puller struct {
 	full       bool
 	over       bool      // no more messages are accepted
 	heard      time.Time // last time the broker responded to a request
+	waiting    time.Time // when a request was last issued while none was pending
 	requestErr error     // error that the broker reported for a request
 }
 
@@ -91,7 +95,7 @@ func newPuller(ses *session, take func(m *nats.Msg)) *puller {
 	}
 	return &puller{
 		ses: ses, take: take, largest: max(1, largest) + frameBytes,
-		subject: "$JS.API.CONSUMER.MSG.NEXT." + ses.p.Stream + "." + ses.p.Consumer,
+		subject: "$JS.API.CONSUMER.MSG.NEXT." + ses.cfg.Stream + "." + ses.cfg.Consumer,
 		wakeCh:  make(chan struct{}, 1),
 	}
 }
@@ -109,7 +113,7 @@ func (p *puller) run(ctx context.Context) error {
 		case ctx.Err() != nil:
 			return nil
 		case err == nil:
-			if p.heardSince(since) {
+			if p.recoveredSince(since) {
 				since = time.Time{}
 			}
 		case isConsumerGone(err):
@@ -119,7 +123,7 @@ func (p *puller) run(ctx context.Context) error {
 			return p.errorf("%w", err)
 		case since.IsZero():
 			since = time.Now()
-		case time.Since(since) > p.ses.p.Timeout.D():
+		case time.Since(since) > p.ses.cfg.Timeout:
 			return sdk.Disconnected(p.errorf("%w", err))
 		}
 		if err != nil {
@@ -140,7 +144,7 @@ func (p *puller) run(ctx context.Context) error {
 
 func (p *puller) errorf(format string, args ...any) error {
 	err := fmt.Errorf(format, args...)
-	return fmt.Errorf("pull from consumer %q of stream %q: %w", p.ses.p.Consumer, p.ses.p.Stream, err)
+	return fmt.Errorf("pull from consumer %q of stream %q: %w", p.ses.cfg.Consumer, p.ses.cfg.Stream, p.ses.c.explain(err))
 }
 
 // step requests messages if there is room. It returns any error from earlier requests.
@@ -173,7 +177,7 @@ func (p *puller) room() (n, bytes int, err error) {
 	default:
 		return 0, 0, errLost
 	}
-	if p.asked > 0 && time.Since(p.heard) > 2*pullHeartbeat+pullCheck {
+	if p.asked > 0 && min(time.Since(p.heard), time.Since(p.waiting)) > 2*pullHeartbeat+pullCheck {
 		return 0, 0, jetstream.ErrNoHeartbeat
 	}
 	n, bytes = p.roomLocked()
@@ -229,7 +233,7 @@ func (p *puller) pull(n, bytes int) error {
 	}
 	p.mu.Lock()
 	if p.asked == 0 {
-		p.heard = time.Now() // start the heartbeat timeout
+		p.waiting = time.Now()
 	}
 	p.requests = append(p.requests, request{n, bytes})
 	p.asked, p.askedBytes = p.asked+n, p.askedBytes+bytes
@@ -269,6 +273,8 @@ func (p *puller) receive(in *inbox, m *nats.Msg) {
 		p.handleStatus(in, m, status)
 		return
 	}
+	p.takeMu.Lock()
+	defer p.takeMu.Unlock()
 	p.mu.Lock()
 	if p.over { // arrived after stop gave up waiting; the broker will redeliver it
 		p.mu.Unlock()
@@ -370,6 +376,9 @@ func statusError(status, description string) error {
 			return err
 		}
 	}
+	if strings.Contains(text, tooLargeText) {
+		return fmt.Errorf("%w: the next message is larger than the consumer allows; raise the consumer's max_bytes", errRefused)
+	}
 	if status == "503" {
 		return nats.ErrNoResponders
 	}
@@ -380,11 +389,11 @@ func statusError(status, description string) error {
 // consumer has too many waiting.
 var errRefused = errors.New("broker rejected the pull request")
 
-// heardSince reports whether the broker has responded without error since then.
-func (p *puller) heardSince(then time.Time) bool {
+// recoveredSince reports whether the broker has served a request since then, or need not.
+func (p *puller) recoveredSince(then time.Time) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.heard.After(then) && p.requestErr == nil
+	return p.requestErr == nil && (p.heard.After(then) || p.asked == 0 && p.held > 0)
 }
 
 // abandon drops the pending requests. Messages in transit still arrive, and new requests use a
@@ -423,6 +432,8 @@ func (p *puller) stop() {
 		case <-limit.Done():
 		}
 	}
+	p.takeMu.Lock()
+	defer p.takeMu.Unlock()
 	p.mu.Lock()
 	p.over = true
 	p.mu.Unlock()

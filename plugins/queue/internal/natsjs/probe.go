@@ -1,4 +1,4 @@
-package main
+package natsjs
 
 import (
 	"context"
@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/google/uuid"
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
@@ -23,25 +22,22 @@ const (
 	scanIdle = 30 * time.Second
 )
 
-// Probe reports whether the message is in the stream.
+// Find reports whether the message with this ID, which was created at made, is in the stream.
 //
 // If the ID is younger than half the duplicate window and the stream has removed nothing since,
 // a resend cannot create a duplicate. The broker remembers the ID, and after a restart it
 // rebuilds its ID table from the stream. The other half of the window allows for the delay until
 // the resend and for clock skew.
 //
-// Otherwise Probe scans the stream's headers from the ID's timestamp. A match proves arrival. No
+// Otherwise Find scans the stream's headers from the ID's timestamp. A match proves arrival. No
 // match proves absence only if nothing has been removed since, whether by limits, by consumers
 // (retention other than limits) or manually. In all other cases the result is Unknown.
-func (s *sink) Probe(ctx context.Context, m *sdk.Message) (sdk.Arrival, error) {
-	made, ok := idTime(m.ID)
-	if !ok {
-		return sdk.Unknown, nil
-	}
-	c, stream, info, err := s.streamInfo(ctx)
+func (b *Broker) Find(ctx context.Context, id string, made time.Time) (sdk.Arrival, error) {
+	c, stream, err := b.lookUp(ctx, b.cfg.Stream)
 	if err != nil {
 		return 0, err
 	}
+	info := stream.CachedInfo()
 	if retained(info, made) {
 		if withinWindow(info, made) || nothingSince(info, made) {
 			return sdk.Absent, nil
@@ -51,22 +47,22 @@ func (s *sink) Probe(ctx context.Context, m *sdk.Message) (sdk.Arrival, error) {
 		// With this retention policy, the scan would count as a consumer.
 		return sdk.Unknown, nil
 	}
-	found, err := s.search(ctx, c, info, m.ID, made)
+	found, err := b.search(ctx, c, info, id, made)
 	switch {
 	case ctx.Err() != nil:
 		return 0, ctx.Err()
 	case errors.Is(err, context.DeadlineExceeded):
-		s.env.Log.Warn("timed out searching the stream for a message", "stream", s.p.Stream, "id", m.ID, "limit", scanTimeout)
+		b.env.Log.Warn("timed out searching the stream for a message", "stream", b.cfg.Stream, "id", id, "limit", scanTimeout)
 		return sdk.Unknown, nil
 	case err != nil:
-		return 0, fmt.Errorf("search stream %q: %w", s.p.Stream, err)
+		return 0, sdk.Disconnected(fmt.Errorf("search stream %q: %w", b.cfg.Stream, err))
 	case found:
 		return sdk.Arrived, nil
 	}
 	// Check again after the search, because the message may have been removed during the search.
-	after, err := freshInfo(ctx, stream, s.p.Timeout.D())
+	after, err := freshInfo(ctx, stream, b.cfg.Timeout)
 	if err != nil {
-		return 0, sdk.Disconnected(streamError(s.p.Stream, err))
+		return 0, sdk.Disconnected(streamError(b.cfg.Stream, err))
 	}
 	if after.Created.Equal(info.Created) && retained(after, made) {
 		return sdk.Absent, nil
@@ -74,38 +70,10 @@ func (s *sink) Probe(ctx context.Context, m *sdk.Message) (sdk.Arrival, error) {
 	return sdk.Unknown, nil
 }
 
-// streamInfo connects and fetches the stream's current state.
-func (s *sink) streamInfo(ctx context.Context) (*conn, jetstream.Stream, *jetstream.StreamInfo, error) {
-	ctx, cancel := context.WithTimeout(ctx, s.p.Timeout.D())
-	defer cancel()
-	c, err := s.link.connect(ctx)
-	if err != nil {
-		return nil, nil, nil, err
-	}
-	stream, err := c.js.Stream(ctx, s.p.Stream)
-	if err != nil {
-		return nil, nil, nil, sdk.Disconnected(streamError(s.p.Stream, err))
-	}
-	return c, stream, stream.CachedInfo(), nil
-}
-
 func freshInfo(ctx context.Context, stream jetstream.Stream, timeout time.Duration) (*jetstream.StreamInfo, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	return stream.Info(ctx)
-}
-
-// idTime returns the time in a UUIDv7, to the millisecond (RFC 9562, section 5.7).
-func idTime(id string) (time.Time, bool) {
-	u, err := uuid.Parse(id)
-	if err != nil || u.Version() != 7 {
-		return time.Time{}, false
-	}
-	var ms int64
-	for _, b := range u[:6] {
-		ms = ms<<8 | int64(b)
-	}
-	return time.UnixMilli(ms), true
 }
 
 // withinWindow reports whether the broker would still deduplicate an ID created at made, with a
@@ -149,7 +117,7 @@ func firstEver(info *jetstream.StreamInfo) uint64 { return max(1, info.Config.Fi
 
 // search scans for the message from the ID's timestamp up to the last message in info. It
 // transfers only headers.
-func (s *sink) search(ctx context.Context, c *conn, info *jetstream.StreamInfo, id string, made time.Time) (bool, error) {
+func (b *Broker) search(ctx context.Context, c *conn, info *jetstream.StreamInfo, id string, made time.Time) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, scanTimeout)
 	defer cancel()
 	from := made.Add(-clockSlack)
@@ -162,9 +130,9 @@ func (s *sink) search(ctx context.Context, c *conn, info *jetstream.StreamInfo, 
 	}
 	if info.Config.SubjectTransform == nil {
 		// With a transform, the stored subject differs from the published one.
-		cfg.FilterSubjects = []string{s.p.Subject}
+		cfg.FilterSubjects = []string{b.cfg.Subject}
 	}
-	consumer, err := c.js.OrderedConsumer(ctx, s.p.Stream, cfg)
+	consumer, err := c.js.OrderedConsumer(ctx, b.cfg.Stream, cfg)
 	if err != nil {
 		return false, err
 	}

@@ -1,4 +1,4 @@
-package main
+package natsjs
 
 import (
 	"context"
@@ -70,4 +70,19 @@ func subjectsOverlap(a, b string) bool {
 		}
 	}
 	return len(as) == len(bs)
+}
+
+// subjectCovers reports whether every subject that matches inner also matches outer. Both may
+// contain wildcards.
+func subjectCovers(outer, inner string) bool {
+	o, in := strings.Split(outer, "."), strings.Split(inner, ".")
+	for i, token := range o {
+		if token == ">" {
+			return len(in) > i
+		}
+		if i >= len(in) || in[i] == ">" || token != "*" && token != in[i] {
+			return false
+		}
+	}
+	return len(o) == len(in)
 }

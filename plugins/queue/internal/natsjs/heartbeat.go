@@ -1,4 +1,4 @@
-package main
+package natsjs
 
 import (
 	"sync"
@@ -72,7 +72,7 @@ func (d *delivery) beat() {
 	}
 	now := bootclock.Now()
 	// While the connection is down, the publish fails immediately and is not retried.
-	if err := d.ses.c.nc.Publish(d.reply, []byte(ackProgress)); err == nil {
+	if err := d.ses.c.nc.Publish(d.msg.Reply, []byte(ackProgress)); err == nil {
 		d.lastBeat.Store(int64(now))
 	}
 }

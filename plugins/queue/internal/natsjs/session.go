@@ -1,4 +1,4 @@
-package main
+package natsjs
 
 import (
 	"context"
@@ -11,71 +11,15 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
-	"github.com/fairlead-io/fairlead/internal/workers"
+	"github.com/fairlead-io/fairlead/plugins/queue/mq"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// source consumes from one durable consumer.
-type source struct {
-	p    receiveProperties
-	env  sdk.Env
-	link *link
-
-	deadLetters *deadLetterIndex
-	dedup       *deduper
-
-	// sessions end with their last delivery.
-	sessions sync.WaitGroup
-
-	// streamSeen is the creation time of the stream on which the consumer was last seen. Only
-	// Run uses it.
-	streamSeen time.Time
-}
-
-var _ sdk.Recaller = (*source)(nil)
-
-// Close implements sdk.PushedSource.
-func (s *source) Close() error {
-	s.sessions.Wait() // the SDK has already waited for all deliveries
-	s.link.close()
-	return nil
-}
-
-// Run pulls and delivers messages, holding at most prefetch at a time. It returns when ctx is
-// done, the connection is closed, or the stream or consumer is unusable. Deliveries in flight
-// continue and are acknowledged through this session, which ends after the last one.
-func (s *source) Run(ctx context.Context, deliver sdk.Deliver) error {
-	ses, err := s.open(ctx)
-	if err != nil {
-		return err
-	}
-	running, stop := context.WithCancel(ctx)
-	defer stop()
-	pool := workers.New()
-	work := func(job func()) { // p.deliveries tracks the job
-		if !pool.Take(job) {
-			go pool.Work(running, job)
-		}
-	}
-	var p *puller
-	p = newPuller(ses, func(m *nats.Msg) {
-		ses.take(ctx, m, deliver, work, func() { p.release(m) })
-	})
-	err = p.run(ctx)
-	p.stop()
-	s.sessions.Go(func() {
-		p.deliveries.Wait()
-		ses.expire()
-	})
-	return err
-}
-
 // session is one connection's view of the consumer.
 type session struct {
-	p        receiveProperties
-	env      sdk.Env
-	c        *conn
-	consumer jetstream.Consumer
+	cfg *Config
+	env sdk.Env
+	c   *conn
 	// created is the consumer's creation time, which detects a recreated consumer.
 	created time.Time
 	// ackWait is the consumer's actual setting, which may differ from the property.
@@ -91,80 +35,80 @@ type session struct {
 	maxExpires time.Duration
 	// generation is the connection's generation when the current inbox was opened.
 	generation atomic.Uint64
+	// paused is the state that reportPause last reported. It is shared with the broker.
+	paused *atomic.Bool
 
 	beats heartbeats
-	dedup *deduper // shared with the source
+	dedup *deduper // shared with the broker
 
 	mu         sync.Mutex
 	verified   time.Time // when the consumer's identity was last verified
 	reconnects uint64    // the connection's generation at that time
 
-	// over is canceled by expire, when the consumer is gone or Run has returned and the last
-	// delivery is done. After that, none of the session's messages may be acknowledged.
+	// over is canceled by expire, when the consumer is gone or the receiver is closed. After
+	// that, none of the session's messages may be acknowledged.
 	over   context.Context
 	expire context.CancelFunc
 }
 
-func (s *source) open(ctx context.Context) (*session, error) {
-	ctx, cancel := context.WithTimeout(ctx, s.p.Timeout.D())
-	defer cancel()
-	c, err := s.link.connect(ctx)
+// open finds or creates the consumer. The session holds at most prefetch messages.
+func (b *Broker) open(ctx context.Context, c *conn, prefetch int) (*session, error) {
+	before := c.generation()
+	stream, err := findStream(ctx, c, b.cfg)
 	if err != nil {
+		return nil, streamError(b.cfg.Stream, err)
+	}
+	if err := b.checkSuspension(ctx, stream.CachedInfo()); err != nil {
 		return nil, err
 	}
-	before := c.generation()
-	stream, err := findStream(ctx, c, s.p.connection)
+	consumer, err := b.openConsumer(ctx, stream)
 	if err != nil {
-		return nil, sdk.Disconnected(streamError(s.p.Stream, err))
+		return nil, fmt.Errorf("consumer %q of stream %q: %w", b.cfg.Consumer, b.cfg.Stream, err)
 	}
-	if err := s.checkSuspension(ctx, c, stream.CachedInfo()); err != nil {
-		return nil, sdk.Disconnected(err)
-	}
-	consumer, err := s.openConsumer(ctx, stream)
-	if err != nil {
-		return nil, sdk.Disconnected(fmt.Errorf("consumer %q of stream %q: %w", s.p.Consumer, s.p.Stream, err))
-	}
-	s.streamSeen = stream.CachedInfo().Created
+	b.streamSeen = stream.CachedInfo().Created
 	info := consumer.CachedInfo()
-	ses := &session{p: s.p, env: s.env, c: c, dedup: s.dedup, consumer: consumer, created: info.Created, ackWait: info.Config.AckWait}
+	ses := &session{cfg: b.cfg, env: b.env, c: c, dedup: b.dedup, paused: &b.paused, created: info.Created, ackWait: info.Config.AckWait}
 	for _, wait := range info.Config.BackOff { // backoff overrides ack_wait
 		ses.ackWait = min(ses.ackWait, wait)
 	}
 	ses.verified, ses.reconnects = time.Now(), before
 	ses.over, ses.expire = context.WithCancel(context.Background())
-	ses.prefetch = s.prefetch()
+	ses.prefetch = prefetch
 	ses.maxMsgSize = stream.CachedInfo().Config.MaxMsgSize
 	ses.maxBatch, ses.maxExpires = info.Config.MaxRequestBatch, info.Config.MaxRequestExpires
 	ses.maxBytes = info.Config.MaxRequestMaxBytes
-	s.sessions.Go(ses.beat)
+	ses.reportPause(info)
 	return ses, nil
 }
 
-// prefetch returns the maximum number of messages to hold.
-func (s *source) prefetch() int {
-	if s.p.Prefetch == 0 && s.env.Ordered {
-		return 1
+// reportPause shows in the status whether the consumer is paused. The broker keeps answering pull
+// requests with heartbeats, so the location would look idle.
+func (ses *session) reportPause(info *jetstream.ConsumerInfo) {
+	if ses.paused.Swap(info.Paused) == info.Paused {
+		return
 	}
-	return s.p.maxHeld(s.env)
+	var err error
+	if until := info.Config.PauseUntil; info.Paused && until != nil {
+		err = fmt.Errorf("consumer %q is paused on the broker until %s; to continue now, run `nats consumer resume %s %s`",
+			info.Name, until.UTC().Format(time.RFC3339), info.Stream, info.Name)
+	}
+	ses.env.ReportError(err)
 }
 
 // checkSuspension makes sure that a suspended message will not be lost.
-func (s *source) checkSuspension(ctx context.Context, c *conn, info *jetstream.StreamInfo) error {
-	subject := s.p.DeadLetterSubject
+func (b *Broker) checkSuspension(ctx context.Context, info *jetstream.StreamInfo) error {
+	subject := b.cfg.DeadLetterSubject
 	if subject == "" {
 		if info.Config.Retention != jetstream.LimitsPolicy {
-			return fmt.Errorf("stream %q deletes acknowledged messages (retention %s), so suspended messages would be lost; set dead_letter_subject", s.p.Stream, info.Config.Retention)
+			return fmt.Errorf("stream %q deletes acknowledged messages (retention %s), so suspended messages would be lost; set dead_letter_subject", b.cfg.Stream, info.Config.Retention)
 		}
 		return nil
 	}
-	owner, err := c.js.StreamNameBySubject(ctx, subject)
-	if errors.Is(err, jetstream.ErrStreamNotFound) {
-		return fmt.Errorf("no stream includes dead_letter_subject %q; create one", subject)
-	}
+	owner, err := b.Look(ctx, mq.Target{Queue: subject})
 	if err != nil {
-		return fmt.Errorf("find stream for dead_letter_subject %q: %w", subject, err)
+		return fmt.Errorf("dead_letter_subject: %w", err)
 	}
-	if owner == s.p.Stream && (s.p.Subject == "" || subjectCovers(s.p.Subject, subject)) {
+	if owner == b.cfg.Stream && (b.cfg.Subject == "" || subjectCovers(b.cfg.Subject, subject)) {
 		return fmt.Errorf("dead_letter_subject %q would be read by this location again; use a subject in a different stream", subject)
 	}
 	return nil
@@ -223,11 +167,11 @@ func (ses *session) verifySince(ctx context.Context, age time.Duration) error {
 	}
 	reconnects := ses.c.generation()
 	began := time.Now()
-	ctx, cancel := context.WithTimeout(ctx, ses.p.Timeout.D())
+	ctx, cancel := context.WithTimeout(ctx, ses.cfg.Timeout)
 	defer cancel()
 	ctx, done := ses.c.whileUp(ctx)
 	defer done()
-	now, err := ses.c.js.Consumer(ctx, ses.p.Stream, ses.p.Consumer)
+	now, err := ses.c.js.Consumer(ctx, ses.cfg.Stream, ses.cfg.Consumer)
 	if err != nil {
 		return fmt.Errorf("look up consumer: %w", requestError(ctx, err))
 	}
@@ -235,6 +179,7 @@ func (ses *session) verifySince(ctx context.Context, age time.Duration) error {
 		ses.expire()
 		return errRecreated
 	}
+	ses.reportPause(now.CachedInfo())
 	ses.mu.Lock()
 	ses.verified, ses.reconnects = began, reconnects
 	ses.mu.Unlock()

@@ -1,4 +1,4 @@
-package main
+package natsjs
 
 import (
 	"maps"
@@ -42,7 +42,7 @@ func TestContextRoundTripsThroughHeaders(t *testing.T) {
 		maps.DeleteFunc(context, func(k, _ string) bool {
 			return strings.HasPrefix(k, "queue.") || strings.HasPrefix(k, "fairlead.")
 		})
-		got := decodeHeaders(roundTrip(t, encodeHeaders(contextMessage(context))))
+		got := decodeHeaders(roundTrip(t, encodeHeaders(contextMessage(context), all)))
 		maps.DeleteFunc(got, func(k, _ string) bool { return strings.HasPrefix(k, "queue.") })
 		if !maps.Equal(got, context) {
 			t.Fatalf("got %q, want %q", got, context)
@@ -54,7 +54,10 @@ func TestContextCannotInjectHeaders(t *testing.T) {
 	h := encodeHeaders(contextMessage(map[string]string{
 		"ftp.name":                         "Zoë\r\nNats-Msg-Id: evil\r\n\r\n.txt",
 		"mail.header.X: a\r\nNats-Rollup:": "all",
-	}))
+		"queue.header.Nats-Rollup":         "all",
+		"queue.header.X-Note":              "a\r\nNats-Msg-Id: evil",
+		"queue.header.X: a":                "b",
+	}), all)
 	for k, vs := range h {
 		for i := range len(k) {
 			if k[i] <= ' ' || k[i] >= 0x7f || k[i] == ':' {
@@ -91,6 +94,8 @@ func TestForeignHeadersArePreserved(t *testing.T) {
 		"queue.header.correlation-id": "50%25",
 		"queue.header.X-Two":          "a, b",
 		"queue.header.X-Latin":        "Zo\uFFFD",
+		"queue.header_type.X-Two":     `["repeated",["string","a"],["string","b"]]`,
+		"queue.header_type.X-Latin":   `["rawstring",["base64","Wm/r"]]`,
 		"custom.x":                    "%zz%4",
 	}
 	if !maps.Equal(got, want) {

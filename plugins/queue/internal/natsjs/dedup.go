@@ -1,4 +1,4 @@
-package main
+package natsjs
 
 import (
 	"sync"
@@ -6,10 +6,12 @@ import (
 )
 
 const (
+	// MaxPrefetch is the maximum number of messages that a location may hold.
+	MaxPrefetch = 1024
 	// ackedLimit is the number of acknowledged keys to remember. While a redelivery travels from
 	// the connection to the source, only the messages already held and those that arrived before
 	// it can be acknowledged, so this is enough.
-	ackedLimit = 2 * maxPrefetch
+	ackedLimit = 2 * MaxPrefetch
 	// ackedFor is how long a key is remembered, which is far longer than that trip takes. A
 	// later redelivery is intentional: an operator has rewound the consumer.
 	ackedFor = 10 * time.Second

@@ -1,4 +1,4 @@
-package main
+package natsjs
 
 import (
 	"context"
@@ -7,15 +7,14 @@ import (
 	"time"
 
 	"github.com/nats-io/nats.go"
-
-	"github.com/fairlead-io/fairlead/demo/natsd"
+	"github.com/nats-io/nats.go/jetstream"
 )
 
 // Regression: while a queue had no leader, a message that was retried right after a timeout
 // waited forever for its confirmation.
 func TestRequestStartedFromTimeoutCallbackAlsoTimesOut(t *testing.T) {
 	t.Parallel()
-	b := newBroker(t, natsd.Config{})
+	b := newServer(t, jetstream.LimitsPolicy)
 	if _, err := b.nc.SubscribeSync("silent"); err != nil {
 		t.Fatal(err)
 	}

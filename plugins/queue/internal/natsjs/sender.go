@@ -1,0 +1,181 @@
+package natsjs
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/fairlead-io/fairlead/plugins/queue/mq"
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+// JetStream publish error codes that nats.go does not define.
+const (
+	codeAccountResources jetstream.ErrorCode = 10002
+	codeInsufficient     jetstream.ErrorCode = 10023
+	codeMemoryExceeded   jetstream.ErrorCode = 10028
+	codeStorageExceeded  jetstream.ErrorCode = 10047
+	codeStreamNotMatch   jetstream.ErrorCode = 10060
+	codeStoreFailed      jetstream.ErrorCode = 10077
+	codeHeaderExceeds    jetstream.ErrorCode = 10097
+	codeStreamSealed     jetstream.ErrorCode = 10109
+	codeTooManyRequests  jetstream.ErrorCode = 10167
+)
+
+// outgoing is the Raw of a message to publish.
+type outgoing struct {
+	msg         nats.Msg
+	headerBytes int
+}
+
+// Encode implements mq.Encoder.
+func (b *Broker) Encode(m *sdk.Message, include func(name string) bool) (*mq.Message, error) {
+	h := encodeHeaders(m, include)
+	// If the broker already has the ID, it reports a duplicate, which counts as success. It rejects
+	// the message if the subject belongs to a different stream.
+	h.Set(jetstream.MsgIDHeader, m.ID)
+	h.Set(jetstream.ExpectedStreamHeader, b.cfg.Stream)
+	size := headerBytes(h)
+	if size > maxHeaderBytes {
+		return nil, fmt.Errorf("message context needs %d bytes of headers, but JetStream allows %d; list only the needed properties in the port's headers property", size, maxHeaderBytes)
+	}
+	return &mq.Message{ID: m.ID, Raw: &outgoing{nats.Msg{Subject: b.cfg.Subject, Header: h}, size}}, nil
+}
+
+// sender publishes to the port's subject until the connection drops.
+type sender struct {
+	b  *Broker
+	c  *conn
+	up context.Context
+}
+
+var (
+	_ mq.AsyncSender = (*sender)(nil)
+	_ mq.SizeChecker = (*sender)(nil)
+)
+
+// Send implements mq.Broker. The target is the port's subject or the location's dead-letter subject.
+func (b *Broker) Send(ctx context.Context, to mq.Target) (mq.Sender, error) {
+	if to.Queue == b.cfg.DeadLetterSubject {
+		return deadLetterSender{b}, nil
+	}
+	c, err := b.link.connect(ctx)
+	if err != nil {
+		return nil, b.cfg.markUnreached(err)
+	}
+	return &sender{b: b, c: c, up: c.upContext()}, nil
+}
+
+// Publish implements mq.Sender.
+func (s *sender) Publish(ctx context.Context, m *mq.Message) error {
+	ctx, cancel := context.WithTimeout(ctx, s.b.cfg.Timeout)
+	defer cancel()
+	if err := s.b.checkStream(ctx, s.c); err != nil {
+		return s.b.cfg.markUnreached(sdk.Disconnected(s.c.explain(err)))
+	}
+	if !s.c.connected() {
+		return sdk.Unreached(fmt.Errorf("%w; reconnecting", errLost))
+	}
+	began := time.Now()
+	return s.result(s.c.publish(ctx, withBody(m)), began)
+}
+
+// Start implements mq.AsyncSender. It returns false unless the connection is up and the stream was
+// checked recently.
+func (s *sender) Start(m *mq.Message, done func(error)) (started bool) {
+	if !s.c.connected() || !s.b.recentlyChecked(s.c) {
+		return false
+	}
+	began := time.Now()
+	s.c.mux.Load().start(withBody(m), s.b.cfg.Timeout, func(answer *nats.Msg, err error) {
+		done(s.result(confirmation(answer, err), began))
+	})
+	return true
+}
+
+func withBody(m *mq.Message) *nats.Msg {
+	msg := &m.Raw.(*outgoing).msg
+	msg.Data = m.Body
+	return msg
+}
+
+// result classifies the outcome of a publish. A permission error does not name its message, so it
+// counts only for messages that the stream has not confirmed by the timeout.
+func (s *sender) result(err error, began time.Time) error {
+	if err == nil {
+		return nil
+	}
+	if subject := s.b.cfg.Subject; errors.Is(err, context.DeadlineExceeded) && s.c.deniedSince(subject, began) {
+		return sdk.Disconnected(fmt.Errorf("publish to %s: permission denied; allow the broker user to publish to this subject", subject))
+	}
+	return s.b.cfg.markUnreached(s.b.publishError(err))
+}
+
+// CheckSize implements mq.SizeChecker.
+func (s *sender) CheckSize(m *mq.Message, bodySize int64) error {
+	headers, limit := m.Raw.(*outgoing).headerBytes, s.Largest()
+	if bodySize+int64(headers) <= limit {
+		return nil
+	}
+	return sdk.TooLarge(fmt.Errorf("%d bytes of content plus %d bytes of headers exceed the broker's limit of %d bytes; raise max_payload on the broker (up to 64MB), or add a claim_check to the port", bodySize, headers, limit), limit)
+}
+
+// Largest implements mq.Sender.
+func (s *sender) Largest() int64 { return s.c.nc.MaxPayload() }
+
+// Lost implements mq.Sender.
+func (s *sender) Lost() <-chan struct{} { return s.up.Done() }
+
+// Close implements mq.Sender. The connection belongs to the broker.
+func (s *sender) Close() {}
+
+// publishError classifies a publish error. It marks errors that prove the message was not
+// stored. After any other error, the message is in doubt.
+func (b *Broker) publishError(err error) error {
+	err = fmt.Errorf("publish to %s: %w", b.cfg.Subject, err)
+	var api *jetstream.APIError
+	switch {
+	case errors.Is(err, nats.ErrMaxPayload):
+		// A reconnect lowered the limit after the size check.
+		return sdk.TooLarge(fmt.Errorf("%w; raise max_payload in the broker's configuration", err), 0)
+	case errors.Is(err, nats.ErrReconnectBufExceeded):
+		return sdk.Unreached(fmt.Errorf("publish to %s: connection to broker is down", b.cfg.Subject))
+	case errors.Is(err, jetstream.ErrNoStreamResponse):
+		b.forgetStream()
+		return sdk.Disconnected(fmt.Errorf("%w: no stream is accepting this subject", err))
+	case errors.As(err, &api):
+		return b.classifyAPIError(err, api)
+	case errors.Is(err, context.DeadlineExceeded):
+		return fmt.Errorf("%w: no confirmation within %s", err, b.cfg.Timeout)
+	}
+	return err
+}
+
+// classifyAPIError classifies an error returned by the stream.
+func (b *Broker) classifyAPIError(err error, api *jetstream.APIError) error {
+	switch api.ErrorCode {
+	case jetstream.JSErrCodeStreamMessageExceedsMaximum:
+		return sdk.TooLarge(fmt.Errorf("%w; raise max_msg_size on stream %q, or add a claim_check to the port", err, b.cfg.Stream), 0)
+	case codeHeaderExceeds:
+		return sdk.Permanent(err)
+	case codeStreamNotMatch:
+		b.forgetStream()
+		return sdk.Disconnected(fmt.Errorf("%w: the subject belongs to a stream other than %q", err, b.cfg.Stream))
+	case codeTooManyRequests:
+		return sdk.Throttled(fmt.Errorf("%w: stream %q receives messages faster than it can store them", err, b.cfg.Stream), 0)
+	case codeStreamSealed, codeAccountResources, codeInsufficient, codeMemoryExceeded, codeStorageExceeded,
+		jetstream.JSErrCodeJetStreamNotEnabled, jetstream.JSErrCodeJetStreamNotEnabledForAccount:
+		return sdk.Disconnected(err)
+	case codeStoreFailed:
+		// A full stream (discard: new) can only be recognized by the description.
+		if strings.Contains(api.Description, "exceeded") {
+			return sdk.Disconnected(err)
+		}
+	}
+	return err
+}
