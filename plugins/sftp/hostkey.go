@@ -2,10 +2,12 @@ package main
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"encoding/base64"
 	"errors"
 	"fmt"
 	"net"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -31,22 +33,87 @@ func (h hostKey) is(key ssh.PublicKey) bool {
 	return bytes.Equal(h.key, key.Marshal())
 }
 
-// parseHostKey reads a fingerprint or a public key.
-func parseHostKey(text string) (hostKey, error) {
-	text = strings.TrimSpace(text)
-	if encoded, ok := strings.CutPrefix(text, fingerprintPrefix); ok {
-		encoded = strings.TrimRight(encoded, "=")
-		sum, err := base64.RawStdEncoding.DecodeString(encoded)
-		if err != nil || len(sum) != 32 {
-			return hostKey{}, fmt.Errorf("%q is not a SHA-256 fingerprint; expected SHA256: followed by 43 characters", text)
+var (
+	// md5Fingerprint is the older format of all three tools.
+	md5Fingerprint = regexp.MustCompile(`(?i)([0-9a-f]{2}[:-]){15}[0-9a-f]{2}`)
+	// ssh2PublicKey is the format of RFC 4716, which PuTTYgen and many commercial servers export.
+	ssh2PublicKey = regexp.MustCompile(`(?s)---- BEGIN SSH2 PUBLIC KEY ----.*?\s(AAAA[A-Za-z0-9+/=\s]+)---- END`)
+)
+
+// parseHostKeys reads one entry of host_keys. It has a key or fingerprint on each line, or several
+// separated by semicolons, as in WinSCP.
+func parseHostKeys(text string) ([]hostKey, error) {
+	if match := ssh2PublicKey.FindStringSubmatch(text); match != nil {
+		if key, ok := findPublicKey([]string{strings.Join(strings.Fields(match[1]), "")}); ok {
+			return []hostKey{key}, nil
 		}
-		return hostKey{fingerprint: fingerprintPrefix + encoded}, nil
 	}
-	key, _, _, _, err := ssh.ParseAuthorizedKey([]byte(text))
-	if err != nil {
-		return hostKey{}, fmt.Errorf("%q is neither a fingerprint (SHA256:...) nor a public key (ssh-ed25519 AAAA...)", text)
+	var keys []hostKey
+	for line := range strings.Lines(strings.TrimPrefix(text, "\ufeff")) {
+		if line = strings.TrimSpace(line); line == "" || strings.HasPrefix(line, "#") {
+			continue
+		}
+		found, err := parseHostKeyLine(line)
+		if err != nil {
+			return nil, err
+		}
+		keys = append(keys, found...)
 	}
-	return hostKey{key: key.Marshal()}, nil
+	if len(keys) == 0 {
+		return nil, errors.New("is empty; use a fingerprint (SHA256:...) or a public key (ssh-ed25519 AAAA...)")
+	}
+	return keys, nil
+}
+
+func parseHostKeyLine(line string) ([]hostKey, error) {
+	switch {
+	case strings.Contains(line, "PRIVATE KEY"), strings.HasPrefix(line, "PuTTY-User-Key-File"):
+		return nil, errors.New("is a private key; use the server's public key or its fingerprint")
+	case strings.HasPrefix(line, "@"):
+		return nil, errors.New("starts with a marker such as @cert-authority or @revoked, which works only in the known_hosts file")
+	}
+	if key, ok := findPublicKey(strings.Fields(line)); ok {
+		return []hostKey{key}, nil
+	}
+	var keys []hostKey
+	for part := range strings.SplitSeq(strings.TrimSuffix(line, ";"), ";") {
+		key, err := findFingerprint(part)
+		if err != nil {
+			return nil, err
+		}
+		keys = append(keys, key)
+	}
+	return keys, nil
+}
+
+// findPublicKey finds the key among the words of a line from a .pub file or ssh-keyscan.
+func findPublicKey(words []string) (hostKey, bool) {
+	for _, word := range words {
+		if blob, err := base64.StdEncoding.DecodeString(word); err == nil {
+			if key, err := ssh.ParsePublicKey(blob); err == nil {
+				return hostKey{key: key.Marshal()}, true
+			}
+		}
+	}
+	return hostKey{}, false
+}
+
+// findFingerprint finds a SHA-256 fingerprint among the key type, length and comment that tools
+// print around it. WinSCP omits the prefix.
+func findFingerprint(text string) (hostKey, error) {
+	for word := range strings.FieldsSeq(text) {
+		encoded := strings.TrimRight(strings.TrimPrefix(strings.Trim(word, `".`), fingerprintPrefix), "=")
+		if sum, err := base64.RawStdEncoding.DecodeString(encoded); err == nil && len(sum) == sha256.Size {
+			return hostKey{fingerprint: fingerprintPrefix + encoded}, nil
+		}
+	}
+	switch {
+	case strings.Contains(text, fingerprintPrefix):
+		return hostKey{}, fmt.Errorf("%q is not a SHA-256 fingerprint; expected SHA256: followed by 43 characters", text)
+	case md5Fingerprint.MatchString(text):
+		return hostKey{}, fmt.Errorf("%q is an MD5 fingerprint, which is not secure; run ssh-keyscan HOST >keys, check that ssh-keygen -E md5 -lf keys prints it, and use the matching line of keys", text)
+	}
+	return hostKey{}, fmt.Errorf("%q is neither a fingerprint (SHA256:...) nor a public key (ssh-ed25519 AAAA...)", text)
 }
 
 // errHostKey reports that the server presented a host key that is not configured.
@@ -59,11 +126,11 @@ func (c connection) checkHostKey() (ssh.HostKeyCallback, error) {
 	}
 	var keys []hostKey
 	for _, text := range c.HostKeys {
-		key, err := parseHostKey(text)
+		found, err := parseHostKeys(text)
 		if err != nil {
 			return nil, files.Problem("host_keys", "%v", err)
 		}
-		keys = append(keys, key)
+		keys = append(keys, found...)
 	}
 	var file ssh.HostKeyCallback
 	if c.KnownHosts != "" {

@@ -6,8 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"golang.org/x/crypto/ssh"
-
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/files"
 	"github.com/fairlead-io/fairlead/sdk/proxy"
@@ -20,14 +18,14 @@ type connection struct {
 	Address               string       `json:"address" reach:"22" jsonschema:"required,minLength=1" jsonschema_description:"Server address, as host or host:port. The default port is 22."`
 	User                  string       `json:"user" destination:"true" jsonschema:"required,minLength=1" jsonschema_description:"User name to log in with."`
 	Password              sdk.Secret   `json:"password,omitempty" jsonschema_description:"Password for password and keyboard-interactive authentication. Together with private_key, it is the second factor for servers that require both."`
-	PrivateKey            sdk.Secret   `json:"private_key,omitempty" jsonschema_description:"Private key in OpenSSH or PEM format. This is the key itself, not a path; use a reference such as ${file:/etc/fairlead/partner.key}."`
+	PrivateKey            sdk.Secret   `json:"private_key,omitempty" jsonschema_description:"Private key in OpenSSH or PEM format, including PKCS#8. This is the key itself, not a path; use a reference such as ${file:/etc/fairlead/partner.key}."`
 	Passphrase            sdk.Secret   `json:"passphrase,omitempty" jsonschema_description:"Passphrase for an encrypted private_key."`
 	Agent                 string       `json:"agent,omitempty" jsonschema_description:"Path of an SSH agent's socket on the node. The agent's keys are offered at login."`
-	HostKeys              []string     `json:"host_keys,omitempty" jsonschema_description:"Accepted host keys, as fingerprints from ssh-keygen -l (SHA256:...) or as public keys (ssh-ed25519 AAAA...). Either host_keys or known_hosts is required."`
+	HostKeys              []string     `json:"host_keys,omitempty" jsonschema_description:"Accepted host keys, as SHA-256 fingerprints (pasted from ssh-keygen -l, PuTTY or WinSCP) or as public keys (ssh-ed25519 AAAA...). Either host_keys or known_hosts is required."`
 	KnownHosts            string       `json:"known_hosts,omitempty" jsonschema_description:"Path of an OpenSSH known_hosts file. It must exist on every node that can own the host."`
 	InsecureIgnoreHostKey bool         `json:"insecure_ignore_host_key" jsonschema:"default=false" jsonschema_description:"Skip host key verification. For testing only: an attacker on the network can steal the password and the files."`
 	Ciphers               []string     `json:"ciphers,omitempty" jsonschema_description:"Ciphers to offer, in order of preference. Defaults to all supported secure ciphers."`
-	KeyExchanges          []string     `json:"key_exchanges,omitempty" jsonschema_description:"Key exchange methods to offer, in order of preference. Defaults to all supported secure methods."`
+	KeyExchanges          []string     `json:"key_exchanges,omitempty" jsonschema_description:"Key exchange methods to offer, in order of preference. Defaults to all supported secure methods, then diffie-hellman-group14-sha1."`
 	MACs                  []string     `json:"macs,omitempty" jsonschema_description:"Message authentication codes to offer, in order of preference. Defaults to all supported secure MACs."`
 	HostKeyAlgorithms     []string     `json:"host_key_algorithms,omitempty" jsonschema_description:"Host key algorithms to accept, in order of preference. Defaults to all supported secure algorithms."`
 	Connections           int          `json:"connections" jsonschema:"minimum=1,maximum=64,default=2" jsonschema_description:"Maximum number of concurrent connections to the server. Each carries up to 16 operations at a time."`
@@ -121,30 +119,13 @@ func (c connection) problems() []error {
 	if c.MaxConnectionAge.D() < 0 {
 		errs = append(errs, files.Problem("max_connection_age", "is %v; must be 0s (no limit) or greater", c.MaxConnectionAge.D()))
 	}
-	supported, insecure := ssh.SupportedAlgorithms(), ssh.InsecureAlgorithms()
-	return append(errs, errors.Join(
-		unknownAlgorithm("ciphers", c.Ciphers, supported.Ciphers, insecure.Ciphers),
-		unknownAlgorithm("key_exchanges", c.KeyExchanges, supported.KeyExchanges, insecure.KeyExchanges),
-		unknownAlgorithm("macs", c.MACs, supported.MACs, insecure.MACs),
-		unknownAlgorithm("host_key_algorithms", c.HostKeyAlgorithms, supported.HostKeys, insecure.HostKeys),
-	))
-}
-
-func unknownAlgorithm(property string, given, supported, insecure []string) error {
-	var errs []error
-	for i, name := range given {
-		if !slices.Contains(supported, name) && !slices.Contains(insecure, name) {
-			errs = append(errs, files.Problem(fmt.Sprintf("%s.%d", property, i), "%q is not supported; choose from %s, or the insecure %s",
-				name, strings.Join(supported, ", "), strings.Join(insecure, ", ")))
-		}
-	}
-	return errors.Join(errs...)
+	return append(errs, c.algorithmProblems()...)
 }
 
 func (c connection) hostKeyProblems() []error {
 	var errs []error
 	for i, text := range c.HostKeys {
-		if _, err := parseHostKey(text); err != nil {
+		if _, err := parseHostKeys(text); err != nil {
 			errs = append(errs, files.Problem(fmt.Sprintf("host_keys.%d", i), "%v", err))
 		}
 	}
@@ -161,23 +142,3 @@ func (c connection) hostKeyProblems() []error {
 
 // hostPort returns the address, adding the default port if necessary.
 func (c connection) hostPort() (string, error) { return proxy.HostPort(c.Address, defaultPort) }
-
-// signer reads the private key.
-func (c connection) signer() (ssh.Signer, error) {
-	key := []byte(c.PrivateKey.Reveal())
-	parse := func() (ssh.Signer, error) { return ssh.ParsePrivateKey(key) }
-	if phrase := c.Passphrase.Reveal(); phrase != "" {
-		parse = func() (ssh.Signer, error) { return ssh.ParsePrivateKeyWithPassphrase(key, []byte(phrase)) }
-	}
-	signer, err := parse()
-	var locked *ssh.PassphraseMissingError
-	switch {
-	case errors.As(err, &locked):
-		return nil, files.Problem("private_key", "is encrypted; set passphrase")
-	case strings.HasPrefix(string(key), "PuTTY-User-Key-File"):
-		return nil, files.Problem("private_key", "is in PuTTY format; convert it with puttygen KEY.ppk -O private-openssh")
-	case err != nil:
-		return nil, files.Problem("private_key", "cannot be read as an OpenSSH or PEM private key: %v", err)
-	}
-	return signer, nil
-}

@@ -19,6 +19,7 @@ import (
 // Extensions of the protocol, supported by OpenSSH and other servers.
 const (
 	extRename = "posix-rename@openssh.com" // overwrites atomically
+	extSpace  = "statvfs@openssh.com"
 	extSync   = "fsync@openssh.com"
 )
 
@@ -30,15 +31,6 @@ var (
 	_ files.TimeSetter  = (*link)(nil)
 	_ files.Describer   = (*link)(nil)
 )
-
-// classify marks error replies from the server as refusals. Connection errors stay unmarked.
-func classify(err error) error {
-	var status *sftp.StatusError
-	if errors.As(err, &status) {
-		return files.Refused(err)
-	}
-	return err // errors such as fs.ErrNotExist already count as refusals
-}
 
 func (l *link) on(ctx context.Context, do func(c *channel) error) error {
 	c := l.enter(ctx)
@@ -94,11 +86,6 @@ func (c *channel) typed(name string, listed fs.FileInfo) (fs.FileInfo, error) {
 	return files.Info{Base: listed.Name(), Modified: listed.ModTime(), Type: fs.ModeDir}, nil
 }
 
-func isRefusal(err error) bool {
-	var status *sftp.StatusError
-	return errors.As(err, &status) || errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission)
-}
-
 // Stat implements [files.FileSystem].
 func (l *link) Stat(ctx context.Context, name string) (info fs.FileInfo, err error) {
 	err = l.on(ctx, func(c *channel) error {
@@ -131,7 +118,11 @@ func (l *link) Rename(ctx context.Context, from, to string, replace bool) error 
 			if _, ok := c.HasExtension(extRename); !ok {
 				return errors.ErrUnsupported
 			}
-			return c.PosixRename(from, to)
+			err := c.PosixRename(from, to)
+			if statusOf(err) == codeUnsupported { // gateways announce extensions that their storage lacks
+				return errors.ErrUnsupported
+			}
+			return err
 		}
 		if err := c.isFree(to); err != nil {
 			return err
@@ -254,10 +245,10 @@ const writeAhead = 32
 func (u *upload) Write(p []byte) (n int, err error) {
 	if u.inOrder || len(p) <= packetSize {
 		n, err = u.File.Write(p) // one request at a time, which needs no goroutines
-		return n, classify(err)
+		return n, u.classifyWrite(err)
 	}
 	written, err := u.ReadFromWithConcurrency(bytes.NewReader(p), writeAhead)
-	return int(written), classify(err)
+	return int(written), u.classifyWrite(err)
 }
 
 // SetFileMode implements [files.FileModeSetter].
@@ -270,7 +261,9 @@ func (u *upload) CloseUnsynced() error { return u.file.Close() }
 func (u *upload) Close() error {
 	var err error
 	if _, ok := u.channel.HasExtension(extSync); ok {
-		err = classify(u.Sync())
+		if err = u.classifyWrite(u.Sync()); statusOf(err) == codeUnsupported {
+			err = nil
+		}
 	}
 	return errors.Join(err, u.file.Close())
 }

@@ -104,9 +104,7 @@ func (e *endpoint) logIn(l *link, hostKeys []string) error {
 	methods, done := e.methods()
 	defer done()
 	conn, channels, requests, err := ssh.NewClientConn(l.wire, e.addr, &ssh.ClientConfig{
-		Config: ssh.Config{
-			Ciphers: e.props.Ciphers, KeyExchanges: e.props.KeyExchanges, MACs: e.props.MACs,
-		},
+		Config:            e.props.algorithms(),
 		User:              e.props.User,
 		Auth:              methods,
 		HostKeyCallback:   e.check,
@@ -175,15 +173,12 @@ func (e *endpoint) methods() (methods []ssh.AuthMethod, done func()) {
 // explain adds the remedy.
 func (e *endpoint) explain(err error) error {
 	text := err.Error()
-	var negotiation *ssh.AlgorithmNegotiationError
-	hint := ""
+	hint := e.props.negotiationHint(err)
 	switch {
 	case errors.Is(err, errHostKey):
 		hint = "; this may be a different server; if its administrator confirms the new key, add it to host_keys"
 	case strings.Contains(text, "unable to authenticate"):
 		hint = "; check user, password and private_key, and which login methods the server allows"
-	case errors.As(err, &negotiation):
-		hint = "; enable an algorithm that the server offers with ciphers, key_exchanges, macs or host_key_algorithms"
 	case errors.Is(err, errNoSubsystem):
 		hint = "; the server does not offer SFTP to this user"
 	}
