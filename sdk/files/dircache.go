@@ -1,6 +1,10 @@
 package files
 
-import "sync"
+import (
+	"sync"
+
+	"github.com/hashicorp/golang-lru/v2/simplelru"
+)
 
 // dirCacheMax limits the size of a DirCache. Evicted directories are checked again.
 const dirCacheMax = 1000
@@ -9,13 +13,13 @@ const dirCacheMax = 1000
 // The zero value is ready to use and safe for concurrent use.
 type DirCache struct {
 	mu    sync.Mutex
-	known map[string]bool
+	known *simplelru.LRU[string, struct{}]
 }
 
 // Ensure calls ensure unless dir is cached, and caches dir on success.
 func (k *DirCache) Ensure(dir string, ensure func() error) error {
 	k.mu.Lock()
-	known := k.known[dir]
+	_, known := lazyLRU(&k.known, dirCacheMax).Get(dir)
 	k.mu.Unlock()
 	if known {
 		return nil
@@ -25,10 +29,7 @@ func (k *DirCache) Ensure(dir string, ensure func() error) error {
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if k.known == nil || len(k.known) >= dirCacheMax {
-		k.known = map[string]bool{}
-	}
-	k.known[dir] = true
+	k.known.Add(dir, struct{}{})
 	return nil
 }
 
@@ -37,6 +38,6 @@ func (k *DirCache) Forget(dirs ...string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	for _, dir := range dirs {
-		delete(k.known, dir)
+		lazyLRU(&k.known, dirCacheMax).Remove(dir)
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"sync"
 
+	"github.com/hashicorp/golang-lru/v2/simplelru"
+
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -16,7 +18,11 @@ const sendHistoryMax = 10_000
 type sendHistory struct {
 	mu sync.Mutex
 	// known holds, by ID, the messages that were attempted and are not known to have arrived.
-	known map[string]sendRecord
+	known *simplelru.LRU[string, sendRecord]
+}
+
+func (s *sendHistory) recordsLocked() *simplelru.LRU[string, sendRecord] {
+	return lazyLRU(&s.known, sendHistoryMax)
 }
 
 type sendRecord struct {
@@ -32,21 +38,12 @@ type sendRecord struct {
 func (s *sendHistory) begin(m *sdk.Message) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	was, ok := s.known[m.ID]
+	was, ok := s.recordsLocked().Get(m.ID)
 	if !ok {
 		was.open = m.Redelivered
-		if s.known == nil {
-			s.known = map[string]sendRecord{}
-		}
-		for id := range s.known {
-			if len(s.known) < sendHistoryMax {
-				break
-			}
-			delete(s.known, id)
-		}
 	}
 	was.inFlight, was.begun = true, was.begun+1
-	s.known[m.ID] = was
+	s.recordsLocked().Add(m.ID, was)
 }
 
 // end records the outcome of an attempt. arrived means delivered or staged, and open means in
@@ -56,26 +53,27 @@ func (s *sendHistory) end(m *sdk.Message, arrived, open bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if arrived {
-		delete(s.known, m.ID)
+		s.recordsLocked().Remove(m.ID)
 		return
 	}
-	was, ok := s.known[m.ID]
+	was, ok := s.recordsLocked().Get(m.ID)
 	// If the entry was evicted, the outcome of earlier attempts is unknown.
-	s.known[m.ID] = sendRecord{open: was.open || open || !ok, begun: was.begun}
+	s.recordsLocked().Add(m.ID, sendRecord{open: was.open || open || !ok, begun: was.begun})
 }
 
 // forget drops the history of a message that another process may have staged.
 func (s *sendHistory) forget(id string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	delete(s.known, id)
+	s.recordsLocked().Remove(id)
 }
 
 // isFirst reports whether the current attempt is this process's first.
 func (s *sendHistory) isFirst(m *sdk.Message) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.known[m.ID].begun <= 1
+	was, _ := s.recordsLocked().Get(m.ID)
+	return was.begun <= 1
 }
 
 // knownAbsent reports whether every attempt at the message was made here and failed before it could
@@ -83,7 +81,7 @@ func (s *sendHistory) isFirst(m *sdk.Message) bool {
 func (s *sendHistory) knownAbsent(m *sdk.Message) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	was, ok := s.known[m.ID]
+	was, ok := s.recordsLocked().Get(m.ID)
 	return ok && !was.open && !was.inFlight
 }
 

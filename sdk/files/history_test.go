@@ -12,7 +12,7 @@ func TestSendHistoryIsBounded(t *testing.T) {
 	for i := range sendHistoryMax + 100 {
 		s.begin(&sdk.Message{ID: fmt.Sprint(i)})
 	}
-	if n := len(s.known); n != sendHistoryMax {
+	if n := s.known.Len(); n != sendHistoryMax {
 		t.Errorf("%d sends are remembered, want %d", n, sendHistoryMax)
 	}
 }
@@ -29,7 +29,7 @@ func TestInFlightMessageIsNotKnownAbsent(t *testing.T) {
 	}
 	// The entry was evicted during the send, so an earlier attempt may have been forgotten too.
 	s.begin(m)
-	delete(s.known, m.ID)
+	s.known.Remove(m.ID)
 	s.end(m, false, false)
 	if s.knownAbsent(m) {
 		t.Error("a message whose history was forgotten counts as absent")

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/hashicorp/golang-lru/v2/simplelru"
+
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -19,23 +21,22 @@ type latestWriters struct {
 	locks KeyedMutex
 
 	mu  sync.Mutex
-	ids map[string]string
+	ids *simplelru.LRU[string, string]
 }
 
 // after reports whether a newer message than id has been written to target.
 func (n *latestWriters) after(target, id string) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return n.ids[target] > id // IDs sort by time
+	latest, _ := lazyLRU(&n.ids, latestWritersMax).Get(target)
+	return latest > id // IDs sort by time
 }
 
 func (n *latestWriters) note(target, id string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.ids == nil || len(n.ids) >= latestWritersMax {
-		n.ids = map[string]string{}
-	}
-	n.ids[target] = max(n.ids[target], id)
+	latest, _ := lazyLRU(&n.ids, latestWritersMax).Peek(target)
+	n.ids.Add(target, max(latest, id))
 }
 
 // renameLocks serializes this process's renames to a name that must not exist. FTP can only

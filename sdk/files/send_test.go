@@ -83,8 +83,8 @@ func TestDirCacheChecksOnceUntilForgotten(t *testing.T) {
 	for i := range 3 * dirCacheMax {
 		_ = k.Ensure(fmt.Sprint(i), count)
 	}
-	if len(k.known) > dirCacheMax {
-		t.Errorf("%d directories are remembered", len(k.known))
+	if k.known.Len() > dirCacheMax {
+		t.Errorf("%d directories are remembered", k.known.Len())
 	}
 }
 
