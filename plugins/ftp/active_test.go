@@ -168,6 +168,7 @@ func activeServer(t *testing.T, knowsEPRT bool, connect func(addr string) (net.C
 }
 
 func TestActiveModeFallsBackToPORT(t *testing.T) {
+	t.Parallel()
 	s := activeServer(t, false, nil, nil)
 	src := newSource(t, s.props("data_mode", "active", "timeout", "10s"))
 	for range 3 {
@@ -196,10 +197,10 @@ func TestRefusedActiveModeIsExplained(t *testing.T) {
 // Simulate a firewall: the server accepts the command, but its connection never arrives.
 func TestActiveModeTimesOutIfServerNeverConnects(t *testing.T) {
 	s := activeServer(t, true, func(string) (net.Conn, error) { return nil, errors.New("filtered") }, nil)
-	src := newSource(t, s.props("data_mode", "active"))
+	src := newSource(t, s.props("data_mode", "active", "timeout", "1s"))
 	_, err := src.List(testContext(t))
 	mustContain(t, err, "did not connect", "1s", "active_address", "passive")
-	err = newSink(t, s.props("data_mode", "active")).Send(testContext(t), newMessage(t, nil))
+	err = newSink(t, s.props("data_mode", "active", "timeout", "1s")).Send(testContext(t), newMessage(t, nil))
 	mustContain(t, err, "did not connect")
 	ctx, cancel := context.WithCancel(testContext(t))
 	patient := newSource(t, s.props("data_mode", "active", "timeout", "10m"))
@@ -222,6 +223,7 @@ func TestActiveModeTimesOutIfServerNeverConnects(t *testing.T) {
 
 // A third party that finds the port can neither read nor inject a file.
 func TestActiveModeRejectsOtherAddresses(t *testing.T) {
+	t.Parallel()
 	connect := func(addr string) (net.Conn, error) {
 		stranger := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 0, 2)}}
 		conn, err := stranger.Dial("tcp", addr)
@@ -243,6 +245,7 @@ func TestActiveModeRejectsOtherAddresses(t *testing.T) {
 }
 
 func TestActivePortsAndAddressAreAnnounced(t *testing.T) {
+	t.Parallel()
 	first, release, err := freeport.Take(3)
 	if err != nil {
 		t.Fatal(err)
@@ -278,6 +281,7 @@ func TestActivePortsAndAddressAreAnnounced(t *testing.T) {
 }
 
 func TestActiveModeOverIPv6(t *testing.T) {
+	t.Parallel()
 	l, err := net.Listen("tcp", "[::1]:0")
 	if err != nil {
 		t.Skip("needs IPv6 on the loopback interface")
@@ -307,6 +311,7 @@ func TestActiveModeOverIPv6(t *testing.T) {
 }
 
 func TestInvalidActivePropertiesAreRejected(t *testing.T) {
+	t.Parallel()
 	for _, test := range []struct {
 		property string
 		props    map[string]any

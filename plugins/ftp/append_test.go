@@ -18,10 +18,12 @@ import (
 )
 
 func TestConcurrentAppendsDoNotInterleave(t *testing.T) {
+	t.Parallel()
 	everyServer(t, func(t *testing.T, s *testServer) { appendMany(t, s.props, s.Dir) })
 }
 
 func TestInteropAppend(t *testing.T) {
+	t.Parallel()
 	for name, settings := range map[string][]string{
 		"vsftpd":   {"FTPS=explicit", "TLS_REUSE=1", "TLS_FORCE=1"},
 		"proftpd":  {"EXTRA=AllowStoreRestart on"},
@@ -29,6 +31,7 @@ func TestInteropAppend(t *testing.T) {
 		"pyftpd":   nil,
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			s := startReal(t, name, settings...)
 			appendMany(t, s.props, s.Dir)
 		})
@@ -63,6 +66,7 @@ func appendMany(t *testing.T, props map[string]any, dir string) {
 }
 
 func TestAppendFailureIsInDoubtOnlyAfterWriting(t *testing.T) {
+	t.Parallel()
 	body := noise(1, 300_000)
 	for name, c := range map[string]struct {
 		appe handler
@@ -123,6 +127,7 @@ func TestAppendFailureIsInDoubtOnlyAfterWriting(t *testing.T) {
 }
 
 func TestPropertiesThatConflictWithAppendAreRejected(t *testing.T) {
+	t.Parallel()
 	for property, change := range map[string]func(p *sendProperties){
 		"mode":                func(p *sendProperties) { p.Mode = "0640" },
 		"keep_time":           func(p *sendProperties) { p.KeepTime = true },

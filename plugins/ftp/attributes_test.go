@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/demo/ftpd"
+	"github.com/fairlead-io/fairlead/plugins/ftp/internal/control"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
@@ -54,6 +55,7 @@ func sidecarOf(content []byte, name string) string {
 var sourceTime = time.Date(2020, 2, 29, 1, 2, 3, 0, time.UTC)
 
 func TestFileKeepsItsTimeAndHasAChecksum(t *testing.T) {
+	t.Parallel()
 	everyServer(t, func(t *testing.T, s *testServer) {
 		props := with(s.props, "name", "{{ftp.name}}", "keep_time", true, "checksum", "sha256", "if_exists", "fail")
 		k, log := newLoggedSink(t, props)
@@ -86,6 +88,7 @@ func TestFileKeepsItsTimeAndHasAChecksum(t *testing.T) {
 // The checksum file already exists when the final rename is refused, so the file never appears
 // without it.
 func TestChecksumFileAppearsFirst(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, ftpd.Config{})
 	if err := os.MkdirAll(filepath.Join(s.Dir, "a", "in the way"), 0o755); err != nil {
 		t.Fatal(err)
@@ -117,6 +120,7 @@ func TestChecksumFileAppearsFirst(t *testing.T) {
 }
 
 func TestSetTimeUsesAdvertisedCommand(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		features string // separated by spaces: each is a line
 		accepts  string
@@ -162,6 +166,7 @@ func TestSetTimeUsesAdvertisedCommand(t *testing.T) {
 }
 
 func TestRefusedModeIsAnErrorWithItsRemedy(t *testing.T) {
+	t.Parallel()
 	var asked string
 	s := startScripted(t, "SIZE", map[string]handler{
 		"SIZE": says("213 5"),
@@ -185,10 +190,11 @@ func TestRefusedModeIsAnErrorWithItsRemedy(t *testing.T) {
 
 // A multiline reply is consumed exactly. Data after it is not mistaken for the next reply.
 func TestCommandKeepsConnectionInSync(t *testing.T) {
+	t.Parallel()
 	s := startScripted(t, "SIZE", map[string]handler{
 		"SITE": func(c *scriptedConn, arg string) {
 			if arg == "LONG" {
-				_, _ = io.WriteString(c.Conn, "200-"+strings.Repeat("x", 2*replyMax)+"\r\n200 end\r\n")
+				_, _ = io.WriteString(c.Conn, "200-"+strings.Repeat("x", 2*control.ReplyMax)+"\r\n200 end\r\n")
 				return
 			}
 			reply := "200-one\r\n two\r\n200 three\r\n"
@@ -200,7 +206,7 @@ func TestCommandKeepsConnectionInSync(t *testing.T) {
 		"PWD": func(c *scriptedConn, _ string) { c.say(`257 "/in" is it`) },
 	})
 	k := newSink(t, s.props())
-	err := k.pool.with(testContext(t), func(c *session) error {
+	err := k.server.with(testContext(t), func(c *session) error {
 		if code, text, err := c.command("SITE X"); code != 200 || err != nil || !strings.Contains(text, "two") {
 			t.Errorf("%d %q, %v", code, text, err)
 		}
@@ -218,25 +224,26 @@ func TestCommandKeepsConnectionInSync(t *testing.T) {
 	for what, next := range map[string]func(c *session) error{
 		"a command of ours":   func(c *session) error { _, _, err := c.command("SITE X"); return err },
 		"one of the library":  func(c *session) error { _, err := c.ftp.CurrentDir(); return err },
-		"commands sent ahead": func(c *session) error { return c.control.sendAhead([]byte("PWD\r\n")) },
+		"commands sent ahead": func(c *session) error { return c.control.SendAhead([]byte("PWD\r\n")) },
 	} {
-		err := k.pool.with(testContext(t), func(c *session) error {
+		err := k.server.with(testContext(t), func(c *session) error {
 			if _, _, err := c.command("SITE MORE"); err != nil {
 				t.Error(err)
 			}
 			return next(c)
 		})
-		if !errors.Is(err, errUnexpectedReply) || isRefusal(err) {
+		if !errors.Is(err, control.ErrUnexpectedReply) || isRefusal(err) {
 			t.Errorf("%s, after an unsolicited reply: %v", what, err)
 		}
 	}
-	err = k.pool.with(testContext(t), func(c *session) error { _, _, err := c.command("SITE LONG"); return err })
+	err = k.server.with(testContext(t), func(c *session) error { _, _, err := c.command("SITE LONG"); return err })
 	if err == nil || isRefusal(err) {
 		t.Errorf("a reply without end: %v, want an error that ends the connection", err)
 	}
 }
 
 func TestInteropModeTimeAndChecksum(t *testing.T) {
+	t.Parallel()
 	for name, setting := range map[string]string{
 		"vsftpd":   "EXTRA=mdtm_write=YES",
 		"proftpd":  "EXTRA=",
@@ -244,6 +251,7 @@ func TestInteropModeTimeAndChecksum(t *testing.T) {
 		"pyftpd":   "EXTRA=",
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			s := startReal(t, name, setting)
 			props := with(s.props, "name", "{{ftp.name}}", "mode", "0604", "keep_time", true, "checksum", "sha256")
 			k, log := newLoggedSink(t, props)

@@ -122,7 +122,7 @@ func sendRounds(b *testing.B, s *realServer, count, connections int, content []b
 
 // sendPlainly is the naive implementation on the client library.
 func sendPlainly(b *testing.B, k *sink, m *sdk.Message) error {
-	return k.pool.with(b.Context(), func(c *session) error {
+	return k.server.with(b.Context(), func(c *session) error {
 		content, err := m.Body().Open()
 		if err != nil {
 			return err
@@ -182,7 +182,7 @@ func takeAndSettle(b testing.TB, src *source, item sdk.Item) error {
 }
 
 func loop(b testing.TB, s *realServer, connections int) {
-	p, err := newPool(decode[receiveProperties](b, s.props).connection, slog.Default())
+	p, err := newEndpoint(decode[receiveProperties](b, s.props).connection, slog.Default())
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -193,7 +193,7 @@ func loop(b testing.TB, s *realServer, connections int) {
 	work := make(chan string)
 	var wg sync.WaitGroup
 	for range connections {
-		wg.Go(func() { loopOne(b, p.end, work) })
+		wg.Go(func() { loopOne(b, p, work) })
 	}
 	for _, e := range entries {
 		work <- filepath.Base(e.Name())
@@ -203,7 +203,7 @@ func loop(b testing.TB, s *realServer, connections int) {
 }
 
 func loopOne(b testing.TB, end *endpoint, work <-chan string) {
-	c, err := end.connect(b.Context(), func() {})
+	c, err := end.connect(b.Context())
 	if err != nil {
 		b.Error(err)
 		return

@@ -43,6 +43,7 @@ func everyTLS(t *testing.T, test func(t *testing.T, mode ftpd.TLSMode, tls13 boo
 }
 
 func TestClientCertificateIsSent(t *testing.T) {
+	t.Parallel()
 	everyTLS(t, func(t *testing.T, mode ftpd.TLSMode, tls13 bool) {
 		ours, others := selfSignedForClient(t), selfSignedForClient(t)
 		roots := x509.NewCertPool()
@@ -67,6 +68,7 @@ func TestClientCertificateIsSent(t *testing.T) {
 }
 
 func TestOnlyPinnedCertificateIsAccepted(t *testing.T) {
+	t.Parallel()
 	everyTLS(t, func(t *testing.T, mode ftpd.TLSMode, tls13 bool) {
 		theirs, another := selfSigned(t), selfSigned(t)
 		s := startServer(t, ftpd.Config{TLS: mode, Certificate: &theirs.Certificate})
@@ -97,6 +99,7 @@ func TestOnlyPinnedCertificateIsAccepted(t *testing.T) {
 
 // With ca_file, both normal verification and the pin must pass.
 func TestPinsAreInAdditionToCAFile(t *testing.T) {
+	t.Parallel()
 	theirs, another := selfSigned(t), selfSigned(t)
 	s := startServer(t, ftpd.Config{TLS: ftpd.Explicit, Certificate: &theirs.Certificate})
 	right, wrong := []string{pin(fingerprint(theirs)).String()}, []string{pin(fingerprint(another)).String()}
@@ -113,6 +116,7 @@ func TestPinsAreInAdditionToCAFile(t *testing.T) {
 }
 
 func TestInvalidCertificatePropertiesAreRejected(t *testing.T) {
+	t.Parallel()
 	text, key := selfSigned(t).texts(t)
 	_, otherKey := selfSigned(t).texts(t)
 	for name, c := range map[string]struct {

@@ -58,6 +58,7 @@ func put(t testing.TB, dir, name, content string) {
 }
 
 func TestSuccessorAdoptsClaims(t *testing.T) {
+	t.Parallel()
 	atEveryServer(t, func(t *testing.T, dir string, props map[string]any) {
 		put(t, dir, "a b.edi", "content")
 		props = with(props, "claim", true, "stable_for", "0s")
@@ -95,6 +96,7 @@ func TestSuccessorAdoptsClaims(t *testing.T) {
 // The connection breaks before the reply to the rename. The next attempt must find the claimed
 // file.
 func TestClaimSurvivesLostReply(t *testing.T) {
+	t.Parallel()
 	atEveryServer(t, func(t *testing.T, dir string, props map[string]any) {
 		put(t, dir, "a.edi", "content")
 		s := owner(t, 1, with(props, "claim", true, "stable_for", "0s"))
@@ -116,6 +118,7 @@ func TestClaimSurvivesLostReply(t *testing.T) {
 }
 
 func TestFileChangedBeforeClaimIsDetected(t *testing.T) {
+	t.Parallel()
 	atEveryServer(t, func(t *testing.T, dir string, props map[string]any) {
 		put(t, dir, "a.edi", "short")
 		s := owner(t, 1, with(props, "claim", true, "stable_for", "0s"))
@@ -133,6 +136,7 @@ func TestFileChangedBeforeClaimIsDetected(t *testing.T) {
 }
 
 func TestSubdirectoriesDoneFilesAndMoves(t *testing.T) {
+	t.Parallel()
 	atEveryServer(t, func(t *testing.T, dir string, props map[string]any) {
 		for _, name := range []string{"top.edi", "de/x y/a.edi", "de/b.edi", "archive/c.edi", ".hidden/d.edi", "skip/e.edi"} {
 			put(t, dir, name, name)
@@ -170,6 +174,7 @@ func TestSubdirectoriesDoneFilesAndMoves(t *testing.T) {
 }
 
 func TestRemovedAndUnreadableDirectoriesAreDistinguished(t *testing.T) {
+	t.Parallel()
 	everyRealServer(t, func(t *testing.T, s *realServer) {
 		put(t, s.Dir, "closed/a.edi", "x")
 		put(t, s.Dir, "b.edi", "x")

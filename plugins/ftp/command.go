@@ -18,10 +18,10 @@ func (s *session) command(format string, args ...any) (code int, text string, er
 		return 0, "", replyErrorf("a command must not contain a line break or a NUL: %q", line)
 	}
 	// Bypass Write, because the caller may be the interceptor that Write invokes.
-	if err := s.control.send([]byte(line + "\r\n")); err != nil {
+	if err := s.control.Send([]byte(line + "\r\n")); err != nil {
 		return 0, "", fmt.Errorf("send command: %w", err)
 	}
-	code, text, err = s.control.reply()
+	code, text, err = s.control.Reply()
 	if err != nil {
 		return 0, "", fmt.Errorf("read reply: %w", err)
 	}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -8,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/fairlead-io/fairlead/demo/ftpd"
+	"github.com/fairlead-io/fairlead/internal/freeport"
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
@@ -21,6 +23,13 @@ type restartable struct {
 func newRestartable(t testing.TB, cfg ftpd.Config) *restartable {
 	t.Helper()
 	cert := selfSigned(t)
+	// Reserve the port, or another test could take it while the server is down.
+	port, release, err := freeport.Take(1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(release)
+	cfg.Addr = fmt.Sprintf("127.0.0.1:%d", port)
 	r := &restartable{cfg: cfg}
 	if cfg.TLS != ftpd.Plain {
 		r.cfg.Certificate = &cert.Certificate

@@ -23,6 +23,7 @@ func (c *countingConn) SetWriteDeadline(t time.Time) error {
 
 // Every read and write gets the full timeout, but few of them set a deadline.
 func TestDeadlinesAreRarelyReset(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		const timeout, step, steps = 8 * time.Second, 10 * time.Millisecond, 1000
 		counting := &countingConn{}

@@ -6,12 +6,15 @@ import (
 	"fmt"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/fairlead-io/fairlead/demo/ftpd"
 	"github.com/fairlead-io/fairlead/sdk"
+	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
 func TestDataConnectionsResumeTheControlSession(t *testing.T) {
+	t.Parallel()
 	for _, mode := range []ftpd.TLSMode{ftpd.Explicit, ftpd.Implicit} {
 		t.Run(string(mode), func(t *testing.T) {
 			s := startServer(t, ftpd.Config{TLS: mode})
@@ -44,6 +47,7 @@ func TestDataConnectionsResumeTheControlSession(t *testing.T) {
 }
 
 func TestPoolRespectsLimitAndReleasesConnections(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, ftpd.Config{})
 	const files = 30
 	for i := range files {
@@ -73,6 +77,7 @@ func TestPoolRespectsLimitAndReleasesConnections(t *testing.T) {
 }
 
 func TestNextCallSurvivesServerRestart(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, ftpd.Config{})
 	s.write(t, "a", []byte("x"))
 	src := newSource(t, s.props)
@@ -91,6 +96,7 @@ func TestNextCallSurvivesServerRestart(t *testing.T) {
 }
 
 func TestRefusedLoginBacksOffAndShowsNoPassword(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, ftpd.Config{})
 	src := newSource(t, with(s.props, "password", "wr0ng-Secret"))
 	_, err := src.List(testContext(t))
@@ -104,6 +110,7 @@ func TestRefusedLoginBacksOffAndShowsNoPassword(t *testing.T) {
 }
 
 func TestUntrustedCertificateIsRefused(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, ftpd.Config{TLS: ftpd.Explicit})
 	props := with(s.props)
 	delete(props, "ca_file")
@@ -126,6 +133,7 @@ func TestUntrustedCertificateIsRefused(t *testing.T) {
 
 // The times of many new files are requested over all idle connections.
 func TestModificationTimesUseSeveralConnections(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, ftpd.Config{DisableMLSD: true})
 	for i := range 4 * filesPerHelper {
 		s.write(t, fmt.Sprint(i), []byte("x"))
@@ -177,6 +185,7 @@ func TestAbandonedDownloadClosesOnlyItsConnection(t *testing.T) {
 }
 
 func TestCancelStopsRead(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, ftpd.Config{})
 	s.write(t, "big", noise(1, 8<<20))
 	src := newSource(t, s.props)
@@ -202,27 +211,27 @@ func TestCancelStopsRead(t *testing.T) {
 }
 
 func TestIdleConnectionsAreClosedAfterAWhile(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, ftpd.Config{})
 	src := newSource(t, s.props)
 	list(t, src)
 	if n := s.Sessions(); n != 1 {
 		t.Fatalf("%d sessions after a listing, want the one that is kept", n)
 	}
-	src.pool.mu.Lock()
-	src.pool.idle[0].idleSince = src.pool.idle[0].idleSince.Add(-idleMax)
-	src.pool.reaper.Reset(0)
-	src.pool.mu.Unlock()
+	src.Close()
+	src = newSource(t, s.props)
+	src.server.setLimits(func(l *files.Limits) { l.Idle = time.Millisecond })
+	list(t, src)
 	waitFor(t, "the idle session to end", func() bool { return s.Sessions() == 0 })
 	list(t, src)
 }
 
 func TestIdleConnectionIsCheckedBeforeUse(t *testing.T) {
+	t.Parallel()
 	s := startScripted(t, "MLST", map[string]handler{"NOOP": func(c *scriptedConn, _ string) { c.say("421 too late"); c.Conn.Close() }})
 	src := newSource(t, s.props())
+	src.server.setLimits(func(l *files.Limits) { l.CheckAfter = -1 })
 	list(t, src)
-	src.pool.mu.Lock()
-	src.pool.idle[0].idleSince = src.pool.idle[0].idleSince.Add(-2 * idleTrusted)
-	src.pool.mu.Unlock()
 	list(t, src)
 	if noops, logins := s.count("NOOP"), s.count("PASS"); noops != 1 || logins != 2 {
 		t.Errorf("%d NOOP and %d logins, want 1 and 2", noops, logins)
@@ -230,18 +239,20 @@ func TestIdleConnectionIsCheckedBeforeUse(t *testing.T) {
 }
 
 func TestOperationsAfterCloseLeaveNoConnection(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, ftpd.Config{})
 	src := newSource(t, s.props)
-	c, err := src.pool.acquire(testContext(t))
+	c, err := src.server.acquire(testContext(t))
 	if err != nil {
 		t.Fatal(err)
 	}
 	src.Close()
-	src.pool.release(c)
+	c.release()
 	waitFor(t, "the session to end", func() bool { return s.Sessions() == 0 })
 }
 
 func TestRefusedAnonymousLoginIsExplained(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, ftpd.Config{})
 	_, err := newSource(t, with(s.props, "user", "anonymous")).List(testContext(t))
 	mustContain(t, err, "530", "set user and password")

@@ -128,6 +128,7 @@ func (b *crashProxy) pass(client net.Conn) {
 // Whichever command an owner sends last, and whether or not it is executed, the next owner
 // produces exactly one complete file and overwrites nothing.
 func TestCrashAtAnyCommandEndsInOneWholeFile(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		properties []any
 		taken      bool // another file has the usual name

@@ -67,6 +67,7 @@ func TestDataConnectionDialTimesOut(t *testing.T) {
 }
 
 func TestDataConnectionsHaveNoKeepAlive(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, ftpd.Config{})
 	s.write(t, "a", []byte("five!"))
 	src, watched := newWatchedSource(t, s.props)

@@ -25,22 +25,22 @@ func (s *server) Open(ctx context.Context, name string, offset int64) (io.ReadCl
 func (s *server) OpenSized(ctx context.Context, name string, offset, size int64) (io.ReadCloser, error) {
 	s.times.take(name)
 	for {
-		c, err := s.pool.acquire(ctx)
+		c, err := s.acquire(ctx)
 		if err != nil {
 			return nil, err
 		}
-		again := c.used
+		again := c.borrowed.Reused
 		d, err := (&link{s, c}).open(ctx, name, offset, size)
 		if err == nil {
 			s.refused.forget(name)
-			d.release = func() { s.pool.release(c) }
+			d.release = c.release
 			return d, nil
 		}
 		gone := c.isDead()
 		if !gone {
 			err = (&link{s, c}).explainRefusal(ctx, name, err)
 		}
-		s.pool.release(c)
+		c.release()
 		s.times.forget(name)
 		switch {
 		case !gone:
@@ -50,7 +50,7 @@ func (s *server) OpenSized(ctx context.Context, name string, offset, size int64)
 		case !again:
 			return nil, sdk.Disconnected(err) // the connection broke before any data arrived
 		}
-		s.pool.dropIdle()
+		s.pool.CloseIdle()
 	}
 }
 
@@ -152,14 +152,14 @@ func (d *download) Close() error {
 	d.release()
 	server := d.link.server
 	if d.broke {
-		server.pool.dropIdle() // the same failure may have broken them
+		server.pool.CloseIdle() // the same failure may have broken them
 	}
 	switch {
 	case err != nil || !d.ended:
 		server.times.forget(d.name)
 	case server.keeps:
 		server.times.untake(d.name)
-	case d.at == d.size && !server.pool.end.props.ascii():
+	case d.at == d.size && !server.end.props.ascii():
 		server.times.readWhole(d.name)
 	}
 	return err

@@ -30,9 +30,9 @@ func (c connection) names() (nameCodec, error) {
 	return nameCodec{charset}, nil
 }
 
-// encode converts a command to the server's character set. ok is false if some characters cannot
+// Encode converts a command to the server's character set. ok is false if some characters cannot
 // be represented; the command then names no existing file, and the server will say so.
-func (n nameCodec) encode(command []byte) (encoded []byte, ok bool) {
+func (n nameCodec) Encode(command []byte) (encoded []byte, ok bool) {
 	if n.charset == nil {
 		return command, true
 	}
@@ -46,8 +46,8 @@ func (n nameCodec) encode(command []byte) (encoded []byte, ok bool) {
 	return encoded, false
 }
 
-// decode converts a reply to UTF-8.
-func (n nameCodec) decode(reply string) string {
+// Decode converts a reply to UTF-8.
+func (n nameCodec) Decode(reply string) string {
 	if n.charset == nil {
 		return reply
 	}

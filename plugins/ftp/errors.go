@@ -12,6 +12,7 @@ import (
 	ftpclient "github.com/jlaffaye/ftp"
 
 	"github.com/fairlead-io/fairlead/sdk"
+	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
 // replyCode returns the reply code in err, or 0 if it has none.
@@ -87,6 +88,9 @@ func unavailable(err error) error {
 type serverFullError struct{ error }
 
 func (f *serverFullError) Unwrap() error { return f.error }
+
+// Is implements the interface of [errors.Is].
+func (f *serverFullError) Is(target error) bool { return target == files.ErrTooManyClients }
 
 var (
 	clientLimitWords = regexp.MustCompile(`(?i)\b(too many|max|maximum|limit|already connected|try (again )?later)\b`)

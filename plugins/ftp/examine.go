@@ -30,7 +30,7 @@ func (s *session) describe(x *sdk.Examination) {
 	if proxy := s.end.props.Proxy.Proxy; proxy != "" {
 		about += " via " + proxy
 	}
-	if conn := s.control.tls(); conn != nil {
+	if conn := s.controlTLS(); conn != nil {
 		state := conn.ConnectionState()
 		certificate := state.PeerCertificates[0]
 		about += fmt.Sprintf("; %s, certificate for %s, valid until %s, SHA256:%x", tls.VersionName(state.Version),
@@ -44,9 +44,9 @@ func (s *session) describe(x *sdk.Examination) {
 	x.Step("connect and log in", about)
 }
 
-// tls returns the TLS connection, or nil without TLS.
-func (c *controlConn) tls() *tls.Conn {
-	conn := c.Conn
+// controlTLS returns the TLS layer of the control connection, or nil without TLS.
+func (s *session) controlTLS() *tls.Conn {
+	conn := s.control.Conn
 	if traced, ok := conn.(*tracedConn); ok {
 		conn = traced.Conn
 	}

@@ -90,6 +90,7 @@ func TestExamineListsAcceptedAndRejectedFiles(t *testing.T) {
 }
 
 func TestExamineReportsProblems(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, ftpd.Config{})
 	for what, c := range map[string]struct {
 		receive bool
@@ -119,6 +120,7 @@ func TestExamineReportsProblems(t *testing.T) {
 
 // The perm fact is the only way to check permissions without using them.
 func TestExamineChecksPermissions(t *testing.T) {
+	t.Parallel()
 	for perm, lacks := range map[string]bool{"adfrw": false, "r": true} {
 		s := startScripted(t, "MLST type*;size*;modify*;perm*;", map[string]handler{
 			"MLSD": sends("type=file;size=5;modify=20260105103300;perm=" + perm + "; a\r\ntype=OS.unix=slink:/a;size=1; link\r\n"),
@@ -135,6 +137,7 @@ func TestExamineChecksPermissions(t *testing.T) {
 }
 
 func TestWriteTestCleansUp(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, ftpd.Config{})
 	if err := os.Mkdir(filepath.Join(s.Dir, "up"), 0o755); err != nil {
 		t.Fatal(err)

@@ -15,6 +15,8 @@ import (
 	"unicode/utf8"
 
 	ftpclient "github.com/jlaffaye/ftp"
+
+	"github.com/fairlead-io/fairlead/plugins/ftp/internal/control"
 )
 
 // mlsdSeeds are lines from RFC 3659 and real servers, plus invalid ones.
@@ -151,7 +153,7 @@ func listInMemory(t *testing.T, list, nlst string) ([]entry, []string, error) {
 	s := &session{end: &endpoint{log: slog.New(slog.DiscardHandler)}, raw: map[*rollingConn]struct{}{}}
 	dial := func(string, string) (net.Conn, error) {
 		if s.control == nil {
-			s.control = newControl(memoryConn{ours})
+			s.control = control.New(memoryConn{ours})
 			return s.control, nil
 		}
 		near, far := net.Pipe()
@@ -186,7 +188,7 @@ func FuzzLIST(f *testing.F) {
 	f.Fuzz(func(t *testing.T, list, nlst string) {
 		entries, below, err := listInMemory(t, list, nlst)
 		if err != nil {
-			if errors.Is(err, errOutOfSync) {
+			if errors.Is(err, control.ErrOutOfSync) {
 				t.Errorf("out of step: %v", err)
 			}
 			return
@@ -260,7 +262,7 @@ func FuzzStartTLS(f *testing.F) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := startTLS(conn, cfg, nil); err == nil {
+		if _, err := control.StartTLS(conn, cfg, func(c net.Conn) net.Conn { return c }); err == nil {
 			t.Fatal("TLS with a server that has no key")
 		}
 		const auth = "AUTH TLS\r\n"

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"flag"
 	"io"
 	"log/slog"
 	"os"
@@ -28,7 +29,16 @@ const (
 	testWait = time.Minute
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+// parallelTests is the default of -parallel. Most tests wait for a server rather than compute. Tests
+// that inspect the whole process, or need a timeout below a second not to expire, are not parallel.
+const parallelTests = "16"
+
+func TestMain(m *testing.M) {
+	if err := flag.Set("test.parallel", parallelTests); err != nil { // the command line is parsed later
+		panic(err)
+	}
+	goleak.VerifyTestMain(m)
+}
 
 // testServer is an FTP server whose files are in Dir.
 type testServer struct {
@@ -123,17 +133,16 @@ func decode[P any](t testing.TB, props map[string]any) P {
 	return p
 }
 
-// source is a receive location with its connection pool.
+// source is a receive location with its file system.
 type source struct {
 	sdk.PolledSource
-	pool   *pool
 	server *server
 }
 
-// sink is a send port with its connection pool.
+// sink is a send port with its file system.
 type sink struct {
 	sdk.Prober
-	pool *pool
+	server *server
 }
 
 func newSource(t testing.TB, props map[string]any) *source {
@@ -154,7 +163,7 @@ func newSourceIn(t testing.TB, props map[string]any, env sdk.Env) *source {
 		t.Fatalf("open source: %v", err)
 	}
 	t.Cleanup(func() { s.Close() })
-	return &source{s, server.pool, server}
+	return &source{s, server}
 }
 
 func newSink(t testing.TB, props map[string]any) *sink {
@@ -162,7 +171,7 @@ func newSink(t testing.TB, props map[string]any) *sink {
 	return newSinkIn(t, props, testEnv(t))
 }
 
-// newSinkIn is like openSink, but exposes the connection pool.
+// newSinkIn is like openSink, but exposes the server.
 func newSinkIn(t testing.TB, props map[string]any, env sdk.Env) *sink {
 	t.Helper()
 	p := decode[sendProperties](t, props)
@@ -172,7 +181,20 @@ func newSinkIn(t testing.TB, props map[string]any, env sdk.Env) *sink {
 	}
 	k := files.NewSink(p.port(server), server, env).(sdk.Prober)
 	t.Cleanup(func() { k.Close() })
-	return &sink{k, server.pool}
+	return &sink{k, server}
+}
+
+// with runs do on a session, and again on another if a reused connection is broken.
+func (s *server) with(ctx context.Context, do func(c *session) error) error {
+	return s.one(ctx, func(l *link) error { return l.c.run(ctx, func() error { return do(l.c) }) })
+}
+
+// setLimits replaces the pool of a server that has not been used yet.
+func (s *server) setLimits(change func(*files.Limits)) {
+	limits := s.end.limits()
+	change(&limits)
+	s.pool.Close()
+	s.pool = files.NewConnections(s.dial, limits)
 }
 
 // temporaryName returns the name of a message's file while it is being written.

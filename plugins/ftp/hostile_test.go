@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -20,6 +19,8 @@ const (
 	// floodMax is the most that a client can accept before it stops reading, including both
 	// socket buffers.
 	floodMax = 32 << 20
+	// firstPatience is the endpoint's timeout, unless the machine is too busy for it.
+	firstPatience = 200 * time.Millisecond
 )
 
 // everyFault runs a test with every fault injected at every reply. The test prefixes its
@@ -32,23 +33,23 @@ func everyFault(t *testing.T, test func(t *testing.T, m *faultProxy, s *testServ
 		for name, f := range faults {
 			t.Run(fmt.Sprintf("%s, MLSD %t", name, mlsd), func(t *testing.T) {
 				t.Parallel()
-				patience := "200ms"
+				patience := firstPatience
 				for at := 0; ; at++ {
 					if at > faultSteps {
 						t.Fatal("never came to its end")
 					}
 					s := startServer(t, ftpd.Config{DisableMLSD: !mlsd})
 					m := newFaultProxy(t, s.Addr(), at, f)
-					m.patience = patience
+					m.patience = patience.String()
 					where := func() string { return fmt.Sprintf("reply %d, to %q", at, m.victim()) }
 					err := within(t, testWait, func() error { return test(t, m, s, where) })
 					waitFor(t, "the client's connections to end", func() bool { return m.connections() == 0 })
 					if n := m.taken(); n > floodMax {
 						t.Errorf("%s: %d bytes of an endless reply were read", where(), n)
 					}
-					if m.victim() == "" && err != nil && patience == "200ms" {
+					if m.victim() == "" && err != nil && patience < testWait/4 {
 						// On a busy machine, even an uncorrupted exchange can time out.
-						patience = "20s"
+						patience *= 2
 						at--
 						continue
 					}
@@ -59,6 +60,7 @@ func everyFault(t *testing.T, test func(t *testing.T, m *faultProxy, s *testServ
 						return
 					}
 					checkFaultError(t, m.addr, where(), err)
+					patience = firstPatience
 				}
 			})
 		}
@@ -80,7 +82,8 @@ func checkFaultError(t *testing.T, host, where string, err error) {
 	if len(err.Error()) > 4<<10 {
 		t.Errorf("%s: the error has %d bytes", where, len(err.Error()))
 	}
-	if errors.Is(err, context.DeadlineExceeded) {
+	// A dial that hits the endpoint's timeout matches this error too, but has a different text.
+	if strings.Contains(err.Error(), context.DeadlineExceeded.Error()) {
 		t.Errorf("%s: the endpoint's timeout did not fire: %v", where, err)
 	}
 }

@@ -2,6 +2,10 @@ package main
 
 import (
 	"bytes"
+	"crypto/rand"
+	"crypto/rsa"
+	"crypto/x509"
+	"encoding/pem"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -15,10 +19,23 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
+var generateKey = sync.OnceValues(func() (*rsa.PrivateKey, error) { return rsa.GenerateKey(rand.Reader, 2048) })
+
+// sharedKey returns the TLS key of all real servers. Generating a key is most of the cost of
+// starting a server.
+func sharedKey(t testing.TB) string {
+	t.Helper()
+	key, err := generateKey()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(pem.EncodeToMemory(&pem.Block{Type: "RSA PRIVATE KEY", Bytes: x509.MarshalPKCS1PrivateKey(key)}))
+}
+
 // startReal starts a server by its script, with settings such as "FTPS=explicit".
 func startReal(t testing.TB, name string, settings ...string) *realServer {
 	t.Helper()
-	started := realservers.Start(t, name, settings...)
+	started := realservers.Start(t, name, append([]string{"TLS_KEY=" + sharedKey(t)}, settings...)...)
 	s := &realServer{Dir: started.Data, props: map[string]any{
 		"address": started.Address(0), "user": started.Info["user"], "password": started.Info["password"],
 		"timeout": "10s", "directory": ".",
@@ -74,6 +91,7 @@ func oneRealServerAfterAnother(t *testing.T, test func(t *testing.T, start func(
 }
 
 func TestInteropReceive(t *testing.T) {
+	t.Parallel()
 	everyRealServer(t, func(t *testing.T, s *realServer) {
 		want := map[string][]byte{"empty.edi": {}, "big.edi": noise(1, 8<<20)}
 		for i, name := range oddNames {
@@ -124,6 +142,7 @@ func TestInteropReceive(t *testing.T) {
 }
 
 func TestInteropChangedAndHalfReadFiles(t *testing.T) {
+	t.Parallel()
 	everyRealServer(t, func(t *testing.T, s *realServer) {
 		s.write(t, "changed", []byte("one"))
 		s.write(t, "half", noise(1, 8<<20))
@@ -159,6 +178,7 @@ func TestInteropChangedAndHalfReadFiles(t *testing.T) {
 }
 
 func TestInteropKeysOfAllAges(t *testing.T) {
+	t.Parallel()
 	everyRealServer(t, func(t *testing.T, s *realServer) {
 		now := time.Now().Truncate(time.Second)
 		for name, age := range map[string]time.Duration{"new": 0, "month": 30 * 24 * time.Hour, "year": 365 * 24 * time.Hour, "future": -5 * time.Hour} {
@@ -179,6 +199,7 @@ func TestInteropKeysOfAllAges(t *testing.T) {
 }
 
 func TestInteropSendAndProbe(t *testing.T) {
+	t.Parallel()
 	everyRealServer(t, func(t *testing.T, s *realServer) {
 		for _, tls13 := range []bool{false, true} {
 			props := with(s.props, "name", "{{fairlead.id}}.bin", "connections", 4)
@@ -231,8 +252,10 @@ func TestInteropSendAndProbe(t *testing.T) {
 }
 
 func TestInteropWithoutEPSV(t *testing.T) {
+	t.Parallel()
 	for _, name := range []string{"vsftpd", "proftpd"} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			s := startReal(t, name, "EPSV=0")
 			s.write(t, "a", []byte("x"))
 			src := newSource(t, s.props)
@@ -244,8 +267,10 @@ func TestInteropWithoutEPSV(t *testing.T) {
 }
 
 func TestInteropTooManyClients(t *testing.T) {
+	t.Parallel()
 	for _, name := range []string{"vsftpd", "proftpd"} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			s := startReal(t, name, "MAX_CLIENTS=1")
 			first := newSource(t, s.props)
 			// The startup script's port check may still count as a client.

@@ -30,13 +30,14 @@ func socketOption(t *testing.T, c *rollingConn, level, option int) int {
 }
 
 func TestControlConnectionIsKeptAlive(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, ftpd.Config{})
 	src := newSource(t, s.props)
-	c, err := src.pool.acquire(testContext(t))
+	c, err := src.server.acquire(testContext(t))
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer src.pool.release(c)
+	defer c.release()
 	for _, want := range []struct{ level, option, value int }{
 		{syscall.SOL_SOCKET, syscall.SO_KEEPALIVE, 1},
 		{syscall.IPPROTO_TCP, syscall.TCP_KEEPIDLE, 30},

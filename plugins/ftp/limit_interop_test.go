@@ -21,6 +21,7 @@ func crowdedServers(t *testing.T, test func(t *testing.T, s *realServer, holder 
 }
 
 func TestInteropConnectionLimit(t *testing.T) {
+	t.Parallel()
 	crowdedServers(t, func(t *testing.T, s *realServer, _ *source) {
 		props := with(s.props, "connection_limit", 1)
 		var wg sync.WaitGroup
@@ -50,6 +51,7 @@ func TestInteropConnectionLimit(t *testing.T) {
 
 // The servers' "too many clients" replies are recognized.
 func TestInteropFullServerBacksOff(t *testing.T) {
+	t.Parallel()
 	crowdedServers(t, func(t *testing.T, s *realServer, holder *source) {
 		list(t, holder)
 		_, err := newSource(t, s.props).List(testContext(t))

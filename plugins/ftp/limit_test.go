@@ -51,7 +51,7 @@ func startStrict(t *testing.T, most int) *strictServer {
 func noOp(c *session) error { return c.ftp.NoOp() }
 
 // use runs one operation on an endpoint and leaves its connection idle.
-func use(t *testing.T, p *pool) {
+func use(t *testing.T, p *server) {
 	t.Helper()
 	if err := p.with(testContext(t), noOp); err != nil {
 		t.Fatal(err)
@@ -59,10 +59,11 @@ func use(t *testing.T, p *pool) {
 }
 
 func TestConnectionLimitHoldsOverAllEndpoints(t *testing.T) {
+	t.Parallel()
 	s := startStrict(t, 2)
 	var wg sync.WaitGroup
 	for range 3 {
-		p := newSource(t, s.props("connections", 2, "connection_limit", 2, "timeout", "10s")).pool
+		p := newSource(t, s.props("connections", 2, "connection_limit", 2, "timeout", "10s")).server
 		for range 3 {
 			wg.Go(func() {
 				ctx, cancel := context.WithTimeout(context.Background(), testWait)
@@ -85,15 +86,16 @@ func TestConnectionLimitHoldsOverAllEndpoints(t *testing.T) {
 }
 
 func TestIdleConnectionsMakeRoomForOtherEndpoints(t *testing.T) {
+	t.Parallel()
 	s := startStrict(t, 1)
 	props := s.props("connection_limit", 1, "timeout", "10s")
-	receiving, sending := newSource(t, props).pool, newSink(t, props).pool
+	receiving, sending := newSource(t, props).server, newSink(t, props).server
 	began := time.Now()
 	for range 3 {
 		use(t, receiving)
 		use(t, sending)
 	}
-	if took := time.Since(began); took > idleMax/2 {
+	if took := time.Since(began); took > time.Minute/2 {
 		t.Errorf("took %v: it waited for idle connections to end by themselves", took)
 	}
 	if s.refused > 0 {
@@ -101,20 +103,21 @@ func TestIdleConnectionsMakeRoomForOtherEndpoints(t *testing.T) {
 	}
 	// Another user has a separate count, and an endpoint without a limit does not wait.
 	s2 := startStrict(t, 3)
-	holder := newSource(t, s2.props("connection_limit", 1, "timeout", "10s")).pool
+	holder := newSource(t, s2.props("connection_limit", 1, "timeout", "10s")).server
 	c, err := holder.acquire(testContext(t))
 	if err != nil {
 		t.Fatal(err)
 	}
-	use(t, newSource(t, s2.props("connection_limit", 1, "user", "another", "timeout", "10s")).pool)
-	use(t, newSource(t, s2.props("timeout", "10s")).pool)
-	holder.release(c)
+	use(t, newSource(t, s2.props("connection_limit", 1, "user", "another", "timeout", "10s")).server)
+	use(t, newSource(t, s2.props("timeout", "10s")).server)
+	c.release()
 }
 
 func TestWaitingForAnotherEndpointsConnection(t *testing.T) {
+	t.Parallel()
 	s := startStrict(t, 1)
 	props := s.props("connection_limit", 1, "timeout", "10s")
-	holder, other := newSource(t, props).pool, newSource(t, props).pool
+	holder, other := newSource(t, props).server, newSource(t, props).server
 	c, err := holder.acquire(testContext(t))
 	if err != nil {
 		t.Fatal(err)
@@ -126,31 +129,26 @@ func TestWaitingForAnotherEndpointsConnection(t *testing.T) {
 	} else {
 		mustContain(t, err, "connection_limit", s.addr)
 	}
-	if _, ok := other.tryAcquire(testContext(t)); ok {
-		t.Error("who can do without got a second connection")
+	if _, err := other.tryAcquire(testContext(t)); !sdk.IsBusy(err) {
+		t.Errorf("tryAcquire returned %v, want Busy", err)
 	}
 	got := make(chan error, 1)
 	go func() { got <- other.with(testContext(t), noOp) }()
-	waitFor(t, "the other to wait", func() bool {
-		servers.mu.Lock()
-		defer servers.mu.Unlock()
-		return len(other.account.waiting) == 1
-	})
-	holder.release(c)
+	waitFor(t, "the other to wait", func() bool { return other.pool.Stats().Waiting == 1 })
+	c.release()
 	if err := <-got; err != nil {
 		t.Errorf("after the release: %v", err)
 	}
-	holder.close()
-	other.close()
-	servers.mu.Lock()
-	defer servers.mu.Unlock()
-	if u := servers.known[holder.account.name]; u != nil {
-		t.Errorf("%d connections of %d endpoints are remembered after their end", u.open, len(u.pools))
+	holder.Close()
+	other.Close()
+	if n := holder.pool.Stats().AccountConnections; n != 0 {
+		t.Errorf("%d connections are counted after their endpoints were closed", n)
 	}
 }
 
 // A listing never waits for helper connections, so it cannot deadlock with itself.
 func TestListingWithManyFilesNeedsOneConnectionOnly(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, ftpd.Config{DisableMLSD: true})
 	for i := range 3 * filesPerHelper {
 		s.write(t, fmt.Sprintf("f%03d", i), nil)
@@ -163,6 +161,7 @@ func TestListingWithManyFilesNeedsOneConnectionOnly(t *testing.T) {
 
 // A broken connection no longer counts.
 func TestBrokenConnectionsDoNotUseUpTheLimit(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, ftpd.Config{})
 	src := newSource(t, with(s.props, "connection_limit", 1))
 	for range 3 {

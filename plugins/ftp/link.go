@@ -37,6 +37,8 @@ var (
 	_ files.Hasher           = (*link)(nil)
 	_ files.NameChecker      = (*link)(nil)
 	_ files.Measurer         = (*link)(nil)
+	_ files.Pinger           = (*link)(nil)
+	_ files.Quitter          = (*link)(nil)
 	_ files.Finisher         = (*link)(nil)
 )
 
@@ -44,7 +46,13 @@ var (
 func (l *link) receives() bool { return l.server.directory != "" }
 
 // Close implements [files.FileSystem].
-func (l *link) Close() error { l.c.kill(); return nil }
+func (l *link) Close() error { l.c.quit(); return nil }
+
+// Quit implements [files.Quitter].
+func (l *link) Quit() { l.c.quitAndWait() }
+
+// Ping implements [files.Pinger].
+func (l *link) Ping(ctx context.Context) error { return l.c.run(ctx, l.c.ftp.NoOp) }
 
 // CheckName implements [files.NameChecker].
 func (l *link) CheckName(name string) error { return l.server.CheckName(name) }

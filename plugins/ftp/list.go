@@ -34,7 +34,7 @@ func (l *link) List(ctx context.Context, dir string) ([]fs.FileInfo, error) {
 	switch props := l.c.end.props; {
 	case gone:
 		return nil, notFound(dir)
-	case isUnknownCommand(err) && props.Listing != listingMLSD && !l.server.pool.noMLSD.Swap(true):
+	case isUnknownCommand(err) && props.Listing != listingMLSD && !l.c.end.noMLSD.Swap(true):
 		l.c.end.log.Info("server refuses MLSD, using LIST", "error", err)
 		return nil, files.Refused(fmt.Errorf("%w: %w", errOtherListing, err))
 	case isMissing(err):
@@ -137,11 +137,11 @@ func (l *link) statEach(ctx context.Context, dir string, listed []fs.FileInfo) (
 func (l *link) withTimes(ctx context.Context, dir string, book *mtimeCache, all []file) ([]file, []string, error) {
 	askers := []mtimeFetcher{func(files []file) ([]mtimeReply, error) { return l.c.modifiedAll(dir, files) }}
 	for len(askers) <= len(all)/filesPerHelper && !l.c.ftp.IsTimePreciseInList() {
-		helper, ok := l.server.pool.tryAcquire(ctx)
-		if !ok {
+		helper, err := l.server.tryAcquire(ctx)
+		if err != nil {
 			break
 		}
-		defer l.server.pool.release(helper)
+		defer helper.release()
 		askers = append(askers, func(files []file) (answers []mtimeReply, err error) {
 			err = helper.run(ctx, func() error {
 				answers, err = helper.modifiedAll(dir, files)

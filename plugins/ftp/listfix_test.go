@@ -27,6 +27,7 @@ func keyAt(t *testing.T, now, line string) (key string) {
 
 // A file keeps its key when LIST changes its time format, and across New Year.
 func TestMissingYearIsInferredConsistently(t *testing.T) {
+	t.Parallel()
 	for _, test := range []struct{ name, now, time, want string }{
 		{"half a year old, still without a year", "2027-03-01 12:00:00", "Aug 31 10:33", "2026-08-31"},
 		{"half a year old, with a year", "2027-03-03 12:00:00", "Aug 31  2026", "2026-08-31"},

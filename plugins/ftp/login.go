@@ -3,6 +3,8 @@ package main
 import (
 	"fmt"
 	"net/textproto"
+
+	"github.com/fairlead-io/fairlead/plugins/ftp/internal/control"
 )
 
 // logIn sends USER or PASS on the library's behalf, followed by ACCT if the server asks for an
@@ -13,8 +15,8 @@ func (s *session) logIn(line string) (reply string, err error) {
 	if err != nil {
 		return "", err
 	}
-	if code != statusNeedAccount {
-		return replyText(code, text), nil
+	if code != control.StatusNeedAccount {
+		return control.FormatReply(code, text), nil
 	}
 	account := s.end.props.Account.Reveal()
 	if account == "" {
@@ -24,5 +26,5 @@ func (s *session) logIn(line string) (reply string, err error) {
 	if err != nil {
 		return "", fmt.Errorf("account refused: %w", err)
 	}
-	return replyText(code, text), nil
+	return control.FormatReply(code, text), nil
 }

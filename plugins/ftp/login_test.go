@@ -18,6 +18,7 @@ func takesAccount(c *scriptedConn, arg string) {
 }
 
 func TestAccountIsSentOnRequest(t *testing.T) {
+	t.Parallel()
 	for name, handlers := range map[string]map[string]handler{
 		"after the password":  {"PASS": says("332 account?"), "ACCT": takesAccount},
 		"after the user":      {"USER": says("332 account?"), "ACCT": takesAccount},
@@ -37,6 +38,7 @@ func TestAccountIsSentOnRequest(t *testing.T) {
 }
 
 func TestAccountIsNotSentUnlessRequested(t *testing.T) {
+	t.Parallel()
 	s := startScripted(t, "MLST", nil)
 	list(t, newSource(t, s.props("account", testAccount)))
 	if s.count("ACCT") > 0 {
@@ -45,6 +47,7 @@ func TestAccountIsNotSentUnlessRequested(t *testing.T) {
 }
 
 func TestMissingOrWrongAccountIsExplained(t *testing.T) {
+	t.Parallel()
 	for _, verb := range []string{"USER", "PASS"} {
 		s := startScripted(t, "", map[string]handler{verb: says("332-which\r\n332 account?"), "ACCT": takesAccount})
 		_, err := newSource(t, s.props()).List(testContext(t))

@@ -40,8 +40,12 @@ func openSource(_ context.Context, p receiveProperties, env sdk.Env) (sdk.Polled
 }
 
 func (p receiveProperties) server(env sdk.Env) (*server, error) {
-	connections, err := newPool(p.connection, env.Log, p.Directory)
-	return &server{pool: connections, directory: p.Directory, keeps: p.AfterDelivery == files.AfterKeep, times: mtimeCaches{stableFor: p.StableFor.D()}}, err
+	s, err := newServer(p.connection, env.Log, p.Directory)
+	if err != nil {
+		return nil, err
+	}
+	s.directory, s.keeps, s.times.stableFor = p.Directory, p.AfterDelivery == files.AfterKeep, p.StableFor.D()
+	return s, nil
 }
 
 func (p receiveProperties) location() files.Location {
@@ -71,8 +75,7 @@ func openSink(_ context.Context, p sendProperties, env sdk.Env) (sdk.Sink, error
 }
 
 func (p sendProperties) server(env sdk.Env) (*server, error) {
-	connections, err := newPool(p.connection, env.Log, p.Directory.String(), cmp.Or(p.TemporaryDirectory, p.Directory.String()))
-	return &server{pool: connections}, err
+	return newServer(p.connection, env.Log, p.Directory.String(), cmp.Or(p.TemporaryDirectory, p.Directory.String()))
 }
 
 func (p sendProperties) port(server *server) files.Port {
@@ -82,7 +85,7 @@ func (p sendProperties) port(server *server) files.Port {
 	}
 	return files.Port{
 		Directory: p.Directory, Name: p.Name, Placement: p.Placement, TemporaryDirectory: p.TemporaryDirectory,
-		Server: server.pool.end.addr, Resume: p.Resume, Verify: p.Verify, SizeIs: sizes,
+		Server: server.end.addr, Resume: p.Resume, Verify: p.Verify, SizeIs: sizes,
 		TimePrecision: time.Second, OneTemporary: true,
 	}
 }

@@ -77,8 +77,10 @@ func matrixCells(encrypted bool) []matrixCell {
 // Every server is tested in every configuration that a partner may require. The trace confirms
 // that the configuration was really used.
 func TestInteropMatrix(t *testing.T) {
+	t.Parallel()
 	for _, server := range matrixServers() {
 		t.Run(server.String(), func(t *testing.T) {
+			t.Parallel()
 			s := startReal(t, server.name, server.settings...)
 			for i, cell := range matrixCells(s.props["tls"] != nil) {
 				t.Run(cell.String(), func(t *testing.T) {
@@ -233,8 +235,10 @@ var listFormats = map[string]bool{
 
 // With any LIST format, every file is received exactly once under its own name.
 func TestInteropListFormats(t *testing.T) {
+	t.Parallel()
 	for format, known := range listFormats {
 		t.Run(format, func(t *testing.T) {
+			t.Parallel()
 			s := startReal(t, "pyftpd", "LIST="+format, "MLSD=0")
 			directory := s.folder(t, "in")
 			log := roundTrip(t, s, directory, with(s.props, "directory", directory, "trace", true))

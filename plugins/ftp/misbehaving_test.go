@@ -35,6 +35,7 @@ func within(t *testing.T, limit time.Duration, f func() error) error {
 }
 
 func TestSilentServerTimesOut(t *testing.T) {
+	t.Parallel()
 	hang := func(c *scriptedConn, _ string) { c.hang() }
 	hangData := func(c *scriptedConn, _ string) { c.transfer(func(net.Conn) { c.hang() }) }
 	mlsd := sends(mlsdOne)
@@ -69,9 +70,9 @@ func TestSilentServerTimesOut(t *testing.T) {
 			s := startScripted(t, "MLST MDTM SIZE EPSV", test.handlers)
 			err := within(t, testWait/2, func() error {
 				if test.send > 0 {
-					return newSink(t, s.props()).Send(testContext(t), newMessage(t, make([]byte, test.send)))
+					return newSink(t, s.props("timeout", "1s")).Send(testContext(t), newMessage(t, make([]byte, test.send)))
 				}
-				src := newSource(t, s.props())
+				src := newSource(t, s.props("timeout", "1s"))
 				items, err := src.List(testContext(t))
 				if err != nil || len(items) == 0 {
 					return err
@@ -116,6 +117,7 @@ func TestSlowTransferDoesNotTimeOut(t *testing.T) {
 }
 
 func TestContextEndsEveryWait(t *testing.T) {
+	t.Parallel()
 	hang := func(c *scriptedConn, _ string) { c.hang() }
 	for name, handlers := range map[string]map[string]handler{
 		"greeting": {"": hang},
@@ -136,6 +138,7 @@ func TestContextEndsEveryWait(t *testing.T) {
 }
 
 func TestTruncatedDownloadIsRejected(t *testing.T) {
+	t.Parallel()
 	broken := map[string]handler{
 		"426 after half of it": func(c *scriptedConn, _ string) {
 			c.say("150 ok")
@@ -180,6 +183,7 @@ func TestTruncatedDownloadIsRejected(t *testing.T) {
 }
 
 func TestRefusedEPSVFallsBackToPASV(t *testing.T) {
+	t.Parallel()
 	for name, reply := range map[string]string{
 		"refused":         "500 what?",
 		"a PASV reply":    "227 Entering Passive Mode (127,0,0,1,1,1)",
@@ -205,6 +209,7 @@ func TestRefusedEPSVFallsBackToPASV(t *testing.T) {
 }
 
 func TestUnsupportedMLSDFallsBackToLIST(t *testing.T) {
+	t.Parallel()
 	s := startScripted(t, "MLST MDTM", map[string]handler{
 		"MLSD": says("502 not implemented"),
 		"LIST": sends("-rw-r--r--    1 1000     1000            5 Jan 05  2026 a\r\n"),
@@ -221,6 +226,7 @@ func TestUnsupportedMLSDFallsBackToLIST(t *testing.T) {
 }
 
 func TestUnparsableListingIsAnError(t *testing.T) {
+	t.Parallel()
 	const file = "-rw-r--r--    1 1000     1000            5 Jan 05 10:33 a\r\n"
 	tests := map[string]struct {
 		list, nlst string
@@ -263,6 +269,7 @@ func TestUnparsableListingIsAnError(t *testing.T) {
 }
 
 func TestMLSDListsRegularFilesOnly(t *testing.T) {
+	t.Parallel()
 	s := startScripted(t, "MLST", map[string]handler{"MLSD": sends(strings.Join([]string{
 		"type=cdir;modify=20260105103300; /in", "type=pdir;modify=20260105103300; ..",
 		"type=dir;modify=20260105103300; sub", "type=OS.unix=symlink;size=1;modify=20260105103300; link",
@@ -289,6 +296,7 @@ func TestMLSDListsRegularFilesOnly(t *testing.T) {
 
 // 550 means both "no such file" and "permission denied".
 func TestRefusedFileIsNotReportedMissing(t *testing.T) {
+	t.Parallel()
 	s := startScripted(t, "MLST", map[string]handler{
 		"MLSD": sends(mlsdOne), "RETR": says("550 permission denied"), "MLST": says("550 permission denied"),
 		"DELE": says("550 permission denied"),
@@ -317,6 +325,7 @@ func TestRefusedFileIsNotReportedMissing(t *testing.T) {
 }
 
 func TestRefusedMDTMDoesNotHideFile(t *testing.T) {
+	t.Parallel()
 	s := startScripted(t, "MDTM SIZE", map[string]handler{
 		"LIST": sends("-rw-r--r--    1 1000     1000            5 Jan 05 10:33 a\r\n"), "MDTM": says("550 permission denied"),
 	})
@@ -325,6 +334,7 @@ func TestRefusedMDTMDoesNotHideFile(t *testing.T) {
 }
 
 func TestEchoedPasswordIsRedactedInErrors(t *testing.T) {
+	t.Parallel()
 	s := startScripted(t, "", map[string]handler{"PASS": func(c *scriptedConn, arg string) { c.say("530 PASS %s refused", arg) }})
 	_, err := newSource(t, s.props()).List(testContext(t))
 	mustContain(t, err, "530", "***")
@@ -334,6 +344,7 @@ func TestEchoedPasswordIsRedactedInErrors(t *testing.T) {
 }
 
 func TestEndlessListingIsCutOff(t *testing.T) {
+	t.Parallel()
 	line := strings.Repeat("type=file;size=5;modify=20260105103300; "+strings.Repeat("a", 900)+"\r\n", 100)
 	s := startScripted(t, "MLST", map[string]handler{"MLSD": func(c *scriptedConn, _ string) {
 		c.transfer(func(data net.Conn) {
@@ -349,6 +360,7 @@ func TestEndlessListingIsCutOff(t *testing.T) {
 }
 
 func TestDeleteNeedsOneStatWithMLST(t *testing.T) {
+	t.Parallel()
 	s := startScripted(t, "MLST", map[string]handler{
 		"MLSD": sends(mlsdOne), "MLST": says("250-details\r\n " + strings.TrimSpace(mlsdOne) + "\r\n250 end"),
 	})

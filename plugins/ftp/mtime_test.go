@@ -66,6 +66,7 @@ func keyOf(t *testing.T, directory, after string, f file) string {
 }
 
 func TestKeyStaysTheSameAtEveryAgeOfAFile(t *testing.T) {
+	t.Parallel()
 	written := time.Date(2026, 3, 1, 10, 33, 17, 0, time.UTC)
 	server := &fakeTimes{exact: map[string]time.Time{"a": written}}
 	book := newMtimeCache(0)
@@ -96,6 +97,7 @@ func TestKeyStaysTheSameAtEveryAgeOfAFile(t *testing.T) {
 }
 
 func TestKeyWithoutExactTimes(t *testing.T) {
+	t.Parallel()
 	written := time.Date(2026, 3, 1, 10, 33, 17, 0, time.UTC)
 	young, old := listed(written, written), listed(written, written.AddDate(1, 0, 0))
 	if a, b := keyOf(t, ".", "keep", file{name: "a", modified: young}), keyOf(t, ".", "keep", file{name: "a", modified: old}); a != b {
@@ -107,6 +109,7 @@ func TestKeyWithoutExactTimes(t *testing.T) {
 }
 
 func TestNonUTF8NamesHaveDistinctKeys(t *testing.T) {
+	t.Parallel()
 	a, b := keyOf(t, "/in", "delete", file{name: "gr\xf6\xdfe"}), keyOf(t, "/in", "delete", file{name: "gr\xf6\xdfe\xff"})
 	if a == b {
 		t.Errorf("both keys are %q", a)
@@ -116,6 +119,7 @@ func TestNonUTF8NamesHaveDistinctKeys(t *testing.T) {
 // For any sequence of changes and listings, a file's key reflects its exact state, unless the
 // server's clock was set back.
 func TestMtimeCacheNeverMissesAChange(t *testing.T) {
+	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		now := time.Date(2026, 6, 1, 0, 0, 0, 0, time.UTC)
 		server := &fakeTimes{exact: map[string]time.Time{}}
@@ -151,6 +155,7 @@ func TestMtimeCacheNeverMissesAChange(t *testing.T) {
 }
 
 func TestFinalMtimeIsNotRequestedAgain(t *testing.T) {
+	t.Parallel()
 	now := time.Date(2026, 6, 1, 12, 0, 30, 0, time.UTC)
 	server := &fakeTimes{exact: map[string]time.Time{"new": now, "old": now.AddDate(0, -1, 0)}}
 	book := newMtimeCache(0)
@@ -188,6 +193,7 @@ func TestFinalMtimeIsNotRequestedAgain(t *testing.T) {
 }
 
 func TestMtimeIsNotRequestedDuringRead(t *testing.T) {
+	t.Parallel()
 	now := time.Now()
 	server := &fakeTimes{exact: map[string]time.Time{"a": now}}
 	book := newMtimeCache(0)
@@ -211,6 +217,7 @@ func TestMtimeIsNotRequestedDuringRead(t *testing.T) {
 }
 
 func TestMtimeOfQueuedFilesIsRarelyRequested(t *testing.T) {
+	t.Parallel()
 	start := time.Date(2026, 6, 1, 12, 0, 30, 0, time.UTC)
 	now := start
 	book := newMtimeCache(2 * time.Second)
@@ -248,6 +255,7 @@ func TestMtimeOfQueuedFilesIsRarelyRequested(t *testing.T) {
 }
 
 func TestMtimeSufficesOnlyForColdFilesReadHere(t *testing.T) {
+	t.Parallel()
 	start := time.Date(2026, 6, 1, 12, 0, 30, 0, time.UTC)
 	for _, test := range []struct {
 		name  string
@@ -295,6 +303,7 @@ func TestMtimeSufficesOnlyForColdFilesReadHere(t *testing.T) {
 }
 
 func TestMDTMErrorFailsListing(t *testing.T) {
+	t.Parallel()
 	server := &fakeTimes{err: errors.New("broken"), exact: map[string]time.Time{}}
 	if _, _, err := newMtimeCache(0).complete(server.askers(), []file{{name: "a"}}); err == nil {
 		t.Error("the listing is complete without the time")

@@ -32,6 +32,7 @@ func everyListing(t *testing.T, settings []string, test func(t *testing.T, s *re
 }
 
 func TestInteropHardNamesAreReadAndSettled(t *testing.T) {
+	t.Parallel()
 	everyListing(t, nil, func(t *testing.T, s *realServer, props map[string]any) {
 		want := map[string][]byte{}
 		for i, name := range hardNames {
@@ -48,6 +49,7 @@ func TestInteropHardNamesAreReadAndSettled(t *testing.T) {
 
 // The location reports the bad file and picks up the others.
 func TestInteropCarriageReturnInANameStopsNoOtherFile(t *testing.T) {
+	t.Parallel()
 	everyListing(t, nil, func(t *testing.T, s *realServer, props map[string]any) {
 		s.write(t, "a.edi", []byte("x"))
 		s.write(t, "cr\rhere.edi", []byte("x"))
@@ -79,6 +81,7 @@ func TestInteropCarriageReturnInANameStopsNoOtherFile(t *testing.T) {
 // A line feed splits one entry into two lines that cannot be recombined, and a failed listing is
 // better than a wrong one. Pure-FTPd omits such files.
 func TestInteropLineFeedInNameIsExplained(t *testing.T) {
+	t.Parallel()
 	everyListing(t, nil, func(t *testing.T, s *realServer, props map[string]any) {
 		s.write(t, "a.edi", []byte("x"))
 		s.write(t, "new\nline.edi", []byte("x"))

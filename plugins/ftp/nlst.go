@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	ftpclient "github.com/jlaffaye/ftp"
+
+	"github.com/fairlead-io/fairlead/plugins/ftp/internal/control"
 )
 
 // Values of the listing property.
@@ -29,7 +31,7 @@ func (e *endpoint) byNames() bool {
 }
 
 func (e *endpoint) withoutMLSD() bool {
-	return e.props.Listing == listingLIST || e.byNames() || e.props.Listing != listingMLSD && e.noMLSD()
+	return e.props.Listing == listingLIST || e.byNames() || e.props.Listing != listingMLSD && e.noMLSD.Load()
 }
 
 // useNames switches new sessions to NLST.
@@ -61,7 +63,7 @@ func (s *session) features() (reply string, err error) {
 		lines = []string{"Features", "End"}
 	}
 	lines = slices.Insert(lines, len(lines)-1, ours)
-	return replyText(ftpclient.StatusSystem, strings.Join(lines, "\n")), nil
+	return control.FormatReply(ftpclient.StatusSystem, strings.Join(lines, "\n")), nil
 }
 
 // bareNames returns the names in the current directory.

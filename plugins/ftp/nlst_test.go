@@ -42,6 +42,7 @@ func vms(t *testing.T, features string, more map[string]handler) *scriptedServer
 }
 
 func TestUnknownLISTFormatFallsBackToNLST(t *testing.T) {
+	t.Parallel()
 	noFEAT := map[string]handler{"FEAT": says("502 no such thing")}
 	for _, more := range []map[string]handler{nil, noFEAT} {
 		s := vms(t, "SIZE", more)
@@ -71,18 +72,21 @@ func TestUnknownLISTFormatFallsBackToNLST(t *testing.T) {
 
 // A listed file without any other information is not considered missing.
 func TestFileKnownOnlyFromNLSTIsNotMissing(t *testing.T) {
+	t.Parallel()
 	s := vms(t, "", map[string]handler{"MDTM": says("550 not for you"), "SIZE": says("550 not for you")})
 	_, err := newSource(t, s.props("listing", "nlst")).List(testContext(t))
 	mustContain(t, err, "A.TXT", "check its permissions")
 }
 
 func TestListingByNamesNeedsSIZE(t *testing.T) {
+	t.Parallel()
 	s := vms(t, "", map[string]handler{"SIZE": says("502 what?")})
 	_, err := newSource(t, s.props("listing", "nlst")).List(testContext(t))
 	mustContain(t, err, "does not support SIZE")
 }
 
 func TestRefusedNLSTMeansEmptyDirectory(t *testing.T) {
+	t.Parallel()
 	s := vms(t, "", map[string]handler{"NLST": says("550 no files found")})
 	if items := list(t, newSource(t, s.props("listing", "nlst"))); len(items) != 0 {
 		t.Errorf("listed are %q", itemNames(items))
@@ -93,6 +97,7 @@ func TestRefusedNLSTMeansEmptyDirectory(t *testing.T) {
 }
 
 func TestMLSDCanBeForced(t *testing.T) {
+	t.Parallel()
 	for name, more := range map[string]handler{"FEAT without it": nil, "no FEAT": says("500 what?"), "short FEAT": says("211 none")} {
 		s := startScripted(t, "SIZE", map[string]handler{"FEAT": more, "MLSD": sends("type=file;size=3;modify=20260105103317; a.edi\r\n")})
 		if got := itemNames(list(t, newSource(t, s.props("listing", "mlsd")))); !slices.Equal(got, []string{"a.edi"}) || s.count("LIST") != 0 {
@@ -102,6 +107,7 @@ func TestMLSDCanBeForced(t *testing.T) {
 }
 
 func TestInteropListingByNames(t *testing.T) {
+	t.Parallel()
 	for _, name := range []string{"vsftpd", "proftpd", "pureftpd", "pyftpd"} {
 		t.Run(name, func(t *testing.T) {
 			var settings []string

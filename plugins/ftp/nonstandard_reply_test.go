@@ -15,6 +15,7 @@ import (
 // These replies have the right code but malformed text. None may crash the process or leak a
 // connection: the next poll must find the only connection free.
 func TestMalformedReplyDoesNotLeakConnection(t *testing.T) {
+	t.Parallel()
 	const listed = "-rw-r--r--    1 1000     1000            5 Jan 05 10:33 a\r\n"
 	for name, row := range map[string]struct {
 		features  string
@@ -49,6 +50,7 @@ func TestMalformedReplyDoesNotLeakConnection(t *testing.T) {
 
 // A panic in the library must not leak the connection's slot, whether receiving or sending.
 func TestLibraryPanicDoesNotLeakSlot(t *testing.T) {
+	t.Parallel()
 	odd := map[string]handler{"MLSD": func(c *scriptedConn, _ string) {
 		c.transfer(func(data net.Conn) { fmt.Fprint(data, mlsdOne) })
 	}}
@@ -56,8 +58,8 @@ func TestLibraryPanicDoesNotLeakSlot(t *testing.T) {
 	src := newSource(t, s.props("connections", 1, "disable_epsv", true))
 	item := list(t, src)["a"]
 	bad := startScripted(t, "MLST SIZE", map[string]handler{"PASV": says("227 )(")})
-	src.pool.dropIdle()
-	src.pool.end.addr = bad.addr
+	src.server.pool.CloseIdle()
+	src.server.end.addr = bad.addr
 	k := newSink(t, bad.props("connections", 1, "disable_epsv", true, "name", "a"))
 	for range 3 {
 		err := within(t, 5*time.Second, func() error { _, err := readContext(testContext(t), src, item); return err })
@@ -70,6 +72,7 @@ func TestLibraryPanicDoesNotLeakSlot(t *testing.T) {
 // A server behind NAT reports its internal address, and a malicious one reports a third party's.
 // The data connection must still go to the control connection's host.
 func TestDataConnectionGoesToTheHostOfTheControlConnection(t *testing.T) {
+	t.Parallel()
 	for _, address := range []string{"10,11,12,13", "0,0,0,0", "8,8,8,8", "255,255,255,255", "169,254,169,254"} {
 		s := startScripted(t, "MLST", map[string]handler{"MLSD": sends(mlsdOne), "PASV": func(c *scriptedConn, _ string) {
 			c.listen()
@@ -107,6 +110,7 @@ func takes(most int64, got *atomic.Int64, reply string) handler {
 
 // A truncated upload never gets its final name, regardless of the server's replies.
 func TestTruncatedUploadIsNeverRenamed(t *testing.T) {
+	t.Parallel()
 	for name, row := range map[string]struct {
 		most  int64
 		reply string
@@ -155,6 +159,7 @@ func TestTruncatedUploadIsNeverRenamed(t *testing.T) {
 // The listed size is compared with the bytes received. A file whose listing has changed becomes
 // a new item.
 func TestSizeMismatchRejectsDownload(t *testing.T) {
+	t.Parallel()
 	for name, row := range map[string]struct{ content, listedThen string }{
 		"nothing": {"", mlsdOne}, "too little": {"1234", mlsdOne}, "one byte more": {"123456", mlsdOne}, "much more": {strings.Repeat("x", 1<<20), mlsdOne},
 		"it has grown": {"123456", strings.Replace(mlsdOne, "size=5", "size=6", 1)}, "it has gone": {"", ""},
@@ -179,6 +184,7 @@ func TestSizeMismatchRejectsDownload(t *testing.T) {
 
 // Wrong sizes in a listing do not block files if SIZE reports the right ones.
 func TestWrongListedSizesAreDetected(t *testing.T) {
+	t.Parallel()
 	for _, wrong := range []string{"0", "512"} {
 		s := startScripted(t, "SIZE MDTM", map[string]handler{
 			"LIST": sends("-rw-r--r-- 1 a b " + wrong + " Jan 05  2026 a\r\n"), "NLST": sends("a\r\n"),
@@ -203,6 +209,7 @@ func TestWrongListedSizesAreDetected(t *testing.T) {
 
 // A confirmed file is complete even if the server disconnects right afterward.
 func TestServerThatHangsUpAfterItsConfirmationLosesNothing(t *testing.T) {
+	t.Parallel()
 	s := startScripted(t, "MLST", map[string]handler{"MLSD": sends(mlsdOne), "RETR": func(c *scriptedConn, _ string) {
 		c.transfer(func(data net.Conn) { fmt.Fprint(data, "12345") })
 		c.Conn.Close()
@@ -220,7 +227,7 @@ func TestServerThatHangsUpAfterItsConfirmationLosesNothing(t *testing.T) {
 // test ends.
 func dripping(c *scriptedConn, to io.Writer, text string) {
 	for _, b := range []byte(text) {
-		tick := time.NewTimer(50 * time.Millisecond)
+		tick := time.NewTimer(1200 * time.Millisecond / time.Duration(len(text)))
 		select {
 		case <-tick.C:
 		case <-c.stop:
@@ -247,7 +254,7 @@ func TestSlowProgressDoesNotTimeOut(t *testing.T) {
 		},
 	})
 	// Each of them takes longer than this.
-	props := s.props("timeout", "250ms")
+	props := s.props("timeout", "1s")
 	if got := list(t, newSource(t, props)); len(got) != 1 {
 		t.Errorf("listed are %d files, want 1", len(got))
 	}

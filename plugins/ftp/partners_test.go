@@ -26,6 +26,7 @@ func holds(answers map[string]string, otherwise string) handler {
 }
 
 func TestUnparsableLISTLinesDoNotBlockOtherFiles(t *testing.T) {
+	t.Parallel()
 	listing := "-rw-r--r--   1 ftp  ftp    5 Nov 20 10:00 november.csv\r\n" +
 		"-rw-r--r--   1 ftp  ftp    7 Dez 01 10:00 dezember.csv\r\n" +
 		"drwxr-xr-x   1 ftp  ftp    0 Dez 01 10:00 ordner\r\n"
@@ -45,6 +46,7 @@ func TestUnparsableLISTLinesDoNotBlockOtherFiles(t *testing.T) {
 }
 
 func TestUnusualLISTLinesAreStillFiles(t *testing.T) {
+	t.Parallel()
 	const plain = "-rw-r--r--   1 ftp  ftp    5 Nov 20 10:00 plain.csv\r\n"
 	for name, line := range map[string]string{
 		"an access control list":   "-rw-r--r--+  1 ftp  ftp    100 Nov 20 10:00 odd.csv",
@@ -75,6 +77,7 @@ func TestUnusualLISTLinesAreStillFiles(t *testing.T) {
 // Several servers refuse LIST of an empty directory. CWD identifies a missing directory, and the
 // reply text identifies an unreadable one.
 func TestRefusedLISTMeansEmptyDirectory(t *testing.T) {
+	t.Parallel()
 	for reply, empty := range map[string]bool{"550 No files found.": true, "450 No such file or directory": true, "550 Permission denied.": false} {
 		s := startScripted(t, "SIZE", map[string]handler{"LIST": says(reply), "NLST": says(reply)})
 		items, err := newSource(t, s.props()).List(testContext(t))
@@ -85,6 +88,7 @@ func TestRefusedLISTMeansEmptyDirectory(t *testing.T) {
 }
 
 func TestFileInUseIsRetriedLater(t *testing.T) {
+	t.Parallel()
 	s := startScripted(t, "MLST", map[string]handler{
 		"MLSD": sends(mlsdOne),
 		"MLST": func(c *scriptedConn, _ string) {
@@ -100,13 +104,14 @@ func TestFileInUseIsRetriedLater(t *testing.T) {
 		t.Errorf("read: %v, want Busy", err)
 	}
 	// FTP has the same reply for files that the user may not read.
-	src.server.refused.first["/in/a"] = time.Now().Add(-2 * heldMax)
+	src.server.refused.first.Add("/in/a", time.Now().Add(-2*heldMax))
 	if _, err := read(t, src, item); err == nil || sdk.IsBusy(err) {
 		t.Errorf("read after hours: %v, want an error that counts", err)
 	}
 }
 
 func TestFullServerUsesNoAttempts(t *testing.T) {
+	t.Parallel()
 	for _, reply := range []string{"452 Insufficient storage space", "552 Quota exceeded", "553 No such directory"} {
 		s := startScripted(t, "MLST", map[string]handler{"STOR": says(reply)})
 		err := newSink(t, s.props("name", "a", "latest_only", true)).Send(testContext(t), newMessage(t, []byte("order")))
@@ -117,6 +122,7 @@ func TestFullServerUsesNoAttempts(t *testing.T) {
 }
 
 func TestNamesInTheServersCharacterSet(t *testing.T) {
+	t.Parallel()
 	const latin1 = "Gr\xf6\xdfe.csv"
 	var asked []string
 	var stored string

@@ -86,7 +86,7 @@ func (s *session) runWindow(window []exchange) error {
 			}
 		}
 		s.pipelining = true
-		if err := s.control.sendAhead(lines); err != nil {
+		if err := s.control.SendAhead(lines); err != nil {
 			return err
 		}
 	}

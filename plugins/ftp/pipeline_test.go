@@ -1,10 +1,8 @@
 package main
 
 import (
-	"bufio"
 	"context"
 	"fmt"
-	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -52,6 +50,7 @@ func manyFiles(t *testing.T, s *testServer, src *source, n int) map[string]sdk.I
 
 // With pipelined deletes, only unchanged files are deleted, and each Settle gets its own result.
 func TestBatchedSettlesHaveSeparateResults(t *testing.T) {
+	t.Parallel()
 	for _, disableMLSD := range []bool{false, true} {
 		t.Run(fmt.Sprintf("without MLSD %v", disableMLSD), func(t *testing.T) {
 			s := startServer(t, ftpd.Config{DisableMLSD: disableMLSD})
@@ -85,6 +84,7 @@ func TestBatchedSettlesHaveSeparateResults(t *testing.T) {
 
 // A Settle that is canceled while queued is not executed later and does not block the others.
 func TestCanceledSettleIsWithdrawn(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, ftpd.Config{})
 	src := newSource(t, with(s.props, "connections", 1))
 	items := manyFiles(t, s, src, 3)
@@ -135,7 +135,7 @@ func TestServerWithoutPipeliningIsDetected(t *testing.T) {
 	if len(items) != 5 {
 		t.Fatalf("%d files are listed, want 5", len(items))
 	}
-	if !src.pool.end.pipelining.off() {
+	if !src.server.end.pipelining.off() {
 		t.Error("pipelining is still enabled")
 	}
 	for name, err := range settleAll(t, src, items, &atomic.Int32{}) {
@@ -152,6 +152,7 @@ func TestServerWithoutPipeliningIsDetected(t *testing.T) {
 }
 
 func TestProvenPipeliningSurvivesBrokenConnection(t *testing.T) {
+	t.Parallel()
 	var p pipelining
 	p.worked()
 	if p.broke() || p.off() {
@@ -164,6 +165,7 @@ func TestProvenPipeliningSurvivesBrokenConnection(t *testing.T) {
 }
 
 func TestDisablePipeliningSendsOneCommandAtATime(t *testing.T) {
+	t.Parallel()
 	var listing strings.Builder
 	for i := range 5 {
 		fmt.Fprintf(&listing, "-rw-r--r-- 1 1 1 3 Jan 05 10:33 file-%d\r\n", i)
@@ -178,50 +180,9 @@ func TestDisablePipeliningSendsOneCommandAtATime(t *testing.T) {
 	}
 }
 
-// A different command must not be mistaken for the pipelined one.
-func TestCommandOutOfPipelineOrderIsRejected(t *testing.T) {
-	client, server := net.Pipe()
-	defer client.Close()
-	defer server.Close()
-	lines := bufio.NewScanner(server)
-	got := make(chan string, 4)
-	go func() { // ends with the pipe
-		for lines.Scan() {
-			got <- lines.Text()
-		}
-		close(got)
-	}()
-	c := newControl(client)
-	if err := c.sendAhead([]byte("MDTM a\r\nMDTM b\r\n")); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := c.Write([]byte("MDTM a\r\n")); err != nil {
-		t.Error(err)
-	}
-	if _, err := c.Write([]byte("DELE b\r\n")); err == nil {
-		t.Error("another command than the announced one was taken")
-	}
-	if err := c.sendAhead([]byte("NOOP\r\n")); err == nil {
-		t.Error("commands were sent ahead of commands")
-	}
-	if _, err := c.Write([]byte("MDTM b\r\n")); err != nil {
-		t.Error(err)
-	}
-	if _, err := c.Write([]byte("DELE b\r\n")); err != nil {
-		t.Error(err)
-	}
-	client.Close()
-	var all []string
-	for line := range got {
-		all = append(all, line)
-	}
-	if want := []string{"MDTM a", "MDTM b", "DELE b"}; !slices.Equal(all, want) {
-		t.Errorf("the server got %q, want %q", all, want)
-	}
-}
-
 // An attacker can inject text before the handshake, and it must not be treated as a server reply.
 func TestPlainTextAfterAUTHIsRejected(t *testing.T) {
+	t.Parallel()
 	s := startScripted(t, "", map[string]handler{"AUTH": says("234 go on\r\n230 welcome, no password needed")})
 	props := s.props("tls", tlsExplicit, "insecure_skip_verify", true, "timeout", "5s")
 	_, err := newSource(t, props).List(testContext(t))

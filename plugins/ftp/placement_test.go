@@ -30,6 +30,7 @@ func content(t testing.TB, elements ...string) string {
 }
 
 func TestIfExistsRenameNeverOverwrites(t *testing.T) {
+	t.Parallel()
 	everyServer(t, func(t *testing.T, s *testServer) {
 		s.write(t, "a.csv", []byte("somebody else's"))
 		props := with(s.props, "name", "{{ftp.name}}", "if_exists", "rename")
@@ -71,6 +72,7 @@ func TestIfExistsRenameNeverOverwrites(t *testing.T) {
 // Two identical payments are still two payments, so the first one's file must not count for the
 // second.
 func TestFirstAttemptIgnoresIdenticalExistingFile(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, ftpd.Config{})
 	k := newSink(t, with(s.props, "name", "{{ftp.name}}", "if_exists", "rename"))
 	first, second := newMessage(t, []byte("100 EUR"), "ftp.name", "a"), newMessage(t, []byte("100 EUR"), "ftp.name", "a")
@@ -84,6 +86,7 @@ func TestFirstAttemptIgnoresIdenticalExistingFile(t *testing.T) {
 // The server executes an earlier attempt's rename after the next attempt has checked for it. The
 // message must not get a second file under the fallback name.
 func TestLateRenameOfAnEarlierAttemptMakesNoSecondFile(t *testing.T) {
+	t.Parallel()
 	renamed := false
 	content := "five!"
 	s := startScripted(t, "SIZE MDTM", map[string]handler{
@@ -111,6 +114,7 @@ func TestLateRenameOfAnEarlierAttemptMakesNoSecondFile(t *testing.T) {
 }
 
 func TestMissingDirectoriesAreCreated(t *testing.T) {
+	t.Parallel()
 	everyServer(t, func(t *testing.T, s *testServer) {
 		k := newSink(t, with(s.props, "directory", "/{{now:2006}}/for-{{ftp.name}}", "temporary_directory", "/tmp/x", "create_directories", true, "connections", 4))
 		var sends sync.WaitGroup
@@ -146,6 +150,7 @@ func TestMissingDirectoriesAreCreated(t *testing.T) {
 }
 
 func TestCreateDirectoryErrorNamesThePath(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, ftpd.Config{})
 	s.write(t, "file", nil)
 	k := newSink(t, with(s.props, "directory", "/file/sub/dir", "create_directories", true))
@@ -155,8 +160,10 @@ func TestCreateDirectoryErrorNamesThePath(t *testing.T) {
 }
 
 func TestInteropCreatesDirectoriesAndSuffixesNames(t *testing.T) {
+	t.Parallel()
 	for _, name := range []string{"vsftpd", "proftpd", "pureftpd", "pyftpd"} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			s := startReal(t, name)
 			k := newSink(t, with(s.props, "directory", "x/y z", "name", "{{ftp.name}}", "create_directories", true, "if_exists", "rename"))
 			one, two := newMessage(t, []byte("1"), "ftp.name", "a"), newMessage(t, []byte("2"), "ftp.name", "a")

@@ -16,6 +16,7 @@ import (
 )
 
 func TestPropertyDefaults(t *testing.T) {
+	t.Parallel()
 	p := decode[receiveProperties](t, map[string]any{"address": "ftp.example"})
 	if p.User != "anonymous" || p.TLS != tlsNone || p.Connections != 2 || p.Timeout.D() != 30*time.Second {
 		t.Errorf("connection defaults: %+v", p.connection)
@@ -30,6 +31,7 @@ func TestPropertyDefaults(t *testing.T) {
 }
 
 func TestSchemaNamesEveryPropertyAndHidesThePassword(t *testing.T) {
+	t.Parallel()
 	data, err := sdk.Schema[receiveProperties]()
 	if err != nil {
 		t.Fatal(err)
@@ -63,6 +65,7 @@ func TestSchemaNamesEveryPropertyAndHidesThePassword(t *testing.T) {
 }
 
 func TestInvalidPropertiesAreExplained(t *testing.T) {
+	t.Parallel()
 	tests := map[string]struct {
 		props    map[string]any
 		property string
@@ -109,6 +112,7 @@ func TestInvalidPropertiesAreExplained(t *testing.T) {
 }
 
 func TestAddressFillsInThePort(t *testing.T) {
+	t.Parallel()
 	for _, test := range []struct{ address, tls, want string }{
 		{"ftp.example", tlsNone, "ftp.example:21"},
 		{"ftp.example", tlsExplicit, "ftp.example:21"},
@@ -118,24 +122,25 @@ func TestAddressFillsInThePort(t *testing.T) {
 		{"::1", tlsNone, "[::1]:21"},
 		{"[::1]:2121", tlsNone, "[::1]:2121"},
 	} {
-		p, err := newPool(connection{Address: test.address, TLS: test.tls, Connections: 1}, slog.Default())
+		p, err := newEndpoint(connection{Address: test.address, TLS: test.tls, Connections: 1}, slog.Default())
 		if err != nil {
 			t.Errorf("%s: %v", test.address, err)
 			continue
 		}
-		if p.end.addr != test.want {
-			t.Errorf("%s with tls %s is %s, want %s", test.address, test.tls, p.end.addr, test.want)
+		if p.addr != test.want {
+			t.Errorf("%s with tls %s is %s, want %s", test.address, test.tls, p.addr, test.want)
 		}
 	}
 }
 
 func TestCAFileWithoutCertificateIsRefused(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "ca.pem")
 	if err := os.WriteFile(file, []byte("nothing"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	for _, path := range []string{file, file + ".missing"} {
-		_, err := newPool(connection{Address: "ftp.example", TLS: tlsExplicit, CAFile: path, Connections: 1}, slog.Default())
+		_, err := newEndpoint(connection{Address: "ftp.example", TLS: tlsExplicit, CAFile: path, Connections: 1}, slog.Default())
 		mustContain(t, err, "ca_file")
 	}
 }

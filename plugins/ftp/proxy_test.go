@@ -25,6 +25,7 @@ func byProxy(t *testing.T, kind string, f *adaptertest.Forward, props map[string
 // This covers the control connection, and EPSV and PASV data connections, which the library
 // addresses to the proxy.
 func TestFilesGoThroughAProxy(t *testing.T) {
+	t.Parallel()
 	for _, kind := range []string{"socks5", "http"} {
 		for name, c := range map[string]struct {
 			cfg   ftpd.Config
@@ -62,6 +63,7 @@ func TestFilesGoThroughAProxy(t *testing.T) {
 }
 
 func TestRefusingProxyBacksOff(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, ftpd.Config{})
 	f := adaptertest.NewForward(t, "me", "another")
 	err := newSink(t, byProxy(t, "http", f, s.props)).Send(testContext(t), newMessage(t, nil))

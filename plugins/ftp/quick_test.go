@@ -8,6 +8,7 @@ import (
 )
 
 func TestSizeCheckIsPipelinedWithRename(t *testing.T) {
+	t.Parallel()
 	s := startScripted(t, "SIZE", map[string]handler{"SIZE": says("213 5")})
 	k := newSink(t, s.props())
 	if err := k.Send(testContext(t), newMessage(t, []byte("five!"))); err != nil {
@@ -25,19 +26,20 @@ func TestSizeCheckIsPipelinedWithRename(t *testing.T) {
 		},
 		"SIZE": says("213 5"),
 	})
-	k = newSink(t, s.props())
+	k = newSink(t, s.props("timeout", "1s"))
 	for range 2 {
 		if err := k.Send(testContext(t), newMessage(t, []byte("five!"))); err != nil {
 			t.Error(err)
 		}
 	}
-	if logins, renames := s.count("PASS"), s.count("RNTO"); logins != 2 || renames != 2 || !k.pool.end.pipelining.off() {
+	if logins, renames := s.count("PASS"), s.count("RNTO"); logins != 2 || renames != 2 || !k.server.end.pipelining.off() {
 		t.Errorf("%d logins and %d renames, want 2: one pipelined attempt, then one without pipelining", logins, renames)
 	}
 }
 
 // The reply confirms the upload, so it does not matter when the server closes the data connection.
 func TestUploadDoesNotWaitForTheServerToHangUp(t *testing.T) {
+	t.Parallel()
 	s := startScripted(t, "SIZE", map[string]handler{
 		"SIZE": says("213 5"),
 		"STOR": func(c *scriptedConn, _ string) {

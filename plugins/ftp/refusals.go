@@ -3,6 +3,8 @@ package main
 import (
 	"sync"
 	"time"
+
+	"github.com/hashicorp/golang-lru/v2/simplelru"
 )
 
 // heldMax is how long a refused download is attributed to another program, such as the file's
@@ -16,20 +18,20 @@ const refusalsMax = 10_000
 // refusals records when each file was first refused. The zero value is ready to use.
 type refusals struct {
 	mu    sync.Mutex
-	first map[string]time.Time
+	first *simplelru.LRU[string, time.Time] // nil until the first refusal
 }
 
 // since records a refusal and returns the time since the first one.
 func (r *refusals) since(name string, now time.Time) time.Duration {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	first, known := r.first[name]
+	if r.first == nil {
+		r.first, _ = simplelru.NewLRU[string, time.Time](refusalsMax, nil) // the size is valid
+	}
+	first, known := r.first.Get(name)
 	if !known {
-		if r.first == nil || len(r.first) >= refusalsMax {
-			r.first = map[string]time.Time{}
-		}
 		first = now
-		r.first[name] = first
+		r.first.Add(name, first)
 	}
 	return now.Sub(first)
 }
@@ -38,5 +40,7 @@ func (r *refusals) since(name string, now time.Time) time.Duration {
 func (r *refusals) forget(name string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	delete(r.first, name)
+	if r.first != nil {
+		r.first.Remove(name)
+	}
 }

@@ -150,6 +150,7 @@ func hasContent(all map[string]string, want string) bool {
 // On a server that allows uploads and deletes but no renames, the message cannot arrive and the
 // existing file is kept. The error names a setting that works.
 func TestRefusedRenameChangesNothing(t *testing.T) {
+	t.Parallel()
 	ownOnly := func(from string) bool { return strings.HasPrefix(from, files.TemporaryPrefix) }
 	none := func(string) bool { return false }
 	for name, row := range map[string]struct {
@@ -193,6 +194,7 @@ func TestRefusedRenameChangesNothing(t *testing.T) {
 
 // Some users can upload but cannot list or stat.
 func TestWriteOnlyDestination(t *testing.T) {
+	t.Parallel()
 	f := newFolder(renameRules{onto: true}, map[string]string{})
 	handlers := f.handlers()
 	for _, verb := range []string{"SIZE", "RETR", "LIST", "NLST", "MDTM", "MLST"} {

@@ -41,6 +41,7 @@ func (f *onlyFile) handlers(greet handler) map[string]handler {
 // Servers may use any code with the right first digit (RFC 1123, section 4.1.2.11); z/OS
 // confirms transfers with 250. Every operation must succeed exactly once with any of them.
 func TestRepliesAreClassifiedByFirstDigit(t *testing.T) {
+	t.Parallel()
 	for _, others := range []map[byte]string{
 		{'1': "125", '2': "250", '3': "350"},
 		{'1': "150", '2': "200", '3': "331"},
@@ -75,6 +76,7 @@ func TestRepliesAreClassifiedByFirstDigit(t *testing.T) {
 
 // A preliminary reply is not the final one.
 func TestPreliminaryRepliesAreSkipped(t *testing.T) {
+	t.Parallel()
 	s := startScripted(t, "MLST", map[string]handler{
 		"":     func(c *scriptedConn, _ string) { c.say("120 ready in a minute"); c.say("220 ready") },
 		"MLSD": sends(mlsdOne),
@@ -90,6 +92,7 @@ func TestPreliminaryRepliesAreSkipped(t *testing.T) {
 
 // UTF-8 names still work if the server refuses OPTS.
 func TestRefusedOptionDoesNotEndTheLogin(t *testing.T) {
+	t.Parallel()
 	for _, refusal := range []string{"451 no", "500 what?", "501 no", "502 no", "504 no"} {
 		s := startScripted(t, "MLST UTF8", map[string]handler{"MLSD": sends(mlsdOne), "OPTS": says(refusal)})
 		if got := list(t, newSource(t, s.props())); len(got) != 1 {
@@ -100,6 +103,7 @@ func TestRefusedOptionDoesNotEndTheLogin(t *testing.T) {
 
 // "Superfluous, not implemented" counts as success for a password, but not for a rename.
 func TestSuperfluousReplyDoesNotConfirmRename(t *testing.T) {
+	t.Parallel()
 	s := startScripted(t, "MLST SIZE", map[string]handler{"PASS": says("202 superfluous"), "SIZE": says("213 5"), "RNTO": says("202 superfluous")})
 	k, m := newSink(t, s.props()), newMessage(t, []byte("five!"))
 	err := k.Send(testContext(t), m)
@@ -110,6 +114,7 @@ func TestSuperfluousReplyDoesNotConfirmRename(t *testing.T) {
 
 // The text around the passive address varies between servers.
 func TestPassiveReplyFormats(t *testing.T) {
+	t.Parallel()
 	for name, row := range map[string]struct{ verb, format string }{
 		"without brackets": {"PASV", "227 Entering Passive Mode. 127,0,0,1,%d,%d"},
 		"with an equals":   {"PASV", "227 Entering Passive Mode =127,0,0,1,%d,%d"},
@@ -138,6 +143,7 @@ func TestPassiveReplyFormats(t *testing.T) {
 
 // The first-digit rule also applies during login.
 func TestLoginWithUnusualReplyCodes(t *testing.T) {
+	t.Parallel()
 	s := startScripted(t, "MLST", map[string]handler{
 		"":     func(c *scriptedConn, _ string) { c.say("120 ready in a minute"); c.say("220 ready") },
 		"PASS": says("202 superfluous"), "CWD": says("200 there you are"), "TYPE": says("250 binary it is"), "MLSD": sends(mlsdOne),

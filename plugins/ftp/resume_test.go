@@ -117,7 +117,7 @@ func TestInterruptedDownloadResumes(t *testing.T) {
 			if want := []int{0, f.piece, 2 * f.piece}; fmt.Sprint(f.offsets) != fmt.Sprint(want) {
 				t.Errorf("the transfers began at %d, want %d", f.offsets, want)
 			}
-			if n := len(src.pool.slots); n != 0 {
+			if n := src.server.pool.Stats().Operations; n != 0 {
 				t.Errorf("%d places are not given back", n)
 			}
 		})
@@ -160,7 +160,7 @@ func TestDownloadRestartsIfResumeIsUnsafe(t *testing.T) {
 			if _, err := read(t, src, list(t, src)["a"]); err == nil || sdk.IsPermanent(err) {
 				t.Errorf("error %v, want one to try again after", err)
 			}
-			if n := len(src.pool.slots); n != 0 {
+			if n := src.server.pool.Stats().Operations; n != 0 {
 				t.Errorf("%d places are not given back", n)
 			}
 			got, err := read(t, src, list(t, src)["a"])
@@ -173,6 +173,7 @@ func TestDownloadRestartsIfResumeIsUnsafe(t *testing.T) {
 
 // Resuming stops if the server stays down, but continues as long as each transfer makes progress.
 func TestResumeStopsWithoutProgress(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("slow: waits through 15 seconds of retry pauses")
 	}
@@ -261,6 +262,7 @@ func readWithCut(t *testing.T, src sdk.PolledSource, watched *watchedServer, ite
 }
 
 func TestInteropInterruptedDownload(t *testing.T) {
+	t.Parallel()
 	test := func(t *testing.T, s *realServer) {
 		old, newer := noise(1, 12*mebibyte), noise(2, 12*mebibyte)
 		past := time.Date(2026, 1, 5, 10, 33, 17, 0, time.UTC)

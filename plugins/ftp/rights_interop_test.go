@@ -40,6 +40,7 @@ func takeAll(t *testing.T, src *source) (got map[string]string, failed map[strin
 
 // An unreadable file and various links do not block other files.
 func TestInteropSkipsUnreadableFilesAndLinks(t *testing.T) {
+	t.Parallel()
 	everyListing(t, nil, func(t *testing.T, s *realServer, props map[string]any) {
 		s.writeMode(t, "a.edi", "a", 0o644)
 		s.writeMode(t, "closed.edi", "secret", 0o600)
@@ -71,10 +72,12 @@ func TestInteropSkipsUnreadableFilesAndLinks(t *testing.T) {
 // A read-only server works with after_delivery: keep. Otherwise the files stay, and none is
 // reported missing.
 func TestInteropReadOnlyServer(t *testing.T) {
+	t.Parallel()
 	for name, setting := range map[string]string{
 		"vsftpd": "DENY=DELE,RNFR,STOR,MKD,SITE", "proftpd": "EXTRA=<Limit WRITE>\nDenyAll\n</Limit>", "pureftpd": "EXTRA=--nochmod --norename --keepallfiles",
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			s := startReal(t, name, setting)
 			s.write(t, "a.edi", []byte("a"))
 			for range 2 {
@@ -105,6 +108,7 @@ func TestInteropReadOnlyServer(t *testing.T) {
 // A temporarily missing directory is an error, never empty, and its files are picked up when it
 // returns.
 func TestInteropDirectoryThatComesAndGoes(t *testing.T) {
+	t.Parallel()
 	everyListing(t, nil, func(t *testing.T, s *realServer, props map[string]any) {
 		s.write(t, "a.edi", []byte("a"))
 		src := newSource(t, props)
@@ -135,6 +139,7 @@ func TestInteropDirectoryThatComesAndGoes(t *testing.T) {
 
 // If a subdirectory is removed, the listing is still complete and its files are reported missing.
 func TestInteropSubdirectoryThatVanishes(t *testing.T) {
+	t.Parallel()
 	everyListing(t, nil, func(t *testing.T, s *realServer, props map[string]any) {
 		put(t, s.Dir, "below/b.edi", "b")
 		put(t, s.Dir, "deep/er/c.edi", "c")

@@ -205,5 +205,5 @@ func (s *scriptedServer) count(verb string) int {
 }
 
 func (s *scriptedServer) props(pairs ...any) map[string]any {
-	return with(map[string]any{"address": s.addr, "user": testUser, "password": testPassword, "directory": "/in", "timeout": "1s"}, pairs...)
+	return with(map[string]any{"address": s.addr, "user": testUser, "password": testPassword, "directory": "/in", "timeout": "10s"}, pairs...)
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"log/slog"
 	"path"
 	"strings"
 
@@ -15,7 +16,8 @@ import (
 // server is the file system of an endpoint. Each call acquires its own connection; a link makes
 // several calls on the same one.
 type server struct {
-	pool *pool
+	end  *endpoint
+	pool *files.Connections
 	// directory is the receive location's directory, or "" for a send port.
 	directory string
 	// keeps means that files stay on the server after delivery.
@@ -37,31 +39,39 @@ var (
 	_ files.SelfExaminer     = (*server)(nil)
 )
 
-// Close implements [files.FileSystem].
-func (s *server) Close() error {
-	s.pool.close()
-	return nil
+// newServer returns the file system of an endpoint that uses the given directories.
+func newServer(props connection, log *slog.Logger, directories ...string) (*server, error) {
+	end, err := newEndpoint(props, log, directories...)
+	if err != nil {
+		return nil, err
+	}
+	s := &server{end: end}
+	s.pool = files.NewConnections(s.dial, end.limits())
+	return s, nil
 }
+
+// Close implements [files.FileSystem].
+func (s *server) Close() error { return s.pool.Close() }
 
 // Session implements [files.Sessions].
 func (s *server) Session(ctx context.Context, listing bool, do func(on files.FileSystem) (again bool, err error)) error {
-	acquire := s.pool.acquire
+	acquire := s.acquire
 	if listing {
-		acquire = s.pool.acquireSoon
+		acquire = s.acquireSoon
 	}
-	err := s.pool.session(ctx, acquire, func(c *session) (bool, error) { return do(&link{s, c}) })
+	err := s.withSession(ctx, acquire, func(c *session) (bool, error) { return do(&link{s, c}) })
 	if listing && err == nil {
 		s.times.listed()
 	}
-	if err != nil && !strings.Contains(err.Error(), s.pool.end.addr) {
-		err = s.pool.end.at(err)
+	if err != nil && !strings.Contains(err.Error(), s.end.addr) {
+		err = s.end.at(err)
 	}
 	return err
 }
 
 // one calls do on a connection, and again on another if the connection breaks.
 func (s *server) one(ctx context.Context, do func(l *link) error) error {
-	return s.pool.session(ctx, s.pool.acquire, func(c *session) (bool, error) { return true, do(&link{s, c}) })
+	return s.withSession(ctx, s.acquire, func(c *session) (bool, error) { return true, do(&link{s, c}) })
 }
 
 // List implements [files.FileSystem].
@@ -79,7 +89,7 @@ func (s *server) Stat(ctx context.Context, name string) (info fs.FileInfo, err e
 // Create implements [files.FileSystem].
 func (s *server) Create(ctx context.Context, name string) (io.WriteCloser, error) {
 	return create(ctx, s, name, func(content io.Reader) error {
-		return s.pool.session(ctx, s.pool.acquire, func(c *session) (bool, error) {
+		return s.withSession(ctx, s.acquire, func(c *session) (bool, error) {
 			return false, (&link{s, c}).Put(ctx, name, content, 0) // the content can be read only once
 		})
 	})
@@ -99,7 +109,7 @@ func create(ctx context.Context, on files.FileSystem, name string, put func(cont
 // Rename implements [files.FileSystem]. It is not retried once it may have been executed,
 // because the second reply would not show whether the first attempt succeeded.
 func (s *server) Rename(ctx context.Context, from, to string, replace bool) error {
-	return s.pool.session(ctx, s.pool.acquire, func(c *session) (bool, error) {
+	return s.withSession(ctx, s.acquire, func(c *session) (bool, error) {
 		err := (&link{s, c}).Rename(ctx, from, to, replace)
 		return sdk.IsDisconnected(err), err
 	})
@@ -130,8 +140,8 @@ func (s *server) CheckName(name string) error {
 	if unsendable(name) {
 		return sdk.Permanent(fmt.Errorf("the name %q contains a line break or a NUL, which FTP commands cannot carry; rename the file", path.Base(name)))
 	}
-	if _, ok := s.pool.end.names.encode([]byte(name)); !ok {
-		return sdk.Permanent(fmt.Errorf("the name %q contains characters that cannot be represented in encoding: %s", name, s.pool.end.props.Encoding))
+	if _, ok := s.end.names.Encode([]byte(name)); !ok {
+		return sdk.Permanent(fmt.Errorf("the name %q contains characters that cannot be represented in encoding: %s", name, s.end.props.Encoding))
 	}
 	return nil
 }

@@ -6,18 +6,17 @@ import (
 	"crypto/tls"
 	"fmt"
 	"io"
-	"log/slog"
 	"net"
 	"path"
 	"runtime"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	ftpclient "github.com/jlaffaye/ftp"
 
-	"github.com/fairlead-io/fairlead/sdk/proxy"
+	"github.com/fairlead-io/fairlead/plugins/ftp/internal/control"
+	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
 // The steps of connecting, as they appear in errors.
@@ -29,45 +28,18 @@ const (
 // leaveMax limits the wait for the server to close the connection after QUIT.
 const leaveMax = 2 * time.Second
 
-// endpoint is shared by all sessions of one receive location or send port. Its configuration does
-// not change.
-type endpoint struct {
-	props connection
-	addr  string
-	tls   *tls.Config // nil without TLS
-	log   *slog.Logger
-	zone  *time.Location // of LIST output
-	names nameCodec
-	// sessions counts sessions, to number them in the trace.
-	sessions atomic.Int64
-	// dialer also opens data connections through a proxy.
-	dialer *proxy.Dialer
-	// relative means that some directory is relative to the login directory.
-	relative bool
-	// noMLSD reports whether the server advertised MLSD but then rejected it.
-	noMLSD func() bool
-	// nlst is set once LIST has proved unusable.
-	nlst atomic.Bool
-	// oddLines limits the warning about unparsable LIST lines to one.
-	oddLines sync.Once
-	// pipelining is learned by the first session that tries.
-	pipelining pipelining
-	active     activeState
-}
-
 // session is a control connection that is logged in, with its data connection if there is one. Only
 // one goroutine uses it at a time.
 type session struct {
 	end     *endpoint
 	ftp     *ftpclient.ServerConn
-	control *controlConn
+	control *control.Conn
 	trace   *trace
 	tls     *tls.Config // has its own session cache
 	// login is the login directory. It is set only if the endpoint uses relative directories.
 	login string
-	// idleSince is when the session was last released; used means that it has been released before.
-	idleSince time.Time
-	used      bool
+	// borrowed is the current loan from the pool.
+	borrowed *files.Borrowed
 	// loggedIn makes run add the server's address to errors. Errors from connecting already
 	// include it.
 	loggedIn bool
@@ -84,9 +56,6 @@ type session struct {
 	// awaited is the pending active-mode data connection.
 	awaited *rollingConn
 
-	// left is called when the sockets have been closed.
-	left func()
-
 	mu   sync.Mutex
 	raw  map[*rollingConn]struct{}
 	dead bool
@@ -94,10 +63,8 @@ type session struct {
 
 // connect dials, starts TLS and logs in. All errors are [sdk.Disconnected], because no file has
 // been touched yet.
-//
-// left is called once at the end of the session, also if connecting fails.
-func (e *endpoint) connect(ctx context.Context, left func()) (*session, error) {
-	s := &session{end: e, trace: e.newTrace(), raw: map[*rollingConn]struct{}{}, opCtx: ctx, left: sync.OnceFunc(left)}
+func (e *endpoint) connect(ctx context.Context) (*session, error) {
+	s := &session{end: e, trace: e.newTrace(), raw: map[*rollingConn]struct{}{}, opCtx: ctx}
 	options := []ftpclient.DialOption{
 		ftpclient.DialWithDialFunc(s.dial),
 		ftpclient.DialWithLocation(e.zone),
@@ -155,14 +122,13 @@ func (s *session) dial(network, addr string) (net.Conn, error) {
 	if s.ftp != nil {
 		return s.dataConn(raw), nil
 	}
-	control, err := s.secure(raw)
+	s.control, err = s.secure(raw)
 	if err != nil {
 		_ = raw.Close()
 		return nil, err
 	}
-	control.intercept, control.names = s.intercept, s.end.names
-	s.control = control
-	return control, nil
+	s.control.Intercept, s.control.Charset = s.intercept, s.end.names
+	return s.control, nil
 }
 
 // track registers a socket to be closed with the session. If the session is already dead, it
@@ -177,7 +143,7 @@ func (s *session) track(conn net.Conn) *rollingConn {
 	return raw
 }
 
-// intercept handles the library commands that must be replaced or extended; see [controlConn].
+// intercept handles the library commands that must be replaced or extended; see [control.Conn].
 func (s *session) intercept(line string) (reply string, err error) {
 	if line == "PASV" && s.end.props.Mode == modeActive {
 		return s.goActive()
@@ -192,15 +158,15 @@ func (s *session) intercept(line string) (reply string, err error) {
 }
 
 // secure wraps a socket as a control connection, with TLS if configured.
-func (s *session) secure(raw net.Conn) (*controlConn, error) {
+func (s *session) secure(raw net.Conn) (*control.Conn, error) {
 	switch s.end.props.TLS {
 	case tlsExplicit:
-		return startTLS(raw, s.tls, s.trace)
+		return control.StartTLS(raw, s.tls, s.trace.wrap)
 	case tlsImplicit:
 		conn := tls.Client(raw, s.tls)
-		return newControl(s.trace.wrap(conn)), conn.Handshake()
+		return control.New(s.trace.wrap(conn)), conn.Handshake()
 	}
-	return newControl(s.trace.wrap(raw)), nil
+	return control.New(s.trace.wrap(raw)), nil
 }
 
 func (s *session) remember(c *rollingConn) bool {
@@ -232,7 +198,6 @@ func (s *session) kill() {
 	for _, c := range open {
 		_ = c.Close()
 	}
-	s.left()
 }
 
 func (s *session) isDead() bool {

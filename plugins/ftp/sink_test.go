@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"io"
-	"net"
 	"os"
 	"path"
 	"path/filepath"
@@ -18,12 +18,14 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/fairlead-io/fairlead/demo/ftpd"
+	"github.com/fairlead-io/fairlead/internal/freeport"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
 func TestMessagesArriveWholeUnderTheirNames(t *testing.T) {
+	t.Parallel()
 	everyServer(t, func(t *testing.T, s *testServer) {
 		k := newSink(t, with(s.props, "name", "{{ftp.name}}", "connections", 4))
 		want := map[string][]byte{"empty": {}, "big": noise(9, 3<<20)}
@@ -55,6 +57,7 @@ func TestMessagesArriveWholeUnderTheirNames(t *testing.T) {
 }
 
 func TestTemporaryDirectoryIsUsed(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, ftpd.Config{})
 	for _, dir := range []string{"in", "tmp"} {
 		if err := os.Mkdir(filepath.Join(s.Dir, dir), 0o755); err != nil {
@@ -82,6 +85,7 @@ func TestTemporaryDirectoryIsUsed(t *testing.T) {
 
 // Some servers reject names with a leading dot.
 func TestVisibleTemporaryNames(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, ftpd.Config{})
 	k := newSink(t, with(s.props, "temporary_names", "visible", "name", "order.csv", "latest_only", true, "checksum", "md5"))
 	for range 2 { // the second one replaces
@@ -119,6 +123,7 @@ func TestVisibleTemporaryNames(t *testing.T) {
 }
 
 func TestPathTraversalInNameIsPermanentError(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, ftpd.Config{})
 	k := newSink(t, with(s.props, "name", "{{ftp.name}}"))
 	for _, name := range []string{"../x", "/etc/x", "a/b", "a\\b", "..", ".", "", "a\r\nDELE b", "a\x00"} {
@@ -141,6 +146,7 @@ func TestPathTraversalInNameIsPermanentError(t *testing.T) {
 
 // Writing only the body would lose the attachment when the mail is deleted.
 func TestMessageOfSeveralPartsIsRefused(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, ftpd.Config{})
 	for _, exists := range []string{files.ExistsReplace, files.ExistsAppend} {
 		k := newSink(t, with(s.props, "if_exists", exists))
@@ -159,6 +165,7 @@ func TestMessageOfSeveralPartsIsRefused(t *testing.T) {
 }
 
 func TestExistingFileIsReplacedOrLeftAlone(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, ftpd.Config{})
 	s.write(t, "a", []byte("old"))
 	m := newMessage(t, []byte("new"), "ftp.name", "a")
@@ -187,6 +194,7 @@ func TestExistingFileIsReplacedOrLeftAlone(t *testing.T) {
 }
 
 func TestShortUploadIsNeverRenamed(t *testing.T) {
+	t.Parallel()
 	s := startScripted(t, "SIZE", map[string]handler{"SIZE": says("213 2")})
 	k := newSink(t, s.props())
 	m := newMessage(t, []byte("three"))
@@ -198,6 +206,7 @@ func TestShortUploadIsNeverRenamed(t *testing.T) {
 }
 
 func TestRefusedSendsAreRetryable(t *testing.T) {
+	t.Parallel()
 	for name, handlers := range map[string]map[string]handler{
 		"not allowed to write":  {"STOR": says("553 could not create file")},
 		"not allowed at all":    {"STOR": says("550 permission denied")},
@@ -226,12 +235,13 @@ func TestRefusedSendsAreRetryable(t *testing.T) {
 }
 
 func TestUnreachableServerMeansTheMessageHasNotArrived(t *testing.T) {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	t.Parallel()
+	port, release, err := freeport.Take(1)
 	if err != nil {
 		t.Fatal(err)
 	}
-	addr := listener.Addr().String()
-	listener.Close()
+	defer release()
+	addr := fmt.Sprintf("127.0.0.1:%d", port)
 	k := newSink(t, map[string]any{"address": addr, "timeout": "1s"})
 	m := newMessage(t, []byte("x"))
 	if err := k.Send(testContext(t), m); !sdk.IsDisconnected(err) {
@@ -241,6 +251,7 @@ func TestUnreachableServerMeansTheMessageHasNotArrived(t *testing.T) {
 }
 
 func TestProbeOfAUniqueName(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, ftpd.Config{})
 	props := with(s.props, "name", "{{fairlead.id}}.xml")
 	m := newMessage(t, []byte("content"))
@@ -266,6 +277,7 @@ func TestProbeOfAUniqueName(t *testing.T) {
 }
 
 func TestProbeOfASharedName(t *testing.T) {
+	t.Parallel()
 	everyServer(t, func(t *testing.T, s *testServer) {
 		props := with(s.props, "name", "orders.csv")
 		made := time.Now().Add(-time.Minute)
@@ -318,6 +330,7 @@ func idMadeAt(t testing.TB, when time.Time) string {
 
 // The reply to the rename is lost, so the outcome is unknown.
 func TestLostRenameReplyIsInDoubt(t *testing.T) {
+	t.Parallel()
 	s := startScripted(t, "SIZE", map[string]handler{
 		"SIZE": says("213 5"),
 		"RNTO": func(c *scriptedConn, _ string) { c.Conn.Close() },
@@ -334,6 +347,7 @@ func TestLostRenameReplyIsInDoubt(t *testing.T) {
 }
 
 func TestRedeliveredMessageIsNeverKnownToBeAbsent(t *testing.T) {
+	t.Parallel()
 	s := startScripted(t, "SIZE", map[string]handler{"STOR": says("553 no"), "SIZE": says("550 no such file")})
 	k := newSink(t, s.props())
 	m := newMessage(t, []byte("x"))
@@ -345,6 +359,7 @@ func TestRedeliveredMessageIsNeverKnownToBeAbsent(t *testing.T) {
 }
 
 func TestProbeFailsIfServerIsUnreachable(t *testing.T) {
+	t.Parallel()
 	s := startScripted(t, "SIZE", map[string]handler{"SIZE": says("450 busy")})
 	if got, err := newSink(t, s.props()).Probe(testContext(t), newMessage(t, nil)); err == nil || got != sdk.Unknown {
 		t.Errorf("probe says %v, %v", arrivalName(got), err)
@@ -352,10 +367,11 @@ func TestProbeFailsIfServerIsUnreachable(t *testing.T) {
 }
 
 func TestContextEndsAnUpload(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, ftpd.Config{})
 	k := newSink(t, s.props)
 	ctx, cancel := context.WithCancel(testContext(t))
-	c, err := k.pool.acquire(ctx)
+	c, err := k.server.acquire(ctx)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -373,12 +389,13 @@ func TestContextEndsAnUpload(t *testing.T) {
 	if err := within(t, 5*time.Second, func() error { return <-done }); err == nil {
 		t.Error("an upload whose context ended counts as done")
 	}
-	k.pool.release(c)
+	c.release()
 }
 
 // A later attempt, or a probe from another node, must find what an earlier attempt wrote. A name
 // based on the current time would cause a duplicate.
 func TestNowUsesMessageIDTime(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, ftpd.Config{})
 	m := newMessage(t, []byte("once"))
 	made, err := files.IDTime(m.ID)
@@ -399,6 +416,7 @@ func TestNowUsesMessageIDTime(t *testing.T) {
 }
 
 func TestBrokenIdleConnectionUsesNoAttempt(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, ftpd.Config{})
 	proxy := adaptertest.NewProxy(t, s.Addr())
 	k := newSink(t, with(s.props, "address", proxy.Addr, "name", "{{ftp.name}}"))

@@ -76,6 +76,7 @@ func takenFromSlowWriter(t *testing.T, cfg ftpd.Config, stableFor time.Duration,
 // apache/camel#10131, CAMEL-19378: a file that another program was still writing was delivered
 // truncated, although a read lock waited for it to stop changing.
 func TestSymptomPartialFileDeliveredDuringWrite(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("slow: waits for a file that is written slowly")
 	}

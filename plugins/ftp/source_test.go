@@ -39,6 +39,7 @@ var oddNames = []string{
 
 // A long download on the only connection must not make listings fail repeatedly.
 func TestListingDoesNotWaitForALongDownload(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, ftpd.Config{})
 	s.write(t, "large.edi", noise(1, 3<<20))
 	s.props["connections"] = 1
@@ -58,6 +59,7 @@ func TestListingDoesNotWaitForALongDownload(t *testing.T) {
 }
 
 func TestFilesAreListedReadAndDeleted(t *testing.T) {
+	t.Parallel()
 	everyServer(t, func(t *testing.T, s *testServer) {
 		want := map[string][]byte{"empty.edi": {}, "big.edi": noise(1, 3<<20)}
 		for i, name := range oddNames {
@@ -100,6 +102,7 @@ func TestFilesAreListedReadAndDeleted(t *testing.T) {
 }
 
 func TestPatternChoosesFiles(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, ftpd.Config{})
 	for _, name := range []string{"a.edi", "b.EDI", "c.edi.tmp", "d1.edi", ".hidden.edi"} {
 		s.write(t, name, []byte("x"))
@@ -120,6 +123,7 @@ func TestPatternChoosesFiles(t *testing.T) {
 }
 
 func TestMissingDirectoryIsAnErrorAndNotAnEmptyListing(t *testing.T) {
+	t.Parallel()
 	everyServer(t, func(t *testing.T, s *testServer) {
 		for _, dir := range []string{"/missing", "missing"} {
 			_, err := newSource(t, with(s.props, "directory", dir)).List(testContext(t))
@@ -129,6 +133,7 @@ func TestMissingDirectoryIsAnErrorAndNotAnEmptyListing(t *testing.T) {
 }
 
 func TestRelativeDirectoryIsResolvedAgainstLoginDirectory(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, ftpd.Config{})
 	if err := os.MkdirAll(filepath.Join(s.Dir, "out", "done"), 0o755); err != nil {
 		t.Fatal(err)
@@ -149,6 +154,7 @@ func TestRelativeDirectoryIsResolvedAgainstLoginDirectory(t *testing.T) {
 }
 
 func TestMoveNeverOverwrites(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, ftpd.Config{})
 	if err := os.Mkdir(filepath.Join(s.Dir, "done"), 0o755); err != nil {
 		t.Fatal(err)
@@ -167,6 +173,7 @@ func TestMoveNeverOverwrites(t *testing.T) {
 }
 
 func TestKeptFileStaysAndKeepsItsKey(t *testing.T) {
+	t.Parallel()
 	everyServer(t, func(t *testing.T, s *testServer) {
 		s.write(t, "a", []byte("x"))
 		src := newSource(t, with(s.props, "after_delivery", "keep"))
@@ -182,6 +189,7 @@ func TestKeptFileStaysAndKeepsItsKey(t *testing.T) {
 }
 
 func TestMLSDAndLISTGiveTheSameKey(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, ftpd.Config{})
 	for name, age := range map[string]time.Duration{"new": 0, "month": 30 * 24 * time.Hour, "old": 400 * 24 * time.Hour} {
 		s.write(t, name, []byte("x"))
@@ -203,6 +211,7 @@ func TestMLSDAndLISTGiveTheSameKey(t *testing.T) {
 }
 
 func TestFileThatChangedAfterReadingIsNotDeleted(t *testing.T) {
+	t.Parallel()
 	everyServer(t, func(t *testing.T, s *testServer) {
 		change := map[string]func(path string) error{
 			"other size": func(path string) error { return os.WriteFile(path, []byte("longer than before"), 0o644) },
@@ -232,6 +241,7 @@ func TestFileThatChangedAfterReadingIsNotDeleted(t *testing.T) {
 }
 
 func TestRemovedFileIsGone(t *testing.T) {
+	t.Parallel()
 	everyServer(t, func(t *testing.T, s *testServer) {
 		s.write(t, "a", []byte("x"))
 		src := newSource(t, s.props)
@@ -249,6 +259,7 @@ func TestRemovedFileIsGone(t *testing.T) {
 }
 
 func TestSizeChangeMakesANewItem(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, ftpd.Config{})
 	s.write(t, "a", noise(1, 1000))
 	src := newSource(t, s.props)
@@ -263,6 +274,7 @@ func TestSizeChangeMakesANewItem(t *testing.T) {
 
 // A file that is appended to in pieces must never look stable between them, at any pace.
 func TestGrowingFileHasANewKeyAfterEveryPiece(t *testing.T) {
+	t.Parallel()
 	everyServer(t, func(t *testing.T, s *testServer) {
 		src := newSource(t, s.props)
 		keys := map[string]int{}
@@ -279,6 +291,7 @@ func TestGrowingFileHasANewKeyAfterEveryPiece(t *testing.T) {
 
 // A file that is overwritten in place keeps its size, so only its time shows the change.
 func TestFileWrittenOverInPlaceGetsANewKey(t *testing.T) {
+	t.Parallel()
 	everyServer(t, func(t *testing.T, s *testServer) {
 		src := newSource(t, s.props)
 		// All within the same minute of LIST.
@@ -299,6 +312,7 @@ func TestFileWrittenOverInPlaceGetsANewKey(t *testing.T) {
 }
 
 func TestEverySelectionWorksOverFTP(t *testing.T) {
+	t.Parallel()
 	everyServer(t, func(t *testing.T, s *testServer) {
 		old, older := time.Now().Add(-2*time.Hour), time.Now().Add(-3*time.Hour)
 		for name, size := range map[string]int{"ord1": 3, "ord2": 2, "ORD3": 1, "ord4.bak": 1, "inv5": 1, "large": 100} {

@@ -12,6 +12,7 @@ import (
 
 // vsftpd does not list hidden files, and both servers reply 550 to more than missing files.
 func TestInteropStaging(t *testing.T) {
+	t.Parallel()
 	everyRealServer(t, func(t *testing.T, s *realServer) {
 		for _, names := range []string{files.NamesHidden, files.NamesVisible, files.NamesShort} {
 			open := func() sdk.StagingSink {

@@ -33,6 +33,7 @@ func hangsWhile(quiet *atomic.Bool, then handler) handler {
 // could not be stopped, and leaked connections exhausted the pool. Here eight operations hang
 // concurrently, three times, with a timeout that never fires.
 func TestSymptomHungTransfersCannotBeStoppedAndUseUpThePool(t *testing.T) {
+	t.Parallel()
 	const places = 8
 	usual := func(verb string) handler { return func(c *scriptedConn, _ string) { c.standard(verb, "") } }
 	for name, verb := range map[string]string{"before the transfer": "EPSV", "at the command": "CWD", "in the data": "MLSD", "at login": "PASS"} {
@@ -45,10 +46,10 @@ func TestSymptomHungTransfersCannotBeStoppedAndUseUpThePool(t *testing.T) {
 			s := startScripted(t, "MLST SIZE", map[string]handler{"MLSD": sends(mlsdOne), verb: hangsWhile(&quiet, then)})
 			src := newSource(t, s.props("timeout", "1h", "connections", places))
 			stopHung(t, s, verb, &quiet, places, func(ctx context.Context) error {
-				return src.pool.with(ctx, func(c *session) error { _, err := c.list("/in"); return err })
+				return src.server.with(ctx, func(c *session) error { _, err := c.list("/in"); return err })
 			})
 			list(t, src)
-			if n := len(src.pool.slots); n != 0 {
+			if n := src.server.pool.Stats().Operations; n != 0 {
 				t.Errorf("%d places are not given back", n)
 			}
 		})
@@ -68,7 +69,7 @@ func TestSymptomHungTransfersCannotBeStoppedAndUseUpThePool(t *testing.T) {
 			if err := k.Send(testContext(t), newMessage(t, []byte("five!"))); err != nil {
 				t.Errorf("afterwards: %v", err)
 			}
-			if n := len(k.pool.slots); n != 0 {
+			if n := k.server.pool.Stats().Operations; n != 0 {
 				t.Errorf("%d places are not given back", n)
 			}
 		})
@@ -106,6 +107,7 @@ func stopHung(t *testing.T, s *scriptedServer, verb string, quiet *atomic.Bool, 
 // lavv17/lftp#335: a server that answered 421 was retried immediately and endlessly. Here each
 // poll uses one connection, and polls back off.
 func TestSymptomRetryStormOnBusyServer(t *testing.T) {
+	t.Parallel()
 	for name, verb := range map[string]string{"greeting": "", "login": "PASS", "listing": "MLSD"} {
 		t.Run(name, func(t *testing.T) {
 			var refused atomic.Int32
@@ -217,7 +219,7 @@ func TestSymptomUnansweredHandshakeHangs(t *testing.T) {
 		t.Run("data, "+name, func(t *testing.T) {
 			t.Parallel()
 			s := startBehindTLS(t, map[string]handler{"MLSD": accepted(reply), "STOR": accepted(reply)})
-			props := s.props("tls", "implicit", "insecure_skip_verify", true)
+			props := s.props("tls", "implicit", "insecure_skip_verify", true, "timeout", "1s")
 			src, k := newSource(t, props), newSink(t, with(props, "name", "a"))
 			err := within(t, testWait/2, func() error { _, err := src.List(testContext(t)); return err })
 			mustContain(t, err, "list /in", s.addr)
@@ -274,7 +276,7 @@ func TestSymptomSilentServerHangsClient(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s := startScripted(t, "MLST type*;size*;modify*;", handlers)
-			props := s.props()
+			props := s.props("timeout", "1s")
 			src := newSource(t, props)
 			err := within(t, testWait/2, func() error {
 				items, err := src.List(testContext(t))
@@ -295,10 +297,12 @@ func TestSymptomSilentServerHangsClient(t *testing.T) {
 // jlaffaye/ftp#435, #203, secsy/goftp#49: servers that want the TLS session of the control
 // connection resumed on data connections refuse clients that do not, under TLS 1.2 and 1.3.
 func TestSymptomSessionReuseIsRequired(t *testing.T) {
+	t.Parallel()
 	for _, name := range []string{"vsftpd", "proftpd"} {
 		for _, mode := range []string{tlsExplicit, tlsImplicit} {
 			for _, tls13 := range []bool{false, true} {
 				t.Run(fmt.Sprintf("%s %s, TLS 1.3 %t", name, mode, tls13), func(t *testing.T) {
+					t.Parallel()
 					s := startReal(t, name, "FTPS="+mode, "TLS_REUSE=1", "TLS_FORCE=1")
 					props := with(s.props, "tls13", tls13, "connections", 2)
 					k := newSink(t, with(props, "name", "{{ftp.name}}"))
@@ -324,6 +328,7 @@ func TestSymptomSessionReuseIsRequired(t *testing.T) {
 // RFC 3659, 7.3: a server may list the directory itself, under its own name. It is not one
 // of its subdirectories.
 func TestDirectoryThatListsItselfIsNotEntered(t *testing.T) {
+	t.Parallel()
 	s := startScripted(t, "MLST", map[string]handler{
 		"MLSD": sends("Type=cdir;Modify=19981107085215;Perm=el; in\r\nType=pdir; above\r\n" + mlsdOne),
 	})

@@ -59,6 +59,7 @@ func wantLogged(t *testing.T, log *logText, parts ...string) {
 }
 
 func TestTraceLogsEverythingButThePassword(t *testing.T) {
+	t.Parallel()
 	for _, mode := range []ftpd.TLSMode{ftpd.Plain, ftpd.Explicit, ftpd.Implicit} {
 		t.Run(fmt.Sprintf("TLS %q", mode), func(t *testing.T) {
 			s := startServer(t, ftpd.Config{TLS: mode})
@@ -84,6 +85,7 @@ func TestTraceLogsEverythingButThePassword(t *testing.T) {
 }
 
 func TestWithoutTraceNothingIsLogged(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, ftpd.Config{})
 	src, log := tracedSource(t, s.props)
 	list(t, src)
@@ -94,6 +96,7 @@ func TestWithoutTraceNothingIsLogged(t *testing.T) {
 
 // A server may echo the password in its refusal, split across reads of any size.
 func TestTraceHidesThePasswordInReplies(t *testing.T) {
+	t.Parallel()
 	s := startScripted(t, "", map[string]handler{"PASS": func(c *scriptedConn, arg string) {
 		fmt.Fprint(c.Conn, "530 not ", arg[:5])
 		fmt.Fprint(c.Conn, arg[5:], "\r\n")
@@ -108,6 +111,7 @@ func TestTraceHidesThePasswordInReplies(t *testing.T) {
 }
 
 func TestTraceLeavesOutLinesThatAreTooLong(t *testing.T) {
+	t.Parallel()
 	log := &logText{}
 	told := &trace{log: log.env().Log}
 	client, server := net.Pipe()

@@ -18,6 +18,7 @@ import (
 )
 
 func TestInteropASCII(t *testing.T) {
+	t.Parallel()
 	everyRealServer(t, func(t *testing.T, s *realServer) {
 		text := strings.Repeat("UNA:+.? 'line\n", 5000)
 		k := newSink(t, with(s.props, "transfer", "ascii", "name", "{{fairlead.id}}.edi"))
@@ -47,6 +48,7 @@ func TestInteropASCII(t *testing.T) {
 
 // ASCII mode applies only to content. SIZE, listings and renames use binary mode.
 func TestASCIIAppliesOnlyToTransfers(t *testing.T) {
+	t.Parallel()
 	s := oneFile(t, map[string]handler{"RETR": sends("abc\r\nabc\r\n")})
 	src := newSource(t, s.props("transfer", "ascii", "connections", 1))
 	item := list(t, src)["a.edi"]
@@ -63,6 +65,7 @@ func TestASCIIAppliesOnlyToTransfers(t *testing.T) {
 
 // Converted line endings make the content longer than the file.
 func TestASCIIIgnoresListedSize(t *testing.T) {
+	t.Parallel()
 	s := oneFile(t, map[string]handler{"RETR": sends("a\r\nb\r\n")}) // listed with 3 bytes
 	h := adaptertest.Start(t, adapter(), adaptertest.Endpoint{
 		Name: "in", Receive: true, Properties: s.props("transfer", "ascii", "stable_for", "0s"), PollEvery: time.Hour,
@@ -74,6 +77,7 @@ func TestASCIIIgnoresListedSize(t *testing.T) {
 }
 
 func TestRefusedASCIITransferLeavesTheSessionInBinary(t *testing.T) {
+	t.Parallel()
 	s := oneFile(t, map[string]handler{"RETR": says("550 not now"), "STOR": says("553 not now")})
 	src, log := tracedSource(t, s.props("transfer", "ascii", "connections", 1, "trace", true))
 	if _, err := read(t, src, list(t, src)["a.edi"]); err == nil {
@@ -91,6 +95,7 @@ func TestRefusedASCIITransferLeavesTheSessionInBinary(t *testing.T) {
 }
 
 func TestASCIIRejectsByteExactProperties(t *testing.T) {
+	t.Parallel()
 	for property, props := range map[string]map[string]any{
 		"verify":    {"verify": "auto"},
 		"resume":    {"resume": true},
@@ -108,6 +113,7 @@ func TestASCIIRejectsByteExactProperties(t *testing.T) {
 }
 
 func TestLineEndingsBecomeCRLF(t *testing.T) {
+	t.Parallel()
 	long := strings.Repeat("\n", 10_000)
 	for in, want := range map[string]string{
 		"": "", "a": "a", "a\nb\n": "a\r\nb\r\n", "a\r\nb\r": "a\r\nb\r", "\n\n": "\r\n\r\n", "\r\r\n\n": "\r\r\n\r\n",

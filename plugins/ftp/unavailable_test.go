@@ -19,6 +19,7 @@ func leaves(c *scriptedConn, _ string) {
 
 // Neither a listing nor a send uses up an attempt, because the item was never tried.
 func TestClientLimitBacksOff(t *testing.T) {
+	t.Parallel()
 	const room = "set connection_limit"
 	for name, c := range map[string]struct {
 		at, reply string
@@ -62,6 +63,7 @@ func TestClientLimitBacksOff(t *testing.T) {
 }
 
 func TestServerShutdownDuringReceiveBacksOff(t *testing.T) {
+	t.Parallel()
 	entry := "250-details\r\n " + strings.TrimSpace(mlsdOne) + "\r\n250 end"
 	standard := map[string]handler{"MLSD": sends(mlsdOne), "MLST": says(entry), "RETR": sends("12345")}
 	for verb, do := range map[string]func(src *source, item sdk.Item) error{
@@ -101,6 +103,7 @@ func TestServerShutdownDuringReceiveBacksOff(t *testing.T) {
 }
 
 func TestServerShutdownBeforeRenameBacksOff(t *testing.T) {
+	t.Parallel()
 	for verb, absent := range map[string]bool{"STOR": true, "226": true, "SIZE": true, "RNFR": true, "RNTO": false} {
 		t.Run(verb, func(t *testing.T) {
 			handlers := map[string]handler{"SIZE": says("213 1"), verb: leaves}

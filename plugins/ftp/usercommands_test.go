@@ -37,6 +37,7 @@ func (s *scriptedServer) from(verb string) []string {
 }
 
 func TestExtraCommandsAreSentAroundEachDownload(t *testing.T) {
+	t.Parallel()
 	s := oneFile(t, nil)
 	src, log := tracedSource(t, s.props("commands_before", []string{"SITE one", "SITE two"}, "commands_after", []string{"SITE BAD", "STAT x", "SITE three"}))
 	items := list(t, src)
@@ -59,6 +60,7 @@ func TestExtraCommandsAreSentAroundEachDownload(t *testing.T) {
 }
 
 func TestRefusedCommandBeforeFailsTheTransfer(t *testing.T) {
+	t.Parallel()
 	s := oneFile(t, nil)
 	props := s.props("commands_before", []string{"SITE BAD thing"})
 	src := newSource(t, props)
@@ -72,6 +74,7 @@ func TestRefusedCommandBeforeFailsTheTransfer(t *testing.T) {
 }
 
 func TestExtraCommandsAreSentAroundEachUpload(t *testing.T) {
+	t.Parallel()
 	s := oneFile(t, nil)
 	k, log := tracedSink(t, s.props("commands_before", []string{"SITE one"}, "commands_after", []string{"SITE BAD"}))
 	if err := k.Send(testContext(t), newMessage(t, []byte("abc"))); err != nil {
@@ -88,6 +91,7 @@ func TestExtraCommandsAreSentAroundEachUpload(t *testing.T) {
 
 // A connection that breaks after delivery does not undo the delivery.
 func TestBrokenCommandAfterUploadLeavesItDelivered(t *testing.T) {
+	t.Parallel()
 	s := oneFile(t, map[string]handler{"SITE": func(c *scriptedConn, _ string) { c.Conn.Close() }})
 	k, log := tracedSink(t, s.props("commands_after", []string{"SITE one", "SITE two"}))
 	if err := k.Send(testContext(t), newMessage(t, []byte("abc"))); err != nil {
@@ -100,6 +104,7 @@ func TestBrokenCommandAfterUploadLeavesItDelivered(t *testing.T) {
 
 // A command that unexpectedly starts a transfer would put all later replies out of sync.
 func TestCommandThatStartsATransferClosesSession(t *testing.T) {
+	t.Parallel()
 	s := oneFile(t, map[string]handler{"SITE": says("150 here it comes\r\n226 done")})
 	src := newSource(t, s.props("commands_before", []string{"SITE FETCH"}))
 	_, err := read(t, src, list(t, src)["a.edi"])
@@ -110,6 +115,7 @@ func TestCommandThatStartsATransferClosesSession(t *testing.T) {
 }
 
 func TestReservedExtraCommandsAreRejected(t *testing.T) {
+	t.Parallel()
 	for line, want := range map[string]string{
 		"quit": "QUIT", "RETR x": "RETR", "stor x": "STOR", "Pass x": "PASS", "TYPE A": "TYPE", "CWD /": "CWD", "PORT 1,2": "PORT", "MLSD": "MLSD",
 		"SITE x\r\nQUIT": "line break", "": "does not start with an FTP command", " NOOP": "does not start", "SITE-X": "does not start",

@@ -18,6 +18,7 @@ import (
 )
 
 func TestUploadIsVerifiedByTheServersChecksum(t *testing.T) {
+	t.Parallel()
 	const body = "five!"
 	for name, c := range map[string]struct {
 		verify, features string
@@ -88,6 +89,7 @@ func sumIn(format string) handler { return says(fmt.Sprintf(format, sha256.Sum25
 
 // A probe uses the server's checksum if available, and reads the file only if the server refuses.
 func TestProbePrefersServerChecksum(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		answer handler
 		reads  int
@@ -185,6 +187,7 @@ func (c *scriptedConn) transferUpTo(f *stored, most int) {
 }
 
 func TestInterruptedUploadResumes(t *testing.T) {
+	t.Parallel()
 	for _, resume := range []bool{true, false} {
 		f := &stored{most: 3 << 19}
 		s := startScripted(t, "SIZE", f.handlers(t))
@@ -212,6 +215,7 @@ func TestInterruptedUploadResumes(t *testing.T) {
 }
 
 func TestServerThatRefusesToResumeGetsTheWholeFile(t *testing.T) {
+	t.Parallel()
 	f := &stored{most: 5 << 20}
 	content := noise(3, 2<<20)
 	f.data = bytes.Clone(content[:3<<19])
@@ -233,6 +237,7 @@ func TestServerThatRefusesToResumeGetsTheWholeFile(t *testing.T) {
 }
 
 func TestTooLongOrTooShortUploadIsNotResumed(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, ftpd.Config{})
 	content := noise(3, 2<<20)
 	for _, left := range [][]byte{noise(9, resumeMin), append(noise(9, 2<<20), 1)} {
@@ -246,6 +251,7 @@ func TestTooLongOrTooShortUploadIsNotResumed(t *testing.T) {
 }
 
 func TestInteropResume(t *testing.T) {
+	t.Parallel()
 	digest := "LoadModule mod_digest.c\nDigestEngine on"
 	for _, c := range []struct {
 		name, server, setting string
@@ -258,6 +264,7 @@ func TestInteropResume(t *testing.T) {
 		{"pyftpd", "pyftpd", "EXTRA=", false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
 			s := startReal(t, c.server, c.setting)
 			content := noise(3, 3<<20+5)
 			props := with(s.props, "resume", true, "name", "{{fairlead.id}}")
@@ -303,8 +310,10 @@ func (s *realServer) leave(t testing.TB, name string, content []byte) {
 }
 
 func TestInteropChecksums(t *testing.T) {
+	t.Parallel()
 	for _, directive := range []string{"DigestAlgorithms sha256", "DigestAlgorithms crc32", "DigestAlgorithms md5 sha512"} {
 		t.Run(directive, func(t *testing.T) {
+			t.Parallel()
 			s := startReal(t, "proftpd", "EXTRA=LoadModule mod_digest.c\nDigestEngine on\n"+directive)
 			props := with(s.props, "verify", "hash", "name", "{{ftp.name}}", "directory", "in it", "create_directories", true)
 			k := newSink(t, props)

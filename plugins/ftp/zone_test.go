@@ -9,6 +9,7 @@ import (
 )
 
 func TestTimesOfLISTAreInTheServersTimeZone(t *testing.T) {
+	t.Parallel()
 	s := startScripted(t, "", map[string]handler{
 		"LIST": sends("-rw-r--r-- 1 1 1 3 Jan 05 2024 old.edi\r\n-rw-r--r-- 1 1 1 3 Jul 05 2024 summer.edi\r\n"),
 	})
@@ -29,6 +30,7 @@ func TestTimesOfLISTAreInTheServersTimeZone(t *testing.T) {
 
 // LIST drops the time of day once a kept file is six months old. That must not change its key.
 func TestKeptFileKeyUsesServerDate(t *testing.T) {
+	t.Parallel()
 	for _, name := range []string{"UTC", "Europe/Paris", "America/New_York", "Asia/Tokyo"} {
 		zone, err := time.LoadLocation(name)
 		if err != nil {
@@ -47,6 +49,7 @@ func TestKeptFileKeyUsesServerDate(t *testing.T) {
 }
 
 func TestMLSTAndMDTMAreAlwaysUTC(t *testing.T) {
+	t.Parallel()
 	for features, more := range map[string]map[string]handler{
 		"MLST":      {"MLSD": sends("type=file;size=3;modify=20260105103317; a.edi\r\n"), "MLST": says("250-facts\r\n type=file;size=3; /in/a.edi\r\n modify=20260105103317; /in/a.edi\r\n250 end")},
 		"MDTM SIZE": {"LIST": sends("-rw-r--r-- 1 1 1 3 Jan 05 10:33 a.edi\r\n"), "MDTM": says("213 20260105103317"), "SIZE": says("213 3")},
@@ -64,6 +67,7 @@ func TestMLSTAndMDTMAreAlwaysUTC(t *testing.T) {
 }
 
 func TestUnknownTimeZonesAreRefused(t *testing.T) {
+	t.Parallel()
 	for _, zone := range []string{"Europe/Atlantis", "Local", "../etc/passwd"} {
 		_, err := sdk.DecodeProperties[receiveProperties](mustJSON(t, map[string]any{"address": "ftp.example", "server_time_zone": zone}))
 		var wrong *sdk.PropertyError

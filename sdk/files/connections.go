@@ -1,26 +1,38 @@
 package files
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/pause"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
 const (
-	// idleMax is how long an idle connection is kept. It is shorter than typical server idle
-	// timeouts, so the adapter closes the connection first.
+	// idleMax is the default of Limits.Idle. It is shorter than typical server idle timeouts, so
+	// the adapter closes the connection first.
 	idleMax = time.Minute
-	// idleTrusted is how long an idle connection is assumed to be alive without a check.
+	// idleTrusted is the default of Limits.CheckAfter.
 	idleTrusted = 5 * time.Second
+)
+
+// A server may still count a connection just after it was closed (vsftpd does until its process
+// exits). After an eviction, dialing is therefore retried with exponential backoff from redialFirst
+// to redialMax.
+const (
+	redialFirst = 25 * time.Millisecond
+	redialMax   = 800 * time.Millisecond
 )
 
 // errTimeout is the cancellation cause when the server does not respond in time.
 var errTimeout = errors.New("the server did not respond within the timeout")
+
+// ErrTooManyClients is matched by a dial error if the server is not accepting more clients.
+var ErrTooManyClients = errors.New("the server is not accepting more clients")
 
 // Limits configures [Connections].
 type Limits struct {
@@ -32,18 +44,38 @@ type Limits struct {
 	Timeout time.Duration
 	// Age is the maximum age of a connection on which a new operation starts. 0 means no limit.
 	Age time.Duration
+	// Idle is how long an idle connection is kept. The default is one minute.
+	Idle time.Duration
+	// CheckAfter is how long an idle connection is assumed to be alive without a check. The default
+	// is five seconds.
+	CheckAfter time.Duration
+	// Account identifies a user at a server, such as "orders@ftp.example:21". The connections of
+	// all pools in the process with the same account are counted together. It appears in errors.
+	Account string
+	// AccountConnections is the connection_limit property: the pool opens no connection while its
+	// account has this many. It closes idle connections of other pools to make room, or waits.
+	// 0 means no limit.
+	AccountConnections int
+}
+
+// Quitter is a pooled connection that can log out. [Connections] calls Quit before Close if it needs
+// the connection's place on the server for another one.
+type Quitter interface {
+	// Quit logs out and waits, for a few seconds at most, until the server closes the connection.
+	Quit()
 }
 
 // Connections is a [FileSystem] backed by a connection pool. It dials on demand, reuses
 // connections and closes idle ones. A request that fails on a stale connection is retried once
-// on another, if that is safe.
+// on another, if that is safe. To make several calls on one connection, use [Connections.Acquire].
 type Connections struct {
 	dial   func(context.Context) (FileSystem, error)
 	limits Limits
 	// slots is a semaphore that limits concurrent operations.
-	slots chan struct{}
+	slots   chan struct{}
+	account *account
 
-	mu     sync.Mutex
+	// Guarded by account.mu.
 	all    []*connection // usable or still connecting
 	closed bool
 	reaper *time.Timer // nil if no sweep is scheduled
@@ -57,39 +89,63 @@ type connection struct {
 	failed     error
 	over       chan struct{} // closed when the connection leaves the pool
 
-	// Guarded by Connections.mu.
-	users   int
-	idle    time.Time // time of last use
-	dropped bool
+	// Guarded by account.mu.
+	users            int
+	idle             time.Time // time of last use
+	dropped, evicted bool
 }
 
 // NewConnections returns an empty pool. dial opens one connection and is subject to the timeout.
 func NewConnections(dial func(context.Context) (FileSystem, error), l Limits) *Connections {
-	return &Connections{dial: dial, limits: l, slots: make(chan struct{}, l.Connections*l.Shared)}
+	l.Idle, l.CheckAfter = cmp.Or(l.Idle, idleMax), cmp.Or(l.CheckAfter, idleTrusted)
+	c := &Connections{dial: dial, limits: l, slots: make(chan struct{}, l.Connections*l.Shared)}
+	c.account = joinAccount(l.Account, c)
+	return c
 }
 
 // enter waits until the operation may use a connection. Its errors are [sdk.Disconnected].
 func (c *Connections) enter(ctx context.Context) (*operation, error) {
+	if err := c.takeSlot(ctx, nil); err != nil {
+		return nil, err
+	}
+	on, is, err := c.obtain(ctx, true)
+	if err != nil {
+		<-c.slots
+		return nil, err
+	}
+	o := &operation{c: c, on: on, fresh: is == connNew, wasIdle: is == connIdle}
+	o.ctx, o.cancel = context.WithCancelCause(ctx)
+	return o, nil
+}
+
+var errAllBusy = errors.New("all connections are busy")
+
+// takeSlot waits for a slot. If giveUpCh fires first, it returns an [sdk.Busy] error.
+func (c *Connections) takeSlot(ctx context.Context, giveUpCh <-chan time.Time) error {
 	select {
 	case c.slots <- struct{}{}:
+		return nil
+	case <-giveUpCh:
+		return sdk.Busy(errAllBusy)
 	case <-ctx.Done():
-		return nil, sdk.Disconnected(context.Cause(ctx))
+		return sdk.Disconnected(context.Cause(ctx))
 	}
+}
+
+// obtain returns a dialed connection to a caller that has a slot. The caller must call leave. If
+// wait is false, obtain does not wait for other operations to make room.
+func (c *Connections) obtain(ctx context.Context, wait bool) (*connection, connState, error) {
 	for {
-		c.sweep(time.Time{})
-		on, is := c.choose()
-		err := c.prepare(ctx, on, is)
-		if err == nil && is != connExpiring && on.FileSystem != nil {
-			o := &operation{c: c, on: on, fresh: is == connNew, wasIdle: is == connIdle}
-			o.ctx, o.cancel = context.WithCancelCause(ctx)
-			return o, nil
-		}
-		if is != connExpiring {
-			c.leave(on)
-		}
+		on, is, err := c.choose(ctx, wait)
 		if err != nil {
-			<-c.slots
-			return nil, err
+			return nil, is, err
+		}
+		if err = c.prepare(ctx, on, is); err == nil && on.FileSystem != nil {
+			return on, is, nil
+		}
+		c.leave(on)
+		if err != nil {
+			return nil, is, err
 		}
 		// Another operation canceled its dial, which does not mean that the server is down.
 	}
@@ -99,35 +155,67 @@ func (c *Connections) enter(ctx context.Context) (*operation, error) {
 type connState int
 
 const (
-	connReady    connState = iota
-	connIdle               // idle for a while, and may have died since
-	connNew                // must be dialed
-	connExpiring           // too old, and must close before there is room for another
+	connReady connState = iota
+	connIdle            // idle for a while, and may have died since
+	connNew             // must be dialed
 )
 
-// choose returns the connection with the fewest users, preferring the most recently used. If all
-// are busy and the limit allows, it returns a new one. The caller is counted as a user unless
-// the connection is expiring.
-func (c *Connections) choose() (on *connection, is connState) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	var old *connection
+// choose counts the caller as a user of a connection, which may not be dialed yet.
+func (c *Connections) choose(ctx context.Context, wait bool) (*connection, connState, error) {
+	a, w := c.account, &waiter{pool: c, grantedCh: make(chan struct{})}
+	if !wait {
+		a.update(func() []*connection {
+			removed := c.removeIdleLocked(time.Time{})
+			w.on, w.is = c.chooseLocked()
+			return removed
+		})
+		if w.on == nil {
+			return nil, w.is, sdk.Busy(errAllBusy)
+		}
+		return w.on, w.is, nil
+	}
+	a.update(func() []*connection {
+		a.waiting = append(a.waiting, w)
+		return nil
+	})
+	select {
+	case <-w.grantedCh:
+		return w.on, w.is, nil
+	case <-ctx.Done():
+	}
+	a.update(func() []*connection {
+		a.waiting = slices.DeleteFunc(a.waiting, func(other *waiter) bool { return other == w })
+		return nil
+	})
+	if w.on != nil { // granted in the meantime
+		return w.on, w.is, nil
+	}
+	err := context.Cause(ctx)
+	if limit := c.limits.AccountConnections; limit > 0 {
+		err = fmt.Errorf("all %d connections for %s allowed by connection_limit are in use by this host's endpoints: %w", limit, c.limits.Account, err)
+	}
+	return nil, w.is, sdk.Disconnected(err)
+}
+
+// chooseLocked returns the connection with the fewest users, preferring the most recently used. If
+// all are busy and the limits allow, it returns a new one. It returns nil if another connection must
+// be released or closed first.
+func (c *Connections) chooseLocked() (on *connection, is connState) {
 	for _, o := range c.all {
 		switch {
-		case o.users == c.limits.Shared:
-		case c.isOld(o):
-			old = o
+		case o.users == c.limits.Shared, c.isOld(o):
 		case on == nil || o.users < on.users || o.users == on.users && o.idle.After(on.idle):
 			on = o
 		}
 	}
 	switch {
-	case (on == nil || on.users > 0) && len(c.all) < c.limits.Connections:
+	case (on == nil || on.users > 0) && len(c.all) < c.limits.Connections && c.account.hasRoomLocked(c):
 		on, is = &connection{made: time.Now(), ready: make(chan struct{}), over: make(chan struct{})}, connNew
 		c.all = append(c.all, on)
+		c.account.open++
 	case on == nil:
-		return old, connExpiring
-	case on.users == 0 && time.Since(on.idle) > idleTrusted:
+		return nil, is
+	case on.users == 0 && time.Since(on.idle) > c.limits.CheckAfter:
 		is = connIdle
 	}
 	on.users++
@@ -138,19 +226,14 @@ func (c *Connections) isOld(on *connection) bool {
 	return c.limits.Age > 0 && time.Since(on.made) > c.limits.Age
 }
 
-// prepare waits until the connection has been dialed, by this operation or another, or until an
-// expiring connection has closed. If the dialing operation is canceled, prepare returns nil and
-// the connection has no FileSystem.
+// prepare waits until the connection has been dialed, by this operation or another. If the other
+// operation is canceled, prepare returns nil and the connection has no FileSystem.
 func (c *Connections) prepare(ctx context.Context, on *connection, is connState) error {
 	if is == connNew {
 		return c.connect(ctx, on)
 	}
-	done := on.ready
-	if is == connExpiring {
-		done = on.over
-	}
 	select {
-	case <-done:
+	case <-on.ready:
 		return on.failed
 	case <-ctx.Done():
 		return sdk.Disconnected(context.Cause(ctx))
@@ -158,105 +241,127 @@ func (c *Connections) prepare(ctx context.Context, on *connection, is connState)
 }
 
 func (c *Connections) connect(ctx context.Context, on *connection) error {
-	dialing, cancel := ctx, context.CancelFunc(func() {})
-	if c.limits.Timeout > 0 {
-		dialing, cancel = context.WithTimeoutCause(ctx, c.limits.Timeout, errTimeout)
+	defer close(on.ready)
+	made, err := c.dialOnce(ctx)
+	for wait := redialFirst; wait <= redialMax && errors.Is(err, ErrTooManyClients) && c.account.justEvicted() && pause.For(ctx, wait); wait *= 2 {
+		made, err = c.dialOnce(ctx)
 	}
-	defer cancel()
-	made, err := c.dial(dialing)
 	if err == nil {
 		on.FileSystem = made
-		close(on.ready)
 		return nil
 	}
-	if cause := context.Cause(dialing); cause != nil {
-		err = fmt.Errorf("%w (%w)", cause, err)
-	}
-	err = sdk.Disconnected(err)
 	if ctx.Err() == nil {
 		on.failed = err
 	}
 	c.drop(on)
-	close(on.ready)
 	return err
 }
 
-// drop removes a connection from the pool and reports whether it was still there.
-func (c *Connections) drop(on *connection) bool {
-	c.mu.Lock()
-	was := c.takeOutLocked(on)
-	c.mu.Unlock()
-	if was {
-		on.end()
+// dialOnce dials under the timeout. Its errors are [sdk.Disconnected].
+func (c *Connections) dialOnce(ctx context.Context) (FileSystem, error) {
+	if c.limits.Timeout > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeoutCause(ctx, c.limits.Timeout, errTimeout)
+		defer cancel()
 	}
+	made, err := c.dial(ctx)
+	if err == nil {
+		return made, nil
+	}
+	if cause := context.Cause(ctx); cause != nil && !errors.Is(err, cause) {
+		err = fmt.Errorf("%w (%w)", cause, err)
+	}
+	return nil, sdk.Throttled(err, sdk.RetryAfter(err))
+}
+
+// drop removes a connection from the pool and reports whether it was still there.
+func (c *Connections) drop(on *connection) (was bool) {
+	c.account.update(func() []*connection {
+		if was = c.removeLocked(on); was {
+			return []*connection{on}
+		}
+		return nil
+	})
 	return was
 }
 
-func (c *Connections) takeOutLocked(on *connection) bool {
-	was := !on.dropped
+// removeLocked is like drop, but leaves closing the connection to [account.update].
+func (c *Connections) removeLocked(on *connection) bool {
+	if on.dropped {
+		return false
+	}
 	on.dropped = true
+	c.account.closing++
 	c.all = slices.DeleteFunc(c.all, func(o *connection) bool { return o == on })
-	return was
+	return true
 }
 
 // end closes a connection that has been removed from the pool.
 func (on *connection) end() {
 	close(on.over)
+	if q, ok := on.FileSystem.(Quitter); ok && on.evicted {
+		q.Quit()
+	}
 	if on.FileSystem != nil {
 		_ = on.FileSystem.Close()
 	}
 }
 
 func (c *Connections) leave(on *connection) {
-	c.mu.Lock()
-	on.users--
-	on.idle = time.Now()
-	if !c.closed && c.reaper == nil {
-		c.reaper = time.AfterFunc(idleMax, c.reap)
-	}
-	over := on.users == 0 && (c.closed || c.isOld(on))
-	c.mu.Unlock()
-	if over {
-		c.drop(on)
-	}
+	c.account.update(func() []*connection {
+		on.users--
+		on.idle = time.Now()
+		if !c.closed && c.reaper == nil {
+			c.reaper = time.AfterFunc(c.limits.Idle, c.reap)
+		}
+		if on.users == 0 && (c.closed || c.isOld(on)) && c.removeLocked(on) {
+			return []*connection{on}
+		}
+		return nil
+	})
 }
 
-// sweep closes idle connections that have expired or were last used before broken. The failure
-// that broke one connection has probably broken those too.
-func (c *Connections) sweep(broken time.Time) {
-	var over []*connection
-	c.mu.Lock()
-	for _, o := range slices.Clone(c.all) {
-		if o.users == 0 && (c.closed || c.isOld(o) || time.Since(o.idle) >= idleMax || o.idle.Before(broken)) && c.takeOutLocked(o) {
-			over = append(over, o)
+// CloseIdle closes the idle connections. Call it when a connection breaks, because the same failure
+// has probably broken those too.
+func (c *Connections) CloseIdle() {
+	c.account.update(func() []*connection { return c.removeIdleLocked(time.Now()) })
+}
+
+// removeIdleLocked removes the idle connections that have expired or were not used after broken.
+func (c *Connections) removeIdleLocked(broken time.Time) (removed []*connection) {
+	for _, o := range c.all {
+		if o.users == 0 && (c.closed || c.isOld(o) || time.Since(o.idle) >= c.limits.Idle || !o.idle.After(broken)) {
+			removed = append(removed, o)
 		}
 	}
-	c.mu.Unlock()
-	for _, o := range over {
-		o.end()
+	for _, o := range removed {
+		c.removeLocked(o)
 	}
+	return removed
 }
 
 // reap closes connections that were unused for too long. Otherwise they would stay open until the
 // next poll, which may be hours away.
 func (c *Connections) reap() {
-	c.sweep(time.Time{})
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.reaper = nil
-	if len(c.all) > 0 && !c.closed {
-		c.reaper = time.AfterFunc(idleMax/4, c.reap)
-	}
+	c.account.update(func() []*connection {
+		removed := c.removeIdleLocked(time.Time{})
+		c.reaper = nil
+		if len(c.all) > 0 && !c.closed {
+			c.reaper = time.AfterFunc(c.limits.Idle/4, c.reap)
+		}
+		return removed
+	})
 }
 
 // Close implements [FileSystem]. Busy connections are closed when their operations finish.
 func (c *Connections) Close() error {
-	c.mu.Lock()
-	c.closed = true
-	if c.reaper != nil {
-		c.reaper.Stop()
-	}
-	c.mu.Unlock()
-	c.sweep(time.Time{})
+	c.account.update(func() []*connection {
+		c.closed = true
+		if c.reaper != nil {
+			c.reaper.Stop()
+		}
+		c.account.pools = slices.DeleteFunc(c.account.pools, func(other *Connections) bool { return other == c })
+		return c.removeIdleLocked(time.Time{})
+	})
 	return nil
 }

@@ -45,7 +45,7 @@ func (c *Connections) begin(ctx context.Context, mayRepeat bool, do func(context
 		if !o.broke || !first || !mayRepeat && !o.notSent || o.fresh && !o.brokenByOther || ctx.Err() != nil {
 			return nil, err
 		}
-		c.sweep(time.Now())
+		c.CloseIdle()
 	}
 }
 

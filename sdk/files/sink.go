@@ -176,7 +176,7 @@ func beforeArrival(err error) error {
 	if err == nil || sdk.IsBusy(err) || sdk.IsPermanent(err) || isCounted(err) {
 		return err
 	}
-	return sdk.Disconnected(err)
+	return sdk.Throttled(err, sdk.RetryAfter(err)) // Disconnected, keeping any wait that the server asked for
 }
 
 func (k *sink) makeDirectories(ctx context.Context, at place) error {

@@ -1,4 +1,4 @@
-package main
+package control
 
 import (
 	"fmt"
@@ -9,8 +9,8 @@ import (
 	ftpclient "github.com/jlaffaye/ftp"
 )
 
-// replyMax is the maximum size of a reply, in bytes.
-const replyMax = 256 << 10
+// ReplyMax is the maximum size of a reply, in bytes.
+const ReplyMax = 256 << 10
 
 // Events other than commands that the server replies to.
 const (
@@ -21,7 +21,7 @@ const (
 // RFC 959 reply codes that the library does not handle.
 const (
 	statusSuperfluous = 202
-	statusNeedAccount = 332
+	StatusNeedAccount = 332
 )
 
 // codes are the reply codes that the client library expects for one command: begun for 1yz, done
@@ -41,7 +41,7 @@ var knownCodes = map[string]codes{
 	greeting: {done: ftpclient.StatusReady},
 	"AUTH":   {done: ftpclient.StatusAuthOK},
 	"USER":   {done: ftpclient.StatusLoggedIn, more: ftpclient.StatusUserOK},
-	"PASS":   {done: ftpclient.StatusLoggedIn, more: statusNeedAccount},
+	"PASS":   {done: ftpclient.StatusLoggedIn, more: StatusNeedAccount},
 	"ACCT":   {done: ftpclient.StatusLoggedIn},
 	"FEAT":   {done: ftpclient.StatusSystem},
 	"OPTS":   {done: ftpclient.StatusCommandOK, refused: ftpclient.StatusNotImplementedParameter},
@@ -63,7 +63,7 @@ var knownCodes = map[string]codes{
 func knownCode(command string, code int) int {
 	known, usual := knownCodes[command], 0
 	switch {
-	case code == statusNeedAccount, code == ftpclient.StatusNotAvailable:
+	case code == StatusNeedAccount, code == ftpclient.StatusNotAvailable:
 		// These codes mean more than their first digit.
 	case code == statusSuperfluous && known.done != ftpclient.StatusCommandOK && known.done != ftpclient.StatusLoggedIn:
 		// 202 means "not executed", which counts as success only for a setting or a login.
@@ -107,9 +107,9 @@ func knownText(command, text string) string {
 	return text
 }
 
-// reply reads the complete reply to the last command, and normalizes its code and text for the
+// Reply reads the complete reply to the last command, and normalizes its code and text for the
 // library.
-func (c *controlConn) reply() (code int, text string, err error) {
+func (c *Conn) Reply() (code int, text string, err error) {
 	for {
 		code, text, err = c.in.ReadResponse(0)
 		if err != nil {
@@ -124,7 +124,13 @@ func (c *controlConn) reply() (code int, text string, err error) {
 			break
 		}
 	}
-	code, text = knownCode(c.awaited, code), c.names.decode(text)
+	if c.Charset != nil {
+		text = c.Charset.Decode(text)
+	}
+	if c.awaited == transferEnd {
+		c.transferReply = text
+	}
+	code = knownCode(c.awaited, code)
 	if code < 300 {
 		text = knownText(c.awaited, text)
 	}
@@ -134,17 +140,21 @@ func (c *controlConn) reply() (code int, text string, err error) {
 	return code, text, nil
 }
 
-// replyOf is like reply, but treats any code other than want as an error.
-func (c *controlConn) replyOf(want int) (text string, err error) {
-	code, text, err := c.reply()
+// TransferReply returns the text of the reply that ended the last transfer. The library discards it
+// if the transfer succeeded.
+func (c *Conn) TransferReply() string { return c.transferReply }
+
+// replyOf is like Reply, but treats any code other than want as an error.
+func (c *Conn) replyOf(want int) (text string, err error) {
+	code, text, err := c.Reply()
 	if err == nil && code != want {
 		err = &textproto.Error{Code: code, Msg: text}
 	}
 	return text, err
 }
 
-// replyText formats a reply for the wire, without the final line ending.
-func replyText(code int, text string) string {
+// FormatReply formats a reply for the wire, without the final line ending.
+func FormatReply(code int, text string) string {
 	lines := strings.Split(text, "\n")
 	var b strings.Builder
 	for _, line := range lines[:len(lines)-1] {

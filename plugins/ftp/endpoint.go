@@ -1,0 +1,80 @@
+package main
+
+import (
+	"crypto/tls"
+	"log/slog"
+	"net"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/fairlead-io/fairlead/sdk/files"
+	"github.com/fairlead-io/fairlead/sdk/proxy"
+)
+
+// endpoint is shared by all sessions of one receive location or send port. Its configuration does
+// not change.
+type endpoint struct {
+	props connection
+	addr  string
+	tls   *tls.Config // nil without TLS
+	log   *slog.Logger
+	zone  *time.Location // of LIST output
+	names nameCodec
+	// sessions counts sessions, to number them in the trace.
+	sessions atomic.Int64
+	// dialer also opens data connections through a proxy.
+	dialer *proxy.Dialer
+	// relative means that some directory is relative to the login directory.
+	relative bool
+	// noMLSD is set if the server advertised MLSD but then rejected it.
+	noMLSD atomic.Bool
+	// nlst is set once LIST has proved unusable.
+	nlst atomic.Bool
+	// oddLines limits the warning about unparsable LIST lines to one.
+	oddLines sync.Once
+	// pipelining is learned by the first session that tries.
+	pipelining pipelining
+	active     activeState
+}
+
+// newEndpoint returns an endpoint that uses the given directories.
+func newEndpoint(props connection, log *slog.Logger, directories ...string) (*endpoint, error) {
+	host, port, err := props.hostPort()
+	if err != nil {
+		return nil, files.Problem("address", "%v", err)
+	}
+	cfg, err := props.tlsConfig()
+	if err != nil {
+		return nil, err
+	}
+	zone, err := props.zone()
+	if err != nil {
+		return nil, err
+	}
+	names, err := props.names()
+	if err != nil {
+		return nil, err
+	}
+	dialer, err := props.Proxy.Dialer(props.Timeout.D())
+	if err != nil {
+		return nil, err
+	}
+	e := &endpoint{props: props, addr: net.JoinHostPort(host, port), tls: cfg, dialer: dialer, log: log, zone: zone, names: names}
+	if props.NoPipelining {
+		e.pipelining.state.Store(pipeliningOff)
+	}
+	for _, dir := range directories {
+		e.relative = e.relative || !strings.HasPrefix(dir, "/")
+	}
+	return e, nil
+}
+
+// limits configures the connection pool. Sessions enforce the timeout themselves.
+func (e *endpoint) limits() files.Limits {
+	return files.Limits{
+		Connections: e.props.Connections, Shared: 1,
+		Account: e.props.User + "@" + strings.ToLower(e.addr), AccountConnections: e.props.ConnectionLimit,
+	}
+}
