@@ -203,6 +203,16 @@ func TestKafkaRefusalAfterLostResponseIsInDoubt(t *testing.T) {
 	}
 }
 
+// A timeout leaves a message in doubt only if a request was written.
+func TestKafkaUnsentMessageIsNotInDoubt(t *testing.T) {
+	t.Parallel()
+	k := newKafka(t, 1, "orders")
+	s := k.port(t, map[string]any{"timeout": "1s"})
+	waitFor(t, "the port to connect", func() bool { return s.(*topicSink).Connect(t.Context()) == nil })
+	k.down(t)
+	wantPause(t, s, `message to topic "orders"`)
+}
+
 // answerProduce answers produce requests with the code that verdict returns for their batch. The
 // request proceeds if ok is false.
 func (k *kafkaBroker) answerProduce(throttleMillis int32, verdict func(kmsg.RecordBatch) (code int16, ok bool)) {

@@ -56,7 +56,7 @@ func (s *asyncSends) run(f func()) {
 // record that may have reached the broker. Once the connection is closed, watch fails all
 // remaining sends.
 func (s *asyncSends) watch(life context.Context, giveUp func(), timeout time.Duration, m *monitor) {
-	ticker := time.NewTicker(min(timeout/4+1, time.Second))
+	ticker := time.NewTicker(min(timeout, 250*time.Millisecond))
 	defer ticker.Stop()
 	for {
 		select {

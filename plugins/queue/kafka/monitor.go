@@ -2,6 +2,7 @@ package kafka
 
 import (
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"net"
 	"strconv"
@@ -87,7 +88,8 @@ func (m *monitor) explain(err error) error {
 			first = address
 		}
 	}
-	if first == "" || isCausedBy(err, m.failures[first]) {
+	_, explained := errors.AsType[*net.OpError](err)
+	if first == "" || explained || isCausedBy(err, m.failures[first]) {
 		return err
 	}
 	return fmt.Errorf("%w (connect to %s: %w)", err, first, m.failures[first])
