@@ -109,13 +109,18 @@ func (s *listingState) noteMissingLocked() {
 	}
 }
 
-// hasLocked reports whether the listing contains the item, or the unopened mail that the item is
-// part of. The fates of a mail's parts must last as long as the mail, because a part whose fate
-// was forgotten would be delivered again.
+// hasLocked reports whether the listing contains the item, or the unopened or unreadable mail that
+// the item is part of. The fates of a mail's parts must last as long as the mail, because a part
+// whose fate was forgotten would be delivered again.
 func (s *listingState) hasLocked(key string) bool {
 	if _, listed := s.keys[key]; listed {
 		return true
 	}
 	end := strings.LastIndexByte(key, '/')
-	return end >= 0 && s.unopened[key[:end]]
+	if end < 0 {
+		return false
+	}
+	_, listed := s.keys[key[:end]]
+	whole := s.fates.byKey[key[:end]]
+	return s.unopened[key[:end]] || listed && (whole == nil || whole.fate.GetState() == pb.Fate_SUSPENDED)
 }

@@ -80,6 +80,33 @@ func TestForgottenMailPartIsDuplicated(t *testing.T) {
 	})
 }
 
+// A server can stop serving a partly delivered mail, which is then listed whole and suspended.
+func TestDeliveredPartIsRememberedWhileItsMailIsUnreadable(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newMail(t)
+		w.readFail = func(key string) *adapterpb.Error {
+			if key == firstPart {
+				return nil
+			}
+			return &adapterpb.Error{Kind: adapterpb.Error_PERMANENT, Text: "unreadable"}
+		}
+		e, s := w.owner(map[string]PortPolicy{"out": retrying(3)})
+		defer e.Close()
+		s.list()
+		waitIdle()
+		for range 4 {
+			whole := &adapterpb.Listing{Location: "in", Final: true, Items: []*adapterpb.Item{{Key: "m"}}}
+			e.Handle(s, &adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Listing{Listing: whole}})
+			time.Sleep(absentGrace)
+		}
+		s.list()
+		waitIdle()
+		if got := w.arrivals("out"); len(got) != 1 || w.fate(firstPart) != pb.Fate_DELIVERED {
+			t.Errorf("the first part arrived %d times and is %v, want it delivered once", len(got), w.fate(firstPart))
+		}
+	})
+}
+
 func TestSuspendedMailPartIsResumedAloneThenMailIsRemoved(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newMail(t)
