@@ -48,6 +48,13 @@ func TestContentSignedByOpenSSLIsUnpacked(t *testing.T) {
 	mailtest.Contains(t, err, "encrypted")
 }
 
+func TestTNEFAttributesNeedNoType(t *testing.T) {
+	untyped := strings.Replace(mailtest.TNEF(mailtest.TNEFFile("a.pdf", "PDF")), "\x0f\x80\x06\x00", "\x0f\x80\x00\x00", 1)
+	if m, err := unpack("winmail.dat", untyped); err != nil || len(m.Parts) != 1 || m.Parts[0].Size != 3 {
+		t.Errorf("got %+v, %v", m, err)
+	}
+}
+
 // FuzzUnpack checks that every container parser terminates and returns only readable parts.
 func FuzzUnpack(f *testing.F) {
 	tnef := mailtest.TNEF(mailtest.TNEFFile("a.pdf", "PDF"))

@@ -18,11 +18,11 @@ const (
 	tnefType      = "application/ms-tnef"
 	tnefSignature = 0x223e9f78
 
-	attrCodePage   = 0x00069007
-	attrRendering  = 0x00069002 // the first attribute of each attachment
-	attrTitle      = 0x00018010
-	attrData       = 0x0006800f
-	attrProperties = 0x00069005
+	attrCodePage   = 0x9007
+	attrRendering  = 0x9002 // the first attribute of each attachment
+	attrTitle      = 0x8010
+	attrData       = 0x800f
+	attrProperties = 0x9005
 
 	propDisplayName = 0x3001
 	propData        = 0x3701
@@ -97,7 +97,9 @@ func (f *tnefFile) part() Part {
 
 func (r *tnefReader) attribute() {
 	r.skip(1) // level
-	id, size := r.uint32(), r.uint32()
+	id := r.uint16()
+	r.skip(2) // type, which some writers leave empty
+	size := r.uint32()
 	end := r.pos + size
 	if end+2 > r.end {
 		r.fail(errTruncated)
