@@ -49,7 +49,7 @@ func (d PartOptions) Source(box Mailbox, log *slog.Logger) sdk.PolledSource {
 	if d.Split == SplitNone || d.Split == "" {
 		return box
 	}
-	s := &splitSource{PartOptions: d, box: box, log: log, mails: map[string]*mailState{}, cache: newMailCache()}
+	s := &splitSource{PartOptions: d, box: box, log: log, mails: map[string]*mailState{}, removed: map[string]bool{}, cache: newMailCache()}
 	if batcher, ok := box.(sdk.Batcher); ok {
 		return &splitBatchSource{s, batcher}
 	}
@@ -68,6 +68,10 @@ type splitSource struct {
 	// latest is the mailbox's most recent listing, taken at listed.
 	latest []sdk.Item
 	listed time.Time
+	// removed holds the emails settled since then. Listing them again would look as if the server
+	// had kept them. unflushed holds those that wait for Flush.
+	removed   map[string]bool
+	unflushed []string
 }
 
 // splitBatchSource is a splitSource for a mailbox that settles on Flush.
@@ -77,7 +81,18 @@ type splitBatchSource struct {
 }
 
 // Flush implements [sdk.Batcher].
-func (d *splitBatchSource) Flush(ctx context.Context) error { return d.batcher.Flush(ctx) }
+func (d *splitBatchSource) Flush(ctx context.Context) error {
+	err := d.batcher.Flush(ctx)
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if err == nil {
+		for _, key := range d.unflushed {
+			d.removed[key] = true
+		}
+	}
+	d.unflushed = nil
+	return err
+}
 
 // mailState tracks one email and its parts.
 type mailState struct {
@@ -177,8 +192,12 @@ func (d *splitSource) listMails(ctx context.Context) (mails []sdk.Item, earlier 
 	if d.isFresh() {
 		d.mu.Lock()
 		defer d.mu.Unlock()
-		return d.latest, true, nil
+		return slices.DeleteFunc(slices.Clone(d.latest), func(mail sdk.Item) bool { return d.removed[mail.Key] }), true, nil
 	}
+	d.mu.Lock()
+	d.latest = nil
+	clear(d.removed) // before listing, so that concurrent settles are kept
+	d.mu.Unlock()
 	if mails, err = d.box.List(ctx); err != nil {
 		return nil, false, err
 	}
@@ -436,7 +455,17 @@ func (d *splitSource) Settle(ctx context.Context, item sdk.Item) error {
 	if left > 0 && h.number != "" {
 		return sdk.Busy(fmt.Errorf("%d other parts of the email are not delivered yet", left))
 	}
-	return d.box.Settle(ctx, mail)
+	if err := d.box.Settle(ctx, mail); err != nil {
+		return err
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if _, batches := d.box.(sdk.Batcher); batches {
+		d.unflushed = append(d.unflushed, mail.Key)
+	} else {
+		d.removed[mail.Key] = true
+	}
+	return nil
 }
 
 // Close implements [sdk.PolledSource].

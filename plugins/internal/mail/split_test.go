@@ -376,3 +376,22 @@ func TestDeletedEmailIsNotListedAfterSlowInspection(t *testing.T) {
 		}
 	})
 }
+
+func TestSettledEmailIsOmittedFromReusedListing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newBox(orderMail, orderMail)
+		b.fail = func(key string) error {
+			if key == "u2" {
+				return errors.New("not now")
+			}
+			return nil
+		}
+		s := newSplitSource(t, b, PartOptions{Split: SplitAttachments, PartNames: []string{"*.xml"}})
+		if err := s.Settle(t.Context(), list(t, s)[0]); err != nil {
+			t.Fatal(err)
+		}
+		if got := keys(list(t, s)); got != "u2?" || b.lists != 1 {
+			t.Errorf("items are %q after %d listings, want only the unopened email after 1", got, b.lists)
+		}
+	})
+}
