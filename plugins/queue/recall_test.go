@@ -120,6 +120,50 @@ func TestResuspendedDeadLetterIsNotDuplicated(t *testing.T) {
 	}
 }
 
+func TestConsumersThatShareDeadLettersCanEachResume(t *testing.T) {
+	t.Parallel()
+	b := newBroker(t, natsd.Config{})
+	b.stream(t, jetstream.StreamConfig{Retention: jetstream.InterestPolicy})
+	b.stream(t, jetstream.StreamConfig{Name: "DEAD", Subjects: []string{"dead.>"}})
+	var locations []*receiver
+	for _, name := range []string{"billing", "audit"} {
+		b.consumerFor(t, "ORDERS", name)
+		locations = append(locations, receive(t, b.s.URL(), map[string]any{"consumer": name, "dead_letter_subject": "dead.orders"}))
+	}
+	b.put(t, "orders.a", "bad")
+	key := locations[0].suspended().Key
+	locations[1].suspended()
+	waitFor(t, "the original is removed", func() bool { return len(b.messages(t, "ORDERS")) == 0 })
+	for _, r := range locations {
+		if err := r.recall(key).Settle(t.Context(), sdk.Delivered); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if n := len(b.messages(t, "DEAD")); n != 0 {
+		t.Errorf("%d dead letters are left", n)
+	}
+}
+
+func TestRecallAfterDeadLetterStreamIsRecreated(t *testing.T) {
+	t.Parallel()
+	b := withDeadLetters(t, jetstream.StreamConfig{})
+	b.put(t, "orders.a", "old")
+	r := receive(t, b.s.URL(), toDeadLetters)
+	old := r.recall(r.suspended().Key)
+	if err := b.js.DeleteStream(t.Context(), "DEAD"); err != nil {
+		t.Fatal(err)
+	}
+	b.stream(t, jetstream.StreamConfig{Name: "DEAD", Subjects: []string{"dead.>"}})
+	b.put(t, "orders.a", "new")
+	key := r.suspended().Key // its dead letter has the old one's sequence number
+	if err := old.Settle(t.Context(), sdk.Delivered); err != nil {
+		t.Fatal(err)
+	}
+	if got := contentOf(t, r.recall(key)); got != "new" {
+		t.Errorf("got %q", got)
+	}
+}
+
 func TestRecallInAnyOrderWithLimitedIndex(t *testing.T) {
 	for _, room := range []int{100, 3, 1} {
 		t.Run(fmt.Sprint(room), func(t *testing.T) {

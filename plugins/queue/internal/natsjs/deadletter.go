@@ -2,6 +2,7 @@ package natsjs
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"strconv"
@@ -26,6 +27,10 @@ const (
 // original in the same stream.
 const deadIDPrefix = "dead:"
 
+// consumerSeparator precedes the consumer's name in the ID of an additional dead letter. Keys
+// cannot contain it.
+const consumerSeparator = "."
+
 // deadLetter returns the dead letter for the message.
 func (l *storedMessage) deadLetter(subject string) *nats.Msg {
 	msg := &nats.Msg{Subject: subject, Data: l.data, Header: nats.Header{}}
@@ -47,6 +52,7 @@ func (l *storedMessage) deadLetter(subject string) *nats.Msg {
 // original reverses deadLetter. The result is empty if another program stored the message.
 func original(dead *jetstream.RawStreamMsg) *mq.Message {
 	key, ours := strings.CutPrefix(dead.Header.Get(jetstream.MsgIDHeader), deadIDPrefix)
+	key, _, _ = strings.Cut(key, consumerSeparator)
 	l, err := parseKey(key)
 	if !ours || err != nil {
 		return &mq.Message{}
@@ -92,7 +98,7 @@ func (s deadLetterSender) Publish(ctx context.Context, m *mq.Message) error {
 	if err := checkInterest(ctx, stream, subject); err != nil {
 		return err
 	}
-	err = c.publish(ctx, d.deadLetter(subject))
+	err = s.store(ctx, c, d.deadLetter(subject))
 	if errors.Is(err, nats.ErrMaxPayload) {
 		return fmt.Errorf("publish to %s: the message plus its dead-letter headers exceeds the broker's limit; raise max_payload: %w", subject, err)
 	}
@@ -100,6 +106,25 @@ func (s deadLetterSender) Publish(ctx context.Context, m *mq.Message) error {
 		return c.explain(fmt.Errorf("publish to %s: %w", subject, err))
 	}
 	return nil
+}
+
+// store publishes a dead letter. If the broker already knows its ID, another consumer may have
+// suspended the same message. Resuming deletes one dead letter, so each consumer needs its own.
+func (s deadLetterSender) store(ctx context.Context, c *conn, dead *nats.Msg) error {
+	answer, err := c.request(ctx, dead)
+	if err := confirmation(answer, err); err != nil {
+		return err
+	}
+	var ack jetstream.PubAck
+	if err := json.Unmarshal(answer.Data, &ack); err != nil || !ack.Duplicate {
+		return err
+	}
+	_, origin, err := s.b.lookUp(ctx, s.b.cfg.Stream)
+	if err != nil || origin.CachedInfo().State.Consumers < 2 {
+		return err
+	}
+	dead.Header.Set(jetstream.MsgIDHeader, dead.Header.Get(jetstream.MsgIDHeader)+consumerSeparator+s.b.cfg.Consumer)
+	return c.publish(ctx, dead)
 }
 
 func (deadLetterSender) Largest() int64        { return 0 }
