@@ -38,8 +38,12 @@
 // To write your own tests, use [Start]. It returns the driver that the checks use, with a method
 // for each request that the runtime can make.
 //
-// The kit does not cover adapter-specific behavior, such as file naming or the handling of slow
-// peers.
+// Set Down, Up and Proxy in the fixtures: the checks that call each method during an outage and
+// over breaking connections find the most serious bugs.
+//
+// All in-process handlers share one process, so keys or names that depend on the process ID or on
+// package variables pass here. `fairlead adapter test` finds them. The kit does not cover
+// adapter-specific behavior, such as file naming or the handling of slow peers.
 package adaptertest
 
 import (
@@ -69,6 +73,9 @@ type SourceCase struct {
 	// Sizes lists the content sizes to test, in bytes. The default is 0, 1, 256 KiB - 1, 256
 	// KiB, 256 KiB + 1 and 3 MiB. Every item gets different content.
 	Sizes []int
+	// ListingSize is the number of items that a polled source must return in one listing. Set it
+	// above the server's page size. The default is 110.
+	ListingSize int
 	// Content extracts the bytes passed to Put from the delivered parts, for example from a MIME
 	// structure. If it is nil, the body is used as is.
 	Content func(t testing.TB, parts []Part) []byte
@@ -120,8 +127,12 @@ type SourceFixture struct {
 	// Replace overwrites an item, keeping its name but changing its content, size and time. The
 	// new item must survive when the old one is settled.
 	Replace func(t testing.TB, name string, content []byte)
+	// Rewrite overwrites an item with content of the same size, and advances its time or version.
+	// If it is nil, the kit repeats Replace for up to three seconds. Set it if the source's times
+	// are coarser than that, or to avoid the wait.
+	Rewrite func(t testing.TB, name string, content []byte)
 	// Proxy is the proxy through which the adapter reaches the source, if any. The checks use it
-	// to cut connections.
+	// to break new and pooled connections at each step of a call.
 	Proxy *Proxy
 	// Down makes the source unreachable. Up restores it with its items intact.
 	Down, Up func(t testing.TB)

@@ -113,7 +113,7 @@ func configure(t testing.TB, a subject, endpoints ...Endpoint) *Handler {
 	}
 	h.stream = stream
 	go h.receive()
-	c := &adapterpb.Configure{Host: "test-host", Node: "test-node", Cluster: "test-cluster", Epoch: epochs.Add(1)}
+	c := &adapterpb.Configure{Host: "test-host", Node: orDefault(a.node, "test-node"), Cluster: "test-cluster", Epoch: epochs.Add(1)}
 	for _, e := range endpoints {
 		c.Endpoints = append(c.Endpoints, &adapterpb.Endpoint{
 			Name: e.Name, Receive: e.Receive, Properties: propertiesJSON(t, e.Properties),
@@ -208,6 +208,9 @@ func (h *Handler) within(d time.Duration, cond func() bool) bool {
 		}
 	}
 }
+
+// sleep waits for d, or until the test is canceled.
+func (h *Handler) sleep(d time.Duration) { h.within(d, func() bool { return false }) }
 
 func (h *Handler) summaryLocked() string {
 	s := fmt.Sprintf("complete listings: %v", h.listings)

@@ -116,9 +116,6 @@ func (c *sourceCheck) offersContent() {
 }
 
 func (c *sourceCheck) recalls() {
-	if c.Kept {
-		c.t.Skip("not applicable: the source keeps its items")
-	}
 	c.addSome()
 	h := c.start()
 	items := c.take(h, len(c.put))
@@ -181,9 +178,6 @@ func (c *sourceCheck) applyVerdict(h *Handler, key string, v sdk.Verdict) error 
 
 // keepsOrder takes and settles items one at a time, as the runtime does for an ordered location.
 func (c *sourceCheck) keepsOrder() {
-	if !c.Ordered {
-		c.t.Skip("not applicable: the case does not set Ordered")
-	}
 	if c.f.MakeOrdered != nil {
 		c.f.MakeOrdered(c.t)
 	}

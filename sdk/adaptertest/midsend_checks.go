@@ -85,7 +85,7 @@ func (c *sinkCheck) showsNothingPartial() {
 	if s == nil {
 		c.t.Skip("not applicable: the adapter does not read content from a pipe")
 	}
-	for end := time.Now().Add(quietTime); time.Now().Before(end); h.within(watchEvery, func() bool { return false }) {
+	for end := time.Now().Add(quietTime); time.Now().Before(end); h.sleep(watchEvery) {
 		for _, r := range c.f.Received(c.t) {
 			if !bytes.Equal(r.Content, m.Parts[0].Content) {
 				c.t.Fatalf("consumers can see %q with only %d of %d bytes while the message is being sent", r.Name, len(r.Content), slowSize)
@@ -117,9 +117,6 @@ func (c *sinkCheck) stopsHalfway() {
 
 // survivesKills kills the process at each step of a send, then recovers the way the runtime does.
 func (c *sinkCheck) survivesKills() {
-	if !c.Probes && !c.Deduplicates {
-		c.t.Skip("not applicable: the case sets neither Probes nor Deduplicates")
-	}
 	var all []Message
 	for _, step := range []string{"mid-transfer", "at the end of the content", "before the reply was recorded"} {
 		m := c.newMessage(slowSize)
@@ -147,9 +144,6 @@ func (c *sinkCheck) survivesKills() {
 
 // distinguishesSameName verifies that a probe does not confuse two messages with the same name.
 func (c *sinkCheck) distinguishesSameName() {
-	if !c.Probes || c.f.SameName == nil {
-		c.t.Skip("not applicable: the case cannot give messages the same name, or does not set Probes")
-	}
 	c.f.Properties = c.f.SameName
 	h := c.start()
 	first, second := c.newMessage(1000), c.newMessage(1000)

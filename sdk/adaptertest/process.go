@@ -37,6 +37,7 @@ type Process interface {
 type subject struct {
 	launch  func(t testing.TB) Process
 	adapter sdk.Adapter
+	node    string // the node's name; empty for the default
 }
 
 // inProcess is an adapter running inside the test process.

@@ -4,6 +4,7 @@ import (
 	"io"
 	"net"
 	"sync"
+	"sync/atomic"
 	"testing"
 )
 
@@ -15,6 +16,7 @@ type Proxy struct {
 
 	backend string
 	serving sync.WaitGroup
+	cut     atomic.Pointer[cut] // set while a check runs a trial
 
 	mu sync.Mutex
 	// to and from limit the bytes that each new connection carries to and from the server; a
@@ -127,10 +129,10 @@ func (p *Proxy) serve(conn net.Conn) {
 	}
 	var toServer sync.WaitGroup
 	toServer.Go(func() {
-		pass(server, conn, to, beyond)
+		pass(cutWriter{p, server, true}, conn, to, beyond)
 		_ = server.Close() // the adapter disconnected or was cut off
 	})
-	pass(conn, server, from, beyond)
+	pass(cutWriter{p, conn, false}, server, from, beyond)
 	_ = conn.Close()
 	_ = server.Close()
 	toServer.Wait()
@@ -143,8 +145,7 @@ func pass(to io.Writer, from io.Reader, bytes int64, beyond bool) {
 		_, _ = io.Copy(to, from)
 		return
 	}
-	_, _ = io.CopyN(to, from, bytes)
-	if beyond {
+	if _, err := io.CopyN(to, from, bytes); err == nil && beyond {
 		_, _ = io.CopyN(io.Discard, from, 1)
 	}
 }

@@ -211,7 +211,7 @@ func (h *Handler) awaitPause(location string) {
 		}
 	}
 	h.Ping()
-	h.within(quietTime, func() bool { return false }) // a listing may be in progress
+	h.sleep(quietTime) // a listing may be in progress
 }
 
 // Recall requests a suspended item. On success, the item will be offered or listed again; see

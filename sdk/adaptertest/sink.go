@@ -34,10 +34,12 @@ func SinkChecks(c SinkCase) []Check {
 	}
 	var checks []Check
 	plain := new(atomic.Bool)
-	add := func(name, duty string, check func(*sinkCheck)) {
+	all := &fixtures[SinkFixture]{create: c.New}
+	probes := declared[SinkFixture]("the case does not set Probes", c.Probes)
+	add := func(name, duty string, check func(*sinkCheck), needs ...need[SinkFixture]) {
 		checks = append(checks, Check{Name: name, Duty: duty, run: func(t testing.TB) {
 			t.Helper()
-			check(&sinkCheck{SinkCase: c, t: t, f: c.New(t), plain: plain})
+			check(&sinkCheck{SinkCase: c, t: t, f: all.get(t, needs), plain: plain})
 		}})
 	}
 	add("describes itself", "Users and `fairlead validate` rely on the schema. "+
@@ -46,17 +48,19 @@ func SinkChecks(c SinkCase) []Check {
 		(*sinkCheck).sendsSizes)
 	add("sends many at once", "The sink must be safe for concurrent use, because the runtime sends several messages at a time.", (*sinkCheck).sendsMany)
 	add("the same message twice arrives once", "The runtime resends a message that may have arrived, with the same ID. "+
-		"Make the send idempotent by using the ID as the name or key at the destination.", (*sinkCheck).deduplicates)
+		"Make the send idempotent by using the ID as the name or key at the destination.", (*sinkCheck).deduplicates, declared[SinkFixture]("the case does not set Deduplicates", c.Deduplicates))
 	add("probe tells what has arrived", "A wrong `arrived` loses a message, and a wrong `absent` duplicates one. "+
-		"Return `unknown` unless you have proof.", (*sinkCheck).probes)
+		"Return `unknown` unless you have proof.", (*sinkCheck).probes, probes)
+	add("probe reports network errors", "A probe that cannot reach the destination has no proof. Return the error, never `arrived` or `absent`.",
+		(*sinkCheck).probesDuringFaults, probes, sinkFaults)
 	add("sends what is still being read whole or not at all", "Read streamed content to the end before you make the message visible. "+
 		"If the source fails first, leave nothing behind.", (*sinkCheck).follows)
 	add("shows nothing partial", "Consumers pick up any message they can see. "+
 		"Make it appear atomically, for example by writing to a temporary name and renaming it.", (*sinkCheck).showsNothingPartial)
 	add("tells messages of one name apart", "A matching name does not prove arrival: it may belong to a different or partial message. "+
-		"Compare the size and content, or store the message ID at the destination.", (*sinkCheck).distinguishesSameName)
+		"Compare the size and content, or store the message ID at the destination.", (*sinkCheck).distinguishesSameName, probes, sinkSameName)
 	add("sends once over connections that break", "Once any bytes are sent, the message may have arrived even if the response is lost. "+
-		"Return `disconnected` only when the message cannot have arrived.", (*sinkCheck).survivesCuts)
+		"Return `disconnected` only when the message cannot have arrived.", (*sinkCheck).survivesCuts, sinkProxy)
 	add("does nothing without a lease", "Do not send before the first lease arrives, because another node may be sending the same messages.",
 		(*sinkCheck).idleWithoutLease)
 	add("stops when the lease ends", "When the lease expires, another node may take over. Exit immediately with status 75 and send nothing more.",
@@ -66,14 +70,14 @@ func SinkChecks(c SinkCase) []Check {
 	add("drain takes up nothing new", "After a drain begins, reject new sends as `disconnected` so that the process can be replaced.",
 		(*sinkCheck).drains)
 	add("says that it is disconnected, and recovers", "Return `disconnected` while the destination is unreachable, and reconnect when it is back. "+
-		"The port then backs off without using up attempts; a plain error would mean that the message may have arrived.", (*sinkCheck).disconnects)
+		"The port then backs off without using up attempts; a plain error would mean that the message may have arrived.", (*sinkCheck).disconnects, sinkOutage)
 	for _, s := range stagingChecks {
 		checks = append(checks, Check{Name: s.name, Duty: s.duty, run: func(t testing.TB) {
 			t.Helper()
 			if plain.Load() { // skip creating the fixture, which may start a server
 				t.Skip(notStaging)
 			}
-			check := &sinkCheck{SinkCase: c, t: t, f: c.New(t), plain: plain}
+			check := &sinkCheck{SinkCase: c, t: t, f: all.get(t, s.needs), plain: plain}
 			h := check.start()
 			if !h.Stages(port) {
 				t.Skip(notStaging)
@@ -83,7 +87,8 @@ func SinkChecks(c SinkCase) []Check {
 	}
 	if c.Launch != nil {
 		add("is killed at each step and delivers once", "After a crash, the runtime probes and resends. "+
-			"The message must arrive exactly once, with no leftovers from earlier attempts.", (*sinkCheck).survivesKills)
+			"The message must arrive exactly once, with no leftovers from earlier attempts.", (*sinkCheck).survivesKills,
+			declared[SinkFixture]("the case sets neither Probes nor Deduplicates", c.Probes || c.Deduplicates))
 		add("ends with its session", endsDuty, func(c *sinkCheck) { c.start().ends() })
 	} else {
 		add(leakCheck, "Closing an endpoint must stop every goroutine that it started.", (*sinkCheck).leavesNothing)
@@ -202,9 +207,6 @@ func (c *sinkCheck) sendsMany() {
 }
 
 func (c *sinkCheck) deduplicates() {
-	if !c.Deduplicates {
-		c.t.Skip("not applicable: the case does not set Deduplicates")
-	}
 	m := c.newMessage(1000)
 	h := c.start()
 	c.send(h, m)
@@ -218,9 +220,6 @@ func (c *sinkCheck) deduplicates() {
 }
 
 func (c *sinkCheck) probes() {
-	if !c.Probes {
-		c.t.Skip("not applicable: the case does not set Probes")
-	}
 	h := c.start()
 	m, other := c.newMessage(1000), c.newMessage(1000)
 	c.probe(h, "before the send", m, false)
@@ -276,7 +275,7 @@ func (c *sinkCheck) waitsForTheLease(h *Handler, m Message) {
 		defer close(answer) // also runs if a timeout fails the check
 		answer <- h.Send(port, m)
 	}()
-	h.within(quietTime, func() bool { return false })
+	h.sleep(quietTime)
 	c.arrived()
 	h.Lease(time.Hour)
 	if err := <-answer; err != nil {
@@ -310,9 +309,6 @@ func (c *sinkCheck) drains() {
 }
 
 func (c *sinkCheck) disconnects() {
-	if c.f.Down == nil || c.f.Up == nil {
-		c.t.Skip("not applicable: the fixture has no Down and Up")
-	}
 	h := c.start()
 	m := c.newMessage(500)
 	c.send(h, m)
@@ -334,7 +330,7 @@ func (c *sinkCheck) disconnects() {
 		if time.Now().After(deadline) {
 			c.t.Fatalf("send still fails after the destination came back: %v", err)
 		}
-		h.within(quietTime, func() bool { return false }) // delay between retries
+		h.sleep(retryDelay)
 	}
 	h.WaitWorking(port)
 	c.arrived(m, second)

@@ -31,11 +31,13 @@ func SourceChecks(c SourceCase) []Check {
 		c.Names = []string{"with space.txt", `quo"te'.txt`, "grün-日本.txt", "-dash.txt", "semi;colon&.txt", "50%.txt"}
 	}
 	var checks []Check
-	add := func(name, duty string, check func(*sourceCheck)) {
+	all := &fixtures[SourceFixture]{create: c.New}
+	settles := declared[SourceFixture]("the source keeps its items", !c.Kept)
+	add := func(name, duty string, check func(*sourceCheck), needs ...need[SourceFixture]) {
 		checks = append(checks, Check{Name: name, Duty: duty, run: func(t testing.TB) {
 			t.Helper()
 			// Create the fixture first, so that it is cleaned up after the handler.
-			check(&sourceCheck{SourceCase: c, t: t, f: c.New(t), put: map[string][]byte{}})
+			check(&sourceCheck{SourceCase: c, t: t, f: all.get(t, needs), put: map[string][]byte{}})
 		}})
 	}
 	add("describes itself", "Users and `fairlead validate` rely on the schema. "+
@@ -43,22 +45,31 @@ func SourceChecks(c SourceCase) []Check {
 	add("delivers every size whole", "Every item must be read intact, including empty items and those too large to hold in memory.",
 		(*sourceCheck).deliversSizes)
 	add("delivers odd names", "Names are untrusted input. Treat them as plain text, and escape them in commands, paths and patterns.",
-		(*sourceCheck).deliversNames)
+		(*sourceCheck).deliversNames, declared[SourceFixture]("the case has no Names", len(c.Names) > 0))
 	add("delivers many at once", "The source must be safe for concurrent use, because the runtime reads and settles several items at a time.",
 		(*sourceCheck).deliversMany)
 	add("keys outlive a restart", "An item must have the same key in every process and on every node. "+
 		"If its key changes, it is delivered again.", (*sourceCheck).keysStable)
+	add("keys change with the content", "A key identifies one version of an item, so include its modification time or version. "+
+		"Name and size are not enough.", (*sourceCheck).noticesRewrite, sourceRewrite)
+	add("lists every item", "A listing must be complete, so fetch every page. The runtime treats a missing item as removed.", (*sourceCheck).listsEverything)
+	add("reports errors during an outage", "While the source is unreachable, return an error from every method. "+
+		"An empty listing, `gone` or a successful settle makes the runtime forget items that still exist.", (*sourceCheck).survivesOutage, sourceOutage)
 	add("offers again what died before its settle", "Do not remove an item until it is settled. After a crash, an item that was only read must be offered again.",
 		(*sourceCheck).redelivers)
 	add("settles what an earlier owner delivered", "After a failover, the runtime may settle an item that this process never read. Settle must not depend on Open.",
-		(*sourceCheck).settlesForPredecessor)
+		(*sourceCheck).settlesForPredecessor, settles)
 	add("settle takes only what was delivered", "Settle must remove only the item with the given key.", (*sourceCheck).settleIsExact)
+	add("does not list settled items", "Settle must remove its item from all later listings, and leave every other item in place, "+
+		"including those that are not listed yet.", (*sourceCheck).forgetsSettled, settles)
 	add("settle spares an item that changed", "Check that the item is unchanged before you delete it. "+
-		"A new item may have replaced it under the same name, and would be lost.", (*sourceCheck).sparesChanged)
+		"A new item may have replaced it under the same name, and would be lost.", (*sourceCheck).sparesChanged, sourceReplace, settles)
 	add("delivers no other version than was listed", "Read only the version that was listed under the key. "+
-		"If the item has changed since, return Gone.", (*sourceCheck).refusesOtherVersion)
+		"If the item has changed since, return Gone.", (*sourceCheck).refusesOtherVersion, sourceReplace)
 	add("takes no half for a whole", "If the connection breaks during a listing or read, return an error rather than a partial result. "+
-		"The runtime treats an item that is missing from a listing as removed.", (*sourceCheck).survivesCuts)
+		"The runtime treats an item that is missing from a listing as removed.", (*sourceCheck).survivesCuts, sourceProxy)
+	add("settles over connections that break", "Report a settle as successful only after the source has confirmed it, "+
+		"and return `gone` only if the source says so.", (*sourceCheck).settlesOverCuts, sourceProxy, settles)
 	add("does nothing without a lease", "Do not access the source before the first lease arrives, because another node may be reading it.",
 		(*sourceCheck).idleWithoutLease)
 	add("stops when the lease ends", "When the lease expires, another node may take over. Exit immediately with status 75 and do not touch the source.",
@@ -69,13 +80,13 @@ func SourceChecks(c SourceCase) []Check {
 	add("small content may come with the offer", "A pushed item whose declared size is within the inline limit must include its content in the offer.",
 		(*sourceCheck).offersContent)
 	add("brings suspended items back", "Operators resume suspended items after fixing the cause, so the source must be able to find them again by key.",
-		(*sourceCheck).recalls)
+		(*sourceCheck).recalls, settles)
 	add("keeps the order when asked", "An ordered location must return items in order. A pushed source must offer the next item only after the previous one is settled.",
-		(*sourceCheck).keepsOrder)
+		(*sourceCheck).keepsOrder, declared[SourceFixture]("the case does not set Ordered", c.Ordered))
 	add("drain takes up nothing new", "After a drain begins, do not list or offer new items, so that the process can be replaced.",
 		(*sourceCheck).drains)
 	add("backs off while unreachable", "While the source is unreachable, report the error and retry with backoff. Never report it as empty.",
-		(*sourceCheck).backsOff)
+		(*sourceCheck).backsOff, sourceOutage)
 	if c.Launch != nil {
 		add("is killed at each step and loses nothing", "After a crash, the next process reads and settles again. "+
 			"Every unsettled item must still be intact and have the same key.", (*sourceCheck).survivesKills)
@@ -89,12 +100,15 @@ func SourceChecks(c SourceCase) []Check {
 // sourceCheck is one subtest.
 type sourceCheck struct {
 	SourceCase
-	t   testing.TB
-	f   SourceFixture
-	put map[string][]byte // expected content, by name
+	t    testing.TB
+	f    SourceFixture
+	put  map[string][]byte // expected content, by name
+	node string            // the node that runs the next process; empty for the default
 }
 
-func (c *sourceCheck) subject() subject { return subject{launch: c.Launch, adapter: c.Adapter} }
+func (c *sourceCheck) subject() subject {
+	return subject{launch: c.Launch, adapter: c.Adapter, node: c.node}
+}
 
 func (c *sourceCheck) endpoint() Endpoint {
 	return Endpoint{
@@ -106,6 +120,16 @@ func (c *sourceCheck) endpoint() Endpoint {
 func (c *sourceCheck) start() *Handler {
 	c.t.Helper()
 	h := c.startWithoutLease()
+	h.Lease(time.Hour)
+	return h
+}
+
+// startOnDemand starts a handler that lists only at startup and when it is polled.
+func (c *sourceCheck) startOnDemand() *Handler {
+	c.t.Helper()
+	e := c.endpoint()
+	e.PollEvery = 0
+	h := c.startEndpoint(e)
 	h.Lease(time.Hour)
 	return h
 }

@@ -24,9 +24,6 @@ func (c *sourceCheck) deliversSizes() {
 }
 
 func (c *sourceCheck) deliversNames() {
-	if len(c.Names) == 0 {
-		c.t.Skip("not applicable: the case has no Names")
-	}
 	for i, name := range c.Names {
 		c.add(name, 20+i)
 	}
@@ -109,6 +106,7 @@ func (c *sourceCheck) keysStable() {
 	h := c.start()
 	before := c.take(h, len(c.put))
 	h.Kill()
+	c.node = "other-node"
 	after := c.take(c.start(), len(c.put))
 	for name, it := range before {
 		if after[name].Key != it.Key {
@@ -136,9 +134,6 @@ func (c *sourceCheck) redelivers() {
 }
 
 func (c *sourceCheck) settlesForPredecessor() {
-	if c.Kept {
-		c.t.Skip("not applicable: the source keeps its items")
-	}
 	c.addSome()
 	h := c.start()
 	first := c.take(h, len(c.put))
@@ -163,13 +158,14 @@ func (c *sourceCheck) settleIsExact() {
 	c.remains("item-0.txt", "item-2.txt")
 	h.Kill()
 	delete(c.put, "item-1.txt")
-	c.take(c.start(), 2) // fails on anything that is not one of the two
+	for name, it := range c.take(c.start(), 2) { // fails on anything that is not one of the two
+		if it.Key != items[name].Key {
+			c.t.Errorf("the key of %s changed from %q to %q when another item was removed; do not use positions as keys", name, items[name].Key, it.Key)
+		}
+	}
 }
 
 func (c *sourceCheck) sparesChanged() {
-	if c.f.Replace == nil || c.Kept {
-		c.t.Skip("not applicable: the fixture has no Replace, or the source keeps its items")
-	}
 	const name = "changing.txt"
 	c.add(name, 100)
 	h := c.start()
@@ -180,14 +176,7 @@ func (c *sourceCheck) sparesChanged() {
 		c.t.Errorf("settling an item that was replaced returned %v, want nil or Gone", err)
 	}
 	c.remains(name)
-	h.wait("the new item", func() bool {
-		for key := range h.items[location] {
-			if key != old.Key {
-				return true
-			}
-		}
-		return false
-	})
+	h.wait("the new item", func() bool { return h.hasOtherLocked(old.Key) })
 	h.change(func() { delete(h.items[location], old.Key) })
 	c.settle(h, c.take(h, 1))
 	c.remains()
@@ -196,17 +185,12 @@ func (c *sourceCheck) sparesChanged() {
 // refusesOtherVersion reads items that shrank or grew after they were listed, as happens with
 // files that are still being written.
 func (c *sourceCheck) refusesOtherVersion() {
-	if c.f.Replace == nil {
-		c.t.Skip("not applicable: the fixture has no Replace")
-	}
 	sizes := map[string]int{"shorter.txt": 10, "longer.txt": 1000}
 	for name := range sizes {
 		c.add(name, 100)
 	}
-	h := c.start()
+	h := c.startOnDemand() // another listing would drop the old keys
 	items := c.take(h, len(sizes))
-	h.Pause(location, true) // otherwise the next listing would drop the old keys
-	h.awaitPause(location)
 	for name, size := range sizes {
 		c.f.Replace(c.t, name, randomBytes(size))
 		content, err := h.Take(location, items[name].Key)
@@ -271,9 +255,6 @@ func (c *sourceCheck) drains() {
 }
 
 func (c *sourceCheck) backsOff() {
-	if c.f.Down == nil || c.f.Up == nil {
-		c.t.Skip("not applicable: the fixture has no Down and Up")
-	}
 	c.addSome()
 	c.f.Down(c.t)
 	h := c.start()

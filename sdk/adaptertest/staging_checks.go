@@ -12,15 +12,18 @@ const notStaging = "not applicable: the port does not stage messages"
 var stagingChecks = []struct {
 	name, duty string
 	check      func(*sinkCheck, *Handler)
+	needs      []need[SinkFixture]
 }{
 	{"stages invisibly and publishes once", "A staged message must be invisible to consumers. Any process must be able to publish it " +
-		"from the receipt alone, even during a drain, and publishing must be idempotent.", (*sinkCheck).publishesOnce},
+		"from the receipt alone, even during a drain, and publishing must be idempotent.", (*sinkCheck).publishesOnce, nil},
 	{"remembers a publication after a consumer removes the message", "Keep evidence of each publication until Release, so that the next owner can return " +
-		"`arrived` without resending. A probe must not mistake that evidence for an unfinished attempt.", (*sinkCheck).remembersPublishing},
+		"`arrived` without resending. A probe must not mistake that evidence for an unfinished attempt.", (*sinkCheck).remembersPublishing, nil},
 	{"never reports a deleted staged message as published", "A staged message can also disappear because of Abort, a cleanup job or a server outage. " +
-		"Returning `arrived` in those cases loses the message.", (*sinkCheck).neverGuessesArrival},
+		"Returning `arrived` in those cases loses the message.", (*sinkCheck).neverGuessesArrival, nil},
 	{"stages again without leftovers", "If the message is marked as attempted, remove anything staged by earlier attempts. " +
-		"Publishing their receipts must not deliver a second copy.", (*sinkCheck).restages},
+		"Publishing their receipts must not deliver a second copy.", (*sinkCheck).restages, nil},
+	{"staging reports network errors", "If Stage, Publish, Abort or Release cannot reach the destination, return a retryable error. " +
+		"Any other answer loses or duplicates the message, or leaves files behind.", (*sinkCheck).stagesDuringFaults, []need[SinkFixture]{sinkFaults}},
 }
 
 func (c *sinkCheck) stage(h *Handler, m Message) string {
@@ -165,7 +168,7 @@ func (c *sinkCheck) publishesAfterOutage(h *Handler) {
 		c.t.Error("publish returned Arrived while the destination was down")
 	}
 	c.f.Up(c.t)
-	for deadline := time.Now().Add(h.timeout); time.Now().Before(deadline); h.within(quietTime, func() bool { return false }) {
+	for deadline := time.Now().Add(h.timeout); time.Now().Before(deadline); h.sleep(retryDelay) {
 		if _, err := h.Publish(port, m, receipt, true); err == nil {
 			break
 		}

@@ -1,0 +1,100 @@
+package adaptertest
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+// The checks in this file compare listings and keys with what is at the source.
+
+// defaultListingSize exceeds the most common page size.
+const defaultListingSize = 110
+
+func (c *sourceCheck) listsEverything() {
+	c.add("listed-0000.txt", 20)
+	h := c.startOnDemand()
+	if h.WaitItems(location, 1); !h.polls(location) {
+		c.t.Skip("not applicable: a pushed source has no listing")
+	}
+	n := orDefault(c.ListingSize, defaultListingSize)
+	for i := 1; i < n; i++ {
+		c.add(fmt.Sprintf("listed-%04d.txt", i), 20)
+	}
+	h.Kill()
+	h = c.start()
+	if !h.within(h.timeout, func() bool { return len(h.items[location]) >= n }) {
+		c.t.Errorf("the source has %d items, but the listing has only %d", n, len(h.Items(location)))
+	}
+}
+
+// forgetsSettled settles one item while another has a similar name and a third is not listed yet.
+func (c *sourceCheck) forgetsSettled() {
+	const name, similar, late = "order.txt", "order.txt.txt", "late.txt"
+	c.add(name, 100)
+	c.add(similar, 101)
+	h := c.startOnDemand()
+	items := c.take(h, len(c.put))
+	c.add(late, 102)
+	c.settle(h, map[string]Item{name: items[name]})
+	if c.remains(similar, late); c.t.Failed() {
+		return
+	}
+	if h.polls(location) {
+		h.List(location)
+	}
+	h.WaitItems(location, 2)
+	for _, it := range h.Items(location) {
+		if it.Key == items[name].Key {
+			c.t.Fatalf("%s is still listed or offered after it was settled", name)
+		}
+		if it.Key == items[similar].Key {
+			continue
+		}
+		if content, err := h.Take(location, it.Key); err == nil && c.identify(content) == name {
+			c.t.Fatalf("%s is listed under the new key %q after it was settled, so it would be delivered again", name, it.Key)
+		}
+	}
+}
+
+// noticesRewrite overwrites an item with content of the same size.
+func (c *sourceCheck) noticesRewrite() {
+	const name, size = "changing.txt", 100
+	c.add(name, size)
+	h := c.start()
+	old := c.take(h, 1)[name]
+	c.put[name] = randomBytes(size)
+	rewrite, waits := c.f.Rewrite, []time.Duration{h.timeout}
+	if rewrite == nil { // repeat until a clock with a resolution of two seconds has advanced
+		rewrite, waits = c.f.Replace, []time.Duration{quietTime, time.Second, time.Second, h.timeout}
+	}
+	changed := false
+	for i := 0; i < len(waits) && !changed; i++ {
+		rewrite(c.t, name, c.put[name])
+		h.Poll(location)
+		changed = h.within(waits[i], func() bool { return h.hasOtherLocked(old.Key) })
+	}
+	if !changed {
+		c.t.Fatalf("%s was overwritten with other content of the same size, but no new key replaced %q, so the new content would never be delivered", name, old.Key)
+	}
+	if c.Kept {
+		return
+	}
+	if err := h.Settle(location, old.Key, sdk.Delivered); err != nil && !sdk.IsGone(err) {
+		c.t.Errorf("settling an item that was overwritten returned %v, want nil or Gone", err)
+	}
+	if len(c.f.Remaining(c.t)) == 0 {
+		c.t.Errorf("settling the old version of %s removed the new one, which was never read", name)
+	}
+}
+
+// hasOtherLocked reports whether the location has an item with another key.
+func (h *Handler) hasOtherLocked(key string) bool {
+	for other := range h.items[location] {
+		if other != key {
+			return true
+		}
+	}
+	return false
+}

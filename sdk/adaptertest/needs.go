@@ -1,0 +1,63 @@
+package adaptertest
+
+import (
+	"sync/atomic"
+	"testing"
+)
+
+// A need is a precondition of a check. It returns the reason to skip the check, or "".
+type need[F any] func(fixture F) string
+
+// needs returns a need that holds if ok does.
+func needs[F any](reason string, ok func(F) bool) need[F] {
+	return func(f F) string {
+		if ok(f) {
+			return ""
+		}
+		return "not applicable: " + reason
+	}
+}
+
+// declared returns a need that depends only on the case.
+func declared[F any](reason string, ok bool) need[F] {
+	return needs(reason, func(F) bool { return ok })
+}
+
+// fixtures creates the fixtures of one case. Creating one may start a server, so an earlier
+// fixture decides whether a check applies.
+type fixtures[F any] struct {
+	create func(testing.TB) F
+	sample atomic.Pointer[F]
+}
+
+// get returns a new fixture, or skips the check.
+func (fs *fixtures[F]) get(t testing.TB, all []need[F]) F {
+	t.Helper()
+	skipUnless := func(f F) {
+		for _, n := range all {
+			if reason := n(f); reason != "" {
+				t.Skip(reason)
+			}
+		}
+	}
+	if f := fs.sample.Load(); f != nil {
+		skipUnless(*f)
+	}
+	f := fs.create(t)
+	fs.sample.Store(&f)
+	skipUnless(f)
+	return f
+}
+
+// The needs of source and sink checks.
+var (
+	sourceProxy   = needs("the fixture has no Proxy", func(f SourceFixture) bool { return f.Proxy != nil })
+	sourceOutage  = needs("the fixture has no Down and Up", func(f SourceFixture) bool { return f.Down != nil && f.Up != nil })
+	sourceReplace = needs("the fixture has no Replace", func(f SourceFixture) bool { return f.Replace != nil })
+	sourceRewrite = needs("the fixture has no Replace", func(f SourceFixture) bool { return f.Replace != nil || f.Rewrite != nil })
+
+	sinkProxy    = needs("the fixture has no Proxy", func(f SinkFixture) bool { return f.Proxy != nil })
+	sinkOutage   = needs("the fixture has no Down and Up", func(f SinkFixture) bool { return f.Down != nil && f.Up != nil })
+	sinkSameName = needs("the fixture has no SameName", func(f SinkFixture) bool { return f.SameName != nil })
+	sinkFaults   = needs("the fixture has no Proxy, and no Down and Up", func(f SinkFixture) bool { return sinkProxy(f) == "" || sinkOutage(f) == "" })
+)
