@@ -15,7 +15,18 @@ others; see the errors module for what each exception means.
 """
 
 from .adapter import Adapter, Env, polled, pushed, sends
-from .errors import AdapterError, Busy, Disconnected, GivenOnce, Gone, Permanent, PropertyError, PropertyErrors
+from .dropped import Dropped
+from .errors import (
+    AdapterError,
+    Busy,
+    Disconnected,
+    GivenOnce,
+    Gone,
+    Permanent,
+    PropertyError,
+    PropertyErrors,
+    Throttled,
+)
 from .examine import Examination, Examiner
 from .lease import check_lease, guard
 from .properties import DESTINATION, DESTINATION_PATH, SOURCE, Duration, Keywords, Secret, decode, reach, schema, several
@@ -38,7 +49,7 @@ from .source import (
 )
 
 __all__ = [
-    "DESTINATION", "DESTINATION_PATH",
+    "DESTINATION", "DESTINATION_PATH", "Dropped", "Throttled",
     "Adapter", "AdapterError", "Arrival", "Busy", "Content", "Deliver", "Delivery", "Disconnected", "Duration",
     "Env", "Examination", "Examiner", "GivenOnce", "Gone", "Item", "Keywords", "Message", "MessagePart", "Omission",
     "Omitter", "Part", "Permanent", "PolledSource", "Prober", "PropertyError", "PropertyErrors", "PushedSource",

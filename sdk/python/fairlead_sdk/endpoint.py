@@ -5,16 +5,17 @@ from __future__ import annotations
 import random
 import threading
 import time
-from typing import TYPE_CHECKING, Callable, Optional, TypeVar
+from typing import Callable, Iterable, Optional, TypeVar
 
 from . import adapter_pb2 as pb
 from .errors import AdapterError
 from .logs import logger
+from .scope import Scope
+from .source import Content
+from .spool import Reading
+from .throttle import Throttle
 from .wire import error_text, wire_error
 from .workers import Workers
-
-if TYPE_CHECKING:
-    from .session import Session
 
 T = TypeVar("T")
 
@@ -22,6 +23,9 @@ IDLE = pb.EndpointState.IDLE
 POLLING = pb.EndpointState.POLLING
 BACKING_OFF = pb.EndpointState.BACKING_OFF
 STOPPED = pb.EndpointState.STOPPED
+
+# The maximum number of distinct reasons for dropped parts that an endpoint logs.
+_MAX_LOGGED_DROPS = 100
 
 
 class Backoff:
@@ -41,7 +45,7 @@ class Backoff:
 
 
 class Endpoint:
-    def __init__(self, session: "Session", config: pb.Endpoint) -> None:
+    def __init__(self, session: Scope, config: pb.Endpoint) -> None:
         self.session = session
         self.name = config.name
         self.receive = config.receive
@@ -52,17 +56,49 @@ class Endpoint:
         self._state = IDLE
         self._text = ""
         self._noted = ""
+        # The error given to Env.report_error overrides a healthy state, so _own keeps the state to return to.
+        self._background: Optional[BaseException] = None
+        self._own: tuple["pb.EndpointState.State", Optional[BaseException]] = (IDLE, None)
+        self.throttle = Throttle()
+        self._drops_lock = threading.Lock()
+        self._logged_drops: set[str] = set()
 
     def call(self, what: str, of: Callable[[], T]) -> T:
         """Runs an adapter method, provided the lease is valid."""
         self.session.lease.check()
         try:
             return of()
-        except (AdapterError, OSError):
+        except (AdapterError, OSError) as err:
+            self.throttle.note(err)
             raise
         except Exception:
             self.log.exception("adapter raised an unexpected exception", extra={"call": what})
             raise
+
+    def call_unless_throttled(self, what: str, of: Callable[[], T]) -> T:
+        """Runs a method that starts new work. Work that has begun, such as a settle or a publish, continues
+        during a pause, because delaying it prolongs doubt."""
+        self.throttle.check()
+        return self.call(what, of)
+
+    def log_dropped(self, dropped: Iterable[pb.Dropped]) -> None:
+        """Logs the first occurrence of each reason, because a location may keep no history."""
+        for d in dropped:
+            with self._drops_lock:
+                if d.reason in self._logged_drops or len(self._logged_drops) >= _MAX_LOGGED_DROPS:
+                    continue
+                self._logged_drops.add(d.reason)
+            self.log.warning(
+                "part of a message is not forwarded; further cases with this reason are not logged",
+                extra={"part": d.name, "reason": d.reason},
+            )
+
+    def report_error(self, err: Optional[BaseException]) -> None:
+        """Implements Env.report_error."""
+        with self._report_lock:
+            if err is not None or self._background is not None:
+                self._background = err
+                self._report(*self._own)
 
     def report(self, state: "pb.EndpointState.State", err: Optional[BaseException] = None) -> None:
         """Sends the endpoint's state to the runtime if it has changed."""
@@ -80,6 +116,9 @@ class Endpoint:
                     self._report(IDLE, None)
 
     def _report(self, state: "pb.EndpointState.State", err: Optional[BaseException]) -> None:
+        self._own = (state, err)
+        if self._background is not None and state in (IDLE, POLLING):
+            state, err = BACKING_OFF, self._background
         if err is None and state == IDLE and self._noted:
             err = AdapterError(self._noted)
         text = error_text(err) if err else ""
@@ -112,6 +151,26 @@ class Endpoint:
 
     def close(self) -> None:
         raise NotImplementedError
+
+
+class BackgroundError:
+    """Passes Env.report_error to an endpoint, which does not exist until the adapter has opened it."""
+
+    def __init__(self) -> None:
+        self._lock = threading.Lock()
+        self._endpoint: Optional[Endpoint] = None
+        self._err: Optional[BaseException] = None
+
+    def set(self, err: Optional[BaseException]) -> None:
+        with self._lock:
+            self._err = err
+            if self._endpoint is not None:
+                self._endpoint.report_error(err)
+
+    def attach(self, endpoint: Endpoint) -> None:
+        with self._lock:
+            self._endpoint = endpoint
+            endpoint.report_error(self._err)
 
 
 class Location(Endpoint):
@@ -150,6 +209,12 @@ class Location(Endpoint):
 
     def settle(self, settle: pb.Settle) -> None:
         raise NotImplementedError
+
+    def read(self, how: Reading, open_item: Callable[[], Content]) -> pb.Content:
+        """Reads an item's content."""
+        content = self.call_unless_throttled("read", lambda: how.content(open_item))
+        self.log_dropped(content.dropped)
+        return content
 
     # Replies.
 

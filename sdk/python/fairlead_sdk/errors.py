@@ -19,6 +19,22 @@ class Disconnected(AdapterError):
     """The whole endpoint is unreachable. It backs off, and items wait without using up their attempts."""
 
 
+# The longest pause that one reply can cause, so that a server's mistake cannot stop an endpoint for days.
+_MAX_THROTTLE = 15 * 60.0
+
+
+class Throttled(Disconnected):
+    """The server wants the client to slow down: a rate limit or an exhausted quota.
+
+    wait is the delay in seconds that the server asked for, or 0 for the usual backoff. For that long, at
+    most 15 minutes, the SDK starts no listing, read, send or probe on the endpoint and does not call run.
+    """
+
+    def __init__(self, message: str = "", wait: float = 0.0) -> None:
+        super().__init__(message)
+        self.wait = min(wait, _MAX_THROTTLE) if wait > 0 else 0.0
+
+
 class Gone(AdapterError):
     """The item was removed from the source or has changed since it was listed."""
 

@@ -6,18 +6,17 @@ import enum
 import threading
 import time
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Optional
+from typing import Optional
 
 from . import adapter_pb2 as pb
 from .endpoint import BACKING_OFF, IDLE, POLLING, STOPPED, Backoff, Location
 from .errors import Busy, Disconnected, Gone
 from .leftout import Omissions
+from .scope import Scope
 from .source import Item, PolledSource
 from .spool import Reading
+from .throttle import retry_after
 from .wire import error_text, wire_context, wire_key
-
-if TYPE_CHECKING:
-    from .session import Session
 
 # Limits on the size of one Listing message.
 _CHUNK_ITEMS = 500
@@ -67,7 +66,7 @@ class _Wakeup(enum.Enum):
 
 
 class PolledLocation(Location):
-    def __init__(self, session: "Session", config: pb.Endpoint, source: PolledSource) -> None:
+    def __init__(self, session: Scope, config: pb.Endpoint, source: PolledSource) -> None:
         super().__init__(session, config)
         self._source = source
         self._every = max(0, config.poll_every_ms) / 1000  # 0: only at startup and on demand
@@ -179,7 +178,7 @@ class PolledLocation(Location):
             if self.paused or self._list_error:
                 return due
         self._set_list_error(err)
-        return time.monotonic() + self._retry.next()
+        return time.monotonic() + max(self._retry.next(), self.throttle.left())
 
     def _list_once(self, on_demand: bool) -> Optional[float]:
         """Lists once and returns the time until the next listing, or None if none is scheduled."""
@@ -192,7 +191,7 @@ class PolledLocation(Location):
             err: Optional[Exception] = None
             merged = _MergeResult()
             try:
-                items = self.call("list", lambda: list(self._source.list()))
+                items = self.call_unless_throttled("list", lambda: list(self._source.list()))
                 if any(not item.key for item in items):
                     raise ValueError("adapter bug: an item in the listing has no key")
                 merged = self._merge(items, started)
@@ -218,7 +217,7 @@ class PolledLocation(Location):
         if self.paused:
             return merged.wake if on_demand and err is None else None
         if err is not None:
-            return self._retry.next()
+            return max(self._retry.next(), self.throttle.left())
         self._retry.reset()
         if not self._every:
             return merged.wake
@@ -372,7 +371,7 @@ class PolledLocation(Location):
                 raise Disconnected("the handler is draining")
             until = time.monotonic() + 3600
             how = Reading(item, take.inline_max, take.max_bytes, take.spool_dir, until=until)
-            content = self.call("read", lambda: how.content(lambda: self._source.open(item)))
+            content = self.read(how, lambda: self._source.open(item))
         except Exception as e:
             err = e
         with self._cond:
@@ -425,7 +424,7 @@ class PolledLocation(Location):
         with self._cond:
             self._settle_errors[key] = err
         self._refresh()
-        self.session.submit(self.workers, lambda: self._settle(key, retry), retry.next())
+        self.session.submit(self.workers, lambda: self._settle(key, retry), max(retry.next(), retry_after(err)))
 
     def _settled_as(self, key: str, err: Optional[Exception]) -> None:
         with self._order_lock:

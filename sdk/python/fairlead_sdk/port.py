@@ -2,16 +2,14 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Callable, Optional
+from typing import Callable, Optional
 
 from . import adapter_pb2 as pb
 from .endpoint import BACKING_OFF, IDLE, Endpoint
 from .errors import Disconnected, Permanent
+from .scope import Scope
 from .sink import MAX_RECEIPT_BYTES, Arrival, Message, MessagePart, Prober, Sink, StagingSink
-from .wire import escape_invalid, wire_error
-
-if TYPE_CHECKING:
-    from .session import Session
+from .wire import escape_invalid, wire_dropped, wire_error
 
 # The maximum number of calls queued beyond max_in_flight.
 _MAX_QUEUED = 4096
@@ -37,13 +35,13 @@ def sdk_message(m: pb.Message, staged: bool = False) -> Message:
 
 
 class Port(Endpoint):
-    def __init__(self, session: "Session", config: pb.Endpoint, sink: Sink) -> None:
+    def __init__(self, session: Scope, config: pb.Endpoint, sink: Sink) -> None:
         super().__init__(session, config)
         self._sink = sink
         self.stager = sink if isinstance(sink, StagingSink) and sink.stages() else None
 
     def send(self, m: pb.Send) -> None:
-        self._do(lambda: self._send(m), lambda err: self._reply_sent(m.call, err))
+        self._do(lambda: self._send(m), lambda err: self._reply_sent(m.call, pb.Sent(error=wire_error(err))))
 
     def probe(self, m: pb.Probe) -> None:
         self._do(lambda: self._probe(m), lambda err: self._reply_probed(m.call, Arrival.UNKNOWN, err))
@@ -111,19 +109,21 @@ class Port(Endpoint):
         self.session.submit(self.workers, work)
 
     def _send(self, m: pb.Send) -> None:
-        err: Optional[Exception] = None
-        receipt = replaced = ""
         try:
-            message = sdk_message(m.message)
+            message, receipt = sdk_message(m.message), ""
             if m.stage:
-                receipt = self.call("stage", lambda: self._stage(message))
+                receipt = self.call_unless_throttled("stage", lambda: self._stage(message))
             else:
-                self.call("send", lambda: self._sink.send(message))
-            replaced = escape_invalid(message.replaced)
-        except Exception as e:
-            err = e
-        self._report_result(err)
-        self._reply_sent(m.call, err, receipt, replaced)
+                self.call_unless_throttled("send", lambda: self._sink.send(message))
+            dropped = wire_dropped(message.dropped)
+            sent = pb.Sent(receipt=receipt, replaced=escape_invalid(message.replaced), dropped=dropped)
+        except Exception as err:
+            self._report_result(err)
+            sent = pb.Sent(error=wire_error(err))
+        else:
+            self._report_result(None)
+            self.log_dropped(dropped)
+        self._reply_sent(m.call, sent)
 
     def _stage(self, message: Message) -> str:
         sink = self._staging_sink()
@@ -141,7 +141,7 @@ class Port(Endpoint):
             sink = self._sink
             try:
                 message = sdk_message(m.message)
-                answer = self.call("probe", lambda: sink.probe(message))
+                answer = self.call_unless_throttled("probe", lambda: sink.probe(message))
             except Exception as e:
                 err = e
             self._report_result(err)
@@ -153,8 +153,8 @@ class Port(Endpoint):
         elif isinstance(err, Disconnected) and not self.session.over.is_set():
             self.report(BACKING_OFF, err)
 
-    def _reply_sent(self, call: int, err: Optional[Exception], receipt: str = "", replaced: str = "") -> None:
-        sent = pb.Sent(call=call, error=wire_error(err), receipt=receipt, replaced=replaced)
+    def _reply_sent(self, call: int, sent: pb.Sent) -> None:
+        sent.call = call
         self.session.out.answer(pb.FromAdapter(sent=sent))
 
     def _reply_probed(self, call: int, answer: Arrival, err: Optional[Exception]) -> None:

@@ -5,19 +5,17 @@ from __future__ import annotations
 import queue
 import threading
 import time
-from typing import TYPE_CHECKING, Optional, Union
+from typing import Optional, Union
 
 from . import adapter_pb2 as pb
 from .endpoint import BACKING_OFF, IDLE, STOPPED, Backoff, Location
-from .errors import Disconnected, Permanent
+from .errors import AdapterError, Disconnected, Gone, Permanent
 from .polling import wire_item
+from .scope import Scope
 from .source import Delivery, PushedSource, Recaller, Verdict
 from .spool import INLINE_CAP, Reading, ContentTooLarge
 from .wire import error_text, source_key, wire_key
 from .workers import Workers
-
-if TYPE_CHECKING:
-    from .session import Session
 
 _MAX_RECALLS = 4096
 
@@ -46,11 +44,18 @@ _Event = Union[pb.Take, pb.Settle, _Withdrawn]
 class _Held:
     """A delivery that has been offered to the runtime, with its event queue."""
 
-    def __init__(self, delivery: Delivery) -> None:
+    def __init__(self, delivery: Delivery, stop: Optional[threading.Event]) -> None:
         self.delivery = delivery
+        self.stop = stop  # of the call to run that delivered the item; None for a recalled item
         self.events: "queue.SimpleQueue[_Event]" = queue.SimpleQueue()
         self.opened = False  # the content has been read, which can happen only once
         self.failed: Optional[Exception] = None  # the read error
+        self.reclaimed = False  # the broker has taken the item back
+
+    def withdraw(self) -> None:
+        """Implements Delivery.withdraw."""
+        self.reclaimed = True
+        self.events.put(_Withdrawn(True, "the broker reclaimed the item"))
 
 
 def _not_held(key: str) -> Exception:
@@ -58,7 +63,7 @@ def _not_held(key: str) -> Exception:
 
 
 class PushedLocation(Location):
-    def __init__(self, session: "Session", config: pb.Endpoint, source: PushedSource) -> None:
+    def __init__(self, session: Scope, config: pb.Endpoint, source: PushedSource) -> None:
         super().__init__(session, config)
         self._source = source
         # The maximum size of content sent with an offer. It drops to 0 once an item exceeds its declared size.
@@ -74,6 +79,7 @@ class PushedLocation(Location):
         self._recalls: set[str] = set()
         self._stop = threading.Event()  # for the current call to run
         self._in_flight: dict[threading.Event, int] = {}  # number of deliveries per call to run
+        self._settle_failed = False  # the survival of the current run is no longer evidence of health
 
     # Called by the main loop.
 
@@ -149,8 +155,9 @@ class PushedLocation(Location):
             if time.monotonic() - started > 60:
                 retry.reset()
             self.report(BACKING_OFF, err)
+            wait = max(retry.next(), self.throttle.left())
             with self._cond:
-                self._cond.wait_for(lambda: self.paused or self.session.draining.is_set(), retry.next())
+                self._cond.wait_for(lambda: self.paused or self.session.draining.is_set(), wait)
         self.report(STOPPED)
 
     def _await_unpaused(self) -> bool:
@@ -162,7 +169,7 @@ class PushedLocation(Location):
 
     def _receive(self, retry: Backoff) -> Optional[Exception]:
         """Calls run once. Returns the error that ended it, or None for a pause or drain."""
-        stop = self._stop
+        stop, self._settle_failed = self._stop, False
 
         def deliver(delivery: Delivery) -> Verdict:
             verdict = self._deliver(delivery, stop)
@@ -172,12 +179,12 @@ class PushedLocation(Location):
             return verdict
 
         # Delay the idle report, because a run that fails immediately was never connected.
-        idle_timer = threading.Timer(1.0, lambda: None if stop.is_set() else self.report(IDLE))
+        idle_timer = threading.Timer(1.0, lambda: None if stop.is_set() or self._settle_failed else self.report(IDLE))
         idle_timer.daemon = True
         idle_timer.start()
         err: Exception = Exception("the source stopped unexpectedly")
         try:
-            self.call("run", lambda: self._source.run(deliver, stop))
+            self.call_unless_throttled("run", lambda: self._source.run(deliver, stop))
         except Exception as e:
             err = e
         idle_timer.cancel()
@@ -211,12 +218,12 @@ class PushedLocation(Location):
                     del self._in_flight[stop]
                 self._cond.notify_all()
 
-    def _offer(self, delivery: Delivery, stop: threading.Event) -> Verdict:
+    def _offer(self, delivery: Delivery, stop: Optional[threading.Event]) -> Verdict:
         """Offers an item and serves the runtime's requests until it is settled. A pause or drain withdraws
         the offer unless the runtime has already taken the item."""
         key = wire_key(delivery.item.key)
-        held = _Held(delivery)
-        delivery.withdraw = lambda: held.events.put(_Withdrawn(True, "the broker reclaimed the item"))
+        held = _Held(delivery, stop)
+        delivery.withdraw = held.withdraw
         with self._cond:
             self._recalls.discard(key)
             if key in self._held:
@@ -226,7 +233,7 @@ class PushedLocation(Location):
             offer = pb.Offer(location=self.name, item=wire_item(key, delivery.item))
             if 0 <= delivery.item.size <= self._inline_max and self._inline_max:
                 self._read_inline(key, held, offer)
-            if stop.is_set() or self.session.draining.is_set():
+            if (stop is not None and stop.is_set()) or self.session.draining.is_set():
                 raise Disconnected("the location is not accepting new items")
             self.session.out.put(pb.FromAdapter(offer=offer))
             return self._serve_requests(key, held, taken=offer.HasField("content"))
@@ -266,7 +273,7 @@ class PushedLocation(Location):
         held.opened = True
         how = Reading(held.delivery.item, self._inline_max, self._inline_max, pushed=True)
         try:
-            content = self.call("read", lambda: how.content(held.delivery.open))
+            content = self.read(how, held.delivery.open)
             content.location, content.key = self.name, key
             offer.content.CopyFrom(content)
         except ContentTooLarge as err:
@@ -285,7 +292,7 @@ class PushedLocation(Location):
         until = time.monotonic() + 3600
         how = Reading(held.delivery.item, take.inline_max, take.max_bytes, take.spool_dir, pushed=True, until=until)
         try:
-            self.reply_content(take.key, self.call("read", lambda: how.content(held.delivery.open)))
+            self.reply_content(take.key, self.read(how, held.delivery.open))
         except Exception as err:
             self.reply_read_failed(take.key, err)
 
@@ -300,12 +307,21 @@ class PushedLocation(Location):
             self.call("settle", lambda: held.delivery.settle(of, settle.reason))
         except Exception as e:
             err = e
+            self._report_settle_failure(held, e)
         # Drop the delivery before replying, because the same key may be offered again immediately.
         self._drop(key, held)
         self.reply_settled(key, err)
         if err is not None or verdict is None:
             raise err or AssertionError
         return verdict
+
+    def _report_settle_failure(self, held: _Held, err: Exception) -> None:
+        """Shows that the source did not accept a verdict. The next delivery that succeeds clears the error."""
+        if held.stop is None or held.stop.is_set() or held.reclaimed or isinstance(err, Gone):
+            return
+        self._settle_failed = True
+        kind = Disconnected if isinstance(err, Disconnected) else AdapterError
+        self.report(BACKING_OFF, kind(f"settle: {error_text(err)}"))
 
     # Recalling.
 
@@ -350,6 +366,6 @@ class PushedLocation(Location):
         if err is not None:
             return
         try:
-            self._offer(delivery, threading.Event())
+            self._offer(delivery, None)
         except Exception as e:
             self.log.info("recalled item was not settled", extra={"key": key, "error": error_text(e)})

@@ -2,44 +2,37 @@
 
 from __future__ import annotations
 
-import contextlib
 import threading
 import time
 from typing import Any, Iterable, Iterator, Optional, Union
 
 from . import adapter_pb2 as pb
 from .adapter import Adapter, Env
-from .endpoint import Location
+from .endpoint import BackgroundError, Location
 from .errors import Disconnected
 from .lease import Lease
 from .logs import logger
-from .outbox import Outbox
 from .polling import PolledLocation
 from .port import Port
 from .properties import decode
 from .pushing import PushedLocation
+from .scope import Scope
 from .sink import Prober
 from .wire import error_text, wire_error
-from .workers import Job, Workers
 
 # Timeout for the endpoints to finish their work and close.
 _CLEANUP_TIMEOUT = 5.0
 
 
-class Session:
+class Session(Scope):
     def __init__(self, adapter: Adapter, lease: Lease) -> None:
-        self.lease = lease
-        self.out = Outbox()
-        self.draining = threading.Event()  # no new work is accepted
-        self.over = threading.Event()
+        super().__init__(lease)
         self.done = threading.Event()  # the endpoints are closed
         self._adapter = adapter
         self._log = logger()
         self._configured = False
         self._locations: dict[str, Location] = {}
         self._ports: dict[str, Port] = {}
-        self._idle = threading.Condition()
-        self._in_flight = 0
 
     def serve(self, messages: Iterable[pb.ToAdapter]) -> Iterator[list[pb.FromAdapter]]:
         """Yields batches of messages to send, until the session ends."""
@@ -149,12 +142,14 @@ class Session:
         if side is None:
             raise ValueError(f"adapter {self._adapter.name} cannot {'receive' if e.receive else 'send'}")
         opened: Optional[Union[Location, Port]] = None
+        background = BackgroundError()
         env = Env(
             endpoint=e.name, log=logger(endpoint=e.name, side="receive" if e.receive else "send"),
             host=c.host, node=c.node, cluster=c.cluster, epoch=c.epoch, ordered=e.receive and e.ordered,
             max_in_flight=max(1, e.max_in_flight), former_names=tuple(e.former_names),
             note=lambda text: opened.note(text) if opened else None,
             changed=lambda: opened.changed() if isinstance(opened, PolledLocation) else None,
+            report_error=background.set,
         )  # fmt: skip
         endpoint: Any = side.open(decode(side.properties, e.properties), env)
         if endpoint is None:
@@ -167,46 +162,10 @@ class Session:
                 raise TypeError("the sink implements probe, but the adapter does not declare it; "
                                 "pass probes=True to sends")  # fmt: skip
             opened = self._ports[e.name] = Port(self, e, endpoint)
+        if opened is not None:
+            background.attach(opened)
 
-    # In-flight tracking and shutdown.
-
-    def await_lease(self) -> bool:
-        return self.lease.wait(lambda: self.draining.is_set() or self.over.is_set())
-
-    def submit(self, workers: Workers, job: Job, after: float = 0.0) -> None:
-        """Runs a job on workers and counts it as in flight, so that a drain waits for it."""
-
-        def work() -> None:
-            try:
-                job()
-            finally:
-                self.end_one()
-
-        self.begin_one()
-        workers.submit(work, after)
-
-    @contextlib.contextmanager
-    def in_flight(self) -> Iterator[None]:
-        """Counts the block as in flight, so that a drain waits for it."""
-        self.begin_one()
-        try:
-            yield
-        finally:
-            self.end_one()
-
-    def begin_one(self) -> None:
-        """Counts an operation as in flight until the matching end_one."""
-        with self._idle:
-            self._in_flight += 1
-
-    def end_one(self) -> None:
-        with self._idle:
-            self._in_flight -= 1
-            self._idle.notify_all()
-
-    def await_idle(self, within: Optional[float] = None) -> None:
-        with self._idle:
-            self._idle.wait_for(lambda: not self._in_flight or self.over.is_set(), within)
+    # Shutdown.
 
     def drain(self) -> None:
         """Stops accepting new work and sends Drained once nothing is in flight. Settles are still served
@@ -227,12 +186,8 @@ class Session:
 
     def end(self) -> None:
         """Ends the session: waits for running jobs, closes the endpoints, then closes the stream."""
-        with self._idle:
-            if self.over.is_set():
-                return
-            self.over.set()
-            self.draining.set()
-            self._idle.notify_all()
+        if not self.mark_over():
+            return
         until = time.monotonic() + _CLEANUP_TIMEOUT
         endpoints = self._endpoints()
         for endpoint in endpoints:

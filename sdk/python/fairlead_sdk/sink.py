@@ -7,6 +7,8 @@ import io
 from dataclasses import dataclass, field
 from typing import BinaryIO, Mapping, Protocol, Sequence, runtime_checkable
 
+from .dropped import Dropped
+
 
 @dataclass(frozen=True)
 class MessagePart:
@@ -42,6 +44,7 @@ class Message:
     attempted: bool = False
     """This process or another made an earlier attempt, which may have left files at the destination."""
     _replaced: list[str] = field(default_factory=list, init=False, repr=False, compare=False)
+    _dropped: list[Dropped] = field(default_factory=list, init=False, repr=False, compare=False)
 
     def report_replaced(self, name: str) -> None:
         """Tells the runtime that this message overwrote another that no consumer had taken, or was itself
@@ -52,6 +55,16 @@ class Message:
     def replaced(self) -> str:
         """The name given to report_replaced, or an empty string."""
         return "".join(self._replaced)
+
+    def report_dropped(self, name: str, reason: str) -> None:
+        """Tells the runtime that the destination does not get a part or property of this message. Call it
+        in send or stage; see Dropped."""
+        self._dropped.append(Dropped(name, reason))
+
+    @property
+    def dropped(self) -> Sequence[Dropped]:
+        """Everything given to report_dropped."""
+        return tuple(self._dropped)
 
     @property
     def body(self) -> MessagePart:

@@ -5,7 +5,9 @@ from __future__ import annotations
 import enum
 import threading
 from dataclasses import dataclass, field
-from typing import Any, Callable, Iterable, Mapping, Protocol, Union, runtime_checkable
+from typing import Any, Callable, Iterable, Mapping, Protocol, Sequence, Union, runtime_checkable
+
+from .dropped import Dropped
 
 
 class Reader(Protocol):
@@ -51,6 +53,8 @@ class Item:
     recurring: bool = False
     """The kept item gets a new key from time to time so that it is delivered again. Otherwise new keys
     for the same content count as a restored source."""
+    dropped: Sequence[Dropped] = ()
+    """The parts and properties of the item that the message does not contain."""
 
 
 @dataclass
@@ -71,6 +75,8 @@ class Content:
     """Called once. Any exception other than GivenOnce means that the parts were incomplete."""
     context: Mapping[str, str] = field(default_factory=dict)
     """Added to the item's context. Use it for properties that are known only after opening."""
+    dropped: list[Dropped] = field(default_factory=list)
+    """Added to the item's dropped. It is read after close, so parts may append to it."""
 
 
 class _Closable(Reader, Protocol):

@@ -12,7 +12,7 @@ from typing import Callable
 from . import adapter_pb2 as pb
 from .errors import AdapterError, Disconnected, GivenOnce
 from .source import Content, Item, Part, Reader, SizeKind
-from .wire import escape_invalid, wire_context
+from .wire import escape_invalid, wire_context, wire_dropped
 
 # The maximum size of inline content, regardless of what the runtime allows.
 INLINE_CAP = 8 << 20
@@ -46,6 +46,7 @@ class Reading:
             out = pb.Content(context=wire_context(content.context))
             out.gone = self._parts(content, out)
             self._compare(out)
+            out.dropped.extend(wire_dropped([*self.item.dropped, *content.dropped]))
             return out
         except BaseException:
             for path in self.files:

@@ -5,9 +5,10 @@ from __future__ import annotations
 import hashlib
 import os
 import re
-from typing import Mapping, Optional
+from typing import Iterable, Mapping, Optional
 
 from . import adapter_pb2 as pb
+from .dropped import Dropped
 from .errors import AdapterError, Busy, Disconnected, Gone, Permanent
 
 MAX_KEY_BYTES = 1024
@@ -55,6 +56,10 @@ def source_key(wire: str) -> str:
 
 def wire_context(context: Mapping[str, str]) -> dict[str, str]:
     return {escape_invalid(k): escape_invalid(v) for k, v in context.items()}
+
+
+def wire_dropped(dropped: Iterable[Dropped]) -> list[pb.Dropped]:
+    return [pb.Dropped(name=clean(d.name), reason=clean(d.reason)) for d in dropped]
 
 
 def error_text(err: BaseException) -> str:
