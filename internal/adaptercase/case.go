@@ -58,6 +58,7 @@ type Source struct {
 	NameProperty   string   `yaml:"name_property"`
 	Names          []string `yaml:"names"`
 	Sizes          []int    `yaml:"sizes"`
+	ListingSize    int      `yaml:"listing_size"`
 	EstimatedSizes bool     `yaml:"estimated_sizes"`
 	Kept           bool     `yaml:"kept"`
 	Recalls        bool     `yaml:"recalls"`
@@ -121,6 +122,8 @@ func Load(path string) (*Case, error) {
 	return c, nil
 }
 
+const maxListingSize = 100_000
+
 func (c *Case) problems() error {
 	var all []error
 	need := func(ok bool, text string) {
@@ -131,6 +134,7 @@ func (c *Case) problems() error {
 	need(c.Receive != nil || c.Send != nil, "the case needs `receive`, `send` or both")
 	if s := c.Receive; s != nil {
 		need(s.Folder != "" || s.Put != "" && s.Remaining != "", "receive needs `folder`, or the commands `put` and `remaining`")
+		need(s.ListingSize >= 0 && s.ListingSize <= maxListingSize, fmt.Sprintf("receive: `listing_size` must be between 1 and %d", maxListingSize))
 		need((s.Down == "") == (s.Up == ""), "receive: `down` and `up` must be set together")
 	}
 	if s := c.Send; s != nil {
@@ -140,14 +144,21 @@ func (c *Case) problems() error {
 	return errors.Join(all...)
 }
 
+// folderListingSize is the default listing size if items can be created without running a command.
+// It exceeds the page size of object stores.
+const folderListingSize = 1010
+
 // Checks returns the receive and send checks that test the binary against this case.
 func (c *Case) Checks(b handler.Binary) (receive, send []adaptertest.Check) {
 	start := launcher(b)
 	if s := c.Receive; s != nil {
 		sc := adaptertest.SourceCase{
-			Launch: start, New: c.source, NameProperty: s.NameProperty, Names: s.Names, Sizes: s.Sizes,
+			Launch: start, New: c.source, NameProperty: s.NameProperty, Names: s.Names, Sizes: s.Sizes, ListingSize: s.ListingSize,
 			EstimatedSizes: s.EstimatedSizes, Kept: s.Kept, Recalls: s.Recalls, Stored: s.Stored, Ordered: s.Ordered,
 			PollEvery: time.Duration(s.PollEvery), MaxInFlight: s.MaxInFlight, Timeout: time.Duration(c.Timeout),
+		}
+		if s.ListingSize == 0 && s.Put == "" {
+			sc.ListingSize = folderListingSize
 		}
 		if s.Content != "" {
 			sc.Content = c.content

@@ -126,7 +126,7 @@ func TestConformance(t *testing.T) {
 							return adaptertest.SourceFixture{
 								Properties: with(with(r.props, "stable_for", "0s"), properties...),
 								Put:        r.put, Replace: r.put, Remaining: r.remaining, Down: r.down, Up: r.up,
-							}
+							}.WithFolder(r.Dir)
 						},
 					})
 				})

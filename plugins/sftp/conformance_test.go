@@ -52,7 +52,7 @@ func TestSourceConformance(t *testing.T) {
 						},
 						Down: s.down,
 						Up:   s.up,
-					}
+					}.WithFolder(s.Dir)
 				},
 				NameProperty: "sftp.name",
 				Names:        oddNames,

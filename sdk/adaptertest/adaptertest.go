@@ -128,7 +128,7 @@ type SourceFixture struct {
 	// new item must survive when the old one is settled.
 	Replace func(t testing.TB, name string, content []byte)
 	// Rewrite overwrites an item with content of the same size, and advances its time or version.
-	// If it is nil, the kit repeats Replace for up to three seconds. Set it if the source's times
+	// If it is nil, the kit repeats Replace for more than two seconds. Set it if the source's times
 	// are coarser than that, or to avoid the wait.
 	Rewrite func(t testing.TB, name string, content []byte)
 	// Proxy is the proxy through which the adapter reaches the source, if any. The checks use it

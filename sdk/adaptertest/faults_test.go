@@ -470,6 +470,7 @@ func TestKitFindsPlantedBugs(t *testing.T) {
 	} {
 		try := func(t *testing.T, bug string, with faults) adaptertest.Outcome {
 			source := pooledSource(c.kind, bug, with)
+			source.Timeout = 5 * time.Minute // an outage waits for a fraction of it
 			if bug != "" && c.want == timesOut {
 				source.Timeout = 500 * time.Millisecond
 			}

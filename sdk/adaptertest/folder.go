@@ -1,10 +1,13 @@
 package adaptertest
 
 import (
+	"errors"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 )
 
 // WithFolder returns the fixture with Take, Left and CleanUp implemented for a local folder in
@@ -44,4 +47,21 @@ func removeFiles(t testing.TB, dir string, names []string) {
 			t.Fatal(err)
 		}
 	}
+}
+
+// WithFolder returns the fixture with Rewrite implemented for a source whose items are the files
+// in a local folder. It needs Replace, and does not replace a Rewrite that is already set.
+func (f SourceFixture) WithFolder(dir string) SourceFixture {
+	if replace := f.Replace; f.Rewrite == nil && replace != nil {
+		f.Rewrite = func(t testing.TB, name string, content []byte) {
+			t.Helper()
+			replace(t, name, content)
+			later := time.Now().Add(2 * time.Second)
+			// The adapter may already have claimed the file under another name.
+			if err := os.Chtimes(filepath.Join(dir, name), later, later); err != nil && !errors.Is(err, fs.ErrNotExist) {
+				t.Fatal(err)
+			}
+		}
+	}
+	return f
 }

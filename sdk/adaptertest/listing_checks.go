@@ -65,27 +65,28 @@ func (c *sourceCheck) noticesRewrite() {
 	h := c.start()
 	old := c.take(h, 1)[name]
 	c.put[name] = randomBytes(size)
-	rewrite, waits := c.f.Rewrite, []time.Duration{h.timeout}
-	if rewrite == nil { // repeat until a clock with a resolution of two seconds has advanced
-		rewrite, waits = c.f.Replace, []time.Duration{quietTime, time.Second, time.Second, h.timeout}
+	newKey := func() bool { return h.hasOtherLocked(old.Key) }
+	if c.f.Rewrite != nil {
+		c.f.Rewrite(c.t, name, c.put[name])
+	} else {
+		// Repeat until a clock with a resolution of two seconds has advanced.
+		for _, wait := range []time.Duration{quietTime, time.Second, time.Second, 0} {
+			if c.f.Replace(c.t, name, c.put[name]); h.within(wait, newKey) {
+				break
+			}
+		}
 	}
-	changed := false
-	for i := 0; i < len(waits) && !changed; i++ {
-		rewrite(c.t, name, c.put[name])
-		h.Poll(location)
-		changed = h.within(waits[i], func() bool { return h.hasOtherLocked(old.Key) })
+	// Settle first, because a source may reuse an item's attributes while it is in flight.
+	if !c.Kept {
+		if err := h.Settle(location, old.Key, sdk.Delivered); err != nil && !sdk.IsGone(err) {
+			c.t.Errorf("settling an item that was overwritten returned %v, want nil or Gone", err)
+		}
+		if len(c.f.Remaining(c.t)) == 0 {
+			c.t.Fatalf("%s was overwritten with content of the same size, and settling the old version removed the new one, which was never read", name)
+		}
 	}
-	if !changed {
-		c.t.Fatalf("%s was overwritten with other content of the same size, but no new key replaced %q, so the new content would never be delivered", name, old.Key)
-	}
-	if c.Kept {
-		return
-	}
-	if err := h.Settle(location, old.Key, sdk.Delivered); err != nil && !sdk.IsGone(err) {
-		c.t.Errorf("settling an item that was overwritten returned %v, want nil or Gone", err)
-	}
-	if len(c.f.Remaining(c.t)) == 0 {
-		c.t.Errorf("settling the old version of %s removed the new one, which was never read", name)
+	if !h.within(h.timeout, newKey) {
+		c.t.Errorf("%s was overwritten with content of the same size, but no new key replaced %q, so the new content would never be delivered", name, old.Key)
 	}
 }
 

@@ -71,9 +71,9 @@ func (c *sourceCheck) settlesOverCuts() {
 	})
 }
 
-// reconnectGrace is how long to wait for the replies of a pushed source during an outage. Broker
-// clients usually hold a call until they have reconnected.
-const reconnectGrace = time.Second
+// reconnectShare divides the timeout for the replies of an in-process pushed source during an
+// outage. Broker clients usually hold a call until they have reconnected, so waiting is futile.
+const reconnectShare = 50
 
 // survivesOutage takes the source down after it was listed, and then calls every method.
 func (c *sourceCheck) survivesOutage() {
@@ -88,8 +88,8 @@ func (c *sourceCheck) survivesOutage() {
 	wait := h.timeout
 	if h.polls(location) {
 		trials = append(trials, c.listing(h, items))
-	} else {
-		wait = reconnectGrace
+	} else if c.Launch == nil {
+		wait /= reconnectShare
 	}
 	trials = append(trials, c.reading(h, items[1].Key, wait))
 	if c.Recalls && !c.Kept && !h.polls(location) {
