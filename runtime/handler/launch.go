@@ -230,6 +230,9 @@ func (i *instance) checkHandshake(handshake string) (version int, err error) {
 			i.spec.name, i.spec.path, line)
 	}
 	version, err = strconv.Atoi(parts[1])
+	if err == nil && version == 0 { // go-plugin's default
+		return 0, reasonf(ErrProtocol, "adapter %s: %s declares no protocol version; in its plugin.ServeConfig, replace Plugins with VersionedPlugins: wire.ServerPlugins(server), or call sdk.Serve", i.spec.name, i.spec.path)
+	}
 	if err != nil || core != plugin.CoreProtocolVersion || version < 1 || version > protocol.ProtocolVersion {
 		return 0, reasonf(ErrProtocol, "adapter %s: %s uses protocol version %s, but this version of fairlead supports 1 to %d; install an adapter built with a compatible SDK", i.spec.name, i.spec.path, parts[1], protocol.ProtocolVersion)
 	}

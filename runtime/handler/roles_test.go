@@ -82,6 +82,10 @@ func playAdapter(role string) {
 		fmt.Println("1|3|unix|/nowhere|grpc|")
 		_, _ = io.Copy(io.Discard, os.Stdin)
 		return
+	case "unversioned":
+		fmt.Println("1|0|unix|/nowhere|grpc|")
+		_, _ = io.Copy(io.Discard, os.Stdin)
+		return
 	case "echo":
 		sdk.Serve(echo)
 		return

@@ -45,6 +45,8 @@ func TestStartErrors(t *testing.T) {
 			want: []string{"it closed its standard output without a handshake"}},
 		{name: "other protocol version", role: "future", is: ErrProtocol,
 			want: []string{"uses protocol version 3, but this version of fairlead supports 1 to 2"}},
+		{name: "no protocol version", role: "unversioned", is: ErrProtocol,
+			want: []string{"declares no protocol version", "VersionedPlugins: wire.ServerPlugins(server)"}},
 		{name: "dies at start", role: "crash",
 			want: []string{"adapter crash (pid ", "exited during startup: exit status 3", "cannot find the frobnicator"}},
 		{name: "panics at start", role: "panic",
