@@ -1,7 +1,6 @@
 package sdk_test
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -76,11 +75,8 @@ func outboxKey(info fs.FileInfo) string {
 // Open implements sdk.PolledSource.
 func (f outboxFolder) Open(_ context.Context, item sdk.Item) (*sdk.Content, error) {
 	file, err := os.Open(f.path(item.Handle.(string)))
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, sdk.Gone(err)
-	}
 	if err != nil {
-		return nil, err
+		return nil, f.classify(err)
 	}
 	return sdk.Body(file), nil
 }
@@ -89,10 +85,25 @@ func (f outboxFolder) Open(_ context.Context, item sdk.Item) (*sdk.Content, erro
 func (f outboxFolder) Settle(_ context.Context, item sdk.Item) error {
 	path := f.path(item.Handle.(string))
 	info, err := os.Stat(path)
-	if errors.Is(err, fs.ErrNotExist) || err == nil && outboxKey(info) != item.Key {
+	if err != nil {
+		return f.classify(err)
+	}
+	if outboxKey(info) != item.Key {
 		return sdk.Gone(fmt.Errorf("%s is not the file that was read", path))
 	}
-	return cmp.Or(err, os.Remove(path))
+	return os.Remove(path)
+}
+
+// classify returns Gone for a missing file only if the folder is still there. Otherwise an outage,
+// such as an unmounted share, would make the runtime forget items that still exist.
+func (f outboxFolder) classify(err error) error {
+	if _, folderErr := os.Stat(f.Directory); folderErr != nil {
+		return sdk.Disconnected(folderErr)
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		return sdk.Gone(err)
+	}
+	return err
 }
 
 // Send implements sdk.Sink. The file appears atomically, and every attempt uses the same name.

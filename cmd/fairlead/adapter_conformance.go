@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/fairlead-io/fairlead/internal/adaptercase"
 	"github.com/fairlead-io/fairlead/runtime/handler"
@@ -75,43 +76,62 @@ Each check gets its own empty directory and port. See docs/writing-an-adapter.md
 	return cmd
 }
 
-// runChecks runs the checks concurrently and prints the results in order.
-func (c *cli) runChecks(ctx context.Context, b handler.Binary, adapterCase *adaptercase.Case, only string) error {
-	type running struct {
-		side    string
-		outcome chan adaptertest.Outcome
-	}
-	var all []running
-	slots := make(chan struct{}, max(2, runtime.NumCPU()))
+// sideCheck is a check of an adapter's receive or send side.
+type sideCheck struct {
+	side string
+	adaptertest.Check
+}
+
+// selectChecks returns the checks whose name contains only.
+func selectChecks(b handler.Binary, adapterCase *adaptercase.Case, only string) (all []sideCheck) {
 	receive, send := adapterCase.Checks(b)
 	for side, checks := range [][]adaptertest.Check{receive, send} {
 		for _, check := range checks {
-			if !strings.Contains(check.Name, only) {
-				continue
+			if strings.Contains(check.Name, only) {
+				all = append(all, sideCheck{[]string{"receive", "send"}[side], check})
 			}
-			r := running{[]string{"receive", "send"}[side], make(chan adaptertest.Outcome, 1)}
-			all = append(all, r)
-			go func() { // every wait in a check has a timeout, so this goroutine exits
-				slots <- struct{}{}
-				defer func() { <-slots }()
-				if ctx.Err() != nil {
-					r.outcome <- adaptertest.Outcome{Check: check.Name, Skipped: "interrupted"}
-					return
-				}
-				r.outcome <- check.Try(ctx)
-			}()
 		}
 	}
+	return all
+}
+
+// startChecks runs several checks at a time, starting them in order. It fills in outcomes, and
+// sends the index of each finished check.
+func startChecks(ctx context.Context, all []sideCheck, outcomes []outcome) <-chan int {
+	finished := make(chan int, len(all))
+	go func() { // every wait in a check has a timeout, so this goroutine exits
+		var running errgroup.Group
+		running.SetLimit(max(2, runtime.NumCPU()))
+		for i, check := range all {
+			running.Go(func() error {
+				outcomes[i] = outcome{check.side, adaptertest.Outcome{Check: check.Name, Skipped: "interrupted"}}
+				if ctx.Err() == nil {
+					outcomes[i].Outcome = check.Try(ctx)
+				}
+				finished <- i
+				return nil
+			})
+		}
+		_ = running.Wait() // failures are in outcomes
+	}()
+	return finished
+}
+
+// runChecks prints each result as soon as its check finishes, followed by a summary.
+func (c *cli) runChecks(ctx context.Context, b handler.Binary, adapterCase *adaptercase.Case, only string) error {
+	all := selectChecks(b, adapterCase, only)
 	if len(all) == 0 {
 		return &usageError{fmt.Errorf("no check name contains %q", only)}
 	}
-	var outcomes []outcome
-	for _, r := range all {
-		c.startProgress(ctx, fmt.Sprintf("Running check %d of %d", len(outcomes)+1, len(all)), nil)
-		o := outcome{r.side, <-r.outcome}
-		outcomes = append(outcomes, o)
-		if c.output == "table" {
-			if err := c.print(nil, func(p *page) { renderOutcome(p, o) }); err != nil {
+	if c.output == "table" {
+		fmt.Fprintf(c.env.err, "Running %s against %s\n", plural(len(all), "check"), b.Name)
+	}
+	outcomes := make([]outcome, len(all))
+	finished := startChecks(ctx, all, outcomes)
+	for done := range len(all) {
+		c.startProgress(ctx, fmt.Sprintf("Finished %d of %d checks", done, len(all)), nil)
+		if i := <-finished; c.output == "table" {
+			if err := c.print(nil, func(p *page) { renderOutcome(p, outcomes[i]) }); err != nil {
 				return err
 			}
 		}

@@ -95,6 +95,22 @@ func TestGeneratedPythonAdaptersPassConformance(t *testing.T) {
 	}
 }
 
+func TestPythonProjectExplainsMissingPrerequisites(t *testing.T) {
+	if _, err := exec.LookPath("make"); err != nil {
+		t.Skip("needs make")
+	}
+	dir := newProject(t, "python", "sink")
+	for python, want := range map[string]string{
+		"false": "apt install python3-grpcio",
+		`sh -c 'test "$$1" != "import fairlead_sdk"'`: "git clone",
+	} {
+		out, err := exec.CommandContext(t.Context(), "make", "-C", dir, "build", "PYTHON="+python).CombinedOutput()
+		if err == nil || !strings.Contains(string(out), want) {
+			t.Errorf("PYTHON=%s: got %v, want a failure with %q:\n%s", python, err, want, out)
+		}
+	}
+}
+
 func TestAdapterTestExplainsFailures(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: compiles programs")
@@ -120,6 +136,12 @@ func TestAdapterTestExplainsFailures(t *testing.T) {
 		if r.code != 1 || !strings.Contains(r.out, want) {
 			t.Errorf("exit status %d, want 1 and %q:\n%s%s", r.code, want, r.out, r.err)
 		}
+	}
+	if want := "Running 1 check against my-polled"; !strings.Contains(r.err, want) {
+		t.Errorf("standard error is %q, want %q", r.err, want)
+	}
+	if out, err := exec.CommandContext(t.Context(), "make", "-n", "-C", dir, "test").CombinedOutput(); err != nil || !strings.Contains(string(out), "fairlead adapter test") {
+		t.Errorf("make test does not check the binary (%v):\n%s", err, out)
 	}
 	for args, want := range map[string]string{
 		binary + " --case nowhere.yaml":           "nowhere.yaml",

@@ -117,6 +117,8 @@ class Session
 
   def path_of(asked) = File.join(@folders[[true, asked.location]], asked.key.split("|")[0..-3].join("|"))
 
+  def reachable?(asked) = File.directory?(@folders[[true, asked.location]])
+
   def do_take(asked)
     Lease.check
     raise Errno::ENOENT, "another version" if key(path_of(asked)) != asked.key
@@ -131,15 +133,18 @@ class Session
     end
     say(content: PB::Content.new(location: asked.location, key: asked.key, parts: [PB::Part.new(**part)]))
   rescue Errno::ENOENT => e
-    say(read_failed: PB::ReadFailed.new(location: asked.location, key: asked.key, error: error(:GONE, e)))
+    say(read_failed: PB::ReadFailed.new(location: asked.location, key: asked.key, error: error(reachable?(asked) ? :GONE : :DISCONNECTED, e)))
   end
 
   def do_settle(asked)
     @lock.synchronize do
       Lease.check
+      File.stat(@folders[[true, asked.location]]) # a missing folder does not mean that the item is gone
       File.delete(path_of(asked)) if File.exist?(path_of(asked)) && key(path_of(asked)) == asked.key
       say(settled: PB::Settled.new(location: asked.location, key: asked.key))
     end
+  rescue SystemCallError => e
+    say(settled: PB::Settled.new(location: asked.location, key: asked.key, error: error(:DISCONNECTED, e)))
   end
 
   def error(kind, err) = PB::Error.new(kind: kind, text: err.message)

@@ -36,6 +36,8 @@ class Endpoint:
 
     def open(self, item: sdk.Item) -> sdk.Content:
         answer = self.ask("GET", item.handle[0])
+        if answer.headers["ETag"] is None:  # http.client accepts truncated headers
+            raise OSError("the response is incomplete")
         if answer.headers["ETag"] != item.handle[1]:
             raise sdk.Gone("it is another version")
         return sdk.body(answer)

@@ -82,6 +82,7 @@ class DropFolder:
         return sdk.Arrival.ABSENT
 
     def release(self, receipt: str) -> None:
+        self._check_reachable()
         self._files(receipt)[1].unlink(missing_ok=True)
 
     def close(self) -> None:

@@ -34,6 +34,12 @@ class Folder:
         )  # fmt: skip
 
 
+def gone(folder: pathlib.Path, text: str) -> sdk.AdapterError:
+    """Returns Gone only if the folder is still there. Otherwise an outage, such as an unmounted share,
+    would make the runtime forget items that still exist."""
+    return sdk.Gone(text) if folder.is_dir() else sdk.Disconnected(f"{folder} is not available")
+
+
 class Endpoint:
     def __init__(self, folder: Folder, env: sdk.Env) -> None:
         self.folder, self.root = folder, pathlib.Path(folder.directory)
@@ -45,11 +51,11 @@ class Endpoint:
         try:
             return sdk.body(item.handle.open("rb"))
         except FileNotFoundError as err:
-            raise sdk.Gone(str(err)) from err
+            raise gone(item.handle.parent, str(err)) from err
 
     def settle(self, item: sdk.Item) -> None:
         if not item.handle.exists() or self.folder.item(item.handle).key != item.key:
-            raise sdk.Gone(f"{item.handle} is not the file that was read")
+            raise gone(item.handle.parent, f"{item.handle} is not the file that was read")
         item.handle.unlink()
 
     def send(self, message: sdk.Message) -> None:
