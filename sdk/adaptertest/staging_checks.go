@@ -1,8 +1,6 @@
 package adaptertest
 
 import (
-	"time"
-
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -18,7 +16,7 @@ var stagingChecks = []struct {
 		"from the receipt alone, even during a drain, and publishing must be idempotent.", (*sinkCheck).publishesOnce, nil},
 	{"remembers a publication after a consumer removes the message", "Keep evidence of each publication until Release, so that the next owner can return " +
 		"`arrived` without resending. A probe must not mistake that evidence for an unfinished attempt.", (*sinkCheck).remembersPublishing, nil},
-	{"never reports a deleted staged message as published", "A staged message can also disappear because of Abort, a cleanup job or a server outage. " +
+	{"never reports a deleted staged message as published", "A staged message can also disappear because of Abort or a cleanup job. " +
 		"Returning `arrived` in those cases loses the message.", (*sinkCheck).neverGuessesArrival, nil},
 	{"stages again without leftovers", "If the message is marked as attempted, remove anything staged by earlier attempts. " +
 		"Publishing their receipts must not deliver a second copy.", (*sinkCheck).restages, nil},
@@ -141,9 +139,6 @@ func (c *sinkCheck) neverGuessesArrival(h *Handler) {
 		c.checkRemoved(h, m, receipt, "a cleanup job")
 	}
 	c.arrived()
-	if c.f.Down != nil && c.f.Up != nil {
-		c.publishesAfterOutage(h)
-	}
 }
 
 // checkRemoved verifies the results of Publish and Abort for a staged message that was removed.
@@ -158,24 +153,6 @@ func (c *sinkCheck) checkRemoved(h *Handler, m Message, receipt, by string) {
 	if got, err := h.Abort(port, receipt); err != nil || got != sdk.Unknown {
 		c.t.Errorf("abort of a message removed by %s returned Arrival %d, error %v; want Unknown", by, got, err)
 	}
-}
-
-func (c *sinkCheck) publishesAfterOutage(h *Handler) {
-	m := c.newMessage(1002)
-	receipt := c.stage(h, m)
-	c.f.Down(c.t)
-	if got, err := h.Publish(port, m, receipt, true); err == nil && got.Arrival == sdk.Arrived {
-		c.t.Error("publish returned Arrived while the destination was down")
-	}
-	c.f.Up(c.t)
-	for deadline := time.Now().Add(h.timeout); time.Now().Before(deadline); h.sleep(retryDelay) {
-		if _, err := h.Publish(port, m, receipt, true); err == nil {
-			break
-		}
-	}
-	c.publish(h, m, receipt, true)
-	c.release(h, receipt)
-	c.arrived(m)
 }
 
 func (c *sinkCheck) restages(h *Handler) {

@@ -175,7 +175,7 @@ func TestKitFindsBrokenStaging(t *testing.T) {
 		"visible when staged": once, "publishes by copying": once, "never releases": once,
 		"has no evidence": remembers, "abort always says absent": remembers,
 		"gone means published": guesses, "abort keeps the marker": guesses, "evidence survives a cleanup": guesses,
-		"retries what was taken away": guesses, "takes an outage for a publication": guesses,
+		"retries what was taken away": guesses, "takes an outage for a publication": "staging reports network errors",
 		"keeps earlier attempts": again,
 	} {
 		t.Run(defect, func(t *testing.T) {
