@@ -234,7 +234,7 @@ func (s *session) openLocation(ctx context.Context, e *endpoint, ec *adapterpb.E
 		env.changed = func() { notify(changedCh) }
 		src, err := k.openPolled(ctx, ec.GetProperties(), env)
 		polled := newPolled(e, src, ec)
-		polled.changedCh = changedCh
+		polled.changedCh, polled.mayTruncate = changedCh, s.config.GetTruncatedListings() && !env.Ordered
 		l = polled
 		return checkOpened(err, src == nil)
 	})

@@ -1,6 +1,7 @@
 package sdk
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"sync"
@@ -28,6 +29,8 @@ type polled struct {
 	every time.Duration
 	// batch is nil unless src is a Batcher.
 	batch *batch
+	// mayTruncate means that the runtime can use truncated listings of this location.
+	mayTruncate bool
 
 	pollCh      chan struct{}
 	changedCh   chan struct{} // see Env.Changed
@@ -43,6 +46,8 @@ type polled struct {
 	// 0 if there is none. listedCh is closed by the next successful listing.
 	rounds, merged int
 	listedCh       chan struct{}
+	// truncated means that the latest listing was truncated. Such a listing does not count as merged.
+	truncated bool
 	// complete means that a complete listing has been sent.
 	complete bool
 	// settled holds the keys settled since the current listing began. It is nil between listings.
@@ -232,6 +237,10 @@ func (l *polled) listOnce() pollResult {
 			return err
 		})
 	})
+	var truncation error
+	if l.usableThoughTruncated(items, err) {
+		truncation, err = err, nil
+	}
 	for i := range items {
 		if err == nil && items[i].Key == "" {
 			err = fmt.Errorf("adapter bug: item %d in the listing has no key", i)
@@ -240,7 +249,7 @@ func (l *polled) listOnce() pollResult {
 	var m mergeResult
 	l.mu.Lock()
 	if err == nil {
-		m = l.mergeLocked(items, started)
+		m = l.mergeLocked(items, started, truncation != nil)
 	}
 	l.settled = nil
 	l.mu.Unlock()
@@ -254,13 +263,13 @@ func (l *polled) listOnce() pollResult {
 		return pollResult{next: again, wake: again}
 	}
 	if err == nil {
-		if m.complete {
+		if m.complete || m.truncated {
 			l.publish(m)
 		}
 		l.reportOmissions(m.held)
 		l.wakeWaiting()
 	}
-	l.listed(err)
+	l.listed(cmp.Or(err, truncation))
 	if err != nil {
 		return pollResult{err: err, next: never, wake: never, throttled: l.throttle.left()}
 	}
@@ -312,20 +321,21 @@ func (l *polled) isActive() bool {
 
 // mergeResult is the result of merging a listing into the known items.
 type mergeResult struct {
-	offer    []*entry
-	held     []Item // items that StableFor holds back
-	complete bool
-	wake     time.Duration
+	offer     []*entry
+	held      []Item // items that StableFor holds back
+	complete  bool
+	truncated bool
+	wake      time.Duration
 }
 
 // mergeLocked merges a listing into the known items. A new item is not offered until StableFor
 // has passed. Such an item usually has no fate yet, so a complete listing may omit it. But an
 // item in this handler's first listing may have a fate from a previous owner, which a complete
 // listing without the item would erase. So no listing is complete, or sent, until those items
-// are stable or have changed.
-func (l *polled) mergeLocked(items []Item, started time.Time) mergeResult {
+// are stable or have changed. The same holds for items that a truncated listing omitted.
+func (l *polled) mergeLocked(items []Item, started time.Time, truncated bool) mergeResult {
 	now := time.Now()
-	m := mergeResult{complete: true, wake: never}
+	m := mergeResult{complete: !truncated, truncated: truncated, wake: never}
 	for _, e := range l.items {
 		e.listed = false
 	}
@@ -339,6 +349,7 @@ func (l *polled) mergeLocked(items []Item, started time.Time) mergeResult {
 		case e == nil:
 			e = &entry{key: key, since: now, first: l.merged == 0}
 			l.items[key] = e
+			e.first = e.first || l.truncated
 		case e.listed:
 			l.log.Warn("duplicate key in listing; ignoring the second item", "key", key)
 			continue
@@ -378,8 +389,10 @@ func (l *polled) mergeLocked(items []Item, started time.Time) mergeResult {
 			delete(l.items, key)
 		}
 	}
-	l.merged = l.rounds
-	l.complete = l.complete || m.complete
+	if l.truncated = truncated; !truncated {
+		l.merged = l.rounds
+	}
+	l.complete = m.complete || l.complete && !truncated
 	return m
 }
 
@@ -398,9 +411,10 @@ func (l *polled) publish(m mergeResult) {
 		m.offer = m.offer[n:]
 		l.listingMu.Lock()
 		l.emit(&adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Listing{Listing: &adapterpb.Listing{
-			Location: l.name,
-			Items:    l.unsettled(chunk),
-			Final:    m.complete && len(m.offer) == 0,
+			Location:  l.name,
+			Items:     l.unsettled(chunk),
+			Final:     len(m.offer) == 0,
+			Truncated: m.truncated,
 		}}})
 		l.listingMu.Unlock()
 	}

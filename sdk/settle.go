@@ -69,6 +69,9 @@ func (l *polled) unknownLocked(key string) error {
 	if l.merged == 0 {
 		return Disconnected(fmt.Errorf("item %q: the source has not been listed yet", key))
 	}
+	if l.truncated {
+		return Disconnected(fmt.Errorf("item %q is not in the latest listing, which is incomplete", key))
+	}
 	return Gone(fmt.Errorf("item %q is not in the latest listing", key))
 }
 

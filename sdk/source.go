@@ -60,7 +60,8 @@ type Item struct {
 // source with a single connection must serialize the calls itself.
 type PolledSource interface {
 	// List returns all items at the source, including those listed before. It must return either
-	// a complete list or an error, because a missing item is treated as removed. List is called
+	// a complete list or an error, because a missing item is treated as removed; see also
+	// [ErrTruncated]. List is called
 	// when the handler starts, on the location's schedule, on demand, and when a held-back item
 	// may be stable. The timeout is five minutes.
 	//

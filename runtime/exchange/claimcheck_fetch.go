@@ -55,6 +55,10 @@ func (c *claimFiles) listedLocked(l *adapterpb.Listing) {
 	if !l.GetFinal() {
 		return
 	}
+	if l.GetTruncated() {
+		c.next = nil // it cannot prove that a claim's file is missing
+		return
+	}
 	c.items, c.next = c.next, nil
 	there := make(map[string]bool, len(c.items))
 	for _, item := range c.items {

@@ -57,12 +57,13 @@ func (s *listingState) addLocked(l *adapterpb.Listing) {
 		}
 	}
 	if l.GetFinal() {
-		s.completeLocked()
+		s.completeLocked(l.GetTruncated())
 	}
 }
 
-// completeLocked queues the items of a complete listing.
-func (s *listingState) completeLocked() {
+// completeLocked queues the items of a listing. A truncated one says nothing about the items that
+// it lacks.
+func (s *listingState) completeLocked(truncated bool) {
 	s.replaced = nil
 	if s.keeps { // only kept items can replace others, and scanning a busy location's fates is expensive
 		s.findReplacedLocked()
@@ -76,6 +77,10 @@ func (s *listingState) completeLocked() {
 	s.kept.enqueueLocked() // first, because these items are older than the listed ones
 	for _, c := range s.partial {
 		s.deliveries.enqueueLocked(c)
+	}
+	if truncated {
+		s.keys, s.partial = nil, nil
+		return
 	}
 	s.noteMissingLocked()
 	s.holds.completeLocked()

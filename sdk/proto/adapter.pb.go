@@ -1451,10 +1451,12 @@ type Configure struct {
 	Endpoints []*Endpoint            `protobuf:"bytes,3,rep,name=endpoints,proto3" json:"endpoints,omitempty"`
 	// The cluster's ID and the owner's epoch (fencing token). Include both in any claim
 	// made at a source. The epoch is 0 for hosts that run on every node.
-	Cluster       string `protobuf:"bytes,4,opt,name=cluster,proto3" json:"cluster,omitempty"`
-	Epoch         uint64 `protobuf:"varint,5,opt,name=epoch,proto3" json:"epoch,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Cluster string `protobuf:"bytes,4,opt,name=cluster,proto3" json:"cluster,omitempty"`
+	Epoch   uint64 `protobuf:"varint,5,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	// The runtime supports Listing.truncated.
+	TruncatedListings bool `protobuf:"varint,6,opt,name=truncated_listings,json=truncatedListings,proto3" json:"truncated_listings,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *Configure) Reset() {
@@ -1520,6 +1522,13 @@ func (x *Configure) GetEpoch() uint64 {
 		return x.Epoch
 	}
 	return 0
+}
+
+func (x *Configure) GetTruncatedListings() bool {
+	if x != nil {
+		return x.TruncatedListings
+	}
+	return false
 }
 
 type Endpoint struct {
@@ -2294,7 +2303,11 @@ type Listing struct {
 	Final    bool                   `protobuf:"varint,3,opt,name=final,proto3" json:"final,omitempty"`
 	// Items that are at the source but not yet stable. The runtime never takes them. Optional, and
 	// only needed while the location is paused: an operator may then mark everything as delivered.
-	HeldBack      []*Item `protobuf:"bytes,4,rep,name=held_back,json=heldBack,proto3" json:"held_back,omitempty"`
+	HeldBack []*Item `protobuf:"bytes,4,rep,name=held_back,json=heldBack,proto3" json:"held_back,omitempty"`
+	// With final: the source did not return all of its items. The runtime takes the listed ones,
+	// and does not treat others as gone. Allowed only with Configure.truncated_listings, and not
+	// for ordered locations or kept items.
+	Truncated     bool `protobuf:"varint,5,opt,name=truncated,proto3" json:"truncated,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2355,6 +2368,13 @@ func (x *Listing) GetHeldBack() []*Item {
 		return x.HeldBack
 	}
 	return nil
+}
+
+func (x *Listing) GetTruncated() bool {
+	if x != nil {
+		return x.Truncated
+	}
+	return false
 }
 
 // LeftOut reports the entries that a polled source skipped, and why. Each report replaces
@@ -4546,13 +4566,14 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\bresolved\x18\x11 \x01(\v2\x1d.fairlead.adapter.v1.ResolvedH\x00R\bresolved\x125\n" +
 	"\x06opened\x18\x12 \x01(\v2\x1b.fairlead.adapter.v1.OpenedH\x00R\x06opened\x125\n" +
 	"\x06closed\x18\x13 \x01(\v2\x1b.fairlead.adapter.v1.ClosedH\x00R\x06closedB\x06\n" +
-	"\x04kind\"\xa0\x01\n" +
+	"\x04kind\"\xcf\x01\n" +
 	"\tConfigure\x12\x12\n" +
 	"\x04host\x18\x01 \x01(\tR\x04host\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12;\n" +
 	"\tendpoints\x18\x03 \x03(\v2\x1d.fairlead.adapter.v1.EndpointR\tendpoints\x12\x18\n" +
 	"\acluster\x18\x04 \x01(\tR\acluster\x12\x14\n" +
-	"\x05epoch\x18\x05 \x01(\x04R\x05epoch\"\x9f\x02\n" +
+	"\x05epoch\x18\x05 \x01(\x04R\x05epoch\x12-\n" +
+	"\x12truncated_listings\x18\x06 \x01(\bR\x11truncatedListings\"\x9f\x02\n" +
 	"\bEndpoint\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\areceive\x18\x02 \x01(\bR\areceive\x12\x1e\n" +
@@ -4606,12 +4627,13 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\trecurring\x18\x06 \x01(\bR\trecurring\x1a:\n" +
 	"\fContextEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xa4\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xc2\x01\n" +
 	"\aListing\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12/\n" +
 	"\x05items\x18\x02 \x03(\v2\x19.fairlead.adapter.v1.ItemR\x05items\x12\x14\n" +
 	"\x05final\x18\x03 \x01(\bR\x05final\x126\n" +
-	"\theld_back\x18\x04 \x03(\v2\x19.fairlead.adapter.v1.ItemR\bheldBack\"\xe6\x01\n" +
+	"\theld_back\x18\x04 \x03(\v2\x19.fairlead.adapter.v1.ItemR\bheldBack\x12\x1c\n" +
+	"\ttruncated\x18\x05 \x01(\bR\ttruncated\"\xe6\x01\n" +
 	"\aLeftOut\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12:\n" +
 	"\x06groups\x18\x02 \x03(\v2\".fairlead.adapter.v1.LeftOut.GroupR\x06groups\x1a\x82\x01\n" +

@@ -63,18 +63,20 @@ class Closed(_message.Message):
     def __init__(self, endpoint: _Optional[str] = ..., receive: bool = ...) -> None: ...
 
 class Configure(_message.Message):
-    __slots__ = ["cluster", "endpoints", "epoch", "host", "node"]
+    __slots__ = ["cluster", "endpoints", "epoch", "host", "node", "truncated_listings"]
     CLUSTER_FIELD_NUMBER: _ClassVar[int]
     ENDPOINTS_FIELD_NUMBER: _ClassVar[int]
     EPOCH_FIELD_NUMBER: _ClassVar[int]
     HOST_FIELD_NUMBER: _ClassVar[int]
     NODE_FIELD_NUMBER: _ClassVar[int]
+    TRUNCATED_LISTINGS_FIELD_NUMBER: _ClassVar[int]
     cluster: str
     endpoints: _containers.RepeatedCompositeFieldContainer[Endpoint]
     epoch: int
     host: str
     node: str
-    def __init__(self, host: _Optional[str] = ..., node: _Optional[str] = ..., endpoints: _Optional[_Iterable[_Union[Endpoint, _Mapping]]] = ..., cluster: _Optional[str] = ..., epoch: _Optional[int] = ...) -> None: ...
+    truncated_listings: bool
+    def __init__(self, host: _Optional[str] = ..., node: _Optional[str] = ..., endpoints: _Optional[_Iterable[_Union[Endpoint, _Mapping]]] = ..., cluster: _Optional[str] = ..., epoch: _Optional[int] = ..., truncated_listings: bool = ...) -> None: ...
 
 class Content(_message.Message):
     __slots__ = ["context", "dropped", "gone", "key", "location", "parts"]
@@ -352,16 +354,18 @@ class LeftOut(_message.Message):
     def __init__(self, location: _Optional[str] = ..., groups: _Optional[_Iterable[_Union[LeftOut.Group, _Mapping]]] = ...) -> None: ...
 
 class Listing(_message.Message):
-    __slots__ = ["final", "held_back", "items", "location"]
+    __slots__ = ["final", "held_back", "items", "location", "truncated"]
     FINAL_FIELD_NUMBER: _ClassVar[int]
     HELD_BACK_FIELD_NUMBER: _ClassVar[int]
     ITEMS_FIELD_NUMBER: _ClassVar[int]
     LOCATION_FIELD_NUMBER: _ClassVar[int]
+    TRUNCATED_FIELD_NUMBER: _ClassVar[int]
     final: bool
     held_back: _containers.RepeatedCompositeFieldContainer[Item]
     items: _containers.RepeatedCompositeFieldContainer[Item]
     location: str
-    def __init__(self, location: _Optional[str] = ..., items: _Optional[_Iterable[_Union[Item, _Mapping]]] = ..., final: bool = ..., held_back: _Optional[_Iterable[_Union[Item, _Mapping]]] = ...) -> None: ...
+    truncated: bool
+    def __init__(self, location: _Optional[str] = ..., items: _Optional[_Iterable[_Union[Item, _Mapping]]] = ..., final: bool = ..., held_back: _Optional[_Iterable[_Union[Item, _Mapping]]] = ..., truncated: bool = ...) -> None: ...
 
 class Message(_message.Message):
     __slots__ = ["attempted", "context", "id", "parts", "redelivered"]

@@ -1,0 +1,20 @@
+package sdk
+
+import (
+	"errors"
+	"slices"
+)
+
+// ErrTruncated is wrapped by the error of [PolledSource].List if the server returned only some of
+// its items. List returns those items together with the error. The error raises an alert, and no
+// missing item is treated as removed. The listed items are still picked up, which makes room for
+// the others, unless the location is ordered or keeps its items.
+var ErrTruncated = errors.New("the listing is incomplete")
+
+// usableThoughTruncated reports whether the result of List is a truncated listing whose items can
+// be picked up. Kept items would never make room, and without a complete listing the runtime
+// cannot recognize a restored source.
+func (l *polled) usableThoughTruncated(items []Item, err error) bool {
+	return l.mayTruncate && errors.Is(err, ErrTruncated) && len(items) > 0 &&
+		!slices.ContainsFunc(items, func(it Item) bool { return it.Kept })
+}
