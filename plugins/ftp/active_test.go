@@ -186,8 +186,8 @@ func TestRefusedActiveModeIsExplained(t *testing.T) {
 	src := newSource(t, s.props("data_mode", "active"))
 	_, err := src.List(testContext(t))
 	mustContain(t, err, "EPRT and PORT", "not here", "set data_mode: passive")
-	if sdk.IsDisconnected(err) || s.count("PASS") != 1 || s.count("PASV") != 0 {
-		t.Errorf("%v, %d logins: want a refusal that keeps the session usable", err, s.count("PASS"))
+	if !sdk.IsDisconnected(err) || src.server.pool.Stats().AccountConnections != 1 || s.count("PASS") != 1 || s.count("PASV") != 0 {
+		t.Errorf("%v, %d logins: want a pause that keeps the session usable", err, s.count("PASS"))
 	}
 	if n := listeners(t); n != 1 { // the test server's own
 		t.Errorf("%d listeners are left beside the server's", n-1)

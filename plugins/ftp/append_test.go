@@ -68,6 +68,8 @@ func appendMany(t *testing.T, props map[string]any, dir string) {
 func TestAppendFailureIsInDoubtOnlyAfterWriting(t *testing.T) {
 	t.Parallel()
 	body := noise(1, 300_000)
+	overQuota := func(c *scriptedConn, _ string) { c.transferEnding("552 quota exceeded", drain) }
+	growing := func(c *scriptedConn, _ string) { c.say("213 %d", 5+1000*c.s.count("APPE")) }
 	for name, c := range map[string]struct {
 		appe handler
 		size handler
@@ -88,16 +90,8 @@ func TestAppendFailureIsInDoubtOnlyAfterWriting(t *testing.T) {
 			d.Close()
 			c.say("426 aborted")
 		}, says("213 5"), sdk.Unknown},
-		"aborted at the end": {func(c *scriptedConn, _ string) {
-			c.say("150 go")
-			d, err := c.data.Accept()
-			if err != nil {
-				return
-			}
-			_, _ = io.Copy(io.Discard, d)
-			d.Close()
-			c.say("552 quota exceeded")
-		}, says("213 5"), sdk.Unknown},
+		"aborted at the end":    {overQuota, growing, sdk.Unknown},
+		"over quota, unchanged": {overQuota, says("213 5"), sdk.Absent},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := startScripted(t, "SIZE", map[string]handler{"SIZE": c.size, "APPE": c.appe})

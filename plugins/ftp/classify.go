@@ -9,15 +9,16 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
-// classify maps an error for package files. An error reply is a refusal, except for 421
-// (shutting down or overloaded), which makes the endpoint wait. A broken connection uses up an
-// attempt, because the file may be the cause.
+// classify maps an error for package files. An error reply is a refusal. An outage makes the
+// endpoint wait. A broken connection uses up an attempt, because the file may be the cause.
 func classify(err error) error {
 	switch {
 	case err == nil, sdk.IsDisconnected(err), sdk.IsBusy(err), sdk.IsGone(err):
 		return err
-	case replyCode(err) == ftpclient.StatusNotAvailable:
-		return sdk.Disconnected(err)
+	case outage(err) != nil && isRefusal(err):
+		return files.Refused(outage(err))
+	case outage(err) != nil: // a server that runs out of space also breaks the data connection
+		return outage(err)
 	case !isRefusal(err):
 		return files.Counted(err)
 	case isMissing(err):
@@ -31,7 +32,9 @@ func classify(err error) error {
 func classifyTransfer(err error) error {
 	switch replyCode(err) {
 	case ftpclient.StatusTransfertAborted, ftpclient.StatusActionAborted:
-		return files.Counted(err)
+		if outage(err) == nil {
+			return files.Counted(err)
+		}
 	}
 	return classify(err)
 }

@@ -99,6 +99,7 @@ func (r *restartable) remaining(t testing.TB) []string {
 	return all
 }
 
+// The conformance tests are not parallel, because the kit checks the process for leaked goroutines.
 func TestConformance(t *testing.T) {
 	for name, cfg := range map[string]ftpd.Config{
 		"plain with MLSD":    {},

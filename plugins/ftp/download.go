@@ -57,7 +57,7 @@ func (s *server) OpenSized(ctx context.Context, name string, offset, size int64)
 // explainRefusal checks whether a refused file is really missing. Servers send the same reply
 // for files that the user cannot read and for files that another program has open.
 func (l *link) explainRefusal(ctx context.Context, name string, refusal error) error {
-	if !isMissing(refusal) && replyCode(refusal) != ftpclient.StatusFileActionIgnored {
+	if !isFileRefusal(refusal) {
 		return classify(refusal)
 	}
 	switch _, err := l.Stat(ctx, name); {

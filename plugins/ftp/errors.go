@@ -26,7 +26,14 @@ func replyCode(err error) int {
 
 // isMissing reports whether err is the reply for a missing file. Servers also send it when they
 // deny access.
-func isMissing(err error) bool { return replyCode(err) == ftpclient.StatusFileUnavailable }
+func isMissing(err error) bool {
+	return replyCode(err) == ftpclient.StatusFileUnavailable && outage(err) == nil
+}
+
+// isFileRefusal is like isMissing, but also accepts the temporary form of that reply.
+func isFileRefusal(err error) bool {
+	return isMissing(err) || replyCode(err) == ftpclient.StatusFileActionIgnored && outage(err) == nil
+}
 
 // isUnknownCommand reports whether the server does not know the command.
 func isUnknownCommand(err error) bool {
@@ -40,7 +47,7 @@ func isUnknownCommand(err error) bool {
 
 // isRefusal reports whether err consists only of 4xx and 5xx replies. These prove that the
 // command was not executed and that the control connection is still in sync. An unexpected reply
-// with any other code proves nothing, and 421 means that the connection is closing.
+// with any other code proves nothing, and neither does one that ends the session.
 func isRefusal(err error) bool {
 	var found *replyError
 	if errors.As(err, &found) || errors.Is(err, ftpclient.ErrInvalidCommand) {
@@ -61,7 +68,7 @@ func isRefusal(err error) bool {
 		}
 		return false
 	}
-	return reply.Code >= 400 && reply.Code < 600 && reply.Code != ftpclient.StatusNotAvailable
+	return reply.Code >= 400 && reply.Code < 600 && !endsSession(reply)
 }
 
 // replyError is the adapter's own error about the content of a reply. The connection is still in
@@ -73,15 +80,6 @@ func (f *replyError) Unwrap() error { return f.err }
 
 func replyErrorf(format string, args ...any) error {
 	return &replyError{fmt.Errorf(format, args...)}
-}
-
-// unavailable marks a 421 reply (shutting down or overloaded) as [sdk.Disconnected], so that it
-// does not count against the file. It must not be used if the message may have arrived.
-func unavailable(err error) error {
-	if replyCode(err) == ftpclient.StatusNotAvailable && !sdk.IsDisconnected(err) {
-		return sdk.Disconnected(err)
-	}
-	return err
 }
 
 // serverFullError reports that the server is not accepting more clients.

@@ -183,6 +183,9 @@ func (l *link) renameTo(ctx context.Context, to string, replace bool) error {
 	if err == nil || !isRefusal(err) {
 		return err
 	}
+	if outage(err) != nil {
+		return classify(err)
+	}
 	if there := l.isFree(ctx, to); errors.Is(there, fs.ErrExist) {
 		if replace {
 			return fmt.Errorf("%w: %w", errors.ErrUnsupported, err)
@@ -249,7 +252,7 @@ func (l *link) Mkdir(ctx context.Context, dir string) error {
 // Directory implements [files.DirectoryChecker] by changing into the directory.
 func (l *link) Directory(ctx context.Context, dir string) error {
 	err := l.c.run(ctx, func() error { return l.c.ftp.ChangeDir(l.c.absolute(dir)) })
-	if err != nil && isRefusal(err) {
+	if err != nil && isRefusal(err) && outage(err) == nil {
 		return &missingError{err}
 	}
 	return classify(err)

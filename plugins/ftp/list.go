@@ -2,12 +2,14 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io/fs"
 	"path"
 	"slices"
 	"strings"
 
+	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
@@ -39,7 +41,7 @@ func (l *link) List(ctx context.Context, dir string) ([]fs.FileInfo, error) {
 		return nil, files.Refused(fmt.Errorf("%w: %w", errOtherListing, err))
 	case isMissing(err):
 		return nil, &missingError{err}
-	case err != nil:
+	case err != nil && !errors.Is(err, sdk.ErrTruncated):
 		return nil, files.Counted(unavailable(err))
 	}
 	all := make([]fs.FileInfo, 0, len(entries)+len(below))
@@ -52,7 +54,7 @@ func (l *link) List(ctx context.Context, dir string) ([]fs.FileInfo, error) {
 	for _, name := range links {
 		all = append(all, files.Info{Base: name, Type: fs.ModeSymlink})
 	}
-	return all, nil
+	return all, files.Refused(err)
 }
 
 // checkRemoved returns nil if a subdirectory that cannot be entered was removed after its parent

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"math"
 	"path"
@@ -34,8 +35,10 @@ func (s *session) list(dir string) ([]entry, error) {
 	return entries, err
 }
 
-// listBoth is like list, but also returns the names of subdirectories.
+// listBoth is like list, but also returns the names of subdirectories. If the server truncates the
+// listing, it returns what it got together with an error.
 func (s *session) listBoth(dir string) (entries []entry, below []string, err error) {
+	s.truncation = nil
 	if err := s.ftp.ChangeDir(dir); err != nil {
 		return nil, nil, fmt.Errorf("change to directory %s: %w", dir, err)
 	}
@@ -44,7 +47,7 @@ func (s *session) listBoth(dir string) (entries []entry, below []string, err err
 		if err != nil {
 			return nil, nil, err
 		}
-		return entries, below, nil
+		return entries, below, s.truncation
 	}
 	parsed, lines, err := s.rawList("")
 	if s.meansEmpty(err) {
@@ -80,7 +83,7 @@ func (s *session) listBoth(dir string) (entries []entry, below []string, err err
 			s.links = append(s.links, p.Name)
 		}
 	}
-	return entries, below, nil
+	return entries, below, s.truncation
 }
 
 var denied = regexp.MustCompile(`(?i)denied|permission|not allowed|forbidden`)
@@ -88,9 +91,7 @@ var denied = regexp.MustCompile(`(?i)denied|permission|not allowed|forbidden`)
 // meansEmpty reports whether a refused LIST means that the directory is empty. Several servers
 // reply that way for a directory that can be entered.
 func (s *session) meansEmpty(err error) bool {
-	code := replyCode(err)
-	return (code == ftpclient.StatusFileUnavailable || code == ftpclient.StatusFileActionIgnored) &&
-		!s.ftp.IsTimePreciseInList() && isRefusal(err) && !denied.MatchString(err.Error())
+	return isFileRefusal(err) && !s.ftp.IsTimePreciseInList() && isRefusal(err) && !denied.MatchString(err.Error())
 }
 
 // names returns the names of the regular files in a directory.
@@ -116,8 +117,9 @@ func (s *session) allNames(dir string) (map[string]bool, error) {
 	if err := s.ftp.ChangeDir(dir); err != nil {
 		return nil, fmt.Errorf("change to directory %s: %w", dir, err)
 	}
+	s.truncation = nil
 	all, err := s.bareNames()
-	if err != nil {
+	if err = cmp.Or(err, s.truncation); err != nil {
 		return nil, fmt.Errorf("list %s: %w", dir, err)
 	}
 	names := make(map[string]bool, len(all))
@@ -136,6 +138,7 @@ func (s *session) rawList(target string) ([]*ftpclient.Entry, []string, error) {
 	if err != nil {
 		return nil, nil, err
 	}
+	s.noteTruncation()
 	lines := splitLines(text)
 	if !s.ftp.IsTimePreciseInList() {
 		setSizes(parsed, lines)
@@ -171,9 +174,23 @@ func fromMLSD(lines []string) ([]entry, error) {
 	return entries, nil
 }
 
+// ownerFact matches facts that end in the middle of a user or group name.
+var ownerFact = regexp.MustCompile(`(?i)(^|;)unix\.(owner|group)(name)?=[^;]*$`)
+
+// cutFacts splits a line of MLSD into its facts and the name. RFC 3659 allows no spaces in facts,
+// but ProFTPD sends names such as "domain users" unchanged.
+func cutFacts(line string) (facts, name string, ok bool) {
+	facts, name, ok = strings.Cut(line, " ")
+	if ok && !strings.HasSuffix(facts, ";") && ownerFact.MatchString(facts) {
+		facts, name, ok = strings.Cut(line, "; ")
+		facts += ";"
+	}
+	return facts, name, ok
+}
+
 // parseMLSD reads a line such as "type=file;size=7;modify=20260105103300; name".
 func parseMLSD(line string) (e entry, regular bool, err error) {
-	facts, name, ok := strings.Cut(line, " ")
+	facts, name, ok := cutFacts(line)
 	if !ok || name == "" || facts != "" && !strings.HasSuffix(facts, ";") {
 		return entry{}, false, replyErrorf("line %q is not valid MLSD; set listing: list, or if the line is part of a file name that contains a line break, rename that file", line)
 	}
@@ -204,7 +221,7 @@ func parseMLSD(line string) (e entry, regular bool, err error) {
 func othersOfMLSD(lines []string) []*ftpclient.Entry {
 	var others []*ftpclient.Entry
 	for _, line := range lines {
-		facts, name, _ := strings.Cut(line, " ")
+		facts, name, _ := cutFacts(line)
 		for fact := range strings.SplitSeq(strings.ToLower(facts), ";") {
 			kind, typed := strings.CutPrefix(fact, "type=")
 			switch {
@@ -234,13 +251,13 @@ func (s *session) fromLIST(dir string, parsed []*ftpclient.Entry, lines []string
 	if len(entries) > 0 && len(lost) == 0 {
 		return entries, nil, nil
 	}
-	names, err := s.ftp.NameList("")
+	names, err := s.nameList()
 	if err != nil {
 		// Several servers refuse NLST of a directory without files.
-		if isRefusal(err) && len(lost) == 0 {
+		if isRefusal(err) && outage(err) == nil && len(lost) == 0 {
 			return entries, nil, nil
 		}
-		return nil, nil, fmt.Errorf("list names: %w", err)
+		return nil, nil, err
 	}
 	var missing []string
 	for _, name := range names {

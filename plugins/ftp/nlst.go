@@ -2,7 +2,6 @@ package main
 
 import (
 	"errors"
-	"fmt"
 	"path"
 	"slices"
 	"strings"
@@ -68,9 +67,9 @@ func (s *session) features() (reply string, err error) {
 
 // bareNames returns the names in the current directory.
 func (s *session) bareNames() ([]string, error) {
-	lines, err := s.ftp.NameList("")
+	lines, err := s.nameList()
 	if err != nil {
-		return nil, fmt.Errorf("list names: %w", err)
+		return nil, err
 	}
 	var names []string
 	for _, line := range lines {
@@ -85,7 +84,7 @@ func (s *session) bareNames() ([]string, error) {
 // listNames implements listBoth with NLST in the current directory.
 func (s *session) listNames(dir string) (entries []entry, below []string, err error) {
 	names, err := s.bareNames()
-	if code := replyCode(err); code == ftpclient.StatusFileUnavailable || code == ftpclient.StatusFileActionIgnored {
+	if isFileRefusal(err) {
 		return nil, nil, nil // several servers report an empty directory this way
 	}
 	if err != nil {

@@ -44,7 +44,10 @@ func (c *scriptedConn) say(format string, args ...any) {
 func (c *scriptedConn) hang() { <-c.stop }
 
 // transfer opens the data connection of a command, lets f use it and confirms.
-func (c *scriptedConn) transfer(f func(data net.Conn)) {
+func (c *scriptedConn) transfer(f func(data net.Conn)) { c.transferEnding("226 done", f) }
+
+// transferEnding is like transfer, with a different final reply.
+func (c *scriptedConn) transferEnding(reply string, f func(data net.Conn)) {
 	c.say("150 here it comes")
 	data, err := c.data.Accept()
 	if err != nil {
@@ -52,7 +55,7 @@ func (c *scriptedConn) transfer(f func(data net.Conn)) {
 	}
 	f(data)
 	data.Close()
-	c.say("226 done")
+	c.say("%s", reply)
 }
 
 // sends is a handler that answers with text on the data connection.

@@ -50,7 +50,9 @@ type session struct {
 	opCtx  context.Context
 	record *bytes.Buffer // set while a listing is read
 	links  []string      // links and other non-files in the last listing
-	upload bool          // set while a file is sent
+	// truncation is set if the server reported that the last listing is incomplete.
+	truncation error
+	upload     bool // set while a file is sent
 	// uploading is the data connection of the current upload.
 	uploading *rollingConn
 	// awaited is the pending active-mode data connection.

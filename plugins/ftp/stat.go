@@ -237,16 +237,13 @@ func (s *session) statLIST(dir, name string) (fileStat, error) {
 
 func (s *session) statInDirectory(dir, name string) (fileStat, error) {
 	dir, name = path.Split(join(dir, name))
-	entries, err := s.list(path.Clean(dir))
-	if err != nil {
-		return fileStat{}, err
-	}
+	entries, err := s.list(path.Clean(dir)) // a truncated listing can still prove that the file exists
 	for _, e := range entries {
 		if e.name == name {
 			return fileStat{exists: true, size: e.size, modified: e.modified}, nil
 		}
 	}
-	return fileStat{}, nil
+	return fileStat{}, err
 }
 
 // size requests the size of a file that the adapter wrote or is about to replace.

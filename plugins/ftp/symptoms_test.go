@@ -339,3 +339,39 @@ func TestDirectoryThatListsItselfIsNotEntered(t *testing.T) {
 		t.Errorf("%d directories were listed, want one", n)
 	}
 }
+
+// proftpd/proftpd#1495: a group name with a space broke the parsing of MLSD and MLST.
+func TestSymptomSpaceInAGroupNameBreaksTheListing(t *testing.T) {
+	t.Parallel()
+	const file = "modify=20260105103300;size=5;UNIX.groupname=domain users;type=file; a; b"
+	s := startScripted(t, "MLST", map[string]handler{
+		"MLSD": sends(file + "\r\nUNIX.ownername=a b;type=dir; below\r\n"),
+		"MLST": says("250-details\r\n " + file + "\r\n250 end"),
+	})
+	src := newSource(t, s.props("max_depth", 1))
+	items, err := src.List(testContext(t))
+	if err != nil || len(items) != 2 || items[0].Context["ftp.name"] != "a; b" {
+		t.Fatalf("listed %+v, %v; want the file in both directories", items, err)
+	}
+	if err := src.Settle(testContext(t), items[0]); err != nil {
+		t.Error(err)
+	}
+}
+
+// proftpd/proftpd#2339: the server confirms NLST twice. The second reply may arrive with the first,
+// or after the next command.
+func TestSymptomNLSTIsConfirmedTwice(t *testing.T) {
+	t.Parallel()
+	const done = "226 Transfer complete"
+	for _, replies := range [][2]string{{done + "\r\n" + done, "213 5"}, {done, done + "\r\n213 5"}} {
+		s := startScripted(t, "SIZE MDTM", map[string]handler{
+			"NLST": func(c *scriptedConn, _ string) {
+				c.transferEnding(replies[0], func(data net.Conn) { fmt.Fprint(data, "a\r\n") })
+			},
+			"SIZE": says(replies[1]), "MDTM": says("213 20260105103300"),
+		})
+		if got := list(t, newSource(t, s.props("listing", "nlst")))["a"]; got.Size != 5 {
+			t.Errorf("replies %q: listed %+v, want a file of 5 bytes", replies, got)
+		}
+	}
+}

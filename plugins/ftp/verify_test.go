@@ -58,7 +58,11 @@ func TestUploadIsVerifiedByTheServersChecksum(t *testing.T) {
 				handlers[verb] = h
 			}
 			s := startScripted(t, "", handlers)
-			k := newSink(t, s.props("verify", c.verify))
+			props := s.props("verify", c.verify)
+			if strings.Contains(name, "silent") {
+				props["timeout"] = "1s"
+			}
+			k := newSink(t, props)
 			m := newMessage(t, []byte(body))
 			err := k.Send(testContext(t), m)
 			if c.want == "" {

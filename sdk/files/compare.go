@@ -92,7 +92,10 @@ func (s *source) missing(ctx context.Context, l listed, err error) error {
 			return err
 		}
 		var listErr error
-		if entries, listErr = s.server.List(ctx, dir); listErr != nil && !errors.Is(listErr, fs.ErrNotExist) {
+		switch entries, listErr = s.server.List(ctx, dir); {
+		case errors.Is(listErr, sdk.ErrTruncated):
+			return Refused(sdk.Busy(fmt.Errorf("cannot confirm that %q no longer exists: %w", Text(l.name), listErr)))
+		case listErr != nil && !errors.Is(listErr, fs.ErrNotExist):
 			return fmt.Errorf("list the directory of %q: %w", Text(l.name), listErr)
 		}
 		if s.found != nil {

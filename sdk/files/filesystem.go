@@ -23,7 +23,9 @@ import (
 // refusals: the server replied and did nothing. After any other error the outcome is unknown,
 // and the connection is not reused.
 type FileSystem interface {
-	// List returns every entry of a directory, including links and devices, or an error.
+	// List returns every entry of a directory, including links and devices, or an error. If
+	// the server truncates the listing, List returns the entries that it got, and a refusal that
+	// wraps [sdk.ErrTruncated].
 	List(ctx context.Context, dir string) ([]fs.FileInfo, error)
 	// Stat returns the current attributes of path, bypassing any cache. It does not follow links.
 	Stat(ctx context.Context, path string) (fs.FileInfo, error)

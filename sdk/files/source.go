@@ -79,6 +79,8 @@ type source struct {
 	// found caches the directories that were listed to search for missing files. It is nil
 	// outside a settle batch.
 	found map[string][]fs.FileInfo
+	// truncation is the error of a directory that the current listing read only in part.
+	truncation error
 }
 
 // location is the state shared by all connections of a receive location, including its claims
@@ -205,7 +207,9 @@ func (s *source) list(ctx context.Context) ([]sdk.Item, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.sizes.keep(taken, s.versioned)
+	if s.truncation == nil {
+		s.sizes.keep(taken, s.versioned)
+	}
 	Sort(s.filter, taken, listed.file)
 	if interval := s.Taking.RetakeInterval.D(); interval > 0 {
 		s.retakes.sort(taken, now, interval)
@@ -220,7 +224,7 @@ func (s *source) list(ctx context.Context) ([]sdk.Item, error) {
 		last[l.name] = items[i]
 	}
 	s.last = last
-	return items, nil
+	return items, s.truncation
 }
 
 // cachedItem returns the file's item from the last listing if the file is unchanged, which is
@@ -285,6 +289,10 @@ func (s *source) read(ctx context.Context, dir string) ([]fs.FileInfo, error) {
 		// Either the subdirectory was removed after its parent was listed, or the whole
 		// directory is unreachable.
 		return nil, checkReachable(ctx, s.server, s.Directory, s.Marker)
+	}
+	if errors.Is(err, sdk.ErrTruncated) {
+		s.truncation = fmt.Errorf("list %s: %w", Text(s.join(dir)), err)
+		return entries, nil
 	}
 	if err != nil {
 		return nil, unreachable(fmt.Errorf("list %s: %w", Text(s.join(dir)), err))

@@ -59,6 +59,11 @@ type Conn struct {
 	ahead []byte
 	// transferReply is the text of the reply that ended the last transfer.
 	transferReply string
+	// transferVerb is the command that started the last transfer.
+	transferVerb string
+	// repeatable is a reply that the server may send a second time, or "". With some settings,
+	// ProFTPD confirms NLST twice.
+	repeatable string
 }
 
 // Charset converts between UTF-8 and the server's character set.
@@ -93,6 +98,12 @@ func (c *Conn) queueReply(reply string) { c.pending = append(c.pending, reply+"\
 
 // checkSync returns an error if the server's next line would be attributed to the wrong command.
 func (c *Conn) checkSync() error {
+	if n := len(c.repeatable); n > 0 && c.in.R.Buffered() >= n {
+		if next, _ := c.in.R.Peek(n); string(next) == c.repeatable {
+			_, _ = c.in.R.Discard(n) // the bytes are buffered
+			c.repeatable = ""
+		}
+	}
 	switch {
 	case c.from.N <= 0:
 		return errReplyTooLong

@@ -118,11 +118,18 @@ func (c *Conn) Reply() (code int, text string, err error) {
 			}
 			return 0, "", err
 		}
+		repeatable := c.repeatable
+		if c.repeatable = ""; repeatable != "" && FormatReply(code, text)+"\r\n" == repeatable {
+			continue
+		}
 		// Skip preliminary replies: "ready soon" (120) before the greeting, and restart markers
 		// (110) during a transfer.
 		if code >= 200 || c.awaited != greeting && c.awaited != transferEnd {
 			break
 		}
+	}
+	if c.awaited == transferEnd && c.transferVerb == "NLST" && code == ftpclient.StatusClosingDataConnection {
+		c.repeatable = FormatReply(code, text) + "\r\n"
 	}
 	if c.Charset != nil {
 		text = c.Charset.Decode(text)
@@ -135,7 +142,7 @@ func (c *Conn) Reply() (code int, text string, err error) {
 		text = knownText(c.awaited, text)
 	}
 	if code < 200 {
-		c.awaited = transferEnd
+		c.transferVerb, c.awaited = c.awaited, transferEnd
 	}
 	return code, text, nil
 }

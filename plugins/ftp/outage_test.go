@@ -1,0 +1,72 @@
+package main
+
+import (
+	"maps"
+	"net"
+	"strings"
+	"testing"
+
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+var outageReplies = []string{
+	"452 Insufficient storage space", "552 Transfer aborted", "451 RETR denied: quota exceeded", "550 There is not enough space on the disk.",
+	"450 Rate limit exceeded", "550 Too many requests", "530 Not logged in", "532 Need account for storing files", "425 Unable to build data connection",
+}
+
+func TestOutagesUseNoAttempts(t *testing.T) {
+	t.Parallel()
+	healthy := map[string]handler{
+		"MLSD": sends(mlsdOne), "RETR": sends("five!"), "SIZE": says("213 5"),
+		"MLST": says("250-details\r\n " + strings.TrimSpace(mlsdOne) + "\r\n250 end"),
+	}
+	item := list(t, newSource(t, startScripted(t, "MLST SIZE", healthy).props()))["a"]
+	listing := func(props map[string]any) error { _, err := newSource(t, props).List(testContext(t)); return err }
+	reading := func(props map[string]any) error { _, err := read(t, newSource(t, props), item); return err }
+	settling := func(props map[string]any) error { return newSource(t, props).Settle(testContext(t), item) }
+	sending := func(props map[string]any) error {
+		return newSink(t, props).Send(testContext(t), newMessage(t, []byte("five!")))
+	}
+	for verb, do := range map[string]func(map[string]any) error{
+		"CWD": listing, "MLSD": listing, "RETR": reading, "MLST": settling, "DELE": settling,
+		"STOR": sending, "SIZE": sending, "RNFR": sending, "RNTO": sending,
+	} {
+		for _, reply := range outageReplies {
+			if verb == "RNTO" && strings.HasPrefix(reply, "530") {
+				continue // like 421, it leaves the rename in doubt, and the probe then pauses the port
+			}
+			handlers := maps.Clone(healthy)
+			handlers[verb] = says(reply)
+			if err := do(startScripted(t, "MLST SIZE", handlers).props()); !sdk.IsDisconnected(err) || !strings.Contains(err.Error(), reply[4:]) {
+				t.Errorf("%s answered with %q: %v, want Disconnected with the reply", verb, reply, err)
+			}
+		}
+	}
+}
+
+// curl/curl#6016: a server that runs out of space closes the data connection and then replies 552.
+// The client reported only the broken pipe.
+func TestQuotaReachedDuringUploadUsesNoAttempts(t *testing.T) {
+	t.Parallel()
+	for _, reply := range []string{"552 Transfer aborted. Disk quota exceeded", "451 No space left on device"} {
+		s := startScripted(t, "SIZE", map[string]handler{"STOR": func(c *scriptedConn, _ string) {
+			c.transferEnding(reply, func(data net.Conn) { _, _ = data.Read(make([]byte, 1)) })
+		}})
+		err := newSink(t, s.props()).Send(testContext(t), newMessage(t, make([]byte, 16<<20)))
+		if !sdk.IsDisconnected(err) || s.count("DELE") == 0 {
+			t.Errorf("%v after %d DELE, want Disconnected and the partial file deleted", err, s.count("DELE"))
+		}
+		mustContain(t, err, reply[4:], "free some space")
+	}
+}
+
+func TestProblemWithOneFileIsNoOutage(t *testing.T) {
+	t.Parallel()
+	for _, reply := range []string{"550 /in/disk full.csv: No such file or directory", "550 /in/quota.csv: not a plain file", "530 Access denied"} {
+		s := startScripted(t, "MLST", map[string]handler{"MLSD": sends(mlsdOne), "MLST": says("550 no"), "RETR": says(reply)})
+		src := newSource(t, s.props())
+		if _, err := read(t, src, list(t, src)["a"]); err == nil || sdk.IsDisconnected(err) {
+			t.Errorf("%q: %v, want an error for this file only", reply, err)
+		}
+	}
+}
