@@ -67,7 +67,7 @@ func classify(err error) error {
 		}
 		return err // errors such as fs.ErrNotExist already count as refusals
 	case sharingViolation, lockConflict, deletePending:
-		return files.InUse(fmt.Errorf("another program has the file open: %w", err))
+		return files.InUse(fmt.Errorf("%w: %w", errOpenElsewhere, err))
 	case notImplemented, invalidRequest, notSupported:
 		return fmt.Errorf("%w: %w", errors.ErrUnsupported, err)
 	case diskFull, quotaExceeded, diskQuotaExceeded:

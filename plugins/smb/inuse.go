@@ -3,10 +3,15 @@ package main
 import (
 	"context"
 	"crypto/rand"
+	"errors"
 	"io"
 	"io/fs"
 	"path"
+
+	"github.com/fairlead-io/fairlead/sdk/files"
 )
+
+var errOpenElsewhere = errors.New("another program has the file open")
 
 // sourceShare is the share of a receive location. It treats a file that another client has open
 // as in use. The size and time of such a file are unreliable, because the writer may pause or
@@ -42,7 +47,7 @@ func (s sourceShare) Stat(ctx context.Context, name string) (fs.FileInfo, error)
 func (s sourceShare) checkClosed(ctx context.Context, name string) error {
 	nowhere := path.Join(path.Dir(name), "fairlead-"+rand.Text(), "x")
 	if err := classify(s.WithContext(ctx).Rename(inShare(name), inShare(nowhere))); isInUse(err) {
-		return err
+		return files.InUse(errOpenElsewhere) // err would mention the rename
 	}
 	return nil
 }

@@ -22,11 +22,24 @@ func (s *source) Settle(ctx context.Context, item sdk.Item) error {
 	if s.settling != nil {
 		return s.settleInBatch(ctx, w)
 	}
-	outcomes, err := s.settle(ctx, []*settlement{w})
+	var outcomes []error
+	err = onOneConnection(ctx, s.server, func(ctx context.Context, on FileSystem) (err error) {
+		outcomes, err = s.on(on).settle(ctx, []*settlement{w})
+		return err
+	})
 	if err != nil {
 		return err
 	}
 	return outcomes[0]
+}
+
+// onOneConnection keeps a pool from waiting or dialing between the check of a file and its removal,
+// which would give a writer time to change the file. If the connection breaks, do starts over.
+func onOneConnection(ctx context.Context, server FileSystem, do func(context.Context, FileSystem) error) error {
+	if pool, ok := server.(*Connections); ok {
+		return pool.do(ctx, true, do)
+	}
+	return do(ctx, server)
 }
 
 // isConnectionError reports whether err affects the connection or the server rather than a
@@ -143,7 +156,7 @@ func (s *source) move(ctx context.Context, l listed, from string, item sdk.Item)
 	if same, err := s.sameDirectory(ctx, path.Dir(from), to); err != nil {
 		return fmt.Errorf("check move_to: %w", err)
 	} else if same {
-		return fmt.Errorf("move %q: move_to resolves to the directory that already contains the file", Text(l.name))
+		return Refused(fmt.Errorf("move %q: move_to resolves to the directory that already contains the file", Text(l.name)))
 	}
 	for _, name := range []string{base, Marked(base, item.Key)} {
 		err := renameFree(ctx, s.server, from, path.Join(to, name))
@@ -155,7 +168,7 @@ func (s *source) move(ctx context.Context, l listed, from string, item sdk.Item)
 			return fmt.Errorf("move %s to %s: %w%s", Text(from), Text(path.Join(to, name)), err, permissionHint(err))
 		}
 	}
-	return fmt.Errorf("move %s to %s: %w", Text(s.join(l.name)), Text(to), ErrTaken)
+	return Refused(fmt.Errorf("move %s to %s: %w", Text(s.join(l.name)), Text(to), ErrTaken))
 }
 
 func permissionHint(err error) string {

@@ -1,13 +1,16 @@
 package files_test
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/fairlead-io/fairlead/sdk"
+	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
 // listedFiles creates n files and lists them through a file system without sessions, on which all
@@ -61,5 +64,21 @@ func TestSettleDoesNotLeaveAStaleListing(t *testing.T) {
 	removeItem(t, d, items[1])
 	if _, err := src.Open(t.Context(), items[1]); !sdk.IsGone(err) {
 		t.Errorf("Open of a deleted file: got %v, want gone", err)
+	}
+}
+
+// A login can take seconds, so a check on the previous connection proves nothing.
+func TestSettleChecksAndDeletesOnOneConnection(t *testing.T) {
+	d := newDisk(t)
+	d.put(t, "a", []byte("order"))
+	logins := 0
+	src := newSource(t, files.NewConnections(func(context.Context) (files.FileSystem, error) {
+		logins++
+		return styledFolder{folder{d.dir}, replaces}, nil
+	}, files.Limits{Connections: 1, Shared: 1, Age: time.Nanosecond})) // every operation logs in
+	item := readOnlyItem(t, src)
+	logins = 0
+	if err := src.Settle(t.Context(), item); err != nil || logins != 1 {
+		t.Errorf("Settle: %v after %d logins, want success after one", err, logins)
 	}
 }
