@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"slices"
+	"strings"
 
 	"github.com/fairlead-io/fairlead/plugins/smb/internal/dfs"
 	"github.com/fairlead-io/fairlead/sdk"
@@ -89,7 +90,7 @@ func (r *resolver) follow(ctx context.Context, referral dfs.Referral, p dfs.Path
 	if r.followed++; r.followed > maxReferrals {
 		return place{}, errReferralLoop
 	}
-	var failures error
+	var failures []string
 	for i, target := range referral.Targets {
 		limited, cancel := ctx, context.CancelFunc(func() {})
 		if i < len(referral.Targets)-1 {
@@ -108,10 +109,10 @@ func (r *resolver) follow(ctx context.Context, referral dfs.Referral, p dfs.Path
 			r.referrals.Expire(referral.Prefix)
 			return place{}, err
 		}
-		failures = errors.Join(failures, err)
+		failures = append(failures, err.Error())
 	}
 	r.referrals.Expire(referral.Prefix) // an administrator may have replaced the targets
-	return place{}, fmt.Errorf("no target of DFS folder %s is reachable: %w", referral.Prefix, failures)
+	return place{}, fmt.Errorf("no target of DFS folder %s is reachable: %s", referral.Prefix, strings.Join(failures, "; "))
 }
 
 // mayBeBehindLink reports whether an error can mean that the path leads through a DFS link. Windows
