@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"sync"
 	"time"
 
@@ -52,6 +53,9 @@ type polled struct {
 	complete bool
 	// settled holds the keys settled since the current listing began. It is nil between listings.
 	settled map[string]bool
+	// removed holds the versions of the items settled since the previous listing, by key. If the
+	// source still lists one, StableFor must not hide that from the runtime.
+	removed map[string]string
 	// awaiting is the number of settles waiting for a new listing.
 	awaiting int
 	// active is the number of items being read or settled, including those waiting for a slot.
@@ -91,6 +95,7 @@ func newPolled(e *endpoint, src PolledSource, c *adapterpb.Endpoint) *polled {
 		sourceErrCh: make(chan error, 1),
 		items:       map[string]*entry{},
 		listedCh:    make(chan struct{}),
+		removed:     map[string]string{},
 		settleErrs:  map[string]error{},
 	}
 	if b, ok := src.(Batcher); ok {
@@ -348,6 +353,9 @@ func (l *polled) mergeLocked(items []Item, started time.Time, truncated bool) me
 		switch {
 		case e == nil:
 			e = &entry{key: key, since: now, first: l.merged == 0}
+			if version, ok := l.removed[key]; ok && version == it.Version {
+				e.since = time.Time{}
+			}
 			l.items[key] = e
 			e.first = e.first || l.truncated
 		case e.listed:
@@ -389,6 +397,7 @@ func (l *polled) mergeLocked(items []Item, started time.Time, truncated bool) me
 			delete(l.items, key)
 		}
 	}
+	maps.DeleteFunc(l.removed, func(key, _ string) bool { return !l.settled[key] })
 	if l.truncated = truncated; !truncated {
 		l.merged = l.rounds
 	}

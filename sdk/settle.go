@@ -160,6 +160,9 @@ func (l *polled) answerSettle(key string, err error) {
 		done := err == nil || IsGone(err)
 		if done && !e.item.Kept {
 			delete(l.items, key)
+			if err == nil {
+				l.removed[key] = e.item.Version
+			}
 			if l.settled != nil {
 				l.settled[key] = true
 			}

@@ -139,6 +139,10 @@ func renderBacklog(p *page, l *api.LocationStatus) {
 	if len(rows) > 0 {
 		p.section("UNDELIVERED AT THE SOURCE", []string{"COUNT", "SINCE", "REASON", "EXAMPLES"}, rows)
 	}
+	if g := l.NotRemoved; g != nil {
+		p.section("DELIVERED, BUT STILL AT THE SOURCE", []string{"COUNT", "SINCE", "EXAMPLE"},
+			[][]cell{{count(g.Count, warn), {text: localTime(&g.Since)}, {text: strings.Join(g.Names, ", ")}}})
+	}
 	rows = nil
 	for _, e := range l.Expected {
 		st, what := good, "received"

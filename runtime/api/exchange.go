@@ -48,6 +48,7 @@ const (
 	StepAsked     = "asked"
 	StepRouted    = "routed"    // the message was routed to Port; one step per port
 	StepSent      = "sent"      // Port confirmed the message
+	StepDropped   = "dropped"   // the source or Port did not forward the part or property in Text
 	StepFailed    = "failed"    // an attempt at Port failed with the error in Text
 	StepSuspended = "suspended" // waiting for an operator; Text has the reason
 	StepResumed   = "resumed"   // delivery was resumed; Text says by whom

@@ -271,6 +271,9 @@ type LocationStatus struct {
 	UndeliveredSince *time.Time `json:"undelivered_since,omitempty"`
 	// Left groups undelivered and excluded items by reason, oldest first.
 	Left []Left `json:"left,omitempty"`
+	// NotRemoved describes delivered items that the source still lists although it confirmed their
+	// removal. They are not delivered again.
+	NotRemoved *Left `json:"not_removed,omitempty"`
 	// Expected has the result of each expect rule in the deployment.
 	Expected []Expected `json:"expected,omitempty"`
 	// ListingSince is the start time of a listing that is taking too long.

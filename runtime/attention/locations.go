@@ -49,6 +49,14 @@ func (l *list) location(s *api.LocationStatus) {
 			})
 		}
 	}
+	if g := s.NotRemoved; g != nil {
+		l.add(of, alert{
+			typ: typeItemsNotRemoved, id: "not removed", since: &g.Since,
+			title:  name + " still lists " + Count(g.Count, "delivered item"),
+			cause:  "the source confirmed the removal of " + example(g) + ", but still has it; it is not delivered again",
+			action: "remove the items at the source, and check that the server lets this account delete or move them; for details", command: show,
+		})
+	}
 	l.messages(s)
 	l.undelivered(s)
 }

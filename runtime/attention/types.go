@@ -39,6 +39,7 @@ const (
 	typeExpectedOverdue   = "expected-overdue"
 	typeItemsUndelivered  = "items-undelivered"
 	typeItemsExcluded     = "items-excluded"
+	typeItemsNotRemoved   = "items-not-removed"
 	typeItemsHeld         = "items-held"
 	typeItemsOrphaned     = "items-orphaned"
 	typeMessagesSuspended = "messages-suspended"

@@ -71,6 +71,8 @@ type Reply struct {
 	Receipt  string
 	// Replaced is the name of an earlier message that this one overwrote, or "".
 	Replaced string
+	// Dropped lists the parts and properties that the destination does not get.
+	Dropped []*adapterpb.Dropped
 	// Destination is the [PortLimits.Destination] of the handler that answered.
 	Destination uint64
 }
@@ -102,7 +104,7 @@ func replyOf(m *adapterpb.FromAdapter) (Reply, error) {
 		return Reply{Arrival: p.GetArrival()}, errorOf(p.GetError())
 	}
 	s := m.GetSent()
-	return Reply{Receipt: s.GetReceipt(), Replaced: s.GetReplaced()}, errorOf(s.GetError())
+	return Reply{Receipt: s.GetReceipt(), Replaced: s.GetReplaced(), Dropped: s.GetDropped()}, errorOf(s.GetError())
 }
 
 // withoutContent returns a message that shares everything with m except the content of its parts.

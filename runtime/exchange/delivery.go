@@ -34,6 +34,8 @@ type delivery struct {
 	// m is the message. It is set once the content has been read or has started streaming.
 	m      *Message
 	stream *stream
+	// sourceHash is the hash of the content as the source gave it, or 0 until it has been read.
+	sourceHash uint64
 	// routed means that this delivery chose the ports itself, using the current deployment.
 	routed bool
 	// routes is the routing function that it used.
@@ -106,6 +108,8 @@ func (d *delivery) perform(ctx context.Context, a action) error {
 		return d.transfer(ctx)
 	case settleItem:
 		return d.settle(ctx)
+	case checkRemoval:
+		return d.checkRemoval(ctx)
 	case refuseItem:
 		return d.verdict(ctx, adapterpb.Verdict_VERDICT_SUSPENDED)
 	case confirmItem:
@@ -201,6 +205,8 @@ func (d *delivery) intent(ports, unsent []string) *pb.FateChange {
 	i := &pb.Intend{MessageId: d.id, Ports: ports, Unsent: unsent, OrderKey: d.lane, KeptOn: d.copy.keptOn()}
 	if d.item.GetKept() {
 		i.Likeness, i.Content = likeness(d.item), contentHash(d.m)
+	} else if !d.pushed && d.reader.file == "" { // a claim would have another hash than its message
+		i.Content = d.sourceHash // for checkRemoval
 	}
 	return &pb.FateChange{Change: &pb.FateChange_Intend{Intend: i}}
 }

@@ -114,12 +114,12 @@ func (p *dispatcher) startLocked() {
 		} else {
 			inDoubt = p.kept.has(key) // a previous owner's intent may have committed without a reply
 		}
-		action := actionFor(fate, next.item.GetKept(), next.pushed)
+		action := p.actionLocked(next, fate)
 		if action == noAction || p.isInspectingLocked(key) || p.deferOfferLocked(next) { // the item is listed or queued again later
 			p.waiting.done(next.lane)
 			continue
 		}
-		if fate == nil && !next.pushed && p.readFailures[key] == 0 && !p.pollLimit.take(next.item.GetSize()) {
+		if action == deliverNew && !next.pushed && p.readFailures[key] == 0 && !p.pollLimit.take(next.item.GetSize()) {
 			p.pollLimit.closed = p.loc.Ordered
 			p.waiting.done(next.lane) // the next listing will have the item again
 			continue
@@ -129,6 +129,18 @@ func (p *dispatcher) startLocked() {
 		p.e.committer.countActive(1)
 		p.launch(d, action)
 	}
+}
+
+// actionLocked chooses an item's next step.
+func (p *dispatcher) actionLocked(c candidate, fate *pb.Fate) action {
+	if !c.pushed {
+		if r := p.removals.ofLocked(c.item.GetKey()); r != nil && r.failed() {
+			return noAction
+		} else if r != nil {
+			return checkRemoval
+		}
+	}
+	return actionFor(fate, c.item.GetKept(), c.pushed)
 }
 
 // launch runs a delivery in a goroutine.
@@ -168,7 +180,7 @@ func (p *dispatcher) finished(d *delivery) {
 	}
 	if d.fate.isDelivered() {
 		p.status.backlog.remove(key)
-	} else if !isDecided(p.fates.byKey[key]) {
+	} else if !isDecided(p.fates.byKey[key]) && p.removals.byKey[key] == nil {
 		p.schedule.poll.failed = true
 	}
 	p.waiting.done(d.lane)

@@ -1,13 +1,18 @@
 package exchange
 
-import "time"
+import (
+	"fmt"
+	"time"
+
+	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
+)
 
 // Event is an entry in a message's history.
 type Event struct {
 	At                           time.Time
 	Message, Location, Key, Name string
 	// Kind is one of received, taken-again, routed (once per port), asked (a probe), sent,
-	// failed, suspended, resumed or settled. The kinds possible-duplicate, delivery-inferred and
+	// dropped, failed, suspended, resumed or settled. The kinds possible-duplicate, delivery-inferred and
 	// file-replaced are recorded even for locations that keep no history.
 	Kind    string
 	Port    string
@@ -40,5 +45,19 @@ func (s *subject) event(h Event) Event {
 func (s *subject) recordRouted(ports []string) {
 	for _, port := range ports {
 		s.addEvent(Event{Kind: "routed", Port: port})
+	}
+}
+
+// maxDroppedEvents limits the events about dropped parts in one read or send.
+const maxDroppedEvents = 20
+
+// recordDropped records the parts and properties that an adapter did not forward. port is empty if
+// the source dropped them.
+func (s *subject) recordDropped(port string, all []*adapterpb.Dropped) {
+	for _, d := range all[:min(len(all), maxDroppedEvents)] {
+		s.addEvent(Event{Kind: "dropped", Port: port, Text: d.GetName() + ": " + d.GetReason()})
+	}
+	if more := len(all) - maxDroppedEvents; more > 0 {
+		s.addEvent(Event{Kind: "dropped", Port: port, Text: fmt.Sprintf("%d more parts or properties", more)})
 	}
 }

@@ -32,6 +32,7 @@ func TestItemsArriveOnceAndLeaveTheSource(t *testing.T) {
 		if got := w.fate("item-00"); got != pb.Fate_SETTLED {
 			t.Errorf("fate %v, want SETTLED", got)
 		}
+		s.listEvery(time.Second, confirmingListings)
 		time.Sleep(settledGrace + 2*janitorInterval)
 		waitIdle()
 		if n := len(w.machine.State().GetLocations()); n != 0 {

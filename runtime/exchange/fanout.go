@@ -173,6 +173,7 @@ func (f *fanOut) call(ctx context.Context, r Request) (Reply, error) {
 	reply, err := f.r.e.cfg.Caller.Call(ctx, f.r.e.cfg.Tenure, r)
 	if err == nil && r.Op.needsContent() { // a staged message stays where it was staged, whoever publishes it
 		f.answered.note(r.Port, reply.Destination)
+		f.recordDropped(r.Port, reply.Dropped)
 	}
 	return reply, err
 }

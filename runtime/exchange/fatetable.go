@@ -50,6 +50,9 @@ func (t *fateTable) load(fates map[string]*pb.Fate) {
 	t.byKey = make(map[string]*knownItem, len(fates))
 	for key, f := range fates {
 		t.setLocked(key, f, f.GetState() == pb.Fate_INTENDED)
+		if f.GetState() == pb.Fate_SETTLED {
+			t.removals.addLocked(key, f.GetContent())
+		}
 	}
 }
 

@@ -11,8 +11,8 @@ import (
 
 const (
 	// settledGrace is how long a settled item's fate is kept. Without the fate, a stale listing
-	// or offer would make the item look new. If an identical item with the same key appears at
-	// the source in the meantime, it is picked up after this time.
+	// or offer would make the item look new. A polled source must also have shown that the item
+	// is gone; see removals.go.
 	settledGrace = time.Minute
 	// maxSettled is the number of settled fates above which the grace period shrinks, down to
 	// minSettledGrace, so that a busy queue cannot fill the ledger.
@@ -86,7 +86,7 @@ func (j *janitor) expiredItems(now time.Time) map[string]absence {
 		case j.deliveries.inFlight[next.key] != nil:
 			j.expiring = append(j.expiring, expiry{next.key, k.since})
 			return due
-		default:
+		case j.removals.releaseLocked(next.key):
 			due[next.key] = forgetFate
 		}
 	}
@@ -202,6 +202,10 @@ func (j *janitor) absenceChange(key string, what absence, reason string) *pb.Fat
 func (j *janitor) expireAgain(key string) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
+	j.expireAgainLocked(key)
+}
+
+func (j *janitor) expireAgainLocked(key string) {
 	if k := j.fates.byKey[key]; k != nil && k.fate.GetState() == pb.Fate_SETTLED {
 		j.expiring = append(j.expiring, expiry{key, k.since})
 	}

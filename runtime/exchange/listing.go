@@ -43,13 +43,15 @@ func (s *listingState) addLocked(l *adapterpb.Listing) {
 		}
 		s.keeps = s.keeps || item.GetKept()
 		k := s.fates.byKey[key]
+		var fate *pb.Fate
 		if k != nil {
-			k.absent, k.listed, k.likeness = 0, true, s.keys[key]
-			if actionFor(k.fate, item.GetKept(), false) == noAction {
-				continue
-			}
+			fate, k.absent, k.listed, k.likeness = k.fate, 0, true, s.keys[key]
 		}
-		if !isDecided(k) {
+		action := s.deliveries.actionLocked(candidate{item: item}, fate)
+		if action == noAction {
+			continue
+		}
+		if !isDecided(k) && action != checkRemoval {
 			s.status.backlog.add(key, item)
 		}
 		if s.deliveries.inFlight[key] == nil {
@@ -83,6 +85,7 @@ func (s *listingState) completeLocked(truncated bool) {
 		return
 	}
 	s.noteMissingLocked()
+	s.removals.listedLocked()
 	s.holds.completeLocked()
 	s.keys, s.partial = nil, nil
 }

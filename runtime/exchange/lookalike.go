@@ -36,12 +36,14 @@ func likeness(item *adapterpb.Item) uint64 {
 }
 
 // contentHash is a hash of all parts of a message, or 0 if a part is not complete yet.
-func contentHash(m *Message) uint64 {
-	if len(m.GetParts()) == 0 {
+func contentHash(m *Message) uint64 { return hashOfParts(m.GetParts()) }
+
+func hashOfParts(parts []*adapterpb.Part) uint64 {
+	if len(parts) == 0 {
 		return 0
 	}
 	h := fnv.New64a()
-	for _, p := range m.GetParts() {
+	for _, p := range parts {
 		if len(p.GetSha256()) == 0 {
 			return 0
 		}

@@ -82,12 +82,13 @@ func (p PortPolicy) afterFailure(err error, interrupted bool, failed int) retryD
 type action int
 
 const (
-	noAction    action = iota // the item is suspended, kept at its source, or just settled
-	deliverNew                // the item has no fate yet
-	deliverRest               // the intent is committed, but some ports do not have the message yet
-	settleItem                // delivered or discarded, and still at the source
-	refuseItem                // suspended: the broker must set the message aside
-	confirmItem               // redelivered after it was settled: acknowledge it again
+	noAction     action = iota // the item is suspended, kept at its source, or just settled
+	deliverNew                 // the item has no fate yet
+	deliverRest                // the intent is committed, but some ports do not have the message yet
+	settleItem                 // delivered or discarded, and still at the source
+	refuseItem                 // suspended: the broker must set the message aside
+	confirmItem                // redelivered after it was settled: acknowledge it again
+	checkRemoval               // listed after it was settled; see removals.go
 )
 
 // actionFor chooses an item's next step from its fate.

@@ -88,11 +88,12 @@ func (d *delivery) accept(ctx context.Context, content *adapterpb.Content) error
 	if err != nil {
 		return err
 	}
-	d.m = d.reader.message(whole)
+	d.m, d.sourceHash = d.reader.message(whole), hashOfParts(content.GetParts())
 	d.copy.hold(ctx, content)
 	d.r.status.note(d.name(), nil)
 	if d.hasHistory() {
 		d.addEvent(Event{Kind: "received", Size: sizeOf(d.m), Context: d.m.GetContext(), Text: d.waited()})
+		d.recordDropped("", content.GetDropped())
 	}
 	if d.r.loc.Keep {
 		d.archiveContent(ctx, d.m)
@@ -108,16 +109,22 @@ func (d *delivery) reread(ctx context.Context) error {
 	}
 	content := d.content
 	if content == nil {
-		reply, err := d.reader.take(ctx)
-		if reply.GetReading() != nil {
-			reply, err = d.source.answer(ctx)
-		}
-		if content, err = contentOf(reply, err); err != nil {
+		var err error
+		if content, err = d.readWhole(ctx); err != nil {
 			return err
 		}
 	}
 	d.m = d.reader.message(content)
 	return nil
+}
+
+// readWhole reads the item without streaming it.
+func (d *delivery) readWhole(ctx context.Context) (*adapterpb.Content, error) {
+	reply, err := d.reader.take(ctx)
+	if reply.GetReading() != nil {
+		reply, err = d.source.answer(ctx)
+	}
+	return contentOf(reply, err)
 }
 
 // contentOf returns the content in a source's answer, or its error.

@@ -31,6 +31,7 @@ type receiver struct {
 	kept       keptItems
 	recalls    recaller
 	janitor    janitor
+	removals   removals
 	status     locationStatus
 	files      *claimFiles // nil unless the location holds claim content
 }
@@ -50,6 +51,7 @@ func newReceiver(e *Exchange, l Location, fates map[string]*pb.Fate) *receiver {
 	r.kept = keptItems{receiver: r, store: e.cfg.storeFor(l), queued: map[string]bool{}}
 	r.status = locationStatus{receiver: r, endpointState: "idle", backlog: newBacklog(l.Waiting)}
 	r.files = newClaimFiles(r)
+	r.removals = removals{receiver: r, byKey: map[string]*removal{}}
 	r.fates = fateTable{receiver: r}
 	r.fates.load(fates)
 	return r
@@ -89,6 +91,7 @@ func (r *receiver) handle(link Link, m *adapterpb.FromAdapter) {
 		r.status.backlog.report(k.LeftOut.GetGroups())
 	case *adapterpb.FromAdapter_Offer:
 		r.handler.pushed = true
+		r.removals.dropAllLocked()
 		if r.deliveries.askForFormerKeyLocked(k.Offer) {
 			break
 		}

@@ -58,7 +58,7 @@ func CallRemote(ctx context.Context, client peerpb.PeerClient, t ownership.Tenur
 	}
 	return Reply{
 		Arrival: reply.GetArrival(), Inferred: reply.GetInferred(), Receipt: reply.GetReceipt(), Replaced: reply.GetReplaced(),
-		Destination: reply.GetDestination(),
+		Destination: reply.GetDestination(), Dropped: reply.GetDropped(),
 	}, errorOf(reply.GetError())
 }
 
@@ -272,7 +272,7 @@ func (in *incoming) receiveNext(stream peerpb.Peer_DeliverServer, g *growing.Con
 
 func reply(r Reply, err error) *peerpb.DeliverReply {
 	return &peerpb.DeliverReply{
-		Arrival: r.Arrival, Inferred: r.Inferred, Receipt: r.Receipt, Replaced: r.Replaced, Destination: r.Destination,
+		Arrival: r.Arrival, Inferred: r.Inferred, Receipt: r.Receipt, Replaced: r.Replaced, Destination: r.Destination, Dropped: r.Dropped,
 		Error: ToWire(err), Interrupted: errors.Is(err, ErrInterrupted), Withdrawn: errors.Is(err, errWithdrawn),
 	}
 }

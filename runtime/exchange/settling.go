@@ -55,6 +55,9 @@ func (d *delivery) settle(ctx context.Context) error {
 func (d *delivery) noteSettled(ctx context.Context) {
 	d.at(StepSettled)
 	d.addEvent(Event{Kind: "settled"})
+	if !d.pushed {
+		d.r.removals.add(d.item.GetKey(), cmp.Or(d.sourceHash, d.currentFate().GetContent()))
+	}
 	if d.fate.skipsLedger() {
 		return
 	}

@@ -98,6 +98,7 @@ func (t *locationStatus) snapshot(now time.Time) api.LocationStatus {
 		Name: t.loc.Name, State: t.endpointState, Received: t.received, InFlight: len(t.deliveries.inFlight), Held: t.deliveries.waiting.held(),
 		LastItem: t.lastItem, LastError: t.lastError, NextPoll: api.Time(t.schedule.nextPoll),
 	}
+	s.NotRemoved = t.removals.summaryLocked()
 	if !t.holds.stopped && open {
 		s.Left = t.backlog.summary()
 	}

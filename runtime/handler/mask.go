@@ -18,6 +18,10 @@ func maskMessage(m *adapterpb.FromAdapter) {
 		maskReady(k.Opened.GetReady())
 	case *adapterpb.FromAdapter_EndpointState:
 		maskError(k.EndpointState.GetError())
+	case *adapterpb.FromAdapter_Offer:
+		maskDropped(k.Offer.GetContent().GetDropped())
+	case *adapterpb.FromAdapter_Content:
+		maskDropped(k.Content.GetDropped())
 	case *adapterpb.FromAdapter_ReadFailed:
 		maskError(k.ReadFailed.GetError())
 	case *adapterpb.FromAdapter_Settled:
@@ -28,6 +32,7 @@ func maskMessage(m *adapterpb.FromAdapter) {
 		maskError(k.Probed.GetError())
 	case *adapterpb.FromAdapter_Sent:
 		maskError(k.Sent.GetError())
+		maskDropped(k.Sent.GetDropped())
 		k.Sent.Replaced = mask.Text(k.Sent.GetReplaced())
 	case *adapterpb.FromAdapter_Resolved:
 		maskError(k.Resolved.GetError())
@@ -43,6 +48,12 @@ func maskMessage(m *adapterpb.FromAdapter) {
 func maskReady(r *adapterpb.Ready) {
 	for _, state := range r.GetRejected() {
 		maskError(state.GetError())
+	}
+}
+
+func maskDropped(all []*adapterpb.Dropped) {
+	for _, d := range all {
+		d.Name, d.Reason = mask.Data(d.GetName()), mask.Text(d.GetReason())
 	}
 }
 

@@ -21,6 +21,7 @@ const (
 	Asked     = "asked"
 	Routed    = "routed"    // the message goes to Port; one step for each port
 	Sent      = "sent"      // Port has acknowledged the message
+	Dropped   = "dropped"   // the source or Port did not forward the part or property in Text
 	Failed    = "failed"    // an attempt at Port failed with the error in Text
 	Suspended = "suspended" // the message waits for an operator's decision; Text has the reason
 	Resumed   = "resumed"   // an operator has resumed the message
