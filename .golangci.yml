@@ -31,6 +31,11 @@ linters:
               desc: "imports point down: cmd -> runtime -> sdk"
             - pkg: github.com/fairlead-io/fairlead/plugins
               desc: "the runtime knows adapters only as processes"
+        exchange-without-server:
+          files: ["**/runtime/exchange/*.go"]
+          deny:
+            - pkg: github.com/fairlead-io/fairlead/runtime/api$
+              desc: "delivery does not depend on the HTTP server: import runtime/api/apitypes"
         sdk-alone:
           files: ["**/sdk/**/*.go"]
           deny:

@@ -143,7 +143,7 @@ func adapterKeys(t *testing.T, source, bin string) (lines []string) {
 // the Go names, which are free to change.
 func jsonObjects(t *testing.T, source string) (lines []string) {
 	t.Helper()
-	for _, name := range sourceFiles(t, source, "runtime/api/*.go", "runtime/doctor/*.go", "runtime/config/finding*.go", "cmd/fairlead/*.go", "demo/*.go") {
+	for _, name := range sourceFiles(t, source, "runtime/api/*.go", "runtime/api/apitypes/*.go", "runtime/doctor/*.go", "runtime/config/finding*.go", "cmd/fairlead/*.go", "demo/*.go") {
 		file, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.SkipObjectResolution)
 		if err != nil {
 			t.Fatal(err)

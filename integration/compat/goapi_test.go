@@ -1,6 +1,7 @@
 package compat
 
 import (
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -24,7 +25,7 @@ func TestGoAPI(t *testing.T) {
 	t.Setenv("GOBIN", dir)
 	run(t, dir, "go", "install", apidiffTool)
 	apidiff, current := filepath.Join(dir, "apidiff"), filepath.Join(dir, "current")
-	run(t, checkout, apidiff, "-m", "-w", current, module)
+	run(t, checkout, "env", "GOFLAGS="+os.Getenv("GOFLAGS")+" -overlay="+undoMove(t), apidiff, "-m", "-w", current, module)
 
 	allowed := allowedFindings(t)
 	var found []string

@@ -65,6 +65,9 @@ const (
 	AssetsPath = "/assets/"
 )
 
+// NotFoundPage is the key in Options.Pages of the page that browsers get for an unknown path.
+const NotFoundPage = "GET /not-found"
+
 // TokenCookie holds the ID of a web console session.
 const TokenCookie = "fairlead_token"
 
@@ -107,7 +110,7 @@ func (s *Server) bearer(r *http.Request, given string, here bool) (*Principal, *
 		secret = token
 	}
 	if t := store.TokenOf(secret); t != nil {
-		return t.principal("token "), nil
+		return principalOf(t, "token "), nil
 	}
 	if provider := s.opts.CurrentPeople(); provider != nil {
 		h, err := provider.Holder(r.Context(), secret)
@@ -135,7 +138,7 @@ type Authenticator interface {
 func (s *Server) certificatePrincipal(cert *x509.Certificate) (*Principal, *Problem) {
 	if store, ok := s.backend.(TokenStore); ok {
 		if t := store.CertificateOf(cert); t != nil {
-			return t.principal("certificate "), nil
+			return principalOf(t, "certificate "), nil
 		}
 	}
 	return nil, unauthorized("the certificate of %q is not valid: it is unknown, expired or revoked; check `fairlead token list` on the node", cert.Subject.CommonName)

@@ -79,6 +79,8 @@ type fullBackend struct {
 	ClusterSetter
 	SettingsEditor
 	ReleasePreviewer
+	TrafficReader
+	ConfigurationReader
 }
 
 // serves reports whether a route accepts a method, by reaching its backend or responding.
@@ -227,7 +229,7 @@ func TestBrowserSignIn(t *testing.T) {
 func TestScopeRejectsEmptyName(t *testing.T) {
 	for _, r := range []TokenRequest{{Hosts: []string{""}}, {Groups: []string{"a", ""}}, {Locations: []string{""}}} {
 		r.Role = RoleOperator
-		if err := r.validate("night"); err == nil || !strings.Contains(err.Error(), "empty name") {
+		if err := validateToken(r, "night"); err == nil || !strings.Contains(err.Error(), "empty name") {
 			t.Errorf("%+v: %v", r, err)
 		}
 	}

@@ -13,11 +13,6 @@ type BackupMaker interface {
 	Backup(ctx context.Context, passphrase string) ([]byte, error)
 }
 
-// BackupRequest is the body of POST /v1/backup. The response is the backup file.
-type BackupRequest struct {
-	Passphrase string `json:"passphrase"`
-}
-
 // SecretExporter is a [Backend] whose secrets can be exported to another cluster.
 type SecretExporter interface {
 	// ExportSecrets returns all names and values as a JSON object, encrypted with the passphrase.

@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"net/url"
 	"strconv"
-	"time"
 )
 
 // DeploymentStore is a [Backend] that stores recent deployments.
@@ -20,26 +19,6 @@ type DeploymentStore interface {
 	Compare(ctx context.Context, before, after uint64) ([]string, error)
 	// Restore redeploys the file of an earlier deployment. Version 0 is the previous deployment.
 	Restore(ctx context.Context, version uint64, dryRun bool) (*DeployReply, error)
-}
-
-// Deployment is one version of the deployed configuration.
-type Deployment struct {
-	Version uint64 `json:"version"`
-	// Name is the file name as submitted.
-	Name string    `json:"name"`
-	At   time.Time `json:"at"`
-}
-
-// DeploymentFile is a deployment with its original file content.
-type DeploymentFile struct {
-	Deployment
-
-	Source string `json:"source"`
-}
-
-// RestoreRequest is the body of POST /v1/deployments/{version}/restore.
-type RestoreRequest struct {
-	DryRun bool `json:"dry_run"`
 }
 
 func (s *Server) deploymentRoutes(mux *router) {
@@ -87,7 +66,7 @@ func (s *Server) deploymentRoutes(mux *router) {
 		if err != nil {
 			return nil, err
 		}
-		return reply.withoutNulls(), nil
+		return replyWithoutNulls(reply), nil
 	}))
 }
 

@@ -1,5 +1,5 @@
-// Package api is a node's HTTP/JSON interface: the wire types, the server in front of a
-// [Backend], and the client that the command line uses.
+// Package api is a node's HTTP/JSON interface: the server in front of a [Backend], and the
+// client that the command line uses. The wire types are in package apitypes.
 //
 // The server handles routing, size limits, timeouts, authentication and authorization, and
 // reports errors as RFC 9457 problem details. The Backend implements the operations.

@@ -273,7 +273,7 @@ func sample() *fakeBackend {
 		status: Status{
 			FormerSources:    []FormerSource{},
 			Cluster:          ClusterStatus{Name: "edi", ID: "c1", Leader: "node-b", Quorum: true, Deployment: 7, Voters: []string{"node-a"}},
-			Nodes:            []NodeStatus{{Name: "node-a", Role: "member", State: "alive", LeaseMS: 1400, Adapters: []AdapterStatus{{"ftp", "1.0.0"}}, Voter: true, Owns: []string{"edi"}}},
+			Nodes:            []NodeStatus{{Name: "node-a", Role: "member", State: "alive", LeaseMS: 1400, Adapters: []AdapterStatus{{Name: "ftp", Version: "1.0.0"}}, Voter: true, Owns: []string{"edi"}}},
 			ReceiveLocations: []LocationStatus{{Name: "supplier", Suspended: 1}},
 			SendPorts:        []PortStatus{{Name: "erp", Sent: 3}},
 			Hosts:            []HostStatus{{Name: "intake", Group: "edi", Clustered: true, Owner: "node-a", Epoch: 4, State: "running"}},

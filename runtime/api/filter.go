@@ -1,239 +1,20 @@
 package api
 
 import (
-	"errors"
-	"fmt"
 	"net/url"
-	"slices"
 	"strconv"
-	"strings"
-	"sync"
 	"time"
-
-	"cel.dev/cel-go/cel"
-	"cel.dev/cel-go/common/types"
 )
 
-// States of a message. MessageStates lists those that a filter can select.
 const (
-	// MessageSuspended is waiting for an operator: it ran out of attempts, failed permanently,
-	// matched no route, or was suspended by its port.
-	MessageSuspended = "suspended"
-	// MessageHeld is waiting behind a suspended message in an ordered location. If it has not
-	// been read yet, it has no ID.
-	MessageHeld = "held"
-	// MessageInDoubt was being sent by a previous owner. It is not known yet whether it arrived.
-	MessageInDoubt = "in-doubt"
-	// MessageInFlight is being sent, or is waiting for its next attempt.
-	MessageInFlight = "in-flight"
-	// MessageDelivered has reached every port, but is not settled at its source yet.
-	MessageDelivered = "delivered"
-	// MessageDiscarded was discarded by an operator, but is not settled at its source yet.
-	MessageDiscarded = "discarded"
-	// MessageSettled is complete. It appears only in the history.
-	MessageSettled = "settled"
-)
-
-// MessageStates are the states GET /v1/messages filters by.
-var MessageStates = []string{MessageSuspended, MessageInDoubt, MessageHeld, MessageInFlight, MessageDelivered,
-	MessageDiscarded, MessageSettled}
-
-const (
-	// defaultMessages is the default of MessageFilter.Limit.
-	defaultMessages = 1000
-	// MaxMessages is the maximum number of messages in one list.
-	MaxMessages = 10_000
-	// maxWhere is the maximum length of a condition, in bytes.
-	maxWhere = 4 << 10
-	// whereCost limits the evaluation per message to less than a millisecond. CEL's cost unit is
-	// about one operation or ten characters scanned.
-	whereCost = 100_000
 	// minShortID is the minimum length of an ID prefix.
 	minShortID = 8
 	// fullIDLength is the length of a complete ID.
 	fullIDLength = 36
 )
 
-// MessageFilter selects messages. A message must match all fields that are set. The zero value
-// selects all messages that are not settled.
-type MessageFilter struct {
-	// State is one of MessageStates. MessageSettled implies History.
-	State string `json:"state,omitempty"`
-	// Location is the receive location's name.
-	Location string `json:"location,omitempty"`
-	// Port is a send port that the message is routed to, was delivered to, or was attempted at.
-	Port string `json:"port,omitempty"`
-	// Notice is one of NoticeKinds, and implies History. Together with Port, the notice must be
-	// about that port.
-	Notice string `json:"notice,omitempty"`
-	// ID is a prefix of the message's ID.
-	ID string `json:"id,omitempty"`
-	// Since (inclusive) and Until (exclusive) limit the time at which the message was received.
-	// If that time is unknown, Message.Since is used. A zero value means no limit.
-	Since time.Time `json:"since,omitzero"`
-	Until time.Time `json:"until,omitzero"`
-	// Where is a CEL condition (https://cel.dev) of at most 4096 bytes. Its variables mirror
-	// Message: id, location, key, name, state, reason and node (strings), size and attempts
-	// (integers), since (a timestamp), pending and delivered (lists of strings) and context (a
-	// map of strings). A message does not match if the condition cannot be evaluated for it, for
-	// example because a property is missing or its size is unknown.
-	Where string `json:"where,omitempty"`
-	// Limit is the maximum number of messages to return: 1000 by default, and at most 10000.
-	Limit int `json:"limit,omitempty"`
-	// History includes settled messages, for as long as their history is retained.
-	History bool `json:"history,omitempty"`
-}
-
-// MessageMatcher is a validated MessageFilter. Create it with MessageFilter.Matcher. It is safe
-// for concurrent use.
-type MessageMatcher struct {
-	// Filter is the original filter with defaults applied.
-	Filter MessageFilter
-	where  cel.Program
-}
-
-// Matcher validates and compiles the filter. Validation errors are of type *Problem.
-func (f MessageFilter) Matcher() (*MessageMatcher, error) {
-	if f.State != "" && !slices.Contains(MessageStates, f.State) {
-		return nil, BadRequest("unknown state %q; use one of %s", f.State, strings.Join(MessageStates, ", "))
-	}
-	if f.Notice != "" && !slices.Contains(NoticeKinds, f.Notice) {
-		return nil, BadRequest("unknown notice %q; use one of %s", f.Notice, strings.Join(NoticeKinds, ", "))
-	}
-	if f.Limit < 0 || f.Limit > MaxMessages {
-		return nil, BadRequest("invalid limit %d: must be between 1 and %d", f.Limit, MaxMessages)
-	}
-	if !f.Since.IsZero() && !f.Until.IsZero() && !f.Since.Before(f.Until) {
-		return nil, BadRequest("since %s is not before until %s: nothing can match",
-			f.Since.Format(time.RFC3339), f.Until.Format(time.RFC3339))
-	}
-	if f.Limit == 0 {
-		f.Limit = defaultMessages
-	}
-	f.History = f.History || f.State == MessageSettled || f.Notice != ""
-	f.ID = strings.ToLower(f.ID)
-	m := &MessageMatcher{Filter: f}
-	if f.Where == "" {
-		return m, nil
-	}
-	var err error
-	m.where, err = compileWhere(f.Where)
-	return m, err
-}
-
-// Matches reports whether the filter selects the message. The message must include its context
-// if Where refers to it. The caller applies Limit. An error means that the condition exceeded
-// its cost limit.
-func (m *MessageMatcher) Matches(msg *Message) (bool, error) {
-	f := &m.Filter
-	switch {
-	case f.State != "" && f.State != msg.State,
-		msg.State == MessageSettled && !f.History,
-		f.Location != "" && f.Location != msg.Location,
-		f.Port != "" && !msg.involves(f.Port),
-		f.Notice != "" && !msg.hasNotice(f.Notice, f.Port),
-		!strings.HasPrefix(msg.ID, f.ID):
-		return false, nil
-	}
-	at := msg.Since
-	if msg.Received != nil {
-		at = *msg.Received
-	}
-	if !f.Since.IsZero() && at.Before(f.Since) || !f.Until.IsZero() && !at.Before(f.Until) {
-		return false, nil
-	}
-	if m.where == nil {
-		return true, nil
-	}
-	return m.evalWhere(msg)
-}
-
-func (m *MessageMatcher) evalWhere(msg *Message) (bool, error) {
-	facts := map[string]any{
-		"id": msg.ID, "location": msg.Location, "key": msg.Key, "name": msg.Name, "state": msg.State,
-		"reason": msg.Reason, "node": msg.Node, "attempts": int64(len(msg.Attempts)),
-		"since": msg.Since, "pending": orEmpty(msg.Pending), "delivered": orEmpty(msg.Delivered), "context": msg.Context,
-	}
-	// Omit an unknown size, so that it does not compare equal to 0.
-	if size, known := SizeIn(msg.Context); msg.Size > 0 {
-		facts["size"] = msg.Size
-	} else if known {
-		facts["size"] = size
-	}
-	v, _, err := m.where.Eval(facts)
-	switch {
-	case err != nil && strings.Contains(err.Error(), "cost limit exceeded"):
-		return false, BadRequest("where: the condition is too expensive to evaluate for message %s; simplify it", msg.ID)
-	case err != nil:
-		return false, nil // for example, a missing property
-	}
-	return v == types.True, nil
-}
-
-// involves reports whether the message has anything to do with the port.
-func (m *Message) involves(port string) bool {
-	return slices.Contains(m.Pending, port) || slices.Contains(m.Delivered, port) ||
-		slices.ContainsFunc(m.Attempts, func(a Attempt) bool { return a.Port == port }) ||
-		slices.ContainsFunc(m.History, func(s Step) bool { return s.Port == port }) ||
-		slices.ContainsFunc(m.Notices, func(n Notice) bool { return n.Port == port })
-}
-
-// hasNotice reports whether the message has a notice of the kind. An empty port matches any.
-func (m *Message) hasNotice(kind, port string) bool {
-	return slices.ContainsFunc(m.Notices, func(n Notice) bool { return n.Kind == kind && (port == "" || n.Port == port) })
-}
-
-// whereEnv is built once, because that takes several milliseconds.
-var whereEnv = sync.OnceValues(func() (*cel.Env, error) {
-	texts := cel.ListType(cel.StringType)
-	return cel.NewEnv(
-		cel.Variable("id", cel.StringType), cel.Variable("location", cel.StringType),
-		cel.Variable("key", cel.StringType), cel.Variable("name", cel.StringType),
-		cel.Variable("state", cel.StringType), cel.Variable("reason", cel.StringType),
-		cel.Variable("node", cel.StringType), cel.Variable("size", cel.IntType),
-		cel.Variable("attempts", cel.IntType), cel.Variable("since", cel.TimestampType),
-		cel.Variable("pending", texts), cel.Variable("delivered", texts),
-		cel.Variable("context", cel.MapType(cel.StringType, cel.StringType)),
-	)
-})
-
-func compileWhere(text string) (cel.Program, error) {
-	if len(text) > maxWhere {
-		return nil, BadRequest("where: the condition is %d bytes long; the limit is %d", len(text), maxWhere)
-	}
-	env, err := whereEnv()
-	if err != nil {
-		return nil, fmt.Errorf("create the CEL environment: %w", err)
-	}
-	ast, issues := env.Compile(text)
-	if issues.Err() != nil {
-		return nil, BadRequest("where: %v", whereError(issues))
-	}
-	if !ast.OutputType().IsExactType(cel.BoolType) {
-		return nil, BadRequest("where: the condition has type %s, but must be true or false, such as location == \"orders\"", ast.OutputType())
-	}
-	p, err := env.Program(ast, cel.CostLimit(whereCost))
-	if err != nil {
-		return nil, BadRequest("where: %v", err)
-	}
-	return p, nil
-}
-
-// whereError returns the first error, with its column, on one line.
-func whereError(issues *cel.Issues) error {
-	all := issues.Errors()
-	if len(all) == 0 {
-		return issues.Err()
-	}
-	text := all[0].Message
-	if strings.HasPrefix(text, "undeclared reference to") {
-		text += "; the variables are id, location, key, name, state, reason, node, size, attempts, since, pending, delivered, context"
-	}
-	return errors.New("column " + strconv.Itoa(all[0].Location.Column()+1) + ": " + text)
-}
-
-// query encodes the filter as URL query parameters.
-func (f MessageFilter) query() url.Values {
+// queryOf encodes the filter as URL query parameters.
+func queryOf(f MessageFilter) url.Values {
 	q := url.Values{}
 	for name, v := range map[string]string{"state": f.State, "location": f.Location, "port": f.Port, "notice": f.Notice, "id": f.ID, "where": f.Where} {
 		if v != "" {
@@ -254,7 +35,7 @@ func (f MessageFilter) query() url.Values {
 	return q
 }
 
-// filterOf is the inverse of query. An unknown parameter is an error, so that a typo does not
+// filterOf is the inverse of queryOf. An unknown parameter is an error, so that a typo does not
 // select everything.
 func filterOf(q url.Values) (f MessageFilter, err error) {
 	for name, values := range q {

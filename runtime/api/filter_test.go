@@ -108,7 +108,7 @@ func TestInvalidFilterErrors(t *testing.T) {
 		"unknown variable":   {MessageFilter{Where: `port == "erp"`}, "the variables are id, location"},
 		"wrong type":         {MessageFilter{Where: `size == "1"`}, "where: column 6: "},
 		"no condition":       {MessageFilter{Where: "size + 1"}, "has type int, but must be true or false"},
-		"too long":           {MessageFilter{Where: strings.Repeat(" ", maxWhere) + "true"}, "the limit is 4096"},
+		"too long":           {MessageFilter{Where: strings.Repeat(" ", 4096) + "true"}, "the limit is 4096"},
 		"nested too deeply":  {MessageFilter{Where: strings.Repeat("(", 2000) + "true" + strings.Repeat(")", 2000)}, "where: "},
 		"unknown everywhere": {MessageFilter{Where: "a && b && c"}, "column 1: undeclared reference to 'a'"},
 	} {
@@ -150,11 +150,11 @@ func TestFilterQueryRoundTrip(t *testing.T) {
 			t.Errorf("this test leaves %s out", v.Type().Field(i).Name)
 		}
 	}
-	got, err := filterOf(f.query())
+	got, err := filterOf(queryOf(f))
 	if err != nil || !reflect.DeepEqual(got, f) {
 		t.Errorf("got %+v, %v; want %+v", got, err, f)
 	}
-	if len((MessageFilter{}).query()) != 0 {
+	if len(queryOf(MessageFilter{})) != 0 {
 		t.Error("the empty filter has query parameters")
 	}
 }

@@ -5,10 +5,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
-
-	"github.com/fairlead-io/fairlead/internal/itemcontext"
 )
 
 const (
@@ -33,7 +30,7 @@ func listMessages(r *http.Request, x Exchange) (any, error) {
 	}
 	result := MessageList{Messages: append([]Message{}, found.Messages...), Truncated: found.Truncated}
 	for i := range result.Messages {
-		m := result.Messages[i].withoutNulls()
+		m := messageWithoutNulls(&result.Messages[i])
 		m.Summarize() // keeps long lists small
 		result.Messages[i] = m
 	}
@@ -49,23 +46,13 @@ func showMessage(r *http.Request, x Exchange) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	shown := m.withoutNulls()
-	shown.identify()
+	shown := messageWithoutNulls(m)
+	shown.Identify()
 	return shown, nil
 }
 
-// SizeIn returns the size in a message's context, and whether there is one.
-func SizeIn(context map[string]string) (size int64, known bool) {
-	text, _ := itemcontext.Find(context, "size")
-	size, err := strconv.ParseInt(text, 10, 64)
-	if err != nil || size < 0 {
-		return 0, false
-	}
-	return size, true
-}
-
-// withoutNulls returns a copy with no nil lists.
-func (m *Message) withoutNulls() Message {
+// messageWithoutNulls returns a copy with no nil lists.
+func messageWithoutNulls(m *Message) Message {
 	c := *m
 	c.Pending, c.Delivered, c.Attempts = orEmpty(m.Pending), orEmpty(m.Delivered), orEmpty(m.Attempts)
 	return c
@@ -178,7 +165,7 @@ func isID(text string) bool {
 
 // Messages implements Exchange.
 func (c *Client) Messages(ctx context.Context, f MessageFilter) (*MessageList, error) {
-	return get[*MessageList](ctx, c, "/v1/messages", f.query())
+	return get[*MessageList](ctx, c, "/v1/messages", queryOf(f))
 }
 
 // Message implements Exchange. The ID may be a prefix.

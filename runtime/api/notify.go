@@ -12,16 +12,6 @@ type NotifyTester interface {
 	TestNotify(ctx context.Context) ([]NotifyResult, error)
 }
 
-// NotifyResult is the outcome of a test notification on one channel.
-type NotifyResult struct {
-	// Node is the node that sent the notification.
-	Node string `json:"node"`
-	// Channel is mail or http.
-	Channel string `json:"channel"`
-	// Error is empty if the server accepted the notification.
-	Error string `json:"error,omitempty"`
-}
-
 func (s *Server) notifyRoutes(mux *router) {
 	if tester, ok := s.backend.(NotifyTester); ok {
 		mux.Handle("/v1/notify/test", s.change(func(r *http.Request) (any, error) { return tester.TestNotify(r.Context()) }))

@@ -7,19 +7,6 @@ import (
 	"strings"
 )
 
-// API roles. Each includes the rights of the previous one.
-const (
-	// RoleViewer has read-only access.
-	RoleViewer = "viewer"
-	// RoleOperator can also move, stop, start, resume and discard, and read message content.
-	RoleOperator = "operator"
-	// RoleAdmin can also deploy, remove nodes, and manage secrets and tokens.
-	RoleAdmin = "admin"
-)
-
-// Roles lists all roles, least privileged first.
-var Roles = []string{RoleViewer, RoleOperator, RoleAdmin}
-
 // rights lists the routes by the minimum role they require, regardless of how the caller
 // authenticated. Unlisted routes require RoleAdmin.
 var rights = map[string][]string{
@@ -28,6 +15,7 @@ var rights = map[string][]string{
 		"GET /v1/nodes", "GET /v1/hosts", "GET /v1/hosts/{name}", "GET /v1/hosts/{name}/explain",
 		"GET /v1/locations", "GET /v1/locations/{name}", "GET /v1/ports", "GET /v1/ports/{name}",
 		"GET /v1/messages", "GET /v1/messages/{id}", "POST /v1/routes/test",
+		"GET /v1/traffic", "GET /v1/locations/{name}/traffic", "GET /v1/ports/{name}/traffic", "GET /v1/configuration",
 		"GET /v1/queues", "GET /v1/queues/{name}",
 		"GET /v1/adapters", "GET /v1/adapters/{name}", "GET /v1/deployments", "GET /v1/deployments/{version}/differences",
 		"GET /v1/cluster/settings", "GET /v1/secrets", "GET /v1/tokens", // secret values are never returned
@@ -114,36 +102,11 @@ type Principal struct {
 	Scope
 }
 
-// Scope limits an operator to the listed hosts, the hosts in the listed groups, and the listed
-// locations. An empty scope allows everything.
-type Scope struct {
-	Hosts     []string `json:"hosts"`
-	Groups    []string `json:"groups,omitempty"`
-	Locations []string `json:"locations,omitempty"`
-}
-
-// All reports whether there are no limits.
-func (s Scope) All() bool { return len(s.Hosts)+len(s.Groups)+len(s.Locations) == 0 }
-
-// String describes the scope, such as "the hosts intake, mail".
-func (s Scope) String() string {
-	var parts []string
-	for _, p := range []struct {
-		what  string
-		names []string
-	}{{"hosts", s.Hosts}, {"groups", s.Groups}, {"locations", s.Locations}} {
-		if len(p.names) > 0 {
-			parts = append(parts, "the "+p.what+" "+strings.Join(p.names, ", "))
-		}
-	}
-	return strings.Join(parts, " and ")
-}
-
 // Target is the object of a command. Group is the host's group. Location is empty unless the
 // command applies to a single location.
 type Target struct{ Host, Group, Location string }
 
-func (s Scope) has(p Target) bool {
+func inScope(s Scope, p Target) bool {
 	return s.All() || slices.Contains(s.Hosts, p.Host) || slices.Contains(s.Groups, p.Group) || slices.Contains(s.Locations, p.Location)
 }
 
@@ -164,7 +127,7 @@ func PrincipalFrom(ctx context.Context) *Principal {
 // Authorize returns an error if the target is outside the caller's scope.
 func Authorize(ctx context.Context, p Target) error {
 	h := PrincipalFrom(ctx)
-	if h == nil || h.has(p) {
+	if h == nil || inScope(h.Scope, p) {
 		return nil
 	}
 	what := "the host " + p.Host

@@ -19,9 +19,6 @@ const (
 	writeSlack = 5 * time.Second
 )
 
-// MaxDeployment is the maximum size of a deployment file, in bytes.
-const MaxDeployment = 1 << 20
-
 // jsonHandler handles one request. Its result is written as JSON and its error as a problem.
 type jsonHandler func(r *http.Request) (any, error)
 
@@ -61,6 +58,8 @@ func (s *Server) routes() http.Handler {
 	s.joinRoutes(mux)
 	s.backupRoutes(mux)
 	s.settingsRoutes(mux)
+	s.trafficRoutes(mux)
+	s.configurationRoutes(mux)
 	if s.opts.Metrics != nil {
 		mux.Handle("/metrics", s.timed(http.MethodGet, requestTimeout, s.opts.Metrics.ServeHTTP))
 	}
@@ -70,6 +69,10 @@ func (s *Server) routes() http.Handler {
 		mux.Handle(pattern, s.timed(method, requestTimeout, page))
 	}
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
+		if page := s.opts.Pages[NotFoundPage]; page != nil && wantsPage(r) {
+			s.timed(http.MethodGet, requestTimeout, page).ServeHTTP(w, r)
+			return
+		}
 		s.fail(w, r, NotFound("no such path %s", r.URL.Path))
 	})
 	return s.guarded(mux)
@@ -84,11 +87,11 @@ func (s *Server) status(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return st.withoutNulls(), nil
+	return statusWithoutNulls(st), nil
 }
 
-// withoutNulls returns a copy with no nil lists, so that scripts can iterate without null checks.
-func (s *Status) withoutNulls() *Status {
+// statusWithoutNulls returns a copy with no nil lists, so that scripts can iterate without null checks.
+func statusWithoutNulls(s *Status) *Status {
 	c := *s
 	c.Nodes = append([]NodeStatus{}, s.Nodes...)
 	for i := range c.Nodes {
@@ -144,10 +147,10 @@ func (s *Server) deploy(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return reply.withoutNulls(), nil
+	return replyWithoutNulls(reply), nil
 }
 
-func (r *DeployReply) withoutNulls() DeployReply {
+func replyWithoutNulls(r *DeployReply) DeployReply {
 	return DeployReply{
 		Version: r.Version, Changed: r.Changed, Warnings: orEmpty(r.Warnings), Effects: orEmpty(r.Effects), Differences: orEmpty(r.Differences),
 		Pending: orEmpty(r.Pending),

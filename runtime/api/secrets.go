@@ -4,7 +4,6 @@ import (
 	"context"
 	"net/http"
 	"net/url"
-	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/secrets"
 )
@@ -19,20 +18,6 @@ type SecretStore interface {
 	RemoveSecret(ctx context.Context, name string) error
 	// RotateKey re-encrypts all secrets with a new key.
 	RotateKey(ctx context.Context) error
-}
-
-// Secret is a secret's metadata.
-type Secret struct {
-	Name string `json:"name"`
-	// Changed is when the value was last set.
-	Changed time.Time `json:"changed"`
-	// UsedBy are the receive locations and send ports that refer to the secret.
-	UsedBy []string `json:"used_by"`
-}
-
-// SecretValue is the body of POST /v1/secrets/{name}.
-type SecretValue struct {
-	Value string `json:"value"`
 }
 
 // maxSecretBody is enough for a value with all its characters escaped.

@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"crypto/rand"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -76,6 +77,8 @@ type Server struct {
 
 	// sessions holds the token behind each console session that BeginSession started.
 	sessions sessions.Store[string]
+	// sessionSecret derives the sessions' keys.
+	sessionSecret string
 
 	serving sync.WaitGroup
 
@@ -101,7 +104,9 @@ func NewServer(b Backend, o Options) *Server {
 	s := &Server{
 		backend: b,
 		opts:    o,
-		log:     o.Log.With("component", "api"),
+
+		sessionSecret: rand.Text(),
+		log:           o.Log.With("component", "api"),
 	}
 	s.streams, s.endStreams = context.WithCancel(context.Background())
 	s.handler = s.routes()

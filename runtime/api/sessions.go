@@ -2,6 +2,9 @@ package api
 
 import (
 	"context"
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/hex"
 	"net/http"
 	"strings"
 	"time"
@@ -37,16 +40,49 @@ func EndSession(r *http.Request, id string) {
 	}
 }
 
-// checkSession limits sessions to the routes that the web console uses. Browsers send a cookie
-// to every port of a host, so a session must not be enough to create a token, deploy a new file
-// or download the secrets.
+// Browsers send a cookie to every port of a host, so a session's cookie must not be enough to
+// create a token, deploy a new file or download the secrets. Such requests also need the session's
+// key. The browser gets it once, at sign-in, and keeps it in storage that only this origin can read.
+const sessionKeyHeader = "Fairlead-Session-Key"
+
+func (s *Server) sessionKey(id string) string {
+	mac := hmac.New(sha256.New, []byte(s.sessionSecret))
+	mac.Write([]byte(id))
+	return hex.EncodeToString(mac.Sum(nil))
+}
+
+// LandingPage returns the address to redirect to after a session has begun. Its fragment, which
+// browsers send to no server, has the key that the session needs for admin routes.
+func LandingPage(r *http.Request, session string) string {
+	if s, ok := r.Context().Value(serverKey{}).(*Server); ok {
+		return "/#key=" + s.sessionKey(session)
+	}
+	return "/"
+}
+
+// checkSession refuses a session's request for an admin route unless it has the session's key.
 func (s *Server) checkSession(r *http.Request) *Problem {
 	credential := strings.TrimPrefix(authorization(r), "Bearer ")
 	if !sessions.IsID(credential) || s.router.roleFor(r) != RoleAdmin {
 		return nil
 	}
 	if _, pattern := s.router.Handler(r); strings.HasSuffix(pattern, "/v1/deployments/{version}/restore") {
+		return nil // it can only redeploy what an admin has deployed before
+	}
+	if hmac.Equal([]byte(r.Header.Get(sessionKeyHeader)), []byte(s.sessionKey(credential))) {
 		return nil
 	}
-	return refused("a web console session cannot use %s; use a token, a certificate or the node's socket", r.URL.Path)
+	return refused("a web console session cannot use %s without its key; sign in again, or use a token, a certificate or the node's socket", r.URL.Path)
+}
+
+// RoleOf returns the role of the caller of one of Options.Pages, whether or not it has authenticated.
+func RoleOf(r *http.Request) string {
+	if h := PrincipalFrom(r.Context()); h != nil {
+		return h.Role
+	}
+	s, ok := r.Context().Value(serverKey{}).(*Server)
+	if ok && !s.opts.RemoteChanges && !fromLoopback(r) && peerOf(r) != unixPeer {
+		return RoleViewer
+	}
+	return RoleAdmin
 }

@@ -78,6 +78,10 @@ func (d *Deployment) withFurther(next []string) (ports []string) {
 	return ports
 }
 
+// OnlyLocation returns the only location that the route can match, or "" if its condition does not
+// begin by naming one.
+func (r Route) OnlyLocation() string { return onlyFor(r.When) }
+
 // onlyOne matches a condition that starts with a test for one location.
 var onlyOne = regexp.MustCompile(`^\s*location\s*==\s*["']([^"'\\]*)["']\s*(&&|$)`)
 

@@ -2,6 +2,7 @@ package config
 
 import (
 	"fmt"
+	"maps"
 
 	"go.yaml.in/yaml/v3"
 )
@@ -24,11 +25,7 @@ func Redacted(name string, data []byte, adapters map[string]AdapterFacts) ([]byt
 		for _, entry := range object(plain, section) {
 			if entry, ok := entry.(map[string]any); ok && entry["endpoint"] != nil {
 				adapter, _ := entry["adapter"].(string)
-				var about map[string]any
-				if s := c.schemaOf(section, adapter); s != nil {
-					about = s.raw
-				}
-				entry["endpoint"] = redact(entry["endpoint"], about)
+				entry["endpoint"] = c.redactEndpoint(section, adapter, entry["endpoint"])
 			}
 		}
 	}
@@ -37,6 +34,31 @@ func Redacted(name string, data []byte, adapters map[string]AdapterFacts) ([]byt
 		return nil, fmt.Errorf("redact %s: %w", name, err)
 	}
 	return out, nil
+}
+
+// WithoutSecrets returns a copy of the deployment whose endpoints are redacted as by [Redacted].
+func (d *Deployment) WithoutSecrets(adapters map[string]AdapterFacts) *Deployment {
+	c := comparison{adapters: adapters, schemas: map[string]*schema{}}
+	out := *d
+	out.ReceiveLocations, out.SendPorts = maps.Clone(d.ReceiveLocations), maps.Clone(d.SendPorts)
+	for name, l := range out.ReceiveLocations {
+		l.Endpoint, _ = c.redactEndpoint("receive_locations", l.Adapter, l.Endpoint).(map[string]any)
+		l.Source = login.ReplaceAllString(l.Source, "://"+hidden+"@")
+		out.ReceiveLocations[name] = l
+	}
+	for name, p := range out.SendPorts {
+		p.Endpoint, _ = c.redactEndpoint("send_ports", p.Adapter, p.Endpoint).(map[string]any)
+		out.SendPorts[name] = p
+	}
+	return &out
+}
+
+func (c *comparison) redactEndpoint(section, adapter string, endpoint any) any {
+	var about map[string]any
+	if s := c.schemaOf(section, adapter); s != nil {
+		about = s.raw
+	}
+	return redact(endpoint, about)
 }
 
 // redact hides possible secrets in v. about is v's schema, or nil if it is unknown.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/google/btree"
 
-	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -134,9 +134,9 @@ func (d *delivery) reportArrival() {
 }
 
 // summary groups the undelivered items by reason, oldest first.
-func (l *backlog) summary() (all []api.Left) {
+func (l *backlog) summary() (all []apitypes.Left) {
 	for reason, group := range l.groups {
-		left := api.Left{Reason: reason, Count: group.Len()}
+		left := apitypes.Left{Reason: reason, Count: group.Len()}
 		group.Ascend(func(i *backlogItem) bool {
 			if left.Names == nil {
 				left.Since = i.since.UTC()
@@ -149,8 +149,8 @@ func (l *backlog) summary() (all []api.Left) {
 		}
 	}
 	for _, g := range l.reported {
-		all = append(all, api.Left{Reason: g.GetReason(), Count: int(g.GetCount()), Names: api.List(g.GetNames()), Since: time.UnixMilli(g.GetSinceMs()).UTC(), Unwanted: g.GetUnwanted()})
+		all = append(all, apitypes.Left{Reason: g.GetReason(), Count: int(g.GetCount()), Names: apitypes.List(g.GetNames()), Since: time.UnixMilli(g.GetSinceMs()).UTC(), Unwanted: g.GetUnwanted()})
 	}
-	slices.SortFunc(all, func(a, b api.Left) int { return cmp.Or(a.Since.Compare(b.Since), cmp.Compare(a.Reason, b.Reason)) })
+	slices.SortFunc(all, func(a, b apitypes.Left) int { return cmp.Or(a.Since.Compare(b.Since), cmp.Compare(a.Reason, b.Reason)) })
 	return all
 }

@@ -3,7 +3,7 @@ package exchange
 import (
 	"time"
 
-	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
@@ -57,7 +57,7 @@ func (c *fateCounts) update(key string, k *knownItem) {
 }
 
 // addCountsLocked adds the counts to a location's status.
-func (t *fateTable) addCountsLocked(s *api.LocationStatus, now time.Time) {
+func (t *fateTable) addCountsLocked(s *apitypes.LocationStatus, now time.Time) {
 	s.Suspended, s.InDoubt = t.counts.of[countedSuspended], t.counts.of[countedInDoubt]
 	for key := range t.counts.kept {
 		s.KeptOn = CountKept(s.KeptOn, t.byKey[key].fate, now)

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/fairlead-io/fairlead/internal/growing"
-	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/ownership"
 	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
@@ -27,8 +27,8 @@ type Proposing = ProposeFunc
 
 // LocationState describes a receive location.
 //
-// Deprecated: Use [api.LocationStatus].
-type LocationState = api.LocationStatus
+// Deprecated: Use [apitypes.LocationStatus].
+type LocationState = apitypes.LocationStatus
 
 // Growth tracks the progress of content that is still being read.
 //

@@ -1,10 +1,10 @@
 package exchange
 
-import "github.com/fairlead-io/fairlead/runtime/api"
+import "github.com/fairlead-io/fairlead/runtime/api/apitypes"
 
 // Describe returns the name, size and properties of an item that is in flight or waiting at its
 // source. For an item that is only listed, just the name is known. ok is false for other items.
-func (e *Exchange) Describe(location, key string) (m api.Message, ok bool) {
+func (e *Exchange) Describe(location, key string) (m apitypes.Message, ok bool) {
 	r := e.receivers.get(location)
 	if r == nil {
 		return m, false
@@ -12,10 +12,10 @@ func (e *Exchange) Describe(location, key string) (m api.Message, ok bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if d := r.deliveries.inFlight[key]; d != nil {
-		return api.Message{Name: d.name(), Size: max(d.item.GetSize(), 0), Context: r.properties(d.item)}, true
+		return apitypes.Message{Name: d.name(), Size: max(d.item.GetSize(), 0), Context: r.properties(d.item)}, true
 	}
 	if i := r.status.backlog.items[key]; i != nil {
-		return api.Message{Name: i.name}, true
+		return apitypes.Message{Name: i.name}, true
 	}
 	return m, false
 }

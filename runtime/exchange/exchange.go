@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/workers"
-	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/ownership"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
@@ -236,8 +236,8 @@ func (e *Exchange) Close() {
 }
 
 // States returns the status of the exchange's locations and ports.
-func (e *Exchange) States() ([]api.LocationStatus, []PortState) {
-	var ls []api.LocationStatus
+func (e *Exchange) States() ([]apitypes.LocationStatus, []PortState) {
+	var ls []apitypes.LocationStatus
 	for _, r := range e.receivers.all() {
 		ls = append(ls, r.status.snapshot(time.Now()))
 	}

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/pause"
-	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -119,7 +119,7 @@ func (h *intakeHolds) survey(ctx context.Context) ([]sourceItem, error) {
 
 // PreviewRelease lists the items that releasing a held location would affect. It returns nil if
 // the location is not running on this node.
-func (e *Exchange) PreviewRelease(ctx context.Context, location string) (*api.ReleasePreview, error) {
+func (e *Exchange) PreviewRelease(ctx context.Context, location string) (*apitypes.ReleasePreview, error) {
 	r := e.receivers.get(location)
 	if r == nil {
 		return nil, nil //nolint:nilnil // as the comment says
@@ -128,13 +128,13 @@ func (e *Exchange) PreviewRelease(ctx context.Context, location string) (*api.Re
 	if err != nil {
 		return nil, err
 	}
-	preview := &api.ReleasePreview{Location: location, Items: []api.ReleaseItem{}}
+	preview := &apitypes.ReleasePreview{Location: location, Items: []apitypes.ReleaseItem{}}
 	r.mu.Lock()
 	items = r.holds.undecidedLocked(items)
 	for _, g := range r.status.backlog.reported {
 		if !g.GetUnwanted() && !strings.HasPrefix(g.GetReason(), unstableReason) {
-			preview.LeftOut = append(preview.LeftOut, api.Left{
-				Reason: g.GetReason(), Count: int(g.GetCount()), Names: api.List(g.GetNames()), Since: time.UnixMilli(g.GetSinceMs()).UTC(),
+			preview.LeftOut = append(preview.LeftOut, apitypes.Left{
+				Reason: g.GetReason(), Count: int(g.GetCount()), Names: apitypes.List(g.GetNames()), Since: time.UnixMilli(g.GetSinceMs()).UTC(),
 			})
 		}
 	}
@@ -146,8 +146,8 @@ func (e *Exchange) PreviewRelease(ctx context.Context, location string) (*api.Re
 		if preview.Count++; !item.kept {
 			preview.Removed++
 		}
-		if len(preview.Items) < api.MaxReleaseItems {
-			preview.Items = append(preview.Items, api.ReleaseItem{Name: item.name, Size: item.size, Kept: item.kept})
+		if len(preview.Items) < apitypes.MaxReleaseItems {
+			preview.Items = append(preview.Items, apitypes.ReleaseItem{Name: item.name, Size: item.size, Kept: item.kept})
 		}
 	}
 	preview.Digest = hex.EncodeToString(digest.Sum(nil))

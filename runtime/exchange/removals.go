@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -25,7 +25,7 @@ type removals struct {
 	*receiver
 	byKey map[string]*removal
 	// failed summarizes the items that the source has kept.
-	failed api.Left
+	failed apitypes.Left
 }
 
 type removal struct {
@@ -69,7 +69,7 @@ func (t *removals) ofLocked(key string) *removal {
 
 // listedLocked applies a complete listing.
 func (t *removals) listedLocked() {
-	t.failed = api.Left{}
+	t.failed = apitypes.Left{}
 	for key, r := range t.byKey {
 		if t.listing.hasLocked(key) {
 			r.absent = 0
@@ -115,7 +115,7 @@ func (t *removals) releaseLocked(key string) bool {
 }
 
 // summaryLocked returns nil if the source has removed every settled item.
-func (t *removals) summaryLocked() *api.Left {
+func (t *removals) summaryLocked() *apitypes.Left {
 	if t.failed.Count == 0 {
 		return nil
 	}

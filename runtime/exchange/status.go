@@ -3,7 +3,7 @@ package exchange
 import (
 	"time"
 
-	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -90,13 +90,13 @@ func (t *locationStatus) waitingForSpool(n int) {
 	t.spooling += n
 }
 
-func (t *locationStatus) snapshot(now time.Time) api.LocationStatus {
+func (t *locationStatus) snapshot(now time.Time) apitypes.LocationStatus {
 	open, _ := t.loc.Timetable.open(now)
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	s := api.LocationStatus{
+	s := apitypes.LocationStatus{
 		Name: t.loc.Name, State: t.endpointState, Received: t.received, InFlight: len(t.deliveries.inFlight), Held: t.deliveries.waiting.held(),
-		LastItem: t.lastItem, LastError: t.lastError, NextPoll: api.Time(t.schedule.nextPoll),
+		LastItem: t.lastItem, LastError: t.lastError, NextPoll: apitypes.Time(t.schedule.nextPoll),
 	}
 	s.NotRemoved = t.removals.summaryLocked()
 	if !t.holds.stopped && open {

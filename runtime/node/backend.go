@@ -28,17 +28,18 @@ import (
 )
 
 var (
-	_ api.Backend         = (*backend)(nil)
-	_ api.Exchange        = (*backend)(nil)
-	_ api.LeaderAwaiter   = (*backend)(nil)
-	_ api.DeploymentStore = (*backend)(nil)
-	_ api.SecretStore     = (*backend)(nil)
-	_ api.SecretExporter  = (*backend)(nil)
-	_ api.TokenStore      = (*backend)(nil)
-	_ api.Admitter        = (*backend)(nil)
-	_ api.QueueManager    = (*backend)(nil)
-	_ api.ContentStore    = (*backend)(nil)
-	_ api.ClusterSetter   = (*backend)(nil)
+	_ api.Backend             = (*backend)(nil)
+	_ api.Exchange            = (*backend)(nil)
+	_ api.LeaderAwaiter       = (*backend)(nil)
+	_ api.DeploymentStore     = (*backend)(nil)
+	_ api.SecretStore         = (*backend)(nil)
+	_ api.SecretExporter      = (*backend)(nil)
+	_ api.TokenStore          = (*backend)(nil)
+	_ api.Admitter            = (*backend)(nil)
+	_ api.QueueManager        = (*backend)(nil)
+	_ api.ContentStore        = (*backend)(nil)
+	_ api.ConfigurationReader = (*backend)(nil)
+	_ api.ClusterSetter       = (*backend)(nil)
 )
 
 // backend implements the API by delegating each request to the responsible component.
@@ -54,7 +55,8 @@ type backend struct {
 	*credentials.Credentials
 	*cluster.Cluster
 	*settings.Settings
-	node *Node
+	node          *Node
+	configuration configurationCache
 }
 
 // openBackend creates the components that serve the API.

@@ -6,6 +6,7 @@ import (
 	"crypto/subtle"
 	"errors"
 	"fmt"
+	"html"
 	"log/slog"
 	"net/http"
 	"net/netip"
@@ -147,14 +148,15 @@ func (p *Provider) done(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	p.cfg.Log.Info("user signed in", "who", h.Name, "role", h.Role, "from", r.RemoteAddr)
+	session := p.sessions.Begin(h, time.Now())
 	p.setCookie(w, r, http.Cookie{ //nolint:gosec // setCookie adds HttpOnly and Secure
-		Name: api.TokenCookie, Value: p.sessions.Begin(h, time.Now()), Path: "/",
+		Name: api.TokenCookie, Value: session, Path: "/",
 		MaxAge: int(sessions.Lifetime.Seconds()), SameSite: http.SameSiteStrictMode,
 	})
 	// An HTTP redirect would still count as cross-site, and browsers would withhold the cookie.
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.Header().Set("Content-Security-Policy", "default-src 'none'")
-	_, _ = w.Write([]byte(`<!doctype html><meta http-equiv="refresh" content="0; url=/"><title>Signed in</title><a href="/">Continue</a>`))
+	_, _ = fmt.Fprintf(w, `<!doctype html><meta http-equiv="refresh" content="0; url=%s"><title>Signed in</title><a href="%[1]s">Continue</a>`, html.EscapeString(api.LandingPage(r, session)))
 }
 
 func attemptOf(r *http.Request) (a attempt, ok bool) {

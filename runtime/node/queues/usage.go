@@ -8,6 +8,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/queuestore"
 	"github.com/fairlead-io/fairlead/internal/sorted"
+	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/handler"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -42,6 +43,16 @@ type usage struct {
 	// incomplete is true if some location may read any queue, because its adapter is missing on
 	// this node or its queue or consumer is a reference.
 	incomplete bool
+}
+
+// Uses returns the embedded queues that a deployment uses, sorted by name.
+func Uses(d *config.Deployment, lookup func(adapter string) (handler.Binary, error)) []api.QueueUse {
+	queues := usageOf(d, nil, lookup).queues
+	all := make([]api.QueueUse, 0, len(queues))
+	for _, name := range sorted.Keys(queues) {
+		all = append(all, api.QueueUse{Name: name, Ports: api.List(queues[name].ports), Locations: api.List(queues[name].locations)})
+	}
+	return all
 }
 
 // usageOf finds the users of all queues. d may be nil.

@@ -1,4 +1,4 @@
-package api
+package apitypes
 
 // Kinds of [Risk].
 const (

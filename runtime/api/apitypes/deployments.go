@@ -1,0 +1,26 @@
+package apitypes
+
+import "time"
+
+// Deployment is one version of the deployed configuration.
+type Deployment struct {
+	Version uint64 `json:"version"`
+	// Name is the file name as submitted.
+	Name string    `json:"name"`
+	At   time.Time `json:"at"`
+}
+
+// DeploymentFile is a deployment with its original file content.
+type DeploymentFile struct {
+	Deployment
+
+	Source string `json:"source"`
+}
+
+// RestoreRequest is the body of POST /v1/deployments/{version}/restore.
+type RestoreRequest struct {
+	DryRun bool `json:"dry_run"`
+}
+
+// MaxDeployment is the maximum size of a deployment file, in bytes.
+const MaxDeployment = 1 << 20

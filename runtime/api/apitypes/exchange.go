@@ -1,0 +1,159 @@
+package apitypes
+
+import "time"
+
+// Kinds of [Step], in the order in which they occur.
+const (
+	StepReceived = "received" // the item was read from its source
+	// StepTakenAgain means that the item was picked up again after an earlier attempt or a
+	// change of owner. Text has the reason.
+	StepTakenAgain = "taken-again"
+	// StepAsked means that Port was probed for the message. Text has the result.
+	StepAsked     = "asked"
+	StepRouted    = "routed"    // the message was routed to Port; one step per port
+	StepSent      = "sent"      // Port confirmed the message
+	StepDropped   = "dropped"   // the source or Port did not forward the part or property in Text
+	StepFailed    = "failed"    // an attempt at Port failed with the error in Text
+	StepSuspended = "suspended" // waiting for an operator; Text has the reason
+	StepResumed   = "resumed"   // delivery was resumed; Text says by whom
+	StepDiscarded = "discarded" // an operator discarded the message
+	StepSettled   = "settled"   // the source confirmed that the item is settled
+)
+
+// Step is an entry in a message's history.
+type Step struct {
+	At time.Time `json:"at"`
+	// Kind is one of the Step constants, or of NoticeKinds.
+	Kind string `json:"kind"`
+	// Node is the node that performed the step.
+	Node string `json:"node"`
+	// Port is the send port involved. It is empty if the step applies to the whole message.
+	Port string `json:"port,omitempty"`
+	// Text is the error or reason, for display.
+	Text string `json:"text,omitempty"`
+	// Size is the content length in bytes; 0 if unknown.
+	Size int64 `json:"size,omitempty"`
+	// Attempt is the attempt number at Port, starting at 1; 0 if not applicable.
+	Attempt int `json:"attempt,omitempty"`
+}
+
+// Attempt is a failed send attempt.
+type Attempt struct {
+	At    time.Time `json:"at"`
+	Port  string    `json:"port"`
+	Error string    `json:"error"`
+}
+
+// MessageList is the response of GET /v1/messages.
+type MessageList struct {
+	Messages []Message `json:"messages"`
+	// Truncated is true if more messages match than the filter's limit allows.
+	Truncated bool `json:"truncated"`
+}
+
+// MessageCommand is the body of POST /v1/messages/resume and POST /v1/messages/discard. It
+// selects messages either by ID or by filter.
+type MessageCommand struct {
+	// IDs has at most MaxMessageIDs entries. Each may be a unique prefix of at least eight
+	// characters.
+	IDs []string `json:"ids,omitempty"`
+	// Filter selects all matching suspended messages. Its Limit is ignored, and it cannot select
+	// other states or history. An empty filter selects all suspended messages.
+	Filter *MessageFilter `json:"filter,omitempty"`
+	// Port redirects resumed messages: it replaces the ports that have not confirmed them. If it
+	// is empty, messages keep their ports, and those that matched no route are routed again. It
+	// is not allowed for discard.
+	Port string `json:"port,omitempty"`
+}
+
+// MaxMessageIDs is the maximum number of IDs in one command.
+const MaxMessageIDs = 1000
+
+// CommandReply is the result of a MessageCommand.
+type CommandReply struct {
+	// Done is the number of messages that the command was applied to.
+	Done int `json:"done"`
+	// Skipped lists the messages that it was not applied to.
+	Skipped []SkippedMessage `json:"skipped"`
+}
+
+// SkippedMessage is a message that a command was not applied to.
+type SkippedMessage struct {
+	ID string `json:"id"`
+	// Reason explains why, for display.
+	Reason string `json:"reason"`
+}
+
+// Commands for a receive location. Start and stop persist across restarts and deployments.
+const (
+	// LocationStart undoes LocationStop.
+	LocationStart = "start"
+	// LocationStop stops receiving new items. Items in flight are finished.
+	LocationStop = "stop"
+	// LocationPoll polls the source now, regardless of the schedule. It is rejected if the
+	// location is stopped or outside its window.
+	LocationPoll = "poll"
+	// LocationAsNew and LocationAsDelivered release a location that has been held since a backup
+	// was restored. Unknown items at its source are then sent or treated as delivered,
+	// respectively.
+	LocationAsNew       = "release-as-new"
+	LocationAsDelivered = "release-as-delivered"
+)
+
+// LocationCommands lists the commands that the API accepts for a receive location.
+var LocationCommands = []string{LocationStart, LocationStop, LocationPoll, LocationAsNew, LocationAsDelivered}
+
+// Commands for a send port. They persist across restarts and deployments.
+const (
+	// PortStart undoes PortStop.
+	PortStart = "start"
+	// PortStop stops sending. The port's messages wait without using up attempts.
+	PortStop = "stop"
+	// PortAcknowledge clears the port's alerts about possible duplicates and replaced files.
+	PortAcknowledge = "acknowledge"
+)
+
+// PortCommands lists the commands that the API accepts for a send port.
+var PortCommands = []string{PortStart, PortStop, PortAcknowledge}
+
+// RouteRequest is the body of POST /v1/routes/test. It describes a hypothetical message.
+type RouteRequest struct {
+	// Location is the receive location it would come from.
+	Location string `json:"location"`
+	// Adapter is the location's adapter. It defaults to the one in the deployment.
+	Adapter string `json:"adapter,omitempty"`
+	// Context has the message's properties, such as "ftp.name".
+	Context map[string]string `json:"context,omitempty"`
+	// Source is the text of a deployment file to test. It is validated but not deployed. If it
+	// is empty, the running deployment is used. Name is the file name (default deployment.yaml),
+	// which appears in findings and whose extension selects the format.
+	Source string `json:"source,omitempty"`
+	Name   string `json:"name,omitempty"`
+}
+
+// RouteReply says where a message would go.
+type RouteReply struct {
+	// To lists the send ports, in the order of the rules that name them. If it is empty, the
+	// message would be suspended.
+	To []string `json:"to"`
+	// Reason describes what decided the result, for display.
+	Reason string `json:"reason"`
+	// Rules lists all routes in file order, whether or not they match. It is empty if the
+	// location sets `to` itself.
+	Rules []RouteRule `json:"rules"`
+}
+
+// RouteRule is a route and whether it matched the message.
+type RouteRule struct {
+	// Index is the route's position in the deployment, starting at 0.
+	Index int `json:"index"`
+	// Name is the route's name, if it has one.
+	Name string `json:"name"`
+	// When is the route's CEL condition. An empty condition matches everything.
+	When    string   `json:"when"`
+	To      []string `json:"to"`
+	Matched bool     `json:"matched"`
+	// Error explains why the condition could not be evaluated, such as a missing property. Such
+	// a route does not match.
+	Error string `json:"error,omitempty"`
+}

@@ -1,0 +1,77 @@
+package apitypes
+
+import "time"
+
+// RoleApplication is the role of tokens for the queue servers' client port. It has no rights at the
+// HTTP API.
+const RoleApplication = "application"
+
+// QueueDetail describes an embedded queue.
+type QueueDetail struct {
+	Name string `json:"name"`
+	// Problem, in a list, explains why the queue's details are unavailable.
+	Problem string `json:"problem,omitempty"`
+	// Waiting is the backlog of the slowest reader; without readers, all messages.
+	Waiting uint64 `json:"waiting"`
+	// Oldest is when the oldest waiting message was stored.
+	Oldest *time.Time `json:"oldest,omitempty"`
+	// Messages and Bytes include the settled messages that are still stored.
+	Messages     uint64        `json:"messages"`
+	Bytes        uint64        `json:"bytes"`
+	LastSequence uint64        `json:"last_sequence"`
+	DeadLetters  uint64        `json:"dead_letters"`
+	Replicas     int           `json:"replicas"`
+	Readers      []QueueReader `json:"readers"`
+	// Ports, Locations and Tokens are the send ports, receive locations and tokens that use the queue.
+	Ports     []string `json:"ports"`
+	Locations []string `json:"locations"`
+	Tokens    []string `json:"tokens"`
+}
+
+// QueueReader is a durable consumer of a queue. Each reader gets every message.
+type QueueReader struct {
+	Name string `json:"name"`
+	// Waiting includes the messages that the reader has received and not settled yet.
+	Waiting uint64 `json:"waiting"`
+	// Abandoned is true if no receive location or token uses the reader.
+	Abandoned bool `json:"abandoned,omitempty"`
+}
+
+// QueueMessage is a message in a queue. Its headers and data are untrusted input.
+type QueueMessage struct {
+	Sequence uint64              `json:"sequence"`
+	Stored   time.Time           `json:"stored"`
+	Size     int                 `json:"size"`
+	Headers  map[string][]string `json:"headers,omitempty"`
+	// Data is shorter than Size if it was truncated.
+	Data []byte `json:"data"`
+}
+
+// QueuePut is the body of POST /v1/queues/{name}/put.
+type QueuePut struct {
+	// ID, if set, makes the request idempotent for two minutes.
+	ID      string            `json:"id,omitempty"`
+	Headers map[string]string `json:"headers,omitempty"`
+	Data    []byte            `json:"data"`
+}
+
+// QueuePutReply confirms that a message is stored.
+type QueuePutReply struct {
+	Sequence uint64 `json:"sequence"`
+	// Duplicate is true if the queue already had a message with this ID.
+	Duplicate bool `json:"duplicate"`
+}
+
+// QueuePurge is the body of POST /v1/queues/{name}/purge.
+type QueuePurge struct {
+	// LastSequence is the last message to delete, normally from QueueDetail. Newer messages stay.
+	LastSequence uint64 `json:"last_sequence"`
+}
+
+// QueueDelete is the body of POST /v1/queues/{name}/delete.
+type QueueDelete struct {
+	// LastSequence is from QueueDetail. A queue that has newer messages is not deleted.
+	LastSequence uint64 `json:"last_sequence"`
+	// Reader, if set, is deleted instead of the queue.
+	Reader string `json:"reader,omitempty"`
+}

@@ -1,0 +1,44 @@
+package node
+
+import (
+	"context"
+	"encoding/json"
+	"sync"
+
+	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/deployed"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+	"github.com/fairlead-io/fairlead/runtime/node/queues"
+)
+
+// configurationCache holds the redacted deployment, which every console page needs.
+type configurationCache struct {
+	mu       sync.Mutex
+	current  *api.Configuration
+	adapters uint64 // the adapters' schemas determine what is secret
+}
+
+// Configuration implements api.ConfigurationReader.
+func (b *backend) Configuration(context.Context) (*api.Configuration, error) {
+	n, cache := b.node, &b.configuration
+	var now *deployed.Version
+	n.deployed.View(func(s *pb.State) { now = n.deployed.Now(s) })
+	if now == nil {
+		return &api.Configuration{Deployment: json.RawMessage("{}"), Queues: []api.QueueUse{}}, nil
+	}
+	adapters, _ := n.adapters.Changes()
+	cache.mu.Lock()
+	defer cache.mu.Unlock()
+	if cache.current != nil && cache.current.Version == now.Number && cache.adapters == adapters {
+		return cache.current, nil
+	}
+	facts, end := n.adapters.Facts()
+	defer end()
+	data, err := now.Deployment.WithoutSecrets(facts.Adapters).Encode()
+	if err != nil {
+		return nil, err
+	}
+	cache.adapters = adapters
+	cache.current = &api.Configuration{Version: now.Number, Deployment: data, Queues: queues.Uses(now.Deployment, n.adapters.Lookup)}
+	return cache.current, nil
+}
