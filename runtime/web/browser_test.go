@@ -182,11 +182,11 @@ func TestEveryCommandInBrowser(t *testing.T) {
 	c := newCluster(10_000)
 	node := c.serve(t)
 	for _, step := range []struct{ page, before, button, order, asks string }{
-		{"/", "", `button[title="fairlead port start archive"]`, "port archive start", ""},
-		{"/", "", `button[data-post="/v1/locations/orders/poll"]`, "location orders poll", ""},
-		{"/", "", `button[data-post="/v1/locations/orders/stop"]`, "location orders stop", "Stop location orders"},
-		{"/", "", `button[data-post="/v1/ports/erp/stop"]`, "port erp stop", "Stop port erp"},
-		{"/", "", `button[data-post="/v1/hosts/intake/move"]`, "host intake move ", "Move host intake"},
+		{"/", "", `.attention button`, "port archive start", ""},
+		{"/locations", "", `button[data-post="/v1/locations/orders/poll"]`, "location orders poll", ""},
+		{"/locations", "", `button[data-post="/v1/locations/orders/stop"]`, "location orders stop", "Stop location orders"},
+		{"/ports", "", `button[data-post="/v1/ports/erp/stop"]`, "port erp stop", "Stop port erp"},
+		{"/hosts", "", `button[data-post="/v1/hosts/intake/move"]`, "host intake move ", "Move host intake"},
 		{"/locations/orders", "", `button[data-post="/v1/locations/orders/poll"]`, "location orders poll", ""},
 		{"/messages", "document.querySelector('[data-choose]').click()", `#chosen [data-post$=resume]`, "resume 200 ", ""},
 		{"/messages", "document.querySelectorAll('[name=chosen]')[3].click(); elsewhere.value = 'archive'", `#chosen [data-port]`, "resume 1 archive", ""},
@@ -234,13 +234,13 @@ func TestManyMessagesWithHostileNamesInBrowser(t *testing.T) {
 	}
 	for _, page := range []string{"/", "/messages", "/messages/" + c.messages[0].ID, "/locations/orders", "/events", "/deployments"} {
 		b.open(node + page)
-		if b.run("globalThis.attacked === undefined && !document.querySelector('img') && document.body.innerText.includes('onerror')") != true {
+		if b.run("globalThis.attacked === undefined && !document.querySelector('img[onerror]') && document.body.innerText.includes('onerror')") != true {
 			t.Errorf("%s: an untrusted name was not escaped", page)
 		}
 	}
 	b.call("Page.navigate", map[string]any{"url": node + "/v1/messages/" + c.messages[0].ID + "/content?show=text"}, nil)
 	b.await("location.pathname.endsWith('/content') && document.body !== null && document.body.innerText.includes('onerror')")
-	if b.run("!document.querySelector('img')") != true {
+	if b.run("!document.querySelector('img[onerror]')") != true {
 		t.Error("untrusted content was rendered as HTML")
 	}
 }

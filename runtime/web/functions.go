@@ -4,16 +4,49 @@ import (
 	"encoding/json"
 	"fmt"
 	"html/template"
+	"strconv"
 	"strings"
 	"time"
+	"unicode"
+	"unicode/utf8"
 
-	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/internal/health"
+	"github.com/fairlead-io/fairlead/internal/human"
 )
 
 // functions are the template functions.
 var functions = template.FuncMap{
-	"ago": ago, "clock": clock, "join": strings.Join, "size": size, "ids": ids, "tone": tone, "expected": expected,
+	"ago": ago, "clock": clock, "join": strings.Join, "ids": ids, "path": pathOf, "capitalize": capitalize,
+	"state": health.OfState, "rate": human.Rate, "plural": human.Plural, "number": number, "size": size,
+	"text": func(data []byte) string { return strings.ToValidUTF8(string(data), "\uFFFD") },
+	"next": func(i int) int { return i + 1 },
 	"last": func(all []period) period { return all[len(all)-1] }, // never empty
+}
+
+func capitalize(text string) string {
+	first, n := utf8.DecodeRuneInString(text)
+	if n == 0 {
+		return ""
+	}
+	return string(unicode.ToUpper(first)) + text[n:]
+}
+
+// number formats an integer with thousands separators.
+func number(n any) string {
+	digits := fmt.Sprint(n)
+	for i := len(digits) - 3; i > 0; i -= 3 {
+		digits = digits[:i] + "," + digits[i:]
+	}
+	return digits
+}
+
+// size formats an integer number of bytes. It returns "" for 0, which often means unknown.
+func size(n any) string {
+	bytes, _ := strconv.ParseFloat(fmt.Sprint(n), 64)
+	if bytes <= 0 {
+		return ""
+	}
+	return human.Bytes(bytes)
 }
 
 // ago formats a time relative to now.
@@ -64,47 +97,8 @@ func timeOf(at any) time.Time {
 	return time.Time{}
 }
 
-func size(n int64) string {
-	switch {
-	case n <= 0:
-		return ""
-	case n < 10<<10:
-		return fmt.Sprintf("%d B", n)
-	case n < 10<<20:
-		return fmt.Sprintf("%d KiB", n>>10)
-	}
-	return fmt.Sprintf("%d MiB", n>>20)
-}
-
 // ids returns the request body of a command for one message.
 func ids(id string) (string, error) {
 	data, err := json.Marshal(map[string][]string{"ids": {id}})
 	return string(data), err
-}
-
-// tone returns the CSS class for a state.
-func tone(state string) string {
-	switch state {
-	case "alive", "running", "idle", "polling", "ready", "settled", "delivered":
-		return "good"
-	case "dead", "failed", "unowned", "suspended", "quarantined":
-		return "bad"
-	case "left", "stopped", "outside-window":
-		return "dim"
-	}
-	return "warn"
-}
-
-// expected summarizes a location's overdue expect rules, or returns "" if there are none.
-func expected(all []api.Expected) string {
-	missing := 0
-	for _, e := range all {
-		if e.Missing {
-			missing++
-		}
-	}
-	if missing == 0 {
-		return ""
-	}
-	return fmt.Sprintf("%d of %d expect rules overdue", missing, len(all))
 }

@@ -1,12 +1,10 @@
 package web
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
-	"net/http"
-	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -18,19 +16,17 @@ const shownMessages = 200
 
 // search holds the inputs and results of the message search form.
 type search struct {
-	Text, Sender, State, Location, Notice, Since, Until string
-	History                                             bool
+	Text, Sender, State, Location, Port, Notice, Since, Until string
+	History                                                   bool
 
 	Messages []api.Message
 	States   []string
 	Notices  []string
-	Ports    []string
-	// The page shows messages First to Last of Total, counted from 1. Truncated is true if even
-	// more match.
-	First, Last, Total int
-	Truncated          bool
-	// Newer and Older link to the adjacent pages, if any.
-	Newer, Older string
+	Pager    pager
+	// Truncated is true if more messages match than Pager counts.
+	Truncated bool
+	// Selectable is true if the page has messages that the user may resume or discard.
+	Selectable bool
 }
 
 // times lists the accepted time layouts: those of a browser's input field, and RFC 3339.
@@ -51,7 +47,7 @@ func timeIn(text string) (time.Time, error) {
 
 // filter builds a filter from the form. Its inputs are literal text, not CEL.
 func (s *search) filter() (f api.MessageFilter, err error) {
-	f = api.MessageFilter{State: s.State, Location: s.Location, Notice: s.Notice, History: s.History, Limit: api.MaxMessages}
+	f = api.MessageFilter{State: s.State, Location: s.Location, Port: s.Port, Notice: s.Notice, History: s.History || s.Text != "", Limit: api.MaxMessages}
 	if f.Since, err = timeIn(s.Since); err != nil {
 		return f, err
 	}
@@ -60,7 +56,7 @@ func (s *search) filter() (f api.MessageFilter, err error) {
 	}
 	var conditions []string
 	if s.Text != "" {
-		conditions = append(conditions, fmt.Sprintf("(name.contains(%[1]s) || key.contains(%[1]s) || context.exists(k, context[k].contains(%[1]s)))", quoted(s.Text)))
+		conditions = append(conditions, fmt.Sprintf("(id.startsWith(%[1]s) || name.contains(%[1]s) || key.contains(%[1]s) || context.exists(k, context[k].contains(%[1]s)))", quoted(s.Text)))
 	}
 	if s.Sender != "" {
 		conditions = append(conditions, fmt.Sprintf(`(location.contains(%[1]s) || context.exists(k, (k.endsWith(".from") || k == "mail.header.Reply-To") && context[k].contains(%[1]s)))`, quoted(s.Sender)))
@@ -79,66 +75,38 @@ func quoted(text string) string {
 	return string(data)
 }
 
-func (p *pages) messages(w http.ResponseWriter, r *http.Request) {
-	q := r.URL.Query()
-	found := search{
-		Text: q.Get("text"), Sender: q.Get("sender"), State: q.Get("state"), Location: q.Get("location"), Since: q.Get("since"), Until: q.Get("until"),
+func messagesPage(r *request) (string, any, error) {
+	q := r.query
+	s := search{
+		Text: q.Get("text"), Sender: q.Get("sender"), State: q.Get("state"), Location: q.Get("location"), Port: q.Get("port"), Since: q.Get("since"), Until: q.Get("until"),
 		History: q.Get("history") != "", States: api.MessageStates, Notice: q.Get("notice"), Notices: api.NoticeKinds,
 	}
-	f, err := found.filter()
-	if err == nil {
-		var list *api.MessageList
-		if list, err = p.backend.Messages(r.Context(), f); err == nil {
-			found.paginate(q, list)
-		}
-	}
-	found.Ports = p.ports(r)
-	p.show(w, r, "messages", view{Title: "Messages", Content: found}, err)
-}
-
-// paginate selects one page of messages, newest first.
-func (s *search) paginate(q url.Values, list *api.MessageList) {
-	all := list.Messages
-	slices.Reverse(all)
-	s.Total, s.Truncated = len(all), list.Truncated
-	page, _ := strconv.Atoi(q.Get("page")) // an invalid number means the first page
-	page = max(0, min(page, (len(all)-1)/shownMessages))
-	first := page * shownMessages
-	last := min(first+shownMessages, len(all))
-	s.Messages = all[first:last]
-	s.First, s.Last = min(first+1, last), last
-	link := func(page int) string {
-		q.Set("page", strconv.Itoa(page))
-		return "/messages?" + q.Encode()
-	}
-	if page > 0 {
-		s.Newer = link(page - 1)
-	}
-	if last < len(all) {
-		s.Older = link(page + 1)
-	}
-}
-
-// ports returns the names of the send ports that messages can be redirected to.
-func (p *pages) ports(r *http.Request) (names []string) {
-	s, err := p.backend.Status(r.Context())
+	f, err := s.filter()
 	if err != nil {
-		return nil // render the page without them
+		return "", nil, err
 	}
-	for _, port := range s.SendPorts {
-		names = append(names, port.Name)
+	list, err := r.backend.Messages(r.Context(), f)
+	if err != nil {
+		return "", nil, err
 	}
-	return names
+	slices.Reverse(list.Messages) // newest first
+	s.Truncated = list.Truncated
+	s.Messages, s.Pager = paginate(r, list.Messages, shownMessages)
+	s.Selectable = r.may.Operate && slices.ContainsFunc(s.Messages, func(m api.Message) bool { return m.State == api.MessageSuspended })
+	return "Messages", s, nil
 }
 
-// message is a message with the send ports that it can be redirected to.
-type message struct {
+// messageView is a message with what the user may do to it.
+type messageView struct {
 	*api.Message
 
-	Ports []string
+	MayOperate bool
 }
 
-func (p *pages) message(w http.ResponseWriter, r *http.Request) {
-	m, err := p.backend.Message(r.Context(), r.PathValue("id"))
-	p.show(w, r, "message", view{Title: "Message", Content: message{m, p.ports(r)}}, err)
+func messagePage(r *request) (string, any, error) {
+	m, err := r.backend.Message(r.Context(), r.PathValue("id"))
+	if err != nil {
+		return "", nil, err
+	}
+	return cmp.Or(m.Name, m.Key), messageView{m, r.mayOperate(r.health.HostOf("location", m.Location), m.Location)}, nil
 }

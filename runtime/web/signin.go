@@ -45,7 +45,7 @@ func (p *pages) signIn(w http.ResponseWriter, r *http.Request) {
 	if p.provider != nil {
 		form.Issuer, form.Begin = p.provider.Issuer(), signin.BeginPath
 	}
-	p.show(w, r, "signin", view{Title: "Sign in", Content: form}, nil)
+	p.write(w, "signin", http.StatusOK, view{Title: "Sign in", Page: form})
 }
 
 // signedIn exchanges the token for a session. The token never goes into the cookie, because
@@ -64,7 +64,7 @@ func (p *pages) signedIn(w http.ResponseWriter, r *http.Request) {
 	}
 	p.endSession(r)
 	setSessionCookie(w, r, session, 0)
-	http.Redirect(w, r, "/", http.StatusSeeOther)
+	http.Redirect(w, r, api.LandingPage(r, session), http.StatusSeeOther)
 }
 
 // signOut ends the session and deletes its cookie.

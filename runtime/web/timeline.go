@@ -1,19 +1,18 @@
 package web
 
 import (
-	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// shownEvents is the maximum number of events on the page.
-const shownEvents = 300
-
 // history has the events, and the owners of each group over time.
 type history struct {
+	Find   string
 	Events []api.Event
+	Pager  pager
 	Groups []timeline
 	From   time.Time
 	To     time.Time
@@ -40,12 +39,17 @@ const (
 	shownTime = 7 * 24 * time.Hour
 )
 
-func (p *pages) events(w http.ResponseWriter, r *http.Request) {
-	events, err := p.backend.Events(r.Context(), 0)
-	h := historyOf(events, time.Now())
-	h.Events = slices.Clone(events[max(0, len(events)-shownEvents):])
-	slices.Reverse(h.Events)
-	p.show(w, r, "events", view{Title: "Events", Content: h}, err)
+func eventsPage(r *request) (string, any, error) {
+	h := historyOf(r.events, time.Now())
+	h.Find = strings.TrimSpace(r.query.Get("find"))
+	h.Groups = slices.DeleteFunc(h.Groups, func(t timeline) bool { return !contains(h.Find, t.Group) })
+	for _, e := range slices.Backward(r.events) {
+		if contains(h.Find, e.Kind, e.Node, e.Group, e.Host, e.From, e.To, e.Cause, e.Text, e.By) {
+			h.Events = append(h.Events, e)
+		}
+	}
+	h.Events, h.Pager = paginate(r, h.Events, shownRows)
+	return "Events", h, nil
 }
 
 // historyOf builds the ownership timelines up to now.

@@ -10,16 +10,19 @@ import (
 	"log/slog"
 	"maps"
 	"net/http"
-	"strconv"
+	"path"
+	"strings"
+	"sync"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/signin"
 )
 
-//go:embed assets
-var assets embed.FS
+//go:embed assets templates
+var files embed.FS
 
-// Backend provides the data that the console shows.
+// Backend provides the data that the console shows. If it also implements the optional interfaces
+// of package api, such as [api.TrafficReader], the console shows their data too.
 type Backend interface {
 	Status(ctx context.Context) (*api.Status, error)
 	Messages(ctx context.Context, f api.MessageFilter) (*api.MessageList, error)
@@ -29,95 +32,161 @@ type Backend interface {
 	Compare(ctx context.Context, before, after uint64) ([]string, error)
 }
 
-const (
-	// policy allows pages to load only their own files, and forbids framing.
-	policy = "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; img-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
-)
+// policy allows pages to load only their own files, and forbids framing.
+const policy = "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; img-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
+
+const renderFailed = "This page could not be rendered. See the node's log for details."
 
 type pages struct {
-	backend  Backend
-	log      *slog.Logger
-	provider *signin.Provider
-	pages    map[string]*template.Template
+	backend       Backend
+	log           *slog.Logger
+	provider      *signin.Provider
+	templates     map[string]*template.Template
+	configuration configurationCache
 }
+
+// page is a route of the console.
+type page struct {
+	pattern string
+	// template is a file in templates/, and section the path of the page's navigation entry.
+	template, section string
+	content           func(*request) (title string, content any, err error)
+}
+
+var allPages = []page{
+	{"GET /{$}", "flow", "/", flowPage},
+	{"GET /alerts", "alerts", "/alerts", alertsPage},
+	{"GET /messages", "messages", "/messages", messagesPage},
+	{"GET /messages/{id}", "message", "/messages", messagePage},
+	{"GET /locations", "locations", "/locations", locationsPage},
+	{"GET /locations/{name}", "location", "/locations", locationPage},
+	{"GET /ports", "ports", "/ports", portsPage},
+	{"GET /ports/{name}", "port", "/ports", portPage},
+	{"GET /routes", "routes", "/routes", routesPage},
+	{"GET /queues", "queues", "/queues", queuesPage},
+	{"GET /queues/{name}", "queue", "/queues", queuePage},
+	{"GET /hosts", "hosts", "/hosts", hostsPage},
+	{"GET /hosts/{name}", "host", "/hosts", hostPage},
+	{"GET /nodes", "nodes", "/nodes", nodesPage},
+	{"GET /nodes/{name}", "node", "/nodes", nodePage},
+	{"GET /events", "events", "/events", eventsPage},
+	{"GET /deployments", "deployments", "/deployments", deploymentsPage},
+	{"GET /secrets", "secrets", "/secrets", secretsPage},
+	{"GET /tokens", "tokens", "/tokens", tokensPage},
+	{"GET /settings", "settings", "/settings", settingsPage},
+	{api.NotFoundPage, "problem", "", func(r *request) (string, any, error) {
+		return "", nil, api.NotFound("The console has no page %s.", r.URL.Path)
+	}},
+}
+
+// parseTemplates returns each file of templates/ combined with the layout and the shared parts.
+var parseTemplates = sync.OnceValues(func() (map[string]*template.Template, error) {
+	base, err := template.New("layout.html").Funcs(functions).ParseFS(files, "templates/layout.html", "templates/parts.html")
+	if err != nil {
+		return nil, err
+	}
+	names, err := fs.Glob(files, "templates/*.html")
+	if err != nil {
+		return nil, err
+	}
+	all := map[string]*template.Template{}
+	for _, name := range names {
+		t, err := base.Clone()
+		if err == nil {
+			all[strings.TrimSuffix(path.Base(name), ".html")], err = t.ParseFS(files, name)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
+})
 
 // New returns the console's handlers, keyed by [http.ServeMux] pattern. provider is nil if
 // OpenID Connect is not configured.
 func New(b Backend, log *slog.Logger, provider *signin.Provider) (map[string]http.HandlerFunc, error) {
-	p := &pages{backend: b, log: log, provider: provider, pages: map[string]*template.Template{}}
-	for _, name := range []string{"overview", "location", "messages", "message", "events", "deployments", "signin", "problem"} {
-		t, err := template.New("layout.html").Funcs(functions).ParseFS(assets, "assets/layout.html", "assets/"+name+".html")
-		if err != nil {
-			return nil, err
-		}
-		p.pages[name] = t
-	}
-	files, err := fs.Sub(assets, "assets")
+	templates, err := parseTemplates()
 	if err != nil {
 		return nil, err
 	}
-	all := map[string]http.HandlerFunc{
-		"GET /{$}": p.overview, "GET /locations/{name}": p.location, "GET /messages": p.messages, "GET /messages/{id}": p.message, "GET /events": p.events,
-		"GET /deployments": p.deployments, "GET " + api.SignInPath: p.signIn, "POST " + api.SignInPath: p.signedIn, "POST " + signOutPath: p.signOut,
+	p := &pages{backend: b, log: log, provider: provider, templates: templates}
+	all := map[string]http.HandlerFunc{"GET " + api.SignInPath: p.signIn, "POST " + api.SignInPath: p.signedIn, "POST " + signOutPath: p.signOut}
+	for _, page := range allPages {
+		all[page.pattern] = func(w http.ResponseWriter, r *http.Request) { p.serve(w, r, page) }
 	}
 	if provider != nil {
 		maps.Copy(all, provider.Pages())
 	}
-	for _, name := range []string{"page.css", "page.js", "icon.svg"} { // not the templates
-		all["GET "+api.AssetsPath+name] = func(w http.ResponseWriter, r *http.Request) {
+	assets, err := files.ReadDir("assets")
+	for _, asset := range assets {
+		all["GET "+api.AssetsPath+asset.Name()] = func(w http.ResponseWriter, r *http.Request) {
 			w.Header().Set("Cache-Control", "no-cache") // the files change with an upgrade
-			http.ServeFileFS(w, r, files, name)
+			http.ServeFileFS(w, r, files, "assets/"+asset.Name())
 		}
 	}
-	return all, nil
+	return all, err
 }
 
-// view is the data for the layout, including the page's own content.
+// view is the data for the layout and for a page's template.
 type view struct {
-	Title, Here string
-	Cluster     string
+	Title string
+	// Page is what the page's content function returned.
+	Page any
+	// Status is nil on the sign-in page, which reveals nothing.
+	Status     *api.Status
+	Navigation []navigationGroup
 	// Who is the authenticated user, or nil.
 	Who *api.Principal
+	May permissions
 	// CanSignIn is true if an issuer is configured and the user is not signed in.
 	CanSignIn bool
 	// Newest is the index of the newest event at render time. The script follows later ones.
-	Newest  uint64
-	Content any
+	Newest uint64
 }
 
-// show renders a page, or an error page if err is not nil.
-func (p *pages) show(w http.ResponseWriter, r *http.Request, name string, v view, err error) {
-	status := http.StatusOK
-	if err != nil {
-		name, status = "problem", http.StatusInternalServerError
-		var known *api.Problem
-		if errors.As(err, &known) {
-			status, v.Content = known.Status, known.Error()
-		} else {
-			p.log.Error("cannot render console page", "path", r.URL.Path, "error", err)
-			v.Content = "This page could not be rendered. See the node's log for details."
-		}
-	}
-	v.Here, v.Who = r.URL.Path, api.PrincipalFrom(r.Context())
+// problem is the content of an error page.
+type problem struct {
+	Status int
+	Text   string
+}
+
+// serve renders a page, or an error page.
+func (p *pages) serve(w http.ResponseWriter, httpRequest *http.Request, page page) {
+	r, err := p.newRequest(httpRequest)
+	v := view{Status: r.status, Who: api.PrincipalFrom(r.Context()), May: r.may, Navigation: navigation(r, page.section)}
 	v.CanSignIn = p.provider != nil && v.Who == nil
-	if v.Here == api.SignInPath { // reveal nothing to unauthenticated users
-		p.write(w, r, name, status, v)
+	if len(r.events) > 0 {
+		v.Newest = r.events[len(r.events)-1].Index
+	}
+	if err == nil {
+		v.Title, v.Page, err = page.content(r)
+	}
+	if err == nil {
+		p.write(w, page.template, http.StatusOK, v)
 		return
 	}
-	if s, err := p.backend.Status(r.Context()); err == nil {
-		v.Cluster = s.Cluster.Name
+	shown := problem{http.StatusInternalServerError, r.explain(err)}
+	if known := (*api.Problem)(nil); errors.As(err, &known) {
+		shown.Status = known.Status
 	}
-	if events, err := p.backend.Events(r.Context(), 0); err == nil && len(events) > 0 {
-		v.Newest = events[len(events)-1].Index
-	}
-	p.write(w, r, name, status, v)
+	v.Title, v.Page = http.StatusText(shown.Status), shown
+	p.write(w, "problem", shown.Status, v)
 }
 
-func (p *pages) write(w http.ResponseWriter, r *http.Request, name string, status int, v view) {
+// explain returns the text that a user may see for an error, and logs the others.
+func (r *request) explain(err error) string {
+	if known := (*api.Problem)(nil); errors.As(err, &known) {
+		return known.Error()
+	}
+	r.log.Error("cannot render console page", "path", r.URL.Path, "error", err)
+	return renderFailed
+}
+
+func (p *pages) write(w http.ResponseWriter, name string, status int, v view) {
 	var out bytes.Buffer
-	if err := p.pages[name].Execute(&out, v); err != nil {
-		p.log.Error("cannot render console page", "path", r.URL.Path, "error", err)
-		http.Error(w, "This page could not be rendered. See the node's log for details.", http.StatusInternalServerError)
+	if err := p.templates[name].Execute(&out, v); err != nil {
+		p.log.Error("cannot render console page", "page", name, "error", err)
+		http.Error(w, renderFailed, http.StatusInternalServerError)
 		return
 	}
 	h := w.Header()
@@ -127,30 +196,3 @@ func (p *pages) write(w http.ResponseWriter, r *http.Request, name string, statu
 	w.WriteHeader(status)
 	_, _ = w.Write(out.Bytes())
 }
-
-// change is a deployment with its differences from the previous one.
-type change struct {
-	api.Deployment
-
-	// Compared is true if Differences was computed.
-	Compared    bool
-	Differences []string
-}
-
-// deployments lists the deployments, with differences for the newest ones and for the requested
-// one.
-func (p *pages) deployments(w http.ResponseWriter, r *http.Request) {
-	all, err := p.backend.Deployments(r.Context())
-	changes := make([]change, len(all))
-	for i, d := range all {
-		changes[i].Deployment = d
-		asked := r.URL.Query().Get("of") == strconv.FormatUint(d.Version, 10)
-		if changes[i].Compared = i+1 < len(all) && (i < comparedDeployments || asked); changes[i].Compared && err == nil {
-			changes[i].Differences, err = p.backend.Compare(r.Context(), all[i+1].Version, d.Version)
-		}
-	}
-	p.show(w, r, "deployments", view{Title: "Deployments", Content: changes}, err)
-}
-
-// comparedDeployments is the number of recent deployments whose differences are always shown.
-const comparedDeployments = 5

@@ -84,7 +84,9 @@ func get(t *testing.T, n *node, path string) *httptest.ResponseRecorder {
 // Untrusted names and errors are escaped on every page, and pages load nothing from other origins.
 func TestUntrustedTextIsEscaped(t *testing.T) {
 	for path, says := range map[string]string{
-		"/": "1 thing needs attention", "/locations/orders": "overdue", "/messages": "narrow your search", "/messages/m1": "attempt 2", "/events": "81 ms", "/deployments": "Roll back",
+		"/": "1 thing needs attention", "/alerts": "Alerts", "/locations": "2 suspended", "/ports": "erp", "/ports/erp": "Down since", "/hosts": "intake",
+		"/hosts/intake": "Next owner", "/nodes": "If this node fails", "/nodes/node-a": "Adapters",
+		"/locations/orders": "overdue", "/messages": "narrow your search", "/messages/m1": "attempt 2", "/events": "81 ms", "/deployments": "Roll back",
 	} {
 		w := get(t, &node{}, path)
 		body := w.Body.String()
@@ -140,7 +142,7 @@ func TestSignInPageRevealsNothing(t *testing.T) {
 func TestSignInStateIsShown(t *testing.T) {
 	r := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/", nil)
 	r = r.WithContext(api.WithPrincipal(r.Context(), &api.Principal{Name: "anna@example.com", Role: api.RoleViewer}))
-	if body := serve(t, &node{}, r).Body.String(); !strings.Contains(body, "anna@example.com, viewer") || !strings.Contains(body, `<body class="viewer">`) {
+	if body := serve(t, &node{}, r).Body.String(); !strings.Contains(body, "anna@example.com, viewer") || strings.Contains(body, "data-post") {
 		t.Errorf("the page does not say who has signed in: %s", body)
 	}
 	r = httptest.NewRequestWithContext(t.Context(), http.MethodGet, api.SignInPath, nil)
@@ -156,9 +158,11 @@ func TestSignInStateIsShown(t *testing.T) {
 
 func TestOverviewSearch(t *testing.T) {
 	for text, want := range map[string]bool{"ORD": true, "": true, "another": false} {
-		body := get(t, &node{}, "/?find="+text).Body.String()
-		if strings.Contains(body, `<a href="/locations/orders">orders</a>`) != want || strings.Contains(body, "No matches") && text == "" {
-			t.Errorf("searched for %q: %s", text, body)
+		for _, page := range []string{"/", "/locations"} {
+			body := get(t, &node{}, page+"?find="+text).Body.String()
+			if strings.Contains(body, `<a href="/locations/orders">`) != want || strings.Contains(body, "No matches") == want {
+				t.Errorf("searched %s for %q: %s", page, text, body)
+			}
 		}
 	}
 }

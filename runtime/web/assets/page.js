@@ -1,100 +1,89 @@
-// Pages are readable without this script. It adds live updates and sends commands.
-const debounce = 1000; // delay between an event and the refresh, in milliseconds
-const idleRefresh = 15000; // refresh interval when there are no events
+// Pages are readable without this script. It sends the commands of buttons and forms that have a
+// data-post attribute:
+//
+//   data-post      the route; {NAME} stands for the form's field NAME
+//   data-body      JSON that the fields are added to
+//   data-template  JSON with {NAME} in its strings, instead of data-body
+//   data-ask       a question to confirm first
+//   data-result    text to show in the form's output; {NAME} stands for the reply's field NAME
+//   data-download  the name under which to save the reply
+import { call, report } from "./api.js";
+import { soon } from "./live.js";
 
 const main = document.querySelector("main");
-const notice = document.querySelector("#notice");
-document.documentElement.classList.add("scripted");
+const chosen = () => [...main.querySelectorAll("input[name=chosen]:checked")];
+const fill = (text, values, escape = String) => text.replace(/\{(\w+)\}/g, (_, name) => escape(values[name]));
 
-let due = null;
-let sending = false;
+// converters turn a field's text into the JSON value that its data-type asks for.
+const converters = {
+  number: Number,
+  list: (text) => text.split(",").map((item) => item.trim()).filter(Boolean),
+  base64: (text) => btoa(Array.from(new TextEncoder().encode(text), (byte) => String.fromCharCode(byte)).join("")),
+};
 
-// refresh reloads the page content, unless the user is typing, selecting messages or waiting for a
-// command.
-async function refresh() {
-  clearTimeout(due);
-  due = setTimeout(refresh, idleRefresh);
-  const busy = sending || document.hidden || main.contains(document.activeElement) || chosen().length > 0;
-  if (busy) return;
+// requestOf returns the path and body of a button's or form's command.
+function requestOf({ dataset, elements = [] }) {
+  const filled = [...elements].filter((field) => field.name && field.value !== "");
+  const values = Object.fromEntries(filled.map((field) => [field.name, (converters[field.dataset.type] ?? String)(field.value)]));
+  const path = fill(dataset.post, values, encodeURIComponent);
+  if (dataset.template) return [path, JSON.parse(fill(dataset.template, values, (text) => JSON.stringify(text).slice(1, -1)))];
+  const body = JSON.parse(dataset.body ?? "{}");
+  for (const [name, value] of Object.entries(values)) if (!dataset.post.includes(`{${name}}`)) body[name] = value;
+  if ("chosen" in dataset) body.ids = chosen().map((box) => box.value);
+  if (dataset.port) body.port = document.getElementById(dataset.port).value;
+  return [path, body];
+}
+
+// summarize describes a command's result in one line, and says whether it is a failure.
+function summarize(reply) {
+  const errors = Array.isArray(reply) ? reply.map((result) => result.error).filter(Boolean) : [];
+  if (errors.length > 0) return [errors.join("\n"), true];
+  if (reply?.summary) return [reply.summary, reply.passed === false];
+  const skipped = reply?.skipped ?? [];
+  if (skipped.length === 0) return [reply?.done > 1 ? `Done for ${reply.done} messages.` : "Done.", false];
+  return [`Done for ${reply.done}, skipped ${skipped.length}: ${skipped[0].reason}.`, reply.done === 0];
+}
+
+async function download(response, name) {
+  const href = URL.createObjectURL(await response.blob());
+  Object.assign(document.createElement("a"), { href, download: name }).click();
+  URL.revokeObjectURL(href);
+}
+
+async function send(source, button) {
+  const [path, body] = requestOf(source);
+  if (body.ids?.length === 0) return report("Select at least one message.", true);
+  if (source.dataset.ask && !confirm(source.dataset.ask)) return;
+  button.disabled = true;
   try {
-    const response = await fetch(location.href, { signal: AbortSignal.timeout(idleRefresh) });
-    if (response.status === 401) return location.assign("/sign-in");
-    if (!response.ok) throw new Error(response.statusText);
-    const now = new DOMParser().parseFromString(await response.text(), "text/html");
-    const top = [...main.querySelectorAll(".wide")].map((table) => table.scrollLeft);
-    main.replaceChildren(...now.querySelector("main").childNodes);
-    main.querySelectorAll(".wide").forEach((table, i) => (table.scrollLeft = top[i] ?? 0));
-    document.title = now.title;
-    notice.textContent = "";
-  } catch {
-    notice.textContent = "This node is not responding. Last attempt: " + new Date().toLocaleTimeString();
-  }
-}
-
-function soon() {
-  clearTimeout(due);
-  due = setTimeout(refresh, debounce);
-}
-
-// chosen returns the IDs of the selected messages.
-function chosen() {
-  return [...main.querySelectorAll("input[name=chosen]:checked")].map((box) => box.value);
-}
-
-function bodyOf(button) {
-  const body = JSON.parse(button.dataset.body ?? "{}");
-  if ("chosen" in button.dataset) body.ids = chosen();
-  if (button.dataset.port) body.port = document.getElementById(button.dataset.port).value;
-  return body;
-}
-
-// summarize describes a command's result in one line.
-function summarize(ok, reply) {
-  if (!ok) return [reply.detail ?? reply.title, ...(reply.findings ?? [])].join(" ");
-  const skipped = reply.skipped ?? [];
-  if (skipped.length === 0) return reply.done > 1 ? `Done for ${reply.done} messages.` : "Done.";
-  return `Done for ${reply.done}, skipped ${skipped.length}: ${skipped[0].reason}.`;
-}
-
-async function sendCommand(button) {
-  const body = bodyOf(button);
-  if (body.ids?.length === 0) {
-    notice.textContent = "Select at least one message.";
-    return;
-  }
-  if (button.dataset.ask && !confirm(button.dataset.ask)) return;
-  sending = button.disabled = true;
-  try {
-    const response = await fetch(button.dataset.post, {
-      method: "POST",
-      headers: { "Content-Type": "application/json" },
-      body: JSON.stringify(body),
-    });
-    const reply = await response.json();
-    notice.textContent = summarize(response.ok, reply);
-    if (response.ok) main.querySelectorAll("input[name=chosen]:checked").forEach((box) => (box.checked = false));
+    const response = await call(path, body);
+    const reply = source.dataset.download ? await download(response, source.dataset.download) : await response.json();
+    source.reset?.();
+    if (source.dataset.result) source.querySelector("output").value = fill(source.dataset.result, reply);
+    chosen().forEach((box) => (box.checked = false));
+    report(...summarize(reply));
   } catch (failure) {
-    notice.textContent = "The node did not respond: " + failure.message;
+    report(failure.message, true);
   } finally {
-    sending = button.disabled = false;
-    button.blur();
+    button.disabled = false;
+    document.activeElement.blur();
     soon();
   }
 }
 
 document.addEventListener("click", (event) => {
   const button = event.target.closest("button[data-post]");
-  if (button) sendCommand(button);
+  if (button) send(button, button);
   if (event.target.closest("button[data-choose]")) {
     const boxes = [...main.querySelectorAll("input[name=chosen]")];
     const all = boxes.some((box) => !box.checked);
     boxes.forEach((box) => (box.checked = all));
   }
 });
-document.addEventListener("visibilitychange", soon);
-
-const events = new EventSource("/v1/events?follow=1&after=" + main.dataset.newest);
-events.onmessage = soon;
-events.onerror = soon; // the stream ends when the session does
-addEventListener("pagehide", () => events.close());
-due = setTimeout(refresh, idleRefresh);
+document.addEventListener("submit", (event) => {
+  if (!event.target.dataset.post) return;
+  event.preventDefault();
+  send(event.target, event.target.querySelector("button"));
+});
+document.querySelector("#navigation [aria-current]")?.scrollIntoView({ block: "nearest", inline: "center" });
+document.documentElement.classList.add("scripted");

@@ -1,0 +1,154 @@
+// Package chart draws time series as SVG. Go's chart libraries write inline styles and fixed sizes,
+// which rule out a strict content security policy, a dark theme and a responsive page.
+//
+// Horizontal positions are percentages, so a chart fills any width without stretching its text.
+// Colors are attributes, which a style sheet can override by class.
+package chart
+
+import (
+	"fmt"
+	"html"
+	"math"
+	"slices"
+	"strings"
+	"time"
+)
+
+// Chart is one quantity over time.
+type Chart struct {
+	Title string
+	// Values are consecutive intervals of length Step, the first beginning at Start.
+	Start  time.Time
+	Step   time.Duration
+	Values []float64
+	// Peaks, if set, has a larger value for each interval, which is drawn lighter.
+	Peaks []float64
+	// Format formats a value. Binary puts the scale's maximum at a round number of KiB, MiB or GiB.
+	Format func(float64) string
+	Binary bool
+	// Alarming draws the bars in red.
+	Alarming bool
+	Marks    []Mark
+}
+
+// Mark is an event on the time axis.
+type Mark struct {
+	At   time.Time
+	Text string
+	// Failover distinguishes a change of owner from a deployment.
+	Failover bool
+}
+
+// Vertical dimensions, in pixels.
+const (
+	// Height is the height of a chart.
+	Height            = 150
+	plotTop, plotBase = 20, 128
+)
+
+const dimColor = "#566173"
+
+// SVG returns the chart as an svg element that fills its parent's width.
+func (c *Chart) SVG() string {
+	var out strings.Builder
+	highest := slices.Max(slices.Concat([]float64{0}, c.Values, c.Peaks))
+	fmt.Fprintf(&out, `<svg class="chart" width="100%%" height="%d" role="img" aria-label="%s" font-family="system-ui, sans-serif" font-size="11">`,
+		Height, html.EscapeString(c.Title+": at most "+c.Format(highest)))
+	scale := c.scale(highest)
+	for _, y := range []int{plotTop, (plotTop + plotBase) / 2, plotBase} {
+		fmt.Fprintf(&out, `<line class="grid" x1="0" x2="100%%" y1="%d.5" y2="%[1]d.5" stroke="#dde2ea"/>`, y)
+	}
+	c.writeBars(&out, "peak", "#b9cff3", c.Peaks, scale)
+	if c.Alarming {
+		c.writeBars(&out, "bar alarming", "#dc4b42", c.Values, scale)
+	} else {
+		c.writeBars(&out, "bar", "#3b78dc", c.Values, scale)
+	}
+	fmt.Fprintf(&out, `<text class="axis" x="0" y="%d" fill="%s">%s</text>`, plotTop-5, dimColor, html.EscapeString(c.Format(scale)))
+	c.writeTimes(&out)
+	c.writeMarks(&out)
+	out.WriteString("</svg>")
+	return out.String()
+}
+
+// scale returns the first round number that is at least highest.
+func (c *Chart) scale(highest float64) float64 {
+	unit := 1.0
+	for c.Binary && highest/unit >= 1000 {
+		unit *= 1024
+	}
+	if highest <= unit {
+		return unit
+	}
+	power := math.Pow(10, math.Floor(math.Log10(highest/unit))) * unit
+	for _, factor := range []float64{1, 2, 3, 4, 6, 8} {
+		if factor*power >= highest {
+			return factor * power
+		}
+	}
+	return 10 * power
+}
+
+// position returns a time as a percentage of the width.
+func (c *Chart) position(at time.Time) float64 {
+	return 100 * float64(at.Sub(c.Start)) / float64(c.Step*time.Duration(max(len(c.Values), 1)))
+}
+
+func (c *Chart) writeBars(out *strings.Builder, class, color string, values []float64, scale float64) {
+	fmt.Fprintf(out, `<g class="%s" fill="%s">`, class, color)
+	width := 100 / float64(max(len(values), 1))
+	for i, v := range values {
+		if v <= 0 {
+			continue
+		}
+		height := max(1.5, v/scale*(plotBase-plotTop))
+		at := c.Start.Add(time.Duration(i) * c.Step).UTC().Format("Jan 2 15:04 UTC")
+		fmt.Fprintf(out, `<rect x="%.2f%%" y="%.1f" width="%.2f%%" height="%.1f"><title>%s: %s</title></rect>`,
+			float64(i)*width, plotBase-height, 0.8*width, height, at, html.EscapeString(c.Format(v)))
+	}
+	out.WriteString("</g>")
+}
+
+func (c *Chart) writeTimes(out *strings.Builder) {
+	span := c.Step * time.Duration(len(c.Values))
+	every, layout := 15*time.Minute, "15:04"
+	switch {
+	case span > 48*time.Hour:
+		every, layout = 7*24*time.Hour, "Jan 2"
+	case span > 2*time.Hour:
+		every = 6 * time.Hour
+	}
+	for at := c.Start.Truncate(every); at.Before(c.Start.Add(span)); at = at.Add(every) {
+		if x := c.position(at); x > 6 && x < 94 { // further out, the label would be cut off
+			fmt.Fprintf(out, `<text class="axis" x="%.2f%%" y="%d" text-anchor="middle" fill="%s">%s</text>`, x, plotBase+16, dimColor, at.UTC().Format(layout))
+		}
+	}
+}
+
+// writeMarks tells failovers from deployments by line style as well as by color.
+func (c *Chart) writeMarks(out *strings.Builder) {
+	for _, m := range c.Marks {
+		x := c.position(m.At)
+		if x < 0 || x > 100 {
+			continue
+		}
+		class, color, dashes := "deployment", "#7a4fc9", ` stroke-dasharray="3 3"`
+		if m.Failover {
+			class, color, dashes = "failover", "#b86e00", ""
+		}
+		fmt.Fprintf(out, `<g class="mark %s" stroke="%s" fill="%[2]s"><title>%s</title><line x1="%.2f%%" x2="%.2[4]f%%" y1="%d" y2="%d"%s/><circle cx="%.2[4]f%%" cy="%[5]d" r="3"/></g>`,
+			class, color, html.EscapeString(m.At.UTC().Format("Jan 2 15:04 UTC")+": "+m.Text), x, plotTop, plotBase, dashes)
+	}
+}
+
+// Sparkline returns a small svg element with the shape of a series.
+func Sparkline(values []uint64, label string) string {
+	const width, height = 96, 22
+	highest := float64(slices.Max(append([]uint64{1}, values...)))
+	var points strings.Builder
+	for i, v := range values {
+		fmt.Fprintf(&points, "L%.0f %.0f", width*float64(i)/float64(max(len(values)-1, 1)), height-1-float64(v)/highest*(height-2))
+	}
+	return fmt.Sprintf(`<svg class="spark" width="%d" height="%d" role="img" aria-label="%s"><path d="M0 %d%sL%[1]d %[4]dz" fill="#dbe7fa" stroke="#3b78dc" stroke-linejoin="round"/></svg>`,
+		width, height, html.EscapeString(label), height-1, points.String())
+}

@@ -1,0 +1,235 @@
+// Package health condenses an object's state and alerts into one level and a few words. A state
+// alone misleads: a location with suspended messages is "idle".
+package health
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
+)
+
+// Level ranks how much attention an object needs.
+type Level int
+
+// The levels, from best to worst.
+const (
+	OK Level = iota
+	// Off means that the object does no work, on purpose.
+	Off
+	Warning
+	Critical
+)
+
+// String returns the level's name, which is also its CSS class.
+func (l Level) String() string { return [...]string{"ok", "off", "warning", "critical"}[l] }
+
+// Health is an object's effective health.
+type Health struct {
+	Level Level
+	Text  string
+}
+
+// Trouble reports whether an operator should look.
+func (h Health) Trouble() bool { return h.Level >= Warning }
+
+// Worst returns the health with the highest level, and the first among equals.
+func Worst(all ...Health) (worst Health) {
+	for i, h := range all {
+		if i == 0 || h.Level > worst.Level {
+			worst = h
+		}
+	}
+	return worst
+}
+
+// byAlert has the health that each type of alert implies. Any other type is a warning.
+var byAlert = map[string]Health{
+	"location-failing": {Critical, "failing"}, "location-blocked": {Critical, "blocked"}, "listing-stalled": {Critical, "not responding"},
+	"content-stranded": {Critical, "content stranded"}, "spool-full": {Warning, "spool full"}, "expected-overdue": {Warning, "items overdue"},
+	"items-undelivered": {Warning, "items waiting"}, "items-excluded": {Warning, "skips all items"}, "items-held": {Warning, "items held"},
+	"items-orphaned": {Warning, "items left behind"}, "items-not-removed": {Warning, "items not removed"}, "messages-in-doubt": {Warning, "messages in doubt"},
+	"port-failing": {Critical, "failing"}, "possible-duplicate": {Warning, "possible duplicate"}, "file-replaced": {Warning, "file overwritten"},
+	"node-dead": {Critical, "dead"}, "disk-unwritable": {Critical, "disk unwritable"}, "disk-low": {Warning, "disk low"},
+	"host-failed": {Critical, "failed"}, "host-unowned": {Critical, "unowned"}, "host-not-running": {Critical, "not running"},
+	"drill-failed": {Warning, "drill failed"}, "failover-risk": {Warning, "failover at risk"},
+}
+
+// OfAlert returns the health that an alert implies.
+func OfAlert(a apitypes.Attention) Health {
+	switch h, known := byAlert[a.Type]; {
+	case a.Planned:
+		return Health{Off, "stopped"}
+	case known:
+		return h
+	case a.Type == "no-quorum", a.Type == "certificate-rejected", a.Type == "messages-suspended":
+		return Health{Critical, strings.ReplaceAll(a.Type, "-", " ")}
+	}
+	return Health{Warning, cmp.Or(strings.ReplaceAll(a.Type, "-", " "), "needs attention")}
+}
+
+// OfState returns the health that the state of a node, host, endpoint or message implies.
+func OfState(state string) Health {
+	level := Warning
+	switch state {
+	case "alive", "running", "idle", "polling", "ready", "settled", "delivered", "in-flight":
+		level = OK
+	case "dead", "failed", "unowned", "suspended", "quarantined", "down":
+		level = Critical
+	case "left", "stopped", "outside-window", "discarded", "draining", "paused":
+		level = Off
+	}
+	return Health{level, strings.ReplaceAll(state, "-", " ")}
+}
+
+// Index answers questions about one status in constant time.
+type Index struct {
+	quorum bool
+	alerts map[[2]string][]apitypes.Attention
+	hosts  map[string]*apitypes.HostStatus
+	hostOf map[[2]string]string // by kind and name of the endpoint
+}
+
+// NewIndex indexes a status, which must not change afterward.
+func NewIndex(s *apitypes.Status) *Index {
+	x := &Index{quorum: s.Cluster.Quorum, alerts: map[[2]string][]apitypes.Attention{}, hosts: map[string]*apitypes.HostStatus{}}
+	for _, a := range s.Attention {
+		key := [2]string{a.Kind, a.Name}
+		x.alerts[key] = append(x.alerts[key], a)
+	}
+	for i := range s.Hosts {
+		x.hosts[s.Hosts[i].Name] = &s.Hosts[i]
+	}
+	x.hostOf = make(map[[2]string]string, len(s.ReceiveLocations)+len(s.SendPorts))
+	for _, l := range s.ReceiveLocations {
+		x.hostOf[[2]string{"location", l.Name}] = l.Host
+	}
+	for _, p := range s.SendPorts {
+		x.hostOf[[2]string{"port", p.Name}] = p.Host
+	}
+	return x
+}
+
+// HostOf returns the host of a location or port.
+func (x *Index) HostOf(kind, name string) string { return x.hostOf[[2]string{kind, name}] }
+
+// Group returns a host's group.
+func (x *Index) Group(host string) string {
+	if h := x.hosts[host]; h != nil {
+		return h.Group
+	}
+	return ""
+}
+
+// Alerts returns the alerts about one object.
+func (x *Index) Alerts(kind, name string) []apitypes.Attention {
+	return x.alerts[[2]string{kind, name}]
+}
+
+// Owner returns the node that runs a host, "every node", or "" if it runs nowhere.
+func (x *Index) Owner(host string) string {
+	switch h := x.hosts[host]; {
+	case h == nil:
+		return ""
+	case !h.Clustered:
+		return "every node"
+	default:
+		return h.Owner
+	}
+}
+
+func (x *Index) with(h Health, kind, name string) Health {
+	for _, a := range x.Alerts(kind, name) {
+		if !a.Planned { // the state already says what the operator did
+			h = Worst(h, OfAlert(a))
+		}
+	}
+	return h
+}
+
+// Node returns a node's health.
+func (x *Index) Node(n *apitypes.NodeStatus) Health { return x.with(OfState(n.State), "node", n.Name) }
+
+// Host returns a host's health.
+func (x *Index) Host(h *apitypes.HostStatus) Health {
+	state := OfState(h.State)
+	switch {
+	case !x.quorum:
+		return noQuorum
+	case h.Planned:
+		state.Level = Off
+	}
+	return x.with(state, "host", h.Name)
+}
+
+var noQuorum = Health{Critical, "no quorum"}
+
+// endpoint adds what an endpoint inherits from its host and from the cluster.
+func (x *Index) endpoint(own Health, kind, name, host string) Health {
+	if !x.quorum {
+		return noQuorum
+	}
+	if h := x.hosts[host]; h != nil && h.State != "running" && h.State != "draining" {
+		own = Worst(Health{x.Host(h).Level, "host " + h.State}, own)
+	}
+	return x.with(own, kind, name)
+}
+
+// Location returns a receive location's health.
+func (x *Index) Location(l *apitypes.LocationStatus) Health {
+	h := OfState(l.State)
+	switch {
+	case l.State == "backing-off":
+		h = byAlert["location-failing"]
+	case l.Suspended > 0:
+		h = Health{Critical, fmt.Sprintf("%d suspended", l.Suspended)}
+	case l.Disabled:
+		h.Text = "disabled"
+	case h.Level == OK:
+		h.Text = "healthy"
+	}
+	return x.endpoint(h, "location", l.Name, l.Host)
+}
+
+// Port returns a send port's health.
+func (x *Index) Port(p *apitypes.PortStatus) Health {
+	h := OfState(p.State)
+	switch {
+	case p.Down && !p.Stopped:
+		h = Health{Critical, "unreachable"}
+	case h.Level == OK && p.Retrying > 0 && p.LastError != "":
+		h = Health{Warning, "retrying"}
+	case h.Level == OK:
+		h.Text = "healthy"
+	}
+	return x.endpoint(h, "port", p.Name, p.Host)
+}
+
+// Queue returns the health of an embedded queue. q is nil if no queue server reports it.
+func Queue(q *apitypes.Queue) Health {
+	switch {
+	case q == nil:
+		return Health{Off, "no status"}
+	case len(q.Missing) > 0:
+		return Health{Warning, "replica missing"}
+	case q.Unread:
+		return Health{Warning, "no reader"}
+	case len(q.Abandoned) > 0:
+		return Health{Warning, "reader abandoned"}
+	}
+	return Health{OK, "healthy"}
+}
+
+// Queues returns the embedded queues in a status, by name.
+func Queues(s *apitypes.Status) map[string]*apitypes.Queue {
+	all := map[string]*apitypes.Queue{}
+	for _, n := range s.Nodes {
+		if n.QueueServer != nil {
+			for i := range n.QueueServer.Queues {
+				all[n.QueueServer.Queues[i].Name] = &n.QueueServer.Queues[i]
+			}
+		}
+	}
+	return all
+}

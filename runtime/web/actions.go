@@ -1,0 +1,117 @@
+package web
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/url"
+
+	"github.com/fairlead-io/fairlead/runtime/api"
+)
+
+// permissions says which commands a user may run. The API checks them again.
+type permissions struct {
+	// Operate covers the objects in the user's scope, and OperateAll also nodes and queues.
+	Operate, OperateAll, Admin bool
+}
+
+func permissionsOf(r *http.Request) permissions {
+	role, who := api.RoleOf(r), api.PrincipalFrom(r.Context())
+	operate := role == api.RoleOperator || role == api.RoleAdmin
+	return permissions{Operate: operate, OperateAll: operate && (who == nil || who.All()), Admin: role == api.RoleAdmin}
+}
+
+// mayOperate reports whether the user may run commands on a host, or on one of its locations.
+func (r *request) mayOperate(host, location string) bool {
+	return r.may.Operate && api.Authorize(r.Context(), api.Target{Host: host, Group: r.health.Group(host), Location: location}) == nil
+}
+
+// action is a button that sends a command to the API.
+type action struct {
+	Label, Post string
+	// Body is JSON. Ask, if set, must be confirmed first.
+	Body, Ask string
+	Danger    bool
+}
+
+// pathOf returns the path of an object's page, such as /ports/erp.
+func pathOf(kind, name string) string { return "/" + kind + "s/" + url.PathEscape(name) }
+
+func command(label, kind, name, verb string) action {
+	return action{Label: label, Post: "/v1" + pathOf(kind, name) + "/" + verb}
+}
+
+func (a action) asking(format string, args ...any) action {
+	a.Ask = fmt.Sprintf(format, args...)
+	return a
+}
+
+func (a action) with(body any) action {
+	data, _ := json.Marshal(body) // cannot fail for the API's types
+	a.Body = string(data)
+	return a
+}
+
+func (a action) dangerous() action {
+	a.Danger = true
+	return a
+}
+
+func (r *request) locationActions(l *api.LocationStatus) []action {
+	switch {
+	case !r.mayOperate(l.Host, l.Name) || l.Disabled:
+		return nil
+	case l.Stopped:
+		return []action{command("Start", "location", l.Name, api.LocationStart)}
+	}
+	return []action{
+		command("Poll now", "location", l.Name, api.LocationPoll),
+		command("Stop", "location", l.Name, api.LocationStop).asking("Stop location %s? It receives nothing until you start it again.", l.Name),
+	}
+}
+
+func (r *request) portActions(p *api.PortStatus) []action {
+	switch {
+	case !r.mayOperate(p.Host, ""):
+		return nil
+	case p.Stopped:
+		return []action{command("Start", "port", p.Name, api.PortStart)}
+	}
+	return []action{command("Stop", "port", p.Name, api.PortStop).asking("Stop port %s? Its messages wait until you start it again.", p.Name)}
+}
+
+func (r *request) hostActions(h *api.HostStatus) (all []action) {
+	if !r.mayOperate(h.Name, "") {
+		return nil
+	}
+	if h.Clustered {
+		all = append(all, command("Move", "host", h.Name, "move").asking("Move host %s to another node?", h.Name))
+	}
+	if h.Pinned != "" {
+		all = append(all, command("Unpin", "host", h.Name, api.HostResume))
+	}
+	if h.Failures > 0 || h.State == "failed" {
+		all = append(all, command("Reset", "host", h.Name, api.HostReset))
+	}
+	if h.State == "stopped" {
+		return append(all, command("Start", "host", h.Name, api.HostStart))
+	}
+	return append(all, command("Stop", "host", h.Name, api.HostStop).asking("Stop host %s? Its locations and ports stop until you start it again.", h.Name))
+}
+
+// nodeActions returns nothing without a quorum, because every command needs one.
+func (r *request) nodeActions(n *api.NodeStatus) []action {
+	drain := command("Drain", "node", n.Name, api.NodeDrain).asking("Drain node %s? Its hosts move to other nodes.", n.Name)
+	uncordon := command("Uncordon", "node", n.Name, api.NodeResume)
+	switch gone := n.State == "dead" || n.State == "left"; {
+	case !r.may.OperateAll || !r.status.Cluster.Quorum || gone && !r.may.Admin:
+		return nil
+	case gone:
+		return []action{command("Remove", "node", n.Name, api.NodeRemove).dangerous().asking("Remove node %s and revoke its certificate?", n.Name)}
+	case n.State == "draining":
+		return []action{uncordon}
+	case n.State == "paused", n.State == "quarantined":
+		return []action{uncordon, drain}
+	}
+	return []action{command("Cordon", "node", n.Name, api.NodePause), drain}
+}

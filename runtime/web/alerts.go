@@ -1,0 +1,101 @@
+package web
+
+import (
+	"cmp"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/fairlead-io/fairlead/internal/health"
+	"github.com/fairlead-io/fairlead/runtime/api"
+)
+
+// alert is an alert prepared for display. Its command becomes a button or a link if there is one
+// that does the same.
+type alert struct {
+	api.Attention
+
+	Level   health.Level
+	Page    string // the page with the details, if any
+	Actions []action
+	// Advice is the alert's action, without the lead-in to a command that is not shown. Command is
+	// set if only a terminal can do what the alert advises.
+	Advice, Command string
+}
+
+func alertsPage(r *request) (string, any, error) { return "Alerts", r.alerts(r.status.Attention), nil }
+
+// alerts prepares alerts for display, the most severe first.
+func (r *request) alerts(all []api.Attention) []alert {
+	out := make([]alert, len(all))
+	for i, a := range all {
+		out[i] = alert{Attention: a, Level: health.OfAlert(a).Level, Page: pageOf(a), Advice: a.Action, Command: a.Order}
+		post, verb := requestOf(a.Order)
+		if noticeIn.MatchString(a.Order) {
+			post, verb = command("", "port", a.Name, api.PortAcknowledge).Post, api.PortAcknowledge
+		}
+		if post != "" && r.mayResolve(a) {
+			out[i].Actions = []action{{Label: capitalize(verb), Post: post}}
+		}
+		if post != "" || readOnlyCommand.MatchString(a.Order) {
+			out[i].Advice, out[i].Command = leadIn.ReplaceAllString(a.Action, ""), ""
+		}
+	}
+	slices.SortStableFunc(out, func(a, b alert) int { return cmp.Compare(b.Level, a.Level) })
+	return out
+}
+
+// mayResolve reports whether the user may run commands on the alert's object.
+func (r *request) mayResolve(a api.Attention) bool {
+	switch a.Kind {
+	case "host":
+		return r.mayOperate(a.Name, "")
+	case "location":
+		return r.mayOperate(r.health.HostOf(a.Kind, a.Name), a.Name)
+	case "port":
+		return r.mayOperate(r.health.HostOf(a.Kind, a.Name), "")
+	}
+	return r.may.OperateAll
+}
+
+var (
+	stateIn  = regexp.MustCompile(`--state ([a-z-]+)`)
+	noticeIn = regexp.MustCompile(`--notice ([a-z-]+)`)
+	// simpleCommand matches commands that a single API request can replace.
+	simpleCommand = regexp.MustCompile(`^fairlead (host|node|location|port) (start|uncordon|reset|poll) ([a-z0-9][a-z0-9-]*)$`)
+	// readOnlyCommand matches commands whose output the alert's page shows.
+	readOnlyCommand = regexp.MustCompile(`^fairlead (host|node|location|port|message) (show|list|explain)\b`)
+	leadIn          = regexp.MustCompile(`; (for details|to (list|see) [^;]*)$`)
+)
+
+// pageOf returns the page with details for an alert: the affected messages, or the object.
+func pageOf(a api.Attention) string {
+	switch notice := noticeIn.FindStringSubmatch(a.Order); {
+	case notice != nil:
+		return "/messages?notice=" + notice[1]
+	case strings.HasPrefix(a.Order, "fairlead message list"):
+		q := url.Values{a.Kind: {a.Name}}
+		if state := stateIn.FindStringSubmatch(a.Order); state != nil {
+			q.Set("state", state[1])
+		}
+		return "/messages?" + q.Encode()
+	case a.Kind == "cluster":
+		return "/nodes"
+	case a.Kind != "":
+		return pathOf(a.Kind, a.Name)
+	}
+	return ""
+}
+
+func requestOf(order string) (path, verb string) {
+	found := simpleCommand.FindStringSubmatch(order)
+	if found == nil {
+		return "", ""
+	}
+	kind, verb, name := found[1], found[2], found[3]
+	if verb == "uncordon" {
+		return command("", kind, name, api.NodeResume).Post, verb
+	}
+	return command("", kind, name, verb).Post, verb
+}

@@ -1,0 +1,42 @@
+// Calls to the node's API, and the line that reports their results.
+
+// Admin routes need the session's key besides its cookie. The key arrives once, in the fragment of
+// the page after sign-in. Unlike a cookie, storage is not shared with other ports of this host.
+const keyName = "fairlead-session-key";
+if (location.hash.startsWith("#key=")) {
+  localStorage.setItem(keyName, location.hash.slice("#key=".length));
+  history.replaceState(null, "", location.pathname + location.search);
+}
+
+// A command may wait three minutes for its effect.
+const timeout = 200_000;
+
+// call sends a request, a POST if it has a body. It returns the response, or throws an Error whose
+// problem property has the node's problem details.
+export async function call(path, body) {
+  let response;
+  try {
+    response = await fetch(path, {
+      method: body === undefined ? "GET" : "POST",
+      headers: { "Content-Type": "application/json", "Fairlead-Session-Key": localStorage.getItem(keyName) ?? "" },
+      body: JSON.stringify(body),
+      signal: AbortSignal.timeout(timeout),
+    });
+  } catch (failure) {
+    throw new Error("The node did not respond: " + failure.message);
+  }
+  if (response.ok) return response;
+  const problem = await response.json().catch(() => ({ title: response.statusText }));
+  throw Object.assign(new Error([problem.detail ?? problem.title, ...(problem.findings ?? [])].join("\n")), { problem });
+}
+
+const notice = document.querySelector("#notice");
+let clearing = null;
+
+// report shows a result for a while. An empty text clears it.
+export function report(text, failed = false) {
+  notice.textContent = text;
+  notice.classList.toggle("failed", failed);
+  clearTimeout(clearing);
+  clearing = setTimeout(() => (notice.textContent = ""), failed ? 30_000 : 8_000);
+}

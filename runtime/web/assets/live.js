@@ -1,0 +1,76 @@
+// Keeps the page up to date. A page with an element marked data-static is never replaced.
+import { report } from "./api.js";
+
+const debounce = 1000; // delay between an event and the refresh, in milliseconds
+const interval = 5000; // refresh interval when there are no events
+const timeout = 15000;
+
+const main = document.querySelector("main");
+const pause = document.querySelector("#live");
+let due = null;
+let unreachable = false;
+let edited = false;
+
+// busy reports whether replacing the page would take something away from the user.
+function busy() {
+  const focus = document.activeElement;
+  return (
+    document.hidden || edited || pause.ariaPressed === "true" || !getSelection().isCollapsed ||
+    (main.contains(focus) && focus.matches("input, select, textarea, :focus-visible")) ||
+    main.querySelector("[data-static], button:disabled, input[name=chosen]:checked, output:not(:empty)") !== null
+  );
+}
+
+function replace(page) {
+  const scrolled = [...main.querySelectorAll(".scroll")].map((e) => [e.scrollLeft, e.scrollTop]);
+  for (const was of main.querySelectorAll("details[id]")) page.getElementById(was.id)?.toggleAttribute("open", was.open);
+  main.replaceChildren(...page.querySelector("main").childNodes);
+  main.querySelectorAll(".scroll").forEach((e, i) => e.scrollTo(...(scrolled[i] ?? [0, 0])));
+  const alerts = "#navigation a[href='/alerts']";
+  document.querySelector(alerts).replaceChildren(...page.querySelector(alerts).childNodes);
+  document.title = page.title;
+}
+
+async function refresh() {
+  schedule(timeout + interval); // after this attempt at the latest
+  try {
+    if (busy()) return;
+    const response = await fetch(location.href, { signal: AbortSignal.timeout(timeout) });
+    if (response.status === 401) return location.assign("/sign-in");
+    const page = new DOMParser().parseFromString(await response.text(), "text/html");
+    if (!page.querySelector("#navigation")) throw new Error(response.statusText);
+    if (!busy()) replace(page);
+    if (unreachable) report("");
+    unreachable = false;
+  } catch {
+    unreachable = true;
+    report("This node is not responding. Last attempt: " + new Date().toLocaleTimeString(), true);
+  } finally {
+    schedule(interval);
+  }
+}
+
+function schedule(delay) {
+  clearTimeout(due);
+  due = setTimeout(refresh, delay);
+}
+
+// soon refreshes the page after something has changed.
+export function soon() {
+  schedule(debounce);
+}
+
+main.addEventListener("input", (event) => (edited ||= event.target.name !== "chosen" && event.target.form !== null));
+main.addEventListener("reset", () => (edited = false));
+pause.addEventListener("click", () => {
+  pause.ariaPressed = String(pause.ariaPressed !== "true");
+  pause.textContent = pause.ariaPressed === "true" ? "Updates paused" : "Pause updates";
+  soon();
+});
+document.addEventListener("visibilitychange", soon);
+
+const events = new EventSource("/v1/events?follow=1&after=" + main.dataset.newest);
+events.onmessage = soon;
+events.onerror = soon; // the stream ends when the session does
+addEventListener("pagehide", () => events.close());
+schedule(interval);

@@ -1,0 +1,111 @@
+package web
+
+import (
+	"context"
+	"html/template"
+
+	"github.com/fairlead-io/fairlead/internal/flowgraph"
+	"github.com/fairlead-io/fairlead/internal/health"
+	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/config"
+)
+
+func (r *request) locationRow(l *api.LocationStatus) row[api.LocationStatus] {
+	return row[api.LocationStatus]{l, r.health.Location(l), r.locationActions(l), recentTraffic(r.traffic().Locations[l.Name]), r.health.Owner(l.Host)}
+}
+
+func (r *request) portRow(p *api.PortStatus) row[api.PortStatus] {
+	return row[api.PortStatus]{p, r.health.Port(p), r.portActions(p), recentTraffic(r.traffic().Ports[p.Name]), r.health.Owner(p.Host)}
+}
+
+func locationsPage(r *request) (string, any, error) {
+	return "Receive locations", listOf(r, r.status.ReceiveLocations, r.locationRow, func(l *api.LocationStatus) []string {
+		return []string{l.Name, l.Adapter, l.State, l.Host, l.LastError, l.LastItem, l.Source}
+	}), nil
+}
+
+func portsPage(r *request) (string, any, error) {
+	return "Send ports", listOf(r, r.status.SendPorts, r.portRow, func(p *api.PortStatus) []string {
+		return []string{p.Name, p.Adapter, p.State, p.Host, p.LastError}
+	}), nil
+}
+
+// endpointView is the page of a location or port.
+type endpointView[T any] struct {
+	row[T]
+
+	Alerts []alert
+	Flows  []template.HTML
+	Charts trafficView
+	// Properties are the adapter's, and Settings are the others.
+	Properties, Settings []setting
+}
+
+type locationView struct {
+	endpointView[api.LocationStatus]
+
+	Schedule config.Schedule
+	// Release is set while the location is held and the user may release it.
+	Release        *api.ReleasePreview
+	ReleaseActions []action
+}
+
+func locationPage(r *request) (string, any, error) {
+	l, err := named(r, "receive location", r.status.ReceiveLocations, func(l *api.LocationStatus) string { return l.Name })
+	if err != nil {
+		return "", nil, err
+	}
+	deployed := r.deployment().ReceiveLocations[l.Name]
+	v := locationView{Schedule: deployed.Schedule, endpointView: endpointView[api.LocationStatus]{
+		row: r.locationRow(l), Alerts: r.alerts(r.health.Alerts("location", l.Name)),
+		Flows:  r.diagram(flowgraph.Filter{Focus: flowgraph.Location + "/" + l.Name}),
+		Charts: r.charts(api.TrafficReader.LocationTraffic, l.Name, l.Host),
+	}}
+	v.Properties, v.Settings = settingsOf(deployed.Endpoint), settingsOf(deployed, "endpoint")
+	if l.State == "stopped" && !l.Stopped && l.LastError != "" && r.mayOperate(l.Host, l.Name) {
+		v.Release = extra(r, func(b api.ReleasePreviewer, ctx context.Context) (*api.ReleasePreview, error) {
+			return b.PreviewRelease(ctx, l.Name)
+		})
+		v.ReleaseActions = []action{
+			command("Send them", "location", l.Name, api.LocationAsNew).asking("Send every item now at the source, also those that may have been delivered before?"),
+			command("Treat them as delivered", "location", l.Name, api.LocationAsDelivered).dangerous().
+				asking("Treat every item now at the source as delivered? They are not sent, and the location may delete them."),
+		}
+	}
+	return l.Name, v, nil
+}
+
+func portPage(r *request) (string, any, error) {
+	p, err := named(r, "send port", r.status.SendPorts, func(p *api.PortStatus) string { return p.Name })
+	if err != nil {
+		return "", nil, err
+	}
+	deployed := r.deployment().SendPorts[p.Name]
+	return p.Name, endpointView[api.PortStatus]{
+		row: r.portRow(p), Alerts: r.alerts(r.health.Alerts("port", p.Name)),
+		Flows:      r.diagram(flowgraph.Filter{Focus: flowgraph.Port + "/" + p.Name}),
+		Charts:     r.charts(api.TrafficReader.PortTraffic, p.Name, p.Host),
+		Properties: settingsOf(deployed.Endpoint), Settings: settingsOf(deployed, "endpoint"),
+	}, nil
+}
+
+// member is a location or port on the page of the host that runs it.
+type member struct {
+	Kind, Name, Adapter string
+	Health              health.Health
+	Traffic             recentTraffic
+}
+
+func (r *request) endpointsOf(host string) (all []member) {
+	for i, l := range r.status.ReceiveLocations {
+		if l.Host == host {
+			all = append(all, member{"location", l.Name, l.Adapter, r.health.Location(&r.status.ReceiveLocations[i]), recentTraffic(r.traffic().Locations[l.Name])})
+		}
+	}
+	for i, p := range r.status.SendPorts {
+		if p.Host == host {
+			all = append(all, member{"port", p.Name, p.Adapter, r.health.Port(&r.status.SendPorts[i]), recentTraffic(r.traffic().Ports[p.Name])})
+		}
+	}
+	return all
+}

@@ -1,0 +1,124 @@
+package web
+
+import (
+	"html/template"
+	"net/url"
+	"strings"
+
+	"github.com/fairlead-io/fairlead/internal/flowgraph"
+	"github.com/fairlead-io/fairlead/internal/health"
+)
+
+const (
+	// maxDetailed is the number of boxes above which a diagram is grouped by host, unless the user
+	// asks for the endpoints.
+	maxDetailed = 80
+	// shownFlows is the maximum number of separate flows per page.
+	shownFlows = 100
+	// shownAlerts is the maximum number of alerts above the diagram.
+	shownAlerts = 3
+)
+
+// flowView is the first page: the alerts, the totals and the diagram.
+type flowView struct {
+	Alerts     []alert
+	MoreAlerts int
+	Totals     totals
+
+	Filter flowgraph.Filter
+	Hosts  []string
+	Views  []tab
+	// Filtered is true if the diagram shows only a part of the deployment.
+	Filtered bool
+	Flows    []template.HTML
+	Pager    pager
+}
+
+type totals struct {
+	PerMinute                                   float64
+	Day                                         uint64
+	Waiting, Suspended, NodesUp, Nodes, Healthy int
+	Endpoints                                   int
+}
+
+func flowPage(r *request) (string, any, error) {
+	v := flowView{Alerts: r.alerts(r.status.Attention), Totals: r.totals(), Filter: flowgraph.Filter{
+		Focus: r.query.Get("focus"), Host: r.query.Get("host"), Text: strings.TrimSpace(r.query.Get("find")), Trouble: r.query.Has("trouble"),
+	}}
+	if len(v.Alerts) > shownAlerts {
+		v.Alerts, v.MoreAlerts = v.Alerts[:shownAlerts], len(v.Alerts)-shownAlerts
+	}
+	for _, h := range r.status.Hosts {
+		v.Hosts = append(v.Hosts, h.Name)
+	}
+	g := r.graph().Select(v.Filter)
+	byHost := r.query.Get("view") == "hosts" || r.query.Get("view") == "" && len(g.Nodes) > maxDetailed
+	if byHost {
+		g = g.ByHost()
+	}
+	v.Filtered = v.Filter != flowgraph.Filter{}
+	v.Views = []tab{{"Endpoints", r.link("view", "endpoints", "page", ""), !byHost}, {"By host", r.link("view", "hosts", "page", ""), byHost}}
+	flows, pager := paginate(r, g.Flows(), shownFlows)
+	v.Flows, v.Pager = draw(flows), pager
+	return "Flow", v, nil
+}
+
+func (r *request) totals() totals {
+	s := r.status
+	t := totals{Nodes: len(s.Nodes), Endpoints: len(s.ReceiveLocations) + len(s.SendPorts)}
+	count := func(h health.Health) {
+		if !h.Trouble() {
+			t.Healthy++
+		}
+	}
+	for i, l := range s.ReceiveLocations {
+		t.Waiting, t.Suspended = t.Waiting+l.Undelivered, t.Suspended+l.Suspended
+		count(r.health.Location(&s.ReceiveLocations[i]))
+	}
+	for i := range s.SendPorts {
+		count(r.health.Port(&s.SendPorts[i]))
+	}
+	for _, recent := range r.traffic().Ports {
+		t.PerMinute, t.Day = t.PerMinute+recent.PerMinute, t.Day+recent.Day
+	}
+	for _, n := range s.Nodes {
+		if n.State != "dead" && n.State != "left" && n.State != "suspect" {
+			t.NodesUp++
+		}
+	}
+	return t
+}
+
+func (r *request) graph() *flowgraph.Graph {
+	d := r.deployment()
+	return flowgraph.Build(flowgraph.Input{Deployment: d.Deployment, Queues: d.queues, Status: r.status, Traffic: r.traffic()})
+}
+
+// diagram draws a part of the deployment for an object's page.
+func (r *request) diagram(f flowgraph.Filter) []template.HTML {
+	g := r.graph().Select(f)
+	if len(g.Nodes) > maxDetailed {
+		g = g.ByHost()
+	}
+	return draw(g.Flows())
+}
+
+func draw(flows []*flowgraph.Flow) []template.HTML {
+	all := make([]template.HTML, len(flows))
+	for i, f := range flows {
+		all[i] = template.HTML(f.Inline(linkTo)) // flowgraph escapes all text
+	}
+	return all
+}
+
+func linkTo(n *flowgraph.Node) string {
+	switch n.Kind {
+	case flowgraph.Route:
+		return "/routes?only=" + n.Name
+	case flowgraph.Router:
+		return "/routes"
+	case flowgraph.Locations, flowgraph.Ports:
+		return "/?" + url.Values{"host": {n.Host}, "view": {"endpoints"}}.Encode()
+	}
+	return pathOf(n.Kind, n.Name)
+}

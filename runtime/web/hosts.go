@@ -1,0 +1,57 @@
+package web
+
+import (
+	"context"
+
+	"github.com/fairlead-io/fairlead/runtime/api"
+)
+
+func (r *request) hostRow(h *api.HostStatus) row[api.HostStatus] {
+	return row[api.HostStatus]{Of: h, Health: r.health.Host(h), Actions: r.hostActions(h), Owner: r.health.Owner(h.Name)}
+}
+
+func hostsPage(r *request) (string, any, error) {
+	return "Hosts", listOf(r, r.status.Hosts, r.hostRow, func(h *api.HostStatus) []string {
+		return []string{h.Name, h.Group, h.State, h.Reason}
+	}), nil
+}
+
+type hostView struct {
+	row[api.HostStatus]
+
+	Alerts    []alert
+	Endpoints []member
+	Pager     pager
+	// Placement explains why each node can or cannot own the host.
+	Placement []string
+	Settings  []setting
+	// Targets are the nodes that the user may move the host to.
+	Targets []string
+}
+
+// explainer is the part of [api.Operator] that a host's page uses.
+type explainer interface {
+	Explain(ctx context.Context, host string) ([]string, error)
+}
+
+func hostPage(r *request) (string, any, error) {
+	h, err := named(r, "host", r.status.Hosts, func(h *api.HostStatus) string { return h.Name })
+	if err != nil {
+		return "", nil, err
+	}
+	v := hostView{row: r.hostRow(h), Alerts: r.alerts(r.health.Alerts("host", h.Name)), Settings: settingsOf(r.deployment().Hosts[h.Name])}
+	v.Endpoints, v.Pager = paginate(r, r.endpointsOf(h.Name), shownRows)
+	if !h.Clustered {
+		return h.Name, v, nil
+	}
+	v.Placement = extra(r, func(b explainer, ctx context.Context) ([]string, error) { return b.Explain(ctx, h.Name) })
+	if r.mayOperate(h.Name, "") {
+		v.Actions = append(v.Actions, command("Run drill", "host", h.Name, "drill"))
+		for _, n := range r.status.Nodes {
+			if n.State == "alive" && n.Role != "witness" && n.Name != h.Owner {
+				v.Targets = append(v.Targets, n.Name)
+			}
+		}
+	}
+	return h.Name, v, nil
+}

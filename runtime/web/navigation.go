@@ -1,0 +1,36 @@
+package web
+
+import (
+	"github.com/fairlead-io/fairlead/internal/health"
+)
+
+type navigationGroup struct {
+	Title   string
+	Entries []navigationEntry
+}
+
+type navigationEntry struct {
+	tab
+	// Count is the number of alerts, and Level that of the worst.
+	Count int
+	Level health.Level
+}
+
+// navigation returns the main menu, with the entry for section marked.
+func navigation(r *request, section string) []navigationGroup {
+	entry := func(label, href string) navigationEntry {
+		return navigationEntry{tab: tab{label, href, href == section}}
+	}
+	alerts := entry("Alerts", "/alerts")
+	for _, a := range r.status.Attention {
+		alerts.Count, alerts.Level = alerts.Count+1, max(alerts.Level, health.OfAlert(a).Level)
+	}
+	return []navigationGroup{
+		{"Monitor", []navigationEntry{entry("Flow", "/"), alerts, entry("Messages", "/messages"), entry("Events", "/events")}},
+		{"Application", []navigationEntry{
+			entry("Locations", "/locations"), entry("Routes", "/routes"), entry("Ports", "/ports"), entry("Queues", "/queues"),
+			entry("Hosts", "/hosts"), entry("Deployments", "/deployments"),
+		}},
+		{"Cluster", []navigationEntry{entry("Nodes", "/nodes"), entry("Secrets", "/secrets"), entry("Tokens", "/tokens"), entry("Settings", "/settings")}},
+	}
+}
