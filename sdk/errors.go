@@ -109,6 +109,9 @@ func withKind(k errorKind, err error) error {
 	if err == nil {
 		return nil
 	}
+	if k == kindDisconnected {
+		return &kindError{kind: k, err: err, wait: RetryAfter(err)} // keep the wait of a wrapped Throttled
+	}
 	return &kindError{kind: k, err: err}
 }
 

@@ -27,6 +27,7 @@ type receiver struct {
 	fates      fateTable
 	deliveries dispatcher
 	holds      intakeHolds
+	outage     outageHold
 	schedule   scheduler
 	kept       keptItems
 	recalls    recaller
@@ -45,7 +46,7 @@ func newReceiver(e *Exchange, l Location, fates map[string]*pb.Fate) *receiver {
 		r.loc.Route = func(properties map[string]string) ([]string, error) { return (*r.route.Load())(properties) }
 	}
 	r.handler, r.listing, r.recalls, r.janitor = handlerLink{receiver: r}, listingState{receiver: r}, recaller{r}, janitor{receiver: r}
-	r.deliveries = newDispatcher(r)
+	r.deliveries, r.outage = newDispatcher(r), outageHold{receiver: r}
 	r.holds = intakeHolds{receiver: r, stopped: l.Stopped, restored: l.Restored}
 	r.schedule = scheduler{receiver: r, wake: make(chan struct{}, 1), poll: newFixedPoll(l.Poll)}
 	r.kept = keptItems{receiver: r, store: e.cfg.storeFor(l), queued: map[string]bool{}}
@@ -80,6 +81,7 @@ func (r *receiver) handle(link Link, m *adapterpb.FromAdapter) {
 	if r.handler.link != link {
 		return // the handler has been replaced
 	}
+	r.outage.observeLocked(m)
 	switch k := m.GetKind().(type) {
 	case *adapterpb.FromAdapter_Listing:
 		if r.files != nil {

@@ -29,6 +29,8 @@ type portSend struct {
 	doubt    doubt
 	// tried means that an earlier attempt may have left something at the destination.
 	tried bool
+	// blocked means that the send is registered with the location's outageHold.
+	blocked bool
 	// claim means that m is a claim rather than the content itself.
 	claim bool
 	// last is the answer that confirmed the arrival.
@@ -69,6 +71,10 @@ func (s *portSend) run(ctx context.Context) error {
 
 func (s *portSend) sendWithRetries(ctx context.Context) error {
 	err := s.retry(ctx)
+	if s.blocked {
+		s.blocked = false
+		s.f.r.outage.end(s)
+	}
 	if errors.Is(err, errHalted) {
 		err = s.f.halt.err()
 		if operator := (*suspension)(nil); errors.As(err, &operator) {
@@ -157,6 +163,10 @@ func (s *portSend) attempt(ctx context.Context, port *sendPort) error {
 	}
 	if !port.breaker.allowsNow(time.Now()) {
 		s.f.waited.Store(true)
+		if !s.blocked {
+			s.blocked = true
+			s.f.r.outage.begin(s)
+		}
 	}
 	if err := port.breaker.wait(ctx, s.f.halt.closed); err != nil {
 		return err

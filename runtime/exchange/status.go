@@ -102,6 +102,9 @@ func (t *locationStatus) snapshot(now time.Time) apitypes.LocationStatus {
 	if !t.holds.stopped && open {
 		s.Left = t.backlog.summary()
 	}
+	if state, lastError, paused := t.outage.describeLocked(now); paused {
+		s.State, s.LastError = state, lastError
+	}
 	switch {
 	case t.holds.reasonLocked() != "":
 		s.State, s.LastError = "stopped", t.holds.reasonLocked()

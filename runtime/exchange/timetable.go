@@ -117,13 +117,14 @@ func (s *scheduler) run(ctx context.Context) {
 		open, change := s.loc.Timetable.open(now)
 		stopped, fresh, failed := s.state()
 		due := polls.due(now, fresh, failed)
-		s.apply(ctx, stopped || !open || polls.next != nil, polls.at)
+		outage, recheck := s.outage.state(now)
+		s.apply(ctx, stopped || outage || !open || polls.next != nil, polls.at)
 		if open && !stopped && s.beginPoll(now, due, fresh) {
 			s.handler.notify(ctx, s.handler.pollRequest())
 		}
 		s.savePoll(ctx)
 		nap := maxSchedulerSleep
-		for _, t := range []time.Time{change, polls.at, polls.again} {
+		for _, t := range []time.Time{change, polls.at, polls.again, recheck} {
 			if !t.IsZero() {
 				nap = min(nap, max(time.Until(t), time.Millisecond))
 			}
