@@ -32,7 +32,8 @@ var amqp091Driver = &amqpDriver{exchanges: true, connect: func(c connection, ser
 	}
 	return amqp091.New(amqp091.Config{
 		Servers: servers, VirtualHost: host, User: c.User, Password: c.Password.Reveal(),
-		Name: u.name, Queue: c.Queue, AllowLoss: c.AllowLoss, Note: u.note,
+		Name: u.name, Queue: c.Queue, AllowLoss: c.AllowLoss, Note: u.note, Warn: u.warn,
+		DeadLetters: u.deadLetters, KeepMessageID: u.keepID,
 	})
 }}
 
@@ -40,7 +41,8 @@ var amqp091Driver = &amqpDriver{exchanges: true, connect: func(c connection, ser
 var amqp10Driver = &amqpDriver{connect: func(c connection, servers mq.Servers, u brokerOptions) mq.Broker {
 	return amqp10.New(amqp10.Config{
 		Servers: servers, VirtualHost: c.VirtualHost, User: c.User, Password: c.Password.Reveal(),
-		Name: u.name, Queue: c.Queue, AllowLoss: c.AllowLoss, Note: u.note, Sessions: u.sessions, SessionIdle: u.idle,
+		Name: u.name, Queue: c.Queue, AllowLoss: c.AllowLoss, Note: u.note, Warn: u.warn,
+		DeadLetters: u.deadLetters, KeepMessageID: u.keepID, Sessions: u.sessions, SessionIdle: u.idle,
 	})
 }}
 
@@ -48,8 +50,12 @@ var amqp10Driver = &amqpDriver{connect: func(c connection, servers mq.Servers, u
 type brokerOptions struct {
 	// name identifies the connections in the broker's tools.
 	name string
-	// note is sdk.Env.Note for a send port and a no-op for a receive location.
+	// note reports that the broker blocks publishers. It is a no-op for a receive location.
 	note func(text string)
+	warn func(subject, text string)
+	// deadLetters and keepID are the properties dead_letter_queue and keep_message_id.
+	deadLetters string
+	keepID      bool
 	// sessions is the number of sessions to receive from concurrently. idle is how long to hold
 	// a session that has no messages.
 	sessions int
@@ -109,19 +115,23 @@ func (q *amqpDriver) broker(c connection, env sdk.Env, u brokerOptions) (mq.Brok
 
 // openSource implements driver.
 func (q *amqpDriver) openSource(_ context.Context, p receiveProperties, env sdk.Env) (sdk.PushedSource, error) {
-	b, err := q.broker(p.connection, env, brokerOptions{note: func(string) {}, sessions: p.Sessions, idle: p.SessionIdle.D()})
+	n := newNotes(env.Note)
+	b, err := q.broker(p.connection, env, brokerOptions{
+		note: func(string) {}, warn: n.set, deadLetters: p.DeadLetterQueue, sessions: p.Sessions, idle: p.SessionIdle.D(),
+	})
 	if err != nil {
 		return nil, err
 	}
-	return mq.NewSource(b, mq.SourceConfig{
+	return amqpSource{mq.NewSource(b, mq.SourceConfig{
 		DeadLetters: p.DeadLetterQueue, IDHeader: p.MessageIDHeader,
 		Most: p.maxHeld(env), RetryDelay: p.RetryDelay.D(), Timeout: p.Timeout.D(),
-	}, env), nil
+	}, env), n}, nil
 }
 
 // openSink implements driver.
 func (q *amqpDriver) openSink(_ context.Context, p sendProperties, env sdk.Env) (sdk.Sink, error) {
-	b, err := q.broker(p.connection, env, brokerOptions{note: env.Note})
+	n := newNotes(env.Note)
+	b, err := q.broker(p.connection, env, brokerOptions{note: func(text string) { n.set("", text) }, warn: n.set, keepID: p.KeepMessageID})
 	if err != nil {
 		return nil, err
 	}
@@ -138,7 +148,7 @@ func (q *amqpDriver) openSink(_ context.Context, p sendProperties, env sdk.Env) 
 			return p.GroupID.ExpandText(m, time.Unix(id.Time().UnixTime()))
 		}
 	}
-	return mq.NewSink(b, cfg), nil
+	return amqpSink{mq.NewSink(b, cfg), n}, nil
 }
 
 // unsupported returns an error for each of the given properties that is set.

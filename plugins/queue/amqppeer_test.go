@@ -28,7 +28,10 @@ type sessionBroker struct {
 	outcome, detach *described
 	// rabbit is the RabbitMQ version to impersonate. It requires plain.
 	rabbit string
-	wg     sync.WaitGroup
+	// oneSession closes a connection that begins a second session. settlesFirst refuses receiver
+	// settle mode second.
+	oneSession, settlesFirst bool
+	wg                       sync.WaitGroup
 
 	mu       sync.Mutex
 	conns    []*peerConn
@@ -58,6 +61,7 @@ type peerConn struct {
 	deliveries map[uint16]uint32 // by channel
 	// neverEnds suppresses the replies to session ends.
 	neverEnds bool
+	sessions  int
 }
 
 type peerLink struct {
@@ -299,6 +303,10 @@ func (c *peerConn) handle(f *wireFrame) {
 		properties := pairs{{symbol("product"), "RabbitMQ"}, {symbol("version"), c.b.rabbit}}
 		reply(0x10, "peer", nil, nil, nil, nil, nil, nil, nil, nil, properties)
 	case 0x11: // begin
+		if c.sessions++; c.sessions > 1 && c.b.oneSession {
+			c.c.Close()
+			return
+		}
 		reply(0x11, f.channel, uint32(0), c.b.window, uint32(5000), uint32(255))
 	case 0x12:
 		c.attach(f)
@@ -415,7 +423,7 @@ func (l *peerLink) write(code uint64, payload []byte, fields ...any) {
 // confirm answers the attach.
 func (l *peerLink) confirm(filter, properties pairs) {
 	mode := func(i int) any {
-		if l.attach.field(i) == nil {
+		if l.attach.field(i) == nil || i == 4 && l.conn.b.settlesFirst {
 			return nil
 		}
 		return uint8(l.attach.number(i))
@@ -524,6 +532,13 @@ func (l *peerLink) take(f *wireFrame) {
 		return
 	}
 	code := int32(200)
+	holds := func(one *peerLink) bool {
+		return one.session != "" && one.attach.field(0) == m.ApplicationProperties["associated-link-name"]
+	}
+	if !slices.ContainsFunc(l.conn.links, holds) {
+		code = 400
+		delete(m.ApplicationProperties, "operation")
+	}
 	switch m.ApplicationProperties["operation"] {
 	case "com.microsoft:renew-session-lock":
 		b.renewals++

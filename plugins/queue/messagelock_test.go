@@ -82,3 +82,31 @@ func TestLostMessageLockRedeliversOneMessage(t *testing.T) {
 		t.Errorf("%d connections, want one: a lost lock affects only its message", n)
 	}
 }
+
+// IBM MQ allows one session per connection, and an idle second consumer would take over a queue
+// that serves only its first.
+func TestReceiverUsesOneSessionAndOneLink(t *testing.T) {
+	t.Parallel()
+	for _, settlesFirst := range []bool{false, true} {
+		b := newSessionBroker(t)
+		b.mu.Lock()
+		b.plain, b.oneSession, b.settlesFirst = true, true, settlesFirst
+		b.mu.Unlock()
+		session := plainSession
+		b.put(&amqp10.Message{Properties: &amqp10.MessageProperties{MessageID: "m", GroupID: &session}, Data: [][]byte{[]byte("x")}})
+		at := b.properties(map[string]any{"dead_letter_queue": "dead"})
+		if problem := problemOf(adaptertest.Examine(t, adapter(), true, at)); problem != "" {
+			t.Errorf("validate --live: %s", problem)
+		}
+		adaptertest.Start(t, adapter(), adaptertest.Endpoint{Name: "in", Receive: true, Properties: at}).WaitItems("in", 1)
+		waitFor(t, "exactly one link to be left", func() bool {
+			b.mu.Lock()
+			defer b.mu.Unlock()
+			links := 0
+			for _, c := range b.conns {
+				links += len(c.links)
+			}
+			return links == 1
+		})
+	}
+}

@@ -35,6 +35,7 @@ type sendProperties struct {
 	Exchange        string       `json:"exchange,omitempty" destination:"true" jsonschema_description:"RabbitMQ exchange to publish to, as an alternative to queue. The exchange must already exist. AMQP 0-9-1 only."`
 	RoutingKey      string       `json:"routing_key,omitempty" destination:"true" jsonschema_description:"Routing key for messages published to exchange. AMQP 0-9-1 only."`
 	GroupID         sdk.Template `json:"group_id,omitzero" jsonschema_description:"Template for the session ID of each message, such as {{fairlead.location}}, for queues that use sessions. If unset, the message's queue.group_id property is used. AMQP 1.0 only."`
+	KeepMessageID   bool         `json:"keep_message_id,omitempty" jsonschema_description:"Send a message that came from a broker with its original message ID instead of Fairlead's, for example for request and reply. A broker that detects duplicates drops messages that share an ID. AMQP only."`
 	Create          bool         `json:"create" jsonschema:"default=false" jsonschema_description:"Create the stream if it does not exist, with file storage and subject as its only subject. An existing stream is never modified. JetStream only."`
 	DuplicateWindow sdk.Duration `json:"duplicate_window" jsonschema:"default=2m" jsonschema_description:"How long the stream remembers message IDs in order to drop duplicates. Applies only to a stream created by create: true. JetStream only."`
 	Split           *split       `json:"split,omitempty" jsonschema_description:"Split each message into several records, which are sent in one transaction. Use {} for one record per line. Kafka only."`
@@ -107,6 +108,9 @@ func (p sendProperties) Validate() error {
 		}
 		if d != driver(kafkaDriver{}) {
 			errs = append(errs, unsupported(p.Broker, map[string]string{"compression": p.Compression})...)
+		}
+		if _, amqp := d.(*amqpDriver); !amqp && p.KeepMessageID {
+			errs = append(errs, problem("keep_message_id", "is not supported by %s; remove it", schemeText(schemeOf(p.Broker))))
 		}
 		if d != driver(kafkaDriver{}) && p.Split != nil {
 			errs = append(errs, problem("split", "is not supported by %s; remove it", schemeText(schemeOf(p.Broker))))

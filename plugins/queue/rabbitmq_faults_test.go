@@ -89,15 +89,16 @@ func (r *rabbit) carriesProperties(t *testing.T, scheme string) {
 // refusesLoss checks the queue settings that would lose messages silently.
 func (r *rabbit) refusesLoss(t *testing.T, scheme string) {
 	ch := r.channel(t)
+	transient, deleted := "transient-"+scheme, "deleted-"+scheme
 	for name, c := range map[string]struct {
 		make func() error
 		want string
 	}{
-		"gone":      {func() error { return nil }, "gone"},
-		"transient": {func() error { _, err := ch.QueueDeclare("transient", false, false, false, false, nil); return err }, "use a durable queue"},
-		"deleted":   {func() error { _, err := ch.QueueDeclare("deleted", true, true, false, false, nil); return err }, "auto-delete"},
+		"gone":    {func() error { return nil }, "gone"},
+		transient: {func() error { _, err := ch.QueueDeclare(transient, false, false, false, false, nil); return err }, "use a durable queue"},
+		deleted:   {func() error { _, err := ch.QueueDeclare(deleted, true, true, false, false, nil); return err }, "auto-delete"},
 	} {
-		if scheme != "amqp" && r.version == 3 && name == "deleted" {
+		if scheme != "amqp" && r.version == 3 && name == deleted {
 			continue // checking the queue would delete it
 		}
 		if err := c.make(); err != nil {
@@ -109,7 +110,7 @@ func (r *rabbit) refusesLoss(t *testing.T, scheme string) {
 		}
 	}
 	for _, receive := range []bool{true, false} {
-		at := map[string]any{"broker": scheme + "://" + r.s.Address(0), "user": "tester", "password": "secret", "queue": "transient"}
+		at := map[string]any{"broker": scheme + "://" + r.s.Address(0), "user": "tester", "password": "secret", "queue": transient}
 		if receive {
 			at["dead_letter_queue"] = r.queue(t, nil)
 		}
@@ -117,7 +118,7 @@ func (r *rabbit) refusesLoss(t *testing.T, scheme string) {
 			t.Errorf("validate --live of a transient queue, receive %t: %q", receive, got)
 		}
 	}
-	if err := r.sender(t, scheme, map[string]any{"queue": "transient", "allow_loss": true}).Send(t.Context(), message(newID(t), "x")); err != nil {
+	if err := r.sender(t, scheme, map[string]any{"queue": transient, "allow_loss": true}).Send(t.Context(), message(newID(t), "x")); err != nil {
 		t.Errorf("allow_loss: %v", err)
 	}
 }
@@ -368,8 +369,9 @@ func (st *stream) end() []string {
 
 // alarm raises a memory alarm, which blocks publishers until free is called.
 func (r *rabbit) alarm(t *testing.T) (free func()) {
-	r.s.Control(t, "rabbitmqctl", "set_vm_memory_high_watermark", "0.00001")
-	return sync.OnceFunc(func() { r.s.Control(t, "rabbitmqctl", "set_vm_memory_high_watermark", "0.4") })
+	const watermark = "vm_memory_monitor:set_vm_memory_high_watermark(%s)."
+	r.eval(t, watermark, "0.00001")
+	return sync.OnceFunc(func() { r.eval(t, watermark, "0.4") })
 }
 
 // bodies returns the messages of a queue, sorted.
@@ -451,20 +453,18 @@ func (r *rabbit) losesItsQueue(t *testing.T, scheme string) {
 
 // losesItsLogin changes the password.
 func (r *rabbit) losesItsLogin(t *testing.T, scheme string) {
-	r.s.Control(t, "rabbitmqctl", "add_user", "partner", "first")
-	defer r.s.Control(t, "rabbitmqctl", "delete_user", "partner")
-	r.s.Control(t, "rabbitmqctl", "set_permissions", "partner", "", ".*", ".*") // no configure permission
+	user := r.user(t)
 	queue := r.queue(t, nil)
-	s := r.sender(t, scheme, map[string]any{"queue": queue, "user": "partner", "password": "first"})
+	s := r.sender(t, scheme, map[string]any{"queue": queue, "user": user, "password": "first"})
 	if err := s.Send(t.Context(), message(newID(t), "x")); err != nil {
 		t.Fatal(err)
 	}
-	r.s.Control(t, "rabbitmqctl", "change_password", "partner", "second")
-	wrong := r.sender(t, scheme, map[string]any{"queue": queue, "user": "partner", "password": "first"})
+	r.setPassword(t, user, "second")
+	wrong := r.sender(t, scheme, map[string]any{"queue": queue, "user": user, "password": "first"})
 	if err := wrong.Send(t.Context(), message(newID(t), "x")); !sdk.IsDisconnected(err) || strings.Contains(err.Error(), "first") {
 		t.Errorf("login with the old password: %v", err)
 	}
-	right := r.sender(t, scheme, map[string]any{"queue": queue, "user": "partner", "password": "second"})
+	right := r.sender(t, scheme, map[string]any{"queue": queue, "user": user, "password": "second"})
 	if err := right.Send(t.Context(), message(newID(t), "x")); err != nil {
 		t.Errorf("login with the new password: %v", err)
 	}
@@ -474,8 +474,8 @@ func (r *rabbit) losesItsLogin(t *testing.T, scheme string) {
 func (r *rabbit) refusesLarge(t *testing.T, scheme string) {
 	// Version 3 reads the first setting, version 4 the second.
 	const limit = "application:set_env(rabbit, max_message_size, %[1]d), persistent_term:put(max_message_size, %[1]d)."
-	r.s.Control(t, "rabbitmqctl", "eval", fmt.Sprintf(limit, 1_000_000))
-	defer r.s.Control(t, "rabbitmqctl", "eval", fmt.Sprintf(limit, 128<<20))
+	r.eval(t, limit, 1_000_000)
+	defer r.eval(t, limit, 128<<20)
 	s := r.sender(t, scheme, map[string]any{"queue": r.queue(t, nil)})
 	for range 2 { // first the broker rejects it, then the cached limit does
 		err := s.Send(t.Context(), message(newID(t), strings.Repeat("x", 1_100_000)))

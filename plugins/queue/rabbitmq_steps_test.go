@@ -30,6 +30,7 @@ type fault struct {
 type steps struct {
 	r      *rabbit
 	scheme string
+	user   string
 	p      *proxy
 	// One queue per step, and the dead-letter queue.
 	before, held, answered, sent, dead string
@@ -44,8 +45,8 @@ type steps struct {
 // perStep is the number of messages at each step.
 const perStep = 4
 
-func (r *rabbit) startSteps(t *testing.T, scheme string, doubts bool) *steps {
-	s := &steps{r: r, scheme: scheme, p: newProxy(t, r.s.Address(0)), dead: r.queue(t, nil)}
+func (r *rabbit) startSteps(t *testing.T, scheme, user string, doubts bool) *steps {
+	s := &steps{r: r, scheme: scheme, user: user, p: newProxy(t, r.s.Address(0)), dead: r.queue(t, nil)}
 	for _, queue := range []*string{&s.before, &s.held, &s.answered} {
 		*queue = r.queue(t, nil)
 		for i := range perStep {
@@ -66,7 +67,7 @@ func (r *rabbit) startSteps(t *testing.T, scheme string, doubts bool) *steps {
 }
 
 func (s *steps) properties(more map[string]any) map[string]any {
-	all := map[string]any{"user": "partner", "password": "first", "timeout": "1s"}
+	all := map[string]any{"user": s.user, "password": "first", "timeout": "1s"}
 	maps.Copy(all, more)
 	return s.r.properties(s.p, s.scheme, all)
 }
@@ -129,10 +130,8 @@ func (s *steps) finish(t *testing.T, late *amqpLocation, forgets bool) {
 
 // inject runs a fault while messages are at every step, with both protocols.
 func (r *rabbit) inject(t *testing.T, what fault) {
-	r.s.Control(t, "rabbitmqctl", "add_user", "partner", "first")
-	defer r.s.Control(t, "rabbitmqctl", "delete_user", "partner")
-	r.s.Control(t, "rabbitmqctl", "set_permissions", "partner", "", ".*", ".*")
-	all := []*steps{r.startSteps(t, "amqp", what.doubts), r.startSteps(t, "amqp1", what.doubts)}
+	user := r.user(t)
+	all := []*steps{r.startSteps(t, "amqp", user, what.doubts), r.startSteps(t, "amqp1", user, what.doubts)}
 	for _, s := range all {
 		s.answer()
 	}
@@ -158,15 +157,17 @@ func (r *rabbit) isBlockedAtEveryStep(t *testing.T) {
 
 // losesItsLoginAtEveryStep changes the password and closes the existing connections.
 func (r *rabbit) losesItsLoginAtEveryStep(t *testing.T) {
+	var user string
 	r.inject(t, fault{
 		doubts: true,
 		begin: func(all []*steps) {
-			r.s.Control(t, "rabbitmqctl", "change_password", "partner", "second")
+			user = all[0].user
+			r.setPassword(t, user, "second")
 			for _, s := range all {
 				s.p.cut()
 			}
 		},
-		end: func() { r.s.Control(t, "rabbitmqctl", "change_password", "partner", "first") },
+		end: func() { r.setPassword(t, user, "first") },
 	})
 }
 

@@ -6,6 +6,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	amqp10 "github.com/Azure/go-amqp"
@@ -130,46 +131,109 @@ func TestRabbitMQ(t *testing.T) { testRabbitMQ(t, 3) }
 
 func TestRabbitMQ4(t *testing.T) { testRabbitMQ(t, 4) }
 
+// testRabbitMQ runs in three phases. The conformance checks look for leaked goroutines, so nothing
+// may run beside them. Then both versions continue side by side: first all tests that have their
+// own queues and users, concurrently, and last the faults that affect the whole broker.
 func testRabbitMQ(t *testing.T, version int) {
 	r := &rabbit{s: servers.Start(t, "rabbitmq", "START_TIMEOUT=300", fmt.Sprint("RABBITMQ=", version)), version: version}
 	r.connect(t)
 	t.Cleanup(func() { r.conn.Close() })
+	for _, scheme := range amqpSchemes {
+		t.Run(scheme+" receives", func(t *testing.T) { r.receives(t, scheme) })
+		t.Run(scheme+" sends", func(t *testing.T) { r.sends(t, scheme) })
+	}
+	t.Parallel()
+	r.runIndependent(t)
+	for _, scheme := range amqpSchemes {
+		t.Run(scheme+" refuses messages above the limit", func(t *testing.T) { r.refusesLarge(t, scheme) })
+		t.Run(scheme+" nothing is in doubt while blocked", func(t *testing.T) { r.blocks(t, scheme) })
+	}
+	t.Run("closes while blocked", r.closesWhileBlocked)
+	t.Run("blocked at every step", r.isBlockedAtEveryStep)
+	t.Run("no loss or duplicates when the broker dies", r.survivesRestart)
+	t.Run("dead at every step", func(t *testing.T) { r.diesAtEveryStep(t, r.s.Kill, true) })
+	if os.Getenv("FAIRLEAD_SOAK") != "" {
+		t.Run("restarted at every step", func(t *testing.T) { r.diesAtEveryStep(t, r.s.Stop, false) })
+	}
+}
+
+var amqpSchemes = []string{"amqp", "amqp1"}
+
+// runIndependent runs the tests that do not disturb each other. They mostly wait, so it does not
+// use t.Parallel, which allows only one test per CPU.
+func (r *rabbit) runIndependent(t *testing.T) {
 	both := map[string]func(*testing.T, string){
-		"receives":                             r.receives,
-		"sends":                                r.sends,
 		"carries the properties of a message":  r.carriesProperties,
 		"refuses queues that lose messages":    r.refusesLoss,
 		"reports messages without an ID":       r.reportsMissingIDs,
 		"resumes when its queue is recreated":  r.losesItsQueue,
 		"refuses to send to a deleted queue":   r.losesItsTarget,
 		"logs in with a changed password":      r.losesItsLogin,
-		"refuses messages above the limit":     r.refusesLarge,
 		"requeues held messages when it stops": r.requeuesWhenPaused,
 		"dead-letters suspended messages":      r.deadLettersWithReason,
 		"retries within the delivery limit":    r.retriesWithoutRequeue,
 		"keeps dead letters through searches":  r.keepsDeadLettersThroughSearches,
 		"waits for room in a full queue":       r.waitsForRoom,
-		"nothing is in doubt while blocked":    r.blocks,
 		"waits for its queue to be created":    r.isMissingAtFirst,
 		"waits for room for dead letters":      r.waitsForDeadLetterRoom,
+		"refuses to read a stream":             r.refusesStream,
+		"warns of queues that discard":         r.warnsOfDiscards,
+		"waits for the write permission":       r.waitsForPermission,
+		"does not route by CC":                 r.doesNotRouteByCC,
 	}
-	for _, scheme := range []string{"amqp", "amqp1"} {
-		for _, name := range slices.Sorted(maps.Keys(both)) {
-			t.Run(scheme+" "+name, func(t *testing.T) { both[name](t, scheme) })
+	tests := map[string]func(*testing.T){
+		"refuses unroutable messages":    r.refusesUnroutable,
+		"has one active consumer":        r.hasOneActiveConsumer,
+		"handles x-death headers":        r.handlesDeathHeaders,
+		"refuses sessions":               r.refusesSessions,
+		"without a login at every step":  r.losesItsLoginAtEveryStep,
+		"bridges AMQP 0-9-1":             r.bridges091,
+		"bridges AMQP 1.0":               r.bridges10,
+		"bridges between protocols":      r.bridgesProtocols,
+		"reports undecodable messages":   r.reportsUndecodable,
+		"reports why its channel closed": r.reportsConsumerTimeout,
+	}
+	for _, scheme := range amqpSchemes {
+		for name, test := range both {
+			tests[scheme+" "+name] = func(t *testing.T) { test(t, scheme) }
 		}
 	}
-	t.Run("refuses unroutable messages", r.refusesUnroutable)
-	t.Run("has one active consumer", r.hasOneActiveConsumer)
-	t.Run("handles x-death headers", r.handlesDeathHeaders)
-	t.Run("refuses sessions", r.refusesSessions)
-	t.Run("closes while blocked", r.closesWhileBlocked)
-	t.Run("blocked at every step", r.isBlockedAtEveryStep)
-	t.Run("without a login at every step", r.losesItsLoginAtEveryStep)
-	t.Run("no loss or duplicates when the broker dies", r.survivesRestart)
-	t.Run("dead at every step", func(t *testing.T) { r.diesAtEveryStep(t, r.s.Kill, true) })
-	if os.Getenv("FAIRLEAD_SOAK") != "" {
-		t.Run("restarted at every step", func(t *testing.T) { r.diesAtEveryStep(t, r.s.Stop, false) })
+	const atOnce = 12
+	slots := make(chan struct{}, atOnce)
+	var wg sync.WaitGroup
+	for _, name := range slices.Sorted(maps.Keys(tests)) {
+		slots <- struct{}{}
+		wg.Go(func() {
+			defer func() { <-slots }()
+			t.Run(name, tests[name])
+		})
 	}
+	wg.Wait()
+}
+
+// eval evaluates Erlang expressions on the broker.
+func (r *rabbit) eval(t testing.TB, format string, args ...any) {
+	t.Helper()
+	r.s.Control(t, "rabbitmq-eval", fmt.Sprintf(format, args...))
+}
+
+// user creates a user with the password "first" who may read every queue but not configure any.
+func (r *rabbit) user(t testing.TB) (name string) {
+	t.Helper()
+	name = "partner-" + uuid.NewString()
+	r.eval(t, `ok = rabbit_auth_backend_internal:add_user(<<%q>>, <<"first">>, <<"test">>).`, name)
+	r.allowWrites(t, name, ".*")
+	return name
+}
+
+func (r *rabbit) allowWrites(t testing.TB, user, pattern string) {
+	t.Helper()
+	r.eval(t, `ok = rabbit_auth_backend_internal:set_permissions(<<%q>>, <<"/">>, <<"^$">>, <<%q>>, <<".*">>, <<"test">>).`, user, pattern)
+}
+
+func (r *rabbit) setPassword(t testing.TB, user, password string) {
+	t.Helper()
+	r.eval(t, `ok = rabbit_auth_backend_internal:change_password(<<%q>>, <<%q>>, <<"test">>).`, user, password)
 }
 
 // properties returns the properties of an endpoint that connects through the proxy.
@@ -185,7 +249,7 @@ func (r *rabbit) properties(p *proxy, scheme string, more map[string]any) map[st
 
 func (r *rabbit) receives(t *testing.T, scheme string) {
 	adaptertest.Source(t, adaptertest.SourceCase{
-		Adapter: adapter(), NameProperty: "file.name", Recalls: true, Ordered: scheme == "amqp",
+		Adapter: adapter(), NameProperty: "file.name", Recalls: true, Concurrent: true, Ordered: scheme == "amqp",
 		New: func(t testing.TB) adaptertest.SourceFixture {
 			p := newProxy(t, r.s.Address(0))
 			queue, dead := r.queue(t, nil), r.queue(t, nil)
@@ -233,7 +297,7 @@ func (r *rabbit) noConsumer(t testing.TB, queue string) {
 
 func (r *rabbit) sends(t *testing.T, scheme string) {
 	adaptertest.Sink(t, adaptertest.SinkCase{
-		Adapter: adapter(), Context: map[string]string{"ftp.name": "Zoë\r\n.txt"},
+		Adapter: adapter(), Concurrent: true, Context: map[string]string{"ftp.name": "Zoë\r\n.txt"},
 		New: func(t testing.TB) adaptertest.SinkFixture {
 			p := newProxy(t, r.s.Address(0))
 			queue := r.queue(t, nil)

@@ -7,12 +7,8 @@ package amqp091
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"regexp"
 	"sync/atomic"
-
-	amqp "github.com/rabbitmq/amqp091-go"
 
 	"github.com/fairlead-io/fairlead/plugins/queue/mq"
 )
@@ -30,6 +26,18 @@ type Config struct {
 	AllowLoss bool
 	// Note sets a status note on the send port. An empty text clears it.
 	Note func(text string)
+	// Warn, if not nil, sets the warning about a subject, such as a queue. An empty text clears it.
+	Warn func(subject, text string)
+	// DeadLetters is the dead-letter queue of a receive location.
+	DeadLetters string
+	// KeepMessageID sends a message that came from a broker with its original message ID.
+	KeepMessageID bool
+}
+
+func (c *Config) warn(subject, text string) {
+	if c.Warn != nil {
+		c.Warn(subject, text)
+	}
 }
 
 type broker struct {
@@ -55,7 +63,7 @@ func (b *broker) Look(ctx context.Context, at mq.Target) (string, error) {
 	if name == "" {
 		name = b.cfg.Queue
 	}
-	q, err := c.checkQueue(ctx, name, b.cfg.AllowLoss)
+	q, err := b.checkQueue(ctx, c, name, at.Queue == "")
 	if err != nil {
 		return "", err
 	}
@@ -75,65 +83,4 @@ func (c *conn) checkExchange(ctx context.Context, name string) error {
 		}
 		return ch.Close()
 	})
-}
-
-// checkQueue checks that the queue exists, and keeps its messages when the broker restarts or the
-// last consumer leaves.
-func (c *conn) checkQueue(ctx context.Context, name string, allowLoss bool) (amqp.Queue, error) {
-	var q amqp.Queue
-	ch, err := c.channel(ctx)
-	if err != nil {
-		return q, err
-	}
-	err = c.call(ctx, func() (err error) {
-		if q, err = ch.QueueDeclarePassive(name, true, false, false, false, nil); err != nil {
-			return fmt.Errorf("queue %q: %w", name, err)
-		}
-		return ch.Close()
-	})
-	if err != nil || allowLoss {
-		return q, err
-	}
-	// The protocol reveals a queue's properties only in the error for a conflicting declaration.
-	// This declaration has an invalid argument, so it can never create a queue.
-	differs, err := c.firstMismatch(ctx, name, "x-max-length", -1)
-	switch {
-	case err != nil:
-		return q, err
-	case differs.property == "durable":
-		return q, mq.Transient(name)
-	case differs.property == "auto_delete":
-		return q, mq.AutoDeleted(name)
-	}
-	return q, nil
-}
-
-// mismatch is a queue property that conflicts with a declaration.
-type mismatch struct{ property, current string }
-
-var mismatchText = regexp.MustCompile(`inequivalent arg '([^']+)' .*but current is '?([^']*)'?`)
-
-// firstMismatch declares the queue with an invalid argument and returns the first mismatch that
-// the broker reports. The result is empty if the user lacks the configure permission.
-func (c *conn) firstMismatch(ctx context.Context, name, argument string, invalid any) (mismatch, error) {
-	ch, err := c.channel(ctx)
-	if err != nil {
-		return mismatch{}, err
-	}
-	err = c.call(ctx, func() error {
-		_, err := ch.QueueDeclare(name, true, false, false, false, amqp.Table{argument: invalid})
-		return err
-	})
-	var amqpErr *amqp.Error
-	switch {
-	case !errors.As(err, &amqpErr):
-		return mismatch{}, err
-	case amqpErr.Code == amqp.PreconditionFailed:
-		if found := mismatchText.FindStringSubmatch(amqpErr.Reason); found != nil {
-			return mismatch{property: found[1], current: found[2]}, nil
-		}
-	case amqpErr.Code != amqp.AccessRefused:
-		return mismatch{}, fmt.Errorf("queue %q: %w", name, err)
-	}
-	return mismatch{}, nil
 }

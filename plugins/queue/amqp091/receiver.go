@@ -19,6 +19,7 @@ type receiver struct {
 	c          *conn
 	queue      string
 	deliveries <-chan amqp.Delivery
+	closedCh   <-chan *amqp.Error // gets the reason before deliveries is closed
 }
 
 // Receive implements mq.Broker.
@@ -37,7 +38,7 @@ func (b *broker) Receive(ctx context.Context, limit int, ordered bool) (mq.Recei
 
 func (b *broker) consume(ctx context.Context, c *conn, limit int, ordered bool) (*receiver, error) {
 	name := b.cfg.Queue
-	if _, err := c.checkQueue(ctx, name, b.cfg.AllowLoss); err != nil {
+	if _, err := b.checkQueue(ctx, c, name, true); err != nil {
 		return nil, err
 	}
 	exclusive := false
@@ -51,7 +52,7 @@ func (b *broker) consume(ctx context.Context, c *conn, limit int, ordered bool) 
 	if err != nil {
 		return nil, err
 	}
-	r := &receiver{acker: newAcker(c, ch, limit), c: c, queue: name}
+	r := &receiver{acker: newAcker(c, ch, limit), c: c, queue: name, closedCh: ch.NotifyClose(make(chan *amqp.Error, 1))}
 	return r, c.call(ctx, func() error {
 		if err := ch.Qos(limit, 0, false); err != nil {
 			return fmt.Errorf("queue %q: %w", name, err)
@@ -62,23 +63,6 @@ func (b *broker) consume(ctx context.Context, c *conn, limit int, ordered bool) 
 		}
 		return nil
 	})
-}
-
-// needsExclusive reports whether ordering requires an exclusive consumer. It does unless the
-// queue has single active consumer enabled. Quorum queues do not support exclusive consumers.
-func (c *conn) needsExclusive(ctx context.Context, name string) (exclusive bool, err error) {
-	single, err := c.firstMismatch(ctx, name, "x-single-active-consumer", "?")
-	if err != nil || single.current == "true" {
-		return false, err
-	}
-	kind, err := c.firstMismatch(ctx, name, "x-queue-type", "?")
-	if err != nil {
-		return false, err
-	}
-	if kind.current == "quorum" {
-		return false, fmt.Errorf("quorum queue %q can deliver to several consumers, which breaks ordering; recreate it with x-single-active-consumer, or set ordered: false on the location", name)
-	}
-	return true, nil
 }
 
 // Next implements mq.Receiver.
@@ -92,12 +76,24 @@ func (r *receiver) Next(ctx context.Context) (*mq.Message, error) {
 			<-r.c.lostCh // does not block for long
 			return nil, r.c.cause()
 		}
-		err := fmt.Errorf("the broker canceled the consumer of queue %q; the queue may have been deleted or its node stopped", r.queue)
+		err := r.whyCanceled()
 		r.c.kill(err)
 		return nil, err
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
+}
+
+// whyCanceled returns the reason why the deliveries ended while the connection is up.
+func (r *receiver) whyCanceled() error {
+	select {
+	case reason := <-r.closedCh:
+		if reason != nil { // such as consumer_timeout
+			return fmt.Errorf("the broker closed the channel of queue %q: %w", r.queue, reason)
+		}
+	default:
+	}
+	return fmt.Errorf("the broker canceled the consumer of queue %q; the queue may have been deleted or its node stopped", r.queue)
 }
 
 // Stop implements mq.Receiver.

@@ -1,6 +1,7 @@
 package amqp091
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -20,6 +21,7 @@ const maxShort = 255
 
 // sender publishes to one target, and waits for the broker's confirmations.
 type sender struct {
+	b             *broker
 	c             *conn
 	ch            *amqp.Channel
 	exchange, key string
@@ -31,17 +33,24 @@ type sender struct {
 	timeout time.Duration
 	lostCh  chan struct{} // closed when the channel ends
 
+	// trial is held by the one message in flight until proven is set by the first confirmation.
+	// RabbitMQ reports a missing permission by closing the channel, which would leave concurrent
+	// messages in doubt.
+	trial  chan struct{}
+	proven atomic.Bool
+
 	// publishing is held during a write, so that the message's delivery tag is known.
 	publishing sync.Mutex
 
 	mu       sync.Mutex
 	waiting  map[uint64]*pendingConfirm
+	lastTag  uint64 // of the last message written
 	closeErr error
 }
 
 // pendingConfirm is a message that the broker has not confirmed yet.
 type pendingConfirm struct {
-	id     string
+	id     string // Fairlead's message ID
 	size   int
 	doneCh chan error
 }
@@ -52,10 +61,13 @@ func (b *broker) Send(ctx context.Context, to mq.Target) (mq.Sender, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &sender{c: c, exchange: to.Exchange, key: to.RoutingKey, largest: &b.largest, timeout: b.cfg.Servers.Timeout, lostCh: make(chan struct{}), waiting: map[uint64]*pendingConfirm{}}
+	s := &sender{
+		b: b, c: c, exchange: to.Exchange, key: to.RoutingKey, largest: &b.largest, timeout: b.cfg.Servers.Timeout,
+		lostCh: make(chan struct{}), trial: make(chan struct{}, 1), waiting: map[uint64]*pendingConfirm{},
+	}
 	if to.Exchange == "" {
 		s.key, s.direct = to.Queue, true
-		_, err = c.checkQueue(ctx, to.Queue, b.cfg.AllowLoss)
+		_, err = b.checkQueue(ctx, c, to.Queue, false)
 	} else {
 		err = c.checkExchange(ctx, to.Exchange)
 	}
@@ -86,12 +98,13 @@ func (s *sender) listen(closed chan *amqp.Error, returns chan amqp.Return, confi
 				returns = nil
 				continue
 			}
-			returned[r.MessageId] = r
+			returned[cmp.Or(mq.Text(r.Headers[mq.HeaderFairleadID]), r.MessageId)] = r
 		case c, ok := <-confirms:
 			if !ok {
 				s.end(<-closed)
 				return
 			}
+			s.proven.Store(true)
 			s.mu.Lock()
 			w := s.waiting[c.DeliveryTag]
 			delete(s.waiting, c.DeliveryTag)
@@ -139,10 +152,17 @@ func (s *sender) end(reason *amqp.Error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.closeErr = err
+	// A refusal that closes the channel applies to one message and all later ones. Only the last
+	// message written is sure to be among them.
+	refused := reason != nil && reason.Server && (reason.Code == amqp.AccessRefused || reason.Code == amqp.NotFound)
 	for tag, w := range s.waiting {
 		delete(s.waiting, tag)
 		if limit > 0 && int64(w.size) == size {
 			w.doneCh <- mq.TooLarge(size, 0, limit)
+			continue
+		}
+		if refused && tag == s.lastTag {
+			w.doneCh <- sdk.Disconnected(fmt.Errorf("the broker refused the message to %s: %w; check that it exists and that the user has the write permission", s.target(), reason))
 			continue
 		}
 		w.doneCh <- fmt.Errorf("message not confirmed: %w", err)
@@ -163,18 +183,46 @@ func (s *sender) Close() {
 
 // Publish implements mq.Sender.
 func (s *sender) Publish(ctx context.Context, m *mq.Message) error {
+	m = s.b.fit(m)
 	if err := s.checkEncodable(m); err != nil {
 		return sdk.Permanent(err)
 	}
+	release, err := s.awaitTrial(ctx)
+	if err != nil {
+		return sdk.Disconnected(err)
+	}
+	defer release()
 	if why := s.c.blockedFor(); why != "" {
 		return sdk.Disconnected(fmt.Errorf("the broker is blocking publishers: %s", why))
 	}
-	w := &pendingConfirm{id: m.ID, size: len(m.Body), doneCh: make(chan error, 1)}
+	w := &pendingConfirm{id: cmp.Or(mq.Text(m.Headers[mq.HeaderFairleadID]), m.ID), size: len(m.Body), doneCh: make(chan error, 1)}
 	tag, err := s.write(w, m)
 	if err != nil {
 		return err
 	}
 	return s.confirmation(ctx, w, tag)
+}
+
+// awaitTrial waits until a message may be written; see sender.trial.
+func (s *sender) awaitTrial(ctx context.Context) (release func(), err error) {
+	if s.proven.Load() {
+		return func() {}, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, s.timeout)
+	defer cancel()
+	select {
+	case s.trial <- struct{}{}:
+	case <-ctx.Done():
+		if why := s.c.blockedFor(); why != "" {
+			return nil, fmt.Errorf("the broker is blocking publishers: %s", why)
+		}
+		return nil, fmt.Errorf("the broker has not confirmed the first message to %s: %w", s.target(), ctx.Err())
+	}
+	if s.proven.Load() {
+		<-s.trial
+		return func() {}, nil
+	}
+	return func() { <-s.trial }, nil
 }
 
 // confirmation waits for the publisher confirm. Time during which the broker is blocked does not
@@ -213,7 +261,7 @@ func (s *sender) write(w *pendingConfirm, m *mq.Message) (tag uint64, err error)
 		defer s.mu.Unlock()
 		return 0, sdk.Disconnected(s.closeErr)
 	}
-	s.waiting[tag] = w
+	s.waiting[tag], s.lastTag = w, tag
 	s.mu.Unlock()
 	_, err = s.ch.PublishWithDeferredConfirm(s.exchange, s.key, true, false, publishing(m))
 	if err == nil {

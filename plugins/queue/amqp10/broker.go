@@ -11,6 +11,7 @@
 package amqp10
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -44,6 +45,18 @@ type Config struct {
 	AllowLoss bool
 	// Note sets a status note on the send port. An empty text clears it.
 	Note func(text string)
+	// Warn, if not nil, sets the warning about a subject, such as a queue. An empty text clears it.
+	Warn func(subject, text string)
+	// DeadLetters is the dead-letter queue of a receive location.
+	DeadLetters string
+	// KeepMessageID sends a message that came from a broker with its original message ID.
+	KeepMessageID bool
+}
+
+func (c *Config) warn(subject, text string) {
+	if c.Warn != nil {
+		c.Warn(subject, text)
+	}
 }
 
 const (
@@ -165,15 +178,16 @@ func (c *conn) receiver(ctx context.Context, s *amqp.Session, queue string, mode
 	return r, nil
 }
 
-// check verifies that the queue exists and, if the broker reveals it, is durable.
-func (b *broker) check(ctx context.Context, c *conn, queue string) error {
+// check verifies that a RabbitMQ queue exists and keeps its messages. source is true for the queue
+// that a location reads. Other brokers reveal nothing, but refuse a link to a missing queue.
+func (b *broker) check(ctx context.Context, c *conn, queue string, source bool) error {
 	switch c.rabbit {
 	case 3:
 		return b.checkRabbit3(ctx, c, queue)
 	case 4:
-		return b.checkRabbit4(ctx, c, queue)
+		return b.checkRabbit4(ctx, c, queue, source)
 	}
-	return c.exists(ctx, queue)
+	return nil
 }
 
 // Look implements mq.Broker. An empty target means the location's queue.
@@ -187,10 +201,12 @@ func (b *broker) Look(ctx context.Context, at mq.Target) (string, error) {
 	switch {
 	case !target && b.cfg.Sessions > 0:
 		name, err = b.cfg.Queue, c.hasSessions(ctx, b.cfg.Queue)
-	case !target:
-		name, err = b.cfg.Queue, b.check(ctx, c, b.cfg.Queue)
 	case c.rabbit != 0:
-		err = b.check(ctx, c, name)
+		name = cmp.Or(name, b.cfg.Queue)
+		err = b.check(ctx, c, name, !target)
+	case !target:
+		name = b.cfg.Queue
+		_, err = c.receiver(ctx, c.session, name, nil)
 	default: // the user may have only the send permission
 		_, err = c.sender(ctx, name)
 	}

@@ -26,9 +26,8 @@ func (b *broker) Shelf(ctx context.Context, queue string) (mq.Browser, error) {
 	if err != nil {
 		return nil, err
 	}
-	r, err := c.attach(ctx, queue, 1)
+	r, err := b.attach(ctx, c, queue, 1)
 	if err != nil {
-		c.close()
 		return nil, err
 	}
 	r.stopped = true // only Next issues credit

@@ -28,10 +28,12 @@ type managementLink struct {
 	requests *amqp.Sender
 	replies  *amqp.Receiver
 	replyTo  string
+	// link names the receiver that holds the locks. Service Bus finds them by it.
+	link string
 }
 
-func (c *conn) openManagementLink(ctx context.Context, queue string) (r *managementLink, err error) {
-	r = &managementLink{replyTo: "fairlead-" + uuid.NewString()}
+func (c *conn) openManagementLink(ctx context.Context, queue, link string) (r *managementLink, err error) {
+	r = &managementLink{replyTo: "fairlead-" + uuid.NewString(), link: link}
 	if r.session, err = c.c.NewSession(ctx, nil); err != nil {
 		return nil, err
 	}
@@ -51,7 +53,7 @@ func (c *conn) openManagementLink(ctx context.Context, queue string) (r *managem
 func (r *managementLink) request(ctx context.Context, operation string, body map[string]any) error {
 	err := r.requests.Send(ctx, &amqp.Message{
 		Properties:            &amqp.MessageProperties{MessageID: uuid.NewString(), ReplyTo: &r.replyTo},
-		ApplicationProperties: map[string]any{"operation": "com.microsoft:" + operation},
+		ApplicationProperties: map[string]any{"operation": "com.microsoft:" + operation, "associated-link-name": r.link},
 		Value:                 body,
 	}, nil)
 	if err != nil {

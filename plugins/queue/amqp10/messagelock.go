@@ -3,6 +3,7 @@ package amqp10
 import (
 	"context"
 	"errors"
+	"fmt"
 	"sync"
 	"time"
 
@@ -24,6 +25,8 @@ const (
 type locks struct {
 	c     *conn
 	queue string
+	link  string // the receiver's name
+	warn  func(subject, text string)
 	// life is canceled when the connection ends.
 	life context.Context
 	end  context.CancelFunc
@@ -35,14 +38,15 @@ type locks struct {
 
 type lock struct {
 	token amqp.UUID
-	since time.Time
+	// acquired is not updated by renewals: it only exempts a new lock from the next round.
+	acquired time.Time
 	// held is canceled when the lock is lost.
 	held context.Context
 	lose context.CancelFunc
 }
 
-func newLocks(c *conn, queue string) *locks {
-	l := &locks{c: c, queue: queue, held: map[*amqp.Message]*lock{}}
+func newLocks(c *conn, queue, link string, warn func(subject, text string)) *locks {
+	l := &locks{c: c, queue: queue, link: link, warn: warn, held: map[*amqp.Message]*lock{}}
 	l.life, l.end = context.WithCancel(context.Background())
 	return l
 }
@@ -54,7 +58,7 @@ func (l *locks) add(m *amqp.Message) (held context.Context, first bool) {
 	if !locked || len(m.DeliveryTag) != len(amqp.UUID{}) {
 		return nil, false
 	}
-	one := &lock{token: lockToken(m.DeliveryTag), since: time.Now()}
+	one := &lock{token: lockToken(m.DeliveryTag), acquired: time.Now()}
 	one.held, one.lose = context.WithCancel(l.life)
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -106,6 +110,7 @@ func (l *locks) checkLost(m *amqp.Message, err error) bool {
 // renewLoop renews the locks until stopCh is closed or the connection ends.
 func (l *locks) renewLoop(stopCh <-chan struct{}) {
 	defer l.end()
+	defer l.report(nil)
 	var r *managementLink
 	defer func() { r.close() }()
 	for {
@@ -117,7 +122,9 @@ func (l *locks) renewLoop(stopCh <-chan struct{}) {
 		case <-stopCh:
 		case <-l.c.c.Done():
 		case <-timer.C:
-			r = l.renew(r, l.due(every), every)
+			var err error
+			r, err = l.renew(r, l.due(every), every)
+			l.report(err)
 			continue
 		}
 		timer.Stop()
@@ -125,12 +132,21 @@ func (l *locks) renewLoop(stopCh <-chan struct{}) {
 	}
 }
 
+// report shows the result of the last renewal in the location's status.
+func (l *locks) report(err error) {
+	text := ""
+	if err != nil {
+		text = fmt.Sprintf("cannot renew message locks on queue %q, so slow deliveries are redelivered: %v", l.queue, err)
+	}
+	l.warn("locks of "+l.queue, text)
+}
+
 // due returns the locks that have been held for at least age.
 func (l *locks) due(age time.Duration) (all []*lock) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, one := range l.held {
-		if one.held.Err() == nil && time.Since(one.since) >= age {
+		if one.held.Err() == nil && time.Since(one.acquired) >= age {
 			all = append(all, one)
 		}
 	}
@@ -140,24 +156,24 @@ func (l *locks) due(age time.Duration) (all []*lock) {
 // renew renews locks within a time limit. r is the management link to use, or nil to open a new
 // one. It returns the link to use next time, or nil after a failure. Locks that were not renewed
 // remain valid until the next attempt.
-func (l *locks) renew(r *managementLink, due []*lock, within time.Duration) *managementLink {
+func (l *locks) renew(r *managementLink, due []*lock, within time.Duration) (*managementLink, error) {
 	ctx, cancel := context.WithTimeout(l.life, within)
 	defer cancel()
 	for len(due) > 0 {
 		if r == nil {
 			var err error
-			if r, err = l.c.openManagementLink(ctx, l.queue); err != nil {
-				return nil
+			if r, err = l.c.openManagementLink(ctx, l.queue, l.link); err != nil {
+				return nil, err
 			}
 		}
 		n := min(len(due), maxLocksPerRequest)
 		if err := renewAll(ctx, r, due[:n]); err != nil {
 			r.close()
-			return nil
+			return nil, err
 		}
 		due = due[n:]
 	}
-	return r
+	return r, nil
 }
 
 // renewAll renews the locks in one request. The broker rejects the whole request if any lock is

@@ -3,6 +3,7 @@ package amqp10
 import (
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/Azure/go-amqp"
 
@@ -18,6 +19,9 @@ const (
 	// artemisFailed is Artemis's catch-all condition. The description has the reason.
 	artemisFailed amqp.ErrCond = "failed"
 )
+
+// serverBusyWait is the delay that Azure Service Bus asks of a throttled client.
+const serverBusyWait = 2 * time.Second
 
 // outcome converts the broker's delivery state to the result of a send.
 func (s *sender) outcome(state amqp.DeliveryState) error {
@@ -46,8 +50,10 @@ func rejectionError(address string, why *amqp.Error) error {
 	}
 	err = fmt.Errorf("%w: %w", err, why)
 	switch why.Condition {
-	case amqp.ErrCondResourceLimitExceeded, amqp.ErrCondResourceLocked, amqp.ErrCondResourceDeleted, amqp.ErrCondNotFound,
-		amqp.ErrCondUnauthorizedAccess, amqp.ErrCondConnectionForced, amqp.ErrCondDetachForced, serverBusy, entityDisabled:
+	case serverBusy:
+		return sdk.Throttled(err, serverBusyWait)
+	case amqp.ErrCondTransferLimitExceeded, amqp.ErrCondResourceLimitExceeded, amqp.ErrCondResourceLocked, amqp.ErrCondResourceDeleted, amqp.ErrCondNotFound,
+		amqp.ErrCondUnauthorizedAccess, amqp.ErrCondConnectionForced, amqp.ErrCondDetachForced, entityDisabled:
 		return sdk.Disconnected(err)
 	case amqp.ErrCondInternalError, serverTimeout, cancelled:
 		return err // the broker may have stored the message anyway

@@ -37,10 +37,16 @@ func drainBarrier(ctx context.Context, s *amqp.Session) (*mq.AckBarrier, error) 
 	return &mq.AckBarrier{Ask: func() error { return drain(context.Background(), idle) }}, nil
 }
 
-// checkRabbit4 verifies that a queue exists and is durable. It returns errBlocked if the broker
-// is not accepting requests.
-func (b *broker) checkRabbit4(ctx context.Context, c *conn, queue string) error {
+// checkRabbit4 verifies that a queue exists and keeps its messages. It returns errBlocked if the
+// broker is not accepting requests.
+func (b *broker) checkRabbit4(ctx context.Context, c *conn, queue string, source bool) error {
 	address := c.address(queue)
+	if name, old := strings.CutPrefix(address, "/amq/queue/"); old {
+		address = "/queues/" + name
+	}
+	if source && !b.cfg.AllowLoss && (strings.HasPrefix(address, "/exchange/") || strings.HasPrefix(address, "/topic/")) {
+		return fmt.Errorf("%s is not a queue, so the location would miss every message published while it is not connected; bind a durable queue and read that, or set allow_loss: true", queue)
+	}
 	if !strings.HasPrefix(address, "/queues/") {
 		return nil // the broker releases messages that an exchange cannot route
 	}
@@ -57,6 +63,11 @@ func (b *broker) checkRabbit4(ctx context.Context, c *conn, queue string) error 
 		status = text(answer.Properties.Subject)
 	}
 	facts, _ := answer.Value.(map[string]any)
+	arguments := mq.QueueArguments{}
+	if declared, ok := facts["arguments"].(map[string]any); ok && declared != nil {
+		arguments = declared
+	}
+	arguments["x-queue-type"] = facts["type"]
 	switch {
 	case status != "200":
 		return fmt.Errorf("queue %q: the broker returned status %s: %v", queue, status, answer.Value)
@@ -65,6 +76,10 @@ func (b *broker) checkRabbit4(ctx context.Context, c *conn, queue string) error 
 		return mq.Transient(queue)
 	case facts["auto_delete"] == true:
 		return mq.AutoDeleted(queue)
+	case source && arguments.IsStream():
+		return mq.Stream(queue)
+	default:
+		b.cfg.warn(queue, arguments.Warning(queue, queue == b.cfg.DeadLetters))
 	}
 	return nil
 }

@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"sync"
 	"time"
 
 	"github.com/Azure/go-amqp"
 
 	"github.com/fairlead-io/fairlead/plugins/queue/mq"
+	"github.com/fairlead-io/fairlead/sdk"
 )
 
 // receiverCheckInterval is how often a receiver checks that a RabbitMQ 3 queue still exists.
@@ -51,42 +53,54 @@ func (b *broker) Receive(ctx context.Context, limit int, ordered bool) (mq.Recei
 	}
 	// Consume even if the check is blocked: a broker that is low on memory needs its queues
 	// drained.
-	if err = b.check(ctx, c, b.cfg.Queue); errors.Is(err, errBlocked) {
-		err = nil
-	}
-	var r *receiver
-	if err == nil {
-		r, err = c.attach(ctx, b.cfg.Queue, limit)
-	}
-	if err == nil {
-		err = r.link.IssueCredit(uint32(limit))
-	}
-	if err != nil {
+	if err = b.check(ctx, c, b.cfg.Queue, true); err != nil && !errors.Is(err, errBlocked) {
 		c.close()
 		return nil, err
 	}
-	if c.rabbit == 3 {
+	r, err := b.attach(ctx, c, b.cfg.Queue, limit)
+	if err != nil {
+		return nil, err
+	}
+	if err = r.link.IssueCredit(uint32(limit)); err != nil {
+		r.Close()
+		return nil, err
+	}
+	if r.c.rabbit == 3 {
 		r.wg.Go(r.watch)
 	}
 	return r, nil
 }
 
-// attach attaches the link, with confirmed acknowledgments if the peer supports them.
-func (c *conn) attach(ctx context.Context, queue string, limit int) (*receiver, error) {
-	r := &receiver{c: c, queue: queue, limit: limit, locks: newLocks(c, queue), stopCh: make(chan struct{})}
-	s, err := c.session, error(nil)
-	second := amqp.ReceiverSettleModeSecond
+// attach attaches a link, with confirmed acknowledgments if the peer supports them. It takes over
+// the connection. If the peer refuses that mode, attach starts over on a new connection, because
+// the refused link may linger as a consumer, and some brokers allow only one session.
+func (b *broker) attach(ctx context.Context, c *conn, queue string, limit int) (*receiver, error) {
 	if c.rabbit == 0 { // RabbitMQ does not support this mode
-		if r.link, err = c.receiver(ctx, s, queue, &second); err == nil {
+		r, err := b.attachWith(ctx, c, queue, limit, amqp.ReceiverSettleModeSecond.Ptr())
+		if err == nil {
 			return r, nil
 		}
-		if s, err = c.c.NewSession(ctx, nil); err != nil { // the rejection may have ended the session
+		c.close()
+		if c, err = b.dial(ctx); err != nil {
 			return nil, err
 		}
 	}
-	if r.link, err = c.receiver(ctx, s, queue, nil); err != nil {
+	r, err := b.attachWith(ctx, c, queue, limit, nil)
+	if err != nil {
+		c.close()
 		return nil, err
 	}
+	return r, nil
+}
+
+func (b *broker) attachWith(ctx context.Context, c *conn, queue string, limit int, mode *amqp.ReceiverSettleMode) (*receiver, error) {
+	s := c.session
+	link, err := c.receiver(ctx, s, queue, mode)
+	if err != nil {
+		return nil, err
+	}
+	r := &receiver{c: c, queue: queue, link: link, limit: limit, stopCh: make(chan struct{})}
+	r.locks = newLocks(c, queue, link.LinkName(), b.cfg.warn)
 	switch c.rabbit {
 	case 3:
 		r.barrier, err = c.echoBarrier(ctx, s)
@@ -131,9 +145,22 @@ func (r *receiver) watch() {
 func (r *receiver) Next(ctx context.Context) (*mq.Message, error) {
 	m, err := r.link.Receive(ctx, nil)
 	if err != nil {
-		return nil, r.c.lost(err)
+		return nil, r.failure(err)
 	}
 	return r.hold(m), nil
+}
+
+// undecodablePause slows down reconnects while the queue holds a message that the library cannot
+// decode, because each one counts toward the delivery limit of all prefetched messages.
+const undecodablePause = 5 * time.Minute
+
+// failure explains why the link has ended.
+func (r *receiver) failure(err error) error {
+	var link *amqp.LinkError
+	if errors.As(err, &link) && link.RemoteErr == nil && strings.Contains(err.Error(), "not implemented") {
+		return sdk.Throttled(fmt.Errorf("queue %q holds a message with an unsupported AMQP type, such as decimal or char; move that message to another queue: %w", r.queue, err), undecodablePause)
+	}
+	return r.c.lost(err)
 }
 
 // hold keeps renewing the message's lock, if it has one, until the message is settled.

@@ -32,6 +32,7 @@ var (
 
 // sender is a link to one address.
 type sender struct {
+	b       *broker
 	c       *conn
 	address string
 	link    *amqp.Sender
@@ -64,13 +65,10 @@ func (b *broker) Send(ctx context.Context, to mq.Target) (mq.Sender, error) {
 		return nil, err
 	}
 	s := &sender{
-		c: c, address: to.Queue, largest: &b.largest, timeout: b.cfg.Servers.Timeout, note: b.cfg.Note,
+		b: b, c: c, address: to.Queue, largest: &b.largest, timeout: b.cfg.Servers.Timeout, note: b.cfg.Note,
 		turn: make(chan struct{}, 1), checkedAt: time.Now(), lostCh: make(chan struct{}),
 	}
-	if c.rabbit != 0 { // other brokers refuse the link if the queue is missing
-		err = b.check(ctx, c, to.Queue)
-	}
-	if err == nil {
+	if err = b.check(ctx, c, to.Queue, false); err == nil {
 		s.link, err = c.sender(ctx, to.Queue)
 	}
 	if err != nil {
@@ -158,7 +156,7 @@ func (s *sender) Publish(ctx context.Context, m *mq.Message) error {
 		return err
 	}
 	defer s.done()
-	receipt, err := s.write(ctx, m)
+	receipt, err := s.write(ctx, toAMQP(s.b.fit(m, s.c.rabbit)))
 	if err != nil {
 		return err
 	}
@@ -176,7 +174,7 @@ func (s *sender) Publish(ctx context.Context, m *mq.Message) error {
 }
 
 // write sends a message. Writes are serialized.
-func (s *sender) write(ctx context.Context, m *mq.Message) (receipt amqp.SendReceipt, err error) {
+func (s *sender) write(ctx context.Context, m *amqp.Message) (receipt amqp.SendReceipt, err error) {
 	ctx, cancel := context.WithTimeout(ctx, s.timeout)
 	defer cancel()
 	select {
@@ -194,7 +192,7 @@ func (s *sender) write(ctx context.Context, m *mq.Message) (receipt amqp.SendRec
 	full := time.AfterFunc(s.timeout+closeTimeout, func() { s.c.kill(errBlocked) })
 	defer full.Stop()
 	before := s.c.wire.transfers.Load()
-	if receipt, err = s.link.SendWithReceipt(ctx, toAMQP(m), nil); err != nil {
+	if receipt, err = s.link.SendWithReceipt(ctx, m, nil); err != nil {
 		err = s.classifySendError(err, s.c.wire.transfers.Load() > before)
 	}
 	return receipt, err

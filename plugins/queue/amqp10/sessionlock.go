@@ -35,7 +35,7 @@ func (s *sessions) keepLock(held context.Context, link *amqp.Receiver, id string
 		ctx, cancel := context.WithTimeout(held, every)
 		var err error
 		if r == nil {
-			r, err = s.c.openManagementLink(ctx, s.queue)
+			r, err = s.c.openManagementLink(ctx, s.queue, link.LinkName())
 		}
 		if err == nil {
 			err = r.renewSession(ctx, id)

@@ -80,12 +80,7 @@ func (c *conn) hasSessions(ctx context.Context, queue string) error {
 	if c.rabbit != 0 {
 		return errors.New("RabbitMQ does not support sessions; remove the sessions property, or use amqp:// with ordered: true to keep the whole queue in order")
 	}
-	s, err := c.c.NewSession(ctx, nil)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = s.Close(ctx) }()
-	_, err = c.receiver(ctx, s, queue, nil)
+	_, err := c.receiver(ctx, c.session, queue, nil)
 	if err == nil {
 		return fmt.Errorf("queue %q does not use sessions, or the broker does not support them; remove the sessions property, or recreate the queue with sessions enabled", queue)
 	}

@@ -227,3 +227,23 @@ func (m *Message) Drop(name, reason string) {
 		m.origin.ReportDropped(name, reason)
 	}
 }
+
+// Headers that hold the ID that is not used as the message ID; see [Message.CarrySourceID].
+const (
+	HeaderFairleadID = headerOwn + "Id"
+	headerSourceID   = headerOwn + "Original-Message-Id"
+)
+
+// CarrySourceID adds SourceID to the result of [Message.Fit]: as the message ID if keep is set, and
+// otherwise as a header.
+func (m *Message) CarrySourceID(keep bool) {
+	switch {
+	case m.SourceID == nil:
+	case keep:
+		m.Headers[HeaderFairleadID] = m.ID
+		m.ID = Text(m.SourceID)
+		m.IDType, _ = TypeOf(m.SourceID)
+	case m.include == nil || m.include(propMessageID):
+		m.Headers[headerSourceID] = Text(m.SourceID)
+	}
+}

@@ -74,15 +74,18 @@ func (m *Message) Includes(property string) bool { return m.include == nil || m.
 
 // addProperty adds a context property to an outgoing message as a header or an annotation.
 func (m *Message) addProperty(name string, context map[string]string) {
+	const noHistory = "a forwarded message does not inherit RabbitMQ's dead-letter history"
 	header, isHeader := strings.CutPrefix(name, propHeader)
 	annotation, isAnnotation := strings.CutPrefix(name, propAnnotation)
 	switch {
-	case isHeader && (strings.HasPrefix(header, headerOwn) || countsDeliveries(header)):
+	case isHeader && (strings.HasPrefix(header, headerOwn) || countsDeliveries(header) || header == "x-stream-offset"):
 		// These describe the previous hop, not the message.
 	case isHeader && isBrokerHeader(header):
-		m.Drop("header "+header, "a forwarded message does not inherit RabbitMQ's dead-letter history")
+		m.Drop("header "+header, noHistory)
 	case isHeader:
 		m.Headers[header] = Typed(context[name], context[propHeaderType+header])
+	case isAnnotation && isBrokerHeader(annotation):
+		m.Drop("annotation "+annotation, noHistory)
 	case isAnnotation:
 		if m.Annotations == nil {
 			m.Annotations = map[string]any{}
@@ -102,7 +105,7 @@ func isReserved(property string) bool {
 // dead-lettering. A forwarded message is a new message and must not inherit that history.
 func isBrokerHeader(header string) bool {
 	header = strings.ToLower(header)
-	return header == "x-death" || countsDeliveries(header) ||
+	return header == "x-death" || header == "x-opt-deaths" || countsDeliveries(header) ||
 		strings.HasPrefix(header, "x-first-death-") || strings.HasPrefix(header, "x-last-death-")
 }
 

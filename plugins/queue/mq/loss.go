@@ -1,6 +1,10 @@
 package mq
 
-import "fmt"
+import (
+	"fmt"
+	"strconv"
+	"strings"
+)
 
 // Transient returns the error for a non-durable queue.
 func Transient(queue string) error {
@@ -10,4 +14,50 @@ func Transient(queue string) error {
 // AutoDeleted returns the error for an auto-delete queue.
 func AutoDeleted(queue string) error {
 	return fmt.Errorf("queue %q is auto-delete and loses its messages when the last consumer disconnects; recreate it without auto-delete, or set allow_loss: true", queue)
+}
+
+// Stream returns the error for a location that reads a RabbitMQ stream.
+func Stream(queue string) error {
+	return fmt.Errorf("queue %q is a stream, so the location would skip every message published while it is not connected; use a quorum queue, or set allow_loss: true", queue)
+}
+
+// QueueArguments are the arguments that a RabbitMQ queue was declared with. RabbitMQ does not
+// reveal policies to AMQP clients.
+type QueueArguments map[string]any
+
+// IsStream reports whether the queue is a stream.
+func (a QueueArguments) IsStream() bool { return a["x-queue-type"] == "stream" }
+
+// Warning describes the arguments that make the broker discard messages, or returns "". These are
+// not errors, because refusing to read such a queue would only lose more. deadLetters is true for
+// a location's dead_letter_queue.
+func (a QueueArguments) Warning(queue string, deadLetters bool) string {
+	if a.IsStream() {
+		if deadLetters {
+			return fmt.Sprintf("dead_letter_queue %q is a stream, from which messages cannot be resumed; use a quorum queue", queue)
+		}
+		return "" // a stream is meant to expire its messages
+	}
+	names := []string{"x-expires"} // deletes the queue without dead-lettering
+	if _, caught := a["x-dead-letter-exchange"]; !caught {
+		names = append(names, "x-message-ttl")
+		if !strings.HasPrefix(Text(a["x-overflow"]), "reject-publish") {
+			names = append(names, "x-max-length", "x-max-length-bytes")
+		}
+		// Dead letters are renewed before they reach a limit above renewAfter.
+		if limit, err := strconv.Atoi(Text(a["x-delivery-limit"])); err == nil && limit >= 0 && (!deadLetters || limit <= renewAfter) {
+			names = append(names, "x-delivery-limit")
+		}
+	}
+	var found []string
+	for _, name := range names {
+		if value, set := a[name]; set {
+			found = append(found, name+"="+Text(value))
+		}
+	}
+	if len(found) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("queue %q can discard messages because of %s; remove the setting, add a dead-letter exchange (except for x-expires), or set allow_loss: true",
+		queue, strings.Join(found, " and "))
 }

@@ -4,6 +4,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
+	"math/big"
 	"reflect"
 	"slices"
 	"strconv"
@@ -25,6 +26,12 @@ import (
 type Decimal struct {
 	Scale uint8
 	Value int32
+}
+
+// Number returns the number in decimal notation.
+func (d Decimal) Number() string {
+	unit := new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(d.Scale)), nil)
+	return new(big.Rat).SetFrac(big.NewInt(int64(d.Value)), unit).FloatString(int(d.Scale))
 }
 
 // Repeated holds the values of a header that occurs more than once, in order.
