@@ -8,28 +8,32 @@ import (
 	"testing"
 	"time"
 
+	"github.com/nats-io/nats.go/jetstream"
 	amqp "github.com/rabbitmq/amqp091-go"
 
+	"github.com/fairlead-io/fairlead/demo/natsd"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
 
-// forward passes n messages from a location to a port, as the runtime does. It returns the names
+// forward passes n messages from a location to ports, as the runtime does. It returns the names
 // of the dropped properties.
-func forward(t *testing.T, from *adaptertest.Handler, to sdk.Sink, n int) (dropped []string) {
+func forward(t *testing.T, from *adaptertest.Handler, n int, ports ...sdk.Sink) (dropped []string) {
 	t.Helper()
 	for _, item := range from.WaitItems("in", n) {
 		content, err := from.Take("in", item.Key)
 		if err != nil {
 			t.Fatal(err)
 		}
-		m := message(newID(t), string(content.Parts[0].Content))
-		m.Context, m.Parts[0].ContentType = content.Context, content.Parts[0].ContentType
-		if err := to.Send(t.Context(), m); err != nil {
-			t.Fatal(err)
-		}
-		for _, d := range m.Dropped() {
-			dropped = append(dropped, d.Name)
+		for _, to := range ports {
+			m := message(newID(t), string(content.Parts[0].Content))
+			m.Context, m.Parts[0].ContentType = content.Context, content.Parts[0].ContentType
+			if err := to.Send(t.Context(), m); err != nil {
+				t.Fatal(err)
+			}
+			for _, d := range m.Dropped() {
+				dropped = append(dropped, d.Name)
+			}
 		}
 	}
 	slices.Sort(dropped)
@@ -73,21 +77,27 @@ func sample091() amqp.Publishing {
 	}
 }
 
-// checkOnly compares the queue's only message with want, ignoring Fairlead's own headers.
-func (r *rabbit) checkOnly(t *testing.T, queue string, want amqp.Publishing) {
+// only returns the queue's only message.
+func (r *rabbit) only(t *testing.T, queue string) amqp.Delivery {
 	t.Helper()
 	all := r.messages(t, queue)
 	if len(all) != 1 {
 		t.Fatalf("the queue has %d messages, want 1", len(all))
 	}
-	d := all[0]
+	return all[0]
+}
+
+// checkOnly compares the queue's only message with want, ignoring the headers added on the way.
+func (r *rabbit) checkOnly(t *testing.T, queue string, want amqp.Publishing) {
+	t.Helper()
+	d := r.only(t, queue)
 	got := amqp.Publishing{
 		MessageId: d.MessageId, CorrelationId: d.CorrelationId, ReplyTo: d.ReplyTo, ContentType: d.ContentType,
 		ContentEncoding: d.ContentEncoding, Type: d.Type, AppId: d.AppId, UserId: d.UserId, Priority: d.Priority,
 		Expiration: d.Expiration, Body: d.Body, Timestamp: d.Timestamp, DeliveryMode: d.DeliveryMode, Headers: amqp.Table{},
 	}
 	for name, value := range d.Headers {
-		if !strings.HasPrefix(name, "Fairlead-") {
+		if !strings.HasPrefix(name, "Fairlead-") && !strings.HasPrefix(name, "Nats-") && name != "Content-Type" && name != "Correlation-Id" {
 			got.Headers[name] = value
 		}
 	}
@@ -104,15 +114,15 @@ func (r *rabbit) bridges091(t *testing.T) {
 	sample := sample091()
 	sample.Timestamp = time.Unix(1700000000123, 0) // milliseconds by mistake, as many publishers send
 	r.put(t, in, sample)
-	h := r.reader(t, "amqp", in)
-	if dropped := forward(t, h, r.sender(t, "amqp", map[string]any{"queue": out, "keep_message_id": true}), 1); len(dropped) > 0 {
+	asOwner := r.sender(t, "amqp", map[string]any{"queue": out, "keep_message_id": true})
+	asOther := r.sender(t, "amqp", map[string]any{"queue": foreign, "user": r.user(t), "password": "first"})
+	if dropped := forward(t, r.reader(t, "amqp", in), 1, asOwner, asOther); len(dropped) > 0 {
 		t.Errorf("dropped %q", dropped)
 	}
 	r.checkOnly(t, out, sample)
 
 	// RabbitMQ closes the channel if user-id is not the publisher's.
-	forward(t, h, r.sender(t, "amqp", map[string]any{"queue": foreign, "user": r.user(t), "password": "first"}), 1)
-	got := r.messages(t, foreign)[0]
+	got := r.only(t, foreign)
 	if got.UserId != "" || got.Headers["Fairlead-Property-user_id"] != "tester" || got.MessageId == "m-1" || got.Headers["Fairlead-Original-Message-Id"] != "m-1" {
 		t.Errorf("sent by another user: %+v", got)
 	}
@@ -129,7 +139,7 @@ func (r *rabbit) bridges10(t *testing.T) {
 		"broker": "amqp1://" + r.s.Address(0), "user": "tester", "password": "secret", "queue": in, "dead_letter_queue": r.queue(t, nil),
 	}})
 	h.SetTimeout(time.Minute)
-	if dropped := forward(t, h, to, protonSamples); len(dropped) > 0 {
+	if dropped := forward(t, h, protonSamples, to); len(dropped) > 0 {
 		t.Errorf("dropped %q", dropped)
 	}
 	if differences := r.proton(t, out, "check"); differences != "" {
@@ -147,7 +157,7 @@ func (r *rabbit) bridgesProtocols(t *testing.T) {
 	sample := sample091()
 	sample.Expiration = "1"
 	r.put(t, r.queue(t, amqp.Table{"x-dead-letter-exchange": "", "x-dead-letter-routing-key": in}), sample)
-	dropped := forward(t, r.reader(t, "amqp", in), r.sender(t, "amqp1", map[string]any{"queue": out}), 1)
+	dropped := forward(t, r.reader(t, "amqp", in), 1, r.sender(t, "amqp1", map[string]any{"queue": out}))
 	for _, name := range []string{"header x-death", "type of header table", "type of header decimal", "type of header raw"} {
 		if !slices.Contains(dropped, name) {
 			t.Errorf("%s is not among the dropped %q", name, dropped)
@@ -164,12 +174,40 @@ func (r *rabbit) bridgesProtocols(t *testing.T) {
 	}
 
 	// RabbitMQ describes dead-lettering to AMQP 1.0 clients as an array of maps.
+	delete(sample.Headers, "decimal") // RabbitMQ 4.2 cannot convert it
 	dead, again := r.queue(t, nil), r.queue(t, nil)
 	r.put(t, r.queue(t, amqp.Table{"x-dead-letter-exchange": "", "x-dead-letter-routing-key": dead}), sample)
-	dropped = forward(t, r.reader(t, "amqp1", dead), r.sender(t, "amqp", map[string]any{"queue": again}), 1)
-	if m := r.messages(t, again)[0]; !slices.Contains(dropped, "annotation x-opt-deaths") || m.Type != "OrderPlaced" || m.Headers["int32"] != int32(-4) {
+	h := r.reader(t, "amqp1", dead)
+	dropped = forward(t, h, 1, r.sender(t, "amqp", map[string]any{"queue": again}))
+	if m := r.only(t, again); !slices.Contains(dropped, "annotation x-opt-deaths") || m.Type != "OrderPlaced" || m.Headers["int32"] != int32(-4) {
 		t.Errorf("dropped %q and sent %+v", dropped, m)
 	}
+	if err := h.Suspend("in", h.WaitItems("in", 1)[0].Key, "no route matches it"); err != nil {
+		t.Error(err)
+	}
+}
+
+// bridgesBrokers forwards a message from RabbitMQ through JetStream and Kafka and back. Only the
+// types of headers are lost, because Kafka has none. The old timestamp travels in a header.
+func (r *rabbit) bridgesBrokers(t *testing.T) {
+	in, out := r.queue(t, nil), r.queue(t, nil)
+	sample := sample091()
+	sample.Headers = amqp.Table{"text": "Zoë", "bytes": []byte{0xff}, "amount": int32(5)}
+	r.put(t, in, sample)
+	nats, kafka := newBroker(t, natsd.Config{}), newKafka(t, 1, "orders")
+	nats.stream(t, jetstream.StreamConfig{})
+	dropped := forward(t, r.reader(t, "amqp", in), 1, newSink(t, nats.s.URL(), nil))
+	stream := adaptertest.Start(t, adapter(), adaptertest.Endpoint{Name: "in", Receive: true, Properties: map[string]any{
+		"broker": nats.s.URL(), "stream": "ORDERS", "consumer": "fairlead",
+	}})
+	dropped = append(dropped, forward(t, stream, 1, kafka.port(t, nil))...)
+	topic := kafka.alone(t, map[string]any{"partitions": "all"})
+	dropped = append(dropped, forward(t, topic, 1, r.sender(t, "amqp", map[string]any{"queue": out}))...)
+	if want := []string{"record timestamp", "type of header amount"}; !slices.Equal(dropped, want) {
+		t.Errorf("dropped %q, want %q", dropped, want)
+	}
+	sample.MessageId, sample.Headers["amount"] = "", "5"
+	r.checkOnly(t, out, sample)
 }
 
 // reportsUndecodable receives a type that the AMQP 1.0 library lacks.
@@ -189,11 +227,7 @@ func (r *rabbit) doesNotRouteByCC(t *testing.T, scheme string) {
 	audit, in, out, dead := r.queue(t, nil), r.queue(t, nil), r.queue(t, nil), r.queue(t, nil)
 	r.put(t, audit, amqp.Publishing{MessageId: "1", Headers: amqp.Table{"CC": []any{in, audit}}, Body: []byte("x")})
 	h := r.location(t, scheme, map[string]any{"queue": in, "dead_letter_queue": dead})
-	for _, to := range amqpSchemes {
-		if r.isNative(to) {
-			forward(t, h.Handler, r.sender(t, to, map[string]any{"queue": out}), 1)
-		}
-	}
+	forward(t, h.Handler, 1, r.sender(t, "amqp", map[string]any{"queue": out}), r.sender(t, "amqp1", map[string]any{"queue": out}))
 	if err := h.Handler.Suspend("in", h.Handler.WaitItems("in", 1)[0].Key, "no route matches it"); err != nil {
 		t.Fatal(err)
 	}

@@ -280,13 +280,20 @@ func (r *rabbit) survivesRestart(t *testing.T) {
 			}
 		})
 	}
-	r.s.Kill(t)
-	close(killed)
-	noticed.Wait()
-	r.s.Restart(t)
-	r.connect(t)
-	close(restarted)
-	wg.Wait()
+	defer wg.Wait()
+	afterKill, afterRestart := sync.OnceFunc(func() { close(killed) }), sync.OnceFunc(func() { close(restarted) })
+	defer afterRestart() // even if the subtest fails
+	defer afterKill()
+	t.Run("dead at every step", func(t *testing.T) { // shares the slow restart
+		r.diesAtEveryStep(t, func() {
+			r.s.Kill(t)
+			afterKill()
+		}, func() {
+			noticed.Wait()
+			r.restart(t)
+			afterRestart()
+		}, true)
+	})
 }
 
 // stream keeps sending concurrent messages to a port until it is stopped.
@@ -388,7 +395,7 @@ func (r *rabbit) bodies(t *testing.T, queue string) (all []string) {
 // eventually confirmed. Over AMQP 1.0, only later versions refuse any; see newRabbit3.
 func (r *rabbit) blocks(t *testing.T, scheme string) {
 	queue, in, other, dead := r.queue(t, nil), r.queue(t, nil), r.queue(t, nil), r.queue(t, nil)
-	s := r.sender(t, scheme, map[string]any{"queue": queue, "timeout": "1s"})
+	s := r.sender(t, scheme, map[string]any{"queue": queue, "timeout": "2s"})
 	for i := range 3 {
 		r.putAs(t, scheme, in, fmt.Sprint(i), "n", "1", []byte("x"))
 		r.putAs(t, scheme, other, fmt.Sprint(i), "n", "1", []byte("x"))
@@ -418,7 +425,7 @@ func (r *rabbit) blocks(t *testing.T, scheme string) {
 
 // closesWhileBlocked closes a port while the broker is blocking publishers.
 func (r *rabbit) closesWhileBlocked(t *testing.T) {
-	s := r.sender(t, "amqp", map[string]any{"queue": r.queue(t, nil), "timeout": "1s"})
+	s := r.sender(t, "amqp", map[string]any{"queue": r.queue(t, nil), "timeout": "2s"})
 	defer r.alarm(t)()
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()

@@ -172,12 +172,8 @@ func (r *rabbit) losesItsLoginAtEveryStep(t *testing.T) {
 }
 
 // diesAtEveryStep kills or stops the broker, then restarts it.
-func (r *rabbit) diesAtEveryStep(t *testing.T, end func(testing.TB), forgets bool) {
-	r.inject(t, fault{
-		doubts: true, forgets: forgets,
-		begin: func([]*steps) { end(t) },
-		end:   func() { r.s.Restart(t); r.connect(t) },
-	})
+func (r *rabbit) diesAtEveryStep(t *testing.T, die, restart func(), forgets bool) {
+	r.inject(t, fault{doubts: true, forgets: forgets, begin: func([]*steps) { die() }, end: restart})
 }
 
 // isMissingAtFirst starts a location before its queue exists.

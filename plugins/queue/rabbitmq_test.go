@@ -34,6 +34,12 @@ func (r *rabbit) connect(t testing.TB) {
 	}
 }
 
+func (r *rabbit) restart(t testing.TB) {
+	t.Helper()
+	r.s.Restart(t)
+	r.connect(t)
+}
+
 // isNative reports whether the broker speaks the protocol without a plugin.
 func (r *rabbit) isNative(scheme string) bool { return scheme == "amqp" || r.version > 3 }
 
@@ -136,6 +142,7 @@ func TestRabbitMQ4(t *testing.T) { testRabbitMQ(t, 4) }
 // own queues and users, concurrently, and last the faults that affect the whole broker.
 func testRabbitMQ(t *testing.T, version int) {
 	r := &rabbit{s: servers.Start(t, "rabbitmq", "START_TIMEOUT=300", fmt.Sprint("RABBITMQ=", version)), version: version}
+	t.Cleanup(func() { r.s.Kill(t) }) // faster than a shutdown
 	r.connect(t)
 	t.Cleanup(func() { r.conn.Close() })
 	for _, scheme := range amqpSchemes {
@@ -150,10 +157,13 @@ func testRabbitMQ(t *testing.T, version int) {
 	}
 	t.Run("closes while blocked", r.closesWhileBlocked)
 	t.Run("blocked at every step", r.isBlockedAtEveryStep)
+	// A restart takes longer with every queue.
+	r.eval(t, `[rabbit_amqqueue:delete(Q, false, false, <<"test">>) || Q <- rabbit_amqqueue:list()], ok.`)
 	t.Run("no loss or duplicates when the broker dies", r.survivesRestart)
-	t.Run("dead at every step", func(t *testing.T) { r.diesAtEveryStep(t, r.s.Kill, true) })
 	if os.Getenv("FAIRLEAD_SOAK") != "" {
-		t.Run("restarted at every step", func(t *testing.T) { r.diesAtEveryStep(t, r.s.Stop, false) })
+		t.Run("restarted at every step", func(t *testing.T) {
+			r.diesAtEveryStep(t, func() { r.s.Stop(t) }, func() { r.restart(t) }, false)
+		})
 	}
 }
 
@@ -188,6 +198,7 @@ func (r *rabbit) runIndependent(t *testing.T) {
 		"refuses sessions":               r.refusesSessions,
 		"without a login at every step":  r.losesItsLoginAtEveryStep,
 		"bridges AMQP 0-9-1":             r.bridges091,
+		"bridges between brokers":        r.bridgesBrokers,
 		"bridges AMQP 1.0":               r.bridges10,
 		"bridges between protocols":      r.bridgesProtocols,
 		"reports undecodable messages":   r.reportsUndecodable,

@@ -192,8 +192,8 @@ func (s *sender) Publish(ctx context.Context, m *mq.Message) error {
 		return sdk.Disconnected(err)
 	}
 	defer release()
-	if why := s.c.blockedFor(); why != "" {
-		return sdk.Disconnected(fmt.Errorf("the broker is blocking publishers: %s", why))
+	if err := s.checkUnblocked(); err != nil {
+		return sdk.Disconnected(err)
 	}
 	w := &pendingConfirm{id: cmp.Or(mq.Text(m.Headers[mq.HeaderFairleadID]), m.ID), size: len(m.Body), doneCh: make(chan error, 1)}
 	tag, err := s.write(w, m)
@@ -203,20 +203,27 @@ func (s *sender) Publish(ctx context.Context, m *mq.Message) error {
 	return s.confirmation(ctx, w, tag)
 }
 
+func (s *sender) checkUnblocked() error {
+	if why := s.c.blockedFor(); why != "" {
+		return fmt.Errorf("the broker is blocking publishers: %s", why)
+	}
+	return nil
+}
+
 // awaitTrial waits until a message may be written; see sender.trial.
 func (s *sender) awaitTrial(ctx context.Context) (release func(), err error) {
 	if s.proven.Load() {
 		return func() {}, nil
+	}
+	if err := s.checkUnblocked(); err != nil {
+		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.timeout)
 	defer cancel()
 	select {
 	case s.trial <- struct{}{}:
 	case <-ctx.Done():
-		if why := s.c.blockedFor(); why != "" {
-			return nil, fmt.Errorf("the broker is blocking publishers: %s", why)
-		}
-		return nil, fmt.Errorf("the broker has not confirmed the first message to %s: %w", s.target(), ctx.Err())
+		return nil, cmp.Or(s.checkUnblocked(), fmt.Errorf("the broker has not confirmed the first message to %s: %w", s.target(), ctx.Err()))
 	}
 	if s.proven.Load() {
 		<-s.trial

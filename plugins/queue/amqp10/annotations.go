@@ -14,6 +14,8 @@ const (
 	sequenceNumber = "x-opt-sequence-number"
 	// RabbitMQ 4 maps these annotations to the AMQP 0-9-1 properties type and app-id.
 	annotationType, annotationAppID = "x-basic-type", "x-basic-app-id"
+	// annotationDeaths is RabbitMQ's record of dead-lettering.
+	annotationDeaths = "x-opt-deaths"
 	// annotationCC is RabbitMQ's CC header in this protocol. It routes copies, so it travels as
 	// escapedCC.
 	annotationCC, escapedCC = "x-cc", "x-opt-fairlead-original-cc"
@@ -57,6 +59,9 @@ func annotationsOf(m *mq.Message) amqp.Annotations {
 			name = escapedCC
 		}
 		out[name], _ = toValue(value)
+	}
+	if was, ok := m.Raw.(*amqp.Message); ok && out[annotationDeaths] != nil {
+		out[annotationDeaths] = was.Annotations[annotationDeaths] // RabbitMQ parses it, so keep its exact type
 	}
 	for name, value := range map[string]string{annotationType: m.Type, annotationAppID: m.AppID} {
 		if value != "" {

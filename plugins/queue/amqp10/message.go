@@ -24,6 +24,9 @@ func fromAMQP(m *amqp.Message, queue string) *mq.Message {
 	readAnnotations(out, m.Annotations)
 	if h := m.Header; h != nil {
 		out.TimeToLive, out.Deliveries = h.TTL, int64(h.DeliveryCount)
+		if m.Annotations[annotationDeaths] != nil {
+			out.TimeToLive = 0 // RabbitMQ voids it when it dead-letters a message, but still sends it
+		}
 		if h.Priority != defaultPriority {
 			out.Priority = &h.Priority
 		}

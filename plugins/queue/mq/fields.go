@@ -182,7 +182,7 @@ func (m *Message) Fit(native Features) *Message {
 			continue
 		}
 		if text := f.get(&out); text != "" {
-			if m.include == nil || m.include(propPrefix+f.name) {
+			if m.Includes(propPrefix + f.name) {
 				out.Headers[headerProperty+f.name] = text
 			}
 			_ = f.set(&out, "") // clearing cannot fail
@@ -243,7 +243,7 @@ func (m *Message) CarrySourceID(keep bool) {
 		m.Headers[HeaderFairleadID] = m.ID
 		m.ID = Text(m.SourceID)
 		m.IDType, _ = TypeOf(m.SourceID)
-	case m.include == nil || m.include(propMessageID):
+	case m.Includes(propMessageID):
 		m.Headers[headerSourceID] = Text(m.SourceID)
 	}
 }
