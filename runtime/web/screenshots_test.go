@@ -1,0 +1,56 @@
+package web
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+var (
+	screenshots = flag.String("screenshots", "", "write a picture of every page, in both themes and at three widths, to this directory")
+	onlyShots   = flag.String("shots", "", "write only the pictures whose names match this regular expression")
+)
+
+var screenWidths = []int{360, 800, 1440}
+
+func (b *browser) emulate(theme string, width, height int) {
+	b.t.Helper()
+	b.call("Emulation.setEmulatedMedia", map[string]any{"features": []map[string]string{{"name": "prefers-color-scheme", "value": theme}}}, nil)
+	b.call("Emulation.setDeviceMetricsOverride", map[string]any{"width": width, "height": height, "deviceScaleFactor": 1, "mobile": false}, nil)
+}
+
+// TestScreenshots is for people who change the console's design, and for the README's picture.
+func TestScreenshots(t *testing.T) {
+	if *screenshots == "" {
+		t.Skip("needs -screenshots DIR")
+	}
+	b, wanted := startBrowser(t), regexp.MustCompile(*onlyShots)
+	node := serveBackend(t, newEstate(0))
+	pages := map[string]string{"large": serveBackend(t, newEstate(500)) + "/", "empty": serveBackend(t, &estate{cluster: &cluster{}, status: emptyStatus}) + "/", "missing": node + "/missing"}
+	for _, page := range estatePages {
+		path, _, _ := strings.Cut(page, "?")
+		pages[fmt.Sprintf("%.14s", "page"+strings.ReplaceAll(path, "/", "_"))] = node + page
+	}
+	for name, address := range pages {
+		for _, theme := range []string{"light", "dark"} {
+			for _, width := range screenWidths {
+				file := fmt.Sprintf("%s-%s-%d.png", name, theme, width)
+				if !wanted.MatchString(file) {
+					continue
+				}
+				b.emulate(theme, width, 600)
+				b.open(address)
+				b.emulate(theme, width, min(int(b.run("document.documentElement.scrollHeight").(float64)), 2000))
+				var shot struct{ Data []byte }
+				b.call("Page.captureScreenshot", nil, &shot)
+				if err := os.WriteFile(filepath.Join(*screenshots, file), shot.Data, 0o600); err != nil {
+					t.Fatal(err)
+				}
+			}
+		}
+	}
+}
