@@ -397,7 +397,7 @@ func BenchmarkFTPReceiveOneGiB(b *testing.B) {
 // awaitEmpty waits until a directory is empty. It reads one name per check: reading thousands
 // would cost Fairlead a tenth of a core, while loops and tools signal completion and need no
 // checks.
-func awaitEmpty(b *testing.B, path string, within time.Duration) {
+func awaitEmpty(b testing.TB, path string, within time.Duration) {
 	b.Helper()
 	eventually(b, within, func() string {
 		dir, err := os.Open(path)

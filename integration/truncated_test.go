@@ -1,0 +1,32 @@
+package integration
+
+import (
+	"fmt"
+	"testing"
+	"time"
+)
+
+func TestDirectoryLargerThanTheServersListingLimitIsDrained(t *testing.T) {
+	const limit, files = 8, 30
+	s, dst := startServer(t, "pureftpd", fmt.Sprintf("EXTRA=--limitrecursion %d:5", limit)), t.TempDir()
+	src := s.folder(t, "in")
+	for i := range files {
+		s.put(t, "in", fmt.Sprintf("%02d.edi", i), []byte("order"))
+	}
+	deploy(t, startCluster(t, 1), fmt.Sprintf(`
+hosts: {edi: {clustered: true}}
+receive_locations:
+  in:
+    host: edi
+    adapter: ftp
+    endpoint: {address: %q, user: tester, password: secret, directory: /in, stable_for: 100ms}
+    schedule: {every: 100ms}
+    to: [out]
+send_ports:
+  out: {host: edi, adapter: file, endpoint: {directory: %q, name: "{{fairlead.id}}"}}
+`, s.addr(), dst), "edi")
+	awaitEmpty(t, src, 2*time.Minute)
+	if got := len(finalNames(t, dst)); got != files {
+		t.Errorf("%d files arrived, want %d", got, files)
+	}
+}
