@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/chromium"
 	"github.com/fairlead-io/fairlead/internal/testlog"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
@@ -178,7 +179,7 @@ func serveBackend(t *testing.T, c interface {
 
 // Click every command button in the console.
 func TestEveryCommandInBrowser(t *testing.T) {
-	b := startBrowser(t)
+	b := chromium.Start(t)
 	c := newCluster(10_000)
 	node := c.serve(t)
 	for _, step := range []struct{ page, before, button, order, asks string }{
@@ -196,14 +197,14 @@ func TestEveryCommandInBrowser(t *testing.T) {
 		{"/messages/" + c.messages[7].ID, "", `[data-post$=discard]`, "discard 1", "Discard this message"},
 		{"/deployments", "", `[data-post="/v1/deployments/1/restore"]`, "restore 1", "Roll back to version 1"},
 	} {
-		b.open(node + step.page)
+		b.Open(node + step.page)
 		before := len(c.given())
-		b.run(step.before + "; document.querySelector(`" + step.button + "`).click()")
-		b.await("notice.textContent.startsWith('Done')")
+		b.Run(step.before + "; document.querySelector(`" + step.button + "`).click()")
+		b.Await("notice.textContent.startsWith('Done')")
 		if got := c.given()[before:]; !slices.Equal(got, []string{step.order}) {
 			t.Errorf("%s on %s sent the commands %q, want %q", step.button, step.page, got, step.order)
 		}
-		if asked := fmt.Sprint(b.run("asked.join()")); (asked != "") != (step.asks != "") || !strings.Contains(asked, step.asks) {
+		if asked := fmt.Sprint(b.Run("asked.join()")); (asked != "") != (step.asks != "") || !strings.Contains(asked, step.asks) {
 			t.Errorf("%s on %s asks %q, want %q", step.button, step.page, asked, step.asks)
 		}
 	}
@@ -212,35 +213,35 @@ func TestEveryCommandInBrowser(t *testing.T) {
 // All messages are reachable and can be found by name, sender and time. Their names are never
 // executed.
 func TestManyMessagesWithHostileNamesInBrowser(t *testing.T) {
-	b := startBrowser(t)
+	b := chromium.Start(t)
 	c := newCluster(10_000)
 	node := c.serve(t)
-	b.open(node + "/messages")
+	b.Open(node + "/messages")
 	pages := 1
-	for ; b.run("!!document.querySelector('[rel=next]')") == true; pages += 7 {
-		b.run("for (const a of document.querySelectorAll('[rel=next]')) a.href = a.href.replace(/page=([0-9]+)/, (_, n) => 'page=' + (+n + 6))")
-		b.open(fmt.Sprint(b.run("document.querySelector('[rel=next]').href")))
+	for ; b.Run("!!document.querySelector('[rel=next]')") == true; pages += 7 {
+		b.Run("for (const a of document.querySelectorAll('[rel=next]')) a.href = a.href.replace(/page=([0-9]+)/, (_, n) => 'page=' + (+n + 6))")
+		b.Open(fmt.Sprint(b.Run("document.querySelector('[rel=next]').href")))
 	}
-	if text := fmt.Sprint(b.run("document.querySelector('.pager').innerText")); !strings.Contains(text, "9801 to 10000 of 10000") {
+	if text := fmt.Sprint(b.Run("document.querySelector('.pager').innerText")); !strings.Contains(text, "9801 to 10000 of 10000") {
 		t.Errorf("the last page says %q", text)
 	}
 	for query, want := range map[string]string{
 		"?text=+42.edi": "1 to 1 of 1", "?sender=globalThis": "of 10000", "?sender=nobody": "", "?since=2035-01-01T00:00": "",
 	} {
-		b.open(node + "/messages" + query)
-		if text := fmt.Sprint(b.run("document.querySelector('.pager').innerText")); !strings.Contains(text, want) || want == "" && strings.Contains(text, "of") {
+		b.Open(node + "/messages" + query)
+		if text := fmt.Sprint(b.Run("document.querySelector('.pager').innerText")); !strings.Contains(text, want) || want == "" && strings.Contains(text, "of") {
 			t.Errorf("%s finds %q, want %q", query, text, want)
 		}
 	}
 	for _, page := range []string{"/", "/messages", "/messages/" + c.messages[0].ID, "/locations/orders", "/events", "/deployments"} {
-		b.open(node + page)
-		if b.run("globalThis.attacked === undefined && !document.querySelector('img[onerror]') && document.body.innerText.includes('onerror')") != true {
+		b.Open(node + page)
+		if b.Run("globalThis.attacked === undefined && !document.querySelector('img[onerror]') && document.body.innerText.includes('onerror')") != true {
 			t.Errorf("%s: an untrusted name was not escaped", page)
 		}
 	}
-	b.call("Page.navigate", map[string]any{"url": node + "/v1/messages/" + c.messages[0].ID + "/content?show=text"}, nil)
-	b.await("location.pathname.endsWith('/content') && document.body !== null && document.body.innerText.includes('onerror')")
-	if b.run("!document.querySelector('img[onerror]')") != true {
+	b.Call("Page.navigate", map[string]any{"url": node + "/v1/messages/" + c.messages[0].ID + "/content?show=text"}, nil)
+	b.Await("location.pathname.endsWith('/content') && document.body !== null && document.body.innerText.includes('onerror')")
+	if b.Run("!document.querySelector('img[onerror]')") != true {
 		t.Error("untrusted content was rendered as HTML")
 	}
 }
@@ -263,22 +264,22 @@ const contrasts = `(() => {
 
 // Both themes have enough contrast, and no page is wider than the screen.
 func TestPagesAreReadableOnEveryScreen(t *testing.T) {
-	b := startBrowser(t)
+	b := chromium.Start(t)
 	c := newCluster(30)
 	node := c.serve(t)
 	for _, theme := range []string{"light", "dark"} {
-		b.call("Emulation.setEmulatedMedia", map[string]any{"features": []map[string]string{{"name": "prefers-color-scheme", "value": theme}}}, nil)
+		b.Call("Emulation.setEmulatedMedia", map[string]any{"features": []map[string]string{{"name": "prefers-color-scheme", "value": theme}}}, nil)
 		for _, width := range []int{360, 800, 1440} {
-			b.call("Emulation.setDeviceMetricsOverride", map[string]any{"width": width, "height": 900, "deviceScaleFactor": 1, "mobile": false}, nil)
+			b.Call("Emulation.setDeviceMetricsOverride", map[string]any{"width": width, "height": 900, "deviceScaleFactor": 1, "mobile": false}, nil)
 			for _, page := range []string{"/", "/messages", "/messages/" + c.messages[0].ID, "/locations/orders", "/events", "/deployments"} {
-				b.open(node + page)
-				if low := b.run(contrasts); low != "" {
+				b.Open(node + page)
+				if low := b.Run(contrasts); low != "" {
 					t.Errorf("%s, %s: contrast below 4.5: %v", page, theme, low)
 				}
-				if over := b.run("document.documentElement.scrollWidth - document.documentElement.clientWidth"); over != float64(0) {
+				if over := b.Run("document.documentElement.scrollWidth - document.documentElement.clientWidth"); over != float64(0) {
 					t.Errorf("%s is %v wider than a screen of %d", page, over, width)
 				}
-				if over := b.run(`Math.max(0, ...[...document.querySelectorAll(".wide")].map((e) => e.scrollWidth - e.clientWidth))`); over != float64(0) {
+				if over := b.Run(`Math.max(0, ...[...document.querySelectorAll(".wide")].map((e) => e.scrollWidth - e.clientWidth))`); over != float64(0) {
 					t.Errorf("%s has a table that is %v wider than a screen of %d", page, over, width)
 				}
 			}

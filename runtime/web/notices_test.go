@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/fairlead-io/fairlead/internal/chromium"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/attention"
 )
@@ -30,21 +31,21 @@ func (duplicating) Status(context.Context) (*api.Status, error) {
 }
 
 func TestPossibleDuplicatesInBrowser(t *testing.T) {
-	b := startBrowser(t)
+	b := chromium.Start(t)
 	c := newDuplicating()
 	node := serveBackend(t, c)
-	b.open(node + "/")
-	b.open(b.run("document.querySelector('.attention a').href").(string))
-	if text := b.run("document.body.innerText").(string); !strings.Contains(text, "1 to 1 of 1") || !strings.Contains(text, "possible-duplicate at erp") {
+	b.Open(node + "/")
+	b.Open(b.Run("document.querySelector('.attention a').href").(string))
+	if text := b.Run("document.body.innerText").(string); !strings.Contains(text, "1 to 1 of 1") || !strings.Contains(text, "possible-duplicate at erp") {
 		t.Errorf("the alert links to a page that says %q", text)
 	}
-	b.open(b.run("document.querySelector('tbody a').href").(string))
-	if text := b.run("document.body.innerText").(string); !strings.Contains(text, "the port cannot be asked") {
+	b.Open(b.Run("document.querySelector('tbody a').href").(string))
+	if text := b.Run("document.body.innerText").(string); !strings.Contains(text, "the port cannot be asked") {
 		t.Errorf("the message's page says %q", text)
 	}
-	b.open(node + "/")
-	b.run("document.querySelector('.attention button').click()")
-	b.await("notice.textContent.startsWith('Done')")
+	b.Open(node + "/")
+	b.Run("document.querySelector('.attention button').click()")
+	b.Await("notice.textContent.startsWith('Done')")
 	if got := c.given(); !slices.Equal(got, []string{"port erp acknowledge"}) {
 		t.Errorf("the button sent %q", got)
 	}

@@ -8,6 +8,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/fairlead-io/fairlead/internal/chromium"
 )
 
 var (
@@ -17,18 +19,12 @@ var (
 
 var screenWidths = []int{360, 800, 1440}
 
-func (b *browser) emulate(theme string, width, height int) {
-	b.t.Helper()
-	b.call("Emulation.setEmulatedMedia", map[string]any{"features": []map[string]string{{"name": "prefers-color-scheme", "value": theme}}}, nil)
-	b.call("Emulation.setDeviceMetricsOverride", map[string]any{"width": width, "height": height, "deviceScaleFactor": 1, "mobile": false}, nil)
-}
-
 // TestScreenshots is for people who change the console's design, and for the README's picture.
 func TestScreenshots(t *testing.T) {
 	if *screenshots == "" {
 		t.Skip("needs -screenshots DIR")
 	}
-	b, wanted := startBrowser(t), regexp.MustCompile(*onlyShots)
+	b, wanted := chromium.Start(t), regexp.MustCompile(*onlyShots)
 	node := serveBackend(t, newEstate(0))
 	pages := map[string]string{"large": serveBackend(t, newEstate(500)) + "/", "empty": serveBackend(t, &estate{cluster: &cluster{}, status: emptyStatus}) + "/", "missing": node + "/missing"}
 	for _, page := range estatePages {
@@ -42,11 +38,11 @@ func TestScreenshots(t *testing.T) {
 				if !wanted.MatchString(file) {
 					continue
 				}
-				b.emulate(theme, width, 600)
-				b.open(address)
-				b.emulate(theme, width, min(int(b.run("document.documentElement.scrollHeight").(float64)), 2000))
+				b.Emulate(theme, width, 600)
+				b.Open(address)
+				b.Emulate(theme, width, min(int(b.Run("document.documentElement.scrollHeight").(float64)), 2000))
 				var shot struct{ Data []byte }
-				b.call("Page.captureScreenshot", nil, &shot)
+				b.Call("Page.captureScreenshot", nil, &shot)
 				if err := os.WriteFile(filepath.Join(*screenshots, file), shot.Data, 0o600); err != nil {
 					t.Fatal(err)
 				}

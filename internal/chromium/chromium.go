@@ -1,4 +1,5 @@
-package web
+// Package chromium drives a headless Chromium for tests of the web console.
+package chromium
 
 import (
 	"bufio"
@@ -13,8 +14,8 @@ import (
 	"time"
 )
 
-// browser is a headless Chromium, controlled through the DevTools protocol over two pipes.
-type browser struct {
+// Browser is a headless Chromium, controlled through the DevTools protocol over two pipes.
+type Browser struct {
 	t       *testing.T
 	to      io.Writer
 	from    *bufio.Reader
@@ -22,8 +23,8 @@ type browser struct {
 	calls   int
 }
 
-// startBrowser starts Chromium with one empty page, or skips the test if it is not installed.
-func startBrowser(t *testing.T) *browser {
+// Start starts Chromium with one empty page, or skips the test if it is not installed.
+func Start(t *testing.T) *Browser {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("slow: starts a browser")
@@ -54,7 +55,7 @@ func startBrowser(t *testing.T) *browser {
 	}
 	commands.Close()
 	answers.Close()
-	b := &browser{t: t, to: to, from: bufio.NewReaderSize(from, 1<<20)}
+	b := &Browser{t: t, to: to, from: bufio.NewReaderSize(from, 1<<20)}
 	t.Cleanup(func() {
 		b.session = ""
 		_, _ = to.Write([]byte(`{"id":0,"method":"Browser.close"}` + "\x00"))
@@ -68,18 +69,18 @@ func startBrowser(t *testing.T) *browser {
 		}
 	})
 	var target struct{ TargetID string }
-	b.call("Target.createTarget", map[string]any{"url": "about:blank"}, &target)
+	b.Call("Target.createTarget", map[string]any{"url": "about:blank"}, &target)
 	var attached struct{ SessionID string }
-	b.call("Target.attachToTarget", map[string]any{"targetId": target.TargetID, "flatten": true}, &attached)
+	b.Call("Target.attachToTarget", map[string]any{"targetId": target.TargetID, "flatten": true}, &attached)
 	b.session = attached.SessionID
-	b.call("Page.enable", nil, nil)
+	b.Call("Page.enable", nil, nil)
 	// Accept and record confirmation dialogs.
-	b.call("Page.addScriptToEvaluateOnNewDocument", map[string]any{"source": "globalThis.asked = []; globalThis.confirm = (text) => asked.push(text) > 0"}, nil)
+	b.Call("Page.addScriptToEvaluateOnNewDocument", map[string]any{"source": "globalThis.asked = []; globalThis.confirm = (text) => asked.push(text) > 0"}, nil)
 	return b
 }
 
-// call sends a command and reads until its response, ignoring other messages.
-func (b *browser) call(method string, params, result any) {
+// Call sends a command and reads until its response, ignoring other messages.
+func (b *Browser) Call(method string, params, result any) {
 	b.t.Helper()
 	b.calls++
 	if params == nil {
@@ -124,8 +125,8 @@ func (b *browser) call(method string, params, result any) {
 	}
 }
 
-// run evaluates a script in the page and returns its result.
-func (b *browser) run(script string) any {
+// Run evaluates a script in the page and returns its result.
+func (b *Browser) Run(script string) any {
 	b.t.Helper()
 	var answer struct {
 		Result           struct{ Value any }
@@ -134,28 +135,35 @@ func (b *browser) run(script string) any {
 			Exception struct{ Description string }
 		}
 	}
-	b.call("Runtime.evaluate", map[string]any{"expression": script, "returnByValue": true, "awaitPromise": true}, &answer)
+	b.Call("Runtime.evaluate", map[string]any{"expression": script, "returnByValue": true, "awaitPromise": true}, &answer)
 	if e := answer.ExceptionDetails; e != nil {
 		b.t.Fatalf("%s: %s %s", script, e.Text, e.Exception.Description)
 	}
 	return answer.Result.Value
 }
 
-// open loads a page and waits for its script.
-func (b *browser) open(address string) {
+// Open loads a page and waits for its script.
+func (b *Browser) Open(address string) {
 	b.t.Helper()
-	b.call("Page.navigate", map[string]any{"url": address}, nil)
-	b.await(fmt.Sprintf("location.href === %q && document.readyState === 'complete' && document.documentElement.classList.contains('scripted')", address))
+	b.Call("Page.navigate", map[string]any{"url": address}, nil)
+	b.Await(fmt.Sprintf("location.href === %q && document.readyState === 'complete' && document.documentElement.classList.contains('scripted')", address))
 }
 
-// await waits until a condition is true in the page.
-func (b *browser) await(condition string) {
+// Await waits until a condition is true in the page.
+func (b *Browser) Await(condition string) {
 	b.t.Helper()
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
-	for end := time.Now().Add(time.Minute); b.run(condition) != true; <-tick.C {
+	for end := time.Now().Add(time.Minute); b.Run(condition) != true; <-tick.C {
 		if time.Now().After(end) {
-			b.t.Fatalf("timed out after a minute waiting for: %s; the page says: %v", condition, b.run("document.body.innerText.slice(0, 2000)"))
+			b.t.Fatalf("timed out after a minute waiting for: %s; the page says: %v", condition, b.Run("document.body.innerText.slice(0, 2000)"))
 		}
 	}
+}
+
+// Emulate sets the color scheme, "light" or "dark", and the size of the window.
+func (b *Browser) Emulate(theme string, width, height int) {
+	b.t.Helper()
+	b.Call("Emulation.setEmulatedMedia", map[string]any{"features": []map[string]string{{"name": "prefers-color-scheme", "value": theme}}}, nil)
+	b.Call("Emulation.setDeviceMetricsOverride", map[string]any{"width": width, "height": height, "deviceScaleFactor": 1, "mobile": false}, nil)
 }
