@@ -1,7 +1,9 @@
 package main
 
 import (
+	"fmt"
 	"io/fs"
+	"regexp"
 
 	ftpclient "github.com/jlaffaye/ftp"
 
@@ -36,8 +38,14 @@ func classifyTransfer(err error) error {
 			return files.Counted(err)
 		}
 	}
+	if isMissing(err) && isRefusal(err) && deniedText.MatchString(err.Error()) {
+		return fmt.Errorf("%w: %w", err, fs.ErrPermission)
+	}
 	return classify(err)
 }
+
+// deniedText distinguishes a 550 reply about permissions from one about a missing directory.
+var deniedText = regexp.MustCompile(`(?i)permission denied|access (is )?denied`)
 
 // missingError is the reply for a file that does not exist. Servers also send it when they deny
 // access.

@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
 
@@ -373,5 +374,18 @@ func TestSymptomNLSTIsConfirmedTwice(t *testing.T) {
 		if got := list(t, newSource(t, s.props("listing", "nlst")))["a"]; got.Size != 5 {
 			t.Errorf("replies %q: listed %+v, want a file of 5 bytes", replies, got)
 		}
+	}
+}
+
+// robinrodricks/FluentFTP#352: a 550 reply after the last byte of an upload went unnoticed.
+func TestSymptomUploadIsDeniedAfterItsData(t *testing.T) {
+	t.Parallel()
+	s := startScripted(t, "SIZE", map[string]handler{
+		"SIZE": says("213 5"), "STOR": func(c *scriptedConn, _ string) { c.transferEnding("550 Access is denied", drain) },
+	})
+	err := newSink(t, s.props()).Send(testContext(t), newMessage(t, []byte("five!")))
+	mustContain(t, err, "Access is denied", "check the user's permissions")
+	if !sdk.IsDisconnected(err) || s.count("RNTO") != 0 {
+		t.Errorf("%v after %d renames, want Disconnected and none", err, s.count("RNTO"))
 	}
 }
