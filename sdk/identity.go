@@ -10,8 +10,8 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
-// identityTags lists the struct tags that mark source identity, destination identity and
-// commands. Each entry maps a tag and its values to a schema keyword and its values. See
+// identityTags lists the struct tags that mark source identity, destination identity, local paths
+// and commands. Each entry maps a tag and its values to a schema keyword and its values. See
 // [Properties].
 var identityTags = []struct {
 	tag, keyword string
@@ -19,6 +19,7 @@ var identityTags = []struct {
 }{
 	{"source", protocol.SourceKeyword, map[string]any{"true": true}},
 	{"destination", protocol.DestinationKeyword, map[string]any{"true": true, "path": protocol.DestinationPath}},
+	{"local", protocol.LocalPathKeyword, map[string]any{"true": true}},
 	{"command", protocol.CommandKeyword, map[string]any{"true": true}},
 }
 

@@ -57,6 +57,10 @@ import (
 // changes, already delivered items stay at their source until the new destination has them too.
 // If no property has this tag, all properties count except secrets and durations.
 //
+// The tag local:"true" marks a path on the node. A host then runs only on nodes whose operating
+// system fits the value: Windows for C:\in or \\server\share, and any other for /in. Validate must
+// accept both forms, because any node may validate a deployment.
+//
 // The tag command:"true" marks a []string that holds a program and its arguments. The runtime
 // only allows programs in the node's secrets.command_dir.
 //

@@ -5,7 +5,8 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"runtime"
+
+	"github.com/fairlead-io/fairlead/internal/acl"
 )
 
 // Replace atomically and durably writes a file that only its owner can read.
@@ -16,7 +17,9 @@ func Replace(path string, data []byte) error {
 		return err
 	}
 	defer os.Remove(f.Name())
-	_, err = f.Write(data)
+	if err = acl.Restrict(f.Name()); err == nil {
+		_, err = f.Write(data)
+	}
 	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
 		return err
 	}
@@ -24,16 +27,4 @@ func Replace(path string, data []byte) error {
 		return err
 	}
 	return Directory(dir)
-}
-
-// Directory fsyncs a directory. It does nothing on Windows, which has no such operation.
-func Directory(path string) error {
-	if runtime.GOOS == "windows" {
-		return nil
-	}
-	d, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-	return errors.Join(d.Sync(), d.Close())
 }

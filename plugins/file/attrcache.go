@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+
+	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
 // Network file system clients cache sizes, times and names: NFS for up to a minute, SMB for a
@@ -21,7 +23,7 @@ func freshStat(path string) (os.FileInfo, error) { return fresh(path, os.Lstat) 
 // stats again.
 func fresh(path string, look func(path string) (os.FileInfo, error)) (os.FileInfo, error) {
 	if info, err := look(path); err == nil && onDisk(info) {
-		return info, nil
+		return junctionAsLink(path, info), nil
 	}
 	// Refresh the directory first, which revalidates its cached names.
 	refreshAttributes(filepath.Dir(path))
@@ -82,4 +84,15 @@ func cacheOption(options string, otherwise time.Duration, names ...string) time.
 		}
 	}
 	return otherwise
+}
+
+// junctionAsLink reports a Windows junction or mount point as a symbolic link. Package os reports it
+// as an irregular file, which could not be an endpoint's directory.
+func junctionAsLink(path string, info os.FileInfo) os.FileInfo {
+	if info.Mode()&os.ModeIrregular != 0 {
+		if target, err := os.Stat(path); err == nil && target.IsDir() {
+			return files.Info{Base: info.Name(), Modified: info.ModTime(), Type: os.ModeSymlink}
+		}
+	}
+	return info
 }

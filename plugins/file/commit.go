@@ -153,11 +153,11 @@ type pendingRename struct {
 // rename gives the file its final name. It returns fs.ErrExist if the name exists and must not
 // be replaced.
 func (n pendingRename) rename() error {
-	rename := n.root.Rename
-	if !n.mayReplace {
-		rename = func(from, to string) error { return renameNoReplace(n.root, from, to) }
+	rename := renameNoReplace
+	if n.mayReplace {
+		rename = replace
 	}
-	return n.explain(rename(n.from, n.to))
+	return n.explain(rename(n.root, n.from, n.to))
 }
 
 // explain classifies the error of a rename.
@@ -171,7 +171,7 @@ func (n pendingRename) explain(err error) error {
 	case errors.Is(err, syscall.EINVAL) && strings.ContainsAny(n.to, `<>:"|?*`):
 		return files.Refused(sdk.Permanent(fmt.Errorf(`the file system rejects the name %q: Windows does not allow < > : " | ? or * in names: %w`, n.to, err)))
 	}
-	return files.Refused(err)
+	return refused(err)
 }
 
 // notSyncedError is an error after the rename, so the file may have arrived. It deliberately

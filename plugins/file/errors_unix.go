@@ -23,13 +23,7 @@ func isTransient(err error, directory string) bool {
 	return isOneOf(err, inUseErrors) || isOneOf(err, unreachableErrors) || errors.Is(err, syscall.EIO) && onShare(directory)
 }
 
-func isInUse(err error) bool { return isOneOf(err, inUseErrors) }
+const errCrossDevice = syscall.EXDEV
 
-func isOneOf(err error, those []error) bool {
-	for _, one := range those {
-		if errors.Is(err, one) {
-			return true
-		}
-	}
-	return false
-}
+// lostShare returns nil: on this system, no error of an unreachable share looks like a missing file.
+func lostShare(error) error { return nil }

@@ -10,7 +10,6 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
-	"syscall"
 	"time"
 
 	"github.com/fairlead-io/fairlead/sdk"
@@ -50,6 +49,9 @@ func newFolder(directory string, stableFor time.Duration, log *slog.Logger) *fol
 // classify marks err as a refusal. If another program has the file open or the share is
 // unreachable, the file is retried later without using up an attempt.
 func (f *folder) classify(err error) error {
+	if lost := lostShare(err); lost != nil {
+		return files.InUse(lost)
+	}
 	if err != nil && isTransient(err, f.directory) {
 		return files.InUse(err)
 	}
@@ -61,7 +63,7 @@ func (f *folder) Close() error { return nil }
 
 // List implements [files.FileSystem]. It returns names and types.
 func (f *folder) List(ctx context.Context, dir string) ([]fs.FileInfo, error) {
-	if dir == f.directory {
+	if dir = native(dir); dir == f.directory {
 		if err := f.mount.check(); err != nil {
 			return nil, err
 		}
@@ -105,12 +107,12 @@ func (f *folder) Look(ctx context.Context, dir string, listed []fs.FileInfo) ([]
 		if i%listBatch == 0 && ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
-		info, err := os.Lstat(filepath.Join(dir, l.Name()))
-		if errors.Is(err, fs.ErrNotExist) {
+		info, err := os.Lstat(native(dir + "/" + l.Name()))
+		if err = f.classify(err); errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
 		if err != nil {
-			return nil, f.classify(err)
+			return nil, err
 		}
 		all[i] = info
 	}
@@ -122,7 +124,7 @@ func (f *folder) Stat(ctx context.Context, path string) (fs.FileInfo, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	if path == f.directory {
+	if path = native(path); path == f.directory {
 		if err := f.mount.check(); err != nil {
 			return nil, err
 		}
@@ -133,8 +135,8 @@ func (f *folder) Stat(ctx context.Context, path string) (fs.FileInfo, error) {
 
 // Open implements [files.FileSystem].
 func (f *folder) Open(ctx context.Context, path string, offset int64) (io.ReadCloser, error) {
-	// O_NONBLOCK, in case the file has been replaced by a FIFO.
-	file, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
+	path = native(path)
+	file, err := openReceived(path)
 	if err == nil && offset > 0 {
 		_, err = file.Seek(offset, io.SeekStart)
 	}
@@ -199,7 +201,7 @@ func (r *reader) Close() error {
 
 // Create implements [files.FileSystem]. A receive location creates only lock files.
 func (f *folder) Create(_ context.Context, path string) (io.WriteCloser, error) {
-	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, fileMode)
+	file, err := os.OpenFile(native(path), os.O_WRONLY|os.O_CREATE|os.O_EXCL, fileMode)
 	if err != nil {
 		return nil, f.classify(err)
 	}
@@ -209,15 +211,16 @@ func (f *folder) Create(_ context.Context, path string) (io.WriteCloser, error) 
 // Rename implements [files.FileSystem]. A rename within a directory is a claim, which does not
 // need to survive a crash of this machine and is not synced.
 func (f *folder) Rename(_ context.Context, from, to string, replace bool) error {
+	from, to = native(from), native(to)
 	rename := moveNoReplace
 	if replace {
 		rename = os.Rename
 	}
-	err := rename(from, to)
+	err := withoutWriters(from, func() error { return rename(from, to) })
 	switch {
 	case errors.Is(err, errors.ErrUnsupported):
 		return err
-	case errors.Is(err, syscall.EXDEV):
+	case errors.Is(err, errCrossDevice):
 		return files.Refused(fmt.Errorf("%w; move_to must be on the same file system as directory", err))
 	case err != nil:
 		return f.classify(err)
@@ -229,7 +232,8 @@ func (f *folder) Rename(_ context.Context, from, to string, replace bool) error 
 
 // Remove implements [files.FileSystem].
 func (f *folder) Remove(_ context.Context, path string) error {
-	if err := os.Remove(path); err != nil {
+	path = native(path)
+	if err := withoutWriters(path, func() error { return os.Remove(path) }); err != nil {
 		return f.classify(err)
 	}
 	return f.removals.do(filepath.Dir(path))
@@ -237,12 +241,13 @@ func (f *folder) Remove(_ context.Context, path string) error {
 
 // Mkdir implements [files.FileSystem].
 func (f *folder) Mkdir(_ context.Context, dir string) error {
-	return f.classify(os.Mkdir(dir, 0o755))
+	return f.classify(os.Mkdir(native(dir), 0o755))
 }
 
 // SameDirectory implements [files.DirectoryComparer]. A directory may have several paths because of
 // links, or of letter case where the file system ignores it.
 func (f *folder) SameDirectory(_ context.Context, a, b string) (bool, error) {
+	a, b = native(a), native(b)
 	infoA, err := os.Stat(a)
 	if err == nil {
 		var infoB fs.FileInfo
@@ -250,10 +255,10 @@ func (f *folder) SameDirectory(_ context.Context, a, b string) (bool, error) {
 			return a == b || os.SameFile(infoA, infoB), nil
 		}
 	}
-	if errors.Is(err, fs.ErrNotExist) {
+	if err = f.classify(err); errors.Is(err, fs.ErrNotExist) {
 		err = nil
 	}
-	return false, f.classify(err)
+	return false, err
 }
 
 // MayRead implements [files.PermissionChecker].

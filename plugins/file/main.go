@@ -11,7 +11,7 @@ package main
 
 import (
 	"context"
-	"path/filepath"
+	"path"
 
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/files"
@@ -33,18 +33,26 @@ func adapter() sdk.Adapter {
 }
 
 func openSource(_ context.Context, p receiveProperties, env sdk.Env) (sdk.PolledSource, error) {
-	directory := filepath.Clean(p.Directory)
+	if err := checkSystem(p.Directory); err != nil {
+		return nil, err
+	}
+	p = p.slashed()
+	directory := path.Clean(p.Directory)
 	return files.NewSource(files.Location{
 		Protocol: "file", Directory: directory, Selection: p.Selection, Taking: p.Taking, Marker: p.Marker,
-		SizeIs: sdk.Exact, Near: true, Keys: files.Keys{Path: escapePath, Version: versionText},
-	}, newFolder(directory, p.StableFor.D(), env.Log), env)
+		SizeIs: sdk.Exact, Near: true, IgnoresCase: onWindows, Keys: files.Keys{Path: keyPath(directory), Version: versionText},
+	}, newFolder(native(directory), p.StableFor.D(), env.Log), env)
 }
 
 func openSink(_ context.Context, p sendProperties, env sdk.Env) (sdk.Sink, error) {
+	if err := checkSystem(p.Directory.String()); err != nil {
+		return nil, err
+	}
+	p = p.slashed()
 	return files.NewSink(files.Port{
 		Directory: p.Directory, Name: p.Name, Placement: p.Placement, Marker: p.Marker, Near: true,
 		SizeIs: sdk.Exact,
-	}, newTarget(filepath.Clean(files.Fixed(p.Directory)), env.Log), env), nil
+	}, newTarget(native(files.Fixed(p.Directory)), env.Log), env), nil
 }
 
 func main() { sdk.Serve(adapter()) }

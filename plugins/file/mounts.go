@@ -35,6 +35,9 @@ func newMount(directory string) *mount {
 // check returns an [sdk.Disconnected] error if the file system is not mounted. It reads the
 // mount tables only when the directory's device changes.
 func (m *mount) check() error {
+	if err := checkVolume(m.directory); err != nil {
+		return err
+	}
 	// A missing directory might be created in the empty mount point, so check its nearest existing
 	// parent.
 	there := m.directory

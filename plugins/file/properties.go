@@ -2,10 +2,10 @@ package main
 
 import (
 	"errors"
-	"path/filepath"
 	"slices"
 	"strings"
 
+	"github.com/fairlead-io/fairlead/internal/localpath"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
@@ -14,7 +14,7 @@ import (
 type receiveProperties struct {
 	files.Selection
 	files.Taking
-	Directory string `json:"directory" jsonschema:"required,minLength=1" jsonschema_description:"Directory to read. Must be an absolute path that refers to the same directory on every node that can own the host."`
+	Directory string `json:"directory" local:"true" jsonschema:"required,minLength=1" jsonschema_description:"Directory to read. Must be an absolute path that refers to the same directory on every node that can own the host."`
 	Marker    string `json:"marker,omitempty" jsonschema_description:"Name of a file that must exist in directory. If it is missing, the endpoint waits. Use it to guard against an unmounted file system, whose mount point looks like an empty directory."`
 }
 
@@ -24,7 +24,7 @@ func (receiveProperties) Reads() sdk.Reads { return files.Reads() }
 // sendProperties are the endpoint properties of a send port.
 type sendProperties struct {
 	files.Placement
-	Directory sdk.Template `json:"directory" destination:"path" jsonschema:"required,minLength=1" jsonschema_description:"Directory to write to. Must be an absolute path that refers to the same directory on every node that can own the host. May contain {{now:2006/01}} and context properties; a property's value cannot add path elements or escape the directory."`
+	Directory sdk.Template `json:"directory" destination:"path" local:"true" jsonschema:"required,minLength=1" jsonschema_description:"Directory to write to. Must be an absolute path that refers to the same directory on every node that can own the host. May contain {{now:2006/01}} and context properties; a property's value cannot add path elements or escape the directory."`
 	Name      sdk.Template `json:"name" destination:"true" jsonschema:"default={{fairlead.id}}" jsonschema_description:"File name. May contain {{filename}} (the original file name), {{fairlead.id}}, {{now:20060102T150405Z}} (when the message was received) and context properties. Including {{fairlead.id}} makes the name unique, which is the most reliable way for the port to tell whether a message has arrived."`
 	Marker    string       `json:"marker,omitempty" jsonschema_description:"Name of a file that must exist in directory, or in the part of directory before its first placeholder. If it is missing, the endpoint waits. Use it to guard against an unmounted file system, whose mount point looks like an empty directory."`
 }
@@ -36,14 +36,21 @@ var (
 
 // Validate checks the constraints that the schema cannot express.
 func (p receiveProperties) Validate() error {
-	errs := slices.Concat(p.Selection.Problems(), p.Taking.Problems(p.Directory))
-	errs = append(errs, checkDirectory(p.Directory), checkMarker(p.Marker))
+	errs := []error{checkDirectory(p.Directory), checkMarker(p.Marker)}
+	if isWindows(p.Directory) {
+		p = p.slashed()
+		errs = append(errs, p.checkWindows()...)
+	}
+	errs = slices.Concat(p.Selection.Problems(), p.Taking.Problems(p.Directory), errs)
 	return errors.Join(errs...)
 }
 
 // Validate checks the constraints that the schema cannot express.
 func (p sendProperties) Validate() error {
-	errs := append(p.Placement.Problems(), checkDirectory(p.Directory.String()), files.DirectoryProblem("directory", p.Directory), checkMarker(p.Marker))
+	errs := append(p.Placement.Problems(), checkDirectory(p.Directory.String()), files.DirectoryProblem("directory", p.slashed().Directory), checkMarker(p.Marker))
+	if isWindows(p.Directory.String()) {
+		errs = append(errs, p.slashed().checkWindows()...)
+	}
 	if strings.ContainsAny(p.Name.String(), "/\\\x00") {
 		errs = append(errs, files.Problem("name", "%q contains a slash, a backslash or a NUL; put the path in the directory property", p.Name))
 	}
@@ -58,8 +65,8 @@ func (p sendProperties) Validate() error {
 
 func checkDirectory(directory string) error {
 	switch {
-	case !filepath.IsAbs(directory):
-		return files.Problem("directory", "%q is not an absolute path; a relative path could resolve differently on each node", directory)
+	case localpath.SystemOf(directory) == "":
+		return files.Problem("directory", `%q is not an absolute path such as /srv/in, C:\in or \\server\share\in; a relative path could resolve differently on each node`, directory)
 	case strings.ContainsRune(directory, 0):
 		return files.Problem("directory", "contains a NUL")
 	}

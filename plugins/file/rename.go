@@ -6,9 +6,9 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"runtime"
 	"syscall"
 
+	"github.com/fairlead-io/fairlead/internal/durable"
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
@@ -142,8 +142,8 @@ func syncPath(path string) error {
 // syncDir makes renames and removals in a directory durable. It ignores the error from file
 // systems that do not support syncing a directory.
 func syncDir(dir *os.File) error {
-	if runtime.GOOS == "windows" {
-		return nil
+	if onWindows {
+		return durable.Directory(dir.Name())
 	}
 	err := dir.Sync()
 	if errors.Is(err, syscall.EINVAL) || errors.Is(err, errors.ErrUnsupported) {

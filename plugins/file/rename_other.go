@@ -1,4 +1,4 @@
-//go:build !linux
+//go:build !linux && !windows
 
 package main
 
@@ -9,14 +9,3 @@ import (
 
 // renameatNoReplace is not available on this system.
 func renameatNoReplace(*os.File, string, *os.File, string) error { return errors.ErrUnsupported }
-
-const unpolled = 0
-
-// beginWriteBack is not available on this system, so fsync does all the work.
-func beginWriteBack(_ *os.File, _, _ int64) {}
-
-func awaitWriteBack(_ *os.File, _, _ int64) {}
-
-func sharesBlocks(_, _ *os.File) bool { return false }
-
-func syncsNewName(*os.File) bool { return false }

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"log/slog"
@@ -12,6 +13,8 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/localpath"
+	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
@@ -36,6 +39,7 @@ var (
 	_ files.FileSystem        = (*target)(nil)
 	_ files.Appender          = (*target)(nil)
 	_ files.PermissionChecker = (*target)(nil)
+	_ files.NameChecker       = (*target)(nil)
 	_ files.DirectorySyncer   = (*target)(nil)
 	_ files.UnsyncedCloser    = (*writer)(nil)
 	_ files.FileModeSetter    = (*writer)(nil)
@@ -57,22 +61,23 @@ func (t *target) open(dir string) (*openDir, error) {
 	if err := t.mount.check(); err != nil {
 		return nil, err
 	}
+	dir = native(dir)
 	below, ok := t.below(dir)
 	if !ok && dir != t.base {
 		root, err := os.OpenRoot(dir)
 		if err != nil {
-			return nil, files.Refused(err)
+			return nil, refused(err)
 		}
 		return &openDir{Root: root}, nil
 	}
 	base, err := t.shared.open(t.base)
 	if err != nil || !ok {
-		return base, files.Refused(err)
+		return base, refused(err)
 	}
 	defer base.Close()
 	root, err := base.OpenRoot(below)
 	if err != nil {
-		return nil, files.Refused(err)
+		return nil, refused(err)
 	}
 	return &openDir{Root: root}, nil
 }
@@ -101,11 +106,11 @@ func (t *target) List(ctx context.Context, path string) ([]fs.FileInfo, error) {
 	defer root.Close()
 	dir, err := root.Open(".")
 	if err != nil {
-		return nil, files.Refused(err)
+		return nil, refused(err)
 	}
 	defer dir.Close()
 	entries, err := listAll(ctx, dir)
-	return entries, files.Refused(err)
+	return entries, refused(err)
 }
 
 // Stat implements [files.FileSystem].
@@ -113,7 +118,7 @@ func (t *target) Stat(ctx context.Context, path string) (fs.FileInfo, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, files.Refused(err)
 	}
-	return fresh(path, t.lstat)
+	return fresh(native(path), t.lstat)
 }
 
 func (t *target) lstat(path string) (info fs.FileInfo, err error) {
@@ -122,11 +127,11 @@ func (t *target) lstat(path string) (info fs.FileInfo, err error) {
 			return nil, err
 		}
 		info, err = os.Lstat(path)
-		return info, files.Refused(err)
+		return info, refused(err)
 	}
 	err = t.in(path, func(dir *os.Root, name string) error {
 		info, err = dir.Lstat(name)
-		return files.Refused(err)
+		return refused(err)
 	})
 	return info, err
 }
@@ -138,7 +143,7 @@ func (t *target) Open(ctx context.Context, path string, offset int64) (io.ReadCl
 		if file, err = dir.Open(name); err == nil && offset > 0 {
 			_, err = file.Seek(offset, io.SeekStart)
 		}
-		return files.Refused(err)
+		return refused(err)
 	})
 	if err != nil {
 		return nil, err
@@ -181,7 +186,7 @@ func (t *target) Rename(_ context.Context, from, to string, replace bool) error 
 // Remove implements [files.FileSystem]. It does not sync, because at worst a temporary file
 // reappears after a crash.
 func (t *target) Remove(_ context.Context, path string) error {
-	return t.in(path, func(dir *os.Root, name string) error { return files.Refused(dir.Remove(name)) })
+	return t.in(path, func(dir *os.Root, name string) error { return refused(dir.Remove(name)) })
 }
 
 // Mkdir creates a directory and syncs its parent; otherwise a crash could lose the directory
@@ -190,7 +195,7 @@ func (t *target) Remove(_ context.Context, path string) error {
 func (t *target) Mkdir(_ context.Context, path string) error {
 	return t.in(path, func(dir *os.Root, name string) error {
 		if err := dir.Mkdir(name, directoryMode); err != nil && !errors.Is(err, fs.ErrExist) {
-			return files.Refused(err)
+			return refused(err)
 		}
 		return files.Refused(syncRoot(dir))
 	})
@@ -204,6 +209,17 @@ func (t *target) SyncDirectory(_ context.Context, path string) error {
 	}
 	defer dir.Close()
 	return files.Refused(syncRoot(dir.Root))
+}
+
+// CheckName implements [files.NameChecker].
+func (t *target) CheckName(path string) error {
+	if !onWindows {
+		return nil
+	}
+	if err := localpath.CheckNames(path); err != nil {
+		return sdk.Permanent(fmt.Errorf("the name %w; change the port's name or directory property", err))
+	}
+	return nil
 }
 
 // MayRead implements [files.PermissionChecker].
@@ -248,7 +264,7 @@ func (t *target) write(ctx context.Context, path string, flags int) (io.WriteClo
 		w.isNew = errors.Is(err, fs.ErrNotExist)
 	}
 	if w.File, err = dir.OpenFile(w.name, flags|unpolled, fileMode); err != nil {
-		return nil, errors.Join(files.Refused(explainReadOnly(err, t.base)), dir.Close())
+		return nil, errors.Join(refused(explainReadOnly(err, t.base)), dir.Close())
 	}
 	return w, nil
 }
@@ -330,7 +346,7 @@ func (w *writer) SetFileMode(mode fs.FileMode) error {
 
 // SetFileTime implements [files.FileTimeSetter].
 func (w *writer) SetFileTime(modified time.Time) error {
-	return files.Refused(w.dir.Chtimes(w.name, modified, modified))
+	return files.Refused(w.setTime(modified))
 }
 
 // CloseUnsynced implements [files.UnsyncedCloser].

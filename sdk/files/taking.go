@@ -10,6 +10,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/fairlead-io/fairlead/internal/localpath"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -113,6 +114,9 @@ func (t Taking) Archive(directory string) string {
 
 // resolvePath resolves to against directory, unless to is absolute.
 func resolvePath(directory, to string) string {
+	if localpath.Volume(directory) != "" && localpath.Volume(to) != "" {
+		return localpath.Clean(to)
+	}
 	if path.IsAbs(to) {
 		return path.Clean(to)
 	}
@@ -128,6 +132,9 @@ func (t Taking) Target(directory, name string, item sdk.Item, now time.Time) (di
 	below, base := path.Split(name)
 	if t.MoveName.String() != "" {
 		if made, err := t.MoveName.Expand(m, now); err == nil {
+			if localpath.Volume(directory) != "" {
+				made = localpath.Sanitize(made)
+			}
 			if made = strings.Map(usable, made); CheckName(made) == nil {
 				base = made
 			}

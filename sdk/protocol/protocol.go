@@ -64,6 +64,9 @@ const (
 	// comparison.
 	DestinationKeyword = "x-fairlead-destination"
 	DestinationPath    = "path"
+	// LocalPathKeyword is true on a property that holds a path on the node. The runtime places the
+	// endpoint's host only on nodes whose operating system fits that path.
+	LocalPathKeyword = "x-fairlead-local-path"
 	// CommandKeyword is true on a property that holds a program and its arguments as a list of
 	// strings. The runtime only allows programs in the node's secrets.command_dir.
 	CommandKeyword = "x-fairlead-command"
