@@ -5,9 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"syscall"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/neterr"
 	"github.com/fairlead-io/fairlead/internal/pause"
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
@@ -41,7 +41,7 @@ func probeAddresses(ctx context.Context, l config.ListenSection) error {
 		if err == nil {
 			err = listener.Close()
 		}
-		if errors.Is(err, syscall.EADDRINUSE) {
+		if errors.Is(err, neterr.ErrAddressInUse) {
 			return fmt.Errorf("listen.%s: %s: %w; stop the other process (find it with ss -ltnp) or choose another port", a.key, a.address, errAddressInUse)
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/fairlead-io/fairlead/internal/jobobject"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/datadir"
 	"github.com/fairlead-io/fairlead/runtime/guardian"
@@ -92,6 +93,9 @@ You can set any node file key with a flag or an environment variable. For exampl
 // runRuntime runs the node in this process, attached to its guardian if it has one.
 func (c *cli) runRuntime(cmd *cobra.Command, f runFlags, newNode nodeFactory) (err error) {
 	paceCollector(c.env.getenv)
+	if err := jobobject.ContainSelf(); err != nil {
+		return fmt.Errorf("tie child processes to the node: %w", err)
+	}
 	link, err := guardian.Attach(c.env.getenv)
 	if err != nil {
 		return err

@@ -7,8 +7,10 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"syscall"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/acl"
+	"github.com/fairlead-io/fairlead/internal/neterr"
 )
 
 const (
@@ -18,12 +20,13 @@ const (
 	staleProbe    = time.Second
 )
 
-// listenUnix listens on a unix socket with mode 0660. Closing the listener removes the file.
+// listenUnix listens on a unix socket with mode 0660, or an equivalent ACL on Windows. Closing the
+// listener removes the file.
 func listenUnix(path string) (net.Listener, error) {
 	if len(path) > maxSocketPath {
 		return nil, fmt.Errorf("socket path %s is %d bytes long; the limit is %d; set listen.socket to a shorter path", path, len(path), maxSocketPath)
 	}
-	if err := os.MkdirAll(filepath.Dir(path), 0o750); err != nil {
+	if err := createSocketDir(filepath.Dir(path)); err != nil {
 		return nil, fmt.Errorf("create the socket's directory: %w", err)
 	}
 	if err := removeStale(path); err != nil {
@@ -33,11 +36,23 @@ func listenUnix(path string) (net.Listener, error) {
 	if err != nil {
 		return nil, fmt.Errorf("listen on socket: %w", err)
 	}
-	if err := os.Chmod(path, socketMode); err != nil {
+	if err := errors.Join(os.Chmod(path, socketMode), acl.Restrict(path)); err != nil {
 		_ = l.Close()
 		return nil, fmt.Errorf("set the socket's mode: %w", err)
 	}
 	return l, nil
+}
+
+// createSocketDir creates a directory that other users cannot enter. It does not change an existing
+// one.
+func createSocketDir(dir string) error {
+	if info, err := os.Stat(dir); err == nil && info.IsDir() {
+		return nil
+	}
+	if err := os.MkdirAll(dir, 0o750); err != nil {
+		return err
+	}
+	return acl.Restrict(dir)
 }
 
 // removeStale removes a leftover socket file. The kernel refuses a connection only if no process
@@ -58,7 +73,7 @@ func removeStale(path string) error {
 	case err == nil:
 		_ = conn.Close()
 		return fmt.Errorf("another process is listening on %s; stop it or set listen.socket to another path", path)
-	case errors.Is(err, syscall.ECONNREFUSED):
+	case errors.Is(err, neterr.ErrRefused):
 		if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("remove the stale socket: %w", err)
 		}

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"syscall"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/acl"
 )
 
 // fileName is the name of the lock file in the data directory. The file is never deleted,
@@ -110,6 +112,9 @@ func Open(ctx context.Context, dir string, opts ...Option) (*Lock, error) {
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, openError(err)
+	}
+	if err := errors.Join(acl.CheckOwner(dir), acl.Restrict(dir)); err != nil {
+		return nil, fmt.Errorf("node.data_dir: %w: %w", ErrUnusable, err)
 	}
 	path := filepath.Join(dir, fileName)
 	file, err := waitForLock(ctx, path, o.log)

@@ -19,12 +19,11 @@ import (
 // time zone and locale, and Go runtime limits.
 var inheritedEnv = []string{
 	"PATH", "HOME", "TMPDIR", "TZ", "LANG", "LC_ALL", "SSL_CERT_FILE", "SSL_CERT_DIR", "GOMAXPROCS", "GOGC", "GOMEMLIMIT",
-	"SystemRoot", "TEMP", "TMP", // Windows; Winsock does not start without SystemRoot
 }
 
 func reducedEnv() []string {
 	var env []string
-	for _, k := range inheritedEnv {
+	for _, k := range slices.Concat(inheritedEnv, systemEnv) {
 		if v, ok := os.LookupEnv(k); ok {
 			env = append(env, k+"="+v)
 		}
@@ -61,7 +60,19 @@ func (i *instance) environment(fromPlugin []string, certificate string) []string
 			env = append(env, v)
 		}
 	}
-	return env
+	return withoutDuplicates(env)
+}
+
+// withoutDuplicates keeps the first value of each variable. Windows sorts the environment, so the
+// order alone would not decide.
+func withoutDuplicates(env []string) []string {
+	seen := map[string]bool{}
+	return slices.DeleteFunc(env, func(v string) bool {
+		name, _, _ := strings.Cut(v, "=")
+		duplicate := seen[name]
+		seen[name] = true
+		return duplicate
+	})
 }
 
 // logLevel returns the lowest level enabled in log, so that the adapter does not emit records

@@ -9,7 +9,6 @@ import (
 	"runtime"
 	"strings"
 	"sync"
-	"syscall"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/plugincert"
@@ -172,6 +171,11 @@ func (p *process) fork(file *os.File, pp *pipes) error {
 	if err != nil {
 		return p.explainFork(err)
 	}
+	if err := contain(proc, p.dir); err != nil {
+		_ = proc.Kill() // it has not run yet
+		_ = proc.Release()
+		return fmt.Errorf("adapter %s: start %s: %w", p.name, p.path, err)
+	}
 	p.proc, p.started = proc, true
 	lowerPriority(proc)
 	return nil
@@ -192,7 +196,7 @@ func (p *process) explainFork(err error) error {
 	if errors.As(err, &pe) {
 		err = pe.Err // its path is that of the open descriptor, not of the file
 	}
-	if errors.Is(err, syscall.ENOEXEC) {
+	if isNotExecutable(err) {
 		return reasonf(ErrNotPlugin, "adapter %s: %s is not an executable for %s/%s; install a build for this platform",
 			p.name, p.path, runtime.GOOS, runtime.GOARCH)
 	}
@@ -281,7 +285,7 @@ func (p *process) pid() int {
 func (p *process) killedByUs() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.killed && p.state != nil && p.state.String() == "signal: killed"
+	return p.killed && p.state != nil && p.state.String() == killedStatus
 }
 
 // exitError describes how the process exited. It returns nil if the process never ran or is

@@ -3,12 +3,26 @@
 package handler
 
 import (
+	"errors"
 	"io/fs"
 	"os"
 	"syscall"
 )
 
 func executable(info fs.FileInfo) bool { return info.Mode()&0o111 != 0 }
+
+// killedStatus is the status of a process that killGroup has killed.
+const killedStatus = "signal: killed"
+
+// systemEnv lists the variables that adapters inherit in addition to inheritedEnv.
+var systemEnv []string
+
+func isNotExecutable(err error) bool { return errors.Is(err, syscall.ENOEXEC) }
+
+func writableByOthers(info fs.FileInfo) bool { return info.Mode().Perm()&0o022 != 0 }
+
+// contain does nothing: sysProcAttr has given the process its own group.
+func contain(*os.Process, string) error { return nil }
 
 // killGroup kills p and its initial process group, which p may have left. The caller must
 // know that p has not been reaped.

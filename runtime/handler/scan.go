@@ -115,7 +115,7 @@ func probe(ctx context.Context, name, path string, log *slog.Logger) Binary {
 	if ok {
 		return known
 	}
-	if info.Mode().Perm()&0o022 != 0 {
+	if writableByOthers(info) {
 		log.Warn("adapter binary is writable by other users; run chmod go-w on it",
 			"adapter", name, "path", path, "mode", info.Mode().Perm().String())
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"sync"
 )
@@ -36,7 +37,8 @@ var swept sync.Map
 func newSocketDir(base string) (*socketDir, error) {
 	parent := base
 	for _, fallback := range []string{os.TempDir(), "/tmp"} {
-		if parent == "" || len(parent)+socketSuffix > maxSocketPath {
+		// On Windows, go-plugin uses TCP.
+		if parent == "" || len(parent)+socketSuffix > maxSocketPath && runtime.GOOS != "windows" {
 			parent = fallback
 		}
 	}
@@ -58,8 +60,13 @@ func newSocketDir(base string) (*socketDir, error) {
 // mark creates the owner file. The file is locked before it gets its final name, because other
 // runtimes treat an unlocked owner file as a sign of an abandoned directory.
 func (d *socketDir) mark() (err error) {
-	name := filepath.Join(d.path, ownerFile)
-	if d.owner, err = os.OpenFile(name+".new", os.O_RDWR|os.O_CREATE, 0o600); err != nil {
+	// Unlike os.OpenFile, a root opens files so that Windows can rename and remove them.
+	dir, err := os.OpenRoot(d.path)
+	if err != nil {
+		return err
+	}
+	defer dir.Close()
+	if d.owner, err = dir.OpenFile(ownerFile+".new", os.O_RDWR|os.O_CREATE, 0o600); err != nil {
 		return err
 	}
 	if err := lockFile(d.owner); err != nil {
@@ -68,14 +75,14 @@ func (d *socketDir) mark() (err error) {
 		}
 		return err
 	}
-	return os.Rename(name+".new", name)
+	return dir.Rename(ownerFile+".new", ownerFile)
 }
 
 func (d *socketDir) remove() {
-	_ = os.RemoveAll(d.path) // a later start removes the rest
 	if d.owner != nil {
 		d.owner.Close()
 	}
+	_ = os.RemoveAll(d.path) // a later start removes the rest
 }
 
 // removeAbandoned removes the socket directories whose owner file is not locked.
@@ -93,9 +100,10 @@ func removeAbandoned(parent string) {
 		if err != nil {
 			continue // another program's directory
 		}
-		if lockFile(f) == nil {
+		abandoned := lockFile(f) == nil
+		f.Close() // Windows cannot remove it while it is open
+		if abandoned {
 			_ = os.RemoveAll(path)
 		}
-		f.Close()
 	}
 }

@@ -323,7 +323,7 @@ func (s *Server) writeAccess(address string, settings Settings) error {
 // find returns the program's path.
 func find(dirs []string) (string, error) {
 	for _, dir := range dirs {
-		path := filepath.Join(dir, Program)
+		path := filepath.Join(dir, Program+programSuffix)
 		if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() {
 			return path, nil
 		}
