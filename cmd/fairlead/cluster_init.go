@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/fairlead-io/fairlead/internal/localpath"
 	"github.com/fairlead-io/fairlead/runtime/authority"
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
@@ -100,10 +101,6 @@ func detectAddress(addresses func() ([]net.Addr, error)) (string, error) {
 	return "", errors.New("this machine has several addresses; use --host to choose the one that other nodes can reach: " + strings.Join(found, ", "))
 }
 
-// packagedNodeFile is the node file that packages install. Its data directory and socket have their
-// own default paths.
-const packagedNodeFile = "/etc/fairlead/node.yaml"
-
 // nodeSetup holds the paths, name and address of a new node.
 type nodeSetup struct {
 	file, dataDir, socket string
@@ -115,9 +112,10 @@ func newNodeSetup() *nodeSetup { return &nodeSetup{} }
 
 func (p *nodeSetup) flags(cmd *cobra.Command) {
 	f := cmd.Flags()
+	dataDir, socket := config.DefaultPaths()
 	f.StringVarP(&p.file, "config", "c", "node.yaml", "node file to write")
-	f.StringVar(&p.dataDir, "data-dir", "", "data directory (default: data next to the node file, or /var/lib/fairlead for "+packagedNodeFile+")")
-	f.StringVar(&p.socket, "socket", "", "Unix socket for CLI commands (default: in the data directory, or /run/fairlead/fairlead.sock for "+packagedNodeFile+")")
+	f.StringVar(&p.dataDir, "data-dir", "", "data directory (default: data next to the node file, or "+dataDir+" for "+packagedNodeFile+")")
+	f.StringVar(&p.socket, "socket", "", "Unix socket for CLI commands (default: in the data directory, or "+socket+" for "+packagedNodeFile+")")
 	f.StringVar(&p.node, "node", "", "node name (default: the hostname)")
 	f.StringVar(&p.host, "host", "", "IP address or DNS name at which other nodes reach this machine")
 	f.IntVar(&p.port, "port", 7946, "first of three consecutive ports: gossip, cluster and HTTP")
@@ -138,14 +136,18 @@ func (p *nodeSetup) completeWithHost() (err error) {
 
 var errDataDirInUse = errors.New("already belongs to a node")
 
+func isPackaged(nodeFile string) bool {
+	return localpath.Fold(nodeFile) == localpath.Fold(packagedNodeFile)
+}
+
 // complete fills in the defaults. It refuses a data directory that is in use.
 func (p *nodeSetup) complete() (err error) {
 	if p.file, err = filepath.Abs(p.file); err != nil {
 		return err
 	}
 	dataDir, socket := filepath.Join(filepath.Dir(p.file), "data"), ""
-	if p.file == packagedNodeFile {
-		dataDir, socket = "/var/lib/fairlead", "/run/fairlead/fairlead.sock"
+	if isPackaged(p.file) {
+		dataDir, socket = config.DefaultPaths()
 	}
 	if p.dataDir == "" {
 		p.dataDir = dataDir

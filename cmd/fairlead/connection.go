@@ -13,8 +13,13 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
 
+// defaultAddress is the socket of a node with the default settings.
+var defaultAddress = func() string {
+	_, socket := config.DefaultPaths()
+	return "unix:" + socket
+}()
+
 const (
-	defaultAddress = "unix:/run/fairlead/fairlead.sock"
 	addressEnv     = "FAIRLEAD_ADDRESS"
 	contextEnv     = "FAIRLEAD_CONTEXT"
 	tokenEnv       = "FAIRLEAD_TOKEN"

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/fairlead-io/fairlead/internal/localpath"
 	"github.com/fairlead-io/fairlead/runtime/bindings"
 	"github.com/fairlead-io/fairlead/runtime/schedule"
 )
@@ -73,7 +74,7 @@ file subscribe to locations in another, pass all files together. No running node
 	f := cmd.Flags()
 	f.StringVar(&flags.timezone, "timezone", "", "time zone of the service windows, such as Europe/Paris; the export stores them in UTC")
 	f.StringSliceVar(&flags.clustered, "clustered", nil, `hosts that were clustered, or "all"; hosts with receive locations are always clustered`)
-	f.StringToStringVar(&flags.drives, "drive", nil, "directory on the nodes that replaces a Windows drive, such as D=/srv/edi")
+	f.StringToStringVar(&flags.drives, "drive", nil, "directory on the nodes that replaces a Windows drive, such as D=/srv/edi (default: keep Windows paths)")
 	f.StringVar(&flags.broker, "broker", "", "broker that replaces MSMQ, such as nats://10.0.0.21:4222")
 	return cmd
 }
@@ -111,7 +112,7 @@ func (o *bindingsOptions) options(export *bindings.Export) (bindings.Options, er
 	}
 	for drive, place := range o.drives {
 		letter := strings.ToUpper(strings.TrimSuffix(drive, ":"))
-		if len(letter) != 1 || !filepath.IsAbs(place) {
+		if len(letter) != 1 || localpath.SystemOf(place) == "" {
 			return made, fmt.Errorf("invalid --drive %s=%s: use a letter and an absolute path, such as D=/srv/edi", drive, place)
 		}
 		made.Drives[letter] = place

@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"text/template"
 
+	"github.com/fairlead-io/fairlead/internal/acl"
 	"github.com/fairlead-io/fairlead/runtime/authority"
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
@@ -95,6 +96,9 @@ func (p *nodeSetup) write(v nodeFileValues, c authority.Credentials) (*setupResu
 	if _, err := config.ParseNode(p.file, text.Bytes(), config.Offline()); err != nil {
 		return nil, fmt.Errorf("the generated node file is invalid: %w", err)
 	}
+	if err := createDataDir(p.dataDir); err != nil {
+		return nil, err
+	}
 	if err := files.Write(c); err != nil {
 		return nil, fmt.Errorf("write certificates and keys: %w", err)
 	}
@@ -114,13 +118,21 @@ func (p *nodeSetup) write(v nodeFileValues, c authority.Credentials) (*setupResu
 	return made, os.WriteFile(p.file, text.Bytes(), 0o644)
 }
 
+// createDataDir ensures that the directory exists and that other users cannot read keys in it.
+func createDataDir(dir string) error {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return fmt.Errorf("create the data directory: %w", err)
+	}
+	return errors.Join(acl.CheckOwner(dir), acl.Restrict(dir))
+}
+
 func (m *setupResult) table(p *page) {
 	if m.Earlier != "" {
 		p.linef(plain, "Moved the previous node file to %s", m.Earlier)
 	}
 	p.linef(good, "Node %s is ready to start. Its node file is %s and its certificate is in %s", m.Node, m.Config, m.DataDir)
-	if m.Config == packagedNodeFile {
-		p.linef(plain, "Start the node:  systemctl restart fairlead")
+	if isPackaged(m.Config) {
+		p.linef(plain, "Start the node:  %s", restartService)
 		return
 	}
 	p.linef(plain, "Start the node:  fairlead run -c %s", m.Config)

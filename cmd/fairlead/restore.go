@@ -266,7 +266,7 @@ func lockForRestore(ctx context.Context, dir string) (*datadir.Lock, error) {
 	defer cancel()
 	lock, err := datadir.Open(ctx, dir)
 	if err != nil {
-		return nil, fmt.Errorf("stop the node first (`systemctl stop fairlead`): %w", err)
+		return nil, fmt.Errorf("stop the node first (`%s`): %w", stopService, err)
 	}
 	return lock, nil
 }

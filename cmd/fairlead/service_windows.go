@@ -4,12 +4,27 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"runtime/debug"
 
 	"golang.org/x/sys/windows/svc"
+
+	"github.com/fairlead-io/fairlead/internal/acl"
 )
 
 // maxServiceLog is the size above which the log is rotated when the service starts.
 const maxServiceLog = 16 << 20
+
+const (
+	restartService = "Restart-Service fairlead"
+	stopService    = "Stop-Service fairlead"
+)
+
+// packagedNodeFile is the node file that the archive has next to the program. Its data directory and
+// socket have their own default paths.
+var packagedNodeFile = func() string {
+	program, _ := os.Executable() // on failure, no node file matches
+	return filepath.Join(filepath.Dir(program), "node.yaml")
+}()
 
 // underServiceManager runs the command, as a Windows service if it was started as one. A service
 // has no standard error, so it logs to log\fairlead.log next to the program.
@@ -20,6 +35,7 @@ func underServiceManager(ctx context.Context, env environment, command func(cont
 	if log, err := serviceLog(env.executable); err == nil {
 		defer func() { _ = log.Close() }()
 		env.out, env.err = log, log
+		_ = debug.SetCrashOutput(log, debug.CrashOptions{}) // the node also runs without it
 	}
 	s := &service{ctx: ctx, run: func(ctx context.Context) int { return command(ctx, env) }}
 	if err := svc.Run("fairlead", s); err != nil {
@@ -33,6 +49,7 @@ func serviceLog(executable string) (*os.File, error) {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return nil, err
 	}
+	_ = acl.Restrict(dir) // a service account may lack the right, and the log has no secrets
 	name := filepath.Join(dir, "fairlead.log")
 	if info, err := os.Stat(name); err == nil && info.Size() > maxServiceLog {
 		_ = os.Rename(name, name+".1") // on failure, keep appending to the current log
@@ -49,7 +66,7 @@ type service struct {
 
 // Execute implements svc.Handler. A stop request drains the node, like SIGTERM on Unix.
 func (s *service) Execute(_ []string, requests <-chan svc.ChangeRequest, status chan<- svc.Status) (bool, uint32) {
-	const accepted = svc.AcceptStop | svc.AcceptShutdown
+	const accepted = svc.AcceptStop | svc.AcceptPreShutdown | svc.AcceptShutdown
 	ctx, cancel := context.WithCancel(s.ctx)
 	defer cancel()
 	done := make(chan int, 1)
@@ -58,13 +75,18 @@ func (s *service) Execute(_ []string, requests <-chan svc.ChangeRequest, status 
 	for {
 		select {
 		case s.code = <-done:
+			if s.code != 0 && s.code != exitInvalid && ctx.Err() == nil {
+				// By default, Windows runs the recovery actions only for a service that exits
+				// without reporting that it has stopped.
+				os.Exit(s.code)
+			}
 			status <- svc.Status{State: svc.StopPending}
 			return s.code != 0, uint32(s.code)
 		case r := <-requests:
 			switch r.Cmd {
 			case svc.Interrogate:
 				status <- r.CurrentStatus
-			case svc.Stop, svc.Shutdown:
+			case svc.Stop, svc.PreShutdown, svc.Shutdown:
 				status <- svc.Status{State: svc.StopPending, WaitHint: uint32((stopTimeout).Milliseconds())}
 				cancel()
 			}

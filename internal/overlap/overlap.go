@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/localpath"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -122,7 +123,7 @@ func (r Rules) sameTopic(a, b Endpoint) bool {
 // reaches reports whether a reads the directory of b.
 func (r Rules) reaches(a, b Endpoint) bool {
 	// A relative path starts at the login directory, which may be the root.
-	from, to := path.Clean("/"+r.text(a, r.Directory)), path.Clean("/"+r.text(b, r.Directory))
+	from, to := path.Clean("/"+localpath.Fold(r.text(a, r.Directory))), path.Clean("/"+localpath.Fold(r.text(b, r.Directory)))
 	depth, _ := strconv.Atoi(r.text(a, r.Depth))
 	below, ok := strings.CutPrefix(to, strings.TrimSuffix(from, "/")+"/")
 	return from == to || ok && strings.Count(below, "/")+1 <= depth

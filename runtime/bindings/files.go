@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/localpath"
 )
 
 // receiver writes a receive location's endpoint and schedule settings, and returns its adapter
@@ -72,11 +74,30 @@ func (e *entry) localFolder(dir string) string {
 		return path.Clean("/" + dir)
 	}
 	place, known := e.c.options.Drives[strings.ToUpper(drive)]
-	if !known {
+	switch {
+	case known:
+	case e.c.targetsUnix():
 		place = "/mnt/" + strings.ToLower(drive)
 		e.note("%s is on a local disk; move the folder to storage that every node can reach, and map the drive with --drive %s=/path", shortened(e.address), strings.ToUpper(drive))
+	default:
+		place = drive + ":"
+		e.note("%s is on a local disk, so only Windows nodes can run this host, and each has its own disk; move the folder to storage that every node can reach, and map the drive with --drive %s=PATH", shortened(e.address), strings.ToUpper(drive))
 	}
-	return path.Join(place, rest)
+	if localpath.Volume(place) == "" {
+		return path.Join(place, rest)
+	}
+	return localpath.Native(place + "/" + rest)
+}
+
+// targetsUnix reports whether a drive is mapped to a Unix path. The other drives then need Unix
+// paths too, because a host cannot have both kinds.
+func (c *converter) targetsUnix() bool {
+	for _, place := range c.options.Drives {
+		if localpath.SystemOf(place) == localpath.Unix {
+			return true
+		}
+	}
+	return false
 }
 
 // mask writes the file name pattern. Set ignoreCase for Windows file systems.

@@ -126,6 +126,8 @@ type Group struct {
 	PreferredOwners []string
 	// Adapters that the hosts' locations and ports need, sorted.
 	Adapters []string
+	// Paths has the properties of the hosts' endpoints that look like absolute paths.
+	Paths []PathProperty
 	// Pins maps each pinned adapter to its allowed checksums, in lowercase hex. It is nil if no
 	// adapter is pinned.
 	Pins map[string][]string
@@ -144,7 +146,7 @@ type Group struct {
 // Groups returns the groups of the clustered hosts, sorted by name. Hosts that are
 // not clustered belong to none.
 func (d *Deployment) Groups() []Group {
-	byName, needs := map[string]*Group{}, d.needs()
+	byName, needs, paths := map[string]*Group{}, d.needs(), d.PathProperties()
 	for _, name := range sortedKeys(d.Hosts) {
 		h := d.Hosts[name]
 		if !h.Clustered {
@@ -167,6 +169,7 @@ func (d *Deployment) Groups() []Group {
 			}
 		}
 		g.Adapters = append(g.Adapters, needs[name]...)
+		g.Paths = append(g.Paths, paths[name]...)
 		g.AntiAffinity = append(g.AntiAffinity, h.AntiAffinity...)
 		if h.Restart.Max < g.Restart.Max || h.Restart.Max == g.Restart.Max && h.Restart.Within > g.Restart.Within {
 			g.Restart = h.Restart

@@ -32,6 +32,8 @@ type deploymentCheck struct {
 	claimFiles map[string]bool
 	// rulesOf caches the results of reads.
 	rulesOf map[string]overlap.Rules
+	// localPaths has the paths on the node that the endpoint checks have found.
+	localPaths []localPath
 }
 
 // shape checks keys, types and ranges.
@@ -116,6 +118,7 @@ func (c *deploymentCheck) rules() {
 		c.policy(name)
 	}
 	c.ownable()
+	c.checkSystems()
 	c.contradictions()
 	c.pins()
 	for _, name := range c.names("receive_locations") {

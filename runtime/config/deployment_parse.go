@@ -16,6 +16,9 @@ type Facts struct {
 	Adapters map[string]AdapterFacts
 	// Nodes are the names of the cluster's nodes. nil: owners are not checked.
 	Nodes []string
+	// MemberOS maps the nodes that can run hosts to their operating systems, as in runtime.GOOS.
+	// nil: paths are not checked against them.
+	MemberOS map[string]string
 	// Secrets are the names of the cluster's secrets. nil: unknown.
 	Secrets []string
 }

@@ -7,6 +7,9 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/localpath"
+	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
 // Timeouts of the adapters' own validation: for one endpoint, and for a whole deployment.
@@ -59,6 +62,7 @@ func (e *endpointCheck) run(section, name string) error {
 		return nil
 	}
 	e.normalizeEndpoint(s, p, values)
+	e.collectLocalPaths(section, name, s, values)
 	e.referringTypes(s, p, referring)
 	wrong, err := e.check(s, p, values)
 	if err != nil {
@@ -308,6 +312,9 @@ func source(s *schema, values map[string]any) string {
 			about, _ := sub.(map[string]any)
 			if _, ok := out[k]; !ok && about["default"] != nil {
 				out[k] = about["default"]
+			}
+			if text, ok := out[k].(string); ok && about[protocol.LocalPathKeyword] == true {
+				out[k] = localpath.Fold(text)
 			}
 			if about["writeOnly"] == true {
 				delete(out, k)

@@ -99,7 +99,7 @@ func (c *nodeCheck) paths() {
 	if size := len(n.Listen.Socket); size > maxSocketPath {
 		c.errorf(keyPath{"listen", "socket"}, "choose a shorter path, such as /run/fairlead/fairlead.sock", "the path is %d bytes long, but a socket path is limited to %d: %s", size, maxSocketPath, quoted(n.Listen.Socket))
 	}
-	if n.Node.DataDir == string(filepath.Separator) {
+	if n.Node.DataDir == filepath.VolumeName(n.Node.DataDir)+string(filepath.Separator) {
 		c.errorf(keyPath{"node", "data_dir"}, "use a dedicated directory, such as /var/lib/fairlead", "is the root directory")
 	}
 }

@@ -175,6 +175,7 @@ func (d *document) layers(s *schema, o nodeOptions) (*koanf.Koanf, error) {
 	load := func(p koanf.Provider) { errs = append(errs, k.Load(p, nil)) }
 	// With no delimiter, koanf does not split keys at dots.
 	load(confmap.Provider(withDefaults(s.raw, s.raw, map[string]any{}), ""))
+	load(confmap.Provider(systemDefaults(), "."))
 	for _, dir := range o.adapters {
 		if dirs, _ := k.Get("node.adapter_dirs").([]any); !slices.Contains(dirs, any(dir)) {
 			errs = append(errs, k.Set("node.adapter_dirs", append(dirs, dir)))

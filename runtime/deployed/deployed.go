@@ -40,6 +40,8 @@ type Version struct {
 	Deployment *config.Deployment
 	// Groups are sorted by name.
 	Groups []config.Group
+	// Paths is the result of [config.Deployment.PathProperties].
+	Paths map[string][]config.PathProperty
 	// Routes compiles the routes on first use, which takes a second for thousands of routes.
 	Routes func() (*route.Table, error)
 	// Expected returns the expectations of each location, by location name.
@@ -113,7 +115,7 @@ func (c *Cache) decode(from *pb.Deployment) *Version {
 		d = &config.Deployment{}
 	}
 	next := &Version{
-		Number: from.GetVersion(), Deployment: d, Groups: d.Groups(), Routes: sync.OnceValues(d.RouteTable),
+		Number: from.GetVersion(), Deployment: d, Groups: d.Groups(), Paths: d.PathProperties(), Routes: sync.OnceValues(d.RouteTable),
 		Expected: sync.OnceValue(func() map[string][]Expectation { return Expectations(d) }),
 	}
 	if now == nil || now.Number < next.Number {

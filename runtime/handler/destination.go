@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/localpath"
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
@@ -44,6 +45,9 @@ func (b Binary) Destination(properties map[string]any) map[string]any {
 			slices.Sort(servers)
 			identity[p.name] = strings.Join(slices.Compact(servers), ",")
 		case isText && p.destination == protocol.DestinationPath:
+			if p.localPath {
+				text = localpath.Fold(text)
+			}
 			identity[p.name] = path.Clean(text)
 		case p.marksDestination(), !declared && !p.secret && !p.isDuration(text):
 			identity[p.name] = v

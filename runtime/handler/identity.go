@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/fairlead-io/fairlead/internal/localpath"
 )
 
 // Source returns the identity of the source that a receive location with the given
@@ -50,6 +52,9 @@ func (b Binary) Folder(properties map[string]any) string {
 	value := b.receiveProperties().valuesOf(properties)
 	for _, name := range []string{"directory", "mailbox", "consumer"} {
 		if v, ok := value(name).(string); ok {
+			if slices.Contains(b.LocalPaths(true), name) {
+				return localpath.Fold(v)
+			}
 			return v
 		}
 	}

@@ -18,6 +18,7 @@ type property struct {
 	destination    any // the value of protocol.DestinationKeyword
 	secret         bool
 	command        bool // the value is a program with its arguments
+	localPath      bool // the value is a path on the node
 	pattern        string
 	address        bool // the value contains addresses
 	replacesOthers bool // if set, its addresses replace those of all other properties
@@ -67,7 +68,7 @@ func readProperty(name string, schema json.RawMessage) property {
 		"default": &p.defaultValue, protocol.SourceKeyword: &p.source, protocol.ReachKeyword: &p.address,
 		protocol.ReachInsteadKeyword: &p.replacesOthers, protocol.ReachPortsKeyword: &p.ports,
 		protocol.DestinationKeyword: &p.destination, "writeOnly": &p.secret, "pattern": &p.pattern,
-		protocol.CommandKeyword: &p.command,
+		protocol.CommandKeyword: &p.command, protocol.LocalPathKeyword: &p.localPath,
 	} {
 		_ = json.Unmarshal(keywords[keyword], to) // the field keeps its zero value on error
 	}

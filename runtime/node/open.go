@@ -274,7 +274,10 @@ func (n *Node) session(incarnation string) *pb.Session {
 	}
 	for _, a := range n.adapters.List() {
 		if a.Err == nil {
-			s.Adapters = append(s.Adapters, &pb.AdapterInfo{Name: a.Name, Version: a.Version, Sha256: a.SHA256})
+			s.Adapters = append(s.Adapters, &pb.AdapterInfo{
+				Name: a.Name, Version: a.Version, Sha256: a.SHA256,
+				Os: runtime.GOOS, ReceivePaths: a.LocalPaths(true), SendPaths: a.LocalPaths(false),
+			})
 		}
 	}
 	return s

@@ -28,6 +28,8 @@ type Adapter struct {
 	Name, Version string
 	// SHA256 is the binary's checksum in hex.
 	SHA256 string
+	// OS is the operating system that the binary runs on, as in runtime.GOOS. Empty means Unix.
+	OS string
 }
 
 // Node is a node with a lease. Names are unique.
@@ -56,6 +58,8 @@ type Need struct {
 	// SHA256 lists the checksums of the allowed binaries, in hex. If it is empty, any binary is
 	// allowed.
 	SHA256 []string
+	// System is "Windows" or "Unix" if the endpoints have paths that fit only that system.
+	System string
 }
 
 // Group describes a group and its requirements for an owner. Names are unique.

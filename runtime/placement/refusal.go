@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/fairlead-io/fairlead/internal/localpath"
 )
 
 // Refusal returns why the node cannot get the group, or "". The text continues a sentence
@@ -64,6 +66,9 @@ func (need Need) lackedBy(n Node) string {
 	for _, a := range n.Adapters {
 		if a.Name != need.Name {
 			continue
+		}
+		if need.System != "" && need.System != string(localpath.ForOS(a.OS)) {
+			return fmt.Sprintf("cannot use the %s paths of the %s endpoints", need.System, need.Name)
 		}
 		if len(need.SHA256) == 0 || slices.ContainsFunc(need.SHA256, func(sum string) bool { return strings.EqualFold(sum, a.SHA256) }) {
 			return ""

@@ -19,8 +19,9 @@ func Cluster(s *pb.State, groups []config.Group, overloaded func(node string) st
 		node.Quarantined = cmp.Or(node.Quarantined, overloaded(node.Name))
 		c.Nodes = append(c.Nodes, node)
 	}
+	paths := localPathsOf(s)
 	for _, g := range groups {
-		c.Groups = append(c.Groups, groupFacts(g, s, c.Now))
+		c.Groups = append(c.Groups, groupFacts(g, s, paths, c.Now))
 	}
 	return c
 }
@@ -33,7 +34,7 @@ func nodeFacts(session *pb.Session, record *pb.Node, now time.Time) placement.No
 		Quarantined: Quarantined(record, now), Up: time.UnixMilli(session.GetRegisteredAtMs()),
 	}
 	for _, a := range session.GetAdapters() {
-		node.Adapters = append(node.Adapters, placement.Adapter{Name: a.GetName(), Version: a.GetVersion(), SHA256: a.GetSha256()})
+		node.Adapters = append(node.Adapters, placement.Adapter{Name: a.GetName(), Version: a.GetVersion(), SHA256: a.GetSha256(), OS: a.GetOs()})
 	}
 	return node
 }
@@ -41,7 +42,7 @@ func nodeFacts(session *pb.Session, record *pb.Node, now time.Time) placement.No
 // avoidFor is how long a node on which a group failed is the last choice for it.
 const avoidFor = 30 * time.Minute
 
-func groupFacts(g config.Group, s *pb.State, now time.Time) placement.Group {
+func groupFacts(g config.Group, s *pb.State, paths localPaths, now time.Time) placement.Group {
 	is := s.GetGroups()[g.Name]
 	facts := placement.Group{
 		Name: g.Name, Owner: is.GetOwner(), Moving: is.GetMovingTo(),
@@ -52,7 +53,7 @@ func groupFacts(g config.Group, s *pb.State, now time.Time) placement.Group {
 		},
 	}
 	for _, a := range g.Adapters {
-		facts.Adapters = append(facts.Adapters, placement.Need{Name: a, SHA256: g.Pins[a]})
+		facts.Adapters = append(facts.Adapters, placement.Need{Name: a, SHA256: g.Pins[a], System: string(paths.system(a, g.Paths))})
 	}
 	for _, a := range g.AntiAffinity {
 		facts.AntiAffinity = append(facts.AntiAffinity, placement.Affinity{Group: a.Group, Hard: a.Hard})

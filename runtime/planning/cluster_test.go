@@ -58,7 +58,7 @@ func TestGroupFactsAfterRecentFailure(t *testing.T) {
 		Owner: "b", MovingTo: "c", Pinned: "b", FailedUntilMs: noon.UnixMilli(),
 		Failures: []*pb.Failure{{AtMs: noon.Add(-time.Hour).UnixMilli(), Node: "old"}, {AtMs: noon.Add(-time.Minute).UnixMilli(), Node: "a", Reason: "disk full"}},
 	}}}
-	g := groupFacts(config.Group{Name: "edi", Hosts: []string{"in"}, Adapters: []string{"ftp"}, Pins: map[string][]string{"ftp": {"ab"}}}, s, noon)
+	g := groupFacts(config.Group{Name: "edi", Hosts: []string{"in"}, Adapters: []string{"ftp"}, Pins: map[string][]string{"ftp": {"ab"}}}, s, nil, noon)
 	if g.Owner != "b" || g.Moving != "c" || g.Pinned != "b" || !g.FailedUntil.Equal(noon) {
 		t.Errorf("%+v", g)
 	}

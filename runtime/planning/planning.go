@@ -49,6 +49,8 @@ type Host struct {
 // Node describes the node for which a plan is made.
 type Node struct {
 	Witness bool
+	// OS is the node's operating system, as in runtime.GOOS.
+	OS string
 	// Adapter returns the checksum of an adapter's binary, and whether the node has one.
 	Adapter func(name string) (sha256 string, ok bool)
 	// Stopped reports whether an operator has stopped an endpoint. Ports keep calling it for as
@@ -67,13 +69,14 @@ type Facts struct {
 	records map[string]Record // of the group's locations
 	secrets map[string]uint64
 	ports   ledger.Ports
+	paths   localPaths
 }
 
 // FactsOf reads the facts from the ledger's state.
 func FactsOf(s *pb.State, group string) Facts {
 	f := Facts{
 		event: ledger.LastEvent(s), stopped: map[string]bool{}, holders: maps.Clone(s.GetHolders()),
-		records: map[string]Record{}, secrets: map[string]uint64{}, ports: ledger.PortsOf(s),
+		records: map[string]Record{}, secrets: map[string]uint64{}, ports: ledger.PortsOf(s), paths: localPathsOf(s),
 	}
 	for name := range s.GetHosts() {
 		f.stopped[name] = HostStopped(s, name)
@@ -114,7 +117,7 @@ func Of(group string, f Facts, v *deployed.Version, n Node) (*Group, error) {
 	}
 	addClaimChecks(g.Ports, d)
 	for _, name := range hosts {
-		if !f.stopped[name] && (group != ownership.Local || n.runs(d, name)) {
+		if !f.stopped[name] && (group != ownership.Local || n.runs(d, name) && f.paths.fit(n.OS, v.Paths[name])) {
 			g.addHost(routes, d, name, func(location string) bool { return f.holders[location] == group }, n)
 		}
 	}

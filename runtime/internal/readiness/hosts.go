@@ -80,6 +80,10 @@ func (a *assessment) noSuccessor(g placement.Group, failed string) cause {
 			return a.unavailable(name)
 		}
 		switch why := missingAdapter(n, g.Adapters); {
+		case why != "" && missingAdapter(n, onAnySystem(g.Adapters)) == "":
+			lacking = append(lacking, cause{
+				text: fmt.Sprintf("node %s %s", name, why), remedy: "add a member with the same operating system as " + failed,
+			})
 		case why != "":
 			lacking = append(lacking, cause{
 				text: fmt.Sprintf("on node %s, %s", name, why), remedy: "install the adapter there and restart that node",
@@ -121,6 +125,15 @@ func (a *assessment) placed(node string) (placement.Node, bool) {
 // missingAdapter returns placement's reason if the node lacks one of the adapters.
 func missingAdapter(n placement.Node, needs []placement.Need) string {
 	return placement.Refusal(placement.Node{Adapters: n.Adapters}, placement.Group{Adapters: needs})
+}
+
+// onAnySystem returns the needs without their operating system.
+func onAnySystem(needs []placement.Need) []placement.Need {
+	needs = slices.Clone(needs)
+	for i := range needs {
+		needs[i].System = ""
+	}
+	return needs
 }
 
 // localHosts returns the unclustered hosts whose adapters only the failed node has.

@@ -11,9 +11,11 @@ import (
 	"fmt"
 	"runtime"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/localpath"
 	"github.com/fairlead-io/fairlead/internal/pause"
 	"github.com/fairlead-io/fairlead/internal/sorted"
 	"github.com/fairlead-io/fairlead/runtime/config"
@@ -164,6 +166,11 @@ func (c *Checker) needsOf(ctx context.Context, d *config.Deployment, mixed bool)
 				add(n.unsupported, e.key+".endpoint."+p.Property, group) // the problem's text may quote a secret
 			}
 		}
+		for _, name := range binary.LocalPaths(e.receive) {
+			if c.isForeignPath(ctx, e.properties[name]) {
+				add(n.unsupported, e.key+".endpoint."+name, group)
+			}
+		}
 	}
 	for _, l := range d.ReceiveLocations {
 		if l.Keep == config.KeepCluster {
@@ -176,6 +183,19 @@ func (c *Checker) needsOf(ctx context.Context, d *config.Deployment, mixed bool)
 		}
 	}
 	return n
+}
+
+// isForeignPath reports whether a value resolves to a path of another operating system. Placement
+// cannot tell that for a reference.
+func (c *Checker) isForeignPath(ctx context.Context, value any) bool {
+	text, _ := value.(string)
+	if !strings.HasPrefix(text, "${") {
+		return false
+	}
+	path, err := config.Resolver{Secret: c.cfg.Resolver.Secret}.Text(ctx, text)
+	_, ambiguous := localpath.AsUNC(path)
+	system := localpath.SystemOf(path)
+	return err == nil && !ambiguous && system != "" && system != localpath.ForOS(c.os)
 }
 
 // rejected returns the problems that this node's adapter finds in the endpoint's properties.

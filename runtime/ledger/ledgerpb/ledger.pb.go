@@ -6578,10 +6578,15 @@ func (x *Session) GetFileSettings() map[string]string {
 }
 
 type AdapterInfo struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	Version       string                 `protobuf:"bytes,2,opt,name=version,proto3" json:"version,omitempty"`
-	Sha256        string                 `protobuf:"bytes,3,opt,name=sha256,proto3" json:"sha256,omitempty"`
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Name    string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Version string                 `protobuf:"bytes,2,opt,name=version,proto3" json:"version,omitempty"`
+	Sha256  string                 `protobuf:"bytes,3,opt,name=sha256,proto3" json:"sha256,omitempty"`
+	// The operating system that the binary runs on, as in GOOS. Older nodes omit it and run Unix.
+	Os string `protobuf:"bytes,4,opt,name=os,proto3" json:"os,omitempty"`
+	// The properties of receive locations and send ports that hold a path on the node.
+	ReceivePaths  []string `protobuf:"bytes,5,rep,name=receive_paths,json=receivePaths,proto3" json:"receive_paths,omitempty"`
+	SendPaths     []string `protobuf:"bytes,6,rep,name=send_paths,json=sendPaths,proto3" json:"send_paths,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6635,6 +6640,27 @@ func (x *AdapterInfo) GetSha256() string {
 		return x.Sha256
 	}
 	return ""
+}
+
+func (x *AdapterInfo) GetOs() string {
+	if x != nil {
+		return x.Os
+	}
+	return ""
+}
+
+func (x *AdapterInfo) GetReceivePaths() []string {
+	if x != nil {
+		return x.ReceivePaths
+	}
+	return nil
+}
+
+func (x *AdapterInfo) GetSendPaths() []string {
+	if x != nil {
+		return x.SendPaths
+	}
+	return nil
 }
 
 type Group struct {
@@ -7893,11 +7919,15 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\rfile_settings\x18\x8c\x01 \x03(\v2-.fairlead.ledger.v1.Session.FileSettingsEntryR\ffileSettings\x1a?\n" +
 	"\x11FileSettingsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"S\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xa7\x01\n" +
 	"\vAdapterInfo\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\tR\aversion\x12\x16\n" +
-	"\x06sha256\x18\x03 \x01(\tR\x06sha256\"\x93\x04\n" +
+	"\x06sha256\x18\x03 \x01(\tR\x06sha256\x12\x0e\n" +
+	"\x02os\x18\x04 \x01(\tR\x02os\x12#\n" +
+	"\rreceive_paths\x18\x05 \x03(\tR\freceivePaths\x12\x1d\n" +
+	"\n" +
+	"send_paths\x18\x06 \x03(\tR\tsendPaths\"\x93\x04\n" +
 	"\x05Group\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05owner\x18\x02 \x01(\tR\x05owner\x12 \n" +

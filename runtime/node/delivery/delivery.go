@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/sorted"
+	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
@@ -143,7 +144,7 @@ func (s *Sender) nodeOf(port string) (where string, err error) {
 		case !ok:
 			err = exchange.Unreachable("send port %s is not deployed", port)
 		case !h.Clustered:
-			where, err = s.nodeWithAdapter(state, port, p.Adapter)
+			where, err = s.nodeWithAdapter(state, port, p.Adapter, s.Deployed.Now(state).Paths[p.Host])
 		default:
 			g := state.GetGroups()[d.GroupOf(p.Host)]
 			if where = g.GetOwner(); where == "" {
@@ -154,16 +155,19 @@ func (s *Sender) nodeOf(port string) (where string, err error) {
 	return where, err
 }
 
-// nodeWithAdapter returns a member that has the adapter, preferring this node.
-func (s *Sender) nodeWithAdapter(state *pb.State, port, adapter string) (string, error) {
+// nodeWithAdapter returns a member that has the adapter and can use the host's paths, preferring this
+// node.
+func (s *Sender) nodeWithAdapter(state *pb.State, port, adapter string, paths []config.PathProperty) (string, error) {
 	sessions := planning.NewestSessions(state)
 	for _, name := range append([]string{s.Node}, sorted.Keys(sessions)...) {
-		offers := slices.ContainsFunc(sessions[name].GetAdapters(), func(a *pb.AdapterInfo) bool { return a.GetName() == adapter })
+		offers := slices.ContainsFunc(sessions[name].GetAdapters(), func(a *pb.AdapterInfo) bool {
+			return a.GetName() == adapter && planning.PathsFit(state, a.GetOs(), paths)
+		})
 		if offers && sessions[name].GetRole() != "witness" {
 			return name, nil
 		}
 	}
-	return "", exchange.Unreachable("send port %s: no member has adapter %s", port, adapter)
+	return "", exchange.Unreachable("send port %s: no member has adapter %s and an operating system that fits the port's paths", port, adapter)
 }
 
 // Serve receives a message from another node and sends it to a port here.

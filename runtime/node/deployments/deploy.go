@@ -163,8 +163,12 @@ func (dp *Deployer) encode(ctx context.Context, d *config.Deployment) ([]byte, e
 func (dp *Deployer) parse(r api.DeployRequest) (*config.Deployment, error) {
 	f, end := dp.cfg.Adapters.Facts()
 	defer end()
+	f.MemberOS = map[string]string{}
 	for _, m := range dp.cfg.Members() {
 		f.Nodes = append(f.Nodes, m.Name)
+		if m.Role != "witness" {
+			f.MemberOS[m.Name] = m.OS
+		}
 	}
 	f.Secrets = dp.cfg.Secrets.Names()
 	d, err := config.ParseDeployment(r.Name, []byte(r.Source), f)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fairlead-io/fairlead/internal/localpath"
 	"github.com/fairlead-io/fairlead/internal/sorted"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -69,13 +70,13 @@ func gapsOf(d *config.Deployment, members map[string]map[string]*pb.AdapterInfo)
 // differing describes how an adapter differs between nodes, or returns "".
 func differing(adapter string, nodes []string, members map[string]map[string]*pb.AdapterInfo) string {
 	builds := map[string][]string{} // nodes by build
-	versions := map[string]bool{}
+	versions, systems := map[string]bool{}, map[localpath.System]bool{}
 	for _, node := range nodes {
 		a := members[node][adapter]
 		builds[a.GetVersion()+" "+a.GetSha256()] = append(builds[a.GetVersion()+" "+a.GetSha256()], node)
-		versions[a.GetVersion()] = true
+		versions[a.GetVersion()], systems[localpath.ForOS(a.GetOs())] = true, true
 	}
-	if len(builds) < 2 {
+	if len(versions) < 2 && len(builds) <= len(systems) { // each system needs its own build
 		return ""
 	}
 	var parts []string

@@ -3,6 +3,7 @@ package groups
 import (
 	"context"
 	"errors"
+	"runtime"
 
 	"github.com/fairlead-io/fairlead/internal/pause"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
@@ -55,7 +56,7 @@ func (gs *Groups) planFor(group string) *plan {
 	var facts planning.Facts
 	gs.cfg.Deployed.View(func(s *pb.State) { newest, facts = gs.cfg.Deployed.Now(s), planning.FactsOf(s, group) })
 	p, err := planning.Of(group, facts, newest, planning.Node{
-		Witness: gs.cfg.Witness,
+		Witness: gs.cfg.Witness, OS: runtime.GOOS,
 		Adapter: func(name string) (string, bool) {
 			binary, err := gs.cfg.Adapters.Lookup(name)
 			return binary.SHA256, err == nil
