@@ -1,3 +1,5 @@
+//go:build unix
+
 package main
 
 import (
@@ -177,16 +179,6 @@ func processorTime(b *testing.B) time.Duration {
 		b.Fatal(err)
 	}
 	return time.Duration(used.Utime.Nano() + used.Stime.Nano())
-}
-
-func noise(n int) []byte {
-	out := make([]byte, n)
-	x := uint32(1)
-	for i := range out {
-		x = x*1664525 + 1013904223
-		out[i] = byte(x >> 24)
-	}
-	return out
 }
 
 // BenchmarkListLarge lists a directory of 100,000 files. It alternates between the source and a

@@ -162,3 +162,13 @@ func consume(t testing.TB, c *sdk.Content, between func()) (string, error) {
 	}
 	return string(all), c.Close()
 }
+
+func noise(n int) []byte {
+	out := make([]byte, n)
+	x := uint32(1)
+	for i := range out {
+		x = x*1664525 + 1013904223
+		out[i] = byte(x >> 24)
+	}
+	return out
+}

@@ -92,7 +92,7 @@ func checkSystem(directory string) error {
 	if isWindows(directory) == onWindows {
 		return nil
 	}
-	return files.Problem("directory", "%q is not an absolute path on %s, which this node runs; change it, or leave the node out of possible_owners", directory, runtime.GOOS)
+	return files.Problem("directory", "%s is not an absolute path on %s, which this node runs; change it, or leave the node out of possible_owners", directory, runtime.GOOS)
 }
 
 // checkWindowsNames rejects a template that yields an invalid Windows name for every message.

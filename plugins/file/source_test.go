@@ -7,7 +7,6 @@ import (
 	"reflect"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 	"unicode/utf8"
@@ -30,7 +29,7 @@ func TestListReturnsCompleteRegularFilesOldestFirst(t *testing.T) {
 	if err := os.Symlink("/etc/passwd", filepath.Join(dir, "link.edi")); err != nil {
 		t.Fatal(err)
 	}
-	if err := syscall.Mkfifo(filepath.Join(dir, "pipe.edi"), 0o600); err != nil {
+	if err := mkfifo(t, filepath.Join(dir, "pipe.edi")); err != nil {
 		t.Fatal(err)
 	}
 	listed := func(pattern string) []string {
@@ -202,7 +201,7 @@ func TestChangedFileIsNotDeliveredOrDeleted(t *testing.T) {
 			if err := os.Remove(path); err != nil {
 				t.Fatal(err)
 			}
-			if err := syscall.Mkfifo(path, 0o600); err != nil {
+			if err := mkfifo(t, path); err != nil {
 				t.Fatal(err)
 			}
 		},

@@ -13,9 +13,9 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// open opens an existing file. It fails with a sharing violation if another program uses the file
+// openShared opens an existing file. It fails with a sharing violation if another program uses the file
 // in a way that share does not allow.
-func open(path string, access, share uint32) (*os.File, error) {
+func openShared(path string, access, share uint32) (*os.File, error) {
 	name, err := windows.UTF16PtrFromString(path)
 	if err != nil {
 		return nil, &fs.PathError{Op: "open", Path: path, Err: err}
@@ -30,7 +30,7 @@ func open(path string, access, share uint32) (*os.File, error) {
 // openReceived opens a file for reading, unless a program has it open for writing. No writer can
 // open it until it is closed.
 func openReceived(path string) (*os.File, error) {
-	return open(path, windows.GENERIC_READ, windows.FILE_SHARE_READ|windows.FILE_SHARE_DELETE)
+	return openShared(path, windows.GENERIC_READ, windows.FILE_SHARE_READ|windows.FILE_SHARE_DELETE)
 }
 
 // withoutWriters calls change while no program has the file open for writing. Windows would
@@ -53,7 +53,7 @@ func replace(dir *os.Root, from, to string) error {
 	if !errors.Is(err, windows.ERROR_ACCESS_DENIED) {
 		return err
 	}
-	file, openErr := open(filepath.Join(dir.Name(), to), windows.DELETE, 0)
+	file, openErr := openShared(filepath.Join(dir.Name(), to), windows.DELETE, 0)
 	if isInUse(openErr) {
 		return openErr
 	}

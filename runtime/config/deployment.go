@@ -127,7 +127,7 @@ type Group struct {
 	// Adapters that the hosts' locations and ports need, sorted.
 	Adapters []string
 	// Paths has the properties of the hosts' endpoints that look like absolute paths.
-	Paths []PathProperty
+	Paths []PathProperty `json:"-"`
 	// Pins maps each pinned adapter to its allowed checksums, in lowercase hex. It is nil if no
 	// adapter is pinned.
 	Pins map[string][]string

@@ -198,6 +198,8 @@ func (b *assignment) nodesWith(needs []Need) set {
 	var key strings.Builder
 	for _, need := range needs {
 		key.WriteString(need.Name)
+		key.WriteByte(0)
+		key.WriteString(need.System)
 		for _, sum := range need.SHA256 {
 			key.WriteByte(0)
 			key.WriteString(sum)

@@ -1,7 +1,0 @@
-/* bcryptprimitives.dll for Wine 8, which lacks it. Go programs need ProcessPrng to start. */
-#include <windows.h>
-#include <ntsecapi.h>
-
-__declspec(dllexport) BOOL WINAPI ProcessPrng(PBYTE buffer, SIZE_T length) {
-	return RtlGenRandom(buffer, (ULONG)length);
-}
