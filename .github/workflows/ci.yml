@@ -38,3 +38,25 @@ jobs:
         with:
           init-shell: none
       - run: .ci/run
+
+  # The job above runs the same tests under Wine.
+  windows:
+    runs-on: windows-latest
+    timeout-minutes: 30
+    defaults:
+      run:
+        shell: bash
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@v6
+        with:
+          go-version-file: go.mod
+      - name: Build
+        run: |
+          go build ./cmd/... ./plugins/...
+          go build -o bin/fairlead.exe ./cmd/fairlead
+          go build -o bin/adapters/fairlead-adapter-file.exe ./plugins/file
+      - run: go test -count=1 -v -run '^TestWindows|AnotherSystem' ./plugins/file
+      - run: go test -count=1 -v ./integration/windows
