@@ -24,7 +24,7 @@ func TestCLIReferenceIsCurrent(t *testing.T) {
 	}
 }
 
-const referenceIntro = `# Command line reference
+var referenceIntro = `# Command line reference
 
 <!-- Generated from the command tree. To update: go test ./cmd/fairlead -run CLIReference -update -->
 

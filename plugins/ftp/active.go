@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"sync/atomic"
-	"syscall"
 
+	"github.com/fairlead-io/fairlead/internal/neterr"
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
@@ -129,7 +129,7 @@ func (s *session) listen() (*activeConn, error) {
 		if err == nil {
 			return &activeConn{listener: l.(*net.TCPListener), from: peer.Addr().Unmap(), ctx: s.opCtx, timeout: s.end.props.Timeout.D()}, nil
 		}
-		if !errors.Is(err, syscall.EADDRINUSE) {
+		if !errors.Is(err, neterr.ErrAddressInUse) {
 			return nil, fmt.Errorf("data_mode: active: %w", err)
 		}
 	}

@@ -28,7 +28,7 @@ type connection struct {
 	Account            sdk.Secret   `json:"account,omitempty" jsonschema_description:"Account to send with ACCT (RFC 959) if the server asks for one during login, as some mainframes do."`
 	TLS                string       `json:"tls" jsonschema:"enum=none,enum=explicit,enum=implicit,default=none" jsonschema_description:"Encryption of the control and data connections (RFC 4217): none, explicit (AUTH TLS on the normal port) or implicit (TLS from the first byte)."`
 	TLS13              bool         `json:"tls13" jsonschema:"default=false" jsonschema_description:"Allow TLS 1.3. It is off by default because servers that require TLS session resumption on data connections implement it inconsistently under 1.3."`
-	CAFile             string       `json:"ca_file,omitempty" jsonschema_description:"Path of a PEM file with the CA certificates to trust instead of the system's."`
+	CAFile             string       `json:"ca_file,omitempty" local:"true" jsonschema_description:"Path of a PEM file with the CA certificates to trust instead of the system's."`
 	ServerName         string       `json:"server_name,omitempty" jsonschema_description:"Name that the server's certificate must contain. Defaults to the host in address."`
 	InsecureSkipVerify bool         `json:"insecure_skip_verify" jsonschema:"default=false" jsonschema_description:"Skip certificate verification. For testing only: an attacker on the network can steal the password and the files."`
 	ClientCertificate  string       `json:"client_certificate,omitempty" jsonschema_description:"Client certificate and its chain in PEM format. This is the certificate itself, not a path; use a reference such as ${file:/etc/fairlead/partner.crt}."`

@@ -15,9 +15,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/neterr"
 	"github.com/fairlead-io/fairlead/plugins/internal/mail"
 )
 
@@ -149,7 +149,7 @@ func (c *client) capabilities() error {
 		switch {
 		case isRefusal(err):
 			return nil
-		case errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, syscall.ECONNRESET):
+		case errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, neterr.ErrReset):
 			return fmt.Errorf("%w: %w", errHungUp, err)
 		}
 		return err

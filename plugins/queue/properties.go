@@ -21,8 +21,8 @@ type connection struct {
 	User            string       `json:"user,omitempty" jsonschema_description:"User name for the broker. For Kafka, see also sasl_mechanism."`
 	Password        sdk.Secret   `json:"password,omitempty" jsonschema_description:"Password for the broker. Requires user."`
 	Token           sdk.Secret   `json:"token,omitempty" jsonschema_description:"Authentication token, as an alternative to user and password. JetStream only."`
-	CredentialsFile string       `json:"credentials_file,omitempty" jsonschema_description:"Path to a NATS credentials file (.creds) with a user JWT and its seed, as an alternative to user and password or token. JetStream only."`
-	CAFile          string       `json:"ca_file,omitempty" jsonschema_description:"Path to a PEM file with the CA certificates to trust instead of the system's. Setting it enables TLS for every connection."`
+	CredentialsFile string       `json:"credentials_file,omitempty" local:"true" jsonschema_description:"Path to a NATS credentials file (.creds) with a user JWT and its seed, as an alternative to user and password or token. JetStream only."`
+	CAFile          string       `json:"ca_file,omitempty" local:"true" jsonschema_description:"Path to a PEM file with the CA certificates to trust instead of the system's. Setting it enables TLS for every connection."`
 	Timeout         sdk.Duration `json:"timeout" jsonschema:"default=10s" jsonschema_description:"Timeout for connecting, publishing and acknowledging."`
 	AllowLoss       bool         `json:"allow_loss,omitempty" jsonschema_description:"Accept broker configurations that can lose messages silently, such as a non-durable queue, an in-memory stream or a compacted topic. They are rejected by default."`
 	kafkaLogin

@@ -22,7 +22,7 @@ type connection struct {
 	Passphrase            sdk.Secret   `json:"passphrase,omitempty" jsonschema_description:"Passphrase for an encrypted private_key."`
 	Agent                 string       `json:"agent,omitempty" jsonschema_description:"Path of an SSH agent's socket on the node. The agent's keys are offered at login."`
 	HostKeys              []string     `json:"host_keys,omitempty" jsonschema_description:"Accepted host keys, as SHA-256 fingerprints (pasted from ssh-keygen -l, PuTTY or WinSCP) or as public keys (ssh-ed25519 AAAA...). Either host_keys or known_hosts is required."`
-	KnownHosts            string       `json:"known_hosts,omitempty" jsonschema_description:"Path of an OpenSSH known_hosts file. It must exist on every node that can own the host."`
+	KnownHosts            string       `json:"known_hosts,omitempty" local:"true" jsonschema_description:"Path of an OpenSSH known_hosts file. It must exist on every node that can own the host."`
 	InsecureIgnoreHostKey bool         `json:"insecure_ignore_host_key" jsonschema:"default=false" jsonschema_description:"Skip host key verification. For testing only: an attacker on the network can steal the password and the files."`
 	Ciphers               []string     `json:"ciphers,omitempty" jsonschema_description:"Ciphers to offer, in order of preference. Defaults to all supported secure ciphers."`
 	KeyExchanges          []string     `json:"key_exchanges,omitempty" jsonschema_description:"Key exchange methods to offer, in order of preference. Defaults to all supported secure methods, then diffie-hellman-group14-sha1."`

@@ -45,11 +45,14 @@ type converter struct {
 	routeList []route
 	secrets   []Secret
 	hosts     map[string]string // by their names in the export
+	// windowsPaths means that the deployment is for Windows nodes.
+	windowsPaths bool
 }
 
 // Deployment generates the deployment file. Call it only once.
 func (x *Export) Deployment(o Options) (*Result, error) {
 	c := &converter{x: x, options: o, hosts: map[string]string{}}
+	c.windowsPaths = c.hasWindowsPaths()
 	c.nameHosts()
 	c.routes()
 	locations, ports := c.locations(), c.ports()

@@ -3,6 +3,7 @@ package bindings
 import (
 	"net/url"
 	"path"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -98,6 +99,14 @@ func (c *converter) targetsUnix() bool {
 		}
 	}
 	return false
+}
+
+// hasWindowsPaths reports whether a folder on a drive gets a Windows path.
+func (c *converter) hasWindowsPaths() bool {
+	onDrive := func(address string) bool { return len(localpath.Volume(address)) == len("C:") }
+	inLocation := func(l *location) bool { return onDrive(l.address) }
+	inPort := func(p *port) bool { return onDrive(p.address) || p.secondary != nil && onDrive(p.secondary.address) }
+	return !c.targetsUnix() && (slices.ContainsFunc(c.x.locations, inLocation) || slices.ContainsFunc(c.x.ports, inPort))
 }
 
 // mask writes the file name pattern. Set ignoreCase for Windows file systems.
@@ -379,8 +388,12 @@ func (e *entry) hostKey(host, given string, any bool) {
 		e.note("accepts any host key, as in BizTalk, so a man in the middle could steal the login; set host_keys or known_hosts")
 		return
 	}
-	e.set("known_hosts", "/etc/fairlead/known_hosts")
-	e.note("the server was identified by an MD5 fingerprint, which can be forged; get its key with ssh-keyscan %s, verify it, and add it to /etc/fairlead/known_hosts on each node", shortened(host))
+	knownHosts := "/etc/fairlead/known_hosts"
+	if e.c.windowsPaths {
+		knownHosts = `C:\ProgramData\fairlead\known_hosts`
+	}
+	e.set("known_hosts", knownHosts)
+	e.note("the server was identified by an MD5 fingerprint, which can be forged; get its key with ssh-keyscan %s, verify it, and add it to %s on each node", shortened(host), knownHosts)
 }
 
 func receiveSFTP(e *entry, _ *section) (string, time.Duration) {

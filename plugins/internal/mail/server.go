@@ -35,7 +35,7 @@ const (
 type Connection struct {
 	Address            string       `json:"address" jsonschema:"required,minLength=1" jsonschema_description:"Server address, as host or host:port. The default port is 143 for IMAP, 110 for POP3 and 25 for SMTP, or 993, 995 and 465 with tls: implicit. Authenticated SMTP often uses 587."`
 	TLS                string       `json:"tls" jsonschema:"enum=none,enum=starttls,enum=implicit,default=none" jsonschema_description:"Encryption: none, starttls (upgrade to TLS before logging in, and never fall back to plain text) or implicit (TLS from the start of the connection)."`
-	CAFile             string       `json:"ca_file,omitempty" jsonschema_description:"Path to a PEM file with the CA certificates to trust instead of the system's."`
+	CAFile             string       `json:"ca_file,omitempty" local:"true" jsonschema_description:"Path to a PEM file with the CA certificates to trust instead of the system's."`
 	ServerName         string       `json:"server_name,omitempty" jsonschema_description:"Host name to verify in the server's certificate. Default: the host in address."`
 	InsecureSkipVerify bool         `json:"insecure_skip_verify" jsonschema:"default=false" jsonschema_description:"Skip verification of the server's certificate. For testing only: anyone on the network path can intercept the password."`
 	Timeout            sdk.Duration `json:"timeout" jsonschema:"default=30s" jsonschema_description:"How long a connection attempt, reply or transfer may go without progress. An SMTP server gets at least ten minutes to accept a complete email."`

@@ -38,7 +38,7 @@ const (
 // Tokens holds the properties for OAuth 2.0 access tokens, which replace the password. At most
 // one of the three sources may be set.
 type Tokens struct {
-	TokenFile    string     `json:"token_file,omitempty" jsonschema_description:"Path to a file with an OAuth 2.0 access token, used instead of a password. Another program must keep the file up to date; it is read at every login."`
+	TokenFile    string     `json:"token_file,omitempty" local:"true" jsonschema_description:"Path to a file with an OAuth 2.0 access token, used instead of a password. Another program must keep the file up to date; it is read at every login."`
 	TokenCommand []string   `json:"token_command,omitempty" command:"true" jsonschema_description:"Program and arguments that print an OAuth 2.0 access token, either as plain text or as JSON with access_token and optionally expires_in. The program must be in the node's secrets.command_dir, and is run without a shell."`
 	TokenURL     string     `json:"token_url,omitempty" jsonschema:"example=https://login.microsoftonline.com/TENANT/oauth2/v2.0/token" jsonschema_description:"OAuth 2.0 token endpoint for the client credentials grant, used instead of a password. Requires client_id and client_secret."`
 	ClientID     string     `json:"client_id,omitempty" jsonschema_description:"OAuth 2.0 client ID. Requires token_url."`

@@ -5,10 +5,11 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"syscall"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/fairlead-io/fairlead/internal/neterr"
 )
 
 // remedies holds the fix for each broker error that an operator must resolve.
@@ -66,7 +67,7 @@ func isBadRecord(err error) bool {
 	return isAny(err, kerr.MessageTooLarge, kerr.RecordListTooLarge, kerr.InvalidRecord, kerr.InvalidTimestamp)
 }
 
-func isHangup(err error) bool { return isAny(err, io.EOF, io.ErrUnexpectedEOF, syscall.ECONNRESET) }
+func isHangup(err error) bool { return isAny(err, io.EOF, io.ErrUnexpectedEOF, neterr.ErrReset) }
 
 func isAny(err error, targets ...error) bool {
 	return slices.ContainsFunc(targets, func(target error) bool { return errors.Is(err, target) })
