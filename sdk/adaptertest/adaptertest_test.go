@@ -318,7 +318,7 @@ func TestSink(t *testing.T) { adaptertest.Sink(t, sinkCase("")) }
 
 func sinkCase(broken string) adaptertest.SinkCase {
 	return adaptertest.SinkCase{
-		Adapter: memory, Deduplicates: true, Probes: true,
+		Concurrent: true, Adapter: memory, Deduplicates: true, Probes: true,
 		New: func(t testing.TB) adaptertest.SinkFixture {
 			s := newStore(t)
 			return adaptertest.SinkFixture{

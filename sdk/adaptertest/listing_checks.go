@@ -22,10 +22,11 @@ func (c *sourceCheck) listsEverything() {
 	for i := 1; i < n; i++ {
 		c.add(fmt.Sprintf("listed-%04d.txt", i), 20)
 	}
-	h.Kill()
-	h = c.start()
-	if !h.within(h.timeout, func() bool { return len(h.items[location]) >= n }) {
-		c.t.Errorf("the source has %d items, but the listing has only %d", n, len(h.Items(location)))
+	deadline := time.Now().Add(h.timeout)
+	for h.Poll(location); !h.within(quietTime, func() bool { return len(h.items[location]) >= n }); h.Poll(location) {
+		if time.Now().After(deadline) || c.t.Context().Err() != nil {
+			c.t.Fatalf("the source has %d items, but the listing has only %d", n, len(h.Items(location)))
+		}
 	}
 }
 

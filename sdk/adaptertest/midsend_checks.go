@@ -102,6 +102,8 @@ func (c *sinkCheck) showsNothingPartial() {
 // frozen. The send must not complete.
 func (c *sinkCheck) stopsHalfway() {
 	h := c.start()
+	first := c.newMessage(500)
+	c.send(h, first) // a pooled connection outlives the canceled context, so only its guard stops the send
 	s := c.sendHalf(h, c.newMessage(slowSize))
 	if s == nil {
 		c.t.Skip("not applicable: the adapter does not read content from a pipe")
@@ -112,7 +114,8 @@ func (c *sinkCheck) stopsHalfway() {
 	}
 	go func() { _ = s.finish() }() // bounded by the handler's timeout
 	h.Kill()
-	c.arrived()
+	c.f.Left = nil // the next owner cleans up
+	c.arrived(first)
 }
 
 // survivesKills kills the process at each step of a send, then recovers the way the runtime does.

@@ -210,7 +210,7 @@ func (c client) Close() error { return nil }
 
 func tcpSource(broken string) adaptertest.SourceCase {
 	return adaptertest.SourceCase{
-		Adapter: tcpAdapter, Names: []string{},
+		Concurrent: broken == "", Adapter: tcpAdapter, Names: []string{},
 		New: func(t testing.TB) adaptertest.SourceFixture {
 			s, proxy := newTCPServer(t)
 			return adaptertest.SourceFixture{
@@ -230,7 +230,7 @@ func tcpSource(broken string) adaptertest.SourceCase {
 
 func tcpSink(broken string) adaptertest.SinkCase {
 	return adaptertest.SinkCase{
-		Adapter: tcpAdapter, Deduplicates: broken == "",
+		Concurrent: broken == "", Adapter: tcpAdapter, Deduplicates: broken == "",
 		New: func(t testing.TB) adaptertest.SinkFixture {
 			s, proxy := newTCPServer(t)
 			return adaptertest.SinkFixture{
