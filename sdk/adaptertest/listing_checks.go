@@ -7,7 +7,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// The checks in this file compare listings and keys with what is at the source.
+// The checks in this file compare listings and keys with the source's items.
 
 // defaultListingSize exceeds the most common page size.
 const defaultListingSize = 110

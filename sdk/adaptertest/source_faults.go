@@ -174,7 +174,7 @@ func (c *sourceCheck) recalling(h *Handler, key string, wait time.Duration) tria
 	}}
 }
 
-// stillThere verifies that the error does not make the runtime give up on an intact item.
+// stillThere fails the check if err would drop or suspend an intact item.
 func (c *sourceCheck) stillThere(method string, err error, fault string) {
 	switch {
 	case sdk.IsGone(err):
