@@ -144,6 +144,9 @@ func (r *rabbit) inject(t *testing.T, what fault) {
 		late[i] = s.location(t, s.before)
 	}
 	what.end()
+	for _, s := range all {
+		s.sending.end() // or the ports fill their queues while the locations back off
+	}
 	for i, s := range all {
 		s.finish(t, late[i], what.forgets)
 	}
