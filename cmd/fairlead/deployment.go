@@ -14,11 +14,11 @@ import (
 func newDeploymentCommand(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "deployment",
-		Short:   "List, compare and roll back deployments",
+		Short:   "List, compare, draw and roll back deployments",
 		Example: "  fairlead deployment rollback --dry-run",
 	}
 	groupOnly(cmd)
-	cmd.AddCommand(deploymentList(c), deploymentShow(c), deploymentDiff(c), deploymentRollback(c))
+	cmd.AddCommand(deploymentList(c), deploymentShow(c), deploymentDiff(c), deploymentRollback(c), deploymentGraph(c))
 	return cmd
 }
 

@@ -32,6 +32,8 @@ var flagFixtures = map[string]string{
 // cannedAnswers stand in for routes that fakeNode does not implement.
 var cannedAnswers = map[string]string{
 	"GET /v1/queues/orders":                        `{"name": "orders", "waiting": 3, "last_sequence": 7, "readers": [{"name": "old"}]}`,
+	"GET /v1/configuration":                        `{"deployment": {}}`,
+	"GET /v1/traffic":                              `{}`,
 	"GET /v1/secrets":                              `[{"name": "bank"}]`,
 	"GET /v1/deployments":                          `[{"version": 7}, {"version": 6}]`,
 	"GET /v1/messages/" + suspendedID + "/content": "content",
@@ -78,6 +80,10 @@ var flagCases = []flagCase{
 	{command: "events", limit: time.Second, effects: map[string]string{"--follow": "follow"}},
 	{command: "deploy", args: "hosts.yaml", effects: effects(overrideEffects, map[string]string{"--dry-run": `"dry_run":true`})},
 	{command: "deployment diff", args: "hosts.yaml", effects: overrideEffects},
+	{command: "deployment graph", effects: map[string]string{
+		"--format=mermaid": "flowchart LR", "--by-host": "1 location", "--focus=port/none": "no flow matches", "--host=none": "no flow matches", "--find=no-such": "no flow matches",
+	}},
+	{command: "deployment graph", args: "--find=healthy", effects: map[string]string{"--trouble": "no flow matches"}},
 	{command: "host drill", args: "intake", effects: map[string]string{"--move": `"move":true`}},
 	{command: "deployment rollback", args: "6", effects: map[string]string{"--dry-run": `"dry_run":true`}},
 	{command: "validate", args: "hosts.yaml", effects: map[string]string{"--values=missing.yaml": "missing.yaml", "--set=hosts.edi.bogus=1": "bogus"}},

@@ -3,6 +3,8 @@ package flowgraph
 import (
 	"fmt"
 	"html"
+	"math"
+	"regexp"
 	"strings"
 	"unicode"
 
@@ -24,8 +26,12 @@ var palette = map[health.Level]struct{ text, fill, border string }{
 	health.Critical: {"#b3261e", "#fef0ef", "#dc4b42"},
 }
 
-// flowGap is the space between the flows of one image.
-const flowGap = 28
+const (
+	// flowGap is the space between the flows of one image.
+	flowGap = 28
+	// maxScaledWidth is the widest flow that stays legible when it is shrunk to fit a desktop page.
+	maxScaledWidth = 1500
+)
 
 // SVG returns a standalone image of the flows, one below the other.
 func SVG(flows []*Flow) string {
@@ -42,12 +48,16 @@ func SVG(flows []*Flow) string {
 
 // Inline returns the flow as an element of a web page. href returns a node's link, or "".
 func (f *Flow) Inline(href func(*Node) string) string {
-	label := fmt.Sprintf(`class="flow" role="group" aria-label="Flow of %s"`, escape(f.boxes[0].Title))
+	class := "flow"
+	if f.Width <= maxScaledWidth {
+		class += " scalable"
+	}
+	label := fmt.Sprintf(`class="%s" role="group" aria-label="Flow of %s"`, class, escape(f.boxes[0].Title))
 	return svgStart(f.Width, f.Height, label) + f.content(href) + "</svg>"
 }
 
 func svgStart(width, height float64, attributes string) string {
-	return fmt.Sprintf(`<svg %s width="%.0f" height="%.0f" viewBox="0 0 %[2].0f %[3].0f" font-family="system-ui, sans-serif" font-size="12">`, attributes, width, height)
+	return fmt.Sprintf(`<svg %s width="%.0f" height="%.0f" viewBox="0 0 %.0[2]f %.0[3]f" font-family="system-ui, sans-serif" font-size="12">`, attributes, width, height)
 }
 
 func (f *Flow) content(href func(*Node) string) string {
@@ -86,7 +96,7 @@ func (b *box) write(out *strings.Builder) {
 	const bold, middle = ` font-weight="600" font-size="13"`, ` text-anchor="middle"`
 	if b.h == pillHeight {
 		text("title", b.w/2, 19, textColor, bold+middle, b.Title, 17)
-		text("detail", b.w/2, 34, dimColor, middle+` font-size="11"`, b.Detail, 20)
+		text("detail", b.w/2, 34, dimColor, middle+` font-size="11"`, essence(b.Detail), 22)
 	} else {
 		indent := float64(4 + radius/2 + 4)
 		text("title", indent, 20, textColor, bold, b.Title, 21)
@@ -95,6 +105,22 @@ func (b *box) write(out *strings.Builder) {
 		text("state", indent+12, 54, colors.text, "", b.Health.Text, 23)
 	}
 	out.WriteString("</g>")
+}
+
+var (
+	locationTest = regexp.MustCompile(`^\s*location\s*==\s*\S+\s*&&\s*`)
+	property     = regexp.MustCompile(`context\[["']([^"']*)["']\]`)
+)
+
+// essence shortens a route's condition to the part that tells it from its neighbors: the edge shows
+// the location, and the end of a comparison says more than its beginning.
+func essence(condition string) string {
+	const room = 22
+	text := []rune(property.ReplaceAllString(locationTest.ReplaceAllString(condition, ""), "$1"))
+	if len(text) > room {
+		return "…" + string(text[len(text)-room+1:])
+	}
+	return string(text)
 }
 
 // where returns the node's type and owner.
@@ -154,7 +180,7 @@ func (p path) writeLine(out *strings.Builder) {
 	var d strings.Builder
 	for i := range len(p.through) - 1 {
 		x1, y1, x2, y2 := p.ends(i)
-		fmt.Fprintf(&d, "%c%.0f %.0fC%.0f %[3].0f %[4].0f %.0f %.0f %[5].0f", "ML"[min(i, 1)], x1, y1, (x1+x2)/2-3, y2, x2)
+		fmt.Fprintf(&d, "%c%.0f %.0fC%.0f %.0[3]f %.0[4]f %.0f %.0f %.0[5]f", "ML"[min(i, 1)], x1, y1, (x1+x2)/2-3, y2, x2)
 	}
 	_, _, x, y := p.ends(len(p.through) - 2)
 	back := -7
@@ -196,6 +222,9 @@ func (p path) writeLabel(out *strings.Builder) {
 	width, height := 0.0, float64(lineHeight*len(lines)+2)
 	for _, line := range lines {
 		width = max(width, 5.8*float64(len(line))+6)
+	}
+	if math.Abs(y2-y1) < height { // on a level edge, the label would hide most of the line
+		y = max(min(y1, y2)-height/2-2, height/2)
 	}
 	x := min(max(x1+(x2-x1)*along, x1+width/2+2), x2-width/2-8)
 	fmt.Fprintf(out, `<g class="label %s" font-size="11" text-anchor="middle" fill="%s"><rect x="%.0f" y="%.0f" width="%.0f" height="%.0f" rx="4" fill="#ffffff"/>`,

@@ -70,7 +70,7 @@ func newEstate(pairs int) *estate {
 func (e *estate) addHost(name string) {
 	if _, known := e.deployment.Hosts[name]; !known {
 		nodes, i := e.status.Cluster.Voters, len(e.status.Hosts)
-		e.deployment.Hosts[name] = config.Host{Clustered: true, Standby: "cold"}
+		e.deployment.Hosts[name] = config.Host{Clustered: true, Standby: "cold", Failback: config.Failback{Mode: config.FailbackNever}}
 		e.status.Hosts = append(e.status.Hosts, api.HostStatus{
 			Name: name, Group: name, Clustered: true, State: "running", Owner: nodes[i%3], Standby: nodes[(i+1)%3], Epoch: 3, Since: before(3 * time.Hour),
 		})
@@ -123,7 +123,7 @@ func (e *estate) addTrouble() {
 	swift := &s.SendPorts[4]
 	swift.State, swift.Down, swift.DownSince, swift.Retrying = "backing-off", true, before(11*time.Minute), 14
 	swift.LastError = "connect to swift.bank.example:22: connection refused"
-	s.Nodes[2].Readiness.Risks = []api.Risk{{Kind: api.RiskHost, Effect: "host banking stops", Cause: "no other node has its client certificate", Remedy: "copy the file to node-a"}}
+	s.Nodes[2].Readiness.Risks = []api.Risk{{Kind: api.RiskHost, Name: "banking", Effect: "host banking stops", Cause: "no other node has its client certificate", Remedy: "copy the file to node-a"}}
 	s.Attention = attention.Of(s)
 	for i := range 12 {
 		m := api.Message{
@@ -277,3 +277,5 @@ var estatePages = []string{
 
 // emptyStatus is that of a new cluster.
 var emptyStatus = api.Status{Cluster: api.ClusterStatus{Name: "production", Quorum: true}, Nodes: []api.NodeStatus{{Name: "node-a", State: "alive"}}}
+
+func (*estate) Ready(context.Context) error { return nil }

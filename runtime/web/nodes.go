@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -27,13 +28,17 @@ type move struct {
 
 func (r *request) nodeView(n *api.NodeStatus) nodeView {
 	v := nodeView{row: row[api.NodeStatus]{Of: n, Health: r.health.Node(n), Actions: r.nodeActions(n)}, Leader: n.Name == r.status.Cluster.Leader}
-	successors := map[string][]string{}
+	successors, atRisk, losesQuorum := map[string][]string{}, map[string]bool{}, false
+	for _, risk := range cmp.Or(n.Readiness, &api.Readiness{}).Risks {
+		losesQuorum = losesQuorum || risk.Kind == api.RiskQuorum
+		atRisk[risk.Name] = atRisk[risk.Name] || risk.Kind == api.RiskHost
+	}
 	for i, h := range r.status.Hosts {
 		if h.Owner != n.Name {
 			continue
 		}
 		v.Hosts = append(v.Hosts, r.hostRow(&r.status.Hosts[i]))
-		if next, _, _ := strings.Cut(h.Standby, " "); next != "" {
+		if next, _, _ := strings.Cut(h.Standby, " "); next != "" && !atRisk[h.Name] && !losesQuorum {
 			successors[next] = append(successors[next], h.Name)
 		}
 	}

@@ -1,0 +1,31 @@
+package health
+
+import (
+	"testing"
+
+	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/attention"
+)
+
+func TestLocationHealthReflectsMoreThanItsState(t *testing.T) {
+	for want, change := range map[Health]func(*api.Status, *api.LocationStatus){
+		{OK, "healthy"}:                func(*api.Status, *api.LocationStatus) {},
+		{Critical, "2 suspended"}:      func(_ *api.Status, l *api.LocationStatus) { l.Suspended = 2 },
+		{Critical, "failing"}:          func(_ *api.Status, l *api.LocationStatus) { l.State = "backing-off" },
+		{Warning, "items waiting"}:     func(_ *api.Status, l *api.LocationStatus) { l.Left = []api.Left{{Count: 1, Late: true}} },
+		{Warning, "items not removed"}: func(_ *api.Status, l *api.LocationStatus) { l.NotRemoved = &api.Left{Count: 1} },
+		{Off, "stopped"}:               func(_ *api.Status, l *api.LocationStatus) { l.State, l.Stopped = "stopped", true },
+		{Critical, "host unowned"}:     func(s *api.Status, l *api.LocationStatus) { s.Hosts[0].State, l.State = "unowned", "stopped" },
+		{Critical, "no quorum"}:        func(s *api.Status, _ *api.LocationStatus) { s.Cluster.Quorum = false },
+	} {
+		s := &api.Status{
+			Cluster: api.ClusterStatus{Quorum: true}, Hosts: []api.HostStatus{{Name: "h", Clustered: true, State: "running"}},
+			ReceiveLocations: []api.LocationStatus{{Name: "in", Host: "h", State: "idle"}},
+		}
+		change(s, &s.ReceiveLocations[0])
+		s.Attention = attention.Of(s)
+		if got := NewIndex(s).Location(&s.ReceiveLocations[0]); got != want {
+			t.Errorf("got %v, want %v", got, want)
+		}
+	}
+}
