@@ -47,7 +47,7 @@ func (tokenBackend) TokenOf(secret string) *Token {
 // responseTo returns a server's response to a request from the given address.
 func responseTo(t *testing.T, o Options, from, token, method, path string, encrypted bool) (status int, body string) {
 	t.Helper()
-	s := NewServer(tokenBackend{&secretBackend{sample(), map[string]string{"bank": "x"}}}, o)
+	s := newCheckedServer(t, tokenBackend{&secretBackend{sample(), map[string]string{"bank": "x"}}}, o)
 	r := httptest.NewRequestWithContext(t.Context(), method, "http://10.0.0.1:7948"+path, strings.NewReader("{}"))
 	r.Header.Set("Content-Type", "application/json")
 	r.RemoteAddr = from
@@ -97,7 +97,7 @@ func serves(s *Server, method, path string) (yes bool) {
 }
 
 // Every route has a role, and each role can use exactly its documented routes. Add new routes to
-// rights.go.
+// internal/routes/table.go.
 func TestEachRoleOnEachRoute(t *testing.T) {
 	s := NewServer(fullBackend{tokenBackend: tokenBackend{&secretBackend{sample(), map[string]string{}}}}, Options{
 		TokensOnly: true, Metrics: http.NotFoundHandler(), Log: slog.New(slog.DiscardHandler),
@@ -115,7 +115,7 @@ func TestEachRoleOnEachRoute(t *testing.T) {
 			}
 			least, known := said[method+" "+path]
 			if !known {
-				t.Errorf("%s %s has no role: name it in rights.go", method, path)
+				t.Errorf("%s %s is served but not declared: add it to internal/routes/table.go", method, path)
 			}
 			found[method+" "+path] = true
 			for i, role := range Roles {
@@ -131,7 +131,7 @@ func TestEachRoleOnEachRoute(t *testing.T) {
 	}
 	for route := range said {
 		if !found[route] {
-			t.Errorf("rights.go names %s, which is not served", route)
+			t.Errorf("internal/routes/table.go names %s, which is not served", route)
 		}
 	}
 }

@@ -37,6 +37,7 @@ type (
 	FormerSource     = apitypes.FormerSource
 	HandlerEnd       = apitypes.HandlerEnd
 	HandlerStatus    = apitypes.HandlerStatus
+	Health           = apitypes.Health
 	HostStatus       = apitypes.HostStatus
 	JoinToken        = apitypes.JoinToken
 	JoinTokenRequest = apitypes.JoinTokenRequest

@@ -168,7 +168,7 @@ func (c *Client) Events(ctx context.Context, after uint64) ([]Event, error) {
 
 // Ready implements Backend.
 func (c *Client) Ready(ctx context.Context) error {
-	_, err := get[health](ctx, c, "/readyz", nil)
+	_, err := get[Health](ctx, c, "/readyz", nil)
 	return err
 }
 

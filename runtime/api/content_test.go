@@ -31,7 +31,7 @@ func (contentBackend) Content(ctx context.Context, _ string, part int) (*Content
 
 func contentTo(t *testing.T, from, token, query string) *httptest.ResponseRecorder {
 	t.Helper()
-	s := NewServer(contentBackend{tokenBackend{&secretBackend{sample(), nil}}}, Options{})
+	s := newCheckedServer(t, contentBackend{tokenBackend{&secretBackend{sample(), nil}}}, Options{})
 	r := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "http://127.0.0.1/v1/messages/"+heldID+"/content"+query, nil)
 	r.RemoteAddr = from
 	if token != "" {
@@ -85,7 +85,7 @@ func TestContentAccess(t *testing.T) {
 }
 
 func TestClientDownloadsContent(t *testing.T) {
-	s := httptest.NewServer(NewServer(contentBackend{tokenBackend{&secretBackend{sample(), nil}}}, Options{}).Handler())
+	s := httptest.NewServer(newCheckedServer(t, contentBackend{tokenBackend{&secretBackend{sample(), nil}}}, Options{}).Handler())
 	defer s.Close()
 	c, err := Dial(s.URL)
 	if err != nil {

@@ -1,35 +1,52 @@
 package api
 
 import (
+	"flag"
 	"os"
-	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/fairlead-io/fairlead/runtime/api/internal/openapi"
 )
 
-// This test relies on Rights being complete, which TestEachRoleOnEachRoute checks.
-func TestEveryRouteIsDocumented(t *testing.T) {
+var update = flag.Bool("update", false, "rewrite openapi.yaml and docs/reference/api.md")
+
+const (
+	regenerate = "go test ./runtime/api -run Generated -update"
+	pageMarker = "<!-- The rest of this page is generated: " + regenerate + " -->\n"
+)
+
+func TestGeneratedFilesAreCurrent(t *testing.T) {
 	const page = "../../docs/reference/api.md"
-	data, err := os.ReadFile(page)
+	doc, err := openapi.Generate("apitypes", isPublic)
 	if err != nil {
 		t.Fatal(err)
 	}
-	documented := map[string]string{}
-	for _, row := range regexp.MustCompile("(?m)^\\| `([A-Z]+ /[^`]*)` \\| (\\w+) \\|").FindAllStringSubmatch(string(data), -1) {
-		documented[row[1]] = row[2]
+	document, err := doc.YAML()
+	if err != nil {
+		t.Fatal(err)
 	}
-	routes := Rights()
-	delete(routes, "GET /") // the 404 handler
-	for route, role := range routes {
-		if _, path, _ := strings.Cut(route, " "); isPublic(path) {
-			role = "none"
-		}
-		if documented[route] != role {
-			t.Errorf("%s gives %s the role %q, want %q", page, route, documented[route], role)
-		}
-		delete(documented, route)
+	text, err := os.ReadFile(page)
+	if err != nil {
+		t.Fatal(err)
 	}
-	for route := range documented {
-		t.Errorf("%s lists %s, which does not exist", page, route)
+	introduction, _, found := strings.Cut(string(text), pageMarker)
+	if !found {
+		t.Fatalf("%s needs this line after its introduction: %s", page, pageMarker)
+	}
+	for path, want := range map[string]string{
+		"openapi.yaml": string(document),
+		page:           introduction + pageMarker + "\n" + doc.Markdown(),
+	} {
+		if *update {
+			if err := os.WriteFile(path, []byte(want), 0o644); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if got, err := os.ReadFile(path); err != nil {
+			t.Error(err)
+		} else if string(got) != want {
+			t.Errorf("%s is out of date: run %s", path, regenerate)
+		}
 	}
 }

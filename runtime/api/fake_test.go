@@ -295,7 +295,7 @@ func serveOn(t *testing.T, b Backend, o Options) (s *Server, socket string) {
 	t.Helper()
 	socket = filepath.Join(shortDir(t), "api.sock")
 	o.Log = testlog.New(t)
-	s = NewServer(b, o)
+	s = newCheckedServer(t, b, o)
 	if err := s.Start(socket, "127.0.0.1:0"); err != nil {
 		t.Fatal(err)
 	}

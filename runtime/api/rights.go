@@ -1,55 +1,30 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"slices"
 	"strings"
+	"sync"
+
+	"github.com/fairlead-io/fairlead/runtime/api/internal/routes"
 )
 
-// rights lists the routes by the minimum role they require, regardless of how the caller
-// authenticated. Unlisted routes require RoleAdmin.
-var rights = map[string][]string{
-	RoleViewer: {
-		"GET /v1/status", "GET /v1/version", "GET /v1/events", "GET /metrics", "GET /healthz", "GET /readyz",
-		"GET /v1/nodes", "GET /v1/hosts", "GET /v1/hosts/{name}", "GET /v1/hosts/{name}/explain",
-		"GET /v1/locations", "GET /v1/locations/{name}", "GET /v1/ports", "GET /v1/ports/{name}",
-		"GET /v1/messages", "GET /v1/messages/{id}", "POST /v1/routes/test",
-		"GET /v1/traffic", "GET /v1/locations/{name}/traffic", "GET /v1/ports/{name}/traffic", "GET /v1/configuration",
-		"GET /v1/queues", "GET /v1/queues/{name}",
-		"GET /v1/adapters", "GET /v1/adapters/{name}", "GET /v1/deployments", "GET /v1/deployments/{version}/differences",
-		"GET /v1/cluster/settings", "GET /v1/secrets", "GET /v1/tokens", // secret values are never returned
-		"GET /", // the 404 handler
-	},
-	RoleOperator: {
-		"POST /v1/hosts/{name}/move", "POST /v1/hosts/{name}/start", "POST /v1/hosts/{name}/stop", "POST /v1/hosts/{name}/reset", "POST /v1/hosts/{name}/resume",
-		"POST /v1/hosts/{name}/drill",
-		"POST /v1/nodes/{name}/drain", "POST /v1/nodes/{name}/pause", "POST /v1/nodes/{name}/resume",
-		"POST /v1/locations/{name}/start", "POST /v1/locations/{name}/stop", "POST /v1/locations/{name}/poll",
-		"GET /v1/locations/{name}/release-preview", "POST /v1/locations/{name}/release-as-new", "POST /v1/locations/{name}/release-as-delivered",
-		"POST /v1/ports/{name}/start", "POST /v1/ports/{name}/stop", "POST /v1/ports/{name}/acknowledge",
-		"POST /v1/messages/resume", "POST /v1/messages/discard", "GET /v1/messages/{id}/content",
-		"GET /v1/queues/{name}/messages", "GET /v1/queues/{name}/messages/{sequence}", "POST /v1/queues/{name}/put", "POST /v1/queues/{name}/purge",
-	},
-	RoleAdmin: {
-		"POST /v1/nodes/{name}/remove", "POST /v1/queues/{name}/delete",
-		"POST /v1/deployments", "POST /v1/deployments/{version}/restore", "GET /v1/deployments/{version}", // a file may hold passwords
-		"POST /v1/secrets/{name}", "POST /v1/secrets/{name}/remove", "POST /v1/secret-key/rotate", "POST /v1/secret-export", "POST /v1/backup",
-		"POST /v1/tokens/{name}", "POST /v1/tokens/{name}/remove", "POST /v1/join-tokens", "POST /v1/credentials/rotate",
-		"POST /v1/cluster/settings", "POST /v1/cluster/settings/values", "POST /v1/notify/test",
-	},
-}
+// notFoundRoute is the handler of unknown paths.
+const notFoundRoute = "GET /"
 
 // Rights returns the minimum role for each route, such as "POST /v1/hosts/{name}/move".
 func Rights() map[string]string {
-	all := map[string]string{}
-	for role, routes := range rights {
-		for _, route := range routes {
-			all[route] = role
-		}
+	all := map[string]string{notFoundRoute: RoleViewer}
+	for route := range routes.All() {
+		all[route.Pattern] = route.Role
 	}
 	return all
 }
+
+// rights caches Rights. A role applies regardless of how the caller authenticated.
+var rights = sync.OnceValue(Rights)
 
 // router records its routes, so that each request can be checked against the role its route
 // requires.
@@ -73,7 +48,7 @@ func (m *router) HandleFunc(pattern string, h func(http.ResponseWriter, *http.Re
 	m.Handle(pattern, http.HandlerFunc(h))
 }
 
-// roleFor returns the minimum role required for the request.
+// roleFor returns the minimum role required for the request. Unlisted routes require RoleAdmin.
 func (m *router) roleFor(r *http.Request) string {
 	_, pattern := m.Handler(r)
 	if m.pages[pattern] {
@@ -86,12 +61,7 @@ func (m *router) roleFor(r *http.Request) string {
 	if _, path, hasMethod := strings.Cut(pattern, " "); hasMethod {
 		pattern = path
 	}
-	for _, role := range Roles {
-		if slices.Contains(rights[role], method+" "+pattern) {
-			return role
-		}
-	}
-	return RoleAdmin
+	return cmp.Or(rights()[method+" "+pattern], RoleAdmin)
 }
 
 // Principal is a caller authenticated by a token, a certificate or a sign-in.

@@ -45,8 +45,9 @@ func (s *Server) routes() http.Handler {
 	post("/v1/deployments", s.deploy)
 	mux.HandleFunc("/v1/events", s.events)
 	get("/v1/version", requestTimeout, func(*http.Request) (any, error) { return s.version(), nil })
-	get("/healthz", requestTimeout, func(*http.Request) (any, error) { return health{"ok"}, nil })
+	get("/healthz", requestTimeout, func(*http.Request) (any, error) { return Health{Status: "ok"}, nil })
 	get("/readyz", readyTimeout, s.ready)
+	mux.Handle("/openapi.yaml", s.timed(http.MethodGet, requestTimeout, serveOpenAPI))
 	s.operatorRoutes(mux)
 	s.drillRoutes(mux)
 	s.notifyRoutes(mux)
@@ -76,10 +77,6 @@ func (s *Server) routes() http.Handler {
 		s.fail(w, r, NotFound("no such path %s", r.URL.Path))
 	})
 	return s.guarded(mux)
-}
-
-type health struct {
-	Status string `json:"status"`
 }
 
 func (s *Server) status(r *http.Request) (any, error) {
@@ -164,7 +161,7 @@ func (s *Server) ready(r *http.Request) (any, error) {
 	if err != nil && !errors.As(err, &p) {
 		return nil, Unavailable("not ready: %v", err)
 	}
-	return health{"ready"}, err
+	return Health{Status: "ready"}, err
 }
 
 // only turns a jsonHandler into an http.Handler for one method, with a timeout.

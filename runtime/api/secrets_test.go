@@ -18,7 +18,7 @@ type secretBackend struct {
 func (k *secretBackend) Secrets(context.Context) ([]Secret, error) {
 	var list []Secret
 	for name := range k.values {
-		list = append(list, Secret{Name: name})
+		list = append(list, Secret{Name: name, UsedBy: []string{}})
 	}
 	return list, nil
 }

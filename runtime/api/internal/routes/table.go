@@ -1,0 +1,437 @@
+package routes
+
+import "github.com/fairlead-io/fairlead/runtime/api/apitypes"
+
+const (
+	viewer   = apitypes.RoleViewer
+	operator = apitypes.RoleOperator
+	admin    = apitypes.RoleAdmin
+
+	binary = "application/octet-stream"
+)
+
+// PathParams describes the wildcards in paths, other than {name}.
+var PathParams = []Param{
+	{Name: "id", Type: "", Description: "The message's ID, or a unique prefix of at least eight characters."},
+	{Name: "version", Type: "", Description: "The deployment's version number, or `newest`."},
+	{Name: "sequence", Type: 0, Description: "The message's sequence number, starting at 1."},
+}
+
+var period = []Param{{Name: "period", Type: "", Values: apitypes.TrafficPeriods, Description: "The time span. The default is `hour`."}}
+
+// Sections lists every route, in the order of the reference page. After a change, run
+//
+//	go test ./runtime/api -run Generated -update
+var Sections = []Section{
+	{"Status", []Route{
+		{
+			Pattern: "GET /healthz", ID: "getHealth", Role: viewer,
+			Summary: "Check that the node is serving.",
+			Reply:   apitypes.Health{},
+		},
+		{
+			Pattern: "GET /readyz", ID: "getReadiness", Role: viewer,
+			Summary: "Check that the node has a leader and a lease.",
+			Details: "Returns 503 if it does not.",
+			Reply:   apitypes.Health{},
+		},
+		{
+			Pattern: "GET /metrics", ID: "getMetrics", Role: viewer,
+			Summary: "Get the Prometheus metrics.",
+			Media:   []string{"text/plain"},
+		},
+		{
+			Pattern: "GET /openapi.yaml", ID: "getOpenAPI", Role: viewer,
+			Summary: "Get the OpenAPI document.",
+			Media:   []string{"application/yaml"},
+		},
+		{
+			Pattern: "GET /v1/version", ID: "getVersion", Role: viewer,
+			Summary: "Get the node's version and platform.",
+			Reply:   apitypes.Version{},
+		},
+		{
+			Pattern: "GET /v1/status", ID: "getStatus", Role: viewer,
+			Summary: "Get the alerts, nodes, hosts and endpoints.",
+			Reply:   apitypes.Status{},
+		},
+		{
+			Pattern: "GET /v1/events", ID: "listEvents", Role: viewer,
+			Summary: "List or follow events.",
+			Details: "In a stream, each `data` line is an Event, and its `id` is the event's index.",
+			Reply:   []apitypes.Event{},
+			Media:   []string{"text/event-stream"},
+			Params: []Param{
+				{Name: "after", Type: 0, Description: "Return only events with a higher index."},
+				{Name: "follow", Type: false, Description: "Stream server-sent events."},
+				{Name: "Last-Event-ID", Type: 0, InHeader: true, Description: "Overrides `after`."},
+			},
+		},
+		{
+			Pattern: "GET /v1/adapters", ID: "listAdapters", Role: viewer,
+			Summary: "List the adapters installed on this node.",
+			Reply:   []apitypes.Adapter{},
+		},
+		{
+			Pattern: "GET /v1/adapters/{name}", ID: "getAdapter", Role: viewer,
+			Summary: "Get an adapter, with its property schemas.",
+			Reply:   apitypes.Adapter{},
+		},
+	}},
+	{"Nodes and hosts", []Route{
+		{
+			Pattern: "GET /v1/nodes", ID: "listNodes", Role: viewer,
+			Summary: "List the nodes.",
+			Reply:   []apitypes.NodeStatus{},
+		},
+		{
+			Pattern: "POST /v1/nodes/{name}/drain", ID: "drainNode", Role: operator,
+			Summary: "Move all hosts off the node, and wait until it owns none.",
+			Reply:   apitypes.NodeReply{},
+		},
+		{
+			Pattern: "POST /v1/nodes/{name}/pause", ID: "pauseNode", Role: operator,
+			Summary: "Cordon the node: keep its hosts, but assign it no new ones.",
+			Reply:   apitypes.NodeReply{},
+		},
+		{
+			Pattern: "POST /v1/nodes/{name}/resume", ID: "resumeNode", Role: operator,
+			Summary: "Uncordon the node, which also ends a drain or quarantine.",
+			Reply:   apitypes.NodeReply{},
+		},
+		{
+			Pattern: "POST /v1/nodes/{name}/remove", ID: "removeNode", Role: admin,
+			Summary: "Remove a stopped node and revoke its certificate.",
+			Reply:   apitypes.NodeReply{},
+		},
+		{
+			Pattern: "GET /v1/hosts", ID: "listHosts", Role: viewer,
+			Summary: "List the hosts.",
+			Reply:   []apitypes.HostStatus{},
+		},
+		{
+			Pattern: "GET /v1/hosts/{name}", ID: "getHost", Role: viewer,
+			Summary: "Get a host, with its adapter processes.",
+			Reply:   apitypes.HostStatus{},
+		},
+		{
+			Pattern: "GET /v1/hosts/{name}/explain", ID: "explainHost", Role: viewer,
+			Summary: "Explain why each node can or cannot own the host.",
+			Reply:   []string{},
+		},
+		{
+			Pattern: "POST /v1/hosts/{name}/move", ID: "moveHost", Role: operator,
+			Summary: "Move the host's group.",
+			Details: "Naming a node pins the group there.",
+			Body:    apitypes.MoveRequest{}, Reply: apitypes.MoveReply{},
+		},
+		{
+			Pattern: "POST /v1/hosts/{name}/resume", ID: "resumeHost", Role: operator,
+			Summary: "Unpin the host's group.",
+			Reply:   apitypes.HostStatus{},
+		},
+		{
+			Pattern: "POST /v1/hosts/{name}/stop", ID: "stopHost", Role: operator,
+			Summary: "Stop the host.",
+			Reply:   apitypes.HostStatus{},
+		},
+		{
+			Pattern: "POST /v1/hosts/{name}/start", ID: "startHost", Role: operator,
+			Summary: "Start a stopped host.",
+			Reply:   apitypes.HostStatus{},
+		},
+		{
+			Pattern: "POST /v1/hosts/{name}/reset", ID: "resetHost", Role: operator,
+			Summary: "Clear the failure count and retry immediately.",
+			Reply:   apitypes.HostStatus{},
+		},
+		{
+			Pattern: "POST /v1/hosts/{name}/drill", ID: "drillHost", Role: operator,
+			Summary: "Run a failover drill.",
+			Body:    apitypes.DrillRequest{}, Reply: apitypes.Drill{},
+		},
+	}},
+	{"Locations and ports", []Route{
+		{
+			Pattern: "GET /v1/locations", ID: "listLocations", Role: viewer,
+			Summary: "List the receive locations.",
+			Reply:   []apitypes.LocationStatus{},
+		},
+		{
+			Pattern: "GET /v1/locations/{name}", ID: "getLocation", Role: viewer,
+			Summary: "Get a receive location.",
+			Reply:   apitypes.LocationStatus{},
+		},
+		{
+			Pattern: "POST /v1/locations/{name}/stop", ID: "stopLocation", Role: operator,
+			Summary: "Stop receiving.",
+			Reply:   apitypes.LocationStatus{},
+		},
+		{
+			Pattern: "POST /v1/locations/{name}/start", ID: "startLocation", Role: operator,
+			Summary: "Start a stopped location.",
+			Reply:   apitypes.LocationStatus{},
+		},
+		{
+			Pattern: "POST /v1/locations/{name}/poll", ID: "pollLocation", Role: operator,
+			Summary: "Poll the source now.",
+			Reply:   apitypes.LocationStatus{},
+		},
+		{
+			Pattern: "GET /v1/locations/{name}/release-preview", ID: "previewRelease", Role: operator,
+			Summary: "List the items that releasing a held location would affect.",
+			Reply:   apitypes.ReleasePreview{},
+		},
+		{
+			Pattern: "POST /v1/locations/{name}/release-as-new", ID: "releaseAsNew", Role: operator,
+			Summary: "Release a held location and send its unknown items.",
+			Reply:   apitypes.LocationStatus{},
+		},
+		{
+			Pattern: "POST /v1/locations/{name}/release-as-delivered", ID: "releaseAsDelivered", Role: operator,
+			Summary: "Release a held location and treat its unknown items as delivered.",
+			Reply:   apitypes.LocationStatus{},
+		},
+		{
+			Pattern: "GET /v1/ports", ID: "listPorts", Role: viewer,
+			Summary: "List the send ports.",
+			Reply:   []apitypes.PortStatus{},
+		},
+		{
+			Pattern: "GET /v1/ports/{name}", ID: "getPort", Role: viewer,
+			Summary: "Get a send port.",
+			Reply:   apitypes.PortStatus{},
+		},
+		{
+			Pattern: "POST /v1/ports/{name}/stop", ID: "stopPort", Role: operator,
+			Summary: "Stop sending.",
+			Reply:   apitypes.PortStatus{},
+		},
+		{
+			Pattern: "POST /v1/ports/{name}/start", ID: "startPort", Role: operator,
+			Summary: "Start a stopped port.",
+			Reply:   apitypes.PortStatus{},
+		},
+		{
+			Pattern: "POST /v1/ports/{name}/acknowledge", ID: "acknowledgePort", Role: operator,
+			Summary: "Clear the alerts about possible duplicates and replaced files.",
+			Reply:   apitypes.PortStatus{},
+		},
+	}},
+	{"Traffic", []Route{
+		{
+			Pattern: "GET /v1/traffic", ID: "getTrafficSummary", Role: viewer,
+			Summary: "Get the current rates of all endpoints.",
+			Reply:   apitypes.TrafficSummary{},
+		},
+		{
+			Pattern: "GET /v1/locations/{name}/traffic", ID: "getLocationTraffic", Role: viewer,
+			Summary: "Get a receive location's traffic over time.",
+			Reply:   apitypes.Traffic{},
+			Params:  period,
+		},
+		{
+			Pattern: "GET /v1/ports/{name}/traffic", ID: "getPortTraffic", Role: viewer,
+			Summary: "Get a send port's traffic over time.",
+			Reply:   apitypes.Traffic{},
+			Params:  period,
+		},
+	}},
+	{"Messages", []Route{
+		{
+			Pattern: "GET /v1/messages", ID: "listMessages", Role: viewer,
+			Summary: "Search for messages.",
+			Reply:   apitypes.MessageList{},
+			Query:   apitypes.MessageFilter{},
+		},
+		{
+			Pattern: "GET /v1/messages/{id}", ID: "getMessage", Role: viewer,
+			Summary: "Get a message, with its properties and history.",
+			Reply:   apitypes.Message{},
+		},
+		{
+			Pattern: "GET /v1/messages/{id}/content", ID: "getMessageContent", Role: operator,
+			Summary: "Download a part of a message.",
+			Media:   []string{binary, "text/plain"},
+			Params: []Param{
+				{Name: "part", Type: 0, Description: "The part's number, starting at 0."},
+				{Name: "show", Type: "", Values: []string{"text"}, Description: "Return the first MiB as plain text."},
+			},
+			Headers: []Param{
+				{Name: "Fairlead-Content-Parts", Type: 0, Description: "The number of parts in the message."},
+				{Name: "Fairlead-Content-Type", Type: "", Description: "The content type that the sender declared, percent-encoded."},
+				{Name: "Fairlead-Content-From", Type: "", Description: "Where the content was found, percent-encoded."},
+			},
+		},
+		{
+			Pattern: "POST /v1/messages/resume", ID: "resumeMessages", Role: operator,
+			Summary: "Retry messages, optionally at another port.",
+			Body:    apitypes.MessageCommand{}, Reply: apitypes.CommandReply{},
+		},
+		{
+			Pattern: "POST /v1/messages/discard", ID: "discardMessages", Role: operator,
+			Summary: "Discard messages.",
+			Body:    apitypes.MessageCommand{}, Reply: apitypes.CommandReply{},
+		},
+		{
+			Pattern: "POST /v1/routes/test", ID: "testRoute", Role: viewer,
+			Summary: "Show where a message would be routed.",
+			Body:    apitypes.RouteRequest{}, Reply: apitypes.RouteReply{},
+			FixedTimeout: true,
+		},
+	}},
+	{"Deployments", []Route{
+		{
+			Pattern: "GET /v1/configuration", ID: "getConfiguration", Role: viewer,
+			Summary: "Get the current deployment with its defaults, without secrets.",
+			Reply:   apitypes.Configuration{},
+		},
+		{
+			Pattern: "GET /v1/deployments", ID: "listDeployments", Role: viewer,
+			Summary: "List the deployment history, newest first.",
+			Reply:   []apitypes.Deployment{},
+		},
+		{
+			Pattern: "POST /v1/deployments", ID: "deploy", Role: admin,
+			Summary: "Deploy a file, or preview its effects.",
+			Body:    apitypes.DeployRequest{}, Reply: apitypes.DeployReply{},
+		},
+		{
+			Pattern: "GET /v1/deployments/{version}", ID: "getDeploymentFile", Role: admin,
+			Summary: "Get a deployment's file.",
+			Details: "The file may contain passwords, so this needs the socket or credentials, even on loopback.",
+			Reply:   apitypes.DeploymentFile{},
+		},
+		{
+			Pattern: "GET /v1/deployments/{version}/differences", ID: "compareDeployments", Role: viewer,
+			Summary: "List the changes from another version.",
+			Reply:   []string{},
+			Params:  []Param{{Name: "from", Type: "", Description: "The version to compare with. The default is `newest`."}},
+		},
+		{
+			Pattern: "POST /v1/deployments/{version}/restore", ID: "restoreDeployment", Role: admin,
+			Summary: "Roll back to a version.",
+			Details: "Here `newest` means the previous version.",
+			Body:    apitypes.RestoreRequest{}, Reply: apitypes.DeployReply{},
+		},
+	}},
+	{"Embedded queues", []Route{
+		{
+			Pattern: "GET /v1/queues", ID: "listQueues", Role: viewer,
+			Summary: "List the queues.",
+			Reply:   []apitypes.QueueDetail{},
+		},
+		{
+			Pattern: "GET /v1/queues/{name}", ID: "getQueue", Role: viewer,
+			Summary: "Get a queue, with its readers.",
+			Reply:   apitypes.QueueDetail{},
+		},
+		{
+			Pattern: "GET /v1/queues/{name}/messages", ID: "peekQueue", Role: operator,
+			Summary: "Peek at messages, truncated to 1 KiB each.",
+			Reply:   []apitypes.QueueMessage{},
+			Params: []Param{
+				{Name: "from", Type: 0, Description: "The first sequence number. The default is the oldest waiting message."},
+				{Name: "limit", Type: 0, Description: "The maximum number of messages: 10 by default, and at most 100."},
+			},
+		},
+		{
+			Pattern: "GET /v1/queues/{name}/messages/{sequence}", ID: "getQueueMessage", Role: operator,
+			Summary: "Get a complete message without consuming it.",
+			Reply:   apitypes.QueueMessage{},
+		},
+		{
+			Pattern: "POST /v1/queues/{name}/put", ID: "putQueueMessage", Role: operator,
+			Summary: "Add a message.",
+			Body:    apitypes.QueuePut{}, Reply: apitypes.QueuePutReply{},
+		},
+		{
+			Pattern: "POST /v1/queues/{name}/purge", ID: "purgeQueue", Role: operator,
+			Summary: "Delete messages up to a sequence number.",
+			Details: "Returns the queue as it was before.",
+			Body:    apitypes.QueuePurge{}, Reply: apitypes.QueueDetail{},
+		},
+		{
+			Pattern: "POST /v1/queues/{name}/delete", ID: "deleteQueue", Role: admin,
+			Summary: "Delete the queue or one of its readers.",
+			Details: "Returns the queue as it was before.",
+			Body:    apitypes.QueueDelete{}, Reply: apitypes.QueueDetail{},
+		},
+	}},
+	{"Cluster administration", []Route{
+		{
+			Pattern: "GET /v1/cluster/settings", ID: "getSettings", Role: viewer,
+			Summary: "Get the cluster settings and the node files' values, without passwords.",
+			Reply:   apitypes.ClusterSettings{},
+		},
+		{
+			Pattern: "POST /v1/cluster/settings", ID: "setProfile", Role: admin,
+			Summary: "Change the timing profile.",
+			Body:    apitypes.ClusterChange{}, Reply: apitypes.ClusterSettings{},
+		},
+		{
+			Pattern: "POST /v1/cluster/settings/values", ID: "editSettings", Role: admin,
+			Summary: "Set or unset cluster settings.",
+			Body:    apitypes.SettingsEdit{}, Reply: apitypes.ClusterSettings{},
+		},
+		{
+			Pattern: "POST /v1/notify/test", ID: "testNotification", Role: admin,
+			Summary: "Send a test notification from this node.",
+			Reply:   []apitypes.NotifyResult{},
+		},
+		{
+			Pattern: "GET /v1/secrets", ID: "listSecrets", Role: viewer,
+			Summary: "List the names of the secrets and what uses them.",
+			Reply:   []apitypes.Secret{},
+		},
+		{
+			Pattern: "POST /v1/secrets/{name}", ID: "setSecret", Role: admin,
+			Summary: "Create or update a secret.",
+			Body:    apitypes.SecretValue{},
+		},
+		{
+			Pattern: "POST /v1/secrets/{name}/remove", ID: "removeSecret", Role: admin,
+			Summary: "Delete an unused secret.",
+		},
+		{
+			Pattern: "POST /v1/secret-key/rotate", ID: "rotateSecretKey", Role: admin,
+			Summary: "Re-encrypt all secrets with a new key.",
+		},
+		{
+			Pattern: "POST /v1/secret-export", ID: "exportSecrets", Role: admin,
+			Summary: "Download all secrets, encrypted with a passphrase.",
+			Body:    apitypes.BackupRequest{},
+			Media:   []string{binary}, FixedTimeout: true,
+		},
+		{
+			Pattern: "POST /v1/backup", ID: "createBackup", Role: admin,
+			Summary: "Download a backup, encrypted with a passphrase.",
+			Body:    apitypes.BackupRequest{},
+			Media:   []string{binary}, FixedTimeout: true,
+		},
+		{
+			Pattern: "GET /v1/tokens", ID: "listTokens", Role: viewer,
+			Summary: "List the tokens and client certificates, without their secrets.",
+			Reply:   []apitypes.Token{},
+		},
+		{
+			Pattern: "POST /v1/tokens/{name}", ID: "createToken", Role: admin,
+			Summary: "Create a token or client certificate.",
+			Details: "The secret is returned only once.",
+			Body:    apitypes.TokenRequest{}, Reply: apitypes.NewToken{},
+		},
+		{
+			Pattern: "POST /v1/tokens/{name}/remove", ID: "revokeToken", Role: admin,
+			Summary: "Revoke a token or client certificate.",
+		},
+		{
+			Pattern: "POST /v1/join-tokens", ID: "createJoinToken", Role: admin,
+			Summary: "Create a single-use join token.",
+			Body:    apitypes.JoinTokenRequest{}, Reply: apitypes.JoinToken{},
+		},
+		{
+			Pattern: "POST /v1/credentials/rotate", ID: "rotateCredentials", Role: admin,
+			Summary: "Replace the CA, the node certificates and the gossip key.",
+		},
+	}},
+}

@@ -1,0 +1,4195 @@
+# Generated from Fairlead's routes and types. DO NOT EDIT.
+openapi: 3.1.0
+info:
+  title: Fairlead API
+  version: "1"
+  description: 'Every node serves this API on its unix socket and on `listen.http`, and accepts commands for the whole cluster. Each operation''s `x-required-role` is the minimum role: `viewer`, `operator` or `admin`. The unix socket needs no credentials. Unless `listen.http_access` is `token`, neither do loopback clients, nor viewer GET requests. Later versions add routes, response fields and event kinds, so ignore those you do not know.'
+servers:
+  - url: /
+    description: The node that served this document.
+tags:
+  - {name: Status}
+  - {name: Nodes and hosts}
+  - {name: Locations and ports}
+  - {name: Traffic}
+  - {name: Messages}
+  - {name: Deployments}
+  - {name: Embedded queues}
+  - {name: Cluster administration}
+paths:
+  /healthz:
+    get:
+      operationId: getHealth
+      tags: [Status]
+      summary: Check that the node is serving.
+      x-required-role: none
+      security: []
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Health'}
+        default: {$ref: '#/components/responses/Problem'}
+  /readyz:
+    get:
+      operationId: getReadiness
+      tags: [Status]
+      summary: Check that the node has a leader and a lease.
+      description: Returns 503 if it does not.
+      x-required-role: none
+      security: []
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Health'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Problem'}
+  /metrics:
+    get:
+      operationId: getMetrics
+      tags: [Status]
+      summary: Get the Prometheus metrics.
+      x-required-role: viewer
+      security:
+        - token: [viewer]
+        - certificate: [viewer]
+        - {}
+      responses:
+        "200":
+          description: Success.
+          content:
+            text/plain: {}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Problem'}
+  /openapi.yaml:
+    get:
+      operationId: getOpenAPI
+      tags: [Status]
+      summary: Get the OpenAPI document.
+      x-required-role: viewer
+      security:
+        - token: [viewer]
+        - certificate: [viewer]
+        - {}
+      responses:
+        "200":
+          description: Success.
+          content:
+            application/yaml: {}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/version:
+    get:
+      operationId: getVersion
+      tags: [Status]
+      summary: Get the node's version and platform.
+      x-required-role: viewer
+      security:
+        - token: [viewer]
+        - certificate: [viewer]
+        - {}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Version'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/status:
+    get:
+      operationId: getStatus
+      tags: [Status]
+      summary: Get the alerts, nodes, hosts and endpoints.
+      x-required-role: viewer
+      security:
+        - token: [viewer]
+        - certificate: [viewer]
+        - {}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Status'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/events:
+    get:
+      operationId: listEvents
+      tags: [Status]
+      summary: List or follow events.
+      description: In a stream, each `data` line is an Event, and its `id` is the event's index.
+      x-required-role: viewer
+      security:
+        - token: [viewer]
+        - certificate: [viewer]
+        - {}
+      parameters:
+        - name: after
+          in: query
+          description: Return only events with a higher index.
+          schema: {type: integer}
+        - name: follow
+          in: query
+          description: Stream server-sent events.
+          schema: {type: boolean}
+        - name: Last-Event-ID
+          in: header
+          description: Overrides `after`.
+          schema: {type: integer}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema:
+                items: {$ref: '#/components/schemas/Event'}
+                type: array
+            text/event-stream: {}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/adapters:
+    get:
+      operationId: listAdapters
+      tags: [Status]
+      summary: List the adapters installed on this node.
+      x-required-role: viewer
+      security:
+        - token: [viewer]
+        - certificate: [viewer]
+        - {}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema:
+                items: {$ref: '#/components/schemas/Adapter'}
+                type: array
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/adapters/{name}:
+    get:
+      operationId: getAdapter
+      tags: [Status]
+      summary: Get an adapter, with its property schemas.
+      x-required-role: viewer
+      security:
+        - token: [viewer]
+        - certificate: [viewer]
+        - {}
+      parameters:
+        - name: name
+          in: path
+          required: true
+          description: The adapter's name.
+          schema: {type: string}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Adapter'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "404": {$ref: '#/components/responses/NotFound'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/nodes:
+    get:
+      operationId: listNodes
+      tags: [Nodes and hosts]
+      summary: List the nodes.
+      x-required-role: viewer
+      security:
+        - token: [viewer]
+        - certificate: [viewer]
+        - {}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema:
+                items: {$ref: '#/components/schemas/NodeStatus'}
+                type: array
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/nodes/{name}/drain:
+    post:
+      operationId: drainNode
+      tags: [Nodes and hosts]
+      summary: Move all hosts off the node, and wait until it owns none.
+      x-required-role: operator
+      security:
+        - token: [operator]
+        - certificate: [operator]
+        - {}
+      parameters:
+        - name: name
+          in: path
+          required: true
+          description: The node's name.
+          schema: {type: string}
+        - {$ref: '#/components/parameters/timeout'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              properties: {}
+              additionalProperties: false
+              type: object
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/NodeReply'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "404": {$ref: '#/components/responses/NotFound'}
+        "409": {$ref: '#/components/responses/Conflict'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/nodes/{name}/pause:
+    post:
+      operationId: pauseNode
+      tags: [Nodes and hosts]
+      summary: 'Cordon the node: keep its hosts, but assign it no new ones.'
+      x-required-role: operator
+      security:
+        - token: [operator]
+        - certificate: [operator]
+        - {}
+      parameters:
+        - name: name
+          in: path
+          required: true
+          description: The node's name.
+          schema: {type: string}
+        - {$ref: '#/components/parameters/timeout'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              properties: {}
+              additionalProperties: false
+              type: object
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/NodeReply'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "404": {$ref: '#/components/responses/NotFound'}
+        "409": {$ref: '#/components/responses/Conflict'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/nodes/{name}/resume:
+    post:
+      operationId: resumeNode
+      tags: [Nodes and hosts]
+      summary: Uncordon the node, which also ends a drain or quarantine.
+      x-required-role: operator
+      security:
+        - token: [operator]
+        - certificate: [operator]
+        - {}
+      parameters:
+        - name: name
+          in: path
+          required: true
+          description: The node's name.
+          schema: {type: string}
+        - {$ref: '#/components/parameters/timeout'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              properties: {}
+              additionalProperties: false
+              type: object
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/NodeReply'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "404": {$ref: '#/components/responses/NotFound'}
+        "409": {$ref: '#/components/responses/Conflict'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/nodes/{name}/remove:
+    post:
+      operationId: removeNode
+      tags: [Nodes and hosts]
+      summary: Remove a stopped node and revoke its certificate.
+      x-required-role: admin
+      security:
+        - token: [admin]
+        - certificate: [admin]
+        - {}
+      parameters:
+        - name: name
+          in: path
+          required: true
+          description: The node's name.
+          schema: {type: string}
+        - {$ref: '#/components/parameters/timeout'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              properties: {}
+              additionalProperties: false
+              type: object
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/NodeReply'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "404": {$ref: '#/components/responses/NotFound'}
+        "409": {$ref: '#/components/responses/Conflict'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/hosts:
+    get:
+      operationId: listHosts
+      tags: [Nodes and hosts]
+      summary: List the hosts.
+      x-required-role: viewer
+      security:
+        - token: [viewer]
+        - certificate: [viewer]
+        - {}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema:
+                items: {$ref: '#/components/schemas/HostStatus'}
+                type: array
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/hosts/{name}:
+    get:
+      operationId: getHost
+      tags: [Nodes and hosts]
+      summary: Get a host, with its adapter processes.
+      x-required-role: viewer
+      security:
+        - token: [viewer]
+        - certificate: [viewer]
+        - {}
+      parameters:
+        - name: name
+          in: path
+          required: true
+          description: The host's name.
+          schema: {type: string}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/HostStatus'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "404": {$ref: '#/components/responses/NotFound'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/hosts/{name}/explain:
+    get:
+      operationId: explainHost
+      tags: [Nodes and hosts]
+      summary: Explain why each node can or cannot own the host.
+      x-required-role: viewer
+      security:
+        - token: [viewer]
+        - certificate: [viewer]
+        - {}
+      parameters:
+        - name: name
+          in: path
+          required: true
+          description: The host's name.
+          schema: {type: string}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema:
+                items: {type: string}
+                type: array
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "404": {$ref: '#/components/responses/NotFound'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/hosts/{name}/move:
+    post:
+      operationId: moveHost
+      tags: [Nodes and hosts]
+      summary: Move the host's group.
+      description: Naming a node pins the group there.
+      x-required-role: operator
+      security:
+        - token: [operator]
+        - certificate: [operator]
+        - {}
+      parameters:
+        - name: name
+          in: path
+          required: true
+          description: The host's name.
+          schema: {type: string}
+        - {$ref: '#/components/parameters/timeout'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/MoveRequest'}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/MoveReply'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "404": {$ref: '#/components/responses/NotFound'}
+        "409": {$ref: '#/components/responses/Conflict'}
+        "422": {$ref: '#/components/responses/Invalid'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/hosts/{name}/resume:
+    post:
+      operationId: resumeHost
+      tags: [Nodes and hosts]
+      summary: Unpin the host's group.
+      x-required-role: operator
+      security:
+        - token: [operator]
+        - certificate: [operator]
+        - {}
+      parameters:
+        - name: name
+          in: path
+          required: true
+          description: The host's name.
+          schema: {type: string}
+        - {$ref: '#/components/parameters/timeout'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              properties: {}
+              additionalProperties: false
+              type: object
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/HostStatus'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "404": {$ref: '#/components/responses/NotFound'}
+        "409": {$ref: '#/components/responses/Conflict'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/hosts/{name}/stop:
+    post:
+      operationId: stopHost
+      tags: [Nodes and hosts]
+      summary: Stop the host.
+      x-required-role: operator
+      security:
+        - token: [operator]
+        - certificate: [operator]
+        - {}
+      parameters:
+        - name: name
+          in: path
+          required: true
+          description: The host's name.
+          schema: {type: string}
+        - {$ref: '#/components/parameters/timeout'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              properties: {}
+              additionalProperties: false
+              type: object
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/HostStatus'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "404": {$ref: '#/components/responses/NotFound'}
+        "409": {$ref: '#/components/responses/Conflict'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/hosts/{name}/start:
+    post:
+      operationId: startHost
+      tags: [Nodes and hosts]
+      summary: Start a stopped host.
+      x-required-role: operator
+      security:
+        - token: [operator]
+        - certificate: [operator]
+        - {}
+      parameters:
+        - name: name
+          in: path
+          required: true
+          description: The host's name.
+          schema: {type: string}
+        - {$ref: '#/components/parameters/timeout'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              properties: {}
+              additionalProperties: false
+              type: object
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/HostStatus'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "404": {$ref: '#/components/responses/NotFound'}
+        "409": {$ref: '#/components/responses/Conflict'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/hosts/{name}/reset:
+    post:
+      operationId: resetHost
+      tags: [Nodes and hosts]
+      summary: Clear the failure count and retry immediately.
+      x-required-role: operator
+      security:
+        - token: [operator]
+        - certificate: [operator]
+        - {}
+      parameters:
+        - name: name
+          in: path
+          required: true
+          description: The host's name.
+          schema: {type: string}
+        - {$ref: '#/components/parameters/timeout'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              properties: {}
+              additionalProperties: false
+              type: object
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/HostStatus'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "404": {$ref: '#/components/responses/NotFound'}
+        "409": {$ref: '#/components/responses/Conflict'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/hosts/{name}/drill:
+    post:
+      operationId: drillHost
+      tags: [Nodes and hosts]
+      summary: Run a failover drill.
+      x-required-role: operator
+      security:
+        - token: [operator]
+        - certificate: [operator]
+        - {}
+      parameters:
+        - name: name
+          in: path
+          required: true
+          description: The host's name.
+          schema: {type: string}
+        - {$ref: '#/components/parameters/timeout'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/DrillRequest'}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Drill'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "404": {$ref: '#/components/responses/NotFound'}
+        "409": {$ref: '#/components/responses/Conflict'}
+        "422": {$ref: '#/components/responses/Invalid'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/locations:
+    get:
+      operationId: listLocations
+      tags: [Locations and ports]
+      summary: List the receive locations.
+      x-required-role: viewer
+      security:
+        - token: [viewer]
+        - certificate: [viewer]
+        - {}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema:
+                items: {$ref: '#/components/schemas/LocationStatus'}
+                type: array
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/locations/{name}:
+    get:
+      operationId: getLocation
+      tags: [Locations and ports]
+      summary: Get a receive location.
+      x-required-role: viewer
+      security:
+        - token: [viewer]
+        - certificate: [viewer]
+        - {}
+      parameters:
+        - name: name
+          in: path
+          required: true
+          description: The location's name.
+          schema: {type: string}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/LocationStatus'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "404": {$ref: '#/components/responses/NotFound'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/locations/{name}/stop:
+    post:
+      operationId: stopLocation
+      tags: [Locations and ports]
+      summary: Stop receiving.
+      x-required-role: operator
+      security:
+        - token: [operator]
+        - certificate: [operator]
+        - {}
+      parameters:
+        - name: name
+          in: path
+          required: true
+          description: The location's name.
+          schema: {type: string}
+        - {$ref: '#/components/parameters/timeout'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              properties: {}
+              additionalProperties: false
+              type: object
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/LocationStatus'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "404": {$ref: '#/components/responses/NotFound'}
+        "409": {$ref: '#/components/responses/Conflict'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/locations/{name}/start:
+    post:
+      operationId: startLocation
+      tags: [Locations and ports]
+      summary: Start a stopped location.
+      x-required-role: operator
+      security:
+        - token: [operator]
+        - certificate: [operator]
+        - {}
+      parameters:
+        - name: name
+          in: path
+          required: true
+          description: The location's name.
+          schema: {type: string}
+        - {$ref: '#/components/parameters/timeout'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              properties: {}
+              additionalProperties: false
+              type: object
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/LocationStatus'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "404": {$ref: '#/components/responses/NotFound'}
+        "409": {$ref: '#/components/responses/Conflict'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/locations/{name}/poll:
+    post:
+      operationId: pollLocation
+      tags: [Locations and ports]
+      summary: Poll the source now.
+      x-required-role: operator
+      security:
+        - token: [operator]
+        - certificate: [operator]
+        - {}
+      parameters:
+        - name: name
+          in: path
+          required: true
+          description: The location's name.
+          schema: {type: string}
+        - {$ref: '#/components/parameters/timeout'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              properties: {}
+              additionalProperties: false
+              type: object
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/LocationStatus'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "404": {$ref: '#/components/responses/NotFound'}
+        "409": {$ref: '#/components/responses/Conflict'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/locations/{name}/release-preview:
+    get:
+      operationId: previewRelease
+      tags: [Locations and ports]
+      summary: List the items that releasing a held location would affect.
+      x-required-role: operator
+      security:
+        - token: [operator]
+        - certificate: [operator]
+        - {}
+      parameters:
+        - name: name
+          in: path
+          required: true
+          description: The location's name.
+          schema: {type: string}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/ReleasePreview'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "404": {$ref: '#/components/responses/NotFound'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/locations/{name}/release-as-new:
+    post:
+      operationId: releaseAsNew
+      tags: [Locations and ports]
+      summary: Release a held location and send its unknown items.
+      x-required-role: operator
+      security:
+        - token: [operator]
+        - certificate: [operator]
+        - {}
+      parameters:
+        - name: name
+          in: path
+          required: true
+          description: The location's name.
+          schema: {type: string}
+        - {$ref: '#/components/parameters/timeout'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              properties: {}
+              additionalProperties: false
+              type: object
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/LocationStatus'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "404": {$ref: '#/components/responses/NotFound'}
+        "409": {$ref: '#/components/responses/Conflict'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/locations/{name}/release-as-delivered:
+    post:
+      operationId: releaseAsDelivered
+      tags: [Locations and ports]
+      summary: Release a held location and treat its unknown items as delivered.
+      x-required-role: operator
+      security:
+        - token: [operator]
+        - certificate: [operator]
+        - {}
+      parameters:
+        - name: name
+          in: path
+          required: true
+          description: The location's name.
+          schema: {type: string}
+        - {$ref: '#/components/parameters/timeout'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              properties: {}
+              additionalProperties: false
+              type: object
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/LocationStatus'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "404": {$ref: '#/components/responses/NotFound'}
+        "409": {$ref: '#/components/responses/Conflict'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/ports:
+    get:
+      operationId: listPorts
+      tags: [Locations and ports]
+      summary: List the send ports.
+      x-required-role: viewer
+      security:
+        - token: [viewer]
+        - certificate: [viewer]
+        - {}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema:
+                items: {$ref: '#/components/schemas/PortStatus'}
+                type: array
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/ports/{name}:
+    get:
+      operationId: getPort
+      tags: [Locations and ports]
+      summary: Get a send port.
+      x-required-role: viewer
+      security:
+        - token: [viewer]
+        - certificate: [viewer]
+        - {}
+      parameters:
+        - name: name
+          in: path
+          required: true
+          description: The port's name.
+          schema: {type: string}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/PortStatus'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "404": {$ref: '#/components/responses/NotFound'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/ports/{name}/stop:
+    post:
+      operationId: stopPort
+      tags: [Locations and ports]
+      summary: Stop sending.
+      x-required-role: operator
+      security:
+        - token: [operator]
+        - certificate: [operator]
+        - {}
+      parameters:
+        - name: name
+          in: path
+          required: true
+          description: The port's name.
+          schema: {type: string}
+        - {$ref: '#/components/parameters/timeout'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              properties: {}
+              additionalProperties: false
+              type: object
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/PortStatus'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "404": {$ref: '#/components/responses/NotFound'}
+        "409": {$ref: '#/components/responses/Conflict'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/ports/{name}/start:
+    post:
+      operationId: startPort
+      tags: [Locations and ports]
+      summary: Start a stopped port.
+      x-required-role: operator
+      security:
+        - token: [operator]
+        - certificate: [operator]
+        - {}
+      parameters:
+        - name: name
+          in: path
+          required: true
+          description: The port's name.
+          schema: {type: string}
+        - {$ref: '#/components/parameters/timeout'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              properties: {}
+              additionalProperties: false
+              type: object
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/PortStatus'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "404": {$ref: '#/components/responses/NotFound'}
+        "409": {$ref: '#/components/responses/Conflict'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/ports/{name}/acknowledge:
+    post:
+      operationId: acknowledgePort
+      tags: [Locations and ports]
+      summary: Clear the alerts about possible duplicates and replaced files.
+      x-required-role: operator
+      security:
+        - token: [operator]
+        - certificate: [operator]
+        - {}
+      parameters:
+        - name: name
+          in: path
+          required: true
+          description: The port's name.
+          schema: {type: string}
+        - {$ref: '#/components/parameters/timeout'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              properties: {}
+              additionalProperties: false
+              type: object
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/PortStatus'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "404": {$ref: '#/components/responses/NotFound'}
+        "409": {$ref: '#/components/responses/Conflict'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/traffic:
+    get:
+      operationId: getTrafficSummary
+      tags: [Traffic]
+      summary: Get the current rates of all endpoints.
+      x-required-role: viewer
+      security:
+        - token: [viewer]
+        - certificate: [viewer]
+        - {}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/TrafficSummary'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/locations/{name}/traffic:
+    get:
+      operationId: getLocationTraffic
+      tags: [Traffic]
+      summary: Get a receive location's traffic over time.
+      x-required-role: viewer
+      security:
+        - token: [viewer]
+        - certificate: [viewer]
+        - {}
+      parameters:
+        - name: name
+          in: path
+          required: true
+          description: The location's name.
+          schema: {type: string}
+        - name: period
+          in: query
+          description: The time span. The default is `hour`.
+          schema:
+            type: string
+            enum: [hour, day, month]
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Traffic'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "404": {$ref: '#/components/responses/NotFound'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/ports/{name}/traffic:
+    get:
+      operationId: getPortTraffic
+      tags: [Traffic]
+      summary: Get a send port's traffic over time.
+      x-required-role: viewer
+      security:
+        - token: [viewer]
+        - certificate: [viewer]
+        - {}
+      parameters:
+        - name: name
+          in: path
+          required: true
+          description: The port's name.
+          schema: {type: string}
+        - name: period
+          in: query
+          description: The time span. The default is `hour`.
+          schema:
+            type: string
+            enum: [hour, day, month]
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Traffic'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "404": {$ref: '#/components/responses/NotFound'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/messages:
+    get:
+      operationId: listMessages
+      tags: [Messages]
+      summary: Search for messages.
+      x-required-role: viewer
+      security:
+        - token: [viewer]
+        - certificate: [viewer]
+        - {}
+      parameters:
+        - name: state
+          in: query
+          description: '`state` is one of `suspended`, `in-doubt`, `held`, `in-flight`, `delivered`, `discarded`, `settled`. `settled` implies `history`.'
+          schema: {type: string}
+        - name: location
+          in: query
+          description: '`location` is the receive location''s name.'
+          schema: {type: string}
+        - name: port
+          in: query
+          description: '`port` is a send port that the message is routed to, was delivered to, or was attempted at.'
+          schema: {type: string}
+        - name: notice
+          in: query
+          description: '`notice` is one of `possible-duplicate`, `file-replaced`, `delivery-inferred`, and implies `history`. Together with `port`, the notice must be about that port.'
+          schema: {type: string}
+        - name: id
+          in: query
+          description: '`id` is a prefix of the message''s `id`.'
+          schema: {type: string}
+        - name: since
+          in: query
+          description: '`since` (inclusive) and `until` (exclusive) limit the time at which the message was received. If that time is unknown, `Message.since` is used. A zero value means no limit.'
+          schema:
+            type: string
+            format: date-time
+        - name: until
+          in: query
+          description: '`since` (inclusive) and `until` (exclusive) limit the time at which the message was received. If that time is unknown, `Message.since` is used. A zero value means no limit.'
+          schema:
+            type: string
+            format: date-time
+        - name: where
+          in: query
+          description: '`where` is a CEL condition (https://cel.dev) of at most 4096 bytes. Its variables mirror Message: id, location, key, name, state, reason and node (strings), size and attempts (integers), since (a timestamp), pending and delivered (lists of strings) and context (a map of strings). A message does not match if the condition cannot be evaluated for it, for example because a property is missing or its size is unknown.'
+          schema: {type: string}
+        - name: limit
+          in: query
+          description: '`limit` is the maximum number of messages to return: 1000 by default, and at most 10000.'
+          schema: {type: integer}
+        - name: history
+          in: query
+          description: '`history` includes settled messages, for as long as their history is retained.'
+          schema: {type: boolean}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/MessageList'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/messages/{id}:
+    get:
+      operationId: getMessage
+      tags: [Messages]
+      summary: Get a message, with its properties and history.
+      x-required-role: viewer
+      security:
+        - token: [viewer]
+        - certificate: [viewer]
+        - {}
+      parameters:
+        - name: id
+          in: path
+          required: true
+          description: The message's ID, or a unique prefix of at least eight characters.
+          schema: {type: string}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Message'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "404": {$ref: '#/components/responses/NotFound'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/messages/{id}/content:
+    get:
+      operationId: getMessageContent
+      tags: [Messages]
+      summary: Download a part of a message.
+      x-required-role: operator
+      security:
+        - token: [operator]
+        - certificate: [operator]
+        - {}
+      parameters:
+        - name: id
+          in: path
+          required: true
+          description: The message's ID, or a unique prefix of at least eight characters.
+          schema: {type: string}
+        - name: part
+          in: query
+          description: The part's number, starting at 0.
+          schema: {type: integer}
+        - name: show
+          in: query
+          description: Return the first MiB as plain text.
+          schema:
+            type: string
+            enum: [text]
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-Content-From:
+              description: Where the content was found, percent-encoded.
+              schema: {type: string}
+            Fairlead-Content-Parts:
+              description: The number of parts in the message.
+              schema: {type: integer}
+            Fairlead-Content-Type:
+              description: The content type that the sender declared, percent-encoded.
+              schema: {type: string}
+          content:
+            application/octet-stream: {}
+            text/plain: {}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "404": {$ref: '#/components/responses/NotFound'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/messages/resume:
+    post:
+      operationId: resumeMessages
+      tags: [Messages]
+      summary: Retry messages, optionally at another port.
+      x-required-role: operator
+      security:
+        - token: [operator]
+        - certificate: [operator]
+        - {}
+      parameters:
+        - {$ref: '#/components/parameters/timeout'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/MessageCommand'}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/CommandReply'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "409": {$ref: '#/components/responses/Conflict'}
+        "422": {$ref: '#/components/responses/Invalid'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/messages/discard:
+    post:
+      operationId: discardMessages
+      tags: [Messages]
+      summary: Discard messages.
+      x-required-role: operator
+      security:
+        - token: [operator]
+        - certificate: [operator]
+        - {}
+      parameters:
+        - {$ref: '#/components/parameters/timeout'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/MessageCommand'}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/CommandReply'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "409": {$ref: '#/components/responses/Conflict'}
+        "422": {$ref: '#/components/responses/Invalid'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/routes/test:
+    post:
+      operationId: testRoute
+      tags: [Messages]
+      summary: Show where a message would be routed.
+      x-required-role: viewer
+      security:
+        - token: [viewer]
+        - certificate: [viewer]
+        - {}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/RouteRequest'}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/RouteReply'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "409": {$ref: '#/components/responses/Conflict'}
+        "422": {$ref: '#/components/responses/Invalid'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/configuration:
+    get:
+      operationId: getConfiguration
+      tags: [Deployments]
+      summary: Get the current deployment with its defaults, without secrets.
+      x-required-role: viewer
+      security:
+        - token: [viewer]
+        - certificate: [viewer]
+        - {}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Configuration'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/deployments:
+    get:
+      operationId: listDeployments
+      tags: [Deployments]
+      summary: List the deployment history, newest first.
+      x-required-role: viewer
+      security:
+        - token: [viewer]
+        - certificate: [viewer]
+        - {}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema:
+                items: {$ref: '#/components/schemas/Deployment'}
+                type: array
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Problem'}
+    post:
+      operationId: deploy
+      tags: [Deployments]
+      summary: Deploy a file, or preview its effects.
+      x-required-role: admin
+      security:
+        - token: [admin]
+        - certificate: [admin]
+        - {}
+      parameters:
+        - {$ref: '#/components/parameters/timeout'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/DeployRequest'}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/DeployReply'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "409": {$ref: '#/components/responses/Conflict'}
+        "422": {$ref: '#/components/responses/Invalid'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/deployments/{version}:
+    get:
+      operationId: getDeploymentFile
+      tags: [Deployments]
+      summary: Get a deployment's file.
+      description: The file may contain passwords, so this needs the socket or credentials, even on loopback.
+      x-required-role: admin
+      security:
+        - token: [admin]
+        - certificate: [admin]
+        - {}
+      parameters:
+        - name: version
+          in: path
+          required: true
+          description: The deployment's version number, or `newest`.
+          schema: {type: string}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/DeploymentFile'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "404": {$ref: '#/components/responses/NotFound'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/deployments/{version}/differences:
+    get:
+      operationId: compareDeployments
+      tags: [Deployments]
+      summary: List the changes from another version.
+      x-required-role: viewer
+      security:
+        - token: [viewer]
+        - certificate: [viewer]
+        - {}
+      parameters:
+        - name: version
+          in: path
+          required: true
+          description: The deployment's version number, or `newest`.
+          schema: {type: string}
+        - name: from
+          in: query
+          description: The version to compare with. The default is `newest`.
+          schema: {type: string}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema:
+                items: {type: string}
+                type: array
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "404": {$ref: '#/components/responses/NotFound'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/deployments/{version}/restore:
+    post:
+      operationId: restoreDeployment
+      tags: [Deployments]
+      summary: Roll back to a version.
+      description: Here `newest` means the previous version.
+      x-required-role: admin
+      security:
+        - token: [admin]
+        - certificate: [admin]
+        - {}
+      parameters:
+        - name: version
+          in: path
+          required: true
+          description: The deployment's version number, or `newest`.
+          schema: {type: string}
+        - {$ref: '#/components/parameters/timeout'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/RestoreRequest'}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/DeployReply'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "404": {$ref: '#/components/responses/NotFound'}
+        "409": {$ref: '#/components/responses/Conflict'}
+        "422": {$ref: '#/components/responses/Invalid'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/queues:
+    get:
+      operationId: listQueues
+      tags: [Embedded queues]
+      summary: List the queues.
+      x-required-role: viewer
+      security:
+        - token: [viewer]
+        - certificate: [viewer]
+        - {}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema:
+                items: {$ref: '#/components/schemas/QueueDetail'}
+                type: array
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/queues/{name}:
+    get:
+      operationId: getQueue
+      tags: [Embedded queues]
+      summary: Get a queue, with its readers.
+      x-required-role: viewer
+      security:
+        - token: [viewer]
+        - certificate: [viewer]
+        - {}
+      parameters:
+        - name: name
+          in: path
+          required: true
+          description: The queue's name.
+          schema: {type: string}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/QueueDetail'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "404": {$ref: '#/components/responses/NotFound'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/queues/{name}/messages:
+    get:
+      operationId: peekQueue
+      tags: [Embedded queues]
+      summary: Peek at messages, truncated to 1 KiB each.
+      x-required-role: operator
+      security:
+        - token: [operator]
+        - certificate: [operator]
+        - {}
+      parameters:
+        - name: name
+          in: path
+          required: true
+          description: The queue's name.
+          schema: {type: string}
+        - name: from
+          in: query
+          description: The first sequence number. The default is the oldest waiting message.
+          schema: {type: integer}
+        - name: limit
+          in: query
+          description: 'The maximum number of messages: 10 by default, and at most 100.'
+          schema: {type: integer}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema:
+                items: {$ref: '#/components/schemas/QueueMessage'}
+                type: array
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "404": {$ref: '#/components/responses/NotFound'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/queues/{name}/messages/{sequence}:
+    get:
+      operationId: getQueueMessage
+      tags: [Embedded queues]
+      summary: Get a complete message without consuming it.
+      x-required-role: operator
+      security:
+        - token: [operator]
+        - certificate: [operator]
+        - {}
+      parameters:
+        - name: name
+          in: path
+          required: true
+          description: The queue's name.
+          schema: {type: string}
+        - name: sequence
+          in: path
+          required: true
+          description: The message's sequence number, starting at 1.
+          schema: {type: integer}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/QueueMessage'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "404": {$ref: '#/components/responses/NotFound'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/queues/{name}/put:
+    post:
+      operationId: putQueueMessage
+      tags: [Embedded queues]
+      summary: Add a message.
+      x-required-role: operator
+      security:
+        - token: [operator]
+        - certificate: [operator]
+        - {}
+      parameters:
+        - name: name
+          in: path
+          required: true
+          description: The queue's name.
+          schema: {type: string}
+        - {$ref: '#/components/parameters/timeout'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/QueuePut'}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/QueuePutReply'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "404": {$ref: '#/components/responses/NotFound'}
+        "409": {$ref: '#/components/responses/Conflict'}
+        "422": {$ref: '#/components/responses/Invalid'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/queues/{name}/purge:
+    post:
+      operationId: purgeQueue
+      tags: [Embedded queues]
+      summary: Delete messages up to a sequence number.
+      description: Returns the queue as it was before.
+      x-required-role: operator
+      security:
+        - token: [operator]
+        - certificate: [operator]
+        - {}
+      parameters:
+        - name: name
+          in: path
+          required: true
+          description: The queue's name.
+          schema: {type: string}
+        - {$ref: '#/components/parameters/timeout'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/QueuePurge'}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/QueueDetail'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "404": {$ref: '#/components/responses/NotFound'}
+        "409": {$ref: '#/components/responses/Conflict'}
+        "422": {$ref: '#/components/responses/Invalid'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/queues/{name}/delete:
+    post:
+      operationId: deleteQueue
+      tags: [Embedded queues]
+      summary: Delete the queue or one of its readers.
+      description: Returns the queue as it was before.
+      x-required-role: admin
+      security:
+        - token: [admin]
+        - certificate: [admin]
+        - {}
+      parameters:
+        - name: name
+          in: path
+          required: true
+          description: The queue's name.
+          schema: {type: string}
+        - {$ref: '#/components/parameters/timeout'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/QueueDelete'}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/QueueDetail'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "404": {$ref: '#/components/responses/NotFound'}
+        "409": {$ref: '#/components/responses/Conflict'}
+        "422": {$ref: '#/components/responses/Invalid'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/cluster/settings:
+    get:
+      operationId: getSettings
+      tags: [Cluster administration]
+      summary: Get the cluster settings and the node files' values, without passwords.
+      x-required-role: viewer
+      security:
+        - token: [viewer]
+        - certificate: [viewer]
+        - {}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/ClusterSettings'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Problem'}
+    post:
+      operationId: setProfile
+      tags: [Cluster administration]
+      summary: Change the timing profile.
+      x-required-role: admin
+      security:
+        - token: [admin]
+        - certificate: [admin]
+        - {}
+      parameters:
+        - {$ref: '#/components/parameters/timeout'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/ClusterChange'}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/ClusterSettings'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "409": {$ref: '#/components/responses/Conflict'}
+        "422": {$ref: '#/components/responses/Invalid'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/cluster/settings/values:
+    post:
+      operationId: editSettings
+      tags: [Cluster administration]
+      summary: Set or unset cluster settings.
+      x-required-role: admin
+      security:
+        - token: [admin]
+        - certificate: [admin]
+        - {}
+      parameters:
+        - {$ref: '#/components/parameters/timeout'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/SettingsEdit'}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/ClusterSettings'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "409": {$ref: '#/components/responses/Conflict'}
+        "422": {$ref: '#/components/responses/Invalid'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/notify/test:
+    post:
+      operationId: testNotification
+      tags: [Cluster administration]
+      summary: Send a test notification from this node.
+      x-required-role: admin
+      security:
+        - token: [admin]
+        - certificate: [admin]
+        - {}
+      parameters:
+        - {$ref: '#/components/parameters/timeout'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              properties: {}
+              additionalProperties: false
+              type: object
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema:
+                items: {$ref: '#/components/schemas/NotifyResult'}
+                type: array
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "409": {$ref: '#/components/responses/Conflict'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/secrets:
+    get:
+      operationId: listSecrets
+      tags: [Cluster administration]
+      summary: List the names of the secrets and what uses them.
+      x-required-role: viewer
+      security:
+        - token: [viewer]
+        - certificate: [viewer]
+        - {}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema:
+                items: {$ref: '#/components/schemas/Secret'}
+                type: array
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/secrets/{name}:
+    post:
+      operationId: setSecret
+      tags: [Cluster administration]
+      summary: Create or update a secret.
+      x-required-role: admin
+      security:
+        - token: [admin]
+        - certificate: [admin]
+        - {}
+      parameters:
+        - name: name
+          in: path
+          required: true
+          description: The secret's name.
+          schema: {type: string}
+        - {$ref: '#/components/parameters/timeout'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/SecretValue'}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema:
+                properties: {}
+                type: object
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "404": {$ref: '#/components/responses/NotFound'}
+        "409": {$ref: '#/components/responses/Conflict'}
+        "422": {$ref: '#/components/responses/Invalid'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/secrets/{name}/remove:
+    post:
+      operationId: removeSecret
+      tags: [Cluster administration]
+      summary: Delete an unused secret.
+      x-required-role: admin
+      security:
+        - token: [admin]
+        - certificate: [admin]
+        - {}
+      parameters:
+        - name: name
+          in: path
+          required: true
+          description: The secret's name.
+          schema: {type: string}
+        - {$ref: '#/components/parameters/timeout'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              properties: {}
+              additionalProperties: false
+              type: object
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema:
+                properties: {}
+                type: object
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "404": {$ref: '#/components/responses/NotFound'}
+        "409": {$ref: '#/components/responses/Conflict'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/secret-key/rotate:
+    post:
+      operationId: rotateSecretKey
+      tags: [Cluster administration]
+      summary: Re-encrypt all secrets with a new key.
+      x-required-role: admin
+      security:
+        - token: [admin]
+        - certificate: [admin]
+        - {}
+      parameters:
+        - {$ref: '#/components/parameters/timeout'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              properties: {}
+              additionalProperties: false
+              type: object
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema:
+                properties: {}
+                type: object
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "409": {$ref: '#/components/responses/Conflict'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/secret-export:
+    post:
+      operationId: exportSecrets
+      tags: [Cluster administration]
+      summary: Download all secrets, encrypted with a passphrase.
+      x-required-role: admin
+      security:
+        - token: [admin]
+        - certificate: [admin]
+        - {}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/BackupRequest'}
+      responses:
+        "200":
+          description: Success.
+          content:
+            application/octet-stream: {}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "409": {$ref: '#/components/responses/Conflict'}
+        "422": {$ref: '#/components/responses/Invalid'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/backup:
+    post:
+      operationId: createBackup
+      tags: [Cluster administration]
+      summary: Download a backup, encrypted with a passphrase.
+      x-required-role: admin
+      security:
+        - token: [admin]
+        - certificate: [admin]
+        - {}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/BackupRequest'}
+      responses:
+        "200":
+          description: Success.
+          content:
+            application/octet-stream: {}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "409": {$ref: '#/components/responses/Conflict'}
+        "422": {$ref: '#/components/responses/Invalid'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/tokens:
+    get:
+      operationId: listTokens
+      tags: [Cluster administration]
+      summary: List the tokens and client certificates, without their secrets.
+      x-required-role: viewer
+      security:
+        - token: [viewer]
+        - certificate: [viewer]
+        - {}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema:
+                items: {$ref: '#/components/schemas/Token'}
+                type: array
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/tokens/{name}:
+    post:
+      operationId: createToken
+      tags: [Cluster administration]
+      summary: Create a token or client certificate.
+      description: The secret is returned only once.
+      x-required-role: admin
+      security:
+        - token: [admin]
+        - certificate: [admin]
+        - {}
+      parameters:
+        - name: name
+          in: path
+          required: true
+          description: The token's name.
+          schema: {type: string}
+        - {$ref: '#/components/parameters/timeout'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/TokenRequest'}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/NewToken'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "404": {$ref: '#/components/responses/NotFound'}
+        "409": {$ref: '#/components/responses/Conflict'}
+        "422": {$ref: '#/components/responses/Invalid'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/tokens/{name}/remove:
+    post:
+      operationId: revokeToken
+      tags: [Cluster administration]
+      summary: Revoke a token or client certificate.
+      x-required-role: admin
+      security:
+        - token: [admin]
+        - certificate: [admin]
+        - {}
+      parameters:
+        - name: name
+          in: path
+          required: true
+          description: The token's name.
+          schema: {type: string}
+        - {$ref: '#/components/parameters/timeout'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              properties: {}
+              additionalProperties: false
+              type: object
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema:
+                properties: {}
+                type: object
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "404": {$ref: '#/components/responses/NotFound'}
+        "409": {$ref: '#/components/responses/Conflict'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/join-tokens:
+    post:
+      operationId: createJoinToken
+      tags: [Cluster administration]
+      summary: Create a single-use join token.
+      x-required-role: admin
+      security:
+        - token: [admin]
+        - certificate: [admin]
+        - {}
+      parameters:
+        - {$ref: '#/components/parameters/timeout'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/JoinTokenRequest'}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/JoinToken'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "409": {$ref: '#/components/responses/Conflict'}
+        "422": {$ref: '#/components/responses/Invalid'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/credentials/rotate:
+    post:
+      operationId: rotateCredentials
+      tags: [Cluster administration]
+      summary: Replace the CA, the node certificates and the gossip key.
+      x-required-role: admin
+      security:
+        - token: [admin]
+        - certificate: [admin]
+        - {}
+      parameters:
+        - {$ref: '#/components/parameters/timeout'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              properties: {}
+              additionalProperties: false
+              type: object
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema:
+                properties: {}
+                type: object
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "409": {$ref: '#/components/responses/Conflict'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
+components:
+  securitySchemes:
+    certificate:
+      type: mutualTLS
+      description: A client certificate issued by the cluster.
+    token:
+      type: http
+      scheme: bearer
+      description: A token from `fairlead token create`, or an OpenID Connect ID token. Requires TLS from other machines.
+  parameters:
+    timeout:
+      name: timeout
+      in: query
+      description: How long to wait for a leader and for the command's effect, such as `90s`. The maximum is `1h`.
+      schema:
+        type: string
+        default: 3m
+  headers:
+    Fairlead-No-Quorum:
+      description: Set on a JSON response if the node has no quorum. The response may be stale.
+      schema: {type: boolean}
+  responses:
+    BadRequest:
+      description: The request is malformed.
+      content:
+        application/problem+json:
+          schema: {$ref: '#/components/schemas/Problem'}
+    Conflict:
+      description: The request is not possible in the current state.
+      content:
+        application/problem+json:
+          schema: {$ref: '#/components/schemas/Problem'}
+    Forbidden:
+      description: The caller's role or scope does not allow the request.
+      content:
+        application/problem+json:
+          schema: {$ref: '#/components/schemas/Problem'}
+    Invalid:
+      description: Validation failed and nothing changed. `findings` lists the errors.
+      content:
+        application/problem+json:
+          schema: {$ref: '#/components/schemas/Problem'}
+    NotFound:
+      description: The object does not exist.
+      content:
+        application/problem+json:
+          schema: {$ref: '#/components/schemas/Problem'}
+    Problem:
+      description: Another error, such as 413 (body too large), 415 (body not JSON), 429 (too many streams) or 500 (see the node's log).
+      content:
+        application/problem+json:
+          schema: {$ref: '#/components/schemas/Problem'}
+    TimedOut:
+      description: The request timed out. A command may still take effect.
+      content:
+        application/problem+json:
+          schema: {$ref: '#/components/schemas/Problem'}
+    Unauthorized:
+      description: Credentials are missing or invalid.
+      content:
+        application/problem+json:
+          schema: {$ref: '#/components/schemas/Problem'}
+    Unavailable:
+      description: There is no quorum or leader, or a node is unavailable. A command may still take effect.
+      content:
+        application/problem+json:
+          schema: {$ref: '#/components/schemas/Problem'}
+  schemas:
+    Adapter:
+      properties:
+        name: {type: string}
+        version: {type: string}
+        summary: {type: string}
+        path: {type: string}
+        sha256: {type: string}
+        error:
+          type: string
+          description: '`error` explains why the file cannot be used. The other fields are then empty.'
+        receive: {$ref: '#/components/schemas/AdapterSide'}
+        send: {$ref: '#/components/schemas/AdapterSide'}
+      type: object
+      required: [name, version, summary, path, sha256]
+      description: Adapter describes an adapter in this node's directories.
+    AdapterSide:
+      properties:
+        schema:
+          type: object
+          description: '`schema` is the JSON `schema` of the endpoint''s properties, exactly as the adapter provides it, so that the display order of properties is preserved.'
+        exclusive: {type: boolean}
+        probes: {type: boolean}
+      type: object
+      required: [schema]
+      description: AdapterSide describes an adapter's receive side or send side.
+    AdapterStatus:
+      properties:
+        name: {type: string}
+        version: {type: string}
+      type: object
+      required: [name, version]
+      description: AdapterStatus describes an adapter on a node.
+    Attempt:
+      properties:
+        at:
+          type: string
+          format: date-time
+        port: {type: string}
+        error: {type: string}
+      type: object
+      required: [at, port, error]
+      description: Attempt is a failed send attempt.
+    Attention:
+      properties:
+        key:
+          type: string
+          description: '`key` identifies the alert and does not change while the condition lasts.'
+        kind:
+          type: string
+          description: '`kind` is cluster, node, host, location or port. `name` is the name of that object.'
+        name:
+          type: string
+          description: '`kind` is cluster, node, host, location or port. `name` is the name of that object.'
+        text:
+          type: string
+          description: '`text` is the whole alert on one line: `title`, `cause`, `action` and `order`.'
+        order:
+          type: string
+          description: '`order` is the command that resolves the alert or shows details. It is empty if no command helps.'
+        since:
+          type: string
+          format: date-time
+        planned:
+          type: boolean
+          description: '`planned` is true if an operator caused the condition. `planned` alerts send no notification.'
+        type:
+          type: string
+          description: '`type` names the condition, such as "node-dead". docs/how-to/troubleshooting.md has an entry for each type. `type`, `title`, `cause` and `action` are empty in responses from older nodes: show `text` then.'
+        title:
+          type: string
+          description: '`title` says briefly what is wrong, such as "node node-b is dead".'
+        cause:
+          type: string
+          description: '`cause` explains why, or gives details. It may be empty.'
+        action:
+          type: string
+          description: '`action` says what to do. If `order` is set, `action` introduces it and can be followed by a colon.'
+      type: object
+      required: [key, kind, name, text, order, planned]
+      description: 'Attention is an alert: a condition that an operator needs to know about.'
+    BackupRequest:
+      properties:
+        passphrase: {type: string}
+      additionalProperties: false
+      type: object
+      description: BackupRequest is the body of POST /v1/backup. The response is the backup file.
+    Clone:
+      properties:
+        name: {type: string}
+        addresses:
+          items: {type: string}
+          type: array
+          maxItems: 2
+          minItems: 2
+          description: '`addresses` are their gossip addresses, sorted.'
+      type: object
+      required: [name, addresses]
+      description: Clone describes two running nodes that have the same name.
+    ClusterChange:
+      properties:
+        profile: {type: string}
+      additionalProperties: false
+      type: object
+      description: ClusterChange is the body of POST /v1/cluster/settings.
+    ClusterSettings:
+      properties:
+        profile:
+          type: string
+          description: '`profile` selects the lease, ledger and gossip timeouts: local, lan or wan.'
+        lease_ms:
+          type: integer
+          format: int64
+          description: '`lease_ms` is the current lease duration. `profile_lease_ms` is the duration once all nodes use the profile.'
+        profile_lease_ms:
+          type: integer
+          format: int64
+          description: '`lease_ms` is the current lease duration. `profile_lease_ms` is the duration once all nodes use the profile.'
+        nodes:
+          items: {$ref: '#/components/schemas/NodeSettings'}
+          type: array
+        values:
+          items: {$ref: '#/components/schemas/Setting'}
+          type: array
+          description: '`values` has the settings that override node files, and the node files'' own values.'
+        warnings:
+          items: {type: string}
+          type: array
+      type: object
+      required: [profile, lease_ms, profile_lease_ms, nodes]
+      description: ClusterSettings holds the cluster-wide settings, and shows which nodes have applied them.
+    ClusterStatus:
+      properties:
+        name: {type: string}
+        leader: {type: string}
+        quorum: {type: boolean}
+        deployment:
+          type: integer
+          format: int64
+        id:
+          type: string
+          description: '`id` is assigned once, when the cluster is bootstrapped. It is empty until then.'
+        quorum_text:
+          type: string
+          description: '`quorum_text` explains why there is no quorum. It is empty while `quorum` is true.'
+        refused:
+          type: boolean
+          description: '`refused` is true if this node has no quorum because the other nodes reject its certificate, or it rejects theirs.'
+        findings:
+          items: {type: string}
+          type: array
+          description: '`findings` are validation errors in the running deployment, which an earlier version accepted. A new deployment with the same errors would be rejected.'
+        voters:
+          items: {type: string}
+          type: array
+          description: '`voters` are the names of the nodes that count toward quorum.'
+        clones:
+          items: {$ref: '#/components/schemas/Clone'}
+          type: array
+          description: '`clones` are the node names that are in use twice.'
+      type: object
+      required: [name, leader, quorum, deployment, id, quorum_text, voters]
+      description: ClusterStatus describes the cluster's quorum and current deployment.
+    CommandReply:
+      properties:
+        done:
+          type: integer
+          description: '`done` is the number of messages that the command was applied to.'
+        skipped:
+          items: {$ref: '#/components/schemas/SkippedMessage'}
+          type: array
+          description: '`skipped` lists the messages that it was not applied to.'
+      type: object
+      required: [done, skipped]
+      description: CommandReply is the result of a MessageCommand.
+    Configuration:
+      properties:
+        version:
+          type: integer
+          format: int64
+          description: '`version` is 0 if nothing is deployed.'
+        deployment:
+          type: object
+          description: '`deployment` has the keys of a deployment file, with their defaults. Secret values are replaced by "***".'
+        queues:
+          items: {$ref: '#/components/schemas/QueueUse'}
+          type: array
+          description: '`queues` lists the embedded queues that the deployment uses, sorted by name.'
+      type: object
+      required: [version, deployment, queues]
+      description: Configuration is the current deployment in effect, without secrets.
+    DataDir:
+      properties:
+        path: {type: string}
+        free_bytes:
+          type: integer
+          format: int64
+          description: '`free_bytes` and `total_bytes` describe its file system; `total_bytes` is 0 if they are unknown.'
+        total_bytes:
+          type: integer
+          format: int64
+          description: '`free_bytes` and `total_bytes` describe its file system; `total_bytes` is 0 if they are unknown.'
+        write_error:
+          type: string
+          description: '`write_error` is the error of the latest test write.'
+        copy:
+          $ref: '#/components/schemas/DataDirCopy'
+          description: '`copy` is set if the ledger''s directory was copied into place.'
+      type: object
+      required: [path, free_bytes, total_bytes]
+      description: DataDir describes a node's data directory.
+    DataDirCopy:
+      properties:
+        last_used:
+          type: string
+          format: date-time
+          description: '`last_used` is when a node last ran on the original before it was copied.'
+        found:
+          type: string
+          format: date-time
+          description: '`found` is when the node first started on the copy.'
+        alert:
+          type: boolean
+          description: '`alert` means that the cluster as a whole may have gone back to that time, and that no operator has acknowledged it. The other nodes bring a single outdated node up to date.'
+      type: object
+      required: [last_used, found, alert]
+      description: DataDirCopy describes a ledger directory that was copied into place.
+    DeployReply:
+      properties:
+        version:
+          type: integer
+          format: int64
+        warnings:
+          items: {type: string}
+          type: array
+        changed:
+          type: boolean
+          description: '`changed` is false if this deployment is already running.'
+        effects:
+          items: {type: string}
+          type: array
+          description: '`effects` describe how the change affects tracked items, one sentence each.'
+        differences:
+          items: {type: string}
+          type: array
+          description: '`differences` list the changes from the previous deployment, one line each.'
+        pending:
+          items: {type: string}
+          type: array
+          description: '`pending` lists the parts of the deployment that are not applied yet, with the node and the reason, one sentence each. It is empty once every node has applied the deployment.'
+      type: object
+      required: [version, warnings, changed, effects, differences, pending]
+      description: DeployReply describes an accepted deployment.
+    DeployRequest:
+      properties:
+        name: {type: string}
+        source: {type: string}
+        dry_run: {type: boolean}
+      additionalProperties: false
+      type: object
+      description: DeployRequest is the body of POST /v1/deployments.
+    Deployment:
+      properties:
+        version:
+          type: integer
+          format: int64
+        name:
+          type: string
+          description: '`name` is the file name as submitted.'
+        at:
+          type: string
+          format: date-time
+      type: object
+      required: [version, name, at]
+      description: Deployment is one version of the deployed configuration.
+    DeploymentFile:
+      properties:
+        version:
+          type: integer
+          format: int64
+        name:
+          type: string
+          description: '`name` is the file name as submitted.'
+        at:
+          type: string
+          format: date-time
+        source: {type: string}
+      type: object
+      required: [version, name, at, source]
+      description: DeploymentFile is a deployment with its original file content.
+    Drill:
+      properties:
+        host: {type: string}
+        passed: {type: boolean}
+        summary:
+          type: string
+          description: '`summary` is the result in one line.'
+        recorded:
+          type: boolean
+          description: '`recorded` is false if the drill left no event and neither raised nor cleared an alert, because no node could be checked or some nodes run an older version.'
+        nodes:
+          items: {$ref: '#/components/schemas/DrillNode'}
+          type: array
+        moves:
+          items: {$ref: '#/components/schemas/DrillMove'}
+          type: array
+      type: object
+      required: [host, passed, summary, recorded, nodes, moves]
+      description: Drill is the result of a failover drill.
+    DrillEndpoint:
+      properties:
+        kind:
+          type: string
+          description: '`kind` is location or port.'
+        name: {type: string}
+        problem:
+          type: string
+          description: '`problem` is empty if the check passed.'
+        warnings:
+          items: {type: string}
+          type: array
+      type: object
+      required: [kind, name]
+      description: DrillEndpoint is the result of connecting to one endpoint.
+    DrillMove:
+      properties:
+        from: {type: string}
+        to: {type: string}
+        gap_ms:
+          type: integer
+          format: int64
+          description: '`gap_ms` is the time from the request to move until the hosts ran on the new node.'
+        problem:
+          type: string
+          description: '`problem` is empty if the move completed.'
+      type: object
+      required: [from, to, gap_ms]
+      description: DrillMove is one move of a drill.
+    DrillNode:
+      properties:
+        node: {type: string}
+        result: {type: string}
+        reason:
+          type: string
+          description: '`reason` says why the node was skipped, or why it failed before checking any endpoint.'
+        endpoints:
+          items: {$ref: '#/components/schemas/DrillEndpoint'}
+          type: array
+      type: object
+      required: [node, result, endpoints]
+      description: DrillNode is the result on one possible successor.
+    DrillRequest:
+      properties:
+        move:
+          type: boolean
+          description: '`move` also moves the host''s group to its successor and back, if the checks pass.'
+      additionalProperties: false
+      type: object
+      description: DrillRequest is the body of POST /v1/hosts/NAME/drill.
+    Event:
+      properties:
+        index:
+          type: integer
+          format: int64
+        at:
+          type: string
+          format: date-time
+        kind:
+          type: string
+          description: '`kind` is one of `node-registered`, `node-expired`, `node-left`, `node-drained`, `node-paused`, `node-resumed`, `node-removed`, `group-owned`, `group-unowned`, `group-moving`, `group-failed`, `group-reset`, `group-resumed`, `drill-passed`, `drill-failed`, `host-started`, `host-stopped`, `deployed`, `location-moved`, `location-started`, `location-stopped`, `port-started`, `port-stopped`, `item-suspended`, `items-resumed`, `items-discarded`, `fates-ended`, `possible-duplicate`, `file-replaced`, `delivery-inferred`, `port-acknowledged`, `secret-set`, `secret-removed`, `key-changed`, `key-shared`, `token-made`, `token-removed`, `node-admitted`, `location-released`, `cluster-restored`, `cluster-set`, `location-polled`, `backup-made`, `secrets-exported`, `queue-put`, `queue-purged`, `queue-deleted`, `attention-needed`, `attention-over`, `cluster-founded`, `cluster-recovered`, `upgraded`.'
+        node: {type: string}
+        group: {type: string}
+        host: {type: string}
+        from:
+          type: string
+          description: '`from` and `to` are the old and new owner in a change of ownership.'
+        to:
+          type: string
+          description: '`from` and `to` are the old and new owner in a change of ownership.'
+        epoch:
+          type: integer
+          format: int64
+        cause:
+          type: string
+          description: '`cause` is why the owner changed: deploy, move, drain, leave, failback, balance, policy, failure, death (certified), lease (expired) or start.'
+        gap_ms:
+          type: integer
+          format: int64
+          description: '`gap_ms` is how long the group had no acting owner, in milliseconds: from the previous owner''s last lease grant or its release until the new assignment. It is absent if there was no previous owner or the event is not a takeover.'
+        text: {type: string}
+        by:
+          type: string
+          description: '`by` identifies who issued the command and from where, such as "root on node-a" or "token night from 10.0.0.7 on node-a". It is empty for automatic actions and for events recorded by older versions.'
+      type: object
+      required: [index, at, kind, text]
+      description: Event is a cluster event from this node's replica of the ledger. Events from the same ledger entry share an `index`.
+    Expected:
+      properties:
+        rule: {type: string}
+        came:
+          type: integer
+          description: '`came` is the number of items that arrived in the period ending at `due`. `at_least` is the number required.'
+        at_least:
+          type: integer
+          description: '`came` is the number of items that arrived in the period ending at `due`. `at_least` is the number required.'
+        due:
+          type: string
+          format: date-time
+          description: '`came` is the number of items that arrived in the period ending at `due`. `at_least` is the number required.'
+        missing:
+          type: boolean
+          description: '`missing` is true if fewer items arrived than required.'
+      type: object
+      required: [rule, came, at_least, missing]
+      description: Expected is the result of one expect rule.
+    FormerSource:
+      properties:
+        location:
+          type: string
+          description: '`location` is the last receive location that read the source. `source` is its server and account.'
+        source:
+          type: string
+          description: '`location` is the last receive location that read the source. `source` is its server and account.'
+        undelivered:
+          type: integer
+          description: '`undelivered` is the number of items waiting until the source is deployed again or they are discarded.'
+      type: object
+      required: [location, source, undelivered]
+      description: FormerSource is a source that no deployed location reads anymore, but that still has items which have not reached every port.
+    HandlerEnd:
+      properties:
+        at:
+          type: string
+          format: date-time
+        reason: {type: string}
+      type: object
+      required: [at, reason]
+      description: HandlerEnd describes the most recent unexpected exit of an adapter process.
+    HandlerStatus:
+      properties:
+        adapter: {type: string}
+        node: {type: string}
+        pid: {type: integer}
+        state: {type: string}
+        restarts: {type: integer}
+        last_error:
+          type: string
+          description: '`last_error` is why the handler is not running now. `last_end` is kept after it restarts.'
+        last_end:
+          $ref: '#/components/schemas/HandlerEnd'
+          description: '`last_error` is why the handler is not running now. `last_end` is kept after it restarts.'
+      type: object
+      required: [adapter, node, pid, state, restarts, last_error]
+      description: HandlerStatus describes an adapter process of a running host.
+    Health:
+      properties:
+        status:
+          type: string
+          description: '`status` is "ok" or "ready", respectively.'
+      type: object
+      required: [status]
+      description: Health is the response of GET /healthz and GET /readyz.
+    HostStatus:
+      properties:
+        name: {type: string}
+        group: {type: string}
+        clustered: {type: boolean}
+        owner: {type: string}
+        epoch:
+          type: integer
+          format: int64
+        state:
+          type: string
+          description: '`state` is running, starting, draining, stopped, failed or unowned.'
+        reason: {type: string}
+        handlers:
+          items: {$ref: '#/components/schemas/HandlerStatus'}
+          type: array
+        pinned:
+          type: string
+          description: '`pinned` is the node that an operator moved the group to. The group stays there until the host is resumed. If empty, the group is placed automatically.'
+        failures:
+          type: integer
+          description: '`failures` is the number of failovers within the failover policy''s time window.'
+        failed_until:
+          type: string
+          format: date-time
+          description: '`failed_until` is when a failed host is retried; absent if it has not failed.'
+        standby:
+          type: string
+          description: '`standby` is the node that would take over, followed by "(warm)" if its handlers are already started. It is empty if no node could take over or the host is not clustered.'
+        since:
+          type: string
+          format: date-time
+          description: '`since` is when the host got its current owner or became unowned.'
+        last_owner:
+          type: string
+          description: '`last_owner` is the group''s previous owner, if any.'
+        last_drill:
+          $ref: '#/components/schemas/LastDrill'
+          description: '`last_drill` is absent if the host has never been drilled.'
+        planned:
+          type: boolean
+          description: '`planned` is true if an operator''s command keeps the host from running, such as draining its only node.'
+      type: object
+      required: [name, group, clustered, owner, epoch, state, reason, pinned, failures, standby, last_owner]
+      description: HostStatus describes a host. `owner` is empty if the host is not clustered.
+    JoinToken:
+      properties:
+        token: {type: string}
+        address:
+          type: string
+          description: '`address` is the cluster port of the member that the new node should contact.'
+        expires:
+          type: string
+          format: date-time
+      type: object
+      required: [token, address, expires]
+      description: JoinToken admits one node, once.
+    JoinTokenRequest:
+      properties:
+        valid_for_ms:
+          type: integer
+          format: int64
+      additionalProperties: false
+      type: object
+      description: JoinTokenRequest is the body of POST /v1/join-tokens.
+    LastDrill:
+      properties:
+        at:
+          type: string
+          format: date-time
+        passed: {type: boolean}
+        summary: {type: string}
+      type: object
+      required: [at, passed, summary]
+      description: LastDrill is the recorded result of a host's latest drill.
+    Left:
+      properties:
+        reason: {type: string}
+        count: {type: integer}
+        names:
+          items: {type: string}
+          type: array
+          description: examples
+        since:
+          type: string
+          format: date-time
+        unwanted:
+          type: boolean
+          description: '`unwanted` is true if the location''s filters exclude the items.'
+        late:
+          type: boolean
+          description: '`late` is true if the items have waited longer than attention_after.'
+      type: object
+      required: [reason, count, names, since, unwanted, late]
+      description: Left is a group of items that remain at the source for the same reason.
+    LocationStatus:
+      properties:
+        name: {type: string}
+        host: {type: string}
+        adapter: {type: string}
+        node: {type: string}
+        state:
+          type: string
+          description: '`state` is idle, polling, backing-off, stopped, outside-window or waiting-for-spool.'
+        received:
+          type: integer
+          format: int64
+        in_flight: {type: integer}
+        in_doubt: {type: integer}
+        suspended: {type: integer}
+        last_item: {type: string}
+        last_error: {type: string}
+        settling:
+          type: integer
+          description: '`settling` is the number of delivered or discarded messages whose removal the source has not confirmed yet.'
+        held:
+          type: integer
+          description: '`held` is the number of items waiting behind a suspended item in an ordered location.'
+        next_poll:
+          type: string
+          format: date-time
+          description: '`next_poll` is the time of the next poll; absent if it is unknown or none is scheduled.'
+        window:
+          type: string
+          description: '`window` says when the location''s window opens or closes, such as "closes at 22:00 (Europe/Paris)"; empty without a window.'
+        stopped:
+          type: boolean
+          description: '`stopped` is true if an operator stopped the location.'
+        disabled:
+          type: boolean
+          description: '`disabled` is true if the deployment sets enabled: false. Commands cannot override that.'
+        source:
+          type: string
+          description: '`source` is the identity under which items are tracked, such as ftp://orders@ftp.example:21.'
+        kept_on:
+          additionalProperties: {type: integer}
+          type: object
+          description: '`kept_on` counts, by node, the undelivered messages whose only copy is on that node because the source cannot redeliver them.'
+        undelivered:
+          type: integer
+          description: '`undelivered` is the number of items at the source that are neither delivered nor suspended, not counting items that the location''s filters exclude. `undelivered_since` is when the oldest appeared, as far as the current owner knows.'
+        undelivered_since:
+          type: string
+          format: date-time
+          description: '`undelivered` is the number of items at the source that are neither delivered nor suspended, not counting items that the location''s filters exclude. `undelivered_since` is when the oldest appeared, as far as the current owner knows.'
+        left:
+          items: {$ref: '#/components/schemas/Left'}
+          type: array
+          description: '`left` groups undelivered and excluded items by reason, oldest first.'
+        not_removed:
+          $ref: '#/components/schemas/Left'
+          description: '`not_removed` describes delivered items that the source still lists although it confirmed their removal. They are not delivered again.'
+        expected:
+          items: {$ref: '#/components/schemas/Expected'}
+          type: array
+          description: '`expected` has the result of each expect rule in the deployment.'
+        listing_since:
+          type: string
+          format: date-time
+          description: '`listing_since` is the start time of a listing that is taking too long.'
+      type: object
+      required: [name, host, adapter, node, state, received, in_flight, in_doubt, suspended, last_item, last_error, settling, held, window, stopped, source, undelivered]
+      description: LocationStatus describes a receive location.
+    Message:
+      properties:
+        id:
+          type: string
+          description: '`id` is the same for every attempt and on all nodes. It is empty for a held item that has not been read yet.'
+        location: {type: string}
+        key:
+          type: string
+          description: '`key` is the adapter''s name for this version of the item.'
+        name:
+          type: string
+          description: '`name` is a display name, such as the file name.'
+        from:
+          type: string
+          description: '`from` and `subject` are the properties ADAPTER.from and ADAPTER.subject of a message that has a sender, such as an email.'
+        subject:
+          type: string
+          description: '`from` and `subject` are the properties ADAPTER.from and ADAPTER.subject of a message that has a sender, such as an email.'
+        state:
+          type: string
+          description: '`state` is one of `suspended`, `in-doubt`, `held`, `in-flight`, `delivered`, `discarded`, `settled`.'
+        node:
+          type: string
+          description: '`node` is delivering the message, or was the last to do so. It is empty if delivery has not started.'
+        size:
+          type: integer
+          format: int64
+          description: '`size` is the content length in bytes; 0 if unknown.'
+        pending:
+          items: {type: string}
+          type: array
+          description: '`delivered` lists the send ports that have confirmed the message. `pending` lists the others.'
+        delivered:
+          items: {type: string}
+          type: array
+          description: '`delivered` lists the send ports that have confirmed the message. `pending` lists the others.'
+        reason:
+          type: string
+          description: '`reason` says why the message is suspended or held.'
+        since:
+          type: string
+          format: date-time
+          description: '`since` is when the message entered its current state or, if that is unknown, the time of the first attempt.'
+        received:
+          type: string
+          format: date-time
+          description: '`received` is when the item was read. `settled` is when the source confirmed its removal. Each is absent if it is unknown or has not happened yet.'
+        settled:
+          type: string
+          format: date-time
+          description: '`received` is when the item was read. `settled` is when the source confirmed its removal. Each is absent if it is unknown or has not happened yet.'
+        attempts:
+          items: {$ref: '#/components/schemas/Attempt'}
+          type: array
+          description: '`attempts` are the latest failed attempts, the newest last.'
+        notices:
+          items: {$ref: '#/components/schemas/Notice'}
+          type: array
+          description: '`notices` report possible duplicates, replaced files and inferred deliveries.'
+        where:
+          type: string
+          description: '`where` describes where the content is stored, for display.'
+        context:
+          additionalProperties: {type: string}
+          type: object
+          description: '`context` holds the message''s properties and `history` its steps, oldest first. Both are returned only for a single message, and only to the extent that the location''s track setting records them.'
+        history:
+          items: {$ref: '#/components/schemas/Step'}
+          type: array
+          description: '`context` holds the message''s properties and `history` its steps, oldest first. Both are returned only for a single message, and only to the extent that the location''s track setting records them.'
+      type: object
+      required: [id, location, key, name, state, node, size, pending, delivered, reason, since, attempts]
+      description: Message describes a current message, or a past one if history was requested.
+    MessageCommand:
+      properties:
+        ids:
+          items: {type: string}
+          type: array
+          description: '`ids` has at most 1000 entries. Each may be a unique prefix of at least eight characters.'
+        filter:
+          $ref: '#/components/schemas/MessageFilter'
+          description: '`filter` selects all matching suspended messages. Its Limit is ignored, and it cannot select other states or history. An empty filter selects all suspended messages.'
+        port:
+          type: string
+          description: '`port` redirects resumed messages: it replaces the ports that have not confirmed them. If it is empty, messages keep their ports, and those that matched no route are routed again. It is not allowed for discard.'
+      additionalProperties: false
+      type: object
+      description: MessageCommand is the body of POST /v1/messages/resume and POST /v1/messages/discard. It selects messages either by ID or by filter.
+    MessageFilter:
+      properties:
+        state:
+          type: string
+          description: '`state` is one of `suspended`, `in-doubt`, `held`, `in-flight`, `delivered`, `discarded`, `settled`. `settled` implies `history`.'
+        location:
+          type: string
+          description: '`location` is the receive location''s name.'
+        port:
+          type: string
+          description: '`port` is a send port that the message is routed to, was delivered to, or was attempted at.'
+        notice:
+          type: string
+          description: '`notice` is one of `possible-duplicate`, `file-replaced`, `delivery-inferred`, and implies `history`. Together with `port`, the notice must be about that port.'
+        id:
+          type: string
+          description: '`id` is a prefix of the message''s `id`.'
+        since:
+          type: string
+          format: date-time
+          description: '`since` (inclusive) and `until` (exclusive) limit the time at which the message was received. If that time is unknown, `Message.since` is used. A zero value means no limit.'
+        until:
+          type: string
+          format: date-time
+          description: '`since` (inclusive) and `until` (exclusive) limit the time at which the message was received. If that time is unknown, `Message.since` is used. A zero value means no limit.'
+        where:
+          type: string
+          description: '`where` is a CEL condition (https://cel.dev) of at most 4096 bytes. Its variables mirror Message: id, location, key, name, state, reason and node (strings), size and attempts (integers), since (a timestamp), pending and delivered (lists of strings) and context (a map of strings). A message does not match if the condition cannot be evaluated for it, for example because a property is missing or its size is unknown.'
+        limit:
+          type: integer
+          description: '`limit` is the maximum number of messages to return: 1000 by default, and at most 10000.'
+        history:
+          type: boolean
+          description: '`history` includes settled messages, for as long as their history is retained.'
+      additionalProperties: false
+      type: object
+      description: MessageFilter selects messages. A message must match all fields that are set. The zero value selects all messages that are not settled.
+    MessageList:
+      properties:
+        messages:
+          items: {$ref: '#/components/schemas/Message'}
+          type: array
+        truncated:
+          type: boolean
+          description: '`truncated` is true if more messages match than the filter''s limit allows.'
+      type: object
+      required: [messages, truncated]
+      description: MessageList is the response of GET /v1/messages.
+    MoveReply:
+      properties:
+        group: {type: string}
+        from: {type: string}
+        to: {type: string}
+        epoch:
+          type: integer
+          format: int64
+      type: object
+      required: [group, from, to, epoch]
+      description: MoveReply reports the new owner of the host's group.
+    MoveRequest:
+      properties:
+        to: {type: string}
+      additionalProperties: false
+      type: object
+      description: MoveRequest is the body of POST /v1/hosts/NAME/move. If `to` is empty, the cluster chooses a node.
+    NewToken:
+      properties:
+        name: {type: string}
+        role: {type: string}
+        hosts:
+          items: {type: string}
+          type: array
+        groups:
+          items: {type: string}
+          type: array
+        locations:
+          items: {type: string}
+          type: array
+        queues:
+          items: {type: string}
+          type: array
+          description: '`queues` lists the queues that an application may use: QUEUE, QUEUE:put or QUEUE:get.'
+        made:
+          type: string
+          format: date-time
+        expires:
+          type: string
+          format: date-time
+          description: '`expires` is absent if the token does not expire.'
+        certificate:
+          type: boolean
+          description: '`certificate` is true if the client authenticates with a certificate instead of a secret.'
+        secret:
+          type: string
+          description: '`secret` goes into the header "Authorization: Bearer SECRET". Empty for a certificate.'
+        pem:
+          type: string
+          description: '`pem` holds the client certificate, followed by the CA certificates for verifying the nodes.'
+      type: object
+      required: [name, role, hosts, made, secret]
+      description: NewToken is a token with its secret or certificate.
+    NodeReply:
+      properties:
+        node: {type: string}
+        state:
+          type: string
+          description: '`state` is the node''s resulting state, as in NodeStatus, or "removed".'
+        moved:
+          items: {type: string}
+          type: array
+          description: '`moved` lists the groups that the node handed over.'
+        readiness:
+          $ref: '#/components/schemas/Readiness'
+          description: '`readiness` says, after a drain, what stops or is lost if the node is stopped now.'
+      type: object
+      required: [node, state, moved]
+      description: NodeReply is the result of a node command.
+    NodeSettings:
+      properties:
+        node: {type: string}
+        profile:
+          type: string
+          description: '`profile` determines the node''s ledger and gossip timeouts. It is read at startup.'
+        restart:
+          type: boolean
+          description: '`restart` is true if the cluster has a different profile, which the node applies at its next start.'
+        file_profile:
+          type: string
+          description: '`file_profile` is the profile in the node file. It applies only when the node bootstraps a cluster.'
+      type: object
+      required: [node, profile, restart, file_profile]
+      description: NodeSettings shows the profile that one node is using.
+    NodeStatus:
+      properties:
+        name: {type: string}
+        role: {type: string}
+        state:
+          type: string
+          description: '`state` is alive, suspect, dead, left, draining, paused or quarantined.'
+        incarnation: {type: string}
+        version: {type: string}
+        lease_ms:
+          type: integer
+          format: int64
+        adapters:
+          items: {$ref: '#/components/schemas/AdapterStatus'}
+          type: array
+        reason:
+          type: string
+          description: '`reason` explains a `state` other than alive.'
+        notify_error:
+          type: string
+          description: '`notify_error` is the error from the node''s last notification attempt. See the notify setting.'
+        certificate_expires:
+          type: string
+          format: date-time
+          description: '`certificate_expires` is when the node''s certificate expires; absent without TLS.'
+        certificate_late:
+          type: boolean
+          description: '`certificate_late` is true if the certificate expires soon and has not been renewed.'
+        voter:
+          type: boolean
+          description: '`voter` is true if the node counts toward quorum.'
+        owns:
+          items: {type: string}
+          type: array
+          description: '`owns` are the groups that the node owns.'
+        stuck:
+          items: {$ref: '#/components/schemas/StuckProcess'}
+          type: array
+          description: '`stuck` lists adapter processes that were killed but have not exited.'
+        queue_server:
+          $ref: '#/components/schemas/QueueServer'
+          description: '`queue_server` is absent if the node has no queue server or is not responding.'
+        data_dir:
+          $ref: '#/components/schemas/DataDir'
+          description: '`data_dir` is absent if the node is not responding, or runs a version that does not report it.'
+        deploy_file_error:
+          type: string
+          description: '`deploy_file_error` explains why the file in the node''s deploy setting was not applied, and how to fix it.'
+        readiness:
+          $ref: '#/components/schemas/Readiness'
+          description: '`readiness` is absent if the node is not running, if there is no quorum, or if the responding node runs an older version.'
+      type: object
+      required: [name, role, state, incarnation, version, lease_ms, adapters, reason, voter, owns]
+      description: NodeStatus describes a node as seen by the responding node.
+    Notice:
+      properties:
+        at:
+          type: string
+          format: date-time
+        kind:
+          type: string
+          description: '`kind` is one of `possible-duplicate`, `file-replaced`, `delivery-inferred`.'
+        port: {type: string}
+        text: {type: string}
+      type: object
+      required: [at, kind, port, text]
+      description: Notice records something unusual about a message's delivery to one port.
+    NotifyResult:
+      properties:
+        node:
+          type: string
+          description: '`node` is the node that sent the notification.'
+        channel:
+          type: string
+          description: '`channel` is mail or http.'
+        error:
+          type: string
+          description: '`error` is empty if the server accepted the notification.'
+      type: object
+      required: [node, channel]
+      description: NotifyResult is the outcome of a test notification on one channel.
+    PortStatus:
+      properties:
+        name: {type: string}
+        host: {type: string}
+        adapter: {type: string}
+        state: {type: string}
+        sent:
+          type: integer
+          format: int64
+        retrying: {type: integer}
+        last_error: {type: string}
+        down:
+          type: boolean
+          description: '`down` is true if the destination as a whole is unavailable. Sends are paused, and messages do not use up their attempts, until a trial send succeeds.'
+        down_since:
+          type: string
+          format: date-time
+          description: '`down_since` is the start of the outage and `retry_at` is the time of the next trial send. Both are absent while the destination is up. If nodes disagree, the earliest time is reported.'
+        retry_at:
+          type: string
+          format: date-time
+          description: '`down_since` is the start of the outage and `retry_at` is the time of the next trial send. Both are absent while the destination is up. If nodes disagree, the earliest time is reported.'
+        window:
+          type: string
+          description: '`window` says when the port''s window opens or closes; empty without a window.'
+        rate:
+          type: string
+          description: '`rate` is the deployment''s rate limit, such as "50/s"; empty if there is none.'
+        stopped:
+          type: boolean
+          description: '`stopped` is true if an operator stopped the port.'
+        resent:
+          type: integer
+          format: int64
+          description: '`resent` counts sends of messages that the destination may already have received. Like `sent`, it resets when the sending host restarts.'
+        possible_duplicates:
+          $ref: '#/components/schemas/RecentNotices'
+          description: '`possible_duplicates` and `replaced_files` summarize the notices that raise an alert; absent if there are none. A port with an explicit if_exists: replace has no `replaced_files`.'
+        replaced_files:
+          $ref: '#/components/schemas/RecentNotices'
+          description: '`possible_duplicates` and `replaced_files` summarize the notices that raise an alert; absent if there are none. A port with an explicit if_exists: replace has no `replaced_files`.'
+      type: object
+      required: [name, host, adapter, state, sent, retrying, last_error, down, window, rate, stopped]
+      description: PortStatus describes a send port. Counts are summed over all nodes.
+    Problem:
+      properties:
+        type:
+          type: string
+          description: '`type` is one of the `type` constants, or "about:blank" if `status` is sufficient.'
+        title: {type: string}
+        status:
+          type: integer
+          description: '`status` is the HTTP status.'
+        detail:
+          type: string
+          description: '`detail` explains what is wrong and what to do.'
+        findings:
+          items: {type: string}
+          type: array
+          description: '`findings` are validation messages, each with its position in the file.'
+      type: object
+      required: [type, title, status]
+      description: 'Problem is an API error: RFC 9457 problem details, extended with validation findings. A Backend returns one for errors that the caller should see. It must not contain secrets.'
+    Queue:
+      properties:
+        name: {type: string}
+        waiting:
+          type: integer
+          format: int64
+          description: '`waiting` is the number of messages that at least one reader has not settled.'
+        replicas:
+          type: integer
+          description: '`replicas` is the number of servers that store the queue. Older servers report 0.'
+        holders:
+          items: {type: string}
+          type: array
+          description: '`holders` are the nodes that store the queue; empty for a single or an older server.'
+        missing:
+          items: {type: string}
+          type: array
+          description: '`missing` lists the nodes whose replica is offline or lagging.'
+        unread:
+          type: boolean
+          description: '`unread` is true if messages have been waiting for some time and the queue has no reader.'
+        abandoned:
+          items: {$ref: '#/components/schemas/QueueReader'}
+          type: array
+          description: '`abandoned` are the readers that have a backlog and are no longer used.'
+      type: object
+      required: [name, waiting]
+      description: Queue describes a queue of the cluster's queue servers.
+    QueueDelete:
+      properties:
+        last_sequence:
+          type: integer
+          format: int64
+          description: '`last_sequence` is from QueueDetail. A queue that has newer messages is not deleted.'
+        reader:
+          type: string
+          description: '`reader`, if set, is deleted instead of the queue.'
+      additionalProperties: false
+      type: object
+      description: QueueDelete is the body of POST /v1/queues/{name}/delete.
+    QueueDetail:
+      properties:
+        name: {type: string}
+        problem:
+          type: string
+          description: '`problem`, in a list, explains why the queue''s details are unavailable.'
+        waiting:
+          type: integer
+          format: int64
+          description: '`waiting` is the backlog of the slowest reader; without readers, all messages.'
+        oldest:
+          type: string
+          format: date-time
+          description: '`oldest` is when the oldest waiting message was stored.'
+        messages:
+          type: integer
+          format: int64
+          description: '`messages` and `bytes` include the settled messages that are still stored.'
+        bytes:
+          type: integer
+          format: int64
+          description: '`messages` and `bytes` include the settled messages that are still stored.'
+        last_sequence:
+          type: integer
+          format: int64
+        dead_letters:
+          type: integer
+          format: int64
+        replicas: {type: integer}
+        readers:
+          items: {$ref: '#/components/schemas/QueueReader'}
+          type: array
+        ports:
+          items: {type: string}
+          type: array
+          description: '`ports`, `locations` and `tokens` are the send ports, receive locations and tokens that use the queue.'
+        locations:
+          items: {type: string}
+          type: array
+          description: '`ports`, `locations` and `tokens` are the send ports, receive locations and tokens that use the queue.'
+        tokens:
+          items: {type: string}
+          type: array
+          description: '`ports`, `locations` and `tokens` are the send ports, receive locations and tokens that use the queue.'
+      type: object
+      required: [name, waiting, messages, bytes, last_sequence, dead_letters, replicas, readers, ports, locations, tokens]
+      description: QueueDetail describes an embedded queue.
+    QueueMessage:
+      properties:
+        sequence:
+          type: integer
+          format: int64
+        stored:
+          type: string
+          format: date-time
+        size: {type: integer}
+        headers:
+          additionalProperties:
+            items: {type: string}
+            type: array
+          type: object
+        data:
+          type: string
+          contentEncoding: base64
+          description: '`data` is shorter than `size` if it was truncated.'
+      type: object
+      required: [sequence, stored, size, data]
+      description: QueueMessage is a message in a queue. Its headers and data are untrusted input.
+    QueuePurge:
+      properties:
+        last_sequence:
+          type: integer
+          format: int64
+          description: '`last_sequence` is the last message to delete, normally from QueueDetail. Newer messages stay.'
+      additionalProperties: false
+      type: object
+      description: QueuePurge is the body of POST /v1/queues/{name}/purge.
+    QueuePut:
+      properties:
+        id:
+          type: string
+          description: '`id`, if set, makes the request idempotent for two minutes.'
+        headers:
+          additionalProperties: {type: string}
+          type: object
+        data:
+          type: string
+          contentEncoding: base64
+      additionalProperties: false
+      type: object
+      description: QueuePut is the body of POST /v1/queues/{name}/put.
+    QueuePutReply:
+      properties:
+        sequence:
+          type: integer
+          format: int64
+        duplicate:
+          type: boolean
+          description: '`duplicate` is true if the queue already had a message with this ID.'
+      type: object
+      required: [sequence, duplicate]
+      description: QueuePutReply confirms that a message is stored.
+    QueueReader:
+      properties:
+        name: {type: string}
+        waiting:
+          type: integer
+          format: int64
+          description: '`waiting` includes the messages that the reader has received and not settled yet.'
+        abandoned:
+          type: boolean
+          description: '`abandoned` is true if no receive location or token uses the reader.'
+      type: object
+      required: [name, waiting]
+      description: QueueReader is a durable consumer of a queue. Each reader gets every message.
+    QueueReset:
+      properties:
+        queue: {type: string}
+        detected:
+          type: string
+          format: date-time
+      type: object
+      required: [queue, detected]
+      description: QueueReset describes a queue that has lost its messages and started over.
+    QueueServer:
+      properties:
+        state:
+          type: string
+          description: '`state` is running, starting or failed. `reason` explains why the server is not running.'
+        reason:
+          type: string
+          description: '`state` is running, starting or failed. `reason` explains why the server is not running.'
+        messages:
+          type: integer
+          format: int64
+          description: '`messages` and `bytes` are stored on the node''s disk. `max_bytes` is the limit for `bytes`.'
+        bytes:
+          type: integer
+          format: int64
+          description: '`messages` and `bytes` are stored on the node''s disk. `max_bytes` is the limit for `bytes`.'
+        max_bytes:
+          type: integer
+          format: int64
+          description: '`messages` and `bytes` are stored on the node''s disk. `max_bytes` is the limit for `bytes`.'
+        queues:
+          items: {$ref: '#/components/schemas/Queue'}
+          type: array
+          description: '`queues` lists the queues of the whole cluster. Only the leading queue server reports them.'
+        resets:
+          items: {$ref: '#/components/schemas/QueueReset'}
+          type: array
+          description: '`resets` are the queues that this node has seen come back empty in the last 24 hours.'
+        client_address:
+          type: string
+          description: '`client_address` is the open port for applications. `client_problem` is why it cannot be opened.'
+        client_problem:
+          type: string
+          description: '`client_address` is the open port for applications. `client_problem` is why it cannot be opened.'
+      type: object
+      required: [state, messages, bytes, max_bytes]
+      description: QueueServer describes a node's embedded queue server.
+    QueueUse:
+      properties:
+        name: {type: string}
+        ports:
+          items: {type: string}
+          type: array
+        locations:
+          items: {type: string}
+          type: array
+      type: object
+      required: [name, ports, locations]
+      description: QueueUse names the endpoints that write to and read from an embedded queue.
+    Readiness:
+      properties:
+        risks:
+          items: {$ref: '#/components/schemas/Risk'}
+          type: array
+          description: '`risks` is empty if the cluster survives the loss of the node.'
+      type: object
+      required: [risks]
+      description: Readiness describes what stops or is lost if a node fails now.
+    RecentNotices:
+      properties:
+        messages:
+          type: integer
+          description: '`messages` is the number of distinct messages.'
+        first:
+          type: string
+          format: date-time
+          description: '`first` and `last` are the times of the oldest and the newest notice.'
+        last:
+          type: string
+          format: date-time
+          description: '`first` and `last` are the times of the oldest and the newest notice.'
+        example:
+          type: string
+          description: '`example` is the name of the newest message.'
+      type: object
+      required: [messages, first, last, example]
+      description: RecentNotices summarizes a port's unacknowledged notices of one kind from the last 24 hours.
+    RecentTraffic:
+      properties:
+        per_minute:
+          type: number
+          description: '`per_minute` is the current message rate, averaged over about five minutes.'
+        hour:
+          items:
+            type: integer
+            format: int64
+          type: array
+          description: '`hour` has the number of messages in each minute of the last hour, oldest first.'
+        day:
+          type: integer
+          format: int64
+          description: '`day` is the number of messages in the last 24 hours.'
+      type: object
+      required: [per_minute, hour, day]
+      description: RecentTraffic summarizes the traffic of one endpoint.
+    ReleaseItem:
+      properties:
+        name: {type: string}
+        size:
+          type: integer
+          format: int64
+          description: '`size` is -1 if it is unknown.'
+        kept:
+          type: boolean
+          description: '`kept` is true if the item stays at the source after a delivery.'
+      type: object
+      required: [name, size, kept]
+      description: ReleaseItem is an item of a ReleasePreview.
+    ReleasePreview:
+      properties:
+        location: {type: string}
+        count:
+          type: integer
+          description: '`count` is the number of items, and `removed` how many of them the location deletes or moves after a delivery.'
+        removed:
+          type: integer
+          description: '`count` is the number of items, and `removed` how many of them the location deletes or moves after a delivery.'
+        items:
+          items: {$ref: '#/components/schemas/ReleaseItem'}
+          type: array
+          description: '`items` has the first items, sorted by name.'
+        digest:
+          type: string
+          description: '`digest` changes when an item appears, disappears or changes.'
+        left_out:
+          items: {$ref: '#/components/schemas/Left'}
+          type: array
+          description: '`left_out` has the entries that the adapter does not list yet. A release does not affect them.'
+      type: object
+      required: [location, count, removed, items, digest]
+      description: ReleasePreview has the items at a held location's source that are not known to be delivered.
+    RestoreRequest:
+      properties:
+        dry_run: {type: boolean}
+      additionalProperties: false
+      type: object
+      description: RestoreRequest is the body of POST /v1/deployments/{version}/restore.
+    Risk:
+      properties:
+        kind:
+          type: string
+          description: '`kind` is one of `quorum`, `host`, `queue`, `content`. `name` is the host, queue or receive location; empty for the quorum.'
+        name:
+          type: string
+          description: '`kind` is one of `quorum`, `host`, `queue`, `content`. `name` is the host, queue or receive location; empty for the quorum.'
+        effect:
+          type: string
+          description: '`effect` is the consequence, such as "host intake stops".'
+        cause:
+          type: string
+          description: '`cause` explains it, such as "node-b has no adapter ftp". Risks with the same cause share an alert.'
+        remedy: {type: string}
+        alert:
+          type: boolean
+          description: '`alert` is false if another alert already reports the cause, and in a cluster of one.'
+        planned:
+          type: boolean
+          description: '`planned` is true if the cause is a node that was shut down recently. No notification is sent yet.'
+      type: object
+      required: [kind, effect, cause, remedy, alert]
+      description: Risk is one consequence of a node's failure.
+    RouteReply:
+      properties:
+        to:
+          items: {type: string}
+          type: array
+          description: '`to` lists the send ports, in the order of the rules that name them. If it is empty, the message would be suspended.'
+        reason:
+          type: string
+          description: '`reason` describes what decided the result, for display.'
+        rules:
+          items: {$ref: '#/components/schemas/RouteRule'}
+          type: array
+          description: '`rules` lists all routes in file order, whether or not they match. It is empty if the location sets `to` itself.'
+      type: object
+      required: [to, reason, rules]
+      description: RouteReply says where a message would go.
+    RouteRequest:
+      properties:
+        location:
+          type: string
+          description: '`location` is the receive location it would come from.'
+        adapter:
+          type: string
+          description: '`adapter` is the location''s adapter. It defaults to the one in the deployment.'
+        context:
+          additionalProperties: {type: string}
+          type: object
+          description: '`context` has the message''s properties, such as "ftp.name".'
+        source:
+          type: string
+          description: '`source` is the text of a deployment file to test. It is validated but not deployed. If it is empty, the running deployment is used. `name` is the file name (default deployment.yaml), which appears in findings and whose extension selects the format.'
+        name:
+          type: string
+          description: '`source` is the text of a deployment file to test. It is validated but not deployed. If it is empty, the running deployment is used. `name` is the file name (default deployment.yaml), which appears in findings and whose extension selects the format.'
+      additionalProperties: false
+      type: object
+      description: RouteRequest is the body of POST /v1/routes/test. It describes a hypothetical message.
+    RouteRule:
+      properties:
+        index:
+          type: integer
+          description: '`index` is the route''s position in the deployment, starting at 0.'
+        name:
+          type: string
+          description: '`name` is the route''s name, if it has one.'
+        when:
+          type: string
+          description: '`when` is the route''s CEL condition. An empty condition matches everything.'
+        to:
+          items: {type: string}
+          type: array
+        matched: {type: boolean}
+        error:
+          type: string
+          description: '`error` explains why the condition could not be evaluated, such as a missing property. Such a route does not match.'
+      type: object
+      required: [index, name, when, to, matched]
+      description: RouteRule is a route and whether it matched the message.
+    Secret:
+      properties:
+        name: {type: string}
+        changed:
+          type: string
+          format: date-time
+          description: '`changed` is when the value was last set.'
+        used_by:
+          items: {type: string}
+          type: array
+          description: '`used_by` are the receive locations and send ports that refer to the secret.'
+      type: object
+      required: [name, changed, used_by]
+      description: Secret is a secret's metadata.
+    SecretValue:
+      properties:
+        value: {type: string}
+      additionalProperties: false
+      type: object
+      description: SecretValue is the body of POST /v1/secrets/{name}.
+    Setting:
+      properties:
+        key: {type: string}
+        value: {type: string}
+        source: {type: string}
+        nodes:
+          items: {type: string}
+          type: array
+          description: '`nodes` have this value in their node files. `overridden` is true if it has no effect there.'
+        overridden:
+          type: boolean
+          description: '`nodes` have this value in their node files. `overridden` is true if it has no effect there.'
+      type: object
+      required: [key, value, source]
+      description: Setting is a key's value in one source. Passwords and webhook URLs are hidden.
+    SettingsEdit:
+      properties:
+        unset:
+          items: {type: string}
+          type: array
+          description: '`unset` has keys or sections to remove.'
+        file:
+          type: string
+          description: '`file` is in the format of a node file, and replaces the sections that it has. The extension of `file_name` selects the format; the default is YAML.'
+        file_name:
+          type: string
+          description: '`file` is in the format of a node file, and replaces the sections that it has. The extension of `file_name` selects the format; the default is YAML.'
+        set:
+          additionalProperties: {type: string}
+          type: object
+          description: '`set` has values by key. Lists are written a,b and maps a=b,c=d.'
+      additionalProperties: false
+      type: object
+      description: SettingsEdit is the body of POST /v1/cluster/settings/values. Its parts are applied in order.
+    SkippedMessage:
+      properties:
+        id: {type: string}
+        reason:
+          type: string
+          description: '`reason` explains why, for display.'
+      type: object
+      required: [id, reason]
+      description: SkippedMessage is a message that a command was not applied to.
+    Status:
+      properties:
+        cluster: {$ref: '#/components/schemas/ClusterStatus'}
+        nodes:
+          items: {$ref: '#/components/schemas/NodeStatus'}
+          type: array
+        hosts:
+          items: {$ref: '#/components/schemas/HostStatus'}
+          type: array
+        receive_locations:
+          items: {$ref: '#/components/schemas/LocationStatus'}
+          type: array
+        send_ports:
+          items: {$ref: '#/components/schemas/PortStatus'}
+          type: array
+        former_sources:
+          items: {$ref: '#/components/schemas/FormerSource'}
+          type: array
+          description: '`former_sources` have undelivered items that an operator must redeploy or discard.'
+        attention:
+          items: {$ref: '#/components/schemas/Attention'}
+          type: array
+          description: '`attention` lists the alerts, broadest impact first. It is absent if there are none, or if the node runs an older version that leaves computing them to the client.'
+      type: object
+      required: [cluster, nodes, hosts, receive_locations, send_ports, former_sources]
+      description: Status is the response of GET /v1/status. Its fields are stable, because scripts rely on them.
+    Step:
+      properties:
+        at:
+          type: string
+          format: date-time
+        kind:
+          type: string
+          description: '`kind` is one of the Step constants, or of `possible-duplicate`, `file-replaced`, `delivery-inferred`.'
+        node:
+          type: string
+          description: '`node` is the node that performed the step.'
+        port:
+          type: string
+          description: '`port` is the send port involved. It is empty if the step applies to the whole message.'
+        text:
+          type: string
+          description: '`text` is the error or reason, for display.'
+        size:
+          type: integer
+          format: int64
+          description: '`size` is the content length in bytes; 0 if unknown.'
+        attempt:
+          type: integer
+          description: '`attempt` is the attempt number at `port`, starting at 1; 0 if not applicable.'
+      type: object
+      required: [at, kind, node]
+      description: Step is an entry in a message's history.
+    StuckProcess:
+      properties:
+        host: {type: string}
+        adapter: {type: string}
+        pid: {type: integer}
+        state:
+          type: string
+          description: '`state` is the kernel''s process state, such as "uninterruptible sleep in nfs_wait_bit_killable".'
+        since:
+          type: string
+          format: date-time
+        shares:
+          items: {type: string}
+          type: array
+          description: '`shares` are the file systems that its endpoints use, such as "/mnt/orders (nfs4, nas:/orders)".'
+        may_change:
+          type: boolean
+          description: '`may_change` is true if a pending file system call could still modify a file. No other node takes over the host until the call returns.'
+      type: object
+      required: [host, adapter, pid, state, may_change]
+      description: StuckProcess is an adapter process that was killed but has not exited. It is blocked in the kernel, usually on an unresponsive network share. Its host resumes once it exits.
+    Token:
+      properties:
+        name: {type: string}
+        role: {type: string}
+        hosts:
+          items: {type: string}
+          type: array
+        groups:
+          items: {type: string}
+          type: array
+        locations:
+          items: {type: string}
+          type: array
+        queues:
+          items: {type: string}
+          type: array
+          description: '`queues` lists the queues that an application may use: QUEUE, QUEUE:put or QUEUE:get.'
+        made:
+          type: string
+          format: date-time
+        expires:
+          type: string
+          format: date-time
+          description: '`expires` is absent if the token does not expire.'
+        certificate:
+          type: boolean
+          description: '`certificate` is true if the client authenticates with a certificate instead of a secret.'
+      type: object
+      required: [name, role, hosts, made]
+      description: Token grants access to the API through a secret or a client certificate.
+    TokenRequest:
+      properties:
+        role: {type: string}
+        hosts:
+          items: {type: string}
+          type: array
+        groups:
+          items: {type: string}
+          type: array
+        locations:
+          items: {type: string}
+          type: array
+        queues:
+          items: {type: string}
+          type: array
+          description: '`queues` is required with `application`, and not allowed with other roles; see Token.'
+        valid_for_ms:
+          type: integer
+          format: int64
+          description: '`valid_for_ms` is the token''s lifetime in milliseconds; 0 means that it does not expire. A certificate requires a lifetime of at most MaxCertificate.'
+        certificate_request:
+          type: string
+          description: '`certificate_request` requests a certificate instead of a secret. It is a PEM-encoded PKCS #10 request, of which only the public key is used.'
+      additionalProperties: false
+      type: object
+      description: TokenRequest is the body of POST /v1/tokens/{name}.
+    Traffic:
+      properties:
+        period:
+          type: string
+          description: '`period` is one of `hour`, `day`, `month`.'
+        start:
+          type: string
+          format: date-time
+          description: '`points` are consecutive intervals of `step_ms` milliseconds, the first beginning at `start`. The last one is still in progress.'
+        step_ms:
+          type: integer
+          format: int64
+          description: '`points` are consecutive intervals of `step_ms` milliseconds, the first beginning at `start`. The last one is still in progress.'
+        points:
+          items: {$ref: '#/components/schemas/TrafficPoint'}
+          type: array
+          description: '`points` are consecutive intervals of `step_ms` milliseconds, the first beginning at `start`. The last one is still in progress.'
+      type: object
+      required: [period, start, step_ms, points]
+      description: Traffic is the traffic of one receive location or send port over time, for the whole cluster.
+    TrafficLink:
+      properties:
+        location: {type: string}
+        port: {type: string}
+        per_minute: {type: number}
+      type: object
+      required: [location, port, per_minute]
+      description: TrafficLink is the current rate of the messages from one location to one port.
+    TrafficPoint:
+      properties:
+        messages:
+          type: integer
+          format: int64
+          description: '`messages` and `bytes` were received by a location, or delivered by a port.'
+        bytes:
+          type: integer
+          format: int64
+          description: '`messages` and `bytes` were received by a location, or delivered by a port.'
+        failures:
+          type: integer
+          format: int64
+          description: '`failures` counts a port''s failed attempts, or a location''s failed reads and suspensions.'
+        latency_ms:
+          type: number
+          description: '`latency_ms` is the mean and `max_latency_ms` the longest time from picking a message up to its arrival at the port. For a location, it is the time until the last port had the message.'
+        max_latency_ms:
+          type: number
+          description: '`latency_ms` is the mean and `max_latency_ms` the longest time from picking a message up to its arrival at the port. For a location, it is the time until the last port had the message.'
+      type: object
+      required: [messages, bytes, failures, latency_ms, max_latency_ms]
+      description: TrafficPoint is the traffic in one interval.
+    TrafficSummary:
+      properties:
+        locations:
+          additionalProperties: {$ref: '#/components/schemas/RecentTraffic'}
+          type: object
+        ports:
+          additionalProperties: {$ref: '#/components/schemas/RecentTraffic'}
+          type: object
+        links:
+          items: {$ref: '#/components/schemas/TrafficLink'}
+          type: array
+          description: '`links` omits the pairs without a current rate.'
+      type: object
+      required: [locations, ports, links]
+      description: TrafficSummary is the recent traffic of all endpoints. It omits those without traffic in the last 24 hours.
+    Version:
+      properties:
+        version: {type: string}
+        commit:
+          type: string
+          description: '`commit` is the source revision; empty if the build did not record it.'
+        go: {type: string}
+        platform:
+          type: string
+          description: '`platform` is the OS and architecture, such as linux/amd64.'
+      type: object
+      required: [version, go, platform]
+      description: Version is the response of GET /v1/version.
