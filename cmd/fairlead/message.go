@@ -218,12 +218,16 @@ func renderMessage(p *page, m *api.Message) {
 	}
 	p.linef(bold, "message %s of location %s", m.ID, m.Location)
 	p.linef(messageStyle(m.State), "%s%s%s", m.State, since, withReason(m.Reason))
-	p.facts([]fact{
-		{"name", m.Name}, {"from", m.From}, {"subject", m.Subject}, {"key", m.Key}, {"size", formatBytes(m.Size)}, {"node", m.Node},
+	facts := []fact{{"name", m.Name}}
+	if m.From != "" {
+		facts = append(facts, fact{"from", m.From}, fact{"subject", m.Subject})
+	}
+	p.facts(append(facts, []fact{
+		{"key", m.Key}, {"size", formatBytes(m.Size)}, {"node", m.Node},
 		{"received", localTime(m.Received)}, {"settled", localTime(m.Settled)},
 		{"pending", strings.Join(m.Pending, ", ")}, {"delivered", strings.Join(m.Delivered, ", ")},
 		{"content", m.Where},
-	})
+	}...))
 	for _, n := range m.Notices {
 		p.linef(eventStyle(n.Kind), "%s at port %s, %s%s", n.Kind, n.Port, localTime(&n.At), withReason(n.Text))
 	}
