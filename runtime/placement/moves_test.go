@@ -29,7 +29,7 @@ func TestMoves(t *testing.T) {
 			to("g", "b", CausePolicy, "a: is a witness; the only eligible node")}},
 		{"an owner without the adapter, although paused", cluster(nodes(a.with(paused), node("b", "ftp")), Group{Name: "g", Owner: "a", Adapters: needs("ftp")}), []Decision{
 			to("g", "b", CausePolicy, "a: adapter ftp is missing; the only eligible node")}},
-		{"an owner with another binary", cluster(nodes(node("a", "ftp"), Node{Name: "b", Incarnation: "b1", Adapters: []Adapter{{"ftp", "2.0.0", "22"}}}), Group{Name: "g", Owner: "a", Adapters: []Need{{"ftp", []string{"22"}}}}), []Decision{
+		{"an owner with another binary", cluster(nodes(node("a", "ftp"), Node{Name: "b", Incarnation: "b1", Adapters: []Adapter{{Name: "ftp", Version: "2.0.0", SHA256: "22"}}}), Group{Name: "g", Owner: "a", Adapters: []Need{{Name: "ftp", SHA256: []string{"22"}}}}), []Decision{
 			to("g", "b", CausePolicy, "a: adapter ftp 1.2.0 has checksum ftp00000, but the deployment requires 22; the only eligible node")}},
 		{"an unreachable owner is left alone", cluster(nodes(b), Group{Name: "g", Owner: "a", Possible: []string{"b"}}), nil},
 		{"a moving group is not moved again", cluster(nodes(drainedA, b, c), Group{Name: "g", Owner: "a", Moving: "b"}, Group{Name: "h", Owner: "a", Moving: "*"}), nil},

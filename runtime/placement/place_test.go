@@ -121,7 +121,7 @@ func TestStandbys(t *testing.T) {
 
 func TestRefusalReportsFirstObstacle(t *testing.T) {
 	ftp := func(version, sum string) Node {
-		return Node{Name: "a", Adapters: []Adapter{{"file", "1.0.0", ""}, {"ftp", version, sum}}}
+		return Node{Name: "a", Adapters: []Adapter{{Name: "file", Version: "1.0.0", SHA256: ""}, {Name: "ftp", Version: version, SHA256: sum}}}
 	}
 	wants := func(sums ...string) Group { return Group{Adapters: []Need{{Name: "ftp", SHA256: sums}}} }
 	for _, c := range []struct {
@@ -144,7 +144,7 @@ func TestRefusalReportsFirstObstacle(t *testing.T) {
 		{"none of several checksums", ftp("", "ab12cd34ef"), wants("99ffaa00bb", "00ffaa00bb"), "adapter ftp has checksum ab12cd34, but the deployment requires 00ffaa00 or 99ffaa00"},
 		{"the same beginning is not the same", ftp("1.2.0", "99ffaa00"), wants("99ffaa00bb"), "adapter ftp 1.2.0 has checksum 99ffaa00, but the deployment requires 99ffaa00"},
 		{"no checksum known", ftp("1.2.0", ""), wants("99ffaa00bb"), "adapter ftp 1.2.0 has no checksum, but the deployment requires 99ffaa00"},
-		{"two versions of an adapter, one is right", Node{Name: "a", Adapters: []Adapter{{"ftp", "1.0.0", "11"}, {"ftp", "1.1.0", "22"}}}, wants("22"), ""},
+		{"two versions of an adapter, one is right", Node{Name: "a", Adapters: []Adapter{{Name: "ftp", Version: "1.0.0", SHA256: "11"}, {Name: "ftp", Version: "1.1.0", SHA256: "22"}}}, wants("22"), ""},
 	} {
 		if got := Refusal(c.n, c.g); got != c.want {
 			t.Errorf("%s: %q, want %q", c.name, got, c.want)
