@@ -121,6 +121,7 @@ func isDecided(k *knownItem) bool {
 
 // reportArrival reports an item that the location has picked up for the first time.
 func (d *delivery) reportArrival() {
+	d.countReceived()
 	f := d.r.e.cfg.Arrived
 	if f == nil || !d.fresh {
 		return

@@ -131,6 +131,11 @@ func (f *fanOut) sendContent(ctx context.Context, s *portSend) error {
 	// before this one ended has stale progress.
 	defer close(send.done)
 	send.err = s.sendWithRetries(ctx)
+	// A routed port counts when its delivery is committed. Content that may be from an earlier
+	// delivery was counted then.
+	if send.err == nil && !slices.Contains(f.fate.current().GetPending(), s.port) && (!s.doubt.inherited || s.doubt.absent) {
+		s.countSent()
+	}
 	return send.err
 }
 

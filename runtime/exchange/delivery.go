@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"time"
 
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
@@ -42,10 +43,13 @@ type delivery struct {
 	routes *routeFunc
 	// fresh means that the item had no fate, and that its arrival has not been reported yet.
 	fresh bool
+	// uncounted means that the item had no fate, and has not been counted as received yet.
+	uncounted bool
 }
 
 func newDelivery(r *receiver, next candidate, fate *pb.Fate, inDoubt bool) *delivery {
 	d := &delivery{subject: subject{candidate: next, r: r, id: fate.GetMessageId()}, fresh: fate == nil, done: make(chan struct{})}
+	d.uncounted, d.pickedUp = fate == nil, pickupTime(fate)
 	s := &d.subject
 	d.halt.closed = make(chan struct{})
 	d.fate = itemFate{subject: s, committed: fate, inDoubt: inDoubt, recorded: fate != nil}
@@ -242,10 +246,14 @@ func (d *delivery) sendToPorts(ctx context.Context, m *Message) error {
 	}
 	unread := d.finishReading(ctx)
 	wg.Wait()
+	if unread == nil {
+		d.countReceived()
+	}
 	switch {
 	case unread != nil:
 		return d.abandon(ctx, unread, errs)
 	case d.currentFate().GetState() == pb.Fate_DELIVERED:
+		d.r.e.cfg.Traffic.Completed(d.r.loc.record(), time.Since(d.pickedUp))
 		return nil
 	}
 	d.fate.markInDoubt()

@@ -116,6 +116,8 @@ type Config struct {
 	// Arrived is called with an item's name and properties the first time a location picks it
 	// up. It must not block, and may be nil.
 	Arrived func(location, name string, properties map[string]string)
+	// Traffic counts messages. It may be nil.
+	Traffic TrafficRecorder
 	// Keep stores a copy of a message's content. It may be nil, and must not retain m.
 	Keep func(ctx context.Context, m *Message) error
 	// Steps, if not nil, is called at every step of every message. It is for tests.
@@ -148,6 +150,9 @@ type Exchange struct {
 // New starts an exchange. Its locations are idle until Attach gives them handlers.
 func New(cfg Config) *Exchange {
 	cfg = cfg.withDeprecated()
+	if cfg.Traffic == nil {
+		cfg.Traffic = noTraffic{}
+	}
 	ctx, cancel := context.WithCancel(context.Background())
 	e := &Exchange{
 		cfg: cfg, ctx: ctx, cancel: cancel, workers: workers.New(),

@@ -65,7 +65,7 @@ func (f *fanOut) deliver(ctx context.Context, port string, m *Message, stream *s
 		s := f.newSend(port, m, stream, inDoubt)
 		err := s.run(ctx)
 		if err == nil {
-			return f.commitDelivered(ctx, port)
+			return f.commitDelivered(ctx, s)
 		}
 		var given *suspension
 		if name := f.r.e.renamedTo(f.fate.current(), port); name != "" && errors.As(err, &given) {
@@ -90,11 +90,12 @@ func (f *fanOut) deliver(ctx context.Context, port string, m *Message, stream *s
 	}
 }
 
-func (f *fanOut) commitDelivered(ctx context.Context, port string) error {
-	if err := f.fate.commit(ctx, f.answered.correct(f.r.e.deliveredTo(port))); err != nil {
+func (f *fanOut) commitDelivered(ctx context.Context, s *portSend) error {
+	if err := f.fate.commit(ctx, f.answered.correct(f.r.e.deliveredTo(s.port))); err != nil {
 		return fmt.Errorf("commit delivery: %w", err)
 	}
-	return f.release(ctx, port)
+	s.countSent()
+	return f.release(ctx, s.port)
 }
 
 // redirect commits that the backup port replaces the port of a send. sends is false if the
@@ -126,6 +127,7 @@ func redirection(from, to string) *pb.FateChange {
 // noteAttempt logs a failed attempt, and adds it to the history and to the status.
 func (f *fanOut) noteAttempt(port string, failed int, err error, wait time.Duration) {
 	f.log().Warn("send failed", "port", port, "error", err, "again_in", wait, "retries", failed)
+	f.r.e.cfg.Traffic.PortFailed(port)
 	f.addEvent(Event{Kind: "failed", Port: port, Attempt: failed + 1, Text: err.Error()})
 	f.fate.noteUndelivered("port " + port + " did not accept the message: " + err.Error())
 	f.mu.Lock()

@@ -227,6 +227,7 @@ func (d *delivery) handleReadError(ctx context.Context, err error) error {
 			return d.suspendFor(ctx, fmt.Sprintf("reading the item failed %d times: %s", maxReadFailures, a.Text))
 		}
 	}
+	d.r.e.cfg.Traffic.LocationFailed(d.r.loc.record())
 	return fmt.Errorf("read: %w", err)
 }
 

@@ -2,6 +2,7 @@ package exchange
 
 import (
 	"log/slog"
+	"time"
 
 	"github.com/fairlead-io/fairlead/internal/itemcontext"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
@@ -12,6 +13,8 @@ type subject struct {
 	candidate
 	r  *receiver
 	id string // the message's ID, the same at every attempt
+	// pickedUp is when the message's latency starts.
+	pickedUp time.Time
 }
 
 // name returns the name by which users know the item.

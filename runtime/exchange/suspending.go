@@ -145,6 +145,7 @@ func (d *delivery) suspend(ctx context.Context, s *pb.Suspend) error {
 		return fmt.Errorf("suspend: %w", err)
 	}
 	d.reportArrival()
+	d.r.e.cfg.Traffic.LocationFailed(d.r.loc.record())
 	d.addEvent(Event{Kind: "suspended", Text: s.Reason})
 	// An operator may have issued a command before this owner recorded the suspension locally.
 	d.r.recalls.applyCommand(d.item.GetKey())

@@ -10,6 +10,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/authority"
 	"github.com/fairlead-io/fairlead/runtime/config"
+	"github.com/fairlead-io/fairlead/runtime/internal/traffic"
 	"github.com/fairlead-io/fairlead/runtime/node/adapters"
 	"github.com/fairlead-io/fairlead/runtime/node/admission"
 	"github.com/fairlead-io/fairlead/runtime/node/cluster"
@@ -55,6 +56,7 @@ type backend struct {
 	*credentials.Credentials
 	*cluster.Cluster
 	*settings.Settings
+	api.TrafficReader
 	node          *Node
 	configuration configurationCache
 }
@@ -63,6 +65,7 @@ type backend struct {
 func (n *Node) openBackend(context.Context) error {
 	b := &n.backend
 	b.node, b.Binaries, b.Vault, b.Credentials, b.Cluster, b.Settings = n, n.adapters, n.vault, n.credentials, n.cluster, n.settings
+	b.TrafficReader = n.traffic
 	b.Deployer = deployments.New(deployments.Config{
 		Node: n.name, Ledger: n.ledger, Deployed: n.deployed, Peers: n.peers, Adapters: n.adapters, Members: n.membership.Members,
 		NoLeader: n.cluster.NoLeader, Secrets: n.vault, Commands: n.cfg.File.Secrets, CheckQueues: n.queues.Check, QueueWarnings: n.queues.Warnings,
@@ -74,7 +77,7 @@ func (n *Node) openBackend(context.Context) error {
 		SuspendedAt: func(l config.ReceiveLocation, key string) string {
 			return n.adapters.SuspendedAt(l.Adapter, l.Endpoint, key)
 		},
-		InFlight: n.groups.Describe, Lifetime: n.ctx, Log: n.log,
+		Totals: n.traffic, InFlight: n.groups.Describe, Lifetime: n.ctx, Log: n.log,
 	})
 	b.Orders = orders.New(orders.Config{
 		Node: n.name, Ledger: n.ledger, Deployed: n.deployed, Peers: n.peers, Succession: n.succession, Groups: n.groups,
@@ -115,6 +118,7 @@ func (n *Node) openAPI(context.Context) error {
 	peerpb.RegisterMessagesServer(n.transport.Server(), &messagesServer{n: n})
 	peerpb.RegisterDrillsServer(n.transport.Server(), &drillsServer{n: n})
 	peerpb.RegisterVaultServer(n.transport.Server(), vault.Lender{Vault: n.vault})
+	peerpb.RegisterTrafficServer(n.transport.Server(), traffic.Server{Store: n.traffic})
 	n.transport.Serve()
 
 	encrypted, err := n.httpTLS()

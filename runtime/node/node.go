@@ -18,6 +18,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 	"github.com/fairlead-io/fairlead/runtime/host"
 	"github.com/fairlead-io/fairlead/runtime/internal/selfcheck"
+	"github.com/fairlead-io/fairlead/runtime/internal/traffic"
 	"github.com/fairlead-io/fairlead/runtime/kept"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -106,6 +107,7 @@ type Node struct {
 	kept        *kept.Store
 	keptServers *kept.Servers
 	history     *tracking.Store
+	traffic     *traffic.Store
 	arrivals    *arrivals.Arrivals
 	monitor     *datadir.Monitor
 
@@ -172,7 +174,7 @@ func (n *Node) onStop(f func(context.Context) error) { n.closers = append(n.clos
 func (n *Node) run() {
 	for _, task := range []func(context.Context){
 		n.coordinator.Run, n.cluster.Run, n.settings.Run, n.credentials.Run, n.vault.Run, n.groups.Run, n.launcher.KeepStandby, n.sweepKept,
-		n.arrivals.Run, n.concerns.Run, n.backend.View.Follow, n.backend.Deployer.Review, n.backend.Orders.RunDrills,
+		n.traffic.Run, n.arrivals.Run, n.concerns.Run, n.backend.View.Follow, n.backend.Deployer.Review, n.backend.Orders.RunDrills,
 	} {
 		n.tasks.Go(func() { task(n.ctx) })
 	}
@@ -270,6 +272,9 @@ func (n *Node) closeAll(ctx context.Context) error {
 	n.closers = nil
 	n.tasks.Wait()
 	n.ports.Wait()
+	if n.traffic != nil {
+		n.traffic.Save()
+	}
 	return errors.Join(errs...)
 }
 

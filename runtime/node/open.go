@@ -249,6 +249,7 @@ func (n *Node) openGroups() {
 		Ledger: n.ledger, Deployed: n.deployed, Adapters: n.adapters, Resolver: n.resolver(), Members: n.membership.Members,
 		HasQueueServer: func() bool { return n.queues.Status() != nil },
 	})
+	n.openTraffic()
 	n.arrivals = arrivals.New(arrivals.Config{Ledger: n.ledger, Deployed: n.deployed, Peers: n.peers})
 	n.sender = &delivery.Sender{
 		Node: n.name, Ports: n.ports, Ledger: n.ledger, Deployed: n.deployed, Peers: n.peers, Spool: n.remoteSpool,
@@ -260,7 +261,7 @@ func (n *Node) openGroups() {
 		TellBurdened: func(burdened bool) error {
 			return n.membership.Update(func(m *membership.Meta) { m.Burdened = burdened })
 		},
-		NewID: newID, Steps: n.cfg.Steps, Log: n.log,
+		Traffic: n.traffic, NewID: newID, Steps: n.cfg.Steps, Log: n.log,
 	})
 }
 

@@ -23,6 +23,8 @@ type Report struct {
 	Hosts     map[string]HostReport
 	Locations map[string]api.LocationStatus
 	Ports     map[string]api.PortStatus
+	// HasTotals means that the node's messages are included in the cluster's Totals.
+	HasTotals bool `json:",omitempty"`
 	// Mute is the error of the node's last failed notification.
 	Mute string `json:",omitempty"`
 	// Expires is the expiry time of the node's certificate. Late is true if its renewal is overdue.

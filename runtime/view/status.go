@@ -17,7 +17,7 @@ import (
 
 // Status implements api.Backend.
 func (v *View) Status(ctx context.Context) (*api.Status, error) {
-	reports := v.Reports(ctx)
+	reports := v.reportsAndTotals(ctx)
 	s := &api.Status{
 		Cluster:          api.ClusterStatus{Name: v.cfg.Cluster, Leader: v.cfg.Ledger.Leader()},
 		Nodes:            []api.NodeStatus{},
@@ -61,6 +61,7 @@ func (v *View) Status(ctx context.Context) (*api.Status, error) {
 			s.FormerSources = formerSources(state, undecided)
 		}
 	})
+	v.setTotals(s, reports)
 	if s.Cluster.Quorum {
 		v.addReadiness(s, cluster, reports)
 	} else {

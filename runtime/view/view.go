@@ -25,6 +25,8 @@ type Config struct {
 	Deployed      *deployed.Cache
 	// History is this node's message history.
 	History *tracking.Store
+	// Totals, if not nil, replaces the message counts that nodes report.
+	Totals  Totals
 	Members func() []membership.Member
 	// Quorum reports whether the cluster has a quorum. alive reports whether a node responds.
 	Quorum func(alive func(node string) bool) (ledger.Quorum, error)

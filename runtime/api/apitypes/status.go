@@ -237,7 +237,8 @@ type LocationStatus struct {
 	Node    string `json:"node"`
 	// State is idle, polling, backing-off, stopped, outside-window or
 	// waiting-for-spool.
-	State     string `json:"state"`
+	State string `json:"state"`
+	// Received is the number of messages picked up by any node, under any deployment.
 	Received  uint64 `json:"received"`
 	InFlight  int    `json:"in_flight"`
 	InDoubt   int    `json:"in_doubt"`
@@ -305,10 +306,11 @@ type Expected struct {
 
 // PortStatus describes a send port. Counts are summed over all nodes.
 type PortStatus struct {
-	Name      string `json:"name"`
-	Host      string `json:"host"`
-	Adapter   string `json:"adapter"`
-	State     string `json:"state"`
+	Name    string `json:"name"`
+	Host    string `json:"host"`
+	Adapter string `json:"adapter"`
+	State   string `json:"state"`
+	// Sent is the number of messages delivered by any node, under any deployment.
 	Sent      uint64 `json:"sent"`
 	Retrying  int    `json:"retrying"`
 	LastError string `json:"last_error"`

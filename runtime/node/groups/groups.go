@@ -55,6 +55,8 @@ type Config struct {
 	History     *tracking.Store
 	// TellBurdened gossips whether the node is overloaded.
 	TellBurdened func(burdened bool) error
+	// Traffic counts messages. It may be nil.
+	Traffic exchange.TrafficRecorder
 	// NewID generates message IDs.
 	NewID func() string
 	// Steps, if not nil, is called at every step of every message. It is for tests.

@@ -1,0 +1,57 @@
+package exchange
+
+import (
+	"time"
+
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+)
+
+// TrafficRecorder counts messages. A location is identified by its Record. Messages are counted
+// after the commit that keeps a later attempt or owner from counting them again. The methods must
+// not block.
+type TrafficRecorder interface {
+	// Received counts a message that a location has picked up.
+	Received(record string, size int64)
+	// Completed records the time from picking a message up until its last port had it.
+	Completed(record string, latency time.Duration)
+	// LocationFailed counts a failed read or a suspension.
+	LocationFailed(record string)
+	// Sent counts a message that has arrived at a port.
+	Sent(record, port string, size int64, latency time.Duration)
+	// PortFailed counts a failed attempt.
+	PortFailed(port string)
+}
+
+type noTraffic struct{}
+
+func (noTraffic) Received(string, int64)                    {}
+func (noTraffic) Completed(string, time.Duration)           {}
+func (noTraffic) LocationFailed(string)                     {}
+func (noTraffic) Sent(string, string, int64, time.Duration) {}
+func (noTraffic) PortFailed(string)                         {}
+
+// pickupTime returns when an item was first picked up, possibly by a previous owner.
+func pickupTime(fate *pb.Fate) time.Time {
+	if ms := fate.GetIntendedAtMs(); ms != 0 {
+		return time.UnixMilli(ms)
+	}
+	return time.Now()
+}
+
+// countReceived counts a new item once it has a fate. An at-least-once item leaves no trace if its
+// delivery is interrupted, so it counts only when a port has it or it is suspended.
+func (d *delivery) countReceived() {
+	if !d.uncounted {
+		return
+	}
+	if fate := d.currentFate(); fate == nil || d.fate.skipsLedger() && len(fate.GetDelivered()) == 0 {
+		return
+	}
+	d.uncounted = false
+	d.r.e.cfg.Traffic.Received(d.r.loc.record(), sizeOf(d.m))
+}
+
+func (s *portSend) countSent() {
+	r := s.f.r
+	r.e.cfg.Traffic.Sent(r.loc.record(), s.port, sizeOf(s.m), time.Since(s.f.pickedUp))
+}

@@ -1,0 +1,35 @@
+package ledger
+
+// Renames maps removed ports to the deployed ports that replaced them. A port replaces a removed
+// one if it is the only port that started with, or now has, the removed port's last destination.
+func (ports Ports) Renames() map[string]string {
+	renames := map[string]string{}
+	removed := map[uint64][]string{}
+	for name, p := range ports.byName {
+		if p.Deployment != ports.deployment {
+			id := ports.id(p.Latest)
+			removed[id] = append(removed[id], name)
+		}
+	}
+	if len(removed) == 0 {
+		return renames
+	}
+	successors := map[uint64][]string{}
+	for name, p := range ports.byName {
+		if p.Deployment != ports.deployment {
+			continue
+		}
+		successors[p.First] = append(successors[p.First], name)
+		if id := ports.id(p.Latest); id != p.First {
+			successors[id] = append(successors[id], name)
+		}
+	}
+	for id, names := range removed {
+		if len(successors[id]) == 1 {
+			for _, name := range names {
+				renames[name] = successors[id][0]
+			}
+		}
+	}
+	return renames
+}

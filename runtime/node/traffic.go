@@ -1,0 +1,29 @@
+package node
+
+import (
+	"path/filepath"
+
+	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/internal/traffic"
+	"github.com/fairlead-io/fairlead/runtime/membership"
+)
+
+var _ api.TrafficReader = (*backend)(nil)
+
+func (n *Node) openTraffic() {
+	n.traffic = traffic.Open(traffic.Config{
+		File:  filepath.Join(n.cfg.File.Node.DataDir, "traffic"),
+		Names: func() traffic.Names { return traffic.NamesIn(n.deployed) },
+		Peers: n.livePeers, Dial: n.connTo, Log: n.log,
+	})
+}
+
+// livePeers returns the names of the other live nodes.
+func (n *Node) livePeers() (names []string) {
+	for _, m := range n.membership.Members() {
+		if m.Name != n.name && m.State == membership.Alive {
+			names = append(names, m.Name)
+		}
+	}
+	return names
+}

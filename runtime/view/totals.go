@@ -1,0 +1,54 @@
+package view
+
+import (
+	"context"
+	"sync"
+
+	"github.com/fairlead-io/fairlead/runtime/api"
+)
+
+// Totals has the cluster's message counts, which survive deployments, takeovers and restarts.
+type Totals interface {
+	// Sync copies the latest counts from the other nodes.
+	Sync(ctx context.Context)
+	// Totals returns the counts by location and by port.
+	Totals() (received, sent map[string]uint64)
+}
+
+// reportsAndTotals fetches the reports and brings the totals up to date, concurrently.
+func (v *View) reportsAndTotals(ctx context.Context) map[string]Report {
+	if v.cfg.Totals != nil {
+		ctx, cancel := context.WithTimeout(ctx, reportTimeout)
+		defer cancel()
+		var syncing sync.WaitGroup
+		defer syncing.Wait()
+		syncing.Go(func() { v.cfg.Totals.Sync(ctx) })
+	}
+	return v.Reports(ctx)
+}
+
+// setTotals replaces the counts in the reports, which restart with each exchange, with the
+// cluster's totals. It adds the reported counts of older nodes, which record no totals.
+func (v *View) setTotals(s *api.Status, reports map[string]Report) {
+	if v.cfg.Totals == nil {
+		return
+	}
+	received, sent := v.cfg.Totals.Totals()
+	for _, r := range reports {
+		if r.HasTotals {
+			continue
+		}
+		for name, l := range r.Locations {
+			received[name] += l.Received
+		}
+		for name, p := range r.Ports {
+			sent[name] += p.Sent
+		}
+	}
+	for i := range s.ReceiveLocations {
+		s.ReceiveLocations[i].Received = received[s.ReceiveLocations[i].Name]
+	}
+	for i := range s.SendPorts {
+		s.SendPorts[i].Sent = sent[s.SendPorts[i].Name]
+	}
+}
