@@ -88,7 +88,7 @@ func (d *delivery) run(ctx context.Context, a action) {
 		if d.halt.sleep(ctx, outageDelay(tries), nil) != nil {
 			return
 		}
-		if a = actionFor(d.currentFate(), d.item.GetKept(), d.pushed); a == noAction {
+		if a = d.r.deliveries.action(d.candidate, d.currentFate()); a == noAction {
 			return
 		}
 	}

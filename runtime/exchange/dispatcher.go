@@ -131,9 +131,18 @@ func (p *dispatcher) startLocked() {
 	}
 }
 
-// actionLocked chooses an item's next step.
+// action chooses an item's next step.
+func (p *dispatcher) action(c candidate, fate *pb.Fate) action {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.actionLocked(c, fate)
+}
+
 func (p *dispatcher) actionLocked(c candidate, fate *pb.Fate) action {
 	if !c.pushed {
+		if p.janitor.forgetting[c.item.GetKey()] {
+			return noAction
+		}
 		if r := p.removals.ofLocked(c.item.GetKey()); r != nil && r.failed() {
 			return noAction
 		} else if r != nil {

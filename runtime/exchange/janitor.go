@@ -42,6 +42,9 @@ type expiry struct {
 type janitor struct {
 	*receiver
 	expiring []expiry // settled fates, oldest first
+	// forgetting holds the expired keys until their removal is committed. A new item with such a
+	// key must wait, or that commit could erase its intent.
+	forgetting map[string]bool
 }
 
 // run periodically removes unneeded fates from the ledger and retries pending requests to the
@@ -59,7 +62,7 @@ func (j *janitor) run(ctx context.Context) {
 			j.recalls.request(ctx, now)
 			j.kept.check(ctx)
 			if j.kept.unavailable() == "" { // otherwise the store's contents are unknown
-				j.commitAbsences(ctx, j.kept.release(j.expiredItems(now)))
+				j.forgetExpired(ctx, now)
 				j.commitAbsences(ctx, j.kept.release(j.absentItems(now)))
 			}
 			j.status.forgetUndelivered(now)
@@ -68,11 +71,19 @@ func (j *janitor) run(ctx context.Context) {
 	}
 }
 
+func (j *janitor) forgetExpired(ctx context.Context, now time.Time) {
+	j.commitAbsences(ctx, j.kept.release(j.expiredItems(now)))
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.forgetting = nil
+}
+
 // expiredItems returns the settled items whose grace period has expired.
 func (j *janitor) expiredItems(now time.Time) map[string]absence {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	due := map[string]absence{}
+	j.forgetting = map[string]bool{}
 	for len(j.expiring) > 0 {
 		next := j.expiring[0]
 		age := now.Sub(next.since)
@@ -87,7 +98,7 @@ func (j *janitor) expiredItems(now time.Time) map[string]absence {
 			j.expiring = append(j.expiring, expiry{next.key, k.since})
 			return due
 		case j.removals.releaseLocked(next.key):
-			due[next.key] = forgetFate
+			due[next.key], j.forgetting[next.key] = forgetFate, true
 		}
 	}
 	return due

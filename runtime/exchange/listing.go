@@ -81,6 +81,7 @@ func (s *listingState) completeLocked(truncated bool) {
 		s.deliveries.enqueueLocked(c)
 	}
 	if truncated {
+		s.removals.trimLocked()
 		s.keys, s.partial = nil, nil
 		return
 	}

@@ -80,6 +80,19 @@ func (t *removals) listedLocked() {
 	}
 }
 
+// trimLocked applies a truncated listing, which cannot show that an item is gone. A source may
+// stay truncated for good, so the unlisted items are released before they fill the ledger.
+func (t *removals) trimLocked() {
+	if len(t.byKey) <= maxSettled {
+		return
+	}
+	for key, r := range t.byKey {
+		if !r.failed() && time.Since(r.settled) >= settledGrace && !t.listing.hasLocked(key) {
+			t.dropLocked(key)
+		}
+	}
+}
+
 // countLocked adds a removal to the summary if it has failed.
 func (t *removals) countLocked(r *removal) {
 	if !r.failed() {
@@ -142,6 +155,7 @@ func (t *removals) fail(key, name string) {
 		r.name, r.failedAt = name, time.Now()
 		t.countLocked(r)
 	}
+	t.status.backlog.remove(key) // a failed check may have added it
 }
 
 func (t *removals) drop(key string) {
@@ -165,8 +179,10 @@ func (d *delivery) checkRemoval(ctx context.Context) error {
 		return d.reportNotRemoved()
 	case errors.As(err, new(*AdapterError)) && kind == adapterpb.Error_RETRYABLE && d.r.deliveries.readFailed(key):
 		return d.reportNotRemoved()
+	case kind == adapterpb.Error_GONE:
+		return errEnded // the listing was stale
 	default:
-		return errEnded // the listing was stale, or the next one repeats the check
+		return fmt.Errorf("compare with the earlier item that had this key: %w", err)
 	}
 	if d.currentFate() != nil {
 		if err := d.fate.commit(ctx, &pb.FateChange{Change: &pb.FateChange_Forget{Forget: &pb.Forget{}}}); err != nil {

@@ -3,11 +3,14 @@ package exchange
 import (
 	"fmt"
 	"slices"
+	"strconv"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
 // put places an item at the source, or removes it if content is empty.
@@ -113,6 +116,74 @@ func TestNewOwnerRecognizesAnItemThatSurvivedItsRemoval(t *testing.T) {
 		got := w.contents("out")
 		if slices.Sort(got); !slices.Equal(got, []string{"one", "three", "two"}) || notRemoved(e) != "1 [one]" {
 			t.Errorf("delivered %q; not removed: %s", got, notRemoved(e))
+		}
+	})
+}
+
+func TestUnreadableItemUnderASettledKeyKeepsItsPlaceInTheLane(t *testing.T) {
+	for content, want := range map[string][]string{"content of new": {"1", "new", "2"}, "content of 1": {"1", "2"}} {
+		for _, atLeastOnce := range []bool{false, true} {
+			synctest.Test(t, func(t *testing.T) {
+				w := newWorld(t, "1")
+				w.location = func(l *Location) { l.Ordered, l.AtLeastOnce = true, atLeastOnce }
+				back := time.Now().Add(10 * time.Second)
+				e, s := w.owner(map[string]PortPolicy{"out": {}})
+				defer e.Close()
+				s.listEvery(0, 1)
+				w.readFail = func(key string) *adapterpb.Error {
+					if key == "1" && time.Now().Before(back) {
+						return &adapterpb.Error{Kind: adapterpb.Error_BUSY, Text: "in use"}
+					}
+					return nil
+				}
+				w.put("1", content)
+				w.put("2", "content of 2")
+				s.listEvery(0, 1)
+				if locations, _ := e.States(); !strings.Contains(locations[0].LastError, "in use") {
+					t.Errorf("the status shows %q, want the read error", locations[0].LastError)
+				}
+				s.listEvery(time.Minute, 2)
+				if got := w.contents("out"); !slices.Equal(got, want) || backlogText(e) != "" {
+					t.Errorf("at least once=%v: delivered %q, want %q; undelivered: %s", atLeastOnce, got, want, backlogText(e))
+				}
+			})
+		}
+	}
+}
+
+func TestExpiryOfASettledKeyDoesNotEraseTheIntentOfANewItem(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, "one")
+		e, s := w.owner(map[string]PortPolicy{"out": {}})
+		defer e.Close()
+		s.listEvery(time.Second, 3)
+		// This plays the janitor, with a listing between its decision and its commit.
+		j := &e.receivers.get("in").janitor
+		due := j.expiredItems(time.Now().Add(2 * settledGrace))
+		w.settleFails = true
+		w.put("one", "content of two")
+		s.listEvery(0, 1)
+		j.commitAbsences(t.Context(), due)
+		s.listEvery(time.Minute, 2)
+		if got := w.contents("out"); len(due) != 1 || !slices.Equal(got, []string{"one", "two"}) {
+			t.Errorf("delivered %q after %d expired", got, len(due))
+		}
+	})
+}
+
+func TestTruncatedListingsDoNotAccumulateSettledItems(t *testing.T) {
+	inBothModes(t, func(t *testing.T, w *world, e *Exchange, s *source) {
+		r := e.receivers.get("in")
+		for i := range maxSettled {
+			r.removals.add(strconv.Itoa(i), 1)
+		}
+		time.Sleep(2 * settledGrace)
+		l := &adapterpb.Listing{Location: "in", Final: true, Truncated: true, Items: []*adapterpb.Item{{Key: "7"}}}
+		e.Handle(s, &adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Listing{Listing: l}})
+		time.Sleep(2 * janitorInterval)
+		waitIdle()
+		if n := len(r.removals.byKey); n != 1 || w.fate("one") != pb.Fate_UNKNOWN {
+			t.Errorf("%d items are remembered and the fate is %v; want only the listed item", n, w.fate("one"))
 		}
 	})
 }
