@@ -56,8 +56,9 @@ type fileReader struct {
 	ended  bool
 	failed error
 
-	resumedAt int64 // offset of the last resume
-	attempts  int   // resume attempts since the last progress
+	firstRead time.Time // when the digest got its first bytes
+	resumedAt int64     // offset of the last resume
+	attempts  int       // resume attempts since the last progress
 }
 
 // open opens the file at the current offset.
@@ -91,7 +92,7 @@ func (r *fileReader) Read(p []byte) (n int, err error) {
 		n, err = r.file.Read(p)
 		r.n += int64(n)
 		if r.digest != nil {
-			_, _ = r.digest.Write(p[:n]) // never fails
+			r.record(p[:n])
 		}
 		switch {
 		case err == io.EOF:
@@ -163,7 +164,7 @@ func (r *fileReader) Close() error {
 		return r.explain(err)
 	}
 	if r.digest != nil {
-		r.source.reads.Add(r.source.versioned(r.listed), completedRead{r.listed.stamp, *r.digest})
+		r.remember()
 	}
 	return nil
 }

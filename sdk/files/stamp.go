@@ -6,6 +6,7 @@ import (
 	"hash/crc32"
 	"io"
 	"io/fs"
+	"time"
 
 	lru "github.com/hashicorp/golang-lru/v2"
 
@@ -32,8 +33,13 @@ func stampOf(info fs.FileInfo) uint64 {
 }
 
 const (
-	// compareMax limits how much of a file is compared, so that Settle stays within its timeout.
-	compareMax = 64 << 20
+	// compareMax and compareTime limit how much of a file is compared, so that Settle stays within
+	// its timeout: at most what the first read got in that time.
+	compareMax  = 64 << 20
+	compareTime = 10 * time.Second
+	// comparedFor is how long a partial comparison stays valid. It exceeds the delay between two
+	// attempts to settle.
+	comparedFor = 2 * time.Minute
 	// readsMax limits the number of remembered reads. Some files are never settled.
 	readsMax = 100_000
 )
@@ -58,6 +64,34 @@ func (d *digest) Write(p []byte) (int, error) {
 type completedRead struct {
 	stamp   uint64 // from the listing, which precedes the read
 	content digest
+	// partial means that content covers only the start of the file. Aborting a transfer costs an FTP
+	// client its connection, so the removal needs a second attempt, which must not compare again.
+	partial  bool
+	compared time.Time
+}
+
+// limit returns the number of bytes to compare.
+func (r completedRead) limit() int64 {
+	if r.partial {
+		return r.content.length
+	}
+	return compareMax
+}
+
+// record adds what was just read to the file's digest.
+func (r *fileReader) record(p []byte) {
+	if r.digest.length == 0 {
+		r.firstRead = time.Now()
+	}
+	if time.Since(r.firstRead) < compareTime {
+		_, _ = r.digest.Write(p) // never fails
+	}
+}
+
+// remember stores the digest of a file that was read completely.
+func (r *fileReader) remember() {
+	partial := r.digest.length < r.n || r.n == compareMax
+	r.source.reads.Add(r.source.versioned(r.listed), completedRead{stamp: r.listed.stamp, content: *r.digest, partial: partial})
 }
 
 // readCache holds completed reads by file version. An entry outlives a Settle that finds other
@@ -79,10 +113,10 @@ func (s *source) needsDigest(l listed) bool {
 // process read. info holds the file's current attributes.
 func (s *source) sameContent(ctx context.Context, l listed, info fs.FileInfo) error {
 	read, known := s.reads.Peek(s.versioned(l))
-	if !known || read.stamp != 0 && read.stamp == stampOf(info) {
+	if !known || read.stamp != 0 && read.stamp == stampOf(info) || time.Since(read.compared) < comparedFor {
 		return nil
 	}
-	now, err := s.digestOf(ctx, l)
+	now, err := s.digestOf(ctx, l, read.limit())
 	switch {
 	case err != nil && read.stamp == 0 && isRefusal(err) && !sdk.IsBusy(err):
 		return nil // some mailbox servers allow only one download
@@ -90,18 +124,21 @@ func (s *source) sameContent(ctx context.Context, l listed, info fs.FileInfo) er
 		return fmt.Errorf("compare %q with what was delivered: %w", Text(l.name), err)
 	case now != read.content:
 		return sdk.Gone(fmt.Errorf("file %q has changed since it was read, although it is listed with the same size and time", Text(l.name)))
+	case read.partial:
+		read.compared = time.Now()
+		s.reads.Add(s.versioned(l), read)
 	}
 	return nil
 }
 
-func (s *source) digestOf(ctx context.Context, l listed) (d digest, err error) {
+func (s *source) digestOf(ctx context.Context, l listed, limit int64) (d digest, err error) {
 	file, err := openSized(ctx, s.server, s.path(l), 0, l.size)
 	if err != nil {
 		return d, err
 	}
-	_, err = io.Copy(&d, io.LimitReader(file, compareMax))
+	_, err = io.Copy(&d, io.LimitReader(file, limit))
 	// Closing aborts the transfer of a longer file, which some servers report as an error.
-	if closeErr := file.Close(); err == nil && d.length < compareMax {
+	if closeErr := file.Close(); err == nil && d.length < limit {
 		err = closeErr
 	}
 	return d, err

@@ -1,6 +1,7 @@
 package files_test
 
 import (
+	"bytes"
 	"context"
 	"io"
 	"io/fs"
@@ -8,6 +9,7 @@ import (
 	"path/filepath"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/fairlead-io/fairlead/sdk"
@@ -110,6 +112,66 @@ func TestReplacementWithSameSizeAndTimeIsNotDeleted(t *testing.T) {
 			}
 			if err := src.Settle(t.Context(), item); !sdk.IsGone(err) {
 				t.Errorf("repeated Settle: got %v, want gone", err)
+			}
+		})
+	}
+}
+
+// slowFolder downloads one byte per second. As with FTP, an aborted download breaks the connection.
+type slowFolder struct {
+	stampedFolder
+	aborted bool
+}
+
+type slowDownload struct {
+	io.ReadCloser
+	ctx    context.Context
+	folder *slowFolder
+}
+
+func (f *slowFolder) Open(ctx context.Context, name string, offset int64) (io.ReadCloser, error) {
+	file, err := f.stampedFolder.Open(ctx, name, offset)
+	return &slowDownload{file, ctx, f}, err
+}
+
+func (d *slowDownload) Read(p []byte) (int, error) {
+	time.Sleep(time.Second)
+	if err := d.ctx.Err(); err != nil {
+		return 0, err
+	}
+	n, err := d.ReadCloser.Read(p[:1])
+	d.folder.aborted = err == nil
+	return n, err
+}
+
+func (f *slowFolder) Remove(ctx context.Context, name string) error {
+	if f.aborted {
+		f.aborted = false
+		return io.ErrClosedPipe
+	}
+	return f.stampedFolder.Remove(ctx, name)
+}
+
+func TestFileThatIsSlowToCompareIsSettled(t *testing.T) {
+	for first, wantGone := range map[string]bool{"a": false, "b": true} {
+		synctest.Test(t, func(t *testing.T) {
+			d, content := newDisk(t), bytes.Repeat([]byte("a"), 100)
+			d.put(t, "a", content)
+			src := newSource(t, &slowFolder{stampedFolder: stampedFolder{styledFolder: styledFolder{folder{d.dir}, replaces}}})
+			item := readOnlyItem(t, src)
+			copy(content, first)
+			d.put(t, "a", content)
+			settle := func() error {
+				ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+				defer cancel()
+				return src.Settle(ctx, item)
+			}
+			err := settle()
+			if err != nil {
+				err = settle()
+			}
+			if sdk.IsGone(err) != wantGone || !wantGone && err != nil {
+				t.Errorf("second Settle: %v; want the file kept: %v", err, wantGone)
 			}
 		})
 	}
