@@ -177,3 +177,15 @@ func TestBrokenConnectionsDoNotUseUpTheLimit(t *testing.T) {
 	}
 	list(t, src)
 }
+
+// A streaming upload would take the connection that its source needs for the check after the
+// download, and each would wait for the other.
+func TestPortWithConnectionLimitDoesNotStream(t *testing.T) {
+	t.Parallel()
+	s := startStrict(t, 1)
+	for limit, want := range []bool{true, false} {
+		if got := newSink(t, s.props("connection_limit", limit)).Prober.(sdk.StreamingSink).Follows(); got != want {
+			t.Errorf("connection_limit %d: streams = %v, want %v", limit, got, want)
+		}
+	}
+}

@@ -43,6 +43,9 @@ type Port struct {
 	// Verify selects how an upload is checked before its rename: VerifySize (the default),
 	// VerifyHash or VerifyAuto. Hash verification requires a [Hasher].
 	Verify string
+	// SharesConnections means that the port competes with receive locations for a limited number of
+	// connections; see [Limits].AccountConnections.
+	SharesConnections bool
 }
 
 // sink is a send port, or a send port on a single connection.
@@ -104,8 +107,11 @@ func (k *sink) on(server FileSystem) *sink { return &sink{k.port, server} }
 func (k *sink) Close() error { return k.server.Close() }
 
 // Follows implements [sdk.StreamingSink]. It is false for appends, which cannot be undone, and for
-// resumable uploads, which would be left behind if the source failed.
-func (k *sink) Follows() bool { return k.Placement.IfExists != ExistsAppend && !k.Resume }
+// resumable uploads, which would be left behind if the source failed. It is also false for shared
+// connections: an upload could hold the last one while its source needs that to finish the read.
+func (k *sink) Follows() bool {
+	return k.Placement.IfExists != ExistsAppend && !k.Resume && !k.SharesConnections
+}
 
 // place is the destination of one message.
 type place struct {
