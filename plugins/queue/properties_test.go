@@ -46,6 +46,8 @@ func TestInvalidPropertiesAreExplained(t *testing.T) {
 		"password, no user":   {send, "password", "secret", "required when password is set"},
 		"no timeout":          {send, "timeout", "0s", "greater than 0s"},
 		"tiny window":         {send, "duplicate_window", "1ms", "the minimum is 100ms"},
+		"keep ID, JetStream":  {send, "keep_message_id", true, "keep_message_id: is not supported"},
+		"keep ID, Kafka":      {map[string]any{"broker": "kafka://b:9092", "topic": "t"}, "keep_message_id", true, "keep_message_id: is not supported"},
 		"unknown":             {send, "subjects", "x", "subjects"},
 		"consumer name":       {receive, "consumer", "a b", "names must not contain"},
 		"> in the middle":     {receive, "subject", "a.>.b", "only allowed as the last token"},

@@ -22,8 +22,6 @@ const (
 const (
 	// headerKey carries the record's key, which determines its partition.
 	headerKey = "Kafka-Key"
-	// headerSourceID keeps a forwarded message's original ID. Probes need headerID for our own.
-	headerSourceID = "Fairlead-Original-Message-Id"
 	// headerTimestamp is where mq.Message.Fit puts a timestamp that the record cannot have.
 	headerTimestamp = "Fairlead-Property-timestamp"
 )
@@ -133,6 +131,9 @@ func conventionalHeaders(m *mq.Message) [3]textHeader {
 // toRecord encodes a message. Without mq.HasTimestamp in features, the record gets the current time.
 func toRecord(m *mq.Message, topic string, features mq.Features) *kgo.Record {
 	m = m.Fit(features)
+	if !isPlace(mq.Text(m.SourceID)) {
+		m.CarrySourceID(false) // probes search for Fairlead's ID
+	}
 	r := &kgo.Record{Topic: topic, Timestamp: m.Timestamp, Headers: make([]kgo.RecordHeader, 0, len(m.Headers)+2)}
 	if m.BodyKind != mq.BodyNull {
 		r.Value = notNull(m.Body)
@@ -142,9 +143,6 @@ func toRecord(m *mq.Message, topic string, features mq.Features) *kgo.Record {
 	}
 	if m.ID != "" {
 		add(headerID, m.ID)
-	}
-	if id := mq.Text(m.SourceID); id != "" && !isPlace(id) && m.Includes("queue.message_id") {
-		add(headerSourceID, id)
 	}
 	for _, name := range slices.Sorted(maps.Keys(m.Headers)) {
 		if name == headerKey {
