@@ -81,7 +81,7 @@ func (t *removals) listedLocked() {
 }
 
 // trimLocked applies a truncated listing, which cannot show that an item is gone. A source may
-// stay truncated for good, so the unlisted items are released before they fill the ledger.
+// stay truncated indefinitely, so the unlisted items are released before they fill the ledger.
 func (t *removals) trimLocked() {
 	if len(t.byKey) <= maxSettled {
 		return
