@@ -82,6 +82,14 @@ func Start(t *testing.T) *Browser {
 // Call sends a command and reads until its response, ignoring other messages.
 func (b *Browser) Call(method string, params, result any) {
 	b.t.Helper()
+	if refusal := b.try(method, params, result); refusal != "" {
+		b.t.Fatalf("%s: %s", method, refusal)
+	}
+}
+
+// try is Call, but returns the browser's error message.
+func (b *Browser) try(method string, params, result any) (refusal string) {
+	b.t.Helper()
 	b.calls++
 	if params == nil {
 		params = map[string]any{}
@@ -114,14 +122,14 @@ func (b *Browser) Call(method string, params, result any) {
 			continue
 		}
 		if answer.Error != nil {
-			b.t.Fatalf("%s: %s", method, answer.Error.Message)
+			return answer.Error.Message
 		}
 		if result != nil {
 			if err := json.Unmarshal(answer.Result, result); err != nil {
 				b.t.Fatalf("%s: %v", method, err)
 			}
 		}
-		return
+		return ""
 	}
 }
 
@@ -145,8 +153,9 @@ func (b *Browser) Run(script string) any {
 // Open loads a page and waits for its script.
 func (b *Browser) Open(address string) {
 	b.t.Helper()
+	b.Run("globalThis.leaving = true") // the previous page may have the same address
 	b.Call("Page.navigate", map[string]any{"url": address}, nil)
-	b.Await(fmt.Sprintf("location.href === %q && document.readyState === 'complete' && document.documentElement.classList.contains('scripted')", address))
+	b.Await(fmt.Sprintf("(!globalThis.leaving || location.hash !== '') && location.href === %q && document.readyState === 'complete' && document.documentElement.classList.contains('scripted')", address))
 }
 
 // Await waits until a condition is true in the page.
@@ -154,11 +163,20 @@ func (b *Browser) Await(condition string) {
 	b.t.Helper()
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
-	for end := time.Now().Add(time.Minute); b.Run(condition) != true; <-tick.C {
+	for end := time.Now().Add(time.Minute); !b.holds(condition); <-tick.C {
 		if time.Now().After(end) {
 			b.t.Fatalf("timed out after a minute waiting for: %s; the page says: %v", condition, b.Run("document.body.innerText.slice(0, 2000)"))
 		}
 	}
+}
+
+// holds reports whether a condition is true. It is false if it cannot be evaluated, as happens while
+// the browser moves to another page.
+func (b *Browser) holds(condition string) bool {
+	b.t.Helper()
+	var answer struct{ Result struct{ Value any } }
+	refusal := b.try("Runtime.evaluate", map[string]any{"expression": condition, "returnByValue": true, "awaitPromise": true}, &answer)
+	return refusal == "" && answer.Result.Value == true
 }
 
 // Emulate sets the color scheme, "light" or "dark", and the size of the window.

@@ -54,7 +54,7 @@ func (l *list) location(s *api.LocationStatus) {
 			typ: typeItemsNotRemoved, id: "not removed", since: &g.Since,
 			title:  name + " still lists " + Count(g.Count, "delivered item"),
 			cause:  "the source confirmed the removal of " + example(g) + ", but still has it; it is not delivered again",
-			action: "remove the items at the source, and check that the server lets this account delete or move them; for details", command: show,
+			action: "check that the server lets this account delete or move items, and that these are the delivered ones before you remove them; for details", command: show,
 		})
 	}
 	l.messages(s)

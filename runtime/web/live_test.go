@@ -1,0 +1,37 @@
+package web
+
+import (
+	"context"
+	"sync/atomic"
+	"testing"
+
+	"github.com/fairlead-io/fairlead/internal/chromium"
+	"github.com/fairlead-io/fairlead/runtime/api"
+)
+
+// recovering is an estate whose alerts clear when the test says so.
+type recovering struct {
+	*estate
+
+	recovered atomic.Bool
+}
+
+func (r *recovering) Status(context.Context) (*api.Status, error) {
+	s := r.status
+	if r.recovered.Load() {
+		s.Attention = nil
+	}
+	return &s, nil
+}
+
+func TestPageUpdatesItself(t *testing.T) {
+	b, r := chromium.Start(t), &recovering{estate: newEstate(0)}
+	b.Open(serveBackend(t, r) + "/locations/payments")
+	b.Run("document.querySelector('#settings').open = true")
+	r.recovered.Store(true)
+	b.Run("import('/assets/live.js').then((m) => m.soon())")
+	b.Await("!document.querySelector('.attention, nav .count')")
+	if b.Run("document.querySelector('#settings').open") != true {
+		t.Error("the update has closed the settings")
+	}
+}
