@@ -66,7 +66,8 @@ func newWine(t *testing.T) *wine {
 		{"build", "-o", programs, "../../cmd/fairlead", "../../plugins/file"},
 		{"test", "-vet=off", "-c", "-o", programs, ".", "../../plugins/file"},
 	} {
-		cmd := w.command(t, "go", append([]string{build[0], "-ldflags=-s -w"}, build[1:]...)...)
+		// Compiling takes most of this test's time, so optimization and debug information are off.
+		cmd := w.command(t, "go", append([]string{build[0], "-gcflags=all=-N -l -dwarf=false", "-ldflags=-s -w"}, build[1:]...)...)
 		cmd.Dir, cmd.Env = ".", append(cmd.Env, "GOOS=windows", "CGO_ENABLED=0")
 		run(t, cmd)
 	}

@@ -13,6 +13,7 @@ import (
 	"context"
 	"path"
 
+	"github.com/fairlead-io/fairlead/internal/localpath"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
@@ -40,7 +41,8 @@ func openSource(_ context.Context, p receiveProperties, env sdk.Env) (sdk.Polled
 	directory := path.Clean(p.Directory)
 	return files.NewSource(files.Location{
 		Protocol: "file", Directory: directory, Selection: p.Selection, Taking: p.Taking, Marker: p.Marker,
-		SizeIs: sdk.Exact, Near: true, IgnoresCase: onWindows, Keys: files.Keys{Path: keyPath(directory), Version: versionText},
+		SizeIs: sdk.Exact, Near: true, IgnoresCase: onWindows, NativePath: localpath.Native,
+		Keys: files.Keys{Path: keyPath(directory), Version: versionText},
 	}, newFolder(native(directory), p.StableFor.D(), env.Log), env)
 }
 

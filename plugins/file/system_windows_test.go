@@ -71,6 +71,9 @@ func TestWindowsKeysIgnoreTheDirectorySpelling(t *testing.T) {
 	dir := t.TempDir()
 	write(t, dir, "a.txt", "order")
 	a, b := one(t, newSource(t, dir, nil)), one(t, newSource(t, strings.ToUpper(filepath.ToSlash(dir)), nil))
+	if got := a.Context["file.directory"]; got != dir {
+		t.Errorf("file.directory is %s, want %s", got, dir)
+	}
 	if a.Key != b.Key {
 		t.Errorf("one file has the keys %q and %q", a.Key, b.Key)
 	}

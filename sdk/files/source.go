@@ -27,6 +27,8 @@ type Location struct {
 	// WindowsNames means that the server has the naming rules of Windows. Characters that they
 	// forbid are replaced in the names of moved files.
 	WindowsNames bool
+	// NativePath, if set, converts a path to the spelling that the item's context shows.
+	NativePath func(path string) string
 	// SizeIs describes how reliable listed sizes are. The default, [sdk.Listed], is for servers
 	// that may report wrong sizes or none. Each file is then read to EOF, and if its length
 	// differs from the listing, the length is confirmed before delivery.
@@ -375,7 +377,7 @@ func (s *source) item(l listed, now time.Time) sdk.Item {
 	properties := map[string]string{
 		s.Protocol + ".name":      Text(path.Base(l.name)),
 		s.Protocol + ".path":      Text(l.name),
-		s.Protocol + ".directory": Text(path.Dir(s.join(l.name))),
+		s.Protocol + ".directory": Text(s.shown(path.Dir(s.join(l.name)))),
 	}
 	if l.size >= 0 {
 		properties[s.Protocol+".size"] = strconv.FormatInt(l.size, 10)
@@ -394,6 +396,13 @@ func (s *source) item(l listed, now time.Time) sdk.Item {
 		Version:   version,
 		Handle:    l,
 	}
+}
+
+func (s *source) shown(path string) string {
+	if s.NativePath == nil {
+		return path
+	}
+	return s.NativePath(path)
 }
 
 // minuteHold is the minimum wait for a file whose time is accurate only to the minute. It
