@@ -70,6 +70,7 @@ func TestOperatorFixesAMisspelledQueueOnALoneNode(t *testing.T) {
 	for _, kind := range []string{"queue-put", "queue-purged", "queue-deleted"} {
 		s.prints("events --kind "+kind, kind)
 	}
+	s.checkQueueRoutes()
 }
 
 func TestApplicationUsesQueuesUntilItsTokenIsRemoved(t *testing.T) {

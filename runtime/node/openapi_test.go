@@ -1,0 +1,124 @@
+package node
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/fairlead-io/fairlead/internal/openapitest"
+	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/ledger"
+)
+
+// Every route must succeed once on a real node, and match the OpenAPI document.
+func TestEveryRouteMatchesOpenAPI(t *testing.T) {
+	t.Parallel()
+	dir := withAdapter(t, "desk")
+	install := func(n *Node) { n.cfg.File.Node.AdapterDirs = []string{dir} }
+	nodes := startPrepared(t, install, "local", "local")
+	c := openapitest.NewClient(t, nodes[0].cfg.File.Listen.Socket)
+	readAll(t, c, "") // an empty cluster is the most likely to return null lists
+
+	c.Must("POST /v1/deployments", fmt.Sprintf(`{"source": %q}`, desks))
+	var suspended api.MessageList
+	until(t, "both letters are suspended", func() bool {
+		return json.Unmarshal(c.Must("GET /v1/messages?state=suspended", ""), &suspended) == nil && len(suspended.Messages) == 2
+	})
+	snapshot, err := nodes[0].ledger.Snapshot(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	first, second := suspended.Messages[0].ID, suspended.Messages[1].ID
+	c.Must("GET /v1/messages/"+first+"/content?part=0", "")
+	c.Must("POST /v1/secrets/bank", `{"value": "canary"}`)
+	c.Must("POST /v1/tokens/night", `{"role": "viewer"}`)
+	readAll(t, c, first)
+	runCommands(t, c, first, second)
+	if e := c.Send("POST /v1/deployments", `{"source": "hosts: 1"}`); e.Status != http.StatusUnprocessableEntity {
+		t.Errorf("an invalid deployment: got %d %s, want 422", e.Status, e.Body)
+	}
+
+	// A restore puts the locations on hold, and makes the other node a stopped one.
+	for _, release := range []string{"release-as-new", "release-as-delivered"} {
+		c.Socket = startPrepared(t, func(n *Node) {
+			install(n)
+			f := n.cfg.File
+			if _, err := ledger.Restore(ledger.Restored{Node: f.Node.Name, DataDir: f.Node.DataDir, Address: f.Listen.Cluster, Snapshot: snapshot, At: time.Now()}); err != nil {
+				t.Fatal(err)
+			}
+		}, "local")[0].cfg.File.Listen.Socket
+		c.Must("GET /v1/locations/letters/release-preview", "")
+		c.Must("POST /v1/locations/letters/"+release, "{}")
+	}
+	c.Must("POST /v1/nodes/node-b/remove", "{}")
+
+	c.Socket = startGuarded(t).file.Listen.Socket // these routes need TLS
+	c.Must("POST /v1/join-tokens", `{"valid_for_ms": 60000}`)
+	c.Must("POST /v1/credentials/rotate", "{}")
+
+	for _, route := range c.Remaining() {
+		if !isQueueRoute(route) {
+			t.Errorf("%s never succeeded, so its response was not checked: add a request for it to runCommands in runtime/node/openapi_test.go", route)
+		}
+	}
+}
+
+// isQueueRoute reports whether a route needs the queue server program. integration/queues checks those.
+func isQueueRoute(route string) bool { return strings.Contains(route, " /v1/queues") }
+
+// readAll sends a request to every GET route. Errors must match the document too.
+func readAll(t *testing.T, c *openapitest.Client, messageID string) {
+	t.Helper()
+	names := strings.NewReplacer("/locations/{name}", "/locations/letters", "/ports/{name}", "/ports/out", "/hosts/{name}", "/hosts/intake",
+		"/adapters/{name}", "/adapters/desk", "/nodes/{name}", "/nodes/node-a", "{version}", "newest")
+	for route := range api.Rights() {
+		if messageID != "" {
+			route = strings.Replace(route, "{id}", messageID, 1)
+		}
+		if route = names.Replace(route); strings.HasPrefix(route, "GET ") && route != "GET /" && !strings.Contains(route, "{") && !isQueueRoute(route) {
+			c.Send(route, "")
+		}
+	}
+}
+
+// runCommands sends the requests that readAll cannot derive from their routes.
+func runCommands(t *testing.T, c *openapitest.Client, first, second string) {
+	t.Helper()
+	webhook := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	t.Cleanup(webhook.Close)
+	for _, r := range []struct{ request, body string }{
+		{"POST /v1/routes/test", `{"location": "letters", "context": {"desk.name": "a.txt"}}`},
+		{"POST /v1/messages/resume", fmt.Sprintf(`{"ids": [%q]}`, first)},
+		{"POST /v1/messages/discard", fmt.Sprintf(`{"ids": [%q]}`, second)},
+		{"POST /v1/locations/letters/poll", "{}"},
+		{"POST /v1/locations/letters/stop", "{}"},
+		{"POST /v1/locations/letters/start", "{}"},
+		{"POST /v1/ports/out/stop", "{}"},
+		{"POST /v1/ports/out/start", "{}"},
+		{"POST /v1/ports/out/acknowledge", "{}"},
+		{"POST /v1/hosts/intake/drill", "{}"},
+		{"POST /v1/hosts/mail/move?timeout=50s", "{}"},
+		{"POST /v1/hosts/mail/resume", "{}"},
+		{"POST /v1/hosts/mail/stop", "{}"},
+		{"POST /v1/hosts/mail/start", "{}"},
+		{"POST /v1/hosts/mail/reset", "{}"},
+		{"POST /v1/nodes/node-b/pause", "{}"},
+		{"POST /v1/nodes/node-b/drain", "{}"},
+		{"POST /v1/nodes/node-b/resume", "{}"},
+		{"POST /v1/deployments/1/restore", `{"dry_run": true}`},
+		{"POST /v1/secret-key/rotate", "{}"},
+		{"POST /v1/secret-export", `{"passphrase": "passphrase"}`},
+		{"POST /v1/backup", `{"passphrase": "passphrase"}`},
+		{"POST /v1/secrets/bank/remove", "{}"},
+		{"POST /v1/tokens/night/remove", "{}"},
+		{"POST /v1/cluster/settings", `{"profile": "local"}`},
+		{"POST /v1/cluster/settings/values", fmt.Sprintf(`{"set": {"notify.url": %q}}`, webhook.URL)},
+		{"POST /v1/notify/test", "{}"},
+	} {
+		c.Must(r.request, r.body)
+	}
+}
