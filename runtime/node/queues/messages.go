@@ -59,7 +59,11 @@ func (m *Manager) QueueMessage(ctx context.Context, name string, sequence uint64
 }
 
 func messageOf(m *jetstream.RawStreamMsg) *api.QueueMessage {
-	return &api.QueueMessage{Sequence: m.Sequence, Stored: m.Time, Size: len(m.Data), Headers: m.Header, Data: m.Data}
+	data := m.Data
+	if data == nil {
+		data = []byte{} // encodes as "" instead of null
+	}
+	return &api.QueueMessage{Sequence: m.Sequence, Stored: m.Time, Size: len(m.Data), Headers: m.Header, Data: data}
 }
 
 // PutQueue implements api.QueueManager. It creates a queue only if an endpoint or token uses it,
