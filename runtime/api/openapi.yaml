@@ -1333,17 +1333,17 @@ paths:
           schema: {type: string}
         - name: id
           in: query
-          description: '`id` is a prefix of the message''s `id`.'
+          description: '`id` matches the messages whose IDs start with it.'
           schema: {type: string}
         - name: since
           in: query
-          description: '`since` (inclusive) and `until` (exclusive) limit the time at which the message was received. If that time is unknown, `Message.since` is used. A zero value means no limit.'
+          description: '`since` (inclusive) and `until` (exclusive) limit the time at which the message was received. If that time is unknown, `Message.since` is used. By default there is no limit.'
           schema:
             type: string
             format: date-time
         - name: until
           in: query
-          description: '`since` (inclusive) and `until` (exclusive) limit the time at which the message was received. If that time is unknown, `Message.since` is used. A zero value means no limit.'
+          description: '`since` (inclusive) and `until` (exclusive) limit the time at which the message was received. If that time is unknown, `Message.since` is used. By default there is no limit.'
           schema:
             type: string
             format: date-time
@@ -2569,9 +2569,13 @@ components:
       properties:
         schema:
           type: object
-          description: '`schema` is the JSON `schema` of the endpoint''s properties, exactly as the adapter provides it, so that the display order of properties is preserved.'
-        exclusive: {type: boolean}
-        probes: {type: boolean}
+          description: '`schema` is the JSON schema of the endpoint''s properties, exactly as the adapter provides it, so that the display order of properties is preserved.'
+        exclusive:
+          type: boolean
+          description: '`exclusive` is true if only one node may receive at a time, so the host must be clustered.'
+        probes:
+          type: boolean
+          description: '`probes` is true if the send side can check whether a message has already arrived.'
       type: object
       required: [schema]
       description: AdapterSide describes an adapter's receive side or send side.
@@ -2614,7 +2618,7 @@ components:
           format: date-time
         planned:
           type: boolean
-          description: '`planned` is true if an operator caused the condition. `planned` alerts send no notification.'
+          description: '`planned` is true if an operator caused the condition. Such alerts send no notification.'
         type:
           type: string
           description: '`type` names the condition, such as "node-dead". docs/how-to/troubleshooting.md has an entry for each type. `type`, `title`, `cause` and `action` are empty in responses from older nodes: show `text` then.'
@@ -2635,7 +2639,8 @@ components:
         passphrase: {type: string}
       additionalProperties: false
       type: object
-      description: BackupRequest is the body of POST /v1/backup. The response is the backup file.
+      required: [passphrase]
+      description: BackupRequest is the body of POST /v1/backup and POST /v1/secret-export. The response is the encrypted file.
     Clone:
       properties:
         name: {type: string}
@@ -2650,9 +2655,12 @@ components:
       description: Clone describes two running nodes that have the same name.
     ClusterChange:
       properties:
-        profile: {type: string}
+        profile:
+          type: string
+          description: '`profile` is local, lan or wan.'
       additionalProperties: false
       type: object
+      required: [profile]
       description: ClusterChange is the body of POST /v1/cluster/settings.
     ClusterSettings:
       properties:
@@ -2688,6 +2696,7 @@ components:
         deployment:
           type: integer
           format: int64
+          description: '`deployment` is the version of the current deployment.'
         id:
           type: string
           description: '`id` is assigned once, when the cluster is bootstrapped. It is empty until then.'
@@ -2732,7 +2741,7 @@ components:
           description: '`version` is 0 if nothing is deployed.'
         deployment:
           type: object
-          description: '`deployment` has the keys of a deployment file, with their defaults. Secret values are replaced by "***".'
+          description: '`deployment` has the keys of a deployment file, with their defaults. Secret values are replaced by three asterisks.'
         queues:
           items: {$ref: '#/components/schemas/QueueUse'}
           type: array
@@ -2804,11 +2813,18 @@ components:
       description: DeployReply describes an accepted deployment.
     DeployRequest:
       properties:
-        name: {type: string}
-        source: {type: string}
-        dry_run: {type: boolean}
+        name:
+          type: string
+          description: '`name` is the file name (default deployment.yaml). Its extension selects the format.'
+        source:
+          type: string
+          description: '`source` is the text of the file, at most 1 MiB.'
+        dry_run:
+          type: boolean
+          description: '`dry_run` validates the file and reports its effects without deploying it.'
       additionalProperties: false
       type: object
+      required: [source]
       description: DeployRequest is the body of POST /v1/deployments.
     Deployment:
       properties:
@@ -2890,7 +2906,9 @@ components:
     DrillNode:
       properties:
         node: {type: string}
-        result: {type: string}
+        result:
+          type: string
+          description: '`result` is `passed`, `failed` or `skipped`.'
         reason:
           type: string
           description: '`reason` says why the node was skipped, or why it failed before checking any endpoint.'
@@ -2907,7 +2925,7 @@ components:
           description: '`move` also moves the host''s group to its successor and back, if the checks pass.'
       additionalProperties: false
       type: object
-      description: DrillRequest is the body of POST /v1/hosts/NAME/drill.
+      description: DrillRequest is the body of POST /v1/hosts/{name}/drill.
     Event:
       properties:
         index:
@@ -3020,6 +3038,7 @@ components:
         epoch:
           type: integer
           format: int64
+          description: '`epoch` increases each time the group gets a new owner.'
         state:
           type: string
           description: '`state` is running, starting, draining, stopped, failed or unowned.'
@@ -3073,8 +3092,10 @@ components:
         valid_for_ms:
           type: integer
           format: int64
+          description: '`valid_for_ms` is the token''s lifetime in milliseconds, at most one week.'
       additionalProperties: false
       type: object
+      required: [valid_for_ms]
       description: JoinTokenRequest is the body of POST /v1/join-tokens.
     LastDrill:
       properties:
@@ -3093,7 +3114,7 @@ components:
         names:
           items: {type: string}
           type: array
-          description: examples
+          description: '`names` has a few examples.'
         since:
           type: string
           format: date-time
@@ -3118,6 +3139,7 @@ components:
         received:
           type: integer
           format: int64
+          description: '`received` is the number of messages picked up by any node, under any deployment.'
         in_flight: {type: integer}
         in_doubt: {type: integer}
         suspended: {type: integer}
@@ -3255,7 +3277,7 @@ components:
           description: '`ids` has at most 1000 entries. Each may be a unique prefix of at least eight characters.'
         filter:
           $ref: '#/components/schemas/MessageFilter'
-          description: '`filter` selects all matching suspended messages. Its Limit is ignored, and it cannot select other states or history. An empty filter selects all suspended messages.'
+          description: '`filter` selects all matching suspended messages. Its limit is ignored, and it cannot select other states or history. An empty filter selects all suspended messages.'
         port:
           type: string
           description: '`port` redirects resumed messages: it replaces the ports that have not confirmed them. If it is empty, messages keep their ports, and those that matched no route are routed again. It is not allowed for discard.'
@@ -3278,15 +3300,15 @@ components:
           description: '`notice` is one of `possible-duplicate`, `file-replaced`, `delivery-inferred`, and implies `history`. Together with `port`, the notice must be about that port.'
         id:
           type: string
-          description: '`id` is a prefix of the message''s `id`.'
+          description: '`id` matches the messages whose IDs start with it.'
         since:
           type: string
           format: date-time
-          description: '`since` (inclusive) and `until` (exclusive) limit the time at which the message was received. If that time is unknown, `Message.since` is used. A zero value means no limit.'
+          description: '`since` (inclusive) and `until` (exclusive) limit the time at which the message was received. If that time is unknown, `Message.since` is used. By default there is no limit.'
         until:
           type: string
           format: date-time
-          description: '`since` (inclusive) and `until` (exclusive) limit the time at which the message was received. If that time is unknown, `Message.since` is used. A zero value means no limit.'
+          description: '`since` (inclusive) and `until` (exclusive) limit the time at which the message was received. If that time is unknown, `Message.since` is used. By default there is no limit.'
         where:
           type: string
           description: '`where` is a CEL condition (https://cel.dev) of at most 4096 bytes. Its variables mirror Message: id, location, key, name, state, reason and node (strings), size and attempts (integers), since (a timestamp), pending and delivered (lists of strings) and context (a map of strings). A message does not match if the condition cannot be evaluated for it, for example because a property is missing or its size is unknown.'
@@ -3298,7 +3320,7 @@ components:
           description: '`history` includes settled messages, for as long as their history is retained.'
       additionalProperties: false
       type: object
-      description: MessageFilter selects messages. A message must match all fields that are set. The zero value selects all messages that are not settled.
+      description: MessageFilter selects messages. A message must match all fields that are set. An empty filter selects all messages that are not settled.
     MessageList:
       properties:
         messages:
@@ -3326,7 +3348,7 @@ components:
         to: {type: string}
       additionalProperties: false
       type: object
-      description: MoveRequest is the body of POST /v1/hosts/NAME/move. If `to` is empty, the cluster chooses a node.
+      description: MoveRequest is the body of POST /v1/hosts/{name}/move. If `to` is empty, the cluster chooses a node.
     NewToken:
       properties:
         name: {type: string}
@@ -3334,12 +3356,15 @@ components:
         hosts:
           items: {type: string}
           type: array
+          description: '`hosts`, `groups` and `locations` limit what an operator can manage. If all are empty, there is no limit.'
         groups:
           items: {type: string}
           type: array
+          description: '`hosts`, `groups` and `locations` limit what an operator can manage. If all are empty, there is no limit.'
         locations:
           items: {type: string}
           type: array
+          description: '`hosts`, `groups` and `locations` limit what an operator can manage. If all are empty, there is no limit.'
         queues:
           items: {type: string}
           type: array
@@ -3397,7 +3422,9 @@ components:
     NodeStatus:
       properties:
         name: {type: string}
-        role: {type: string}
+        role:
+          type: string
+          description: '`role` is member or witness.'
         state:
           type: string
           description: '`state` is alive, suspect, dead, left, draining, paused or quarantined.'
@@ -3484,6 +3511,7 @@ components:
         sent:
           type: integer
           format: int64
+          description: '`sent` is the number of messages delivered by any node, under any deployment.'
         retrying: {type: integer}
         last_error: {type: string}
         down:
@@ -3523,7 +3551,7 @@ components:
       properties:
         type:
           type: string
-          description: '`type` is one of the `type` constants, or "about:blank" if `status` is sufficient.'
+          description: '`type` is `urn:fairlead:problem:invalid`, `urn:fairlead:problem:refused`, `urn:fairlead:problem:not-found`, `urn:fairlead:problem:conflict`, `urn:fairlead:problem:no-quorum`, `urn:fairlead:problem:timeout` or `urn:fairlead:problem:internal`, or "about:blank" if `status` is sufficient.'
         title: {type: string}
         status:
           type: integer
@@ -3537,7 +3565,7 @@ components:
           description: '`findings` are validation messages, each with its position in the file.'
       type: object
       required: [type, title, status]
-      description: 'Problem is an API error: RFC 9457 problem details, extended with validation findings. A Backend returns one for errors that the caller should see. It must not contain secrets.'
+      description: 'Problem is an API error: RFC 9457 problem details, extended with validation findings. It must not contain secrets.'
     Queue:
       properties:
         name: {type: string}
@@ -3666,6 +3694,7 @@ components:
         data:
           type: string
           contentEncoding: base64
+          description: '`data` is the content. Together with the headers, it is limited to 8 MiB.'
       additionalProperties: false
       type: object
       description: QueuePut is the body of POST /v1/queues/{name}/put.
@@ -3835,7 +3864,9 @@ components:
       description: ReleasePreview has the items at a held location's source that are not known to be delivered.
     RestoreRequest:
       properties:
-        dry_run: {type: boolean}
+        dry_run:
+          type: boolean
+          description: '`dry_run` reports the effects without deploying.'
       additionalProperties: false
       type: object
       description: RestoreRequest is the body of POST /v1/deployments/{version}/restore.
@@ -3899,6 +3930,7 @@ components:
           description: '`source` is the text of a deployment file to test. It is validated but not deployed. If it is empty, the running deployment is used. `name` is the file name (default deployment.yaml), which appears in findings and whose extension selects the format.'
       additionalProperties: false
       type: object
+      required: [location]
       description: RouteRequest is the body of POST /v1/routes/test. It describes a hypothetical message.
     RouteRule:
       properties:
@@ -3937,15 +3969,20 @@ components:
       description: Secret is a secret's metadata.
     SecretValue:
       properties:
-        value: {type: string}
+        value:
+          type: string
+          description: '`value` must not be empty, and is limited to 64 KiB.'
       additionalProperties: false
       type: object
+      required: [value]
       description: SecretValue is the body of POST /v1/secrets/{name}.
     Setting:
       properties:
         key: {type: string}
         value: {type: string}
-        source: {type: string}
+        source:
+          type: string
+          description: '`source` is `cluster` or `node-file`.'
         nodes:
           items: {type: string}
           type: array
@@ -4017,7 +4054,7 @@ components:
           format: date-time
         kind:
           type: string
-          description: '`kind` is one of the Step constants, or of `possible-duplicate`, `file-replaced`, `delivery-inferred`.'
+          description: '`kind` is `received`, `taken-again`, `asked`, `routed`, `sent`, `dropped`, `failed`, `suspended`, `resumed`, `discarded`, `settled`, or one of `possible-duplicate`, `file-replaced`, `delivery-inferred`.'
         node:
           type: string
           description: '`node` is the node that performed the step.'
@@ -4065,12 +4102,15 @@ components:
         hosts:
           items: {type: string}
           type: array
+          description: '`hosts`, `groups` and `locations` limit what an operator can manage. If all are empty, there is no limit.'
         groups:
           items: {type: string}
           type: array
+          description: '`hosts`, `groups` and `locations` limit what an operator can manage. If all are empty, there is no limit.'
         locations:
           items: {type: string}
           type: array
+          description: '`hosts`, `groups` and `locations` limit what an operator can manage. If all are empty, there is no limit.'
         queues:
           items: {type: string}
           type: array
@@ -4090,16 +4130,21 @@ components:
       description: Token grants access to the API through a secret or a client certificate.
     TokenRequest:
       properties:
-        role: {type: string}
+        role:
+          type: string
+          description: '`role` is `viewer`, `operator`, `admin` or `application`.'
         hosts:
           items: {type: string}
           type: array
+          description: '`hosts`, `groups` and `locations` limit what an operator can manage. By default there is no limit.'
         groups:
           items: {type: string}
           type: array
+          description: '`hosts`, `groups` and `locations` limit what an operator can manage. By default there is no limit.'
         locations:
           items: {type: string}
           type: array
+          description: '`hosts`, `groups` and `locations` limit what an operator can manage. By default there is no limit.'
         queues:
           items: {type: string}
           type: array
@@ -4107,12 +4152,13 @@ components:
         valid_for_ms:
           type: integer
           format: int64
-          description: '`valid_for_ms` is the token''s lifetime in milliseconds; 0 means that it does not expire. A certificate requires a lifetime of at most MaxCertificate.'
+          description: '`valid_for_ms` is the token''s lifetime in milliseconds; 0 means that it does not expire. A certificate requires a lifetime of at most 366 days.'
         certificate_request:
           type: string
           description: '`certificate_request` requests a certificate instead of a secret. It is a PEM-encoded PKCS #10 request, of which only the public key is used.'
       additionalProperties: false
       type: object
+      required: [role]
       description: TokenRequest is the body of POST /v1/tokens/{name}.
     Traffic:
       properties:

@@ -7,7 +7,7 @@ type Configuration struct {
 	// Version is 0 if nothing is deployed.
 	Version uint64 `json:"version"`
 	// Deployment has the keys of a deployment file, with their defaults. Secret values are replaced
-	// by "***".
+	// by three asterisks.
 	Deployment json.RawMessage `json:"deployment"`
 	// Queues lists the embedded queues that the deployment uses, sorted by name.
 	Queues []QueueUse `json:"queues"`

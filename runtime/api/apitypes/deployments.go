@@ -19,6 +19,7 @@ type DeploymentFile struct {
 
 // RestoreRequest is the body of POST /v1/deployments/{version}/restore.
 type RestoreRequest struct {
+	// DryRun reports the effects without deploying.
 	DryRun bool `json:"dry_run"`
 }
 

@@ -2,7 +2,7 @@ package apitypes
 
 import "time"
 
-// DrillRequest is the body of POST /v1/hosts/NAME/drill.
+// DrillRequest is the body of POST /v1/hosts/{name}/drill.
 type DrillRequest struct {
 	// Move also moves the host's group to its successor and back, if the checks pass.
 	Move bool `json:"move"`
@@ -30,7 +30,8 @@ const (
 
 // DrillNode is the result on one possible successor.
 type DrillNode struct {
-	Node   string `json:"node"`
+	Node string `json:"node"`
+	// Result is DrillPassed, DrillFailed or DrillSkipped.
 	Result string `json:"result"`
 	// Reason says why the node was skipped, or why it failed before checking any endpoint.
 	Reason    string          `json:"reason,omitempty"`

@@ -23,7 +23,8 @@ const (
 // Step is an entry in a message's history.
 type Step struct {
 	At time.Time `json:"at"`
-	// Kind is one of the Step constants, or of NoticeKinds.
+	// Kind is StepReceived, StepTakenAgain, StepAsked, StepRouted, StepSent, StepDropped, StepFailed,
+	// StepSuspended, StepResumed, StepDiscarded, StepSettled, or one of NoticeKinds.
 	Kind string `json:"kind"`
 	// Node is the node that performed the step.
 	Node string `json:"node"`
@@ -57,7 +58,7 @@ type MessageCommand struct {
 	// IDs has at most MaxMessageIDs entries. Each may be a unique prefix of at least eight
 	// characters.
 	IDs []string `json:"ids,omitempty"`
-	// Filter selects all matching suspended messages. Its Limit is ignored, and it cannot select
+	// Filter selects all matching suspended messages. Its limit is ignored, and it cannot select
 	// other states or history. An empty filter selects all suspended messages.
 	Filter *MessageFilter `json:"filter,omitempty"`
 	// Port redirects resumed messages: it replaces the ports that have not confirmed them. If it
@@ -119,7 +120,7 @@ var PortCommands = []string{PortStart, PortStop, PortAcknowledge}
 // RouteRequest is the body of POST /v1/routes/test. It describes a hypothetical message.
 type RouteRequest struct {
 	// Location is the receive location it would come from.
-	Location string `json:"location"`
+	Location string `json:"location" jsonschema:"required"`
 	// Adapter is the location's adapter. It defaults to the one in the deployment.
 	Adapter string `json:"adapter,omitempty"`
 	// Context has the message's properties, such as "ftp.name".

@@ -49,7 +49,7 @@ const (
 	whereCost = 100_000
 )
 
-// MessageFilter selects messages. A message must match all fields that are set. The zero value
+// MessageFilter selects messages. A message must match all fields that are set. An empty filter
 // selects all messages that are not settled.
 type MessageFilter struct {
 	// State is one of MessageStates. MessageSettled implies History.
@@ -61,10 +61,10 @@ type MessageFilter struct {
 	// Notice is one of NoticeKinds, and implies History. Together with Port, the notice must be
 	// about that port.
 	Notice string `json:"notice,omitempty"`
-	// ID is a prefix of the message's ID.
+	// ID matches the messages whose IDs start with it.
 	ID string `json:"id,omitempty"`
 	// Since (inclusive) and Until (exclusive) limit the time at which the message was received.
-	// If that time is unknown, Message.Since is used. A zero value means no limit.
+	// If that time is unknown, Message.Since is used. By default there is no limit.
 	Since time.Time `json:"since,omitzero"`
 	Until time.Time `json:"until,omitzero"`
 	// Where is a CEL condition (https://cel.dev) of at most 4096 bytes. Its variables mirror

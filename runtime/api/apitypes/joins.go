@@ -12,7 +12,8 @@ type JoinToken struct {
 
 // JoinTokenRequest is the body of POST /v1/join-tokens.
 type JoinTokenRequest struct {
-	ValidForMS int64 `json:"valid_for_ms"`
+	// ValidForMS is the token's lifetime in milliseconds, at most one week.
+	ValidForMS int64 `json:"valid_for_ms" jsonschema:"required"`
 }
 
 // MaxJoinToken is the maximum lifetime of a join token.

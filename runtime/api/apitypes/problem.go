@@ -17,10 +17,11 @@ const (
 	TypeInternal = "urn:fairlead:problem:internal"
 )
 
-// Problem is an API error: RFC 9457 problem details, extended with validation findings. A
-// [Backend] returns one for errors that the caller should see. It must not contain secrets.
+// Problem is an API error: RFC 9457 problem details, extended with validation findings. It
+// must not contain secrets.
 type Problem struct {
-	// Type is one of the Type constants, or "about:blank" if Status is sufficient.
+	// Type is TypeInvalid, TypeRefused, TypeNotFound, TypeConflict, TypeNoQuorum, TypeTimeout or
+	// TypeInternal, or "about:blank" if Status is sufficient.
 	Type  string `json:"type"`
 	Title string `json:"title"`
 	// Status is the HTTP status.

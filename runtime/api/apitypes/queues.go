@@ -52,7 +52,8 @@ type QueuePut struct {
 	// ID, if set, makes the request idempotent for two minutes.
 	ID      string            `json:"id,omitempty"`
 	Headers map[string]string `json:"headers,omitempty"`
-	Data    []byte            `json:"data"`
+	// Data is the content. Together with the headers, it is limited to 8 MiB.
+	Data []byte `json:"data"`
 }
 
 // QueuePutReply confirms that a message is stored.

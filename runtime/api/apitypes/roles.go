@@ -18,6 +18,7 @@ var Roles = []string{RoleViewer, RoleOperator, RoleAdmin}
 // Scope limits an operator to the listed hosts, the hosts in the listed groups, and the listed
 // locations. An empty scope allows everything.
 type Scope struct {
+	// Hosts, Groups and Locations limit what an operator can manage. If all are empty, there is no limit.
 	Hosts     []string `json:"hosts"`
 	Groups    []string `json:"groups,omitempty"`
 	Locations []string `json:"locations,omitempty"`

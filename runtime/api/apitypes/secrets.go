@@ -13,5 +13,6 @@ type Secret struct {
 
 // SecretValue is the body of POST /v1/secrets/{name}.
 type SecretValue struct {
-	Value string `json:"value"`
+	// Value must not be empty, and is limited to 64 KiB.
+	Value string `json:"value" jsonschema:"required"`
 }

@@ -22,8 +22,9 @@ const (
 
 // Setting is a key's value in one source. Passwords and webhook URLs are hidden.
 type Setting struct {
-	Key    string `json:"key"`
-	Value  string `json:"value"`
+	Key   string `json:"key"`
+	Value string `json:"value"`
+	// Source is SourceCluster or SourceNodeFile.
 	Source string `json:"source"`
 	// Nodes have this value in their node files. Overridden is true if it has no effect there.
 	Nodes      []string `json:"nodes,omitempty"`
@@ -60,5 +61,6 @@ type NodeSettings struct {
 
 // ClusterChange is the body of POST /v1/cluster/settings.
 type ClusterChange struct {
-	Profile string `json:"profile"`
+	// Profile is local, lan or wan.
+	Profile string `json:"profile" jsonschema:"required"`
 }

@@ -32,7 +32,7 @@ type Attention struct {
 	// helps.
 	Order string     `json:"order"`
 	Since *time.Time `json:"since,omitempty"`
-	// Planned is true if an operator caused the condition. Planned alerts send no notification.
+	// Planned is true if an operator caused the condition. Such alerts send no notification.
 	Planned bool `json:"planned"`
 	// Type names the condition, such as "node-dead". docs/how-to/troubleshooting.md has an entry for
 	// each type. Type, Title, Cause and Action are empty in responses from older nodes: show Text then.
@@ -47,9 +47,10 @@ type Attention struct {
 
 // ClusterStatus describes the cluster's quorum and current deployment.
 type ClusterStatus struct {
-	Name       string `json:"name"`
-	Leader     string `json:"leader"`
-	Quorum     bool   `json:"quorum"`
+	Name   string `json:"name"`
+	Leader string `json:"leader"`
+	Quorum bool   `json:"quorum"`
+	// Deployment is the version of the current deployment.
 	Deployment uint64 `json:"deployment"`
 	// ID is assigned once, when the cluster is bootstrapped. It is empty until then.
 	ID string `json:"id"`
@@ -70,6 +71,7 @@ type ClusterStatus struct {
 // NodeStatus describes a node as seen by the responding node.
 type NodeStatus struct {
 	Name string `json:"name"`
+	// Role is member or witness.
 	Role string `json:"role"`
 	// State is alive, suspect, dead, left, draining, paused or quarantined.
 	State       string          `json:"state"`
@@ -174,7 +176,8 @@ type HostStatus struct {
 	Group     string `json:"group"`
 	Clustered bool   `json:"clustered"`
 	Owner     string `json:"owner"`
-	Epoch     uint64 `json:"epoch"`
+	// Epoch increases each time the group gets a new owner.
+	Epoch uint64 `json:"epoch"`
 	// State is running, starting, draining, stopped, failed or unowned.
 	State    string          `json:"state"`
 	Reason   string          `json:"reason"`
@@ -282,10 +285,11 @@ type LocationStatus struct {
 
 // Left is a group of items that remain at the source for the same reason.
 type Left struct {
-	Reason string    `json:"reason"`
-	Count  int       `json:"count"`
-	Names  []string  `json:"names"` // examples
-	Since  time.Time `json:"since"`
+	Reason string `json:"reason"`
+	Count  int    `json:"count"`
+	// Names has a few examples.
+	Names []string  `json:"names"`
+	Since time.Time `json:"since"`
 	// Unwanted is true if the location's filters exclude the items.
 	Unwanted bool `json:"unwanted"`
 	// Late is true if the items have waited longer than attention_after.
@@ -462,18 +466,23 @@ type Version struct {
 
 // AdapterSide describes an adapter's receive side or send side.
 type AdapterSide struct {
-	// Schema is the JSON Schema of the endpoint's properties, exactly as the adapter provides
+	// Schema is the JSON schema of the endpoint's properties, exactly as the adapter provides
 	// it, so that the display order of properties is preserved.
-	Schema    json.RawMessage `json:"schema"`
-	Exclusive bool            `json:"exclusive,omitempty"`
-	Probes    bool            `json:"probes,omitempty"`
+	Schema json.RawMessage `json:"schema"`
+	// Exclusive is true if only one node may receive at a time, so the host must be clustered.
+	Exclusive bool `json:"exclusive,omitempty"`
+	// Probes is true if the send side can check whether a message has already arrived.
+	Probes bool `json:"probes,omitempty"`
 }
 
 // DeployRequest is the body of POST /v1/deployments.
 type DeployRequest struct {
-	Name   string `json:"name"`
-	Source string `json:"source"`
-	DryRun bool   `json:"dry_run"`
+	// Name is the file name (default deployment.yaml). Its extension selects the format.
+	Name string `json:"name"`
+	// Source is the text of the file, at most 1 MiB.
+	Source string `json:"source" jsonschema:"required"`
+	// DryRun validates the file and reports its effects without deploying it.
+	DryRun bool `json:"dry_run"`
 }
 
 // DeployReply describes an accepted deployment.
@@ -491,7 +500,7 @@ type DeployReply struct {
 	Pending []string `json:"pending"`
 }
 
-// MoveRequest is the body of POST /v1/hosts/NAME/move. If To is empty, the cluster chooses a node.
+// MoveRequest is the body of POST /v1/hosts/{name}/move. If To is empty, the cluster chooses a node.
 type MoveRequest struct {
 	To string `json:"to"`
 }

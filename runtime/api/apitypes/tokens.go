@@ -21,14 +21,16 @@ type Token struct {
 
 // TokenRequest is the body of POST /v1/tokens/{name}.
 type TokenRequest struct {
-	Role      string   `json:"role"`
+	// Role is RoleViewer, RoleOperator, RoleAdmin or RoleApplication.
+	Role string `json:"role" jsonschema:"required"`
+	// Hosts, Groups and Locations limit what an operator can manage. By default there is no limit.
 	Hosts     []string `json:"hosts,omitempty"`
 	Groups    []string `json:"groups,omitempty"`
 	Locations []string `json:"locations,omitempty"`
 	// Queues is required with RoleApplication, and not allowed with other roles; see Token.
 	Queues []string `json:"queues,omitempty"`
 	// ValidForMS is the token's lifetime in milliseconds; 0 means that it does not expire. A
-	// certificate requires a lifetime of at most MaxCertificate.
+	// certificate requires a lifetime of at most 366 days.
 	ValidForMS int64 `json:"valid_for_ms,omitempty"`
 	// CertificateRequest requests a certificate instead of a secret. It is a PEM-encoded PKCS
 	// #10 request, of which only the public key is used.
