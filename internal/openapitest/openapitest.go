@@ -17,6 +17,7 @@ import (
 	"github.com/getkin/kin-openapi/openapi3"
 	"github.com/getkin/kin-openapi/openapi3filter"
 	"github.com/getkin/kin-openapi/routers"
+	"go.yaml.in/yaml/v3"
 )
 
 // Spec is a valid OpenAPI document. It is safe for concurrent use.
@@ -28,34 +29,42 @@ type Spec struct {
 
 // Load parses and validates a document.
 func Load(document []byte) (*Spec, error) {
-	doc, err := openapi3.NewLoader().LoadFromData(document)
+	var tree any
+	if err := yaml.Unmarshal(document, &tree); err != nil {
+		return nil, fmt.Errorf("parse the OpenAPI document: %w", err)
+	}
+	closeObjects(tree)
+	closed, err := json.Marshal(tree)
+	if err != nil {
+		return nil, fmt.Errorf("convert the OpenAPI document to JSON: %w", err)
+	}
+	doc, err := openapi3.NewLoader().LoadFromData(closed)
 	if err != nil {
 		return nil, fmt.Errorf("load the OpenAPI document: %w", err)
 	}
 	if err := doc.Validate(context.Background()); err != nil {
 		return nil, fmt.Errorf("validate the OpenAPI document: %w", err)
 	}
-	for _, schema := range doc.Components.Schemas {
-		if len(schema.Value.Properties) > 0 {
-			schema.Value.AdditionalProperties.Has = new(false)
-		}
-	}
 	s := &Spec{doc: doc, mux: http.NewServeMux(), routes: map[string]*routers.Route{}}
 	for path, item := range doc.Paths.Map() {
 		for method, o := range item.Operations() {
 			s.routes[method+" "+path] = &routers.Route{Spec: doc, Path: path, PathItem: item, Method: method, Operation: o}
 			s.mux.Handle(method+" "+path, http.NotFoundHandler())
-			// An empty object is the only response schema that has no name.
-			if m := o.Responses.Status(http.StatusOK).Value.Content.Get("application/json"); m != nil && isEmptyObject(m.Schema.Value) {
-				m.Schema.Value.AdditionalProperties.Has = new(false)
-			}
 		}
 	}
 	return s, nil
 }
 
-func isEmptyObject(s *openapi3.Schema) bool {
-	return s.Type.Is("object") && len(s.Properties) == 0 && s.AdditionalProperties.Schema == nil
+// closeObjects forbids undeclared fields in every schema of a struct. It must run before loading,
+// because the loader copies a schema wherever a reference to it has a description.
+func closeObjects(node any) {
+	m, _ := node.(map[string]any)
+	for _, child := range m {
+		closeObjects(child)
+	}
+	if m["type"] == "object" && m["properties"] != nil {
+		m["additionalProperties"] = false
+	}
 }
 
 // Routes returns the document's routes, such as "GET /v1/hosts/{name}", sorted.

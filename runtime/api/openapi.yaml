@@ -3507,7 +3507,9 @@ components:
         name: {type: string}
         host: {type: string}
         adapter: {type: string}
-        state: {type: string}
+        state:
+          type: string
+          description: '`state` is ready, backing-off, stopped or outside-window.'
         sent:
           type: integer
           format: int64

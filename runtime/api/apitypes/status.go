@@ -313,7 +313,8 @@ type PortStatus struct {
 	Name    string `json:"name"`
 	Host    string `json:"host"`
 	Adapter string `json:"adapter"`
-	State   string `json:"state"`
+	// State is ready, backing-off, stopped or outside-window.
+	State string `json:"state"`
 	// Sent is the number of messages delivered by any node, under any deployment.
 	Sent      uint64 `json:"sent"`
 	Retrying  int    `json:"retrying"`
