@@ -136,6 +136,13 @@ secrets:
 #   # Go template for the body. Default: a JSON object with all fields.
 #   template: '{"text": {{json .Text}}}'
 
+# Retention of the message history. Usually set for all nodes with `fairlead cluster set`.
+# history:
+#   # How long a message can be found and resent. Default: 168h, one week.
+#   max_age: 720h
+#   # Disk space for this node's history, and for each of its replicas of other nodes'. Default: 256 MiB.
+#   max_bytes: 1073741824
+
 # Replicated queues on the nodes' own disks, for endpoints with broker: "embedded:". Default: off.
 # queue_server:
 #   enabled: true

@@ -17,7 +17,7 @@ import (
 func newMessageCommand(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "message",
-		Short:   "Inspect, resume and discard messages",
+		Short:   "Find, resume, resend and discard messages",
 		Example: "  fairlead message list --state suspended",
 	}
 	groupOnly(cmd)
@@ -40,6 +40,7 @@ available for as long as their history is kept.`,
 			},
 		},
 		newResumeCommand(c),
+		newResendCommand(c),
 		newDiscardCommand(c),
 	)
 	return cmd
@@ -47,11 +48,15 @@ available for as long as their history is kept.`,
 
 func newMessageListCommand(c *cli) *cobra.Command {
 	var f api.MessageFilter
+	var asCSV bool
 	cmd := &cobra.Command{
 		Use:   "list",
 		Short: "List messages that are not settled yet",
 		Long: `List messages that are suspended, held, in doubt, in flight or not yet settled, oldest first. Add
 --history or --state settled to see settled messages whose history is still kept.
+
+--find searches messages in every state by a part of their name, ID, sender or any other property,
+ignoring case. --csv writes all matches as a file that is safe to open in a spreadsheet.
 
 --notice possible-duplicate finds messages that a destination may have received twice, including
 settled ones. --notice file-replaced finds messages that overwrote a file before a consumer
@@ -59,7 +64,9 @@ picked it up.
 
 --where takes a CEL expression over id, location, key, name, state, reason, node, size, attempts,
 since, pending, delivered and context.`,
-		Example: `  fairlead message list --state suspended --since 2h
+		Example: `  fairlead message list --find invoice-4711
+  fairlead message list --state suspended --since 2h
+  fairlead message list --history --since 24h --csv > messages.csv
   fairlead message list --notice possible-duplicate --port erp
   fairlead message list --where 'context["ftp.name"].endsWith(".edi") && attempts > 1'`,
 		Args: cobra.NoArgs,
@@ -67,12 +74,17 @@ since, pending, delivered and context.`,
 			if err := validateFilter(f); err != nil {
 				return err
 			}
+			if asCSV {
+				return c.exportMessages(cmd, f)
+			}
 			return callNode(c, cmd, readTimeout,
 				func(ctx context.Context, n *api.Client) ([]api.Message, error) { return c.listMessages(ctx, n, f) },
 				renderMessages)
 		},
 	}
 	c.filterFlags(cmd, &f)
+	cmd.Flags().StringVar(&f.Text, "find", "", "only messages with this text in their name, ID or a property, including settled ones")
+	cmd.Flags().BoolVar(&asCSV, "csv", false, "print CSV, with all matches unless --limit is set")
 	cmd.Flags().StringVar(&f.State, "state", "", "only messages in this state: "+strings.Join(api.MessageStates, ", "))
 	cmd.Flags().StringVar(&f.Notice, "notice", "", "only messages with this notice, including settled ones: "+strings.Join(api.NoticeKinds, ", "))
 	must(cmd.RegisterFlagCompletionFunc("notice", cobra.FixedCompletions(api.NoticeKinds, cobra.ShellCompDirectiveNoFileComp)))

@@ -49,13 +49,16 @@ func TestLimitedOperatorCannotTouchAnotherGroup(t *testing.T) {
 				continue
 			}
 			body, want := "{}", http.StatusForbidden
-			if strings.HasPrefix(route, "POST /v1/messages/") { // these list what they skip
+			if strings.HasPrefix(route, "POST /v1/messages/") && !strings.Contains(route, "{id}") { // these list what they skip
 				body, want = fmt.Sprintf(`{"ids": [%q]}`, foreign), http.StatusOK
 			}
 			route = strings.NewReplacer("{name}", "bank", "{id}", foreign).Replace(route)
 			if status, reply := m.request(token, route, body); status != want || !strings.Contains(reply, "is limited to") {
 				t.Errorf("--%s shop: %s: got %d %s, want a refusal", scope, route, status, reply)
 			}
+		}
+		if status, reply := m.request(token, "POST /v1/messages/"+own+"/resend", `{"port": "bank"}`); status != http.StatusForbidden {
+			t.Errorf("--%s shop: resend to port bank: got %d %s, want a refusal", scope, status, reply)
 		}
 		for _, selection := range []string{fmt.Sprintf(`"ids": [%q]`, own), `"filter": {"location": "shop"}`} {
 			status, reply := m.request(token, "POST /v1/messages/resume", `{"port": "bank", `+selection+`}`)

@@ -75,6 +75,8 @@ type (
 	RecentTraffic    = apitypes.RecentTraffic
 	ReleaseItem      = apitypes.ReleaseItem
 	ReleasePreview   = apitypes.ReleasePreview
+	ResendReply      = apitypes.ResendReply
+	ResendRequest    = apitypes.ResendRequest
 	RestoreRequest   = apitypes.RestoreRequest
 	Risk             = apitypes.Risk
 	RouteReply       = apitypes.RouteReply
@@ -154,6 +156,7 @@ const (
 	StepDropped             = apitypes.StepDropped
 	StepFailed              = apitypes.StepFailed
 	StepReceived            = apitypes.StepReceived
+	StepResent              = apitypes.StepResent
 	StepResumed             = apitypes.StepResumed
 	StepRouted              = apitypes.StepRouted
 	StepSent                = apitypes.StepSent

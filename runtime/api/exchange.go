@@ -55,6 +55,8 @@ func (s *Server) exchangeRoutes(mux *router) {
 	get("/v1/messages", listMessages)
 	get("/v1/messages/{id}", showMessage)
 	mux.HandleFunc("/v1/messages/{id}"+contentSuffix, s.content)
+	mux.HandleFunc(exportPath, s.exportMessages)
+	mux.Handle("/v1/messages/{id}/resend", s.change(s.resendMessage))
 	post("/v1/messages/resume", func(r *http.Request, x Exchange) (any, error) {
 		return runMessageCommand(r, x, x.ResumeMessages, true)
 	})

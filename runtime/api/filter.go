@@ -16,7 +16,7 @@ const (
 // queryOf encodes the filter as URL query parameters.
 func queryOf(f MessageFilter) url.Values {
 	q := url.Values{}
-	for name, v := range map[string]string{"state": f.State, "location": f.Location, "port": f.Port, "notice": f.Notice, "id": f.ID, "where": f.Where} {
+	for name, v := range map[string]string{"text": f.Text, "state": f.State, "location": f.Location, "port": f.Port, "notice": f.Notice, "id": f.ID, "where": f.Where} {
 		if v != "" {
 			q.Set(name, v)
 		}
@@ -41,6 +41,8 @@ func filterOf(q url.Values) (f MessageFilter, err error) {
 	for name, values := range q {
 		v := values[len(values)-1]
 		switch name {
+		case "text":
+			f.Text = v
 		case "state":
 			f.State = v
 		case "location":
@@ -66,7 +68,7 @@ func filterOf(q url.Values) (f MessageFilter, err error) {
 				err = BadRequest("invalid history=%q: must be 1 or 0", v)
 			}
 		default:
-			err = BadRequest("unknown parameter %q; use one of state, location, port, notice, id, where, since, until, limit, history", name)
+			err = BadRequest("unknown parameter %q; use one of text, state, location, port, notice, id, where, since, until, limit, history", name)
 		}
 		if err != nil {
 			return f, err

@@ -107,7 +107,7 @@ func commandFilter(f MessageFilter) (*MessageFilter, error) {
 	if err != nil {
 		return nil, err
 	}
-	m.Filter.Limit = 0
+	m.Filter.Limit, m.Filter.History = 0, false
 	return &m.Filter, nil
 }
 

@@ -1315,6 +1315,10 @@ paths:
         - certificate: [viewer]
         - {}
       parameters:
+        - name: text
+          in: query
+          description: '`text` selects the messages whose `id`, name, key or the value of a property, such as the sender, contains it, ignoring case. It implies `history`, and is limited to 1024 bytes.'
+          schema: {type: string}
         - name: state
           in: query
           description: '`state` is one of `suspended`, `in-doubt`, `held`, `in-flight`, `delivered`, `discarded`, `settled`. `settled` implies `history`.'
@@ -1367,6 +1371,76 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/MessageList'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/messages/export:
+    get:
+      operationId: exportMessages
+      tags: [Messages]
+      summary: Export messages as CSV that is safe to open in a spreadsheet.
+      description: Without `limit`, it has every match. If the export fails after it has started, the connection is aborted.
+      x-required-role: viewer
+      security:
+        - token: [viewer]
+        - certificate: [viewer]
+        - {}
+      parameters:
+        - name: text
+          in: query
+          description: '`text` selects the messages whose `id`, name, key or the value of a property, such as the sender, contains it, ignoring case. It implies `history`, and is limited to 1024 bytes.'
+          schema: {type: string}
+        - name: state
+          in: query
+          description: '`state` is one of `suspended`, `in-doubt`, `held`, `in-flight`, `delivered`, `discarded`, `settled`. `settled` implies `history`.'
+          schema: {type: string}
+        - name: location
+          in: query
+          description: '`location` is the receive location''s name.'
+          schema: {type: string}
+        - name: port
+          in: query
+          description: '`port` is a send port that the message is routed to, was delivered to, or was attempted at.'
+          schema: {type: string}
+        - name: notice
+          in: query
+          description: '`notice` is one of `possible-duplicate`, `file-replaced`, `delivery-inferred`, and implies `history`. Together with `port`, the notice must be about that port.'
+          schema: {type: string}
+        - name: id
+          in: query
+          description: '`id` matches the messages whose IDs start with it.'
+          schema: {type: string}
+        - name: since
+          in: query
+          description: '`since` (inclusive) and `until` (exclusive) limit the time at which the message was received. If that time is unknown, `Message.since` is used. By default there is no limit.'
+          schema:
+            type: string
+            format: date-time
+        - name: until
+          in: query
+          description: '`since` (inclusive) and `until` (exclusive) limit the time at which the message was received. If that time is unknown, `Message.since` is used. By default there is no limit.'
+          schema:
+            type: string
+            format: date-time
+        - name: where
+          in: query
+          description: '`where` is a CEL condition (https://cel.dev) of at most 4096 bytes. Its variables mirror Message: id, location, key, name, state, reason and node (strings), size and attempts (integers), since (a timestamp), pending and delivered (lists of strings) and context (a map of strings). A message does not match if the condition cannot be evaluated for it, for example because a property is missing or its size is unknown.'
+          schema: {type: string}
+        - name: limit
+          in: query
+          description: '`limit` is the maximum number of messages to return: 1000 by default, and at most 10000.'
+          schema: {type: integer}
+        - name: history
+          in: query
+          description: '`history` includes settled messages, for as long as their history is retained.'
+          schema: {type: boolean}
+      responses:
+        "200":
+          description: Success.
+          content:
+            text/csv: {}
         "400": {$ref: '#/components/responses/BadRequest'}
         "401": {$ref: '#/components/responses/Unauthorized'}
         "403": {$ref: '#/components/responses/Forbidden'}
@@ -1478,6 +1552,46 @@ paths:
         "400": {$ref: '#/components/responses/BadRequest'}
         "401": {$ref: '#/components/responses/Unauthorized'}
         "403": {$ref: '#/components/responses/Forbidden'}
+        "409": {$ref: '#/components/responses/Conflict'}
+        "422": {$ref: '#/components/responses/Invalid'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/messages/{id}/resend:
+    post:
+      operationId: resendMessage
+      tags: [Messages]
+      summary: Send the stored content of a settled message again, as a new message.
+      description: Every request sends another copy.
+      x-required-role: operator
+      security:
+        - token: [operator]
+        - certificate: [operator]
+        - {}
+      parameters:
+        - name: id
+          in: path
+          required: true
+          description: The message's ID, or a unique prefix of at least eight characters.
+          schema: {type: string}
+        - {$ref: '#/components/parameters/timeout'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/ResendRequest'}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/ResendReply'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "404": {$ref: '#/components/responses/NotFound'}
         "409": {$ref: '#/components/responses/Conflict'}
         "422": {$ref: '#/components/responses/Invalid'}
         "503": {$ref: '#/components/responses/Unavailable'}
@@ -2936,7 +3050,7 @@ components:
           format: date-time
         kind:
           type: string
-          description: '`kind` is one of `node-registered`, `node-expired`, `node-left`, `node-drained`, `node-paused`, `node-resumed`, `node-removed`, `group-owned`, `group-unowned`, `group-moving`, `group-failed`, `group-reset`, `group-resumed`, `drill-passed`, `drill-failed`, `host-started`, `host-stopped`, `deployed`, `location-moved`, `location-started`, `location-stopped`, `port-started`, `port-stopped`, `item-suspended`, `items-resumed`, `items-discarded`, `fates-ended`, `possible-duplicate`, `file-replaced`, `delivery-inferred`, `port-acknowledged`, `secret-set`, `secret-removed`, `key-changed`, `key-shared`, `token-made`, `token-removed`, `node-admitted`, `location-released`, `cluster-restored`, `cluster-set`, `location-polled`, `backup-made`, `secrets-exported`, `queue-put`, `queue-purged`, `queue-deleted`, `attention-needed`, `attention-over`, `cluster-founded`, `cluster-recovered`, `upgraded`.'
+          description: '`kind` is one of `node-registered`, `node-expired`, `node-left`, `node-drained`, `node-paused`, `node-resumed`, `node-removed`, `group-owned`, `group-unowned`, `group-moving`, `group-failed`, `group-reset`, `group-resumed`, `drill-passed`, `drill-failed`, `host-started`, `host-stopped`, `deployed`, `location-moved`, `location-started`, `location-stopped`, `port-started`, `port-stopped`, `item-suspended`, `items-resumed`, `items-discarded`, `fates-ended`, `possible-duplicate`, `file-replaced`, `delivery-inferred`, `port-acknowledged`, `secret-set`, `secret-removed`, `key-changed`, `key-shared`, `token-made`, `token-removed`, `node-admitted`, `location-released`, `cluster-restored`, `cluster-set`, `location-polled`, `backup-made`, `secrets-exported`, `queue-put`, `queue-purged`, `queue-deleted`, `message-resent`, `attention-needed`, `attention-over`, `cluster-founded`, `cluster-recovered`, `upgraded`.'
         node: {type: string}
         group: {type: string}
         host: {type: string}
@@ -3286,6 +3400,9 @@ components:
       description: MessageCommand is the body of POST /v1/messages/resume and POST /v1/messages/discard. It selects messages either by ID or by filter.
     MessageFilter:
       properties:
+        text:
+          type: string
+          description: '`text` selects the messages whose `id`, name, key or the value of a property, such as the sender, contains it, ignoring case. It implies `history`, and is limited to 1024 bytes.'
         state:
           type: string
           description: '`state` is one of `suspended`, `in-doubt`, `held`, `in-flight`, `delivered`, `discarded`, `settled`. `settled` implies `history`.'
@@ -3864,6 +3981,28 @@ components:
       type: object
       required: [location, count, removed, items, digest]
       description: ReleasePreview has the items at a held location's source that are not known to be delivered.
+    ResendReply:
+      properties:
+        id:
+          type: string
+          description: '`id` is the new message''s `id`, and `original` is the `id` of the message that it was copied from.'
+        original:
+          type: string
+          description: '`id` is the new message''s `id`, and `original` is the `id` of the message that it was copied from.'
+        summary:
+          type: string
+          description: '`summary` describes the result in one sentence.'
+      type: object
+      required: [id, original, summary]
+      description: ResendReply identifies the message that a resend has started.
+    ResendRequest:
+      properties:
+        port:
+          type: string
+          description: '`port` is the send port for the new message. Default: the location''s current ports or routes.'
+      additionalProperties: false
+      type: object
+      description: ResendRequest is the body of POST /v1/messages/{id}/resend.
     RestoreRequest:
       properties:
         dry_run:

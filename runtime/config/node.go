@@ -22,6 +22,7 @@ type Node struct {
 	Notify  NotifySection  `json:"notify,omitzero" jsonschema_description:"Where to send a notification when an alert starts or ends: email, a webhook, or both. Set it for all nodes with fairlead cluster set; one node sends."`
 	// QueueServer only has an effect if it is enabled.
 	QueueServer QueueServerSection `json:"queue_server,omitzero" jsonschema_description:"The embedded queue server, which stores replicated queues for endpoints with broker: \"embedded:\"."`
+	History     HistorySection     `json:"history,omitzero" jsonschema_description:"Retention of the message history. Set it for all nodes with fairlead cluster set."`
 	Deploy      string             `json:"deploy,omitempty" jsonschema_description:"Deployment file to deploy at startup and whenever it changes. Intended for single nodes and development. Default: none."`
 	Log         LogSection         `json:"log" jsonschema_description:"The node's log, written to standard error."`
 
@@ -125,6 +126,12 @@ type QueueServerSection struct {
 
 // DefaultQueueBytes is queue_server.max_bytes unless it is set.
 const DefaultQueueBytes = 10 << 30
+
+// HistorySection configures the retention of the message history. Zero selects the default.
+type HistorySection struct {
+	MaxAge   sdk.Duration `json:"max_age,omitempty" jsonschema_description:"How long the history and stored content of a message are kept, such as 720h. Default: 168h, one week."`
+	MaxBytes int64        `json:"max_bytes,omitempty" jsonschema:"minimum=1048576,maximum=68719476736" jsonschema_description:"Maximum disk space for the history of each node, in bytes. When it is full, the oldest entries are deleted. Stored content uses at most half. A node also stores replicas of up to three other nodes' histories, each with the same limit. Default: 256 MiB."`
+}
 
 // LogSection configures the log.
 type LogSection struct {

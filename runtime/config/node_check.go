@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -34,6 +35,7 @@ func (c *nodeCheck) run() {
 	c.signIn()
 	c.security()
 	c.queueServer()
+	c.history()
 }
 
 // followed lists the keys in which references are resolved.
@@ -364,4 +366,11 @@ func loopback(address string) bool {
 		return ip.Unmap().IsLoopback()
 	}
 	return strings.EqualFold(host, "localhost")
+}
+
+// history rejects a retention so short that it is probably a mistake, such as 1m for one month.
+func (c *nodeCheck) history() {
+	if age := time.Duration(c.node.History.MaxAge); age != 0 && age < time.Hour {
+		c.errorf(keyPath{"history", "max_age"}, "use at least 1h, or set track: none on the locations", "is too short")
+	}
 }

@@ -48,7 +48,7 @@ type delivery struct {
 }
 
 func newDelivery(r *receiver, next candidate, fate *pb.Fate, inDoubt bool) *delivery {
-	d := &delivery{subject: subject{candidate: next, r: r, id: fate.GetMessageId()}, fresh: fate == nil, done: make(chan struct{})}
+	d := &delivery{subject: subject{candidate: next, r: r, id: fate.GetMessageId()}, fresh: fate == nil && !next.resend, done: make(chan struct{})}
 	d.uncounted, d.pickedUp = fate == nil, pickupTime(fate)
 	s := &d.subject
 	d.halt.closed = make(chan struct{})
@@ -174,7 +174,7 @@ func (d *delivery) deliveredBefore() (key string, alike bool) {
 // sent.
 func (d *delivery) route(ctx context.Context, m *Message) error {
 	d.routes = d.r.route.Load()
-	ports, err := d.r.portsOf(m)
+	ports, err := d.portsOf(m)
 	d.at(StepRouted)
 	switch {
 	case err != nil:

@@ -112,20 +112,21 @@ func (p *dispatcher) startLocked() {
 		if k := p.fates.byKey[key]; k != nil {
 			fate, inDoubt = k.fate, k.inDoubt
 		} else {
-			inDoubt = p.kept.has(key) // a previous owner's intent may have committed without a reply
+			inDoubt = p.kept.has(key) && !p.kept.unsent[key] // a previous owner's intent may have committed without a reply
 		}
 		action := p.actionLocked(next, fate)
 		if action == noAction || p.isInspectingLocked(key) || p.deferOfferLocked(next) { // the item is listed or queued again later
 			p.waiting.done(next.lane)
 			continue
 		}
-		if action == deliverNew && !next.pushed && p.readFailures[key] == 0 && !p.pollLimit.take(next.item.GetSize()) {
+		if action == deliverNew && !next.pushed && !next.resend && p.readFailures[key] == 0 && !p.pollLimit.take(next.item.GetSize()) {
 			p.pollLimit.closed = p.loc.Ordered
 			p.waiting.done(next.lane) // the next listing will have the item again
 			continue
 		}
 		d := newDelivery(p.receiver, next, fate, inDoubt)
 		p.inFlight[key] = d
+		delete(p.kept.unsent, key)
 		p.e.committer.countActive(1)
 		p.launch(d, action)
 	}
@@ -139,7 +140,7 @@ func (p *dispatcher) action(c candidate, fate *pb.Fate) action {
 }
 
 func (p *dispatcher) actionLocked(c candidate, fate *pb.Fate) action {
-	if !c.pushed {
+	if !c.pushed && !c.resend {
 		if p.janitor.forgetting[c.item.GetKey()] {
 			return noAction
 		}

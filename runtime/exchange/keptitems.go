@@ -13,6 +13,7 @@ type keptItems struct {
 	*receiver
 	store  ContentStore    // nil if the location has no store
 	queued map[string]bool // items queued for delivery
+	unsent map[string]bool // resent messages whose first delivery has not started
 }
 
 // has reports whether an item's content is in the store.
@@ -121,7 +122,7 @@ func (c *keptItems) enqueueLocked() {
 			continue
 		}
 		c.queued[key] = true
-		c.deliveries.enqueueLocked(candidate{item: item.Item})
+		c.deliveries.enqueueLocked(candidate{item: item.Item, resend: isResend(key, item.Message)})
 	}
 }
 

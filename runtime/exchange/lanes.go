@@ -11,6 +11,7 @@ type candidate struct {
 	item    *adapterpb.Item
 	content *adapterpb.Content // from the offer; nil if it must still be read
 	pushed  bool
+	resend  bool   // the item is not from the source; see resend.go
 	lane    string // the value of order_by
 }
 

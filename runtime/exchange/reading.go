@@ -120,6 +120,9 @@ func (d *delivery) reread(ctx context.Context) error {
 
 // readWhole reads the item without streaming it.
 func (d *delivery) readWhole(ctx context.Context) (*adapterpb.Content, error) {
+	if d.resend {
+		return d.copy.find(ctx)
+	}
 	reply, err := d.reader.take(ctx)
 	if reply.GetReading() != nil {
 		reply, err = d.source.answer(ctx)

@@ -49,7 +49,7 @@ func newReceiver(e *Exchange, l Location, fates map[string]*pb.Fate) *receiver {
 	r.deliveries, r.outage = newDispatcher(r), outageHold{receiver: r}
 	r.holds = intakeHolds{receiver: r, stopped: l.Stopped, restored: l.Restored}
 	r.schedule = scheduler{receiver: r, wake: make(chan struct{}, 1), poll: newFixedPoll(l.Poll)}
-	r.kept = keptItems{receiver: r, store: e.cfg.storeFor(l), queued: map[string]bool{}}
+	r.kept = keptItems{receiver: r, store: e.cfg.storeFor(l), queued: map[string]bool{}, unsent: map[string]bool{}}
 	r.status = locationStatus{receiver: r, endpointState: "idle", backlog: newBacklog(l.Waiting)}
 	r.files = newClaimFiles(r)
 	r.removals = removals{receiver: r, byKey: map[string]*removal{}}

@@ -84,6 +84,9 @@ func (d *delivery) suspensionOf(ctx context.Context, reason string) *pb.Suspend 
 // routes, it may have to reread the item, because routes can use properties derived from the
 // content.
 func (d *delivery) currentPorts(ctx context.Context) ([]string, error) {
+	if port := d.resendPort(); port != "" {
+		return []string{port}, nil
+	}
 	if d.r.loc.Route == nil {
 		return d.r.loc.Ports, nil
 	}

@@ -25,6 +25,10 @@ func (d *delivery) settle(ctx context.Context) error {
 		if err := d.sends.releaseAll(ctx); err != nil || d.item.GetKept() {
 			return err
 		}
+		if d.resend { // no source has the item
+			d.noteSettled(ctx)
+			return nil
+		}
 		if state == pb.Fate_DELIVERED {
 			if held, err := d.suspendIfUndelivered(ctx); held || err != nil {
 				return err
@@ -55,7 +59,7 @@ func (d *delivery) settle(ctx context.Context) error {
 func (d *delivery) noteSettled(ctx context.Context) {
 	d.at(StepSettled)
 	d.addEvent(Event{Kind: "settled"})
-	if !d.pushed {
+	if !d.pushed && !d.resend {
 		d.r.removals.add(d.item.GetKey(), cmp.Or(d.sourceHash, d.currentFate().GetContent()))
 	}
 	if d.fate.skipsLedger() {

@@ -15,7 +15,12 @@ const (
 	NoteQueuePut     = "queue-put"
 	NoteQueuePurged  = "queue-purged"
 	NoteQueueDeleted = "queue-deleted"
+	// NoteResent needs VersionOfResend.
+	NoteResent = "message-resent"
 )
+
+// VersionOfResend is the first version in which every node can deliver a resent message.
+const VersionOfResend = 5
 
 // maxNote is the maximum length of a note's text, in bytes.
 const maxNote = 1000
@@ -29,7 +34,7 @@ func (m *Machine) note(o *pb.Note) error {
 	switch o.GetKind() {
 	case NoteQueuePurged, NoteQueueDeleted, NoteBackup, NoteExport:
 		m.event(&pb.Event{Kind: o.GetKind(), GapMs: -1, Text: o.GetText()})
-	case NotePoll, NoteQueuePut:
+	case NotePoll, NoteQueuePut, NoteResent:
 		m.itemEvent(&pb.Event{Kind: o.GetKind(), GapMs: -1, Text: o.GetText()})
 	case NoteAcknowledged:
 		return m.acknowledgeNotices(o.GetText())

@@ -38,6 +38,8 @@ var (
 	_ api.TokenStore          = (*backend)(nil)
 	_ api.Admitter            = (*backend)(nil)
 	_ api.QueueManager        = (*backend)(nil)
+	_ api.MessageExporter     = (*backend)(nil)
+	_ api.Resender            = (*backend)(nil)
 	_ api.ContentStore        = (*backend)(nil)
 	_ api.ConfigurationReader = (*backend)(nil)
 	_ api.ClusterSetter       = (*backend)(nil)
@@ -77,7 +79,7 @@ func (n *Node) openBackend(context.Context) error {
 		SuspendedAt: func(l config.ReceiveLocation, key string) string {
 			return n.adapters.SuspendedAt(l.Adapter, l.Endpoint, key)
 		},
-		Totals: n.traffic, InFlight: n.groups.Describe, Lifetime: n.ctx, Log: n.log,
+		Totals: n.traffic, InFlight: n.groups.Describe, Replicas: n.replicas.Stores, Lifetime: n.ctx, Log: n.log,
 	})
 	b.Orders = orders.New(orders.Config{
 		Node: n.name, Ledger: n.ledger, Deployed: n.deployed, Peers: n.peers, Succession: n.succession, Groups: n.groups,
@@ -86,7 +88,7 @@ func (n *Node) openBackend(context.Context) error {
 	b.Manager = n.queues.Manager()
 	b.Finder = content.New(content.Config{
 		Node: n.name, Deployed: n.deployed, Peers: n.peers, Members: n.membership.Members, View: b.View,
-		Copies: n.history, Kept: n.kept, Groups: n.groups,
+		Copies: n.history, Kept: n.kept, Groups: n.groups, Dial: n.connTo, NewID: newID,
 	})
 	b.Admission = admission.New(admission.Config{
 		File: n.cfg.File, Ledger: n.ledger, Peers: n.peers, Membership: n.membership, Credentials: n.credentials,
@@ -116,6 +118,7 @@ func (n *Node) openAPI(context.Context) error {
 		Peers: n.peers, Alive: n.cluster.Alive, Log: n.log,
 	}})
 	peerpb.RegisterMessagesServer(n.transport.Server(), &messagesServer{n: n})
+	peerpb.RegisterMessageHistoryServer(n.transport.Server(), &historyServer{n: n})
 	peerpb.RegisterDrillsServer(n.transport.Server(), &drillsServer{n: n})
 	peerpb.RegisterVaultServer(n.transport.Server(), vault.Lender{Vault: n.vault})
 	peerpb.RegisterTrafficServer(n.transport.Server(), traffic.Server{Store: n.traffic})

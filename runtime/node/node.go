@@ -17,6 +17,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/deployed"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 	"github.com/fairlead-io/fairlead/runtime/host"
+	"github.com/fairlead-io/fairlead/runtime/internal/replicas"
 	"github.com/fairlead-io/fairlead/runtime/internal/selfcheck"
 	"github.com/fairlead-io/fairlead/runtime/internal/traffic"
 	"github.com/fairlead-io/fairlead/runtime/kept"
@@ -107,6 +108,7 @@ type Node struct {
 	kept        *kept.Store
 	keptServers *kept.Servers
 	history     *tracking.Store
+	replicas    *replicas.Set
 	traffic     *traffic.Store
 	arrivals    *arrivals.Arrivals
 	monitor     *datadir.Monitor
@@ -173,7 +175,7 @@ func (n *Node) onStop(f func(context.Context) error) { n.closers = append(n.clos
 // tasks to hand over its groups.
 func (n *Node) run() {
 	for _, task := range []func(context.Context){
-		n.coordinator.Run, n.cluster.Run, n.settings.Run, n.credentials.Run, n.vault.Run, n.groups.Run, n.launcher.KeepStandby, n.sweepKept,
+		n.coordinator.Run, n.cluster.Run, n.settings.Run, n.credentials.Run, n.vault.Run, n.groups.Run, n.launcher.KeepStandby, n.sweepKept, n.replicateHistory,
 		n.traffic.Run, n.arrivals.Run, n.concerns.Run, n.backend.View.Follow, n.backend.Deployer.Review, n.backend.Orders.RunDrills,
 	} {
 		n.tasks.Go(func() { task(n.ctx) })

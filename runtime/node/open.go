@@ -34,7 +34,6 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/node/vault"
 	"github.com/fairlead-io/fairlead/runtime/ownership"
 	"github.com/fairlead-io/fairlead/runtime/secrets"
-	"github.com/fairlead-io/fairlead/runtime/tracking"
 	"github.com/fairlead-io/fairlead/runtime/transport"
 	"github.com/fairlead-io/fairlead/sdk/bootclock"
 )
@@ -64,10 +63,9 @@ func (n *Node) openStores(ctx context.Context) (err error) {
 	if n.settings, err = settings.Open(n.cfg.File, n.log); err != nil {
 		return err
 	}
-	if n.history, err = tracking.Open(tracking.Config{Dir: filepath.Join(dir, "history"), Log: n.log}); err != nil {
-		return fmt.Errorf("open the message history: %w", err)
+	if err := n.openHistory(); err != nil {
+		return err
 	}
-	n.onStop(n.history.Close)
 	n.adapters = adapters.Open(ctx, n.cfg.File.Node.AdapterDirs, n.log)
 	return nil
 }

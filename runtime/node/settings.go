@@ -11,7 +11,10 @@ import (
 func (n *Node) followSettings() {
 	n.settings.Follow(settings.Config{
 		Incarnation: n.leaseHolder.Incarnation, NewDisk: n.newDisk, Resolver: n.resolver(),
-		Changed:               func(e *settings.Effective) { n.queues.Configure(e.QueueServer, e.Err) },
+		Changed: func(e *settings.Effective) {
+			n.queues.Configure(e.QueueServer, e.Err)
+			n.setRetention(e.History)
+		},
 		QueueServersAnnounced: n.queues.Announced,
 		QueueUser: func() string {
 			var d *config.Deployment

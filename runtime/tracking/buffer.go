@@ -43,6 +43,17 @@ func (b *buffer) add(st *Step) bool {
 	return true
 }
 
+// addFrames appends encoded steps, and reports whether there was room.
+func (b *buffer) addFrames(frames []byte, steps int) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.closed || len(b.frames)+len(frames) > maxBuffered {
+		return false
+	}
+	b.frames, b.steps = append(b.frames, frames...), b.steps+steps
+	return true
+}
+
 func notify(ch chan struct{}) {
 	select {
 	case ch <- struct{}{}:

@@ -38,6 +38,10 @@ const (
 	blockSize = 4 << 10
 )
 
+// ManifestPart is the part number under which a message's properties and the descriptions of its
+// parts are stored, so that the message can be resent.
+const ManifestPart = -1
+
 // Errors about content.
 var (
 	// ErrNoContent means that the part was never copied or its copy was deleted.

@@ -14,11 +14,13 @@
 // written. [Open] truncates or skips incomplete data and logs that it did.
 //
 // If a message's group changes owners, its steps are spread over several nodes. Each node stores
-// its own, and [Merge] combines the results from several nodes.
+// its own, and [Merge] combines the results from several nodes. [Store.ReadBatch] and
+// [Store.AppendBatch] replicate the steps, but not the content, to a store on another node.
 //
 // # On disk
 //
 //	DIR/00000001.steps    segments: steps in the order in which they were noted
+//	DIR/00000001.text     the searchable text of a closed segment
 //	DIR/00000002.steps
 //	DIR/content/…         one file for each copied part
 //

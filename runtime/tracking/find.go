@@ -30,13 +30,14 @@ type finder struct {
 
 	buf     [frameHeader + maxPayload]byte
 	block   [blockBytes]byte
+	index   []byte // the text index of one part
 	offsets []int64
 	places  []position
 }
 
 func newFinder(s *Store, q Query, parts []part) *finder {
 	f := &finder{s: s, q: q, parts: parts, until: math.MaxInt64}
-	f.since = s.cfg.Now().Add(-s.cfg.MaxAge).UnixNano()
+	f.since = s.cfg.Now().Add(-s.maxAge()).UnixNano()
 	if !q.Since.IsZero() {
 		f.since = max(f.since, nanoseconds(q.Since))
 	}
@@ -45,10 +46,7 @@ func newFinder(s *Store, q Query, parts []part) *finder {
 	}
 	// Names are stored truncated.
 	f.q.Message, f.q.Location = truncate(q.Message, maxName), truncate(q.Location, maxName)
-	if f.q.Limit <= 0 {
-		f.q.Limit = DefaultLimit
-	}
-	f.q.Limit = min(f.q.Limit, MaxLimit)
+	f.q.Limit = q.limit()
 	return f
 }
 
@@ -116,12 +114,9 @@ func (f *finder) candidates(p *part) (offsets []int64, err error) {
 	if p.messages, err = p.messages.load(); err != nil {
 		return nil, err
 	}
-	p.all = make([]byte, p.end)
-	n, err := p.file.ReadAt(p.all, 0)
-	if err != nil && !errors.Is(err, io.EOF) {
+	if p.all, err = p.readFrames(); err != nil {
 		return nil, err
 	}
-	p.all = p.all[:n] // shorter if the file was truncated
 	if f.q.Location == "" {
 		offsets = p.messages.offsets()
 	}

@@ -28,6 +28,12 @@ type Query struct {
 	Location string
 	// Message is a message's ID; empty selects all.
 	Message string
+	// Text selects the messages whose ID, key, name or a property's value contains it, ignoring
+	// case. It implies ByArrival.
+	Text string
+	// ByArrival selects the messages that were received last, instead of those with the newest
+	// steps. Since and Until then apply to [Record.Arrived].
+	ByArrival bool
 	// Since and Until select messages with a step in that period, including Since and
 	// excluding Until. Zero means no bound.
 	Since, Until time.Time
@@ -51,6 +57,9 @@ func (s *Store) Query(ctx context.Context, q Query) (records []Record, truncated
 	return s.search(ctx, q, func(f *finder) error {
 		if q.Message != "" {
 			return f.findMessage()
+		}
+		if q.byArrival() {
+			return f.listArrivals(ctx)
 		}
 		return f.list(ctx)
 	})
@@ -108,12 +117,16 @@ type part struct {
 	sorted              bool
 	filter              bloom
 	oldest, newest      int64
+	indexBytes          int64
 	all                 []byte // all frames, while the part is loaded in full
 }
 
 // view returns the non-empty segments, oldest first. Their files are not deleted until release
 // is called.
-func (s *Store) view() []part {
+func (s *Store) view() []part { return s.snapshot(true) }
+
+// snapshot is like view, but may omit the active segment's tables, which are expensive to sort.
+func (s *Store) snapshot(tables bool) []part {
 	s.mu.Lock()
 	var parts []part
 	for _, g := range s.segments {
@@ -121,10 +134,10 @@ func (s *Store) view() []part {
 			continue
 		}
 		g.refs++
-		p := part{segment: g, end: g.size, sorted: g.closed, oldest: g.oldest, newest: g.newest}
+		p := part{segment: g, end: g.size, sorted: g.closed, oldest: g.oldest, newest: g.newest, indexBytes: g.indexBytes}
 		if g.closed {
 			p.messages, p.locations, p.filter = g.messageTable, g.locationTable, g.filter
-		} else {
+		} else if tables {
 			p.messages.all, p.locations.all = slices.Clone(g.messages), slices.Clone(g.locations)
 		}
 		parts = append(parts, p)

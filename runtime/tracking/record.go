@@ -39,6 +39,9 @@ type Record struct {
 	// First and Last are the times of the first and the last step.
 	First time.Time `json:"first"`
 	Last  time.Time `json:"last"`
+	// Arrived is set by a query by arrival. It is when the message was last received in the
+	// query's period, or suspended.
+	Arrived time.Time `json:"arrived,omitzero"`
 }
 
 // newRecord builds a record from steps, given in the order in which they were noted.
@@ -136,6 +139,7 @@ func Merge(lists ...[]Record) []Record {
 	}
 	merged := make([]Record, 0, len(byMessage))
 	for _, r := range byMessage {
+		r.Steps = withoutDuplicates(r.Steps)
 		merged = append(merged, *r)
 	}
 	newestFirst(merged)
@@ -151,7 +155,10 @@ func (r *Record) join(o *Record) {
 	slices.SortStableFunc(r.Steps, func(a, b Step) int {
 		return cmp.Or(a.At.Compare(b.At), cmp.Compare(ranks[a.Kind], ranks[b.Kind]))
 	})
-	r.Steps = slices.CompactFunc(r.Steps, sameStep)
+	if o.Arrived.After(r.Arrived) {
+		r.Arrived = o.Arrived
+	}
+	r.Steps = withoutDuplicates(r.Steps)
 	r.Omitted = max(r.Omitted, o.Omitted)
 	r.Location, r.Key, r.Size = "", "", 0 // the first step may have changed
 	r.sum()
@@ -162,6 +169,20 @@ func either(a, b map[string]string) map[string]string {
 		return a
 	}
 	return b
+}
+
+// withoutDuplicates removes repeated steps in place. The steps must be sorted by time.
+func withoutDuplicates(steps []Step) []Step {
+	unique, sameTime := steps[:0], 0 // unique[sameTime:] have the time of the current step
+	for _, st := range steps {
+		if len(unique) > 0 && !unique[len(unique)-1].At.Equal(st.At) {
+			sameTime = len(unique)
+		}
+		if !slices.ContainsFunc(unique[sameTime:], func(other Step) bool { return sameStep(st, other) }) {
+			unique = append(unique, st)
+		}
+	}
+	return unique
 }
 
 func sameStep(a, b Step) bool {

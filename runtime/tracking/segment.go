@@ -56,6 +56,8 @@ type segment struct {
 	messageTable  table
 	locationTable table
 	filter        bloom
+	indexed       bool  // the writer has tried to cache the text index
+	indexBytes    int64 // size of that file
 
 	refs    int   // number of views that read the segment
 	dropped bool  // the last view deletes the file
@@ -67,7 +69,7 @@ func (g *segment) disk() int64 {
 	if g.file == nil {
 		return g.foreign
 	}
-	return g.size + tablesSize(g.n)
+	return g.size + tablesSize(g.n) + g.indexBytes
 }
 
 func tablesSize(n int) int64 { return tablesFixed + 2*entrySize*int64(n) }
@@ -270,15 +272,17 @@ func foreignSegment(id uint64, path string) *segment {
 	return g
 }
 
-// remove closes and deletes the file.
+// remove closes and deletes the file, and its text index.
 func (g *segment) remove() error {
 	if g.file != nil {
 		if err := g.file.Close(); err != nil {
 			return fmt.Errorf("close %s: %w", g.path, err)
 		}
 	}
-	if err := os.Remove(g.path); err != nil && !errors.Is(err, os.ErrNotExist) {
-		return err
+	for _, path := range []string{g.path, indexPath(g.path)} {
+		if err := os.Remove(path); err != nil && !errors.Is(err, os.ErrNotExist) {
+			return err
+		}
 	}
 	return nil
 }

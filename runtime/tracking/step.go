@@ -27,6 +27,7 @@ const (
 	Resumed   = "resumed"   // an operator has resumed the message
 	Discarded = "discarded" // an operator has discarded the message
 	Settled   = "settled"   // the source has confirmed the item's settlement
+	Resent    = "resent"    // an operator has sent the content again; Text has the new message's ID
 )
 
 // Step is one event in a message's history. Values that exceed their limits are truncated and

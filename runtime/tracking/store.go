@@ -28,8 +28,10 @@ var ErrClosed = errors.New("the history is closed")
 
 // Store is the history of one node. Safe for concurrent use.
 type Store struct {
+	// Only the writer changes cfg's limits and segmentBytes, while it holds mu.
 	cfg          Config
 	segmentBytes int64
+	retention    atomic.Pointer[retention]
 
 	buf     buffer
 	flushes chan chan struct{} // asks the writer to write all noted steps
@@ -64,7 +66,7 @@ func Open(cfg Config) (*Store, error) {
 	}
 	s := &Store{
 		cfg:          cfg,
-		segmentBytes: min(max(cfg.MaxBytes/segmentShare, minSegmentBytes), maxSegmentBytes),
+		segmentBytes: segmentBytesFor(cfg.MaxBytes),
 		buf:          newBuffer(),
 		flushes:      make(chan chan struct{}),
 		ending:       make(chan struct{}),
@@ -76,10 +78,11 @@ func Open(cfg Config) (*Store, error) {
 	if err := os.MkdirAll(cfg.Dir, 0o700); err != nil {
 		return nil, fmt.Errorf("open the history: %w", err)
 	}
-	if err := errors.Join(s.loadSegments(), s.loadContent()); err != nil {
+	if err := errors.Join(s.loadSegments(), s.loadIndexes(), s.loadContent()); err != nil {
 		return nil, fmt.Errorf("open the history: %w", errors.Join(err, s.closeFiles()))
 	}
 	s.clean()
+	notify(s.buf.full) // index the segments of earlier versions
 	go s.write()
 	return s, nil
 }

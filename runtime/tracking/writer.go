@@ -50,6 +50,7 @@ type writer struct {
 
 // flush writes the noted steps and deletes expired data.
 func (w *writer) flush() {
+	w.applyRetention()
 	frames, steps := w.buf.swap(w.spare)
 	w.spare = frames
 	for len(frames) > 0 {
@@ -62,6 +63,9 @@ func (w *writer) flush() {
 		frames, steps = frames[n:], steps-written
 	}
 	w.clean()
+	if w.indexNext() {
+		notify(w.buf.full) // there may be more
+	}
 	lost := w.lost.Load()
 	if lost != w.loggedLost && w.warnings.warn("history entries were dropped: the disk is too slow or unwritable, or they had no message ID",
 		"dir", w.cfg.Dir, "steps_since_start", lost) {
@@ -169,7 +173,7 @@ func (s *Store) tooOld(g *segment) bool {
 
 // clean deletes expired segments and content.
 func (s *Store) clean() {
-	if g := s.last(); g != nil && s.tooOld(g) {
+	if g := s.last(); g != nil && (s.tooOld(g) || g.n > 1 && g.size > s.segmentBytes) {
 		if err := s.closeActive(g); err != nil {
 			s.unwritable(err)
 		}

@@ -26,7 +26,7 @@ const (
 
 // needsDescriptions reports whether a filter may use the fields that describe fills in.
 func needsDescriptions(f *api.MessageFilter) bool {
-	return slices.ContainsFunc([]string{"name", "size", "context"}, func(v string) bool { return strings.Contains(f.Where, v) })
+	return f.Text != "" || slices.ContainsFunc([]string{"name", "size", "context"}, func(v string) bool { return strings.Contains(f.Where, v) })
 }
 
 // describe adds the name, size and properties to messages that have only their key as a name.
@@ -44,14 +44,14 @@ func (v *View) describe(ctx context.Context, messages []api.Message) error {
 			byID[m.ID] = m
 		}
 		within, cancel := context.WithTimeout(ctx, describeTimeout)
-		records, _, err := v.histories(within, request)
+		page, err := v.histories(within, request)
 		cancel()
 		if err != nil {
 			v.cfg.Log.Warn("message history is unavailable; listing messages by key", "error", err)
 			return ctx.Err()
 		}
-		for i := range records {
-			if m, r := byID[records[i].Message], &records[i]; m != nil {
+		for i := range page.Records {
+			if m, r := byID[page.Records[i].Message], &page.Records[i]; m != nil {
 				m.Name, m.Size, m.Context = cmp.Or(r.Name, m.Name), cmp.Or(r.Size, m.Size), r.Context
 			}
 		}
@@ -65,11 +65,14 @@ func (v *View) describeHere(ctx context.Context, refs []*peerpb.MessageRef) ([]t
 	for i, ref := range refs {
 		ids[i] = ref.GetId()
 	}
-	records, err := v.cfg.History.Describe(ctx, ids)
+	page, err := v.eachStore(func(s *tracking.Store) (tracking.Page, error) {
+		records, err := s.Describe(ctx, ids)
+		return tracking.Page{Records: records}, err
+	})
 	if err != nil {
 		return nil, err
 	}
-	described := map[string]bool{}
+	records, described := page.Records, map[string]bool{}
 	for i := range records {
 		described[records[i].Message] = true
 	}

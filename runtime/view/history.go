@@ -3,6 +3,8 @@ package view
 import (
 	"context"
 	"encoding/json"
+	"errors"
+	"fmt"
 	"slices"
 	"sync"
 	"time"
@@ -15,7 +17,7 @@ import (
 const historyTimeout = 5 * time.Second
 
 func queryOf(r *peerpb.HistoryRequest) tracking.Query {
-	q := tracking.Query{Message: r.GetMessage(), Location: r.GetLocation(), Limit: int(r.GetLimit())}
+	q := tracking.Query{Message: r.GetMessage(), Location: r.GetLocation(), Limit: int(r.GetLimit()), Text: r.GetText(), ByArrival: r.GetByArrival()}
 	if ns := r.GetSinceNs(); ns != 0 {
 		q.Since = time.Unix(0, ns)
 	}
@@ -30,26 +32,40 @@ func queryOf(r *peerpb.HistoryRequest) tracking.Query {
 	return q
 }
 
-// histories merges the histories of all live nodes, skipping nodes that do not respond.
-func (v *View) histories(ctx context.Context, r *peerpb.HistoryRequest) (records []tracking.Record, truncated bool, err error) {
-	lists := make([][]tracking.Record, 1)
-	if lists[0], truncated, err = v.HistoryHere(ctx, r); err != nil {
-		return nil, false, err
-	}
-	ctx, cancel := context.WithTimeout(ctx, historyTimeout)
-	defer cancel()
+// clusterPage is the merged result of all live nodes.
+type clusterPage struct {
+	tracking.Page
+	// missing has the errors of the other nodes that did not respond.
+	missing error
+}
+
+// histories merges the histories of all live nodes. It fails only if this node's history does.
+func (v *View) histories(ctx context.Context, r *peerpb.HistoryRequest) (merged clusterPage, err error) {
+	q := queryOf(r)
 	var mu sync.Mutex
+	var pages []tracking.Page
+	var local sync.WaitGroup
+	var here tracking.Page
+	local.Go(func() {
+		records, truncated, failed := v.HistoryHere(ctx, r)
+		here, err = q.Page(records, truncated), failed
+	})
+	remote, cancel := context.WithTimeout(ctx, historyTimeout)
+	defer cancel()
 	v.forEachPeer(func(node string) {
-		list, more, err := v.historyOf(ctx, node, r)
-		if err != nil {
-			v.cfg.Log.Debug("cannot fetch another node's history", "of", node, "error", err)
-			return
-		}
+		records, truncated, err := v.historyOf(remote, node, r)
 		mu.Lock()
 		defer mu.Unlock()
-		lists, truncated = append(lists, list), truncated || more
+		if err != nil {
+			v.cfg.Log.Debug("cannot fetch another node's history", "of", node, "error", err)
+			merged.missing = errors.Join(merged.missing, fmt.Errorf("%s: %w", node, err))
+			return
+		}
+		pages = append(pages, q.Page(records, truncated))
 	})
-	return tracking.Merge(lists...), truncated, nil
+	local.Wait()
+	merged.Page = tracking.MergePages(append(pages, here)...)
+	return merged, err
 }
 
 func (v *View) historyOf(ctx context.Context, node string, r *peerpb.HistoryRequest) (records []tracking.Record, truncated bool, err error) {
@@ -61,14 +77,39 @@ func (v *View) historyOf(ctx context.Context, node string, r *peerpb.HistoryRequ
 	if err != nil {
 		return nil, false, err
 	}
-	return records, reply.GetTruncated(), json.Unmarshal(reply.GetJson(), &records)
+	err = json.Unmarshal(reply.GetJson(), &records)
+	return records, reply.GetTruncated(), err
 }
 
-// HistoryHere answers another node's query with the records of this node's own history.
+// HistoryHere answers a query from this node's own history and its replicas of other nodes'.
 func (v *View) HistoryHere(ctx context.Context, r *peerpb.HistoryRequest) (records []tracking.Record, truncated bool, err error) {
 	if len(r.GetDescribe()) > 0 {
 		records, err = v.describeHere(ctx, r.GetDescribe())
 		return records, false, err
 	}
-	return v.cfg.History.Query(ctx, queryOf(r))
+	q := queryOf(r)
+	page, err := v.eachStore(func(s *tracking.Store) (tracking.Page, error) {
+		records, truncated, err := s.Query(ctx, q)
+		return q.Page(records, truncated), err
+	})
+	records, truncated = q.Trim(page)
+	return records, truncated, err
+}
+
+// eachStore queries this node's history and its replicas concurrently, and merges the results.
+func (v *View) eachStore(query func(*tracking.Store) (tracking.Page, error)) (tracking.Page, error) {
+	stores := []*tracking.Store{v.cfg.History}
+	if v.cfg.Replicas != nil {
+		stores = append(stores, v.cfg.Replicas()...)
+	}
+	pages, errs := make([]tracking.Page, len(stores)), make([]error, len(stores))
+	var queries sync.WaitGroup
+	for i, s := range stores {
+		queries.Go(func() { pages[i], errs[i] = query(s) })
+	}
+	queries.Wait()
+	if err := errors.Join(errs[1:]...); err != nil && errs[0] == nil {
+		v.cfg.Log.Debug("cannot query the replica of another node's history", "error", err)
+	}
+	return tracking.MergePages(pages...), errs[0]
 }

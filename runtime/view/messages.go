@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/tracking"
@@ -16,20 +17,11 @@ func (v *View) Messages(ctx context.Context, f api.MessageFilter) (*api.MessageL
 	if err != nil {
 		return nil, err
 	}
-	filter, x, truncated := &matcher.Filter, v.items(), false
-	s := &selection{matcher: matcher, newest: filter.History}
-	seen := map[string]bool{}
+	filter, x := &matcher.Filter, v.items()
+	s, seen := &selection{matcher: matcher}, map[string]bool{}
 	if filter.History {
-		all, more, err := v.withHistory(ctx, *filter, x)
-		if err != nil {
+		if s, seen, err = v.withHistory(ctx, matcher, x); err != nil {
 			return nil, err
-		}
-		truncated = more
-		for i := range all {
-			seen[all[i].ID] = true
-			if _, err := s.add(all[i]); err != nil {
-				return nil, err
-			}
 		}
 	}
 	if err := x.selectFromLedger(ctx, s, seen); err != nil {
@@ -44,7 +36,7 @@ func (v *View) Messages(ctx context.Context, f api.MessageFilter) (*api.MessageL
 	for i := range s.found {
 		s.found[i].Summarize()
 	}
-	return &api.MessageList{Messages: s.found, Truncated: truncated || s.more}, nil
+	return &api.MessageList{Messages: s.found, Truncated: s.more}, nil
 }
 
 // selectFromLedger adds the ledger's matching messages to s, except those with an ID in skip.
@@ -90,9 +82,9 @@ func (x *items) selectFromLedger(ctx context.Context, s *selection, skip map[str
 	return offer()
 }
 
-// withHistory returns the messages in the nodes' histories, merged with their state in the ledger.
-func (v *View) withHistory(ctx context.Context, f api.MessageFilter, x *items) (all []api.Message, truncated bool, err error) {
-	r := &peerpb.HistoryRequest{Location: f.Location, StepKind: f.Notice, Limit: tracking.MaxLimit}
+// requestOf returns the part of a filter that the nodes apply to their histories.
+func requestOf(f *api.MessageFilter) *peerpb.HistoryRequest {
+	r := &peerpb.HistoryRequest{Location: f.Location, StepKind: f.Notice, Text: strings.ToValidUTF8(cmp.Or(f.Text, f.ID), "\ufffd")}
 	if len(f.ID) == messageIDLen {
 		r.Message = f.ID
 	}
@@ -102,21 +94,53 @@ func (v *View) withHistory(ctx context.Context, f api.MessageFilter, x *items) (
 	if !f.Until.IsZero() {
 		r.UntilNs = f.Until.UnixNano()
 	}
-	records, truncated, err := v.histories(ctx, r)
-	if err != nil {
-		return nil, false, err
-	}
-	records = append(records, x.noticedOnly(records)...)
-	known := x.find(records)
-	for i := range records {
-		m := x.fromHistory(&records[i])
-		if item, ok := known[m.ID]; ok && !x.skips(&f, item) {
-			m = x.message(item)
+	return r
+}
+
+// historyGrowth is the factor by which a repeated history query asks for more records.
+const historyGrowth = 8
+
+// withHistory returns the matching messages in the nodes' histories, merged with their state in the
+// ledger, and the IDs of all messages that it examined. The nodes apply only a part of the filter,
+// so it asks them for more records while too few match.
+func (v *View) withHistory(ctx context.Context, matcher *api.MessageMatcher, x *items) (s *selection, seen map[string]bool, err error) {
+	f := &matcher.Filter
+	r := requestOf(f)
+	q := queryOf(r)
+	for limit := f.Limit + 1; ; limit *= historyGrowth {
+		r.Limit = int32(min(limit, tracking.MaxLimit))
+		page, err := v.histories(ctx, r)
+		if err != nil {
+			return nil, nil, err
 		}
-		enrich(&m, &records[i])
-		all = append(all, m)
+		records := slices.Concat(page.Records, x.noticedOnly(page.Records))
+		s, seen = &selection{matcher: matcher, newest: true, more: !page.Horizon.IsZero()}, map[string]bool{}
+		certain := 0 // matches that no omitted record can precede
+		for i, m := range x.messagesOf(f, records) {
+			seen[m.ID] = true
+			if ok, err := s.add(m); err != nil {
+				return nil, nil, err
+			} else if ok && !q.Position(&records[i]).Before(page.Horizon) {
+				certain++
+			}
+		}
+		if page.Horizon.IsZero() || certain >= f.Limit || limit >= tracking.MaxLimit {
+			return s, seen, nil
+		}
 	}
-	return all, truncated, nil
+}
+
+// messagesOf returns the message of each record, with its state in the ledger.
+func (x *items) messagesOf(f *api.MessageFilter, records []tracking.Record) []api.Message {
+	known, all := x.find(records), make([]api.Message, len(records))
+	for i := range records {
+		all[i] = x.fromHistory(&records[i])
+		if item, ok := known[all[i].ID]; ok && !x.skips(f, item) {
+			all[i] = x.message(item)
+		}
+		enrich(&all[i], &records[i])
+	}
+	return all
 }
 
 // messageIDLen is the length of a message ID.
@@ -127,6 +151,12 @@ func (x *items) fromHistory(r *tracking.Record) api.Message {
 	m := api.Message{ID: r.Message, Location: r.Location, Key: r.Key, State: api.MessageSettled, Since: r.Last.UTC(), Notices: x.noticesOf(r.Message)}
 	if r.State == tracking.StateDiscarded {
 		m.State = api.MessageDiscarded
+	}
+	for _, st := range slices.Backward(r.Steps) {
+		if st.Kind != tracking.Resent { // resending does not change the original
+			m.Since = st.At.UTC()
+			break
+		}
 	}
 	return m
 }
@@ -166,11 +196,11 @@ func enrich(m *api.Message, r *tracking.Record) {
 
 // Message implements api.Exchange.
 func (v *View) Message(ctx context.Context, id string) (*api.Message, error) {
-	records, _, err := v.histories(ctx, &peerpb.HistoryRequest{Message: id, Limit: tracking.MaxLimit})
+	page, err := v.histories(ctx, &peerpb.HistoryRequest{Message: id, Limit: tracking.MaxLimit})
 	if err != nil {
 		return nil, err
 	}
-	x := v.items()
+	x, records := v.items(), page.Records
 	if len(records) == 0 {
 		records = slices.DeleteFunc(x.noticedOnly(nil), func(r tracking.Record) bool { return r.Message != id })
 	}

@@ -25,6 +25,8 @@ type Config struct {
 	Deployed      *deployed.Cache
 	// History is this node's message history.
 	History *tracking.Store
+	// Replicas, if not nil, returns this node's copies of other nodes' histories.
+	Replicas func() []*tracking.Store
 	// Totals, if not nil, replaces the message counts that nodes report.
 	Totals  Totals
 	Members func() []membership.Member

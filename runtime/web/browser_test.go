@@ -75,6 +75,8 @@ func (c *cluster) Messages(_ context.Context, f api.MessageFilter) (*api.Message
 	for i := range c.messages {
 		if ok, err := m.Matches(&c.messages[i]); err != nil {
 			return nil, err
+		} else if ok && len(list.Messages) == m.Filter.Limit {
+			list.Truncated = true
 		} else if ok {
 			list.Messages = append(list.Messages, c.messages[i])
 		}
@@ -226,7 +228,7 @@ func TestManyMessagesWithHostileNamesInBrowser(t *testing.T) {
 		t.Errorf("the last page says %q", text)
 	}
 	for query, want := range map[string]string{
-		"?text=+42.edi": "1 to 1 of 1", "?sender=globalThis": "of 10000", "?sender=nobody": "", "?since=2035-01-01T00:00": "",
+		"?text=+9942.EDI": "1 to 1 of 1", "?sender=globalThis": "1 to 200", "?sender=nobody": "", "?since=2035-01-01T00:00": "",
 	} {
 		b.Open(node + "/messages" + query)
 		if text := fmt.Sprint(b.Run("document.querySelector('.pager').innerText")); !strings.Contains(text, want) || want == "" && strings.Contains(text, "of") {

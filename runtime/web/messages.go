@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -23,6 +24,8 @@ type search struct {
 	States   []string
 	Notices  []string
 	Pager    pager
+	// Export is the URL of all matching messages as CSV.
+	Export string
 	// Truncated is true if more messages match than Pager counts.
 	Truncated bool
 	// Selectable is true if the page has messages that the user may resume or discard.
@@ -47,21 +50,16 @@ func timeIn(text string) (time.Time, error) {
 
 // filter builds a filter from the form. Its inputs are literal text, not CEL.
 func (s *search) filter() (f api.MessageFilter, err error) {
-	f = api.MessageFilter{State: s.State, Location: s.Location, Port: s.Port, Notice: s.Notice, History: s.History || s.Text != "", Limit: api.MaxMessages}
+	f = api.MessageFilter{Text: strings.TrimSpace(s.Text), State: s.State, Location: s.Location, Port: s.Port, Notice: s.Notice, History: s.History}
 	if f.Since, err = timeIn(s.Since); err != nil {
 		return f, err
 	}
 	if f.Until, err = timeIn(s.Until); err != nil {
 		return f, err
 	}
-	var conditions []string
-	if s.Text != "" {
-		conditions = append(conditions, fmt.Sprintf("(id.startsWith(%[1]s) || name.contains(%[1]s) || key.contains(%[1]s) || context.exists(k, context[k].contains(%[1]s)))", quoted(s.Text)))
-	}
 	if s.Sender != "" {
-		conditions = append(conditions, fmt.Sprintf(`(location.contains(%[1]s) || context.exists(k, (k.endsWith(".from") || k == "mail.header.Reply-To") && context[k].contains(%[1]s)))`, quoted(s.Sender)))
+		f.Where = fmt.Sprintf(`(location.contains(%[1]s) || context.exists(k, (k.endsWith(".from") || k == "mail.header.Reply-To") && context[k].contains(%[1]s)))`, quoted(s.Sender))
 	}
-	f.Where = strings.Join(conditions, " && ")
 	m, err := f.Matcher()
 	if err != nil {
 		return f, err
@@ -85,11 +83,18 @@ func messagesPage(r *request) (string, any, error) {
 	if err != nil {
 		return "", nil, err
 	}
+	f.Limit = 0
+	s.Export = api.MessageExportURL(f)
+	// Ask only for the messages up to this page, and one more to show that there is a next page.
+	page, _ := strconv.Atoi(q.Get("page")) // an invalid number means the first page
+	f.Limit = min((min(max(page, 0), api.MaxMessages)+1)*shownMessages+1, api.MaxMessages)
 	list, err := r.backend.Messages(r.Context(), f)
 	if err != nil {
 		return "", nil, err
 	}
-	slices.Reverse(list.Messages) // newest first
+	if f.History { // the limit keeps the newest messages; without History, it keeps the oldest
+		slices.Reverse(list.Messages)
+	}
 	s.Truncated = list.Truncated
 	s.Messages, s.Pager = paginate(r, list.Messages, shownMessages)
 	s.Selectable = r.may.Operate && slices.ContainsFunc(s.Messages, func(m api.Message) bool { return m.State == api.MessageSuspended })

@@ -18,6 +18,7 @@ const (
 	StepResumed   = "resumed"   // delivery was resumed; Text says by whom
 	StepDiscarded = "discarded" // an operator discarded the message
 	StepSettled   = "settled"   // the source confirmed that the item is settled
+	StepResent    = "resent"    // an operator sent the content again; Text has the new message's ID
 )
 
 // Step is an entry in a message's history.

@@ -42,6 +42,8 @@ const (
 	defaultMessages = 1000
 	// MaxMessages is the maximum number of messages in one list.
 	MaxMessages = 10_000
+	// maxText is the maximum length of a search text, in bytes.
+	maxText = 1 << 10
 	// maxWhere is the maximum length of a condition, in bytes.
 	maxWhere = 4 << 10
 	// whereCost limits the evaluation per message to less than a millisecond. CEL's cost unit is
@@ -52,6 +54,9 @@ const (
 // MessageFilter selects messages. A message must match all fields that are set. An empty filter
 // selects all messages that are not settled.
 type MessageFilter struct {
+	// Text selects the messages whose ID, name, key or the value of a property, such as the sender,
+	// contains it, ignoring case. It implies History, and is limited to 1024 bytes.
+	Text string `json:"text,omitempty"`
 	// State is one of MessageStates. MessageSettled implies History.
 	State string `json:"state,omitempty"`
 	// Location is the receive location's name.
@@ -85,6 +90,7 @@ type MessageMatcher struct {
 	// Filter is the original filter with defaults applied.
 	Filter MessageFilter
 	where  cel.Program
+	text   string // Filter.Text in lowercase
 }
 
 // Matcher validates and compiles the filter. Validation errors are of type *Problem.
@@ -94,6 +100,9 @@ func (f MessageFilter) Matcher() (*MessageMatcher, error) {
 	}
 	if f.Notice != "" && !slices.Contains(NoticeKinds, f.Notice) {
 		return nil, BadRequest("unknown notice %q; use one of %s", f.Notice, strings.Join(NoticeKinds, ", "))
+	}
+	if len(f.Text) > maxText {
+		return nil, BadRequest("the search text is %d bytes long; the limit is %d", len(f.Text), maxText)
 	}
 	if f.Limit < 0 || f.Limit > MaxMessages {
 		return nil, BadRequest("invalid limit %d: must be between 1 and %d", f.Limit, MaxMessages)
@@ -105,9 +114,9 @@ func (f MessageFilter) Matcher() (*MessageMatcher, error) {
 	if f.Limit == 0 {
 		f.Limit = defaultMessages
 	}
-	f.History = f.History || f.State == MessageSettled || f.Notice != ""
+	f.History = f.History || f.State == MessageSettled || f.Notice != "" || f.Text != ""
 	f.ID = strings.ToLower(f.ID)
-	m := &MessageMatcher{Filter: f}
+	m := &MessageMatcher{Filter: f, text: strings.ToLower(f.Text)}
 	if f.Where == "" {
 		return m, nil
 	}
@@ -117,7 +126,7 @@ func (f MessageFilter) Matcher() (*MessageMatcher, error) {
 }
 
 // Matches reports whether the filter selects the message. The message must include its context
-// if Where refers to it. The caller applies Limit. An error means that the condition exceeded
+// if Text is set or Where refers to it. The caller applies Limit. An error means that the condition exceeded
 // its cost limit.
 func (m *MessageMatcher) Matches(msg *Message) (bool, error) {
 	f := &m.Filter
@@ -127,6 +136,7 @@ func (m *MessageMatcher) Matches(msg *Message) (bool, error) {
 		f.Location != "" && f.Location != msg.Location,
 		f.Port != "" && !msg.involves(f.Port),
 		f.Notice != "" && !msg.hasNotice(f.Notice, f.Port),
+		m.text != "" && !msg.contains(m.text),
 		!strings.HasPrefix(msg.ID, f.ID):
 		return false, nil
 	}
@@ -163,6 +173,20 @@ func (m *MessageMatcher) evalWhere(msg *Message) (bool, error) {
 		return false, nil // for example, a missing property
 	}
 	return v == types.True, nil
+}
+
+// contains reports whether one of the message's searchable fields contains the lowercase text.
+func (m *Message) contains(text string) bool {
+	in := func(field string) bool { return strings.Contains(strings.ToLower(field), text) }
+	if in(m.ID) || in(m.Name) || in(m.Key) || in(m.From) || in(m.Subject) {
+		return true
+	}
+	for _, value := range m.Context {
+		if in(value) {
+			return true
+		}
+	}
+	return false
 }
 
 // involves reports whether the message has anything to do with the port.

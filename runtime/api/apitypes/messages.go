@@ -29,3 +29,18 @@ func (m *Message) Identify() {
 		m.Subject, _ = itemcontext.Find(m.Context, "subject")
 	}
 }
+
+// ResendRequest is the body of POST /v1/messages/{id}/resend.
+type ResendRequest struct {
+	// Port is the send port for the new message. Default: the location's current ports or routes.
+	Port string `json:"port,omitempty"`
+}
+
+// ResendReply identifies the message that a resend has started.
+type ResendReply struct {
+	// ID is the new message's ID, and Original is the ID of the message that it was copied from.
+	ID       string `json:"id"`
+	Original string `json:"original"`
+	// Summary describes the result in one sentence.
+	Summary string `json:"summary"`
+}

@@ -1,5 +1,5 @@
 // Package content retrieves message content: from a stored copy on any node if there is one, and
-// otherwise from the source.
+// otherwise from the source. It also resends stored copies.
 package content
 
 import (
@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
@@ -46,6 +47,9 @@ type Config struct {
 	Copies *tracking.Store
 	Kept   *kept.Store
 	Groups *groups.Groups
+	// Dial returns the connection to another node. NewID returns a new message ID.
+	Dial  func(node string) (grpc.ClientConnInterface, error)
+	NewID func() string
 }
 
 // Finder retrieves content on behalf of one node. Safe for concurrent use.
@@ -131,6 +135,9 @@ func (f *Finder) findLocal(ctx context.Context, r *peerpb.ContentRequest) (*api.
 		}
 		return contentOf(opened, "its source, read by "+f.cfg.Node), nil
 	}
+	if part == tracking.ManifestPart {
+		return f.findManifest(r.GetMessage())
+	}
 	if there := f.cfg.Copies.HasContent(r.GetMessage(), maxParts); len(there) > 0 {
 		if !slices.Contains(there, part) {
 			return nil, fmt.Errorf("it has no part %d; it has %d parts, numbered from 0", part, len(there))
@@ -141,6 +148,9 @@ func (f *Finder) findLocal(ctx context.Context, r *peerpb.ContentRequest) (*api.
 		} else if !errors.Is(err, tracking.ErrNoContent) { // it may have been deleted in the meantime
 			return nil, err
 		}
+	}
+	if r.GetKey() == "" { // the request is only for a copy in the history
+		return nil, nil
 	}
 	from := "the only copy, on " + f.cfg.Node
 	message, content, err := f.cfg.Kept.Find(ctx, r.GetRecord(), r.GetKey())

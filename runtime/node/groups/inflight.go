@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/exchange"
 )
 
 // Describe returns the state of an item that this node is delivering.
@@ -25,4 +26,14 @@ func (gs *Groups) Suspend(ctx context.Context, location, key, reason string) err
 		}
 	}
 	return fmt.Errorf("location %s is not running on %s; try again", location, gs.cfg.Node)
+}
+
+// Resend starts a new message at a location that this node runs.
+func (gs *Groups) Resend(ctx context.Context, m exchange.Resend) error {
+	for _, e := range gs.exchanges() {
+		if e.Runs(m.Location) {
+			return e.Resend(ctx, m)
+		}
+	}
+	return fmt.Errorf("location %s is not running on %s; check `fairlead location show %[1]s`", m.Location, gs.cfg.Node)
 }

@@ -7,6 +7,8 @@ import (
 	"io"
 	"os"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/tracking"
@@ -39,14 +41,26 @@ func (gs *Groups) recordStep(h exchange.Event) {
 	})
 }
 
-// keep stores a copy of a message's content.
+// keep stores a copy of a message's content, and then the manifest that is needed to resend it.
 func (gs *Groups) keep(_ context.Context, m *exchange.Message) error {
+	manifest := &exchange.Message{Id: m.GetId(), Context: m.GetContext()}
 	for i, p := range m.GetParts() {
 		if err := gs.keepPart(m.GetId(), i, p); err != nil {
 			return fmt.Errorf("part %d: %w", i, err)
 		}
+		manifest.Parts = append(manifest.Parts, withoutContent(p))
 	}
-	return nil
+	data, err := proto.Marshal(manifest)
+	if err != nil {
+		return fmt.Errorf("encode the properties: %w", err)
+	}
+	return gs.cfg.History.Content(m.GetId(), tracking.ManifestPart, bytes.NewReader(data))
+}
+
+func withoutContent(p *adapterpb.Part) *adapterpb.Part {
+	bare := proto.CloneOf(p)
+	bare.Content = nil
+	return bare
 }
 
 func (gs *Groups) keepPart(message string, i int, p *adapterpb.Part) error {

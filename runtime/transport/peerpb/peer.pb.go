@@ -629,7 +629,10 @@ type HistoryRequest struct {
 	// Only messages with a step of this kind. Older nodes ignore it.
 	StepKind string `protobuf:"bytes,6,opt,name=step_kind,json=stepKind,proto3" json:"step_kind,omitempty"`
 	// Asks only for the name, size and properties of these messages. Older nodes ignore it.
-	Describe      []*MessageRef `protobuf:"bytes,7,rep,name=describe,proto3" json:"describe,omitempty"`
+	Describe []*MessageRef `protobuf:"bytes,7,rep,name=describe,proto3" json:"describe,omitempty"`
+	// See tracking.Query. Older nodes ignore both.
+	Text          string `protobuf:"bytes,8,opt,name=text,proto3" json:"text,omitempty"`
+	ByArrival     bool   `protobuf:"varint,9,opt,name=by_arrival,json=byArrival,proto3" json:"by_arrival,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -711,6 +714,20 @@ func (x *HistoryRequest) GetDescribe() []*MessageRef {
 		return x.Describe
 	}
 	return nil
+}
+
+func (x *HistoryRequest) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
+func (x *HistoryRequest) GetByArrival() bool {
+	if x != nil {
+		return x.ByArrival
+	}
+	return false
 }
 
 type MessageRef struct {
@@ -2030,7 +2047,7 @@ const file_runtime_transport_peerpb_peer_proto_rawDesc = "" +
 	"\tPollReply\x12\x14\n" +
 	"\x05asked\x18\x01 \x01(\bR\x05asked\x12\x18\n" +
 	"\apreview\x18\x02 \x01(\fR\apreview\x12\x14\n" +
-	"\x05error\x18\x03 \x01(\tR\x05error\"\xe9\x01\n" +
+	"\x05error\x18\x03 \x01(\tR\x05error\"\x9c\x02\n" +
 	"\x0eHistoryRequest\x12\x18\n" +
 	"\amessage\x18\x01 \x01(\tR\amessage\x12\x1a\n" +
 	"\blocation\x18\x02 \x01(\tR\blocation\x12\x19\n" +
@@ -2038,7 +2055,10 @@ const file_runtime_transport_peerpb_peer_proto_rawDesc = "" +
 	"\buntil_ns\x18\x04 \x01(\x03R\auntilNs\x12\x14\n" +
 	"\x05limit\x18\x05 \x01(\x05R\x05limit\x12\x1b\n" +
 	"\tstep_kind\x18\x06 \x01(\tR\bstepKind\x128\n" +
-	"\bdescribe\x18\a \x03(\v2\x1c.fairlead.peer.v1.MessageRefR\bdescribe\"J\n" +
+	"\bdescribe\x18\a \x03(\v2\x1c.fairlead.peer.v1.MessageRefR\bdescribe\x12\x12\n" +
+	"\x04text\x18\b \x01(\tR\x04text\x12\x1d\n" +
+	"\n" +
+	"by_arrival\x18\t \x01(\bR\tbyArrival\"J\n" +
 	"\n" +
 	"MessageRef\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +

@@ -245,6 +245,13 @@ var Sections = []Section{
 			Query:   apitypes.MessageFilter{},
 		},
 		{
+			Pattern: "GET /v1/messages/export", ID: "exportMessages", Role: viewer,
+			Summary: "Export messages as CSV that is safe to open in a spreadsheet.",
+			Details: "Without `limit`, it has every match. If the export fails after it has started, the connection is aborted.",
+			Media:   []string{"text/csv"},
+			Query:   apitypes.MessageFilter{},
+		},
+		{
 			Pattern: "GET /v1/messages/{id}", ID: "getMessage", Role: viewer,
 			Summary: "Get a message, with its properties and history.",
 			Reply:   apitypes.Message{},
@@ -267,6 +274,12 @@ var Sections = []Section{
 			Pattern: "POST /v1/messages/resume", ID: "resumeMessages", Role: operator,
 			Summary: "Retry messages, optionally at another port.",
 			Body:    apitypes.MessageCommand{}, Reply: apitypes.CommandReply{},
+		},
+		{
+			Pattern: "POST /v1/messages/{id}/resend", ID: "resendMessage", Role: operator,
+			Summary: "Send the stored content of a settled message again, as a new message.",
+			Details: "Every request sends another copy.",
+			Body:    apitypes.ResendRequest{}, Reply: apitypes.ResendReply{},
 		},
 		{
 			Pattern: "POST /v1/messages/discard", ID: "discardMessages", Role: operator,

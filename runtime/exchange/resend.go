@@ -1,0 +1,155 @@
+package exchange
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"path/filepath"
+	"strconv"
+
+	"github.com/fairlead-io/fairlead/runtime/kept"
+	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
+)
+
+// A resent message is a new item whose content is in the location's ContentStore, like that of a
+// read-once item. It takes the same steps as any other, except that its source is never asked
+// about it.
+
+const (
+	resendKeyPrefix = "resend:"
+	// ResendOfProperty has the ID of the message that a resent message was copied from.
+	ResendOfProperty = "fairlead.resend_of"
+	resendToProperty = "fairlead.resend_to"
+)
+
+// Resend describes a message to send again.
+type Resend struct {
+	// Location is the receive location of the original, and ID is the new message's ID.
+	Location, ID string
+	// Port replaces the location's ports and routes, if it is set.
+	Port string
+	// Original has the properties and parts, without their content. Open returns a part's content.
+	Original *Message
+	Open     func(part int) (io.ReadCloser, error)
+}
+
+// Resend stores a copy of a message as a new item of its location, and queues it for delivery.
+func (e *Exchange) Resend(ctx context.Context, m Resend) error {
+	r := e.receivers.get(m.Location)
+	if r == nil {
+		return fmt.Errorf("location %s is not running on this node; try again", m.Location)
+	}
+	if err := r.kept.checkResend(); err != nil {
+		return err
+	}
+	size := sizeOf(m.Original)
+	room, err := e.cfg.Spool.reserve(ctx, size, func() {})
+	if err != nil {
+		return fmt.Errorf("the spool is full: %w", err)
+	}
+	defer room.free()
+	content, err := m.spool(room)
+	if err != nil {
+		return err
+	}
+	properties := map[string]string{}
+	maps.Copy(properties, m.Original.GetContext())
+	properties[ResendOfProperty] = m.Original.GetId()
+	if delete(properties, resendToProperty); m.Port != "" {
+		properties[resendToProperty] = m.Port
+	}
+	item := &adapterpb.Item{Key: resendKeyPrefix + m.ID, Size: size, Context: properties}
+	return r.kept.addResend(ctx, kept.Copy{Record: r.loc.record(), Message: m.ID, Item: item, Content: content, Only: true})
+}
+
+// spool copies the original's parts into the reserved space.
+func (m *Resend) spool(room *reservation) (*adapterpb.Content, error) {
+	dir, err := room.path()
+	if err != nil {
+		return nil, err
+	}
+	content := &adapterpb.Content{Gone: true}
+	for i, p := range m.Original.GetParts() {
+		path := filepath.Join(dir, strconv.Itoa(i))
+		if err := m.spoolPart(i, path, p.GetSize()); err != nil {
+			return nil, fmt.Errorf("copy part %d: %w", i, err)
+		}
+		p.Content = &adapterpb.Part_Spooled{Spooled: path}
+		content.Parts = append(content.Parts, p)
+	}
+	return content, nil
+}
+
+func (m *Resend) spoolPart(part int, path string, size int64) error {
+	from, err := m.Open(part)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = from.Close() }()
+	to, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return err
+	}
+	n, err := io.Copy(to, io.LimitReader(from, size+1))
+	if err == nil && n != size {
+		err = fmt.Errorf("the stored copy has %d bytes instead of %d", n, size)
+	}
+	return errors.Join(err, to.Close())
+}
+
+// checkResend returns an error if the location would not start a new item now.
+func (c *keptItems) checkResend() error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	switch held := c.holds.reasonLocked(); {
+	case c.store == nil || c.files != nil:
+		return fmt.Errorf("location %s cannot store messages", c.loc.Name)
+	case c.holds.stopped:
+		return fmt.Errorf("location %s is stopped; start it first", c.loc.Name)
+	case held != "":
+		return fmt.Errorf("location %s is not picking up items: %s", c.loc.Name, held)
+	case c.handler.link == nil || c.deliveries.stopping:
+		return fmt.Errorf("location %s has no running handler; try again", c.loc.Name)
+	}
+	return nil
+}
+
+func (c *keptItems) addResend(ctx context.Context, item kept.Copy) error {
+	key := item.Item.GetKey()
+	c.mu.Lock()
+	c.unsent[key] = true // before Put, because any listing can queue a stored item
+	c.mu.Unlock()
+	err := c.store.Put(ctx, item)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if err != nil {
+		delete(c.unsent, key)
+		return fmt.Errorf("store the new message: %w", err)
+	}
+	c.enqueueLocked()
+	c.deliveries.startLocked()
+	return nil
+}
+
+// isResend reports whether a key belongs to a resent message. A source cannot produce such a key,
+// because it cannot know the ID of the message that its item will become.
+func isResend(key, message string) bool { return message != "" && key == resendKeyPrefix+message }
+
+// resendPort returns the port that an operator chose for a resent message, or "".
+func (c *candidate) resendPort() string {
+	if !c.resend {
+		return ""
+	}
+	return c.item.GetContext()[resendToProperty]
+}
+
+// portsOf returns the ports for the delivery's message under the current deployment.
+func (d *delivery) portsOf(m *Message) ([]string, error) {
+	if port := d.resendPort(); port != "" {
+		return []string{port}, nil
+	}
+	return d.r.portsOf(m)
+}

@@ -1,0 +1,186 @@
+package content
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/fairlead-io/fairlead/internal/sorted"
+	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/config"
+	"github.com/fairlead-io/fairlead/runtime/exchange"
+	"github.com/fairlead-io/fairlead/runtime/ledger"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+	"github.com/fairlead-io/fairlead/runtime/membership"
+	"github.com/fairlead-io/fairlead/runtime/tracking"
+	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
+)
+
+// maxManifest is the size limit of a message's stored properties and part descriptions.
+const maxManifest = 16 << 20
+
+var errNoCopy = errors.New("no stored copy")
+
+var _ api.Resender = (*Finder)(nil)
+
+// ResendMessage implements api.Resender.
+func (f *Finder) ResendMessage(ctx context.Context, id string, r api.ResendRequest) (*api.ResendReply, error) {
+	m, err := f.cfg.View.Message(ctx, id)
+	if err != nil {
+		return nil, err
+	}
+	if err := api.Authorize(ctx, f.targetOf(m.Location)); err != nil {
+		return nil, err
+	}
+	owner, err := f.checkResend(ctx, m, r.Port)
+	if err != nil {
+		return nil, err
+	}
+	if err := f.cfg.Peers.AwaitVersion(ctx, ledger.VersionOfResend, "resending a message"); err != nil {
+		return nil, err
+	}
+	request := &peerpb.ResendRequest{Original: m.ID, Message: f.cfg.NewID(), Location: m.Location, Port: r.Port}
+	reply, err := f.resendOn(ctx, owner, request)
+	switch {
+	case err != nil:
+		return nil, api.Unavailable("%s did not confirm the resend: %v; check for message %s before you try again", owner, err, request.GetMessage())
+	case reply.GetNoContent():
+		return nil, api.NotFound("cannot resend message %s: %s", m.ID, f.explainNoCopy(ctx, m))
+	case reply.GetRefusal() != "":
+		return nil, api.Conflict("cannot resend message %s: %s", m.ID, reply.GetRefusal())
+	}
+	text := "as message " + request.GetMessage()
+	if r.Port != "" {
+		text += " to port " + r.Port
+	}
+	f.cfg.Copies.Note(tracking.Step{Message: m.ID, Location: m.Location, Key: m.Key, Kind: tracking.Resent, Node: f.cfg.Node, Text: text})
+	result := &api.ResendReply{ID: request.GetMessage(), Original: m.ID, Summary: fmt.Sprintf("Message %s of location %s was resent %s", m.ID, m.Location, text)}
+	// The message is on its way, so an error here must not invite a retry.
+	if err := f.cfg.Peers.Note(context.WithoutCancel(ctx), ledger.NoteResent, result.Summary); err != nil {
+		result.Summary += ", but the event could not be recorded: " + err.Error()
+	}
+	return result, nil
+}
+
+// checkResend returns the node that runs the message's location, or the reason why the message
+// cannot be resent to the port.
+func (f *Finder) checkResend(ctx context.Context, m *api.Message, port string) (owner string, err error) {
+	var d *config.Deployment
+	f.cfg.Deployed.View(func(s *pb.State) {
+		if d = f.cfg.Deployed.Of(s); d != nil {
+			owner = s.GetGroups()[d.LocationGroup(m.Location)].GetOwner()
+		}
+	})
+	if d == nil {
+		return "", api.NotFound("nothing is deployed")
+	}
+	if p, ok := d.SendPorts[port]; ok {
+		if err := api.Authorize(ctx, api.Target{Host: p.Host, Group: d.GroupOf(p.Host)}); err != nil {
+			return "", err
+		}
+	} else if port != "" {
+		return "", api.NotFound("no send port %q in the deployment; its ports are %s", port, strings.Join(sorted.Keys(d.SendPorts), ", "))
+	}
+	location, deployed := d.ReceiveLocations[m.Location]
+	switch {
+	case m.State != api.MessageSettled && m.State != api.MessageDelivered && m.State != api.MessageDiscarded:
+		return "", api.Conflict("message %s is %s; only a finished message can be resent, so resume it instead", m.ID, m.State)
+	case m.State == api.MessageSettled && m.Settled == nil && len(m.Delivered) == 0: // the ledger does not track at-least-once messages
+		return "", api.Conflict("message %s is not known to have been delivered, and may still be in flight; check its history", m.ID)
+	case !deployed:
+		return "", api.Conflict("location %s of message %s is no longer deployed; download the content with `fairlead message content` instead", m.Location, m.ID)
+	case !d.Hosts[location.Host].Clustered:
+		return m.Node, nil
+	case owner == "":
+		return "", api.Unavailable("no node is running location %s; try again when one is", m.Location)
+	}
+	return owner, nil
+}
+
+func (f *Finder) resendOn(ctx context.Context, node string, r *peerpb.ResendRequest) (*peerpb.ResendReply, error) {
+	if node == f.cfg.Node {
+		return f.ResendHere(ctx, r), nil
+	}
+	if !f.isAlive(node) {
+		return &peerpb.ResendReply{Refusal: "its location ran on " + node + ", which is down; try again later"}, nil
+	}
+	conn, err := f.cfg.Dial(node)
+	if err != nil {
+		return &peerpb.ResendReply{Refusal: err.Error()}, nil //nolint:nilerr // certainly nothing was sent
+	}
+	return peerpb.NewMessageHistoryClient(conn).Resend(ctx, r)
+}
+
+func (f *Finder) isAlive(node string) bool {
+	return slices.ContainsFunc(f.cfg.Members(), func(m membership.Member) bool { return m.Name == node && m.State == membership.Alive })
+}
+
+// explainNoCopy says why no reachable node has a complete copy of a message.
+func (f *Finder) explainNoCopy(ctx context.Context, m *api.Message) string {
+	for _, step := range m.History {
+		if step.Kind == tracking.Received && !f.isAlive(step.Node) {
+			return "any copy of its content is on " + step.Node + ", which is down; try again when that node is up"
+		}
+	}
+	if found, _ := f.copyOf(ctx, &peerpb.ContentRequest{Message: m.ID}); found != nil { // without it, the last reason applies
+		_ = found.Body.Close()
+		return "its copy is incomplete or was stored by an earlier version; download it with `fairlead message content` instead"
+	}
+	return "its content was not kept or has expired; to keep content, set track: content on location " + m.Location
+}
+
+// ResendHere resends a message at a location that this node runs. The copy may be on any node.
+func (f *Finder) ResendHere(ctx context.Context, r *peerpb.ResendRequest) *peerpb.ResendReply {
+	open := func(part int) (io.ReadCloser, error) {
+		found, err := f.copyOf(ctx, &peerpb.ContentRequest{Message: r.GetOriginal(), Part: int32(part)})
+		if found == nil {
+			return nil, cmp.Or(err, errNoCopy)
+		}
+		return found.Body, nil
+	}
+	original, err := readManifest(open)
+	if err == nil {
+		err = f.cfg.Groups.Resend(ctx, exchange.Resend{Location: r.GetLocation(), ID: r.GetMessage(), Port: r.GetPort(), Original: original, Open: open})
+	}
+	if err != nil {
+		return &peerpb.ResendReply{Refusal: strings.ToValidUTF8(err.Error(), "?"), NoContent: errors.Is(err, errNoCopy)}
+	}
+	return &peerpb.ResendReply{}
+}
+
+func readManifest(open func(part int) (io.ReadCloser, error)) (*exchange.Message, error) {
+	body, err := open(tracking.ManifestPart)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = body.Close() }()
+	m := &exchange.Message{}
+	data, err := io.ReadAll(io.LimitReader(body, maxManifest+1))
+	switch {
+	case err == nil && len(data) > maxManifest:
+		err = fmt.Errorf("they exceed %d bytes", maxManifest)
+	case err == nil:
+		err = proto.Unmarshal(data, m)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("read its stored properties: %w", err)
+	}
+	return m, nil
+}
+
+// findManifest returns this node's copy of a message's manifest, or nil.
+func (f *Finder) findManifest(message string) (*api.Content, error) {
+	body, size, err := f.cfg.Copies.OpenContent(message, tracking.ManifestPart)
+	if errors.Is(err, tracking.ErrNoContent) {
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+	return &api.Content{Size: size, Body: body}, nil
+}

@@ -1,0 +1,44 @@
+package tracking
+
+import "time"
+
+// retention holds the limits that the writer applies at its next flush.
+type retention struct {
+	maxBytes int64
+	maxAge   time.Duration
+}
+
+// SetRetention changes [Config.MaxBytes] and [Config.MaxAge]. It does not block: entries beyond
+// the new limits are deleted in the background.
+func (s *Store) SetRetention(maxBytes int64, maxAge time.Duration) error {
+	cfg, err := Config{Dir: s.cfg.Dir, MaxBytes: maxBytes, MaxAge: maxAge}.withDefaults()
+	if err != nil {
+		return err
+	}
+	s.retention.Store(&retention{cfg.MaxBytes, cfg.MaxAge})
+	notify(s.buf.full)
+	return nil
+}
+
+// applyRetention applies the limits from SetRetention, if there are new ones.
+func (w *writer) applyRetention() {
+	r := w.retention.Swap(nil)
+	if r == nil {
+		return
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.cfg.MaxBytes, w.cfg.MaxAge, w.segmentBytes = r.maxBytes, r.maxAge, segmentBytesFor(r.maxBytes)
+	w.content.budget = r.maxBytes / 2
+	w.content.evictLocked(w.Store, 0)
+}
+
+func (s *Store) maxAge() time.Duration {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.cfg.MaxAge
+}
+
+func segmentBytesFor(maxBytes int64) int64 {
+	return min(max(maxBytes/segmentShare, minSegmentBytes), maxSegmentBytes)
+}

@@ -1,0 +1,225 @@
+package tracking
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"hash/crc32"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+)
+
+// A segment's text index has one line for each step that introduces a message:
+//
+//	ID, key, name and property values   lowercase, each followed by a zero byte
+//	the step's offset                   8 letters from A to P, so no search text matches it
+//	a line feed
+//
+// It is a fraction of the segment's size, so a substring search can scan all of it. The index of a
+// closed segment is cached in a file next to it, followed by a CRC-32C. A missing or corrupt file
+// only makes searches slower.
+const (
+	textSuffix   = ".text"
+	offsetDigits = 8
+	// dedupeWithin limits the search for a value among the earlier values of its line.
+	dedupeWithin = 256
+)
+
+// introduces reports whether a step of this kind can be the first that a node has of a message.
+func introduces(kind string) bool { return kind == Received || kind == Suspended }
+
+// appendFolded appends text in lowercase, with spaces for line feeds.
+func appendFolded(b, text []byte) []byte {
+	for i := 0; i < len(text); i++ {
+		c := text[i]
+		switch {
+		case c >= utf8.RuneSelf:
+			r, size := utf8.DecodeRune(text[i:])
+			b, i = utf8.AppendRune(b, unicode.ToLower(r)), i+size-1
+			continue
+		case c >= 'A' && c <= 'Z':
+			c += 'a' - 'A'
+		case c == '\n':
+			c = ' '
+		}
+		b = append(b, c)
+	}
+	return b
+}
+
+// appendLine appends the index line of the step at the given offset, if it has one.
+func appendLine(b, payload []byte, offset int64) []byte {
+	if len(payload) < 8 {
+		return b
+	}
+	r := reader[[]byte]{rest: payload[8:]}
+	message, _, key, kind := r.bytes(), r.bytes(), r.bytes(), r.bytes()
+	if !introduces(string(kind)) {
+		return b
+	}
+	_, _, _, name := r.bytes(), r.bytes(), r.bytes(), r.bytes()
+	_, _ = r.number(), r.number()
+	start := len(b)
+	add := func(value []byte) {
+		end := len(b)
+		if b = appendFolded(b, value); bytes.Contains(b[start:min(end, start+dedupeWithin)], b[end:]) {
+			b = b[:end]
+		} else {
+			b = append(b, 0)
+		}
+	}
+	add(message)
+	add(key)
+	add(name)
+	for n := r.number(); n > 0 && !r.bad; n-- {
+		r.bytes()
+		add(r.bytes())
+	}
+	for i := offsetDigits - 1; i >= 0; i-- {
+		b = append(b, 'A'+byte(offset>>(4*i)&0xf))
+	}
+	return append(b, '\n')
+}
+
+// matchingOffsets returns the offsets of the steps whose line contains the folded text.
+func matchingOffsets(index, text []byte) (offsets []int64) {
+	for len(index) > 0 {
+		at := bytes.Index(index, text)
+		if at < 0 {
+			break
+		}
+		end := at + bytes.IndexByte(index[at:], '\n')
+		if end < max(at, offsetDigits) {
+			break
+		}
+		var offset int64
+		for _, c := range index[end-offsetDigits : end] {
+			offset = offset<<4 | int64((c-'A')&0xf)
+		}
+		offsets, index = append(offsets, offset), index[end+1:]
+	}
+	return offsets
+}
+
+// readFrames reads the part's file up to the end of its frames.
+func (p *part) readFrames() ([]byte, error) {
+	all := make([]byte, p.end)
+	n, err := p.file.ReadAt(all, 0)
+	if err != nil && !errors.Is(err, io.EOF) {
+		return nil, err
+	}
+	return all[:n], nil // shorter if the file was truncated
+}
+
+// buildIndex appends the part's text index to b. It skips corrupt steps.
+func (p *part) buildIndex(b []byte) ([]byte, error) {
+	all, err := p.readFrames()
+	if err != nil {
+		return nil, err
+	}
+	for at := len(segmentMagic); at < len(all); {
+		payload, length := nextFrame(all[at:])
+		b = appendLine(b, payload, int64(at))
+		at += length
+	}
+	return b, nil
+}
+
+// nextFrame returns the payload and length of the frame at the start of b. If b does not start
+// with an intact frame, it returns no payload and the distance to the next one, or to the end.
+func nextFrame(b []byte) (payload []byte, length int) {
+	for skipped := range b {
+		if payload, length, err := frame(b[skipped:]); err == nil && skipped == 0 {
+			return payload, length
+		} else if err == nil {
+			return nil, skipped
+		}
+	}
+	return nil, len(b)
+}
+
+// indexChecksum also covers the segment's identity, because segment numbers can be reused.
+func (p *part) indexChecksum(index []byte) uint32 {
+	return crc32.Update(uint32(p.end^p.newest), castagnoli, index)
+}
+
+// loadIndex returns the part's text index. It reuses the memory of b.
+func (p *part) loadIndex(b []byte) ([]byte, error) {
+	if end := p.indexBytes - crc32.Size; end >= 0 {
+		if f, err := os.Open(indexPath(p.path)); err == nil {
+			defer f.Close()
+			b = slices.Grow(b[:0], int(p.indexBytes))[:p.indexBytes]
+			if _, err := io.ReadFull(f, b); err == nil && p.indexChecksum(b[:end]) == binary.LittleEndian.Uint32(b[end:]) {
+				return b[:end], nil
+			}
+		}
+	}
+	return p.buildIndex(b[:0])
+}
+
+func indexPath(segment string) string { return strings.TrimSuffix(segment, segmentSuffix) + textSuffix }
+
+// loadIndexes finds the cached indexes of closed segments, and deletes all others.
+func (s *Store) loadIndexes() error {
+	entries, err := os.ReadDir(s.cfg.Dir)
+	if err != nil {
+		return err
+	}
+	closed := map[string]*segment{}
+	for _, g := range s.segments {
+		if g.closed && g.file != nil {
+			closed[indexPath(g.path)] = g
+		}
+	}
+	for _, e := range entries {
+		path := filepath.Join(s.cfg.Dir, e.Name())
+		if !strings.HasSuffix(path, textSuffix) {
+			continue
+		}
+		if info, err := e.Info(); err == nil && closed[path] != nil && info.Size() >= crc32.Size && info.Size() < largestSegment {
+			closed[path].indexed, closed[path].indexBytes = true, info.Size()
+		} else {
+			_ = os.Remove(path) // it is overwritten if it is ever needed
+		}
+	}
+	return nil
+}
+
+// indexNext caches the text index of the newest closed segment that has none, and reports whether
+// there was one. It handles one segment at a time so that new steps are written in between.
+func (w *writer) indexNext() bool {
+	w.mu.Lock()
+	var p part
+	for _, g := range w.segments {
+		if g.closed && g.file != nil && !g.indexed {
+			p = part{segment: g, end: g.size, newest: g.newest}
+		}
+	}
+	if p.segment == nil {
+		w.mu.Unlock()
+		return false
+	}
+	p.indexed = true // also after an error: searches do not depend on the file
+	p.refs++
+	w.mu.Unlock()
+	defer w.release([]part{p})
+	index, err := p.buildIndex(nil)
+	if err == nil {
+		index = binary.LittleEndian.AppendUint32(index, p.indexChecksum(index))
+		w.mu.Lock()
+		p.segment.indexBytes = int64(len(index))
+		w.evictLocked(0)
+		w.mu.Unlock()
+		err = os.WriteFile(indexPath(p.path), index, 0o600)
+	}
+	if err != nil {
+		_ = os.Remove(indexPath(p.path)) // the next start tries again
+		w.unwritable(err)
+	}
+	return true
+}

@@ -1,0 +1,117 @@
+package view
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/tracking"
+)
+
+// exportPage is the number of records that an export requests from each node at a time.
+const exportPage = 2000
+
+var _ api.MessageExporter = (*View)(nil)
+
+// ExportMessages implements api.MessageExporter. It emits the ledger's messages, and then the
+// history's from the latest arrival to the earliest.
+func (v *View) ExportMessages(ctx context.Context, f api.MessageFilter, emit func(*api.Message) error) error {
+	matcher, err := f.Matcher()
+	if err != nil {
+		return err
+	}
+	e := export{v: v, matcher: matcher, emit: emit, seen: map[string]bool{}}
+	if err := e.fromLedger(ctx); err != nil || !matcher.Filter.History {
+		return err
+	}
+	return e.fromHistory(ctx)
+}
+
+// export is a running ExportMessages.
+type export struct {
+	v       *View
+	matcher *api.MessageMatcher
+	emit    func(*api.Message) error
+	// seen has only the emitted messages that could come up again: those in the ledger, with a
+	// notice, or that arrived more than once.
+	seen map[string]bool
+}
+
+func (e *export) offer(m *api.Message, mayRecur bool) error {
+	if ok, err := e.matcher.Matches(m); !ok || err != nil || e.seen[m.ID] {
+		return err
+	}
+	if mayRecur {
+		e.seen[m.ID] = true
+	}
+	m.Summarize()
+	return e.emit(m)
+}
+
+func (e *export) fromLedger(ctx context.Context) error {
+	x, f := e.v.items(), &e.matcher.Filter
+	var batch []api.Message
+	flush := func() error {
+		err := e.v.describe(ctx, batch)
+		for i := 0; i < len(batch) && err == nil; i++ {
+			err = e.offer(&batch[i], true)
+		}
+		batch = batch[:0]
+		return err
+	}
+	candidates, _ := x.candidates(f)
+	for i := range candidates {
+		if outside(f, i.SinceMs) || x.skips(f, i) {
+			continue
+		}
+		if batch = append(batch, x.message(i)); len(batch) < describeBatchSize {
+			continue
+		}
+		if err := flush(); err != nil {
+			return err
+		}
+	}
+	return flush()
+}
+
+func (e *export) fromHistory(ctx context.Context) error {
+	r := requestOf(&e.matcher.Filter)
+	r.ByArrival, r.Limit = true, exportPage
+	for q := queryOf(r); ; {
+		page, err := e.v.histories(ctx, r)
+		if err != nil {
+			return err
+		}
+		if page.missing != nil {
+			return api.Unavailable("cannot export the history of %v; try again when the node is up, or shown as dead", page.missing)
+		}
+		// Records at the horizon are left to the next page, unless it would be the same page.
+		next := page.Horizon.Add(time.Nanosecond)
+		if next.UnixNano() == r.GetUntilNs() {
+			next = page.Horizon
+		}
+		records := slices.DeleteFunc(page.Records, func(r tracking.Record) bool { return q.Position(&r).Before(next) })
+		slices.SortStableFunc(records, func(a, b tracking.Record) int { return q.Position(&b).Compare(q.Position(&a)) })
+		for i, m := range e.v.items().messagesOf(&e.matcher.Filter, records) {
+			if err := e.offer(&m, records[i].MayRecur() || len(m.Notices) > 0); err != nil {
+				return err
+			}
+		}
+		if page.Horizon.IsZero() {
+			return e.fromNotices()
+		}
+		r.UntilNs = next.UnixNano()
+	}
+}
+
+// fromNotices emits the messages that are known only from a notice in the ledger.
+func (e *export) fromNotices() error {
+	x := e.v.items()
+	for _, m := range x.messagesOf(&e.matcher.Filter, x.noticedOnly(nil)) {
+		if err := e.offer(&m, false); err != nil {
+			return err
+		}
+	}
+	return nil
+}
