@@ -16,9 +16,13 @@ import (
 // deduplication covers little more than a takeover.
 const duplicateWindow = time.Minute
 
+// keptStreamBytes limits the stream once the demo has checked its contents.
+const keptStreamBytes = 32 << 20
+
 // collector reads everything that reaches the stream.
 type collector struct {
 	nc      *nats.Conn
+	js      jetstream.JetStream
 	stream  jetstream.Stream
 	reading jetstream.ConsumeContext
 
@@ -47,6 +51,7 @@ func (c *collector) start() error {
 	if err != nil {
 		return err
 	}
+	c.js = js
 	c.stream, err = js.CreateStream(ctx, jetstream.StreamConfig{
 		Name: stream, Subjects: []string{"demo.in"}, Storage: jetstream.FileStorage, Duplicates: duplicateWindow,
 	})
@@ -105,6 +110,19 @@ func (c *collector) drain(ctx context.Context) ([]string, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return append([]string(nil), c.hashes...), nil
+}
+
+// discard stops reading, and makes the stream drop its oldest messages.
+func (c *collector) discard(ctx context.Context) error {
+	c.reading.Stop()
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
+	defer cancel()
+	limited := c.stream.CachedInfo().Config
+	limited.MaxBytes = keptStreamBytes
+	if _, err := c.js.UpdateStream(ctx, limited); err != nil {
+		return fmt.Errorf("limit the size of the stream: %w", err)
+	}
+	return nil
 }
 
 func (c *collector) close() {

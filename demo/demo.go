@@ -57,6 +57,7 @@ const (
 	stream         = "DEMO"
 	group, host    = "edi", "intake"
 	seed           = 20260101
+	maxLogins      = 10_000
 	// settleTimeout is how long the last items may take after the last fault.
 	settleTimeout = 60 * time.Second
 )
@@ -84,8 +85,9 @@ func Run(ctx context.Context, o Options) error {
 		return err
 	}
 	if o.Keep {
-		s.say("The cluster keeps running until you press Ctrl-C. To inspect it, run:\n  %s status --address unix:%s\n", o.Binary, s.cluster.Nodes[0].Socket())
-		<-ctx.Done()
+		if err := s.keep(ctx); err != nil {
+			return err
+		}
 	}
 	if !r.OK {
 		return ErrVerdict
@@ -270,11 +272,7 @@ func (s *stage) feed(ctx context.Context) error {
 	defer tick.Stop()
 	mails := s.mails
 	for i, f := range s.files {
-		staged := filepath.Join(s.dir, "staged")
-		if err := os.WriteFile(staged, f.Content, 0o600); err != nil {
-			return err
-		}
-		if err := os.Rename(staged, filepath.Join(s.outbox(), f.Name)); err != nil {
+		if err := s.addFile(f); err != nil {
 			return err
 		}
 		for len(mails) > 0 && len(s.mails)-len(mails) <= i*len(s.mails)/len(s.files) {
@@ -291,6 +289,14 @@ func (s *stage) feed(ctx context.Context) error {
 		s.pop.Deliver(m.Content)
 	}
 	return nil
+}
+
+func (s *stage) addFile(f cluster.Item) error {
+	staged := filepath.Join(s.dir, "staged")
+	if err := os.WriteFile(staged, f.Content, 0o600); err != nil {
+		return err
+	}
+	return os.Rename(staged, filepath.Join(s.outbox(), f.Name))
 }
 
 // faultActions describes each --cause for the progress output.
@@ -346,7 +352,7 @@ func (s *stage) noteFTP(e ftpd.Event) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.logins = append(s.logins, e.Time)
+	s.logins = append(s.logins[max(0, len(s.logins)-maxLogins):], e.Time)
 }
 
 // loginAfter waits for the first client that connects to the FTP server after at.

@@ -198,6 +198,9 @@ func (n *Node) LogFile() string { return filepath.Join(n.Dir, "log") }
 // Socket returns the path of the node's local API socket.
 func (n *Node) Socket() string { return n.socket }
 
+// Console returns the URL of the node's web console.
+func (n *Node) Console() string { return "http://" + at(n.address, n.port+2) + "/" }
+
 // Start starts the node's process. On Linux, it is killed when the calling process exits.
 func (n *Node) Start() error {
 	log, err := os.OpenFile(n.LogFile(), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)

@@ -20,7 +20,7 @@ type Options struct {
 	Rate int
 	// Cause is the fault to inject: kill, stop or move.
 	Cause string
-	// Keep leaves the cluster running at the end, until the demo is interrupted.
+	// Keep leaves the cluster and its traffic running at the end, until the demo is interrupted.
 	Keep bool
 	// JSON prints one object at the end instead of a report.
 	JSON bool
@@ -33,7 +33,7 @@ func (o *Options) Flags(f *pflag.FlagSet) {
 	f.IntVar(&o.Size, "size", 8<<20, "size of the largest file in bytes")
 	f.IntVar(&o.Rate, "rate", 40, "number of files created per second")
 	f.StringVar(&o.Cause, "cause", "kill", "fault to inject into the owner: kill, stop or move")
-	f.BoolVar(&o.Keep, "keep", false, "leave the cluster running after the demo")
+	f.BoolVar(&o.Keep, "keep", false, "keep the cluster and its traffic running after the demo, and print the console's address")
 	f.BoolVar(&o.JSON, "json", false, "print only the result, as a JSON object")
 	f.StringVar(&o.Adapters, "adapters", "", "directory of the adapters (default: next to this binary)")
 }
