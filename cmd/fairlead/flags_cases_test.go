@@ -16,6 +16,7 @@ import (
 
 const (
 	flagPassphrase = "a long test passphrase"
+	cannedTraffic  = `{"period": "hour", "step_ms": 60000, "points": [{"messages": 40}, {"messages": 2}]}`
 	estateBindings = "${REPO}/runtime/bindings/testdata/estate.xml"
 )
 
@@ -38,11 +39,14 @@ var cannedAnswers = map[string]string{
 	"GET /v1/deployments":                          `[{"version": 7}, {"version": 6}]`,
 	"GET /v1/messages/" + suspendedID + "/content": "content",
 
+	"GET /v1/locations/supplier-orders/traffic":         cannedTraffic,
+	"GET /v1/ports/erp/traffic":                         cannedTraffic,
 	"GET /v1/locations/supplier-orders/release-preview": `{"location": "supplier-orders", "count": 1, "removed": 1}`,
 }
 
 var (
 	overrideEffects = map[string]string{"--values=values.yaml": "from-values", "--set=hosts.edi.group=from-set": "from-set"}
+	trafficEffects  = map[string]string{"--period=month": "period=month", "--svg": "Messages: 42"}
 	filterEffects   = map[string]string{
 		"--location=loc1": "loc1", "--port=port1": "port1", "--where=size>4711": "4711",
 		"--since=2020-01-02T03:04:05Z": "2020-01-02", "--until=2031-01-02T03:04:05Z": "2031-01-02",
@@ -113,6 +117,8 @@ var flagCases = []flagCase{
 	{command: "message discard", args: "--all --yes", effects: effects(filterEffects, map[string]string{"--dry-run": "!POST"})},
 	{command: "message discard", args: "--yes", effects: map[string]string{"--all": "POST /v1/messages/discard"}},
 	{command: "message discard", args: "--all", effects: map[string]string{"--yes": "POST /v1/messages/discard"}},
+	{command: "location traffic", args: "supplier-orders", effects: trafficEffects},
+	{command: "port traffic", args: "erp", effects: trafficEffects},
 	{command: "location release", args: "supplier-orders", effects: map[string]string{"--as=delivered": "release-as-delivered"}},
 	{command: "location release", args: "supplier-orders --as=delivered", effects: map[string]string{"--dry-run": "!POST", "--yes": "!without confirmation"}},
 	{command: "location release", args: "--as=new", effects: map[string]string{"--all": "GET /v1/"}},

@@ -52,6 +52,7 @@ location stays stopped across failovers, restarts and deployments until you star
 			`Poll a location's source now. The command returns when the poll is requested and does not wait for
 it to finish. It fails if the location is stopped or outside its service window.`),
 		newLocationReleaseCommand(c),
+		newLocationTrafficCommand(c),
 	)
 	return cmd
 }

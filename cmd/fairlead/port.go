@@ -41,6 +41,7 @@ func newPortCommand(c *cli) *cobra.Command {
 					renderPort)
 			},
 		},
+		newPortTrafficCommand(c),
 		newPortActionCommand(c, api.PortStart, "Start a stopped send port",
 			`Start sending again through a port that an operator stopped. Waiting messages are sent first.`),
 		newPortActionCommand(c, api.PortStop, "Stop sending through a port until it is started again",

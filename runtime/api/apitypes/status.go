@@ -332,8 +332,8 @@ type PortStatus struct {
 	Rate string `json:"rate"`
 	// Stopped is true if an operator stopped the port.
 	Stopped bool `json:"stopped"`
-	// Resent counts sends of messages that the destination may already have received. Like Sent,
-	// it resets when the sending host restarts.
+	// Resent counts sends of messages that the destination may already have received. It resets
+	// when the sending host restarts.
 	Resent uint64 `json:"resent,omitempty"`
 	// PossibleDuplicates and ReplacedFiles summarize the notices that raise an alert; nil if there
 	// are none. A port with an explicit if_exists: replace has no ReplacedFiles.
