@@ -49,6 +49,11 @@ listen:
   # machines. Default: false
   http_tls: false
 
+  # A certificate for listen.http alone, reloaded when the files change. Requires http_tls.
+  # Default: the certificate in the tls section
+  # http_cert: /etc/fairlead/console.pem
+  # http_key: /etc/fairlead/console.key
+
   # Socket for local commands such as `fairlead status`. At most 107 bytes.
   # Default: /run/fairlead/fairlead.sock
   socket: /run/fairlead/fairlead.sock

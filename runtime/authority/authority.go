@@ -12,7 +12,6 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
-	"net"
 	"time"
 )
 
@@ -168,16 +167,4 @@ func earlier(a, b time.Time) time.Time {
 		return a
 	}
 	return b
-}
-
-// subjectAltNames returns the DNS names and IP addresses for the certificate of a node at host.
-// They include loopback, which local programs use to reach listen.http.
-func subjectAltNames(host string) (dns []string, ips []net.IP) {
-	dns, ips = []string{"localhost"}, []net.IP{net.IPv4(127, 0, 0, 1).To4(), net.IPv6loopback}
-	if ip := net.ParseIP(host); ip == nil {
-		dns = append(dns, host)
-	} else if !ip.IsLoopback() {
-		ips = append(ips, ip)
-	}
-	return dns, ips
 }

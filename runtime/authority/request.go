@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"math/big"
+	"strings"
 	"time"
 )
 
@@ -26,15 +27,19 @@ const maxNames = 20
 // NewRequest generates a key and a certificate request, both in PEM format, for a node that is
 // reachable at host.
 func NewRequest(node, host string) (key, request []byte, err error) {
+	return newRequest(node, []string{host})
+}
+
+func newRequest(node string, hosts []string) (key, request []byte, err error) {
 	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return nil, nil, fmt.Errorf("generate node key: %w", err)
 	}
 	template := &x509.CertificateRequest{Subject: pkix.Name{CommonName: node}}
-	template.DNSNames, template.IPAddresses = subjectAltNames(host)
+	template.DNSNames, template.IPAddresses = subjectAltNames(node, hosts)
 	der, err := x509.CreateCertificateRequest(rand.Reader, template, private)
 	if err != nil {
-		return nil, nil, fmt.Errorf("create certificate request for %s at %s: %w", node, host, err)
+		return nil, nil, fmt.Errorf("create certificate request for %s at %s: %w", node, strings.Join(hosts, ", "), err)
 	}
 	key, err = encodeKey(private)
 	return key, pem.EncodeToMemory(&pem.Block{Type: requestBlock, Bytes: der}), err
@@ -65,7 +70,12 @@ func ParseRequest(data []byte) (*Request, error) {
 // Issue generates a key and a certificate for a node. They are returned as one PEM bundle, so
 // that both can be replaced atomically.
 func (a *Authority) Issue(node, host string, at time.Time) ([]byte, error) {
-	key, request, err := NewRequest(node, host)
+	return a.IssueFor(node, []string{host}, at)
+}
+
+// IssueFor is like Issue for a node that is reachable at several hosts.
+func (a *Authority) IssueFor(node string, hosts []string, at time.Time) ([]byte, error) {
+	key, request, err := newRequest(node, hosts)
 	if err != nil {
 		return nil, err
 	}

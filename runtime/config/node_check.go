@@ -93,6 +93,8 @@ func (c *nodeCheck) paths() {
 		c.absolute(keyPath{"node", "adapter_dirs", strconv.Itoa(i)}, &n.Node.AdapterDirs[i])
 	}
 	c.absolute(keyPath{"listen", "socket"}, &n.Listen.Socket)
+	c.absolute(keyPath{"listen", "http_cert"}, &n.Listen.HTTPCert)
+	c.absolute(keyPath{"listen", "http_key"}, &n.Listen.HTTPKey)
 	c.absolute(keyPath{"tls", "ca"}, &n.TLS.CA)
 	c.absolute(keyPath{"tls", "cert"}, &n.TLS.Cert)
 	c.absolute(keyPath{"tls", "key"}, &n.TLS.Key)
@@ -282,6 +284,18 @@ func (c *nodeCheck) secret(p keyPath, value sdk.Secret, trim bool) (string, bool
 	return raw, true
 }
 
+// httpCertificate checks that the keys of the console's own certificate are set together.
+func (c *nodeCheck) httpCertificate() {
+	switch l := c.node.Listen; {
+	case l.HTTPCert == "" && l.HTTPKey != "":
+		c.errorf(keyPath{"listen", "http_key"}, "set http_cert, or remove http_key", "requires http_cert")
+	case l.HTTPCert != "" && l.HTTPKey == "":
+		c.errorf(keyPath{"listen", "http_cert"}, "set http_key to the file with the certificate's private key", "requires http_key")
+	case l.HTTPCert != "" && !l.HTTPTLS:
+		c.errorf(keyPath{"listen", "http_cert"}, "set http_tls: true", "has no effect without http_tls")
+	}
+}
+
 // security requires TLS on addresses other than loopback, and warns about unauthenticated
 // listeners.
 func (c *nodeCheck) security() {
@@ -292,7 +306,8 @@ func (c *nodeCheck) security() {
 	if !loopback(l.Gossip) && c.node.Cluster.GossipKey == "" && !c.isSuspect(keyPath{"cluster", "gossip_key"}) {
 		c.warnf(keyPath{"cluster", "gossip_key"}, "set gossip_key: ${file:/etc/fairlead/gossip.key}, with the same key on every node", "is missing: any client that can reach %s can impersonate a node", l.Gossip)
 	}
-	if l.HTTPTLS && !c.node.TLS.Enabled() && !c.isSuspect(keyPath{"tls"}) {
+	c.httpCertificate()
+	if l.HTTPTLS && l.HTTPCert == "" && !c.node.TLS.Enabled() && !c.isSuspect(keyPath{"tls"}) {
 		c.errorf(keyPath{"listen", "http_tls"}, "add tls: {ca: ..., cert: ..., key: ...}, or remove http_tls", "requires a certificate")
 	}
 	if !loopback(l.HTTP) && c.node.RequiresAuthentication() && !l.HTTPTLS {

@@ -149,9 +149,9 @@ func (n *Node) httpTLS() (*tls.Config, error) {
 	if !n.cfg.File.Listen.HTTPTLS {
 		return nil, nil
 	}
-	current := n.credentials.TLS
-	if current() == nil {
-		return nil, errors.New("listen.http_tls needs a tls section")
+	current, err := n.httpCertificates()
+	if err != nil {
+		return nil, err
 	}
 	issuers, err := authority.ClientIssuers(n.cfg.File.Cluster.Name)
 	if err != nil {
@@ -159,10 +159,25 @@ func (n *Node) httpTLS() (*tls.Config, error) {
 	}
 	return &tls.Config{MinVersion: tls.VersionTLS13, GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
 		return &tls.Config{
-			MinVersion: tls.VersionTLS13, Certificates: current().Certificates,
+			MinVersion: tls.VersionTLS13, Certificates: current(),
 			ClientAuth: tls.RequestClientCert, ClientCAs: issuers, // the API server verifies and authorizes the certificate
 		}, nil
 	}}, nil
+}
+
+// httpCertificates returns a function that provides the current certificate for listen.http.
+func (n *Node) httpCertificates() (func() []tls.Certificate, error) {
+	if l := n.cfg.File.Listen; l.HTTPCert != "" {
+		own, err := credentials.OpenHTTPCertificate(l.HTTPCert, l.HTTPKey, n.log)
+		if err != nil {
+			return nil, err
+		}
+		return own.Certificates, nil
+	}
+	if n.credentials.TLS() == nil {
+		return nil, errors.New("listen.http_tls needs a tls section or listen.http_cert")
+	}
+	return func() []tls.Certificate { return n.credentials.TLS().Certificates }, nil
 }
 
 // Ready implements api.Backend.

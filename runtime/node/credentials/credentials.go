@@ -229,8 +229,9 @@ func (c *Credentials) reloadFiles() error {
 	return nil
 }
 
-// renew writes a new certificate when a third of its lifetime remains, or when the cluster's CA
-// has changed. Every member has the CA's key. Externally managed certificates are left alone.
+// renew writes a new certificate when a third of its lifetime remains, when the cluster's CA has
+// changed, or when the certificate lacks a name of the console. Every member has the CA's key.
+// Externally managed certificates are left alone.
 func (c *Credentials) renew(now time.Time) error {
 	leaf := c.leaf()
 	if c.file.TLS.Cert != c.files.Node() {
@@ -240,10 +241,16 @@ func (c *Credentials) renew(now time.Time) error {
 	if err != nil || a == nil {
 		return err
 	}
-	if same := a.Issued(leaf); same && !authority.Due(leaf, now) || !same && !c.catchUp() {
+	hosts := []string{hostOf(c.file.Listen.Cluster)}
+	if c.file.Listen.HTTPTLS {
+		hosts = append(hosts, hostOf(c.file.Listen.HTTP))
+	}
+	same := a.Issued(leaf)
+	outdated := !same || c.file.Listen.HTTPTLS && !authority.HasNames(leaf, c.file.Node.Name, hosts)
+	if needed := same && authority.Due(leaf, now) || outdated && c.catchUp(); !needed {
 		return nil
 	}
-	data, err := a.Issue(c.file.Node.Name, hostOf(c.file.Listen.Cluster), now)
+	data, err := a.IssueFor(c.file.Node.Name, hosts, now)
 	if err != nil {
 		return err
 	}
