@@ -34,9 +34,14 @@ func deploymentList(c *cli) *cobra.Command {
 				func(p *page, all []api.Deployment) {
 					var rows [][]cell
 					for _, d := range all {
-						rows = append(rows, []cell{{text: strconv.FormatUint(d.Version, 10)}, {text: d.At.Local().Format(time.DateTime)}, {text: d.Name}})
+						rollback := ""
+						if d.RollbackTo != 0 {
+							rollback = strconv.FormatUint(d.RollbackTo, 10)
+						}
+						rows = append(rows, []cell{{text: strconv.FormatUint(d.Version, 10)}, {text: d.At.Local().Format(time.DateTime)}, {text: d.Name},
+							{text: d.By}, {text: rollback}})
 					}
-					p.section("DEPLOYMENTS", []string{"VERSION", "DEPLOYED", "FILE"}, rows)
+					p.section("DEPLOYMENTS", []string{"VERSION", "DEPLOYED", "FILE", "BY", "ROLLBACK-TO"}, rows)
 				})
 		},
 	}

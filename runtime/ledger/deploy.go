@@ -10,6 +10,10 @@ import (
 // for rollback.
 const keptDeployments = 20
 
+// versionOfAuthors is the first version in which a deployment records its author and whether it
+// was a rollback.
+const versionOfAuthors = 5
+
 func (m *Machine) deploy(d *pb.Deploy) error {
 	if d.GetVersion() != m.version()+1 {
 		return fmt.Errorf("deploy version %d over %d: %w", d.GetVersion(), m.version(), ErrStale)
@@ -28,6 +32,9 @@ func (m *Machine) deploy(d *pb.Deploy) error {
 	}, keptDeployments)
 	if m.s.Version < VersionOfRecords {
 		m.current().Sources = nil // nodes of earlier versions do not store sources
+	}
+	if m.s.Version >= versionOfAuthors {
+		m.current().By, m.current().RollbackTo = m.by, d.GetRollbackTo()
 	}
 	m.event(&pb.Event{Kind: "deployed", Text: fmt.Sprintf("deployment %d from %s", d.GetVersion(), d.GetName())})
 	// A removed group may have had the same name, and its delayed commands may still arrive. An

@@ -72,6 +72,16 @@ func TestTrafficSurvivesTakeoverRenameAndRestart(t *testing.T) {
 	c.deploy(strings.NewReplacer("orders:", "purchases:", "erp", "sap").Replace(countedFlows))
 	pass("after the renames")
 
+	// A rollback restores the old names, and is recorded as one.
+	if _, err := c.nodes[0].backend.Restore(api.WithCaller(t.Context(), "anna"), 0, false); err != nil {
+		t.Fatal(err)
+	}
+	location, port = "orders", "erp"
+	check("after the rollback")
+	if all, _ := c.nodes[0].backend.Deployments(t.Context()); len(all) != 3 || all[0].RollbackTo != 1 || all[0].By != "anna on node-a" || all[1].RollbackTo != 0 {
+		t.Errorf("deployments are %+v, want a rollback to 1 by anna first", all)
+	}
+
 	owner := slices.IndexFunc(c.nodes, func(n *Node) bool { return len(n.groups.Names()) > 0 })
 	stopped := c.nodes[owner]
 	stop(stopped)

@@ -8,6 +8,10 @@ type Deployment struct {
 	// Name is the file name as submitted.
 	Name string    `json:"name"`
 	At   time.Time `json:"at"`
+	// By identifies who deployed and from where, such as "root on node-a". It is empty if unknown.
+	By string `json:"by,omitempty"`
+	// RollbackTo is the version that this deployment restored, if it was a rollback.
+	RollbackTo uint64 `json:"rollback_to,omitempty"`
 }
 
 // DeploymentFile is a deployment with its original file content.

@@ -2108,8 +2108,10 @@ type Deploy struct {
 	// Since version 5: Source.item_keys for each location of the previous deployment, computed by the
 	// same adapters as sources. A missing entry means the defaults.
 	PreviousItemKeys map[string]string `protobuf:"bytes,122,rep,name=previous_item_keys,json=previousItemKeys,proto3" json:"previous_item_keys,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// Since version 5: the version whose file this deployment restores, or 0.
+	RollbackTo    uint64 `protobuf:"varint,140,opt,name=rollback_to,json=rollbackTo,proto3" json:"rollback_to,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Deploy) Reset() {
@@ -2224,6 +2226,13 @@ func (x *Deploy) GetPreviousItemKeys() map[string]string {
 		return x.PreviousItemKeys
 	}
 	return nil
+}
+
+func (x *Deploy) GetRollbackTo() uint64 {
+	if x != nil {
+		return x.RollbackTo
+	}
+	return 0
 }
 
 // Destination identifies where a send port delivers. The hashes cover the endpoint properties
@@ -6897,15 +6906,18 @@ func (x *Failure) GetReason() string {
 }
 
 type Deployment struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Version       uint64                 `protobuf:"varint,1,opt,name=version,proto3" json:"version,omitempty"`
-	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	Source        []byte                 `protobuf:"bytes,3,opt,name=source,proto3" json:"source,omitempty"`
-	Parsed        []byte                 `protobuf:"bytes,4,opt,name=parsed,proto3" json:"parsed,omitempty"`
-	AtMs          int64                  `protobuf:"varint,5,opt,name=at_ms,json=atMs,proto3" json:"at_ms,omitempty"`
-	Groups        []string               `protobuf:"bytes,6,rep,name=groups,proto3" json:"groups,omitempty"`
-	Locations     map[string]string      `protobuf:"bytes,7,rep,name=locations,proto3" json:"locations,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	Sources       map[string]*Source     `protobuf:"bytes,8,rep,name=sources,proto3" json:"sources,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // since version 3
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Version   uint64                 `protobuf:"varint,1,opt,name=version,proto3" json:"version,omitempty"`
+	Name      string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Source    []byte                 `protobuf:"bytes,3,opt,name=source,proto3" json:"source,omitempty"`
+	Parsed    []byte                 `protobuf:"bytes,4,opt,name=parsed,proto3" json:"parsed,omitempty"`
+	AtMs      int64                  `protobuf:"varint,5,opt,name=at_ms,json=atMs,proto3" json:"at_ms,omitempty"`
+	Groups    []string               `protobuf:"bytes,6,rep,name=groups,proto3" json:"groups,omitempty"`
+	Locations map[string]string      `protobuf:"bytes,7,rep,name=locations,proto3" json:"locations,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	Sources   map[string]*Source     `protobuf:"bytes,8,rep,name=sources,proto3" json:"sources,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // since version 3
+	// Since version 5: see Command.by and Deploy.rollback_to.
+	By            string `protobuf:"bytes,140,opt,name=by,proto3" json:"by,omitempty"`
+	RollbackTo    uint64 `protobuf:"varint,141,opt,name=rollback_to,json=rollbackTo,proto3" json:"rollback_to,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6994,6 +7006,20 @@ func (x *Deployment) GetSources() map[string]*Source {
 		return x.Sources
 	}
 	return nil
+}
+
+func (x *Deployment) GetBy() string {
+	if x != nil {
+		return x.By
+	}
+	return ""
+}
+
+func (x *Deployment) GetRollbackTo() uint64 {
+	if x != nil {
+		return x.RollbackTo
+	}
+	return 0
 }
 
 type Location struct {
@@ -7446,7 +7472,8 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x06record\x18\x04 \x01(\tR\x06record\x12\x1a\n" +
 	"\bresolved\x18\x05 \x01(\fR\bresolved\")\n" +
 	"\x05Leave\x12 \n" +
-	"\vincarnation\x18\x01 \x01(\tR\vincarnation\"\xf2\t\n" +
+	"\vincarnation\x18\x01 \x01(\tR\vincarnation\"\x94\n" +
+	"\n" +
 	"\x06Deploy\x12\x16\n" +
 	"\x06source\x18\x01 \x01(\fR\x06source\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
@@ -7459,7 +7486,9 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\bexpected\x18\x1e \x03(\v2(.fairlead.ledger.v1.Deploy.ExpectedEntryR\bexpected\x12P\n" +
 	"\fdestinations\x18x \x03(\v2,.fairlead.ledger.v1.Deploy.DestinationsEntryR\fdestinations\x12i\n" +
 	"\x15previous_destinations\x18y \x03(\v24.fairlead.ledger.v1.Deploy.PreviousDestinationsEntryR\x14previousDestinations\x12^\n" +
-	"\x12previous_item_keys\x18z \x03(\v20.fairlead.ledger.v1.Deploy.PreviousItemKeysEntryR\x10previousItemKeys\x1a<\n" +
+	"\x12previous_item_keys\x18z \x03(\v20.fairlead.ledger.v1.Deploy.PreviousItemKeysEntryR\x10previousItemKeys\x12 \n" +
+	"\vrollback_to\x18\x8c\x01 \x01(\x04R\n" +
+	"rollbackTo\x1a<\n" +
 	"\x0eLocationsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1aV\n" +
@@ -7953,7 +7982,7 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\aFailure\x12\x13\n" +
 	"\x05at_ms\x18\x01 \x01(\x03R\x04atMs\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x16\n" +
-	"\x06reason\x18\x03 \x01(\tR\x06reason\"\xc1\x03\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\"\xf4\x03\n" +
 	"\n" +
 	"Deployment\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\x04R\aversion\x12\x12\n" +
@@ -7963,7 +7992,10 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x05at_ms\x18\x05 \x01(\x03R\x04atMs\x12\x16\n" +
 	"\x06groups\x18\x06 \x03(\tR\x06groups\x12K\n" +
 	"\tlocations\x18\a \x03(\v2-.fairlead.ledger.v1.Deployment.LocationsEntryR\tlocations\x12E\n" +
-	"\asources\x18\b \x03(\v2+.fairlead.ledger.v1.Deployment.SourcesEntryR\asources\x1a<\n" +
+	"\asources\x18\b \x03(\v2+.fairlead.ledger.v1.Deployment.SourcesEntryR\asources\x12\x0f\n" +
+	"\x02by\x18\x8c\x01 \x01(\tR\x02by\x12 \n" +
+	"\vrollback_to\x18\x8d\x01 \x01(\x04R\n" +
+	"rollbackTo\x1a<\n" +
 	"\x0eLocationsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1aV\n" +

@@ -71,6 +71,16 @@ func New(cfg Config) *Deployer { return &Deployer{cfg: cfg} }
 
 // Deploy implements api.Backend.
 func (dp *Deployer) Deploy(ctx context.Context, r api.DeployRequest) (*api.DeployReply, error) {
+	return dp.deploy(ctx, r, origin{})
+}
+
+// origin is what the history records about a deployment's cause.
+type origin struct {
+	by         string // default: the API's caller
+	rollbackTo uint64
+}
+
+func (dp *Deployer) deploy(ctx context.Context, r api.DeployRequest, from origin) (*api.DeployReply, error) {
 	if dp.cfg.Ledger.Leader() == "" {
 		return nil, api.Unavailable("%v", dp.cfg.NoLeader())
 	}
@@ -110,7 +120,7 @@ func (dp *Deployer) Deploy(ctx context.Context, r api.DeployRequest) (*api.Deplo
 	}
 	reply.Changed = true
 	reply.Version++
-	c := &pb.Deploy{Version: reply.Version, Name: r.Name, Source: []byte(r.Source), Parsed: parsed}
+	c := &pb.Deploy{Version: reply.Version, Name: r.Name, Source: []byte(r.Source), Parsed: parsed, RollbackTo: from.rollbackTo}
 	if reply.Differences, err = dp.differences(current, d); err != nil { // they are only informational
 		dp.cfg.Log.Warn("cannot compute the deployment's differences", "error", err)
 	}
@@ -122,19 +132,19 @@ func (dp *Deployer) Deploy(ctx context.Context, r api.DeployRequest) (*api.Deplo
 	if reply.Effects, err = dp.addSources(c, d); err != nil || r.DryRun {
 		return reply, err
 	}
-	if err := dp.commit(ctx, c, d); err != nil {
+	if err := dp.commit(ctx, c, d, from.by); err != nil {
 		return reply, err
 	}
 	reply.Pending = dp.awaitApplied(ctx, reply.Version)
 	return reply, nil
 }
 
-func (dp *Deployer) commit(ctx context.Context, c *pb.Deploy, d *config.Deployment) error {
+func (dp *Deployer) commit(ctx context.Context, c *pb.Deploy, d *config.Deployment, by string) error {
 	for _, g := range d.Groups() {
 		c.Groups = append(c.Groups, g.Name)
 	}
 	c.Locations = d.LocationGroups()
-	err := dp.cfg.Peers.ProposeAndApply(ctx, &pb.Command{Kind: &pb.Command_Deploy{Deploy: c}})
+	err := dp.cfg.Peers.ProposeAndApply(ctx, &pb.Command{Kind: &pb.Command_Deploy{Deploy: c}, By: by})
 	switch {
 	case errors.Is(err, ledger.ErrStale):
 		return api.Conflict("another deployment or a cluster upgrade happened at the same time; check `fairlead status`, then deploy again")

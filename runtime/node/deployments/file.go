@@ -55,7 +55,7 @@ func (dp *Deployer) setFileError(why string) { dp.fileError.Store(&why) }
 func (dp *Deployer) deployFile(ctx context.Context, path string, data []byte) bool {
 	for ctx.Err() == nil {
 		within, cancel := context.WithTimeout(ctx, time.Minute)
-		reply, err := dp.Deploy(within, api.DeployRequest{Name: path, Source: string(data)})
+		reply, err := dp.deploy(within, api.DeployRequest{Name: path, Source: string(data)}, origin{by: "the deploy file on " + dp.cfg.Node})
 		cancel()
 		var p *api.Problem
 		switch {

@@ -24,7 +24,9 @@ func (dp *Deployer) Deployments(context.Context) ([]api.Deployment, error) {
 }
 
 func described(d *pb.Deployment) api.Deployment {
-	return api.Deployment{Version: d.GetVersion(), Name: d.GetName(), At: time.UnixMilli(d.GetAtMs()).UTC()}
+	return api.Deployment{
+		Version: d.GetVersion(), Name: d.GetName(), At: time.UnixMilli(d.GetAtMs()).UTC(), By: d.GetBy(), RollbackTo: d.GetRollbackTo(),
+	}
 }
 
 // storedDeployment returns the deployment with the given version. For version 0, it counts back
@@ -92,5 +94,5 @@ func (dp *Deployer) Restore(ctx context.Context, version uint64, dryRun bool) (*
 	if err != nil {
 		return nil, err
 	}
-	return dp.Deploy(ctx, api.DeployRequest{Name: d.GetName(), Source: string(d.GetSource()), DryRun: dryRun})
+	return dp.deploy(ctx, api.DeployRequest{Name: d.GetName(), Source: string(d.GetSource()), DryRun: dryRun}, origin{rollbackTo: d.GetVersion()})
 }
