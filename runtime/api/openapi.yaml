@@ -2951,6 +2951,13 @@ components:
         at:
           type: string
           format: date-time
+        by:
+          type: string
+          description: '`by` identifies who deployed and from where, such as "root on node-a". It is empty if unknown.'
+        rollback_to:
+          type: integer
+          format: int64
+          description: '`rollback_to` is the version that this deployment restored, if it was a rollback.'
       type: object
       required: [version, name, at]
       description: Deployment is one version of the deployed configuration.
@@ -2965,6 +2972,13 @@ components:
         at:
           type: string
           format: date-time
+        by:
+          type: string
+          description: '`by` identifies who deployed and from where, such as "root on node-a". It is empty if unknown.'
+        rollback_to:
+          type: integer
+          format: int64
+          description: '`rollback_to` is the version that this deployment restored, if it was a rollback.'
         source: {type: string}
       type: object
       required: [version, name, at, source]
@@ -3656,7 +3670,7 @@ components:
         resent:
           type: integer
           format: int64
-          description: '`resent` counts sends of messages that the destination may already have received. Like `sent`, it resets when the sending host restarts.'
+          description: '`resent` counts sends of messages that the destination may already have received. It resets when the sending host restarts.'
         possible_duplicates:
           $ref: '#/components/schemas/RecentNotices'
           description: '`possible_duplicates` and `replaced_files` summarize the notices that raise an alert; absent if there are none. A port with an explicit if_exists: replace has no `replaced_files`.'
