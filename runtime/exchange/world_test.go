@@ -28,7 +28,8 @@ import (
 // world is an exchange's environment: a ledger (the real state machine), a source, and a
 // destination that records every arrival. It outlives owners and can cut one off at any step.
 type world struct {
-	t *testing.T
+	traffic TrafficRecorder
+	t       *testing.T
 
 	mu       sync.Mutex
 	machine  *ledger.Machine
@@ -160,7 +161,7 @@ func (w *world) owner(ports map[string]PortPolicy) (*Exchange, *source) {
 		w.disks[w.node] = w.disk(1 << 20)
 	}
 	cfg := Config{
-		Node: w.node, Kept: w.disks[w.node],
+		Node: w.node, Kept: w.disks[w.node], Traffic: w.traffic,
 		Tenure:    ownership.Tenure{Group: "g", Incarnation: id, Epoch: w.epoch},
 		Locations: append([]Location{location}, w.more...),
 		Tell: func(h Event) {

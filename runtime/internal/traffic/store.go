@@ -21,7 +21,7 @@ import (
 const (
 	flushInterval = time.Second
 	syncInterval  = 2 * time.Second
-	saveInterval  = 3 * time.Second
+	saveInterval  = time.Second
 	pruneInterval = time.Minute
 	// maxSeries limits memory if endpoints are replaced faster than their counts expire.
 	maxSeries = 200_000
