@@ -124,6 +124,11 @@ secrets:
 #   # The host groups that operators may manage. Default: all.
 #   groups: {edi-night: intake mail}
 
+# Prefer to set this once for all nodes: see docs/how-to/settings.md.
+# console:
+#   # Prevent editing, deploying and rolling back in the web console. Default: false
+#   read_only: true
+
 # Notifications when an alert starts or ends, by email, webhook or both. Default: none.
 # Prefer to set this once for all nodes: see docs/how-to/settings.md.
 # notify:

@@ -16,6 +16,7 @@ import (
 
 func newDeployCommand(c *cli) *cobra.Command {
 	var dry bool
+	var base uint64
 	var over overlays
 	cmd := &cobra.Command{
 		Use:   "deploy FILE...",
@@ -33,6 +34,9 @@ example to use the same files in test and production.`,
 			if err != nil {
 				return err
 			}
+			if cmd.Flags().Changed("base") {
+				d.base = &base
+			}
 			return callNode(c, cmd, changeTimeout,
 				func(ctx context.Context, n *api.Client) (reply *api.DeployReply, err error) {
 					err = retryUnreachable(ctx, func() error { reply, err = d.deploy(ctx, n, dry); return err })
@@ -42,6 +46,7 @@ example to use the same files in test and production.`,
 		},
 	}
 	cmd.Flags().BoolVar(&dry, "dry-run", false, "validate and show the changes without applying them")
+	cmd.Flags().Uint64Var(&base, "base", 0, "fail unless this `version` is the current deployment (0: nothing is deployed)")
 	over.flags(cmd)
 	return cmd
 }

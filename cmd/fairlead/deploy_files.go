@@ -26,6 +26,8 @@ type deploymentSource struct {
 	name   string
 	source []byte
 	merged *config.Merged // nil for a single file without overrides
+	// base is the version that must be current, or nil.
+	base *uint64
 }
 
 // readDeployment reads a deployment's files and merges them if there are several.
@@ -45,7 +47,7 @@ func (c *cli) readDeployment(files []string, over overlays) (*deploymentSource, 
 	if err != nil {
 		return nil, err
 	}
-	return &deploymentSource{merged.Name, merged.Data, merged}, nil
+	return &deploymentSource{name: merged.Name, source: merged.Data, merged: merged}, nil
 }
 
 // mapPositions maps the positions in a node's validation errors back to the original files.
@@ -59,7 +61,7 @@ func (d *deploymentSource) mapPositions(err error) error {
 
 // deploy sends the deployment to a node.
 func (d *deploymentSource) deploy(ctx context.Context, n *api.Client, dry bool) (*api.DeployReply, error) {
-	reply, err := n.Deploy(ctx, api.DeployRequest{Name: d.name, Source: string(d.source), DryRun: dry})
+	reply, err := n.Deploy(ctx, api.DeployRequest{Name: d.name, Source: string(d.source), DryRun: dry, Base: d.base})
 	if err == nil && d.merged != nil {
 		reply.Warnings = d.merged.PlaceTexts(reply.Warnings)
 	}

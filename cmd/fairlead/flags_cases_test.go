@@ -82,7 +82,7 @@ var flagCases = []flagCase{
 		"--after=12": "after=12", "--group=edi": "!deployment 7", "--node=node-a": "!deployment 7", "--kind=deployed": "!lease expired", "--since=1h": "!deployment 7",
 	}},
 	{command: "events", limit: time.Second, effects: map[string]string{"--follow": "follow"}},
-	{command: "deploy", args: "hosts.yaml", effects: effects(overrideEffects, map[string]string{"--dry-run": `"dry_run":true`})},
+	{command: "deploy", args: "hosts.yaml", effects: effects(overrideEffects, map[string]string{"--dry-run": `"dry_run":true`, "--base=6": `"base":6`})},
 	{command: "deployment diff", args: "hosts.yaml", effects: overrideEffects},
 	{command: "deployment graph", effects: map[string]string{
 		"--format=mermaid": "flowchart LR", "--by-host": "1 location", "--focus=port/none": "no flow matches", "--host=none": "no flow matches", "--find=no-such": "no flow matches",

@@ -127,6 +127,7 @@ func (b backup) settingsFor(file *config.Node) config.ClusterValues {
 	stored := config.ClusterValues(b.state.GetSettings().GetValues())
 	lost := map[string]bool{
 		"listen":       old.Overrides(config.KeyHTTPAccess) && !file.RequiresAuthentication(),
+		"console":      !stored.HasSection("console") && !own.HasSection("console"),
 		"notify":       old["notify.url"]+old["notify.smtp"] != "" && !stored.HasSection("notify") && !own.HasSection("notify"),
 		"sign_in":      old["sign_in.issuer"] != "" && !stored.HasSection("sign_in") && file.SignIn.Issuer == "",
 		"queue_server": old[config.KeyQueueEnabled] == "true" && !b.hadSingleQueueServer() && !file.QueueServer.Enabled,

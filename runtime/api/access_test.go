@@ -72,6 +72,7 @@ type fullBackend struct {
 	BackupMaker
 	SecretExporter
 	DeploymentStore
+	DraftEditor
 	Driller
 	NotifyTester
 	ContentStore

@@ -31,6 +31,11 @@ type (
 	DrillEndpoint    = apitypes.DrillEndpoint
 	DrillMove        = apitypes.DrillMove
 	DrillNode        = apitypes.DrillNode
+	Draft            = apitypes.Draft
+	DraftChange      = apitypes.DraftChange
+	DraftRequest     = apitypes.DraftRequest
+	DraftTest        = apitypes.DraftTest
+	DraftTestRequest = apitypes.DraftTestRequest
 	DrillRequest     = apitypes.DrillRequest
 	Event            = apitypes.Event
 	Expected         = apitypes.Expected
@@ -115,6 +120,7 @@ const (
 	LocationStart           = apitypes.LocationStart
 	LocationStop            = apitypes.LocationStop
 	MaxCertificate          = apitypes.MaxCertificate
+	MaxDraftChanges         = apitypes.MaxDraftChanges
 	MaxDeployment           = apitypes.MaxDeployment
 	MaxJoinToken            = apitypes.MaxJoinToken
 	MaxMessageIDs           = apitypes.MaxMessageIDs

@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"net"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -31,7 +30,7 @@ func (s *Server) deploymentRoutes(mux *router) {
 	get("/v1/deployments/{version}", func(r *http.Request) (any, error) {
 		// Reads may be open to anyone who can reach the address, and the file may contain
 		// passwords.
-		if local, _ := r.Context().Value(http.LocalAddrContextKey).(net.Addr); !isAdmin(r.Context()) && (local == nil || local.Network() != "unix") {
+		if !isKnownAdmin(r) {
 			return nil, refused("a deployment file may contain secrets: use the node's unix socket or an admin token")
 		}
 		version, err := parseVersion(r.PathValue("version"))
@@ -54,6 +53,9 @@ func (s *Server) deploymentRoutes(mux *router) {
 	mux.Handle("/v1/deployments/{version}/restore", s.change(func(r *http.Request) (any, error) {
 		version, err := parseVersion(r.PathValue("version"))
 		if err != nil {
+			return nil, err
+		}
+		if err := s.checkConsole(r); err != nil {
 			return nil, err
 		}
 		var o RestoreRequest

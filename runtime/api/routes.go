@@ -54,6 +54,7 @@ func (s *Server) routes() http.Handler {
 	s.exchangeRoutes(mux)
 	s.secretRoutes(mux)
 	s.deploymentRoutes(mux)
+	s.draftRoutes(mux)
 	s.tokenRoutes(mux)
 	s.queueRoutes(mux)
 	s.joinRoutes(mux)
@@ -127,6 +128,9 @@ func (s *Server) moveHost(r *http.Request) (any, error) {
 }
 
 func (s *Server) deploy(r *http.Request) (any, error) {
+	if err := s.checkConsole(r); err != nil {
+		return nil, err
+	}
 	var d DeployRequest
 	if err := decode(r, maxDeployBody, &d); err != nil {
 		return nil, err

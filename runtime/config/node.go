@@ -20,6 +20,7 @@ type Node struct {
 	Secrets SecretsSection `json:"secrets,omitzero" jsonschema_description:"How this node protects and resolves secrets."`
 	SignIn  SignInSection  `json:"sign_in,omitzero" jsonschema_description:"Single sign-on with OpenID Connect. Set it for all nodes with fairlead cluster set. Tokens and client certificates work without it."`
 	Notify  NotifySection  `json:"notify,omitzero" jsonschema_description:"Where to send a notification when an alert starts or ends: email, a webhook, or both. Set it for all nodes with fairlead cluster set; one node sends."`
+	Console ConsoleSection `json:"console,omitzero" jsonschema_description:"The web console. Set it for all nodes with fairlead cluster set."`
 	// QueueServer only has an effect if it is enabled.
 	QueueServer QueueServerSection `json:"queue_server,omitzero" jsonschema_description:"The embedded queue server, which stores replicated queues for endpoints with broker: \"embedded:\"."`
 	History     HistorySection     `json:"history,omitzero" jsonschema_description:"Retention of the message history. Set it for all nodes with fairlead cluster set."`
@@ -100,6 +101,11 @@ type SignInSection struct {
 	// Roles and Groups have the claim's values as keys.
 	Roles  map[string]string `json:"roles,omitempty" jsonschema_description:"Maps claim values to roles: viewer, operator or admin. A user gets the highest matching role, and is rejected if none matches."`
 	Groups map[string]string `json:"groups,omitempty" jsonschema_description:"Maps claim values with the operator role to the host groups they may manage, separated by spaces. Default: all groups."`
+}
+
+// ConsoleSection configures the web console.
+type ConsoleSection struct {
+	ReadOnly bool `json:"read_only,omitempty" jsonschema_description:"Prevent editing, deploying and rolling back in the web console, for teams that deploy from version control. Operator commands and fairlead deploy still work. Default: false."`
 }
 
 // NotifySection configures alert notifications.

@@ -13,6 +13,8 @@ import (
 type permissions struct {
 	// Operate covers the objects in the user's scope, and OperateAll also nodes and queues.
 	Operate, OperateAll, Admin bool
+	// Edit covers deploying and rolling back. ReadOnly is true if a setting forbids that.
+	Edit, ReadOnly bool
 }
 
 func permissionsOf(r *http.Request) permissions {

@@ -30,7 +30,7 @@ func deploymentsPage(r *request) (string, any, error) {
 		if c.Compared && err == nil {
 			c.Differences, err = r.backend.Compare(r.Context(), all[i+1].Version, d.Version)
 		}
-		if i > 0 && r.may.Admin {
+		if i > 0 && r.may.Edit {
 			c.Actions = []action{command("Roll back", "deployment", version, "restore").asking("Roll back to version %s?", version)}
 		}
 	}

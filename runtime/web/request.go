@@ -33,7 +33,7 @@ type request struct {
 
 // newRequest returns a usable request even with an error.
 func (p *pages) newRequest(httpRequest *http.Request) (*request, error) {
-	r := &request{Request: httpRequest, pages: p, query: httpRequest.URL.Query(), may: permissionsOf(httpRequest), status: &api.Status{}}
+	r := &request{Request: httpRequest, pages: p, query: httpRequest.URL.Query(), may: permissionsOf(httpRequest).restrict(p.backend), status: &api.Status{}}
 	r.traffic = sync.OnceValue(r.loadTraffic)
 	status, err := p.backend.Status(r.Context())
 	if err == nil {

@@ -484,6 +484,9 @@ type DeployRequest struct {
 	Source string `json:"source" jsonschema:"required"`
 	// DryRun validates the file and reports its effects without deploying it.
 	DryRun bool `json:"dry_run"`
+	// Base is the version that Source was edited from, or 0 if nothing was deployed. If it is set and
+	// another version is current, the request fails with a conflict.
+	Base *uint64 `json:"base,omitempty"`
 }
 
 // DeployReply describes an accepted deployment.

@@ -86,6 +86,7 @@ func (dp *Deployer) deploy(ctx context.Context, r api.DeployRequest, from origin
 	}
 	dp.cfg.Peers.AwaitUpgrade(ctx)
 	dp.cfg.Secrets.Await(ctx, r.Source)
+	dp.awaitBase(ctx, r.Base)
 	d, err := dp.parse(r)
 	if err != nil {
 		return nil, err
@@ -97,14 +98,7 @@ func (dp *Deployer) deploy(ctx context.Context, r api.DeployRequest, from origin
 	if err != nil {
 		return nil, err
 	}
-	reply := &api.DeployReply{Warnings: api.List(unconfined)}
-	for _, w := range d.Warnings {
-		reply.Warnings = append(reply.Warnings, w.String())
-	}
-	reply.Warnings = append(reply.Warnings, dp.adapterGaps(d)...)
-	if dp.cfg.QueueWarnings != nil {
-		reply.Warnings = append(reply.Warnings, dp.cfg.QueueWarnings(d)...)
-	}
+	reply := &api.DeployReply{Warnings: append(api.List(unconfined), dp.warnings(d)...)}
 	parsed, err := dp.encode(ctx, d)
 	if err != nil {
 		return nil, err
@@ -117,6 +111,9 @@ func (dp *Deployer) deploy(ctx context.Context, r api.DeployRequest, from origin
 	})
 	if d.Is(current) {
 		return reply, nil
+	}
+	if err := checkBase(r.Base, reply.Version); err != nil {
+		return nil, err
 	}
 	reply.Changed = true
 	reply.Version++
@@ -137,6 +134,17 @@ func (dp *Deployer) deploy(ctx context.Context, r api.DeployRequest, from origin
 	}
 	reply.Pending = dp.awaitApplied(ctx, reply.Version)
 	return reply, nil
+}
+
+func (dp *Deployer) warnings(d *config.Deployment) (all []string) {
+	for _, w := range d.Warnings {
+		all = append(all, w.String())
+	}
+	all = append(all, dp.adapterGaps(d)...)
+	if dp.cfg.QueueWarnings != nil {
+		all = append(all, dp.cfg.QueueWarnings(d)...)
+	}
+	return all
 }
 
 func (dp *Deployer) commit(ctx context.Context, c *pb.Deploy, d *config.Deployment, by string) error {

@@ -66,6 +66,18 @@ func (l *Launcher) Examine(ctx context.Context, hosts []string, deployment uint6
 	return results, ctx.Err()
 }
 
+// ExamineDraft is like Examine for one endpoint that is not deployed.
+func (l *Launcher) ExamineDraft(ctx context.Context, e *config.DraftEndpoint) (problem string, warnings []string, err error) {
+	select {
+	case l.examining <- struct{}{}:
+	case <-ctx.Done():
+		return "", nil, ctx.Err()
+	}
+	defer func() { <-l.examining }()
+	problem, warnings = l.examine(ctx, examination{name: e.Name, adapter: e.Adapter, receive: e.Receive, properties: e.Properties})
+	return problem, warnings, ctx.Err()
+}
+
 func (l *Launcher) awaitDeployment(ctx context.Context, number uint64) (*config.Deployment, error) {
 	ctx, cancel := context.WithTimeout(ctx, catchUpTimeout)
 	defer cancel()

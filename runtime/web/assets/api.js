@@ -8,6 +8,10 @@ if (location.hash.startsWith("#key=")) {
   history.replaceState(null, "", location.pathname + location.search);
 }
 
+// The editor's draft may contain passwords, so it ends with the session.
+export const draftName = "fairlead-draft";
+document.querySelector("form.who")?.addEventListener("submit", () => sessionStorage.removeItem(draftName));
+
 // A command may wait three minutes for its effect.
 const timeout = 200_000;
 

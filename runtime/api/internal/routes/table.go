@@ -327,6 +327,18 @@ var Sections = []Section{
 			Details: "Here `newest` means the previous version.",
 			Body:    apitypes.RestoreRequest{}, Reply: apitypes.DeployReply{},
 		},
+		{
+			Pattern: "POST /v1/drafts/edit", ID: "editDraft", Role: admin,
+			Summary: "Apply changes to a deployment file.",
+			Details: "The rest of the file and its comments are kept, and nothing is stored. Needs the socket or credentials, even on loopback.",
+			Body:    apitypes.DraftRequest{}, Reply: apitypes.Draft{},
+		},
+		{
+			Pattern: "POST /v1/drafts/test", ID: "testDraft", Role: admin,
+			Summary: "Connect to a location or port that is not deployed yet.",
+			Details: "A node that may run the endpoint connects, without receiving or sending. Needs the socket or credentials, even on loopback.",
+			Body:    apitypes.DraftTestRequest{}, Reply: apitypes.DraftTest{},
+		},
 	}},
 	{"Embedded queues", []Route{
 		{

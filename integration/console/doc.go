@@ -1,0 +1,3 @@
+// Package console tests the web console's editor in headless Chromium, against real nodes and
+// adapters.
+package console

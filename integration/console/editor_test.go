@@ -1,0 +1,311 @@
+package console
+
+import (
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/fairlead-io/fairlead/internal/chromium"
+)
+
+// The steps share one node and one browser, and each builds on the one before.
+func TestEditor(t *testing.T) {
+	u := user{chromium.Start(t), t}
+	n := startNode(t, "node-a", "cluster", "init", "edi", "--profile", "wan")
+	for _, step := range []func(user, *node){
+		needsAnAdmin, createsAWorkingFlow, keepsTheRestOfTheFile, refusesAConcurrentChange, showsErrorsAtTheirLines,
+		editsRoutes, storesPasswordsAsSecrets, obeysReadOnly, testsOnAPossibleOwner,
+	} {
+		step(u, n)
+	}
+}
+
+func needsAnAdmin(u user, n *node) {
+	u.Open(n.url + "/edit")
+	u.sees("Sign in to edit")
+	u.inspect("sign-in")
+	for _, path := range []string{"/v1/drafts/edit", "/v1/drafts/test"} {
+		if status, reply := n.post(path, "{}"); status != http.StatusForbidden {
+			u.t.Errorf("%s without credentials: %d %s", path, status, reply)
+		}
+	}
+	u.signIn(n, "operator")
+	if u.Run(`document.querySelector("[href^='/edit']") === null`) != true {
+		u.t.Error("an operator is offered the editor")
+	}
+	u.Open(n.url + "/edit/file")
+	u.sees("Editing requires the admin role")
+}
+
+func createsAWorkingFlow(u user, n *node) {
+	u.signIn(n, "admin")
+	in, out := n.folder("in"), n.folder("out")
+	u.click("Open the editor")
+	u.sees("A flow needs")
+	u.inspect("start")
+	u.click("New location")
+	u.click("Save to draft")
+	u.sees("Enter a name.")
+	u.fill("[name=name]", "inbox")
+	u.fill("[name=adapter]", "file")
+	u.fill("input[name=to]", "outbox")
+	u.fill("[name=directory]", in+"-missing")
+	u.click("Test connection")
+	u.sees("The test failed on node-a")
+	u.fill("[name=directory]", in)
+	u.click("Test connection")
+	u.sees("The test passed on node-a")
+	u.inspect("location")
+
+	u.expandAll()
+	u.fill("[name=stable_for]", "0s")
+	u.fill("[name=schedule] [name=every]", "soon")
+	u.Run(`document.querySelectorAll("details").forEach((d) => (d.open = false))`)
+	u.click("Save to draft")
+	u.sees("This location has 1 error.")
+	u.Await(`document.activeElement.matches("[name=every][aria-invalid=true]") && document.activeElement.parentElement.querySelector(".critical").innerText.includes("soon")`)
+	u.inspect("error")
+	u.fill("[name=schedule] [name=every]", "100ms")
+	u.click("Save to draft")
+	u.sees("cannot be deployed yet")
+	u.inspect("incomplete")
+
+	u.click("Create port outbox")
+	u.fill("[name=adapter]", "file")
+	u.fill("[name=directory]", out)
+	u.click("Save to draft")
+	u.sees("The draft is valid")
+	u.inspect("review")
+	u.click("Deploy version 1")
+	u.sees("Version 1 is deployed")
+
+	must(u.t, os.WriteFile(filepath.Join(n.dir, "order.csv"), []byte("17 bolts"), 0o600))
+	must(u.t, os.Rename(filepath.Join(n.dir, "order.csv"), filepath.Join(in, "order.csv")))
+	until(u.t, "the file is delivered", func() bool {
+		names, _ := filepath.Glob(filepath.Join(out, "[^.]*"))
+		if len(names) != 1 {
+			return false
+		}
+		content, _ := os.ReadFile(names[0])
+		return string(content) == "17 bolts"
+	})
+}
+
+// handwritten returns a file with comments and several styles.
+func handwritten(n *node, every string, attempts int) string {
+	return fmt.Sprintf(`# Orders from the shop
+hosts:
+  main: {clustered: true}   # one node at a time
+
+receive_locations:
+  # Ask <b>Anna</b> first
+  inbox:
+    host: main
+    adapter: file
+    endpoint: {directory: %[1]s/in}
+    schedule: {every: %[2]s} # agreed with the shop
+    to: [outbox]
+
+send_ports:
+  outbox:
+    host: main
+    adapter: file
+    endpoint:
+      directory: %[1]s/out
+    retry:
+      attempts: %[3]d
+`, n.dir, every, attempts)
+}
+
+func (n *node) mustDeploy(source string, flags ...string) {
+	n.t.Helper()
+	if out, err := n.deploy(source, flags...); err != nil {
+		n.t.Fatalf("%v\n%s", err, out)
+	}
+}
+
+func (n *node) runs(want string) {
+	n.t.Helper()
+	if got := n.run("deployment", "show"); got != want {
+		n.t.Fatalf("the deployed file is\n%s\nwant\n%s", got, want)
+	}
+}
+
+func keepsTheRestOfTheFile(u user, n *node) {
+	n.mustDeploy(handwritten(n, "1s", 3), "--base", "1")
+	u.Open(n.url + "/locations/inbox")
+	u.click("Edit")
+	u.fill("[name=schedule] [name=every]", "2s")
+	u.inspect("edit")
+	if page := u.Run("fetch(location.href).then((r) => r.text())").(string); strings.Contains(page, "Anna") || strings.Contains(page, n.dir) {
+		u.t.Error("the page contains the deployment file")
+	}
+	u.click("Save to draft")
+	u.click("Deploy version 3")
+	u.sees("Version 3 is deployed")
+	n.runs(handwritten(n, "2s", 3))
+
+	u.Run("URL.createObjectURL = (blob) => ((globalThis.saved = blob), '#'); HTMLAnchorElement.prototype.click = () => {}")
+	u.click("Download")
+	if got := u.Run("saved.text()"); got != handwritten(n, "2s", 3) {
+		u.t.Errorf("downloaded\n%s", got)
+	}
+}
+
+func refusesAConcurrentChange(u user, n *node) {
+	u.Open(n.url + "/edit/locations/inbox")
+	u.fill("[name=schedule] [name=every]", "3s")
+	u.click("Save to draft")
+	u.sees("The draft is valid")
+	n.mustDeploy(handwritten(n, "2s", 7)) // after the review, so only the node can notice
+	u.click("Deploy version 4")
+	u.sees("Version 4 was deployed while you were editing")
+	u.inspect("conflict")
+	n.runs(handwritten(n, "2s", 7))
+	u.click("Apply my edits to version 4")
+	u.click("Deploy version 5")
+	u.sees("Version 5 is deployed")
+	n.runs(handwritten(n, "3s", 7))
+
+	// Edits to the same entry are not combined.
+	u.click("inbox")
+	u.fill("[name=schedule] [name=every]", "4s")
+	n.mustDeploy(handwritten(n, "5s", 7))
+	u.click("Save to draft")
+	u.click("Apply my edits to version 6")
+	u.sees("also changed receive_locations.inbox")
+	u.click("Discard draft")
+	u.sees("No changes")
+
+	if out, err := n.deploy(handwritten(n, "6s", 7), "--base", "5"); err == nil || !strings.Contains(out, "current deployment is 6") {
+		u.t.Errorf("deploy --base 5: got %v, %s", err, out)
+	}
+	n.runs(handwritten(n, "5s", 7))
+}
+
+func showsErrorsAtTheirLines(u user, n *node) {
+	u.Open(n.url + "/edit/ports/outbox")
+	u.fill("[name=attempts]", "8")
+	u.click("YAML")
+	u.Await(`document.querySelector(".yaml textarea")?.value.includes("attempts: 8") === true`)
+	entry := u.Run(`document.querySelector(".yaml textarea").value`).(string)
+	u.fill(".yaml textarea", entry+"in_doubt: guess\n")
+	u.click("Save to draft")
+	u.sees("Line 7: in_doubt")
+	u.inspect("yaml")
+	u.fill(".yaml textarea", entry+"in_doubt: suspend # payments\n")
+	u.click("Save to draft")
+	u.sees("The draft is valid")
+
+	u.click("Edit as YAML")
+	want := handwritten(n, "5s", 8) + "    in_doubt: suspend # payments\n"
+	u.Await(fmt.Sprintf(`document.querySelector(".yaml textarea")?.value === %q`, want))
+	u.fill(".yaml textarea", strings.Replace(want, "to: [outbox]", "to: [nowhere]", 1))
+	u.click("Save to draft")
+	u.sees("Line 12: receive_locations.inbox.to[0]")
+	u.inspect("file")
+	u.fill(".yaml textarea", want+"# The end\n")
+	u.click("Save to draft")
+	u.click("Deploy version 7")
+	u.sees("Version 7 is deployed")
+	n.runs(want + "# The end\n")
+}
+
+func editsRoutes(u user, n *node) {
+	u.Open(n.url + "/routes")
+	u.click("New route")
+	u.fill("[name=name]", "all")
+	u.fill("input[name=to]", "outbox")
+	u.click("Save to draft")
+	u.sees("The draft is valid")
+	u.click("inbox")
+	u.click("Remove from to")
+	u.click("Save to draft")
+	u.click("Deploy version 8")
+	u.sees("Version 8 is deployed")
+	if file := n.run("deployment", "show"); !strings.Contains(file, "routes:\n  - name: all\n    to: [outbox]\n") || strings.Count(file, "[outbox]") != 1 {
+		u.t.Errorf("the route does not replace the location's ports:\n%s", file)
+	}
+	u.Open(n.url + "/routes")
+	u.click("Edit")
+	u.click("Delete")
+	u.sees("cannot be deployed yet")
+	u.click("Discard draft")
+	u.sees("No changes")
+}
+
+func storesPasswordsAsSecrets(u user, n *node) {
+	// The location is disabled, so nothing connects.
+	partner := "  partner: {host: main, adapter: ftp, enabled: false, to: [outbox], endpoint: {address: \"" + strings.TrimPrefix(n.url, "http://") + "\", user: edi, password: old-pass}}\n"
+	n.mustDeploy(strings.Replace(handwritten(n, "5s", 8), "\nsend_ports:", partner+"\nsend_ports:", 1))
+	u.Open(n.url + "/edit/locations/partner")
+	u.sees("Remove the value from the file")
+	u.inspect("secret")
+	if u.Run(`document.documentElement.outerHTML.includes("old-pass") || [...document.querySelectorAll("input, textarea")].some((e) => e.value.includes("old-pass"))`) != false {
+		u.t.Error("the form shows the password")
+	}
+	u.fill("[name=password]", "new-pass")
+	u.click("Save to draft")
+	u.click("Deploy version 10")
+	u.sees("Version 10 is deployed")
+	if file := n.run("deployment", "show"); strings.Contains(file, "-pass") || !strings.Contains(file, `password: "${secret:partner.password.`) {
+		u.t.Errorf("want a reference instead of the password:\n%s", file)
+	}
+
+	// A discarded draft neither changes the secret in use nor leaves its own behind.
+	before := n.run("secret", "list", "-o", "json")
+	u.click("partner")
+	u.fill("[name=password]", "discarded")
+	u.click("Save to draft")
+	u.click("Discard draft")
+	u.sees("No changes")
+	if after := n.run("secret", "list", "-o", "json"); after != before {
+		u.t.Errorf("the secrets changed from %s to %s", before, after)
+	}
+}
+
+func obeysReadOnly(u user, n *node) {
+	n.run("cluster", "set", "console.read_only=true")
+	u.Open(n.url + "/deployments")
+	u.sees("turned off by the setting console.read_only")
+	if u.Run(`document.querySelector("main [href^='/edit'], main [data-post]") === null`) != true {
+		u.t.Error("the page offers editing or rollback")
+	}
+	for _, path := range []string{"/v1/deployments", "/v1/deployments/2/restore", "/v1/drafts/edit", "/v1/drafts/test"} {
+		got := u.Run(fmt.Sprintf(`import("/assets/api.js").then((m) => m.call(%q, {})).then(() => "accepted", (e) => e.message)`, path))
+		if !strings.Contains(fmt.Sprint(got), "console.read_only") {
+			u.t.Errorf("%s: %v", path, got)
+		}
+	}
+	n.mustDeploy(handwritten(n, "9s", 8))
+	n.run("cluster", "unset", "console")
+}
+
+func testsOnAPossibleOwner(u user, n *node) {
+	token := regexp.MustCompile(`fairlead_join_\S+`).FindString(n.run("cluster", "token"))
+	startNode(u.t, "node-b", "cluster", "join", n.cluster, token)
+	until(u.t, "node-a knows the adapters of node-b", func() bool {
+		return u.Run(`fetch("/v1/nodes").then((r) => r.json()).then((all) => all.some((n) => n.name === "node-b" && n.adapters.length > 0))`) == true
+	})
+	u.Open(n.url + "/hosts")
+	u.click("New host")
+	u.fill("[name=name]", "remote")
+	u.expandAll()
+	u.click("Add to possible_owners")
+	u.fill("input[name=possible_owners]", "node-b")
+	u.inspect("host")
+	u.click("Save to draft")
+	u.click("outbox")
+	u.fill("[name=host]", "remote")
+	u.click("Test connection")
+	u.sees("The test passed on node-b")
+
+	// A test has the same limits as a deployment.
+	u.fill("[name=directory]", "${secret:missing}")
+	u.click("Test connection")
+	u.Await(`document.activeElement.matches("[name=directory][aria-invalid=true]")`)
+}

@@ -1,0 +1,117 @@
+package node
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"slices"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/config"
+	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
+)
+
+var (
+	_ api.DraftEditor       = (*backend)(nil)
+	_ api.ConsoleRestricter = (*backend)(nil)
+)
+
+// ConsoleReadOnly implements api.ConsoleRestricter.
+func (b *backend) ConsoleReadOnly() bool { return b.node.settings.Current().Console.ReadOnly }
+
+// WatchedDeployment returns the file that this node deploys automatically, or "".
+func (b *backend) WatchedDeployment() string { return b.node.cfg.File.Deploy }
+
+// TestDraft implements api.DraftEditor.
+func (b *backend) TestDraft(ctx context.Context, r api.DraftTestRequest) (*api.DraftTest, error) {
+	e, err := b.DraftEndpoint(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	st, err := b.Status(ctx)
+	if err != nil {
+		return nil, err
+	}
+	node := testingNode(st, e, b.node.name)
+	if node == "" {
+		return nil, api.Conflict("no running node can test %s: it needs a member that has the %s adapter and is among the host's possible_owners", e.Name, e.Adapter)
+	}
+	data, err := json.Marshal(e)
+	if err != nil {
+		return nil, err
+	}
+	reply, err := b.node.testDraftOn(ctx, node, &peerpb.TestDraftRequest{Endpoint: data})
+	switch {
+	case status.Code(err) == codes.Unimplemented:
+		return nil, api.Conflict("node %s runs an older version that cannot test connections; upgrade it first", node)
+	case err != nil:
+		return nil, api.Unavailable("cannot test %s on node %s: %s", e.Name, node, status.Convert(err).Message())
+	}
+	return &api.DraftTest{Node: node, Problem: reply.GetProblem(), Warnings: reply.GetWarnings()}, nil
+}
+
+// testingNode returns a node that may run the endpoint, or "". It prefers the host's owner, then self.
+func testingNode(st *api.Status, e *config.DraftEndpoint, self string) string {
+	var able []string
+	for i := range st.Nodes {
+		n := &st.Nodes[i]
+		up := n.State != "dead" && n.State != "left" && n.State != "suspect"
+		hasAdapter := slices.ContainsFunc(n.Adapters, func(a api.AdapterStatus) bool { return a.Name == e.Adapter })
+		if up && hasAdapter && n.Role != "witness" && (len(e.PossibleOwners) == 0 || slices.Contains(e.PossibleOwners, n.Name)) {
+			able = append(able, n.Name)
+		}
+	}
+	owner := slices.IndexFunc(st.Hosts, func(h api.HostStatus) bool { return h.Name == e.Host && slices.Contains(able, h.Owner) })
+	switch {
+	case owner >= 0:
+		return st.Hosts[owner].Owner
+	case slices.Contains(able, self):
+		return self
+	case len(able) > 0:
+		return able[0]
+	}
+	return ""
+}
+
+func (n *Node) testDraftOn(ctx context.Context, node string, r *peerpb.TestDraftRequest) (*peerpb.TestDraftReply, error) {
+	if node == n.name {
+		return (&draftsServer{n: n}).Test(ctx, r)
+	}
+	address := n.addressOf(node)
+	if address == "" {
+		return nil, status.Error(codes.Unavailable, "its address is not known yet")
+	}
+	conn, err := n.transport.Conn(address)
+	if err != nil {
+		return nil, err
+	}
+	return peerpb.NewDraftsClient(conn).Test(ctx, r)
+}
+
+// draftsServer tests the endpoints of drafts.
+type draftsServer struct {
+	peerpb.UnimplementedDraftsServer
+	n *Node
+}
+
+// Test implements peerpb.DraftsServer.
+func (s *draftsServer) Test(ctx context.Context, r *peerpb.TestDraftRequest) (*peerpb.TestDraftReply, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(s.n.ctx, cancel)()
+	var e config.DraftEndpoint
+	decoder := json.NewDecoder(bytes.NewReader(r.GetEndpoint()))
+	decoder.UseNumber()
+	if err := decoder.Decode(&e); err != nil {
+		return nil, status.Error(codes.InvalidArgument, err.Error())
+	}
+	s.n.vault.Await(ctx, string(r.GetEndpoint())) // the editor may have stored a secret a moment ago
+	problem, warnings, err := s.n.launcher.ExamineDraft(ctx, &e)
+	if err != nil {
+		return nil, status.Error(codes.Unavailable, err.Error())
+	}
+	return &peerpb.TestDraftReply{Problem: problem, Warnings: warnings}, nil
+}

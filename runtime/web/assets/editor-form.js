@@ -1,0 +1,56 @@
+// The layout of the form for a location, port, route or host.
+import { card, element } from "./editor-dom.js";
+import { valueAt } from "./editor-draft.js";
+import { field, properties } from "./editor-fields.js";
+
+// grid shows the fields that are required or set, and puts the others behind a disclosure.
+function grid(entries, isMain, summary) {
+  const nodes = (main) => element("div", { class: "form" }, entries.filter(([key]) => isMain(key) === main).map(([, f]) => f.node));
+  const more = nodes(false);
+  return [nodes(true), more.children.length > 0 && element("details", {}, element("summary", {}, `${summary} (${more.children.length})`), more)];
+}
+
+// endpointField has the properties of the adapter that is chosen.
+function endpointField(kind, entry, adapters) {
+  const node = card(kind.side === "receive" ? "Source" : "Destination");
+  const byAdapter = new Map(); // keeps the input when the user switches back
+  let current;
+  function choose(name) {
+    const adapter = adapters.find((a) => a.name === name);
+    const schema = adapter?.[kind.side].schema ?? {};
+    const value = name === entry.adapter ? entry.endpoint : undefined;
+    // Without a schema, any property may be a secret.
+    if (!byAdapter.has(name)) byAdapter.set(name, properties(adapter ? schema : { writeOnly: true }, value, { root: schema }));
+    current = byAdapter.get(name);
+    const about = adapter?.summary ?? (name ? `This node has no ${name} adapter, so its properties are not known.` : "Choose an adapter to see its properties.");
+    const isMain = (key) => current.required.includes(key) || valueAt(value, [key]) !== undefined || ["user", "password"].includes(key);
+    node.replaceChildren(node.firstChild, element("p", { class: "dim" }, about), ...grid([...current.fields], isMain, "More properties").filter(Boolean));
+  }
+  choose(entry.adapter);
+  return { node, choose, current: () => current, read: () => current.read() ?? {}, child: (text) => current.child(text), children: () => current.children() };
+}
+
+// entryForm returns the field of a whole entry, with its cards as nodes. first is a node to show first.
+export function entryForm({ kind, schema, entry, content, adapters, first }) {
+  const names = (section) => ({ suggestions: Object.keys(content[section] ?? {}) });
+  const of = { to: names("send_ports"), backup: names("send_ports"), claims: names("receive_locations") };
+  let endpoint;
+  if (kind.side) {
+    endpoint = endpointField(kind, entry, adapters);
+    const adapter = field({ ...schema.properties.adapter, enum: adapters.map((a) => a.name) }, entry.adapter, { name: "adapter", required: true });
+    adapter.control.addEventListener("change", () => endpoint.choose(adapter.read()));
+    const hostSchema = { ...schema.properties.host, description: schema.properties.host.description + " A new name creates a clustered host." };
+    const host = field(hostSchema, entry.host, { name: "host", required: true, ...names("hosts") });
+    Object.assign(of, { endpoint: { field: endpoint }, adapter: { field: adapter }, host: { field: host } });
+  }
+  const form = properties(schema, entry, { of });
+  const general = ["name", "when", "host", "adapter", "to", "clustered"].filter((key) => form.fields.has(key));
+  const settings = [...form.fields].filter(([key]) => !general.includes(key) && key !== "endpoint");
+  const nodes = [
+    card("General", element("div", { class: "form" }, first, general.map((key) => form.fields.get(key).node))),
+    endpoint?.node,
+    settings.length > 0 && card("Settings", ...grid(settings, (key) => entry[key] !== undefined, "More settings")),
+  ];
+  const missing = (group) => (group?.required ?? []).map((key) => group.fields.get(key)).filter((f) => f.read() === undefined);
+  return { ...form, nodes: nodes.filter(Boolean), missing: () => [...missing(form), ...missing(endpoint?.current())] };
+}

@@ -1,0 +1,69 @@
+package web
+
+import (
+	"net/http"
+	"sync"
+
+	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/config"
+)
+
+// editorView is the frame of the editor. It has nothing from the deployment file, because the
+// session's cookie is enough to get a page. The scripts fetch the file with the session's key.
+type editorView struct {
+	// Kind is a key of editedNouns, "file", or empty for the review of the draft.
+	Kind, Name string
+	// Schema is the JSON Schema of deployment files.
+	Schema string
+	// Watched is the file that this node deploys automatically, if any.
+	Watched string
+}
+
+// fileWatcher is a backend that may deploy a file automatically.
+type fileWatcher interface{ WatchedDeployment() string }
+
+var editedNouns = map[string]string{"locations": "receive location", "ports": "send port", "routes": "route", "hosts": "host"}
+
+var deploymentSchema = sync.OnceValues(config.DeploymentSchema)
+
+// restrict applies console.read_only.
+func (may permissions) restrict(b Backend) permissions {
+	restricter, ok := b.(api.ConsoleRestricter)
+	may.ReadOnly = ok && restricter.ConsoleReadOnly()
+	may.Edit = may.Admin && !may.ReadOnly
+	return may
+}
+
+func editorPage(r *request) (string, any, error) {
+	forbidden := func(text string) error {
+		return &api.Problem{Type: api.TypeRefused, Status: http.StatusForbidden, Detail: text}
+	}
+	switch {
+	case r.may.ReadOnly:
+		return "", nil, forbidden("The console is read-only, because console.read_only is set. Change the deployment file in its repository, and run fairlead deploy.")
+	case !r.may.Edit:
+		return "", nil, forbidden("Editing requires the admin role. Sign in as an admin.")
+	}
+	v := editorView{Kind: r.PathValue("kind"), Name: r.PathValue("name")}
+	if watcher, ok := r.backend.(fileWatcher); ok {
+		v.Watched = watcher.WatchedDeployment()
+	}
+	noun := editedNouns[v.Kind]
+	switch {
+	case v.Kind == "":
+		return "Draft", v, nil
+	case v.Kind == "file" && v.Name == "":
+		return "Edit the deployment file", v, nil
+	case noun == "":
+		return "", nil, api.NotFound("The console has no page %s.", r.URL.Path)
+	}
+	schema, err := deploymentSchema()
+	v.Schema = string(schema)
+	switch {
+	case v.Name == "":
+		return "New " + noun, v, err
+	case v.Kind == "routes": // the name is an index
+		return "Edit route", v, err
+	}
+	return "Edit " + noun + " " + v.Name, v, err
+}
