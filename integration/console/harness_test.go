@@ -50,7 +50,8 @@ func startNode(t *testing.T, name string, create ...string) *node {
 	must(t, process.Start())
 	t.Cleanup(func() {
 		_ = process.Process.Signal(syscall.SIGTERM)
-		_ = process.Wait() // the guardian enforces a shutdown timeout
+		_ = process.Process.Signal(syscall.SIGINT) // a second signal skips draining
+		_ = process.Wait()                         // the guardian enforces a shutdown timeout
 		if text, _ := os.ReadFile(log.Name()); t.Failed() {
 			t.Logf("log of %s:\n%s", name, text[max(0, len(text)-2000):])
 		}

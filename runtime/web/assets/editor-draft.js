@@ -97,6 +97,7 @@ export async function storeSecret(label, value) {
 // discard ends the draft, and removes the secrets that were stored for it and that source does not use.
 export async function discard(source = "") {
   const unused = draft.secrets.filter((name) => !source.includes(name));
+  draft.secrets = [];
   sessionStorage.removeItem(draftName);
   await Promise.allSettled(unused.map((name) => call(`/v1/secrets/${name}/remove`, {}))); // the node refuses if one is in use
 }

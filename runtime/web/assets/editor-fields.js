@@ -195,12 +195,12 @@ function groupField(schema, value, options) {
   return { ...group, ...fieldset(schema, options, "group", element("div", { class: "form" }, group.children().map((f) => f.node))) };
 }
 
-// properties returns a field without a node, whose fields property has a field per key, required ones
-// first. Keys that the schema lacks get a field too, so that they can be removed. options.of has
-// options by key; its property field replaces the generated field.
+// properties returns a field without a node, whose fields property has a field per key, starting with
+// options.first or the required keys. Keys that the schema lacks get a field too, so that they can be
+// removed. options.of has options by key; its property field replaces the generated field.
 export function properties(schema, value, options) {
   const required = schema.required ?? [];
-  const keys = new Set([...required, ...Object.keys(schema.properties ?? {}), ...Object.keys(value ?? {})]);
+  const keys = new Set([...(options.first ?? required), ...Object.keys(schema.properties ?? {}), ...Object.keys(value ?? {})]);
   const fields = new Map();
   for (const name of keys) {
     const own = { name, required: required.includes(name), root: options.root, ...valueAt(options.of, [name]) };

@@ -43,7 +43,7 @@ export function entryForm({ kind, schema, entry, content, adapters, first }) {
     const host = field(hostSchema, entry.host, { name: "host", required: true, ...names("hosts") });
     Object.assign(of, { endpoint: { field: endpoint }, adapter: { field: adapter }, host: { field: host } });
   }
-  const form = properties(schema, entry, { of });
+  const form = properties(schema, entry, { of, first: [] });
   const general = ["name", "when", "host", "adapter", "to", "clustered"].filter((key) => form.fields.has(key));
   const settings = [...form.fields].filter(([key]) => !general.includes(key) && key !== "endpoint");
   const nodes = [

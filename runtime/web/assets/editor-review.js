@@ -82,6 +82,7 @@ async function changes(content) {
 }
 
 export async function reviewPage() {
+  if (!isEdited()) await discard(); // a form that was canceled may have stored secrets
   const { content } = await edit(draft);
   const start = deployed.version > 0 ? `The draft is the same as version ${deployed.version}.` : "A flow needs a receive location and a send port.";
   const summary = isEdited() ? await changes(content) : card("No changes", element("p", { class: "dim", tabindex: -1 }, start + " Edits are collected in this browser tab until you deploy them together."));
