@@ -1846,6 +1846,74 @@ paths:
         "503": {$ref: '#/components/responses/Unavailable'}
         "504": {$ref: '#/components/responses/TimedOut'}
         default: {$ref: '#/components/responses/Problem'}
+  /v1/drafts/edit:
+    post:
+      operationId: editDraft
+      tags: [Deployments]
+      summary: Apply changes to a deployment file.
+      description: The rest of the file and its comments are kept, and nothing is stored. Needs the socket or credentials, even on loopback.
+      x-required-role: admin
+      security:
+        - token: [admin]
+        - certificate: [admin]
+        - {}
+      parameters:
+        - {$ref: '#/components/parameters/timeout'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/DraftRequest'}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Draft'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "409": {$ref: '#/components/responses/Conflict'}
+        "422": {$ref: '#/components/responses/Invalid'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/drafts/test:
+    post:
+      operationId: testDraft
+      tags: [Deployments]
+      summary: Connect to a location or port that is not deployed yet.
+      description: A node that may run the endpoint connects, without receiving or sending. Needs the socket or credentials, even on loopback.
+      x-required-role: admin
+      security:
+        - token: [admin]
+        - certificate: [admin]
+        - {}
+      parameters:
+        - {$ref: '#/components/parameters/timeout'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/DraftTestRequest'}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/DraftTest'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "409": {$ref: '#/components/responses/Conflict'}
+        "422": {$ref: '#/components/responses/Invalid'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
   /v1/queues:
     get:
       operationId: listQueues
@@ -2936,6 +3004,10 @@ components:
         dry_run:
           type: boolean
           description: '`dry_run` validates the file and reports its effects without deploying it.'
+        base:
+          type: integer
+          format: int64
+          description: '`base` is the version that `source` was edited from, or 0 if nothing was deployed. If it is set and another version is current, the request fails with a conflict.'
       additionalProperties: false
       type: object
       required: [source]
@@ -2983,6 +3055,83 @@ components:
       type: object
       required: [version, name, at, source]
       description: DeploymentFile is a deployment with its original file content.
+    Draft:
+      properties:
+        name:
+          type: string
+          description: '`name` differs from the request''s if a change converted the file from JSON or TOML to YAML.'
+        source: {type: string}
+        content:
+          type: object
+          description: '`content` is the file''s content as JSON, without defaults.'
+        entry:
+          type: string
+          description: '`entry` is the entry that the request asked to show. `entry_line` is where it starts in `source`, or 0 if `source` has it in another form.'
+        entry_line:
+          type: integer
+          description: '`entry` is the entry that the request asked to show. `entry_line` is where it starts in `source`, or 0 if `source` has it in another form.'
+      type: object
+      required: [name, source, content, entry, entry_line]
+      description: Draft is an edited deployment file. It has not been validated.
+    DraftChange:
+      properties:
+        path:
+          items: {type: string}
+          type: array
+          description: '`path` has keys and list indexes. The index after a list''s last item appends.'
+        value: {type: object}
+        yaml:
+          type: string
+          description: '`yaml` is a mapping that is inserted with its comments.'
+      additionalProperties: false
+      type: object
+      description: DraftChange sets the value at a path, or removes it if neither `value` nor `yaml` is set.
+    DraftRequest:
+      properties:
+        name:
+          type: string
+          description: '`name` is the file''s name, whose extension selects the format. `source` may be empty.'
+        source:
+          type: string
+          description: '`name` is the file''s name, whose extension selects the format. `source` may be empty.'
+        changes:
+          items: {$ref: '#/components/schemas/DraftChange'}
+          type: array
+          description: '`changes` are applied in order.'
+        show:
+          items: {type: string}
+          type: array
+          description: '`show` is the path of an entry to return as YAML, such as ["send_ports", "erp"].'
+      additionalProperties: false
+      type: object
+      description: DraftRequest is the body of POST /v1/drafts/edit. A draft is a deployment file that the client keeps; the node stores nothing.
+    DraftTest:
+      properties:
+        node:
+          type: string
+          description: '`node` is the node that connected.'
+        problem:
+          type: string
+          description: '`problem` is empty if the test passed.'
+        warnings:
+          items: {type: string}
+          type: array
+      type: object
+      required: [node]
+      description: DraftTest is the result of connecting to an endpoint of a draft.
+    DraftTestRequest:
+      properties:
+        name: {type: string}
+        source: {type: string}
+        location:
+          type: string
+          description: Exactly one of `location` and `port` names the endpoint.
+        port:
+          type: string
+          description: Exactly one of `location` and `port` names the endpoint.
+      additionalProperties: false
+      type: object
+      description: DraftTestRequest is the body of POST /v1/drafts/test. Only the tested endpoint must be valid.
     Drill:
       properties:
         host: {type: string}
