@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"unicode"
 	"unicode/utf8"
 )
 
@@ -28,6 +27,7 @@ const (
 	offsetDigits = 8
 	// dedupeWithin limits the search for a value among the earlier values of its line.
 	dedupeWithin = 256
+	sampleBytes  = 8 << 10
 )
 
 // introduces reports whether a step of this kind can be the first that a node has of a message.
@@ -35,19 +35,18 @@ func introduces(kind string) bool { return kind == Received || kind == Suspended
 
 // appendFolded appends text in lowercase, with spaces for line feeds.
 func appendFolded(b, text []byte) []byte {
-	for i := 0; i < len(text); i++ {
-		c := text[i]
+	start := len(b)
+	b = append(b, text...)
+	folded := b[start:]
+	for i, c := range folded {
 		switch {
-		case c >= utf8.RuneSelf:
-			r, size := utf8.DecodeRune(text[i:])
-			b, i = utf8.AppendRune(b, unicode.ToLower(r)), i+size-1
-			continue
-		case c >= 'A' && c <= 'Z':
-			c += 'a' - 'A'
+		case c-'A' <= 'Z'-'A':
+			folded[i] = c + 'a' - 'A'
 		case c == '\n':
-			c = ' '
+			folded[i] = ' '
+		case c >= utf8.RuneSelf:
+			return append(b[:start+i], bytes.ReplaceAll(bytes.ToLower(text[i:]), []byte("\n"), []byte(" "))...)
 		}
-		b = append(b, c)
 	}
 	return b
 }
@@ -88,10 +87,15 @@ func appendLine(b, payload []byte, offset int64) []byte {
 
 // matchingOffsets returns the offsets of the steps whose line contains the folded text.
 func matchingOffsets(index, text []byte) (offsets []int64) {
-	for len(index) > 0 {
-		at := bytes.Index(index, text)
+	anchor := rarestByte(text, index[:min(len(index), sampleBytes)])
+	for from := 0; from < len(index); {
+		at := bytes.Index(index[from:], text[anchor:])
 		if at < 0 {
 			break
+		}
+		if at += from; !bytes.HasSuffix(index[:at], text[:anchor]) {
+			from = at + 1
+			continue
 		}
 		end := at + bytes.IndexByte(index[at:], '\n')
 		if end < max(at, offsetDigits) {
@@ -101,9 +105,24 @@ func matchingOffsets(index, text []byte) (offsets []int64) {
 		for _, c := range index[end-offsetDigits : end] {
 			offset = offset<<4 | int64((c-'A')&0xf)
 		}
-		offsets, index = append(offsets, offset), index[end+1:]
+		offsets, from = append(offsets, offset), end+1
 	}
 	return offsets
+}
+
+// rarestByte returns the position of the byte of text that is rarest in the sample. A search that
+// starts with that byte is several times faster than one that starts with a common digit.
+func rarestByte(text, sample []byte) (at int) {
+	var counts [256]int
+	for _, c := range sample {
+		counts[c]++
+	}
+	for i, c := range text {
+		if counts[c] < counts[text[at]] {
+			at = i
+		}
+	}
+	return at
 }
 
 // readFrames reads the part's file up to the end of its frames.
@@ -208,7 +227,7 @@ func (w *writer) indexNext() bool {
 	p.refs++
 	w.mu.Unlock()
 	defer w.release([]part{p})
-	index, err := p.buildIndex(nil)
+	index, err := p.buildIndex(make([]byte, 0, p.end/4))
 	if err == nil {
 		index = binary.LittleEndian.AppendUint32(index, p.indexChecksum(index))
 		w.mu.Lock()

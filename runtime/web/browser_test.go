@@ -103,6 +103,11 @@ func (c *cluster) DiscardMessages(_ context.Context, o api.MessageCommand) (*api
 	return &api.CommandReply{Done: len(o.IDs) - 1, Skipped: []api.SkippedMessage{{ID: o.IDs[0], Reason: attack}}}, nil
 }
 
+func (c *cluster) ResendMessage(_ context.Context, _ string, r api.ResendRequest) (*api.ResendReply, error) {
+	c.note("resend %s", r.Port)
+	return &api.ResendReply{}, nil
+}
+
 func (c *cluster) SetLocation(_ context.Context, name, order string) (*api.LocationStatus, error) {
 	c.note("location %s %s", name, order)
 	return &api.LocationStatus{Name: name}, nil
@@ -183,6 +188,7 @@ func serveBackend(t *testing.T, c interface {
 func TestEveryCommandInBrowser(t *testing.T) {
 	b := chromium.Start(t)
 	c := newCluster(10_000)
+	c.messages[9000].State = api.MessageSettled
 	node := c.serve(t)
 	for _, step := range []struct{ page, before, button, order, asks string }{
 		{"/", "", `.attention button`, "port archive start", ""},
@@ -197,6 +203,8 @@ func TestEveryCommandInBrowser(t *testing.T) {
 		{"/messages/" + c.messages[7].ID, "", `[data-post$=resume]`, "resume 1 ", ""},
 		{"/messages/" + c.messages[7].ID, "elsewhere.value = 'archive'", `[data-port]`, "resume 1 archive", ""},
 		{"/messages/" + c.messages[7].ID, "", `[data-post$=discard]`, "discard 1", "Discard this message"},
+		{"/messages/" + c.messages[9000].ID, "", `[data-post$=resend] button`, "resend ", "Send this message again"},
+		{"/messages/" + c.messages[9000].ID, "document.querySelector('[name=port]').value = 'archive'", `[data-post$=resend] button`, "resend archive", "Send this message again"},
 		{"/deployments", "", `[data-post="/v1/deployments/1/restore"]`, "restore 1", "Roll back to version 1"},
 	} {
 		b.Open(node + step.page)

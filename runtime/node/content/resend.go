@@ -123,14 +123,14 @@ func (f *Finder) isAlive(node string) bool {
 
 // explainNoCopy says why no reachable node has a complete copy of a message.
 func (f *Finder) explainNoCopy(ctx context.Context, m *api.Message) string {
+	if found, _ := f.copyOf(ctx, &peerpb.ContentRequest{Message: m.ID}); found != nil {
+		_ = found.Body.Close()
+		return "its copy is incomplete or was stored by an earlier version; download it with `fairlead message content` instead"
+	}
 	for _, step := range m.History {
 		if step.Kind == tracking.Received && !f.isAlive(step.Node) {
 			return "any copy of its content is on " + step.Node + ", which is down; try again when that node is up"
 		}
-	}
-	if found, _ := f.copyOf(ctx, &peerpb.ContentRequest{Message: m.ID}); found != nil { // without it, the last reason applies
-		_ = found.Body.Close()
-		return "its copy is incomplete or was stored by an earlier version; download it with `fairlead message content` instead"
 	}
 	return "its content was not kept or has expired; to keep content, set track: content on location " + m.Location
 }
