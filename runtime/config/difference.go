@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
 // longestValue is the maximum number of characters of a value shown in a diff.
@@ -127,7 +129,8 @@ func (c *comparison) showOf(section string, entries ...map[string]any) func(path
 		segments := strings.Split(path, ".")[1:] // without "endpoint"
 		return !slices.ContainsFunc(schemas, func(s *schema) bool {
 			for i := range segments {
-				if subschema(s.raw, segments[:i+1]...)["writeOnly"] == true {
+				about := subschema(s.raw, segments[:i+1]...)
+				if isSecret(about, s.raw) || about[protocol.CommandKeyword] == true {
 					return true
 				}
 			}
@@ -204,7 +207,7 @@ func brief(v any) string {
 	if text == "" {
 		return "empty"
 	}
-	text = login.ReplaceAllString(text, "://***@")
+	text = redactURLs(text)
 	if runes := []rune(text); len(runes) > longestValue {
 		return string(runes[:longestValue-1]) + "…"
 	}

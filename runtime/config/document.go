@@ -233,7 +233,7 @@ func (d *document) result() (Findings, error) {
 func (d *document) failed() bool { return d.errors > 0 }
 
 // login matches the part of a URL that may contain a password.
-var login = regexp.MustCompile(`://[^/@\s]*@`)
+var login = regexp.MustCompile(`://[^/\s]*@`)
 
 // quoted returns text for a message: in quotes, escaped, shortened, and without the login of a URL.
 func quoted(s string) string {

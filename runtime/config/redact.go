@@ -3,16 +3,19 @@ package config
 import (
 	"fmt"
 	"maps"
+	"regexp"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
 // hidden replaces a value that may be secret.
 const hidden = "***"
 
 // Redacted returns a deployment file without comments or possible secrets. It hides values that
-// an adapter's schema marks as secret, credentials in URLs, and all strings in endpoints of
-// unknown adapters. References are kept, because they contain no values.
+// an adapter's schema marks as secret, logins and queries in URLs, arguments of commands, and all
+// strings in endpoints of unknown adapters. References are kept, because they contain no values.
 func Redacted(name string, data []byte, adapters map[string]AdapterFacts) ([]byte, error) {
 	d := &document{file: name, minimal: "a deployment"}
 	d.parse(data)
@@ -29,7 +32,7 @@ func Redacted(name string, data []byte, adapters map[string]AdapterFacts) ([]byt
 			}
 		}
 	}
-	out, err := yaml.Marshal(redact(plain, map[string]any{"properties": map[string]any{}}))
+	out, err := yaml.Marshal(redact(plain, map[string]any{}, nil))
 	if err != nil {
 		return nil, fmt.Errorf("redact %s: %w", name, err)
 	}
@@ -43,7 +46,7 @@ func (d *Deployment) WithoutSecrets(adapters map[string]AdapterFacts) *Deploymen
 	out.ReceiveLocations, out.SendPorts = maps.Clone(d.ReceiveLocations), maps.Clone(d.SendPorts)
 	for name, l := range out.ReceiveLocations {
 		l.Endpoint, _ = c.redactEndpoint("receive_locations", l.Adapter, l.Endpoint).(map[string]any)
-		l.Source = login.ReplaceAllString(l.Source, "://"+hidden+"@")
+		l.Source = redactURLs(l.Source)
 		out.ReceiveLocations[name] = l
 	}
 	for name, p := range out.SendPorts {
@@ -54,47 +57,75 @@ func (d *Deployment) WithoutSecrets(adapters map[string]AdapterFacts) *Deploymen
 }
 
 func (c *comparison) redactEndpoint(section, adapter string, endpoint any) any {
-	var about map[string]any
+	var root map[string]any
 	if s := c.schemaOf(section, adapter); s != nil {
-		about = s.raw
+		root = s.raw
 	}
-	return redact(endpoint, about)
+	return redact(endpoint, root, root)
 }
 
-// redact hides possible secrets in v. about is v's schema, or nil if it is unknown.
-func redact(v any, about map[string]any) any {
+// redact hides possible secrets in v. about is v's part of the schema root. It is nil if v is
+// unknown, and empty if v has no secret properties.
+func redact(v any, about, root map[string]any) any {
+	about = resolveRef(root, about)
+	secret := isSecret(about, root)
 	switch v := v.(type) {
 	case map[string]any:
 		out := map[string]any{}
 		for key, item := range v {
 			sub := about
-			if about != nil && about["type"] == "object" {
-				sub = subschema(about, key)
+			if len(about) > 0 && !secret {
+				if sub = object(object(about, "properties"), key); sub == nil {
+					sub = object(about, "additionalProperties")
+				}
 			}
-			out[key] = redact(item, sub)
+			out[key] = redact(item, sub, root)
 		}
 		return out
 	case []any:
 		out := make([]any, len(v))
 		for i, item := range v {
 			sub := about
-			if items := object(about, "items"); items != nil {
+			if about[protocol.CommandKeyword] == true && i > 0 {
+				sub = nil // an argument can be a password
+			} else if items := object(about, "items"); items != nil && !secret {
 				sub = items
 			}
-			out[i] = redact(item, sub)
+			out[i] = redact(item, sub, root)
 		}
 		return out
 	case string:
 		refs, bad := references(v)
 		whole := bad == nil && len(refs) == 1 && refs[0].start == 0 && refs[0].end == len(v)
-		if !whole && (about == nil || about["writeOnly"] == true) {
+		if !whole && (about == nil || secret) {
 			return hidden
 		}
-		return login.ReplaceAllString(v, "://"+hidden+"@")
+		return redactURLs(v)
 	default:
-		if about != nil && about["writeOnly"] == true {
+		if secret {
 			return hidden
 		}
 		return v
 	}
+}
+
+// isSecret reports whether a schema or one of its alternatives is marked as secret.
+func isSecret(about, root map[string]any) bool {
+	for _, keyword := range []string{"anyOf", "oneOf", "allOf"} {
+		alternatives, _ := about[keyword].([]any)
+		for _, one := range alternatives {
+			if s, _ := one.(map[string]any); resolveRef(root, s)["writeOnly"] == true {
+				return true
+			}
+		}
+	}
+	return about["writeOnly"] == true
+}
+
+// urlQuery matches a URL with a query, which can hold an API key or a signature.
+var urlQuery = regexp.MustCompile(`(://[^?\s]*\?)[^\s"']+`)
+
+// redactURLs hides the login and the query of each URL in text.
+func redactURLs(text string) string {
+	return urlQuery.ReplaceAllString(login.ReplaceAllString(text, "://"+hidden+"@"), "${1}"+hidden)
 }
