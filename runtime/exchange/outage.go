@@ -91,15 +91,20 @@ func (h *outageHold) state(now time.Time) (paused bool, check time.Time) {
 }
 
 // describeLocked returns the state and error to show for a paused location. ok is false if it is
-// not paused. A port that was stopped on purpose causes no error.
+// not paused. A port that was stopped on purpose causes no error, unless the pause also holds up
+// messages for other routes.
 func (h *outageHold) describeLocked(now time.Time) (state, lastError string, ok bool) {
 	name, _ := h.portLocked(now)
 	port := h.e.sendPorts.get(name)
 	if port == nil {
 		return "", "", false
 	}
-	if why, _ := port.shut(now); why != "" {
-		return "idle", "", true
+	const reason = ", so that the broker does not redeliver messages until it drops them"
+	switch why, _ := port.shut(now); {
+	case why == "":
+		return "backing-off", "not receiving until send port " + name + " recovers" + reason, true
+	case h.loc.Route != nil:
+		return "backing-off", "not receiving for any route until send port " + name + " is started or its window opens" + reason, true
 	}
-	return "backing-off", "not receiving until send port " + name + " recovers, so that the broker does not redeliver messages until it drops them", true
+	return "idle", "", true
 }

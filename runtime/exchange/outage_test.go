@@ -65,3 +65,31 @@ func TestSourceThatReclaimsMessagesIsPausedWhilePortIsDown(t *testing.T) {
 		})
 	}
 }
+
+func TestPauseForStoppedPortIsReportedIfItHoldsUpOtherRoutes(t *testing.T) {
+	for want, routed := range map[string]bool{"idle": false, "backing-off": true} {
+		synctest.Test(t, func(t *testing.T) {
+			w := newWorld(t, "one")
+			w.location = func(l *Location) {
+				if routed {
+					l.Ports, l.Route = nil, func(map[string]string) ([]string, error) { return []string{"out"}, nil }
+				}
+			}
+			stopped := retrying(3)
+			stopped.Shut = func(time.Time) (string, time.Time) { return "stopped", time.Time{} }
+			e, s := w.owner(map[string]PortPolicy{"out": stopped})
+			defer e.Close()
+			for range maxReclaims {
+				e.Handle(s, offerOf("one", 3))
+				time.Sleep(time.Minute)
+				e.Handle(s, &adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_EndpointState{EndpointState: &adapterpb.EndpointState{
+					Endpoint: "in", Receive: true, State: adapterpb.EndpointState_BACKING_OFF,
+				}}})
+			}
+			got := e.receivers.get("in").status.snapshot(time.Now())
+			if got.State != want || strings.Contains(got.LastError, "send port out") != routed {
+				t.Errorf("status is %s (%s), want %s", got.State, got.LastError, want)
+			}
+		})
+	}
+}
