@@ -97,7 +97,7 @@ func (r *rabbit) checkOnly(t *testing.T, queue string, want amqp.Publishing) {
 		Expiration: d.Expiration, Body: d.Body, Timestamp: d.Timestamp, DeliveryMode: d.DeliveryMode, Headers: amqp.Table{},
 	}
 	for name, value := range d.Headers {
-		if !strings.HasPrefix(name, "Fairlead-") && !strings.HasPrefix(name, "Nats-") && name != "Content-Type" && name != "Correlation-Id" {
+		if !strings.HasPrefix(name, "Fairlead-") && name != "Content-Type" && name != "Correlation-Id" {
 			got.Headers[name] = value
 		}
 	}

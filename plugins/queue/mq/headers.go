@@ -78,8 +78,7 @@ func (m *Message) addProperty(name string, context map[string]string) {
 	header, isHeader := strings.CutPrefix(name, propHeader)
 	annotation, isAnnotation := strings.CutPrefix(name, propAnnotation)
 	switch {
-	case isHeader && (strings.HasPrefix(header, headerOwn) || countsDeliveries(header) || header == "x-stream-offset"):
-		// These describe the previous hop, not the message.
+	case isHeader && describesHop(header):
 	case isHeader && isBrokerHeader(header):
 		m.Drop("header "+header, noHistory)
 	case isHeader:
@@ -94,6 +93,12 @@ func (m *Message) addProperty(name string, context map[string]string) {
 	case !isReserved(name):
 		m.Headers[headerContext+name] = context[name]
 	}
+}
+
+// describesHop reports whether a header belongs to the previous hop rather than to the message.
+// Nats- headers are instructions for JetStream; the ID in Nats-Msg-Id is kept as the source ID.
+func describesHop(header string) bool {
+	return strings.HasPrefix(header, headerOwn) || strings.HasPrefix(header, "Nats-") || countsDeliveries(header) || header == "x-stream-offset"
 }
 
 // isReserved reports whether a context property is never sent as a Fairlead-Context- header.
