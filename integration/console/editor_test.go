@@ -1,6 +1,7 @@
 package console
 
 import (
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"os"
@@ -18,7 +19,7 @@ func TestEditor(t *testing.T) {
 	n := startNode(t, "node-a", "cluster", "init", "edi", "--profile", "wan")
 	for _, step := range []func(user, *node){
 		needsAnAdmin, createsAWorkingFlow, keepsTheRestOfTheFile, refusesAConcurrentChange, showsErrorsAtTheirLines,
-		editsRoutes, storesPasswordsAsSecrets, obeysReadOnly, testsOnAPossibleOwner,
+		editsRoutes, storesPasswordsAsSecrets, showsEveryKindOfProperty, obeysReadOnly, acceptsOneOfManyRacingDeployments, testsOnAPossibleOwner,
 	} {
 		step(u, n)
 	}
@@ -268,6 +269,57 @@ func storesPasswordsAsSecrets(u user, n *node) {
 	}
 }
 
+func showsEveryKindOfProperty(u user, n *node) {
+	for _, kind := range []string{"locations", "ports"} {
+		u.Open(n.url + "/edit/" + kind)
+		u.Await(idle)
+		for _, adapter := range u.Run(`[...document.querySelector("[name=adapter]").options].slice(1).map((o) => o.value)`).([]any) {
+			u.fill("[name=adapter]", adapter.(string))
+			if u.Run(`document.querySelectorAll(".card")[1].querySelector("[aria-required=true]")?.checkVisibility()`) != true {
+				u.t.Errorf("the form for %s %s shows no required property", adapter, kind)
+			}
+		}
+	}
+
+	// An adapter from elsewhere may have maps, references and lists of objects.
+	u.Run(`import("/assets/editor-fields.js").then((m) => {
+		const root = {type: "object", $defs: {rule: {type: "object", properties: {size: {type: "integer"}, on: {type: "boolean"}}}}, properties: {
+			headers: {type: "object", additionalProperties: {type: "string"}}, rules: {type: "array", items: {$ref: "#/$defs/rule"}}}};
+		const was = {headers: {kept: "1"}}, f = m.field(root, was, {name: "all", root});
+		document.querySelector("#workspace").replaceChildren(f.node);
+		globalThis.changes = () => JSON.stringify(m.changesBetween(was, f.read()));
+		globalThis.controlOf = (finding) => m.place(f, finding).name;
+	})`)
+	u.click("Add to headers")
+	u.fill("[name='headers key']", "a.b")
+	u.fill("[name='headers value']", "2")
+	u.click("Add to rules")
+	u.fill("[name=size]", "3")
+	u.fill("[name=on]", "false")
+	if got, want := u.Run("changes()"), `[{"path":["headers","a.b"],"value":"2"},{"path":["rules"],"value":[{"size":3,"on":false}]}]`; got != want {
+		u.t.Errorf("got the changes %v, want %s", got, want)
+	}
+	if got := u.Run(`controlOf('.headers."a.b": wrong') + ", " + controlOf(".rules[0].on: wrong")`); got != "headers value, on" {
+		u.t.Errorf("the errors are shown at %v", got)
+	}
+	u.Run(`import("/assets/editor-dom.js").then((m) => m.leave("/edit"))`)
+	u.sees("No changes")
+}
+
+func acceptsOneOfManyRacingDeployments(u user, n *node) {
+	var sources []string
+	for attempts := range 4 {
+		sources = append(sources, handwritten(n, "7s", attempts))
+	}
+	list, err := json.Marshal(sources)
+	must(u.t, err)
+	got := u.Run(fmt.Sprintf(`import("/assets/api.js").then((m) => Promise.all(%s.map((source) =>
+		m.call("/v1/deployments", {source, base: 11}).then((r) => r.status, (e) => e.problem.status)))).then((all) => all.sort().join())`, list))
+	if got != "200,409,409,409" {
+		u.t.Errorf("got the statuses %v, want one success and three conflicts", got)
+	}
+}
+
 func obeysReadOnly(u user, n *node) {
 	n.run("cluster", "set", "console.read_only=true")
 	u.Open(n.url + "/deployments")
@@ -308,4 +360,13 @@ func testsOnAPossibleOwner(u user, n *node) {
 	u.fill("[name=directory]", "${secret:missing}")
 	u.click("Test connection")
 	u.Await(`document.activeElement.matches("[name=directory][aria-invalid=true]")`)
+	u.fill("[name=adapter]", "smtp")
+	u.expandAll()
+	for name, value := range map[string]string{"address": strings.TrimPrefix(n.url, "http://"), "from": "a@example.com", "to": "b@example.com", "user": "edi"} {
+		u.fill("input[name="+name+"]", value)
+	}
+	u.click("Add to token_command")
+	u.fill("input[name=token_command]", "/bin/true")
+	u.click("Test connection")
+	u.sees("endpoint.token_command: /bin/true is not in")
 }

@@ -3,6 +3,9 @@ import { card, element } from "./editor-dom.js";
 import { valueAt } from "./editor-draft.js";
 import { field, properties } from "./editor-fields.js";
 
+// common are optional properties that most endpoints set.
+const common = ["user", "password", "directory", "pattern", "name"];
+
 // grid shows the fields that are required or set, and puts the others behind a disclosure.
 function grid(entries, isMain, summary) {
   const nodes = (main) => element("div", { class: "form" }, entries.filter(([key]) => isMain(key) === main).map(([, f]) => f.node));
@@ -23,7 +26,7 @@ function endpointField(kind, entry, adapters) {
     if (!byAdapter.has(name)) byAdapter.set(name, properties(adapter ? schema : { writeOnly: true }, value, { root: schema }));
     current = byAdapter.get(name);
     const about = adapter?.summary ?? (name ? `This node has no ${name} adapter, so its properties are not known.` : "Choose an adapter to see its properties.");
-    const isMain = (key) => current.required.includes(key) || valueAt(value, [key]) !== undefined || ["user", "password"].includes(key);
+    const isMain = (key) => current.required.includes(key) || valueAt(value, [key]) !== undefined || common.includes(key);
     node.replaceChildren(node.firstChild, element("p", { class: "dim" }, about), ...grid([...current.fields], isMain, "More properties").filter(Boolean));
   }
   choose(entry.adapter);
