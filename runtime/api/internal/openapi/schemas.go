@@ -57,7 +57,8 @@ func (s *schemas) reflect(v any, r jsonschema.Reflector) (*jsonschema.Schema, js
 	r.Mapper = func(t reflect.Type) *jsonschema.Schema {
 		switch t {
 		case reflect.TypeFor[json.RawMessage]():
-			return &jsonschema.Schema{Type: "object"}
+			// An empty schema would encode as true, which some client generators reject.
+			return &jsonschema.Schema{Title: "JSON value"}
 		case reflect.TypeFor[int64](), reflect.TypeFor[uint64]():
 			return &jsonschema.Schema{Type: "integer", Format: "int64"}
 		}
