@@ -23,7 +23,7 @@ func TestEveryRouteMatchesOpenAPI(t *testing.T) {
 	c := openapitest.NewClient(t, nodes[0].cfg.File.Listen.Socket)
 	readAll(t, c, "") // an empty cluster is the most likely to return null lists
 
-	c.Must("POST /v1/deployments", fmt.Sprintf(`{"source": %q}`, desks))
+	c.Must("POST /v1/deployments", fmt.Sprintf(`{"source": %q}`, strings.Replace(desks, "letters: {", "letters: {track: content, ", 1)))
 	var suspended api.MessageList
 	until(t, "both letters are suspended", func() bool {
 		return json.Unmarshal(c.Must("GET /v1/messages?state=suspended", ""), &suspended) == nil && len(suspended.Messages) == 2
@@ -94,6 +94,7 @@ func runCommands(t *testing.T, c *openapitest.Client, first, second string) {
 		{"POST /v1/routes/test", `{"location": "letters", "context": {"desk.name": "a.txt"}}`},
 		{"POST /v1/messages/resume", fmt.Sprintf(`{"ids": [%q]}`, first)},
 		{"POST /v1/messages/discard", fmt.Sprintf(`{"ids": [%q]}`, second)},
+		{"POST /v1/messages/" + second + "/resend", `{"port": "out"}`},
 		{"POST /v1/locations/letters/poll", "{}"},
 		{"POST /v1/locations/letters/stop", "{}"},
 		{"POST /v1/locations/letters/start", "{}"},
