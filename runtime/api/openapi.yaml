@@ -2751,6 +2751,7 @@ components:
       properties:
         schema:
           type: object
+          title: JSON value
           description: '`schema` is the JSON schema of the endpoint''s properties, exactly as the adapter provides it, so that the display order of properties is preserved.'
         exclusive:
           type: boolean
@@ -2923,6 +2924,7 @@ components:
           description: '`version` is 0 if nothing is deployed.'
         deployment:
           type: object
+          title: JSON value
           description: '`deployment` has the keys of a deployment file, with their defaults. Secret values are replaced by three asterisks.'
         queues:
           items: {$ref: '#/components/schemas/QueueUse'}
@@ -3062,7 +3064,7 @@ components:
           description: '`name` differs from the request''s if a change converted the file from JSON or TOML to YAML.'
         source: {type: string}
         content:
-          type: object
+          title: JSON value
           description: '`content` is the file''s content as JSON, without defaults.'
         entry:
           type: string
@@ -3079,7 +3081,7 @@ components:
           items: {type: string}
           type: array
           description: '`path` has keys and list indexes. The index after a list''s last item appends.'
-        value: {type: object}
+        value: {title: JSON value}
         yaml:
           type: string
           description: '`yaml` is a mapping that is inserted with its comments.'

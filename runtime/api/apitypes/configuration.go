@@ -8,7 +8,7 @@ type Configuration struct {
 	Version uint64 `json:"version"`
 	// Deployment has the keys of a deployment file, with their defaults. Secret values are replaced
 	// by three asterisks.
-	Deployment json.RawMessage `json:"deployment"`
+	Deployment json.RawMessage `json:"deployment" jsonschema:"type=object"`
 	// Queues lists the embedded queues that the deployment uses, sorted by name.
 	Queues []QueueUse `json:"queues"`
 }

@@ -469,7 +469,7 @@ type Version struct {
 type AdapterSide struct {
 	// Schema is the JSON schema of the endpoint's properties, exactly as the adapter provides
 	// it, so that the display order of properties is preserved.
-	Schema json.RawMessage `json:"schema"`
+	Schema json.RawMessage `json:"schema" jsonschema:"type=object"`
 	// Exclusive is true if only one node may receive at a time, so the host must be clustered.
 	Exclusive bool `json:"exclusive,omitempty"`
 	// Probes is true if the send side can check whether a message has already arrived.
