@@ -78,8 +78,12 @@ func (l *pushed) pause(on bool) {
 
 // reportPause reports the beginning or end of a pause.
 func (l *pushed) reportPause() {
+	state, err := adapterpb.EndpointState_IDLE, l.throttle.check()
+	if err != nil {
+		state = adapterpb.EndpointState_BACKING_OFF
+	}
 	if l.s.accepting.Err() == nil {
-		l.report(adapterpb.EndpointState_IDLE, nil) // report changes this to stopped during a pause
+		l.report(state, err) // report changes the state to stopped during a pause
 	}
 }
 

@@ -2,6 +2,7 @@ package flowgraph
 
 import (
 	"encoding/xml"
+	"errors"
 	"fmt"
 	"io"
 	"math"
@@ -128,7 +129,7 @@ func TestTextStaysText(t *testing.T) {
 	found := false
 	for d := xml.NewDecoder(strings.NewReader(SVG(g.Flows()))); ; {
 		token, err := d.Token()
-		if err == io.EOF {
+		if errors.Is(err, io.EOF) {
 			break
 		} else if err != nil {
 			t.Fatal(err)

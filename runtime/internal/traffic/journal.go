@@ -114,7 +114,7 @@ func frames(batches []*peerpb.TrafficBatch) (data []byte, err error) {
 		if err != nil {
 			return nil, err
 		}
-		data = binary.BigEndian.AppendUint32(data, uint32(len(body))) //nolint:gosec // limited by batchSeries
+		data = binary.BigEndian.AppendUint32(data, uint32(len(body))) // limited by batchSeries
 		data = binary.BigEndian.AppendUint32(data, crc32.ChecksumIEEE(body))
 		data = append(data, body...)
 	}

@@ -57,7 +57,7 @@ func (s *Store) traffic(names Names, location, port, period string) (*api.Traffi
 			one.each(k, i, now, func(step uint64, c *counts) { sums[step].add(*c) })
 		}
 	})
-	start, step := int64(r.first(now)*r.seconds), int64(r.seconds) //nolint:gosec // both fit
+	start, step := int64(r.first(now)*r.seconds), int64(r.seconds) // both fit
 	t := &api.Traffic{Period: period, Start: time.Unix(start, 0).UTC(), StepMS: step * 1000}
 	for _, c := range sums {
 		t.Points = append(t.Points, api.TrafficPoint{

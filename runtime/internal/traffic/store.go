@@ -70,7 +70,7 @@ type seriesID struct {
 // other nodes have copies.
 func Open(cfg Config) *Store {
 	s := &Store{
-		cfg: cfg, writer: rand.Uint64(), process: rand.Uint64(), //nolint:gosec // identifiers, not secrets
+		cfg: cfg, writer: rand.Uint64(), process: rand.Uint64(), // identifiers, not secrets
 		peers: map[string]*peer{}, series: map[seriesID]*series{},
 	}
 	if err := s.load(); err != nil {
