@@ -89,7 +89,7 @@ func keyPath(directory string) func(string) string {
 
 // checkSystem refuses a directory of another operating system. A reference can resolve to one.
 func checkSystem(directory string) error {
-	if isWindows(directory) == onWindows {
+	if isWindows(directory) == onWindows { //nolint:staticcheck // the constant depends on the platform
 		return nil
 	}
 	return files.Problem("directory", "%s is not an absolute path on %s, which this node runs; change it, or leave the node out of possible_owners", directory, runtime.GOOS)
