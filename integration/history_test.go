@@ -44,9 +44,7 @@ func TestResendAndHistoryAfterLosingANode(t *testing.T) {
 	}
 	deploy(t, c, strings.ReplaceAll(historyDeployment, "DIR", dir), "intake")
 	awaitVoters(t, c)
-	name := owner(t, c, "intake", "")
-	at := slices.IndexFunc(c.Nodes, func(n *cluster.Node) bool { return n.Name == name })
-	lost, holder, other := c.Nodes[at], c.Nodes[(at+1)%3], client(t, c.Nodes[(at+2)%3])
+	other := client(t, c.Nodes[0])
 
 	find := func(text, state string) (m api.Message) {
 		t.Helper()
@@ -69,6 +67,10 @@ func TestResendAndHistoryAfterLosingANode(t *testing.T) {
 		return reply.ID
 	}
 	invoice, plain := find("invoice-47", api.MessageSettled), find("1+1", api.MessageSettled)
+	// From here on, ask the node that has neither the history nor its replica.
+	at := slices.IndexFunc(c.Nodes, func(n *cluster.Node) bool { return n.Name == invoice.Node })
+	lost, holder := c.Nodes[at], c.Nodes[(at+1)%3]
+	other = client(t, c.Nodes[(at+2)%3])
 	resend(plain.ID, "", "track: content")
 	resend(invoice.ID, "nowhere", "no send port")
 	archived := find(resend(invoice.ID, "archive", ""), api.MessageSettled)
