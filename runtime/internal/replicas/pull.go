@@ -62,7 +62,7 @@ func (s *Set) Run(ctx context.Context, c Cluster) {
 		ring := c.ring()
 		origin := predecessor(ring, c.Node)
 		copied, err := s.step(ctx, c, origin, ring)
-		if delay = idleInterval; copied > tracking.MaxBatch/2 {
+		if delay = idleInterval; copied > 0 { // a batch also ends with its segment, so even a small one may not be the last
 			delay = batchInterval
 		}
 		if err == nil || status.Code(err) == codes.Unimplemented { // an earlier version

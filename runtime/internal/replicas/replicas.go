@@ -118,17 +118,21 @@ func (s *Set) SetRetention(maxBytes int64, maxAge time.Duration) (err error) {
 func (s *Set) prune(ctx context.Context, current string, live []string) (err error) {
 	all := s.all()
 	delete(all, current)
-	origins := slices.SortedFunc(maps.Keys(all), func(a, b string) int {
-		switch liveA, liveB := slices.Contains(live, a), slices.Contains(live, b); {
-		case liveA == liveB:
-			return all[a].updated.Compare(all[b].updated)
-		case liveA:
-			return -1
+	const expired, replicatedElsewhere, onlyCopy = 0, 1, 2
+	value := func(origin string) int {
+		switch {
+		case all[origin].store.Stats().Segments == 0:
+			return expired
+		case slices.Contains(live, origin):
+			return replicatedElsewhere
 		}
-		return 1
+		return onlyCopy
+	}
+	origins := slices.SortedFunc(maps.Keys(all), func(a, b string) int {
+		return cmp.Or(value(a)-value(b), all[a].updated.Compare(all[b].updated))
 	})
 	for i, origin := range origins {
-		if len(origins)-i < maxOrigins && all[origin].store.Stats().Segments > 0 {
+		if len(origins)-i < maxOrigins && value(origin) != expired {
 			continue
 		}
 		s.mu.Lock()
