@@ -104,6 +104,7 @@ func (v ClusterValues) editLayers(d *document, s *schema, e ClusterEdit) (map[st
 	for _, layer := range layers {
 		errs = append(errs, k.Load(confmap.Provider(layer, ""), nil))
 	}
+	errs = append(errs, d.normalizeLimits(k))
 	return k.Raw(), errors.Join(errs...)
 }
 

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"strings"
 	"testing"
+	"time"
 )
 
 func mustEdit(t *testing.T, v ClusterValues, e ClusterEdit) ClusterValues {
@@ -114,5 +115,23 @@ func TestClusterValuesOverrideTheNodeFileButNeverOpenIt(t *testing.T) {
 	n := apply("listen: {cluster: \"127.0.0.1:9001\"}\nqueue_server: {servers: 3}", assignments("queue_server.enabled=true"))
 	if q := n.QueueServer; !q.Enabled || q.Servers != 3 || q.Listen != "127.0.0.1:9003" || q.MaxBytes != DefaultQueueBytes {
 		t.Errorf("queue_server is %+v", q)
+	}
+}
+
+func TestNodeLimitsAcceptUnits(t *testing.T) {
+	v := mustEdit(t, nil, assignments("history.max_age=30d", "history.max_bytes=2GiB", "queue_server.max_bytes=1GiB"))
+	want := ClusterValues{"history.max_age": `"720h0m0s"`, "history.max_bytes": "2147483648", "queue_server.max_bytes": "1073741824"}
+	if !maps.Equal(v, want) {
+		t.Errorf("got %v, want %v", v, want)
+	}
+	if _, err := v.Edit(assignments("history.max_bytes=2GB")); err == nil || !strings.Contains(err.Error(), "ambiguous") {
+		t.Errorf("2GB: got %v, want it refused as ambiguous", err)
+	}
+	n, err := ParseNode("node.yaml", []byte("node: {name: node-a}\nhistory: {max_age: 30d, max_bytes: 2GiB}"), Offline())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if time.Duration(n.History.MaxAge) != 720*time.Hour || n.History.MaxBytes != 2<<30 {
+		t.Errorf("the node file has %+v", n.History)
 	}
 }

@@ -215,6 +215,7 @@ func (d *document) layers(s *schema, o nodeOptions) (*koanf.Koanf, error) {
 		}
 		load(confmap.Provider(values, "."))
 	}
+	errs = append(errs, d.normalizeLimits(k))
 	return k, errors.Join(errs...)
 }
 

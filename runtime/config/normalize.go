@@ -1,12 +1,15 @@
 package config
 
 import (
+	"errors"
 	"fmt"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/knadh/koanf/v2"
 
 	"github.com/fairlead-io/fairlead/runtime/schedule"
 	"github.com/fairlead-io/fairlead/sdk"
@@ -46,6 +49,24 @@ func (d *document) normalize(t *tree, p keyPath) {
 			}
 		}
 	}
+}
+
+// normalizeLimits rewrites the durations and sizes of a node's settings, from any layer.
+func (d *document) normalizeLimits(k *koanf.Koanf) error {
+	var errs []error
+	if text, ok := k.Get("history.max_age").(string); ok {
+		if age, ok := normalizeDuration(strings.TrimSpace(text)); ok {
+			errs = append(errs, k.Set("history.max_age", age))
+		}
+	}
+	for _, key := range []string{"history.max_bytes", "queue_server.max_bytes"} {
+		if text, ok := k.Get(key).(string); ok {
+			if size := d.normalizeSize(splitKey(key), strings.TrimSpace(text)); size != nil {
+				errs = append(errs, k.Set(key, size))
+			}
+		}
+	}
+	return errors.Join(errs...)
 }
 
 // normalizeEndpoint rewrites an endpoint's durations and sizes.
