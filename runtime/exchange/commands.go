@@ -138,6 +138,8 @@ func (c *recaller) answeredLocked(m *adapterpb.Recalled) {
 	switch {
 	case kind != adapterpb.Error_GONE && kind != adapterpb.Error_PERMANENT:
 		return // request asks again
+	case k.fate.GetState() == pb.Fate_INTENDED && isResend(m.GetKey(), k.fate.GetMessageId()):
+		what, reason = suspendFate, k.missingReason() // the source never had it
 	case k.fate.GetState() == pb.Fate_INTENDED:
 		what = suspendFate
 		if kind == adapterpb.Error_PERMANENT {
