@@ -58,13 +58,20 @@ func TestResendAndHistoryAfterLosingANode(t *testing.T) {
 		})
 		return m
 	}
-	resend := func(id, port, refusal string) string {
+	resend := func(id, port, refusal string) (copied string) {
 		t.Helper()
-		reply, err := other.ResendMessage(ctx, id, api.ResendRequest{Port: port})
-		if (err == nil) != (refusal == "") || err != nil && !strings.Contains(err.Error(), refusal) {
-			t.Fatalf("resend to %q: got %v, want the refusal %q", port, err, refusal)
-		}
-		return reply.ID
+		eventually(t, time.Minute, func() string { // a node refuses while its ledger lags or the location restarts
+			reply, err := other.ResendMessage(ctx, id, api.ResendRequest{Port: port})
+			if err != nil && (refusal == "" || !strings.Contains(err.Error(), refusal)) {
+				return fmt.Sprintf("resend to %q: got %v, want the refusal %q", port, err, refusal)
+			}
+			if err == nil && refusal != "" {
+				t.Fatalf("resend to %q succeeded, want the refusal %q", port, refusal)
+			}
+			copied = reply.ID
+			return ""
+		})
+		return copied
 	}
 	invoice, plain := find("invoice-47", api.MessageSettled), find("1+1", api.MessageSettled)
 	// From here on, ask the node that has neither the history nor its replica.

@@ -229,8 +229,7 @@ func TestManyMessagesWithHostileNamesInBrowser(t *testing.T) {
 	b.Open(node + "/messages")
 	pages := 1
 	for ; b.Run("!!document.querySelector('[rel=next]')") == true; pages += 7 {
-		b.Run("for (const a of document.querySelectorAll('[rel=next]')) a.href = a.href.replace(/page=([0-9]+)/, (_, n) => 'page=' + (+n + 6))")
-		b.Open(fmt.Sprint(b.Run("document.querySelector('[rel=next]').href")))
+		b.Open(fmt.Sprint(b.Run("document.querySelector('[rel=next]').href.replace(/page=([0-9]+)/, (_, n) => 'page=' + (+n + 6))")))
 	}
 	if text := fmt.Sprint(b.Run("document.querySelector('.pager').innerText")); !strings.Contains(text, "9801 to 10000 of 10000") {
 		t.Errorf("the last page says %q", text)
