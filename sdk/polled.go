@@ -386,23 +386,30 @@ func (l *polled) mergeLocked(items []Item, started time.Time, truncated bool) me
 			m.complete = false
 		}
 	}
-	for key, e := range l.items {
-		switch {
-		case e.listed:
-		case e.reading || e.settling || !e.taken.Before(started):
-			// The item was in flight during the listing and may have had a temporary name. The
-			// result of the operation, or the next listing, shows whether it still exists.
-			m.offer = append(m.offer, e)
-		case e.taken.IsZero() || now.Sub(e.taken) > takenTTL:
-			delete(l.items, key)
-		}
-	}
+	m.offer = append(m.offer, l.sweepUnlistedLocked(started, now)...)
 	maps.DeleteFunc(l.removed, func(key, _ string) bool { return !l.settled[key] })
 	if l.truncated = truncated; !truncated {
 		l.merged = l.rounds
 	}
 	l.complete = m.complete || l.complete && !truncated
 	return m
+}
+
+// sweepUnlistedLocked forgets the items that a listing lacks, and returns those that must still be
+// offered.
+func (l *polled) sweepUnlistedLocked(started, now time.Time) (offer []*entry) {
+	for key, e := range l.items {
+		switch {
+		case e.listed:
+		case e.reading || e.settling || !e.taken.Before(started):
+			// The item was in flight during the listing and may have had a temporary name. The
+			// result of the operation, or the next listing, shows whether it still exists.
+			offer = append(offer, e)
+		case e.taken.IsZero() || now.Sub(e.taken) > takenTTL:
+			delete(l.items, key)
+		}
+	}
+	return offer
 }
 
 // publish sends a listing in chunks, skipping items that were settled in the meantime.
