@@ -28,7 +28,7 @@ var (
 // "/v1/hosts/{name}/" is a prefix, which the server completes with verbs.
 func candidatePaths(t *testing.T, source string, verbs []string) (paths []string) {
 	t.Helper()
-	for _, file := range sourceFiles(t, source, "runtime/api/*.go", "runtime/web/*.go") {
+	for _, file := range sourceFiles(t, source, "runtime/api/*.go", "runtime/api/internal/routes/*.go", "runtime/web/*.go") {
 		for _, m := range pathLiteral.FindAllStringSubmatch(readFile(t, file), -1) {
 			if strings.HasSuffix(m[1], "}/") {
 				for _, verb := range verbs {
