@@ -17,10 +17,15 @@ const (
 	NoteQueueDeleted = "queue-deleted"
 	// NoteResent needs VersionOfResend.
 	NoteResent = "message-resent"
+	// NoteTested needs VersionOfDrafts.
+	NoteTested = "endpoint-tested"
 )
 
 // VersionOfResend is the first version in which every node can deliver a resent message.
 const VersionOfResend = 5
+
+// VersionOfDrafts is the first version that records connection tests.
+const VersionOfDrafts = 5
 
 // maxNote is the maximum length of a note's text, in bytes.
 const maxNote = 1000
@@ -32,7 +37,7 @@ func (m *Machine) note(o *pb.Note) error {
 		return fmt.Errorf("%w: note is too long (%d bytes)", ErrIllegal, len(o.GetText()))
 	}
 	switch o.GetKind() {
-	case NoteQueuePurged, NoteQueueDeleted, NoteBackup, NoteExport:
+	case NoteQueuePurged, NoteQueueDeleted, NoteBackup, NoteExport, NoteTested:
 		m.event(&pb.Event{Kind: o.GetKind(), GapMs: -1, Text: o.GetText()})
 	case NotePoll, NoteQueuePut, NoteResent:
 		m.itemEvent(&pb.Event{Kind: o.GetKind(), GapMs: -1, Text: o.GetText()})

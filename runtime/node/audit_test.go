@@ -100,7 +100,7 @@ func TestEveryCommandIsRecorded(t *testing.T) {
 	dir := withAdapter(t, "desk")
 	nodes := startPrepared(t, func(n *Node) { n.cfg.File.Node.AdapterDirs = []string{dir} }, "local", "local")
 	a := nodes[0]
-	until(t, "the ledger supports secrets", func() bool { return a.peers.AwaitVersion(t.Context(), ledger.VersionOfSecrets, "a secret") == nil })
+	until(t, "the ledger supports every command", func() bool { return a.peers.AwaitVersion(t.Context(), ledger.MachineVersion, "a secret") == nil })
 	c, err := api.Dial("unix:" + a.cfg.File.Listen.Socket)
 	if err != nil {
 		t.Fatal(err)
@@ -158,6 +158,10 @@ func TestEveryCommandIsRecorded(t *testing.T) {
 			_, err := c.EditSettings(ctx, api.SettingsEdit{Set: map[string]string{"listen.http_access": "token"}})
 			return err
 		}, "cluster-set"},
+		"/v1/drafts/test": {func() error {
+			_, err := a.backend.TestDraft(api.WithCaller(ctx, "anna"), api.DraftTestRequest{Name: "a.yaml", Source: desks, Port: "out"})
+			return err
+		}, "endpoint-tested"},
 		// These commands need a different cluster setup.
 		"/v1/locations/{name}/release-as-new":       {nil, "location-released"}, // covered by the ledger's tests of held locations
 		"/v1/locations/{name}/release-as-delivered": {nil, "location-released"},
@@ -166,7 +170,9 @@ func TestEveryCommandIsRecorded(t *testing.T) {
 		"/v1/queues/{name}/put":                     {nil, "queue-put"}, // integration/queues has all three
 		"/v1/queues/{name}/purge":                   {nil, "queue-purged"},
 		"/v1/queues/{name}/delete":                  {nil, "queue-deleted"},
-		"/v1/routes/test":                           {nil, ""}, // changes nothing
+		"/v1/messages/{id}/resend":                  {nil, "message-resent"}, // see TestResendAndHistoryAfterLosingANode
+		"/v1/drafts/edit":                           {nil, ""},               // returns the edited text
+		"/v1/routes/test":                           {nil, ""},               // changes nothing
 		"/v1/notify/test":                           {nil, ""},
 	}
 	for route := range api.Rights() {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"fmt"
 	"slices"
 
 	"google.golang.org/grpc/codes"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
+	"github.com/fairlead-io/fairlead/runtime/ledger"
 	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
 )
 
@@ -42,6 +44,12 @@ func (b *backend) TestDraft(ctx context.Context, r api.DraftTestRequest) (*api.D
 	data, err := json.Marshal(e)
 	if err != nil {
 		return nil, err
+	}
+	// A test presents the cluster's secrets to whatever address the draft names, so record it first.
+	if b.node.peers.Version() >= ledger.VersionOfDrafts {
+		if err := b.node.peers.Note(ctx, ledger.NoteTested, fmt.Sprintf("%s endpoint %.200s of a draft, from node %s", e.Adapter, e.Name, node)); err != nil {
+			return nil, api.Unavailable("cannot record the test of %s: %v", e.Name, err)
+		}
 	}
 	reply, err := b.node.testDraftOn(ctx, node, &peerpb.TestDraftRequest{Endpoint: data})
 	switch {

@@ -436,7 +436,7 @@ var EventKinds = []string{
 	"secret-set", "secret-removed", "key-changed", "key-shared", "token-made", "token-removed", "node-admitted",
 	"location-released", "cluster-restored", "cluster-set",
 	// Operator commands that are recorded only for auditing.
-	"location-polled", "backup-made", "secrets-exported", "queue-put", "queue-purged", "queue-deleted", "message-resent",
+	"location-polled", "backup-made", "secrets-exported", "queue-put", "queue-purged", "queue-deleted", "message-resent", "endpoint-tested",
 	// An alert was raised or resolved.
 	"attention-needed", "attention-over",
 	"cluster-founded", "cluster-recovered", "upgraded",
