@@ -154,11 +154,17 @@ func (p *partners) plant(e tree, adapter, name, property, reference string, isAd
 	}
 	maps.Copy(e, companions(p, adapter, property))
 	maps.Copy(e, with)
+	if adapter == "queue" && slices.Contains(kafkaProperties, property) {
+		maps.Copy(e, tree{"broker": "kafkas://" + p.closed, "topic": name, "stream": nil, "subject": nil, "user": nil, "tls": nil})
+	}
 	if adapter == "pop3" && e["user"] == "app" {
 		e["user"] = name // each location needs its own maildrop
 	}
 	maps.DeleteFunc(e, func(_ string, v any) bool { return v == nil })
 }
+
+// kafkaProperties are the properties of the queue adapter that only Kafka supports.
+var kafkaProperties = []string{"client_certificate", "client_key", "client_id", "client_secret", "scope", "token_url", "token_file", "token_command"}
 
 func companions(p *partners, adapter, property string) tree {
 	switch property {

@@ -2,6 +2,7 @@ package compat
 
 import (
 	"encoding/json"
+	"fmt"
 	"go/ast"
 	"go/parser"
 	"go/token"
@@ -35,6 +36,11 @@ func undoMove(t *testing.T) (overlay string) {
 		base := filepath.Base(name)
 		moved := strings.Replace(readFile(t, name), "package apitypes", "package api", 1)
 		replace[filepath.Join(api, "apitypes", base)], replace[filepath.Join(api, "moved_"+base)] = "", write(base, moved)
+		replace[filepath.Join(api, "internal/apitypes", base)] = write("copy_"+base, readFile(t, name))
+	}
+	// runtime/api imports these packages, so they get a copy of the types to avoid a cycle.
+	for i, name := range sourceFiles(t, api, "internal/*/*.go") {
+		replace[name] = write(fmt.Sprintf("internal_%d.go", i), strings.ReplaceAll(readFile(t, name), `api/apitypes"`, `api/internal/apitypes"`))
 	}
 	aliases := filepath.Join(api, "aliases.go")
 	reversed := strings.NewReplacer("package api", "package apitypes", "api/apitypes", "api", "apitypes.", "api.").Replace(readFile(t, aliases))
