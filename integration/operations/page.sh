@@ -104,6 +104,9 @@ typed node-a 'fairlead host show intake'
 typed node-a 'fairlead node show node-a'
 typed node-a 'fairlead host drill intake'
 typed node-a 'fairlead message list --state suspended'
+typed node-a 'fairlead location traffic orders'
+typed node-a 'fairlead port traffic archive --period month --svg > archive.svg'
+typed node-a 'fairlead deployment graph > flow.svg'
 typed node-a 'timeout 2 fairlead events --follow || [ $? = 124 ]'
 typed node-a 'fairlead doctor -c /etc/fairlead/node.yaml || [ $? = 1 ]' # fsync can be slow on a busy machine
 
