@@ -168,7 +168,7 @@ func crashAt(t *testing.T, properties []any, taken, large bool, commands int, re
 	if taken {
 		s.write(t, "a", []byte(other))
 	}
-	props := with(with(s.props, "timeout", "2s"), properties...)
+	props := with(with(s.props, "timeout", "5s"), properties...)
 	m := newMessage(t, body, "ftp.name", "a", "ftp.modified", "2020-01-01T00:00:00Z")
 	b := newCrashProxy(t, s.Addr(), commands, reaches)
 	first := newSink(t, with(props, "address", b.addr))

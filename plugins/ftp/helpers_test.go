@@ -30,8 +30,8 @@ const (
 )
 
 // parallelTests is the default of -parallel. Most tests wait for a server rather than compute. Tests
-// that inspect the whole process, or need a timeout below a second not to expire, are not parallel.
-const parallelTests = "16"
+// that inspect the whole process, or need a short timeout not to expire, are not parallel.
+const parallelTests = "8"
 
 func TestMain(m *testing.M) {
 	if err := flag.Set("test.parallel", parallelTests); err != nil { // the command line is parsed later

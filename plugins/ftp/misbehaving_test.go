@@ -35,7 +35,6 @@ func within(t *testing.T, limit time.Duration, f func() error) error {
 }
 
 func TestSilentServerTimesOut(t *testing.T) {
-	t.Parallel()
 	hang := func(c *scriptedConn, _ string) { c.hang() }
 	hangData := func(c *scriptedConn, _ string) { c.transfer(func(net.Conn) { c.hang() }) }
 	mlsd := sends(mlsdOne)

@@ -242,7 +242,6 @@ func dripping(c *scriptedConn, to io.Writer, text string) {
 
 // Slow progress in a reply, a listing or an upload must not time out.
 func TestSlowProgressDoesNotTimeOut(t *testing.T) {
-	t.Parallel()
 	drips := func(reply string) handler {
 		return func(c *scriptedConn, _ string) { dripping(c, c.Conn, reply+"\r\n") }
 	}

@@ -8,7 +8,6 @@ import (
 )
 
 func TestSizeCheckIsPipelinedWithRename(t *testing.T) {
-	t.Parallel()
 	s := startScripted(t, "SIZE", map[string]handler{"SIZE": says("213 5")})
 	k := newSink(t, s.props())
 	if err := k.Send(testContext(t), newMessage(t, []byte("five!"))); err != nil {

@@ -107,7 +107,6 @@ func (f *folder) handlers() map[string]handler {
 // an owner sends last, the old content survives until the new file has the name, and the next
 // owner leaves only the new file.
 func TestReplaceWhenRenameCannotOverwrite(t *testing.T) {
-	t.Parallel()
 	for _, checksum := range []string{files.SumNone, files.SumMD5} {
 		for _, reaches := range []bool{false, true} {
 			for commands := 0; ; commands++ {

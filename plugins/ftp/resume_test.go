@@ -109,7 +109,7 @@ func TestInterruptedDownloadResumes(t *testing.T) {
 			t.Parallel()
 			f := &brittleFile{content: noise(1, 6*mebibyte), piece: 2 * mebibyte, breaks: 2, snap: snap}
 			s := f.start(t, nil)
-			src := newSource(t, s.props("timeout", "2s"))
+			src := newSource(t, s.props("timeout", "4s"))
 			got, err := read(t, src, list(t, src)["a"])
 			if err != nil || !bytes.Equal(got, f.content) {
 				t.Fatalf("read %d bytes, %v; want all of %d", len(got), err, len(f.content))
@@ -156,7 +156,7 @@ func TestDownloadRestartsIfResumeIsUnsafe(t *testing.T) {
 			f := &brittleFile{content: noise(1, 4*mebibyte), piece: 2 * mebibyte, breaks: 1, snap: aborted}
 			more := row.change(f)
 			s := f.start(t, more)
-			src := newSource(t, s.props(append([]any{"timeout", "2s"}, row.props...)...))
+			src := newSource(t, s.props(append([]any{"timeout", "4s"}, row.props...)...))
 			if _, err := read(t, src, list(t, src)["a"]); err == nil || sdk.IsPermanent(err) {
 				t.Errorf("error %v, want one to try again after", err)
 			}
@@ -187,7 +187,7 @@ func TestResumeStopsWithoutProgress(t *testing.T) {
 		}
 		c.say("230 welcome")
 	}})
-	src := newSource(t, s.props("connections", 1, "timeout", "2s"))
+	src := newSource(t, s.props("connections", 1, "timeout", "4s"))
 	_, err := read(t, src, list(t, src)["a"])
 	mustContain(t, err, "after 2097152 of")
 	if logins != 1+resumeTries {

@@ -238,7 +238,6 @@ func TestSymptomUnansweredHandshakeHangs(t *testing.T) {
 // silent server's greeting, for LIST, and for the final reply to a transfer, because the dial
 // timeout covers only the dial. Here every wait has a timeout.
 func TestSymptomSilentServerHangsClient(t *testing.T) {
-	t.Parallel()
 	hang := func(c *scriptedConn, _ string) { c.hang() }
 	begun := func(text string) handler { // sends everything except the final reply
 		return func(c *scriptedConn, _ string) {
