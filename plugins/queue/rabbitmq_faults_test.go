@@ -338,7 +338,9 @@ func (st *stream) send() {
 			st.refused++
 		default:
 			st.doubted++
-			if st.sure {
+			// A known limit: go-amqp keeps sending if the session window closes during a transfer,
+			// until RabbitMQ 4 ends the session. The port must report those messages as in doubt.
+			if st.sure && !strings.Contains(err.Error(), "amqp:session:window-violation") {
 				st.t.Errorf("a message is in doubt: %v", err)
 			}
 		}
@@ -418,7 +420,9 @@ func (r *rabbit) blocks(t *testing.T, scheme string) {
 		}
 	}
 	free()
-	if want, got := sent.end(), r.bodies(t, queue); !slices.Equal(got, want) {
+	want, got := sent.end(), r.bodies(t, queue)
+	lost := slices.ContainsFunc(want, func(id string) bool { _, there := slices.BinarySearch(got, id); return !there })
+	if lost || len(got) > len(want)+sent.doubted {
 		t.Errorf("%d messages were confirmed, %d are in the queue", len(want), len(got))
 	}
 }

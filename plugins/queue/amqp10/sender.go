@@ -23,10 +23,6 @@ const (
 	// idleFor is how long an idle connection is kept. Azure Service Bus detaches idle links
 	// after ten minutes.
 	idleFor = 5 * time.Minute
-	// maxUnconfirmed limits the messages that await confirmation. If the session window closes while
-	// messages are in transit, the library's unsigned count of the window wraps around and it keeps
-	// sending. RabbitMQ 4 tolerates some excess, and then ends the session, which leaves them in doubt.
-	maxUnconfirmed = 128
 )
 
 var (
@@ -51,9 +47,6 @@ type sender struct {
 	checkStart time.Time
 	checkCh    chan error
 
-	// unconfirmed has an element for each message that awaits confirmation.
-	unconfirmed chan struct{}
-
 	lostCh chan struct{}
 	idle   *time.Timer
 
@@ -74,7 +67,6 @@ func (b *broker) Send(ctx context.Context, to mq.Target) (mq.Sender, error) {
 	s := &sender{
 		b: b, c: c, address: to.Queue, largest: &b.largest, timeout: b.cfg.Servers.Timeout, note: b.cfg.Note,
 		turn: make(chan struct{}, 1), checkedAt: time.Now(), lostCh: make(chan struct{}),
-		unconfirmed: make(chan struct{}, maxUnconfirmed),
 	}
 	if err = b.check(ctx, c, to.Queue, false); err == nil {
 		s.link, err = c.sender(ctx, to.Queue)
@@ -164,10 +156,6 @@ func (s *sender) Publish(ctx context.Context, m *mq.Message) error {
 		return err
 	}
 	defer s.done()
-	if !s.reserve(ctx) {
-		return sdk.Disconnected(errBlocked)
-	}
-	defer func() { <-s.unconfirmed }()
 	receipt, err := s.write(ctx, toAMQP(s.b.fit(m, s.c.rabbit)))
 	if err != nil {
 		return err
@@ -183,18 +171,6 @@ func (s *sender) Publish(ctx context.Context, m *mq.Message) error {
 		return fmt.Errorf("message to %q: no confirmation from the broker: %w", s.address, err)
 	}
 	return s.outcome(state)
-}
-
-// reserve waits until fewer than maxUnconfirmed messages await confirmation.
-func (s *sender) reserve(ctx context.Context) bool {
-	ctx, cancel := context.WithTimeout(ctx, s.timeout)
-	defer cancel()
-	select {
-	case s.unconfirmed <- struct{}{}:
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }
 
 // write sends a message. Writes are serialized.
@@ -253,8 +229,8 @@ func (s *sender) classifySendError(err error, begun bool) error {
 
 // confirmation waits for the broker to settle the message. RabbitMQ 3.13 stops reading while it
 // is low on memory or disk, and later stores the messages written in the meantime, even if their
-// connection has closed. RabbitMQ 4 likewise holds the messages that were in transit. A retry
-// would create a duplicate, so with RabbitMQ the wait lasts as long as the connection.
+// connection has closed. A retry would create a duplicate, so with RabbitMQ 3 the wait lasts as
+// long as the connection.
 func (s *sender) confirmation(ctx context.Context, receipt *amqp.SendReceipt) (amqp.DeliveryState, error) {
 	noted := false
 	for {
@@ -262,7 +238,7 @@ func (s *sender) confirmation(ctx context.Context, receipt *amqp.SendReceipt) (a
 		state, err := receipt.Wait(within)
 		late := err != nil && within.Err() != nil && ctx.Err() == nil
 		cancel()
-		if !late || s.c.rabbit == 0 {
+		if !late || s.c.rabbit != 3 {
 			if noted {
 				s.note("")
 			}
