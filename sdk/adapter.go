@@ -8,6 +8,9 @@
 //   - a [PushedSource] receives items and passes each one to a deliver function;
 //   - a [Sink] sends messages, and is also a [Prober] if it can check whether a message arrived.
 //
+// The same binary can provide processing steps, which inspect, change or split messages on their
+// way; see [Step].
+//
 // Endpoint properties are a plain struct with tags. The SDK derives the JSON Schema, defaults,
 // validation and reference documentation from that struct; see [Properties].
 //
@@ -51,7 +54,7 @@ import (
 // ProtocolVersion is the version of the protocol between the runtime and adapters.
 const ProtocolVersion = protocol.ProtocolVersion
 
-// Adapter describes an adapter. At least one of Receive and Send must be set.
+// Adapter describes an adapter. At least one of Receive, Send and Steps must be set.
 type Adapter struct {
 	// Name identifies the adapter in deployments. It consists of lowercase letters, digits and
 	// dashes.
@@ -70,6 +73,8 @@ type Adapter struct {
 	// modification times, read an item's name, size and time from NAME.name, NAME.size (bytes)
 	// and NAME.modified (RFC 3339).
 	Context []string
+	// Steps lists the processing steps that the binary provides; see [NewStep].
+	Steps []StepType
 }
 
 // Env describes the environment in which an endpoint runs.

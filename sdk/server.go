@@ -38,6 +38,7 @@ func init() {
 // session.
 type server struct {
 	adapterpb.UnimplementedAdapterServer
+	*stepServer
 	adapter Adapter
 	hooks   hooks
 	// described means that the runtime already has the schemas.
@@ -50,12 +51,16 @@ type server struct {
 }
 
 func newServer(a Adapter, h hooks) *server {
-	return &server{adapter: a, hooks: h, doneCh: make(chan struct{})}
+	return &server{stepServer: newStepServer(a.Steps, h.log), adapter: a, hooks: h, doneCh: make(chan struct{})}
 }
 
 // Describe returns the adapter's description.
 func (s *server) Describe(context.Context, *adapterpb.DescribeRequest) (*adapterpb.Description, error) {
 	d := &adapterpb.Description{Name: s.adapter.Name, Version: s.adapter.Version, Summary: s.adapter.Summary}
+	var err error
+	if d.Steps, err = describeSteps(s.adapter.Steps, s.described); err != nil {
+		return nil, status.Error(codes.Internal, err.Error())
+	}
 	if s.described {
 		if s.adapter.Receive != nil {
 			d.Receive = &adapterpb.Side{Schema: []byte("{}")}
@@ -181,14 +186,15 @@ func validateNames(a Adapter) error {
 	if strings.TrimSpace(a.Summary) == "" {
 		errs = append(errs, errors.New("Summary is empty; describe the adapter in one sentence"))
 	}
-	if a.Receive == nil && a.Send == nil {
-		errs = append(errs, errors.New("neither Receive nor Send is set"))
+	if a.Receive == nil && a.Send == nil && len(a.Steps) == 0 {
+		errs = append(errs, errors.New("neither Receive nor Send is set, and Steps is empty"))
 	}
-	return errors.Join(errs...)
+	return errors.Join(append(errs, validateSteps(a.Steps))...)
 }
 
 func validateSchemas(a Adapter) error {
-	var errs []error
+	_, err := describeSteps(a.Steps, false)
+	errs := []error{err}
 	if a.Receive != nil {
 		if _, err := a.Receive.receiver().schema(); err != nil {
 			errs = append(errs, fmt.Errorf("Receive: %w", err))

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/itemcontext"
+
 	"github.com/invopop/jsonschema"
 )
 
@@ -19,8 +21,8 @@ import (
 // `now` takes a layout from Go's time package and uses UTC. A property that no adapter sets is
 // reported when the deployment is validated, so it never ends up in a name.
 //
-// {{filename}} is the item's file name, whichever adapter received it: mail.attachment, or else
-// ADAPTER.name (such as sftp.name), or else the name of the first part. For an item without a
+// {{filename}} is the item's file name, whichever adapter received it: the name that a step gave
+// it, or else mail.attachment, ADAPTER.name (such as sftp.name) or the name of the first part. For an item without a
 // name it is the message ID. Slashes, backslashes and control characters become underscores, and
 // so do the names "." and "..".
 type Template struct {
@@ -39,6 +41,7 @@ type templatePart struct {
 // [Adapter].
 var knownProperties = slices.Concat(
 	[]string{"fairlead.id", "fairlead.location", "fairlead.received_at", "fairlead.redelivered"},
+	itemcontext.StepProperties,
 	FileContext("ftp"), FileContext("sftp"), FileContext("file"), FileContext("smb"),
 	[]string{
 		"mail.message_id", "mail.uid", "mail.from", "mail.to", "mail.subject", "mail.date", "mail.header.",

@@ -1,10 +1,6 @@
 package sdk
 
-import (
-	"maps"
-
-	"github.com/fairlead-io/fairlead/internal/itemcontext"
-)
+import "github.com/fairlead-io/fairlead/internal/itemcontext"
 
 // fileNamePlaceholder is the name of the placeholder {{filename}}. Its value is derived when a
 // template is expanded and is never stored, so it also works for messages that older versions
@@ -32,17 +28,8 @@ func fileNameOf(m *Message) string {
 
 // originalName returns the name that the item had at its source, or "" if it had none.
 func originalName(m *Message) string {
-	if name := m.Context["mail.attachment"]; name != "" {
-		return name
+	if len(m.Parts) == 0 {
+		return itemcontext.FileName(m.Context, "")
 	}
-	// claim.name is the file in which a claim check stored the content, not the item's own name.
-	context := maps.Clone(m.Context)
-	delete(context, "claim.name")
-	if name, ok := itemcontext.Find(context, "name"); ok {
-		return name
-	}
-	if len(m.Parts) > 0 {
-		return m.Body().Name
-	}
-	return ""
+	return itemcontext.FileName(m.Context, m.Body().Name)
 }

@@ -31,6 +31,15 @@ type Location struct {
 	Route func(properties map[string]string) ([]string, error)
 	// Process, if not nil, transforms the content between reading and routing.
 	Process Processor `json:"-"`
+	// Steps, if not nil, process every item between reading and routing. StepsID identifies them
+	// across nodes, names and deployments; see Config.EarlierSteps. It is 0 only without steps.
+	Steps   Pipeline `json:"-"`
+	StepsID uint64   `json:",omitempty"`
+	// SkipBadParts means that a part that fails a step does not fail the other parts of its item.
+	SkipBadParts bool `json:",omitempty"`
+	// FailedTo is the port that gets the messages on which a step or routing fails. If it is empty,
+	// they are suspended.
+	FailedTo string `json:",omitempty"`
 	// MaxInFlight is the maximum number of concurrent deliveries.
 	MaxInFlight int
 	// PollItems and PollBytes limit how much is picked up per listing. Zero means no limit.
@@ -120,6 +129,10 @@ type Config struct {
 	Traffic TrafficRecorder
 	// Keep stores a copy of a message's content. It may be nil, and must not retain m.
 	Keep func(ctx context.Context, m *Message) error
+	// EarlierSteps returns the steps with the given Location.StepsID from any retained deployment,
+	// and a function that releases them, or nil if no deployment has them. It is used for an item
+	// that was partly delivered when its location's steps changed. It may be nil.
+	EarlierSteps func(id uint64) (steps Pipeline, release func())
 	// Steps, if not nil, is called at every step of every message. It is for tests.
 	Steps func(Step)
 	Log   *slog.Logger

@@ -39,6 +39,11 @@ type PortPolicy struct {
 	HoldsContent bool
 	// Process, if not nil, transforms the content before a send.
 	Process Processor `json:"-"`
+	// Steps, if not nil, process every message before it is sent.
+	Steps Pipeline `json:"-"`
+	// FailedTo is the port that gets the messages on which a step fails, and those on which this
+	// port gives up if it has no Backup.
+	FailedTo string `json:",omitempty"`
 	// Shut returns a reason if the port is stopped or outside its window, and when that ends
 	// (zero if unknown). If Shut is nil, sending is always allowed.
 	Shut func(now time.Time) (why string, until time.Time) `json:"-"`

@@ -1,6 +1,15 @@
 package exchange
 
-import "context"
+import (
+	"context"
+
+	"github.com/fairlead-io/fairlead/internal/pipeline"
+)
+
+// Pipeline runs the processing steps of an endpoint. See [pipeline.Chain.Run].
+type Pipeline interface {
+	Run(ctx context.Context, m *Message, o pipeline.Options) (*pipeline.Result, error)
+}
 
 // Processor transforms a message during delivery. A location's processor runs between reading
 // and routing, and a port's processor runs before the send. It returns a complete message with

@@ -32,6 +32,8 @@ type Binary struct {
 	// Receive and Send describe the adapter's endpoints. Each is nil if the adapter does not
 	// support that direction.
 	Receive, Send *Side
+	// Steps describes the processing steps that the binary provides. It may be nil.
+	Steps *Steps
 	// Err is the reason why the file cannot be used. If it is set, Version, Receive and Send are
 	// unset, and SHA256 may be.
 	Err error

@@ -52,6 +52,7 @@ type instance struct {
 	dir     *socketDir
 	proc    *process
 	adapter adapterpb.AdapterClient
+	steps   adapterpb.StepsClient
 
 	mu sync.Mutex
 	// disconnect makes go-plugin shut the adapter down. It is nil until the client exists.

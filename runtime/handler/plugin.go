@@ -57,6 +57,12 @@ func (i *instance) connect() error {
 		return fmt.Errorf("dispensed %T, want an adapter client", raw)
 	}
 	i.adapter = adapter
+	if raw, err = c.Dispense(wire.StepsPluginName); err != nil {
+		return err
+	}
+	if i.steps, ok = raw.(adapterpb.StepsClient); !ok {
+		return fmt.Errorf("dispensed %T, want a steps client", raw)
+	}
 	return nil
 }
 

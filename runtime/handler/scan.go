@@ -147,6 +147,7 @@ func (b *Binary) fill(ctx context.Context, log *slog.Logger) error {
 	}
 	b.Version, b.Summary = d.GetVersion(), d.GetSummary()
 	b.Receive, b.Send = side(d.GetReceive()), side(d.GetSend())
+	b.Steps = stepsOf(d)
 	return nil
 }
 
@@ -164,12 +165,17 @@ func checkDescription(name, path string, d *adapterpb.Description) error {
 			name, path, d.GetName(), Prefix, d.GetName())
 	case d.GetVersion() == "":
 		return fmt.Errorf("adapter %s: %s reports no version", name, path)
-	case d.GetReceive() == nil && d.GetSend() == nil:
-		return fmt.Errorf("adapter %s: %s can neither receive nor send", name, path)
+	case d.GetReceive() == nil && d.GetSend() == nil && len(d.GetSteps()) == 0:
+		return fmt.Errorf("adapter %s: %s can neither receive nor send, and has no steps", name, path)
 	}
 	for _, s := range []*adapterpb.Side{d.GetReceive(), d.GetSend()} {
 		if s != nil && !json.Valid(s.GetSchema()) {
 			return fmt.Errorf("adapter %s: the property schema of %s is not valid JSON", name, path)
+		}
+	}
+	for _, s := range d.GetSteps() {
+		if !json.Valid(s.GetSchema()) {
+			return fmt.Errorf("adapter %s: the property schema of step %s in %s is not valid JSON", name, s.GetName(), path)
 		}
 	}
 	return nil

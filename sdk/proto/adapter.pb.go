@@ -173,6 +173,77 @@ func (Arrival) EnumDescriptor() ([]byte, []int) {
 	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{1}
 }
 
+type StepResult_Kind int32
+
+const (
+	StepResult_KIND_UNSPECIFIED StepResult_Kind = 0
+	// The input continues as one message. Without content, its content is unchanged.
+	StepResult_PASSED StepResult_Kind = 1
+	// One part of the input, which becomes a message of its own.
+	StepResult_PART StepResult_Kind = 2
+	// A part that the step cannot use, with its original content and the reason.
+	StepResult_BAD_PART StepResult_Kind = 3
+	// All parts of the input have been sent. There was at least one.
+	StepResult_SPLIT StepResult_Kind = 4
+	// The input is deliberately not forwarded, for the given reason.
+	StepResult_DROPPED StepResult_Kind = 5
+	// The input failed for the given reason. The runtime ignores its parts.
+	StepResult_FAILED StepResult_Kind = 6
+	// The step cannot work now, for the given reason. The runtime tries again later.
+	StepResult_RETRY StepResult_Kind = 7
+)
+
+// Enum value maps for StepResult_Kind.
+var (
+	StepResult_Kind_name = map[int32]string{
+		0: "KIND_UNSPECIFIED",
+		1: "PASSED",
+		2: "PART",
+		3: "BAD_PART",
+		4: "SPLIT",
+		5: "DROPPED",
+		6: "FAILED",
+		7: "RETRY",
+	}
+	StepResult_Kind_value = map[string]int32{
+		"KIND_UNSPECIFIED": 0,
+		"PASSED":           1,
+		"PART":             2,
+		"BAD_PART":         3,
+		"SPLIT":            4,
+		"DROPPED":          5,
+		"FAILED":           6,
+		"RETRY":            7,
+	}
+)
+
+func (x StepResult_Kind) Enum() *StepResult_Kind {
+	p := new(StepResult_Kind)
+	*p = x
+	return p
+}
+
+func (x StepResult_Kind) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (StepResult_Kind) Descriptor() protoreflect.EnumDescriptor {
+	return file_sdk_proto_adapter_proto_enumTypes[2].Descriptor()
+}
+
+func (StepResult_Kind) Type() protoreflect.EnumType {
+	return &file_sdk_proto_adapter_proto_enumTypes[2]
+}
+
+func (x StepResult_Kind) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use StepResult_Kind.Descriptor instead.
+func (StepResult_Kind) EnumDescriptor() ([]byte, []int) {
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{9, 0}
+}
+
 type EndpointState_State int32
 
 const (
@@ -215,11 +286,11 @@ func (x EndpointState_State) String() string {
 }
 
 func (EndpointState_State) Descriptor() protoreflect.EnumDescriptor {
-	return file_sdk_proto_adapter_proto_enumTypes[2].Descriptor()
+	return file_sdk_proto_adapter_proto_enumTypes[3].Descriptor()
 }
 
 func (EndpointState_State) Type() protoreflect.EnumType {
-	return &file_sdk_proto_adapter_proto_enumTypes[2]
+	return &file_sdk_proto_adapter_proto_enumTypes[3]
 }
 
 func (x EndpointState_State) Number() protoreflect.EnumNumber {
@@ -228,7 +299,7 @@ func (x EndpointState_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use EndpointState_State.Descriptor instead.
 func (EndpointState_State) EnumDescriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{45, 0}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{53, 0}
 }
 
 type Error_Kind int32
@@ -277,11 +348,11 @@ func (x Error_Kind) String() string {
 }
 
 func (Error_Kind) Descriptor() protoreflect.EnumDescriptor {
-	return file_sdk_proto_adapter_proto_enumTypes[3].Descriptor()
+	return file_sdk_proto_adapter_proto_enumTypes[4].Descriptor()
 }
 
 func (Error_Kind) Type() protoreflect.EnumType {
-	return &file_sdk_proto_adapter_proto_enumTypes[3]
+	return &file_sdk_proto_adapter_proto_enumTypes[4]
 }
 
 func (x Error_Kind) Number() protoreflect.EnumNumber {
@@ -290,7 +361,7 @@ func (x Error_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Error_Kind.Descriptor instead.
 func (Error_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{50, 0}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{58, 0}
 }
 
 type DescribeRequest struct {
@@ -335,8 +406,9 @@ type Description struct {
 	Version string                 `protobuf:"bytes,2,opt,name=version,proto3" json:"version,omitempty"`
 	Summary string                 `protobuf:"bytes,3,opt,name=summary,proto3" json:"summary,omitempty"`
 	// Unset when the adapter cannot receive, or cannot send.
-	Receive       *Side `protobuf:"bytes,4,opt,name=receive,proto3" json:"receive,omitempty"`
-	Send          *Side `protobuf:"bytes,5,opt,name=send,proto3" json:"send,omitempty"`
+	Receive       *Side              `protobuf:"bytes,4,opt,name=receive,proto3" json:"receive,omitempty"`
+	Send          *Side              `protobuf:"bytes,5,opt,name=send,proto3" json:"send,omitempty"`
+	Steps         []*StepDescription `protobuf:"bytes,6,rep,name=steps,proto3" json:"steps,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -406,6 +478,538 @@ func (x *Description) GetSend() *Side {
 	return nil
 }
 
+func (x *Description) GetSteps() []*StepDescription {
+	if x != nil {
+		return x.Steps
+	}
+	return nil
+}
+
+type StepDescription struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Name    string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Summary string                 `protobuf:"bytes,2,opt,name=summary,proto3" json:"summary,omitempty"`
+	// JSON Schema of the step's properties, as in Side.
+	Schema []byte `protobuf:"bytes,3,opt,name=schema,proto3" json:"schema,omitempty"`
+	// The context properties that the step sets. A name that ends in a dot is a prefix.
+	Context []string `protobuf:"bytes,4,rep,name=context,proto3" json:"context,omitempty"`
+	// The step always splits messages, so a send port cannot use it.
+	Splits        bool `protobuf:"varint,5,opt,name=splits,proto3" json:"splits,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StepDescription) Reset() {
+	*x = StepDescription{}
+	mi := &file_sdk_proto_adapter_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StepDescription) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StepDescription) ProtoMessage() {}
+
+func (x *StepDescription) ProtoReflect() protoreflect.Message {
+	mi := &file_sdk_proto_adapter_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StepDescription.ProtoReflect.Descriptor instead.
+func (*StepDescription) Descriptor() ([]byte, []int) {
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *StepDescription) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *StepDescription) GetSummary() string {
+	if x != nil {
+		return x.Summary
+	}
+	return ""
+}
+
+func (x *StepDescription) GetSchema() []byte {
+	if x != nil {
+		return x.Schema
+	}
+	return nil
+}
+
+func (x *StepDescription) GetContext() []string {
+	if x != nil {
+		return x.Context
+	}
+	return nil
+}
+
+func (x *StepDescription) GetSplits() bool {
+	if x != nil {
+		return x.Splits
+	}
+	return false
+}
+
+type StepConfig struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Chosen by the runtime, and unique within the process.
+	Id   string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Step string `protobuf:"bytes,2,opt,name=step,proto3" json:"step,omitempty"`
+	// The properties as JSON. Never log them.
+	Properties []byte `protobuf:"bytes,3,opt,name=properties,proto3" json:"properties,omitempty"`
+	// Files from the deployment, by relative path with slashes.
+	Files map[string][]byte `protobuf:"bytes,4,rep,name=files,proto3" json:"files,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// The name of the receive location or send port.
+	Endpoint string `protobuf:"bytes,5,opt,name=endpoint,proto3" json:"endpoint,omitempty"`
+	// The only directory from which the step may run programs. Empty if there is none.
+	CommandDir    string `protobuf:"bytes,6,opt,name=command_dir,json=commandDir,proto3" json:"command_dir,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StepConfig) Reset() {
+	*x = StepConfig{}
+	mi := &file_sdk_proto_adapter_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StepConfig) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StepConfig) ProtoMessage() {}
+
+func (x *StepConfig) ProtoReflect() protoreflect.Message {
+	mi := &file_sdk_proto_adapter_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StepConfig.ProtoReflect.Descriptor instead.
+func (*StepConfig) Descriptor() ([]byte, []int) {
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *StepConfig) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *StepConfig) GetStep() string {
+	if x != nil {
+		return x.Step
+	}
+	return ""
+}
+
+func (x *StepConfig) GetProperties() []byte {
+	if x != nil {
+		return x.Properties
+	}
+	return nil
+}
+
+func (x *StepConfig) GetFiles() map[string][]byte {
+	if x != nil {
+		return x.Files
+	}
+	return nil
+}
+
+func (x *StepConfig) GetEndpoint() string {
+	if x != nil {
+		return x.Endpoint
+	}
+	return ""
+}
+
+func (x *StepConfig) GetCommandDir() string {
+	if x != nil {
+		return x.CommandDir
+	}
+	return ""
+}
+
+type StepState struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Set if the step could not be opened.
+	Error *Error `protobuf:"bytes,1,opt,name=error,proto3" json:"error,omitempty"`
+	// Conditions that need an operator's attention, such as a key that expires soon.
+	Warnings      []string `protobuf:"bytes,2,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StepState) Reset() {
+	*x = StepState{}
+	mi := &file_sdk_proto_adapter_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StepState) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StepState) ProtoMessage() {}
+
+func (x *StepState) ProtoReflect() protoreflect.Message {
+	mi := &file_sdk_proto_adapter_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StepState.ProtoReflect.Descriptor instead.
+func (*StepState) Descriptor() ([]byte, []int) {
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *StepState) GetError() *Error {
+	if x != nil {
+		return x.Error
+	}
+	return nil
+}
+
+func (x *StepState) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
+}
+
+type CloseStepRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CloseStepRequest) Reset() {
+	*x = CloseStepRequest{}
+	mi := &file_sdk_proto_adapter_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CloseStepRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CloseStepRequest) ProtoMessage() {}
+
+func (x *CloseStepRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_sdk_proto_adapter_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CloseStepRequest.ProtoReflect.Descriptor instead.
+func (*CloseStepRequest) Descriptor() ([]byte, []int) {
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *CloseStepRequest) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+type CloseStepResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CloseStepResponse) Reset() {
+	*x = CloseStepResponse{}
+	mi := &file_sdk_proto_adapter_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CloseStepResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CloseStepResponse) ProtoMessage() {}
+
+func (x *CloseStepResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_sdk_proto_adapter_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CloseStepResponse.ProtoReflect.Descriptor instead.
+func (*CloseStepResponse) Descriptor() ([]byte, []int) {
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{6}
+}
+
+type ProcessRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// Each input has exactly one part.
+	Inputs []*Message `protobuf:"bytes,2,rep,name=inputs,proto3" json:"inputs,omitempty"`
+	// The step writes content larger than inline_max bytes to new files in this directory, and
+	// creates the directory first if it does not exist. The runtime removes it.
+	SpoolDir  string `protobuf:"bytes,3,opt,name=spool_dir,json=spoolDir,proto3" json:"spool_dir,omitempty"`
+	InlineMax int64  `protobuf:"varint,4,opt,name=inline_max,json=inlineMax,proto3" json:"inline_max,omitempty"`
+	// An input fails once the content written for this request exceeds max_bytes, or once the step
+	// has worked on the input for timeout_ms.
+	MaxBytes      int64 `protobuf:"varint,5,opt,name=max_bytes,json=maxBytes,proto3" json:"max_bytes,omitempty"`
+	TimeoutMs     int64 `protobuf:"varint,6,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ProcessRequest) Reset() {
+	*x = ProcessRequest{}
+	mi := &file_sdk_proto_adapter_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ProcessRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ProcessRequest) ProtoMessage() {}
+
+func (x *ProcessRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_sdk_proto_adapter_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ProcessRequest.ProtoReflect.Descriptor instead.
+func (*ProcessRequest) Descriptor() ([]byte, []int) {
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *ProcessRequest) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *ProcessRequest) GetInputs() []*Message {
+	if x != nil {
+		return x.Inputs
+	}
+	return nil
+}
+
+func (x *ProcessRequest) GetSpoolDir() string {
+	if x != nil {
+		return x.SpoolDir
+	}
+	return ""
+}
+
+func (x *ProcessRequest) GetInlineMax() int64 {
+	if x != nil {
+		return x.InlineMax
+	}
+	return 0
+}
+
+func (x *ProcessRequest) GetMaxBytes() int64 {
+	if x != nil {
+		return x.MaxBytes
+	}
+	return 0
+}
+
+func (x *ProcessRequest) GetTimeoutMs() int64 {
+	if x != nil {
+		return x.TimeoutMs
+	}
+	return 0
+}
+
+// ProcessResponse holds the next results. Results are in the order of the inputs. Each input has
+// any number of PART and BAD_PART results, followed by exactly one of another kind. The step
+// sends a response after about 256 KiB, and after an input if its last response is a second old.
+type ProcessResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Results       []*StepResult          `protobuf:"bytes,1,rep,name=results,proto3" json:"results,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ProcessResponse) Reset() {
+	*x = ProcessResponse{}
+	mi := &file_sdk_proto_adapter_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ProcessResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ProcessResponse) ProtoMessage() {}
+
+func (x *ProcessResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_sdk_proto_adapter_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ProcessResponse.ProtoReflect.Descriptor instead.
+func (*ProcessResponse) Descriptor() ([]byte, []int) {
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *ProcessResponse) GetResults() []*StepResult {
+	if x != nil {
+		return x.Results
+	}
+	return nil
+}
+
+type StepResult struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Kind    StepResult_Kind        `protobuf:"varint,1,opt,name=kind,proto3,enum=fairlead.adapter.v1.StepResult_Kind" json:"kind,omitempty"`
+	Content *Part                  `protobuf:"bytes,2,opt,name=content,proto3" json:"content,omitempty"`
+	// Added to the input's context.
+	Context map[string]string `protobuf:"bytes,3,rep,name=context,proto3" json:"context,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// The message's new file name, if not empty.
+	Name string `protobuf:"bytes,4,opt,name=name,proto3" json:"name,omitempty"`
+	// Where in the input the part or the error is, such as "line 12".
+	Position      string `protobuf:"bytes,5,opt,name=position,proto3" json:"position,omitempty"`
+	Reason        string `protobuf:"bytes,6,opt,name=reason,proto3" json:"reason,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StepResult) Reset() {
+	*x = StepResult{}
+	mi := &file_sdk_proto_adapter_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StepResult) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StepResult) ProtoMessage() {}
+
+func (x *StepResult) ProtoReflect() protoreflect.Message {
+	mi := &file_sdk_proto_adapter_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StepResult.ProtoReflect.Descriptor instead.
+func (*StepResult) Descriptor() ([]byte, []int) {
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *StepResult) GetKind() StepResult_Kind {
+	if x != nil {
+		return x.Kind
+	}
+	return StepResult_KIND_UNSPECIFIED
+}
+
+func (x *StepResult) GetContent() *Part {
+	if x != nil {
+		return x.Content
+	}
+	return nil
+}
+
+func (x *StepResult) GetContext() map[string]string {
+	if x != nil {
+		return x.Context
+	}
+	return nil
+}
+
+func (x *StepResult) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *StepResult) GetPosition() string {
+	if x != nil {
+		return x.Position
+	}
+	return ""
+}
+
+func (x *StepResult) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
 type Side struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// JSON Schema (2020-12) of the endpoint's properties. Secrets have
@@ -424,7 +1028,7 @@ type Side struct {
 
 func (x *Side) Reset() {
 	*x = Side{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[2]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -436,7 +1040,7 @@ func (x *Side) String() string {
 func (*Side) ProtoMessage() {}
 
 func (x *Side) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[2]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -449,7 +1053,7 @@ func (x *Side) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Side.ProtoReflect.Descriptor instead.
 func (*Side) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{2}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Side) GetSchema() []byte {
@@ -484,7 +1088,7 @@ type CheckRequest struct {
 
 func (x *CheckRequest) Reset() {
 	*x = CheckRequest{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[3]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -496,7 +1100,7 @@ func (x *CheckRequest) String() string {
 func (*CheckRequest) ProtoMessage() {}
 
 func (x *CheckRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[3]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -509,7 +1113,7 @@ func (x *CheckRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckRequest.ProtoReflect.Descriptor instead.
 func (*CheckRequest) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{3}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *CheckRequest) GetReceive() bool {
@@ -535,7 +1139,7 @@ type CheckResponse struct {
 
 func (x *CheckResponse) Reset() {
 	*x = CheckResponse{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[4]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -547,7 +1151,7 @@ func (x *CheckResponse) String() string {
 func (*CheckResponse) ProtoMessage() {}
 
 func (x *CheckResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[4]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -560,7 +1164,7 @@ func (x *CheckResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckResponse.ProtoReflect.Descriptor instead.
 func (*CheckResponse) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{4}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *CheckResponse) GetProblems() []*CheckResponse_Problem {
@@ -584,7 +1188,7 @@ type ExamineRequest struct {
 
 func (x *ExamineRequest) Reset() {
 	*x = ExamineRequest{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[5]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -596,7 +1200,7 @@ func (x *ExamineRequest) String() string {
 func (*ExamineRequest) ProtoMessage() {}
 
 func (x *ExamineRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[5]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -609,7 +1213,7 @@ func (x *ExamineRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExamineRequest.ProtoReflect.Descriptor instead.
 func (*ExamineRequest) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{5}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ExamineRequest) GetEndpoint() *Endpoint {
@@ -647,7 +1251,7 @@ type Examination struct {
 
 func (x *Examination) Reset() {
 	*x = Examination{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[6]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -659,7 +1263,7 @@ func (x *Examination) String() string {
 func (*Examination) ProtoMessage() {}
 
 func (x *Examination) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[6]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -672,7 +1276,7 @@ func (x *Examination) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Examination.ProtoReflect.Descriptor instead.
 func (*Examination) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{6}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Examination) GetSteps() []*Examination_Step {
@@ -738,7 +1342,7 @@ type ToAdapter struct {
 
 func (x *ToAdapter) Reset() {
 	*x = ToAdapter{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[7]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -750,7 +1354,7 @@ func (x *ToAdapter) String() string {
 func (*ToAdapter) ProtoMessage() {}
 
 func (x *ToAdapter) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[7]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -763,7 +1367,7 @@ func (x *ToAdapter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ToAdapter.ProtoReflect.Descriptor instead.
 func (*ToAdapter) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{7}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ToAdapter) GetKind() isToAdapter_Kind {
@@ -1042,7 +1646,7 @@ type ToAdapterFrame struct {
 
 func (x *ToAdapterFrame) Reset() {
 	*x = ToAdapterFrame{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[8]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1054,7 +1658,7 @@ func (x *ToAdapterFrame) String() string {
 func (*ToAdapterFrame) ProtoMessage() {}
 
 func (x *ToAdapterFrame) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[8]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1067,7 +1671,7 @@ func (x *ToAdapterFrame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ToAdapterFrame.ProtoReflect.Descriptor instead.
 func (*ToAdapterFrame) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{8}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ToAdapterFrame) GetMessages() []*ToAdapter {
@@ -1086,7 +1690,7 @@ type FromAdapterFrame struct {
 
 func (x *FromAdapterFrame) Reset() {
 	*x = FromAdapterFrame{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[9]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1098,7 +1702,7 @@ func (x *FromAdapterFrame) String() string {
 func (*FromAdapterFrame) ProtoMessage() {}
 
 func (x *FromAdapterFrame) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[9]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1111,7 +1715,7 @@ func (x *FromAdapterFrame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FromAdapterFrame.ProtoReflect.Descriptor instead.
 func (*FromAdapterFrame) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{9}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *FromAdapterFrame) GetMessages() []*FromAdapter {
@@ -1149,7 +1753,7 @@ type FromAdapter struct {
 
 func (x *FromAdapter) Reset() {
 	*x = FromAdapter{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[10]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1161,7 +1765,7 @@ func (x *FromAdapter) String() string {
 func (*FromAdapter) ProtoMessage() {}
 
 func (x *FromAdapter) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[10]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1174,7 +1778,7 @@ func (x *FromAdapter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FromAdapter.ProtoReflect.Descriptor instead.
 func (*FromAdapter) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{10}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *FromAdapter) GetKind() isFromAdapter_Kind {
@@ -1461,7 +2065,7 @@ type Configure struct {
 
 func (x *Configure) Reset() {
 	*x = Configure{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[11]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1473,7 +2077,7 @@ func (x *Configure) String() string {
 func (*Configure) ProtoMessage() {}
 
 func (x *Configure) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[11]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1486,7 +2090,7 @@ func (x *Configure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Configure.ProtoReflect.Descriptor instead.
 func (*Configure) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{11}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Configure) GetHost() string {
@@ -1558,7 +2162,7 @@ type Endpoint struct {
 
 func (x *Endpoint) Reset() {
 	*x = Endpoint{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[12]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1570,7 +2174,7 @@ func (x *Endpoint) String() string {
 func (*Endpoint) ProtoMessage() {}
 
 func (x *Endpoint) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[12]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1583,7 +2187,7 @@ func (x *Endpoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Endpoint.ProtoReflect.Descriptor instead.
 func (*Endpoint) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{12}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Endpoint) GetName() string {
@@ -1667,7 +2271,7 @@ type Ready struct {
 
 func (x *Ready) Reset() {
 	*x = Ready{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[13]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1679,7 +2283,7 @@ func (x *Ready) String() string {
 func (*Ready) ProtoMessage() {}
 
 func (x *Ready) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[13]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1692,7 +2296,7 @@ func (x *Ready) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ready.ProtoReflect.Descriptor instead.
 func (*Ready) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{13}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Ready) GetRejected() []*EndpointState {
@@ -1733,7 +2337,7 @@ type Open struct {
 
 func (x *Open) Reset() {
 	*x = Open{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[14]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1745,7 +2349,7 @@ func (x *Open) String() string {
 func (*Open) ProtoMessage() {}
 
 func (x *Open) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[14]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1758,7 +2362,7 @@ func (x *Open) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Open.ProtoReflect.Descriptor instead.
 func (*Open) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{14}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Open) GetEndpoint() *Endpoint {
@@ -1781,7 +2385,7 @@ type Opened struct {
 
 func (x *Opened) Reset() {
 	*x = Opened{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[15]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1793,7 +2397,7 @@ func (x *Opened) String() string {
 func (*Opened) ProtoMessage() {}
 
 func (x *Opened) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[15]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1806,7 +2410,7 @@ func (x *Opened) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Opened.ProtoReflect.Descriptor instead.
 func (*Opened) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{15}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Opened) GetEndpoint() string {
@@ -1842,7 +2446,7 @@ type Close struct {
 
 func (x *Close) Reset() {
 	*x = Close{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[16]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1854,7 +2458,7 @@ func (x *Close) String() string {
 func (*Close) ProtoMessage() {}
 
 func (x *Close) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[16]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1867,7 +2471,7 @@ func (x *Close) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Close.ProtoReflect.Descriptor instead.
 func (*Close) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{16}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Close) GetEndpoint() string {
@@ -1896,7 +2500,7 @@ type Closed struct {
 
 func (x *Closed) Reset() {
 	*x = Closed{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[17]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1908,7 +2512,7 @@ func (x *Closed) String() string {
 func (*Closed) ProtoMessage() {}
 
 func (x *Closed) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[17]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1921,7 +2525,7 @@ func (x *Closed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Closed.ProtoReflect.Descriptor instead.
 func (*Closed) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{17}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Closed) GetEndpoint() string {
@@ -1950,7 +2554,7 @@ type Lease struct {
 
 func (x *Lease) Reset() {
 	*x = Lease{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[18]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1962,7 +2566,7 @@ func (x *Lease) String() string {
 func (*Lease) ProtoMessage() {}
 
 func (x *Lease) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[18]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1975,7 +2579,7 @@ func (x *Lease) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Lease.ProtoReflect.Descriptor instead.
 func (*Lease) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{18}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Lease) GetDeadlineNs() int64 {
@@ -1995,7 +2599,7 @@ type Poll struct {
 
 func (x *Poll) Reset() {
 	*x = Poll{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[19]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2007,7 +2611,7 @@ func (x *Poll) String() string {
 func (*Poll) ProtoMessage() {}
 
 func (x *Poll) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[19]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2020,7 +2624,7 @@ func (x *Poll) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Poll.ProtoReflect.Descriptor instead.
 func (*Poll) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{19}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Poll) GetLocation() string {
@@ -2043,7 +2647,7 @@ type Pause struct {
 
 func (x *Pause) Reset() {
 	*x = Pause{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[20]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2055,7 +2659,7 @@ func (x *Pause) String() string {
 func (*Pause) ProtoMessage() {}
 
 func (x *Pause) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[20]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2068,7 +2672,7 @@ func (x *Pause) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pause.ProtoReflect.Descriptor instead.
 func (*Pause) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{20}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Pause) GetLocation() string {
@@ -2098,7 +2702,7 @@ type Recall struct {
 
 func (x *Recall) Reset() {
 	*x = Recall{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[21]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2110,7 +2714,7 @@ func (x *Recall) String() string {
 func (*Recall) ProtoMessage() {}
 
 func (x *Recall) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[21]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2123,7 +2727,7 @@ func (x *Recall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recall.ProtoReflect.Descriptor instead.
 func (*Recall) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{21}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Recall) GetLocation() string {
@@ -2152,7 +2756,7 @@ type Recalled struct {
 
 func (x *Recalled) Reset() {
 	*x = Recalled{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[22]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2164,7 +2768,7 @@ func (x *Recalled) String() string {
 func (*Recalled) ProtoMessage() {}
 
 func (x *Recalled) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[22]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2177,7 +2781,7 @@ func (x *Recalled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recalled.ProtoReflect.Descriptor instead.
 func (*Recalled) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{22}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Recalled) GetLocation() string {
@@ -2224,7 +2828,7 @@ type Item struct {
 
 func (x *Item) Reset() {
 	*x = Item{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[23]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2236,7 +2840,7 @@ func (x *Item) String() string {
 func (*Item) ProtoMessage() {}
 
 func (x *Item) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[23]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2249,7 +2853,7 @@ func (x *Item) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Item.ProtoReflect.Descriptor instead.
 func (*Item) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{23}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Item) GetKey() string {
@@ -2314,7 +2918,7 @@ type Listing struct {
 
 func (x *Listing) Reset() {
 	*x = Listing{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[24]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2326,7 +2930,7 @@ func (x *Listing) String() string {
 func (*Listing) ProtoMessage() {}
 
 func (x *Listing) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[24]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2339,7 +2943,7 @@ func (x *Listing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Listing.ProtoReflect.Descriptor instead.
 func (*Listing) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{24}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Listing) GetLocation() string {
@@ -2390,7 +2994,7 @@ type LeftOut struct {
 
 func (x *LeftOut) Reset() {
 	*x = LeftOut{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[25]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2402,7 +3006,7 @@ func (x *LeftOut) String() string {
 func (*LeftOut) ProtoMessage() {}
 
 func (x *LeftOut) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[25]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2415,7 +3019,7 @@ func (x *LeftOut) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeftOut.ProtoReflect.Descriptor instead.
 func (*LeftOut) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{25}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *LeftOut) GetLocation() string {
@@ -2451,7 +3055,7 @@ type Offer struct {
 
 func (x *Offer) Reset() {
 	*x = Offer{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[26]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2463,7 +3067,7 @@ func (x *Offer) String() string {
 func (*Offer) ProtoMessage() {}
 
 func (x *Offer) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[26]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2476,7 +3080,7 @@ func (x *Offer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Offer.ProtoReflect.Descriptor instead.
 func (*Offer) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{26}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Offer) GetLocation() string {
@@ -2531,7 +3135,7 @@ type Take struct {
 
 func (x *Take) Reset() {
 	*x = Take{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[27]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2543,7 +3147,7 @@ func (x *Take) String() string {
 func (*Take) ProtoMessage() {}
 
 func (x *Take) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[27]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2556,7 +3160,7 @@ func (x *Take) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Take.ProtoReflect.Descriptor instead.
 func (*Take) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{27}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Take) GetLocation() string {
@@ -2612,7 +3216,7 @@ type Content struct {
 
 func (x *Content) Reset() {
 	*x = Content{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[28]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2624,7 +3228,7 @@ func (x *Content) String() string {
 func (*Content) ProtoMessage() {}
 
 func (x *Content) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[28]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2637,7 +3241,7 @@ func (x *Content) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Content.ProtoReflect.Descriptor instead.
 func (*Content) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{28}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Content) GetLocation() string {
@@ -2694,7 +3298,7 @@ type Dropped struct {
 
 func (x *Dropped) Reset() {
 	*x = Dropped{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[29]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2706,7 +3310,7 @@ func (x *Dropped) String() string {
 func (*Dropped) ProtoMessage() {}
 
 func (x *Dropped) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[29]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2719,7 +3323,7 @@ func (x *Dropped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Dropped.ProtoReflect.Descriptor instead.
 func (*Dropped) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{29}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Dropped) GetName() string {
@@ -2755,7 +3359,7 @@ type Reading struct {
 
 func (x *Reading) Reset() {
 	*x = Reading{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[30]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2767,7 +3371,7 @@ func (x *Reading) String() string {
 func (*Reading) ProtoMessage() {}
 
 func (x *Reading) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[30]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2780,7 +3384,7 @@ func (x *Reading) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reading.ProtoReflect.Descriptor instead.
 func (*Reading) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{30}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Reading) GetLocation() string {
@@ -2837,7 +3441,7 @@ type Part struct {
 
 func (x *Part) Reset() {
 	*x = Part{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[31]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2849,7 +3453,7 @@ func (x *Part) String() string {
 func (*Part) ProtoMessage() {}
 
 func (x *Part) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[31]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2862,7 +3466,7 @@ func (x *Part) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Part.ProtoReflect.Descriptor instead.
 func (*Part) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{31}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Part) GetName() string {
@@ -2953,7 +3557,7 @@ type ReadFailed struct {
 
 func (x *ReadFailed) Reset() {
 	*x = ReadFailed{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[32]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2965,7 +3569,7 @@ func (x *ReadFailed) String() string {
 func (*ReadFailed) ProtoMessage() {}
 
 func (x *ReadFailed) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[32]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2978,7 +3582,7 @@ func (x *ReadFailed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadFailed.ProtoReflect.Descriptor instead.
 func (*ReadFailed) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{32}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ReadFailed) GetLocation() string {
@@ -3015,7 +3619,7 @@ type Settle struct {
 
 func (x *Settle) Reset() {
 	*x = Settle{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[33]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3027,7 +3631,7 @@ func (x *Settle) String() string {
 func (*Settle) ProtoMessage() {}
 
 func (x *Settle) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[33]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3040,7 +3644,7 @@ func (x *Settle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settle.ProtoReflect.Descriptor instead.
 func (*Settle) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{33}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Settle) GetLocation() string {
@@ -3085,7 +3689,7 @@ type Settled struct {
 
 func (x *Settled) Reset() {
 	*x = Settled{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[34]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3097,7 +3701,7 @@ func (x *Settled) String() string {
 func (*Settled) ProtoMessage() {}
 
 func (x *Settled) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[34]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3110,7 +3714,7 @@ func (x *Settled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settled.ProtoReflect.Descriptor instead.
 func (*Settled) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{34}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Settled) GetLocation() string {
@@ -3151,7 +3755,7 @@ type Message struct {
 
 func (x *Message) Reset() {
 	*x = Message{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[35]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3163,7 +3767,7 @@ func (x *Message) String() string {
 func (*Message) ProtoMessage() {}
 
 func (x *Message) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[35]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3176,7 +3780,7 @@ func (x *Message) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Message.ProtoReflect.Descriptor instead.
 func (*Message) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{35}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Message) GetId() string {
@@ -3230,7 +3834,7 @@ type Send struct {
 
 func (x *Send) Reset() {
 	*x = Send{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[36]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3242,7 +3846,7 @@ func (x *Send) String() string {
 func (*Send) ProtoMessage() {}
 
 func (x *Send) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[36]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3255,7 +3859,7 @@ func (x *Send) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Send.ProtoReflect.Descriptor instead.
 func (*Send) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{36}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Send) GetCall() uint64 {
@@ -3306,7 +3910,7 @@ type Publish struct {
 
 func (x *Publish) Reset() {
 	*x = Publish{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[37]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3318,7 +3922,7 @@ func (x *Publish) String() string {
 func (*Publish) ProtoMessage() {}
 
 func (x *Publish) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[37]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3331,7 +3935,7 @@ func (x *Publish) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Publish.ProtoReflect.Descriptor instead.
 func (*Publish) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{37}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Publish) GetCall() uint64 {
@@ -3384,7 +3988,7 @@ type Abort struct {
 
 func (x *Abort) Reset() {
 	*x = Abort{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[38]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3396,7 +4000,7 @@ func (x *Abort) String() string {
 func (*Abort) ProtoMessage() {}
 
 func (x *Abort) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[38]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3409,7 +4013,7 @@ func (x *Abort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Abort.ProtoReflect.Descriptor instead.
 func (*Abort) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{38}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Abort) GetCall() uint64 {
@@ -3446,7 +4050,7 @@ type Release struct {
 
 func (x *Release) Reset() {
 	*x = Release{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[39]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3458,7 +4062,7 @@ func (x *Release) String() string {
 func (*Release) ProtoMessage() {}
 
 func (x *Release) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[39]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3471,7 +4075,7 @@ func (x *Release) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Release.ProtoReflect.Descriptor instead.
 func (*Release) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{39}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Release) GetCall() uint64 {
@@ -3513,7 +4117,7 @@ type Resolved struct {
 
 func (x *Resolved) Reset() {
 	*x = Resolved{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[40]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3525,7 +4129,7 @@ func (x *Resolved) String() string {
 func (*Resolved) ProtoMessage() {}
 
 func (x *Resolved) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[40]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3538,7 +4142,7 @@ func (x *Resolved) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resolved.ProtoReflect.Descriptor instead.
 func (*Resolved) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{40}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Resolved) GetCall() uint64 {
@@ -3593,7 +4197,7 @@ type Growth struct {
 
 func (x *Growth) Reset() {
 	*x = Growth{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[41]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3605,7 +4209,7 @@ func (x *Growth) String() string {
 func (*Growth) ProtoMessage() {}
 
 func (x *Growth) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[41]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3618,7 +4222,7 @@ func (x *Growth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Growth.ProtoReflect.Descriptor instead.
 func (*Growth) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{41}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Growth) GetCall() uint64 {
@@ -3667,7 +4271,7 @@ type Sent struct {
 
 func (x *Sent) Reset() {
 	*x = Sent{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[42]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3679,7 +4283,7 @@ func (x *Sent) String() string {
 func (*Sent) ProtoMessage() {}
 
 func (x *Sent) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[42]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3692,7 +4296,7 @@ func (x *Sent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sent.ProtoReflect.Descriptor instead.
 func (*Sent) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{42}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Sent) GetCall() uint64 {
@@ -3742,7 +4346,7 @@ type Probe struct {
 
 func (x *Probe) Reset() {
 	*x = Probe{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[43]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3754,7 +4358,7 @@ func (x *Probe) String() string {
 func (*Probe) ProtoMessage() {}
 
 func (x *Probe) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[43]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3767,7 +4371,7 @@ func (x *Probe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probe.ProtoReflect.Descriptor instead.
 func (*Probe) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{43}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Probe) GetCall() uint64 {
@@ -3802,7 +4406,7 @@ type Probed struct {
 
 func (x *Probed) Reset() {
 	*x = Probed{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[44]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3814,7 +4418,7 @@ func (x *Probed) String() string {
 func (*Probed) ProtoMessage() {}
 
 func (x *Probed) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[44]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3827,7 +4431,7 @@ func (x *Probed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probed.ProtoReflect.Descriptor instead.
 func (*Probed) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{44}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *Probed) GetCall() uint64 {
@@ -3864,7 +4468,7 @@ type EndpointState struct {
 
 func (x *EndpointState) Reset() {
 	*x = EndpointState{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[45]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3876,7 +4480,7 @@ func (x *EndpointState) String() string {
 func (*EndpointState) ProtoMessage() {}
 
 func (x *EndpointState) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[45]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3889,7 +4493,7 @@ func (x *EndpointState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndpointState.ProtoReflect.Descriptor instead.
 func (*EndpointState) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{45}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *EndpointState) GetEndpoint() string {
@@ -3929,7 +4533,7 @@ type Drain struct {
 
 func (x *Drain) Reset() {
 	*x = Drain{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[46]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3941,7 +4545,7 @@ func (x *Drain) String() string {
 func (*Drain) ProtoMessage() {}
 
 func (x *Drain) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[46]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3954,7 +4558,7 @@ func (x *Drain) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Drain.ProtoReflect.Descriptor instead.
 func (*Drain) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{46}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{54}
 }
 
 type Drained struct {
@@ -3965,7 +4569,7 @@ type Drained struct {
 
 func (x *Drained) Reset() {
 	*x = Drained{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[47]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3977,7 +4581,7 @@ func (x *Drained) String() string {
 func (*Drained) ProtoMessage() {}
 
 func (x *Drained) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[47]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3990,7 +4594,7 @@ func (x *Drained) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Drained.ProtoReflect.Descriptor instead.
 func (*Drained) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{47}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{55}
 }
 
 // Ping requests a Pong with the same number from the handler's main loop.
@@ -4003,7 +4607,7 @@ type Ping struct {
 
 func (x *Ping) Reset() {
 	*x = Ping{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[48]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4015,7 +4619,7 @@ func (x *Ping) String() string {
 func (*Ping) ProtoMessage() {}
 
 func (x *Ping) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[48]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4028,7 +4632,7 @@ func (x *Ping) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ping.ProtoReflect.Descriptor instead.
 func (*Ping) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{48}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *Ping) GetNumber() uint64 {
@@ -4047,7 +4651,7 @@ type Pong struct {
 
 func (x *Pong) Reset() {
 	*x = Pong{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[49]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4059,7 +4663,7 @@ func (x *Pong) String() string {
 func (*Pong) ProtoMessage() {}
 
 func (x *Pong) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[49]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4072,7 +4676,7 @@ func (x *Pong) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pong.ProtoReflect.Descriptor instead.
 func (*Pong) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{49}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Pong) GetNumber() uint64 {
@@ -4098,7 +4702,7 @@ type Error struct {
 
 func (x *Error) Reset() {
 	*x = Error{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[50]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4110,7 +4714,7 @@ func (x *Error) String() string {
 func (*Error) ProtoMessage() {}
 
 func (x *Error) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[50]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4123,7 +4727,7 @@ func (x *Error) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Error.ProtoReflect.Descriptor instead.
 func (*Error) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{50}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *Error) GetKind() Error_Kind {
@@ -4165,7 +4769,7 @@ type CheckResponse_Problem struct {
 
 func (x *CheckResponse_Problem) Reset() {
 	*x = CheckResponse_Problem{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[51]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4177,7 +4781,7 @@ func (x *CheckResponse_Problem) String() string {
 func (*CheckResponse_Problem) ProtoMessage() {}
 
 func (x *CheckResponse_Problem) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[51]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4190,7 +4794,7 @@ func (x *CheckResponse_Problem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckResponse_Problem.ProtoReflect.Descriptor instead.
 func (*CheckResponse_Problem) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{4, 0}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{12, 0}
 }
 
 func (x *CheckResponse_Problem) GetProperty() string {
@@ -4221,7 +4825,7 @@ type Examination_Step struct {
 
 func (x *Examination_Step) Reset() {
 	*x = Examination_Step{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[52]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4233,7 +4837,7 @@ func (x *Examination_Step) String() string {
 func (*Examination_Step) ProtoMessage() {}
 
 func (x *Examination_Step) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[52]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4246,7 +4850,7 @@ func (x *Examination_Step) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Examination_Step.ProtoReflect.Descriptor instead.
 func (*Examination_Step) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{6, 0}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{14, 0}
 }
 
 func (x *Examination_Step) GetName() string {
@@ -4283,7 +4887,7 @@ type Examination_Item struct {
 
 func (x *Examination_Item) Reset() {
 	*x = Examination_Item{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[53]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4295,7 +4899,7 @@ func (x *Examination_Item) String() string {
 func (*Examination_Item) ProtoMessage() {}
 
 func (x *Examination_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[53]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4308,7 +4912,7 @@ func (x *Examination_Item) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Examination_Item.ProtoReflect.Descriptor instead.
 func (*Examination_Item) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{6, 1}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{14, 1}
 }
 
 func (x *Examination_Item) GetName() string {
@@ -4343,7 +4947,7 @@ type Examination_Rejected struct {
 
 func (x *Examination_Rejected) Reset() {
 	*x = Examination_Rejected{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[54]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4355,7 +4959,7 @@ func (x *Examination_Rejected) String() string {
 func (*Examination_Rejected) ProtoMessage() {}
 
 func (x *Examination_Rejected) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[54]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4368,7 +4972,7 @@ func (x *Examination_Rejected) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Examination_Rejected.ProtoReflect.Descriptor instead.
 func (*Examination_Rejected) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{6, 2}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{14, 2}
 }
 
 func (x *Examination_Rejected) GetReason() string {
@@ -4409,7 +5013,7 @@ type LeftOut_Group struct {
 
 func (x *LeftOut_Group) Reset() {
 	*x = LeftOut_Group{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[56]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4421,7 +5025,7 @@ func (x *LeftOut_Group) String() string {
 func (*LeftOut_Group) ProtoMessage() {}
 
 func (x *LeftOut_Group) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[56]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4434,7 +5038,7 @@ func (x *LeftOut_Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeftOut_Group.ProtoReflect.Descriptor instead.
 func (*LeftOut_Group) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{25, 0}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{33, 0}
 }
 
 func (x *LeftOut_Group) GetReason() string {
@@ -4477,13 +5081,74 @@ var File_sdk_proto_adapter_proto protoreflect.FileDescriptor
 const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\n" +
 	"\x17sdk/proto/adapter.proto\x12\x13fairlead.adapter.v1\"\x11\n" +
-	"\x0fDescribeRequest\"\xb9\x01\n" +
+	"\x0fDescribeRequest\"\xf5\x01\n" +
 	"\vDescription\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\tR\aversion\x12\x18\n" +
 	"\asummary\x18\x03 \x01(\tR\asummary\x123\n" +
 	"\areceive\x18\x04 \x01(\v2\x19.fairlead.adapter.v1.SideR\areceive\x12-\n" +
-	"\x04send\x18\x05 \x01(\v2\x19.fairlead.adapter.v1.SideR\x04send\"T\n" +
+	"\x04send\x18\x05 \x01(\v2\x19.fairlead.adapter.v1.SideR\x04send\x12:\n" +
+	"\x05steps\x18\x06 \x03(\v2$.fairlead.adapter.v1.StepDescriptionR\x05steps\"\x89\x01\n" +
+	"\x0fStepDescription\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
+	"\asummary\x18\x02 \x01(\tR\asummary\x12\x16\n" +
+	"\x06schema\x18\x03 \x01(\fR\x06schema\x12\x18\n" +
+	"\acontext\x18\x04 \x03(\tR\acontext\x12\x16\n" +
+	"\x06splits\x18\x05 \x01(\bR\x06splits\"\x89\x02\n" +
+	"\n" +
+	"StepConfig\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
+	"\x04step\x18\x02 \x01(\tR\x04step\x12\x1e\n" +
+	"\n" +
+	"properties\x18\x03 \x01(\fR\n" +
+	"properties\x12@\n" +
+	"\x05files\x18\x04 \x03(\v2*.fairlead.adapter.v1.StepConfig.FilesEntryR\x05files\x12\x1a\n" +
+	"\bendpoint\x18\x05 \x01(\tR\bendpoint\x12\x1f\n" +
+	"\vcommand_dir\x18\x06 \x01(\tR\n" +
+	"commandDir\x1a8\n" +
+	"\n" +
+	"FilesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\fR\x05value:\x028\x01\"Y\n" +
+	"\tStepState\x120\n" +
+	"\x05error\x18\x01 \x01(\v2\x1a.fairlead.adapter.v1.ErrorR\x05error\x12\x1a\n" +
+	"\bwarnings\x18\x02 \x03(\tR\bwarnings\"\"\n" +
+	"\x10CloseStepRequest\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\"\x13\n" +
+	"\x11CloseStepResponse\"\xce\x01\n" +
+	"\x0eProcessRequest\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x124\n" +
+	"\x06inputs\x18\x02 \x03(\v2\x1c.fairlead.adapter.v1.MessageR\x06inputs\x12\x1b\n" +
+	"\tspool_dir\x18\x03 \x01(\tR\bspoolDir\x12\x1d\n" +
+	"\n" +
+	"inline_max\x18\x04 \x01(\x03R\tinlineMax\x12\x1b\n" +
+	"\tmax_bytes\x18\x05 \x01(\x03R\bmaxBytes\x12\x1d\n" +
+	"\n" +
+	"timeout_ms\x18\x06 \x01(\x03R\ttimeoutMs\"L\n" +
+	"\x0fProcessResponse\x129\n" +
+	"\aresults\x18\x01 \x03(\v2\x1f.fairlead.adapter.v1.StepResultR\aresults\"\xb8\x03\n" +
+	"\n" +
+	"StepResult\x128\n" +
+	"\x04kind\x18\x01 \x01(\x0e2$.fairlead.adapter.v1.StepResult.KindR\x04kind\x123\n" +
+	"\acontent\x18\x02 \x01(\v2\x19.fairlead.adapter.v1.PartR\acontent\x12F\n" +
+	"\acontext\x18\x03 \x03(\v2,.fairlead.adapter.v1.StepResult.ContextEntryR\acontext\x12\x12\n" +
+	"\x04name\x18\x04 \x01(\tR\x04name\x12\x1a\n" +
+	"\bposition\x18\x05 \x01(\tR\bposition\x12\x16\n" +
+	"\x06reason\x18\x06 \x01(\tR\x06reason\x1a:\n" +
+	"\fContextEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"o\n" +
+	"\x04Kind\x12\x14\n" +
+	"\x10KIND_UNSPECIFIED\x10\x00\x12\n" +
+	"\n" +
+	"\x06PASSED\x10\x01\x12\b\n" +
+	"\x04PART\x10\x02\x12\f\n" +
+	"\bBAD_PART\x10\x03\x12\t\n" +
+	"\x05SPLIT\x10\x04\x12\v\n" +
+	"\aDROPPED\x10\x05\x12\n" +
+	"\n" +
+	"\x06FAILED\x10\x06\x12\t\n" +
+	"\x05RETRY\x10\a\"T\n" +
 	"\x04Side\x12\x16\n" +
 	"\x06schema\x18\x01 \x01(\fR\x06schema\x12\x1c\n" +
 	"\texclusive\x18\x02 \x01(\bR\texclusive\x12\x16\n" +
@@ -4800,7 +5465,12 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\x05Check\x12!.fairlead.adapter.v1.CheckRequest\x1a\".fairlead.adapter.v1.CheckResponse\x12P\n" +
 	"\aExamine\x12#.fairlead.adapter.v1.ExamineRequest\x1a .fairlead.adapter.v1.Examination\x12K\n" +
 	"\x03Run\x12\x1e.fairlead.adapter.v1.ToAdapter\x1a .fairlead.adapter.v1.FromAdapter(\x010\x01\x12[\n" +
-	"\tRunFramed\x12#.fairlead.adapter.v1.ToAdapterFrame\x1a%.fairlead.adapter.v1.FromAdapterFrame(\x010\x01B5Z3github.com/fairlead-io/fairlead/sdk/proto;adapterpbb\x06proto3"
+	"\tRunFramed\x12#.fairlead.adapter.v1.ToAdapterFrame\x1a%.fairlead.adapter.v1.FromAdapterFrame(\x010\x012\xda\x02\n" +
+	"\x05Steps\x12P\n" +
+	"\tCheckStep\x12\x1f.fairlead.adapter.v1.StepConfig\x1a\".fairlead.adapter.v1.CheckResponse\x12K\n" +
+	"\bOpenStep\x12\x1f.fairlead.adapter.v1.StepConfig\x1a\x1e.fairlead.adapter.v1.StepState\x12Z\n" +
+	"\tCloseStep\x12%.fairlead.adapter.v1.CloseStepRequest\x1a&.fairlead.adapter.v1.CloseStepResponse\x12V\n" +
+	"\aProcess\x12#.fairlead.adapter.v1.ProcessRequest\x1a$.fairlead.adapter.v1.ProcessResponse0\x01B5Z3github.com/fairlead-io/fairlead/sdk/proto;adapterpbb\x06proto3"
 
 var (
 	file_sdk_proto_adapter_proto_rawDescOnce sync.Once
@@ -4814,166 +5484,193 @@ func file_sdk_proto_adapter_proto_rawDescGZIP() []byte {
 	return file_sdk_proto_adapter_proto_rawDescData
 }
 
-var file_sdk_proto_adapter_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_sdk_proto_adapter_proto_msgTypes = make([]protoimpl.MessageInfo, 60)
+var file_sdk_proto_adapter_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
+var file_sdk_proto_adapter_proto_msgTypes = make([]protoimpl.MessageInfo, 70)
 var file_sdk_proto_adapter_proto_goTypes = []any{
 	(Verdict)(0),                  // 0: fairlead.adapter.v1.Verdict
 	(Arrival)(0),                  // 1: fairlead.adapter.v1.Arrival
-	(EndpointState_State)(0),      // 2: fairlead.adapter.v1.EndpointState.State
-	(Error_Kind)(0),               // 3: fairlead.adapter.v1.Error.Kind
-	(*DescribeRequest)(nil),       // 4: fairlead.adapter.v1.DescribeRequest
-	(*Description)(nil),           // 5: fairlead.adapter.v1.Description
-	(*Side)(nil),                  // 6: fairlead.adapter.v1.Side
-	(*CheckRequest)(nil),          // 7: fairlead.adapter.v1.CheckRequest
-	(*CheckResponse)(nil),         // 8: fairlead.adapter.v1.CheckResponse
-	(*ExamineRequest)(nil),        // 9: fairlead.adapter.v1.ExamineRequest
-	(*Examination)(nil),           // 10: fairlead.adapter.v1.Examination
-	(*ToAdapter)(nil),             // 11: fairlead.adapter.v1.ToAdapter
-	(*ToAdapterFrame)(nil),        // 12: fairlead.adapter.v1.ToAdapterFrame
-	(*FromAdapterFrame)(nil),      // 13: fairlead.adapter.v1.FromAdapterFrame
-	(*FromAdapter)(nil),           // 14: fairlead.adapter.v1.FromAdapter
-	(*Configure)(nil),             // 15: fairlead.adapter.v1.Configure
-	(*Endpoint)(nil),              // 16: fairlead.adapter.v1.Endpoint
-	(*Ready)(nil),                 // 17: fairlead.adapter.v1.Ready
-	(*Open)(nil),                  // 18: fairlead.adapter.v1.Open
-	(*Opened)(nil),                // 19: fairlead.adapter.v1.Opened
-	(*Close)(nil),                 // 20: fairlead.adapter.v1.Close
-	(*Closed)(nil),                // 21: fairlead.adapter.v1.Closed
-	(*Lease)(nil),                 // 22: fairlead.adapter.v1.Lease
-	(*Poll)(nil),                  // 23: fairlead.adapter.v1.Poll
-	(*Pause)(nil),                 // 24: fairlead.adapter.v1.Pause
-	(*Recall)(nil),                // 25: fairlead.adapter.v1.Recall
-	(*Recalled)(nil),              // 26: fairlead.adapter.v1.Recalled
-	(*Item)(nil),                  // 27: fairlead.adapter.v1.Item
-	(*Listing)(nil),               // 28: fairlead.adapter.v1.Listing
-	(*LeftOut)(nil),               // 29: fairlead.adapter.v1.LeftOut
-	(*Offer)(nil),                 // 30: fairlead.adapter.v1.Offer
-	(*Take)(nil),                  // 31: fairlead.adapter.v1.Take
-	(*Content)(nil),               // 32: fairlead.adapter.v1.Content
-	(*Dropped)(nil),               // 33: fairlead.adapter.v1.Dropped
-	(*Reading)(nil),               // 34: fairlead.adapter.v1.Reading
-	(*Part)(nil),                  // 35: fairlead.adapter.v1.Part
-	(*ReadFailed)(nil),            // 36: fairlead.adapter.v1.ReadFailed
-	(*Settle)(nil),                // 37: fairlead.adapter.v1.Settle
-	(*Settled)(nil),               // 38: fairlead.adapter.v1.Settled
-	(*Message)(nil),               // 39: fairlead.adapter.v1.Message
-	(*Send)(nil),                  // 40: fairlead.adapter.v1.Send
-	(*Publish)(nil),               // 41: fairlead.adapter.v1.Publish
-	(*Abort)(nil),                 // 42: fairlead.adapter.v1.Abort
-	(*Release)(nil),               // 43: fairlead.adapter.v1.Release
-	(*Resolved)(nil),              // 44: fairlead.adapter.v1.Resolved
-	(*Growth)(nil),                // 45: fairlead.adapter.v1.Growth
-	(*Sent)(nil),                  // 46: fairlead.adapter.v1.Sent
-	(*Probe)(nil),                 // 47: fairlead.adapter.v1.Probe
-	(*Probed)(nil),                // 48: fairlead.adapter.v1.Probed
-	(*EndpointState)(nil),         // 49: fairlead.adapter.v1.EndpointState
-	(*Drain)(nil),                 // 50: fairlead.adapter.v1.Drain
-	(*Drained)(nil),               // 51: fairlead.adapter.v1.Drained
-	(*Ping)(nil),                  // 52: fairlead.adapter.v1.Ping
-	(*Pong)(nil),                  // 53: fairlead.adapter.v1.Pong
-	(*Error)(nil),                 // 54: fairlead.adapter.v1.Error
-	(*CheckResponse_Problem)(nil), // 55: fairlead.adapter.v1.CheckResponse.Problem
-	(*Examination_Step)(nil),      // 56: fairlead.adapter.v1.Examination.Step
-	(*Examination_Item)(nil),      // 57: fairlead.adapter.v1.Examination.Item
-	(*Examination_Rejected)(nil),  // 58: fairlead.adapter.v1.Examination.Rejected
-	nil,                           // 59: fairlead.adapter.v1.Item.ContextEntry
-	(*LeftOut_Group)(nil),         // 60: fairlead.adapter.v1.LeftOut.Group
-	nil,                           // 61: fairlead.adapter.v1.Content.ContextEntry
-	nil,                           // 62: fairlead.adapter.v1.Reading.ContextEntry
-	nil,                           // 63: fairlead.adapter.v1.Message.ContextEntry
+	(StepResult_Kind)(0),          // 2: fairlead.adapter.v1.StepResult.Kind
+	(EndpointState_State)(0),      // 3: fairlead.adapter.v1.EndpointState.State
+	(Error_Kind)(0),               // 4: fairlead.adapter.v1.Error.Kind
+	(*DescribeRequest)(nil),       // 5: fairlead.adapter.v1.DescribeRequest
+	(*Description)(nil),           // 6: fairlead.adapter.v1.Description
+	(*StepDescription)(nil),       // 7: fairlead.adapter.v1.StepDescription
+	(*StepConfig)(nil),            // 8: fairlead.adapter.v1.StepConfig
+	(*StepState)(nil),             // 9: fairlead.adapter.v1.StepState
+	(*CloseStepRequest)(nil),      // 10: fairlead.adapter.v1.CloseStepRequest
+	(*CloseStepResponse)(nil),     // 11: fairlead.adapter.v1.CloseStepResponse
+	(*ProcessRequest)(nil),        // 12: fairlead.adapter.v1.ProcessRequest
+	(*ProcessResponse)(nil),       // 13: fairlead.adapter.v1.ProcessResponse
+	(*StepResult)(nil),            // 14: fairlead.adapter.v1.StepResult
+	(*Side)(nil),                  // 15: fairlead.adapter.v1.Side
+	(*CheckRequest)(nil),          // 16: fairlead.adapter.v1.CheckRequest
+	(*CheckResponse)(nil),         // 17: fairlead.adapter.v1.CheckResponse
+	(*ExamineRequest)(nil),        // 18: fairlead.adapter.v1.ExamineRequest
+	(*Examination)(nil),           // 19: fairlead.adapter.v1.Examination
+	(*ToAdapter)(nil),             // 20: fairlead.adapter.v1.ToAdapter
+	(*ToAdapterFrame)(nil),        // 21: fairlead.adapter.v1.ToAdapterFrame
+	(*FromAdapterFrame)(nil),      // 22: fairlead.adapter.v1.FromAdapterFrame
+	(*FromAdapter)(nil),           // 23: fairlead.adapter.v1.FromAdapter
+	(*Configure)(nil),             // 24: fairlead.adapter.v1.Configure
+	(*Endpoint)(nil),              // 25: fairlead.adapter.v1.Endpoint
+	(*Ready)(nil),                 // 26: fairlead.adapter.v1.Ready
+	(*Open)(nil),                  // 27: fairlead.adapter.v1.Open
+	(*Opened)(nil),                // 28: fairlead.adapter.v1.Opened
+	(*Close)(nil),                 // 29: fairlead.adapter.v1.Close
+	(*Closed)(nil),                // 30: fairlead.adapter.v1.Closed
+	(*Lease)(nil),                 // 31: fairlead.adapter.v1.Lease
+	(*Poll)(nil),                  // 32: fairlead.adapter.v1.Poll
+	(*Pause)(nil),                 // 33: fairlead.adapter.v1.Pause
+	(*Recall)(nil),                // 34: fairlead.adapter.v1.Recall
+	(*Recalled)(nil),              // 35: fairlead.adapter.v1.Recalled
+	(*Item)(nil),                  // 36: fairlead.adapter.v1.Item
+	(*Listing)(nil),               // 37: fairlead.adapter.v1.Listing
+	(*LeftOut)(nil),               // 38: fairlead.adapter.v1.LeftOut
+	(*Offer)(nil),                 // 39: fairlead.adapter.v1.Offer
+	(*Take)(nil),                  // 40: fairlead.adapter.v1.Take
+	(*Content)(nil),               // 41: fairlead.adapter.v1.Content
+	(*Dropped)(nil),               // 42: fairlead.adapter.v1.Dropped
+	(*Reading)(nil),               // 43: fairlead.adapter.v1.Reading
+	(*Part)(nil),                  // 44: fairlead.adapter.v1.Part
+	(*ReadFailed)(nil),            // 45: fairlead.adapter.v1.ReadFailed
+	(*Settle)(nil),                // 46: fairlead.adapter.v1.Settle
+	(*Settled)(nil),               // 47: fairlead.adapter.v1.Settled
+	(*Message)(nil),               // 48: fairlead.adapter.v1.Message
+	(*Send)(nil),                  // 49: fairlead.adapter.v1.Send
+	(*Publish)(nil),               // 50: fairlead.adapter.v1.Publish
+	(*Abort)(nil),                 // 51: fairlead.adapter.v1.Abort
+	(*Release)(nil),               // 52: fairlead.adapter.v1.Release
+	(*Resolved)(nil),              // 53: fairlead.adapter.v1.Resolved
+	(*Growth)(nil),                // 54: fairlead.adapter.v1.Growth
+	(*Sent)(nil),                  // 55: fairlead.adapter.v1.Sent
+	(*Probe)(nil),                 // 56: fairlead.adapter.v1.Probe
+	(*Probed)(nil),                // 57: fairlead.adapter.v1.Probed
+	(*EndpointState)(nil),         // 58: fairlead.adapter.v1.EndpointState
+	(*Drain)(nil),                 // 59: fairlead.adapter.v1.Drain
+	(*Drained)(nil),               // 60: fairlead.adapter.v1.Drained
+	(*Ping)(nil),                  // 61: fairlead.adapter.v1.Ping
+	(*Pong)(nil),                  // 62: fairlead.adapter.v1.Pong
+	(*Error)(nil),                 // 63: fairlead.adapter.v1.Error
+	nil,                           // 64: fairlead.adapter.v1.StepConfig.FilesEntry
+	nil,                           // 65: fairlead.adapter.v1.StepResult.ContextEntry
+	(*CheckResponse_Problem)(nil), // 66: fairlead.adapter.v1.CheckResponse.Problem
+	(*Examination_Step)(nil),      // 67: fairlead.adapter.v1.Examination.Step
+	(*Examination_Item)(nil),      // 68: fairlead.adapter.v1.Examination.Item
+	(*Examination_Rejected)(nil),  // 69: fairlead.adapter.v1.Examination.Rejected
+	nil,                           // 70: fairlead.adapter.v1.Item.ContextEntry
+	(*LeftOut_Group)(nil),         // 71: fairlead.adapter.v1.LeftOut.Group
+	nil,                           // 72: fairlead.adapter.v1.Content.ContextEntry
+	nil,                           // 73: fairlead.adapter.v1.Reading.ContextEntry
+	nil,                           // 74: fairlead.adapter.v1.Message.ContextEntry
 }
 var file_sdk_proto_adapter_proto_depIdxs = []int32{
-	6,  // 0: fairlead.adapter.v1.Description.receive:type_name -> fairlead.adapter.v1.Side
-	6,  // 1: fairlead.adapter.v1.Description.send:type_name -> fairlead.adapter.v1.Side
-	55, // 2: fairlead.adapter.v1.CheckResponse.problems:type_name -> fairlead.adapter.v1.CheckResponse.Problem
-	16, // 3: fairlead.adapter.v1.ExamineRequest.endpoint:type_name -> fairlead.adapter.v1.Endpoint
-	56, // 4: fairlead.adapter.v1.Examination.steps:type_name -> fairlead.adapter.v1.Examination.Step
-	57, // 5: fairlead.adapter.v1.Examination.items:type_name -> fairlead.adapter.v1.Examination.Item
-	58, // 6: fairlead.adapter.v1.Examination.rejected:type_name -> fairlead.adapter.v1.Examination.Rejected
-	15, // 7: fairlead.adapter.v1.ToAdapter.configure:type_name -> fairlead.adapter.v1.Configure
-	22, // 8: fairlead.adapter.v1.ToAdapter.lease:type_name -> fairlead.adapter.v1.Lease
-	23, // 9: fairlead.adapter.v1.ToAdapter.poll:type_name -> fairlead.adapter.v1.Poll
-	31, // 10: fairlead.adapter.v1.ToAdapter.take:type_name -> fairlead.adapter.v1.Take
-	37, // 11: fairlead.adapter.v1.ToAdapter.settle:type_name -> fairlead.adapter.v1.Settle
-	40, // 12: fairlead.adapter.v1.ToAdapter.send:type_name -> fairlead.adapter.v1.Send
-	47, // 13: fairlead.adapter.v1.ToAdapter.probe:type_name -> fairlead.adapter.v1.Probe
-	50, // 14: fairlead.adapter.v1.ToAdapter.drain:type_name -> fairlead.adapter.v1.Drain
-	52, // 15: fairlead.adapter.v1.ToAdapter.ping:type_name -> fairlead.adapter.v1.Ping
-	24, // 16: fairlead.adapter.v1.ToAdapter.pause:type_name -> fairlead.adapter.v1.Pause
-	25, // 17: fairlead.adapter.v1.ToAdapter.recall:type_name -> fairlead.adapter.v1.Recall
-	45, // 18: fairlead.adapter.v1.ToAdapter.growth:type_name -> fairlead.adapter.v1.Growth
-	41, // 19: fairlead.adapter.v1.ToAdapter.publish:type_name -> fairlead.adapter.v1.Publish
-	42, // 20: fairlead.adapter.v1.ToAdapter.abort:type_name -> fairlead.adapter.v1.Abort
-	43, // 21: fairlead.adapter.v1.ToAdapter.release:type_name -> fairlead.adapter.v1.Release
-	18, // 22: fairlead.adapter.v1.ToAdapter.open:type_name -> fairlead.adapter.v1.Open
-	20, // 23: fairlead.adapter.v1.ToAdapter.close:type_name -> fairlead.adapter.v1.Close
-	11, // 24: fairlead.adapter.v1.ToAdapterFrame.messages:type_name -> fairlead.adapter.v1.ToAdapter
-	14, // 25: fairlead.adapter.v1.FromAdapterFrame.messages:type_name -> fairlead.adapter.v1.FromAdapter
-	17, // 26: fairlead.adapter.v1.FromAdapter.ready:type_name -> fairlead.adapter.v1.Ready
-	28, // 27: fairlead.adapter.v1.FromAdapter.listing:type_name -> fairlead.adapter.v1.Listing
-	30, // 28: fairlead.adapter.v1.FromAdapter.offer:type_name -> fairlead.adapter.v1.Offer
-	32, // 29: fairlead.adapter.v1.FromAdapter.content:type_name -> fairlead.adapter.v1.Content
-	36, // 30: fairlead.adapter.v1.FromAdapter.read_failed:type_name -> fairlead.adapter.v1.ReadFailed
-	38, // 31: fairlead.adapter.v1.FromAdapter.settled:type_name -> fairlead.adapter.v1.Settled
-	46, // 32: fairlead.adapter.v1.FromAdapter.sent:type_name -> fairlead.adapter.v1.Sent
-	48, // 33: fairlead.adapter.v1.FromAdapter.probed:type_name -> fairlead.adapter.v1.Probed
-	49, // 34: fairlead.adapter.v1.FromAdapter.endpoint_state:type_name -> fairlead.adapter.v1.EndpointState
-	51, // 35: fairlead.adapter.v1.FromAdapter.drained:type_name -> fairlead.adapter.v1.Drained
-	53, // 36: fairlead.adapter.v1.FromAdapter.pong:type_name -> fairlead.adapter.v1.Pong
-	26, // 37: fairlead.adapter.v1.FromAdapter.recalled:type_name -> fairlead.adapter.v1.Recalled
-	34, // 38: fairlead.adapter.v1.FromAdapter.reading:type_name -> fairlead.adapter.v1.Reading
-	29, // 39: fairlead.adapter.v1.FromAdapter.left_out:type_name -> fairlead.adapter.v1.LeftOut
-	44, // 40: fairlead.adapter.v1.FromAdapter.resolved:type_name -> fairlead.adapter.v1.Resolved
-	19, // 41: fairlead.adapter.v1.FromAdapter.opened:type_name -> fairlead.adapter.v1.Opened
-	21, // 42: fairlead.adapter.v1.FromAdapter.closed:type_name -> fairlead.adapter.v1.Closed
-	16, // 43: fairlead.adapter.v1.Configure.endpoints:type_name -> fairlead.adapter.v1.Endpoint
-	49, // 44: fairlead.adapter.v1.Ready.rejected:type_name -> fairlead.adapter.v1.EndpointState
-	16, // 45: fairlead.adapter.v1.Open.endpoint:type_name -> fairlead.adapter.v1.Endpoint
-	17, // 46: fairlead.adapter.v1.Opened.ready:type_name -> fairlead.adapter.v1.Ready
-	54, // 47: fairlead.adapter.v1.Recalled.error:type_name -> fairlead.adapter.v1.Error
-	59, // 48: fairlead.adapter.v1.Item.context:type_name -> fairlead.adapter.v1.Item.ContextEntry
-	27, // 49: fairlead.adapter.v1.Listing.items:type_name -> fairlead.adapter.v1.Item
-	27, // 50: fairlead.adapter.v1.Listing.held_back:type_name -> fairlead.adapter.v1.Item
-	60, // 51: fairlead.adapter.v1.LeftOut.groups:type_name -> fairlead.adapter.v1.LeftOut.Group
-	27, // 52: fairlead.adapter.v1.Offer.item:type_name -> fairlead.adapter.v1.Item
-	32, // 53: fairlead.adapter.v1.Offer.content:type_name -> fairlead.adapter.v1.Content
-	61, // 54: fairlead.adapter.v1.Content.context:type_name -> fairlead.adapter.v1.Content.ContextEntry
-	35, // 55: fairlead.adapter.v1.Content.parts:type_name -> fairlead.adapter.v1.Part
-	33, // 56: fairlead.adapter.v1.Content.dropped:type_name -> fairlead.adapter.v1.Dropped
-	62, // 57: fairlead.adapter.v1.Reading.context:type_name -> fairlead.adapter.v1.Reading.ContextEntry
-	35, // 58: fairlead.adapter.v1.Reading.part:type_name -> fairlead.adapter.v1.Part
-	54, // 59: fairlead.adapter.v1.ReadFailed.error:type_name -> fairlead.adapter.v1.Error
-	0,  // 60: fairlead.adapter.v1.Settle.verdict:type_name -> fairlead.adapter.v1.Verdict
-	54, // 61: fairlead.adapter.v1.Settled.error:type_name -> fairlead.adapter.v1.Error
-	63, // 62: fairlead.adapter.v1.Message.context:type_name -> fairlead.adapter.v1.Message.ContextEntry
-	35, // 63: fairlead.adapter.v1.Message.parts:type_name -> fairlead.adapter.v1.Part
-	39, // 64: fairlead.adapter.v1.Send.message:type_name -> fairlead.adapter.v1.Message
-	39, // 65: fairlead.adapter.v1.Publish.message:type_name -> fairlead.adapter.v1.Message
-	1,  // 66: fairlead.adapter.v1.Resolved.arrival:type_name -> fairlead.adapter.v1.Arrival
-	54, // 67: fairlead.adapter.v1.Resolved.error:type_name -> fairlead.adapter.v1.Error
-	54, // 68: fairlead.adapter.v1.Sent.error:type_name -> fairlead.adapter.v1.Error
-	33, // 69: fairlead.adapter.v1.Sent.dropped:type_name -> fairlead.adapter.v1.Dropped
-	39, // 70: fairlead.adapter.v1.Probe.message:type_name -> fairlead.adapter.v1.Message
-	1,  // 71: fairlead.adapter.v1.Probed.arrival:type_name -> fairlead.adapter.v1.Arrival
-	54, // 72: fairlead.adapter.v1.Probed.error:type_name -> fairlead.adapter.v1.Error
-	2,  // 73: fairlead.adapter.v1.EndpointState.state:type_name -> fairlead.adapter.v1.EndpointState.State
-	54, // 74: fairlead.adapter.v1.EndpointState.error:type_name -> fairlead.adapter.v1.Error
-	3,  // 75: fairlead.adapter.v1.Error.kind:type_name -> fairlead.adapter.v1.Error.Kind
-	4,  // 76: fairlead.adapter.v1.Adapter.Describe:input_type -> fairlead.adapter.v1.DescribeRequest
-	7,  // 77: fairlead.adapter.v1.Adapter.Check:input_type -> fairlead.adapter.v1.CheckRequest
-	9,  // 78: fairlead.adapter.v1.Adapter.Examine:input_type -> fairlead.adapter.v1.ExamineRequest
-	11, // 79: fairlead.adapter.v1.Adapter.Run:input_type -> fairlead.adapter.v1.ToAdapter
-	12, // 80: fairlead.adapter.v1.Adapter.RunFramed:input_type -> fairlead.adapter.v1.ToAdapterFrame
-	5,  // 81: fairlead.adapter.v1.Adapter.Describe:output_type -> fairlead.adapter.v1.Description
-	8,  // 82: fairlead.adapter.v1.Adapter.Check:output_type -> fairlead.adapter.v1.CheckResponse
-	10, // 83: fairlead.adapter.v1.Adapter.Examine:output_type -> fairlead.adapter.v1.Examination
-	14, // 84: fairlead.adapter.v1.Adapter.Run:output_type -> fairlead.adapter.v1.FromAdapter
-	13, // 85: fairlead.adapter.v1.Adapter.RunFramed:output_type -> fairlead.adapter.v1.FromAdapterFrame
-	81, // [81:86] is the sub-list for method output_type
-	76, // [76:81] is the sub-list for method input_type
-	76, // [76:76] is the sub-list for extension type_name
-	76, // [76:76] is the sub-list for extension extendee
-	0,  // [0:76] is the sub-list for field type_name
+	15, // 0: fairlead.adapter.v1.Description.receive:type_name -> fairlead.adapter.v1.Side
+	15, // 1: fairlead.adapter.v1.Description.send:type_name -> fairlead.adapter.v1.Side
+	7,  // 2: fairlead.adapter.v1.Description.steps:type_name -> fairlead.adapter.v1.StepDescription
+	64, // 3: fairlead.adapter.v1.StepConfig.files:type_name -> fairlead.adapter.v1.StepConfig.FilesEntry
+	63, // 4: fairlead.adapter.v1.StepState.error:type_name -> fairlead.adapter.v1.Error
+	48, // 5: fairlead.adapter.v1.ProcessRequest.inputs:type_name -> fairlead.adapter.v1.Message
+	14, // 6: fairlead.adapter.v1.ProcessResponse.results:type_name -> fairlead.adapter.v1.StepResult
+	2,  // 7: fairlead.adapter.v1.StepResult.kind:type_name -> fairlead.adapter.v1.StepResult.Kind
+	44, // 8: fairlead.adapter.v1.StepResult.content:type_name -> fairlead.adapter.v1.Part
+	65, // 9: fairlead.adapter.v1.StepResult.context:type_name -> fairlead.adapter.v1.StepResult.ContextEntry
+	66, // 10: fairlead.adapter.v1.CheckResponse.problems:type_name -> fairlead.adapter.v1.CheckResponse.Problem
+	25, // 11: fairlead.adapter.v1.ExamineRequest.endpoint:type_name -> fairlead.adapter.v1.Endpoint
+	67, // 12: fairlead.adapter.v1.Examination.steps:type_name -> fairlead.adapter.v1.Examination.Step
+	68, // 13: fairlead.adapter.v1.Examination.items:type_name -> fairlead.adapter.v1.Examination.Item
+	69, // 14: fairlead.adapter.v1.Examination.rejected:type_name -> fairlead.adapter.v1.Examination.Rejected
+	24, // 15: fairlead.adapter.v1.ToAdapter.configure:type_name -> fairlead.adapter.v1.Configure
+	31, // 16: fairlead.adapter.v1.ToAdapter.lease:type_name -> fairlead.adapter.v1.Lease
+	32, // 17: fairlead.adapter.v1.ToAdapter.poll:type_name -> fairlead.adapter.v1.Poll
+	40, // 18: fairlead.adapter.v1.ToAdapter.take:type_name -> fairlead.adapter.v1.Take
+	46, // 19: fairlead.adapter.v1.ToAdapter.settle:type_name -> fairlead.adapter.v1.Settle
+	49, // 20: fairlead.adapter.v1.ToAdapter.send:type_name -> fairlead.adapter.v1.Send
+	56, // 21: fairlead.adapter.v1.ToAdapter.probe:type_name -> fairlead.adapter.v1.Probe
+	59, // 22: fairlead.adapter.v1.ToAdapter.drain:type_name -> fairlead.adapter.v1.Drain
+	61, // 23: fairlead.adapter.v1.ToAdapter.ping:type_name -> fairlead.adapter.v1.Ping
+	33, // 24: fairlead.adapter.v1.ToAdapter.pause:type_name -> fairlead.adapter.v1.Pause
+	34, // 25: fairlead.adapter.v1.ToAdapter.recall:type_name -> fairlead.adapter.v1.Recall
+	54, // 26: fairlead.adapter.v1.ToAdapter.growth:type_name -> fairlead.adapter.v1.Growth
+	50, // 27: fairlead.adapter.v1.ToAdapter.publish:type_name -> fairlead.adapter.v1.Publish
+	51, // 28: fairlead.adapter.v1.ToAdapter.abort:type_name -> fairlead.adapter.v1.Abort
+	52, // 29: fairlead.adapter.v1.ToAdapter.release:type_name -> fairlead.adapter.v1.Release
+	27, // 30: fairlead.adapter.v1.ToAdapter.open:type_name -> fairlead.adapter.v1.Open
+	29, // 31: fairlead.adapter.v1.ToAdapter.close:type_name -> fairlead.adapter.v1.Close
+	20, // 32: fairlead.adapter.v1.ToAdapterFrame.messages:type_name -> fairlead.adapter.v1.ToAdapter
+	23, // 33: fairlead.adapter.v1.FromAdapterFrame.messages:type_name -> fairlead.adapter.v1.FromAdapter
+	26, // 34: fairlead.adapter.v1.FromAdapter.ready:type_name -> fairlead.adapter.v1.Ready
+	37, // 35: fairlead.adapter.v1.FromAdapter.listing:type_name -> fairlead.adapter.v1.Listing
+	39, // 36: fairlead.adapter.v1.FromAdapter.offer:type_name -> fairlead.adapter.v1.Offer
+	41, // 37: fairlead.adapter.v1.FromAdapter.content:type_name -> fairlead.adapter.v1.Content
+	45, // 38: fairlead.adapter.v1.FromAdapter.read_failed:type_name -> fairlead.adapter.v1.ReadFailed
+	47, // 39: fairlead.adapter.v1.FromAdapter.settled:type_name -> fairlead.adapter.v1.Settled
+	55, // 40: fairlead.adapter.v1.FromAdapter.sent:type_name -> fairlead.adapter.v1.Sent
+	57, // 41: fairlead.adapter.v1.FromAdapter.probed:type_name -> fairlead.adapter.v1.Probed
+	58, // 42: fairlead.adapter.v1.FromAdapter.endpoint_state:type_name -> fairlead.adapter.v1.EndpointState
+	60, // 43: fairlead.adapter.v1.FromAdapter.drained:type_name -> fairlead.adapter.v1.Drained
+	62, // 44: fairlead.adapter.v1.FromAdapter.pong:type_name -> fairlead.adapter.v1.Pong
+	35, // 45: fairlead.adapter.v1.FromAdapter.recalled:type_name -> fairlead.adapter.v1.Recalled
+	43, // 46: fairlead.adapter.v1.FromAdapter.reading:type_name -> fairlead.adapter.v1.Reading
+	38, // 47: fairlead.adapter.v1.FromAdapter.left_out:type_name -> fairlead.adapter.v1.LeftOut
+	53, // 48: fairlead.adapter.v1.FromAdapter.resolved:type_name -> fairlead.adapter.v1.Resolved
+	28, // 49: fairlead.adapter.v1.FromAdapter.opened:type_name -> fairlead.adapter.v1.Opened
+	30, // 50: fairlead.adapter.v1.FromAdapter.closed:type_name -> fairlead.adapter.v1.Closed
+	25, // 51: fairlead.adapter.v1.Configure.endpoints:type_name -> fairlead.adapter.v1.Endpoint
+	58, // 52: fairlead.adapter.v1.Ready.rejected:type_name -> fairlead.adapter.v1.EndpointState
+	25, // 53: fairlead.adapter.v1.Open.endpoint:type_name -> fairlead.adapter.v1.Endpoint
+	26, // 54: fairlead.adapter.v1.Opened.ready:type_name -> fairlead.adapter.v1.Ready
+	63, // 55: fairlead.adapter.v1.Recalled.error:type_name -> fairlead.adapter.v1.Error
+	70, // 56: fairlead.adapter.v1.Item.context:type_name -> fairlead.adapter.v1.Item.ContextEntry
+	36, // 57: fairlead.adapter.v1.Listing.items:type_name -> fairlead.adapter.v1.Item
+	36, // 58: fairlead.adapter.v1.Listing.held_back:type_name -> fairlead.adapter.v1.Item
+	71, // 59: fairlead.adapter.v1.LeftOut.groups:type_name -> fairlead.adapter.v1.LeftOut.Group
+	36, // 60: fairlead.adapter.v1.Offer.item:type_name -> fairlead.adapter.v1.Item
+	41, // 61: fairlead.adapter.v1.Offer.content:type_name -> fairlead.adapter.v1.Content
+	72, // 62: fairlead.adapter.v1.Content.context:type_name -> fairlead.adapter.v1.Content.ContextEntry
+	44, // 63: fairlead.adapter.v1.Content.parts:type_name -> fairlead.adapter.v1.Part
+	42, // 64: fairlead.adapter.v1.Content.dropped:type_name -> fairlead.adapter.v1.Dropped
+	73, // 65: fairlead.adapter.v1.Reading.context:type_name -> fairlead.adapter.v1.Reading.ContextEntry
+	44, // 66: fairlead.adapter.v1.Reading.part:type_name -> fairlead.adapter.v1.Part
+	63, // 67: fairlead.adapter.v1.ReadFailed.error:type_name -> fairlead.adapter.v1.Error
+	0,  // 68: fairlead.adapter.v1.Settle.verdict:type_name -> fairlead.adapter.v1.Verdict
+	63, // 69: fairlead.adapter.v1.Settled.error:type_name -> fairlead.adapter.v1.Error
+	74, // 70: fairlead.adapter.v1.Message.context:type_name -> fairlead.adapter.v1.Message.ContextEntry
+	44, // 71: fairlead.adapter.v1.Message.parts:type_name -> fairlead.adapter.v1.Part
+	48, // 72: fairlead.adapter.v1.Send.message:type_name -> fairlead.adapter.v1.Message
+	48, // 73: fairlead.adapter.v1.Publish.message:type_name -> fairlead.adapter.v1.Message
+	1,  // 74: fairlead.adapter.v1.Resolved.arrival:type_name -> fairlead.adapter.v1.Arrival
+	63, // 75: fairlead.adapter.v1.Resolved.error:type_name -> fairlead.adapter.v1.Error
+	63, // 76: fairlead.adapter.v1.Sent.error:type_name -> fairlead.adapter.v1.Error
+	42, // 77: fairlead.adapter.v1.Sent.dropped:type_name -> fairlead.adapter.v1.Dropped
+	48, // 78: fairlead.adapter.v1.Probe.message:type_name -> fairlead.adapter.v1.Message
+	1,  // 79: fairlead.adapter.v1.Probed.arrival:type_name -> fairlead.adapter.v1.Arrival
+	63, // 80: fairlead.adapter.v1.Probed.error:type_name -> fairlead.adapter.v1.Error
+	3,  // 81: fairlead.adapter.v1.EndpointState.state:type_name -> fairlead.adapter.v1.EndpointState.State
+	63, // 82: fairlead.adapter.v1.EndpointState.error:type_name -> fairlead.adapter.v1.Error
+	4,  // 83: fairlead.adapter.v1.Error.kind:type_name -> fairlead.adapter.v1.Error.Kind
+	5,  // 84: fairlead.adapter.v1.Adapter.Describe:input_type -> fairlead.adapter.v1.DescribeRequest
+	16, // 85: fairlead.adapter.v1.Adapter.Check:input_type -> fairlead.adapter.v1.CheckRequest
+	18, // 86: fairlead.adapter.v1.Adapter.Examine:input_type -> fairlead.adapter.v1.ExamineRequest
+	20, // 87: fairlead.adapter.v1.Adapter.Run:input_type -> fairlead.adapter.v1.ToAdapter
+	21, // 88: fairlead.adapter.v1.Adapter.RunFramed:input_type -> fairlead.adapter.v1.ToAdapterFrame
+	8,  // 89: fairlead.adapter.v1.Steps.CheckStep:input_type -> fairlead.adapter.v1.StepConfig
+	8,  // 90: fairlead.adapter.v1.Steps.OpenStep:input_type -> fairlead.adapter.v1.StepConfig
+	10, // 91: fairlead.adapter.v1.Steps.CloseStep:input_type -> fairlead.adapter.v1.CloseStepRequest
+	12, // 92: fairlead.adapter.v1.Steps.Process:input_type -> fairlead.adapter.v1.ProcessRequest
+	6,  // 93: fairlead.adapter.v1.Adapter.Describe:output_type -> fairlead.adapter.v1.Description
+	17, // 94: fairlead.adapter.v1.Adapter.Check:output_type -> fairlead.adapter.v1.CheckResponse
+	19, // 95: fairlead.adapter.v1.Adapter.Examine:output_type -> fairlead.adapter.v1.Examination
+	23, // 96: fairlead.adapter.v1.Adapter.Run:output_type -> fairlead.adapter.v1.FromAdapter
+	22, // 97: fairlead.adapter.v1.Adapter.RunFramed:output_type -> fairlead.adapter.v1.FromAdapterFrame
+	17, // 98: fairlead.adapter.v1.Steps.CheckStep:output_type -> fairlead.adapter.v1.CheckResponse
+	9,  // 99: fairlead.adapter.v1.Steps.OpenStep:output_type -> fairlead.adapter.v1.StepState
+	11, // 100: fairlead.adapter.v1.Steps.CloseStep:output_type -> fairlead.adapter.v1.CloseStepResponse
+	13, // 101: fairlead.adapter.v1.Steps.Process:output_type -> fairlead.adapter.v1.ProcessResponse
+	93, // [93:102] is the sub-list for method output_type
+	84, // [84:93] is the sub-list for method input_type
+	84, // [84:84] is the sub-list for extension type_name
+	84, // [84:84] is the sub-list for extension extendee
+	0,  // [0:84] is the sub-list for field type_name
 }
 
 func init() { file_sdk_proto_adapter_proto_init() }
@@ -4981,7 +5678,7 @@ func file_sdk_proto_adapter_proto_init() {
 	if File_sdk_proto_adapter_proto != nil {
 		return
 	}
-	file_sdk_proto_adapter_proto_msgTypes[7].OneofWrappers = []any{
+	file_sdk_proto_adapter_proto_msgTypes[15].OneofWrappers = []any{
 		(*ToAdapter_Configure)(nil),
 		(*ToAdapter_Lease)(nil),
 		(*ToAdapter_Poll)(nil),
@@ -5000,7 +5697,7 @@ func file_sdk_proto_adapter_proto_init() {
 		(*ToAdapter_Open)(nil),
 		(*ToAdapter_Close)(nil),
 	}
-	file_sdk_proto_adapter_proto_msgTypes[10].OneofWrappers = []any{
+	file_sdk_proto_adapter_proto_msgTypes[18].OneofWrappers = []any{
 		(*FromAdapter_Ready)(nil),
 		(*FromAdapter_Listing)(nil),
 		(*FromAdapter_Offer)(nil),
@@ -5019,7 +5716,7 @@ func file_sdk_proto_adapter_proto_init() {
 		(*FromAdapter_Opened)(nil),
 		(*FromAdapter_Closed)(nil),
 	}
-	file_sdk_proto_adapter_proto_msgTypes[31].OneofWrappers = []any{
+	file_sdk_proto_adapter_proto_msgTypes[39].OneofWrappers = []any{
 		(*Part_Inline)(nil),
 		(*Part_Spooled)(nil),
 	}
@@ -5028,10 +5725,10 @@ func file_sdk_proto_adapter_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sdk_proto_adapter_proto_rawDesc), len(file_sdk_proto_adapter_proto_rawDesc)),
-			NumEnums:      4,
-			NumMessages:   60,
+			NumEnums:      5,
+			NumMessages:   70,
 			NumExtensions: 0,
-			NumServices:   1,
+			NumServices:   2,
 		},
 		GoTypes:           file_sdk_proto_adapter_proto_goTypes,
 		DependencyIndexes: file_sdk_proto_adapter_proto_depIdxs,

@@ -315,3 +315,241 @@ var Adapter_ServiceDesc = grpc.ServiceDesc{
 	},
 	Metadata: "sdk/proto/adapter.proto",
 }
+
+const (
+	Steps_CheckStep_FullMethodName = "/fairlead.adapter.v1.Steps/CheckStep"
+	Steps_OpenStep_FullMethodName  = "/fairlead.adapter.v1.Steps/OpenStep"
+	Steps_CloseStep_FullMethodName = "/fairlead.adapter.v1.Steps/CloseStep"
+	Steps_Process_FullMethodName   = "/fairlead.adapter.v1.Steps/Process"
+)
+
+// StepsClient is the client API for Steps service.
+//
+// For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
+//
+// Steps is served by a plugin whose description lists steps. The runtime uses a separate process
+// for it, which never gets Run and exits when its standard input is closed.
+type StepsClient interface {
+	// CheckStep validates a step's properties without side effects. They may contain unresolved
+	// secret references.
+	CheckStep(ctx context.Context, in *StepConfig, opts ...grpc.CallOption) (*CheckResponse, error)
+	// OpenStep prepares a step for Process. The runtime repeats the call with the same ID to
+	// refresh the warnings; the step then stays as it is.
+	OpenStep(ctx context.Context, in *StepConfig, opts ...grpc.CallOption) (*StepState, error)
+	// CloseStep releases a step. The ID may be unknown.
+	CloseStep(ctx context.Context, in *CloseStepRequest, opts ...grpc.CallOption) (*CloseStepResponse, error)
+	// Process runs an open step on each input in turn. Calls may be concurrent.
+	Process(ctx context.Context, in *ProcessRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[ProcessResponse], error)
+}
+
+type stepsClient struct {
+	cc grpc.ClientConnInterface
+}
+
+func NewStepsClient(cc grpc.ClientConnInterface) StepsClient {
+	return &stepsClient{cc}
+}
+
+func (c *stepsClient) CheckStep(ctx context.Context, in *StepConfig, opts ...grpc.CallOption) (*CheckResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(CheckResponse)
+	err := c.cc.Invoke(ctx, Steps_CheckStep_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *stepsClient) OpenStep(ctx context.Context, in *StepConfig, opts ...grpc.CallOption) (*StepState, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(StepState)
+	err := c.cc.Invoke(ctx, Steps_OpenStep_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *stepsClient) CloseStep(ctx context.Context, in *CloseStepRequest, opts ...grpc.CallOption) (*CloseStepResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(CloseStepResponse)
+	err := c.cc.Invoke(ctx, Steps_CloseStep_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *stepsClient) Process(ctx context.Context, in *ProcessRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[ProcessResponse], error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	stream, err := c.cc.NewStream(ctx, &Steps_ServiceDesc.Streams[0], Steps_Process_FullMethodName, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	x := &grpc.GenericClientStream[ProcessRequest, ProcessResponse]{ClientStream: stream}
+	if err := x.ClientStream.SendMsg(in); err != nil {
+		return nil, err
+	}
+	if err := x.ClientStream.CloseSend(); err != nil {
+		return nil, err
+	}
+	return x, nil
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Steps_ProcessClient = grpc.ServerStreamingClient[ProcessResponse]
+
+// StepsServer is the server API for Steps service.
+// All implementations must embed UnimplementedStepsServer
+// for forward compatibility.
+//
+// Steps is served by a plugin whose description lists steps. The runtime uses a separate process
+// for it, which never gets Run and exits when its standard input is closed.
+type StepsServer interface {
+	// CheckStep validates a step's properties without side effects. They may contain unresolved
+	// secret references.
+	CheckStep(context.Context, *StepConfig) (*CheckResponse, error)
+	// OpenStep prepares a step for Process. The runtime repeats the call with the same ID to
+	// refresh the warnings; the step then stays as it is.
+	OpenStep(context.Context, *StepConfig) (*StepState, error)
+	// CloseStep releases a step. The ID may be unknown.
+	CloseStep(context.Context, *CloseStepRequest) (*CloseStepResponse, error)
+	// Process runs an open step on each input in turn. Calls may be concurrent.
+	Process(*ProcessRequest, grpc.ServerStreamingServer[ProcessResponse]) error
+	mustEmbedUnimplementedStepsServer()
+}
+
+// UnimplementedStepsServer must be embedded to have
+// forward compatible implementations.
+//
+// NOTE: this should be embedded by value instead of pointer to avoid a nil
+// pointer dereference when methods are called.
+type UnimplementedStepsServer struct{}
+
+func (UnimplementedStepsServer) CheckStep(context.Context, *StepConfig) (*CheckResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method CheckStep not implemented")
+}
+func (UnimplementedStepsServer) OpenStep(context.Context, *StepConfig) (*StepState, error) {
+	return nil, status.Error(codes.Unimplemented, "method OpenStep not implemented")
+}
+func (UnimplementedStepsServer) CloseStep(context.Context, *CloseStepRequest) (*CloseStepResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method CloseStep not implemented")
+}
+func (UnimplementedStepsServer) Process(*ProcessRequest, grpc.ServerStreamingServer[ProcessResponse]) error {
+	return status.Error(codes.Unimplemented, "method Process not implemented")
+}
+func (UnimplementedStepsServer) mustEmbedUnimplementedStepsServer() {}
+func (UnimplementedStepsServer) testEmbeddedByValue()               {}
+
+// UnsafeStepsServer may be embedded to opt out of forward compatibility for this service.
+// Use of this interface is not recommended, as added methods to StepsServer will
+// result in compilation errors.
+type UnsafeStepsServer interface {
+	mustEmbedUnimplementedStepsServer()
+}
+
+func RegisterStepsServer(s grpc.ServiceRegistrar, srv StepsServer) {
+	// If the following call panics, it indicates UnimplementedStepsServer was
+	// embedded by pointer and is nil.  This will cause panics if an
+	// unimplemented method is ever invoked, so we test this at initialization
+	// time to prevent it from happening at runtime later due to I/O.
+	if t, ok := srv.(interface{ testEmbeddedByValue() }); ok {
+		t.testEmbeddedByValue()
+	}
+	s.RegisterService(&Steps_ServiceDesc, srv)
+}
+
+func _Steps_CheckStep_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(StepConfig)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(StepsServer).CheckStep(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Steps_CheckStep_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(StepsServer).CheckStep(ctx, req.(*StepConfig))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Steps_OpenStep_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(StepConfig)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(StepsServer).OpenStep(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Steps_OpenStep_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(StepsServer).OpenStep(ctx, req.(*StepConfig))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Steps_CloseStep_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(CloseStepRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(StepsServer).CloseStep(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Steps_CloseStep_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(StepsServer).CloseStep(ctx, req.(*CloseStepRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Steps_Process_Handler(srv interface{}, stream grpc.ServerStream) error {
+	m := new(ProcessRequest)
+	if err := stream.RecvMsg(m); err != nil {
+		return err
+	}
+	return srv.(StepsServer).Process(m, &grpc.GenericServerStream[ProcessRequest, ProcessResponse]{ServerStream: stream})
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Steps_ProcessServer = grpc.ServerStreamingServer[ProcessResponse]
+
+// Steps_ServiceDesc is the grpc.ServiceDesc for Steps service.
+// It's only intended for direct use with grpc.RegisterService,
+// and not to be introspected or modified (even as a copy)
+var Steps_ServiceDesc = grpc.ServiceDesc{
+	ServiceName: "fairlead.adapter.v1.Steps",
+	HandlerType: (*StepsServer)(nil),
+	Methods: []grpc.MethodDesc{
+		{
+			MethodName: "CheckStep",
+			Handler:    _Steps_CheckStep_Handler,
+		},
+		{
+			MethodName: "OpenStep",
+			Handler:    _Steps_OpenStep_Handler,
+		},
+		{
+			MethodName: "CloseStep",
+			Handler:    _Steps_CloseStep_Handler,
+		},
+	},
+	Streams: []grpc.StreamDesc{
+		{
+			StreamName:    "Process",
+			Handler:       _Steps_Process_Handler,
+			ServerStreams: true,
+		},
+	},
+	Metadata: "sdk/proto/adapter.proto",
+}

@@ -19,6 +19,9 @@ import (
 // PluginName is the name under which the Adapter service is dispensed.
 const PluginName = "adapter"
 
+// StepsPluginName is the name under which the Steps service is dispensed.
+const StepsPluginName = "steps"
+
 // Constants re-exported from package protocol.
 const (
 	ProtocolVersion     = protocol.ProtocolVersion
@@ -39,18 +42,21 @@ const (
 var Handshake = plugin.HandshakeConfig{MagicCookieKey: protocol.Cookie, MagicCookieValue: protocol.CookieValue}
 
 // ClientPlugins returns the runtime's value for plugin.ClientConfig.VersionedPlugins. Dispensing
-// [PluginName] returns an [adapterpb.AdapterClient].
+// [PluginName] returns an [adapterpb.AdapterClient], and [StepsPluginName] an
+// [adapterpb.StepsClient].
 func ClientPlugins() map[int]plugin.PluginSet {
-	all := map[int]plugin.PluginSet{1: {PluginName: clientPlugin{}}}
+	all := map[int]plugin.PluginSet{1: {PluginName: clientPlugin{}, StepsPluginName: stepsClientPlugin{}}}
 	if protocol.Framed() {
-		all[2] = plugin.PluginSet{PluginName: clientPlugin{framed: true}}
+		all[2] = plugin.PluginSet{PluginName: clientPlugin{framed: true}, StepsPluginName: stepsClientPlugin{}}
 	}
 	return all
 }
 
-// ServerPlugins returns the adapter's value for plugin.ServeConfig.VersionedPlugins.
+// ServerPlugins returns the adapter's value for plugin.ServeConfig.VersionedPlugins. If s is also
+// an [adapterpb.StepsServer], both services are served.
 func ServerPlugins(s adapterpb.AdapterServer) map[int]plugin.PluginSet {
-	both := plugin.PluginSet{PluginName: serverPlugin{server: protocol.FramedServer{AdapterServer: s}}}
+	steps, _ := s.(adapterpb.StepsServer)
+	both := plugin.PluginSet{PluginName: serverPlugin{server: protocol.FramedServer{AdapterServer: s}, steps: steps}}
 	return map[int]plugin.PluginSet{1: both, 2: both}
 }
 
@@ -78,9 +84,17 @@ func (clientPlugin) GRPCServer(*plugin.GRPCBroker, *grpc.Server) error {
 	return errors.New("wire: GRPCServer called on the client plugin")
 }
 
+type stepsClientPlugin struct{ clientPlugin }
+
+// GRPCClient returns an adapterpb.StepsClient on conn.
+func (stepsClientPlugin) GRPCClient(_ context.Context, _ *plugin.GRPCBroker, conn *grpc.ClientConn) (any, error) {
+	return adapterpb.NewStepsClient(conn), nil
+}
+
 type serverPlugin struct {
 	plugin.NetRPCUnsupportedPlugin
 	server adapterpb.AdapterServer
+	steps  adapterpb.StepsServer // may be nil
 }
 
 var _ plugin.GRPCPlugin = serverPlugin{}
@@ -93,5 +107,8 @@ func (serverPlugin) GRPCClient(context.Context, *plugin.GRPCBroker, *grpc.Client
 // GRPCServer registers the adapter.
 func (p serverPlugin) GRPCServer(_ *plugin.GRPCBroker, s *grpc.Server) error {
 	adapterpb.RegisterAdapterServer(s, p.server)
+	if p.steps != nil {
+		adapterpb.RegisterStepsServer(s, p.steps)
+	}
 	return nil
 }

@@ -54,6 +54,16 @@ class Close(_message.Message):
     receive: bool
     def __init__(self, endpoint: _Optional[str] = ..., receive: bool = ...) -> None: ...
 
+class CloseStepRequest(_message.Message):
+    __slots__ = ["id"]
+    ID_FIELD_NUMBER: _ClassVar[int]
+    id: str
+    def __init__(self, id: _Optional[str] = ...) -> None: ...
+
+class CloseStepResponse(_message.Message):
+    __slots__ = []
+    def __init__(self) -> None: ...
+
 class Closed(_message.Message):
     __slots__ = ["endpoint", "receive"]
     ENDPOINT_FIELD_NUMBER: _ClassVar[int]
@@ -106,18 +116,20 @@ class DescribeRequest(_message.Message):
     def __init__(self) -> None: ...
 
 class Description(_message.Message):
-    __slots__ = ["name", "receive", "send", "summary", "version"]
+    __slots__ = ["name", "receive", "send", "steps", "summary", "version"]
     NAME_FIELD_NUMBER: _ClassVar[int]
     RECEIVE_FIELD_NUMBER: _ClassVar[int]
     SEND_FIELD_NUMBER: _ClassVar[int]
+    STEPS_FIELD_NUMBER: _ClassVar[int]
     SUMMARY_FIELD_NUMBER: _ClassVar[int]
     VERSION_FIELD_NUMBER: _ClassVar[int]
     name: str
     receive: Side
     send: Side
+    steps: _containers.RepeatedCompositeFieldContainer[StepDescription]
     summary: str
     version: str
-    def __init__(self, name: _Optional[str] = ..., version: _Optional[str] = ..., summary: _Optional[str] = ..., receive: _Optional[_Union[Side, _Mapping]] = ..., send: _Optional[_Union[Side, _Mapping]] = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., version: _Optional[str] = ..., summary: _Optional[str] = ..., receive: _Optional[_Union[Side, _Mapping]] = ..., send: _Optional[_Union[Side, _Mapping]] = ..., steps: _Optional[_Iterable[_Union[StepDescription, _Mapping]]] = ...) -> None: ...
 
 class Drain(_message.Message):
     __slots__ = []
@@ -482,6 +494,28 @@ class Probed(_message.Message):
     error: Error
     def __init__(self, call: _Optional[int] = ..., arrival: _Optional[_Union[Arrival, str]] = ..., error: _Optional[_Union[Error, _Mapping]] = ...) -> None: ...
 
+class ProcessRequest(_message.Message):
+    __slots__ = ["id", "inline_max", "inputs", "max_bytes", "spool_dir", "timeout_ms"]
+    ID_FIELD_NUMBER: _ClassVar[int]
+    INLINE_MAX_FIELD_NUMBER: _ClassVar[int]
+    INPUTS_FIELD_NUMBER: _ClassVar[int]
+    MAX_BYTES_FIELD_NUMBER: _ClassVar[int]
+    SPOOL_DIR_FIELD_NUMBER: _ClassVar[int]
+    TIMEOUT_MS_FIELD_NUMBER: _ClassVar[int]
+    id: str
+    inline_max: int
+    inputs: _containers.RepeatedCompositeFieldContainer[Message]
+    max_bytes: int
+    spool_dir: str
+    timeout_ms: int
+    def __init__(self, id: _Optional[str] = ..., inputs: _Optional[_Iterable[_Union[Message, _Mapping]]] = ..., spool_dir: _Optional[str] = ..., inline_max: _Optional[int] = ..., max_bytes: _Optional[int] = ..., timeout_ms: _Optional[int] = ...) -> None: ...
+
+class ProcessResponse(_message.Message):
+    __slots__ = ["results"]
+    RESULTS_FIELD_NUMBER: _ClassVar[int]
+    results: _containers.RepeatedCompositeFieldContainer[StepResult]
+    def __init__(self, results: _Optional[_Iterable[_Union[StepResult, _Mapping]]] = ...) -> None: ...
+
 class Publish(_message.Message):
     __slots__ = ["call", "message", "port", "receipt", "repeated"]
     CALL_FIELD_NUMBER: _ClassVar[int]
@@ -638,6 +672,84 @@ class Side(_message.Message):
     probes: bool
     schema: bytes
     def __init__(self, schema: _Optional[bytes] = ..., exclusive: bool = ..., probes: bool = ...) -> None: ...
+
+class StepConfig(_message.Message):
+    __slots__ = ["command_dir", "endpoint", "files", "id", "properties", "step"]
+    class FilesEntry(_message.Message):
+        __slots__ = ["key", "value"]
+        KEY_FIELD_NUMBER: _ClassVar[int]
+        VALUE_FIELD_NUMBER: _ClassVar[int]
+        key: str
+        value: bytes
+        def __init__(self, key: _Optional[str] = ..., value: _Optional[bytes] = ...) -> None: ...
+    COMMAND_DIR_FIELD_NUMBER: _ClassVar[int]
+    ENDPOINT_FIELD_NUMBER: _ClassVar[int]
+    FILES_FIELD_NUMBER: _ClassVar[int]
+    ID_FIELD_NUMBER: _ClassVar[int]
+    PROPERTIES_FIELD_NUMBER: _ClassVar[int]
+    STEP_FIELD_NUMBER: _ClassVar[int]
+    command_dir: str
+    endpoint: str
+    files: _containers.ScalarMap[str, bytes]
+    id: str
+    properties: bytes
+    step: str
+    def __init__(self, id: _Optional[str] = ..., step: _Optional[str] = ..., properties: _Optional[bytes] = ..., files: _Optional[_Mapping[str, bytes]] = ..., endpoint: _Optional[str] = ..., command_dir: _Optional[str] = ...) -> None: ...
+
+class StepDescription(_message.Message):
+    __slots__ = ["context", "name", "schema", "splits", "summary"]
+    CONTEXT_FIELD_NUMBER: _ClassVar[int]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    SCHEMA_FIELD_NUMBER: _ClassVar[int]
+    SPLITS_FIELD_NUMBER: _ClassVar[int]
+    SUMMARY_FIELD_NUMBER: _ClassVar[int]
+    context: _containers.RepeatedScalarFieldContainer[str]
+    name: str
+    schema: bytes
+    splits: bool
+    summary: str
+    def __init__(self, name: _Optional[str] = ..., summary: _Optional[str] = ..., schema: _Optional[bytes] = ..., context: _Optional[_Iterable[str]] = ..., splits: bool = ...) -> None: ...
+
+class StepResult(_message.Message):
+    __slots__ = ["content", "context", "kind", "name", "position", "reason"]
+    class Kind(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+        __slots__ = []
+    class ContextEntry(_message.Message):
+        __slots__ = ["key", "value"]
+        KEY_FIELD_NUMBER: _ClassVar[int]
+        VALUE_FIELD_NUMBER: _ClassVar[int]
+        key: str
+        value: str
+        def __init__(self, key: _Optional[str] = ..., value: _Optional[str] = ...) -> None: ...
+    BAD_PART: StepResult.Kind
+    CONTENT_FIELD_NUMBER: _ClassVar[int]
+    CONTEXT_FIELD_NUMBER: _ClassVar[int]
+    DROPPED: StepResult.Kind
+    FAILED: StepResult.Kind
+    KIND_FIELD_NUMBER: _ClassVar[int]
+    KIND_UNSPECIFIED: StepResult.Kind
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    PART: StepResult.Kind
+    PASSED: StepResult.Kind
+    POSITION_FIELD_NUMBER: _ClassVar[int]
+    REASON_FIELD_NUMBER: _ClassVar[int]
+    RETRY: StepResult.Kind
+    SPLIT: StepResult.Kind
+    content: Part
+    context: _containers.ScalarMap[str, str]
+    kind: StepResult.Kind
+    name: str
+    position: str
+    reason: str
+    def __init__(self, kind: _Optional[_Union[StepResult.Kind, str]] = ..., content: _Optional[_Union[Part, _Mapping]] = ..., context: _Optional[_Mapping[str, str]] = ..., name: _Optional[str] = ..., position: _Optional[str] = ..., reason: _Optional[str] = ...) -> None: ...
+
+class StepState(_message.Message):
+    __slots__ = ["error", "warnings"]
+    ERROR_FIELD_NUMBER: _ClassVar[int]
+    WARNINGS_FIELD_NUMBER: _ClassVar[int]
+    error: Error
+    warnings: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, error: _Optional[_Union[Error, _Mapping]] = ..., warnings: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class Take(_message.Message):
     __slots__ = ["inline_max", "key", "location", "max_bytes", "spool_dir"]

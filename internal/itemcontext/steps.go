@@ -1,0 +1,44 @@
+package itemcontext
+
+import "maps"
+
+// Properties that the runtime sets on messages that pass through steps.
+const (
+	// Filename is the file name that a step gave the message.
+	Filename = "fairlead.filename"
+	// ParentID is the ID of the message that a part was split from.
+	ParentID = "fairlead.parent_id"
+	// Part is a part's number, from 1, and Parts the number of parts of its parent.
+	Part, Parts = "fairlead.part", "fairlead.parts"
+	// Position is where in its parent a part was found, such as "line 12".
+	Position = "fairlead.position"
+)
+
+// Properties of a failed message that is sent to a failed_to port.
+const (
+	ErrorReason   = "fairlead.error.reason"
+	ErrorStep     = "fairlead.error.step"
+	ErrorPosition = "fairlead.error.position"
+	ErrorPort     = "fairlead.error.port"
+)
+
+// StepProperties lists the properties above.
+var StepProperties = []string{Filename, ParentID, Part, Parts, Position, ErrorReason, ErrorStep, ErrorPosition, ErrorPort}
+
+// FileName returns a message's file name. It returns bodyName if no property has one.
+func FileName(context map[string]string, bodyName string) string {
+	for _, property := range []string{Filename, "mail.attachment"} {
+		if name := context[property]; name != "" {
+			return name
+		}
+	}
+	// claim.name is the file in which a claim check stored the content, not the item's own name.
+	if _, claimed := context["claim.name"]; claimed {
+		context = maps.Clone(context)
+		delete(context, "claim.name")
+	}
+	if name, ok := Find(context, "name"); ok {
+		return name
+	}
+	return bodyName
+}

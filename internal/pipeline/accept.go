@@ -1,0 +1,179 @@
+package pipeline
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"fmt"
+	"maps"
+	"os"
+	"path"
+	"path/filepath"
+	"strings"
+
+	"github.com/fairlead-io/fairlead/internal/itemcontext"
+	"github.com/fairlead-io/fairlead/internal/mask"
+	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
+)
+
+// maxContextBytes limits the properties that all steps together add to one message.
+const maxContextBytes = 128 << 10
+
+// accept handles the step's next result, which belongs to the first queued input.
+func (s *stage) accept(r *adapterpb.StepResult) error {
+	if err := s.copySkipped(); err != nil {
+		return err
+	}
+	if len(s.queue) == 0 {
+		return s.step.failure("", "the step returned more results than it had inputs")
+	}
+	q := &s.queue[0]
+	r.Position, r.Reason = mask.Text(r.GetPosition()), mask.Text(r.GetReason())
+	if err := s.check(q, r); err != nil {
+		return err
+	}
+	if kind := r.GetKind(); kind == adapterpb.StepResult_PART || kind == adapterpb.StepResult_BAD_PART {
+		return s.acceptPart(q, r)
+	}
+	s.queue = s.queue[1:]
+	switch r.GetKind() {
+	case adapterpb.StepResult_PASSED:
+		if r.GetContent() != nil {
+			s.removeContent(q.entry)
+		}
+		return s.add(derive(q.entry, r))
+	case adapterpb.StepResult_SPLIT:
+		s.removeContent(q.entry)
+		return nil
+	case adapterpb.StepResult_DROPPED:
+		return s.add(&entry{Kind: r.GetKind(), Content: q.entry.GetContent(), Context: q.entry.GetContext(), Name: s.step.label(), Reason: r.GetReason()})
+	case adapterpb.StepResult_RETRY:
+		return fmt.Errorf("%s: %s", s.step.label(), r.GetReason())
+	}
+	if q.parts > 0 { // the parts so far cannot be trusted, so the whole message fails
+		return s.step.failure(within(q.entry, r.GetPosition()), r.GetReason())
+	}
+	failed, err := s.failed(q.entry, r.GetPosition(), r.GetReason())
+	if err != nil {
+		return err
+	}
+	return s.add(failed)
+}
+
+// check verifies that a result follows the protocol and stays within the limits.
+func (s *stage) check(q *queued, r *adapterpb.StepResult) error {
+	content, valid := r.GetContent(), false
+	switch r.GetKind() {
+	case adapterpb.StepResult_PASSED, adapterpb.StepResult_DROPPED:
+		valid = q.parts == 0
+	case adapterpb.StepResult_PART, adapterpb.StepResult_BAD_PART:
+		valid = content != nil
+	case adapterpb.StepResult_SPLIT:
+		valid = q.parts > 0
+	case adapterpb.StepResult_FAILED, adapterpb.StepResult_RETRY:
+		valid = true
+	}
+	s.written += content.GetSize()
+	switch file := content.GetSpooled(); {
+	case !valid:
+		return s.step.failure("", fmt.Sprintf("the step returned an invalid result of kind %v after %d parts", r.GetKind(), q.parts))
+	case content == nil:
+	case len(content.GetSha256()) != sha256.Size || content.GetGrowing() || file == "" && int64(len(content.GetInline())) != content.GetSize():
+		return s.step.failure("", "the step returned content without a correct size and checksum")
+	case file != "" && filepath.Dir(file) != filepath.Clean(s.Dir):
+		return s.step.failure("", "the step returned a file outside its spool directory")
+	case file != "":
+		s.spooled += content.GetSize()
+	}
+	for name := range r.GetContext() {
+		if strings.HasPrefix(name, "fairlead.") {
+			return s.step.failure("", fmt.Sprintf("a step cannot set the property %q", name))
+		}
+	}
+	return nil
+}
+
+func (s *stage) acceptPart(q *queued, r *adapterpb.StepResult) error {
+	if n := len(s.root.GetParts()); n > 1 {
+		return s.step.failure("", fmt.Sprintf("cannot split a message with %d attachments, because they would be lost; have the receive location deliver each attachment as its own message", n-1))
+	}
+	q.parts++
+	s.noteSplit(q.index, r.GetContent())
+	if r.GetName() == "" {
+		r.Name = numbered(itemcontext.FileName(q.input.GetContext(), q.entry.GetContent().GetName()), s.root.GetId(), q.parts)
+	}
+	part := derive(q.entry, r)
+	part.Context[itemcontext.Position] = within(q.entry, cmp.Or(r.GetPosition(), fmt.Sprintf("part %d", q.parts)))
+	if r.GetKind() == adapterpb.StepResult_BAD_PART {
+		var err error
+		if part, err = s.failed(part, "", r.GetReason()); err != nil {
+			return err
+		}
+	}
+	return s.add(part)
+}
+
+func (s *stage) add(e *entry) error {
+	size := 0
+	for name, value := range e.GetContext() {
+		size += len(name) + len(value)
+	}
+	switch {
+	case size > maxContextBytes:
+		return s.step.failure(within(e, ""), fmt.Sprintf("the steps have set %d bytes of properties; the limit is %d", size, maxContextBytes))
+	case s.out.count >= MaxParts:
+		return s.step.failure("", fmt.Sprintf("the message has more than %d parts", MaxParts))
+	case max(s.written, s.out.bytes) > s.MaxBytes:
+		return s.step.failure("", fmt.Sprintf("the output does not fit in the node's spool (%d bytes)", s.MaxBytes))
+	}
+	return s.out.add(e)
+}
+
+// failed returns the entry for a part that has failed, or a *Failure if the whole message fails.
+func (s *stage) failed(e *entry, position, reason string) (*entry, error) {
+	position = within(e, position)
+	if s.digest == nil || !s.SkipBadParts {
+		return nil, s.step.failure(position, reason)
+	}
+	return &entry{Kind: adapterpb.StepResult_FAILED, Content: e.GetContent(), Context: e.GetContext(), Name: s.step.label(), Position: position, Reason: reason}, nil
+}
+
+// removeContent deletes the file of an entry that has been replaced, if a step wrote it.
+func (s *stage) removeContent(e *entry) {
+	if file := e.GetContent().GetSpooled(); file != "" && file != s.root.GetParts()[0].GetSpooled() {
+		_ = os.Remove(file) // the caller of Run removes the whole directory later
+		s.spooled -= e.GetContent().GetSize()
+	}
+}
+
+// derive returns the entry that results from applying r to from.
+func derive(from *entry, r *adapterpb.StepResult) *entry {
+	e := &entry{Kind: adapterpb.StepResult_PASSED, Content: from.GetContent(), Context: make(map[string]string, len(from.GetContext())+len(r.GetContext())+2)}
+	maps.Copy(e.Context, from.GetContext())
+	maps.Copy(e.Context, r.GetContext())
+	if content := r.GetContent(); content != nil {
+		content.Name, content.ContentType = from.GetContent().GetName(), cmp.Or(content.GetContentType(), from.GetContent().GetContentType())
+		e.Content = content
+	}
+	if name := r.GetName(); name != "" {
+		c := e.GetContent() // may belong to the caller's message
+		e.Context[itemcontext.Filename] = name
+		e.Content = &adapterpb.Part{Name: name, ContentType: c.GetContentType(), Size: c.GetSize(), Sha256: c.GetSha256(), Content: c.GetContent()}
+	}
+	return e
+}
+
+// within prefixes a position with that of the part it is in.
+func within(e *entry, position string) string {
+	outer := e.GetContext()[itemcontext.Position]
+	if outer == "" || position == "" {
+		return outer + position
+	}
+	return outer + ", " + position
+}
+
+// numbered returns the default name of a part, such as orders-000001.csv.
+func numbered(name, id string, number int) string {
+	name = cmp.Or(name, id)
+	extension := path.Ext(name)
+	return fmt.Sprintf("%s-%06d%s", strings.TrimSuffix(name, extension), number, extension)
+}

@@ -1,0 +1,183 @@
+package pipeline
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"time"
+
+	"google.golang.org/grpc/status"
+
+	"github.com/fairlead-io/fairlead/internal/mask"
+	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
+)
+
+const (
+	// DefaultTimeout is how long a step may work on one message, unless Step.Timeout is set.
+	DefaultTimeout = 10 * time.Minute
+	// openTimeout limits opening a step, and closeTimeout closing it.
+	openTimeout  = 30 * time.Second
+	closeTimeout = 2 * time.Second
+)
+
+// Step configures one step of a chain.
+type Step struct {
+	Name string
+	// When, if not nil, selects the messages that the step processes. Others pass unchanged.
+	When func(properties map[string]string) (bool, error)
+	// Properties returns the step's settings as JSON, with references resolved. It is called
+	// whenever the step is opened in a process. If it is nil, the step has no settings.
+	Properties func(ctx context.Context) ([]byte, error)
+	// Files holds the files from the deployment that the step may use.
+	Files   map[string][]byte
+	Timeout time.Duration
+}
+
+// Chain is the steps of one endpoint. Safe for concurrent use.
+type Chain struct {
+	runner   *Runner
+	endpoint string
+	steps    []*openStep
+}
+
+// openStep is a step and the process in which it is open.
+type openStep struct {
+	Step
+	number int // from 1
+	id     string
+
+	lock    chan struct{} // guards the fields below; held while the step is being opened
+	process Process       // nil if the step is not open
+	closed  bool
+}
+
+// Chain returns a chain of steps. They are opened when they are first needed. Call Close when done.
+func (r *Runner) Chain(endpoint string, steps []Step) *Chain {
+	c := &Chain{runner: r, endpoint: endpoint}
+	for i, s := range steps {
+		if s.Timeout <= 0 {
+			s.Timeout = DefaultTimeout
+		}
+		c.steps = append(c.steps, &openStep{Step: s, number: i + 1, id: strconv.FormatUint(r.lastID.Add(1), 10), lock: make(chan struct{}, 1)})
+	}
+	return c
+}
+
+func (s *openStep) label() string { return fmt.Sprintf("step %d (%s)", s.number, s.Name) }
+
+// Warnings opens every step and returns their current warnings. The error describes the steps
+// that cannot be opened.
+func (c *Chain) Warnings(ctx context.Context) (warnings []string, err error) {
+	var errs []error
+	for _, s := range c.steps {
+		_, own, err := c.open(ctx, s, true)
+		errs = append(errs, err)
+		for _, text := range own {
+			warnings = append(warnings, s.label()+": "+mask.Text(text))
+		}
+	}
+	return warnings, errors.Join(errs...)
+}
+
+// open returns the process in which a step is open. It returns warnings only if it has asked the
+// process, which refresh forces.
+func (c *Chain) open(ctx context.Context, s *openStep, refresh bool) (p Process, warnings []string, err error) {
+	if err := acquire(ctx, s.lock); err != nil {
+		return nil, nil, err
+	}
+	defer release(s.lock)
+	if s.closed {
+		return nil, nil, errClosed
+	}
+	isOpen := s.process != nil && !exited(s.process)
+	if isOpen && !refresh {
+		return s.process, nil, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, openTimeout)
+	defer cancel()
+	config := &adapterpb.StepConfig{Id: s.id, Step: s.Name}
+	if p = s.process; !isOpen {
+		if p, err = c.configure(ctx, s, config); err != nil {
+			return nil, nil, fmt.Errorf("%s: %w", s.label(), err)
+		}
+	}
+	state, err := p.Steps().OpenStep(ctx, config)
+	if err != nil {
+		return nil, nil, fmt.Errorf("%s: open: %s", s.label(), mask.Text(status.Convert(err).Message()))
+	}
+	if state.GetError() != nil {
+		return nil, nil, fmt.Errorf("%s: %s", s.label(), mask.Text(state.GetError().GetText()))
+	}
+	s.process = p
+	return p, state.GetWarnings(), nil
+}
+
+// configure completes a step's configuration and returns the process to send it to.
+func (c *Chain) configure(ctx context.Context, s *openStep, config *adapterpb.StepConfig) (_ Process, err error) {
+	config.Properties, config.Files = []byte("{}"), s.Files
+	config.Endpoint, config.CommandDir = c.endpoint, c.runner.cfg.CommandDir
+	if s.Properties != nil {
+		if config.Properties, err = s.Properties(ctx); err != nil {
+			return nil, err
+		}
+	}
+	return c.runner.process(ctx, s.Name)
+}
+
+// Close releases the steps. Calls of Run that are in progress may fail, but never with a Failure
+// that closing has caused.
+func (c *Chain) Close() {
+	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
+	defer cancel()
+	for _, s := range c.steps {
+		if acquire(ctx, s.lock) != nil {
+			return // the steps end with their process
+		}
+		p := s.process
+		s.process, s.closed = nil, true
+		release(s.lock)
+		if p != nil && !exited(p) {
+			_, _ = p.Steps().CloseStep(ctx, &adapterpb.CloseStepRequest{Id: s.id})
+		}
+	}
+}
+
+func (c *Chain) isClosed(ctx context.Context, s *openStep) bool {
+	if acquire(ctx, s.lock) != nil {
+		return true
+	}
+	defer release(s.lock)
+	return s.closed || c.runner.isClosed()
+}
+
+// Run runs the steps on a message, which it does not modify. It returns a *Failure if the message
+// has failed. After any other error, the caller should try again later.
+func (c *Chain) Run(ctx context.Context, m *adapterpb.Message, o Options) (*Result, error) {
+	result, err := c.run(ctx, m, o)
+	var crash *crashError
+	if !errors.As(err, &crash) {
+		return result, err
+	}
+	// The process was shared, so another message may have crashed it.
+	err = c.runner.isolate(ctx, func(own *Runner) (err error) {
+		steps := make([]Step, len(c.steps))
+		for i, s := range c.steps {
+			steps[i] = s.Step
+		}
+		result, err = own.Chain(c.endpoint, steps).run(ctx, m, o)
+		return err
+	})
+	if errors.As(err, &crash) {
+		return nil, crash.step.failure("", "the step's process exited twice while it worked on this message; see the node's log: "+crash.text)
+	}
+	return result, err
+}
+
+// crashError means that a call to a step's process ended without a result.
+type crashError struct {
+	step *openStep
+	text string
+}
+
+func (e *crashError) Error() string { return e.step.label() + ": " + e.text }

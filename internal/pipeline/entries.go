@@ -1,0 +1,121 @@
+package pipeline
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"io"
+	"iter"
+	"os"
+
+	"google.golang.org/protobuf/encoding/protodelim"
+
+	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
+)
+
+// entry is a message or part between two steps. Its kind is PASSED, DROPPED or FAILED; with the
+// last two, Name is the label of the responsible step. Context holds only the properties that
+// steps have set.
+type entry = adapterpb.StepResult
+
+// memoryBytes is how much of an entryList stays in memory.
+const memoryBytes = 512 << 10
+
+// entryList is the output of one step. It moves to a file once it is large.
+type entryList struct {
+	dir   string
+	count int
+	bytes int64 // encoded size of the entries
+
+	memory   []*entry
+	path     string // empty while the entries are in memory
+	file     *os.File
+	buffered *bufio.Writer
+}
+
+func (l *entryList) add(e *entry) error {
+	l.count++
+	l.bytes += int64(e.SizeVT())
+	l.memory = append(l.memory, e)
+	if l.path == "" && (l.bytes <= memoryBytes || l.count == 1) {
+		return nil
+	}
+	if err := l.spill(); err != nil {
+		return fmt.Errorf("write to the spool: %w", err)
+	}
+	return nil
+}
+
+func (l *entryList) spill() (err error) {
+	if l.path == "" {
+		if err = os.MkdirAll(l.dir, 0o700); err != nil {
+			return err
+		}
+		if l.file, err = os.CreateTemp(l.dir, "parts-"); err != nil {
+			return err
+		}
+		l.path, l.buffered = l.file.Name(), bufio.NewWriterSize(l.file, 64<<10)
+	}
+	for _, e := range l.memory {
+		if _, err := protodelim.MarshalTo(l.buffered, e); err != nil {
+			return err
+		}
+	}
+	clear(l.memory)
+	l.memory = l.memory[:0]
+	return nil
+}
+
+// finish must be called after the last add, even if that failed.
+func (l *entryList) finish() error {
+	if l.file == nil {
+		return nil
+	}
+	err := errors.Join(l.buffered.Flush(), l.file.Close())
+	l.file, l.buffered = nil, nil
+	if err != nil {
+		return fmt.Errorf("write to the spool: %w", err)
+	}
+	return nil
+}
+
+func (l *entryList) remove() {
+	if l.path != "" {
+		_ = os.Remove(l.path) // the caller of Run removes the whole directory later
+	}
+}
+
+func (l *entryList) all() iter.Seq2[*entry, error] {
+	return func(yield func(*entry, error) bool) {
+		if l.path == "" {
+			for _, e := range l.memory {
+				if !yield(e, nil) {
+					return
+				}
+			}
+		} else if err := l.readFile(yield); err != nil {
+			yield(nil, fmt.Errorf("read the spool: %w", err))
+		}
+	}
+}
+
+func (l *entryList) readFile(yield func(*entry, error) bool) error {
+	f, err := os.Open(l.path)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	r := bufio.NewReaderSize(f, 64<<10)
+	for range l.count {
+		e := &entry{}
+		if err := (protodelim.UnmarshalOptions{MaxSize: -1}).UnmarshalFrom(r, e); errors.Is(err, io.EOF) {
+			return io.ErrUnexpectedEOF
+		} else if err != nil {
+			return err
+		}
+		if !yield(e, nil) {
+			break
+		}
+	}
+	return nil
+}

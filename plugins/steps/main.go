@@ -1,0 +1,18 @@
+// Command fairlead-adapter-steps provides the built-in processing steps.
+package main
+
+import "github.com/fairlead-io/fairlead/sdk"
+
+// version of the plugin, set at build time.
+var version = "0.1.0"
+
+func adapter() sdk.Adapter {
+	return sdk.Adapter{
+		Name:    "steps",
+		Version: version,
+		Summary: "Provides the built-in processing steps.",
+		Steps:   []sdk.StepType{},
+	}
+}
+
+func main() { sdk.Serve(adapter()) }

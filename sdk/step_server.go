@@ -1,0 +1,233 @@
+package sdk
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"log/slog"
+	"runtime/debug"
+	"slices"
+	"sync"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/fairlead-io/fairlead/internal/itemcontext"
+	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
+)
+
+const (
+	// A response is sent once it has responseBytes of results, or after an input if the previous
+	// response is older than responseEvery. The runtime takes silence for a hung step.
+	responseBytes = 256 << 10
+	responseEvery = time.Second
+)
+
+// stepServer implements the Steps gRPC service.
+type stepServer struct {
+	adapterpb.UnimplementedStepsServer
+	types []StepType
+	log   *slog.Logger
+
+	mu   sync.Mutex
+	open map[string]Step
+}
+
+func newStepServer(types []StepType, log *slog.Logger) *stepServer {
+	return &stepServer{types: types, log: cmp.Or(log, slog.Default()), open: map[string]Step{}}
+}
+
+func (s *stepServer) typeOf(name string) (StepType, error) {
+	i := slices.IndexFunc(s.types, func(t StepType) bool { return t.info.Name == name })
+	if i < 0 {
+		return StepType{}, status.Errorf(codes.NotFound, "this plugin has no step %q", name)
+	}
+	return s.types[i], nil
+}
+
+func (s *stepServer) opened(id string) Step {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.open[id]
+}
+
+// protect turns a panic into an error, so that one message cannot stop the others.
+func (s *stepServer) protect(f func() error) (err error) {
+	defer func() {
+		if p := recover(); p != nil {
+			s.log.Error("step panicked", "panic", fmt.Sprint(p), "stack", string(debug.Stack()))
+			err = fmt.Errorf("the step panicked: %v", p)
+		}
+	}()
+	return f()
+}
+
+// CheckStep validates a step's properties.
+func (s *stepServer) CheckStep(_ context.Context, c *adapterpb.StepConfig) (*adapterpb.CheckResponse, error) {
+	t, err := s.typeOf(c.GetStep())
+	if err != nil {
+		return nil, err
+	}
+	err = s.protect(func() error { return t.check(c.GetProperties(), c.GetFiles()) })
+	return &adapterpb.CheckResponse{Problems: problems(c.GetProperties(), err)}, nil
+}
+
+// OpenStep opens a step unless it is open, and returns its warnings.
+func (s *stepServer) OpenStep(ctx context.Context, c *adapterpb.StepConfig) (*adapterpb.StepState, error) {
+	t, err := s.typeOf(c.GetStep())
+	if err != nil {
+		return nil, err
+	}
+	state := &adapterpb.StepState{}
+	state.Error = wireError(s.protect(func() error {
+		step, err := s.ensureOpen(ctx, t, c)
+		if w, ok := step.(StepWarner); ok {
+			for _, text := range w.Warnings(time.Now()) {
+				state.Warnings = append(state.Warnings, escapeInvalid(text))
+			}
+		}
+		return err
+	}))
+	return state, nil
+}
+
+func (s *stepServer) ensureOpen(ctx context.Context, t StepType, c *adapterpb.StepConfig) (Step, error) {
+	if step := s.opened(c.GetId()); step != nil {
+		return step, nil
+	}
+	step, err := t.open(ctx, c.GetProperties(), StepEnv{
+		Endpoint: c.GetEndpoint(), Files: c.GetFiles(), CommandDir: c.GetCommandDir(),
+		Log: s.log.With("endpoint", c.GetEndpoint(), "step", c.GetStep()),
+	})
+	if err != nil {
+		return nil, err
+	}
+	s.mu.Lock()
+	first := s.open[c.GetId()]
+	if first == nil {
+		s.open[c.GetId()] = step
+	}
+	s.mu.Unlock()
+	if first != nil { // a concurrent call was faster
+		s.closeStep(step)
+		return first, nil
+	}
+	return step, nil
+}
+
+// CloseStep closes a step.
+func (s *stepServer) CloseStep(_ context.Context, r *adapterpb.CloseStepRequest) (*adapterpb.CloseStepResponse, error) {
+	s.mu.Lock()
+	step := s.open[r.GetId()]
+	delete(s.open, r.GetId())
+	s.mu.Unlock()
+	s.closeStep(step)
+	return &adapterpb.CloseStepResponse{}, nil
+}
+
+func (s *stepServer) closeStep(step Step) {
+	if c, ok := step.(io.Closer); ok {
+		if err := s.protect(c.Close); err != nil {
+			s.log.Warn("cannot close step", "error", err)
+		}
+	}
+}
+
+// Process runs a step on each input.
+func (s *stepServer) Process(r *adapterpb.ProcessRequest, stream grpc.ServerStreamingServer[adapterpb.ProcessResponse]) error {
+	step := s.opened(r.GetId())
+	if step == nil {
+		return status.Errorf(codes.FailedPrecondition, "step %q is not open", r.GetId())
+	}
+	call := &stepCall{request: r, stream: stream, sentAt: time.Now()}
+	for _, input := range r.GetInputs() {
+		if len(input.GetParts()) != 1 {
+			return status.Errorf(codes.InvalidArgument, "an input has %d parts, want 1", len(input.GetParts()))
+		}
+		err := s.processInput(step, call, input)
+		if err != nil {
+			err = call.send(failureResult(err))
+		}
+		if err == nil && time.Since(call.sentAt) > responseEvery {
+			err = call.flush()
+		}
+		if err = cmp.Or(err, stream.Context().Err()); err != nil {
+			return err
+		}
+	}
+	return call.flush()
+}
+
+func (s *stepServer) processInput(step Step, call *stepCall, input *adapterpb.Message) error {
+	timeout := time.Duration(call.request.GetTimeoutMs()) * time.Millisecond
+	ctx, cancel := context.WithTimeout(call.stream.Context(), timeout)
+	defer cancel()
+	call.ctx = ctx
+	body := input.GetParts()[0]
+	content, err := openInput(ctx, body)
+	if err != nil {
+		return err
+	}
+	in := &StepInput{
+		ID: input.GetId(), Name: itemcontext.FileName(input.GetContext(), body.GetName()), ContentType: body.GetContentType(),
+		Context: input.GetContext(), Content: io.NewSectionReader(content, 0, body.GetSize()),
+	}
+	out := &StepOutput{call: call}
+	err = s.protect(func() error { return step.Process(ctx, in, out) })
+	if unread := content.close(); unread != nil {
+		out.err = unread
+	}
+	if ctx.Err() != nil && (err != nil || out.err != nil) {
+		out.err = fmt.Errorf("timed out after %v; raise the step's timeout if the message is just large", timeout)
+	}
+	return out.finish(err)
+}
+
+func failureResult(err error) *adapterpb.StepResult {
+	r := &adapterpb.StepResult{Kind: adapterpb.StepResult_FAILED}
+	if IsBusy(err) || IsDisconnected(err) {
+		r.Kind = adapterpb.StepResult_RETRY
+	}
+	r.Position, r.Reason = splitPosition(err)
+	return r
+}
+
+// stepCall is one Process call. It batches results and enforces the output limit.
+type stepCall struct {
+	request *adapterpb.ProcessRequest
+	stream  grpc.ServerStreamingServer[adapterpb.ProcessResponse]
+	ctx     context.Context // of the current input
+	written int64
+
+	results []*adapterpb.StepResult
+	bytes   int
+	sentAt  time.Time
+}
+
+// charge accounts for n more bytes of output.
+func (c *stepCall) charge(n int) error {
+	if c.written += int64(n); c.written > c.request.GetMaxBytes() {
+		return fmt.Errorf("the output does not fit in the node's spool (%d bytes)", c.request.GetMaxBytes())
+	}
+	return c.ctx.Err()
+}
+
+func (c *stepCall) send(r *adapterpb.StepResult) error {
+	c.results = append(c.results, r)
+	if c.bytes += r.SizeVT(); c.bytes < responseBytes {
+		return nil
+	}
+	return c.flush()
+}
+
+func (c *stepCall) flush() error {
+	if len(c.results) == 0 {
+		return nil
+	}
+	response := &adapterpb.ProcessResponse{Results: c.results}
+	c.results, c.bytes, c.sentAt = nil, 0, time.Now()
+	return c.stream.Send(response)
+}
