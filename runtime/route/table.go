@@ -126,3 +126,25 @@ func (k *Key) Of(m Message) (string, error) {
 	s, _ := v.Value().(string)
 	return s, nil
 }
+
+// Condition is a boolean expression outside a routing table. Safe for concurrent use.
+type Condition struct{ e *expression }
+
+// CompileCondition compiles a condition. The error is an *[Error].
+func CompileCondition(text string) (*Condition, error) {
+	e, err := compile(text, cel.BoolType)
+	if err != nil {
+		return nil, err
+	}
+	return &Condition{e}, nil
+}
+
+// Matches evaluates the condition for a message. As in a route, a condition that uses a property
+// that the message lacks does not match.
+func (c *Condition) Matches(m Message) (bool, error) {
+	matched, err := c.e.matches(m)
+	if errors.Is(err, errMissing) {
+		return false, nil
+	}
+	return matched, err
+}
