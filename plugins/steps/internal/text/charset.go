@@ -1,0 +1,219 @@
+// Package text converts between character sets and UTF-8, as a stream.
+//
+// Nothing is ever replaced by U+FFFD or a question mark: an invalid byte, or a character that the
+// target lacks, is an error with a position.
+package text
+
+//go:generate go run gen.go
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"sync"
+	"unicode/utf8"
+
+	"golang.org/x/text/encoding"
+	"golang.org/x/text/encoding/charmap"
+	"golang.org/x/text/encoding/ianaindex"
+	"golang.org/x/text/encoding/japanese"
+	"golang.org/x/text/encoding/korean"
+	"golang.org/x/text/encoding/simplifiedchinese"
+	"golang.org/x/text/encoding/traditionalchinese"
+)
+
+// Charset is a character set. Safe for concurrent use.
+type Charset struct {
+	name string
+	// unit is the size of a code unit in a Unicode encoding, and 0 in any other.
+	unit      int
+	bigEndian bool
+	// needsBOM is set for UTF-16 and UTF-32, whose names do not give the byte order.
+	needsBOM  bool
+	table     func() *table     // for single-byte sets
+	multibyte encoding.Encoding // for East Asian sets
+	// standard is set for EBCDIC; see StandardNewline.
+	standard *Charset
+}
+
+// UTF8 is the default character set.
+var UTF8 = &Charset{name: "UTF-8", unit: 1}
+
+var (
+	utf16LE = &Charset{name: "UTF-16LE", unit: 2}
+	utf16BE = &Charset{name: "UTF-16BE", unit: 2, bigEndian: true}
+	utf32LE = &Charset{name: "UTF-32LE", unit: 4}
+	utf32BE = &Charset{name: "UTF-32BE", unit: 4, bigEndian: true}
+)
+
+// Name returns the name to use in an XML declaration or a content type.
+func (c *Charset) Name() string { return c.name }
+
+// IsUnicode reports whether c is UTF-8, UTF-16 or UTF-32.
+func (c *Charset) IsUnicode() bool { return c.unit > 0 }
+
+// NeedsBOM reports whether c is UTF-16 or UTF-32 without a byte order in its name.
+func (c *Charset) NeedsBOM() bool { return c.needsBOM }
+
+// IsEBCDIC reports whether c is an EBCDIC code page.
+func (c *Charset) IsEBCDIC() bool { return c.standard != nil }
+
+// StandardNewline returns an EBCDIC code page exactly as iconv has it: 0x25 is LF and 0x15 is
+// U+0085. By default, both are read as LF, and LF is written as 0x15, the mainframe's line ending.
+// Other character sets are returned unchanged.
+func (c *Charset) StandardNewline() *Charset {
+	if c.standard == nil {
+		return c
+	}
+	return c.standard
+}
+
+// Lookup returns the character set with the given name, such as "utf-8", "latin1", "cp1252" or
+// "ibm273". It ignores case and punctuation. The empty name means UTF-8.
+func Lookup(name string) (*Charset, error) {
+	if name == "" {
+		return UTF8, nil
+	}
+	if c := charsets()[normalize(name)]; c != nil {
+		return c, nil
+	}
+	if e, err := ianaindex.IANA.Encoding(name); err == nil && e != nil {
+		if c := charsets()[normalize(nameOf(e))]; c != nil {
+			return c, nil
+		}
+	}
+	if normalize(name) == "ebcdic" {
+		return nil, fmt.Errorf("%q is a family of character sets; name the code page, such as ibm037 (US), ibm273 (Germany) or ibm500 (international)", name)
+	}
+	return nil, fmt.Errorf("unknown character set %.40q; use a name such as utf-8, utf-16le, windows-1252, iso-8859-1, shift_jis or ibm037", name)
+}
+
+// normalize reduces the many spellings of a code page, such as IBM-037 and cp37, to its number.
+func normalize(name string) string {
+	name = strings.Map(func(r rune) rune {
+		if strings.ContainsRune("-_ ", r) {
+			return -1
+		}
+		return r
+	}, strings.ToLower(name))
+	for _, prefix := range []string{"", "cp", "ibm", "windows", "win", "ebcdic", "ccsid"} {
+		if digits, ok := strings.CutPrefix(name, prefix); ok {
+			if n, err := strconv.ParseUint(digits, 10, 16); err == nil {
+				return strconv.FormatUint(n, 10)
+			}
+		}
+	}
+	return name
+}
+
+// nameOf returns an encoding's preferred name, or "" if it is not registered with IANA.
+func nameOf(e encoding.Encoding) string {
+	name, _ := ianaindex.MIME.Name(e)
+	return name
+}
+
+var aliases = map[string]string{
+	"65001": "utf8", "1200": "utf16le", "1201": "utf16be", "ascii": "usascii", "latin1": "iso88591", "latin2": "iso88592",
+	"latin9": "iso885915", "sjis": "shiftjis", "932": "shiftjis", "windows31j": "shiftjis", "936": "gbk", "gb2312": "gbk",
+	"949": "euckr", "950": "big5", "macroman": "macintosh", "tis620": "874",
+}
+
+// charsets holds all character sets by normalized name.
+var charsets = sync.OnceValue(func() map[string]*Charset {
+	all := map[string]*Charset{}
+	add := func(sets ...*Charset) {
+		for _, c := range sets {
+			all[normalize(c.name)] = c
+		}
+	}
+	add(UTF8, utf16LE, utf16BE, utf32LE, utf32BE,
+		&Charset{name: "UTF-16", unit: 2, needsBOM: true}, &Charset{name: "UTF-32", unit: 4, needsBOM: true},
+		singleByte("US-ASCII", decodeASCII))
+	for _, e := range charmap.All {
+		if m, ok := e.(*charmap.Charmap); ok && nameOf(e) != "" {
+			add(fromCharmap(m))
+		}
+	}
+	for _, e := range []encoding.Encoding{
+		japanese.ShiftJIS, japanese.EUCJP, japanese.ISO2022JP, korean.EUCKR,
+		simplifiedchinese.GBK, simplifiedchinese.GB18030, simplifiedchinese.HZGB2312, traditionalchinese.Big5,
+	} {
+		add(&Charset{name: nameOf(e), multibyte: e})
+	}
+	for page := range ebcdicTables {
+		add(ebcdic(page))
+	}
+	for alias, name := range aliases {
+		all[alias] = all[name]
+	}
+	return all
+})
+
+// undefined marks a byte without a character in a table.
+const undefined = utf8.RuneError
+
+// table maps the bytes of a single-byte character set to characters and back.
+type table struct {
+	runes [256]rune
+	// low holds the byte for each character below U+0100, or -1; high holds the others.
+	low  [256]int16
+	high map[rune]byte
+}
+
+func newTable(decode func(byte) rune) *table {
+	t := &table{high: map[rune]byte{}}
+	for i := range t.low {
+		t.low[i] = -1
+	}
+	for i := range t.runes {
+		r := decode(byte(i))
+		t.runes[i] = r
+		if r < 0x100 {
+			t.low[r] = int16(i)
+		} else if r != undefined {
+			t.high[r] = byte(i)
+		}
+	}
+	return t
+}
+
+func (t *table) encode(r rune) (byte, bool) {
+	if r < 0x100 {
+		return byte(t.low[r]), t.low[r] >= 0
+	}
+	b, ok := t.high[r]
+	return b, ok
+}
+
+func singleByte(name string, decode func(byte) rune) *Charset {
+	return &Charset{name: name, table: sync.OnceValue(func() *table { return newTable(decode) })}
+}
+
+func decodeASCII(b byte) rune {
+	if b >= utf8.RuneSelf {
+		return undefined
+	}
+	return rune(b)
+}
+
+func fromCharmap(m *charmap.Charmap) *Charset {
+	return singleByte(nameOf(m), m.DecodeByte)
+}
+
+// ebcdicNL is EBCDIC's "new line" control character.
+const ebcdicNL = 0x15
+
+func ebcdic(page int) *Charset {
+	name := fmt.Sprintf("IBM%03d", page)
+	if page >= 1140 {
+		name = fmt.Sprintf("IBM%05d", page) // as registered with IANA
+	}
+	runes := []rune(ebcdicTables[page])
+	standard := singleByte(name, func(b byte) rune { return runes[b] })
+	standard.standard = standard
+	return &Charset{name: name, standard: standard, table: sync.OnceValue(func() *table {
+		t := *standard.table()
+		t.runes[ebcdicNL], t.low['\n'] = '\n', ebcdicNL
+		return &t
+	})}
+}
