@@ -58,9 +58,6 @@ func (l layout) fits() bool { return l.matches > 0 && len(l.records[0].Fields) =
 // delimiter returns the delimiter to use, which is configured unless that is 0. It returns an
 // error if the file would be misread.
 func (s sample) delimiter(configured rune) (rune, error) {
-	if err := s.checkText(); err != nil {
-		return 0, err
-	}
 	var l layout
 	var err error
 	if configured == 0 {
@@ -75,14 +72,15 @@ func (s sample) delimiter(configured rune) (rune, error) {
 	return l.delimiter, s.checkTitle(l, configured == 0)
 }
 
-func (s sample) checkText() error {
+// checkText refuses content whose start is not text with lines.
+func checkText(start []byte) error {
 	switch {
-	case bytes.HasPrefix(s.data, []byte("PK\x03\x04")):
+	case bytes.HasPrefix(start, []byte("PK\x03\x04")):
 		return errors.New("the content is a zip archive or an Excel workbook, not CSV; decompress it, or save it as CSV")
-	case bytes.IndexByte(s.data[:min(len(s.data), 8)], 0) >= 0:
+	case bytes.IndexByte(start[:min(len(start), 8)], 0) >= 0:
 		return errors.New("the content has NUL bytes, so it is binary or UTF-16; check the file and the encoding setting")
 	}
-	line, _, _ := bytes.Cut(s.data, []byte{'\n'})
+	line, _, _ := bytes.Cut(start, []byte{'\n'})
 	before, after, _ := bytes.Cut(line, []byte{'\r'})
 	if len(bytes.TrimLeft(after, "\r")) > 0 && bytes.Count(before, []byte{'"'})%2 == 0 {
 		return errors.New("lines end in CR without LF; add a charset step with line_endings: lf before this step")

@@ -3,6 +3,7 @@ package csvfile
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"encoding/csv"
 	"errors"
 	"fmt"
@@ -66,7 +67,7 @@ func NewReader(source io.Reader, s Settings) (*Reader, error) {
 		return nil, err
 	}
 	start, err := io.ReadAll(io.LimitReader(input, sampleBytes))
-	if err != nil {
+	if err := cmp.Or(checkText(start), err); err != nil {
 		return nil, err
 	}
 	if r.delimiter, err = (sample{start, s, r.skipped}).delimiter(r.delimiter); err != nil {
@@ -140,7 +141,7 @@ func (r *Reader) Read() (Record, error) {
 		return Record{}, r.err
 	}
 	fields, err := r.csv.Read()
-	raw := bytes.TrimLeft(r.input.take(r.csv.InputOffset()), "\r\n")
+	raw := trimEmptyLines(r.input.take(r.csv.InputOffset()))
 	switch {
 	case r.input.err != nil && err != nil:
 		err = r.input.err // a parse error may only be its consequence
@@ -163,6 +164,13 @@ func (r *Reader) Read() (Record, error) {
 		return record, sdk.At(record.Position(), &FieldCountError{Got: len(fields), Want: r.width})
 	}
 	return record, nil
+}
+
+func trimEmptyLines(b []byte) []byte {
+	for bytes.HasPrefix(b, []byte("\n")) || bytes.HasPrefix(b, []byte("\r\n")) {
+		b = b[1:]
+	}
+	return b
 }
 
 var errTooLong = fmt.Errorf("the record is larger than the limit of %d MiB; check for a missing closing quotation mark", MaxRecordBytes>>20)
