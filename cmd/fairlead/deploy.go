@@ -26,7 +26,10 @@ atomically. If it is invalid, up to 100 errors are printed with their positions,
 is 2, and the current deployment keeps running.
 
 Multiple files are merged into one deployment. Use --values and --set to override values, for
-example to use the same files in test and production.`,
+example to use the same files in test and production.
+
+The files that steps list, such as stylesheets, are read relative to the deployment file and stored
+with the deployment.`,
 		Example: "  fairlead deploy app.yaml\n  fairlead deploy hosts.yaml suppliers.yaml --values test.yaml --set routes=[]",
 		Args:    cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -50,18 +50,34 @@ func (c *cli) readDeployment(files []string, over overlays) (*deploymentSource, 
 	return &deploymentSource{name: merged.Name, source: merged.Data, merged: merged}, nil
 }
 
-// mapPositions maps the positions in a node's validation errors back to the original files.
+// files returns the source of the files that steps list. For standard input, they are relative to
+// the working directory.
+func (d *deploymentSource) files() config.FileSource {
+	if d.merged != nil {
+		return d.merged.Files()
+	}
+	return config.FilesBeside(d.name)
+}
+
+// mapPositions maps the positions in validation errors back to the original files.
 func (d *deploymentSource) mapPositions(err error) error {
 	var p *api.Problem
 	if d.merged != nil && errors.As(err, &p) {
 		p.Findings = d.merged.PlaceTexts(p.Findings)
+	}
+	if found, ok := errors.AsType[config.Findings](err); ok && d.merged != nil {
+		return d.merged.Place(found)
 	}
 	return err
 }
 
 // deploy sends the deployment to a node.
 func (d *deploymentSource) deploy(ctx context.Context, n *api.Client, dry bool) (*api.DeployReply, error) {
-	reply, err := n.Deploy(ctx, api.DeployRequest{Name: d.name, Source: string(d.source), DryRun: dry, Base: d.base})
+	files, err := config.ReadStepFiles(d.name, d.source, d.files())
+	if err != nil {
+		return nil, d.mapPositions(err)
+	}
+	reply, err := n.Deploy(ctx, api.DeployRequest{Name: d.name, Source: string(d.source), DryRun: dry, Base: d.base, Files: api.StepFiles(files).OrNil()})
 	if err == nil && d.merged != nil {
 		reply.Warnings = d.merged.PlaceTexts(reply.Warnings)
 	}

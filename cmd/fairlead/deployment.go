@@ -48,23 +48,41 @@ func deploymentList(c *cli) *cobra.Command {
 }
 
 func deploymentShow(c *cli) *cobra.Command {
-	return &cobra.Command{
+	var dir string
+	cmd := &cobra.Command{
 		Use:     "show [VERSION]",
 		Short:   "Print a deployment's file (default: the current deployment)",
-		Example: "  fairlead deployment show 7 > app.yaml",
+		Example: "  fairlead deployment show 7 > app.yaml\n  fairlead deployment show --dir app",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			version, err := versionArg(args, 0)
 			if err != nil {
 				return err
 			}
+			if dir != "" {
+				return callNode(c, cmd, readTimeout, func(ctx context.Context, n *api.Client) (*savedDeployment, error) {
+					d, err := n.DeploymentFile(ctx, version)
+					if err != nil {
+						return nil, err
+					}
+					return saveDeployment(d, dir)
+				}, renderSavedDeployment)
+			}
 			return callNode(c, cmd, readTimeout,
 				func(ctx context.Context, n *api.Client) (*api.DeploymentFile, error) {
 					return n.DeploymentFile(ctx, version)
 				},
-				func(p *page, d *api.DeploymentFile) { p.WriteString(d.Source) })
+				func(p *page, d *api.DeploymentFile) {
+					p.WriteString(d.Source)
+					if n := len(d.Files.Map()); n > 0 {
+						c.warnf("note: the deployment's steps use %s; add --dir DIR to get everything", plural(n, "file"))
+					}
+				})
 		},
 	}
+	cmd.Flags().StringVar(&dir, "dir", "", "write the deployment's file and the files of its steps to this new or empty `directory`")
+	must(cmd.MarkFlagDirname("dir"))
+	return cmd
 }
 
 func deploymentDiff(c *cli) *cobra.Command {

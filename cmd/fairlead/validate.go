@@ -193,6 +193,9 @@ func (v *validator) validate(path string) (fileResult, error) {
 		if factsErr != nil {
 			return fileResult{}, factsErr
 		}
+		if facts.Files = config.FilesBeside(name); v.parts != nil {
+			facts.Files = v.parts.files()
+		}
 		var d *config.Deployment
 		if d, err = config.ParseDeployment(name, data, facts); err == nil {
 			found.Findings = d.Warnings

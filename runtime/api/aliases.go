@@ -27,6 +27,7 @@ type (
 	DeployRequest    = apitypes.DeployRequest
 	Deployment       = apitypes.Deployment
 	DeploymentFile   = apitypes.DeploymentFile
+	StepFiles        = apitypes.StepFiles
 	Drill            = apitypes.Drill
 	DrillEndpoint    = apitypes.DrillEndpoint
 	DrillMove        = apitypes.DrillMove

@@ -14,7 +14,9 @@ import (
 const (
 	// maxDeployBody allows for a file of MaxDeployment bytes plus JSON escaping.
 	maxDeployBody = 2*MaxDeployment + 64<<10
-	maxSmallBody  = 64 << 10
+	// maxFilesBody allows for 4 MiB of steps' files in base64, with their paths.
+	maxFilesBody = 6 << 20
+	maxSmallBody = 64 << 10
 	// writeSlack is added to a request's timeout to allow for writing the response.
 	writeSlack = 5 * time.Second
 )
@@ -132,7 +134,7 @@ func (s *Server) deploy(r *http.Request) (any, error) {
 		return nil, err
 	}
 	var d DeployRequest
-	if err := decode(r, maxDeployBody, &d); err != nil {
+	if err := decode(r, maxDeployBody+maxFilesBody, &d); err != nil {
 		return nil, err
 	}
 	if len(d.Source) > MaxDeployment {

@@ -270,9 +270,13 @@ func commonOwners(a, b []string) ([]string, bool) {
 	return common, len(common) > 0
 }
 
-// Encode returns the deployment as deterministic JSON.
+// Encode returns the deployment and its files as deterministic JSON.
 func (d *Deployment) Encode() ([]byte, error) {
-	data, err := json.Marshal(d)
+	packed, err := packFiles(d.Files)
+	if err != nil {
+		return nil, fmt.Errorf("encode deployment: %w", err)
+	}
+	data, err := json.Marshal(storedDeployment{d, packed})
 	if err != nil {
 		return nil, fmt.Errorf("encode deployment: %w", err)
 	}
@@ -285,7 +289,12 @@ func (d *Deployment) Encode() ([]byte, error) {
 // without.
 func DecodeDeployment(data []byte) (*Deployment, error) {
 	var d Deployment
-	if err := decodeExactly(data, &d); err != nil {
+	stored := storedDeployment{Deployment: &d}
+	if err := decodeExactly(data, &stored); err != nil {
+		return nil, fmt.Errorf("decode deployment: %w", err)
+	}
+	d.Files = stored.Packed
+	if err := unpackFiles(d.Files); err != nil {
 		return nil, fmt.Errorf("decode deployment: %w", err)
 	}
 	return &d, nil

@@ -34,6 +34,8 @@ type deploymentCheck struct {
 	rulesOf map[string]overlap.Rules
 	// localPaths has the paths on the node that the endpoint checks have found.
 	localPaths []localPath
+	// files has the files that steps list, except those that could not be read.
+	files map[string][]byte
 }
 
 // shape checks keys, types and ranges.

@@ -21,6 +21,8 @@ type Facts struct {
 	MemberOS map[string]string
 	// Secrets are the names of the cluster's secrets. nil: unknown.
 	Secrets []string
+	// Files provides the files that steps list. nil: they are not read, and Deployment.Files is empty.
+	Files FileSource
 }
 
 // AdapterFacts describes one adapter.
@@ -51,11 +53,14 @@ type Problem struct {
 	Problem string
 }
 
-// LoadDeployment reads a deployment file; see [ParseDeployment].
+// LoadDeployment reads a deployment file and the files of its steps; see [ParseDeployment].
 func LoadDeployment(path string, facts Facts) (*Deployment, error) {
 	data, err := readFile(path)
 	if err != nil {
 		return nil, err
+	}
+	if facts.Files == nil {
+		facts.Files = FilesBeside(path)
 	}
 	return ParseDeployment(path, data, facts)
 }
@@ -75,6 +80,7 @@ func ParseDeployment(name string, data []byte, facts Facts) (*Deployment, error)
 	if err := c.shape(); err != nil {
 		return nil, err
 	}
+	c.readFiles()
 	// Continue after errors, so that one run reports all findings.
 	if err := c.endpoints(); err != nil {
 		return nil, err
@@ -88,12 +94,17 @@ func ParseDeployment(name string, data []byte, facts Facts) (*Deployment, error)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
+	out.Files = c.files
 	size, err := out.stored(data)
 	if err != nil {
 		return nil, err
 	}
 	if size > MaxStored {
-		d.syntax(position{1, 1}, fmt.Sprintf("is %s with all defaults applied; the limit for a deployment is %s", megabytes(size), megabytes(MaxStored)),
+		with := "all defaults applied"
+		if len(out.Files) > 0 {
+			with += " and its steps' files compressed"
+		}
+		d.syntax(position{1, 1}, fmt.Sprintf("is %s with %s; the limit for a deployment is %s", megabytes(size), with, megabytes(MaxStored)),
 			"remove unused entries, or split it between two clusters")
 	}
 	if out.Warnings, err = d.result(); err != nil {

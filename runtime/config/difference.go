@@ -47,6 +47,7 @@ func Difference(before, after *Deployment, adapters map[string]AdapterFacts) ([]
 		}
 	}
 	c.routes(routesByName(was["routes"]), routesByName(is["routes"]))
+	c.files(before, after)
 	return c.lines, nil
 }
 

@@ -43,6 +43,7 @@ func Redacted(name string, data []byte, adapters map[string]AdapterFacts) ([]byt
 func (d *Deployment) WithoutSecrets(adapters map[string]AdapterFacts) *Deployment {
 	c := comparison{adapters: adapters, schemas: map[string]*schema{}}
 	out := *d
+	out.Files = nil // only admins may read them
 	out.ReceiveLocations, out.SendPorts = maps.Clone(d.ReceiveLocations), maps.Clone(d.SendPorts)
 	for name, l := range out.ReceiveLocations {
 		l.Endpoint, _ = c.redactEndpoint("receive_locations", l.Adapter, l.Endpoint).(map[string]any)

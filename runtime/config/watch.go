@@ -3,8 +3,11 @@ package config
 import (
 	"context"
 	"crypto/sha256"
+	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/pause"
@@ -29,7 +32,16 @@ const (
 //
 // Both callbacks run in the caller's goroutine.
 func Watch(ctx context.Context, path string, changed func(data []byte), failed ...func(error)) error {
-	w := watch{path: path}
+	return (&watch{path: path}).run(ctx, changed, failed)
+}
+
+// WatchDeployment is like [Watch], and also calls changed when a file that a step lists has changed,
+// appeared or disappeared.
+func WatchDeployment(ctx context.Context, path string, changed func(data []byte), failed ...func(error)) error {
+	return (&watch{path: path, withSteps: true}).run(ctx, changed, failed)
+}
+
+func (w *watch) run(ctx context.Context, changed func(data []byte), failed []func(error)) error {
 	data, err := w.read()
 	if err != nil {
 		return err
@@ -60,31 +72,35 @@ func Watch(ctx context.Context, path string, changed func(data []byte), failed .
 
 // watch is the state of a watched file.
 type watch struct {
-	path string
-	seen fs.FileInfo
+	path      string
+	withSteps bool
+	// listed has the paths of the steps' files.
+	listed []string
+	// seen describes the file and then each listed file, with nil for a missing one.
+	seen []fs.FileInfo
 	sum  [sha256.Size]byte
 }
 
 // next returns the new content, nil if there is none.
 func (w *watch) next(ctx context.Context) ([]byte, error) {
-	info, err := os.Stat(w.path)
-	if err != nil {
+	info := w.stat()
+	if info[0] == nil {
 		w.seen = nil
-		_, err = readFile(w.path)
+		_, err := readFile(w.path)
 		return nil, err
 	}
-	if same(w.seen, info) {
+	if slices.EqualFunc(w.seen, info, same) {
 		return nil, nil
 	}
 	for {
 		if !pause.For(ctx, watchDebounce) {
 			return nil, nil
 		}
-		settled, err := os.Stat(w.path)
-		if err == nil && same(info, settled) {
+		settled := w.stat()
+		if slices.EqualFunc(info, settled, same) {
 			break
 		}
-		if err != nil {
+		if settled[0] == nil {
 			return nil, nil // removed again; the next poll reports it
 		}
 		info = settled
@@ -100,19 +116,47 @@ func (w *watch) next(ctx context.Context) ([]byte, error) {
 // read reads the file and stores its time and size.
 func (w *watch) read() ([]byte, error) {
 	// Stat first, so that the next poll detects a change made during the read.
-	info, err := os.Stat(w.path)
-	data, readErr := readFile(w.path)
-	if readErr != nil {
+	w.seen, w.listed = []fs.FileInfo{statOrNil(w.path)}, nil
+	data, err := readFile(w.path)
+	if err != nil {
 		w.seen = nil
-		return nil, readErr
-	}
-	if err == nil {
-		w.seen = info
+		return nil, err
 	}
 	w.sum = sha256.Sum256(data)
+	if w.withSteps {
+		_, _ = ReadStepFiles(w.path, data, w.readListed) // the caller's validation reports errors
+	}
 	return data, nil
 }
 
+// readListed is a FileSource that adds each file to the watch.
+func (w *watch) readListed(key, path string) ([]byte, error) {
+	full := filepath.Join(filepath.Dir(w.path), path)
+	w.listed, w.seen = append(w.listed, full), append(w.seen, statOrNil(full))
+	data, err := FilesBeside(w.path)(key, path)
+	w.sum = sha256.Sum256(fmt.Appendf(nil, "%x %v %s", w.sum, err, data))
+	return data, err
+}
+
+func (w *watch) stat() []fs.FileInfo {
+	all := []fs.FileInfo{statOrNil(w.path)}
+	for _, path := range w.listed {
+		all = append(all, statOrNil(path))
+	}
+	return all
+}
+
+func statOrNil(path string) fs.FileInfo {
+	info, err := os.Stat(path)
+	if err != nil {
+		return nil
+	}
+	return info
+}
+
 func same(a, b fs.FileInfo) bool {
-	return a != nil && b != nil && a.Size() == b.Size() && a.ModTime().Equal(b.ModTime()) && os.SameFile(a, b)
+	if a == nil || b == nil {
+		return a == nil && b == nil
+	}
+	return a.Size() == b.Size() && a.Mode() == b.Mode() && a.ModTime().Equal(b.ModTime()) && os.SameFile(a, b)
 }

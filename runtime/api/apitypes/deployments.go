@@ -19,6 +19,28 @@ type DeploymentFile struct {
 	Deployment
 
 	Source string `json:"source"`
+	// Files holds the files that the deployment's steps list.
+	Files *StepFiles `json:"files,omitempty"`
+}
+
+// StepFiles maps the paths that steps list to the content of those files, in base64. Structs hold a
+// pointer to it, to stay comparable.
+type StepFiles map[string][]byte
+
+// OrNil returns a pointer to f, or nil if f is empty.
+func (f StepFiles) OrNil() *StepFiles {
+	if len(f) == 0 {
+		return nil
+	}
+	return &f
+}
+
+// Map returns the files. f may be nil.
+func (f *StepFiles) Map() map[string][]byte {
+	if f == nil {
+		return nil
+	}
+	return *f
 }
 
 // RestoreRequest is the body of POST /v1/deployments/{version}/restore.

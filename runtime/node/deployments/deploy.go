@@ -74,10 +74,11 @@ func (dp *Deployer) Deploy(ctx context.Context, r api.DeployRequest) (*api.Deplo
 	return dp.deploy(ctx, r, origin{})
 }
 
-// origin is what the history records about a deployment's cause.
+// origin is a deployment's cause, which the history records, and the source of its files.
 type origin struct {
 	by         string // default: the API's caller
 	rollbackTo uint64
+	files      config.FileSource // default: the request's
 }
 
 func (dp *Deployer) deploy(ctx context.Context, r api.DeployRequest, from origin) (*api.DeployReply, error) {
@@ -87,7 +88,10 @@ func (dp *Deployer) deploy(ctx context.Context, r api.DeployRequest, from origin
 	dp.cfg.Peers.AwaitUpgrade(ctx)
 	dp.cfg.Secrets.Await(ctx, r.Source)
 	dp.awaitBase(ctx, r.Base)
-	d, err := dp.parse(r)
+	if from.files == nil {
+		from.files = dp.filesOf(r)
+	}
+	d, err := dp.parse(r, from.files)
 	if err != nil {
 		return nil, err
 	}
@@ -178,7 +182,7 @@ func (dp *Deployer) encode(ctx context.Context, d *config.Deployment) ([]byte, e
 
 // parse parses a deployment and validates it against this node's adapters and the cluster's
 // nodes and secrets.
-func (dp *Deployer) parse(r api.DeployRequest) (*config.Deployment, error) {
+func (dp *Deployer) parse(r api.DeployRequest, files config.FileSource) (*config.Deployment, error) {
 	f, end := dp.cfg.Adapters.Facts()
 	defer end()
 	f.MemberOS = map[string]string{}
@@ -188,7 +192,7 @@ func (dp *Deployer) parse(r api.DeployRequest) (*config.Deployment, error) {
 			f.MemberOS[m.Name] = m.OS
 		}
 	}
-	f.Secrets = dp.cfg.Secrets.Names()
+	f.Secrets, f.Files = dp.cfg.Secrets.Names(), files
 	d, err := config.ParseDeployment(r.Name, []byte(r.Source), f)
 	return d, invalid(err)
 }

@@ -27,7 +27,7 @@ func (dp *Deployer) FollowFile(ctx context.Context, path string) {
 			}
 		})
 	})
-	err := config.Watch(ctx, path, func(data []byte) {
+	err := config.WatchDeployment(ctx, path, func(data []byte) {
 		refused.Store(nil)
 		if !dp.deployFile(ctx, path, data) {
 			refused.Store(&data)
@@ -55,7 +55,7 @@ func (dp *Deployer) setFileError(why string) { dp.fileError.Store(&why) }
 func (dp *Deployer) deployFile(ctx context.Context, path string, data []byte) bool {
 	for ctx.Err() == nil {
 		within, cancel := context.WithTimeout(ctx, time.Minute)
-		reply, err := dp.deploy(within, api.DeployRequest{Name: path, Source: string(data)}, origin{by: "the deploy file on " + dp.cfg.Node})
+		reply, err := dp.deploy(within, api.DeployRequest{Name: path, Source: string(data)}, origin{by: "the deploy file on " + dp.cfg.Node, files: config.FilesBeside(path)})
 		cancel()
 		var p *api.Problem
 		switch {

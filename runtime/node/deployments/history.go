@@ -53,7 +53,11 @@ func (dp *Deployer) DeploymentFile(_ context.Context, version uint64) (*api.Depl
 	if err != nil {
 		return nil, err
 	}
-	return &api.DeploymentFile{Deployment: described(d), Source: string(d.GetSource())}, nil
+	files, err := decodeFiles(d)
+	if err != nil {
+		return nil, api.Conflict("%v", err)
+	}
+	return &api.DeploymentFile{Deployment: described(d), Source: string(d.GetSource()), Files: api.StepFiles(files).OrNil()}, nil
 }
 
 // Compare implements api.DeploymentStore.
@@ -94,5 +98,5 @@ func (dp *Deployer) Restore(ctx context.Context, version uint64, dryRun bool) (*
 	if err != nil {
 		return nil, err
 	}
-	return dp.deploy(ctx, api.DeployRequest{Name: d.GetName(), Source: string(d.GetSource()), DryRun: dryRun}, origin{rollbackTo: d.GetVersion()})
+	return dp.deploy(ctx, api.DeployRequest{Name: d.GetName(), Source: string(d.GetSource()), DryRun: dryRun}, origin{rollbackTo: d.GetVersion(), files: storedFiles(d)})
 }

@@ -49,7 +49,7 @@ func (dp *Deployer) TestRoute(_ context.Context, r api.RouteRequest) (*api.Route
 // deploymentOf returns the deployment in the request or, without one, the running deployment.
 func (dp *Deployer) deploymentOf(r api.RouteRequest) (d *config.Deployment, err error) {
 	if r.Source != "" {
-		return dp.parse(api.DeployRequest{Name: r.Name, Source: r.Source})
+		return dp.parse(api.DeployRequest{Name: r.Name, Source: r.Source}, nil)
 	}
 	dp.cfg.Deployed.View(func(s *pb.State) { d = dp.cfg.Deployed.Of(s) })
 	if d == nil {
