@@ -20,6 +20,10 @@ type Deployment struct {
 	Routes           []Route                    `json:"routes,omitempty" jsonschema_description:"Routing rules for receive locations that do not set to. All matching routes apply, and each port gets a message once. A message that matches no route is suspended."`
 	Adapters         map[string]AdapterPin      `json:"adapters,omitempty" jsonschema_description:"Allowed binaries by adapter name. A node with a different binary cannot own a host that uses the adapter. Adapters that are not listed are not restricted."`
 
+	// StepAdapters maps the name of each step in use to the adapter binary that provides it. It is
+	// not part of the file: validation sets it, so that all nodes use the same binary.
+	StepAdapters map[string]string `json:"step_adapters,omitempty" jsonschema:"-"`
+
 	// Files holds the content of the files that steps list, by their path in Step.Files.
 	Files map[string][]byte `json:"-"`
 
@@ -245,7 +249,7 @@ func (d *Deployment) pins(adapters []string) (pins map[string][]string) {
 	return pins
 }
 
-// needs returns the adapters of each host's endpoints, possibly with duplicates.
+// needs returns the adapters of each host's endpoints and steps, possibly with duplicates.
 func (d *Deployment) needs() map[string][]string {
 	needs := make(map[string][]string, len(d.Hosts))
 	for _, l := range d.ReceiveLocations {
@@ -254,6 +258,7 @@ func (d *Deployment) needs() map[string][]string {
 	for _, p := range d.SendPorts {
 		needs[p.Host] = append(needs[p.Host], p.Adapter)
 	}
+	d.addStepNeeds(needs)
 	return needs
 }
 

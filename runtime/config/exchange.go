@@ -38,8 +38,8 @@ func (d *Deployment) RouteTable() (*route.Table, error) {
 	return route.Compile(rules)
 }
 
-// PortsOf returns the distinct ports that a location's items can reach, including backup and
-// claim check ports, in order of first mention.
+// PortsOf returns the distinct ports that a location's items can reach, including backup, claim
+// check and failed_to ports, in order of first mention.
 func (d *Deployment) PortsOf(location string) (ports []string) { return d.Reach()(location) }
 
 // Reach returns a faster [Deployment.PortsOf] for many locations, which inspects the route
@@ -58,18 +58,22 @@ func (d *Deployment) Reach() func(location string) (ports []string) {
 				}
 			}
 		}
+		if failed := d.ReceiveLocations[location].FailedTo; failed != "" {
+			next = append(slices.Clip(next), failed)
+		}
 		return d.withFurther(next)
 	}
 }
 
-// withFurther adds the backup and claim check ports that the given ports lead to.
+// withFurther adds the backup, claim check and failed_to ports that the given ports lead to.
 func (d *Deployment) withFurther(next []string) (ports []string) {
 	for ; len(next) > 0; next = next[1:] {
 		if slices.Contains(ports, next[0]) {
 			continue
 		}
 		ports = append(ports, next[0])
-		for _, further := range []string{d.SendPorts[next[0]].Backup, d.SendPorts[next[0]].ClaimCheck.Port} {
+		p := d.SendPorts[next[0]]
+		for _, further := range []string{p.Backup, p.ClaimCheck.Port, p.FailedTo} {
 			if further != "" {
 				next = append(slices.Clone(next), further)
 			}

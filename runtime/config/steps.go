@@ -1,6 +1,10 @@
 package config
 
-import "github.com/fairlead-io/fairlead/sdk"
+import (
+	"slices"
+
+	"github.com/fairlead-io/fairlead/sdk"
+)
 
 // Step is one processing step of a receive location or send port.
 type Step struct {
@@ -9,4 +13,32 @@ type Step struct {
 	When    string         `json:"when,omitempty" jsonschema_description:"CEL condition, as in a route. Messages that do not match skip the step. Default: every message."`
 	Files   []string       `json:"files,omitempty" jsonschema_description:"Files that the step needs, such as stylesheets and schemas, relative to the deployment file. They are stored with the deployment, so every node has the same version."`
 	Timeout sdk.Duration   `json:"timeout,omitempty" jsonschema_description:"How long the step may work on one message before the message fails. Default: 10m."`
+}
+
+// Values of ReceiveLocation.OnBadPart. An empty value means FailItem.
+const (
+	FailItem = "fail_item"
+	FailPart = "fail_part"
+)
+
+// addStepNeeds adds the adapters that provide steps to the needs of each host. A port's steps run
+// in the hosts of the locations that send to it.
+func (d *Deployment) addStepNeeds(needs map[string][]string) {
+	if len(d.StepAdapters) == 0 {
+		return
+	}
+	reach := d.Reach()
+	for name, l := range d.ReceiveLocations {
+		add := func(steps []Step) {
+			for _, s := range steps {
+				if adapter := d.StepAdapters[s.Step]; adapter != "" && !slices.Contains(needs[l.Host], adapter) {
+					needs[l.Host] = append(needs[l.Host], adapter)
+				}
+			}
+		}
+		add(l.Steps)
+		for _, port := range reach(name) {
+			add(d.SendPorts[port].Steps)
+		}
+	}
 }

@@ -14,7 +14,7 @@ import (
 // so newer keys are not stored while such nodes may exist. A new key's default must match the
 // behavior before the key existed.
 //
-// A * matches any name or index. Keys under endpoint belong to the adapters.
+// A * matches any name or index. Keys under endpoint and with belong to the adapters and steps.
 var keyVersions = []keyVersion{
 	{2, "", "hosts receive_locations send_ports routes adapters"},
 	{2, "hosts.*", "clustered group possible_owners preferred_owners failback restart failover anti_affinity standby drain_timeout"},
@@ -31,6 +31,9 @@ var keyVersions = []keyVersion{
 	{3, "receive_locations.*", "source was attention_after expect keep claims"},
 	{3, "receive_locations.*.expect.*", "name at_least by since every between days holidays timezone"},
 	{3, "receive_locations.*.keep", "suspended cluster"},
+	{5, "receive_locations.*", "steps on_bad_part failed_to"},
+	{5, "receive_locations.*.steps.*", "step with when files timeout"},
+	{5, "receive_locations.*.on_bad_part", "fail_item fail_part"},
 	{2, "receive_locations.*.schedule", "every cron window max_items max_bytes timezone"},
 	{2, "receive_locations.*.on_failure", "suspend hold"},
 	{2, "receive_locations.*.delivery", "exactly-once at-least-once"},
@@ -38,7 +41,8 @@ var keyVersions = []keyVersion{
 	{2, "routes.*", "name when to"},
 	{2, "send_ports.*", "host adapter endpoint retry in_doubt max_in_flight ordered backup rate window timezone"},
 	{3, "send_ports.*", "claim_check"},
-	{5, "send_ports.*", "backup_after"},
+	{5, "send_ports.*", "backup_after steps failed_to"},
+	{5, "send_ports.*.steps.*", "step with when files timeout"},
 	{3, "send_ports.*.claim_check", "port above"},
 	{2, "send_ports.*.retry", "attempts interval backoff jitter"},
 	{2, "send_ports.*.in_doubt", "resend suspend"},

@@ -29,6 +29,7 @@ type Cache struct {
 	log      *slog.Logger
 	decoding sync.Mutex
 	newest   atomic.Pointer[Version]
+	earlier  atomic.Pointer[Version] // see FindRetained
 }
 
 // New returns a cache for the given replica.
@@ -46,6 +47,8 @@ type Version struct {
 	Routes func() (*route.Table, error)
 	// Expected returns the expectations of each location, by location name.
 	Expected func() map[string][]Expectation
+
+	stepIDs stepIDs
 }
 
 // Expectation is a rule together with the text that identifies it in the ledger.

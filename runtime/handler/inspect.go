@@ -40,9 +40,12 @@ func (p *Prepared) Adapter() adapterpb.AdapterClient { return p.inst.adapter }
 func (p *Prepared) Exit() *ExitError { return p.inst.proc.exitError(false) }
 
 // Kill kills the process without warning. Close, by contrast, closes its connection first.
+// Calling Kill again rechecks a process that has survived.
 func (p *Prepared) Kill() error {
 	p.taken.Store(true)
-	return errors.Join(p.inst.proc.finish(p.inst.spec.kill), p.shut())
+	err := p.inst.proc.finish(p.inst.spec.kill)
+	_ = p.shut() // it would repeat an error that may be outdated
+	return err
 }
 
 // HangUp closes the connection after a session. The process must then exit on its own, and is

@@ -3,6 +3,7 @@ package handler
 import (
 	"fmt"
 	"slices"
+	"time"
 )
 
 // limitMemory sets up the memory limit before the process starts.
@@ -21,14 +22,40 @@ func (s *Spec) limitMemory() error {
 
 // checkMemory kills the process if it exceeds its memory limit.
 func (h *Handler) checkMemory() {
-	if h.spec.Memory <= 0 {
-		return
+	if err := h.spec.overMemory(h.PID()); err != nil {
+		h.end(err)
 	}
-	taken, err := memoryOf(h.PID())
-	if err != nil {
-		return // the process has ended
+}
+
+// enforceMemory is checkMemory for a process without a Handler. It returns when the process has
+// exited or has been killed.
+func (s *Spec) enforceMemory(inst *instance) {
+	tick := time.NewTicker(leaseCheckInterval)
+	defer tick.Stop()
+	for {
+		select {
+		case <-inst.proc.exited:
+			return
+		case <-inst.closed:
+			return
+		case <-tick.C:
+		}
+		if err := s.overMemory(inst.proc.pid()); err != nil {
+			s.Log.Warn("killing the adapter process", "pid", inst.proc.pid(), "reason", err.Error())
+			inst.proc.kill()
+			return
+		}
 	}
-	if taken > h.spec.Memory {
-		h.end(fmt.Errorf("%w: using %d MiB, but hosts.%s.limits.memory is %d MiB", ErrMemory, taken>>20, h.spec.Host, h.spec.Memory>>20))
+}
+
+// overMemory returns an error if a process exceeds the memory limit.
+func (s *Spec) overMemory(pid int) error {
+	if s.Memory <= 0 {
+		return nil
 	}
+	// An error means that the process has ended.
+	if taken, err := memoryOf(pid); err == nil && taken > s.Memory {
+		return fmt.Errorf("%w: using %d MiB, but hosts.%s.limits.memory is %d MiB", ErrMemory, taken>>20, s.Host, s.Memory>>20)
+	}
+	return nil
 }

@@ -21,6 +21,10 @@ type PrepareSpec struct {
 	// over the process.
 	Log        *slog.Logger
 	KillWithin time.Duration
+	// Host and Memory limit the memory of a process that runs steps. Do not pass a process with a
+	// limit to Start.
+	Host   string
+	Memory int64
 
 	times     times
 	killFuncs killFuncs
@@ -52,7 +56,10 @@ func Prepare(ctx context.Context, ps PrepareSpec) (*Prepared, error) {
 	log.set(orDiscard(ps.Log).With("adapter", ps.Binary.Name))
 	s := Spec{
 		Binary: ps.Binary, RuntimeDir: ps.RuntimeDir, Inherit: ps.Inherit, Env: ps.Env, Log: slog.New(log),
-		KillWithin: ps.KillWithin, times: ps.times.orDefault(), killFuncs: ps.killFuncs,
+		KillWithin: ps.KillWithin, times: ps.times.orDefault(), killFuncs: ps.killFuncs, Host: ps.Host, Memory: ps.Memory,
+	}
+	if err := s.limitMemory(); err != nil {
+		return nil, err
 	}
 	if s.KillWithin <= 0 {
 		s.KillWithin = KillWithin
@@ -60,6 +67,9 @@ func Prepare(ctx context.Context, ps PrepareSpec) (*Prepared, error) {
 	inst, err := s.launch(ctx)
 	if err != nil {
 		return nil, err
+	}
+	if s.Memory > 0 {
+		go s.enforceMemory(inst) // ends with the process
 	}
 	return &Prepared{binary: ps.Binary, inst: inst, log: log}, nil
 }

@@ -29,7 +29,7 @@ func (g *Group) fingerprint(d *config.Deployment, secrets map[string]uint64) {
 			for i := range endpoints {
 				e := &endpoints[i]
 				if used := secretsOf(e.Properties, secrets); e.Receive {
-					e.Fingerprint = locationFingerprint(d.ReceiveLocations[e.Name], locations[e.Name], used)
+					e.Fingerprint = locationFingerprint(d.ReceiveLocations[e.Name], locations[e.Name], used, g.LocationSteps[e.Name])
 				} else {
 					e.Fingerprint = hash(e.Name, e.Properties, e.MaxInFlight, e.Rate, e.Ordered, e.Destination, used)
 				}
@@ -43,15 +43,15 @@ func (g *Group) fingerprint(d *config.Deployment, secrets map[string]uint64) {
 	for _, l := range g.Locations {
 		for _, name := range reach(l.Name) {
 			if p := d.SendPorts[name]; g.PortFingerprints[name] == "" {
-				g.PortFingerprints[name] = hash(p, secretsOf(p.Endpoint, secrets))
+				g.PortFingerprints[name] = hash(p, secretsOf(p.Endpoint, secrets), g.PortSteps[name].fingerprint())
 			}
 		}
 	}
 }
 
-func locationFingerprint(l config.ReceiveLocation, planned *exchange.Location, secrets map[string]uint64) string {
+func locationFingerprint(l config.ReceiveLocation, planned *exchange.Location, secrets map[string]uint64, steps *Steps) string {
 	l.Attention, l.Expect, l.Was = 0, nil, "" // the running location does not use them
-	return hash(planned.Name, l, planned.Record, planned.HoldsClaims, secrets)
+	return hash(planned.Name, l, planned.Record, planned.HoldsClaims, secrets, steps.fingerprint())
 }
 
 // secretsOf selects the secrets that an endpoint refers to.

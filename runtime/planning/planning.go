@@ -25,6 +25,9 @@ type Group struct {
 	Locations    []exchange.Location
 	Ports        map[string]exchange.PortPolicy
 	DrainTimeout time.Duration
+	// LocationSteps and PortSteps hold the steps of the locations and ports that have any, by name.
+	// The caller sets the Steps of Locations and Ports from them.
+	LocationSteps, PortSteps map[string]*Steps
 	// Fingerprint is equal for two plans if switching between them restarts no endpoint or process.
 	Fingerprint string
 	// PortFingerprints change with any setting or secret of a port that the locations can send to.
@@ -132,6 +135,7 @@ func Of(group string, f Facts, v *deployed.Version, n Node) (*Group, error) {
 		l.Record, l.LookingSince, l.Waiting = f.records[l.Name].Key, f.records[l.Name].Since, f.records[l.Name].waiting
 		l.Succession = f.records[l.Name].succession
 	}
+	g.addSteps(v, f.secrets, n)
 	g.fingerprint(d, f.secrets)
 	return g, err
 }

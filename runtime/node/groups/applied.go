@@ -78,7 +78,7 @@ func described(group string) string {
 	return "group " + group
 }
 
-// unready reports the handlers and endpoints that are not running. It returns true if any of
+// unready reports the handlers, endpoints and steps that are not running. It returns true if any of
 // them is starting.
 func (g *group) unready(say func(string, ...any)) (starting bool) {
 	for _, h := range g.runningHandlers() {
@@ -98,6 +98,15 @@ func (g *group) unready(say func(string, ...any)) (starting bool) {
 				say("host %s: endpoint %s is opening", h.id.host, e.Name)
 				starting = true
 			}
+		}
+	}
+	for _, h := range g.chains.Health() {
+		switch {
+		case h.Opening:
+			say("the steps of %s are opening", h.Endpoint)
+			starting = true
+		case h.Error != "":
+			say("the steps of %s failed to open: %s", h.Endpoint, h.Error)
 		}
 	}
 	return starting

@@ -17,6 +17,7 @@ import (
 // apply reconciles the running endpoints with the plan. Unchanged endpoints keep running.
 func (g *group) apply(next *plan) {
 	first := g.plan == nil
+	g.bindSteps(next)
 	if !first && next.Version != g.plan.Version {
 		g.reroute(next)
 	}
@@ -24,6 +25,7 @@ func (g *group) apply(next *plan) {
 	if restart && !g.stopChanged(next) {
 		return
 	}
+	g.chains.Plan(next.steps())
 	g.exchange.SetPorts(next.Ports)
 	if restart {
 		g.start(next)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 	"github.com/fairlead-io/fairlead/runtime/host"
+	"github.com/fairlead-io/fairlead/runtime/node/internal/chains"
 	"github.com/fairlead-io/fairlead/runtime/ownership"
 )
 
@@ -27,6 +28,8 @@ type group struct {
 	cancelPlanning context.CancelFunc
 	// exchange lasts as long as the tenure. It has no locations for the unclustered hosts.
 	exchange *exchange.Exchange
+	// chains holds the processing steps.
+	chains *chains.Set
 	// drain receives the context of a requested drain, after draining is set.
 	drain    chan context.Context
 	draining atomic.Bool
@@ -74,8 +77,10 @@ func (g *group) cleanUp() {
 	}
 }
 
+// killHandlers kills the processes of the handlers and the steps.
 func (g *group) killHandlers() {
 	var killing sync.WaitGroup
+	killing.Go(g.chains.Close)
 	for _, h := range g.runningHandlers() {
 		killing.Go(func() { g.endHandler(h, (*host.Host).Kill) })
 	}

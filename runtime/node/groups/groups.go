@@ -100,7 +100,7 @@ func (gs *Groups) Begin(t ownership.Tenure, lease *ownership.Lease) ownership.Wo
 		handlers: map[handlerID]*runningHandler{}, locations: map[string]*runningLocation{},
 	}
 	g.planning, g.cancelPlanning = context.WithCancel(ctx)
-	g.exchange = g.newExchange()
+	g.chains, g.exchange = g.newChains(), g.newExchange()
 	gs.mu.Lock()
 	gs.running[g] = true
 	gs.mu.Unlock()

@@ -22,7 +22,7 @@ func (g *group) newExchange() *exchange.Exchange {
 		Propose:   g.cfg.Peers.Propose, Caller: g.cfg.Caller, Spool: g.cfg.Spool, Kept: g.cfg.Kept,
 		Node: g.cfg.Node, NewID: g.cfg.NewID, Tell: g.recordStep, Keep: g.keep, Traffic: g.cfg.Traffic,
 		Arrived: func(location, name string, _ map[string]string) { g.cfg.Arrivals.Note(location, name) },
-		Steps:   g.cfg.Steps, Log: g.log, LedgerVersion: g.cfg.Peers.Version,
+		Steps:   g.cfg.Steps, Log: g.log, LedgerVersion: g.cfg.Peers.Version, EarlierSteps: g.earlierSteps,
 		Deliverer: g.cfg.Sender, //nolint:staticcheck // both are deprecated
 	})
 }

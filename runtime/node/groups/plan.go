@@ -55,7 +55,16 @@ func (gs *Groups) planFor(group string) *plan {
 	var newest *deployed.Version
 	var facts planning.Facts
 	gs.cfg.Deployed.View(func(s *pb.State) { newest, facts = gs.cfg.Deployed.Now(s), planning.FactsOf(s, group) })
-	p, err := planning.Of(group, facts, newest, planning.Node{
+	p, err := planning.Of(group, facts, newest, gs.node())
+	if err != nil { // the plan is empty in that case
+		gs.cfg.Log.Error("the deployment's routes need a newer version of Fairlead on this node", "deployment", p.Version, "error", err)
+	}
+	return newPlan(p, rebuilt)
+}
+
+// node describes this node for planning.
+func (gs *Groups) node() planning.Node {
+	return planning.Node{
 		Witness: gs.cfg.Witness, OS: runtime.GOOS,
 		Adapter: func(name string) (string, bool) {
 			binary, err := gs.cfg.Adapters.Lookup(name)
@@ -65,11 +74,7 @@ func (gs *Groups) planFor(group string) *plan {
 			gs.cfg.Ledger.View(func(s *pb.State) { stopped = planning.EndpointStopped(s, name, receive) })
 			return stopped
 		},
-	})
-	if err != nil { // the plan is empty in that case
-		gs.cfg.Log.Error("the deployment's routes need a newer version of Fairlead on this node", "deployment", p.Version, "error", err)
 	}
-	return newPlan(p, rebuilt)
 }
 
 // nextPlan waits for a ledger event or a rebuilt adapter, and returns the resulting plan. It

@@ -33,6 +33,7 @@ type StuckProcesses struct {
 type process struct {
 	host    *host.Host
 	adapter string
+	pid     int // set instead of host for a process that runs steps
 }
 
 type stuckEntry struct {
@@ -80,7 +81,7 @@ func (s *StuckProcesses) Add(of Hosts) {
 	}
 	for _, p := range of.Plan.Hosts {
 		for _, left := range of.Hosts[p.Name].Remaining() {
-			key := process{of.Hosts[p.Name], left.Adapter}
+			key := process{host: of.Hosts[p.Name], adapter: left.Adapter}
 			if s.all[key] == nil {
 				s.all[key] = &stuckEntry{
 					group: of.Group, host: p.Name, since: time.Now(), Survivor: left,
@@ -89,6 +90,17 @@ func (s *StuckProcesses) Add(of Hosts) {
 			}
 		}
 	}
+}
+
+// AddProcess tracks a remaining process that ran steps for a host. It has no endpoints, so it does
+// not keep new processes from starting.
+func (s *StuckProcesses) AddProcess(group, hostName string, pid int, left host.Survivor) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.all == nil {
+		s.all = map[process]*stuckEntry{}
+	}
+	s.all[process{adapter: left.Adapter, pid: pid}] = &stuckEntry{group: group, host: hostName, since: time.Now(), Survivor: left}
 }
 
 // Run keeps killing the stuck processes until they exit, and returns when ctx is done.

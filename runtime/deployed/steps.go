@@ -1,0 +1,53 @@
+package deployed
+
+import (
+	"slices"
+	"sync"
+
+	"github.com/fairlead-io/fairlead/internal/stepconfig"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+)
+
+// stepIDs caches the IDs of a deployment's steps, because computing one reads the steps' files.
+type stepIDs struct {
+	once             sync.Once
+	locations, ports map[string]uint64
+}
+
+// StepsID identifies the steps of a receive location (if receive is true) or a send port. It is 0
+// if the endpoint has none.
+func (v *Version) StepsID(endpoint string, receive bool) uint64 {
+	ids, d := &v.stepIDs, v.Deployment
+	ids.once.Do(func() {
+		ids.locations, ids.ports = map[string]uint64{}, map[string]uint64{}
+		for name, l := range d.ReceiveLocations {
+			ids.locations[name] = stepconfig.ID(l.Steps, d.Files)
+		}
+		for name, p := range d.SendPorts {
+			ids.ports[name] = stepconfig.ID(p.Steps, d.Files)
+		}
+	})
+	if receive {
+		return ids.locations[endpoint]
+	}
+	return ids.ports[endpoint]
+}
+
+// FindRetained calls match with the deployments that the ledger retains, newest first, and reports
+// whether it returned true for one. The latest match is cached, because the items that need an
+// earlier deployment usually need the same one.
+func (c *Cache) FindRetained(match func(*Version) bool) bool {
+	var retained []*pb.Deployment
+	c.ledger.View(func(s *pb.State) { retained = slices.Clone(s.GetDeployments()) })
+	cached := c.earlier.Load()
+	if cached != nil && match(cached) {
+		return true
+	}
+	for _, d := range slices.Backward(retained) {
+		if v := c.decode(d); match(v) {
+			c.earlier.Store(v)
+			return true
+		}
+	}
+	return false
+}

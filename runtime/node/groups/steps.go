@@ -1,0 +1,93 @@
+package groups
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/fairlead-io/fairlead/internal/pipeline"
+	"github.com/fairlead-io/fairlead/runtime/deployed"
+	"github.com/fairlead-io/fairlead/runtime/exchange"
+	"github.com/fairlead-io/fairlead/runtime/handler"
+	"github.com/fairlead-io/fairlead/runtime/host"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+	"github.com/fairlead-io/fairlead/runtime/node/internal/chains"
+	"github.com/fairlead-io/fairlead/runtime/planning"
+)
+
+func (g *group) newChains() *chains.Set {
+	launcher := g.cfg.Launcher
+	return chains.New(chains.Config{
+		NewRunner: func(s *planning.Steps) *pipeline.Runner {
+			return launcher.NewRunner(func(ctx context.Context, plugin string) (pipeline.Process, error) {
+				return g.launchSteps(ctx, plugin, s)
+			})
+		},
+		Build: launcher.BuildSteps, Installed: launcher.HasSteps,
+	})
+}
+
+func (g *group) launchSteps(ctx context.Context, plugin string, s *planning.Steps) (pipeline.Process, error) {
+	leave, err := g.cfg.Gate.Enter(ctx, false)
+	if err != nil {
+		return nil, err
+	}
+	defer leave()
+	p, err := g.cfg.Launcher.LaunchSteps(ctx, plugin, s, g.log)
+	if err != nil {
+		return nil, err
+	}
+	return &stepProcess{Prepared: p, group: g, host: s.Host, plugin: plugin}, nil
+}
+
+// stepProcess is a process that runs steps for a group.
+type stepProcess struct {
+	*handler.Prepared
+	group        *group
+	host, plugin string
+}
+
+// Close stops the process, and tracks it if it does not exit.
+func (p *stepProcess) Close() error {
+	if exit := p.Exit(); exit != nil {
+		p.group.log.Warn("step process exited", "adapter", p.plugin, "pid", p.PID(), "reason", exit.Error())
+	}
+	err := p.Prepared.Close()
+	if err != nil {
+		p.group.survivors.AddProcess(p.group.tenure.Group, p.host, p.PID(), host.Survivor{Adapter: p.plugin, Err: err, Kill: p.Kill})
+	}
+	return err
+}
+
+// bindSteps gives the plan's locations and ports their steps.
+func (g *group) bindSteps(next *plan) {
+	for name, steps := range next.LocationSteps {
+		l := next.locations[name]
+		l.Steps = g.chains.Pipeline(steps)
+		next.locations[name] = l
+	}
+	for name, steps := range next.PortSteps {
+		policy := next.Ports[name]
+		policy.Steps = g.chains.Pipeline(steps)
+		next.Ports[name] = policy
+	}
+}
+
+// steps returns the steps of all locations and ports.
+func (p *plan) steps() []*planning.Steps {
+	return slices.AppendSeq(slices.Collect(maps.Values(p.LocationSteps)), maps.Values(p.PortSteps))
+}
+
+// earlierSteps implements exchange.Config.EarlierSteps.
+func (g *group) earlierSteps(id uint64) (exchange.Pipeline, func()) {
+	var facts planning.Facts
+	g.cfg.Ledger.View(func(s *pb.State) { facts = planning.FactsOf(s, g.tenure.Group) })
+	var steps *planning.Steps
+	if g.cfg.Deployed.FindRetained(func(v *deployed.Version) bool {
+		steps = planning.StepsWithID(id, facts, v, g.node())
+		return steps != nil
+	}) {
+		return g.chains.Pipeline(steps), g.chains.Hold(steps)
+	}
+	return nil, func() {}
+}

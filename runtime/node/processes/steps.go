@@ -1,0 +1,71 @@
+package processes
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+
+	"github.com/fairlead-io/fairlead/internal/pipeline"
+	"github.com/fairlead-io/fairlead/internal/stepconfig"
+	"github.com/fairlead-io/fairlead/runtime/config"
+	"github.com/fairlead-io/fairlead/runtime/handler"
+	"github.com/fairlead-io/fairlead/runtime/planning"
+)
+
+// LaunchSteps starts a process of a plugin that provides steps, within the limits of s.
+func (l *Launcher) LaunchSteps(ctx context.Context, plugin string, s *planning.Steps, log *slog.Logger) (*handler.Prepared, error) {
+	binary, err := l.cfg.Adapters.Lookup(plugin)
+	if err != nil {
+		return nil, err
+	}
+	return handler.Prepare(ctx, handler.PrepareSpec{
+		Binary: binary, RuntimeDir: l.cfg.RuntimeDir, Inherit: l.cfg.Inherit, Env: l.cfg.Env, Log: log, Host: s.Host, Memory: s.Memory,
+	})
+}
+
+// NewRunner returns a runner for this node's steps, which starts its processes with launch.
+func (l *Launcher) NewRunner(launch func(ctx context.Context, plugin string) (pipeline.Process, error)) *pipeline.Runner {
+	return pipeline.NewRunner(pipeline.Config{PluginOf: l.pluginOf, Launch: launch, CommandDir: l.cfg.Commands.CommandDir})
+}
+
+// pluginOf returns the plugin that provides a step. It prefers the one that the deployment was
+// validated with, because pins and the choice of owners apply to that plugin.
+func (l *Launcher) pluginOf(step string) (string, error) {
+	found := l.cfg.Adapters.List()
+	if name := l.deployment().StepAdapters[step]; name != "" {
+		binary, err := l.cfg.Adapters.Lookup(name)
+		if err != nil {
+			return "", err
+		}
+		found = []handler.Binary{binary}
+	}
+	binary, _, err := handler.LookupStep(found, step)
+	return binary.Name, err
+}
+
+// HasSteps reports whether this node has the plugins for all of the steps.
+func (l *Launcher) HasSteps(s *planning.Steps) bool {
+	return !slices.ContainsFunc(s.List, func(step config.Step) bool {
+		_, err := l.pluginOf(step.Step)
+		return err != nil
+	})
+}
+
+// BuildSteps converts steps for a runner. Their references are resolved on this node.
+func (l *Launcher) BuildSteps(s *planning.Steps) ([]pipeline.Step, error) {
+	env := stepconfig.Env{Files: s.Files, Resolver: l.cfg.Resolver}
+	if s.Receive {
+		env.Location, env.Adapter = s.Endpoint, s.Adapter
+	} else {
+		env.AdapterOf = func(location string) string { return l.deployment().ReceiveLocations[location].Adapter }
+	}
+	return stepconfig.Build(s.List, env)
+}
+
+// deployment returns the newest deployment, which is empty if there is none.
+func (l *Launcher) deployment() *config.Deployment {
+	if v := l.cfg.Deployed.Newest(); v != nil {
+		return v.Deployment
+	}
+	return &config.Deployment{}
+}

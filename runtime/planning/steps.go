@@ -1,0 +1,107 @@
+package planning
+
+import (
+	"github.com/fairlead-io/fairlead/internal/sorted"
+	"github.com/fairlead-io/fairlead/runtime/config"
+	"github.com/fairlead-io/fairlead/runtime/deployed"
+)
+
+// Steps is the desired state of one endpoint's processing steps. It must not be modified.
+type Steps struct {
+	// Endpoint is the name of a receive location (if Receive is true) or a send port, and Host is
+	// its host.
+	Endpoint, Host string
+	Receive        bool
+	// Own means that the endpoint runs in this group. Otherwise it is a port that the group sends to.
+	Own bool
+	// Adapter is the adapter of a receive location.
+	Adapter string
+	List    []config.Step
+	// Files is Deployment.Files.
+	Files map[string][]byte
+	// Memory is the limit for each process, in bytes; 0 means unlimited.
+	Memory int64
+	// Process is equal for steps that can share their processes. Fingerprint is equal for steps
+	// that need not be reopened.
+	Process, Fingerprint string
+}
+
+// stepPlanner plans the steps of one deployment.
+type stepPlanner struct {
+	version  *deployed.Version
+	secrets  map[string]uint64
+	binaries map[string]string // checksums of the plugins that provide steps
+}
+
+func newStepPlanner(v *deployed.Version, secrets map[string]uint64, n Node) stepPlanner {
+	p := stepPlanner{version: v, secrets: secrets, binaries: map[string]string{}}
+	for _, adapter := range v.Deployment.StepAdapters {
+		p.binaries[adapter], _ = n.Adapter(adapter)
+	}
+	return p
+}
+
+func (p stepPlanner) location(name string) *Steps {
+	l := p.version.Deployment.ReceiveLocations[name]
+	return p.complete(&Steps{Endpoint: name, Host: l.Host, Receive: true, Own: true, Adapter: l.Adapter, List: l.Steps})
+}
+
+func (p stepPlanner) port(name string, own bool) *Steps {
+	port := p.version.Deployment.SendPorts[name]
+	return p.complete(&Steps{Endpoint: name, Host: port.Host, Own: own, List: port.Steps})
+}
+
+func (p stepPlanner) complete(s *Steps) *Steps {
+	d := p.version.Deployment
+	s.Files, s.Memory = d.Files, d.Hosts[s.Host].Limits.Memory
+	binaries, secrets := map[string]string{}, map[string]uint64{}
+	for _, step := range s.List {
+		adapter := d.StepAdapters[step.Step]
+		binaries[adapter] = p.binaries[adapter]
+		for _, name := range config.SecretsIn(step.With) {
+			secrets[name] = p.secrets[name]
+		}
+	}
+	s.Process = hash(binaries, s.Memory)
+	s.Fingerprint = hash(s.Endpoint, s.Receive, s.Adapter, s.List, p.version.StepsID(s.Endpoint, s.Receive), secrets, s.Process)
+	return s
+}
+
+// addSteps plans the steps of the group's locations and of all ports. A port's steps run in the
+// group that received the message, and a resend can go to any port.
+func (g *Group) addSteps(v *deployed.Version, secrets map[string]uint64, n Node) {
+	p, d := newStepPlanner(v, secrets, n), v.Deployment
+	g.LocationSteps, g.PortSteps = map[string]*Steps{}, map[string]*Steps{}
+	for i := range g.Locations {
+		if l := &g.Locations[i]; len(d.ReceiveLocations[l.Name].Steps) > 0 {
+			g.LocationSteps[l.Name], l.StepsID = p.location(l.Name), v.StepsID(l.Name, true)
+		}
+	}
+	hosts := map[string]bool{}
+	for _, h := range g.Hosts {
+		hosts[h.Name] = true
+	}
+	for name := range g.Ports {
+		if port := d.SendPorts[name]; len(port.Steps) > 0 {
+			g.PortSteps[name] = p.port(name, hosts[port.Host])
+		}
+	}
+}
+
+// StepsWithID returns the steps of a deployment's receive location that have the given
+// exchange.Location.StepsID, or nil if there is no such location.
+func StepsWithID(id uint64, f Facts, v *deployed.Version, n Node) *Steps {
+	for _, name := range sorted.Keys(v.Deployment.ReceiveLocations) {
+		if id != 0 && v.StepsID(name, true) == id {
+			return newStepPlanner(v, f.secrets, n).location(name)
+		}
+	}
+	return nil
+}
+
+func (s *Steps) fingerprint() string {
+	if s == nil {
+		return ""
+	}
+	return s.Fingerprint
+}
