@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"cel.dev/cel-go/cel"
+	"github.com/fairlead-io/fairlead/internal/expression"
 )
 
 // Rule is one route. Messages that match When go to all ports in To.
@@ -29,19 +29,19 @@ func (e *RuleError) Unwrap() error { return e.Err }
 // Table holds the compiled routes. Safe for concurrent use.
 type Table struct {
 	rules []Rule
-	when  []*expression // nil entries always match
+	when  []*expression.Program[bool] // nil entries always match
 }
 
 // Compile compiles the rules. The error is a *[RuleError] for the first invalid rule, and wraps
 // an *[Error].
 func Compile(rules []Rule) (*Table, error) {
-	t := &Table{rules: slices.Clone(rules), when: make([]*expression, len(rules))}
+	t := &Table{rules: slices.Clone(rules), when: make([]*expression.Program[bool], len(rules))}
 	for i, r := range rules {
 		if r.When == "" {
 			continue
 		}
 		var err error
-		if t.when[i], err = compile(r.When, cel.BoolType); err != nil {
+		if t.when[i], err = compile[bool](r.When); err != nil {
 			return nil, &RuleError{i, err}
 		}
 	}
@@ -50,7 +50,7 @@ func Compile(rules []Rule) (*Table, error) {
 
 // CompileWhen checks a rule's condition. The error is an *[Error].
 func CompileWhen(text string) error {
-	_, err := compile(text, cel.BoolType)
+	_, err := compile[bool](text)
 	return err
 }
 
@@ -95,18 +95,18 @@ func (t *Table) Explain(m Message) []Verdict {
 func (t *Table) evaluate(i int, m Message) Verdict {
 	v := Verdict{Rule: t.rules[i], Matched: true}
 	if t.when[i] != nil {
-		v.Matched, v.Err = t.when[i].matches(m)
+		v.Matched, v.Err = t.when[i].Eval(m.variables())
 	}
 	return v
 }
 
 // Key is an expression that evaluates to a string. Safe for concurrent use.
-type Key struct{ e *expression }
+type Key struct{ e *expression.Program[string] }
 
 // CompileKey compiles a string expression, such as context["ftp.directory"]. The error is an
 // *[Error].
 func CompileKey(text string) (*Key, error) {
-	e, err := compile(text, cel.StringType)
+	e, err := compile[string](text)
 	if err != nil {
 		return nil, err
 	}
@@ -116,23 +116,19 @@ func CompileKey(text string) (*Key, error) {
 // Of evaluates the key for a message. The result is empty if the expression uses a property that
 // the message does not have.
 func (k *Key) Of(m Message) (string, error) {
-	v, err := k.e.eval(m)
-	switch {
-	case errors.Is(err, errMissing):
+	key, err := k.e.Eval(m.variables())
+	if errors.Is(err, errMissing) {
 		return "", nil
-	case err != nil:
-		return "", err
 	}
-	s, _ := v.Value().(string)
-	return s, nil
+	return key, err
 }
 
 // Condition is a boolean expression outside a routing table. Safe for concurrent use.
-type Condition struct{ e *expression }
+type Condition struct{ e *expression.Program[bool] }
 
 // CompileCondition compiles a condition. The error is an *[Error].
 func CompileCondition(text string) (*Condition, error) {
-	e, err := compile(text, cel.BoolType)
+	e, err := compile[bool](text)
 	if err != nil {
 		return nil, err
 	}
@@ -142,7 +138,7 @@ func CompileCondition(text string) (*Condition, error) {
 // Matches evaluates the condition for a message. As in a route, a condition that uses a property
 // that the message lacks does not match.
 func (c *Condition) Matches(m Message) (bool, error) {
-	matched, err := c.e.matches(m)
+	matched, err := c.e.Eval(m.variables())
 	if errors.Is(err, errMissing) {
 		return false, nil
 	}
