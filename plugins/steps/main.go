@@ -1,7 +1,11 @@
 // Command fairlead-adapter-steps provides the built-in processing steps.
 package main
 
-import "github.com/fairlead-io/fairlead/sdk"
+import (
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/filter"
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/set"
+	"github.com/fairlead-io/fairlead/sdk"
+)
 
 // version of the plugin, set at build time.
 var version = "0.1.0"
@@ -11,7 +15,10 @@ func adapter() sdk.Adapter {
 		Name:    "steps",
 		Version: version,
 		Summary: "Provides the built-in processing steps.",
-		Steps:   []sdk.StepType{},
+		Steps: []sdk.StepType{
+			filter.Step(),
+			set.Step(),
+		},
 	}
 }
 
