@@ -10,13 +10,15 @@ import (
 	"regexp"
 	"strings"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/commanddir"
 )
 
 // commandTimeout limits the run time of a program that prints a secret.
 const commandTimeout = 10 * time.Second
 
 // commandLine matches a program's name without a directory, followed by arguments.
-var commandLine = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]*( +[^\s]+)*$`)
+var commandLine = regexp.MustCompile(`^` + commanddir.NamePattern + `( +[^\s]+)*$`)
 
 // run runs a program from the command directory, without a shell, and returns its output.
 func (o Resolver) run(ctx context.Context, line string) (string, error) {

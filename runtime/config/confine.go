@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"path/filepath"
 	"slices"
-	"strings"
+
+	"github.com/fairlead-io/fairlead/internal/commanddir"
 )
 
 // Confine applies the node's rules to the properties of an endpoint that name a program with its
@@ -42,18 +42,15 @@ func (s SecretsSection) Confine(properties map[string]any, commands []string) (c
 
 // pathOf finds a program, given by its name or its full path, in the command directory.
 func (s SecretsSection) pathOf(program string) (string, error) {
-	if s.CommandDir == "" {
-		return "", fmt.Errorf("%s is not in a command directory; set secrets.command_dir in the node files, and put the program there", program)
+	path, err := commanddir.Path(s.CommandDir, program)
+	if err != nil {
+		return "", err
 	}
-	name := filepath.Base(program)
-	path := filepath.Join(s.CommandDir, name)
-	if (program == name || program == path) && commandLine.MatchString(name) && !strings.Contains(name, " ") {
-		// Without confinement, a name that is not there is still looked up in PATH.
-		if _, err := os.Stat(path); err == nil || s.ConfineCommands {
-			return path, nil
-		}
+	// Without confinement, a name that is not there is still looked up in PATH.
+	if _, err := os.Stat(path); err != nil && !s.ConfineCommands {
+		return "", commanddir.Missing(s.CommandDir, program)
 	}
-	return "", fmt.Errorf("%s is not in secrets.command_dir; put the program or a link to it into %s, and write only its name", program, s.CommandDir)
+	return path, nil
 }
 
 func checkArguments(arguments []any) (err error) {

@@ -2,10 +2,9 @@ package config
 
 import (
 	"context"
-	"fmt"
-	"os/exec"
-	"path/filepath"
 	"strings"
+
+	"github.com/fairlead-io/fairlead/internal/commanddir"
 )
 
 // ReferencesIn returns the distinct references in an endpoint's properties, such as ${env:HOME}.
@@ -24,8 +23,6 @@ func (o Resolver) CheckReference(ctx context.Context, reference string) error {
 		return err
 	}
 	name, _, _ := strings.Cut(line, " ")
-	if _, err := exec.LookPath(filepath.Join(o.CommandDir, name)); err != nil {
-		return fmt.Errorf("command %s is missing from %s or is not executable", name, o.CommandDir)
-	}
-	return nil
+	_, err := commanddir.Find(o.CommandDir, name)
+	return err
 }
