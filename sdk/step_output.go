@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"os"
 	"strings"
 
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
@@ -33,6 +34,7 @@ type StepOutput struct {
 	writing *adapterpb.StepResult
 	content *contentWriter
 	err     error
+	tempDir string
 }
 
 // StepPart describes one part of a message that is split.
@@ -87,6 +89,23 @@ func (o *StepOutput) Drop(reason string) {
 		o.fail(errConflictingResults)
 	}
 	o.end, o.reason = adapterpb.StepResult_DROPPED, errorText(errors.New(reason))
+}
+
+// TempDir returns a directory in the node's spool for this message's temporary files. It is removed
+// when Process returns, and also if the plugin is killed. Its size does not count toward any limit.
+func (o *StepOutput) TempDir() (string, error) {
+	if o.tempDir != "" {
+		return o.tempDir, nil
+	}
+	spool := o.call.request.GetSpoolDir()
+	err := os.MkdirAll(spool, 0o700)
+	if err == nil {
+		o.tempDir, err = os.MkdirTemp(spool, "temp-")
+	}
+	if err != nil {
+		return "", Busy(fmt.Errorf("write to the spool: %w", err))
+	}
+	return o.tempDir, nil
 }
 
 // Err returns the error that has already failed the message, such as a failed write, or nil.

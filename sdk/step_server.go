@@ -16,6 +16,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/fairlead-io/fairlead/internal/itemcontext"
+	"github.com/fairlead-io/fairlead/internal/rmtree"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -177,10 +178,13 @@ func (s *stepServer) processInput(step Step, call *stepCall, input *adapterpb.Me
 	}
 	out := &StepOutput{call: call}
 	err = s.protect(func() error { return step.Process(ctx, in, out) })
+	if out.tempDir != "" {
+		_ = rmtree.Remove(out.tempDir) // the runtime removes the whole directory later
+	}
 	if unread := content.close(); unread != nil {
 		out.err = unread
 	}
-	if ctx.Err() != nil && (err != nil || out.err != nil) {
+	if ctx.Err() != nil && (err != nil || out.err != nil) && !IsBusy(cmp.Or(out.err, err)) {
 		out.err = fmt.Errorf("timed out after %v; raise the step's timeout if the message is just large", timeout)
 	}
 	return out.finish(err)

@@ -4,13 +4,15 @@ import (
 	"fmt"
 	"os"
 	"time"
+
+	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
 const (
 	// markEnv is the environment variable that identifies a handler's descendants, even if
 	// they have left the process group or lost their parent. Its value is the path of the
 	// handler's private directory.
-	markEnv = "FAIRLEAD_HANDLER"
+	markEnv = protocol.HandlerDirEnv
 	// descendantScanTimeout limits the search for descendants after the process has exited.
 	descendantScanTimeout = time.Second
 )

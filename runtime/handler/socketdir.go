@@ -7,6 +7,8 @@ import (
 	"runtime"
 	"strings"
 	"sync"
+
+	"github.com/fairlead-io/fairlead/internal/rmtree"
 )
 
 const (
@@ -82,7 +84,7 @@ func (d *socketDir) remove() {
 	if d.owner != nil {
 		d.owner.Close()
 	}
-	_ = os.RemoveAll(d.path) // a later start removes the rest
+	_ = rmtree.Remove(d.path) // a later start removes the rest
 }
 
 // removeAbandoned removes the socket directories whose owner file is not locked.
@@ -103,7 +105,7 @@ func removeAbandoned(parent string) {
 		abandoned := lockFile(f) == nil
 		f.Close() // Windows cannot remove it while it is open
 		if abandoned {
-			_ = os.RemoveAll(path)
+			_ = rmtree.Remove(path)
 		}
 	}
 }

@@ -30,6 +30,9 @@ const (
 	// LogLevelEnv optionally sets an adapter's minimum log level: debug, info (the default),
 	// warn or error.
 	LogLevelEnv = "FAIRLEAD_LOG_LEVEL"
+	// HandlerDirEnv holds the process's private directory, which the runtime removes after the
+	// process has ended. Pass the variable on to child processes: the runtime finds them by it.
+	HandlerDirEnv = "FAIRLEAD_HANDLER"
 	// DescribedEnv is set if the runtime already has the description of this exact binary. The
 	// adapter may then return {} in place of its schemas.
 	DescribedEnv = "FAIRLEAD_DESCRIBED"
