@@ -2,6 +2,7 @@
 package main
 
 import (
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/command"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/filter"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/set"
 	"github.com/fairlead-io/fairlead/sdk"
@@ -16,6 +17,7 @@ func adapter() sdk.Adapter {
 		Version: version,
 		Summary: "Provides the built-in processing steps.",
 		Steps: []sdk.StepType{
+			command.Step(),
 			filter.Step(),
 			set.Step(),
 		},

@@ -1,0 +1,97 @@
+package command
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+// scratch is the directory with the files of one run. The SDK removes it.
+type scratch struct {
+	dir string
+	// stdout holds the new content until the exit code and the result file say what to do with it.
+	stdout *os.File
+}
+
+// messageFile is the content of $FAIRLEAD_MESSAGE.
+type messageFile struct {
+	ID          string            `json:"id"`
+	Name        string            `json:"name"`
+	ContentType string            `json:"content_type"`
+	Size        int64             `json:"size"`
+	Properties  map[string]string `json:"properties"`
+}
+
+func newScratch(in *sdk.StepInput, out *sdk.StepOutput) (*scratch, error) {
+	dir, err := out.TempDir()
+	if err != nil {
+		return nil, err
+	}
+	m := messageFile{in.ID, in.Name, in.ContentType, in.Content.Size(), in.Context}
+	if m.Properties == nil {
+		m.Properties = map[string]string{}
+	}
+	data, err := json.Marshal(m)
+	if err != nil {
+		return nil, err
+	}
+	s := &scratch{dir: dir}
+	err = errors.Join(os.WriteFile(s.message(), data, 0o600), os.Mkdir(s.parts(), 0o700), os.Mkdir(s.temp(), 0o700))
+	if err == nil {
+		s.stdout, err = os.Create(filepath.Join(dir, "stdout"))
+	}
+	if err != nil {
+		return nil, spoolError(err)
+	}
+	return s, nil
+}
+
+func (s *scratch) message() string { return filepath.Join(s.dir, "message.json") }
+func (s *scratch) result() string  { return filepath.Join(s.dir, "result.json") }
+func (s *scratch) parts() string   { return filepath.Join(s.dir, "parts") }
+func (s *scratch) temp() string    { return filepath.Join(s.dir, "tmp") }
+
+// mark returns an environment variable that only the processes of this run have.
+func (s *scratch) mark() string { return "FAIRLEAD_MESSAGE=" + s.message() }
+
+func (s *scratch) close() { s.stdout.Close() }
+
+// spoolError marks a failure of the node's disk, which is not the message's fault.
+func spoolError(err error) error { return sdk.Busy(fmt.Errorf("use the spool: %w", err)) }
+
+// copyFile copies a file to one of the SDK's writers. The SDK reports a failed write itself, and
+// that takes precedence over the error from copyFile.
+func copyFile(w io.Writer, path string) (n int64, err error) {
+	f, err := os.Open(path)
+	if err == nil {
+		defer f.Close()
+		n, err = io.Copy(w, f)
+	}
+	if err != nil {
+		return n, spoolError(err)
+	}
+	return n, nil
+}
+
+// limitedWriter writes to a file in the spool, and returns exceeded at its limit.
+type limitedWriter struct {
+	w        io.Writer
+	left     int64
+	exceeded error
+}
+
+func (l *limitedWriter) Write(b []byte) (int, error) {
+	if l.left -= int64(len(b)); l.left < 0 {
+		return 0, l.exceeded
+	}
+	n, err := l.w.Write(b)
+	if err != nil {
+		return n, spoolError(err)
+	}
+	return n, nil
+}

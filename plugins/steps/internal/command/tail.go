@@ -1,0 +1,55 @@
+package command
+
+import (
+	"errors"
+	"strings"
+	"sync"
+	"unicode"
+)
+
+// tailBytes is how much of a program's error output goes into a reason.
+const tailBytes = 1024
+
+// tail keeps the end of what is written to it. Safe for concurrent use.
+type tail struct {
+	mu   sync.Mutex
+	last []byte
+	cut  bool
+}
+
+func (t *tail) Write(b []byte) (int, error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.cut = t.cut || len(t.last)+len(b) > tailBytes
+	t.last = append(t.last, b[max(0, len(b)-tailBytes):]...)
+	t.last = t.last[:copy(t.last, t.last[max(0, len(t.last)-tailBytes):])]
+	return len(b), nil
+}
+
+// explain returns an error with the given text, followed by the tail as one printable line.
+func (t *tail) explain(text string) error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	last := string(t.last)
+	if t.cut {
+		// The node masks secrets in reasons, but would not recognize half of one.
+		last = "..." + strings.TrimLeftFunc(last, func(r rune) bool { return !unicode.IsSpace(r) })
+	}
+	var lines []string
+	for line := range strings.Lines(last) {
+		if line = strings.TrimSpace(strings.Map(printable, line)); line != "" {
+			lines = append(lines, line)
+		}
+	}
+	if len(lines) == 0 {
+		return errors.New(text)
+	}
+	return errors.New(text + ": " + strings.Join(lines, " | "))
+}
+
+func printable(r rune) rune {
+	if unicode.IsPrint(r) {
+		return r
+	}
+	return ' '
+}
