@@ -3,7 +3,10 @@ package main
 
 import (
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/command"
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/compress"
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/decompress"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/filter"
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/pgp"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/set"
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -18,7 +21,10 @@ func adapter() sdk.Adapter {
 		Summary: "Provides the built-in processing steps.",
 		Steps: []sdk.StepType{
 			command.Step(),
+			compress.Step(),
+			decompress.Step(),
 			filter.Step(),
+			pgp.Step(),
 			set.Step(),
 		},
 	}
