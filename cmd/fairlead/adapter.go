@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/fairlead-io/fairlead/internal/adapterinfo"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/handler"
@@ -72,7 +73,7 @@ func (c *cli) localAdapters(cmd *cobra.Command, dirs []string) ([]api.Adapter, e
 	found, err := c.scan(cmd, dirs)
 	adapters := make([]api.Adapter, 0, len(found))
 	for _, b := range found {
-		adapters = append(adapters, fromBinary(b))
+		adapters = append(adapters, adapterinfo.Describe(b))
 	}
 	return adapters, err
 }
@@ -83,20 +84,6 @@ func (c *cli) scan(cmd *cobra.Command, dirs []string) ([]handler.Binary, error) 
 	defer cancel()
 	found := handler.Scan(ctx, dirs, c.warningLog())
 	return found, ctx.Err()
-}
-
-func fromBinary(b handler.Binary) api.Adapter {
-	a := api.Adapter{Name: b.Name, Version: b.Version, Summary: b.Summary, Path: b.Path, SHA256: b.SHA256}
-	if b.Err != nil {
-		a.Error = b.Err.Error()
-	}
-	if s := b.Receive; s != nil {
-		a.Receive = &api.AdapterSide{Schema: s.Schema, Exclusive: s.Exclusive, Probes: s.Probes}
-	}
-	if s := b.Send; s != nil {
-		a.Send = &api.AdapterSide{Schema: s.Schema, Exclusive: s.Exclusive, Probes: s.Probes}
-	}
-	return a
 }
 
 // adapterFactsOf returns the adapter information that a deployment is validated against. checks runs

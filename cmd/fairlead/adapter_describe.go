@@ -35,6 +35,14 @@ func renderAdapter(p *page, a *api.Adapter) {
 			p.linef(plain, "This adapter can check whether a message arrived, which resolves in-doubt deliveries.")
 		}
 	}
+	if steps := a.Steps.List(); len(steps) > 0 {
+		var rows [][]cell
+		for _, s := range steps {
+			rows = append(rows, []cell{{s.Name, bold}, {text: s.Summary}})
+		}
+		p.section("STEPS", []string{"NAME", "SUMMARY"}, rows)
+		p.linef(plain, "For a step's settings, run `fairlead step describe NAME`.")
+	}
 }
 
 func renderSide(p *page, title string, side *api.AdapterSide) {
@@ -122,10 +130,11 @@ func properties(prefix string, raw json.RawMessage) ([]property, error) {
 			value:       literal(inner.Default),
 			description: inner.description(),
 		})
-		if len(inner.Properties) == 0 {
-			continue
+		below, raw := prefix+named.name+".", named.raw
+		if item, err := parseSchema(inner.Items); err == nil && len(item.Properties) > 0 {
+			below, raw = prefix+named.name+"[].", inner.Items
 		}
-		nested, err := properties(prefix+named.name+".", named.raw)
+		nested, err := properties(below, raw)
 		if err != nil {
 			return nil, err
 		}

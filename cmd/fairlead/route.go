@@ -66,20 +66,12 @@ $FAIRLEAD_CONTEXT.`,
 }
 
 // read checks the flags and reads the file.
-func (t *routeTest) read(c *cli) error {
+func (t *routeTest) read(c *cli) (err error) {
 	if t.request.Location == "" && t.message == "" {
 		return &usageError{errors.New("specify a message: --location with --context, or --message")}
 	}
-	t.request.Context = map[string]string{}
-	for _, setting := range t.settings {
-		name, value, ok := strings.Cut(setting, "=")
-		if _, twice := t.request.Context[name]; !ok || name == "" || twice {
-			return &usageError{fmt.Errorf("invalid --context %q: must be NAME=VALUE, with each name used once", setting)}
-		}
-		t.request.Context[name] = value
-	}
-	if t.file == "" {
-		return nil
+	if t.request.Context, err = parseProperties("--context", t.settings); err != nil || t.file == "" {
+		return err
 	}
 	name, source, err := c.readInput(t.file, api.MaxDeployment)
 	if err != nil {
@@ -90,6 +82,19 @@ func (t *routeTest) read(c *cli) error {
 	}
 	t.request.Name, t.request.Source = name, string(source)
 	return nil
+}
+
+// parseProperties parses the NAME=VALUE arguments of a flag.
+func parseProperties(flag string, settings []string) (map[string]string, error) {
+	properties := map[string]string{}
+	for _, setting := range settings {
+		name, value, ok := strings.Cut(setting, "=")
+		if _, twice := properties[name]; !ok || name == "" || twice {
+			return nil, &usageError{fmt.Errorf("invalid %s %q: must be NAME=VALUE, with each name used once", flag, setting)}
+		}
+		properties[name] = value
+	}
+	return properties, nil
 }
 
 func (t *routeTest) ask(ctx context.Context, n *api.Client) (*api.RouteReply, error) {

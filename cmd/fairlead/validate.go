@@ -138,16 +138,19 @@ func (v *validator) configure(paths, dirs []string) error {
 		return err
 	}
 	if len(dirs) == 0 {
-		// The file may be for another machine, whose directories do not exist here.
-		if existing := slices.DeleteFunc(node.Node.AdapterDirs, func(dir string) bool { return !hasAdapters([]string{dir}) }); len(existing) > 0 {
-			v.dirs = existing
-		}
+		v.dirs = v.c.adapterDirs(existingAdapterDirs(node))
 	}
 	// Even if the socket is missing: any fallback could supply another cluster's secrets.
 	if f := &v.c.flags; f.Address == "" && f.contextName == "" {
 		f.Address = "unix:" + node.Listen.Socket
 	}
 	return nil
+}
+
+// existingAdapterDirs returns the node's adapter directories that have adapters here. The node file
+// may be for another machine.
+func existingAdapterDirs(node *config.Node) []string {
+	return slices.DeleteFunc(slices.Clone(node.Node.AdapterDirs), func(dir string) bool { return !hasAdapters([]string{dir}) })
 }
 
 // findNodeFile returns nil if there is no valid node file.

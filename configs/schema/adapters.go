@@ -56,6 +56,9 @@ func adapterReference(b handler.Binary) ([]byte, error) {
 	if b.Err != nil {
 		return nil, b.Err
 	}
+	if b.Receive == nil && b.Send == nil {
+		return stepReference(b)
+	}
 	var page strings.Builder
 	fmt.Fprintf(&page, "%s# The `%s` adapter\n\n%s\n\n", generatedNotice, b.Name, b.Summary)
 	fmt.Fprintf(&page, "These properties go under `endpoint`. For examples and behavior, see the [adapter's guide](../../../plugins/%s/README.md).\n", b.Name)
@@ -74,10 +77,14 @@ func adapterReference(b handler.Binary) ([]byte, error) {
 		if err := root.rows(&page, ""); err != nil {
 			return nil, err
 		}
-		if len(root.Context) > 0 {
-			fmt.Fprintf(&page, "\nContext properties for routes and placeholders: `%s`.\n",
-				strings.ReplaceAll(strings.Join(root.Context, "`, `"), ".`", ".*`"))
-		}
+		writeContext(&page, root.Context)
 	}
 	return []byte(page.String()), nil
+}
+
+func writeContext(page *strings.Builder, names []string) {
+	if len(names) > 0 {
+		list := "`" + strings.Join(names, "`, `") + "`"
+		fmt.Fprintf(page, "\nContext properties for routes and placeholders: %s.\n", strings.ReplaceAll(list, ".`", ".*`"))
+	}
 }

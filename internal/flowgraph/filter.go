@@ -20,7 +20,7 @@ type Filter struct {
 }
 
 func (f Filter) matches(n *Node) bool {
-	shown := strings.Join([]string{n.Title, n.Detail, n.Host, n.Owner, n.Health.Text}, "\n")
+	shown := strings.Join(append([]string{n.Title, n.Detail, n.Host, n.Owner, n.Health.Text}, n.Steps...), "\n")
 	return (f.Focus == "" || f.Focus == n.ID()) && (f.Host == "" || f.Host == n.Host) && (!f.Trouble || n.Health.Trouble()) &&
 		strings.Contains(strings.ToLower(shown), strings.ToLower(f.Text))
 }

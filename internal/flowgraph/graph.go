@@ -40,6 +40,8 @@ type Node struct {
 	// Host is empty for routes and queues. Owner is the cluster node that runs the host.
 	Host, Owner string
 	Health      health.Health
+	// Steps describes each processing step of a location or port.
+	Steps []string
 }
 
 // ID identifies the node in its graph, such as "port/erp".
@@ -48,7 +50,7 @@ func (n *Node) ID() string { return n.Kind + "/" + n.Name }
 // Edge is a path that messages can take.
 type Edge struct {
 	From, To *Node
-	// Label is set for paths that only some messages take: "backup" or "claim".
+	// Label is set for paths that only some messages take: "backup", "claim" or "failed".
 	Label     string
 	PerMinute float64
 	// Waiting is the number of messages that wait to take this path.
@@ -118,18 +120,18 @@ func (b *builder) connect(from, to *Node, e Edge) {
 
 func (b *builder) addEndpoints() {
 	x := health.NewIndex(b.Status)
-	add := func(kind, name, adapter, host string, h health.Health) {
-		b.add(&Node{Kind: kind, Name: name, Title: name, Detail: adapter + " " + kind, Host: host, Owner: x.Owner(host), Health: h})
+	add := func(kind, name, adapter, host string, h health.Health, steps []config.Step) {
+		b.add(&Node{Kind: kind, Name: name, Title: name, Detail: adapter + " " + kind, Host: host, Owner: x.Owner(host), Health: h, Steps: describeSteps(steps)})
 	}
 	for i := range b.Status.ReceiveLocations {
 		l := &b.Status.ReceiveLocations[i]
 		b.locations[l.Name] = l
-		add(Location, l.Name, l.Adapter, l.Host, x.Location(l))
+		add(Location, l.Name, l.Adapter, l.Host, x.Location(l), b.Deployment.ReceiveLocations[l.Name].Steps)
 	}
 	for i := range b.Status.SendPorts {
 		p := &b.Status.SendPorts[i]
 		b.ports[p.Name] = p
-		add(Port, p.Name, p.Adapter, p.Host, x.Port(p))
+		add(Port, p.Name, p.Adapter, p.Host, x.Port(p), b.Deployment.SendPorts[p.Name].Steps)
 	}
 }
 
@@ -158,11 +160,13 @@ func (b *builder) addDirectEdges() {
 			b.connect(b.node(Location, name), b.node(Port, port), e)
 		}
 		b.connect(b.node(Location, l.Claims), b.node(Location, name), Edge{Label: "claim"})
+		b.connect(b.node(Location, name), b.node(Port, l.FailedTo), Edge{Label: "failed"})
 	}
 	for _, name := range sorted.Keys(b.Deployment.SendPorts) {
 		p := b.Deployment.SendPorts[name]
 		b.connect(b.node(Port, name), b.node(Port, p.Backup), Edge{Label: "backup"})
 		b.connect(b.node(Port, name), b.node(Port, p.ClaimCheck.Port), Edge{Label: "claim"})
+		b.connect(b.node(Port, name), b.node(Port, p.FailedTo), Edge{Label: "failed"})
 	}
 }
 

@@ -87,7 +87,7 @@ func layOut(g *Graph) *Flow {
 		return b
 	}
 	for _, n := range g.Nodes {
-		b := &box{Node: n, column: ranks[n], w: boxWidth, h: boxHeight}
+		b := &box{Node: n, column: ranks[n], w: boxWidth, h: boxHeight + n.stepsHeight()}
 		if n.Kind == Route || n.Kind == Router {
 			b.w, b.h = pillWidth, pillHeight
 		}

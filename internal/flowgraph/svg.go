@@ -103,6 +103,7 @@ func (b *box) write(out *strings.Builder) {
 		text("detail", indent, 37, dimColor, "", b.where(), 26)
 		fmt.Fprintf(out, `<circle class="state" cx="%.0f" cy="50" r="3.5" fill="%s"/>`, indent+4, colors.text)
 		text("state", indent+12, 54, colors.text, "", b.Health.Text, 23)
+		b.writeSteps(out, indent, colors.border)
 	}
 	out.WriteString("</g>")
 }
@@ -133,10 +134,11 @@ func (n *Node) where() string {
 
 // lines returns everything that describes the node.
 func (n *Node) lines() []string {
-	if n.Health.Text == "" {
-		return []string{n.Title, n.where()}
+	lines := []string{n.Title, n.where()}
+	if n.Health.Text != "" {
+		lines = append(lines, n.Health.Text)
 	}
-	return []string{n.Title, n.where(), n.Health.Text}
+	return append(lines, n.Steps...)
 }
 
 // style returns the edge's class and color. A backlog is trouble only if an end of the edge is.

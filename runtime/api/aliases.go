@@ -10,6 +10,8 @@ import (
 // import.
 type (
 	Adapter          = apitypes.Adapter
+	AdapterStep      = apitypes.AdapterStep
+	AdapterSteps     = apitypes.AdapterSteps
 	AdapterSide      = apitypes.AdapterSide
 	AdapterStatus    = apitypes.AdapterStatus
 	Attempt          = apitypes.Attempt

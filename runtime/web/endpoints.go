@@ -39,6 +39,7 @@ type endpointView[T any] struct {
 	Charts trafficView
 	// Properties are the adapter's, and Settings are the others.
 	Properties, Settings []setting
+	Processing           processingView
 }
 
 type locationView struct {
@@ -61,7 +62,9 @@ func locationPage(r *request) (string, any, error) {
 		Flows:  r.diagram(flowgraph.Filter{Focus: flowgraph.Location + "/" + l.Name}),
 		Charts: r.charts(api.TrafficReader.LocationTraffic, l.Name, l.Host),
 	}}
-	v.Properties, v.Settings = settingsOf(deployed.Endpoint), settingsOf(deployed, "endpoint")
+	v.Properties, v.Settings = settingsOf(deployed.Endpoint), settingsOf(deployed, "endpoint", "steps")
+	v.Processing = processingOf(deployed.Steps, deployed.FailedTo)
+	v.Processing.FailsPart = deployed.OnBadPart == "fail_part"
 	if l.State == "stopped" && !l.Stopped && l.LastError != "" && r.mayOperate(l.Host, l.Name) {
 		v.Release = extra(r, func(b api.ReleasePreviewer, ctx context.Context) (*api.ReleasePreview, error) {
 			return b.PreviewRelease(ctx, l.Name)
@@ -85,7 +88,8 @@ func portPage(r *request) (string, any, error) {
 		row: r.portRow(p), Alerts: r.alerts(r.health.Alerts("port", p.Name)),
 		Flows:      r.diagram(flowgraph.Filter{Focus: flowgraph.Port + "/" + p.Name}),
 		Charts:     r.charts(api.TrafficReader.PortTraffic, p.Name, p.Host),
-		Properties: settingsOf(deployed.Endpoint), Settings: settingsOf(deployed, "endpoint"),
+		Properties: settingsOf(deployed.Endpoint), Settings: settingsOf(deployed, "endpoint", "steps"),
+		Processing: processingOf(deployed.Steps, deployed.FailedTo),
 	}, nil
 }
 

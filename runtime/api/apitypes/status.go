@@ -453,6 +453,8 @@ type Adapter struct {
 	Error   string       `json:"error,omitempty"`
 	Receive *AdapterSide `json:"receive,omitempty"`
 	Send    *AdapterSide `json:"send,omitempty"`
+	// Steps lists the processing steps that the binary provides.
+	Steps *AdapterSteps `json:"steps,omitempty"`
 }
 
 // Version is the response of GET /v1/version.

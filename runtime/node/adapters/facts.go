@@ -2,8 +2,8 @@ package adapters
 
 import (
 	"context"
-	"encoding/json"
 
+	"github.com/fairlead-io/fairlead/internal/adapterinfo"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/handler"
@@ -13,7 +13,7 @@ import (
 func (b *Binaries) Adapters(context.Context) ([]api.Adapter, error) {
 	list := []api.Adapter{}
 	for _, binary := range b.List() {
-		list = append(list, describe(binary))
+		list = append(list, adapterinfo.Describe(binary))
 	}
 	return list, nil
 }
@@ -22,27 +22,12 @@ func (b *Binaries) Adapters(context.Context) ([]api.Adapter, error) {
 func (b *Binaries) Adapter(_ context.Context, name string) (*api.Adapter, error) {
 	for _, binary := range b.List() {
 		if binary.Name == name {
-			a := describe(binary)
+			a := adapterinfo.Describe(binary)
 			return &a, nil
 		}
 	}
 	_, err := b.Lookup(name)
 	return nil, api.NotFound("%v", err)
-}
-
-func describe(b handler.Binary) api.Adapter {
-	a := api.Adapter{Name: b.Name, Version: b.Version, Summary: b.Summary, Path: b.Path, SHA256: b.SHA256}
-	if b.Err != nil {
-		a.Error = b.Err.Error()
-	}
-	side := func(s *handler.Side) *api.AdapterSide {
-		if s == nil {
-			return nil
-		}
-		return &api.AdapterSide{Schema: json.RawMessage(s.Schema), Exclusive: s.Exclusive, Probes: s.Probes}
-	}
-	a.Receive, a.Send = side(b.Receive), side(b.Send)
-	return a
 }
 
 // Facts describes the adapters for deployment validation. end stops the processes that were

@@ -42,11 +42,13 @@ class EntryPage {
   }
 
   draw(view, file) {
-    const { kind, schema, adapters } = this;
+    const { kind, schema } = this;
+    const adapters = this.adapters.filter((a) => a[kind.side]);
+    const steps = this.adapters.flatMap((a) => a.steps ?? []).sort((a, b) => a.name.localeCompare(b.name));
     const { content } = this.original;
     const proposed = kind.side ? { host: Object.keys(content.hosts ?? {})[0] ?? "main" } : this.isRoute ? {} : { clustered: true };
     this.entry = this.isNew && this.earlier.length === 0 ? undefined : valueAt(file.content, this.path()) ?? {};
-    this.form = view === "Form" && entryForm({ kind, schema, entry: this.entry ?? proposed, content, adapters, first: this.name?.node });
+    this.form = view === "Form" && entryForm({ kind, schema, entry: this.entry ?? proposed, content, adapters, steps, first: this.name?.node });
     this.yaml = view === "YAML" && yamlEditor(`YAML of the ${kind.noun}`, file.entry);
     const name = () => (this.name ? [card("General", element("div", { class: "form" }, this.name.node))] : []);
     this.body.replaceChildren(...(this.form ? this.form.nodes : [...name(), card("YAML", this.yaml.node)]));
@@ -172,5 +174,5 @@ export async function entryPage(kind, key, deploymentSchema) {
     return workspace.append(element("div", { class: "card empty" }, element("h2", {}, `The draft has no such ${kind.noun}`), element("p", {}, link("Show the draft", "/edit"))));
   }
   const about = deploymentSchema.properties[kind.section];
-  new EntryPage(kind, key, about.items ?? about.additionalProperties, adapters.filter((a) => a[kind.side]), original).render();
+  new EntryPage(kind, key, about.items ?? about.additionalProperties, adapters, original).render();
 }

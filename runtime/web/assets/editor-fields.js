@@ -215,6 +215,13 @@ export function properties(schema, value, options) {
   };
 }
 
+// grid shows the fields that are required or set, and puts the others behind a disclosure.
+export function grid(entries, isMain, summary) {
+  const nodes = (main) => element("div", { class: "form" }, entries.filter(([key]) => isMain(key) === main).map(([, f]) => f.node));
+  const more = nodes(false);
+  return [nodes(true), more.children.length > 0 && element("details", {}, element("summary", {}, `${summary} (${more.children.length})`), more)];
+}
+
 export const allFields = (f) => [f, ...(f.children?.() ?? []).flatMap(allFields)];
 
 // place shows a finding at the innermost field that its path names. It returns the control, if any.
@@ -225,6 +232,9 @@ export function place(f, text) {
 
 // changesBetween returns the smallest changes that turn one value into another.
 export function changesBetween(was, is, path = []) {
+  // Steps that keep their places change one by one, so that their comments survive.
+  const stepNames = (list) => Array.isArray(list) && list.map((item) => item?.step);
+  if (same(path, ["steps"]) && stepNames(was) && same(stepNames(was), stepNames(is))) return is.flatMap((step, i) => changesBetween(was[i], step, [...path, String(i)]));
   if (!isObject(was) || !isObject(is)) return same(was, is) ? [] : [{ path, value: is }];
   const keys = new Set([...Object.keys(is), ...Object.keys(was)]);
   return [...keys].flatMap((key) => changesBetween(valueAt(was, [key]), valueAt(is, [key]), [...path, key]));

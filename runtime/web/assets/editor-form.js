@@ -1,17 +1,11 @@
 // The layout of the form for a location, port, route or host.
 import { card, element } from "./editor-dom.js";
 import { valueAt } from "./editor-draft.js";
-import { field, properties } from "./editor-fields.js";
+import { field, grid, properties } from "./editor-fields.js";
+import { fitsStepsField, stepsField } from "./editor-steps.js";
 
 // common are optional properties that most endpoints set.
 const common = ["user", "password", "directory", "pattern", "name"];
-
-// grid shows the fields that are required or set, and puts the others behind a disclosure.
-function grid(entries, isMain, summary) {
-  const nodes = (main) => element("div", { class: "form" }, entries.filter(([key]) => isMain(key) === main).map(([, f]) => f.node));
-  const more = nodes(false);
-  return [nodes(true), more.children.length > 0 && element("details", {}, element("summary", {}, `${summary} (${more.children.length})`), more)];
-}
 
 // endpointField has the properties of the adapter that is chosen.
 function endpointField(kind, entry, adapters) {
@@ -34,9 +28,9 @@ function endpointField(kind, entry, adapters) {
 }
 
 // entryForm returns the field of a whole entry, with its cards as nodes. first is a node to show first.
-export function entryForm({ kind, schema, entry, content, adapters, first }) {
+export function entryForm({ kind, schema, entry, content, adapters, steps, first }) {
   const names = (section) => ({ suggestions: Object.keys(content[section] ?? {}) });
-  const of = { to: names("send_ports"), backup: names("send_ports"), claims: names("receive_locations") };
+  const of = { to: names("send_ports"), backup: names("send_ports"), failed_to: names("send_ports"), claims: names("receive_locations") };
   let endpoint;
   if (kind.side) {
     endpoint = endpointField(kind, entry, adapters);
@@ -45,13 +39,16 @@ export function entryForm({ kind, schema, entry, content, adapters, first }) {
     const hostSchema = { ...schema.properties.host, description: schema.properties.host.description + " A new name creates a clustered host." };
     const host = field(hostSchema, entry.host, { name: "host", required: true, ...names("hosts") });
     Object.assign(of, { endpoint: { field: endpoint }, adapter: { field: adapter }, host: { field: host } });
+    const usable = steps.filter((s) => kind.side === "receive" || !s.splits);
+    if (fitsStepsField(entry.steps)) of.steps = { field: stepsField(schema.properties.steps, entry.steps, usable) };
   }
   const form = properties(schema, entry, { of, first: [] });
   const general = ["name", "when", "host", "adapter", "to", "clustered"].filter((key) => form.fields.has(key));
-  const settings = [...form.fields].filter(([key]) => !general.includes(key) && key !== "endpoint");
+  const settings = [...form.fields].filter(([key]) => !general.includes(key) && key !== "endpoint" && !(key === "steps" && of.steps));
   const nodes = [
     card("General", element("div", { class: "form" }, first, general.map((key) => form.fields.get(key).node))),
     endpoint?.node,
+    of.steps?.field.node,
     settings.length > 0 && card("Settings", ...grid(settings, (key) => entry[key] !== undefined, "More settings")),
   ];
   const missing = (group) => (group?.required ?? []).map((key) => group.fields.get(key)).filter((f) => f.read() === undefined);

@@ -81,6 +81,12 @@ async function changes(content) {
     actions(button(`Deploy version ${reply.version}`, task(deployDraft), { class: "primary" }), discardButton()));
 }
 
+// storedFiles lists the files that steps can use. The node keeps them for a draft that still lists them.
+function storedFiles() {
+  const about = ["Steps can list these files. To add or change one, or to download them, use ", element("code", {}, "fairlead deployment show --dir DIR"), " and ", element("code", {}, "fairlead deploy"), "."];
+  return deployed.files ? [card("Files", element("p", { class: "dim" }, about), bullets(Object.keys(deployed.files), "differences"))] : [];
+}
+
 export async function reviewPage() {
   if (!isEdited()) await discard(); // a form that was canceled may have stored secrets
   const { content } = await edit(draft);
@@ -90,5 +96,6 @@ export async function reviewPage() {
   workspace.replaceChildren(
     ...notes().map((note) => element("p", { class: "banner warning" }, note)),
     summary,
+    ...storedFiles(),
     element("div", { class: "columns" }, Object.entries(kinds).map((kind) => entries(kind, content))));
 }

@@ -1,0 +1,224 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/fairlead-io/fairlead/internal/sorted"
+	"github.com/fairlead-io/fairlead/internal/steptrial"
+	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/config"
+	"github.com/fairlead-io/fairlead/runtime/secrets"
+)
+
+const (
+	maxShownOutputs = 1000
+	maxPreviewBytes = 64 << 10
+)
+
+// stepTrial holds the flags of `step test`.
+type stepTrial struct {
+	files, dirs, settings, secrets        []string
+	over                                  overlays
+	location, port, name, out, commandDir string
+	show, preview                         int
+}
+
+func newStepTestCommand(c *cli) *cobra.Command {
+	var t stepTrial
+	cmd := &cobra.Command{
+		Use:   "test INPUT",
+		Short: "Run a location's or port's steps on a local file",
+		Long: `Run the steps of a receive location or send port on INPUT ("-" for standard input). Show the outputs,
+their properties and where they would be sent. No node is needed, and nothing is sent.
+
+Plugins come from --adapters, or else from node.adapter_dirs in the node file of -c, or else from
+next to this binary. Programs come from --command-dir, or else from secrets.command_dir in that file.
+References are resolved on this machine. For each ${secret:NAME}, add --secret NAME=FILE.
+
+The exit status is 1 if the message or one of its parts fails or matches no route, even if failed_to
+would take it. It is 2 if the deployment is invalid or a step cannot start.`,
+		Example: `  fairlead step test -f app.yaml --location orders order.xml
+  fairlead step test -f app.yaml --port bank --secret key=key.asc --out-dir out pay.csv`,
+		Args: cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error { return t.run(c, cmd, args[0]) },
+	}
+	f := cmd.Flags()
+	f.StringArrayVarP(&t.files, "file", "f", nil, "deployment file; repeat it to merge several, as deploy does")
+	t.over.flags(cmd)
+	f.StringVar(&t.location, "location", "", "receive location whose steps to run")
+	f.StringVar(&t.port, "port", "", "send port whose steps to run")
+	f.StringVar(&t.name, "name", "", "file name of the message (default: that of INPUT)")
+	f.StringArrayVar(&t.settings, "property", nil, "message property, as `NAME=VALUE`; repeatable")
+	f.StringArrayVar(&t.secrets, "secret", nil, "read the value of ${secret:NAME} from a file, as `NAME=FILE`; repeatable")
+	f.StringSliceVar(&t.dirs, "adapters", nil, "directories that contain the plugins")
+	f.StringVar(&t.commandDir, "command-dir", "", "`directory` with the programs that steps may run")
+	f.StringVar(&t.out, "out-dir", "", "write all outputs to this new or empty `directory`")
+	f.IntVar(&t.show, "show", 5, "maximum number of outputs to show of each kind: ok, dropped and failed")
+	f.IntVar(&t.preview, "preview", 400, "maximum `bytes` to show of each output")
+	must(cmd.MarkFlagFilename("file", "yaml", "yml", "toml", "json"))
+	return cmd
+}
+
+func (t *stepTrial) check(input string) (problem string) {
+	switch {
+	case len(t.files) == 0:
+		return "specify the deployment file with -f"
+	case (t.location == "") == (t.port == ""):
+		return "specify either --location or --port"
+	case input == "-" && slices.Contains(slices.Concat(t.files, t.over.values), "-"):
+		return "standard input can be either the deployment file or INPUT, not both"
+	case t.show < 0 || t.show > maxShownOutputs || t.preview < 0 || t.preview > maxPreviewBytes:
+		return fmt.Sprintf("--show must be between 0 and %d, and --preview between 0 and %d; use --out-dir to get everything", maxShownOutputs, maxPreviewBytes)
+	}
+	return ""
+}
+
+func (t *stepTrial) run(c *cli, cmd *cobra.Command, path string) error {
+	if problem := t.check(path); problem != "" {
+		return &usageError{errors.New(problem)}
+	}
+	in, closeInput, err := t.input(c, path)
+	if err != nil {
+		return err
+	}
+	defer closeInput()
+	cfg, err := t.configure(c, cmd)
+	if err != nil {
+		return err
+	}
+	trial, err := steptrial.Open(cmd.Context(), cfg)
+	if err != nil {
+		return &usageError{err}
+	}
+	defer func() {
+		if err := trial.Close(); err != nil {
+			c.warnf("warning: clean up after the test: %v", err)
+		}
+	}()
+	r, err := newTrialReport(t, cfg, trial.Warnings)
+	if err != nil {
+		return err
+	}
+	defer r.close()
+	c.startProgress(cmd.Context(), "Running the steps", nil)
+	if err := trial.Run(cmd.Context(), in, r.add); err != nil {
+		return err
+	}
+	if err := c.print(r, r.render); err != nil {
+		return err
+	}
+	if r.Counts[steptrial.Failed] > 0 {
+		return &statusError{exitFailed}
+	}
+	return nil
+}
+
+func (t *stepTrial) input(c *cli, path string) (in steptrial.Input, closeInput func(), err error) {
+	in = steptrial.Input{Name: cmp.Or(t.name, "stdin"), Modified: time.Now(), Content: c.env.in}
+	if in.Context, err = parseProperties("--property", t.settings); err != nil || path == "-" {
+		return in, func() {}, err
+	}
+	info, err := os.Stat(path)
+	if err != nil {
+		return in, nil, &usageError{err}
+	}
+	if info.IsDir() {
+		return in, nil, &usageError{fmt.Errorf("%s is a directory; specify one file", path)}
+	}
+	f, err := os.Open(path)
+	if err != nil {
+		return in, nil, &usageError{err}
+	}
+	in.Name, in.Modified, in.Content = cmp.Or(t.name, filepath.Base(path)), info.ModTime(), f
+	return in, func() { _ = f.Close() }, nil
+}
+
+// configure finds the plugins and loads the deployment.
+func (t *stepTrial) configure(c *cli, cmd *cobra.Command) (cfg steptrial.Config, err error) {
+	cfg = steptrial.Config{Location: t.location, Port: t.port, Log: c.warningLog()}
+	dirs := t.dirs
+	if c.flags.nodeFile != "" {
+		node, err := c.loadNodeFile()
+		if err != nil {
+			return cfg, err
+		}
+		if cfg.Resolver.CommandDir = node.Secrets.CommandDir; len(dirs) == 0 {
+			dirs = existingAdapterDirs(node)
+		}
+	}
+	if t.commandDir != "" {
+		if cfg.Resolver.CommandDir, err = filepath.Abs(t.commandDir); err != nil {
+			return cfg, err
+		}
+	}
+	if cfg.Resolver.Secret, err = c.secretsFromFiles(t.secrets); err != nil {
+		return cfg, err
+	}
+	if cfg.Binaries, err = c.scan(cmd, c.adapterDirs(dirs)); err != nil {
+		return cfg, err
+	}
+	for _, b := range cfg.Binaries {
+		if b.Err != nil {
+			c.warnf("warning: %v", b.Err)
+		}
+	}
+	cfg.Deployment, err = t.deployment(c)
+	return cfg, err
+}
+
+// deployment loads the deployment. Endpoints are not validated, so their adapters need not be
+// installed here.
+func (t *stepTrial) deployment(c *cli) (*config.Deployment, error) {
+	source, err := c.readDeployment(t.files, t.over)
+	if err != nil {
+		return nil, err
+	}
+	d, err := config.ParseDeployment(source.name, source.source, config.Facts{Files: source.files()})
+	if err != nil {
+		return nil, source.mapPositions(err)
+	}
+	noun, name, names := portSide, t.port, sorted.Keys(d.SendPorts)
+	if t.location != "" {
+		noun, name, names = locationSide, t.location, sorted.Keys(d.ReceiveLocations)
+	}
+	if !slices.Contains(names, name) {
+		return nil, api.NotFound("%s has no %s %q; it has %s", source.name, noun, name, cmp.Or(strings.Join(names, ", "), "none"))
+	}
+	return d, nil
+}
+
+// secretsFromFiles reads the files of --secret flags. Its errors never repeat what follows the name,
+// because that may be a value that was passed by mistake.
+func (c *cli) secretsFromFiles(flags []string) (func(name string) (string, error), error) {
+	values := map[string]string{}
+	for _, flag := range flags {
+		name, file, ok := strings.Cut(flag, "=")
+		if !ok || !secrets.ValidName(name) || strings.Trim(file, "=") == "" {
+			return nil, &usageError{errors.New("invalid --secret: must be NAME=FILE")}
+		}
+		value, err := c.readSecret([]string{name, file})
+		if path, ok := errors.AsType[*fs.PathError](err); ok {
+			err = fmt.Errorf("%w; specify a file that contains the value, not the value itself", path.Err)
+		}
+		if err != nil {
+			return nil, &usageError{fmt.Errorf("--secret %s: %w", name, err)}
+		}
+		values[name] = value
+	}
+	return func(name string) (string, error) {
+		if value, ok := values[name]; ok {
+			return value, nil
+		}
+		return "", fmt.Errorf("secret %s is not set: add --secret %[1]s=FILE", name)
+	}, nil
+}
