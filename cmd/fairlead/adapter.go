@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/fairlead-io/fairlead/internal/adapterinfo"
+	"github.com/fairlead-io/fairlead/internal/stepconfig"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/handler"
@@ -104,6 +105,7 @@ func adapterFactsOf(b handler.Binary, checks *handler.Checks) config.AdapterFact
 		}
 		return problems, err
 	}
+	stepconfig.AddFacts(&facts, b, checks)
 	return facts
 }
 

@@ -26,7 +26,7 @@ func (c *deploymentCheck) takesFiles(adapter string) bool {
 	return rules.Directory != "" && rules.Pattern != ""
 }
 
-// undeclaredPlaceholders rejects placeholders for context properties that no adapter declares.
+// undeclaredPlaceholders rejects placeholders for context properties that no adapter or step declares.
 func (e *endpointCheck) undeclaredPlaceholders(root map[string]any, values map[string]any, p keyPath) {
 	var known []string
 	silent := map[string]bool{} // adapters that declare no context properties
@@ -43,11 +43,13 @@ func (e *endpointCheck) undeclaredPlaceholders(root map[string]any, values map[s
 				context := e.declaredBy(adapter).Context
 				known, silent[adapter] = append(known, context...), len(context) == 0
 			}
+			known = append(known, e.stepContext()...)
 			slices.Sort(known)
+			known = slices.Compact(known)
 		}
 		for _, name := range t.Foreign() {
 			adapter, _, _ := strings.Cut(name, ".")
-			if silent[adapter] || slices.ContainsFunc(known, func(k string) bool { return k == name || strings.HasSuffix(k, ".") && strings.HasPrefix(name, k) }) {
+			if silent[adapter] || declares(known, name) {
 				continue
 			}
 			e.errorf(at, e.suggestion(name, known, "context properties", "install the adapter that sets it"), "no installed adapter sets {{%s}}", name)

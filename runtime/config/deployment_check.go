@@ -34,6 +34,11 @@ type deploymentCheck struct {
 	rulesOf map[string]overlap.Rules
 	// localPaths has the paths on the node that the endpoint checks have found.
 	localPaths []localPath
+	// schemas caches the compiled schemas of endpoints, by adapter and direction, and of steps. A nil
+	// schema is not usable.
+	schemas map[string]*schema
+	// providers caches the result of installedSteps.
+	providers map[string][]providedStep
 	// files has the files that steps list, except those that could not be read.
 	files map[string][]byte
 }
@@ -43,9 +48,7 @@ func (c *deploymentCheck) shape() error {
 	for _, section := range sortedKeys(c.value) {
 		for _, name := range c.names(section) {
 			for key, v := range c.section(section, name) {
-				if p := (keyPath{section, name, key}); key != "endpoint" && !c.isHandled(p) {
-					c.refuseReferences(v, p, "use a literal value", "references are only allowed in endpoint properties")
-				}
+				c.refuseMisplacedReferences(keyPath{section, name, key}, v)
 			}
 		}
 	}
@@ -236,6 +239,8 @@ func (c *deploymentCheck) location(name string) {
 	c.times(p.with("schedule"))
 	c.expectations(p)
 	c.claims(p.with("claims"), name)
+	c.locationSteps(name)
+	c.failedTo("receive_locations", name)
 	if every, ok := c.lookup(p.with("schedule", "every")).(string); ok {
 		if d, err := time.ParseDuration(every); err == nil && d < minPollInterval && !c.isSuspect(p.with("schedule", "every")) {
 			c.errorf(p.with("schedule", "every"), "use at least 100ms; 30s suits most sources", "poll interval %s is too short", quoted(every))
@@ -265,6 +270,7 @@ func (c *deploymentCheck) unused() {
 	hosts, ports := map[string]bool{}, map[string]bool{}
 	for _, name := range c.names("receive_locations") {
 		hosts[c.text("receive_locations", name, "host")] = true
+		ports[c.text("receive_locations", name, "failed_to")] = true
 		for _, port := range c.reach(name) {
 			ports[port] = true
 		}
@@ -276,6 +282,7 @@ func (c *deploymentCheck) unused() {
 	}
 	for _, name := range c.names("send_ports") {
 		ports[c.text("send_ports", name, "backup")] = true
+		ports[c.text("send_ports", name, "failed_to")] = true
 		ports[c.contentPort(name)] = true
 	}
 	for _, name := range c.names("send_ports") {

@@ -43,6 +43,10 @@ type AdapterFacts struct {
 	// references unresolved, and ctx ends after ten seconds at the latest. An error
 	// means that the check could not be made.
 	Check func(ctx context.Context, receive bool, properties []byte) ([]Problem, error)
+	// Steps are the processing steps that the adapter's binary provides.
+	Steps []StepFacts
+	// CheckStep is like Check for a step's settings and files; may be nil.
+	CheckStep func(ctx context.Context, step string, properties []byte, files map[string][]byte) ([]Problem, error)
 }
 
 // Problem is one finding of an adapter's own check.
@@ -145,7 +149,7 @@ func readDeployment(name string, data []byte, facts Facts, s *schema) *deploymen
 		d.root.fill(s.raw)
 		d.value = d.root.plain().(map[string]any)
 	}
-	return &deploymentCheck{document: d, facts: facts, schema: s}
+	return &deploymentCheck{document: d, facts: facts, schema: s, schemas: map[string]*schema{}}
 }
 
 // Reconsider validates a running deployment against the current rules and returns the errors.
@@ -206,13 +210,19 @@ func (c *deploymentCheck) typed() (*Deployment, error) {
 		}
 		d.Hosts[name] = h
 	}
+	stepAdapters := map[string]string{}
 	for name, l := range d.ReceiveLocations {
+		c.completeSteps("receive_locations", name, l.Steps, stepAdapters)
 		l.Endpoint = c.endpoint("receive_locations", name)
 		d.ReceiveLocations[name] = l
 	}
 	for name, p := range d.SendPorts {
+		c.completeSteps("send_ports", name, p.Steps, stepAdapters)
 		p.Endpoint = c.endpoint("send_ports", name)
 		d.SendPorts[name] = p
+	}
+	if len(stepAdapters) > 0 {
+		d.StepAdapters = stepAdapters
 	}
 	return &d, nil
 }

@@ -107,6 +107,10 @@ type comparison struct {
 // entry compares two hosts, locations or ports of one name.
 func (c *comparison) entry(of, section string, was, is map[string]any) {
 	for _, key := range unionKeys(was, is) {
+		if key == "steps" {
+			c.steps(of+": ", was[key], is[key])
+			continue
+		}
 		show := shown
 		if key == "endpoint" && !reflect.DeepEqual(was[key], is[key]) {
 			show = c.showOf(section, was, is)
@@ -120,24 +124,47 @@ func (c *comparison) showOf(section string, entries ...map[string]any) func(path
 	var schemas []*schema
 	for _, entry := range entries {
 		adapter, _ := entry["adapter"].(string)
-		s := c.schemaOf(section, adapter)
-		if s == nil {
-			return func(string) bool { return false }
-		}
-		schemas = append(schemas, s)
+		schemas = append(schemas, c.schemaOf(section, adapter))
 	}
+	return showUnlessSecret(schemas...)
+}
+
+// showUnlessSecret returns a function that reports whether all schemas allow a value to be shown. A
+// nil schema allows nothing. The first segment of a path is the key that the schemas describe.
+func showUnlessSecret(schemas ...*schema) func(path string) bool {
 	return func(path string) bool {
-		segments := strings.Split(path, ".")[1:] // without "endpoint"
+		segments := strings.Split(path, ".")[1:]
 		return !slices.ContainsFunc(schemas, func(s *schema) bool {
+			if s == nil {
+				return true
+			}
 			for i := range segments {
-				about := subschema(s.raw, segments[:i+1]...)
-				if isSecret(about, s.raw) || about[protocol.CommandKeyword] == true {
+				if isConfidential(subschema(s.raw, segments[:i+1]...), s.raw) {
 					return true
 				}
 			}
-			return false
+			return hasConfidential(subschema(s.raw, segments...), s.raw, maxSchemaDepth)
 		})
 	}
+}
+
+// maxSchemaDepth limits the search in a schema, which may be recursive.
+const maxSchemaDepth = 6
+
+func isConfidential(about, root map[string]any) bool {
+	return isSecret(about, root) || about[protocol.CommandKeyword] == true
+}
+
+// hasConfidential reports whether a list or mapping can contain a value that must not be shown.
+func hasConfidential(about, root map[string]any, depth int) bool {
+	if about = resolveRef(root, about); about == nil || depth == 0 {
+		return about != nil
+	}
+	inner := []map[string]any{object(about, "items"), object(about, "additionalProperties")}
+	for _, name := range properties(about) {
+		inner = append(inner, object(object(about, "properties"), name))
+	}
+	return isConfidential(about, root) || slices.ContainsFunc(inner, func(s map[string]any) bool { return hasConfidential(s, root, depth-1) })
 }
 
 // schemaOf is an adapter's schema for endpoints of the section, nil if none can be used.

@@ -18,7 +18,8 @@ const (
 	allChecksTimeout    = time.Minute
 )
 
-// endpoints checks the properties of every endpoint against its adapter.
+// endpoints checks the properties of every endpoint against its adapter, and the settings of its
+// steps.
 func (c *deploymentCheck) endpoints() error {
 	e := newEndpointCheck(c)
 	warned := false
@@ -31,21 +32,23 @@ func (c *deploymentCheck) endpoints() error {
 			if err := e.run(section, name); err != nil {
 				return err
 			}
+			if err := e.steps(section, name); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
 }
 
-// endpointCheck validates endpoints, caching each adapter's schemas.
+// endpointCheck validates endpoints and steps.
 type endpointCheck struct {
 	*deploymentCheck
-	schemas map[string]*schema // by adapter and direction; nil: not usable
-	broken  map[string]bool    // adapters whose own check failed to run
-	until   time.Time          // deadline for all checks; zero before the first
+	broken map[string]bool // adapters whose own check failed to run
+	until  time.Time       // deadline for all checks; zero before the first
 }
 
 func newEndpointCheck(c *deploymentCheck) *endpointCheck {
-	return &endpointCheck{deploymentCheck: c, schemas: map[string]*schema{}, broken: map[string]bool{}}
+	return &endpointCheck{deploymentCheck: c, broken: map[string]bool{}}
 }
 
 func (e *endpointCheck) run(section, name string) error {
@@ -195,12 +198,36 @@ func eachText(root, s map[string]any, v any, p keyPath, do func(s map[string]any
 // findings about the remaining properties are reported.
 func (e *endpointCheck) ownCheck(section, name string, s *schema, values map[string]any, incomplete bool, wrong []keyPath) {
 	adapter, p := e.text(section, name, "adapter"), keyPath{section, name, "endpoint"}
-	check := e.facts.Adapters[adapter].Check
-	if check == nil || e.broken[adapter] {
+	if check := e.facts.Adapters[adapter].Check; check != nil {
+		e.askPlugin(pluginCheck{
+			adapter: adapter, at: p, nameAt: keyPath{section, name, "adapter"}, schema: s, values: values, incomplete: incomplete, wrong: wrong,
+			ask: func(ctx context.Context, properties []byte) ([]Problem, error) {
+				return check(ctx, section == "receive_locations", properties)
+			},
+		})
+	}
+}
+
+// pluginCheck is a request to an adapter's binary to validate an endpoint or a step.
+type pluginCheck struct {
+	adapter string
+	// at is the path of the values, and nameAt that of the adapter's or step's name.
+	at, nameAt keyPath
+	schema     *schema
+	values     map[string]any
+	// incomplete means that the values already have errors, and wrong has their paths.
+	incomplete bool
+	wrong      []keyPath
+	ask        func(ctx context.Context, properties []byte) ([]Problem, error)
+}
+
+func (e *endpointCheck) askPlugin(q pluginCheck) {
+	adapter, p, s, values, incomplete := q.adapter, q.at, q.schema, q.values, q.incomplete
+	if e.broken[adapter] {
 		return
 	}
 	asked := e.checkable(s, values)
-	for _, at := range wrong {
+	for _, at := range q.wrong {
 		if len(at) > len(p) {
 			delete(asked, at[len(p)])
 		}
@@ -217,13 +244,13 @@ func (e *endpointCheck) ownCheck(section, name string, s *schema, values map[str
 	defer cancel()
 	ctx, cancel = context.WithTimeout(ctx, adapterCheckTimeout)
 	defer cancel()
-	problems, err := check(ctx, section == "receive_locations", data)
+	problems, err := q.ask(ctx, data)
 	if err != nil && incomplete {
 		return // the adapter may have needed a withheld property
 	}
 	if err != nil {
 		e.broken[adapter] = true
-		e.errorf(keyPath{section, name, "adapter"}, "check that the adapter starts: fairlead adapter describe "+adapter, "adapter %s could not check its properties: %s", adapter, withoutSecrets(err.Error(), s, values))
+		e.errorf(q.nameAt, "check that the adapter starts: fairlead adapter describe "+adapter, "adapter %s could not check its properties: %s", adapter, withoutSecrets(err.Error(), s, values))
 		return
 	}
 	for _, found := range problems {
@@ -257,11 +284,11 @@ func (e *endpointCheck) checkable(s *schema, values map[string]any) map[string]a
 
 // withoutSecrets hides the values of secrets in an adapter's finding.
 func withoutSecrets(text string, s *schema, values map[string]any) string {
-	for k, v := range values {
-		if secret, ok := v.(string); ok && secret != "" && subschema(s.raw, k)["writeOnly"] == true {
-			text = strings.ReplaceAll(text, secret, "***")
+	eachText(s.raw, s.raw, values, nil, func(about map[string]any, secret string, _ keyPath) {
+		if secret != "" && about["writeOnly"] == true {
+			text = strings.ReplaceAll(text, secret, hidden)
 		}
-	}
+	})
 	return text
 }
 

@@ -250,6 +250,8 @@ func (c *deploymentCheck) port(name string) {
 	c.backup(p.with("backup"), name)
 	c.backupAfter(p.with("backup_after"), name)
 	c.claimCheck(p.with("claim_check"), name)
+	c.portSteps(name)
+	c.failedTo("send_ports", name)
 	c.fedInOrder(p.with("ordered"), name)
 }
 
@@ -309,7 +311,8 @@ func (c *deploymentCheck) fedInOrder(p keyPath, name string) {
 	}
 	for _, location := range c.names("receive_locations") {
 		at := keyPath{"receive_locations", location, "ordered"}
-		if c.reaches(location, name) && !c.flag("receive_locations", location, "ordered", false) && !c.isSuspect(at) {
+		sends := c.reaches(location, name) || c.text("receive_locations", location, "failed_to") == name
+		if sends && !c.flag("receive_locations", location, "ordered", false) && !c.isSuspect(at) {
 			c.errorf(p, "set ordered: true on that location", "the port gets items from %s, which is not ordered", c.formatPosition(keyPath{"receive_locations", location}))
 		}
 	}

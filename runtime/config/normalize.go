@@ -21,11 +21,11 @@ import (
 // normalizers maps the deployment keys that accept alternative spellings to their converters.
 var normalizers = map[string]func(string) (string, bool){
 	"drain_timeout": normalizeDuration, "within": normalizeDuration, "retry_after": normalizeDuration, "every": normalizeDuration,
-	"attention_after": normalizeDuration, "interval": normalizeDuration,
+	"attention_after": normalizeDuration, "interval": normalizeDuration, "timeout": normalizeDuration,
 	"window": normalizeWindow, "between": normalizeWindow, "cron": normalizeCron, "rate": normalizeRate, "timezone": normalizeZone,
 }
 
-// normalize rewrites the values in a tree, except endpoint properties.
+// normalize rewrites the values in a tree, except endpoint properties and the settings of steps.
 func (d *document) normalize(t *tree, p keyPath) {
 	for i, item := range t.items {
 		d.normalize(item, p.with(strconv.Itoa(i)))
@@ -33,7 +33,7 @@ func (d *document) normalize(t *tree, p keyPath) {
 	for _, key := range t.keys {
 		value, at := t.fields[key], p.with(key)
 		switch text, isText := value.value.(string); {
-		case key == "endpoint":
+		case key == "endpoint", key == "with" && len(p) == 4 && p[2] == "steps":
 		case value.kind != scalarKind:
 			d.normalize(value, at)
 		case key == "rate" && !isText && value.value != nil:

@@ -15,7 +15,7 @@ const hidden = "***"
 
 // Redacted returns a deployment file without comments or possible secrets. It hides values that
 // an adapter's schema marks as secret, logins and queries in URLs, arguments of commands, and all
-// strings in endpoints of unknown adapters. References are kept, because they contain no values.
+// strings of unknown adapters and steps. References are kept, because they contain no values.
 func Redacted(name string, data []byte, adapters map[string]AdapterFacts) ([]byte, error) {
 	d := &document{file: name, minimal: "a deployment"}
 	d.parse(data)
@@ -26,7 +26,13 @@ func Redacted(name string, data []byte, adapters map[string]AdapterFacts) ([]byt
 	c := comparison{adapters: adapters, schemas: map[string]*schema{}}
 	for _, section := range []string{"receive_locations", "send_ports"} {
 		for _, entry := range object(plain, section) {
-			if entry, ok := entry.(map[string]any); ok && entry["endpoint"] != nil {
+			entry, _ := entry.(map[string]any)
+			for _, step := range plainSteps(entry["steps"]) {
+				if step["with"] != nil {
+					step["with"] = c.redactSettings(stepName(step), step["with"])
+				}
+			}
+			if entry["endpoint"] != nil {
 				adapter, _ := entry["adapter"].(string)
 				entry["endpoint"] = c.redactEndpoint(section, adapter, entry["endpoint"])
 			}
@@ -39,7 +45,8 @@ func Redacted(name string, data []byte, adapters map[string]AdapterFacts) ([]byt
 	return out, nil
 }
 
-// WithoutSecrets returns a copy of the deployment whose endpoints are redacted as by [Redacted].
+// WithoutSecrets returns a copy of the deployment whose endpoints and steps are redacted as by
+// [Redacted].
 func (d *Deployment) WithoutSecrets(adapters map[string]AdapterFacts) *Deployment {
 	c := comparison{adapters: adapters, schemas: map[string]*schema{}}
 	out := *d
@@ -47,11 +54,12 @@ func (d *Deployment) WithoutSecrets(adapters map[string]AdapterFacts) *Deploymen
 	out.ReceiveLocations, out.SendPorts = maps.Clone(d.ReceiveLocations), maps.Clone(d.SendPorts)
 	for name, l := range out.ReceiveLocations {
 		l.Endpoint, _ = c.redactEndpoint("receive_locations", l.Adapter, l.Endpoint).(map[string]any)
-		l.Source = redactURLs(l.Source)
+		l.Source, l.Steps = redactURLs(l.Source), c.redactSteps(l.Steps)
 		out.ReceiveLocations[name] = l
 	}
 	for name, p := range out.SendPorts {
 		p.Endpoint, _ = c.redactEndpoint("send_ports", p.Adapter, p.Endpoint).(map[string]any)
+		p.Steps = c.redactSteps(p.Steps)
 		out.SendPorts[name] = p
 	}
 	return &out

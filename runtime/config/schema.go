@@ -295,6 +295,9 @@ func (d *document) unknownRemedy(section map[string]any, name string) string {
 		if object(object(section, "properties"), "endpoint") != nil {
 			return "known keys: " + list(known) + "; the adapter's own properties belong under endpoint"
 		}
+		if slices.Contains(known, "step") && slices.Contains(known, "with") {
+			return "known keys: " + list(known) + "; the step's own settings belong under with"
+		}
 	}
 	return d.suggestion(name, known, "known keys", "remove it")
 }

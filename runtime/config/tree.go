@@ -105,6 +105,9 @@ func (t *tree) plain() any {
 // fill replaces a null with an empty mapping where the schema expects one, so that a section
 // whose lines are all commented out counts as omitted.
 func (t *tree) fill(schema map[string]any) {
+	for _, item := range t.items {
+		item.fill(object(schema, "items"))
+	}
 	for _, k := range t.keys {
 		v, sub := t.fields[k], subschema(schema, k)
 		if v.kind == scalarKind && v.value == nil && sub["type"] == "object" {

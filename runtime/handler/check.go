@@ -35,15 +35,30 @@ func NewChecks(b Binary) *Checks { return &Checks{binary: b} }
 // configuration, but without side effects. The properties are valid if there are no problems and
 // no error. If a reused process fails, the check is retried in a new one.
 func (c *Checks) Check(ctx context.Context, receive bool, properties []byte) ([]Problem, error) {
+	return c.check(ctx, func(ctx context.Context, i *instance) (*adapterpb.CheckResponse, error) {
+		return i.adapter.Check(ctx, &adapterpb.CheckRequest{Receive: receive, Properties: properties})
+	})
+}
+
+// CheckStep is like Check for the settings and files of a step.
+func (c *Checks) CheckStep(ctx context.Context, step string, properties []byte, files map[string][]byte) ([]Problem, error) {
+	return c.check(ctx, func(ctx context.Context, i *instance) (*adapterpb.CheckResponse, error) {
+		return i.steps.CheckStep(ctx, &adapterpb.StepConfig{Step: step, Properties: properties, Files: files})
+	})
+}
+
+type checkCall func(context.Context, *instance) (*adapterpb.CheckResponse, error)
+
+func (c *Checks) check(ctx context.Context, call checkCall) ([]Problem, error) {
 	used := c.process != nil
-	problems, err := c.ask(ctx, receive, properties)
+	problems, err := c.ask(ctx, call)
 	if err != nil && used && ctx.Err() == nil {
-		problems, err = c.ask(ctx, receive, properties)
+		problems, err = c.ask(ctx, call)
 	}
 	return problems, err
 }
 
-func (c *Checks) ask(ctx context.Context, receive bool, properties []byte) (problems []Problem, err error) {
+func (c *Checks) ask(ctx context.Context, call checkCall) (problems []Problem, err error) {
 	if c.binary.Err != nil {
 		return nil, c.binary.Err
 	}
@@ -54,7 +69,7 @@ func (c *Checks) ask(ctx context.Context, receive bool, properties []byte) (prob
 	}
 	asking, cancel := context.WithTimeout(ctx, StartTimeout)
 	defer cancel()
-	r, err := c.process.adapter.Check(asking, &adapterpb.CheckRequest{Receive: receive, Properties: properties})
+	r, err := call(asking, c.process)
 	if err != nil {
 		err = c.process.callError(asking, "check properties", err)
 		c.Close()

@@ -172,9 +172,13 @@ func (c *Checker) needsOf(ctx context.Context, d *config.Deployment, mixed bool)
 			}
 		}
 	}
-	for _, l := range d.ReceiveLocations {
+	stepsOf := d.StepsRunBy()
+	for name, l := range d.ReceiveLocations {
 		if l.Keep == config.KeepCluster {
 			n.queueServer[d.GroupOf(l.Host)] = true
+		}
+		for _, reference := range config.ReferencesInSteps(stepsOf(name)) {
+			add(n.references, reference, d.GroupOf(l.Host))
 		}
 	}
 	for name, h := range d.Hosts {

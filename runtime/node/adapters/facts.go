@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/fairlead-io/fairlead/internal/adapterinfo"
+	"github.com/fairlead-io/fairlead/internal/stepconfig"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/handler"
@@ -56,6 +57,7 @@ func (b *Binaries) Facts() (f config.Facts, end func()) {
 			}
 			return problems, err
 		}
+		stepconfig.AddFacts(&a, binary, checks)
 		f.Adapters[binary.Name] = a
 	}
 	return f, func() {

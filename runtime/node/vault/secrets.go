@@ -51,16 +51,18 @@ func (v *Vault) secretUsers(s *pb.State) map[string][]string {
 	if d == nil {
 		return users
 	}
-	add := func(endpoint string, properties map[string]any) {
-		for _, secret := range config.SecretsIn(properties) {
+	add := func(endpoint string, properties map[string]any, steps []config.Step) {
+		names := append(config.SecretsIn(properties), config.SecretsInSteps(steps)...)
+		slices.Sort(names)
+		for _, secret := range slices.Compact(names) {
 			users[secret] = append(users[secret], endpoint)
 		}
 	}
 	for _, name := range sorted.Keys(d.ReceiveLocations) {
-		add(name, d.ReceiveLocations[name].Endpoint)
+		add(name, d.ReceiveLocations[name].Endpoint, d.ReceiveLocations[name].Steps)
 	}
 	for _, name := range sorted.Keys(d.SendPorts) {
-		add(name, d.SendPorts[name].Endpoint)
+		add(name, d.SendPorts[name].Endpoint, d.SendPorts[name].Steps)
 	}
 	return users
 }

@@ -1,0 +1,194 @@
+package config
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/fairlead-io/fairlead/runtime/route"
+	"github.com/fairlead-io/fairlead/sdk/protocol"
+)
+
+// writtenStep is a step in the file.
+type writtenStep struct {
+	at     keyPath
+	name   string
+	values map[string]any
+}
+
+// stepsOf returns an endpoint's steps, except those beyond MaxSteps.
+func (c *deploymentCheck) stepsOf(section, name string) (steps []writtenStep) {
+	items, _ := c.section(section, name)["steps"].([]any)
+	for i, item := range items[:min(len(items), MaxSteps)] {
+		if values, ok := item.(map[string]any); ok {
+			step, _ := values["step"].(string)
+			steps = append(steps, writtenStep{keyPath{section, name, "steps", strconv.Itoa(i)}, step, values})
+		}
+	}
+	return steps
+}
+
+// steps checks each step of an endpoint.
+func (e *endpointCheck) steps(section, name string) error {
+	if items, _ := e.section(section, name)["steps"].([]any); len(items) > MaxSteps {
+		e.errorf(keyPath{section, name, "steps"}, "combine some of them in a command step", "has %d steps; the limit is %d", len(items), MaxSteps)
+	}
+	for _, step := range e.stepsOf(section, name) {
+		if when, _ := step.values["when"].(string); when != "" && !e.isSuspect(step.at.with("when")) {
+			if err := route.CompileWhen(when); err != nil {
+				e.errorf(step.at.with("when"), "see https://cel.dev for the syntax, and try the steps with fairlead step test", "%s", wrongExpression(err))
+			}
+		}
+		if err := e.step(step); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// step checks a step's name, and its settings like the properties of an endpoint.
+func (e *endpointCheck) step(step writtenStep) error {
+	p := step.at.with("with")
+	values, ok := step.values["with"].(map[string]any)
+	if !ok && step.values["with"] != nil {
+		return nil // reported by the deployment schema
+	}
+	if !ok {
+		values = map[string]any{}
+	}
+	before := e.errors
+	referring := e.references(values, p)
+	adapter, s := e.stepSchema(step)
+	if s == nil {
+		return nil
+	}
+	e.normalizeEndpoint(s, p, values)
+	e.referringTypes(s, p, referring)
+	wrong, err := e.check(s, p, values)
+	if err != nil {
+		return err
+	}
+	e.literalSecrets(s.raw, values, p)
+	e.commandArguments(s, values, p)
+	e.undeclaredPlaceholders(s.raw, values, p)
+	files, complete := e.filesOfStep(step)
+	if check := e.facts.Adapters[adapter].CheckStep; check != nil && complete {
+		e.askPlugin(pluginCheck{
+			adapter: adapter, at: p, nameAt: step.at.with("step"), schema: s, values: values, incomplete: e.errors > before, wrong: wrong,
+			ask: func(ctx context.Context, properties []byte) ([]Problem, error) {
+				return check(ctx, step.name, properties, files)
+			},
+		})
+	}
+	return nil
+}
+
+// stepSchema returns the adapter that provides a step, and the step's schema. The schema is nil if
+// the step is unknown or cannot be used.
+func (e *endpointCheck) stepSchema(step writtenStep) (adapter string, s *schema) {
+	p := step.at.with("step")
+	if e.facts.Adapters == nil || step.name == "" || e.isSuspect(p) {
+		return "", nil
+	}
+	providers := e.installedSteps()[step.name]
+	switch {
+	case len(providers) == 0:
+		install := "put fairlead-adapter-steps, or the plugin that provides it, into a directory of node.adapter_dirs"
+		e.errorf(p, e.suggestion(step.name, sortedKeys(e.installedSteps()), "steps", install), "there is no step %s", quoted(step.name))
+		return "", nil
+	case len(providers) > 1:
+		e.errorf(p, "remove one of the adapters, or rename its step", "step %s is provided by both %s and %s", step.name, providers[0].adapter, providers[1].adapter)
+		return "", nil
+	}
+	found := providers[0]
+	if found.Splits && step.at[0] == "send_ports" {
+		e.errorf(p, "move it to the steps of the receive location", "step %s splits messages, which a send port cannot do", step.name)
+	}
+	s, ok := e.schemas["step "+step.name]
+	if !ok {
+		var err error
+		if s, err = compileSchema(found.Schema); err != nil {
+			e.errorf(p, "install another version of adapter "+found.adapter+", and report this to its author", "step %s has an invalid schema: %v", step.name, err)
+		}
+		e.schemas["step "+step.name] = s
+	}
+	return found.adapter, s
+}
+
+// installedSteps returns the providers of each step, by the step's name.
+func (c *deploymentCheck) installedSteps() map[string][]providedStep {
+	if c.providers == nil {
+		c.providers = stepProviders(c.facts.Adapters)
+	}
+	return c.providers
+}
+
+// stepFacts describes a step, or returns the zero value if it is unknown.
+func (c *deploymentCheck) stepFacts(name string) providedStep {
+	if providers := c.installedSteps()[name]; len(providers) > 0 {
+		return providers[0]
+	}
+	return providedStep{}
+}
+
+// filesOfStep returns the files that a step lists, and whether all of them could be read.
+func (c *deploymentCheck) filesOfStep(step writtenStep) (files map[string][]byte, complete bool) {
+	files = map[string][]byte{}
+	paths, _ := step.values["files"].([]any)
+	for _, item := range paths {
+		path, _ := item.(string)
+		if files[path], complete = c.files[path]; !complete {
+			return nil, false
+		}
+	}
+	return files, true
+}
+
+// commandArguments rejects references in the arguments of a program that a step runs.
+func (e *endpointCheck) commandArguments(s *schema, values map[string]any, p keyPath) {
+	for _, key := range sortedKeys(values) {
+		words, _ := values[key].([]any)
+		if subschema(s.raw, key)[protocol.CommandKeyword] != true {
+			continue
+		}
+		for i := 1; i < len(words); i++ {
+			if checkArguments(words[i:i+1]) != nil {
+				e.errorf(p.with(key, strconv.Itoa(i)), "let the program read the value itself, or pass it in the environment", "a reference in an argument shows its value to every local user in ps")
+			}
+		}
+	}
+}
+
+// completeSteps copies the settings of steps from the file, and adds each step's adapter to adapters.
+func (c *deploymentCheck) completeSteps(section, name string, steps []Step, adapters map[string]string) {
+	for i := range steps {
+		at := keyPath{section, name, "steps", strconv.Itoa(i), "with"}
+		steps[i].With = nil
+		if t := c.root.descend(at); t != nil && len(t.keys) > 0 {
+			steps[i].With, _ = t.plain().(map[string]any)
+		}
+		if adapter := c.stepFacts(steps[i].Step).adapter; adapter != "" {
+			adapters[steps[i].Step] = adapter
+		}
+	}
+}
+
+// refuseMisplacedReferences rejects references in a key of a host, location or port, except in the
+// properties of endpoints and the settings of steps.
+func (c *deploymentCheck) refuseMisplacedReferences(p keyPath, v any) {
+	const remedy = "use a literal value"
+	steps, isList := v.([]any)
+	switch key := p[len(p)-1]; {
+	case key == "endpoint" || c.isHandled(p):
+	case key == "steps" && isList:
+		for i, item := range steps {
+			step, _ := item.(map[string]any)
+			for _, key := range slices.DeleteFunc(sortedKeys(step), func(key string) bool { return key == "with" }) {
+				c.refuseReferences(step[key], p.with(strconv.Itoa(i), key), remedy, fmt.Sprintf("a step allows references only under with, not in %s", key))
+			}
+		}
+	default:
+		c.refuseReferences(v, p, remedy, "references are only allowed in endpoint properties")
+	}
+}
