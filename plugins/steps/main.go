@@ -2,6 +2,7 @@
 package main
 
 import (
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/charset"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/command"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/compress"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/decompress"
@@ -20,6 +21,7 @@ func adapter() sdk.Adapter {
 		Version: version,
 		Summary: "Provides the built-in processing steps.",
 		Steps: []sdk.StepType{
+			charset.Step(),
 			command.Step(),
 			compress.Step(),
 			decompress.Step(),

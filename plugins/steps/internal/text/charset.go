@@ -197,7 +197,13 @@ func decodeASCII(b byte) rune {
 }
 
 func fromCharmap(m *charmap.Charmap) *Charset {
-	return singleByte(nameOf(m), m.DecodeByte)
+	name := nameOf(m)
+	return singleByte(name, func(b byte) rune {
+		if strings.HasPrefix(name, "ISO-8859-") && b < 0xa0 {
+			return rune(b) // x/text omits the C1 control characters from most of these sets
+		}
+		return m.DecodeByte(b)
+	})
 }
 
 // ebcdicNL is EBCDIC's "new line" control character.

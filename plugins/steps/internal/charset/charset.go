@@ -1,0 +1,146 @@
+// Package charset provides the step that converts character sets and line endings.
+package charset
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"mime"
+	"strings"
+
+	"golang.org/x/text/transform"
+
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/text"
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+// Step returns the charset step.
+func Step() sdk.StepType {
+	info := sdk.StepInfo{Name: "charset", Summary: "Converts the character set and line endings of text, including EBCDIC."}
+	return sdk.NewStep(info, func(_ context.Context, s settings, _ sdk.StepEnv) (sdk.Step, error) { return s.compile() })
+}
+
+type settings struct {
+	From             string `json:"from,omitempty" jsonschema_description:"Character set of the input, such as windows-1252 or ibm037. A byte order mark overrides it. Default: UTF-16 if detected, the encoding in an XML declaration, or UTF-8."`
+	To               string `json:"to" jsonschema:"default=utf-8" jsonschema_description:"Character set of the output."`
+	LineEndings      string `json:"line_endings" jsonschema:"enum=keep,enum=lf,enum=crlf,default=keep" jsonschema_description:"Line endings of the output. lf and crlf replace every LF, CRLF and CR."`
+	BOM              bool   `json:"bom,omitempty" jsonschema_description:"Start the output with a byte order mark. The input's mark is always removed."`
+	EBCDICNewline    string `json:"ebcdic_newline" jsonschema:"enum=nl,enum=lf,default=nl" jsonschema_description:"With nl, EBCDIC lines end in 0x15 in the output, and in 0x15 or 0x25 in the input. With lf, they end in 0x25, and 0x15 is U+0085, as with iconv."`
+	FromRecordLength int    `json:"from_record_length,omitempty" jsonschema:"minimum=0,maximum=262144" jsonschema_description:"Read records of this many characters without line endings, and write each as a line."`
+	ToRecordLength   int    `json:"to_record_length,omitempty" jsonschema:"minimum=0,maximum=262144" jsonschema_description:"Write each line as a record of this many characters, padded with spaces and without a line ending."`
+}
+
+func (s settings) Validate() error {
+	_, err := s.compile()
+	return err
+}
+
+func (s settings) compile() (*step, error) {
+	var problems []error
+	problem := func(property, text string) {
+		problems = append(problems, &sdk.PropertyError{Property: property, Problem: text})
+	}
+	from, err := text.Lookup(s.From)
+	if err != nil {
+		problem("from", err.Error())
+	}
+	to, err := text.Lookup(s.To)
+	if err != nil {
+		problem("to", err.Error())
+	} else if s.BOM && !to.IsUnicode() {
+		problem("bom", to.Name()+" has no byte order mark; remove bom")
+	}
+	if s.ToRecordLength > 0 && s.LineEndings != "keep" {
+		problem("line_endings", "cannot be used with to_record_length, whose records have no line endings")
+	}
+	if s.ToRecordLength > 0 && s.FromRecordLength > s.ToRecordLength {
+		problem("to_record_length", "must be at least from_record_length")
+	}
+	if problems != nil {
+		return nil, errors.Join(problems...)
+	}
+	if s.EBCDICNewline == "lf" {
+		from = from.StandardNewline()
+	}
+	if s.EBCDICNewline == "lf" || s.LineEndings == "crlf" { // CRLF in EBCDIC is 0x0D 0x25
+		to = to.StandardNewline()
+	}
+	return &step{s, from, to}, nil
+}
+
+type step struct {
+	settings
+	from, to *text.Charset
+}
+
+func (s *step) Process(_ context.Context, in *sdk.StepInput, out *sdk.StepOutput) error {
+	decoded, err := s.decode(in.Content)
+	if err != nil {
+		return err
+	}
+	w := text.NewWriter(out.Replace(s.contentType(in.ContentType)), s.to, s.BOM)
+	if s.FromRecordLength > 0 || s.ToRecordLength > 0 {
+		err = s.copyRecords(w, bufio.NewReader(decoded))
+	} else {
+		err = s.copyText(w, decoded)
+	}
+	if err != nil {
+		return err
+	}
+	return w.Close()
+}
+
+// decode returns the content in UTF-8, with an XML declaration that fits the output.
+func (s *step) decode(content *io.SectionReader) (io.Reader, error) {
+	from := s.from
+	if s.From == "" {
+		var err error
+		if from, err = declaredCharset(content); err != nil {
+			return nil, err
+		}
+	}
+	r := text.NewReader(content, from)
+	r.Setting = "from"
+	if s.FromRecordLength > 0 {
+		return r, nil // a declaration of another length would shift all records
+	}
+	return correctDeclaration(r, s.declaredName())
+}
+
+// declaredName returns the output's encoding for an XML declaration or a content type.
+func (s *step) declaredName() string {
+	if name := s.to.Name(); s.BOM && len(name) == len("UTF-16LE") {
+		return name[:len("UTF-16")] // the names with a byte order imply that there is no BOM
+	}
+	return s.to.Name()
+}
+
+// contentType returns the content type with the new charset parameter, or "" to keep it.
+func (s *step) contentType(old string) string {
+	mediaType, parameters, err := mime.ParseMediaType(old)
+	if err != nil || parameters["charset"] == "" && !strings.HasPrefix(mediaType, "text/") {
+		return ""
+	}
+	parameters["charset"] = strings.ToLower(s.declaredName())
+	return mime.FormatMediaType(mediaType, parameters)
+}
+
+func (s *step) lineEnding() string {
+	if s.LineEndings == "crlf" {
+		return "\r\n"
+	}
+	return "\n"
+}
+
+func (s *step) copyText(w io.Writer, r io.Reader) error {
+	if s.LineEndings != "keep" {
+		r = transform.NewReader(r, &lineEndings{ending: s.lineEnding()})
+	}
+	_, err := io.Copy(w, r)
+	if missing := (*text.MissingError)(nil); errors.As(err, &missing) {
+		return sdk.At(fmt.Sprintf("line %d", missing.Line), err)
+	}
+	return err
+}
