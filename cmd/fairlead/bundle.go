@@ -78,6 +78,9 @@ func redactedDeployment(ctx context.Context, n *api.Client, adapters []api.Adapt
 		if a.Send != nil {
 			f.SendSchema = a.Send.Schema
 		}
+		for _, s := range a.Steps.List() {
+			f.Steps = append(f.Steps, config.StepFacts{Name: s.Name, Schema: s.Schema})
+		}
 		facts[a.Name] = f
 	}
 	return config.Redacted(d.Name, []byte(d.Source), facts)

@@ -113,9 +113,23 @@ func renderLocation(p *page, l *api.LocationStatus) {
 		{"settling", fmt.Sprint(l.Settling)}, {"in doubt", fmt.Sprint(l.InDoubt)}, {"suspended", fmt.Sprint(l.Suspended)},
 		{"held", fmt.Sprint(l.Held)}, {"undelivered", undelivered(l)}, {"last item", l.LastItem},
 	})
+	renderStepProblems(p, l.Steps)
 	renderBacklog(p, l)
 	if l.InDoubt+l.Suspended+l.Held > 0 {
 		p.linef(dim, "List the messages: fairlead message list --location %s", l.Name)
+	}
+}
+
+// renderStepProblems shows the error and warnings of an endpoint's steps. s may be nil.
+func renderStepProblems(p *page, s *api.StepsStatus) {
+	if s == nil {
+		return
+	}
+	if s.Error != "" {
+		p.linef(bad, "the steps cannot be opened on %s: %s", s.Node, s.Error)
+	}
+	for _, w := range s.Warnings {
+		p.linef(warn, "warning: %s", w)
 	}
 }
 

@@ -102,6 +102,7 @@ func renderPort(p *page, s *api.PortStatus) {
 	p.facts([]fact{
 		{"window", s.Window}, {"rate", s.Rate}, {"sent", fmt.Sprint(s.Sent)}, {"retrying", fmt.Sprint(s.Retrying)},
 	})
+	renderStepProblems(p, s.Steps)
 	if n := s.PossibleDuplicates; n != nil {
 		p.linef(warn, "%s: fairlead message list --notice %s --port %s", plural(n.Messages, "possible duplicate"), api.NoticePossibleDuplicate, s.Name)
 	}

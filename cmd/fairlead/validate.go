@@ -121,6 +121,8 @@ type validator struct {
 	inputs map[string]input
 	// resolver resolves the references in endpoints for --live.
 	resolver config.Resolver
+	// commandDir has the programs that steps may run; empty without a node file.
+	commandDir string
 }
 
 // input is a file that has been read.
@@ -137,6 +139,7 @@ func (v *validator) configure(paths, dirs []string) error {
 	if node == nil {
 		return err
 	}
+	v.commandDir = node.Secrets.CommandDir
 	if len(dirs) == 0 {
 		v.dirs = v.c.adapterDirs(existingAdapterDirs(node))
 	}

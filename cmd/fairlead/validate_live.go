@@ -112,6 +112,7 @@ func (v *validator) examine(d *config.Deployment) []endpointResult {
 		asked[i] = true
 		group.Go(func() error {
 			v.examineOne(&all[i], properties[i])
+			v.openSteps(&all[i], d)
 			return nil
 		})
 	}

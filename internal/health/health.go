@@ -51,6 +51,7 @@ var byAlert = map[string]Health{
 	"items-undelivered": {Warning, "items waiting"}, "items-excluded": {Warning, "skips all items"}, "items-held": {Warning, "items held"},
 	"items-orphaned": {Warning, "items left behind"}, "items-not-removed": {Warning, "items not removed"}, "messages-in-doubt": {Warning, "messages in doubt"},
 	"port-failing": {Critical, "failing"}, "possible-duplicate": {Warning, "possible duplicate"}, "file-replaced": {Warning, "file overwritten"},
+	"step-failing": {Critical, "step failing"}, "step-warning": {Warning, "step warning"},
 	"node-dead": {Critical, "dead"}, "disk-unwritable": {Critical, "disk unwritable"}, "disk-low": {Warning, "disk low"},
 	"host-failed": {Critical, "failed"}, "host-unowned": {Critical, "unowned"}, "host-not-running": {Critical, "not running"},
 	"drill-failed": {Warning, "drill failed"}, "failover-risk": {Warning, "failover at risk"},

@@ -98,6 +98,7 @@ type (
 	SkippedMessage   = apitypes.SkippedMessage
 	Status           = apitypes.Status
 	Step             = apitypes.Step
+	StepsStatus      = apitypes.StepsStatus
 	StuckProcess     = apitypes.StuckProcess
 	Token            = apitypes.Token
 	TokenRequest     = apitypes.TokenRequest

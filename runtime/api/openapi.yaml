@@ -2744,6 +2744,9 @@ components:
           description: '`error` explains why the file cannot be used. The other fields are then empty.'
         receive: {$ref: '#/components/schemas/AdapterSide'}
         send: {$ref: '#/components/schemas/AdapterSide'}
+        steps:
+          $ref: '#/components/schemas/AdapterSteps'
+          description: '`steps` lists the processing steps that the binary provides.'
       type: object
       required: [name, version, summary, path, sha256]
       description: Adapter describes an adapter in this node's directories.
@@ -2769,6 +2772,28 @@ components:
       type: object
       required: [name, version]
       description: AdapterStatus describes an adapter on a node.
+    AdapterStep:
+      properties:
+        name: {type: string}
+        summary: {type: string}
+        schema:
+          type: object
+          title: JSON value
+          description: '`schema` is the JSON schema of the step''s settings, exactly as the plugin provides it.'
+        context:
+          items: {type: string}
+          type: array
+          description: '`context` lists the properties that the step sets. A name that ends in a dot is a prefix.'
+        splits:
+          type: boolean
+          description: '`splits` is true if the step always splits messages, so that send ports cannot use it.'
+      type: object
+      required: [name, summary, schema]
+      description: AdapterStep describes a processing step that a plugin provides.
+    AdapterSteps:
+      items: {$ref: '#/components/schemas/AdapterStep'}
+      type: array
+      description: AdapterSteps lists the steps of a plugin. Adapter holds a pointer to it, to stay comparable.
     Attempt:
       properties:
         at:
@@ -3010,6 +3035,9 @@ components:
           type: integer
           format: int64
           description: '`base` is the version that `source` was edited from, or 0 if nothing was deployed. If it is set and another version is current, the request fails with a conflict.'
+        files:
+          $ref: '#/components/schemas/StepFiles'
+          description: '`files` holds the files that steps list, at most 1 MiB each and 4 MiB in total. If it is absent and `base` is set, the files of that version are used.'
       additionalProperties: false
       type: object
       required: [source]
@@ -3054,6 +3082,9 @@ components:
           format: int64
           description: '`rollback_to` is the version that this deployment restored, if it was a rollback.'
         source: {type: string}
+        files:
+          $ref: '#/components/schemas/StepFiles'
+          description: '`files` holds the files that the deployment''s steps list.'
       type: object
       required: [version, name, at, source]
       description: DeploymentFile is a deployment with its original file content.
@@ -3472,6 +3503,9 @@ components:
           type: string
           format: date-time
           description: '`listing_since` is the start time of a listing that is taking too long.'
+        steps:
+          $ref: '#/components/schemas/StepsStatus'
+          description: '`steps` describes the problems with the location''s steps; absent if there are none.'
       type: object
       required: [name, host, adapter, node, state, received, in_flight, in_doubt, suspended, last_item, last_error, settling, held, window, stopped, source, undelivered]
       description: LocationStatus describes a receive location.
@@ -3828,6 +3862,9 @@ components:
         replaced_files:
           $ref: '#/components/schemas/RecentNotices'
           description: '`possible_duplicates` and `replaced_files` summarize the notices that raise an alert; absent if there are none. A port with an explicit if_exists: replace has no `replaced_files`.'
+        steps:
+          $ref: '#/components/schemas/StepsStatus'
+          description: '`steps` describes the problems with the port''s steps; absent if there are none.'
       type: object
       required: [name, host, adapter, state, sent, retrying, last_error, down, window, rate, stopped]
       description: PortStatus describes a send port. Counts are summed over all nodes.
@@ -4380,6 +4417,31 @@ components:
       type: object
       required: [at, kind, node]
       description: Step is an entry in a message's history.
+    StepFiles:
+      additionalProperties:
+        type: string
+        contentEncoding: base64
+      type: object
+      description: StepFiles maps the paths that steps list to the content of those files, in base64. Structs hold a pointer to it, to stay comparable.
+    StepsStatus:
+      properties:
+        node:
+          type: string
+          description: '`node` is a node on which the problems were found.'
+        error:
+          type: string
+          description: '`error` describes the steps that cannot be opened. Messages wait until they can.'
+        since:
+          type: string
+          format: date-time
+          description: '`since` is when the error began; absent without an error.'
+        warnings:
+          items: {type: string}
+          type: array
+          description: '`warnings` are conditions that the steps report, such as a key that expires soon. Each starts with the step''s number and name.'
+      type: object
+      required: [node]
+      description: StepsStatus describes the problems with the processing steps of a location or port.
     StuckProcess:
       properties:
         host: {type: string}

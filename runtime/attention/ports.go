@@ -9,6 +9,7 @@ import (
 
 func (l *list) port(p *api.PortStatus) {
 	of := subject{"port", p.Name}
+	l.steps(of, p.Steps)
 	switch {
 	case p.Stopped:
 		l.add(of, alert{

@@ -51,6 +51,9 @@ const (
 	typePossibleDuplicate = "possible-duplicate"
 	typeFileReplaced      = "file-replaced"
 
+	typeStepFailing = "step-failing"
+	typeStepWarning = "step-warning"
+
 	typeQueueServerDown      = "queue-server-down"
 	typeQueueStorageLow      = "queue-storage-low"
 	typeQueuePortClosed      = "queue-port-closed"

@@ -2,12 +2,10 @@ package config
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strconv"
 
 	"github.com/fairlead-io/fairlead/runtime/route"
-	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
 // writtenStep is a step in the file.
@@ -70,7 +68,6 @@ func (e *endpointCheck) step(step writtenStep) error {
 		return err
 	}
 	e.literalSecrets(s.raw, values, p)
-	e.commandArguments(s, values, p)
 	e.undeclaredPlaceholders(s.raw, values, p)
 	files, complete := e.filesOfStep(step)
 	if check := e.facts.Adapters[adapter].CheckStep; check != nil && complete {
@@ -145,21 +142,6 @@ func (c *deploymentCheck) filesOfStep(step writtenStep) (files map[string][]byte
 	return files, true
 }
 
-// commandArguments rejects references in the arguments of a program that a step runs.
-func (e *endpointCheck) commandArguments(s *schema, values map[string]any, p keyPath) {
-	for _, key := range sortedKeys(values) {
-		words, _ := values[key].([]any)
-		if subschema(s.raw, key)[protocol.CommandKeyword] != true {
-			continue
-		}
-		for i := 1; i < len(words); i++ {
-			if checkArguments(words[i:i+1]) != nil {
-				e.errorf(p.with(key, strconv.Itoa(i)), "let the program read the value itself, or pass it in the environment", "a reference in an argument shows its value to every local user in ps")
-			}
-		}
-	}
-}
-
 // completeSteps copies the settings of steps from the file, and adds each step's adapter to adapters.
 func (c *deploymentCheck) completeSteps(section, name string, steps []Step, adapters map[string]string) {
 	for i := range steps {
@@ -185,7 +167,7 @@ func (c *deploymentCheck) refuseMisplacedReferences(p keyPath, v any) {
 		for i, item := range steps {
 			step, _ := item.(map[string]any)
 			for _, key := range slices.DeleteFunc(sortedKeys(step), func(key string) bool { return key == "with" }) {
-				c.refuseReferences(step[key], p.with(strconv.Itoa(i), key), remedy, fmt.Sprintf("a step allows references only under with, not in %s", key))
+				c.refuseReferences(step[key], p.with(strconv.Itoa(i), key), remedy, "a step allows references only under with")
 			}
 		}
 	default:

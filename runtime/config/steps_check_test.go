@@ -85,7 +85,6 @@ func TestStepFindings(t *testing.T) {
 		{"missing secret", location("steps: [{step: cipher, with: {action: open, keys: [{key: '${secret:other}'}]}}]"), `with.keys[0].key: the cluster has no secret "other"`},
 		{"literal secret", location("steps: [{step: cipher, with: {action: open, keys: [{key: abc}]}}]"), "warning|with.keys[0].key: is a secret stored in plain text"},
 		{"secret in a problem", location("steps: [{step: cipher, with: {action: open, keys: [{key: hunter2}]}}]"), "with.keys[0].key: *** is not a key"},
-		{"reference in an argument", location("steps: [{step: cipher, with: {action: open, run: [a, '${secret:key}']}}]"), "with.run[1]: a reference in an argument"},
 		{"reference in when", location(`steps: [{step: split, when: 'location == "${env:A}"'}]`), "steps[0].when: a step allows references only under with"},
 		{"files reach the step", location("steps: [{step: extract, files: [bad.xsl]}]"), "bad.xsl is not XML"},
 		{"invalid condition", location("steps: [{step: split, when: 'size > 1'}]"), "steps[0].when: is not a valid expression"},

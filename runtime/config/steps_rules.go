@@ -31,7 +31,7 @@ func (c *deploymentCheck) locationSteps(name string) {
 	}
 }
 
-// portSteps rejects steps on ports that take part in a claim check.
+// portSteps rejects steps and failed_to on the port that stores the content for a port's claim check.
 func (c *deploymentCheck) portSteps(name string) {
 	content := c.contentPort(name)
 	if content == "" {
@@ -39,13 +39,10 @@ func (c *deploymentCheck) portSteps(name string) {
 	}
 	check := c.formatPosition(keyPath{"send_ports", name, "claim_check"})
 	if len(c.stepsOf("send_ports", content)) > 0 {
-		c.errorf(keyPath{"send_ports", content, "steps"}, "remove them", "cannot be used on the port that stores the content for %s, because the content would no longer match its claim", check)
+		c.errorf(keyPath{"send_ports", content, "steps"}, "move them to send port "+name, "cannot be used on the port that stores the content for %s, because the content would no longer match its claim", check)
 	}
 	if c.text("send_ports", content, "failed_to") != "" {
 		c.errorf(keyPath{"send_ports", content, "failed_to"}, "set it on send port "+name+" instead", "cannot be used on the port that stores the content for %s, because the claim would refer to a missing file", check)
-	}
-	if len(c.stepsOf("send_ports", name)) > 0 {
-		c.errorf(keyPath{"send_ports", name, "steps"}, "move them to the receive location, or remove claim_check", "cannot be combined with claim_check")
 	}
 }
 

@@ -135,6 +135,9 @@ func addPort(sum, one api.PortStatus) api.PortStatus {
 	sum.Retrying += one.Retrying
 	sum.LastError = cmp.Or(sum.LastError, one.LastError)
 	sum.Down = sum.Down || one.Down
+	if sum.Steps == nil || sum.Steps.Error == "" && one.Steps != nil && one.Steps.Error != "" {
+		sum.Steps = one.Steps // nodes usually agree, so one report stands for all
+	}
 	sum.DownSince, sum.RetryAt = earlier(sum.DownSince, one.DownSince), earlier(sum.RetryAt, one.RetryAt)
 	return sum
 }

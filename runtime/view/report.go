@@ -116,3 +116,14 @@ func (r *Report) AddExchange(node string, locations []api.LocationStatus, ports 
 		})
 	}
 }
+
+// AddSteps adds the problems with the steps of a receive location (if receive is true) or a send
+// port. Call it after AddExchange.
+func (r *Report) AddSteps(endpoint string, receive bool, s *api.StepsStatus) {
+	if !receive {
+		r.Ports[endpoint] = addPort(r.Ports[endpoint], api.PortStatus{Steps: s})
+	} else if l, ok := r.Locations[endpoint]; ok {
+		l.Steps = s
+		r.Locations[endpoint] = l
+	}
+}

@@ -281,6 +281,8 @@ type LocationStatus struct {
 	Expected []Expected `json:"expected,omitempty"`
 	// ListingSince is the start time of a listing that is taking too long.
 	ListingSince *time.Time `json:"listing_since,omitempty"`
+	// Steps describes the problems with the location's steps; nil if there are none.
+	Steps *StepsStatus `json:"steps,omitempty"`
 }
 
 // Left is a group of items that remain at the source for the same reason.
@@ -339,6 +341,8 @@ type PortStatus struct {
 	// are none. A port with an explicit if_exists: replace has no ReplacedFiles.
 	PossibleDuplicates *RecentNotices `json:"possible_duplicates,omitempty"`
 	ReplacedFiles      *RecentNotices `json:"replaced_files,omitempty"`
+	// Steps describes the problems with the port's steps; nil if there are none.
+	Steps *StepsStatus `json:"steps,omitempty"`
 }
 
 // Message describes a current message, or a past one if history was requested.

@@ -49,6 +49,11 @@ func (g *group) report(to *view.Report, p *plan) (running []survivors.Hosts) {
 		locations, ports := g.exchange.States()
 		to.AddExchange(g.cfg.Node, locations, ports, listing)
 	}
+	for _, h := range g.chains.Health() {
+		if h.Error != "" || len(h.Warnings) > 0 {
+			to.AddSteps(h.Endpoint, h.Receive, &api.StepsStatus{Node: g.cfg.Node, Error: h.Error, Since: api.Time(h.Since), Warnings: h.Warnings})
+		}
+	}
 	return running
 }
 

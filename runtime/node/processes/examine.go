@@ -14,6 +14,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/deployed"
 	"github.com/fairlead-io/fairlead/runtime/handler"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+	"github.com/fairlead-io/fairlead/runtime/planning"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -33,6 +34,8 @@ type examination struct {
 	properties    map[string]any
 	// replicated is true if the location stores its content on the queue servers.
 	replicated bool
+	// steps are the steps that a location's node runs, for the location and its ports.
+	steps []*planning.Steps
 }
 
 // Examine connects to the endpoints of the hosts with this node's adapters and secrets, as
@@ -59,7 +62,9 @@ func (l *Launcher) Examine(ctx context.Context, hosts []string, deployment uint6
 			if e.receive {
 				results[i].Kind = "location"
 			}
-			results[i].Problem, results[i].Warnings = l.examine(ctx, e)
+			if results[i].Problem, results[i].Warnings = l.examine(ctx, e); results[i].Problem == "" {
+				results[i].Problem = l.examineSteps(ctx, e.steps)
+			}
 		})
 	}
 	running.Wait()
@@ -93,14 +98,15 @@ func (l *Launcher) awaitDeployment(ctx context.Context, number uint64) (*config.
 }
 
 func examinationsOf(d *config.Deployment, hosts []string) (all []examination) {
+	reach := d.Reach()
 	for _, name := range sorted.Keys(d.ReceiveLocations) {
 		if l := d.ReceiveLocations[name]; l.Enabled && slices.Contains(hosts, l.Host) {
-			all = append(all, examination{name, l.Adapter, true, l.Endpoint, l.Keep == config.KeepCluster})
+			all = append(all, examination{name, l.Adapter, true, l.Endpoint, l.Keep == config.KeepCluster, stepsRunFor(d, name, reach(name))})
 		}
 	}
 	for _, name := range sorted.Keys(d.SendPorts) {
 		if p := d.SendPorts[name]; slices.Contains(hosts, p.Host) {
-			all = append(all, examination{name, p.Adapter, false, p.Endpoint, false})
+			all = append(all, examination{name, p.Adapter, false, p.Endpoint, false, nil})
 		}
 	}
 	return all

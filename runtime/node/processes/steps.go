@@ -69,3 +69,41 @@ func (l *Launcher) deployment() *config.Deployment {
 	}
 	return &config.Deployment{}
 }
+
+// stepsRunFor returns the steps of a location and of the ports that it sends to.
+func stepsRunFor(d *config.Deployment, location string, ports []string) (all []*planning.Steps) {
+	if l := d.ReceiveLocations[location]; len(l.Steps) > 0 {
+		all = append(all, &planning.Steps{Endpoint: location, Host: l.Host, Receive: true, Adapter: l.Adapter, List: l.Steps, Files: d.Files})
+	}
+	for _, name := range ports {
+		if p := d.SendPorts[name]; len(p.Steps) > 0 {
+			all = append(all, &planning.Steps{Endpoint: name, Host: p.Host, List: p.Steps, Files: d.Files})
+		}
+	}
+	return all
+}
+
+// examineSteps opens steps in processes of their own, and returns the first problem. It omits their
+// warnings, because the current owner reports those.
+func (l *Launcher) examineSteps(ctx context.Context, all []*planning.Steps) (problem string) {
+	ctx, cancel := context.WithTimeout(ctx, examineTimeout)
+	defer cancel()
+	runner := l.NewRunner(func(ctx context.Context, plugin string) (pipeline.Process, error) {
+		p, err := l.LaunchSteps(ctx, plugin, &planning.Steps{}, l.cfg.Log)
+		if err != nil {
+			return nil, err // not p: a nil pointer in an interface is not nil
+		}
+		return p, nil
+	})
+	defer runner.Close()
+	for _, s := range all {
+		built, err := l.BuildSteps(s)
+		if err == nil {
+			_, err = runner.Chain(s.Endpoint, built).Warnings(ctx)
+		}
+		if err != nil {
+			return "steps of " + s.Endpoint + ": " + err.Error()
+		}
+	}
+	return ""
+}

@@ -6,6 +6,7 @@ package chains
 import (
 	"context"
 	"errors"
+	"maps"
 	"sync"
 
 	"github.com/fairlead-io/fairlead/internal/pipeline"
@@ -32,6 +33,7 @@ type Set struct {
 
 	mu      sync.Mutex
 	planned map[string]bool    // by Steps.Fingerprint
+	handles map[string]*handle // by Steps.Fingerprint
 	chains  map[string]*chain  // by Steps.Fingerprint
 	runners map[string]*runner // by Steps.Process
 	// retiring holds the runners that are being closed.
@@ -62,7 +64,10 @@ var errClosed = errors.New("the steps have been stopped")
 // New returns an empty Set. Call Close when done.
 func New(cfg Config) *Set {
 	ctx, cancel := context.WithCancel(context.Background())
-	return &Set{cfg: cfg, ctx: ctx, cancel: cancel, chains: map[string]*chain{}, runners: map[string]*runner{}, retiring: map[*runner]bool{}}
+	return &Set{
+		cfg: cfg, ctx: ctx, cancel: cancel,
+		handles: map[string]*handle{}, chains: map[string]*chain{}, runners: map[string]*runner{}, retiring: map[*runner]bool{},
+	}
 }
 
 // Close stops all processes. Messages that are being processed get a temporary error. It may be
@@ -97,18 +102,24 @@ func (s *Set) Plan(all []*planning.Steps) {
 			s.openLocked(steps)
 		}
 	}
+	maps.DeleteFunc(s.handles, func(fingerprint string, _ *handle) bool { return !s.planned[fingerprint] })
 	for _, c := range s.chains {
 		s.closeUnusedLocked(c)
 	}
 }
 
-// Pipeline returns the steps in the form that the exchange runs, or nil if steps is nil. The result
-// stays usable after a later plan has replaced the steps.
+// Pipeline returns the steps in the form that the exchange runs. The result stays usable after a
+// later plan has replaced the steps. It is the same value for as long as the steps are unchanged,
+// which is how the exchange knows that a waiting message need not be processed again.
 func (s *Set) Pipeline(steps *planning.Steps) exchange.Pipeline {
-	if steps == nil {
-		return nil
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	h := s.handles[steps.Fingerprint]
+	if h == nil {
+		h = &handle{s, steps}
+		s.handles[steps.Fingerprint] = h
 	}
-	return handle{s, steps}
+	return h
 }
 
 // Hold keeps steps open until release is called, even if no plan lists them.
@@ -125,7 +136,7 @@ type handle struct {
 	steps *planning.Steps
 }
 
-func (h handle) Run(ctx context.Context, m *exchange.Message, o pipeline.Options) (*pipeline.Result, error) {
+func (h *handle) Run(ctx context.Context, m *exchange.Message, o pipeline.Options) (*pipeline.Result, error) {
 	c, err := h.set.acquire(h.steps)
 	if err != nil {
 		return nil, err

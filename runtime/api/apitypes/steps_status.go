@@ -1,0 +1,16 @@
+package apitypes
+
+import "time"
+
+// StepsStatus describes the problems with the processing steps of a location or port.
+type StepsStatus struct {
+	// Node is a node on which the problems were found.
+	Node string `json:"node"`
+	// Error describes the steps that cannot be opened. Messages wait until they can.
+	Error string `json:"error,omitempty"`
+	// Since is when the error began; nil without an error.
+	Since *time.Time `json:"since,omitempty"`
+	// Warnings are conditions that the steps report, such as a key that expires soon. Each starts
+	// with the step's number and name.
+	Warnings []string `json:"warnings,omitempty"`
+}
