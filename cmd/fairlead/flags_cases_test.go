@@ -34,6 +34,7 @@ var flagFixtures = map[string]string{
 var cannedAnswers = map[string]string{
 	"GET /v1/queues/orders":                        `{"name": "orders", "waiting": 3, "last_sequence": 7, "readers": [{"name": "old"}]}`,
 	"GET /v1/configuration":                        `{"deployment": {}}`,
+	"GET /v1/deployments/newest":                   `{"version": 7, "source": "hosts: {}", "files": {"maps/a.xsl": "PGEvPg=="}}`,
 	"GET /v1/traffic":                              `{}`,
 	"GET /v1/secrets":                              `[{"name": "bank"}]`,
 	"GET /v1/deployments":                          `[{"version": 7}, {"version": 6}]`,
@@ -84,6 +85,17 @@ var flagCases = []flagCase{
 	{command: "events", limit: time.Second, effects: map[string]string{"--follow": "follow"}},
 	{command: "deploy", args: "hosts.yaml", effects: effects(overrideEffects, map[string]string{"--dry-run": `"dry_run":true`, "--base=6": `"base":6`})},
 	{command: "deployment diff", args: "hosts.yaml", effects: overrideEffects},
+	{command: "deployment show", effects: map[string]string{"--dir=saved": "file saved/maps/a.xsl\n<a/>"}},
+	{command: "step list", effects: map[string]string{"--adapters=.": "!GET /v1/adapters"}},
+	{command: "step describe", args: "split", effects: map[string]string{"--adapters=.": "!GET /v1/adapters"}},
+	{command: "step test", args: "passphrase", effects: map[string]string{"--file=app.yaml": "either --location or --port"}},
+	{command: "step test", args: "passphrase --file=hosts.yaml", effects: map[string]string{"--location=loc1": `no receive location "loc1"`, "--port=port1": `no send port "port1"`}},
+	{command: "step test", args: "passphrase --file=hosts.yaml --port=port1", effects: map[string]string{"--adapters=elsewhere": "elsewhere"}},
+	{command: "step test", args: "${DIR}/good.csv --file=${DIR}/app.yaml --location=orders --adapters=${DIR}", setup: withTrialSteps, effects: map[string]string{
+		"--values=${DIR}/values.yaml": "from-values", "--set=receive_locations.orders.to=[errors]": "2 to errors",
+		"--name=other.csv": "file.name = other.csv", "--property=a.b=c": "a.b = c", "--out-dir=out": "file out/2-second.xml", "--show=1": "1 not shown",
+		"--command-dir=other-programs": "other-programs", "--preview=3": "| pay…", "--secret=a=missing": "--secret a: ",
+	}},
 	{command: "deployment graph", effects: map[string]string{
 		"--format=mermaid": "flowchart LR", "--by-host": "1 location", "--focus=port/none": "no flow matches", "--host=none": "no flow matches", "--find=no-such": "no flow matches",
 	}},

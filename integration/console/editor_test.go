@@ -19,7 +19,8 @@ func TestEditor(t *testing.T) {
 	n := startNode(t, "node-a", "cluster", "init", "edi", "--profile", "wan")
 	for _, step := range []func(user, *node){
 		needsAnAdmin, createsAWorkingFlow, keepsTheRestOfTheFile, refusesAConcurrentChange, showsErrorsAtTheirLines,
-		editsRoutes, storesPasswordsAsSecrets, showsEveryKindOfProperty, obeysReadOnly, acceptsOneOfManyRacingDeployments, testsOnAPossibleOwner,
+		editsRoutes, storesPasswordsAsSecrets, showsEveryKindOfProperty, obeysReadOnly, acceptsOneOfManyRacingDeployments,
+		storesTheFilesOfSteps, editsSteps, testsOnAPossibleOwner,
 	} {
 		step(u, n)
 	}

@@ -60,11 +60,25 @@ func newEstate(pairs int) *estate {
 		e.addLocation(name+"-in", host, "sftp", float64(i%7), name+"-out")
 		e.addPort(name+"-out", host, "file")
 	}
+	e.addSteps()
 	e.addNodes()
 	e.addTrouble()
 	data, _ := e.deployment.Encode()
 	e.configuration = &api.Configuration{Version: 2, Deployment: data, Queues: []api.QueueUse{{Name: "orders", Ports: []string{"order-intake"}, Locations: []string{"order-feed"}}}}
 	return e
+}
+
+func (e *estate) addSteps() {
+	payments, sepa := e.deployment.ReceiveLocations["payments"], e.deployment.SendPorts["bank-sepa"]
+	payments.Steps = []config.Step{
+		{Step: "pgp", With: map[string]any{"action": "decrypt", "private_keys": []any{"${secret:payments-key}"}}},
+		{Step: "split", With: map[string]any{"format": "xml", "path": "/Batch/Payment"}},
+		{Step: "command", When: `context["xml.message_type"] == "Payment"`, Files: []string{"maps/pain.xsl"}, With: map[string]any{"run": []any{"xsltproc", "***"}}},
+	}
+	payments.OnBadPart, payments.FailedTo = "fail_part", "rejects"
+	sepa.Steps = []config.Step{{Step: "pgp", With: map[string]any{"action": "encrypt"}}}
+	e.deployment.ReceiveLocations["payments"], e.deployment.SendPorts["bank-sepa"] = payments, sepa
+	e.addPort("rejects", "banking", "file")
 }
 
 func (e *estate) addHost(name string) {

@@ -14,12 +14,14 @@ var tags = regexp.MustCompile(`(<[^>]*>|\s)+`)
 func TestPagesShowTheirData(t *testing.T) {
 	h := handlerOf(t, newEstate(0), api.Options{})
 	for page, texts := range map[string][]string{
-		"/":                   {"2 things need attention", "payments sftp location · node-c 2 suspended", "14 waiting", "5.2/s", "Healthy endpoints 11 of 13"},
-		"/?trouble=on":        {"bank-swift", "!supplier-orders"},
-		"/?view=hosts":        {"2 ports · node-c 1 in trouble"},
-		"/locations/payments": {"payments 2 suspended", "every 30s", "directory /outbox", "password ***", "taken over by node-c (death)", "deployment 2", "!supplier-orders"},
-		"/ports?find=REFUSED": {"bank-swift", "!bank-sepa"},
-		"/nodes":              {"node-b takes over edi, mail", "Host banking stops", "!takes over banking"},
+		"/":                         {"2 things need attention", "payments sftp location · node-c 2 suspended", "14 waiting", "5.2/s", "Healthy endpoints 12 of 14"},
+		"/?trouble=on":              {"bank-swift", "!supplier-orders"},
+		"/?view=hosts":              {"3 ports · node-c 1 in trouble"},
+		"/locations/payments":       {"payments 2 suspended", "every 30s", "directory /outbox", "password ***", "taken over by node-c (death)", "deployment 2", "!supplier-orders"},
+		"/locations/payments?steps": {"2. split xml", "2. split format xml path /Batch/Payment", "Only if", "files maps/pain.xsl", "is sent to rejects", "!steps[0]"},
+		"/ports/bank-sepa":          {"1. pgp action encrypt", "A message that fails is suspended"},
+		"/ports?find=REFUSED":       {"bank-swift", "!bank-sepa"},
+		"/nodes":                    {"node-b takes over edi, mail", "Host banking stops", "!takes over banking"},
 		"/routes?only=1&location=payments&properties=a+%3D+b": {"swift", "matches map[a:b]"},
 		"/routes?location=payments&properties=a":              {"write NAME=VALUE"},
 		"/alerts":                                             {"Retrying automatically.", "!fairlead "},
