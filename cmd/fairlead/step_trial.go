@@ -17,6 +17,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/steptrial"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
+	"github.com/fairlead-io/fairlead/runtime/handler"
 	"github.com/fairlead-io/fairlead/runtime/secrets"
 )
 
@@ -172,18 +173,26 @@ func (t *stepTrial) configure(c *cli, cmd *cobra.Command) (cfg steptrial.Config,
 			c.warnf("warning: %v", b.Err)
 		}
 	}
-	cfg.Deployment, err = t.deployment(c)
+	cfg.Deployment, err = t.deployment(c, cfg.Binaries)
 	return cfg, err
 }
 
-// deployment loads the deployment. Endpoints are not validated, so their adapters need not be
-// installed here.
-func (t *stepTrial) deployment(c *cli) (*config.Deployment, error) {
+// deployment loads the deployment and validates the steps that are installed. The adapters of its
+// endpoints are not needed.
+func (t *stepTrial) deployment(c *cli, binaries []handler.Binary) (*config.Deployment, error) {
 	source, err := c.readDeployment(t.files, t.over)
 	if err != nil {
 		return nil, err
 	}
-	d, err := config.ParseDeployment(source.name, source.source, config.Facts{Files: source.files()})
+	facts := config.Facts{Adapters: map[string]config.AdapterFacts{}, Partial: true, Files: source.files()}
+	for _, b := range binaries {
+		if len(b.Steps.List()) > 0 {
+			checks := handler.NewChecks(b)
+			defer checks.Close()
+			facts.Adapters[b.Name] = adapterFactsOf(b, checks)
+		}
+	}
+	d, err := config.ParseDeployment(source.name, source.source, facts)
 	if err != nil {
 		return nil, source.mapPositions(err)
 	}

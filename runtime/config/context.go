@@ -49,7 +49,7 @@ func (e *endpointCheck) undeclaredPlaceholders(root map[string]any, values map[s
 		}
 		for _, name := range t.Foreign() {
 			adapter, _, _ := strings.Cut(name, ".")
-			if silent[adapter] || declares(known, name) {
+			if silent[adapter] || e.facts.Partial || declares(known, name) {
 				continue
 			}
 			e.errorf(at, e.suggestion(name, known, "context properties", "install the adapter that sets it"), "no installed adapter sets {{%s}}", name)

@@ -14,6 +14,8 @@ type Facts struct {
 	// Adapters by name. If it is nil, adapter names and properties are not checked, and a
 	// warning is added.
 	Adapters map[string]AdapterFacts
+	// Partial means that Adapters may be incomplete, so an unknown adapter or step is not an error.
+	Partial bool
 	// Nodes are the names of the cluster's nodes. nil: owners are not checked.
 	Nodes []string
 	// MemberOS maps the nodes that can run hosts to their operating systems, as in runtime.GOOS.

@@ -137,6 +137,9 @@ func (e *endpointCheck) schemaOf(section, name, adapter string) *schema {
 		return nil
 	}
 	facts, ok := e.facts.Adapters[adapter]
+	if !ok && e.facts.Partial {
+		return nil
+	}
 	if !ok {
 		known := sortedKeys(e.facts.Adapters)
 		e.errorf(p, e.suggestion(adapter, known, "adapters", "put fairlead-adapter-"+adapter+" into a directory of node.adapter_dirs"), "there is no adapter %s", quoted(adapter))

@@ -191,7 +191,7 @@ var checksum = regexp.MustCompile(`^[0-9a-fA-F]{64}$`)
 func (c *deploymentCheck) pins() {
 	for _, name := range c.names("adapters") {
 		p := keyPath{"adapters", name}
-		if _, ok := c.facts.Adapters[name]; !ok && c.facts.Adapters != nil && validName.MatchString(name) {
+		if _, ok := c.facts.Adapters[name]; !ok && c.facts.Adapters != nil && !c.facts.Partial && validName.MatchString(name) {
 			known := sortedKeys(c.facts.Adapters)
 			c.keyErrorf(p, c.suggestion(name, known, "adapters", "remove it"), "there is no adapter %s", quoted(name))
 		}

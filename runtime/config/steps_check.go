@@ -90,6 +90,8 @@ func (e *endpointCheck) stepSchema(step writtenStep) (adapter string, s *schema)
 	}
 	providers := e.installedSteps()[step.name]
 	switch {
+	case len(providers) == 0 && e.facts.Partial:
+		return "", nil
 	case len(providers) == 0:
 		install := "put fairlead-adapter-steps, or the plugin that provides it, into a directory of node.adapter_dirs"
 		e.errorf(p, e.suggestion(step.name, sortedKeys(e.installedSteps()), "steps", install), "there is no step %s", quoted(step.name))
