@@ -134,7 +134,7 @@ func sdkMessage(m *adapterpb.Message, g *growth) (*Message, error) {
 	for _, p := range m.GetParts() {
 		part := MessagePart{
 			Name: p.GetName(), ContentType: p.GetContentType(), Size: p.GetSize(), SHA256: p.GetSha256(),
-			inline: p.GetInline(), path: p.GetSpooled(),
+			inline: p.GetInline(), path: p.GetSpooled(), staged: p.GetContent() == nil && p.GetSize() > 0,
 		}
 		if p.GetGrowing() {
 			part.growth = g

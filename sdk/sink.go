@@ -30,6 +30,9 @@ type Prober interface {
 	// message. Return Absent only if the message cannot have arrived and been removed since. A
 	// missing file is not proof, because a consumer may have taken it; the leftovers of an
 	// unfinished attempt are. The timeout is one minute.
+	//
+	// Compare content by its size and checksum. If a step has produced other bytes since the attempt
+	// in question, those describe that attempt, and the content cannot be opened.
 	Probe(ctx context.Context, m *Message) (Arrival, error)
 }
 

@@ -10,8 +10,8 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// errNoContent is the error for reading a part in Publish.
-var errNoContent = errors.New("the content of a staged message is not available in Publish")
+// errNoContent is the error for reading a part in Publish, or in a Probe that has no content.
+var errNoContent = errors.New("only the size and checksum of the content are available")
 
 // errNoStaging is the error for a staging call to a port that does not stage. It is permanent,
 // because the port keeps its configuration until it is closed.

@@ -23,6 +23,7 @@ func TestFeedsKeepDeliveryStateAcrossDeployments(t *testing.T) {
 		for range 100 {
 			h.add(p)
 			l.deploy(uint64(len(h.history)), &p)
+			l.yield(uint64(len(h.history)))
 			for f, read := range p.Feeds {
 				if read.Out {
 					continue
@@ -30,7 +31,7 @@ func TestFeedsKeepDeliveryStateAcrossDeployments(t *testing.T) {
 				item := fmt.Sprintf("%s of place %d", folders[f], read.Place)
 				record := ledger.RecordOf(l.m.State(), read.Name)
 				if !known[item] {
-					l.take(record, item)
+					l.take(groups[read.Host], record, item)
 					known[item] = true
 				}
 				if l.m.State().GetLocations()[record].GetFates()[item] == nil {
@@ -42,7 +43,9 @@ func TestFeedsKeepDeliveryStateAcrossDeployments(t *testing.T) {
 	}
 }
 
-// ledgerAlone is the state machine, with one node that owns one group.
+var groups = []string{"intake", "office"}
+
+// ledgerAlone is the state machine, with one node that owns both groups.
 type ledgerAlone struct {
 	t *testing.T
 	m *ledger.Machine
@@ -65,7 +68,7 @@ func (l *ledgerAlone) apply(c *pb.Command) {
 func (l *ledgerAlone) deploy(version uint64, p *plan) {
 	l.t.Helper()
 	d := &pb.Deploy{
-		Version: version, Groups: []string{"all"}, Locations: map[string]string{}, Sources: map[string]*pb.Source{}, Renamed: map[string]string{},
+		Version: version, Groups: groups, Locations: map[string]string{}, Sources: map[string]*pb.Source{}, Renamed: map[string]string{},
 	}
 	for f, read := range p.Feeds {
 		if read.Out {
@@ -73,7 +76,7 @@ func (l *ledgerAlone) deploy(version uint64, p *plan) {
 		}
 		settings := fnv.New64a()
 		fmt.Fprint(settings, f, read.Place, read.Moved, read.Keep, read.Pattern)
-		d.Locations[read.Name] = "all"
+		d.Locations[read.Name] = groups[read.Host]
 		d.Sources[read.Name] = &pb.Source{Identity: fmt.Sprint("place ", read.Place, f == drop), Folder: folders[f], Settings: settings.Sum64()}
 		if read.Was != "" {
 			d.Renamed[read.Name] = read.Was
@@ -84,14 +87,31 @@ func (l *ledgerAlone) deploy(version uint64, p *plan) {
 		l.apply(&pb.Command{Kind: &pb.Command_Register{Register: &pb.Register{
 			Session: &pb.Session{Node: "n", Incarnation: "n.1", Machine: ledger.MachineVersion}, Seen: math.MaxUint64,
 		}}})
-		l.apply(&pb.Command{Kind: &pb.Command_Assign{Assign: &pb.Assign{Placements: []*pb.Placement{{Group: "all", Node: "n", Incarnation: "n.1"}}}}})
+		for _, group := range groups {
+			l.apply(&pb.Command{Kind: &pb.Command_Assign{Assign: &pb.Assign{Placements: []*pb.Placement{{Group: group, Node: "n", Incarnation: "n.1"}}}}})
+		}
+	}
+}
+
+// yield records that both groups have applied a deployment.
+func (l *ledgerAlone) yield(version uint64) {
+	l.t.Helper()
+	for _, group := range groups {
+		l.apply(&pb.Command{Kind: &pb.Command_Yield{Yield: &pb.Yield{Group: group, Incarnation: "n.1", Epoch: l.m.State().GetGroups()[group].GetEpoch(), Version: version}}})
 	}
 }
 
 // take records an item as delivered.
-func (l *ledgerAlone) take(record, item string) {
+func (l *ledgerAlone) take(group, record, item string) {
 	l.t.Helper()
-	l.apply(&pb.Command{Kind: &pb.Command_Fates{Fates: &pb.FateBatch{Group: "all", Incarnation: "n.1", Epoch: l.m.State().GetGroups()["all"].GetEpoch(), Changes: []*pb.FateChange{
+	if err := l.tryTake(group, record, item); err != nil {
+		l.t.Fatal(err)
+	}
+}
+
+func (l *ledgerAlone) tryTake(group, record, item string) error {
+	s := l.m.State()
+	return l.m.Apply(s.GetIndex()+1, &pb.Command{Kind: &pb.Command_Fates{Fates: &pb.FateBatch{Group: group, Incarnation: "n.1", Epoch: s.GetGroups()[group].GetEpoch(), Changes: []*pb.FateChange{
 		{Location: record, Key: item, Change: &pb.FateChange_Intend{Intend: &pb.Intend{MessageId: item, Ports: []string{"out"}}}},
 		{Location: record, Key: item, Change: &pb.FateChange_Delivered{Delivered: &pb.Delivered{Ports: []string{"out"}}}},
 	}}}})

@@ -163,6 +163,7 @@ const (
 	SourceNodeFile          = apitypes.SourceNodeFile
 	StepAsked               = apitypes.StepAsked
 	StepDiscarded           = apitypes.StepDiscarded
+	StepSplit               = apitypes.StepSplit
 	StepDropped             = apitypes.StepDropped
 	StepFailed              = apitypes.StepFailed
 	StepReceived            = apitypes.StepReceived

@@ -117,3 +117,10 @@ func withoutContent(m *Message) *Message {
 	}
 	return head
 }
+
+// probesByChecksum reports whether the request is a probe for content that this node does not
+// have; see sentOutput.
+func (r *Request) probesByChecksum() bool {
+	parts := r.Message.GetParts()
+	return r.Op == OpProbe && len(parts) > 0 && parts[0].GetContent() == nil
+}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/google/uuid"
 
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/sdk"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -57,6 +58,8 @@ type claim struct {
 type contentSend struct {
 	done chan struct{} // closed when err is set
 	err  error
+	// output describes the content that is stored, if steps have produced it.
+	output *pb.Output
 }
 
 // errTooLarge ends the attempts to send a message without a claim.
@@ -76,21 +79,29 @@ func (s *portSend) sendWithClaimCheck(ctx context.Context, check *ClaimCheck) er
 		reason := fmt.Sprintf("send port %q: message is too large, and storing its content through port %q failed: %s", s.port, check.Port, why)
 		return cmp.Or(s.recordDoubt(ctx), error(&suspension{reason: reason, final: final}))
 	}
-	small, err := check.claimFor(s.m)
-	if err != nil {
+	if _, err := check.claimFor(s.m); err != nil {
 		return failed(err.Error(), false)
 	}
 	// The ledger does not record whether an earlier delivery sent the content. However, no
 	// consumer can have taken the content before its claim was sent.
 	content := s.f.newSend(check.Port, s.m, nil, inDoubt || !s.f.first)
 	content.doubt.harmless = !content.tracked && !s.mayHaveArrived()
+	content.output = sentOutput{current: s.output.current, recorded: s.output.recorded, trackedBy: s}
 	if err := s.f.sendContent(ctx, content); err != nil {
 		if given := (*suspension)(nil); errors.As(err, &given) {
 			return failed(given.reason, given.final)
 		}
 		return cmp.Or(s.recordDoubt(ctx), err)
 	}
-	s.m, s.claim = small, true
+	// An earlier run of the steps may have produced the stored content.
+	small, err := check.claimFor(content.output.asRecorded(s.m))
+	if err != nil {
+		return failed(err.Error(), false)
+	}
+	s.m, s.claim, s.output.current = small, true, content.output.recorded
+	if err := s.recordOutput(ctx, s.state, s.receipt, s.output.current); err != nil {
+		return err
+	}
 	return s.sendWithRetries(ctx)
 }
 
@@ -122,6 +133,7 @@ func (f *fanOut) sendContent(ctx context.Context, s *portSend) error {
 	if begun {
 		select {
 		case <-send.done:
+			s.output.recorded = send.output
 			return send.err
 		case <-ctx.Done():
 			return ctx.Err()
@@ -131,6 +143,7 @@ func (f *fanOut) sendContent(ctx context.Context, s *portSend) error {
 	// before this one ended has stale progress.
 	defer close(send.done)
 	send.err = s.sendWithRetries(ctx)
+	send.output = s.output.recorded
 	// A routed port counts when its delivery is committed. Content that may be from an earlier
 	// delivery was counted then.
 	if send.err == nil && !slices.Contains(f.fate.current().GetPending(), s.port) && (!s.doubt.inherited || s.doubt.absent) {

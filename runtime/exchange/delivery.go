@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"slices"
 	"sync"
-	"time"
 
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
@@ -35,6 +34,8 @@ type delivery struct {
 	// m is the message. It is set once the content has been read or has started streaming.
 	m      *Message
 	stream *stream
+	// steps is what the location's steps have made of m.
+	steps processing
 	// sourceHash is the hash of the content as the source gave it, or 0 until it has been read.
 	sourceHash uint64
 	// routed means that this delivery chose the ports itself, using the current deployment.
@@ -70,6 +71,7 @@ func (d *delivery) run(ctx context.Context, a action) {
 	defer func() {
 		d.copy.saveIfOnly(ctx)
 		d.reader.room.free()
+		d.steps.room.free()
 	}()
 	for tries := 0; ; tries++ {
 		err := d.perform(ctx, a)
@@ -124,7 +126,8 @@ func (d *delivery) perform(ctx context.Context, a action) error {
 
 // transfer is the delivery sequence for every message: read, process, route and commit the
 // intent, send to every pending port, and settle. For a large item the read step may return
-// early, and the rest of the content streams in while the ports write it.
+// early, and the rest of the content streams in while the ports write it. If processing splits
+// the item, each part is routed and sent like a message; see parts.go.
 func (d *delivery) transfer(ctx context.Context) error {
 	d.at(StepOffered)
 	if err := d.takeOver(ctx); err != nil {
@@ -142,24 +145,35 @@ func (d *delivery) transfer(ctx context.Context) error {
 	if key, alike := d.deliveredBefore(); alike {
 		return d.suspendFor(ctx, "this item was already delivered under the key "+key+" (a mailbox may have been restored, or files touched); resume the message to send it again, or discard it")
 	}
-	m, err := d.r.loc.Process.apply(ctx, d.m)
-	if err != nil {
-		return d.suspendFor(ctx, "processing failed: "+err.Error())
+	err := d.process(ctx)
+	switch {
+	case err != nil:
+	case d.steps.parts != nil:
+		err = d.sendParts(ctx)
+	default:
+		err = d.send(ctx, d.steps.m)
 	}
+	if err != nil || !d.fate.isDelivered() {
+		return err
+	}
+	d.at(StepDelivered)
+	return d.settle(ctx)
+}
+
+// send routes a processed message, or one part of it, and sends it to its ports. If it returns nil,
+// the message is delivered or suspended.
+func (d *delivery) send(ctx context.Context, m *Message) error {
 	if len(d.currentFate().GetPending()) == 0 {
 		if err := d.route(ctx, m); err != nil {
 			return errors.Join(err, d.finishReading(ctx))
 		}
 	}
 	d.at(StepIntended)
-	if err := d.sendToPorts(ctx, m); err != nil {
-		if s := (*suspension)(nil); errors.As(err, &s) {
-			return d.suspendUnsent(ctx, s.reason)
-		}
-		return err
+	err := d.sendToPorts(ctx, m)
+	if s := (*suspension)(nil); errors.As(err, &s) {
+		return d.suspendUnsent(ctx, s.reason)
 	}
-	d.at(StepDelivered)
-	return d.settle(ctx)
+	return err
 }
 
 // deliveredBefore returns the key under which a new item's content was already delivered, if any.
@@ -174,13 +188,9 @@ func (d *delivery) deliveredBefore() (key string, alike bool) {
 // sent.
 func (d *delivery) route(ctx context.Context, m *Message) error {
 	d.routes = d.r.route.Load()
-	ports, err := d.portsOf(m)
-	d.at(StepRouted)
-	switch {
-	case err != nil:
-		return d.suspendFor(ctx, "routing failed: "+err.Error())
-	case len(ports) == 0:
-		return d.suspendFor(ctx, "no route matches the message")
+	ports, err := d.choosePorts(ctx, m)
+	if err != nil {
+		return err
 	}
 	have, err := d.carryOver(ctx, ports)
 	if err != nil {
@@ -194,10 +204,14 @@ func (d *delivery) route(ctx context.Context, m *Message) error {
 	for _, port := range have {
 		changes = append(changes, d.r.e.deliveredTo(port))
 	}
-	err = d.fate.commit(ctx, changes...)
-	if err == nil {
-		return nil
+	if err := d.fate.commit(ctx, changes...); err != nil {
+		return d.intentFailed(err)
 	}
+	return nil
+}
+
+// intentFailed returns the error for an intent that was not committed.
+func (d *delivery) intentFailed(err error) error {
 	if was := d.fate.adoptEarlierIntent(err); was != nil {
 		d.copy.setID(was.GetMessageId())
 		d.m = nil // read the item again, to use the message ID from the ledger
@@ -205,14 +219,40 @@ func (d *delivery) route(ctx context.Context, m *Message) error {
 	return fmt.Errorf("commit delivery intent: %w", err)
 }
 
+// choosePorts returns at least one port for the message, or suspends it and returns an error.
+func (d *delivery) choosePorts(ctx context.Context, m *Message) ([]string, error) {
+	if d.steps.failure == nil {
+		ports, err := d.portsOf(m)
+		d.at(StepRouted)
+		reason := "no route matches the message"
+		if err != nil {
+			reason = "routing failed: " + err.Error()
+		} else if len(ports) > 0 {
+			return ports, nil
+		}
+		if err := d.fail(ctx, &pb.MessageFailure{Reason: reason}); err != nil {
+			return nil, err
+		}
+	}
+	return []string{d.steps.failure.GetPort()}, nil
+}
+
 func (d *delivery) intent(ports, unsent []string) *pb.FateChange {
-	i := &pb.Intend{MessageId: d.id, Ports: ports, Unsent: unsent, OrderKey: d.lane, KeptOn: d.copy.keptOn()}
+	i := &pb.Intend{MessageId: d.id, Ports: ports, Unsent: unsent}
+	change := &pb.FateChange{Change: &pb.FateChange_Intend{Intend: i}}
+	if len(ports) > 0 {
+		i.Steps, i.Output, i.Failure = d.steps.id, d.steps.output, d.steps.failure
+	}
+	if d.whole != nil {
+		return change
+	}
+	i.OrderKey, i.KeptOn = d.lane, d.copy.keptOn()
 	if d.item.GetKept() {
 		i.Likeness, i.Content = likeness(d.item), contentHash(d.m)
 	} else if !d.pushed && d.reader.file == "" { // a claim would have another hash than its message
 		i.Content = d.sourceHash // for checkRemoval
 	}
-	return &pb.FateChange{Change: &pb.FateChange_Intend{Intend: i}}
+	return change
 }
 
 // rerouted reports whether the routes may have changed while the message waited. A message that
@@ -253,7 +293,7 @@ func (d *delivery) sendToPorts(ctx context.Context, m *Message) error {
 	case unread != nil:
 		return d.abandon(ctx, unread, errs)
 	case d.currentFate().GetState() == pb.Fate_DELIVERED:
-		d.r.e.cfg.Traffic.Completed(d.r.loc.record(), time.Since(d.pickedUp))
+		d.countCompleted()
 		return nil
 	}
 	d.fate.markInDoubt()

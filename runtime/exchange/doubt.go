@@ -49,7 +49,7 @@ func (s *portSend) resolveDoubt(ctx context.Context) (arrived bool, err error) {
 	if !s.doubt.open {
 		return false, nil
 	}
-	reply, err := s.f.call(ctx, Request{Op: OpProbe, Port: s.port, Message: s.m})
+	reply, err := s.f.call(ctx, Request{Op: OpProbe, Port: s.port, Message: s.output.asRecorded(s.m)})
 	if err != nil {
 		// Nothing was sent, so this does not count as a retry. Wait until the port can be probed.
 		return false, Unreachable("probe: %v", err)

@@ -29,8 +29,6 @@ type Location struct {
 	// properties, each port once, or none if no route matches. An error suspends the item.
 	Ports []string
 	Route func(properties map[string]string) ([]string, error)
-	// Process, if not nil, transforms the content between reading and routing.
-	Process Processor `json:"-"`
 	// Steps, if not nil, process every item between reading and routing. StepsID identifies them
 	// across nodes, names and deployments; see Config.EarlierSteps. It is 0 only without steps.
 	Steps   Pipeline `json:"-"`
@@ -111,8 +109,11 @@ type Config struct {
 	// ledger.VersionOfProgress or later. If LedgerVersion is nil, sends are never staged.
 	LedgerVersion func() uint32
 	Propose       ProposeFunc
-	Caller        PortCaller
-	Spool         *Spool
+	// Fenced, if not nil, is called when the exchange has stopped because the ledger rejected a
+	// commit. It must not block.
+	Fenced func(error)
+	Caller PortCaller
+	Spool  *Spool
 	// Kept, if not nil, stores the content of items from read-once sources. KeptShared is used
 	// instead for locations with KeepShared. Node is this node's name, used in messages about
 	// such content.
@@ -179,6 +180,9 @@ func New(cfg Config) *Exchange {
 	e.committer = newCommitter(ctx, cfg.Tenure, cfg.Propose, func(err error) {
 		log.Warn("ownership lost: the ledger rejected a commit", "error", err)
 		cancel()
+		if cfg.Fenced != nil {
+			cfg.Fenced(err)
+		}
 	}, cfg.Log)
 	for _, l := range cfg.Locations {
 		e.Add(l, fates[l.Name])

@@ -421,3 +421,18 @@ func TestOfferToNewHandlerIsAnsweredWhileItemIsInFlight(t *testing.T) {
 		}
 	})
 }
+
+func TestFencedExchangeReportsThatItHasStopped(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, ports := newWorld(t, "one"), map[string]PortPolicy{"out": {}}
+		former, s := w.owner(ports)
+		defer former.Close()
+		e, _ := w.owner(ports)
+		defer e.Close()
+		s.list()
+		waitIdle()
+		if !w.fenced.Load() || len(w.arrivals("out")) > 0 {
+			t.Errorf("reported: %v; arrived: %v", w.fenced.Load(), w.arrivals("out"))
+		}
+	})
+}

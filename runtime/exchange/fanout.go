@@ -18,6 +18,8 @@ type fanOut struct {
 	*subject
 	fate *itemFate
 	halt *halt
+	// source is the item's own content, if the location's steps have changed it.
+	source *Message
 	// first means that no earlier delivery has sent any part of the message.
 	first bool
 	// waited means that the message had to wait for a port or for a retry.
@@ -59,10 +61,10 @@ func (f *fanOut) deferred(ctx context.Context, ports []string) (unsent []string)
 }
 
 // deliver sends the message through one port and commits its arrival. If the port gives up, the
-// message fails over to the backup port. stream is nil if the content is complete.
+// message goes to the backup port or the failed_to port. stream is nil if the content is complete.
 func (f *fanOut) deliver(ctx context.Context, port string, m *Message, stream *stream) error {
-	for inDoubt := f.fate.isInDoubt(); ; inDoubt = false { // for a backup port, only its own recorded progress can imply doubt
-		s := f.newSend(port, m, stream, inDoubt)
+	for inDoubt := f.fate.isInDoubt(); ; {
+		s := f.newSend(port, withFailure(m, f.fate.current().FailureAt(port)), stream, inDoubt)
 		err := s.run(ctx)
 		if err == nil {
 			return f.commitDelivered(ctx, s)
@@ -71,8 +73,11 @@ func (f *fanOut) deliver(ctx context.Context, port string, m *Message, stream *s
 		if name := f.r.e.renamedTo(f.fate.current(), port); name != "" && errors.As(err, &given) {
 			return f.followRename(ctx, s, name, m)
 		}
-		backup := f.r.e.sendPorts.policy(port).Backup
-		if !errors.As(err, &given) || given.final || backup == "" {
+		var next *pb.Redirect
+		if errors.As(err, &given) {
+			next = f.fallback(port, given)
+		}
+		if next == nil && !errors.Is(err, errStepsChanged) {
 			return err
 		}
 		if stream != nil {
@@ -81,13 +86,33 @@ func (f *fanOut) deliver(ctx context.Context, port string, m *Message, stream *s
 			}
 			stream = nil
 		}
-		f.log().Warn("sending message to the backup port", "port", port, "backup", backup, "reason", given.reason)
-		f.addEvent(Event{Kind: "routed", Port: backup, Text: "backup of " + port})
-		if sends, err := f.redirect(ctx, s, backup); err != nil || !sends {
+		if next == nil {
+			inDoubt = s.doubt.open
+			continue
+		}
+		if sends, err := f.redirect(ctx, s, next, given); err != nil || !sends {
 			return err
 		}
-		port = backup
+		port, inDoubt = next.GetTo(), false // only that port's own recorded progress can imply doubt
 	}
+}
+
+// fallback returns the redirect for a message on which a port has given up, or nil if it must be
+// suspended. A message that failed a step never goes to the backup port, which may lack that step.
+func (f *fanOut) fallback(port string, given *suspension) *pb.Redirect {
+	switch policy := f.r.e.sendPorts.policy(port); {
+	case given.final:
+	case policy.Backup != "" && given.step == nil:
+		return &pb.Redirect{From: port, To: policy.Backup}
+	case policy.FailedTo != "":
+		failure := &pb.MessageFailure{Reason: shortened(given.reason)}
+		if given.step != nil {
+			failure = failureOf(given.step)
+		}
+		failure.From, failure.Port = port, policy.FailedTo
+		return &pb.Redirect{From: port, To: policy.FailedTo, Failure: failure}
+	}
+	return nil
 }
 
 func (f *fanOut) commitDelivered(ctx context.Context, s *portSend) error {
@@ -98,21 +123,29 @@ func (f *fanOut) commitDelivered(ctx context.Context, s *portSend) error {
 	return f.release(ctx, s.port)
 }
 
-// redirect commits that the backup port replaces the port of a send. sends is false if the
-// backup already has the message, or is already getting it as one of the message's own ports.
-func (f *fanOut) redirect(ctx context.Context, from *portSend, backup string) (sends bool, err error) {
+// redirect commits that another port replaces the port of a send. sends is false if that port
+// already has the message, or is already getting it as one of the message's own ports.
+func (f *fanOut) redirect(ctx context.Context, from *portSend, r *pb.Redirect, given *suspension) (sends bool, err error) {
+	f.redirects.Lock()
+	defer f.redirects.Unlock()
+	before, to, role := f.fate.current(), r.GetTo(), "backup"
+	sends = !slices.Contains(before.GetPending(), to) && !slices.Contains(before.GetDelivered(), to)
+	if r.GetFailure() != nil {
+		if role = "failed_to"; !sends && before.FailureAt(to) == nil {
+			return false, given // the port gets the message without the error, so the failure would go unnoticed
+		}
+		f.r.e.cfg.Traffic.LocationFailed(f.r.loc.record())
+	}
+	f.log().Warn("sending message to the "+role+" port", "port", from.port, role, to, "reason", given.reason)
+	f.addEvent(Event{Kind: "routed", Port: to, Text: role + " of " + from.port})
 	if from.mayHaveArrived() {
-		if err := f.reportDuplicate(ctx, from.port, "an earlier attempt may have arrived; sending the message to backup port "+backup); err != nil {
+		if err := f.reportDuplicate(ctx, from.port, "an earlier attempt may have arrived; sending the message to "+role+" port "+to); err != nil {
 			return false, err
 		}
 	}
-	f.redirects.Lock()
-	defer f.redirects.Unlock()
-	before := f.fate.current()
-	sends = !slices.Contains(before.GetPending(), backup) && !slices.Contains(before.GetDelivered(), backup)
-	changes := []*pb.FateChange{redirection(from.port, backup)}
-	if sends && f.fate.hasProgress() && before.ProgressAt(backup) == nil {
-		changes = append(changes, f.fate.progress(backup, pb.Progress_UNSENT, ""))
+	changes := []*pb.FateChange{{Change: &pb.FateChange_Redirect{Redirect: r}}}
+	if sends && f.fate.hasProgress() && before.ProgressAt(to) == nil {
+		changes = append(changes, f.fate.progress(to, pb.Progress_UNSENT, ""))
 	}
 	if err := f.fate.commit(ctx, changes...); err != nil {
 		return false, fmt.Errorf("redirect: %w", err)

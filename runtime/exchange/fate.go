@@ -22,6 +22,8 @@ type itemFate struct {
 	inDoubt bool
 	// recorded means that the ledger has the fate although the location delivers at least once.
 	recorded bool
+	// part is set for a part, whose fate is stored inside that of its item.
+	part *partEntry
 }
 
 // current returns the committed fate, or nil if there is none.
@@ -65,6 +67,9 @@ func (f *itemFate) hasProgress() bool {
 // commit commits changes in one ledger entry, unless the fate skips the ledger, and applies them
 // locally.
 func (f *itemFate) commit(ctx context.Context, changes ...*pb.FateChange) error {
+	if f.part != nil {
+		return f.commitPart(ctx, changes)
+	}
 	durable := !f.skipsLedger()
 	for _, change := range changes {
 		change.Location, change.Key = f.r.loc.record(), f.item.GetKey()
@@ -85,21 +90,28 @@ func (f *itemFate) commit(ctx context.Context, changes ...*pb.FateChange) error 
 func (f *itemFate) apply(changes []*pb.FateChange) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	next := f.committed
-	for _, change := range changes {
-		var err error
-		if next, err = ledger.NextFate(next, change, f.r.e.cfg.Tenure.Epoch, time.Now().UnixMilli()); err != nil {
-			return fmt.Errorf("committed change conflicts with this owner's delivery state: %w", err)
-		}
+	next, err := f.after(f.committed, changes)
+	if err != nil {
+		return fmt.Errorf("committed change conflicts with this owner's delivery state: %w", err)
 	}
 	f.committed = next
 	f.shareLocked()
 	return nil
 }
 
+// after returns the result of applying changes to a fate.
+func (f *itemFate) after(fate *pb.Fate, changes []*pb.FateChange) (_ *pb.Fate, err error) {
+	for _, change := range changes {
+		if fate, err = ledger.NextFate(fate, change, f.r.e.cfg.Tenure.Epoch, time.Now().UnixMilli()); err != nil {
+			return nil, err
+		}
+	}
+	return fate, nil
+}
+
 // shareLocked copies the fate to the receiver's fate table.
 func (f *itemFate) shareLocked() {
-	if !f.skipsLedgerLocked() {
+	if !f.skipsLedgerLocked() && f.part == nil {
 		f.r.fates.set(f.item.GetKey(), f.committed, f.committed.GetState() == pb.Fate_INTENDED && f.inDoubt)
 	}
 }
@@ -116,7 +128,7 @@ func (f *itemFate) markInDoubt() {
 // this tenure had committed without a reply. It continues from the replica's fate and returns
 // that fate. In any other case it returns nil.
 func (f *itemFate) adoptEarlierIntent(refusal error) *pb.Fate {
-	if !errors.Is(refusal, ledger.ErrIllegal) {
+	if !errors.Is(refusal, ledger.ErrIllegal) || f.part != nil {
 		return nil
 	}
 	was := f.r.e.cfg.Fate(f.r.loc.record(), f.item.GetKey())
@@ -148,6 +160,6 @@ func (f *itemFate) progress(port string, state pb.Progress_State, receipt string
 // noteUndelivered shows in the status why the item is still at its source.
 func (f *itemFate) noteUndelivered(why string) {
 	if !f.isDelivered() {
-		f.r.status.noteUndelivered(f.item, why)
+		f.r.status.noteUndelivered(f.sourceItem(), why)
 	}
 }

@@ -1,8 +1,6 @@
 package exchange
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -149,12 +147,7 @@ func TestSettledMailPartIsNotSuspendedForNewDestination(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newMail(t)
 		w.location = func(l *Location) {
-			l.Process = func(_ context.Context, m *Message) (*Message, error) {
-				if strings.HasSuffix(string(m.GetParts()[0].GetInline()), "2") {
-					return nil, errors.New("not an invoice")
-				}
-				return m, nil
-			}
+			l.Steps, l.StepsID = chainOf(t, rejecting("2")), 1
 		}
 		e, s := w.owner(map[string]PortPolicy{"out": {Destination: firstDestination}})
 		defer e.Close()

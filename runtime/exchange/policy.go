@@ -37,8 +37,6 @@ type PortPolicy struct {
 	ClaimCheck *ClaimCheck
 	// HoldsContent means that other ports store claim content through this port; see ClaimCheck.
 	HoldsContent bool
-	// Process, if not nil, transforms the content before a send.
-	Process Processor `json:"-"`
 	// Steps, if not nil, process every message before it is sent.
 	Steps Pipeline `json:"-"`
 	// FailedTo is the port that gets the messages on which a step fails, and those on which this
@@ -48,6 +46,9 @@ type PortPolicy struct {
 	// (zero if unknown). If Shut is nil, sending is always allowed.
 	Shut func(now time.Time) (why string, until time.Time) `json:"-"`
 }
+
+// hasFallback reports whether another port gets the messages on which this port gives up.
+func (p PortPolicy) hasFallback() bool { return p.Backup != "" || p.FailedTo != "" }
 
 // maxRetryDelay is the maximum delay between two attempts.
 const maxRetryDelay = 24 * time.Hour

@@ -1,25 +1,172 @@
 package exchange
 
 import (
+	"bytes"
+	"cmp"
 	"context"
+	"errors"
+	"fmt"
+	"slices"
 
 	"github.com/fairlead-io/fairlead/internal/pipeline"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// Pipeline runs the processing steps of an endpoint. See [pipeline.Chain.Run].
+// Steps run again whenever an item is picked up again, and the deployment may have changed them.
+// The current steps are used if nothing of the item has been sent, or if they split it into the
+// same parts as before. Otherwise the item finishes with the steps that it began with.
+
+// Pipeline runs the processing steps of an endpoint. See [pipeline.Chain.Run]. Values are compared
+// to detect a change of steps, so they should be pointers.
 type Pipeline interface {
 	Run(ctx context.Context, m *Message, o pipeline.Options) (*pipeline.Result, error)
 }
 
-// Processor transforms a message during delivery. A location's processor runs between reading
-// and routing, and a port's processor runs before the send. It returns a complete message with
-// the same ID and must not modify m. It runs again after a failover, so it must be
-// deterministic. An error suspends the message.
-type Processor func(ctx context.Context, m *Message) (*Message, error)
+// processing is the result of a location's steps for one delivery. Either m or parts is set.
+type processing struct {
+	// m is the message to route and send, and output describes it if the steps have changed it.
+	m      *Message
+	output *pb.Output
+	// parts is the result for an item that was split or dropped.
+	parts *partSet
+	// id is the StepsID of the steps that ran.
+	id uint64
+	// failure is set if the message goes to the location's failed_to port.
+	failure *pb.MessageFailure
+	// ports replaces routing for a part whose item has ports already.
+	ports []string
+	room  *reservation
+}
 
-func (p Processor) apply(ctx context.Context, m *Message) (*Message, error) {
-	if p == nil {
-		return m, nil
+// digest identifies how the item was split. It is nil if it continues as one message.
+func (p *processing) digest() []byte {
+	if p.parts == nil {
+		return nil
 	}
-	return p(ctx, m)
+	return p.parts.digest
+}
+
+// process runs the location's steps and sets d.steps. It returns an error if it suspends the item.
+func (d *delivery) process(ctx context.Context) error {
+	fate := d.currentFate()
+	if f := locationFailure(fate); f.GetStep() != "" && slices.Contains(fate.GetPending(), f.GetPort()) {
+		return d.runSteps(ctx, nil, 0) // the failed_to port gets the original
+	}
+	before := fate.GetParts()
+	err := d.runSteps(ctx, d.r.loc.Steps, d.r.loc.StepsID)
+	if err == nil && !bytes.Equal(d.steps.digest(), before.GetDigest()) && isPartlySent(fate) {
+		err = d.runEarlierSteps(ctx, fate)
+	}
+	if failure := (*pipeline.Failure)(nil); errors.As(err, &failure) {
+		d.steps.m = d.m
+		return d.fail(ctx, failureOf(failure))
+	}
+	if err == nil && d.steps.parts == nil && before.IsSplit() {
+		err = d.fate.commit(ctx, partsChange(&pb.Parts{Serial: before.GetSerial() + 1}, nil, d.steps.id))
+	}
+	return err
+}
+
+// isPartlySent reports whether any port may have the item or a part of it.
+func isPartlySent(f *pb.Fate) bool { return len(f.GetDelivered()) > 0 || !f.IsUnsent() }
+
+// runSteps sets d.steps to the result of steps, which may be nil.
+func (d *delivery) runSteps(ctx context.Context, steps Pipeline, id uint64) error {
+	d.steps.room.free()
+	d.steps, d.sends.source = processing{id: id}, nil
+	if steps == nil {
+		d.steps.m = d.m
+		return nil
+	}
+	result, room, err := d.sends.runPipeline(ctx, steps, d.m, d.r.loc.SkipBadParts)
+	if d.steps.room = room; err != nil {
+		return err
+	}
+	d.at(StepProcessed)
+	if result.Split {
+		d.steps.parts = &partSet{digest: result.Digest, count: result.Count, outcomes: result.Outcomes()}
+		return nil
+	}
+	only, err := result.Only()
+	switch {
+	case err != nil:
+		return err
+	case only.Dropped != "":
+		d.steps.parts = noParts(only.Dropped)
+	case sameOutput(outputOf(d.m), outputOf(only.Message)):
+		d.steps.m = only.Message
+	default:
+		d.steps.m, d.steps.output, d.sends.source = only.Message, outputOf(only.Message), d.m
+	}
+	return nil
+}
+
+// runEarlierSteps processes a partly sent item with the steps that it began with.
+func (d *delivery) runEarlierSteps(ctx context.Context, fate *pb.Fate) error {
+	id, parts := fate.GetSteps(), fate.GetParts()
+	sent := "the item may already have been sent as a whole"
+	if parts.IsSplit() {
+		sent = fmt.Sprintf("%d of the item's %d parts are finished", parts.Finished(), parts.GetCount())
+	}
+	if id != d.r.loc.StepsID {
+		var steps Pipeline
+		if find := d.r.e.cfg.EarlierSteps; id != 0 && find != nil {
+			var release func()
+			if steps, release = find(id); steps != nil {
+				defer release()
+			}
+		}
+		if id != 0 && steps == nil {
+			return d.suspendFor(ctx, sent+", but the current steps split it differently, and no retained deployment has the earlier steps; deploy those again and resume the message, or discard it")
+		}
+		if err := d.runSteps(ctx, steps, id); err != nil || bytes.Equal(d.steps.digest(), parts.GetDigest()) {
+			return err
+		}
+	}
+	return d.suspendFor(ctx, sent+", but its steps now produce different parts, so continuing could lose or duplicate some; "+
+		"make the steps produce the same parts in every run and resume the message, or discard it and submit the missing parts again")
+}
+
+// reprocess returns the message by which a known item would be routed now, or nil if there is none.
+func (d *delivery) reprocess(ctx context.Context) (*Message, error) {
+	if d.steps.m != nil {
+		return d.steps.m, nil
+	}
+	err := d.runSteps(ctx, d.r.loc.Steps, d.r.loc.StepsID)
+	if errors.As(err, new(*pipeline.Failure)) {
+		return nil, nil
+	}
+	return d.steps.m, err
+}
+
+// runPipeline runs steps on a message, and waits while they cannot run. The caller must free the
+// reservation, even after an error.
+func (f *fanOut) runPipeline(ctx context.Context, steps Pipeline, m *Message, skipBadParts bool) (*pipeline.Result, *reservation, error) {
+	if !f.fate.hasProgress() {
+		return nil, nil, errors.New("steps cannot run until every node runs this version of Fairlead")
+	}
+	spool := f.r.e.cfg.Spool
+	for tries := 0; ; tries++ {
+		room := spool.scratch()
+		result, err := steps.Run(ctx, m, pipeline.Options{Dir: room.dir, MaxBytes: spool.budget, SkipBadParts: skipBadParts})
+		if err == nil {
+			room.grow(result.Bytes)
+			if tries > 0 {
+				f.r.status.note(f.name(), nil)
+			}
+			return result, room, nil
+		}
+		if room.free(); ctx.Err() != nil || errors.As(err, new(*pipeline.Failure)) {
+			return nil, nil, cmp.Or(ctx.Err(), err)
+		}
+		// Wait here: returning the item to a broker would use up its delivery limit.
+		wait := outageDelay(tries)
+		f.log().Warn("cannot run steps; retrying", "error", err, "again_in", wait)
+		f.r.status.note(f.name(), err)
+		f.fate.noteUndelivered(err.Error())
+		f.waited.Store(true)
+		if err := f.halt.sleep(ctx, wait, nil); err != nil {
+			return nil, nil, err
+		}
+	}
 }

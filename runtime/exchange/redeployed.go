@@ -84,6 +84,10 @@ func (d *delivery) suspensionOf(ctx context.Context, reason string) *pb.Suspend 
 // routes, it may have to reread the item, because routes can use properties derived from the
 // content.
 func (d *delivery) currentPorts(ctx context.Context) ([]string, error) {
+	// Each part went to the ports of its time, and a failed message needs no other port.
+	if fate := d.currentFate(); fate.GetParts().IsSplit() || locationFailure(fate) != nil {
+		return nil, nil
+	}
 	if port := d.resendPort(); port != "" {
 		return []string{port}, nil
 	}
@@ -95,9 +99,12 @@ func (d *delivery) currentPorts(ctx context.Context) ([]string, error) {
 	} else if err != nil {
 		return nil, fmt.Errorf("read item to recheck its routes before removal: %w", err)
 	}
-	m, err := d.r.loc.Process.apply(ctx, d.m)
+	m, err := d.reprocess(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("process item to recheck its routes before removal: %w", err)
+	}
+	if m == nil {
+		return nil, nil
 	}
 	return d.r.portsOf(m)
 }

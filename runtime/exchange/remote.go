@@ -107,9 +107,9 @@ func (p *Ports) callFor(ctx context.Context, r Request) (Reply, error) {
 func sendContent(stream peerpb.Peer_DeliverClient, t ownership.Tenure, r *Request) error {
 	err := stream.Send(&peerpb.DeliverRequest{Kind: &peerpb.DeliverRequest_Head_{Head: &peerpb.DeliverRequest_Head{
 		Port: r.Port, Message: withoutContent(r.Message), Group: t.Group, Incarnation: t.Incarnation, Epoch: t.Epoch,
-		Op: int32(r.Op), Probe: r.Op == OpProbe, Receipt: r.Receipt, Repeated: r.Repeated,
+		Op: int32(r.Op), Probe: r.Op == OpProbe, Receipt: r.Receipt, Repeated: r.Repeated, WithoutContent: r.probesByChecksum(),
 	}}})
-	if err != nil || !r.Op.needsContent() {
+	if err != nil || !r.Op.needsContent() || r.probesByChecksum() {
 		return err
 	}
 	for i, p := range r.Message.GetParts() {
@@ -192,6 +192,9 @@ func (p *Ports) Serve(stream peerpb.Peer_DeliverServer, spool *Spool, admit func
 	m := head.GetMessage()
 	r := Request{Op: Op(head.GetOp()), Port: head.GetPort(), Message: m, Receipt: head.GetReceipt(), Repeated: head.GetRepeated()}
 	switch {
+	case head.GetProbe() && head.GetWithoutContent():
+		r.Op = OpProbe
+		return stream.SendAndClose(reply(p.Call(ctx, r)))
 	case head.GetProbe():
 		r.Op = OpProbe
 	case r.Op < OpSend || r.Op > OpRelease:

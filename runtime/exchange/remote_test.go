@@ -175,3 +175,25 @@ func TestStreamingThroughRemotePort(t *testing.T) {
 }
 
 var eventually = await.Until
+
+// probingHandler finds every message whose size it is told without the content.
+type probingHandler struct{ ports *Ports }
+
+func (l *probingHandler) Done() <-chan struct{} { return nil }
+
+func (l *probingHandler) Send(_ context.Context, m *adapterpb.ToAdapter) error {
+	answer := &adapterpb.Probed{Call: m.GetProbe().GetCall(), Arrival: adapterpb.Arrival_ARRIVAL_ABSENT}
+	if body := m.GetProbe().GetMessage().GetParts()[0]; body.GetSize() == 7 && body.GetContent() == nil {
+		answer.Arrival = adapterpb.Arrival_ARRIVAL_ARRIVED
+	}
+	go l.ports.Handle(l, &adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Probed{Probed: answer}})
+	return nil
+}
+
+func TestRemoteProbeWithoutContent(t *testing.T) {
+	client := otherClient(t, func(p *Ports) Link { return &probingHandler{p} })
+	m := &Message{Id: "m", Parts: []*adapterpb.Part{{Size: 7, Sha256: []byte("sum")}}}
+	if got, err := SendRemote(t.Context(), client, ownership.Tenure{}, "out", m, nil, true); got != adapterpb.Arrival_ARRIVAL_ARRIVED || err != nil {
+		t.Errorf("got %v, %v", got, err)
+	}
+}

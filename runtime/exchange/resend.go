@@ -148,6 +148,9 @@ func (c *candidate) resendPort() string {
 
 // portsOf returns the ports for the delivery's message under the current deployment.
 func (d *delivery) portsOf(m *Message) ([]string, error) {
+	if len(d.steps.ports) > 0 {
+		return d.steps.ports, nil
+	}
 	if port := d.resendPort(); port != "" {
 		return []string{port}, nil
 	}

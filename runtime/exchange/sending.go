@@ -1,6 +1,7 @@
 package exchange
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -35,6 +36,12 @@ type portSend struct {
 	claim bool
 	// last is the answer that confirmed the arrival.
 	last Reply
+
+	// steps are the port's steps that have produced m, if processed is set. dropped means that one
+	// of them has dropped the message.
+	steps              Pipeline
+	processed, dropped bool
+	output             sentOutput
 }
 
 // newSend resumes from the progress recorded in the item's fate. inDoubt applies if none is
@@ -49,17 +56,18 @@ func (f *fanOut) newSend(port string, m *Message, stream *stream, inDoubt bool) 
 	}
 	s.doubt = doubt{open: inDoubt, inherited: inDoubt, permitted: s.state == pb.Progress_RESUMED}
 	s.tried = s.tried || inDoubt
+	s.output.recorded = cmp.Or(p.GetOutput(), fate.GetOutput())
 	return s
 }
 
 // run returns nil when the message has arrived, and a *suspension if the port has given up.
 func (s *portSend) run(ctx context.Context) error {
 	policy := s.f.r.e.sendPorts.policy(s.port)
-	m, err := policy.Process.apply(ctx, s.m)
-	if err != nil {
-		return s.giveUp(ctx, "processing failed: "+err.Error())
+	room, finished, err := s.process(ctx, policy.Steps)
+	defer room.free()
+	if finished || err != nil {
+		return err
 	}
-	s.m = m
 	switch {
 	case policy.HoldsContent:
 		return s.f.sendContent(ctx, s)
@@ -114,7 +122,7 @@ func (s *portSend) retry(ctx context.Context) error {
 		s.tried = true
 		s.f.waited.Store(true)
 		switch given := (*suspension)(nil); {
-		case ctx.Err() != nil, errors.As(err, &given), errors.Is(err, errHalted), errors.Is(err, errUnread), refused(err):
+		case ctx.Err() != nil, errors.As(err, &given), errors.Is(err, errHalted), errors.Is(err, errUnread), errors.Is(err, errStepsChanged), refused(err):
 			return err
 		case errors.Is(err, errPortChanged):
 			continue
@@ -147,8 +155,10 @@ func (s *portSend) retry(ctx context.Context) error {
 func (s *portSend) pause(ctx context.Context, port *sendPort, wait time.Duration, changed <-chan struct{}) bool {
 	port.retrying.Add(1)
 	defer port.retrying.Add(-1)
-	s.f.r.deliveries.countRetrying(1)
-	defer s.f.r.deliveries.countRetrying(-1)
+	if s.f.whole == nil { // a part has no slot of its own
+		s.f.r.deliveries.countRetrying(1)
+		defer s.f.r.deliveries.countRetrying(-1)
+	}
 	return s.f.halt.sleep(ctx, wait, changed) == nil
 }
 
@@ -170,6 +180,10 @@ func (s *portSend) attempt(ctx context.Context, port *sendPort) error {
 	}
 	if err := port.breaker.wait(ctx, s.f.halt.closed); err != nil {
 		return err
+	}
+	if s.processed && s.receipt == "" && s.steps != port.policy.Load().Steps {
+		port.breaker.cancelTrial()
+		return errStepsChanged
 	}
 	err := s.try(ctx)
 	if given := (*suspension)(nil); errors.As(err, &given) {
@@ -216,7 +230,7 @@ func (s *portSend) try(ctx context.Context) error {
 
 // sendDirectly sends in one step. Until the answer is committed, the message is in doubt.
 func (s *portSend) sendDirectly(ctx context.Context) (err error) {
-	if err := s.record(ctx, pb.Progress_NONE, ""); err != nil {
+	if err := s.recordAttempt(ctx, pb.Progress_NONE, ""); err != nil {
 		return err
 	}
 	s.last, err = s.write(ctx, OpSend)
@@ -269,8 +283,23 @@ func (s *portSend) outgoing() *Message {
 
 // record commits the progress, unless the ledger has it already or does not track this send.
 func (s *portSend) record(ctx context.Context, state pb.Progress_State, receipt string) error {
-	if s.tracked && (state != s.state || receipt != s.receipt) {
+	return s.recordOutput(ctx, state, receipt, s.output.recorded)
+}
+
+// recordAttempt is record for an attempt that lets the current content arrive.
+func (s *portSend) recordAttempt(ctx context.Context, state pb.Progress_State, receipt string) error {
+	if owner := s.output.trackedBy; owner != nil {
+		if err := owner.recordOutput(ctx, owner.state, owner.receipt, s.output.current); err != nil {
+			return err
+		}
+	}
+	return s.recordOutput(ctx, state, receipt, s.output.current)
+}
+
+func (s *portSend) recordOutput(ctx context.Context, state pb.Progress_State, receipt string, output *pb.Output) error {
+	if s.tracked && (state != s.state || receipt != s.receipt || !sameOutput(output, s.output.recorded)) {
 		change := s.f.fate.progress(s.port, state, receipt)
+		change.GetProgress().Output = output
 		if receipt != "" {
 			change.GetProgress().Destination = s.stagedAt
 		}
@@ -278,7 +307,7 @@ func (s *portSend) record(ctx context.Context, state pb.Progress_State, receipt 
 			return fmt.Errorf("record progress: %w", err)
 		}
 	}
-	s.state, s.receipt = state, receipt
+	s.state, s.receipt, s.output.recorded = state, receipt, output
 	return nil
 }
 
@@ -302,8 +331,8 @@ func (s *portSend) reportArrival(ctx context.Context) error {
 func (s *portSend) giveUp(ctx context.Context, reason string) error {
 	policy := s.f.r.e.sendPorts.policy(s.port)
 	arrived := s.abort(ctx)
-	if !arrived && s.doubt.open && s.receipt == "" && policy.Backup != "" {
-		reply, err := s.f.call(ctx, Request{Op: OpProbe, Port: s.port, Message: s.m})
+	if !arrived && s.doubt.open && s.receipt == "" && policy.hasFallback() {
+		reply, err := s.f.call(ctx, Request{Op: OpProbe, Port: s.port, Message: s.output.asRecorded(s.m)})
 		arrived = err == nil && reply.Arrival == adapterpb.Arrival_ARRIVAL_ARRIVED
 		s.doubt.absent = err == nil && reply.Arrival == adapterpb.Arrival_ARRIVAL_ABSENT
 	}
@@ -314,7 +343,7 @@ func (s *portSend) giveUp(ctx context.Context, reason string) error {
 	case arrived:
 		s.f.addEvent(Event{Kind: "sent", Port: s.port, Text: "an attempt that appeared to fail did arrive"})
 		return nil
-	case s.mayHaveArrived() && policy.Backup != "" && s.doubt.suspends(policy):
+	case s.mayHaveArrived() && policy.hasFallback() && s.doubt.suspends(policy):
 		given.reason += "; the message may have arrived, but the adapter cannot confirm it, and in_doubt is suspend"
 		given.final = true
 	}

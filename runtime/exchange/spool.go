@@ -85,6 +85,25 @@ func (s *Spool) reserve(ctx context.Context, size int64, waiting func()) (*reser
 	}
 }
 
+// scratch returns a directory for the output of steps, without creating it. It does not wait,
+// because the size is unknown and the caller may already hold the whole budget.
+func (s *Spool) scratch() *reservation {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.next++
+	return &reservation{s: s, dir: filepath.Join(s.dir, fmt.Sprintf("%d", s.next)), made: true}
+}
+
+// grow adds bytes that are already on disk to the reservation, as far as the budget allows, so
+// that large reads wait for them.
+func (l *reservation) grow(size int64) {
+	l.s.mu.Lock()
+	defer l.s.mu.Unlock()
+	size = min(size, l.s.budget-l.s.used)
+	l.size += size
+	l.s.used += size
+}
+
 // path creates the reservation's directory and returns it.
 func (l *reservation) path() (string, error) {
 	if err := os.MkdirAll(l.dir, 0o700); err != nil {

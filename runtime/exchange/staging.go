@@ -53,7 +53,7 @@ func (s *portSend) stage(ctx context.Context) error {
 		return err
 	}
 	s.f.at(StepStored)
-	if err := s.record(ctx, pb.Progress_STAGED, reply.Receipt); err != nil {
+	if err := s.recordAttempt(ctx, pb.Progress_STAGED, reply.Receipt); err != nil {
 		return err
 	}
 	s.f.at(StepStaged)
@@ -62,7 +62,7 @@ func (s *portSend) stage(ctx context.Context) error {
 
 // publish makes the staged message visible.
 func (s *portSend) publish(ctx context.Context) error {
-	reply, err := s.f.call(ctx, Request{Op: OpPublish, Port: s.port, Message: withoutContent(s.outgoing()), Receipt: s.receipt, Repeated: s.doubt.open})
+	reply, err := s.f.call(ctx, Request{Op: OpPublish, Port: s.port, Message: withoutContent(s.output.asRecorded(s.outgoing())), Receipt: s.receipt, Repeated: s.doubt.open})
 	switch {
 	case err != nil:
 		if mayHaveTakenEffect(err) {

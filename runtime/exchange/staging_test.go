@@ -370,12 +370,7 @@ func TestAtLeastOnceSendsUnremovedItemOnlyOnce(t *testing.T) {
 		w.mail = true
 		w.location = func(l *Location) {
 			l.AtLeastOnce = true
-			l.Process = func(_ context.Context, m *Message) (*Message, error) {
-				if strings.HasSuffix(string(m.GetParts()[0].GetInline()), "2") {
-					return nil, errors.New("not an invoice")
-				}
-				return m, nil
-			}
+			l.Steps, l.StepsID = chainOf(t, rejecting("2")), 1
 		}
 		e, s := w.owner(map[string]PortPolicy{"out": {}})
 		defer e.Close()
@@ -383,28 +378,22 @@ func TestAtLeastOnceSendsUnremovedItemOnlyOnce(t *testing.T) {
 			s.list()
 			waitIdle()
 		}
-		if got := w.contents("out"); len(got) != 1 || w.reason("mail/2") != "processing failed: not an invoice" {
+		if got := w.contents("out"); len(got) != 1 || w.reason("mail/2") != "step 1 (test): not an invoice" {
 			t.Errorf("arrived %v; the other part: %q", got, w.reason("mail/2"))
 		}
 	})
 }
 
-func TestProcessorsRunBeforeRoutingAndEachSend(t *testing.T) {
-	appending := func(suffix string) Processor {
-		return func(_ context.Context, m *Message) (*Message, error) {
-			body := append(slices.Clone(m.GetParts()[0].GetInline()), suffix...)
-			return &Message{Id: m.GetId(), Context: map[string]string{"type": suffix}, Parts: []*adapterpb.Part{{Content: &adapterpb.Part_Inline{Inline: body}}}}, nil
-		}
-	}
+func TestStepsRunBeforeRoutingAndEachSend(t *testing.T) {
 	for _, reading := range []time.Duration{0, time.Second} {
 		synctest.Test(t, func(t *testing.T) {
 			w := newStagingWorld(t, "one")
 			w.reading = reading
 			w.location = func(l *Location) {
-				l.Process = appending("+in")
-				l.Route = func(p map[string]string) ([]string, error) { return []string{p["type"]}, nil }
+				l.Steps, l.StepsID = chainOf(t, appending("+in")), 1
+				l.Route = func(p map[string]string) ([]string, error) { return []string{p["custom.type"]}, nil }
 			}
-			w.term(0, map[string]PortPolicy{"+in": {Process: appending("+out")}})
+			w.term(0, map[string]PortPolicy{"+in": {Steps: chainOf(t, appending("+out"))}})
 			if got := w.contents("+in"); !slices.Equal(got, []string{"one+in+out"}) {
 				t.Errorf("arrived %v", got)
 			}

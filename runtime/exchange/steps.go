@@ -25,6 +25,9 @@ const (
 	StepStaged Step = "staged" // the receipt is committed
 )
 
+// StepProcessed comes before StepRouted at a location with processing steps.
+const StepProcessed Step = "processed"
+
 // Steps lists the steps that every message goes through, in order.
 var Steps = []Step{
 	StepOffered, StepTaken, StepRouted, StepIntended, StepSending, StepSent, StepDelivered, StepSettling, StepSettled, StepDone,

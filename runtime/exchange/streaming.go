@@ -56,13 +56,13 @@ func (s *portSend) awaitContent(ctx context.Context) error {
 // mayStream reports whether delivery may continue before the message is complete. That requires
 // that no step needs the complete content, and that all ports are up and support streaming.
 func (d *delivery) mayStream(ctx context.Context, m *Message) bool {
-	if d.currentFate() != nil || d.fate.isInDoubt() || d.pushed || d.r.loc.Process != nil || d.r.listing.awaitsContent(d.item) {
+	if d.currentFate() != nil || d.fate.isInDoubt() || d.pushed || d.r.loc.Steps != nil || d.r.listing.awaitsContent(d.item) {
 		return false
 	}
 	ports, err := d.r.portsOf(m)
 	for _, name := range ports {
 		port, policy := d.r.e.sendPorts.get(name), d.r.e.sendPorts.policy(name)
-		if port == nil || !port.breaker.allowsNow(time.Now()) || policy.ClaimCheck != nil || policy.Process != nil ||
+		if port == nil || !port.breaker.allowsNow(time.Now()) || policy.ClaimCheck != nil || policy.Steps != nil ||
 			!d.r.e.cfg.Caller.Abilities(ctx, name).Follows {
 			return false
 		}

@@ -18,6 +18,9 @@ type Succession struct {
 	Until time.Time
 }
 
+// isOngoing reports whether the predecessors may still be picking up items.
+func (s *Succession) isOngoing() bool { return time.Now().Before(s.Until) }
+
 // earlierFate is a predecessor's fate for an item.
 type earlierFate struct {
 	ledger.Predecessor
@@ -27,7 +30,7 @@ type earlierFate struct {
 // earlierFates returns the predecessors' fates for the item's key. A broker offers a message to
 // each of its consumers, so pushed items are never taken over.
 func (d *delivery) earlierFates() (all []earlierFate) {
-	if d.pushed {
+	if d.pushed || d.whole != nil {
 		return nil
 	}
 	for _, p := range d.r.loc.Succession.From {
@@ -77,11 +80,13 @@ func (d *delivery) checkEarlier(ctx context.Context, was earlierFate, port strin
 	switch {
 	case was.GetState() == pb.Fate_DISCARDED:
 		doubt = "an operator discarded it or marked it as delivered at location " + was.Location
+	case was.GetParts().IsSplit() && (was.GetState() == pb.Fate_DELIVERED || !was.IsUnsent()):
+		doubt = fmt.Sprintf("location %s split or dropped it", was.Location)
 	case d.r.e.hasMessage(was.Fate, port):
 		doubt = fmt.Sprintf("location %s delivered an item with the same key (its content cannot be compared) to %s", was.Location, port)
 	case i < 0:
 		return nil
-	case was.GetState() == pb.Fate_INTENDED && time.Now().Before(d.r.loc.Succession.Until):
+	case was.GetState() == pb.Fate_INTENDED && d.r.loc.Succession.isOngoing():
 		return fmt.Errorf("waiting for location %s, which may still be delivering it", was.Location)
 	case was.ProgressAt(was.GetPending()[i]).GetState() == pb.Progress_UNSENT:
 		return nil

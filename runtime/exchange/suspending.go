@@ -13,6 +13,7 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 
 	"github.com/fairlead-io/fairlead/internal/mask"
+	"github.com/fairlead-io/fairlead/internal/pipeline"
 )
 
 const (
@@ -29,6 +30,8 @@ const (
 type suspension struct {
 	reason          string
 	final, tooLarge bool
+	// step is set if one of the port's steps has failed.
+	step *pipeline.Failure
 }
 
 func (s *suspension) Error() string { return s.reason }
@@ -130,19 +133,16 @@ func (d *delivery) primaryOf(ctx context.Context, backup string) string {
 // suspend sets the item aside for an operator to resume or discard. It returns nil once that is
 // committed.
 func (d *delivery) suspend(ctx context.Context, s *pb.Suspend) error {
+	if d.whole != nil {
+		return d.suspendPart(ctx, s)
+	}
 	d.log().Error("item suspended", "reason", s.Reason)
 	if d.r.loc.KeepSuspended && !d.r.loc.Keep {
 		d.archiveContent(ctx, d.m)
 	}
-	s.Name, s.Context, s.Attempts = d.name(), boundedContext(d.r.properties(d.item), d.m.GetContext()), d.sends.failedAttempts()
-	changes := append(d.missingChanges(), &pb.FateChange{Change: &pb.FateChange_Suspend{Suspend: s}})
-	for _, port := range s.Missing {
-		if fate := d.currentFate(); d.fate.hasProgress() && !slices.Contains(fate.GetPending(), port) && fate.ProgressAt(port) == nil {
-			changes = append(changes, d.fate.progress(port, pb.Progress_UNSENT, ""))
-		}
-	}
-	if err := d.fate.commit(ctx, changes...); err != nil {
-		return fmt.Errorf("suspend: %w", err)
+	s.Name, s.Context, s.Attempts = d.name(), boundedContext(d.r.properties(d.item), cmp.Or(d.steps.m, d.m).GetContext()), d.sends.failedAttempts()
+	if err := d.commitSuspension(ctx, s); err != nil {
+		return err
 	}
 	d.reportArrival()
 	d.r.e.cfg.Traffic.LocationFailed(d.r.loc.record())
@@ -151,6 +151,19 @@ func (d *delivery) suspend(ctx context.Context, s *pb.Suspend) error {
 	d.r.recalls.applyCommand(d.item.GetKey())
 	if d.pushed {
 		return d.verdict(ctx, adapterpb.Verdict_VERDICT_SUSPENDED)
+	}
+	return nil
+}
+
+func (d *delivery) commitSuspension(ctx context.Context, s *pb.Suspend) error {
+	changes := append(d.missingChanges(), &pb.FateChange{Change: &pb.FateChange_Suspend{Suspend: s}})
+	for _, port := range s.Missing {
+		if fate := d.currentFate(); d.fate.hasProgress() && !slices.Contains(fate.GetPending(), port) && fate.ProgressAt(port) == nil {
+			changes = append(changes, d.fate.progress(port, pb.Progress_UNSENT, ""))
+		}
+	}
+	if err := d.fate.commit(ctx, changes...); err != nil {
+		return fmt.Errorf("suspend: %w", err)
 	}
 	return nil
 }

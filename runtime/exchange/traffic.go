@@ -51,7 +51,17 @@ func (d *delivery) countReceived() {
 	d.r.e.cfg.Traffic.Received(d.r.loc.record(), sizeOf(d.m))
 }
 
+// countCompleted records the latency of an item. Its parts do not count separately.
+func (d *delivery) countCompleted() {
+	if d.whole == nil {
+		d.r.e.cfg.Traffic.Completed(d.r.loc.record(), time.Since(d.pickedUp))
+	}
+}
+
 func (s *portSend) countSent() {
+	if s.dropped {
+		return
+	}
 	r := s.f.r
 	r.e.cfg.Traffic.Sent(r.loc.record(), s.port, sizeOf(s.m), time.Since(s.f.pickedUp))
 }

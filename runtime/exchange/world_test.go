@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -78,6 +79,9 @@ type world struct {
 	folder      *dropFolder   // nil: the ports do not stage
 	// mail makes the items parts of one mail, which is removed once all of them are settled.
 	mail bool
+	// earlierSteps has the steps of all deployments, at their ID minus one.
+	earlierSteps []Pipeline
+	fenced       atomic.Bool // an exchange has reported a rejected commit
 }
 
 func newWorld(t *testing.T, items ...string) *world {
@@ -170,6 +174,8 @@ func (w *world) owner(ports map[string]PortPolicy) (*Exchange, *source) {
 			w.happened = append(w.happened, h)
 		},
 		Ports: ports, Fates: fates, Propose: w.propose, Caller: w, Spool: spool,
+		Fenced:        func(error) { w.fenced.Store(true) },
+		EarlierSteps:  func(id uint64) (Pipeline, func()) { return w.earlierSteps[id-1], func() {} },
 		LedgerVersion: func() uint32 { return ledger.MachineVersion },
 		NewID:         func() string { return uuid.Must(uuid.NewV7()).String() },
 		Suspended: func(location string) (n int) {

@@ -3,6 +3,7 @@ package ledger
 import (
 	"crypto/sha256"
 	"encoding/binary"
+	"fmt"
 	"slices"
 	"strconv"
 
@@ -104,6 +105,9 @@ func hashFate(location, key string, f *pb.Fate) uint64 {
 	}
 	for _, d := range f.GetDeliveries() {
 		texts = append(texts, d.GetPort(), strconv.FormatUint(d.GetDestination(), 16))
+	}
+	if p := f.GetParts(); p != nil {
+		texts = append(texts, fmt.Sprint(p.GetSerial(), p.GetNext(), len(p.GetOpen())))
 	}
 	return hash("fate", texts, uint64(f.State), f.Epoch, uint64(len(f.Pending)), uint64(len(f.Delivered)),
 		boolToUint(f.Recall), boolToUint(f.Unclear), f.GetLikeness(), f.GetContent())

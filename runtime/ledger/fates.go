@@ -3,6 +3,7 @@ package ledger
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
@@ -23,7 +24,7 @@ func (m *Machine) fates(b *pb.FateBatch) error {
 		itemID := id{c.GetLocation(), c.GetKey()}
 		// If another group holds the location, this group's owner has not applied the latest
 		// deployment yet.
-		if holder := m.s.Holders[m.locationOf(itemID.location)]; holder != "" && holder != g.Name {
+		if holder := m.s.Holders[m.locationOf(itemID.location)]; holder != "" && holder != g.Name && !m.readLast(g.Name, itemID.location) {
 			return fmt.Errorf("location %q belongs to group %q, not %q: %w", m.locationOf(itemID.location), holder, g.Name, ErrFenced)
 		}
 		now, seen := changed[itemID]
@@ -31,7 +32,7 @@ func (m *Machine) fates(b *pb.FateBatch) error {
 			now = m.s.Locations[itemID.location].GetFates()[itemID.key]
 			order = append(order, itemID)
 		}
-		if m.s.Version < VersionOfProgress && (c.GetProgress() != nil || c.GetNotice() != nil || c.GetPoll() != nil) {
+		if m.s.Version < VersionOfProgress && (c.GetProgress() != nil || c.GetNotice() != nil || c.GetPoll() != nil || usesSteps(c)) {
 			return fmt.Errorf("%w: change of kind %T", ErrUnknown, c.GetChange())
 		}
 		if t := c.GetTakeOver(); t != nil && now == nil {
@@ -68,6 +69,26 @@ func (m *Machine) fates(b *pb.FateBatch) error {
 		}
 	}
 	return nil
+}
+
+// versionOfFormerReaders is the first version in which readLast applies.
+const versionOfFormerReaders = 5
+
+// readLast reports whether a record is no longer deployed, and a group was the last to read it.
+// That group may finish its items in flight, even if a location of another group has taken over
+// the record's location name.
+func (m *Machine) readLast(group, key string) bool {
+	if m.s.Version < versionOfFormerReaders || !m.former(key) {
+		return false
+	}
+	r := m.s.Records[key]
+	i := slices.IndexFunc(m.s.Deployments, func(d *pb.Deployment) bool { return d.GetVersion() == r.Deployment })
+	if i < 0 {
+		return false
+	}
+	// The deployment that retired the record may also have renamed it.
+	names := append([]string{r.Location}, r.Names[max(len(r.Names)-1, 0):]...)
+	return slices.ContainsFunc(names, func(name string) bool { return m.s.Deployments[i].GetLocations()[name] == group })
 }
 
 // withoutNewFields drops the fields that the cluster's ledger version does not support. Replicas

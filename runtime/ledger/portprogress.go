@@ -46,7 +46,7 @@ func permitResend(next, suspended *pb.Fate) {
 		if was == nil && !slices.Contains(suspended.Pending, port) && !slices.Contains(suspended.GetWaived(), port) {
 			state = pb.Progress_UNSENT // the operator has named another port
 		}
-		setProgress(next, &pb.Progress{Port: port, State: state, Serial: was.GetSerial() + 1})
+		setProgress(next, &pb.Progress{Port: port, State: state, Serial: was.GetSerial() + 1, Output: was.GetOutput()})
 	}
 }
 

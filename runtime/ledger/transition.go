@@ -19,7 +19,8 @@ import (
 //	                           └── operator: discard ──▶ DISCARDED ────────┘
 //
 // Adopt moves an unknown or INTENDED item to DISCARDED. Progress and Notice do not change the
-// state.
+// state. An item that is split becomes DELIVERED with the Parts change that finishes its last
+// part; each open part has a fate of its own, with the same transitions.
 //
 // Changes are idempotent, so they can be retried after an indeterminate result. A nil fate is an
 // unknown item. NextFate never modifies now. epoch and atMs come from the command that carries
@@ -42,6 +43,8 @@ func NextFate(now *pb.Fate, c *pb.FateChange, epoch uint64, atMs int64) (*pb.Fat
 			next.Epoch = epoch // no earlier owner has sent the message, so it is simply in flight here
 		}
 		return next, err
+	case *pb.FateChange_Parts:
+		return partsChanged(now, k.Parts, epoch)
 	case *pb.FateChange_Notice, *pb.FateChange_Poll:
 		return now, nil
 	case *pb.FateChange_Redirect:
@@ -71,6 +74,7 @@ func intend(now *pb.Fate, i *pb.Intend) (*pb.Fate, error) {
 		if i.OrderKey != "" || i.Likeness != 0 || i.Content != 0 || len(i.Unsent) > 0 {
 			f.SetDetails(&pb.FateDetails{OrderKey: i.OrderKey, Likeness: i.Likeness, Content: i.Content, Progress: unsent(i.Unsent)})
 		}
+		setProcessing(f, i)
 		return f, nil
 	}
 	if now.MessageId != i.MessageId {
@@ -81,6 +85,9 @@ func intend(now *pb.Fate, i *pb.Intend) (*pb.Fate, error) {
 		next.Pending = slices.Clone(i.Ports)
 		if len(i.Unsent) > 0 {
 			changeDetails(next, func(d *pb.FateDetails) { d.Progress = unsent(i.Unsent) })
+		}
+		if len(i.Ports) > 0 {
+			setProcessing(next, i)
 		}
 	}
 	if i.Content != 0 && now.GetContent() == 0 { // the first intent came before the item was read completely
@@ -131,10 +138,15 @@ func redirect(now *pb.Fate, r *pb.Redirect) (*pb.Fate, error) {
 	}
 	next := clone(now)
 	if r.GetRenamed() {
-		renamePort(next, r.GetFrom(), r.GetTo())
+		if renamePort(next, r.GetFrom(), r.GetTo()); !slices.Equal(now.Pending, next.Pending) {
+			moveFailure(next, r.GetFrom(), r.GetTo())
+		}
 		return next, nil
 	}
 	i := slices.Index(next.Pending, r.GetFrom())
+	if i >= 0 {
+		redirectFailure(next, r)
+	}
 	switch {
 	case i < 0: // redirected before, or delivered meanwhile
 	case slices.Contains(next.Pending, r.GetTo()), slices.Contains(next.Delivered, r.GetTo()):
@@ -184,7 +196,11 @@ func unsuspend(next *pb.Fate, state pb.Fate_State) *pb.Fate {
 // item is sent only to that port.
 func resumed(now *pb.Fate, port string) *pb.Fate {
 	next := clone(now)
+	resumeParts(next, port)
 	if port != "" {
+		if len(next.Pending) == 1 {
+			moveFailure(next, next.Pending[0], port)
+		}
 		changeDetails(next, func(d *pb.FateDetails) { d.Waived = append(d.Waived, without(next.Pending, port)...) })
 		next.Pending = without([]string{port}, next.Delivered...)
 	}

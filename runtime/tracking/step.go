@@ -19,9 +19,10 @@ const (
 	// Asked means that Port was probed for the message. Text has the result and the resulting
 	// action.
 	Asked     = "asked"
+	Split     = "split"     // steps have split the item; each part is a message with its own history
 	Routed    = "routed"    // the message goes to Port; one step for each port
 	Sent      = "sent"      // Port has acknowledged the message
-	Dropped   = "dropped"   // the source or Port did not forward the part or property in Text
+	Dropped   = "dropped"   // the source or Port did not forward the part or property in Text, or a step dropped the message
 	Failed    = "failed"    // an attempt at Port failed with the error in Text
 	Suspended = "suspended" // the message waits for an operator's decision; Text has the reason
 	Resumed   = "resumed"   // an operator has resumed the message

@@ -4334,7 +4334,9 @@ func (x *Sent) GetDropped() []*Dropped {
 	return nil
 }
 
-// Probe asks whether a message has already arrived at the port's destination.
+// Probe asks whether a message has already arrived at the port's destination. If a step has
+// produced other bytes since the attempt in question, the parts have that attempt's sizes and
+// checksums, but no content.
 type Probe struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Call          uint64                 `protobuf:"varint,1,opt,name=call,proto3" json:"call,omitempty"`

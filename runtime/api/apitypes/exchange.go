@@ -12,7 +12,8 @@ const (
 	StepAsked     = "asked"
 	StepRouted    = "routed"    // the message was routed to Port; one step per port
 	StepSent      = "sent"      // Port confirmed the message
-	StepDropped   = "dropped"   // the source or Port did not forward the part or property in Text
+	StepSplit     = "split"     // processing steps have split the item; each part is a message with its own history
+	StepDropped   = "dropped"   // the source or Port did not forward the part or property in Text, or a step dropped the message
 	StepFailed    = "failed"    // an attempt at Port failed with the error in Text
 	StepSuspended = "suspended" // waiting for an operator; Text has the reason
 	StepResumed   = "resumed"   // delivery was resumed; Text says by whom
@@ -24,7 +25,7 @@ const (
 // Step is an entry in a message's history.
 type Step struct {
 	At time.Time `json:"at"`
-	// Kind is StepReceived, StepTakenAgain, StepAsked, StepRouted, StepSent, StepDropped, StepFailed,
+	// Kind is StepReceived, StepTakenAgain, StepAsked, StepSplit, StepRouted, StepSent, StepDropped, StepFailed,
 	// StepSuspended, StepResumed, StepDiscarded, StepSettled, or one of NoticeKinds.
 	Kind string `json:"kind"`
 	// Node is the node that performed the step.

@@ -21,6 +21,10 @@ const (
 	contentNumber  = 17
 	progressNumber = 20
 	deliveryNumber = 25
+	stepsNumber    = 26
+	outputNumber   = 27
+	failureNumber  = 28
+	partsNumber    = 29
 )
 
 // Details decodes the fate's details. Changing the result does not change the fate.
@@ -231,8 +235,12 @@ func (x *Fate) GetDeliveries() (all []*Delivery) {
 	return all
 }
 
-// IsUnsent reports whether the ledger rules out that a pending port has the message.
+// IsUnsent reports whether the ledger rules out that a pending port has the message, or that any
+// port has a part of it.
 func (x *Fate) IsUnsent() bool {
+	if parts := x.GetParts(); parts.IsSplit() {
+		return parts.isUnsent()
+	}
 	for _, port := range x.GetPending() {
 		if x.ProgressAt(port).GetState() != Progress_UNSENT {
 			return false

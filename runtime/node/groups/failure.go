@@ -87,3 +87,13 @@ func (g *group) fail(ctx context.Context, reason string, lasts func() bool) {
 	default: // a failure is already reported
 	}
 }
+
+// fenced releases a group whose exchange has stopped because the ledger rejected a commit. Usually
+// the group has another owner by then. If it does not, it would otherwise stay here and deliver
+// nothing. It need not wait for a successor, because a new tenure on this node works too.
+func (g *group) fenced(err error) {
+	select {
+	case g.failed <- "the ledger rejected a commit: " + err.Error():
+	default: // a failure is already reported
+	}
+}

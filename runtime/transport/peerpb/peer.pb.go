@@ -1840,11 +1840,13 @@ type DeliverRequest_Head struct {
 	Incarnation string `protobuf:"bytes,5,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
 	Epoch       uint64 `protobuf:"varint,6,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	// An exchange.Op and its arguments. Older nodes only use probe.
-	Op            int32  `protobuf:"varint,7,opt,name=op,proto3" json:"op,omitempty"`
-	Receipt       string `protobuf:"bytes,8,opt,name=receipt,proto3" json:"receipt,omitempty"`
-	Repeated      bool   `protobuf:"varint,9,opt,name=repeated,proto3" json:"repeated,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Op       int32  `protobuf:"varint,7,opt,name=op,proto3" json:"op,omitempty"`
+	Receipt  string `protobuf:"bytes,8,opt,name=receipt,proto3" json:"receipt,omitempty"`
+	Repeated bool   `protobuf:"varint,9,opt,name=repeated,proto3" json:"repeated,omitempty"`
+	// No chunks follow, although the operation usually has content.
+	WithoutContent bool `protobuf:"varint,10,opt,name=without_content,json=withoutContent,proto3" json:"without_content,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *DeliverRequest_Head) Reset() {
@@ -1936,6 +1938,13 @@ func (x *DeliverRequest_Head) GetReceipt() string {
 func (x *DeliverRequest_Head) GetRepeated() bool {
 	if x != nil {
 		return x.Repeated
+	}
+	return false
+}
+
+func (x *DeliverRequest_Head) GetWithoutContent() bool {
+	if x != nil {
+		return x.WithoutContent
 	}
 	return false
 }
@@ -2115,10 +2124,10 @@ const file_runtime_transport_peerpb_peer_proto_rawDesc = "" +
 	"\n" +
 	"NOT_LEADER\x10\x05\x12\v\n" +
 	"\aUNCLEAR\x10\x06\x12\v\n" +
-	"\aTOO_OLD\x10\a\"\xf5\x03\n" +
+	"\aTOO_OLD\x10\a\"\x9e\x04\n" +
 	"\x0eDeliverRequest\x12;\n" +
 	"\x04head\x18\x01 \x01(\v2%.fairlead.peer.v1.DeliverRequest.HeadH\x00R\x04head\x12>\n" +
-	"\x05chunk\x18\x02 \x01(\v2&.fairlead.peer.v1.DeliverRequest.ChunkH\x00R\x05chunk\x1a\xfc\x01\n" +
+	"\x05chunk\x18\x02 \x01(\v2&.fairlead.peer.v1.DeliverRequest.ChunkH\x00R\x05chunk\x1a\xa5\x02\n" +
 	"\x04Head\x12\x12\n" +
 	"\x04port\x18\x01 \x01(\tR\x04port\x126\n" +
 	"\amessage\x18\x02 \x01(\v2\x1c.fairlead.adapter.v1.MessageR\amessage\x12\x14\n" +
@@ -2128,7 +2137,9 @@ const file_runtime_transport_peerpb_peer_proto_rawDesc = "" +
 	"\x05epoch\x18\x06 \x01(\x04R\x05epoch\x12\x0e\n" +
 	"\x02op\x18\a \x01(\x05R\x02op\x12\x18\n" +
 	"\areceipt\x18\b \x01(\tR\areceipt\x12\x1a\n" +
-	"\brepeated\x18\t \x01(\bR\brepeated\x1a_\n" +
+	"\brepeated\x18\t \x01(\bR\brepeated\x12'\n" +
+	"\x0fwithout_content\x18\n" +
+	" \x01(\bR\x0ewithoutContent\x1a_\n" +
 	"\x05Chunk\x12\x12\n" +
 	"\x04part\x18\x01 \x01(\x05R\x04part\x12\x12\n" +
 	"\x04data\x18\x02 \x01(\fR\x04data\x12\x16\n" +

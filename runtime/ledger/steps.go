@@ -1,0 +1,116 @@
+package ledger
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"slices"
+
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+)
+
+// This file has the transitions for messages that steps have changed, split or failed.
+
+// usesSteps reports whether a change has fields that are new with steps.
+func usesSteps(c *pb.FateChange) bool {
+	i := c.GetIntend()
+	return c.GetParts() != nil || c.GetRedirect().GetFailure() != nil || i.GetSteps() != 0 || i.GetOutput() != nil || i.GetFailure() != nil
+}
+
+// setProcessing stores what an intent says about the location's steps.
+func setProcessing(f *pb.Fate, i *pb.Intend) {
+	if i.GetSteps() == 0 && i.GetOutput() == nil && i.GetFailure() == nil {
+		return
+	}
+	changeDetails(f, func(d *pb.FateDetails) {
+		d.Steps, d.Output, d.Failures = i.GetSteps(), i.GetOutput(), nil
+		if i.GetFailure() != nil {
+			d.Failures = []*pb.MessageFailure{i.GetFailure()}
+		}
+	})
+}
+
+// redirectFailure updates a fate's failures for a redirect from a pending port. The first error
+// stays with the message.
+func redirectFailure(f *pb.Fate, r *pb.Redirect) {
+	moveFailure(f, r.GetFrom(), r.GetTo())
+	if r.GetFailure() == nil {
+		return
+	}
+	known := f.FailureAt(r.GetTo()) != nil
+	changeDetails(f, func(d *pb.FateDetails) {
+		d.Waived = append(without(d.Waived, r.GetFrom()), r.GetFrom())
+		if !known {
+			d.Failures = append(d.Failures, r.GetFailure())
+		}
+	})
+}
+
+// moveFailure makes a failure follow its message to another port.
+func moveFailure(f *pb.Fate, from, to string) {
+	if f.FailureAt(from) == nil || f.FailureAt(to) != nil {
+		return
+	}
+	changeDetails(f, func(d *pb.FateDetails) {
+		d.Failures[slices.IndexFunc(d.Failures, func(x *pb.MessageFailure) bool { return x.GetPort() == from })].Port = to
+	})
+}
+
+// partsChanged updates the state of an item's parts. How an item is split can change only while
+// nothing of it has been sent.
+func partsChanged(now *pb.Fate, c *pb.PartsChange, epoch uint64) (*pb.Fate, error) {
+	if now == nil {
+		return nil, fmt.Errorf("%w: parts without intent", ErrIllegal)
+	}
+	details, to := now.Details(), c.GetParts()
+	was, open := details.GetParts(), details.GetParts().GetOpen()
+	resplit := !bytes.Equal(was.GetDigest(), to.GetDigest()) || was.GetCount() != to.GetCount()
+	switch {
+	case to.GetSerial() <= was.GetSerial():
+		return now, nil // a delayed duplicate
+	case now.State != pb.Fate_INTENDED:
+		return nil, fmt.Errorf("%w: parts of an item that is not in flight", ErrIllegal)
+	case resplit && (len(now.Delivered) > 0 || !now.IsUnsent()):
+		return nil, fmt.Errorf("%w: the item cannot be split differently, because some of it may have been sent", ErrIllegal)
+	case to.GetNext() > to.GetCount() || !resplit && to.GetNext() < was.GetNext():
+		return nil, fmt.Errorf("%w: part %d of %d follows part %d", ErrIllegal, to.GetNext(), to.GetCount(), was.GetNext())
+	case resplit:
+		open = nil
+	}
+	parts := &pb.Parts{Digest: to.GetDigest(), Count: to.GetCount(), Next: to.GetNext(), Serial: to.GetSerial(), Open: mergeParts(open, c)}
+	details.Parts, details.Steps = parts, c.GetSteps()
+	next := clone(now)
+	next.Epoch = epoch // the parts have their own doubt; the item is in flight with this owner
+	if parts.IsSplit() && parts.Finished() == int(parts.Count) {
+		next.State, next.Pending, details.Progress = pb.Fate_DELIVERED, nil, nil
+	}
+	next.SetDetails(details)
+	return next, nil
+}
+
+// mergeParts returns the open parts after a change.
+func mergeParts(open []*pb.OpenPart, c *pb.PartsChange) []*pb.OpenPart {
+	all := slices.Concat(c.GetParts().GetOpen(), open) // the stable sort keeps the newer entry first
+	slices.SortStableFunc(all, func(a, b *pb.OpenPart) int { return cmp.Compare(a.GetIndex(), b.GetIndex()) })
+	all = slices.CompactFunc(all, func(a, b *pb.OpenPart) bool { return a.GetIndex() == b.GetIndex() })
+	finished := slices.Sorted(slices.Values(c.GetFinished()))
+	return slices.DeleteFunc(all, func(p *pb.OpenPart) bool {
+		_, found := slices.BinarySearch(finished, p.GetIndex())
+		return found
+	})
+}
+
+// resumeParts resumes the suspended parts of an item. If port is set, they are sent only there.
+func resumeParts(f *pb.Fate, port string) {
+	if len(f.GetParts().GetOpen()) == 0 {
+		return
+	}
+	changeDetails(f, func(d *pb.FateDetails) {
+		for _, p := range d.Parts.Open {
+			if was := p.GetFate(); was.GetState() == pb.Fate_SUSPENDED {
+				p.Fate = resumed(was, port)
+				permitResend(p.Fate, was)
+			}
+		}
+	})
+}
