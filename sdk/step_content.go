@@ -31,7 +31,10 @@ func (w *contentWriter) Write(b []byte) (int, error) {
 	if w.closed {
 		o.fail(errors.New("the step wrote to a part after it had started the next one"))
 	}
-	if o.fail(o.call.charge(len(b))); o.err != nil {
+	if o.err == nil {
+		o.err = o.call.charge(len(b))
+	}
+	if o.err != nil {
 		return 0, o.err
 	}
 	w.size += int64(len(b))
@@ -85,7 +88,8 @@ func (w *contentWriter) discard() {
 	if w == nil {
 		return
 	}
-	w.closed = true
+	w.out.call.written -= w.size
+	w.closed, w.size = true, 0
 	if w.file != nil {
 		w.file.Close()
 		_ = os.Remove(w.file.Name()) // the runtime removes the whole directory later

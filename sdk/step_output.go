@@ -171,6 +171,8 @@ func (o *StepOutput) sendWritten() {
 	}
 	if o.content.complete(o.writing.GetContent()); o.err == nil {
 		o.fail(o.call.send(o.writing))
+	} else {
+		o.content.discard()
 	}
 	o.writing, o.content = nil, nil
 }

@@ -149,13 +149,16 @@ func (s *stepServer) Process(r *adapterpb.ProcessRequest, stream grpc.ServerStre
 			return status.Errorf(codes.InvalidArgument, "an input has %d parts, want 1", len(input.GetParts()))
 		}
 		err := s.processInput(step, call, input)
+		if canceled := stream.Context().Err(); canceled != nil {
+			return canceled // err is not the message's fault
+		}
 		if err != nil {
 			err = call.send(failureResult(err))
 		}
 		if err == nil && time.Since(call.sentAt) > responseEvery {
 			err = call.flush()
 		}
-		if err = cmp.Or(err, stream.Context().Err()); err != nil {
+		if err != nil {
 			return err
 		}
 	}
@@ -213,10 +216,14 @@ type stepCall struct {
 
 // charge accounts for n more bytes of output.
 func (c *stepCall) charge(n int) error {
-	if c.written += int64(n); c.written > c.request.GetMaxBytes() {
+	if err := c.ctx.Err(); err != nil {
+		return err
+	}
+	if c.written+int64(n) > c.request.GetMaxBytes() {
 		return fmt.Errorf("the output does not fit in the node's spool (%d bytes)", c.request.GetMaxBytes())
 	}
-	return c.ctx.Err()
+	c.written += int64(n)
+	return nil
 }
 
 func (c *stepCall) send(r *adapterpb.StepResult) error {
