@@ -73,21 +73,40 @@ func (s *stage) check(q *queued, r *adapterpb.StepResult) error {
 		valid = true
 	}
 	s.written += content.GetSize()
-	switch file := content.GetSpooled(); {
-	case !valid:
+	if !valid {
 		return s.step.failure("", fmt.Sprintf("the step returned an invalid result of kind %v after %d parts", r.GetKind(), q.parts))
-	case content == nil:
-	case len(content.GetSha256()) != sha256.Size || content.GetGrowing() || file == "" && int64(len(content.GetInline())) != content.GetSize():
-		return s.step.failure("", "the step returned content without a correct size and checksum")
-	case file != "" && filepath.Dir(file) != filepath.Clean(s.Dir):
-		return s.step.failure("", "the step returned a file outside its spool directory")
-	case file != "":
-		s.spooled += content.GetSize()
+	}
+	if content != nil {
+		if err := s.checkContent(q, content); err != nil {
+			return err
+		}
 	}
 	for name := range r.GetContext() {
 		if strings.HasPrefix(name, "fairlead.") {
 			return s.step.failure("", fmt.Sprintf("a step cannot set the property %q", name))
 		}
+	}
+	return nil
+}
+
+func (s *stage) checkContent(q *queued, content *adapterpb.Part) error {
+	size := int64(len(content.GetInline()))
+	switch file := content.GetSpooled(); {
+	case file == "":
+	case file == q.entry.GetContent().GetSpooled(): // it would be removed as replaced content
+		return s.step.failure("", "the step returned its input's file as new content")
+	case filepath.Dir(file) != filepath.Clean(s.Dir):
+		return s.step.failure("", "the step returned a file outside its spool directory")
+	default:
+		info, err := os.Stat(file)
+		if err != nil {
+			return fmt.Errorf("%s: read the spool: %w", s.step.label(), err)
+		}
+		size = info.Size()
+		s.spooled += size
+	}
+	if len(content.GetSha256()) != sha256.Size || content.GetGrowing() || size != content.GetSize() {
+		return s.step.failure("", "the step returned content without a correct size and checksum")
 	}
 	return nil
 }

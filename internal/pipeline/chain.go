@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc/status"
@@ -39,6 +40,7 @@ type Chain struct {
 	runner   *Runner
 	endpoint string
 	steps    []*openStep
+	closed   atomic.Bool
 }
 
 // openStep is a step and the process in which it is open.
@@ -47,9 +49,8 @@ type openStep struct {
 	number int // from 1
 	id     string
 
-	lock    chan struct{} // guards the fields below; held while the step is being opened
+	lock    chan struct{} // guards process; held while the step is being opened
 	process Process       // nil if the step is not open
-	closed  bool
 }
 
 // Chain returns a chain of steps. They are opened when they are first needed. Call Close when done.
@@ -86,8 +87,12 @@ func (c *Chain) open(ctx context.Context, s *openStep, refresh bool) (p Process,
 	if err := acquire(ctx, s.lock); err != nil {
 		return nil, nil, err
 	}
-	defer release(s.lock)
-	if s.closed {
+	defer func() {
+		if release(s.lock); c.closed.Load() { // Close skips a step that is being opened
+			closeSteps(s)
+		}
+	}()
+	if c.closed.Load() {
 		return nil, nil, errClosed
 	}
 	isOpen := s.process != nil && !exited(s.process)
@@ -128,14 +133,21 @@ func (c *Chain) configure(ctx context.Context, s *openStep, config *adapterpb.St
 // Close releases the steps. Calls of Run that are in progress may fail, but never with a Failure
 // that closing has caused.
 func (c *Chain) Close() {
+	c.closed.Store(true)
+	closeSteps(c.steps...)
+}
+
+func closeSteps(steps ...*openStep) {
 	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
 	defer cancel()
-	for _, s := range c.steps {
-		if acquire(ctx, s.lock) != nil {
-			return // the steps end with their process
+	for _, s := range steps {
+		select {
+		case s.lock <- struct{}{}:
+		default:
+			continue // the lock's holder closes the step
 		}
 		p := s.process
-		s.process, s.closed = nil, true
+		s.process = nil
 		release(s.lock)
 		if p != nil && !exited(p) {
 			_, _ = p.Steps().CloseStep(ctx, &adapterpb.CloseStepRequest{Id: s.id})
@@ -143,13 +155,7 @@ func (c *Chain) Close() {
 	}
 }
 
-func (c *Chain) isClosed(ctx context.Context, s *openStep) bool {
-	if acquire(ctx, s.lock) != nil {
-		return true
-	}
-	defer release(s.lock)
-	return s.closed || c.runner.isClosed()
-}
+func (c *Chain) isClosed() bool { return c.closed.Load() || c.runner.isClosed() }
 
 // Run runs the steps on a message, which it does not modify. It returns a *Failure if the message
 // has failed. After any other error, the caller should try again later.

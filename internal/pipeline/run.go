@@ -24,11 +24,9 @@ const (
 	// A request has at most batchInputs inputs, and ends after batchBytes.
 	batchInputs = 256
 	batchBytes  = 512 << 10
+	// hangGrace is how long a step may stay silent after its timeout before its process is killed.
+	hangGrace = 10 * time.Second
 )
-
-// hangGrace is how long a step may stay silent after its timeout before its process is killed. It
-// is a variable for tests.
-var hangGrace = 10 * time.Second
 
 // run is one run of a chain.
 type run struct {
@@ -51,7 +49,8 @@ func (c *Chain) run(ctx context.Context, m *adapterpb.Message, o Options) (*Resu
 		s := &stage{run: r, step: step, out: &entryList{dir: o.Dir}}
 		err := s.processAll(ctx, list)
 		err = cmp.Or(err, s.out.finish())
-		if err != nil && (ctx.Err() != nil || c.isClosed(ctx, step)) {
+		// Even without an error, a closed step may have failed parts.
+		if ctx.Err() != nil || c.isClosed() {
 			return nil, cmp.Or(ctx.Err(), errClosed)
 		} else if err != nil {
 			return nil, err
@@ -76,6 +75,8 @@ type stage struct {
 	out  *entryList
 	// written is the size of the step's output so far.
 	written int64
+	// split is set once the step has returned a part.
+	split bool
 
 	// queue holds the entries that are waiting for the next request, and inputs the messages of
 	// those that the step has to process.
@@ -118,13 +119,13 @@ func (s *stage) enqueue(e *entry) error {
 	}
 	if q.input != nil && s.step.When != nil {
 		applies, err := s.step.When(q.input.GetContext())
+		if !applies || err != nil {
+			q.input = nil
+		}
 		if err != nil {
 			if q.entry, err = s.failed(e, "", "when: "+err.Error()); err != nil {
 				return err
 			}
-		}
-		if !applies {
-			q.input = nil
 		}
 	}
 	if q.input != nil {
@@ -199,9 +200,13 @@ func (s *stage) call(ctx context.Context) error {
 }
 
 // noteSplit adds a part of the entry at the given index to the digest.
-func (r *run) noteSplit(index int, part *adapterpb.Part) {
-	if r.digest == nil {
-		r.digest = sha256.New()
+func (s *stage) noteSplit(index int, part *adapterpb.Part) {
+	if s.digest == nil {
+		s.digest = sha256.New()
 	}
-	fmt.Fprintf(r.digest, "%d:%s", index, part.GetSha256())
+	if !s.split { // otherwise a part of a part could pass for another part of the message
+		s.split = true
+		fmt.Fprint(s.digest, "/")
+	}
+	fmt.Fprintf(s.digest, "%d:%s", index, part.GetSha256())
 }
