@@ -30,8 +30,8 @@ const (
 	zipUnicodePath      = 0x7075
 )
 
-// zipDirectoryBytesPerEntry sizes the limit on the central directory, which is read into memory.
-const zipDirectoryBytesPerEntry = 512
+// maxZipDirectoryBytes limits the central directory, which is read into memory.
+func (s Settings) maxZipDirectoryBytes() int64 { return int64(s.MaxEntries)*512 + 4*zipMaxEndBytes }
 
 var unsupportedMethods = map[uint16]string{1: "Shrink", 6: "Implode", 9: "Deflate64", 14: "LZMA", 93: "Zstandard", 95: "xz", 98: "PPMd"}
 
@@ -40,7 +40,7 @@ func openZip(content *io.SectionReader, s Settings) (walker, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := checkZipLayout(content, files); err != nil {
+	if err := checkZipLayout(content, files, s); err != nil {
 		return nil, err
 	}
 	return func(visit func(entry) error) error {
@@ -55,7 +55,7 @@ func openZip(content *io.SectionReader, s Settings) (walker, error) {
 
 func readZipDirectory(content *io.SectionReader, s Settings) ([]*zip.File, error) {
 	// Package zip ignores the directory's declared size, so the reads themselves are limited.
-	source := &budgetReader{r: content, left: int64(s.MaxEntries)*zipDirectoryBytesPerEntry + 4*zipMaxEndBytes}
+	source := &budgetReader{r: content, left: s.maxZipDirectoryBytes()}
 	r, err := zip.NewReader(source, content.Size())
 	switch {
 	case source.left < 0:
@@ -93,7 +93,7 @@ func (r *budgetReader) ReadAt(b []byte, offset int64) (int, error) {
 
 // checkZipLayout refuses entries that share data, as in a zip bomb. It also refuses concatenated
 // archives, of which package zip would read only one.
-func checkZipLayout(content *io.SectionReader, files []*zip.File) error {
+func checkZipLayout(content *io.SectionReader, files []*zip.File, s Settings) error {
 	type extent struct {
 		start int64
 		size  uint64
@@ -115,9 +115,21 @@ func checkZipLayout(content *io.SectionReader, files []*zip.File) error {
 	if first, ok := firstZipData(content); ok && (len(extents) == 0 || extents[0].start != first) {
 		return trailingData(Zip)
 	}
-	tail := make([]byte, min(content.Size(), zipMaxEndBytes))
-	n, _ := content.ReadAt(tail, content.Size()-int64(len(tail))) // package zip has just read this
-	if bytes.LastIndex(tail[:n], []byte(zipLocalHeader)) > bytes.LastIndex(tail[:n], []byte(zipEnd)) {
+	var end int64
+	if n := len(extents); n > 0 {
+		end = min(extents[n-1].start+int64(min(extents[n-1].size, uint64(content.Size()))), content.Size())
+	}
+	return checkZipTail(content, end, s)
+}
+
+// checkZipTail checks that only one directory follows the last entry's data, which ends at offset.
+func checkZipTail(content *io.SectionReader, offset int64, s Settings) error {
+	if content.Size()-offset > s.maxZipDirectoryBytes() {
+		return trailingData(Zip)
+	}
+	tail := make([]byte, content.Size()-offset)
+	n, _ := content.ReadAt(tail, offset) // the SDK reports read errors
+	if _, rest, _ := bytes.Cut(tail[:n], []byte(zipEnd)); bytes.Contains(rest, []byte(zipLocalHeader)) {
 		return trailingData(Zip)
 	}
 	return nil
@@ -134,7 +146,8 @@ func firstZipData(content io.ReaderAt) (offset int64, ok bool) {
 }
 
 func zipEntry(f *zip.File, s Settings) entry {
-	e := entry{name: cmp.Or(unicodePath(f), s.decodeName(f.Name)), size: int64(f.UncompressedSize64), open: f.Open}
+	e := entry{name: cmp.Or(unicodePath(f), s.decodeName(f.Name)), size: int64(f.UncompressedSize64)}
+	e.open = func() (io.ReadCloser, error) { return openZipEntry(f) }
 	switch mode := f.Mode(); {
 	case e.size == 0 && (mode.IsDir() || strings.HasSuffix(e.name, `\`)):
 		e.dir = true
@@ -149,6 +162,28 @@ func zipEntry(f *zip.File, s Settings) entry {
 			cmp.Or(unsupportedMethods[f.Method], fmt.Sprintf("method %d", f.Method)))
 	}
 	return e
+}
+
+func openZipEntry(f *zip.File) (io.ReadCloser, error) {
+	r, err := f.Open()
+	if err != nil || f.CRC32 != 0 {
+		return r, err
+	}
+	return &zeroChecksumReader{ReadCloser: r}, nil
+}
+
+// zeroChecksumReader verifies a checksum of zero, which package zip takes to mean "do not check".
+type zeroChecksumReader struct {
+	io.ReadCloser
+	sum uint32
+}
+
+func (r *zeroChecksumReader) Read(b []byte) (int, error) {
+	n, err := r.ReadCloser.Read(b)
+	if r.sum = crc32.Update(r.sum, crc32.IEEETable, b[:n]); errors.Is(err, io.EOF) && r.sum != 0 {
+		return n, zip.ErrChecksum
+	}
+	return n, err
 }
 
 // unicodePath returns the name from the entry's Unicode Path field, or "" if it has no valid one.

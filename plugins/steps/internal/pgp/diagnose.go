@@ -63,6 +63,9 @@ func (s *step) explainOpenError(err error, content *io.SectionReader) error {
 	if errors.Is(err, errTooManyKeys) {
 		return err
 	}
+	if errors.Is(err, pgperrors.ErrMessageTooLarge) {
+		return s.errTooLarge()
+	}
 	e := s.readEnvelope(content)
 	encrypted := len(e.recipients) > 0 || e.passphrase
 	data, _ := e.next.(*packet.SymmetricallyEncrypted)

@@ -7,8 +7,10 @@ import (
 	"errors"
 	"io"
 	"regexp"
+	"slices"
 
 	"github.com/ProtonMail/go-crypto/openpgp/armor"
+	pgperrors "github.com/ProtonMail/go-crypto/openpgp/errors"
 	"github.com/klauspost/compress/flate"
 	"github.com/klauspost/compress/zlib"
 )
@@ -50,7 +52,7 @@ func openInput(content *io.SectionReader, ignoreOuterText bool) (*input, error) 
 		return nil, errors.New("the input is empty; expected a PGP message")
 	case isUTF16(head):
 		return nil, errors.New("the input is UTF-16 text, not a PGP message; if it is armored, convert it with a charset step first")
-	case startsMessage(head[0]):
+	case startsMessage(head[0]) && (start < 0 || !isText(head[:start])):
 		in.packets = raw
 		return in, nil
 	case start < 0:
@@ -84,6 +86,9 @@ func openInput(content *io.SectionReader, ignoreOuterText bool) (*input, error) 
 func isUTF16(b []byte) bool {
 	return bytes.HasPrefix(b, []byte("\xff\xfe")) || bytes.HasPrefix(b, []byte("\xfe\xff"))
 }
+
+// isText reports whether b lacks the small numbers, such as versions, that packets start with.
+func isText(b []byte) bool { return !slices.ContainsFunc(b, func(c byte) bool { return c < '\t' }) }
 
 func isPadding(b []byte) bool { return len(bytes.Trim(b, padding)) == 0 }
 
@@ -153,8 +158,6 @@ func (in *input) checkTrailer(r *bufio.Reader) error {
 	}
 }
 
-var errLimit = errors.New("limit exceeded")
-
 // limitedReader fails after a number of bytes. Callers check exceeded, because the library hides
 // the cause of errors in encrypted data.
 type limitedReader struct {
@@ -167,7 +170,7 @@ func (l *limitedReader) exceeded() bool { return l.left < 0 }
 func (l *limitedReader) Read(b []byte) (int, error) {
 	n, err := l.r.Read(b)
 	if l.left -= int64(n); l.exceeded() {
-		return 0, errLimit
+		return 0, pgperrors.ErrMessageTooLarge
 	}
 	return n, err
 }
