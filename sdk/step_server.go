@@ -187,7 +187,8 @@ func (s *stepServer) processInput(step Step, call *stepCall, input *adapterpb.Me
 	if unread := content.close(); unread != nil {
 		out.err = unread
 	}
-	if ctx.Err() != nil && (err != nil || out.err != nil) && !IsBusy(cmp.Or(out.err, err)) {
+	// Even a step that reports success fails: it may have taken a failed read for the end of the input.
+	if ctx.Err() != nil && !IsBusy(cmp.Or(out.err, err)) {
 		out.err = fmt.Errorf("timed out after %v; raise the step's timeout if the message is just large", timeout)
 	}
 	return out.finish(err)
