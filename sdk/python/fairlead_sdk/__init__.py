@@ -8,6 +8,8 @@ single executable, fairlead-adapter-NAME, that calls serve. An adapter can recei
 - a Sink sends messages. It is also a Prober if it can check whether a message arrived, and a
   StagingSink if it can store a message invisibly and publish it later.
 
+The same executable can provide processing steps, which inspect, change or split messages; see Step.
+
 Endpoint properties are an annotated dataclass; see the properties module. The SDK handles
 scheduling, concurrency, backoff, waiting for growing files to become stable, spooling of large
 content, lease enforcement and graceful shutdown. An exception in one endpoint does not affect the
@@ -25,7 +27,9 @@ from .errors import (
     Permanent,
     PropertyError,
     PropertyErrors,
+    StepError,
     Throttled,
+    Truncated,
 )
 from .examine import Examination, Examiner
 from .lease import check_lease, guard
@@ -47,6 +51,9 @@ from .source import (
     Verdict,
     body,
 )
+from .step_input import StepInput
+from .step_output import MAX_STEP_PROPERTY_BYTES, StepOutput
+from .steps import Step, StepEnv, StepFileValidator, StepType, StepWarner, step
 
 __all__ = [
     "DESTINATION", "DESTINATION_PATH", "Dropped", "Throttled",
@@ -55,4 +62,6 @@ __all__ = [
     "Omitter", "Part", "Permanent", "PolledSource", "Prober", "PropertyError", "PropertyErrors", "PushedSource",
     "Recaller", "SOURCE", "Secret", "Sink", "SizeKind", "Verdict", "body", "check_lease", "decode", "guard", "polled",
     "pushed", "reach", "schema", "sends", "serve", "several", "MAX_RECEIPT_BYTES", "Publication", "StagingSink",
+    "MAX_STEP_PROPERTY_BYTES", "Step", "StepEnv", "StepError", "StepFileValidator", "StepInput", "StepOutput",
+    "StepType", "StepWarner", "Truncated", "step",
 ]  # fmt: skip

@@ -6,11 +6,14 @@ import json
 import logging
 import re
 from dataclasses import dataclass, field
-from typing import Any, Callable, Optional, Sequence, TypeVar
+from typing import Any, Callable, Iterator, Optional, Sequence, TypeVar
 
 from . import properties as props
 from .sink import Sink
 from .source import PolledSource, PushedSource
+from .steps import StepType
+
+_NAME = r"[a-z][a-z0-9]*(-[a-z0-9]+)*"
 
 P = TypeVar("P")
 
@@ -105,7 +108,7 @@ def sends(
 
 @dataclass(frozen=True)
 class Adapter:
-    """Describes an adapter. At least one of receive and send must be set."""
+    """Describes an adapter. At least one of receive, send and steps must be set."""
 
     name: str
     version: str
@@ -115,25 +118,40 @@ class Adapter:
     context: Sequence[str] = field(default_factory=tuple)
     """The context properties that the adapter sets on its items, such as webdav.name. Fairlead reads an
     item's name, size and time from NAME.name, NAME.size (bytes) and NAME.modified (RFC 3339)."""
+    steps: Sequence[StepType] = ()
+    """The processing steps that the executable provides; see step."""
 
     def problems(self) -> list[str]:
         """Validates the declaration and returns any problems."""
         found = []
-        if not re.fullmatch(r"[a-z][a-z0-9]*(-[a-z0-9]+)*", self.name):
+        if not re.fullmatch(_NAME, self.name):
             found.append(f"name {self.name!r} must consist of lowercase letters, digits and single dashes")
         if not re.fullmatch(r"\d+\.\d+\.\d+(-[0-9A-Za-z.-]+)?(\+[0-9A-Za-z.-]+)?", self.version):
             found.append(f"version {self.version!r} must be a semantic version such as 1.2.0")
         if not self.summary.strip():
             found.append("summary is empty; describe the adapter in one sentence")
-        if self.receive is None and self.send is None:
-            found.append("neither receive nor send is set")
-        for side in (self.receive, self.send):
+        if self.receive is None and self.send is None and not self.steps:
+            found.append("neither receive nor send is set, and steps is empty")
+        found += self._step_problems()
+        sides: list[Receiver | Sender | StepType | None] = [self.receive, self.send, *self.steps]
+        for side in sides:
             try:
                 if side is not None:
                     props.schema(side.properties)
             except (TypeError, ValueError, NameError) as err:
                 found.append(f"properties: {err}")
         return found
+
+    def _step_problems(self) -> Iterator[str]:
+        seen = set()
+        for step in self.steps:
+            if not re.fullmatch(_NAME, step.name):
+                yield f"step name {step.name!r} must consist of lowercase letters, digits and single dashes"
+            elif step.name in seen:
+                yield f"step {step.name} is declared twice"
+            elif not step.summary.strip():
+                yield f"step {step.name} has no summary; describe it in one sentence"
+            seen.add(step.name)
 
     def receive_schema(self) -> bytes:
         assert self.receive is not None

@@ -50,6 +50,22 @@ class GivenOnce(AdapterError):
     the source. The runtime then keeps the content on local disk until it is delivered."""
 
 
+class Truncated(AdapterError):
+    """Raised by ``list``, after it has yielded its items, if the server returned only some of them. It raises
+    an alert, and no missing item is treated as removed. The yielded items are still picked up, which makes
+    room for the others, unless the location is ordered or keeps its items."""
+
+
+class StepError(AdapterError):
+    """Fails the message that a step is processing. position is where in the input the problem is, such
+    as "line 12"."""
+
+    def __init__(self, reason: str, position: str = "") -> None:
+        super().__init__(f"{position}: {reason}" if position else reason)
+        self.reason = reason
+        self.position = position
+
+
 class PropertyError(Exception):
     """An invalid property, as reported by ``validate``. An empty name refers to the whole endpoint."""
 

@@ -10,7 +10,7 @@ from typing import Optional
 
 from . import adapter_pb2 as pb
 from .endpoint import BACKING_OFF, IDLE, POLLING, STOPPED, Backoff, Location
-from .errors import Busy, Disconnected, Gone
+from .errors import Busy, Disconnected, Gone, Truncated
 from .leftout import Omissions
 from .scope import Scope
 from .source import Item, PolledSource
@@ -51,6 +51,7 @@ class _MergeResult:
     offer: list[_Entry] = field(default_factory=list)
     held: list[Item] = field(default_factory=list)
     complete: bool = True
+    truncated: bool = False
     wake: Optional[float] = None  # seconds until a held-back item may be stable
 
 
@@ -66,8 +67,9 @@ class _Wakeup(enum.Enum):
 
 
 class PolledLocation(Location):
-    def __init__(self, session: Scope, config: pb.Endpoint, source: PolledSource) -> None:
+    def __init__(self, session: Scope, config: pb.Endpoint, source: PolledSource, may_truncate: bool = False) -> None:
         super().__init__(session, config)
+        self._may_truncate = may_truncate  # the runtime can use truncated listings of this location
         self._source = source
         self._every = max(0, config.poll_every_ms) / 1000  # 0: only at startup and on demand
         self._retry = Backoff(self._every)
@@ -79,6 +81,7 @@ class PolledLocation(Location):
         self._source_error: Optional[Exception] = None
         self._items: dict[str, _Entry] = {}
         self._merged_once = False
+        self._truncated = False  # the latest listing was truncated; such a listing does not count as merged
         self._complete = False  # a complete listing has been sent
         # The keys settled since the current listing began. None between listings.
         self._settled: Optional[set[str]] = None
@@ -189,12 +192,13 @@ class PolledLocation(Location):
                 self._polling = True
             self._refresh()
             err: Optional[Exception] = None
+            truncation: Optional[Truncated] = None
             merged = _MergeResult()
             try:
-                items = self.call_unless_throttled("list", lambda: list(self._source.list()))
+                items, truncation = self.call_unless_throttled("list", self._list)
                 if any(not item.key for item in items):
                     raise ValueError("adapter bug: an item in the listing has no key")
-                merged = self._merge(items, started)
+                merged = self._merge(items, started, truncation is not None)
             except Exception as e:
                 err = e
             with self._cond:
@@ -205,11 +209,24 @@ class PolledLocation(Location):
                 self._refresh()
                 return min(max(self._every, _MIN_POLL_DELAY), 1.0)
             if err is None:
-                if merged.complete:
+                if merged.complete or merged.truncated:
                     self._publish(merged)
                 self._report_omissions(merged.held)
-            self._set_list_error(err)
+            self._set_list_error(err or truncation)
             return self._wait_after(started, merged, err, on_demand)
+
+    def _list(self) -> tuple[list[Item], Optional[Truncated]]:
+        """Lists the source. A truncated listing is an error unless its items can be picked up: kept items
+        would never make room for the others."""
+        items: list[Item] = []
+        try:
+            for item in self._source.list():
+                items.append(item)
+        except Truncated as truncation:
+            if not self._may_truncate or not items or any(item.kept for item in items):
+                raise
+            return items, truncation
+        return items, None
 
     def _wait_after(
         self, started: float, merged: _MergeResult, err: Optional[Exception], on_demand: bool
@@ -229,15 +246,16 @@ class PolledLocation(Location):
             wait = max(wait, min(9 * took, _MAX_BUSY_POLL_DELAY))
         return wait if merged.wake is None else min(wait, merged.wake)
 
-    def _merge(self, items: list[Item], started: float) -> _MergeResult:
+    def _merge(self, items: list[Item], started: float, truncated: bool) -> _MergeResult:
         """Merges a listing into the known items.
 
         A new item is not offered until it is stable. It usually has no fate yet, so a complete listing
         may omit it. But an item in this handler's first listing may have a fate from a previous owner,
-        so no listing is complete, or sent, until those items are stable.
+        so no listing is complete, or sent, until those items are stable. The same holds for items that a
+        truncated listing omitted.
         """
         now = time.monotonic()
-        merged = _MergeResult()
+        merged = _MergeResult(complete=not truncated, truncated=truncated)
         with self._cond:
             for entry in self._items.values():
                 entry.listed = False
@@ -252,8 +270,9 @@ class PolledLocation(Location):
                     merged.offer.append(entry)
                 elif not entry.taken or now - entry.taken > _TAKEN_TTL:
                     del self._items[key]
-            self._merged_once = True
-            self._complete = self._complete or merged.complete
+            self._truncated = truncated
+            self._merged_once = self._merged_once or not truncated
+            self._complete = merged.complete or self._complete and not truncated
         return merged
 
     def _merge_item(self, item: Item, started: float, now: float, merged: _MergeResult) -> None:
@@ -262,7 +281,7 @@ class PolledLocation(Location):
             return  # settled after this listing began
         entry = self._items.get(key)
         if entry is None:
-            entry = self._items[key] = _Entry(key, item, since=now, first=not self._merged_once)
+            entry = self._items[key] = _Entry(key, item, since=now, first=self._truncated or not self._merged_once)
         elif entry.listed:
             self.log.warning("duplicate key in listing; ignoring the second item", extra={"key": key})
             return
@@ -295,7 +314,7 @@ class PolledLocation(Location):
             with self._order_lock:
                 with self._cond:
                     still = [wire_item(e.key, e.item) for e in offer[begin:at] if e.key in self._items]
-                listing = pb.Listing(location=self.name, items=still, final=at == len(offer))
+                listing = pb.Listing(location=self.name, items=still, final=at == len(offer), truncated=merged.truncated)
                 self.session.out.put(pb.FromAdapter(listing=listing))
             if at == len(offer):
                 return
@@ -340,6 +359,8 @@ class PolledLocation(Location):
         """Returns the error for an unknown key: the item is gone, or the source has not been listed yet."""
         if not self._merged_once:
             return Disconnected(f"item {key!r}: the source has not been listed yet")
+        if self._truncated:
+            return Disconnected(f"item {key!r} is not in the latest listing, which is incomplete")
         return Gone(f"item {key!r} is not in the latest listing")
 
     def take(self, take: pb.Take) -> None:

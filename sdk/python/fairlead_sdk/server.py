@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import threading
 from concurrent import futures
 from typing import Any, Iterable, Iterator, Optional
@@ -11,15 +10,17 @@ import grpc
 
 from . import adapter_pb2 as pb
 from .adapter import Adapter
-from .errors import PropertyErrors
 from .examine import examine
 from .lease import Lease
 from .properties import decode
 from .session import Session
-from .wire import error_text
+from .step_server import StepServer
+from .wire import check_response
 
 # One message of the maximum size, plus the rest of its frame.
 _MAX_FRAME_BYTES = (16 << 20) + 2 * (28 << 10)
+# Every message that a step is processing holds a thread. Threads are started on demand.
+_MAX_THREADS = 1024
 
 
 class Server:
@@ -29,12 +30,13 @@ class Server:
         self.adapter = adapter
         self.session: Optional[Session] = None
         self.began = threading.Event()
+        self._steps = StepServer(adapter.steps)
         self._lease = lease
         self._lock = threading.Lock()
 
     def describe(self, request: pb.DescribeRequest, context: Any) -> pb.Description:
         a = self.adapter
-        d = pb.Description(name=a.name, version=a.version, summary=a.summary)
+        d = pb.Description(name=a.name, version=a.version, summary=a.summary, steps=self._steps.describe())
         if a.receive is not None:
             d.receive.schema, d.receive.exclusive = a.receive_schema(), a.receive.exclusive
         if a.send is not None:
@@ -43,19 +45,10 @@ class Server:
 
     def check(self, request: pb.CheckRequest, context: Any) -> pb.CheckResponse:
         side = self.adapter.receive if request.receive else self.adapter.send
-        response = pb.CheckResponse()
         if side is None:
-            response.problems.add(problem="the adapter does not support this direction")
-            return response
-        try:
-            decode(side.properties, request.properties)
-        except PropertyErrors as err:
-            for p in err.problems:
-                if not _is_reference(request.properties, p.name):
-                    response.problems.add(property=p.name, problem=p.problem)
-        except Exception as err:
-            response.problems.add(problem=error_text(err))
-        return response
+            problem = pb.CheckResponse.Problem(problem="the adapter does not support this direction")
+            return pb.CheckResponse(problems=[problem])
+        return check_response(request.properties, lambda: decode(side.properties, request.properties))
 
     def examine(self, request: pb.ExamineRequest, context: Any) -> pb.Examination:
         if self.session is not None:
@@ -83,9 +76,9 @@ class Server:
         return session.serve(messages)
 
     def grpc_server(self) -> Any:
-        """Returns a gRPC server for this service that is not yet bound to an address."""
+        """Returns a gRPC server for the Adapter and Steps services that is not yet bound to an address."""
         server = grpc.server(
-            futures.ThreadPoolExecutor(max_workers=4, thread_name_prefix="grpc"),
+            futures.ThreadPoolExecutor(max_workers=_MAX_THREADS, thread_name_prefix="grpc"),
             options=[("grpc.max_receive_message_length", _MAX_FRAME_BYTES), ("grpc.max_send_message_length", -1)],
         )
         unary, stream = grpc.unary_unary_rpc_method_handler, grpc.stream_stream_rpc_method_handler
@@ -97,14 +90,5 @@ class Server:
             "RunFramed": stream(self.run_framed, pb.ToAdapterFrame.FromString, pb.FromAdapterFrame.SerializeToString),
         }
         service = grpc.method_handlers_generic_handler("fairlead.adapter.v1.Adapter", methods)
-        server.add_generic_rpc_handlers((service,))
+        server.add_generic_rpc_handlers((service, self._steps.handler()))
         return server
-
-
-def _is_reference(properties: bytes, name: str) -> bool:
-    """Returns whether the property contains a reference (${...}), which cannot be validated yet."""
-    try:
-        value = json.loads(properties).get(name.split(".")[0])
-    except (ValueError, AttributeError):
-        return False
-    return "${" in json.dumps(value)

@@ -155,8 +155,11 @@ class Session(Scope):
         if endpoint is None:
             raise TypeError("the adapter's open function returned None")
         if self._adapter.receive is side:
-            kind = PolledLocation if self._adapter.receive.is_polled else PushedLocation
-            opened = self._locations[e.name] = kind(self, e, endpoint)
+            if self._adapter.receive.is_polled:
+                opened = PolledLocation(self, e, endpoint, may_truncate=c.truncated_listings and not e.ordered)
+            else:
+                opened = PushedLocation(self, e, endpoint)
+            self._locations[e.name] = opened
         elif self._adapter.send is side:
             if isinstance(endpoint, Prober) and not self._adapter.send.probes:
                 raise TypeError("the sink implements probe, but the adapter does not declare it; "

@@ -97,7 +97,8 @@ class PolledSource(Protocol):
 
     def list(self) -> Iterable[Item]:
         """Returns all items at the source, including those listed before. It must either be complete or
-        raise, because a missing item is treated as removed."""
+        raise, because a missing item is treated as removed. If the server cuts the listing short, yield
+        the items and then raise Truncated."""
 
     def open(self, item: Item) -> Content:
         """Reads an item. Raise Gone if it was removed or has changed."""

@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import hashlib
+import json
 import os
 import re
-from typing import Iterable, Mapping, Optional
+from typing import Callable, Iterable, Mapping, Optional
 
 from . import adapter_pb2 as pb
 from .dropped import Dropped
-from .errors import AdapterError, Busy, Disconnected, Gone, Permanent
+from .errors import AdapterError, Busy, Disconnected, Gone, Permanent, PropertyErrors
 
 MAX_KEY_BYTES = 1024
 MAX_ERROR_BYTES = 4096
@@ -85,3 +86,26 @@ def wire_error(err: Optional[BaseException]) -> Optional[pb.Error]:
         if isinstance(err, of):
             kind = its
     return pb.Error(kind=kind, text=error_text(err))
+
+
+def check_response(properties: bytes, validate: Callable[[], object]) -> pb.CheckResponse:
+    """Returns the problems that validate raises, except for properties that contain a reference."""
+    response = pb.CheckResponse()
+    try:
+        validate()
+    except PropertyErrors as err:
+        for p in err.problems:
+            if not _is_reference(properties, p.name):
+                response.problems.add(property=p.name, problem=p.problem)
+    except Exception as err:
+        response.problems.add(problem=error_text(err))
+    return response
+
+
+def _is_reference(properties: bytes, name: str) -> bool:
+    """Returns whether the property contains a reference (${...}), which cannot be validated yet."""
+    try:
+        value = json.loads(properties).get(name.split(".")[0])
+    except (ValueError, AttributeError):
+        return False
+    return "${" in json.dumps(value)

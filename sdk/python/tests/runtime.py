@@ -24,7 +24,7 @@ class Runtime:
         self._from: "queue.Queue[pb.FromAdapter]" = queue.Queue()
         self._kept: list[pb.FromAdapter] = []
         threading.Thread(target=self._read, daemon=True).start()
-        configure = pb.Configure(host="h", node="n", cluster="c", epoch=7)
+        configure = pb.Configure(host="h", node="n", cluster="c", epoch=7, truncated_listings=True)
         options: dict[str, Any] = {"properties": b"{}", "max_in_flight": 4, **endpoint}
         if adapter.receive is not None:
             configure.endpoints.add(name="in", receive=True, **options)
