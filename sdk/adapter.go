@@ -41,6 +41,13 @@
 //
 // Package adaptertest verifies that an adapter meets these contracts. The package example is a
 // complete adapter.
+//
+// # Steps
+//
+// Declare a step with [NewStep] and list it in [Adapter].Steps. Steps run in a process of their
+// own, without endpoints or a lease, so they must have no side effects. The SDK decodes the
+// settings, streams content through the node's spool, and enforces the timeout and the output
+// limit. A panic fails only the message that caused it. Package steptest runs and checks a step.
 package sdk
 
 import (

@@ -14,6 +14,17 @@ type Check struct {
 	run func(t testing.TB)
 }
 
+// NewCheck returns a check that calls run. Package steptest builds its checks with it.
+func NewCheck(name, duty string, run func(t testing.TB)) Check {
+	return Check{Name: name, Duty: duty, run: run}
+}
+
+// Run runs the check as a subtest of t.
+func (c Check) Run(t *testing.T) {
+	t.Helper()
+	t.Run(c.Name, c.subtest)
+}
+
 // leakCheck names the check that inspects all goroutines of the process, and so has to run alone.
 const leakCheck = "leaves no goroutines"
 
@@ -30,13 +41,13 @@ func runAll(t *testing.T, checks []Check, concurrent bool) {
 	for _, check := range checks {
 		if !concurrent || check.Name == leakCheck {
 			running.Wait()
-			t.Run(check.Name, check.subtest)
+			check.Run(t)
 			continue
 		}
 		slots <- struct{}{}
 		running.Go(func() {
 			defer func() { <-slots }()
-			t.Run(check.Name, check.subtest)
+			check.Run(t)
 		})
 	}
 }

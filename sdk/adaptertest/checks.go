@@ -1,20 +1,17 @@
 package adaptertest
 
 import (
-	"bytes"
 	"context"
 	"crypto/rand"
-	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
-	"github.com/santhosh-tekuri/jsonschema/v6"
 	"go.uber.org/goleak"
 
+	"github.com/fairlead-io/fairlead/sdk/internal/schemacheck"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -36,26 +33,14 @@ func describes(t testing.TB, a subject, receive bool, properties any) *adapterpb
 		side = d.GetReceive()
 	}
 	given := propertiesJSON(t, properties)
-	compiled := checkSchema(t, side.GetSchema(), given)
-
-	if p := checkProperties(t, h, receive, given); len(p) > 0 {
+	schemacheck.Schema(t, side.GetSchema(), given)
+	check := func(properties []byte) []*adapterpb.CheckResponse_Problem {
+		return checkProperties(t, h, receive, properties)
+	}
+	if p := check(given); len(p) > 0 {
 		t.Errorf("the adapter's Check rejected the case's properties: %v", p)
 	}
-	const unknown = "no_such_property"
-	with := map[string]any{}
-	if err := json.Unmarshal(given, &with); err != nil {
-		t.Fatalf("properties: %v", err)
-	}
-	with[unknown] = 1
-	found := slices.ContainsFunc(checkProperties(t, h, receive, propertiesJSON(t, with)),
-		func(p *adapterpb.CheckResponse_Problem) bool { return p.GetProperty() == unknown })
-	value, err := jsonschema.UnmarshalJSON(bytes.NewReader(propertiesJSON(t, with)))
-	if err != nil {
-		t.Fatalf("properties: %v", err)
-	}
-	if !found && compiled.Validate(value) == nil {
-		t.Error("an unknown property was accepted; either the schema or Check must reject it")
-	}
+	schemacheck.RejectsUnknown(t, side.GetSchema(), given, check)
 	return d
 }
 
@@ -68,51 +53,6 @@ func checkProperties(t testing.TB, h *Handler, receive bool, properties []byte) 
 		t.Fatalf("check: %v", err)
 	}
 	return r.GetProblems()
-}
-
-// checkSchema verifies that the schema is valid, documents each property, and accepts the case's
-// properties.
-func checkSchema(t testing.TB, schema, properties []byte) *jsonschema.Schema {
-	t.Helper()
-	doc, err := jsonschema.UnmarshalJSON(bytes.NewReader(schema))
-	if err != nil {
-		t.Fatalf("schema: %v", err)
-	}
-	c := jsonschema.NewCompiler()
-	c.DefaultDraft(jsonschema.Draft2020)
-	if err := c.AddResource("adapter.json", doc); err != nil {
-		t.Fatalf("schema: %v", err)
-	}
-	compiled, err := c.Compile("adapter.json")
-	if err != nil {
-		t.Fatalf("schema: %v", err)
-	}
-	value, err := jsonschema.UnmarshalJSON(bytes.NewReader(properties))
-	if err != nil {
-		t.Fatalf("properties: %v", err)
-	}
-	if err := compiled.Validate(value); err != nil {
-		t.Errorf("the case's properties do not match the schema: %v", err)
-	}
-	var s struct {
-		Properties map[string]struct {
-			Description string `json:"description"`
-			Default     any    `json:"default"`
-		} `json:"properties"`
-		Required []string `json:"required"`
-	}
-	if err := json.Unmarshal(schema, &s); err != nil {
-		t.Fatalf("schema: %v", err)
-	}
-	for name, p := range s.Properties {
-		if strings.TrimSpace(p.Description) == "" {
-			t.Errorf("property %s has no description", name)
-		}
-		if p.Default != nil && slices.Contains(s.Required, name) {
-			t.Errorf("property %s is required but also has a default; remove one of the two", name)
-		}
-	}
-	return compiled
 }
 
 // noLeaks runs f and verifies that it leaks no goroutines.

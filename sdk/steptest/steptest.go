@@ -1,10 +1,24 @@
-// Package steptest runs processing steps in tests.
+// Package steptest runs processing steps in tests, and is the conformance kit for steps.
+//
+// [Open] runs a step on inputs of your choice. [Conformance] takes sample inputs and checks the
+// rules that every step must follow:
+//
+//	func TestConformance(t *testing.T) {
+//		steptest.Conformance(t, steptest.Case{
+//			Step:    step, // the value that main lists in sdk.Adapter.Steps
+//			Config:  steptest.Config{With: map[string]any{"separator": ";"}},
+//			Samples: []steptest.Input{{Name: "a.txt", Content: []byte("order;17\n")}},
+//			Invalid: []steptest.Input{{Name: "b.txt", Content: []byte("order\n")}},
+//		})
+//	}
+//
+// These checks share the test's process, so results that depend on the process ID or on package
+// variables can pass. `fairlead step check` runs the same checks against a binary, and finds them.
 package steptest
 
 import (
+	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/json"
 	"errors"
 	"log/slog"
 	"os"
@@ -12,9 +26,9 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/pipeline"
 	"github.com/fairlead-io/fairlead/sdk"
-	"github.com/fairlead-io/fairlead/sdk/internal/inproc"
-	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
+
+const defaultMaxBytes = 16 << 30
 
 // Config configures a step, as a deployment and a node would.
 type Config struct {
@@ -68,38 +82,29 @@ type Step struct {
 // the step rejects its configuration. The step is closed when the test ends.
 func Open(t testing.TB, step sdk.StepType, c Config) (*Step, error) {
 	t.Helper()
-	server, err := inproc.NewServer(sdk.Adapter{Name: "test", Version: "0.0.0", Summary: "A step under test.", Steps: []sdk.StepType{step}},
-		inproc.Options{Log: slog.New(slog.DiscardHandler)})
+	_, steps, err := newServer(step, slog.DiscardHandler)
 	if err != nil {
 		return nil, err
 	}
-	steps, ok := server.(adapterpb.StepsServer)
-	if !ok {
-		return nil, errors.New("the SDK's server does not serve steps")
-	}
-	runner := pipeline.NewRunner(pipeline.Config{
-		PluginOf:   func(string) (string, error) { return "test", nil },
-		Launch:     func(context.Context, string) (pipeline.Process, error) { return pipeline.InProcess(steps), nil },
-		CommandDir: c.CommandDir,
-	})
-	s := &Step{dir: t.TempDir(), maxBytes: c.MaxBytes, chain: runner.Chain("test", []pipeline.Step{{
-		Name: step.Info().Name, Files: c.Files,
-		Properties: func(context.Context) ([]byte, error) {
-			if c.With == nil {
-				return []byte("{}"), nil
-			}
-			return json.Marshal(c.With)
-		},
-	}})}
-	if s.maxBytes == 0 {
-		s.maxBytes = 16 << 30
-	}
+	runner, chain := newChain(step.Info().Name, c, func() pipeline.Process { return pipeline.InProcess(steps) })
+	s := &Step{dir: t.TempDir(), maxBytes: cmp.Or(c.MaxBytes, defaultMaxBytes), chain: chain}
 	t.Cleanup(func() {
 		s.chain.Close()
 		runner.Close()
 	})
 	s.warnings, err = s.chain.Warnings(t.Context())
 	return s, err
+}
+
+func newChain(step string, c Config, launch func() pipeline.Process) (*pipeline.Runner, *pipeline.Chain) {
+	runner := pipeline.NewRunner(pipeline.Config{
+		PluginOf:   func(string) (string, error) { return "test", nil },
+		Launch:     func(context.Context, string) (pipeline.Process, error) { return launch(), nil },
+		CommandDir: c.CommandDir,
+	})
+	return runner, runner.Chain("test", []pipeline.Step{{
+		Name: step, Files: c.Files, Properties: func(context.Context) ([]byte, error) { return c.settings() },
+	}})
 }
 
 // Warnings returns the warnings that the step had when it was opened.
@@ -112,11 +117,7 @@ func (s *Step) Run(ctx context.Context, in Input) ([]Output, error) {
 		return nil, err
 	}
 	defer os.RemoveAll(dir)
-	sum := sha256.Sum256(in.Content)
-	m := &adapterpb.Message{Id: "0198c0de-0000-7000-8000-000000000001", Context: in.Context, Parts: []*adapterpb.Part{{
-		Name: in.Name, ContentType: in.ContentType, Size: int64(len(in.Content)), Sha256: sum[:], Content: &adapterpb.Part_Inline{Inline: in.Content},
-	}}}
-	result, err := s.chain.Run(ctx, m, pipeline.Options{Dir: dir, MaxBytes: s.maxBytes, SkipBadParts: true})
+	result, err := s.chain.Run(ctx, in.message(), pipeline.Options{Dir: dir, MaxBytes: s.maxBytes, SkipBadParts: true})
 	if failure := (*pipeline.Failure)(nil); errors.As(err, &failure) {
 		return nil, &Failure{failure.Position, failure.Reason}
 	} else if err != nil {
