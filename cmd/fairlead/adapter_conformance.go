@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"runtime"
+	"slices"
 	"strings"
 	"time"
 
@@ -20,7 +21,7 @@ const conformanceTimeout = 30 * time.Minute
 
 // outcome is the JSON result of one check.
 type outcome struct {
-	Side string `json:"side"` // receive or send
+	Side string `json:"side"` // receive or send, or the name of a step
 	adaptertest.Outcome
 }
 
@@ -66,7 +67,8 @@ Each check gets its own empty directory and port. See docs/writing-an-adapter.md
 			if binary.Err != nil {
 				return &usageError{binary.Err}
 			}
-			return c.runChecks(ctx, binary, adapterCase, only)
+			receive, send := adapterCase.Checks(binary)
+			return c.runChecks(ctx, binary.Name, slices.Concat(selectChecks("receive", receive, only), selectChecks("send", send, only)), only)
 		},
 	}
 	f := cmd.Flags()
@@ -76,20 +78,17 @@ Each check gets its own empty directory and port. See docs/writing-an-adapter.md
 	return cmd
 }
 
-// sideCheck is a check of an adapter's receive or send side.
+// sideCheck is a check of an adapter's receive or send side, or of a step.
 type sideCheck struct {
 	side string
 	adaptertest.Check
 }
 
 // selectChecks returns the checks whose name contains only.
-func selectChecks(b handler.Binary, adapterCase *adaptercase.Case, only string) (all []sideCheck) {
-	receive, send := adapterCase.Checks(b)
-	for side, checks := range [][]adaptertest.Check{receive, send} {
-		for _, check := range checks {
-			if strings.Contains(check.Name, only) {
-				all = append(all, sideCheck{[]string{"receive", "send"}[side], check})
-			}
+func selectChecks(side string, checks []adaptertest.Check, only string) (all []sideCheck) {
+	for _, check := range checks {
+		if strings.Contains(check.Name, only) {
+			all = append(all, sideCheck{side, check})
 		}
 	}
 	return all
@@ -118,13 +117,12 @@ func startChecks(ctx context.Context, all []sideCheck, outcomes []outcome) <-cha
 }
 
 // runChecks prints each result as soon as its check finishes, followed by a summary.
-func (c *cli) runChecks(ctx context.Context, b handler.Binary, adapterCase *adaptercase.Case, only string) error {
-	all := selectChecks(b, adapterCase, only)
+func (c *cli) runChecks(ctx context.Context, plugin string, all []sideCheck, only string) error {
 	if len(all) == 0 {
 		return &usageError{fmt.Errorf("no check name contains %q", only)}
 	}
 	if c.output == "table" {
-		fmt.Fprintf(c.env.err, "Running %s against %s\n", plural(len(all), "check"), b.Name)
+		fmt.Fprintf(c.env.err, "Running %s against %s\n", plural(len(all), "check"), plugin)
 	}
 	outcomes := make([]outcome, len(all))
 	finished := startChecks(ctx, all, outcomes)
@@ -145,7 +143,7 @@ func (c *cli) runChecks(ctx context.Context, b handler.Binary, adapterCase *adap
 		}
 	}
 	if err := c.print(outcomes, func(p *page) {
-		p.linef(plain, "%s: %s, %d failed, %d skipped", b.Name, plural(len(outcomes), "check"), failed, skipped)
+		p.linef(plain, "%s: %s, %d failed, %d skipped", plugin, plural(len(outcomes), "check"), failed, skipped)
 	}); err != nil {
 		return err
 	}

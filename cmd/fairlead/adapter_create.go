@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"embed"
 	"errors"
 	"fmt"
@@ -21,7 +22,7 @@ import (
 )
 
 // starter holds the project templates. A project combines the directories all, LANGUAGE, KIND
-// and LANGUAGE-KIND; the last has the adapter itself.
+// and LANGUAGE-KIND; the last has the adapter or step itself.
 //
 //go:embed starter
 var starter embed.FS
@@ -44,6 +45,8 @@ const maxAdapterNameLen = 31
 // project is the data for the templates.
 type project struct {
 	Name, Does, Language string
+	// Noun is adapter or step, and Check the command that runs its conformance checks.
+	Noun, Check string
 	// Dir is the project's directory. Adapters is the directory of the installed adapters.
 	Dir, Adapters string
 	// SDK is the path of a Fairlead checkout. If it is empty, the published module is used.
@@ -52,7 +55,8 @@ type project struct {
 }
 
 func newAdapterCreateCommand(c *cli) *cobra.Command {
-	var language, kind, dir, sdk string
+	p := project{Noun: "adapter", Check: "adapter test"}
+	var kind string
 	cmd := &cobra.Command{
 		Use:   "create NAME",
 		Short: "Generate a new adapter project",
@@ -63,45 +67,51 @@ that reloads the adapter whenever you rebuild it. Replace the folder code with y
 		Args:    cobra.ExactArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
 			does, known := starterKinds[kind]
-			switch {
-			case !adapterName.MatchString(args[0]) || len(args[0]) > maxAdapterNameLen:
-				return &usageError{fmt.Errorf("invalid adapter name %q: use up to %d lowercase letters, digits and single dashes, starting with a letter", args[0], maxAdapterNameLen)}
-			case !known:
+			if !known {
 				return &usageError{fmt.Errorf("invalid --kind %q: must be one of %s", kind, strings.Join(sortedKinds(), ", "))}
-			case !slices.Contains(starterLanguages, language):
-				return &usageError{fmt.Errorf("invalid --language %q: must be one of %s", language, strings.Join(starterLanguages, ", "))}
 			}
-			p := project{Name: args[0], Does: does, Language: language, Dir: dir, SDK: sdk, Go: goVersion()}
-			if p.Dir == "" {
-				p.Dir = "fairlead-adapter-" + p.Name
-			}
-			if dirs := c.adapterDirs(nil); len(dirs) > 0 {
-				p.Adapters = dirs[0]
-			} else {
-				p.Adapters = "/usr/lib/fairlead/adapters"
-			}
-			files, err := p.write(kind)
-			if err != nil {
-				return err
-			}
-			return c.print(files, func(out *page) {
-				out.linef(good, "Created %s with %s", p.Dir, strings.Join(files, ", "))
-				first := ""
-				if language == "go" {
-					first = "go mod tidy && "
-				}
-				out.linef(plain, "Next: cd %s && %smake test", p.Dir, first)
-			})
+			p.Name, p.Does = args[0], does
+			return c.createProject(p, kind)
 		},
 	}
-	f := cmd.Flags()
-	f.StringVar(&language, "language", "go", "programming language: "+strings.Join(starterLanguages, " or "))
-	f.StringVar(&kind, "kind", "polled", "kind of adapter: files (a file protocol), polled (a source that is listed), pushed (a source that delivers items, like a queue) or sink (a destination)")
-	f.StringVar(&dir, "dir", "", "directory to create (default: fairlead-adapter-NAME)")
-	f.StringVar(&sdk, "sdk", "", "Fairlead checkout to build against (default: the published module)")
+	p.flags(cmd)
+	cmd.Flags().StringVar(&kind, "kind", "polled", "kind of adapter: files (a file protocol), polled (a source that is listed), pushed (a source that delivers items, like a queue) or sink (a destination)")
 	must(cmd.RegisterFlagCompletionFunc("kind", cobra.FixedCompletions(sortedKinds(), cobra.ShellCompDirectiveNoFileComp)))
-	must(cmd.RegisterFlagCompletionFunc("language", cobra.FixedCompletions(starterLanguages, cobra.ShellCompDirectiveNoFileComp)))
 	return cmd
+}
+
+func (p *project) flags(cmd *cobra.Command) {
+	f := cmd.Flags()
+	f.StringVar(&p.Language, "language", "go", "programming language: "+strings.Join(starterLanguages, " or "))
+	f.StringVar(&p.Dir, "dir", "", "directory to create (default: fairlead-adapter-NAME)")
+	f.StringVar(&p.SDK, "sdk", "", "Fairlead checkout to build against (default: the published module)")
+	must(cmd.RegisterFlagCompletionFunc("language", cobra.FixedCompletions(starterLanguages, cobra.ShellCompDirectiveNoFileComp)))
+}
+
+// createProject validates and generates a project, and prints the next steps.
+func (c *cli) createProject(p project, kind string) error {
+	switch {
+	case !adapterName.MatchString(p.Name) || len(p.Name) > maxAdapterNameLen:
+		return &usageError{fmt.Errorf("invalid %s name %q: use up to %d lowercase letters, digits and single dashes, starting with a letter", p.Noun, p.Name, maxAdapterNameLen)}
+	case !slices.Contains(starterLanguages, p.Language):
+		return &usageError{fmt.Errorf("invalid --language %q: must be one of %s", p.Language, strings.Join(starterLanguages, ", "))}
+	}
+	p.Go, p.Dir, p.Adapters = goVersion(), cmp.Or(p.Dir, "fairlead-adapter-"+p.Name), "/usr/lib/fairlead/adapters"
+	if dirs := c.adapterDirs(nil); len(dirs) > 0 {
+		p.Adapters = dirs[0]
+	}
+	files, err := p.write(kind)
+	if err != nil {
+		return err
+	}
+	return c.print(files, func(out *page) {
+		out.linef(good, "Created %s with %s", p.Dir, strings.Join(files, ", "))
+		first := ""
+		if p.Language == "go" {
+			first = "go mod tidy && "
+		}
+		out.linef(plain, "Next: cd %s && %smake test", p.Dir, first)
+	})
 }
 
 func sortedKinds() []string { return slices.Sorted(maps.Keys(starterKinds)) }

@@ -117,6 +117,10 @@ var flagCases = []flagCase{
 	{command: "adapter test", args: "missing", effects: map[string]string{"--case=other.yaml": "other.yaml"}},
 	{command: "adapter test", args: "${ADAPTERS}/fairlead-adapter-file --case=${CASE} --only=nothing-matches", setup: withFileAdapter,
 		effects: map[string]string{"--only=other-text": "other-text"}},
+	{command: "step new", args: "redact", effects: map[string]string{
+		"--language=python": ".py\n", "--dir=elsewhere": "file elsewhere/", "--sdk=${REPO}": "replace github.com/fairlead-io/fairlead",
+	}},
+	{command: "step check", args: "missing", effects: map[string]string{"--case=other.yaml": "other.yaml"}},
 	{command: "route test", args: "--location=supplier-orders", effects: map[string]string{
 		"--file=app.yaml": `"source":`, "--location=loc1": "loc1", "--adapter=adapter1": "adapter1", "--context=k=value1": "value1",
 	}},

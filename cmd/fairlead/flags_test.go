@@ -76,8 +76,8 @@ func TestEveryFlagHasACase(t *testing.T) {
 	visit(newRootCommand(&cli{}))
 }
 
-// flagsTestedElsewhere are covered by TestRunFlagsTakeEffect.
-var flagsTestedElsewhere = []string{"fairlead run --config", "fairlead run --node.data-dir", "fairlead run --stop-timeout", "fairlead run --no-guardian"}
+// flagsTestedElsewhere are covered by TestRunFlagsTakeEffect and TestGeneratedPythonStep.
+var flagsTestedElsewhere = []string{"fairlead step check --only", "fairlead run --config", "fairlead run --node.data-dir", "fairlead run --stop-timeout", "fairlead run --no-guardian"}
 
 func nodeFileFlags() *pflag.FlagSet {
 	flags := pflag.NewFlagSet("", pflag.ContinueOnError)

@@ -4,6 +4,8 @@
 //
 // Each check gets its own sandbox: an empty directory, a loopback port, and an instance of the
 // server named in the file. All of it is cleaned up when the check ends.
+//
+// A [StepCase] does the same for sdk/steptest.
 package adaptercase
 
 import (
@@ -106,20 +108,27 @@ func (d *duration) UnmarshalYAML(n *yaml.Node) error {
 
 // Load reads a case file. Errors include the path and, for syntax errors, the line number.
 func Load(path string) (*Case, error) {
-	data, err := os.ReadFile(path)
-	if err != nil {
-		return nil, err
-	}
 	c := &Case{}
-	d := yaml.NewDecoder(bytes.NewReader(data))
-	d.KnownFields(true)
-	if err := d.Decode(c); err != nil && !errors.Is(err, io.EOF) {
-		return nil, fmt.Errorf("%s: %w", path, err)
+	if err := decodeFile(path, c); err != nil {
+		return nil, err
 	}
 	if err := c.problems(); err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	return c, nil
+}
+
+func decodeFile(path string, into any) error {
+	data, err := os.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	d := yaml.NewDecoder(bytes.NewReader(data))
+	d.KnownFields(true)
+	if err := d.Decode(into); err != nil && !errors.Is(err, io.EOF) {
+		return fmt.Errorf("%s: %w", path, err)
+	}
+	return nil
 }
 
 const maxListingSize = 100_000

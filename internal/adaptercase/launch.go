@@ -2,6 +2,7 @@ package adaptercase
 
 import (
 	"errors"
+	"io"
 	"log/slog"
 	"testing"
 
@@ -19,19 +20,24 @@ const startTries = 3
 func launcher(b handler.Binary) func(testing.TB) adaptertest.Process {
 	return func(t testing.TB) adaptertest.Process {
 		t.Helper()
-		log := slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelInfo}))
-		p, err := handler.Prepare(t.Context(), handler.PrepareSpec{Binary: b, Log: log})
-		for range startTries - 1 {
-			if !errors.Is(err, handler.ErrStartTimeout) {
-				break
-			}
-			p, err = handler.Prepare(t.Context(), handler.PrepareSpec{Binary: b, Log: log})
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-		return &program{t: t, p: p}
+		return &program{t: t, p: prepare(t, b, t.Output(), slog.LevelInfo)}
 	}
+}
+
+func prepare(t testing.TB, b handler.Binary, log io.Writer, level slog.Level) *handler.Prepared {
+	t.Helper()
+	spec := handler.PrepareSpec{Binary: b, Log: slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: level}))}
+	p, err := handler.Prepare(t.Context(), spec)
+	for range startTries - 1 {
+		if !errors.Is(err, handler.ErrStartTimeout) {
+			break
+		}
+		p, err = handler.Prepare(t.Context(), spec)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return p
 }
 
 type program struct {
