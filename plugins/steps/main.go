@@ -6,9 +6,12 @@ import (
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/command"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/compress"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/decompress"
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/extract"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/filter"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/pgp"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/set"
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/split"
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/validate"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -25,9 +28,12 @@ func adapter() sdk.Adapter {
 			command.Step(),
 			compress.Step(),
 			decompress.Step(),
+			extract.Step(),
 			filter.Step(),
 			pgp.Step(),
 			set.Step(),
+			split.Step(),
+			validate.Step(),
 		},
 	}
 }

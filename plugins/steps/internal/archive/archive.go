@@ -38,6 +38,11 @@ func Split(in *sdk.StepInput, out *sdk.StepOutput, format string, s Settings) er
 		out.Drop("the archive contains no files")
 		return nil
 	}
+	return a.WriteParts(out)
+}
+
+// WriteParts writes each of Files to out as a part.
+func (a *Archive) WriteParts(out *sdk.StepOutput) error {
 	out.Set(SkippedProperty, strconv.Itoa(a.Skipped))
 	return a.Extract(func(f File) io.Writer {
 		return out.Part(sdk.StepPart{

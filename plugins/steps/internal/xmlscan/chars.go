@@ -8,7 +8,7 @@ import (
 	"unicode/utf8"
 )
 
-var errNotUTF8 = errors.New(`the XML is not valid UTF-8; declare its encoding, as in <?xml version="1.0" encoding="windows-1252"?>, or add a charset step`)
+var errNotUTF8 = errors.New(`the XML is not valid UTF-8; declare its encoding, as in <?xml version="1.0" encoding="windows-1252"?>, or set the step's encoding`)
 
 // checkCharacters returns the size of the prefix of b that holds complete, allowed characters.
 func checkCharacters(b []byte) (int, error) {

@@ -2,36 +2,35 @@ package xmlscan
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
-	"io"
-	"strings"
 
-	"golang.org/x/text/encoding/ianaindex"
-	"golang.org/x/text/encoding/unicode"
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/text"
 )
 
-// decode converts a document to UTF-8 without a byte order mark.
-func decode(r io.Reader) (io.Reader, error) {
-	head := make([]byte, 256)
-	n, err := io.ReadFull(r, head)
-	if err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) {
-		return nil, err
+// declaredCharset returns the character set of a document that is not UTF-16 or UTF-32 and has no
+// byte order mark.
+func declaredCharset(head []byte) (*text.Charset, error) {
+	if bytes.HasPrefix(head, []byte("\x4C\x6F\xA7\x94")) { // "<?xm", which all EBCDIC pages encode alike
+		ebcdic, err := text.Lookup("ibm037")
+		if err != nil {
+			return nil, err
+		}
+		var decoded bytes.Buffer
+		if _, err := decoded.ReadFrom(text.NewReader(bytes.NewReader(head), ebcdic)); err != nil {
+			return nil, err
+		}
+		head = decoded.Bytes()
 	}
-	head, marked := bytes.CutPrefix(head[:n], []byte("\xEF\xBB\xBF"))
-	r = io.MultiReader(bytes.NewReader(head), r)
 	name, _ := parseDeclaration(head)
-	switch {
-	case bytes.HasPrefix(head, []byte("\xFF\xFE")), bytes.HasPrefix(head, []byte("<\x00")):
-		return unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewDecoder().Reader(r), nil
-	case bytes.HasPrefix(head, []byte("\xFE\xFF")), bytes.HasPrefix(head, []byte("\x00<")):
-		return unicode.UTF16(unicode.BigEndian, unicode.UseBOM).NewDecoder().Reader(r), nil
-	case marked, name == "", strings.HasPrefix(strings.ToLower(name), "utf"):
-		return r, nil
+	if name == "" || name == "UTF-8" || name == "utf-8" {
+		return text.UTF8, nil
 	}
-	e, err := ianaindex.IANA.Encoding(name)
-	if err != nil || e == nil {
-		return nil, fmt.Errorf("the XML declares the unsupported encoding %q", name)
+	charset, err := text.Lookup(name)
+	if err != nil {
+		return nil, fmt.Errorf("the XML declaration has an %w", err)
 	}
-	return e.NewDecoder().Reader(r), nil
+	if charset.IsUnicode() { // .NET programs often declare UTF-16 and then save UTF-8
+		return text.UTF8, nil
+	}
+	return charset, nil
 }

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/text"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/window"
 )
 
@@ -54,8 +55,16 @@ type element struct {
 }
 
 // New returns a scanner for a document in any supported encoding. All tokens are UTF-8.
-func New(r io.Reader) (*Scanner, error) {
-	r, err := decode(r)
+func New(r io.Reader) (*Scanner, error) { return NewWithCharset(r, nil) }
+
+// NewWithCharset is like [New], but charset overrides the XML declaration unless it is nil.
+func NewWithCharset(r io.Reader, charset *text.Charset) (*Scanner, error) {
+	r, err := window.Decode(r, func(head []byte) (*text.Charset, error) {
+		if charset != nil {
+			return charset, nil
+		}
+		return declaredCharset(head)
+	})
 	if err != nil {
 		return nil, err
 	}

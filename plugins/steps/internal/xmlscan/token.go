@@ -37,6 +37,14 @@ type Name struct {
 	Prefix, Local []byte
 }
 
+// MessageType returns the name as namespace#local, or only the local name without a namespace.
+func (n Name) MessageType() string {
+	if n.Space == "" {
+		return string(n.Local)
+	}
+	return n.Space + "#" + string(n.Local)
+}
+
 // Attr is an attribute.
 type Attr struct {
 	Name Name

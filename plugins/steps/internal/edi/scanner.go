@@ -1,0 +1,191 @@
+package edi
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"strconv"
+
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/text"
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/window"
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+// MaxSegmentBytes is the maximum size of a segment.
+const MaxSegmentBytes = 1 << 20
+
+// padding may appear around interchanges. 0x1A is the end-of-file mark of DOS programs.
+const padding = " \t\r\n\x00\x1a"
+
+// Decode returns the bytes that a [Message]'s offsets refer to: the input without a byte order
+// mark, and converted to UTF-8 if it is UTF-16.
+func Decode(r io.Reader) (io.Reader, error) {
+	return window.Decode(r, func([]byte) (*text.Charset, error) { return nil, nil })
+}
+
+// scanner splits the input into segments.
+type scanner struct {
+	in         *window.Window
+	dialect    *Dialect
+	separators separators
+	offset     int64 // of the next segment
+	number     int   // of the latest segment, from 1
+	unwrapped  []byte
+}
+
+func (s *scanner) position() string { return "segment " + strconv.Itoa(s.number) }
+
+func (s *scanner) errorf(format string, args ...any) error {
+	return sdk.At(s.position(), fmt.Errorf(format, args...))
+}
+
+func (s *scanner) discard(n int) {
+	s.in.Discard(n)
+	s.offset += int64(n)
+}
+
+// startInterchange reads the separators of the next interchange. It returns the UNA segment if
+// there is one, or io.EOF at the end of the input.
+func (s *scanner) startInterchange() (una []byte, err error) {
+	const lookahead = 256 // longer than ISA and UNA
+	for err == nil {
+		b := s.in.Bytes()
+		s.discard(len(b) - len(bytes.TrimLeft(b, padding)))
+		if len(s.in.Bytes()) >= lookahead {
+			break
+		}
+		err = s.in.Fill()
+	}
+	b := s.in.Bytes()
+	if err != nil && (len(b) == 0 || !errors.Is(err, io.EOF)) {
+		return nil, err
+	}
+	b = b[:min(len(b), lookahead)]
+	size := 0
+	if s.dialect == X12 {
+		s.separators, err = x12Separators(b)
+	} else {
+		s.separators, size, err = edifactSeparators(b)
+	}
+	if err == nil && !s.separators.valid() {
+		err = errors.New("the interchange header is malformed: its separators must be distinct, single-byte characters other than letters, digits and spaces")
+	}
+	if err != nil {
+		s.number++
+		return nil, sdk.At(s.position(), err)
+	}
+	s.discard(size)
+	return bytes.Clone(b[:size]), nil
+}
+
+// unwrap returns the first n bytes of b that are not line breaks, and the offset after them.
+func unwrap(b []byte, n int) (start []byte, end int) {
+	for ; end < len(b) && len(start) < n; end++ {
+		if !isLineBreak(b[end]) {
+			start = append(start, b[end])
+		}
+	}
+	return start, end
+}
+
+// x12Separators counts elements instead of relying on ISA's fixed width, which senders get wrong.
+func x12Separators(b []byte) (separators, error) {
+	start, _ := unwrap(b, len(b))
+	if !bytes.HasPrefix(start, []byte("ISA")) || len(start) < 4 {
+		return separators{}, errors.New("expected ISA, which starts an X12 interchange; check the format, and add a charset step for EBCDIC")
+	}
+	elements := bytes.SplitN(start, start[3:4], 17)
+	if len(elements) == 17 && len(elements[16]) > 0 {
+		if _, end := unwrap(b, len(start)-len(elements[16])+1); end < len(b) {
+			p := separators{element: start[3], component: elements[16][0], terminator: b[end]}
+			if rest := elements[16][1:]; isLineBreak(p.terminator) && len(rest) > 0 && !isAlphanumeric(rest[0]) && rest[0] != ' ' {
+				p.terminator = rest[0] // the line wraps just before the terminator
+			}
+			return p, nil
+		}
+	}
+	return separators{}, errors.New("ISA has fewer than 16 elements; the file may be truncated")
+}
+
+// edifactSeparators also returns the size of the UNA segment.
+func edifactSeparators(b []byte) (_ separators, size int, _ error) {
+	start, end := unwrap(b, 8)
+	switch {
+	case bytes.HasPrefix(start, []byte("UNB\x1d")): // the defaults of syntax level B
+		return separators{element: 0x1d, component: 0x1f, terminator: 0x1c}, 0, nil
+	case bytes.HasPrefix(start, []byte("UNB+")):
+		return separators{element: '+', component: ':', terminator: '\'', release: '?'}, 0, nil
+	case !bytes.HasPrefix(start, []byte("UNA")) || end == len(b):
+		return separators{}, 0, errors.New("expected UNA or UNB+, which start an EDIFACT interchange; check the format, and add a charset step for EBCDIC")
+	}
+	p := separators{component: start[3], element: start[4], release: start[6], terminator: b[end]}
+	if rest := bytes.TrimLeft(b[end:], "\r\n"); len(rest) > 0 && !isAlphanumeric(rest[0]) && rest[0] != ' ' {
+		p.terminator, end = rest[0], len(b)-len(rest)
+	}
+	if p.release == ' ' {
+		p.release = 0
+	}
+	return p, len(b) - len(bytes.TrimLeft(b[end+1:], "\r\n")), nil
+}
+
+// next reads a segment inside an interchange.
+func (s *scanner) next() (Segment, error) {
+	s.number++
+	for atEOF := false; ; {
+		b := s.in.Bytes()
+		end, size := s.findEnd(b)
+		switch {
+		case size > MaxSegmentBytes:
+			return Segment{}, s.errorf("the segment exceeds the limit of %d MiB; check the segment terminator", MaxSegmentBytes>>20)
+		case size < len(b), atEOF && end >= 0:
+			return s.take(b[:size], end)
+		case atEOF:
+			// Editors remove a final line break, which may be the terminator.
+			last, err := s.take(b, len(bytes.TrimRight(b, padding)))
+			if trailer := s.dialect.levels[interchange].trailer; err != nil || last.Tag != trailer {
+				return Segment{}, s.errorf("the interchange ends without %s; the file may be truncated", trailer)
+			}
+			return last, nil
+		}
+		err := s.in.Fill()
+		if atEOF = errors.Is(err, io.EOF); err != nil && !atEOF {
+			return Segment{}, err
+		}
+	}
+}
+
+// findEnd returns the offset of the first terminator or -1, and the segment's size so far.
+func (s *scanner) findEnd(b []byte) (end, size int) {
+	if end = s.separators.index(b, s.separators.terminator); end < 0 {
+		return end, len(b)
+	}
+	for size = end + 1; size < len(b) && isLineBreak(b[size]); {
+		size++
+	}
+	return end, size
+}
+
+// take consumes a segment whose terminator is at raw[end].
+func (s *scanner) take(raw []byte, end int) (Segment, error) {
+	body := raw[:end]
+	if bytes.IndexByte(body, '\n') >= 0 || bytes.IndexByte(body, '\r') >= 0 {
+		s.unwrapped = s.unwrapped[:0]
+		for _, c := range body {
+			if !isLineBreak(c) {
+				s.unwrapped = append(s.unwrapped, c)
+			}
+		}
+		body = s.unwrapped
+	}
+	body = bytes.TrimLeft(body, " \t")
+	n := 0
+	for n < len(body) && isAlphanumeric(body[n]) {
+		n++
+	}
+	if n < 2 || n > 3 || n < len(body) && body[n] != s.separators.element && body[n] != s.separators.component {
+		return Segment{}, s.errorf("the segment has no valid tag; check for a segment terminator inside a value")
+	}
+	s.discard(len(raw))
+	return Segment{Tag: string(body[:n]), raw: raw, body: body, separators: s.separators}, nil
+}

@@ -1,0 +1,67 @@
+package extract
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/csvfile"
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+// column identifies a column by its name or, if no column has that name, by its number from 1.
+type column struct {
+	name   string
+	number int
+}
+
+func (e *step) csvReader() (reader, error) {
+	columns, err := compile(e, func(source string) (column, error) {
+		number, _ := strconv.Atoi(source)
+		if number < 1 && !e.Header {
+			return column{}, errors.New("must be a column number from 1, because header is false")
+		}
+		return column{strings.TrimSpace(source), number}, nil
+	})
+	return func(_ context.Context, in *sdk.StepInput, _ *sdk.StepOutput, values []value) error {
+		r, err := csvfile.NewReader(in.Content, e.Settings)
+		if err != nil {
+			return err
+		}
+		record, err := r.Read()
+		if errors.Is(err, io.EOF) {
+			return nil
+		} else if err != nil {
+			return err
+		}
+		for i, c := range columns {
+			number, err := c.find(r.Header())
+			if err != nil {
+				return err
+			}
+			if number >= 1 && number <= len(record.Fields) {
+				values[i] = value{record.Fields[number-1], true}
+			}
+		}
+		return nil
+	}, err
+}
+
+func (c column) find(header csvfile.Record) (number int, _ error) {
+	for i, name := range header.Fields {
+		if strings.TrimSpace(name) != c.name {
+			continue
+		}
+		if number > 0 {
+			return 0, sdk.At(header.Position(), fmt.Errorf("columns %d and %d are both named %q; select one by its number", number, i+1, c.name))
+		}
+		number = i + 1
+	}
+	if number == 0 {
+		return c.number, nil
+	}
+	return number, nil
+}

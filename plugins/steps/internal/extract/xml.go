@@ -1,0 +1,49 @@
+package extract
+
+import (
+	"context"
+	"fmt"
+	"sync"
+
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/xmlscan"
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/xmltree"
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+var trees = sync.Pool{New: func() any { return new(xmltree.Tree) }}
+
+func (e *step) xmlReader() (reader, error) {
+	paths, err := compile(e, func(source string) (*xmltree.Expression, error) { return xmltree.Compile(source, e.Namespaces) })
+	return func(ctx context.Context, in *sdk.StepInput, out *sdk.StepOutput, values []value) error {
+		s, err := xmlscan.NewWithCharset(in.Content, e.charset)
+		if err != nil {
+			return err
+		}
+		root, err := s.Next()
+		for err == nil && root.Kind != xmlscan.Start {
+			root, err = s.Next()
+		}
+		if err != nil {
+			return err
+		}
+		out.Set("xml.message_type", root.Name.MessageType())
+		if len(paths) == 0 {
+			return nil
+		}
+		tree := trees.Get().(*xmltree.Tree)
+		defer func() {
+			if tree.Small() {
+				trees.Put(tree)
+			}
+		}()
+		if err := tree.Load(s, root, e.HeadOnly); err != nil {
+			return err
+		}
+		for i, path := range paths {
+			if values[i].text, values[i].found, err = path.Evaluate(ctx, tree); err != nil {
+				return fmt.Errorf("%s: %w", e.fields[i].property, err)
+			}
+		}
+		return nil
+	}, err
+}

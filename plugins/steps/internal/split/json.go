@@ -1,0 +1,58 @@
+package split
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/jsonscan"
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+func (p *step) splitJSON(in *sdk.StepInput, w *parts) error {
+	s, err := jsonscan.New(in.Content, p.charset)
+	matcher, found := jsonscan.Matcher{Path: p.jsonPath}, false
+	for err == nil {
+		var t *jsonscan.Token
+		if t, err = s.Next(); err != nil || t.Kind != jsonscan.Value {
+			continue
+		}
+		var selected bool
+		if selected, err = matcher.Match(s); selected {
+			found, err = true, p.splitArray(s, t, w)
+		}
+	}
+	switch {
+	case !errors.Is(err, io.EOF):
+		return err
+	case !found:
+		return fmt.Errorf("the document has no value at %s; check path", p.Path)
+	case w.count == 0:
+		return noRecords("the array is empty")
+	}
+	return nil
+}
+
+// splitArray copies the items of the array that starts with t.
+func (p *step) splitArray(s *jsonscan.Scanner, t *jsonscan.Token, w *parts) (err error) {
+	if t.Raw[0] == 'n' && len(p.jsonPath) > 0 { // many encoders write an empty list as null
+		return nil
+	}
+	if t.Raw[0] != '[' {
+		return sdk.At(s.Position(), fmt.Errorf(
+			"%s is %s; set path to an array, or use format: lines for JSON Lines", cmp.Or(p.Path, "the document"), t.TypeName()))
+	}
+	for itemDepth := t.Depth + 1; w.err() == nil; {
+		if t, err = s.Next(); err != nil || t.Depth < itemDepth {
+			return err
+		}
+		if t.Depth == itemDepth && t.Kind == jsonscan.Value {
+			w.start(sdk.StepPart{Position: s.Position(), ContentType: "application/json"}, nil)
+		}
+		if t.Depth > itemDepth || t.Kind != jsonscan.Filler {
+			w.write(t.Raw)
+		}
+	}
+	return w.err()
+}

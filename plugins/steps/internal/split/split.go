@@ -1,0 +1,136 @@
+// Package split provides the step that turns each record of a message into a message of its own.
+package split
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/archive"
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/csvfile"
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/edi"
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/formats"
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/jsonscan"
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/text"
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/xmlscan"
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+// The aliases let settings embed both types.
+type (
+	csvSettings     = csvfile.Settings
+	archiveSettings = archive.Settings
+)
+
+type settings struct {
+	Format       string            `json:"format" jsonschema:"required,enum=xml,enum=json,enum=csv,enum=lines,enum=x12,enum=edifact,enum=zip,enum=tar" jsonschema_description:"Format of the message."`
+	Path         string            `json:"path,omitempty" jsonschema_description:"For XML: the elements that become parts, such as /Orders/Order. Default: the root's children. For JSON: the array whose items become parts, such as data.orders. Default: the whole document."`
+	Namespaces   map[string]string `json:"namespaces,omitempty" jsonschema_description:"For XML: namespace URIs, by the prefix that path uses."`
+	Size         int               `json:"size" jsonschema:"minimum=1,default=1" jsonschema_description:"For CSV and lines: maximum number of records in each part."`
+	RepeatHeader bool              `json:"repeat_header" jsonschema:"default=true" jsonschema_description:"For CSV: whether each part starts with the header. If false, the header is not forwarded."`
+	OnEmpty      string            `json:"on_empty" jsonschema:"enum=fail,enum=drop,default=fail" jsonschema_description:"Whether a message without records fails, or is dropped with a reason in its history."`
+	csvSettings
+	archiveSettings
+}
+
+// Step returns the split step.
+func Step() sdk.StepType {
+	return sdk.NewStep(sdk.StepInfo{
+		Name:    "split",
+		Summary: "Splits XML, JSON, CSV, lines, EDI interchanges or archives into one message per record.",
+		Context: slices.Concat([]string{"xml.message_type"}, edi.X12.PropertyNames(), edi.EDIFACT.PropertyNames(), archive.Properties),
+		Splits:  true,
+	}, func(_ context.Context, s settings, _ sdk.StepEnv) (sdk.Step, error) { return newStep(s) })
+}
+
+// Validate checks the settings.
+func (s settings) Validate() error {
+	err := formats.Check(s.Format, []string{"xml", "json", "csv", "lines", "x12", "edifact", "zip", "tar"}, s.csvSettings,
+		formats.Only("path", s.Path != "", "xml", "json"),
+		formats.Only("namespaces", len(s.Namespaces) > 0, "xml"),
+		formats.Only("size", s.Size != 1, "csv", "lines"),
+		formats.Only("repeat_header", !s.RepeatHeader, "csv"),
+		formats.Only("pattern", s.Pattern != "", "zip", "tar"))
+	if err == nil {
+		_, err = newStep(s)
+	}
+	return errors.Join(err, s.archiveSettings.Validate())
+}
+
+type step struct {
+	settings
+	charset  *text.Charset
+	xmlPath  xmlscan.Path
+	jsonPath jsonscan.Path
+}
+
+func newStep(s settings) (_ *step, err error) {
+	p := &step{settings: s}
+	if p.charset, err = formats.Charset(s.Encoding); err != nil {
+		return nil, err
+	}
+	switch {
+	case s.Format == "json":
+		p.jsonPath, err = jsonscan.ParsePath(s.Path)
+	case s.Format == "xml" && s.Path == "":
+		p.xmlPath = make(xmlscan.Path, 2) // /*/*
+	case s.Format == "xml":
+		p.xmlPath, err = xmlscan.ParsePath(s.Path, s.Namespaces)
+	}
+	if err != nil {
+		return nil, &sdk.PropertyError{Property: "path", Problem: err.Error()}
+	}
+	return p, nil
+}
+
+// noRecords is the error for a valid input without records.
+type noRecords string
+
+func (e noRecords) Error() string { return string(e) }
+
+func (p *step) Process(_ context.Context, in *sdk.StepInput, out *sdk.StepOutput) error {
+	var empty noRecords
+	switch err := p.split(in, out); {
+	case !errors.As(err, &empty):
+		return err
+	case p.OnEmpty != "drop":
+		return fmt.Errorf("%w; if that is expected, set on_empty: drop", err)
+	}
+	out.Drop(string(empty))
+	return nil
+}
+
+func (p *step) split(in *sdk.StepInput, out *sdk.StepOutput) error {
+	if in.Content.Size() == 0 {
+		return noRecords("the message is empty")
+	}
+	if p.Format == "zip" || p.Format == "tar" {
+		return p.splitArchive(in, out)
+	}
+	w := newParts(out)
+	switch p.Format {
+	case "xml":
+		return w.finish(p.splitXML(in, w))
+	case "json":
+		return w.finish(p.splitJSON(in, w))
+	case "csv":
+		return w.finish(p.splitCSV(in, w))
+	case "lines":
+		return w.finish(p.splitLines(in, w))
+	case "x12":
+		return w.finish(splitEDI(in, w, edi.X12))
+	}
+	return w.finish(splitEDI(in, w, edi.EDIFACT))
+}
+
+func (p *step) splitArchive(in *sdk.StepInput, out *sdk.StepOutput) error {
+	a, err := archive.Open(in.Content, p.Format, p.archiveSettings)
+	if err != nil {
+		return err
+	}
+	if len(a.Files) == 0 {
+		return noRecords("the archive contains no files")
+	}
+	return a.WriteParts(out)
+}

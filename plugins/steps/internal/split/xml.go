@@ -1,0 +1,98 @@
+package split
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/xmlscan"
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+const xmlDeclaration = `<?xml version="1.0" encoding="UTF-8"?>` + "\n"
+
+// xmlSplitter copies the selected elements token by token, so their text stays as it is.
+type xmlSplitter struct {
+	*xmlscan.Scanner
+	path xmlscan.Path
+	w    *parts
+	// matched counts the open elements that match the path. deepest is its maximum so far.
+	matched, deepest int
+	// other is the first element below the deepest match that did not match, for error messages.
+	other     string
+	inherited []xmlscan.Binding
+}
+
+func (p *step) splitXML(in *sdk.StepInput, w *parts) error {
+	s, err := xmlscan.NewWithCharset(in.Content, p.charset)
+	x := xmlSplitter{Scanner: s, path: p.xmlPath, w: w}
+	for err == nil {
+		var t *xmlscan.Token
+		if t, err = s.Next(); err == nil {
+			err = cmp.Or(x.handle(t), w.err())
+		}
+	}
+	switch {
+	case !errors.Is(err, io.EOF):
+		return err
+	case w.count > 0:
+		return nil
+	}
+	reason := fmt.Sprintf("the document has no %s element at level %d", x.path[x.deepest], x.deepest+1)
+	if x.other != "" {
+		reason += ", but has " + x.other + " there"
+	}
+	if x.deepest < len(x.path)-1 {
+		return errors.New(reason + "; check path")
+	}
+	return noRecords(reason)
+}
+
+func (x *xmlSplitter) handle(t *xmlscan.Token) error {
+	inPart := x.matched == len(x.path)
+	if inPart {
+		x.w.write(t.Raw)
+	}
+	switch {
+	case t.Kind == xmlscan.End:
+		x.matched = min(x.matched, x.Depth())
+	case inPart || t.Kind != xmlscan.Start || x.Depth() != x.matched+1:
+	case x.path[x.matched].Matches(t.Name):
+		if x.matched++; x.matched > x.deepest {
+			x.deepest, x.other = x.matched, ""
+		}
+		if x.matched == len(x.path) {
+			x.startPart(t)
+		}
+	case x.matched == 0:
+		return sdk.At(x.Position(), fmt.Errorf("the root element is %s, but path expects %s; check path, or add a when condition to the step", t.Name.MessageType(), x.path[0]))
+	case x.matched == x.deepest && x.other == "":
+		x.other = t.Name.MessageType()
+	}
+	return nil
+}
+
+var attributeEscaper = strings.NewReplacer("&", "&amp;", "<", "&lt;", `"`, "&quot;", "\t", "&#9;", "\n", "&#10;", "\r", "&#13;")
+
+// startPart writes a part's start tag. It adds all inherited namespaces, because values such as
+// xsi:type="a:Order" can use a prefix too.
+func (x *xmlSplitter) startPart(t *xmlscan.Token) {
+	x.w.start(sdk.StepPart{
+		Position: x.Position(), ContentType: "application/xml",
+		Context: map[string]string{"xml.message_type": t.Name.MessageType()},
+	}, nil)
+	nameEnd := bytes.IndexAny(t.Raw, " \t\r\n/>")
+	tag := append(append(x.w.buffer.AvailableBuffer(), xmlDeclaration...), t.Raw[:nameEnd]...)
+	x.inherited = x.Inherited(x.inherited[:0])
+	for _, b := range x.inherited {
+		if tag = append(tag, " xmlns"...); b.Prefix != "" {
+			tag = append(append(tag, ':'), b.Prefix...)
+		}
+		tag = append(append(append(tag, `="`...), attributeEscaper.Replace(b.URI)...), '"')
+	}
+	x.w.write(tag)
+	x.w.write(t.Raw[nameEnd:])
+}

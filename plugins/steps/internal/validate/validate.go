@@ -1,0 +1,106 @@
+// Package validate provides the step that fails malformed messages.
+package validate
+
+import (
+	"context"
+	"errors"
+	"io"
+	"path"
+	"strings"
+
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/csvfile"
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/formats"
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/jsonscan"
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/text"
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/xmlscan"
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+type settings struct {
+	Format string `json:"format" jsonschema:"required,enum=xml,enum=json,enum=csv" jsonschema_description:"Format that the message must have."`
+	Schema string `json:"schema,omitempty" jsonschema_description:"For JSON: a JSON Schema that the message must match. List it, and every schema that it refers to, under the step's files."`
+	csvfile.Settings
+}
+
+// Step returns the validate step.
+func Step() sdk.StepType {
+	return sdk.NewStep(sdk.StepInfo{
+		Name:    "validate",
+		Summary: "Fails messages that are not well-formed XML, JSON or CSV, or do not match a JSON Schema.",
+	}, open)
+}
+
+// Validate checks the settings.
+func (s settings) Validate() error {
+	if strings.EqualFold(path.Ext(s.Schema), ".xsd") || s.Schema != "" && s.Format == "xml" {
+		return &sdk.PropertyError{Property: "schema", Problem: "this step does not support XSD; use a command step that runs xmllint --schema, as in that step's XSD recipe"}
+	}
+	return formats.Check(s.Format, []string{"xml", "json", "csv"}, s.Settings, formats.Only("schema", s.Schema != "", "json"))
+}
+
+// ValidateFiles compiles the schema.
+func (s settings) ValidateFiles(files map[string][]byte) error {
+	_, err := open(context.Background(), s, sdk.StepEnv{Files: files})
+	return err
+}
+
+func open(_ context.Context, s settings, env sdk.StepEnv) (sdk.Step, error) {
+	charset, err := formats.Charset(s.Encoding)
+	if err != nil {
+		return nil, err
+	}
+	var check func(io.Reader) error
+	switch {
+	case s.Schema != "":
+		schema, err := compileSchema(s.Schema, env.Files)
+		if err != nil {
+			return nil, &sdk.PropertyError{Property: "schema", Problem: err.Error()}
+		}
+		check = func(r io.Reader) error { return checkSchema(r, charset, schema) }
+	case s.Format == "xml":
+		check = func(r io.Reader) error { return checkXML(r, charset) }
+	case s.Format == "json":
+		check = func(r io.Reader) error { return checkJSON(r, charset) }
+	default:
+		check = func(r io.Reader) error { return checkCSV(r, s.Settings) }
+	}
+	return sdk.StepFunc(func(_ context.Context, in *sdk.StepInput, _ *sdk.StepOutput) error { return check(in.Content) }), nil
+}
+
+// drain calls next until the input ends.
+func drain[T any](next func() (T, error)) error {
+	for {
+		if _, err := next(); errors.Is(err, io.EOF) {
+			return nil
+		} else if err != nil {
+			return err
+		}
+	}
+}
+
+func checkXML(r io.Reader, charset *text.Charset) error {
+	s, err := xmlscan.NewWithCharset(r, charset)
+	if err != nil {
+		return err
+	}
+	return drain(s.Next)
+}
+
+func checkJSON(r io.Reader, charset *text.Charset) error {
+	s, err := jsonscan.New(r, charset)
+	if err != nil {
+		return err
+	}
+	return drain(s.Next)
+}
+
+func checkCSV(r io.Reader, s csvfile.Settings) error {
+	records, err := csvfile.NewReader(r, s)
+	if err != nil {
+		return err
+	}
+	if s.Header && records.Header().Fields == nil {
+		return errors.New("the file is empty; expected a CSV header")
+	}
+	return drain(records.Read)
+}

@@ -1,0 +1,79 @@
+package xmltree
+
+import (
+	"context"
+	"errors"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/antchfx/xpath"
+
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/xmlscan"
+)
+
+func load(doc string) (*Tree, error) {
+	s, err := xmlscan.New(strings.NewReader(doc))
+	for err == nil {
+		var root *xmlscan.Token
+		if root, err = s.Next(); err == nil && root.Kind == xmlscan.Start {
+			var tree Tree
+			return &tree, tree.Load(s, root, false)
+		}
+	}
+	return nil, err
+}
+
+func TestLargeDocumentsAreRefused(t *testing.T) {
+	if testing.Short() {
+		t.Skip("parses 20 MiB")
+	}
+	for _, content := range []string{strings.Repeat("x", MaxBytes), strings.Repeat("<a/>", MaxNodes)} {
+		if _, err := load("<r>" + content + "</r>"); !errors.Is(err, ErrTooLarge) {
+			t.Errorf("%.8s...: got %v", content, err)
+		}
+	}
+}
+
+func TestQuadraticEvaluationStops(t *testing.T) {
+	tree, err := load("<r>" + strings.Repeat("<a/>", 2000) + "</r>")
+	if err != nil {
+		t.Fatal(err)
+	}
+	e, err := Compile("count(//a[count(../a) = 1])", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	err = evaluate(t.Context(), tree, func(root *navigator) {
+		root.work = maxWork - 100_000
+		e.compiled.New().(*xpath.Expr).Evaluate(root)
+	})
+	if !errors.Is(err, errTooSlow) {
+		t.Errorf("at the work limit: got %v", err)
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	if _, _, err := e.Evaluate(ctx, tree); !errors.Is(err, context.Canceled) {
+		t.Errorf("after cancellation: got %v", err)
+	}
+}
+
+// FuzzTree checks that every way of walking a tree finds all of its nodes.
+func FuzzTree(f *testing.F) {
+	f.Add(`<r a="1" b="2">x<![CDATA[y]]><c d="3"/><!--e--><c><f g="4">z</f></c> </r><!--h-->`)
+	f.Add(`<r a="1"/>`)
+	all, _ := Compile("count(/descendant::node()) + count(//@*)", nil)
+	siblings, _ := Compile("count(/*/node()) = count(/*/node()[last()]/preceding-sibling::node()) + count(/*/node()[1])", nil)
+	f.Fuzz(func(t *testing.T, doc string) {
+		tree, err := load(doc)
+		if err != nil {
+			return
+		}
+		if got, _, err := all.Evaluate(t.Context(), tree); err != nil || got != strconv.Itoa(len(tree.nodes)-1) {
+			t.Errorf("counted %s of %d nodes, %v", got, len(tree.nodes)-1, err)
+		}
+		if got, _, err := siblings.Evaluate(t.Context(), tree); got != "true" && !errors.Is(err, errTooSlow) {
+			t.Errorf("siblings: got %s, %v", got, err)
+		}
+	})
+}
