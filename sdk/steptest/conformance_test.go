@@ -274,6 +274,7 @@ var wrongSteps = []struct {
 	{"survives empty", "asked for a retry", when(empty, func() error { return sdk.Busy(io.ErrUnexpectedEOF) })},
 	{"stops at its timeout", "the slow input with a timeout of 100ms: no result within", when(slow, hang)},
 	{"stops at its timeout", "the result is SPLIT, want FAILED", requests(func(r *adapterpb.ProcessRequest) { r.TimeoutMs = 1000 })},
+	{"stops at its timeout", "the result is RETRY, want FAILED", when(slow, func() error { return sdk.Busy(context.DeadlineExceeded) })},
 	{"stops when canceled", "still running", when(slow, hang)},
 	{"enforces the output limit", "the result is SPLIT, want FAILED", requests(func(r *adapterpb.ProcessRequest) { r.MaxBytes = 1 << 20 })},
 	{"leaves the input file", "modified the input file", requests(func(r *adapterpb.ProcessRequest) { os.Truncate(body(r).GetSpooled(), 1) })},

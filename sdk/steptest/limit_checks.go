@@ -19,13 +19,24 @@ func stopsAtTimeout(d *driver) {
 		d.checkFailed(in.label+" after its timeout", got)
 	}
 	if d.Slow != nil {
-		r := d.request(labeled{*d.Slow, "the slow input"})
-		r.TimeoutMs = slowWork.Milliseconds()
-		what := "the slow input with a timeout of " + slowWork.String()
-		d.checkFailed(what, d.send(what, r)[0])
+		d.timeOutSlowInput()
 	}
 	d.compare(in, "after a timeout", d.run(in), want)
 }
+
+func (d *driver) timeOutSlowInput() {
+	for timeout := slowWork; ; timeout *= 5 {
+		r, what := d.request(d.slow()), "the slow input with a timeout of "+timeout.String()
+		r.TimeoutMs = timeout.Milliseconds()
+		// On a busy machine, a short timeout can end before the step has started to work.
+		if got := d.send(what, r)[0]; got.kind() != adapterpb.StepResult_RETRY || timeout > time.Second {
+			d.checkFailed(what, got)
+			return
+		}
+	}
+}
+
+func (d *driver) slow() labeled { return labeled{*d.Slow, "the slow input"} }
 
 func (d *driver) checkFailed(what string, r result) {
 	if r.kind() != adapterpb.StepResult_FAILED {
@@ -41,7 +52,7 @@ func stopsWhenCanceled(d *driver) {
 	d.awaitReturn()
 	d.cancel(d.request(in, in, in), 0)
 	if d.Slow != nil {
-		d.cancel(d.request(labeled{*d.Slow, "the slow input"}), slowWork)
+		d.cancel(d.request(d.slow()), slowWork)
 	}
 	d.compare(in, "after a canceled call", d.run(in), want)
 }
