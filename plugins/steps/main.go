@@ -5,6 +5,7 @@ import (
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/charset"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/command"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/compress"
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/convert"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/decompress"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/extract"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/filter"
@@ -27,6 +28,7 @@ func adapter() sdk.Adapter {
 			charset.Step(),
 			command.Step(),
 			compress.Step(),
+			convert.Step(),
 			decompress.Step(),
 			extract.Step(),
 			filter.Step(),

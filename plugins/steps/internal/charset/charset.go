@@ -106,15 +106,7 @@ func (s *step) decode(content *io.SectionReader) (io.Reader, error) {
 	if s.FromRecordLength > 0 {
 		return r, nil // a declaration of another length would shift all records
 	}
-	return correctDeclaration(r, s.declaredName())
-}
-
-// declaredName returns the output's encoding for an XML declaration or a content type.
-func (s *step) declaredName() string {
-	if name := s.to.Name(); s.BOM && len(name) == len("UTF-16LE") {
-		return name[:len("UTF-16")] // the names with a byte order imply that there is no BOM
-	}
-	return s.to.Name()
+	return correctDeclaration(r, s.to.DeclaredName(s.BOM))
 }
 
 // contentType returns the content type with the new charset parameter, or "" to keep it.
@@ -123,7 +115,7 @@ func (s *step) contentType(old string) string {
 	if err != nil || parameters["charset"] == "" && !strings.HasPrefix(mediaType, "text/") {
 		return ""
 	}
-	parameters["charset"] = strings.ToLower(s.declaredName())
+	parameters["charset"] = strings.ToLower(s.to.DeclaredName(s.BOM))
 	return mime.FormatMediaType(mediaType, parameters)
 }
 

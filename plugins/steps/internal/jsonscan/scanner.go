@@ -69,6 +69,9 @@ var errShort = errors.New("incomplete token")
 
 // Scanner reads one document.
 type Scanner struct {
+	// Sequence allows any number of documents in a row, as in JSON Lines.
+	Sequence bool
+
 	in    *window.Window
 	token Token
 	state state
@@ -121,6 +124,9 @@ func (s *Scanner) fill() error {
 	case s.atEOF && s.state == wantEnd:
 		return io.EOF
 	case s.atEOF && s.state == wantValue && len(s.open) == 0 && len(s.in.Bytes()) == 0:
+		if s.Sequence {
+			return io.EOF
+		}
 		return errors.New("the message is not JSON: it is empty")
 	case s.atEOF:
 		return s.in.At(len(s.in.Bytes()), errors.New("the JSON is incomplete; the file may be truncated"))
@@ -143,6 +149,9 @@ func (s *Scanner) scan(b []byte) (int, error) {
 	}
 	if n := skipSpace(b); n > 0 {
 		return n, nil
+	}
+	if s.state == wantEnd && s.Sequence {
+		s.state = wantValue
 	}
 	switch c := b[0]; {
 	case s.state == wantEnd:

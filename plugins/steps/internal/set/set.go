@@ -51,15 +51,20 @@ func (s settings) compile() (*step, error) {
 	return &compiled, errors.Join(problems...)
 }
 
-var validName = regexp.MustCompile(`^[A-Za-z0-9_]+$`)
+var (
+	validName    = regexp.MustCompile(`^[A-Za-z0-9_-]+(\.[A-Za-z0-9_-]+)*$`)
+	reservedName = regexp.MustCompile(`(^|\.)(name|size|modified)$`)
+)
 
 func checkName(name string) error {
 	var problem string
 	switch {
 	case !validName.MatchString(name):
-		problem = "must be named with letters, digits and underscores only; the step adds the prefix " + prefix
-	case name == "name" || name == "size" || name == "modified":
-		problem = fmt.Sprintf("is reserved for the item's own name, size and time; use a name such as order_%s", name)
+		problem = "must be named with letters, digits, underscores, dashes and dots only"
+	case strings.HasPrefix(name, prefix):
+		problem = "must not start with " + prefix + ", because the step adds the prefix"
+	case reservedName.MatchString(name):
+		problem = "is reserved for the item's own name, size and time; use a name such as order_name"
 	default:
 		return nil
 	}

@@ -46,8 +46,17 @@ var (
 	utf32BE = &Charset{name: "UTF-32BE", unit: 4, bigEndian: true}
 )
 
-// Name returns the name to use in an XML declaration or a content type.
+// Name returns the character set's standard name.
 func (c *Charset) Name() string { return c.name }
+
+// DeclaredName returns the name for an XML declaration or a content type. Names with a byte order,
+// such as UTF-16LE, imply that the text has no BOM.
+func (c *Charset) DeclaredName(bom bool) string {
+	if bom && c.unit > 1 {
+		return c.name[:len("UTF-16")]
+	}
+	return c.name
+}
 
 // IsUnicode reports whether c is UTF-8, UTF-16 or UTF-32.
 func (c *Charset) IsUnicode() bool { return c.unit > 0 }

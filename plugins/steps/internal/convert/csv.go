@@ -1,0 +1,175 @@
+package convert
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/csvfile"
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+type csvReader struct {
+	records *csvfile.Reader
+	last    csvfile.Record
+	unread  bool // last has not been returned yet
+	names   []string
+	values  []value
+}
+
+func (s settings) newCSVReader(content io.Reader) (*csvReader, error) {
+	records, err := csvfile.NewReader(content, s.Settings)
+	if err != nil {
+		return nil, err
+	}
+	r := &csvReader{records: records, last: records.Header()}
+	if !s.Header {
+		if r.last, err = records.Read(); err != nil && !errors.Is(err, io.EOF) {
+			return nil, err
+		}
+		r.unread = err == nil
+	}
+	if r.last.Fields == nil {
+		return r, nil // the file is empty
+	}
+	r.names, err = s.columnNames(r.last.Fields)
+	return r, sdk.At(r.position(), err)
+}
+
+// columnNames returns the names of the columns, given the file's first record.
+func (s settings) columnNames(first []string) ([]string, error) {
+	switch {
+	case len(first) > maxColumns:
+		return nil, errTooManyColumns
+	case s.positional() && len(first) != len(s.Fields):
+		return nil, fmt.Errorf("the record has %d fields, but fields lists %d; without a header, list every field, using {} for one to skip", len(first), len(s.Fields))
+	case s.positional():
+		return s.fieldNames(), nil
+	}
+	names := make([]string, len(first))
+	for i, name := range first {
+		if names[i] = strings.TrimSpace(name); !s.Header || names[i] == "" {
+			names[i] = "field" + strconv.Itoa(i+1)
+		} else if len(name) > maxNameBytes {
+			return nil, errNameTooLong
+		}
+	}
+	for _, f := range s.Fields {
+		if f.Name != "" && !f.Optional && !slices.Contains(names, f.source()) {
+			return nil, fmt.Errorf("the header has no column %q; check the spelling in fields, set optional: true for it, or set skip_lines if this line is a title", f.source())
+		}
+	}
+	return names, nil
+}
+
+func (s settings) fieldNames() []string {
+	names := make([]string, len(s.Fields))
+	for i, f := range s.Fields {
+		names[i] = f.Name
+	}
+	return names
+}
+
+func (r *csvReader) columns() []string { return r.names }
+func (r *csvReader) position() string  { return r.last.Position() }
+
+func (r *csvReader) next() (_ []value, err error) {
+	if !r.unread {
+		if r.last, err = r.records.Read(); err != nil {
+			return nil, err
+		}
+	}
+	r.unread, r.values = false, r.values[:0]
+	for _, text := range r.last.Fields {
+		r.values = append(r.values, value{kindString, text})
+	}
+	return r.values, nil
+}
+
+// csvFormatter does not use encoding/csv, whose writer drops CRs from values in CRLF mode, and
+// turns a record with one empty value into an empty line, which readers skip.
+type csvFormatter struct {
+	header                       []value
+	delimiter, separator, ending string
+	// special holds the characters for which a value is quoted.
+	special string
+	safe    bool
+}
+
+func (s settings) newCSVFormatter(columns []column) (*csvFormatter, error) {
+	delimiter, err := csvfile.ParseDelimiter(cmp.Or(s.OutputDelimiter, s.Delimiter, ","))
+	f := &csvFormatter{
+		delimiter: string(delimiter), separator: s.separator(), ending: s.lineEnding(),
+		special: string(delimiter) + "\"\r\n", safe: s.SpreadsheetSafe,
+	}
+	if s.Header {
+		for _, c := range columns {
+			f.header = append(f.header, value{kindString, c.Name})
+		}
+	}
+	return f, err
+}
+
+func (f *csvFormatter) begin(b []byte) []byte {
+	if f.header == nil {
+		return b
+	}
+	return f.appendLine(b, f.header)
+}
+
+func (f *csvFormatter) record(b []byte, values []value) ([]byte, error) {
+	if len(values) == 0 {
+		return nil, errors.New("no record has any fields; check record or path")
+	}
+	return f.appendLine(b, values), nil
+}
+
+func (f *csvFormatter) end(b []byte) ([]byte, error) { return b, nil }
+
+func (f *csvFormatter) appendLine(b []byte, values []value) []byte {
+	for i, v := range values {
+		if i > 0 {
+			b = append(b, f.delimiter...)
+		}
+		text := v.flat(f.separator)
+		if f.safe {
+			text = defuseFormulas(text)
+		}
+		if strings.ContainsAny(text, f.special) || text == "" && len(values) == 1 {
+			text = `"` + strings.ReplaceAll(text, `"`, `""`) + `"`
+		}
+		b = append(b, text...)
+	}
+	return append(b, f.ending...)
+}
+
+// defuseFormulas puts an apostrophe before anything that a spreadsheet could run as a formula. That
+// includes text after any common delimiter, because Excel splits lines at its region's delimiter
+// instead of the file's.
+func defuseFormulas(text string) string {
+	if !strings.ContainsAny(text, formulaStarts) || isSignedNumber(text) {
+		return text
+	}
+	var out strings.Builder
+	atStart := true
+	for _, r := range text {
+		if atStart && strings.ContainsRune(formulaStarts, r) {
+			out.WriteByte('\'')
+		}
+		out.WriteRune(r)
+		atStart = strings.ContainsRune(",;\t\r\n", r) || atStart && (r == ' ' || r == '"')
+	}
+	return out.String()
+}
+
+// formulaStarts includes the full-width forms that East Asian versions of Excel accept.
+const formulaStarts = "=+-@＝＋－＠"
+
+func isSignedNumber(text string) bool {
+	_, ok := parseNumber(strings.Replace(text, ",", ".", 1), ".")
+	return ok
+}

@@ -1,0 +1,198 @@
+package convert
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/csvfile"
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/fixedfile"
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/jsonscan"
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/text"
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/xmlscan"
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+type settings struct {
+	From             string  `json:"from" jsonschema:"required,enum=csv,enum=fixed,enum=json,enum=xml" jsonschema_description:"Format of the input. Either from or to must be csv or fixed."`
+	To               string  `json:"to" jsonschema:"required,enum=csv,enum=fixed,enum=json,enum=xml" jsonschema_description:"Format of the output."`
+	Fields           []field `json:"fields,omitempty" jsonschema_description:"Names, types and widths of fields. Required for fixed. For fixed input and CSV input without a header, list every field in order."`
+	OtherFields      string  `json:"other_fields,omitempty" jsonschema:"enum=keep,enum=drop,enum=fail" jsonschema_description:"What happens to input fields that are not listed in fields. Default: keep, or fail if the output is fixed."`
+	DecimalSeparator string  `json:"decimal_separator" jsonschema:"enum=point,enum=comma,default=point" jsonschema_description:"Decimal separator of numbers in CSV and fixed-width files."`
+
+	csvfile.Settings
+	OutputDelimiter string `json:"output_delimiter,omitempty" jsonschema_description:"Field delimiter of CSV output. Default: delimiter, or a comma."`
+	SpreadsheetSafe bool   `json:"spreadsheet_safe,omitempty" jsonschema_description:"In CSV output, put an apostrophe before values that a spreadsheet would run as formulas."`
+
+	Unterminated  bool `json:"unterminated,omitempty" jsonschema_description:"Fixed-width records have no line endings."`
+	PadShortLines bool `json:"pad_short_lines,omitempty" jsonschema_description:"Accept fixed-width lines whose trailing spaces were removed. A truncated file can then go unnoticed."`
+
+	Path      string `json:"path,omitempty" jsonschema_description:"Path to the records in JSON input, such as data.orders. Default: the whole document."`
+	JSONStyle string `json:"json_style,omitempty" jsonschema:"enum=array,enum=lines,enum=object" jsonschema_description:"JSON output: an array of objects, one object per line, or a single object, which requires exactly one record. Default: array."`
+
+	Root        string `json:"root,omitempty" jsonschema_description:"Name of the XML root element. Default: records in the output, and any name in the input."`
+	Record      string `json:"record,omitempty" jsonschema_description:"Name of the XML element for one record. Default: record in the output, and the root's children in the input."`
+	Namespace   string `json:"namespace,omitempty" jsonschema_description:"Namespace of the XML root element. Default: none in the output, and any in the input."`
+	Unqualified bool   `json:"unqualified,omitempty" jsonschema_description:"In XML output, put only the root element in the namespace, as BizTalk's flat file schemas do."`
+
+	OutputEncoding string `json:"output_encoding,omitempty" jsonschema_description:"Character set of CSV, fixed-width or XML output. Default: UTF-8."`
+	BOM            bool   `json:"bom,omitempty" jsonschema_description:"Start the output with a byte order mark, which Excel needs to recognize UTF-8."`
+	LineEndings    string `json:"line_endings" jsonschema:"enum=lf,enum=crlf,default=lf" jsonschema_description:"Line endings of the output."`
+}
+
+type field struct {
+	Name     string `json:"name,omitempty" jsonschema_description:"Name of the field. A field without a name is a filler: it is skipped in the input, and padded in fixed-width output."`
+	Source   string `json:"source,omitempty" jsonschema_description:"Name of the field in the input, such as address.city for a nested value. Default: name."`
+	Type     string `json:"type,omitempty" jsonschema:"enum=string,enum=number,enum=integer,enum=boolean" jsonschema_description:"Type that the value must have. By default, values are not changed."`
+	Optional bool   `json:"optional,omitempty" jsonschema_description:"The input may lack this field."`
+	Width    int    `json:"width,omitempty" jsonschema:"minimum=1" jsonschema_description:"Width in a fixed-width record, in characters."`
+	Align    string `json:"align,omitempty" jsonschema:"enum=left,enum=right" jsonschema_description:"Alignment in a fixed-width record. Default: right for numbers and with zero padding, otherwise left."`
+	Pad      string `json:"pad,omitempty" jsonschema_description:"Padding character in a fixed-width record, such as \"0\". Default: a space."`
+	Decimals int    `json:"decimals,omitempty" jsonschema:"minimum=0,maximum=30" jsonschema_description:"Number of implied decimal places of a number in a fixed-width record: with 2, 12.50 is 1250."`
+}
+
+func (f field) source() string { return cmp.Or(f.Source, f.Name) }
+func (f field) pad() string    { return cmp.Or(f.Pad, " ") }
+func (f field) numeric() bool  { return f.Type == "number" || f.Type == "integer" }
+
+func (f field) alignsRight() bool {
+	return f.Align == "right" || f.Align == "" && (f.numeric() || f.Pad == "0")
+}
+
+func (s settings) uses(format string) bool { return s.From == format || s.To == format }
+
+func isFlat(format string) bool { return format == "csv" || format == "fixed" }
+
+// positional reports whether the input's fields are identified by their order in s.Fields.
+func (s settings) positional() bool {
+	return s.From == "fixed" || s.From == "csv" && !s.Header && len(s.Fields) > 0
+}
+
+func (s settings) otherFields() string {
+	if s.To == "fixed" {
+		return cmp.Or(s.OtherFields, "fail")
+	}
+	return cmp.Or(s.OtherFields, "keep")
+}
+
+func (s settings) separator() string {
+	if s.DecimalSeparator == "comma" {
+		return ","
+	}
+	return "."
+}
+
+func (s settings) lineEnding() string {
+	if s.LineEndings == "crlf" {
+		return "\r\n"
+	}
+	return "\n"
+}
+
+func (s settings) recordLength() (n int) {
+	for _, f := range s.Fields {
+		n += min(f.Width, fixedfile.MaxLength+1)
+	}
+	return n
+}
+
+// inputCharset returns nil if the input itself determines its character set.
+func (s settings) inputCharset() *text.Charset {
+	if s.Encoding == "" {
+		return nil
+	}
+	charset, _ := text.Lookup(s.Encoding) // Validate has checked the name
+	return charset
+}
+
+// problems collects errors in settings.
+type problems []error
+
+func (p *problems) addIf(condition bool, property, problem string) {
+	if condition {
+		*p = append(*p, &sdk.PropertyError{Property: property, Problem: problem})
+	}
+}
+
+func (p *problems) add(property string, err error) {
+	if err != nil {
+		p.addIf(true, property, err.Error())
+	}
+}
+
+func (s settings) Validate() error {
+	p := problems{s.Settings.Validate()}
+	p.addIf(!isFlat(s.From) && !isFlat(s.To), "to", "either from or to must be csv or fixed; to convert between JSON and XML, use a command step")
+	_, err := csvfile.ParseDelimiter(s.OutputDelimiter)
+	p.add("output_delimiter", err)
+	_, err = jsonscan.ParsePath(s.Path)
+	p.add("path", err)
+	charset, err := text.Lookup(s.OutputEncoding)
+	p.add("output_encoding", err)
+	p.addIf(err == nil && s.BOM && !charset.IsUnicode(), "bom", "requires a Unicode output_encoding")
+	p.addIf(s.Encoding != "" && s.OutputEncoding == "" && !isFlat(s.From), "encoding",
+		"applies to the input, which is "+s.From+"; set output_encoding instead, or both if the input is not UTF-8")
+	p.addIf(s.Root != "" && !xmlscan.IsName(s.Root), "root", "must be an XML name without a prefix, such as Orders")
+	p.addIf(s.Record != "" && !xmlscan.IsName(s.Record), "record", "must be an XML name without a prefix, such as Order")
+	_, err = appendXMLText(nil, s.Namespace)
+	p.add("namespace", err)
+	s.checkApplicable(&p)
+	s.checkFields(&p)
+	return errors.Join(p...)
+}
+
+// checkApplicable refuses settings that would be ignored.
+func (s settings) checkApplicable(p *problems) {
+	for _, c := range []struct {
+		property     string
+		set, applies bool
+		scope        string
+	}{
+		{"delimiter", s.Delimiter != "", s.uses("csv"), "CSV"},
+		{"loose_quotes", s.LooseQuotes, s.From == "csv", "CSV input"},
+		{"skip_lines", s.SkipLines > 0, s.From == "csv" || s.From == "fixed" && !s.Unterminated, "CSV and fixed-width input with lines"},
+		{"output_delimiter", s.OutputDelimiter != "", s.To == "csv", "CSV output"},
+		{"spreadsheet_safe", s.SpreadsheetSafe, s.To == "csv", "CSV output"},
+		{"unterminated", s.Unterminated, s.uses("fixed"), "fixed-width files"},
+		{"pad_short_lines", s.PadShortLines, s.From == "fixed" && !s.Unterminated, "fixed-width input with lines"},
+		{"path", s.Path != "", s.From == "json", "JSON input"},
+		{"json_style", s.JSONStyle != "", s.To == "json", "JSON output; the style of the input is detected"},
+		{"root", s.Root != "", s.uses("xml"), "XML"},
+		{"record", s.Record != "", s.uses("xml"), "XML"},
+		{"namespace", s.Namespace != "", s.uses("xml"), "XML"},
+		{"unqualified", s.Unqualified, s.To == "xml" && s.Namespace != "", "XML output with a namespace"},
+		{"output_encoding", s.OutputEncoding != "", s.To != "json", "CSV, fixed-width and XML output; JSON is always UTF-8"},
+		{"bom", s.BOM, s.To != "json", "CSV, fixed-width and XML output"},
+	} {
+		p.addIf(c.set && !c.applies, c.property, "applies only to "+c.scope)
+	}
+}
+
+func (s settings) checkFields(p *problems) {
+	named := slices.ContainsFunc(s.Fields, func(f field) bool { return f.Name != "" })
+	p.addIf(!named && (s.uses("fixed") || s.otherFields() != "keep" || len(s.Fields) > 0), "fields", "must list at least one field with a name")
+	p.addIf(len(s.Fields) > maxColumns, "fields", fmt.Sprintf("has more than %d entries", maxColumns))
+	p.addIf(s.recordLength() > fixedfile.MaxLength, "fields", fmt.Sprintf("the widths total more than %d characters", fixedfile.MaxLength))
+	p.addIf(s.To == "fixed" && s.OtherFields == "keep", "other_fields", "cannot be keep, because fixed-width output needs a width for every field")
+	names := map[string]bool{}
+	for i, f := range s.Fields {
+		at := fmt.Sprintf("fields[%d].", i)
+		p.addIf(names[f.Name], at+"name", fmt.Sprintf("%q is listed twice", f.Name))
+		names[f.Name] = f.Name != ""
+		p.addIf(f.Name == "" && (f.Source != "" || f.Type != "" || !s.positional() && s.To != "fixed"), at+"name", "is required")
+		p.addIf(f.Source != "" && s.positional(), at+"source", "does not apply, because the input has no field names")
+		p.addIf(!slices.Contains([]string{"", "string", "number", "integer", "boolean"}, f.Type), at+"type", "must be string, number, integer or boolean")
+		if !s.uses("fixed") {
+			p.addIf(f.Width != 0 || f.Align != "" || f.Pad != "" || f.Decimals != 0, at+"width", "width, align, pad and decimals apply only to fixed-width files")
+			continue
+		}
+		p.addIf(f.Width < 1, at+"width", "is required for fixed-width files")
+		p.addIf(f.Decimals > 0 && f.Type != "number", at+"decimals", "requires type: number")
+		p.addIf(utf8.RuneCountInString(f.pad()) != 1 || strings.ContainsFunc(f.Pad, unicode.IsControl), at+"pad", "must be one printable character")
+		p.addIf(f.numeric() && strings.ContainsAny(f.Pad, "123456789+-.,") || f.Pad == "0" && !f.alignsRight(), at+"pad", "would change the value of a number; pad with a space, or with 0 and align: right")
+	}
+}

@@ -1,0 +1,164 @@
+package convert
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/xmlscan"
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+const schemaInstanceNamespace = "http://www.w3.org/2001/XMLSchema-instance"
+
+type xmlReader struct {
+	*row
+	settings settings
+	scanner  *xmlscan.Scanner
+	// record is the name of the record elements. If it is not configured, the root's first child
+	// sets it.
+	record          string
+	found, hasChild bool
+	start           string
+	text            []byte
+}
+
+func (s settings) newXMLReader(content io.Reader, row *row) (reader, error) {
+	scanner, err := xmlscan.NewWithCharset(content, s.inputCharset())
+	return &xmlReader{row: row, settings: s, scanner: scanner, record: s.Record}, err
+}
+
+func (r *xmlReader) position() string { return r.start }
+
+// at adds the current position to an error.
+func (r *xmlReader) at(err error) error {
+	if err == nil {
+		return nil
+	}
+	return sdk.At(r.scanner.Position(), err)
+}
+
+func (r *xmlReader) next() ([]value, error) {
+	for {
+		t, err := r.scanner.Next()
+		if errors.Is(err, io.EOF) && r.hasChild && !r.found {
+			return nil, fmt.Errorf("the XML has no <%s> element; check record", r.record)
+		} else if err != nil {
+			return nil, err
+		}
+		if t.Kind != xmlscan.Start {
+			continue
+		}
+		if err := r.checkOuter(t.Name); err != nil {
+			return nil, r.at(err)
+		}
+		if string(t.Name.Local) == r.record {
+			r.reset()
+			r.found, r.start = true, r.scanner.Position()
+			err := r.readElement(t)
+			return r.values, err
+		}
+	}
+}
+
+// checkOuter checks an element that is not inside a record.
+func (r *xmlReader) checkOuter(name xmlscan.Name) error {
+	s := r.settings
+	switch isRoot := r.scanner.Depth() == 1; {
+	case isRoot && s.Root != "" && string(name.Local) != s.Root:
+		return fmt.Errorf("the root element is <%s>, not <%s>; check root", name.Local, s.Root)
+	case isRoot && s.Namespace != "" && name.Space != s.Namespace:
+		return fmt.Errorf("the root element has the namespace %q, not %q; check namespace", name.Space, s.Namespace)
+	case isRoot:
+		return nil
+	case r.record == "":
+		r.record = string(name.Local)
+	case s.Record == "" && string(name.Local) != r.record:
+		return fmt.Errorf("the root element contains both <%s> and <%s>; set record to the element that is one record", r.record, name.Local)
+	}
+	r.hasChild = true
+	return nil
+}
+
+// readElement reads the element that starts with t, whose name is the row's path. The scanner
+// limits the depth of the recursion.
+func (r *xmlReader) readElement(t *xmlscan.Token) error {
+	own, hasAttributes := len(r.path), len(t.Attrs) > 0
+	isNil, err := r.readAttributes(t.Attrs)
+	if err != nil {
+		return r.at(err)
+	}
+	hasChild, err := r.readContent(own)
+	switch {
+	case err != nil || hasChild:
+		return err
+	case own == 0 && isBlank(r.text):
+		return nil
+	case own == 0 && !hasAttributes && r.settings.Record == "":
+		return r.at(fmt.Errorf("<%s> holds a value instead of fields; set record to the element that is one record, which may be the root", r.record))
+	case own == 0:
+		r.path = append(r.path, r.record...)
+	case isNil:
+		return r.at(r.set(value{kind: kindNull}))
+	}
+	return r.at(r.set(value{kindString, string(r.text)}))
+}
+
+func (r *xmlReader) readAttributes(attributes []xmlscan.Attr) (isNil bool, _ error) {
+	own := len(r.path)
+	for _, a := range attributes {
+		text := string(a.AppendValue(nil))
+		if a.Name.Space == schemaInstanceNamespace {
+			isNil = isNil || string(a.Name.Local) == "nil" && (text == "true" || text == "1")
+			continue
+		}
+		if err := r.enter(own, string(a.Name.Local)); err != nil {
+			return false, err
+		}
+		if err := r.set(value{kindString, text}); err != nil {
+			return false, err
+		}
+	}
+	r.path = r.path[:own]
+	return isNil, nil
+}
+
+// readContent reads up to the element's end. If it has no children, its text is left in r.text.
+func (r *xmlReader) readContent(own int) (hasChild bool, _ error) {
+	wanted := own == 0 || !r.dropped()
+	for r.text = r.text[:0]; ; {
+		t, err := r.scanner.Next()
+		switch {
+		case err != nil || t.Kind == xmlscan.End:
+			return hasChild, err
+		case t.Kind == xmlscan.Text && wanted:
+			r.text = t.AppendText(r.text)
+			err = r.at(r.checkRoom(len(r.text)))
+		case t.Kind == xmlscan.Start:
+			hasChild = true
+		}
+		if hasChild && err == nil {
+			err = r.readAmongChildren(t, own)
+		}
+		if err != nil {
+			return hasChild, err
+		}
+	}
+}
+
+// readAmongChildren handles a token in an element that has child elements.
+func (r *xmlReader) readAmongChildren(t *xmlscan.Token, own int) (err error) {
+	if !isBlank(r.text) {
+		return r.at(errors.New("an element mixes text with child elements, which a table cannot hold; list the other fields and set other_fields: drop"))
+	}
+	if t.Kind == xmlscan.Start {
+		if err = r.at(r.enter(own, string(t.Name.Local))); err == nil {
+			err = r.readElement(t)
+		}
+	}
+	r.path, r.text = r.path[:own], r.text[:0]
+	return err
+}
+
+func isBlank(text []byte) bool { return len(bytes.TrimSpace(text)) == 0 }
