@@ -135,6 +135,15 @@ receive_locations:
     # Keep a copy of suspended messages in case the source loses them. Default: no copies.
     #   keep: suspended
 
+    # Process every item before routing (see steps.yaml and `fairlead step list`). Default: none.
+    #   steps:
+    #     - step: split
+    #       with: {format: edifact}
+    # If one part fails a step, deliver the other parts anyway. Default: fail_item.
+    #   on_bad_part: fail_part
+    # Send a message that fails a step or routing to a port, instead of suspending it:
+    #   failed_to: errors
+
 send_ports:
   erp:
     host: outbound
@@ -162,6 +171,10 @@ send_ports:
     # Store messages larger than `above` bytes (default: the broker's limit) through a file
     # port, and send the broker a small claim that points to the file:
     #   claim_check: {port: contents, above: 1000000}
+    # Process every message before it is sent:
+    #   steps: [{step: compress, with: {format: gzip}}]
+    # Send failed messages to another port, with the error as properties:
+    #   failed_to: errors
     # Limit the send rate and the time of day:
     #   rate: 50/s
     #   window: "06:00-22:00"

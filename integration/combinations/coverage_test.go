@@ -23,6 +23,10 @@ var excluded = map[string][]string{
 	"it runs at most once a minute, and its moves are those that scenarios already request": {
 		`hosts\.\*\.drill(\..*)?`,
 	},
+	"the generator does not produce processing steps yet": {
+		`(receive_locations|send_ports)\.\*\.(steps(\..*)?|failed_to)`,
+		`receive_locations\.\*\.on_bad_part(\..*)?`,
+	},
 	"it changes how a connection is made or secured; the adapter's tests cover that against real servers": {
 		`(ftp|imap|smtp)\.\w+\.(tls|ca_file|server_name|insecure_skip_verify|timeout)`,
 		`ftp\.\w+\.(tls13|tls_pins|client_certificate|client_key|proxy|proxy_user|proxy_password)`,

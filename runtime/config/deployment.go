@@ -72,7 +72,7 @@ type ReceiveLocation struct {
 	Keep        string         `json:"keep,omitempty" jsonschema:"enum=suspended,enum=cluster" jsonschema_description:"Extra copies of message content. With suspended, a suspended message's content is copied in case the source loses it, and retained as long as the history. With cluster, content is stored on three nodes' queue servers before it is sent, until every port has it or an operator discards it; use this for sources that offer each item only once. Default: no copies."`
 	Attention   sdk.Duration   `json:"attention_after" jsonschema:"default=1h" jsonschema_description:"How long an item may wait at the source before an alert is raised. 0s disables the alert."`
 	Expect      []expect.Spec  `json:"expect,omitempty" jsonschema_description:"Items that are expected to arrive. An alert is raised when they are overdue. An expectation applies from the first period that starts after it is deployed."`
-	Steps       []Step         `json:"steps,omitempty" jsonschema_description:"Processing steps that run in order on every item, before routing."`
+	Steps       []Step         `json:"steps,omitempty" jsonschema_description:"Processing steps that run in order on every item, before routing. At most 32."`
 	OnBadPart   string         `json:"on_bad_part,omitempty" jsonschema:"enum=fail_item,enum=fail_part" jsonschema_description:"What happens when a step fails on one part of an item that was split. With fail_item, no part is sent. With fail_part, the other parts are delivered. Default: fail_item."`
 	FailedTo    string         `json:"failed_to,omitempty" jsonschema_description:"Send port that gets a message, with the error as properties, when a step or routing fails on it. Default: the message is suspended."`
 }
@@ -109,7 +109,7 @@ type SendPort struct {
 	Rate        string         `json:"rate,omitempty" jsonschema_description:"Maximum send rate, such as 50/s, 600/m or 10/h. After an idle period, up to one second's worth of messages may be sent in a burst."`
 	Window      string         `json:"window,omitempty" jsonschema_description:"When messages may be sent, such as 06:00-22:00 or Mon-Fri 06:00-22:00. At other times they wait."`
 	Timezone    string         `json:"timezone,omitempty" jsonschema_description:"IANA time zone of window, such as Europe/Paris. Default: UTC."`
-	Steps       []Step         `json:"steps,omitempty" jsonschema_description:"Processing steps that run in order on every message, before it is sent. They cannot split messages."`
+	Steps       []Step         `json:"steps,omitempty" jsonschema_description:"Processing steps that run in order on every message, before it is sent. At most 32. They cannot split messages."`
 	FailedTo    string         `json:"failed_to,omitempty" jsonschema_description:"Send port that gets a message, with the error as properties, when a step of this port fails on it, or when this port gives up and has no backup. Default: the message is suspended."`
 }
 

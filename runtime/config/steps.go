@@ -9,7 +9,7 @@ import (
 // Step is one processing step of a receive location or send port.
 type Step struct {
 	Step    string         `json:"step" jsonschema:"required,minLength=1" jsonschema_description:"Name of the step, such as split. fairlead step list shows the installed steps."`
-	With    map[string]any `json:"with,omitempty" jsonschema_description:"The step's settings, listed by fairlead step describe."`
+	With    map[string]any `json:"with,omitempty" jsonschema_description:"The step's settings, listed by fairlead step describe. Strings may contain references, as in endpoint."`
 	When    string         `json:"when,omitempty" jsonschema_description:"CEL condition, as in a route. Messages that do not match skip the step. Default: every message."`
 	Files   []string       `json:"files,omitempty" jsonschema_description:"Files that the step needs, such as stylesheets and schemas, relative to the deployment file. They are stored with the deployment, so every node has the same version."`
 	Timeout sdk.Duration   `json:"timeout,omitempty" jsonschema_description:"How long the step may work on one message before the message fails. Default: 10m."`

@@ -20,7 +20,7 @@ const (
 )
 
 type settings struct {
-	Run          []string              `json:"run" jsonschema:"required,minItems=1" jsonschema_description:"Program and arguments. The program must be in the node's secrets.command_dir. Arguments are passed as written, without a shell."`
+	Run          []string              `json:"run" command:"true" jsonschema:"required,minItems=1" jsonschema_description:"Program and arguments. The program must be in the node's secrets.command_dir. Arguments are passed as written, without a shell."`
 	Output       string                `json:"output" jsonschema:"enum=content,enum=none,enum=parts,default=content" jsonschema_description:"What the program produces: new content on standard output, none if it only checks the message or sets properties, or parts as files in $FAIRLEAD_PARTS."`
 	AllowEmpty   bool                  `json:"allow_empty,omitempty" jsonschema_description:"Accept empty content. With output: parts, drop a message that has no parts. By default, both fail the message."`
 	Env          map[string]sdk.Secret `json:"env,omitempty" jsonschema_description:"Environment variables for the program. Values may be secrets."`
