@@ -43,3 +43,13 @@ func TestProcessNearMemoryLimitCollectsGarbage(t *testing.T) {
 	default:
 	}
 }
+
+func TestStepProcessOverMemoryLimitIsKilled(t *testing.T) {
+	s, _, _ := spec(t, "good")
+	p, err := Prepare(t.Context(), PrepareSpec{Binary: s.Binary, RuntimeDir: s.RuntimeDir, Log: s.Log, Host: "intake", Memory: 64 << 10})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer p.Close()
+	await(t, p.Done(), "the end of the process")
+}

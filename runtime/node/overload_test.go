@@ -25,6 +25,9 @@ func TestMain(m *testing.M) {
 	case handler.Prefix + "tray":
 		sdk.Serve(trayAdapter)
 		return
+	case handler.Prefix + "stamps":
+		sdk.Serve(stampsAdapter)
+		return
 	case handler.Prefix + "sink":
 		sdk.Serve(sdk.Adapter{
 			Name: "sink", Version: "1.0.0", Summary: "Discards every message.",

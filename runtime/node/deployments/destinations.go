@@ -55,7 +55,11 @@ func (e *redeployment) lacking(fates iter.Seq2[string, *pb.Fate], ports []string
 		return e.destinations[port], e.to.SendPorts[port].Backup
 	}
 	for _, f := range fates {
-		if f.GetState() == pb.Fate_DELIVERED && slices.ContainsFunc(ports, func(port string) bool { return !ledger.Satisfied(f, port, lookup) }) {
+		// An item that steps have split or dropped, or that has failed, needs no further port.
+		if f.GetState() != pb.Fate_DELIVERED || f.GetParts().IsSplit() || len(f.GetFailures()) > 0 {
+			continue
+		}
+		if slices.ContainsFunc(ports, func(port string) bool { return !ledger.Satisfied(f, port, lookup) }) {
 			n++
 		}
 	}

@@ -50,7 +50,7 @@ func (dp *Deployer) addSources(c *pb.Deploy, d *config.Deployment) (effects []st
 	e := redeployment{to: d, command: c, records: records, destinations: ports.Destinations(), undecided: dp.cfg.Ledger.Undecided()}
 	e.count(dp.cfg.Ledger.Fates)
 	dp.cfg.Ledger.View(func(s *pb.State) { effects = append(e.effects(s), e.successions(s)...) })
-	return effects, nil
+	return append(effects, e.changedSteps(before)...), nil
 }
 
 // redeployment holds a new deployment and what the ledger knows about the items it affects.

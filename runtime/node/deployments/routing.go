@@ -38,10 +38,14 @@ func (dp *Deployer) TestRoute(_ context.Context, r api.RouteRequest) (*api.Route
 		}
 		reply.Rules = append(reply.Rules, rule)
 	}
+	outcome := "it would be suspended"
+	if l.FailedTo != "" {
+		outcome = "it would go to the failed_to port " + l.FailedTo
+	}
 	if reply.To, err = table.Route(m); err != nil {
-		reply.Reason = "it would be suspended: " + err.Error()
+		reply.Reason = outcome + ": " + err.Error()
 	} else if len(reply.To) == 0 {
-		reply.Reason = "no route matches: it would be suspended"
+		reply.Reason = "no route matches: " + outcome
 	}
 	return reply, nil
 }

@@ -1,0 +1,27 @@
+package deployments
+
+import (
+	"fmt"
+
+	"github.com/fairlead-io/fairlead/internal/sorted"
+	"github.com/fairlead-io/fairlead/internal/stepconfig"
+	"github.com/fairlead-io/fairlead/runtime/config"
+)
+
+// changedSteps describes what happens to the undelivered items of locations whose steps change.
+func (e *redeployment) changedSteps(before *config.Deployment) (effects []string) {
+	for _, name := range sorted.Keys(e.records) {
+		left := e.undecided.Of(e.records[name])
+		was, existed := before.ReceiveLocations[name]
+		if !existed {
+			was, existed = before.ReceiveLocations[e.to.ReceiveLocations[name].Was]
+		}
+		n := left.Intended + left.Suspended
+		if !existed || n == 0 || stepconfig.ID(was.Steps, before.Files) == stepconfig.ID(e.to.ReceiveLocations[name].Steps, e.to.Files) {
+			continue
+		}
+		effects = append(effects, fmt.Sprintf("location %s gets different steps while %s not delivered; the new steps apply, "+
+			"except that a partly delivered item finishes with its earlier steps if the new ones would split it differently", name, itemsAre(n)))
+	}
+	return effects
+}
