@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/text"
 	"github.com/fairlead-io/fairlead/sdk/steptest"
 )
 
@@ -113,8 +114,7 @@ func FuzzRecords(f *testing.F) {
 	f.Add("\xc1\x15\x40")
 	f.Fuzz(func(t *testing.T, input string) {
 		lines, err := run(t, with{"from": "ibm500", "from_record_length": 3}, input)
-		if err != nil || strings.HasPrefix(input, "\xef\xbb\xbf") || strings.HasPrefix(input, "\xff\xfe") ||
-			strings.HasPrefix(input, "\xfe\xff") || strings.HasPrefix(input, "\x00\x00\xfe\xff") {
+		if _, bomSize := text.Detect([]byte(input)); err != nil || bomSize > 0 {
 			return
 		}
 		records, err := run(t, with{"to": "ibm500", "to_record_length": 3}, string(lines.Content))

@@ -2,6 +2,7 @@ package convert
 
 import (
 	"bufio"
+	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -36,7 +37,9 @@ func (r *fixedReader) next() ([]value, error) {
 	for err == nil && len(record) == 0 {
 		record, err = r.records.Next()
 	}
-	if err != nil {
+	if errors.Is(err, fixedfile.ErrLongLine) && r.records.Count == r.settings.SkipLines+1 {
+		return nil, fmt.Errorf("%w; set unterminated if it has none, or skip_lines if this line is a title", err)
+	} else if err != nil {
 		return nil, err
 	}
 	if len(record) < r.records.Length && !r.settings.PadShortLines {

@@ -108,8 +108,8 @@ func (r *jsonReader) readValue(t *jsonscan.Token) (err error) {
 	switch first := t.Raw[0]; {
 	case first == '{':
 		return r.readObject()
-	case r.dropped():
-		for depth := t.Depth; err == nil && !(t.Last && t.Depth == depth); {
+	case !r.wants(r.path):
+		for depth := t.Depth; err == nil && (!t.Last || t.Depth > depth); {
 			t, err = r.scanner.Next()
 		}
 		return err

@@ -67,10 +67,10 @@ func (r *row) enter(parent int, name string) error {
 	return nil
 }
 
-// dropped reports whether the current value is not needed.
-func (r *row) dropped() bool {
-	_, listed := r.indexes[string(r.path)]
-	return !listed && r.others == "drop"
+// wants reports whether a field must be read rather than skipped.
+func (r *row) wants(name []byte) bool {
+	_, listed := r.indexes[string(name)]
+	return listed || r.others != "drop"
 }
 
 // checkRoom returns an error if the record cannot hold n more bytes.

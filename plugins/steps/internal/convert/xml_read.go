@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/xmlscan"
 	"github.com/fairlead-io/fairlead/sdk"
@@ -18,10 +19,12 @@ type xmlReader struct {
 	scanner  *xmlscan.Scanner
 	// record is the name of the record elements. If it is not configured, the root's first child
 	// sets it.
-	record          string
-	found, hasChild bool
-	start           string
-	text            []byte
+	record string
+	// These tell an empty list from a document whose records were missed.
+	found, hasChild, rootHasValues bool
+
+	start string
+	text  []byte
 }
 
 func (s settings) newXMLReader(content io.Reader, row *row) (reader, error) {
@@ -42,10 +45,13 @@ func (r *xmlReader) at(err error) error {
 func (r *xmlReader) next() ([]value, error) {
 	for {
 		t, err := r.scanner.Next()
-		if errors.Is(err, io.EOF) && r.hasChild && !r.found {
-			return nil, fmt.Errorf("the XML has no <%s> element; check record", r.record)
+		if errors.Is(err, io.EOF) && !r.found {
+			return nil, r.noRecords()
 		} else if err != nil {
 			return nil, err
+		}
+		if !r.hasChild && !r.rootHasValues {
+			r.rootHasValues = hasValues(t)
 		}
 		if t.Kind != xmlscan.Start {
 			continue
@@ -60,6 +66,22 @@ func (r *xmlReader) next() ([]value, error) {
 			return r.values, err
 		}
 	}
+}
+
+// noRecords returns io.EOF for an empty list, and an error if content would be lost.
+func (r *xmlReader) noRecords() error {
+	switch {
+	case r.hasChild:
+		return fmt.Errorf("the XML has no <%s> element; check record", r.record)
+	case r.rootHasValues && r.record == "":
+		return errors.New("the root element has text or attributes but no children; set record to the element that is one record, which may be the root")
+	}
+	return io.EOF
+}
+
+func hasValues(t *xmlscan.Token) bool {
+	return t.Kind == xmlscan.Text && !isBlank(t.AppendText(nil)) ||
+		slices.ContainsFunc(t.Attrs, func(a xmlscan.Attr) bool { return a.Name.Space != schemaInstanceNamespace })
 }
 
 // checkOuter checks an element that is not inside a record.
@@ -126,7 +148,10 @@ func (r *xmlReader) readAttributes(attributes []xmlscan.Attr) (isNil bool, _ err
 
 // readContent reads up to the element's end. If it has no children, its text is left in r.text.
 func (r *xmlReader) readContent(own int) (hasChild bool, _ error) {
-	wanted := own == 0 || !r.dropped()
+	wanted := r.wants(r.path)
+	if own == 0 {
+		wanted = r.wants([]byte(r.record))
+	}
 	for r.text = r.text[:0]; ; {
 		t, err := r.scanner.Next()
 		switch {

@@ -62,7 +62,7 @@ func TestSavedFilesEqualTheCleanFile(t *testing.T) {
 
 func TestTitlesAreNamedWithTheSettingThatSkipsThem(t *testing.T) {
 	for _, delimiter := range []string{",", ";", "\t"} {
-		for _, title := range []string{"Report\n", "Report\nMay\n\n", "Report, May\n", "Report__\n__\n", "Report_May_\n", "a_b_c_d\n"} {
+		for _, title := range []string{"Report\n", "Report\nMay\n\n", "Report, May\n", "Report__\n__\n", "Report_May_\n", "Report__May\n", "a_b_c_d\n"} {
 			for _, configured := range []string{"", delimiter} {
 				input := strings.ReplaceAll(title+"id_name_amount\n1_a_2\n2_b_3\n", "_", delimiter)
 				s := Settings{Header: true, Delimiter: configured}
@@ -96,6 +96,7 @@ func TestErrorsNameTheCause(t *testing.T) {
 		{"a,b\nM\xfcller,2\n", Settings{}, "byte offset 5: byte 0xFC is not valid UTF-8; set encoding"},
 		{strings.Repeat("a,b\n", 20000) + "\"M\xfcller\",2\n", Settings{}, "byte offset 80002"},
 		{utf16LE("a,b\n"), Settings{Encoding: "latin1"}, "UTF-16"},
+		{"The \"May\" report\na,b\n", Settings{}, "if this line is a title, set skip_lines"},
 		{"a,b\r1,2\r", Settings{}, "line_endings"},
 		{"a,b\n1,2\n3,5\" pipe\n", Settings{}, "line 3: an unquoted field contains a quotation mark"},
 		{"a,b\n1,\"2\n3,4\n", Settings{}, "line 2: a quoted field is not closed"},

@@ -132,7 +132,7 @@ func (s sample) checkTitle(l layout, detected bool) error {
 	switch {
 	case l.fits() && s.settings.Header:
 		start = l.afterPaddedTitle()
-		alternative = ", or name the last columns if this is the header"
+		alternative = "; if it is a header with unnamed columns, name them, or skip it and set header: false"
 	case l.fits():
 	case len(first.Fields) == 1 && detected:
 		start = l.firstWithWidth()
@@ -155,13 +155,16 @@ func (l layout) firstWithWidth() int {
 }
 
 // afterPaddedTitle returns the index of the first record that fills the most columns. It is not 0
-// if a spreadsheet has padded a title with empty fields.
+// if a spreadsheet has padded a title with empty fields. The first column does not count, because
+// R and pandas leave it unnamed.
 func (l layout) afterPaddedTitle() int {
 	index, most := 0, 0
 	for i, r := range l.records {
-		filled := len(r.Fields)
-		for filled > 0 && r.Fields[filled-1] == "" {
-			filled--
+		filled := 0
+		for _, field := range r.Fields[1:] {
+			if field != "" {
+				filled++
+			}
 		}
 		if len(r.Fields) == l.width && filled > most {
 			index, most = i, filled

@@ -109,13 +109,14 @@ func (r *Reader) skipPreamble(input *bufio.Reader, titleLines int) error {
 // SkipLines discards n lines for the setting skip_lines. Input with fewer lines is an error, unless
 // it is empty.
 func SkipLines(input *bufio.Reader, n int) error {
+	if _, err := input.Peek(1); errors.Is(err, io.EOF) {
+		return nil
+	}
 	for skipped := 0; skipped < n; {
-		line, err := input.ReadSlice('\n')
+		_, err := input.ReadSlice('\n')
 		switch {
 		case err == nil:
 			skipped++
-		case errors.Is(err, io.EOF) && skipped == 0 && len(line) == 0:
-			return nil
 		case errors.Is(err, io.EOF):
 			return fmt.Errorf("the content ends within the first %d lines, which are skipped; check skip_lines, and that lines end in LF or CRLF", n)
 		case !errors.Is(err, bufio.ErrBufferFull):
@@ -152,6 +153,9 @@ func (r *Reader) Read() (Record, error) {
 	}
 	if err != nil {
 		r.err = r.explain(err)
+		if r.width == 0 && errors.As(err, new(*csv.ParseError)) {
+			r.err = fmt.Errorf("%w; if this line is a title, set skip_lines", r.err)
+		}
 		return Record{}, r.err
 	}
 	line, _ := r.csv.FieldPos(0)

@@ -15,6 +15,9 @@ import (
 // MaxLength is the maximum length of a record, in characters.
 const MaxLength = 1 << 18
 
+// ErrLongLine is the error for a line that does not fit a record.
+var ErrLongLine = errors.New("the line is longer than the record length")
+
 // Reader reads records from UTF-8 text.
 type Reader struct {
 	Input *bufio.Reader
@@ -61,7 +64,7 @@ func (r *Reader) Next() ([]rune, error) {
 			return r.record, err
 		case len(r.record) == r.Length:
 			return nil, sdk.At(r.Position(), fmt.Errorf(
-				"the line is longer than the record length of %d characters; check the length and the character set, and that the file has line endings", r.Length))
+				"%w of %d characters; check the length and the character set, and that the file has line endings", ErrLongLine, r.Length))
 		}
 		r.record = append(r.record, c)
 	}

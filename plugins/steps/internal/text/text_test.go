@@ -46,6 +46,9 @@ func TestLookupKnowsTheUsualNames(t *testing.T) {
 	for alias := range aliases {
 		lookup(t, alias)
 	}
+	for name := range strings.FieldsSeq("windows-874 windows-1258 iso-8859-10 iso-8859-16 cp855 cp858 cp860 cp862 cp863 cp865 koi8-u macintosh") {
+		lookup(t, name)
+	}
 	for _, name := range []string{"ebcdic", "ansi", "utf-7", "cp9999", "-"} {
 		if c, err := Lookup(name); err == nil {
 			t.Errorf("%s is %s, want an error", name, c.Name())
