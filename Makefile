@@ -103,7 +103,7 @@ test-race:
 # servers: unpack the real servers that tests use, from Debian's packages, where that is possible
 servers:
 	@if [ "$$(id -u)" = 0 ] && command -v apt-get >/dev/null; then \
-		integration/servers/install vsftpd proftpd pureftpd pyftpd dovecot exim nats kcat archivers gnupg rabbitmq rabbitmq4 proton sshd samba kdc languages prometheus wine; \
+		integration/servers/install vsftpd proftpd pureftpd pyftpd dovecot exim nats kcat archivers gnupg rabbitmq rabbitmq4 proton sshd samba kdc languages prometheus xml mono wine; \
 	else \
 		echo "servers: not root, or no apt-get: tests against real servers are skipped if those are missing"; \
 	fi
@@ -182,7 +182,7 @@ packages: all $(TOOLS)/nfpm-$(NFPM)
 
 # SHARED copies the files common to all packages; programs builds the binaries for one system.
 SHARED = mkdir -p $@/adapters $@/man $@/completion $@/examples $@/schema && \
-	cp LICENSE README.md $@/ && cp configs/*.yaml $@/examples/ && cp configs/schema/*.json $@/schema/ && \
+	cp LICENSE README.md $@/ && cp -R configs/*.yaml configs/recipes $@/examples/ && cp configs/schema/*.json $@/schema/ && \
 	bin/fairlead man $@/man && bin/fairlead completion bash >$@/completion/fairlead.bash && \
 	bin/fairlead completion zsh >$@/completion/_fairlead && bin/fairlead completion fish >$@/completion/fairlead.fish && \
 	bin/fairlead completion powershell >$@/completion/fairlead.ps1

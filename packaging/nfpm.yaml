@@ -31,4 +31,5 @@ contents:
   # Keeps rpm from deleting the file that an earlier version of the package owned.
   - {dst: /etc/fairlead/node.yaml, type: ghost, packager: rpm}
   - {src: "configs/*.yaml", dst: /usr/share/doc/fairlead/examples/}
+  - {src: configs/recipes/, dst: /usr/share/doc/fairlead/examples/recipes/, type: tree}
   - {src: configs/schema/*.json, dst: /usr/share/fairlead/schema/}
