@@ -1,6 +1,7 @@
 package adaptercase
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -145,9 +146,19 @@ func (c *StepCase) Checks(b handler.Binary) (step string, _ []adaptertest.Check,
 		return "", nil, fmt.Errorf("set `step` in the case file to one of the steps in %s: %s", b.Path, strings.Join(names, ", "))
 	}
 	kit.Launch = func(t testing.TB, log io.Writer) steptest.Process {
-		return stepProgram{prepare(t, b, log, slog.LevelDebug)} // debug records must not have secrets either
+		return stepProgram{prepare(t, b, quietLog{log}, slog.LevelDebug)} // debug records must not have secrets either
 	}
 	return kit.Name, steptest.Checks(kit), nil
+}
+
+// quietLog omits go-plugin's debug records, which would bury the step's own in a report.
+type quietLog struct{ to io.Writer }
+
+func (l quietLog) Write(record []byte) (int, error) {
+	if bytes.Contains(record, []byte(" level=DEBUG ")) && bytes.Contains(record, []byte(" component=go-plugin")) {
+		return len(record), nil
+	}
+	return l.to.Write(record)
 }
 
 type stepProgram struct{ *handler.Prepared }

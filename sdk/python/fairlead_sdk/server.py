@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import threading
 from concurrent import futures
 from typing import Any, Iterable, Iterator, Optional
@@ -48,7 +49,7 @@ class Server:
         if side is None:
             problem = pb.CheckResponse.Problem(problem="the adapter does not support this direction")
             return pb.CheckResponse(problems=[problem])
-        return check_response(request.properties, lambda: decode(side.properties, request.properties))
+        return check_response(request.properties, functools.partial(decode, side.properties, request.properties))
 
     def examine(self, request: pb.ExamineRequest, context: Any) -> pb.Examination:
         if self.session is not None:
