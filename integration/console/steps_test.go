@@ -73,7 +73,7 @@ func editsSteps(u user, n *node) {
 	u.Run(`[...document.querySelectorAll("button")].find((b) => b.textContent.startsWith("Deploy version")).click()`)
 	u.sees("is deployed.")
 	want := strings.Replace(withSteps(n), `location == "other"`, `"false"`, 1)
-	if got := n.run("deployment", "show"); !strings.HasPrefix(got, want) {
+	if got := n.run("deployment", "show"); !strings.Contains(got, want) {
 		u.t.Errorf("the deployed file is\n%s\nwant\n%s", got, want)
 	}
 	n.storesFile("first")

@@ -9,6 +9,7 @@ package flowgraph
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 
 	"github.com/fairlead-io/fairlead/internal/health"
@@ -160,7 +161,11 @@ func (b *builder) addDirectEdges() {
 			b.connect(b.node(Location, name), b.node(Port, port), e)
 		}
 		b.connect(b.node(Location, l.Claims), b.node(Location, name), Edge{Label: "claim"})
-		b.connect(b.node(Location, name), b.node(Port, l.FailedTo), Edge{Label: "failed"})
+		failed := Edge{Label: "failed"}
+		if !slices.Contains(l.To, l.FailedTo) { // otherwise the rate includes valid messages
+			failed.PerMinute = b.rates[[2]string{name, l.FailedTo}]
+		}
+		b.connect(b.node(Location, name), b.node(Port, l.FailedTo), failed)
 	}
 	for _, name := range sorted.Keys(b.Deployment.SendPorts) {
 		p := b.Deployment.SendPorts[name]

@@ -35,7 +35,7 @@ func describeSteps(steps []config.Step) (lines []string) {
 			add(" ", command[0])
 		}
 		if s.When != "" {
-			line += " (conditional)"
+			line += " (when)"
 		}
 		lines = append(lines, line)
 	}
@@ -65,6 +65,6 @@ func (b *box) writeSteps(out *strings.Builder, indent float64, border string) {
 	fmt.Fprintf(out, `<path class="rule" d="M0 %dh%.0f" stroke="%s"/>`, boxHeight, b.w, border)
 	for i, line := range b.stepLines() {
 		fmt.Fprintf(out, `<text class="detail" x="%.0f" y="%d" fill="%s" font-size="11">%s</text>`,
-			indent, boxHeight+1+stepLineHeight*(i+1), dimColor, escape(shorten(line, 28)))
+			indent, boxHeight+1+stepLineHeight*(i+1), dimColor, escape(shorten(line, 26)))
 	}
 }

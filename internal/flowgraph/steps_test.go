@@ -19,7 +19,7 @@ func TestStepsAndFailedTo(t *testing.T) {
 	for text, parts := range map[string][]string{
 		edgesOf(g):  {"in>errors failed", "out>errors failed"},
 		svg:         {">2. command xsltproc</text>", ">3. &lt;b&gt;</text>", ">and 3 more steps</text>", `height="134"`},
-		g.Mermaid(): {"<br>1. convert csv to xml #40;conditional#41;<br>2. command xsltproc\"]", `-.->|"failed"|`, "6. #60;b#62;"},
+		g.Mermaid(): {"<br>1. convert csv to xml #40;when#41;<br>2. command xsltproc\"]", `-.->|"failed"|`, "6. #60;b#62;"},
 	} {
 		for _, part := range parts {
 			if !strings.Contains(text, part) {
