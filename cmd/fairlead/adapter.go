@@ -129,6 +129,9 @@ func renderAdapters(p *page, adapters []api.Adapter) {
 	rows := make([][]cell, 0, len(adapters))
 	for _, a := range adapters {
 		summary := cell{text: a.Summary}
+		if n := len(a.Steps.List()); n > 0 {
+			summary.text += " (" + plural(n, "step") + "; see `fairlead step list`)"
+		}
 		if a.Error != "" {
 			summary = cell{"unusable: " + a.Error, bad}
 		}

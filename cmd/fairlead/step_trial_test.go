@@ -122,7 +122,7 @@ func testTrialOfParts(t *testing.T, s stepRunner) {
 	}
 	want := []string{
 		"ok/pay,a.xml///bank/paid", "ok/pay,a.xml///bank/paid", "dropped/test,b.xml/step 2 (drop): not wanted/",
-		"failed/other,c.xml/no route matches//errors", "failed/broken/step 1 (lines): line 10: has no comma/line 10/errors",
+		"failed/other,c.xml/no route matches the message//errors", "failed/broken/step 1 (lines): line 10: has no comma/line 10/errors",
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("got  %q\nwant %q", got, want)

@@ -118,9 +118,9 @@ func (r *router) route(o *Output) {
 	m := route.Message{Location: r.location, Adapter: r.adapter, Context: o.Context}
 	to, err := r.table.Route(m)
 	if err != nil || len(to) == 0 {
-		reason := "no route matches"
+		reason := "no route matches the message"
 		if err != nil {
-			reason = err.Error()
+			reason = "routing failed: " + err.Error()
 		}
 		r.fail(o, reason, &pipeline.Failure{Reason: reason})
 		return
@@ -138,11 +138,6 @@ func (r *router) fail(o *Output, reason string, f *pipeline.Failure) {
 		return
 	}
 	o.To = []string{r.failedTo}
-	for name, value := range map[string]string{
-		itemcontext.ErrorReason: f.Reason, itemcontext.ErrorStep: f.Step, itemcontext.ErrorPosition: f.Position, itemcontext.ErrorPort: r.port,
-	} {
-		if value != "" {
-			o.Context[name] = value
-		}
-	}
+	o.Context[itemcontext.ErrorReason], o.Context[itemcontext.ErrorStep] = f.Reason, f.Step
+	o.Context[itemcontext.ErrorPosition], o.Context[itemcontext.ErrorPort] = f.Position, r.port
 }

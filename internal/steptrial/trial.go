@@ -129,7 +129,7 @@ func (t *Trial) Run(ctx context.Context, in Input, each func(*Output) error) err
 		SkipBadParts: t.cfg.Deployment.ReceiveLocations[t.cfg.Location].OnBadPart == "fail_part",
 	})
 	if err == nil && result.Split && t.cfg.Port != "" {
-		err = &pipeline.Failure{Step: "steps", Reason: "a send port cannot split messages; move the step to the receive location"}
+		err = &pipeline.Failure{Step: "steps", Reason: "the message was split, which only a receive location's steps may do"}
 	}
 	if failure, ok := errors.AsType[*pipeline.Failure](err); ok {
 		return each(t.router.output(pipeline.Outcome{Message: m, Failure: failure}, 0))
