@@ -87,11 +87,11 @@ func testFromGnuPG(t *testing.T, g gnupg, ours, theirs testKey) {
 	}{
 		{args: "-e -r acme", settings: decrypting},
 		{args: "-e -r bank -R acme", settings: decrypting},
-		{args: "-se -r acme", settings: both},
+		{args: "-se -r acme --compress-algo zip", settings: both},
 		{args: "-sea -r acme --compress-algo bzip2", settings: both},
 		{args: "-se -r acme -z0 --cipher-algo 3DES --force-mdc", settings: both, only: "gpg1"},
 		{args: "-se -r acme --compress-algo zlib --cipher-algo CAST5 --force-mdc", settings: both, only: "gpg1"},
-		{args: "-s", settings: verifying},
+		{args: "-s --compress-algo zip", settings: verifying},
 		{args: "-sa --compress-algo zlib", settings: verifying},
 		{args: "-s --compress-algo bzip2", settings: verifying},
 		{args: "--clearsign", settings: verifying},
@@ -114,7 +114,7 @@ func testFromGnuPG(t *testing.T, g gnupg, ours, theirs testKey) {
 			t.Run(c.args, func(t *testing.T) { wantResult(t, c.settings, g.run(t, payments, c.args), c.failure) })
 		}
 	}
-	for args, settings := range map[string]with{"-s": verifying, "-e -r acme -z0": decrypting} {
+	for args, settings := range map[string]with{"-s --compress-algo zip": verifying, "-s --compress-algo zlib": verifying, "-e -r acme -z0": decrypting} {
 		content := g.run(t, payments, args)
 		wantResult(t, settings, slices.Concat(content, content), "one message per file")
 		wantResult(t, settings, flip(content, len(content)-5), "sender")
@@ -169,11 +169,15 @@ func BenchmarkDecryptAgainstGPG(b *testing.B) {
 	g, content := newGnuPG(b, "gpg"), tooltest.Payments(64<<20)
 	ours, theirs := rsaKeys()
 	g.run(b, []byte(ours.private()+theirs.private()), "--import")
+	// GnuPG uses zlib for the keys that it creates, but these keys prefer no compression.
 	for _, c := range []struct {
 		name, args string
 		signers    []testKey
 	}{
-		{"default", "-e", nil}, {"signed", "-se -u bank", keys(theirs)}, {"armored", "-ea", nil}, {"uncompressed", "-e -z0", nil},
+		{"default", "-e --compress-algo zlib", nil},
+		{"signed", "-se -u bank --compress-algo zlib", keys(theirs)},
+		{"armored", "-ea --compress-algo zlib", nil},
+		{"uncompressed", "-e -z0", nil},
 	} {
 		b.Run(c.name, func(b *testing.B) {
 			input := tooltest.WriteFile(b, b.TempDir(), "pay.csv.pgp", g.run(b, content, c.args+" -r acme"))

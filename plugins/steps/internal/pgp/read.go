@@ -85,7 +85,7 @@ func (s *step) readContent(w io.Writer, md *openpgp.MessageDetails, in *input) e
 		return errNotSigned
 	}
 	content := &limitedReader{r: md.UnverifiedBody, left: s.settings.MaxUnpackedBytes}
-	_, err := io.Copy(w, content)
+	err := copyOverlapped(w, content)
 	switch {
 	case content.exceeded():
 		return s.errTooLarge()
