@@ -27,20 +27,6 @@ var Properties = []string{PathProperty, SkippedProperty}
 
 const maxPathBytes = 1024
 
-// Split writes each file of an archive to out as a part. format is Zip or Tar; a tar archive may
-// be compressed with gzip. An archive without files is dropped.
-func Split(in *sdk.StepInput, out *sdk.StepOutput, format string, s Settings) error {
-	a, err := Open(in.Content, format, s)
-	if err != nil {
-		return err
-	}
-	if len(a.Files) == 0 {
-		out.Drop("the archive contains no files")
-		return nil
-	}
-	return a.WriteParts(out)
-}
-
 // WriteParts writes each of Files to out as a part.
 func (a *Archive) WriteParts(out *sdk.StepOutput) error {
 	out.Set(SkippedProperty, strconv.Itoa(a.Skipped))
@@ -89,7 +75,8 @@ type entry struct {
 	open    func() (io.ReadCloser, error)
 }
 
-// Open lists an archive and checks it against the limits, before anything is extracted.
+// Open lists an archive and checks it against the limits, before anything is extracted. format is Zip
+// or Tar; a tar archive may be compressed with gzip.
 func Open(content *io.SectionReader, format string, s Settings) (*Archive, error) {
 	a := &Archive{settings: s, limit: s.limitFor(content.Size())}
 	var err error

@@ -5,12 +5,12 @@ import (
 	"archive/zip"
 	"bytes"
 	"compress/gzip"
-	"context"
 	"encoding/binary"
 	"fmt"
 	"hash/crc32"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -18,6 +18,7 @@ import (
 	"testing"
 
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/archive"
+	splitstep "github.com/fairlead-io/fairlead/plugins/steps/internal/split"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/tooltest"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/steptest"
@@ -29,13 +30,9 @@ var defaults, _ = sdk.DecodeProperties[archive.Settings](nil)
 
 func split(t *testing.T, format string, settings with, content []byte) ([]steptest.Output, error) {
 	t.Helper()
-	step := sdk.NewStep(sdk.StepInfo{Name: "unpack", Summary: "Unpacks.", Splits: true, Context: archive.Properties},
-		func(_ context.Context, s archive.Settings, _ sdk.StepEnv) (sdk.Step, error) {
-			return sdk.StepFunc(func(_ context.Context, in *sdk.StepInput, out *sdk.StepOutput) error {
-				return archive.Split(in, out, format, s)
-			}), nil
-		})
-	s, err := steptest.Open(t, step, steptest.Config{With: settings})
+	all := with{"format": format}
+	maps.Copy(all, settings)
+	s, err := steptest.Open(t, splitstep.Step(), steptest.Config{With: all})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -162,10 +159,10 @@ func TestUnicodePathField(t *testing.T) {
 	wantParts(t, parts, err, "請求 請求 ")
 }
 
-func TestEmptyArchiveIsDropped(t *testing.T) {
+func TestEmptyArchiveHasNoFiles(t *testing.T) {
 	for format, content := range map[string][]byte{"zip": zipOf(), "tar": tarOf()} {
-		if parts, err := split(t, format, nil, content); err != nil || len(parts) != 1 || parts[0].Dropped == "" {
-			t.Errorf("%s: got %+v, %v, want a dropped message", format, parts, err)
+		if a, err := archive.Open(io.NewSectionReader(bytes.NewReader(content), 0, int64(len(content))), format, defaults); err != nil || len(a.Files) != 0 {
+			t.Errorf("%s: got %+v, %v, want no files", format, a, err)
 		}
 	}
 }

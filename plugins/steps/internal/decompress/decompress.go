@@ -69,7 +69,7 @@ func (s step) extract(in *sdk.StepInput, out *sdk.StepOutput, format string) err
 	case err != nil:
 		return err
 	case len(a.Files) == 0:
-		return errors.New("the archive contains no files; use the split step to drop empty archives")
+		return errors.New("the archive contains no files; ask the sender to check it")
 	case len(a.Files) > 1:
 		return fmt.Errorf("the archive contains %d files; use the split step with format: %s to deliver each one, or set pattern to select one", len(a.Files), format)
 	}

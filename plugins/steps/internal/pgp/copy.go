@@ -13,7 +13,7 @@ func copyOverlapped(w io.Writer, r io.Reader) (err error) {
 	stored := make(chan error, 1)
 	go func() {
 		_, err := io.CopyBuffer(w, pr, make([]byte, bufferBytes))
-		pr.CloseWithError(err)
+		_ = pr.CloseWithError(err)
 		stored <- err
 	}()
 	// Deferred, so that w is no longer in use even if r panics.
