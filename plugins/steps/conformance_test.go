@@ -48,7 +48,7 @@ func conformanceCases(t *testing.T) map[string][]steptest.Case {
 		"convert": {
 			newCase(with{"from": "csv", "to": "xml"}, csvSample, "id,item\n1,\"bolt\n"),
 			newCase(with{"from": "json", "to": "csv"}, jsonSample, "[{"),
-			newCase(with{"from": "xml", "to": "json"}, "<rows><row><id>1</id></row><row><id>2</id></row></rows>", "<rows>"),
+			newCase(with{"from": "xml", "to": "csv"}, "<rows><row><id>1</id></row><row><id>2</id></row></rows>", "<rows>"),
 			newCase(with{"from": "fixed", "to": "json", "fields": []with{{"name": "id", "width": 2}, {"name": "item", "width": 4}}}, "01bolt\n02nut \n"),
 		},
 		"decompress": {newCase(nil, zipped, csvSample), newCase(nil, tarred), newCase(nil, gzipped)},
