@@ -151,6 +151,7 @@ type Option func(*options)
 
 type options struct {
 	exclusive, probes, onePart bool
+	listens, responds          bool
 	suspendedAt                []string
 }
 
@@ -229,7 +230,11 @@ type senderKind struct {
 }
 
 func newReceiverKind[P any](opts []Option) *receiverKind {
-	k := &receiverKind{schema: sync.OnceValues(Schema[P]), check: checkProperties[P]}
+	k := &receiverKind{check: checkProperties[P]}
+	k.schema = sync.OnceValues(func() ([]byte, error) {
+		schema, err := Schema[P]()
+		return withFlag(schema, protocol.ListensKeyword, k.listens), err
+	})
 	for _, o := range opts {
 		o(&k.options)
 	}
@@ -238,7 +243,10 @@ func newReceiverKind[P any](opts []Option) *receiverKind {
 
 func newSenderKind[P any](opts []Option) *senderKind {
 	k := &senderKind{check: checkProperties[P]}
-	k.schema = sync.OnceValues(func() ([]byte, error) { return sendSchema[P](k.onePart) })
+	k.schema = sync.OnceValues(func() ([]byte, error) {
+		schema, err := sendSchema[P](k.onePart)
+		return withFlag(schema, protocol.RespondsKeyword, k.responds), err
+	})
 	for _, o := range opts {
 		o(&k.options)
 	}

@@ -32,6 +32,7 @@ func (p *port) start(m *adapterpb.Send) (started bool) {
 		p.slots.Release(1)
 		return false // the regular path reports the error
 	}
+	msg.wantsResponse = m.GetWantsResponse()
 	p.s.begin()
 	var over atomic.Bool
 	done := func(err error) {

@@ -29,6 +29,9 @@ func sent(call uint64, err error) *adapterpb.FromAdapter {
 // sentMessage builds the reply to a Send that may have succeeded.
 func (p *port) sentMessage(call uint64, m *Message, receipt string, err error) *adapterpb.FromAdapter {
 	answer := sent(call, err)
+	if err == nil || IsPermanent(err) {
+		answer.GetSent().Response = m.wireResponse()
+	}
 	if err == nil {
 		answer.GetSent().Receipt, answer.GetSent().Replaced = receipt, escapeInvalid(m.replaced)
 		answer.GetSent().Dropped = p.wireDropped(m.dropped)
@@ -56,6 +59,7 @@ func (p *port) send(m *adapterpb.Send) {
 			if msg, err = sdkMessage(m.GetMessage(), g); err != nil {
 				return err
 			}
+			msg.wantsResponse = m.GetWantsResponse()
 			err = p.callUnlessThrottled(p.s.ctx, "send", sendTimeout, func(ctx context.Context) (err error) {
 				defer g.endWith(ctx)()
 				if m.GetStage() {

@@ -45,6 +45,7 @@ type delivery struct {
 	item     Delivery
 	takeCh   chan *adapterpb.Take
 	settleCh chan decision
+	answerCh chan *adapterpb.Settle // nil unless the item is a request
 
 	// opened means that the content has been read, which can happen only once. failed is the
 	// read error.
@@ -118,6 +119,10 @@ func (l *pushed) take(t *adapterpb.Take) {
 }
 
 func (l *pushed) settle(m *adapterpb.Settle) {
+	if m.GetAnswer() != nil {
+		l.answer(m)
+		return
+	}
 	v := sdkVerdict(m.GetVerdict())
 	if v == 0 {
 		err := Permanent(fmt.Errorf("unknown verdict %d; is the runtime newer than the adapter?", m.GetVerdict()))
@@ -228,6 +233,9 @@ func (l *pushed) sleepUnpaused(d time.Duration) error {
 func (l *pushed) deliverOne(ctx, accepting context.Context, item Delivery) (Verdict, error) {
 	key := wireKey(item.Item.Key)
 	d := &delivery{item: item, takeCh: make(chan *adapterpb.Take, 1), settleCh: make(chan decision, 1)}
+	if item.request != nil {
+		d.answerCh = make(chan *adapterpb.Settle, 1)
+	}
 	if err := l.hold(key, d); err != nil {
 		return 0, err
 	}
@@ -236,18 +244,15 @@ func (l *pushed) deliverOne(ctx, accepting context.Context, item Delivery) (Verd
 		l.answerLate(key, d)
 	}()
 
-	offer := &adapterpb.Offer{Location: l.name, Item: wireItem(key, item.Item)}
-	if item.FormerKey != "" {
-		offer.FormerKey, offer.Fresh = wireKey(item.FormerKey), item.Fresh
-	}
-	if l.fitsInline(item.Item.Size) {
-		offer.Content = l.readInline(ctx, key, d)
-	}
+	offer := l.buildOffer(ctx, key, d)
 	if accepting.Err() != nil {
 		return 0, context.Cause(accepting)
 	}
 	if err := l.s.out.put(ctx, &adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Offer{Offer: offer}}); err != nil {
 		return 0, err
+	}
+	if item.request != nil {
+		defer func() { item.request.taken = d.opened }()
 	}
 	withdrawn := accepting.Done()
 	if offer.Content != nil {
@@ -266,6 +271,9 @@ func (l *pushed) deliverOne(ctx, accepting context.Context, item Delivery) (Verd
 			l.emit(settled(l.name, key, err))
 			l.s.end() // begun in settle
 			return v, err
+		case answer := <-d.answerCh:
+			item.request.answer = answer
+			return sdkVerdict(answer.GetVerdict()), nil
 		case <-withdrawn:
 			return 0, context.Cause(accepting)
 		case <-ctx.Done():
@@ -276,6 +284,22 @@ func (l *pushed) deliverOne(ctx, accepting context.Context, item Delivery) (Verd
 	}
 }
 
+// buildOffer returns the offer for a delivery, with the content if that is small.
+func (l *pushed) buildOffer(ctx context.Context, key string, d *delivery) *adapterpb.Offer {
+	item := &d.item
+	offer := &adapterpb.Offer{Location: l.name, Item: wireItem(key, item.Item)}
+	if item.FormerKey != "" {
+		offer.FormerKey, offer.Fresh = wireKey(item.FormerKey), item.Fresh
+	}
+	if l.fitsInline(item.Item.Size) {
+		offer.Content = l.readInline(ctx, key, d)
+	}
+	if r := item.request; r != nil {
+		offer.Item.Request, offer.TimeoutMs = r.wire, max(time.Until(r.deadline).Milliseconds(), 1)
+	}
+	return offer
+}
+
 // hold registers a delivery, so that Take and Settle find it.
 func (l *pushed) hold(key string, d *delivery) error {
 	l.mu.Lock()
@@ -283,7 +307,7 @@ func (l *pushed) hold(key string, d *delivery) error {
 	// Any recall is finished: this delivery or an earlier one now holds the item.
 	delete(l.recalls, key)
 	if l.held[key] != nil {
-		return fmt.Errorf("item %q is already being delivered", key)
+		return fmt.Errorf("item %q %w", key, errInFlight)
 	}
 	l.held[key] = d
 	return nil

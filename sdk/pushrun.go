@@ -131,7 +131,13 @@ func (r *pushRun) deliver(ctx context.Context, d Delivery) (Verdict, error) {
 	if d.Item.Key == "" || d.Open == nil || d.Settle == nil {
 		return 0, Permanent(errors.New("adapter bug: a Delivery needs Item.Key, Open and Settle"))
 	}
-	release, err := r.slot(ctx)
+	waiting := ctx
+	if d.request != nil {
+		var cancel context.CancelFunc
+		waiting, cancel = context.WithTimeout(ctx, min(maxSlotWait, time.Until(d.request.deadline)))
+		defer cancel()
+	}
+	release, err := r.slot(waiting)
 	if err != nil {
 		return 0, err
 	}

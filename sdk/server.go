@@ -105,8 +105,20 @@ func withKeyword(schema []byte, keyword string, values []string) ([]byte, error)
 	if err != nil {
 		return nil, err
 	}
+	return appendKeyword(schema, keyword, list), nil
+}
+
+// withFlag adds a top-level keyword with the value true to a schema, if set.
+func withFlag(schema []byte, keyword string, set bool) []byte {
+	if !set || schema == nil {
+		return schema
+	}
+	return appendKeyword(schema, keyword, []byte("true"))
+}
+
+func appendKeyword(schema []byte, keyword string, value []byte) []byte {
 	head := bytes.TrimRight(bytes.TrimSuffix(bytes.TrimSpace(schema), []byte("}")), " \n")
-	return fmt.Appendf(nil, "%s,%q:%s}", head, keyword, list), nil
+	return fmt.Appendf(nil, "%s,%q:%s}", head, keyword, value)
 }
 
 // Check validates an endpoint's properties.

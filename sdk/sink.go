@@ -138,8 +138,10 @@ type Message struct {
 	// have left files at the destination even if the message did not arrive.
 	Attempted bool
 
-	replaced string
-	dropped  []Dropped
+	replaced      string
+	dropped       []Dropped
+	wantsResponse bool
+	response      *Response
 }
 
 // ReportReplaced tells the runtime that this message overwrote another message that no consumer had

@@ -212,6 +212,8 @@ type Delivery struct {
 	// Fresh means that the source has never handed out this item before, so any delivery state
 	// under FormerKey belongs to another item.
 	Fresh bool
+
+	request *request // set by Intake.Submit
 }
 
 // reasonKey is the context key of the reason for a verdict.

@@ -22,8 +22,12 @@ const (
 	ErrorPort     = "fairlead.error.port"
 )
 
+// Properties of a port's response that is routed as a new message: the ID of the message that it
+// answers, and the port's name.
+const ResponseOf, ResponsePort = "fairlead.response_of", "fairlead.response_port"
+
 // StepProperties lists the properties above.
-var StepProperties = []string{Filename, ParentID, Part, Parts, Position, ErrorReason, ErrorStep, ErrorPosition, ErrorPort}
+var StepProperties = []string{Filename, ParentID, Part, Parts, Position, ErrorReason, ErrorStep, ErrorPosition, ErrorPort, ResponseOf, ResponsePort}
 
 // FileName returns a message's file name. It returns bodyName if no property has one.
 func FileName(context map[string]string, bodyName string) string {

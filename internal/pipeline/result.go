@@ -129,9 +129,12 @@ func messageOf(root *adapterpb.Message, e *entry) *adapterpb.Message {
 // PartID returns the message ID of a part. It is the same on every node, so destinations that
 // deduplicate by ID recognize a repeated part. It is a UUIDv7 with the parent's time, and the IDs
 // of one parent's parts sort in order.
-func PartID(parent string, index int) string {
+func PartID(parent string, index int) string { return DerivedID(parent, "", index) }
+
+// DerivedID is like PartID for other series of messages that stem from one parent.
+func DerivedID(parent, series string, index int) string {
 	id, _ := uuid.Parse(parent)
-	sum := sha256.Sum256([]byte(parent))
+	sum := sha256.Sum256([]byte(parent + series))
 	copy(id[6:12], sum[:])
 	binary.BigEndian.PutUint32(id[12:], uint32(index)) //nolint:gosec // at most MaxParts
 	id[6], id[8] = id[6]&0x0f|0x70, id[8]&0x3f|0x80

@@ -164,6 +164,7 @@ const (
 	StepAsked               = apitypes.StepAsked
 	StepDiscarded           = apitypes.StepDiscarded
 	StepSplit               = apitypes.StepSplit
+	StepResponded           = apitypes.StepResponded
 	StepDropped             = apitypes.StepDropped
 	StepFailed              = apitypes.StepFailed
 	StepReceived            = apitypes.StepReceived

@@ -75,6 +75,7 @@ type ReceiveLocation struct {
 	Steps       []Step         `json:"steps,omitempty" jsonschema_description:"Processing steps that run in order on every item, before routing. At most 32."`
 	OnBadPart   string         `json:"on_bad_part,omitempty" jsonschema:"enum=fail_item,enum=fail_part" jsonschema_description:"What happens when a step fails on one part of an item that was split. With fail_item, no part is sent. With fail_part, the other parts are delivered. Default: fail_item."`
 	FailedTo    string         `json:"failed_to,omitempty" jsonschema_description:"Send port that gets a message, with the error as properties, when a step or routing fails on it. Default: the message is suspended."`
+	ReplyFrom   string         `json:"reply_from,omitempty" jsonschema_description:"Send port whose response goes back to the sender of each request. Only for adapters that listen, such as http."`
 }
 
 // Schedule defines when a source is polled.
@@ -111,6 +112,7 @@ type SendPort struct {
 	Timezone    string         `json:"timezone,omitempty" jsonschema_description:"IANA time zone of window, such as Europe/Paris. Default: UTC."`
 	Steps       []Step         `json:"steps,omitempty" jsonschema_description:"Processing steps that run in order on every message, before it is sent. At most 32. They cannot split messages."`
 	FailedTo    string         `json:"failed_to,omitempty" jsonschema_description:"Send port that gets a message, with the error as properties, when a step of this port fails on it, or when this port gives up and has no backup. Default: the message is suspended."`
+	ResponseTo  []string       `json:"response_to,omitempty" jsonschema_description:"Send ports that get each response of this port as a new message. Only for adapters that return responses."`
 }
 
 // ClaimCheck configures how a send port handles large messages.

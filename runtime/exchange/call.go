@@ -57,6 +57,8 @@ type Request struct {
 	// Receipt identifies a staged message. Repeated means that it may have been published.
 	Receipt  string
 	Repeated bool
+	// WantsResponse asks for Reply.Response.
+	WantsResponse bool
 	// Closing Withdraw cancels a request that is still waiting for a slot or for the rate
 	// limiter. The request then has no effect.
 	Withdraw <-chan struct{}
@@ -73,6 +75,8 @@ type Reply struct {
 	Replaced string
 	// Dropped lists the parts and properties that the destination does not get.
 	Dropped []*adapterpb.Dropped
+	// Response is the destination's response, or nil. It can come with a permanent error.
+	Response *adapterpb.Response
 	// Destination is the [PortLimits.Destination] of the handler that answered.
 	Destination uint64
 }
@@ -82,7 +86,7 @@ func (r *Request) toAdapter(call uint64) *adapterpb.ToAdapter {
 	m := &adapterpb.ToAdapter{}
 	switch r.Op {
 	case OpSend, OpStage:
-		m.Kind = &adapterpb.ToAdapter_Send{Send: &adapterpb.Send{Call: call, Port: r.Port, Message: r.Message, Stage: r.Op == OpStage}}
+		m.Kind = &adapterpb.ToAdapter_Send{Send: &adapterpb.Send{Call: call, Port: r.Port, Message: r.Message, Stage: r.Op == OpStage, WantsResponse: r.WantsResponse}}
 	case OpProbe:
 		m.Kind = &adapterpb.ToAdapter_Probe{Probe: &adapterpb.Probe{Call: call, Port: r.Port, Message: r.Message}}
 	case OpPublish:
@@ -104,7 +108,7 @@ func replyOf(m *adapterpb.FromAdapter) (Reply, error) {
 		return Reply{Arrival: p.GetArrival()}, errorOf(p.GetError())
 	}
 	s := m.GetSent()
-	return Reply{Receipt: s.GetReceipt(), Replaced: s.GetReplaced(), Dropped: s.GetDropped()}, errorOf(s.GetError())
+	return Reply{Receipt: s.GetReceipt(), Replaced: s.GetReplaced(), Dropped: s.GetDropped(), Response: s.GetResponse()}, errorOf(s.GetError())
 }
 
 // withoutContent returns a message that shares everything with m except the content of its parts.

@@ -97,8 +97,8 @@ func (c *recaller) request(ctx context.Context, now time.Time) {
 	link := c.handler.link
 	var keys []string
 	for key, k := range c.fates.byKey {
-		if k.fate.GetRecall() && isResend(key, k.fate.GetMessageId()) && c.kept.has(key) {
-			continue // keptItems.check queues it
+		if k.fate.GetRecall() && (k.fate.GetRequest() != nil || isResend(key, k.fate.GetMessageId()) && c.kept.has(key)) {
+			continue // the source does not have it; keptItems.check queues it
 		}
 		if k.fate.GetRecall() && k.fate.GetState() != pb.Fate_SUSPENDED && c.deliveries.inFlight[key] == nil && now.Sub(k.recalled) >= recallRetryInterval {
 			k.recalled = now

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"time"
 
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
@@ -46,6 +47,8 @@ type delivery struct {
 	fresh bool
 	// uncounted means that the item had no fate, and has not been counted as received yet.
 	uncounted bool
+	// answered means that the sender of a request has been given an answer.
+	answered bool
 }
 
 func newDelivery(r *receiver, next candidate, fate *pb.Fate, inDoubt bool) *delivery {
@@ -53,7 +56,7 @@ func newDelivery(r *receiver, next candidate, fate *pb.Fate, inDoubt bool) *deli
 	d.uncounted, d.pickedUp = fate == nil, pickupTime(fate)
 	s := &d.subject
 	d.halt.closed = make(chan struct{})
-	d.fate = itemFate{subject: s, committed: fate, inDoubt: inDoubt, recorded: fate != nil}
+	d.fate = itemFate{subject: s, committed: fate, inDoubt: inDoubt, recorded: fate != nil || next.isRequest() && (!next.pushed || next.item.GetRequest().GetRememberMs() > 0)}
 	d.source = newSourceLink(r.handler.link)
 	d.reader = reader{subject: s, source: &d.source}
 	d.copy = keptCopy{subject: s, fate: &d.fate}
@@ -68,17 +71,20 @@ func (d *delivery) currentFate() *pb.Fate { return d.fate.current() }
 // listing or offer, or by the next owner. The exception is an ordered lane, where run retries in
 // place because no other item may overtake this one.
 func (d *delivery) run(ctx context.Context, a action) {
+	var err error
+	defer d.watchSender()()
 	defer func() {
+		d.endRequest(ctx, err)
 		d.copy.saveIfOnly(ctx)
 		d.reader.room.free()
 		d.steps.room.free()
 	}()
 	for tries := 0; ; tries++ {
-		err := d.perform(ctx, a)
+		err = d.perform(ctx, a)
 		if err == nil && d.fate.isDelivered() {
 			d.r.kept.drop(d.item.GetKey())
 		}
-		if err == nil || ctx.Err() != nil || errors.Is(err, errDraining) || errors.Is(err, errEnded) {
+		if err == nil || ctx.Err() != nil || errors.Is(err, errDraining) || errors.Is(err, errEnded) || errors.Is(err, errSenderLeft) {
 			return
 		}
 		d.r.status.note(d.name(), err)
@@ -94,7 +100,7 @@ func (d *delivery) run(ctx context.Context, a action) {
 			return
 		}
 	}
-	if d.pushed {
+	if d.pushed && !d.isRequest() {
 		// Without a verdict, the broker would not redeliver the message.
 		_ = d.verdict(ctx, adapterpb.Verdict_VERDICT_RETRY)
 	}
@@ -109,6 +115,9 @@ func (d *delivery) retriesInLane(err error) bool {
 }
 
 func (d *delivery) perform(ctx context.Context, a action) error {
+	if d.answerConflict(ctx) {
+		return errEnded
+	}
 	switch a {
 	case deliverNew, deliverRest:
 		return d.transfer(ctx)
@@ -118,6 +127,8 @@ func (d *delivery) perform(ctx context.Context, a action) error {
 		return d.checkRemoval(ctx)
 	case refuseItem:
 		return d.verdict(ctx, adapterpb.Verdict_VERDICT_SUSPENDED)
+	case deferItem:
+		d.answer(ctx, adapterpb.Verdict_VERDICT_RETRY, "the request's key is just expiring")
 	case confirmItem:
 		return d.verdict(ctx, adapterpb.Verdict_VERDICT_DELIVERED)
 	}
@@ -130,6 +141,9 @@ func (d *delivery) perform(ctx context.Context, a action) error {
 // the item, each part is routed and sent like a message; see parts.go.
 func (d *delivery) transfer(ctx context.Context) error {
 	d.at(StepOffered)
+	if d.isAwaited() && !time.Now().Before(d.deadline) { // it has waited in its lane for too long
+		return errSenderLeft
+	}
 	if err := d.takeOver(ctx); err != nil {
 		return err
 	}
@@ -247,6 +261,9 @@ func (d *delivery) intent(ports, unsent []string) *pb.FateChange {
 		return change
 	}
 	i.OrderKey, i.KeptOn = d.lane, d.copy.keptOn()
+	if r := d.item.GetRequest(); r != nil {
+		i.Request = &pb.RequestKey{Fingerprint: r.GetFingerprint(), RememberMs: r.GetRememberMs()}
+	}
 	if d.item.GetKept() {
 		i.Likeness, i.Content = likeness(d.item), contentHash(d.m)
 	} else if !d.pushed && d.reader.file == "" { // a claim would have another hash than its message

@@ -26,7 +26,7 @@ const (
 func (p *dispatcher) deferOfferLocked(c candidate) bool {
 	key := c.item.GetKey()
 	k := p.fates.byKey[key]
-	if k == nil || !c.pushed {
+	if k == nil || !c.pushed || c.isRequest() {
 		return false
 	}
 	unanswered := k.fate.GetState() == pb.Fate_DISCARDED && k.fate.GetRecall() && k.recall == recallUnanswered

@@ -53,6 +53,8 @@ func (p *dispatcher) replyLocked(key string, m *adapterpb.FromAdapter) {
 	switch {
 	case p.isInspectingLocked(key):
 		d = p.inspecting
+	case p.requests.storing[key] != nil:
+		d = p.requests.storing[key]
 	case p.files != nil:
 		d = p.files.used[key]
 	}
@@ -69,7 +71,7 @@ func (p *dispatcher) isInspectingLocked(key string) bool {
 // delivery, as the signal that it may start streaming.
 func (p *dispatcher) readingLocked(reading *adapterpb.Reading, m *adapterpb.FromAdapter) {
 	d := p.inFlight[reading.GetKey()]
-	if d == nil {
+	if d == nil || d.isRequest() {
 		return
 	}
 	if g := d.reader.growth.Load(); g != nil && g.Grow(reading.GetAvailable()) {
@@ -119,7 +121,7 @@ func (p *dispatcher) startLocked() {
 			p.waiting.done(next.lane)
 			continue
 		}
-		if action == deliverNew && !next.pushed && !next.resend && p.readFailures[key] == 0 && !p.pollLimit.take(next.item.GetSize()) {
+		if action == deliverNew && next.isListed() && p.readFailures[key] == 0 && !p.pollLimit.take(next.item.GetSize()) {
 			p.pollLimit.closed = p.loc.Ordered
 			p.waiting.done(next.lane) // the next listing will have the item again
 			continue
@@ -140,7 +142,10 @@ func (p *dispatcher) action(c candidate, fate *pb.Fate) action {
 }
 
 func (p *dispatcher) actionLocked(c candidate, fate *pb.Fate) action {
-	if !c.pushed && !c.resend {
+	if c.isAwaited() && p.janitor.forgetting[c.item.GetKey()] {
+		return deferItem
+	}
+	if c.isListed() {
 		if p.janitor.forgetting[c.item.GetKey()] {
 			return noAction
 		}
@@ -188,7 +193,7 @@ func (p *dispatcher) finished(d *delivery) {
 		k.unsent = k.fate.IsUnsent()
 		p.fates.counts.update(key, k)
 	}
-	if d.fate.isDelivered() {
+	if d.fate.isDelivered() || d.isRequest() && d.currentFate() == nil {
 		p.status.backlog.remove(key)
 	} else if !isDecided(p.fates.byKey[key]) && p.removals.byKey[key] == nil {
 		p.schedule.poll.failed = true
@@ -197,6 +202,8 @@ func (p *dispatcher) finished(d *delivery) {
 	if again, ok := p.reoffered[key]; ok {
 		delete(p.reoffered, key)
 		p.waiting.add(again)
+	} else if d.isAwaited() && p.kept.has(key) { // its sender has left, so it continues from the store
+		p.kept.enqueueOneLocked(d.item, false)
 	}
 	if p.stopping && len(p.inFlight) == 0 {
 		close(p.idle)

@@ -12,7 +12,7 @@ type Event struct {
 	At                           time.Time
 	Message, Location, Key, Name string
 	// Kind is one of received, taken-again, split, routed (once per port), asked (a probe), sent,
-	// dropped, failed, suspended, resumed or settled. The kinds possible-duplicate, delivery-inferred and
+	// responded, discarded (a refused request), dropped, failed, suspended, resumed or settled. The kinds possible-duplicate, delivery-inferred and
 	// file-replaced are recorded even for locations that keep no history.
 	Kind    string
 	Port    string

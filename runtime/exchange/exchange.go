@@ -38,6 +38,8 @@ type Location struct {
 	// FailedTo is the port that gets the messages on which a step or routing fails. If it is empty,
 	// they are suspended.
 	FailedTo string `json:",omitempty"`
+	// ReplyFrom is the port whose response goes to the sender of a request.
+	ReplyFrom string `json:",omitempty"`
 	// MaxInFlight is the maximum number of concurrent deliveries.
 	MaxInFlight int
 	// PollItems and PollBytes limit how much is picked up per listing. Zero means no limit.

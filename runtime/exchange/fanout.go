@@ -11,6 +11,7 @@ import (
 	"time"
 
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
 // fanOut is the state shared by the sends of one message to its ports. Safe for concurrent use.
@@ -24,6 +25,10 @@ type fanOut struct {
 	first bool
 	// waited means that the message had to wait for a port or for a retry.
 	waited atomic.Bool
+	// reply is the response for the sender of a request. unavailable means that a port has given up
+	// for a reason other than the message itself.
+	reply       atomic.Pointer[adapterpb.Response]
+	unavailable atomic.Bool
 
 	// redirects serializes redirect, because two ports may have the same backup port.
 	redirects sync.Mutex
@@ -68,6 +73,9 @@ func (f *fanOut) deliver(ctx context.Context, port string, m *Message, stream *s
 		err := s.run(ctx)
 		if err == nil {
 			return f.commitDelivered(ctx, s)
+		}
+		if s.last.Response != nil && f.repliesFrom(port) {
+			f.reply.Store(s.last.Response)
 		}
 		var given *suspension
 		if name := f.r.e.renamedTo(f.fate.current(), port); name != "" && errors.As(err, &given) {
@@ -115,7 +123,20 @@ func (f *fanOut) fallback(port string, given *suspension) *pb.Redirect {
 	return nil
 }
 
+// refusalVerdict returns the verdict for a request that has failed before any port had it.
+func (f *fanOut) refusalVerdict() adapterpb.Verdict {
+	if f.unavailable.Load() {
+		return adapterpb.Verdict_VERDICT_RETRY
+	}
+	return adapterpb.Verdict_VERDICT_REJECTED
+}
+
 func (f *fanOut) commitDelivered(ctx context.Context, s *portSend) error {
+	if !s.dropped && !s.responded && f.wantsResponse(s.port) {
+		if err := f.keepResponse(ctx, s.port, s.m, s.last.Response); err != nil {
+			return err
+		}
+	}
 	if err := f.fate.commit(ctx, f.answered.correct(f.r.e.deliveredTo(s.port))); err != nil {
 		return fmt.Errorf("commit delivery: %w", err)
 	}

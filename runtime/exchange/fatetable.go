@@ -50,7 +50,7 @@ func (t *fateTable) load(fates map[string]*pb.Fate) {
 	t.byKey = make(map[string]*knownItem, len(fates))
 	for key, f := range fates {
 		t.setLocked(key, f, f.GetState() == pb.Fate_INTENDED)
-		if f.GetState() == pb.Fate_SETTLED {
+		if f.GetState() == pb.Fate_SETTLED && f.GetRequest() == nil {
 			t.removals.addLocked(key, f.GetContent())
 		}
 	}
@@ -134,7 +134,7 @@ func (t *fateTable) setLocked(key string, f *pb.Fate, inDoubt bool) {
 		t.status.backlog.remove(key)
 	}
 	t.holdLocked(key, f, true)
-	if f.GetState() == pb.Fate_SETTLED {
+	if f.GetState() == pb.Fate_SETTLED && !t.requests.rememberLocked(key, k) {
 		t.janitor.expiring = append(t.janitor.expiring, expiry{key, k.since})
 	}
 }

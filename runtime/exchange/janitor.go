@@ -62,8 +62,9 @@ func (j *janitor) run(ctx context.Context) {
 			j.recalls.request(ctx, now)
 			j.kept.check(ctx)
 			if j.kept.unavailable() == "" { // otherwise the store's contents are unknown
-				j.forgetExpired(ctx, now)
-				j.commitAbsences(ctx, j.kept.release(j.absentItems(now)))
+				j.requests.expire(now)
+				j.commitDue(ctx, j.expiredItems(now))
+				j.commitDue(ctx, j.absentItems(now))
 			}
 			j.status.forgetUndelivered(now)
 			j.schedule.savePoll(ctx)
@@ -71,11 +72,12 @@ func (j *janitor) run(ctx context.Context) {
 	}
 }
 
-func (j *janitor) forgetExpired(ctx context.Context, now time.Time) {
-	j.commitAbsences(ctx, j.kept.release(j.expiredItems(now)))
+func (j *janitor) commitDue(ctx context.Context, due map[string]absence) {
+	j.commitAbsences(ctx, j.kept.release(due))
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.forgetting = nil
+	j.deliveries.startLocked()
 }
 
 // expiredItems returns the settled items whose grace period has expired.
@@ -117,6 +119,7 @@ func (j *janitor) absentItems(now time.Time) map[string]absence {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	due := map[string]absence{}
+	j.forgetting = map[string]bool{}
 	for key, k := range j.fates.byKey {
 		state := k.fate.GetState()
 		if j.deliveries.inFlight[key] != nil || state == pb.Fate_SETTLED {
@@ -124,6 +127,10 @@ func (j *janitor) absentItems(now time.Time) map[string]absence {
 		}
 		age := now.Sub(k.since)
 		switch {
+		case state != pb.Fate_SUSPENDED && k.fate.GetRequest() != nil:
+			if what := j.requests.abandonedLocked(key, k, age); what != keepFate {
+				due[key] = what
+			}
 		case k.absent > 0 && j.mayBeLeftOut(k.fate):
 		case k.absent > 0 && state == pb.Fate_INTENDED && j.kept.has(key):
 		case state == pb.Fate_SUSPENDED && k.fate.GetKeptOn() != "": // the content is on a node's disk, so the source is irrelevant

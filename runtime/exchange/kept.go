@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"log/slog"
 	"strings"
 	"sync"
 	"time"
@@ -165,6 +166,13 @@ func (k *keptCopy) handleMissing() {
 	}
 }
 
+// markOnly records that the source no longer has the item.
+func (k *keptCopy) markOnly() {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.gone = k.whole != nil
+}
+
 // saveIfOnly runs at the end of a delivery. If the only copy of the content is in memory, it
 // stores the content, retrying for as long as the store is full. Meanwhile the delivery counts
 // against max_in_flight.
@@ -175,18 +183,25 @@ func (k *keptCopy) saveIfOnly(ctx context.Context) {
 	k.mu.Lock()
 	needed := k.gone && !k.stored
 	k.mu.Unlock()
-	for tries := 0; needed; tries++ {
-		err := k.keep(ctx)
+	if needed {
+		_ = k.r.kept.untilStored(ctx, k.log(), func() error { return k.keep(ctx) }) // it logs the error
+	}
+}
+
+// untilStored calls store, for content whose only copy is in memory, until it succeeds or ctx is done.
+func (c *keptItems) untilStored(ctx context.Context, log *slog.Logger, store func() error) error {
+	for tries := 0; ; tries++ {
+		err := store()
 		if err == nil {
-			return
+			return nil
 		}
-		k.r.status.setLastError(err)
-		k.log().Error("cannot store item; its only copy is in memory", "error", err)
+		c.status.setLastError(err)
+		log.Error("cannot store item; its only copy is in memory", "error", err)
 		if !pause.For(ctx, outageDelay(tries)) {
-			if err := k.keep(ctx); err != nil {
-				k.log().Error("item lost: the node is stopping and cannot store its only copy", "error", err)
+			if err = store(); err != nil {
+				log.Error("item lost: the node is stopping and cannot store its only copy", "error", err)
 			}
-			return
+			return err
 		}
 	}
 }
@@ -216,7 +231,10 @@ const reasonPrefixKept = "its source does not have it any more, and its content 
 // missingReason returns the suspension reason for an item whose content is neither at the source
 // nor on this node.
 func (k *knownItem) missingReason() string {
-	if k == nil || k.fate.GetKeptOn() == "" {
+	switch {
+	case k != nil && k.fate.GetKeptOn() == "" && k.fate.GetRequest() != nil:
+		return reasonSenderLeft
+	case k == nil || k.fate.GetKeptOn() == "":
 		return reasonGone
 	}
 	return reasonPrefixKept + k.fate.GetKeptOn() + ": delivery resumes automatically when that node owns the location again"
@@ -225,5 +243,5 @@ func (k *knownItem) missingReason() string {
 // lacksContent reports whether missing content was the only reason for a suspension.
 func lacksContent(reason string) bool {
 	reason = strings.TrimSuffix(reason, reasonSuffixGone)
-	return reason == reasonGone || reason == reasonLeftOut || strings.HasPrefix(reason, reasonPrefixKept)
+	return reason == reasonGone || reason == reasonLeftOut || reason == reasonSenderLeft || strings.HasPrefix(reason, reasonPrefixKept)
 }

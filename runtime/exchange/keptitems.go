@@ -2,8 +2,11 @@ package exchange
 
 import (
 	"context"
+	"fmt"
+	"strings"
 	"time"
 
+	"github.com/fairlead-io/fairlead/runtime/kept"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -19,6 +22,39 @@ type keptItems struct {
 // has reports whether an item's content is in the store.
 func (c *keptItems) has(key string) bool {
 	return c.store != nil && c.store.Has(c.loc.record(), key)
+}
+
+// item returns a stored item. That takes a scan, but only items without a fate are looked up.
+func (c *keptItems) item(key string) (kept.Item, bool) {
+	if c.has(key) {
+		for _, item := range c.store.Items(c.loc.record()) {
+			if item.Item.GetKey() == key {
+				return item, true
+			}
+		}
+	}
+	return kept.Item{}, false
+}
+
+// add stores a new item that no source has, and queues it.
+func (c *keptItems) add(ctx context.Context, item kept.Copy) error {
+	key := item.Item.GetKey()
+	if isReply(item.Item) {
+		return c.store.Put(ctx, item)
+	}
+	c.mu.Lock()
+	c.unsent[key] = true // before Put, because any listing can queue a stored item
+	c.mu.Unlock()
+	err := c.store.Put(ctx, item)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if err != nil {
+		delete(c.unsent, key)
+		return fmt.Errorf("store the new message: %w", err)
+	}
+	c.enqueueOneLocked(item.Item, isResend(key, item.Message))
+	c.deliveries.startLocked()
+	return nil
 }
 
 // unavailable returns the reason why the store prevents the location from picking up items, or "".
@@ -85,11 +121,18 @@ func (c *keptItems) check(ctx context.Context) {
 	}
 	for _, item := range c.store.Items(c.loc.record()) {
 		key := item.Item.GetKey()
+		if isReply(item.Item) {
+			key = strings.TrimPrefix(key, replyKeyPrefix)
+		}
 		c.mu.Lock()
 		k, busy := c.fates.byKey[key], c.deliveries.inFlight[key] != nil
 		c.mu.Unlock()
 		switch {
 		case busy:
+		case isReply(item.Item):
+			if k == nil {
+				c.drop(item.Item.GetKey())
+			}
 		case k == nil && item.Known, k != nil && isFinished(k.fate, item.Item):
 			c.drop(key)
 		case k != nil && k.fate.GetState() == pb.Fate_SUSPENDED && lacksContent(k.fate.GetReason()):
@@ -116,24 +159,34 @@ func (c *keptItems) enqueueLocked() {
 		return
 	}
 	for _, item := range c.store.Items(c.loc.record()) {
-		key := item.Item.GetKey()
-		k := c.fates.byKey[key]
-		if c.queued[key] || c.deliveries.inFlight[key] != nil || k == nil && item.Known || k != nil && actionFor(k.fate, item.Item.GetKept(), false) == noAction {
-			continue
+		if key := item.Item.GetKey(); !isReply(item.Item) && (c.fates.byKey[key] != nil || !item.Known) {
+			c.enqueueOneLocked(item.Item, isResend(key, item.Message))
 		}
-		c.queued[key] = true
-		c.deliveries.enqueueLocked(candidate{item: item.Item, resend: isResend(key, item.Message)})
 	}
+}
+
+func (c *keptItems) enqueueOneLocked(item *adapterpb.Item, resend bool) {
+	key := item.GetKey()
+	k := c.fates.byKey[key]
+	if c.holds.stopped || c.queued[key] || c.deliveries.inFlight[key] != nil || k != nil && actionFor(k.fate, item.GetKept(), false) == noAction {
+		return
+	}
+	c.queued[key] = true
+	c.deliveries.enqueueLocked(candidate{item: item, resend: resend})
 }
 
 // resume resumes an item that was suspended only because its content was unavailable, for
 // example because it was on this node while another node owned the location.
 func (c *keptItems) resume(ctx context.Context, key string, f *pb.Fate) {
-	order := &pb.OrderItems{Order: pb.OrderItems_RESUME, Reason: "resumed automatically: node " + c.e.cfg.Node + ", which has the content, owns the location again", Items: []*pb.ItemRef{{Location: c.loc.record(), Key: key, MessageId: f.GetMessageId()}}}
+	c.resumeFor(ctx, key, f, "resumed automatically: node "+c.e.cfg.Node+", which has the content, owns the location again")
+}
+
+func (c *keptItems) resumeFor(ctx context.Context, key string, f *pb.Fate, reason string) {
+	order := &pb.OrderItems{Order: pb.OrderItems_RESUME, Reason: reason, Items: []*pb.ItemRef{{Location: c.loc.record(), Key: key, MessageId: f.GetMessageId()}}}
 	ctx, cancel := context.WithTimeout(ctx, proposeTimeout)
 	defer cancel()
 	if err := c.e.cfg.Propose(ctx, &pb.Command{Kind: &pb.Command_OrderItems{OrderItems: order}, AtMs: time.Now().UnixMilli()}); err != nil {
-		c.log.Warn("cannot resume item whose content is stored on this node; will retry", "item", key, "error", err)
+		c.log.Warn("cannot resume item whose content is available again; will retry", "item", key, "error", err)
 		return
 	}
 	if tell := c.e.cfg.Tell; tell != nil && !c.loc.Quiet {

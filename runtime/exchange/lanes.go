@@ -2,6 +2,7 @@ package exchange
 
 import (
 	"slices"
+	"time"
 
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -13,7 +14,12 @@ type candidate struct {
 	pushed  bool
 	resend  bool   // the item is not from the source; see resend.go
 	lane    string // the value of order_by
+	// deadline is when the sender of a request stops waiting; see requests.go.
+	deadline time.Time
 }
+
+// isListed reports whether the item comes from a listing of a polled source.
+func (c *candidate) isListed() bool { return !c.pushed && !c.resend && !c.isRequest() }
 
 // lanes queues candidates in source order. In an ordered location, each lane has at most one
 // item in flight. While a lane is held, only the items that hold it may proceed.

@@ -66,8 +66,8 @@ func (d *delivery) sendParts(ctx context.Context) error {
 		item: d, log: newPartLog(&d.fate, d.steps.parts, d.steps.id, committed), next: committed.GetNext(),
 		open: map[uint32]*pb.Fate{}, window: semaphore.NewWeighted(windowBytes), ports: d.currentFate().GetPending(),
 	}
-	if port := d.resendPort(); port != "" && len(s.ports) == 0 {
-		s.ports = []string{port}
+	if len(s.ports) == 0 {
+		s.ports = d.resendPorts()
 	}
 	for _, p := range committed.GetOpen() {
 		s.open[p.GetIndex()] = p.GetFate()

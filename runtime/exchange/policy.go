@@ -42,6 +42,8 @@ type PortPolicy struct {
 	// FailedTo is the port that gets the messages on which a step fails, and those on which this
 	// port gives up if it has no Backup.
 	FailedTo string `json:",omitempty"`
+	// ResponseTo lists the ports that get this port's responses as new messages.
+	ResponseTo []string `json:",omitempty"`
 	// Shut returns a reason if the port is stopped or outside its window, and when that ends
 	// (zero if unknown). If Shut is nil, sending is always allowed.
 	Shut func(now time.Time) (why string, until time.Time) `json:"-"`
@@ -95,6 +97,7 @@ const (
 	refuseItem                 // suspended: the broker must set the message aside
 	confirmItem                // redelivered after it was settled: acknowledge it again
 	checkRemoval               // listed after it was settled; see removals.go
+	deferItem                  // a request whose key is just being forgotten: its sender must repeat it
 )
 
 // actionFor chooses an item's next step from its fate.

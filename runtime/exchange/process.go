@@ -49,6 +49,9 @@ func (p *processing) digest() []byte {
 // process runs the location's steps and sets d.steps. It returns an error if it suspends the item.
 func (d *delivery) process(ctx context.Context) error {
 	fate := d.currentFate()
+	if d.isResponse() {
+		return d.runSteps(ctx, nil, 0)
+	}
 	if f := locationFailure(fate); f.GetStep() != "" && slices.Contains(fate.GetPending(), f.GetPort()) {
 		return d.runSteps(ctx, nil, 0) // the failed_to port gets the original
 	}

@@ -31,6 +31,7 @@ type receiver struct {
 	schedule   scheduler
 	kept       keptItems
 	recalls    recaller
+	requests   requestIntake
 	janitor    janitor
 	removals   removals
 	status     locationStatus
@@ -53,8 +54,10 @@ func newReceiver(e *Exchange, l Location, fates map[string]*pb.Fate) *receiver {
 	r.status = locationStatus{receiver: r, endpointState: "idle", backlog: newBacklog(l.Waiting)}
 	r.files = newClaimFiles(r)
 	r.removals = removals{receiver: r, byKey: map[string]*removal{}}
+	r.requests = requestIntake{receiver: r, storing: map[string]*delivery{}}
 	r.fates = fateTable{receiver: r}
 	r.fates.load(fates)
+	r.requests.sortLocked()
 	return r
 }
 
@@ -94,6 +97,10 @@ func (r *receiver) handle(link Link, m *adapterpb.FromAdapter) {
 	case *adapterpb.FromAdapter_Offer:
 		r.handler.pushed = true
 		r.removals.dropAllLocked()
+		if k.Offer.GetItem().GetRequest() != nil {
+			r.requests.offeredLocked(k.Offer)
+			break
+		}
 		if r.deliveries.askForFormerKeyLocked(k.Offer) {
 			break
 		}

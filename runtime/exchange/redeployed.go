@@ -88,8 +88,8 @@ func (d *delivery) currentPorts(ctx context.Context) ([]string, error) {
 	if fate := d.currentFate(); fate.GetParts().IsSplit() || locationFailure(fate) != nil {
 		return nil, nil
 	}
-	if port := d.resendPort(); port != "" {
-		return []string{port}, nil
+	if ports := d.resendPorts(); ports != nil {
+		return ports, nil
 	}
 	if d.r.loc.Route == nil {
 		return d.r.loc.Ports, nil

@@ -58,7 +58,7 @@ func CallRemote(ctx context.Context, client peerpb.PeerClient, t ownership.Tenur
 	}
 	return Reply{
 		Arrival: reply.GetArrival(), Inferred: reply.GetInferred(), Receipt: reply.GetReceipt(), Replaced: reply.GetReplaced(),
-		Destination: reply.GetDestination(), Dropped: reply.GetDropped(),
+		Destination: reply.GetDestination(), Dropped: reply.GetDropped(), Response: reply.GetResponse(),
 	}, errorOf(reply.GetError())
 }
 
@@ -108,6 +108,7 @@ func sendContent(stream peerpb.Peer_DeliverClient, t ownership.Tenure, r *Reques
 	err := stream.Send(&peerpb.DeliverRequest{Kind: &peerpb.DeliverRequest_Head_{Head: &peerpb.DeliverRequest_Head{
 		Port: r.Port, Message: withoutContent(r.Message), Group: t.Group, Incarnation: t.Incarnation, Epoch: t.Epoch,
 		Op: int32(r.Op), Probe: r.Op == OpProbe, Receipt: r.Receipt, Repeated: r.Repeated, WithoutContent: r.probesByChecksum(),
+		WantsResponse: r.WantsResponse,
 	}}})
 	if err != nil || !r.Op.needsContent() || r.probesByChecksum() {
 		return err
@@ -190,7 +191,7 @@ func (p *Ports) Serve(stream peerpb.Peer_DeliverServer, spool *Spool, admit func
 		return stream.SendAndClose(reply(Reply{}, err))
 	}
 	m := head.GetMessage()
-	r := Request{Op: Op(head.GetOp()), Port: head.GetPort(), Message: m, Receipt: head.GetReceipt(), Repeated: head.GetRepeated()}
+	r := Request{Op: Op(head.GetOp()), Port: head.GetPort(), Message: m, Receipt: head.GetReceipt(), Repeated: head.GetRepeated(), WantsResponse: head.GetWantsResponse()}
 	switch {
 	case head.GetProbe() && head.GetWithoutContent():
 		r.Op = OpProbe
@@ -275,7 +276,7 @@ func (in *incoming) receiveNext(stream peerpb.Peer_DeliverServer, g *growing.Con
 
 func reply(r Reply, err error) *peerpb.DeliverReply {
 	return &peerpb.DeliverReply{
-		Arrival: r.Arrival, Inferred: r.Inferred, Receipt: r.Receipt, Replaced: r.Replaced, Destination: r.Destination, Dropped: r.Dropped,
+		Arrival: r.Arrival, Inferred: r.Inferred, Receipt: r.Receipt, Replaced: r.Replaced, Destination: r.Destination, Dropped: r.Dropped, Response: r.Response,
 		Error: ToWire(err), Interrupted: errors.Is(err, ErrInterrupted), Withdrawn: errors.Is(err, errWithdrawn),
 	}
 }

@@ -9,7 +9,9 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"strings"
 
+	"github.com/fairlead-io/fairlead/internal/itemcontext"
 	"github.com/fairlead-io/fairlead/runtime/kept"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -58,11 +60,13 @@ func (e *Exchange) Resend(ctx context.Context, m Resend) error {
 	properties := map[string]string{}
 	maps.Copy(properties, m.Original.GetContext())
 	properties[ResendOfProperty] = m.Original.GetId()
-	if delete(properties, resendToProperty); m.Port != "" {
+	if m.Port != "" {
 		properties[resendToProperty] = m.Port
+	} else if properties[itemcontext.ResponseOf] == "" { // the location's routes do not apply to a response
+		delete(properties, resendToProperty)
 	}
 	item := &adapterpb.Item{Key: resendKeyPrefix + m.ID, Size: size, Context: properties}
-	return r.kept.addResend(ctx, kept.Copy{Record: r.loc.record(), Message: m.ID, Item: item, Content: content, Only: true})
+	return r.kept.add(ctx, kept.Copy{Record: r.loc.record(), Message: m.ID, Item: item, Content: content, Only: true})
 }
 
 // spool copies the original's parts into the reserved space.
@@ -117,33 +121,16 @@ func (c *keptItems) checkResend() error {
 	return nil
 }
 
-func (c *keptItems) addResend(ctx context.Context, item kept.Copy) error {
-	key := item.Item.GetKey()
-	c.mu.Lock()
-	c.unsent[key] = true // before Put, because any listing can queue a stored item
-	c.mu.Unlock()
-	err := c.store.Put(ctx, item)
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if err != nil {
-		delete(c.unsent, key)
-		return fmt.Errorf("store the new message: %w", err)
-	}
-	c.enqueueLocked()
-	c.deliveries.startLocked()
-	return nil
-}
-
 // isResend reports whether a key belongs to a resent message. A source cannot produce such a key,
 // because it cannot know the ID of the message that its item will become.
 func isResend(key, message string) bool { return message != "" && key == resendKeyPrefix+message }
 
-// resendPort returns the port that an operator chose for a resent message, or "".
-func (c *candidate) resendPort() string {
-	if !c.resend {
-		return ""
+// resendPorts returns the ports that were chosen for a resent message or a response, or nil.
+func (c *candidate) resendPorts() []string {
+	if to := c.item.GetContext()[resendToProperty]; c.resend && to != "" {
+		return strings.Split(to, ",")
 	}
-	return c.item.GetContext()[resendToProperty]
+	return nil
 }
 
 // portsOf returns the ports for the delivery's message under the current deployment.
@@ -151,8 +138,8 @@ func (d *delivery) portsOf(m *Message) ([]string, error) {
 	if len(d.steps.ports) > 0 {
 		return d.steps.ports, nil
 	}
-	if port := d.resendPort(); port != "" {
-		return []string{port}, nil
+	if ports := d.resendPorts(); ports != nil {
+		return ports, nil
 	}
 	return d.r.portsOf(m)
 }

@@ -42,6 +42,8 @@ type portSend struct {
 	steps              Pipeline
 	processed, dropped bool
 	output             sentOutput
+	// responded means that an earlier delivery has stored the port's response.
+	responded bool
 }
 
 // newSend resumes from the progress recorded in the item's fate. inDoubt applies if none is
@@ -62,6 +64,10 @@ func (f *fanOut) newSend(port string, m *Message, stream *stream, inDoubt bool) 
 
 // run returns nil when the message has arrived, and a *suspension if the port has given up.
 func (s *portSend) run(ctx context.Context) error {
+	if s.responded = s.doubt.open && s.f.hasResponse(s.port); s.responded {
+		s.f.addEvent(Event{Kind: "sent", Port: s.port, Text: "an earlier attempt arrived and was answered"})
+		return nil
+	}
 	policy := s.f.r.e.sendPorts.policy(s.port)
 	room, finished, err := s.process(ctx, policy.Steps)
 	defer room.free()
@@ -136,6 +142,9 @@ func (s *portSend) retry(ctx context.Context) error {
 		next := port.policy.Load().afterFailure(err, errors.Is(err, ErrInterrupted), failed)
 		s.f.noteAttempt(s.port, failed, err, next.wait)
 		if next.suspend != "" {
+			if kindOf(err) != adapterpb.Error_PERMANENT {
+				s.f.unavailable.Store(true)
+			}
 			return s.giveUp(ctx, next.suspend)
 		}
 		if next.counted {
@@ -253,7 +262,7 @@ func (s *portSend) write(ctx context.Context, op Op) (Reply, error) {
 	if check != nil && s.needsClaim(check) {
 		return Reply{}, errTooLarge
 	}
-	r := Request{Op: op, Port: s.port, Message: s.outgoing(), Withdraw: s.f.halt.closed}
+	r := Request{Op: op, Port: s.port, Message: s.outgoing(), Withdraw: s.f.halt.closed, WantsResponse: s.f.wantsResponse(s.port)}
 	if s.stream != nil {
 		r.Growth = s.stream.growth
 	}

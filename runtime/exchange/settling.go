@@ -29,7 +29,7 @@ func (d *delivery) settle(ctx context.Context) error {
 			d.noteSettled(ctx)
 			return nil
 		}
-		if state == pb.Fate_DELIVERED {
+		if state == pb.Fate_DELIVERED && !d.isRequest() { // a request has no source to stay at
 			if held, err := d.suspendIfUndelivered(ctx); held || err != nil {
 				return err
 			}
@@ -59,7 +59,7 @@ func (d *delivery) settle(ctx context.Context) error {
 func (d *delivery) noteSettled(ctx context.Context) {
 	d.at(StepSettled)
 	d.addEvent(Event{Kind: "settled"})
-	if !d.pushed && !d.resend {
+	if d.isListed() {
 		d.r.removals.add(d.item.GetKey(), cmp.Or(d.sourceHash, d.currentFate().GetContent()))
 	}
 	if d.fate.skipsLedger() {
@@ -77,6 +77,10 @@ func (d *delivery) noteSettled(ctx context.Context) {
 
 // verdict tells the source what to do with the item, and waits for the confirmation.
 func (d *delivery) verdict(ctx context.Context, v adapterpb.Verdict) error {
+	if d.isRequest() {
+		d.answer(ctx, v, d.currentFate().GetReason())
+		return nil
+	}
 	reply, err := d.source.ask(ctx, d.settleRequest(v))
 	if err != nil {
 		return err

@@ -136,6 +136,13 @@ func (d *delivery) suspend(ctx context.Context, s *pb.Suspend) error {
 	if d.whole != nil {
 		return d.suspendPart(ctx, s)
 	}
+	if d.canRefuse() {
+		return cmp.Or(d.refuse(ctx, d.sends.refusalVerdict(), s.Reason), errEnded)
+	}
+	if d.isAwaited() { // an operator can resume it only with its content
+		d.copy.markOnly()
+		d.copy.saveIfOnly(ctx)
+	}
 	d.log().Error("item suspended", "reason", s.Reason)
 	if d.r.loc.KeepSuspended && !d.r.loc.Keep {
 		d.archiveContent(ctx, d.m)

@@ -34,6 +34,9 @@ func maskMessage(m *adapterpb.FromAdapter) {
 		maskError(k.Sent.GetError())
 		maskDropped(k.Sent.GetDropped())
 		k.Sent.Replaced = mask.Text(k.Sent.GetReplaced())
+		if r := k.Sent.GetResponse(); r != nil {
+			r.Lost = mask.Text(r.GetLost())
+		}
 	case *adapterpb.FromAdapter_Resolved:
 		maskError(k.Resolved.GetError())
 		k.Resolved.Replaced = mask.Text(k.Resolved.GetReplaced())

@@ -11,10 +11,10 @@ import (
 
 // This file has the transitions for messages that steps have changed, split or failed.
 
-// usesSteps reports whether a change has fields that are new with steps.
+// usesSteps reports whether a change has fields that are new with steps and listeners.
 func usesSteps(c *pb.FateChange) bool {
 	i := c.GetIntend()
-	return c.GetParts() != nil || c.GetRedirect().GetFailure() != nil || i.GetSteps() != 0 || i.GetOutput() != nil || i.GetFailure() != nil
+	return c.GetParts() != nil || c.GetRedirect().GetFailure() != nil || i.GetSteps() != 0 || i.GetOutput() != nil || i.GetFailure() != nil || i.GetRequest() != nil
 }
 
 // setProcessing stores what an intent says about the location's steps.

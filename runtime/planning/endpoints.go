@@ -18,7 +18,7 @@ func exchangeLocation(name string, l config.ReceiveLocation, routes *route.Table
 		AtLeastOnce: l.Delivery == config.AtLeastOnce, Keep: l.Track == config.TrackContent, Quiet: l.Track == config.TrackNone,
 		KeepSuspended: l.Keep == config.KeepSuspended, KeepShared: l.Keep == config.KeepCluster,
 		PollItems: l.Schedule.MaxItems, PollBytes: l.Schedule.MaxBytes,
-		Timetable: timetable(l.Schedule), SkipBadParts: l.OnBadPart == config.FailPart, FailedTo: l.FailedTo,
+		Timetable: timetable(l.Schedule), SkipBadParts: l.OnBadPart == config.FailPart, FailedTo: l.FailedTo, ReplyFrom: l.ReplyFrom,
 	}
 	if len(l.To) == 0 {
 		out.Route = func(properties map[string]string) ([]string, error) {
@@ -83,7 +83,7 @@ func portPolicy(name string, p config.SendPort, stopped func(name string, receiv
 	return exchange.PortPolicy{
 		Attempts: p.Retry.Attempts, Interval: time.Duration(p.Retry.Interval), Backoff: p.Retry.Backoff, Jitter: p.Retry.Jitter,
 		Backup: p.Backup, BackupAfter: time.Duration(p.BackupAfter), SuspendInDoubt: p.InDoubt == "suspend",
-		FailedTo: p.FailedTo,
+		FailedTo: p.FailedTo, ResponseTo: p.ResponseTo,
 		Shut: func(now time.Time) (string, time.Time) {
 			if stopped(name, false) {
 				return "stopped by an operator", time.Time{}

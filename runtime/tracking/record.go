@@ -115,7 +115,7 @@ func (r *Record) deliveredEverywhere() bool {
 }
 
 // ranks breaks ties between steps from different nodes that have the same time.
-var ranks = map[string]int{TakenAgain: 0, Received: 1, Split: 2, Asked: 2, Routed: 2, Failed: 3, Sent: 4, Suspended: 5, Resumed: 6, Discarded: 7, Settled: 8}
+var ranks = map[string]int{TakenAgain: 0, Received: 1, Split: 2, Asked: 2, Routed: 2, Failed: 3, Responded: 4, Sent: 4, Suspended: 5, Resumed: 6, Discarded: 7, Settled: 8}
 
 // Merge combines the results from several nodes into one record per message, newest message
 // first. Duplicate steps are removed. Merge does not modify its arguments, but the returned

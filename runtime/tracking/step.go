@@ -23,6 +23,7 @@ const (
 	Routed    = "routed"    // the message goes to Port; one step for each port
 	Sent      = "sent"      // Port has acknowledged the message
 	Dropped   = "dropped"   // the source or Port did not forward the part or property in Text, or a step dropped the message
+	Responded = "responded" // the response of Port became a new message; Text has its ID
 	Failed    = "failed"    // an attempt at Port failed with the error in Text
 	Suspended = "suspended" // the message waits for an operator's decision; Text has the reason
 	Resumed   = "resumed"   // an operator has resumed the message

@@ -71,6 +71,8 @@ const (
 	Verdict_VERDICT_RETRY Verdict = 3
 	// Keep the item, and offer it again under its former key. Only for an Offer with former_key.
 	Verdict_VERDICT_FORMER_KEY Verdict = 4
+	// Only for a request: it cannot be delivered as it is, and no port has it.
+	Verdict_VERDICT_REJECTED Verdict = 5
 )
 
 // Enum value maps for Verdict.
@@ -81,6 +83,7 @@ var (
 		2: "VERDICT_SUSPENDED",
 		3: "VERDICT_RETRY",
 		4: "VERDICT_FORMER_KEY",
+		5: "VERDICT_REJECTED",
 	}
 	Verdict_value = map[string]int32{
 		"VERDICT_UNSPECIFIED": 0,
@@ -88,6 +91,7 @@ var (
 		"VERDICT_SUSPENDED":   2,
 		"VERDICT_RETRY":       3,
 		"VERDICT_FORMER_KEY":  4,
+		"VERDICT_REJECTED":    5,
 	}
 )
 
@@ -299,7 +303,7 @@ func (x EndpointState_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use EndpointState_State.Descriptor instead.
 func (EndpointState_State) EnumDescriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{53, 0}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{56, 0}
 }
 
 type Error_Kind int32
@@ -361,7 +365,7 @@ func (x Error_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Error_Kind.Descriptor instead.
 func (Error_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{58, 0}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{61, 0}
 }
 
 type DescribeRequest struct {
@@ -2821,7 +2825,9 @@ type Item struct {
 	Unopened bool `protobuf:"varint,5,opt,name=unopened,proto3" json:"unopened,omitempty"`
 	// With kept: the source gives the item a new key from time to time so that it is delivered
 	// again. The runtime does not treat the repeated content as a sign of a restored source.
-	Recurring     bool `protobuf:"varint,6,opt,name=recurring,proto3" json:"recurring,omitempty"`
+	Recurring bool `protobuf:"varint,6,opt,name=recurring,proto3" json:"recurring,omitempty"`
+	// Set if the item's sender waits for an answer, and the source keeps no copy. Only in an Offer.
+	Request       *Request `protobuf:"bytes,7,opt,name=request,proto3" json:"request,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2898,6 +2904,138 @@ func (x *Item) GetRecurring() bool {
 	return false
 }
 
+func (x *Item) GetRequest() *Request {
+	if x != nil {
+		return x.Request
+	}
+	return nil
+}
+
+// Request describes an item of a listener. The runtime answers it with a Settle that has an answer.
+type Request struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A hash of the request's content, or 0 if its key is never repeated.
+	Fingerprint uint64 `protobuf:"fixed64,1,opt,name=fingerprint,proto3" json:"fingerprint,omitempty"`
+	// How long a repeat of the key gets the first answer, or 0 if the key is never repeated.
+	RememberMs    int64 `protobuf:"varint,2,opt,name=remember_ms,json=rememberMs,proto3" json:"remember_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Request) Reset() {
+	*x = Request{}
+	mi := &file_sdk_proto_adapter_proto_msgTypes[32]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Request) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Request) ProtoMessage() {}
+
+func (x *Request) ProtoReflect() protoreflect.Message {
+	mi := &file_sdk_proto_adapter_proto_msgTypes[32]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Request.ProtoReflect.Descriptor instead.
+func (*Request) Descriptor() ([]byte, []int) {
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{32}
+}
+
+func (x *Request) GetFingerprint() uint64 {
+	if x != nil {
+		return x.Fingerprint
+	}
+	return 0
+}
+
+func (x *Request) GetRememberMs() int64 {
+	if x != nil {
+		return x.RememberMs
+	}
+	return 0
+}
+
+// Response is a destination's answer to a message. Its encoded size is at most 3 MiB.
+type Response struct {
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	ContentType string                 `protobuf:"bytes,1,opt,name=content_type,json=contentType,proto3" json:"content_type,omitempty"`
+	Body        []byte                 `protobuf:"bytes,2,opt,name=body,proto3" json:"body,omitempty"`
+	Context     map[string]string      `protobuf:"bytes,3,rep,name=context,proto3" json:"context,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// If set, the message has arrived, but there is no response, for this reason.
+	Lost          string `protobuf:"bytes,4,opt,name=lost,proto3" json:"lost,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Response) Reset() {
+	*x = Response{}
+	mi := &file_sdk_proto_adapter_proto_msgTypes[33]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Response) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Response) ProtoMessage() {}
+
+func (x *Response) ProtoReflect() protoreflect.Message {
+	mi := &file_sdk_proto_adapter_proto_msgTypes[33]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Response.ProtoReflect.Descriptor instead.
+func (*Response) Descriptor() ([]byte, []int) {
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{33}
+}
+
+func (x *Response) GetContentType() string {
+	if x != nil {
+		return x.ContentType
+	}
+	return ""
+}
+
+func (x *Response) GetBody() []byte {
+	if x != nil {
+		return x.Body
+	}
+	return nil
+}
+
+func (x *Response) GetContext() map[string]string {
+	if x != nil {
+		return x.Context
+	}
+	return nil
+}
+
+func (x *Response) GetLost() string {
+	if x != nil {
+		return x.Lost
+	}
+	return ""
+}
+
 // Listing reports the current items of a polled source. A long listing is split into
 // several messages, and is complete only with the one that has final set.
 type Listing struct {
@@ -2918,7 +3056,7 @@ type Listing struct {
 
 func (x *Listing) Reset() {
 	*x = Listing{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[32]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2930,7 +3068,7 @@ func (x *Listing) String() string {
 func (*Listing) ProtoMessage() {}
 
 func (x *Listing) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[32]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2943,7 +3081,7 @@ func (x *Listing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Listing.ProtoReflect.Descriptor instead.
 func (*Listing) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{32}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Listing) GetLocation() string {
@@ -2994,7 +3132,7 @@ type LeftOut struct {
 
 func (x *LeftOut) Reset() {
 	*x = LeftOut{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[33]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3006,7 +3144,7 @@ func (x *LeftOut) String() string {
 func (*LeftOut) ProtoMessage() {}
 
 func (x *LeftOut) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[33]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3019,7 +3157,7 @@ func (x *LeftOut) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeftOut.ProtoReflect.Descriptor instead.
 func (*LeftOut) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{33}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *LeftOut) GetLocation() string {
@@ -3048,14 +3186,16 @@ type Offer struct {
 	FormerKey string `protobuf:"bytes,4,opt,name=former_key,json=formerKey,proto3" json:"former_key,omitempty"`
 	// With former_key: the source has never handed out this item before, so any delivery state
 	// under former_key belongs to another item.
-	Fresh         bool `protobuf:"varint,5,opt,name=fresh,proto3" json:"fresh,omitempty"`
+	Fresh bool `protobuf:"varint,5,opt,name=fresh,proto3" json:"fresh,omitempty"`
+	// With Item.request: how long the sender waits for its answer.
+	TimeoutMs     int64 `protobuf:"varint,6,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Offer) Reset() {
 	*x = Offer{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[34]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3067,7 +3207,7 @@ func (x *Offer) String() string {
 func (*Offer) ProtoMessage() {}
 
 func (x *Offer) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[34]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3080,7 +3220,7 @@ func (x *Offer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Offer.ProtoReflect.Descriptor instead.
 func (*Offer) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{34}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Offer) GetLocation() string {
@@ -3118,6 +3258,13 @@ func (x *Offer) GetFresh() bool {
 	return false
 }
 
+func (x *Offer) GetTimeoutMs() int64 {
+	if x != nil {
+		return x.TimeoutMs
+	}
+	return 0
+}
+
 // Take asks for the content of an item that was listed or offered.
 type Take struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
@@ -3135,7 +3282,7 @@ type Take struct {
 
 func (x *Take) Reset() {
 	*x = Take{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[35]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3147,7 +3294,7 @@ func (x *Take) String() string {
 func (*Take) ProtoMessage() {}
 
 func (x *Take) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[35]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3160,7 +3307,7 @@ func (x *Take) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Take.ProtoReflect.Descriptor instead.
 func (*Take) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{35}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Take) GetLocation() string {
@@ -3216,7 +3363,7 @@ type Content struct {
 
 func (x *Content) Reset() {
 	*x = Content{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[36]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3228,7 +3375,7 @@ func (x *Content) String() string {
 func (*Content) ProtoMessage() {}
 
 func (x *Content) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[36]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3241,7 +3388,7 @@ func (x *Content) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Content.ProtoReflect.Descriptor instead.
 func (*Content) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{36}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Content) GetLocation() string {
@@ -3298,7 +3445,7 @@ type Dropped struct {
 
 func (x *Dropped) Reset() {
 	*x = Dropped{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[37]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3310,7 +3457,7 @@ func (x *Dropped) String() string {
 func (*Dropped) ProtoMessage() {}
 
 func (x *Dropped) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[37]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3323,7 +3470,7 @@ func (x *Dropped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Dropped.ProtoReflect.Descriptor instead.
 func (*Dropped) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{37}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Dropped) GetName() string {
@@ -3359,7 +3506,7 @@ type Reading struct {
 
 func (x *Reading) Reset() {
 	*x = Reading{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[38]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3371,7 +3518,7 @@ func (x *Reading) String() string {
 func (*Reading) ProtoMessage() {}
 
 func (x *Reading) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[38]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3384,7 +3531,7 @@ func (x *Reading) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reading.ProtoReflect.Descriptor instead.
 func (*Reading) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{38}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Reading) GetLocation() string {
@@ -3441,7 +3588,7 @@ type Part struct {
 
 func (x *Part) Reset() {
 	*x = Part{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[39]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3453,7 +3600,7 @@ func (x *Part) String() string {
 func (*Part) ProtoMessage() {}
 
 func (x *Part) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[39]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3466,7 +3613,7 @@ func (x *Part) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Part.ProtoReflect.Descriptor instead.
 func (*Part) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{39}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Part) GetName() string {
@@ -3557,7 +3704,7 @@ type ReadFailed struct {
 
 func (x *ReadFailed) Reset() {
 	*x = ReadFailed{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[40]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3569,7 +3716,7 @@ func (x *ReadFailed) String() string {
 func (*ReadFailed) ProtoMessage() {}
 
 func (x *ReadFailed) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[40]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3582,7 +3729,7 @@ func (x *ReadFailed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadFailed.ProtoReflect.Descriptor instead.
 func (*ReadFailed) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{40}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ReadFailed) GetLocation() string {
@@ -3612,14 +3759,18 @@ type Settle struct {
 	Key      string                 `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
 	Verdict  Verdict                `protobuf:"varint,3,opt,name=verdict,proto3,enum=fairlead.adapter.v1.Verdict" json:"verdict,omitempty"`
 	// Human-readable reason for a suspension.
-	Reason        string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
+	Reason string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
+	// Set for a request. The adapter then sends no Settled, and ignores the message if no sender is
+	// waiting. DELIVERED means success, RETRY that the request had no effect, and SUSPENDED that some
+	// ports may have the message.
+	Answer        *Answer `protobuf:"bytes,5,opt,name=answer,proto3" json:"answer,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Settle) Reset() {
 	*x = Settle{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[41]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3631,7 +3782,7 @@ func (x *Settle) String() string {
 func (*Settle) ProtoMessage() {}
 
 func (x *Settle) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[41]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3644,7 +3795,7 @@ func (x *Settle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settle.ProtoReflect.Descriptor instead.
 func (*Settle) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{41}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Settle) GetLocation() string {
@@ -3675,6 +3826,76 @@ func (x *Settle) GetReason() string {
 	return ""
 }
 
+func (x *Settle) GetAnswer() *Answer {
+	if x != nil {
+		return x.Answer
+	}
+	return nil
+}
+
+type Answer struct {
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	MessageId string                 `protobuf:"bytes,1,opt,name=message_id,json=messageId,proto3" json:"message_id,omitempty"`
+	// The fingerprint of the request that the verdict is about. If the waiting request has another
+	// one, its key was already used for other content, whatever the verdict is.
+	Fingerprint uint64 `protobuf:"fixed64,2,opt,name=fingerprint,proto3" json:"fingerprint,omitempty"`
+	// The response of the location's reply_from port, if any.
+	Response      *Response `protobuf:"bytes,3,opt,name=response,proto3" json:"response,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Answer) Reset() {
+	*x = Answer{}
+	mi := &file_sdk_proto_adapter_proto_msgTypes[44]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Answer) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Answer) ProtoMessage() {}
+
+func (x *Answer) ProtoReflect() protoreflect.Message {
+	mi := &file_sdk_proto_adapter_proto_msgTypes[44]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Answer.ProtoReflect.Descriptor instead.
+func (*Answer) Descriptor() ([]byte, []int) {
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{44}
+}
+
+func (x *Answer) GetMessageId() string {
+	if x != nil {
+		return x.MessageId
+	}
+	return ""
+}
+
+func (x *Answer) GetFingerprint() uint64 {
+	if x != nil {
+		return x.Fingerprint
+	}
+	return 0
+}
+
+func (x *Answer) GetResponse() *Response {
+	if x != nil {
+		return x.Response
+	}
+	return nil
+}
+
 // Settled answers Settle. No error means that the source has confirmed it. BUSY means that
 // the item can only be settled together with others that are not delivered yet; the
 // runtime settles it again after the next listing.
@@ -3689,7 +3910,7 @@ type Settled struct {
 
 func (x *Settled) Reset() {
 	*x = Settled{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[42]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3701,7 +3922,7 @@ func (x *Settled) String() string {
 func (*Settled) ProtoMessage() {}
 
 func (x *Settled) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[42]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3714,7 +3935,7 @@ func (x *Settled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settled.ProtoReflect.Descriptor instead.
 func (*Settled) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{42}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Settled) GetLocation() string {
@@ -3755,7 +3976,7 @@ type Message struct {
 
 func (x *Message) Reset() {
 	*x = Message{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[43]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3767,7 +3988,7 @@ func (x *Message) String() string {
 func (*Message) ProtoMessage() {}
 
 func (x *Message) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[43]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3780,7 +4001,7 @@ func (x *Message) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Message.ProtoReflect.Descriptor instead.
 func (*Message) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{43}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Message) GetId() string {
@@ -3827,14 +4048,16 @@ type Send struct {
 	// message cannot arrive before Publish, so no error leaves it in doubt. If message.attempted
 	// is set, remove anything staged by earlier attempts: the runtime has discarded their
 	// receipts. Only for ports in Ready.stagers.
-	Stage         bool `protobuf:"varint,4,opt,name=stage,proto3" json:"stage,omitempty"`
+	Stage bool `protobuf:"varint,4,opt,name=stage,proto3" json:"stage,omitempty"`
+	// The runtime needs Sent.response.
+	WantsResponse bool `protobuf:"varint,5,opt,name=wants_response,json=wantsResponse,proto3" json:"wants_response,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Send) Reset() {
 	*x = Send{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[44]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3846,7 +4069,7 @@ func (x *Send) String() string {
 func (*Send) ProtoMessage() {}
 
 func (x *Send) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[44]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3859,7 +4082,7 @@ func (x *Send) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Send.ProtoReflect.Descriptor instead.
 func (*Send) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{44}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Send) GetCall() uint64 {
@@ -3890,6 +4113,13 @@ func (x *Send) GetStage() bool {
 	return false
 }
 
+func (x *Send) GetWantsResponse() bool {
+	if x != nil {
+		return x.WantsResponse
+	}
+	return false
+}
+
 // Publish makes a staged message visible, atomically. The runtime has committed the receipt.
 // It may come from another node than the Send did, and more than once; the message must arrive
 // only once. Answers: ARRIVED; UNKNOWN if repeated is set, the staged message is gone and the
@@ -3910,7 +4140,7 @@ type Publish struct {
 
 func (x *Publish) Reset() {
 	*x = Publish{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[45]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3922,7 +4152,7 @@ func (x *Publish) String() string {
 func (*Publish) ProtoMessage() {}
 
 func (x *Publish) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[45]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3935,7 +4165,7 @@ func (x *Publish) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Publish.ProtoReflect.Descriptor instead.
 func (*Publish) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{45}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Publish) GetCall() uint64 {
@@ -3988,7 +4218,7 @@ type Abort struct {
 
 func (x *Abort) Reset() {
 	*x = Abort{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[46]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4000,7 +4230,7 @@ func (x *Abort) String() string {
 func (*Abort) ProtoMessage() {}
 
 func (x *Abort) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[46]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4013,7 +4243,7 @@ func (x *Abort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Abort.ProtoReflect.Descriptor instead.
 func (*Abort) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{46}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Abort) GetCall() uint64 {
@@ -4050,7 +4280,7 @@ type Release struct {
 
 func (x *Release) Reset() {
 	*x = Release{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[47]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4062,7 +4292,7 @@ func (x *Release) String() string {
 func (*Release) ProtoMessage() {}
 
 func (x *Release) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[47]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4075,7 +4305,7 @@ func (x *Release) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Release.ProtoReflect.Descriptor instead.
 func (*Release) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{47}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Release) GetCall() uint64 {
@@ -4117,7 +4347,7 @@ type Resolved struct {
 
 func (x *Resolved) Reset() {
 	*x = Resolved{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[48]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4129,7 +4359,7 @@ func (x *Resolved) String() string {
 func (*Resolved) ProtoMessage() {}
 
 func (x *Resolved) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[48]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4142,7 +4372,7 @@ func (x *Resolved) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resolved.ProtoReflect.Descriptor instead.
 func (*Resolved) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{48}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Resolved) GetCall() uint64 {
@@ -4197,7 +4427,7 @@ type Growth struct {
 
 func (x *Growth) Reset() {
 	*x = Growth{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[49]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4209,7 +4439,7 @@ func (x *Growth) String() string {
 func (*Growth) ProtoMessage() {}
 
 func (x *Growth) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[49]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4222,7 +4452,7 @@ func (x *Growth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Growth.ProtoReflect.Descriptor instead.
 func (*Growth) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{49}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *Growth) GetCall() uint64 {
@@ -4264,14 +4494,16 @@ type Sent struct {
 	// itself dropped in favor of a newer one.
 	Replaced string `protobuf:"bytes,4,opt,name=replaced,proto3" json:"replaced,omitempty"`
 	// Parts and properties of the message that the destination does not get.
-	Dropped       []*Dropped `protobuf:"bytes,5,rep,name=dropped,proto3" json:"dropped,omitempty"`
+	Dropped []*Dropped `protobuf:"bytes,5,rep,name=dropped,proto3" json:"dropped,omitempty"`
+	// After Send.wants_response. With a PERMANENT error, it explains the refusal to a waiting sender.
+	Response      *Response `protobuf:"bytes,6,opt,name=response,proto3" json:"response,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Sent) Reset() {
 	*x = Sent{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[50]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4283,7 +4515,7 @@ func (x *Sent) String() string {
 func (*Sent) ProtoMessage() {}
 
 func (x *Sent) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[50]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4296,7 +4528,7 @@ func (x *Sent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sent.ProtoReflect.Descriptor instead.
 func (*Sent) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{50}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Sent) GetCall() uint64 {
@@ -4334,6 +4566,13 @@ func (x *Sent) GetDropped() []*Dropped {
 	return nil
 }
 
+func (x *Sent) GetResponse() *Response {
+	if x != nil {
+		return x.Response
+	}
+	return nil
+}
+
 // Probe asks whether a message has already arrived at the port's destination. If a step has
 // produced other bytes since the attempt in question, the parts have that attempt's sizes and
 // checksums, but no content.
@@ -4348,7 +4587,7 @@ type Probe struct {
 
 func (x *Probe) Reset() {
 	*x = Probe{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[51]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4360,7 +4599,7 @@ func (x *Probe) String() string {
 func (*Probe) ProtoMessage() {}
 
 func (x *Probe) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[51]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4373,7 +4612,7 @@ func (x *Probe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probe.ProtoReflect.Descriptor instead.
 func (*Probe) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{51}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Probe) GetCall() uint64 {
@@ -4408,7 +4647,7 @@ type Probed struct {
 
 func (x *Probed) Reset() {
 	*x = Probed{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[52]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4420,7 +4659,7 @@ func (x *Probed) String() string {
 func (*Probed) ProtoMessage() {}
 
 func (x *Probed) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[52]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4433,7 +4672,7 @@ func (x *Probed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probed.ProtoReflect.Descriptor instead.
 func (*Probed) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{52}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Probed) GetCall() uint64 {
@@ -4470,7 +4709,7 @@ type EndpointState struct {
 
 func (x *EndpointState) Reset() {
 	*x = EndpointState{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[53]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4482,7 +4721,7 @@ func (x *EndpointState) String() string {
 func (*EndpointState) ProtoMessage() {}
 
 func (x *EndpointState) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[53]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4495,7 +4734,7 @@ func (x *EndpointState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndpointState.ProtoReflect.Descriptor instead.
 func (*EndpointState) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{53}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *EndpointState) GetEndpoint() string {
@@ -4535,7 +4774,7 @@ type Drain struct {
 
 func (x *Drain) Reset() {
 	*x = Drain{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[54]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4547,7 +4786,7 @@ func (x *Drain) String() string {
 func (*Drain) ProtoMessage() {}
 
 func (x *Drain) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[54]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4560,7 +4799,7 @@ func (x *Drain) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Drain.ProtoReflect.Descriptor instead.
 func (*Drain) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{54}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{57}
 }
 
 type Drained struct {
@@ -4571,7 +4810,7 @@ type Drained struct {
 
 func (x *Drained) Reset() {
 	*x = Drained{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[55]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4583,7 +4822,7 @@ func (x *Drained) String() string {
 func (*Drained) ProtoMessage() {}
 
 func (x *Drained) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[55]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4596,7 +4835,7 @@ func (x *Drained) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Drained.ProtoReflect.Descriptor instead.
 func (*Drained) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{55}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{58}
 }
 
 // Ping requests a Pong with the same number from the handler's main loop.
@@ -4609,7 +4848,7 @@ type Ping struct {
 
 func (x *Ping) Reset() {
 	*x = Ping{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[56]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4621,7 +4860,7 @@ func (x *Ping) String() string {
 func (*Ping) ProtoMessage() {}
 
 func (x *Ping) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[56]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4634,7 +4873,7 @@ func (x *Ping) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ping.ProtoReflect.Descriptor instead.
 func (*Ping) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{56}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Ping) GetNumber() uint64 {
@@ -4653,7 +4892,7 @@ type Pong struct {
 
 func (x *Pong) Reset() {
 	*x = Pong{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[57]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4665,7 +4904,7 @@ func (x *Pong) String() string {
 func (*Pong) ProtoMessage() {}
 
 func (x *Pong) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[57]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4678,7 +4917,7 @@ func (x *Pong) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pong.ProtoReflect.Descriptor instead.
 func (*Pong) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{57}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *Pong) GetNumber() uint64 {
@@ -4704,7 +4943,7 @@ type Error struct {
 
 func (x *Error) Reset() {
 	*x = Error{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[58]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4716,7 +4955,7 @@ func (x *Error) String() string {
 func (*Error) ProtoMessage() {}
 
 func (x *Error) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[58]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4729,7 +4968,7 @@ func (x *Error) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Error.ProtoReflect.Descriptor instead.
 func (*Error) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{58}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *Error) GetKind() Error_Kind {
@@ -4771,7 +5010,7 @@ type CheckResponse_Problem struct {
 
 func (x *CheckResponse_Problem) Reset() {
 	*x = CheckResponse_Problem{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[61]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4783,7 +5022,7 @@ func (x *CheckResponse_Problem) String() string {
 func (*CheckResponse_Problem) ProtoMessage() {}
 
 func (x *CheckResponse_Problem) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[61]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4827,7 +5066,7 @@ type Examination_Step struct {
 
 func (x *Examination_Step) Reset() {
 	*x = Examination_Step{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[62]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4839,7 +5078,7 @@ func (x *Examination_Step) String() string {
 func (*Examination_Step) ProtoMessage() {}
 
 func (x *Examination_Step) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[62]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4889,7 +5128,7 @@ type Examination_Item struct {
 
 func (x *Examination_Item) Reset() {
 	*x = Examination_Item{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[63]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4901,7 +5140,7 @@ func (x *Examination_Item) String() string {
 func (*Examination_Item) ProtoMessage() {}
 
 func (x *Examination_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[63]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4949,7 +5188,7 @@ type Examination_Rejected struct {
 
 func (x *Examination_Rejected) Reset() {
 	*x = Examination_Rejected{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[64]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4961,7 +5200,7 @@ func (x *Examination_Rejected) String() string {
 func (*Examination_Rejected) ProtoMessage() {}
 
 func (x *Examination_Rejected) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[64]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5015,7 +5254,7 @@ type LeftOut_Group struct {
 
 func (x *LeftOut_Group) Reset() {
 	*x = LeftOut_Group{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[66]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5027,7 +5266,7 @@ func (x *LeftOut_Group) String() string {
 func (*LeftOut_Group) ProtoMessage() {}
 
 func (x *LeftOut_Group) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[66]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5040,7 +5279,7 @@ func (x *LeftOut_Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeftOut_Group.ProtoReflect.Descriptor instead.
 func (*LeftOut_Group) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{33, 0}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{35, 0}
 }
 
 func (x *LeftOut_Group) GetReason() string {
@@ -5284,14 +5523,27 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\bRecalled\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x120\n" +
-	"\x05error\x18\x03 \x01(\v2\x1a.fairlead.adapter.v1.ErrorR\x05error\"\xf8\x01\n" +
+	"\x05error\x18\x03 \x01(\v2\x1a.fairlead.adapter.v1.ErrorR\x05error\"\xb0\x02\n" +
 	"\x04Item\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12@\n" +
 	"\acontext\x18\x02 \x03(\v2&.fairlead.adapter.v1.Item.ContextEntryR\acontext\x12\x12\n" +
 	"\x04size\x18\x03 \x01(\x03R\x04size\x12\x12\n" +
 	"\x04kept\x18\x04 \x01(\bR\x04kept\x12\x1a\n" +
 	"\bunopened\x18\x05 \x01(\bR\bunopened\x12\x1c\n" +
-	"\trecurring\x18\x06 \x01(\bR\trecurring\x1a:\n" +
+	"\trecurring\x18\x06 \x01(\bR\trecurring\x126\n" +
+	"\arequest\x18\a \x01(\v2\x1c.fairlead.adapter.v1.RequestR\arequest\x1a:\n" +
+	"\fContextEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"L\n" +
+	"\aRequest\x12 \n" +
+	"\vfingerprint\x18\x01 \x01(\x06R\vfingerprint\x12\x1f\n" +
+	"\vremember_ms\x18\x02 \x01(\x03R\n" +
+	"rememberMs\"\xd7\x01\n" +
+	"\bResponse\x12!\n" +
+	"\fcontent_type\x18\x01 \x01(\tR\vcontentType\x12\x12\n" +
+	"\x04body\x18\x02 \x01(\fR\x04body\x12D\n" +
+	"\acontext\x18\x03 \x03(\v2*.fairlead.adapter.v1.Response.ContextEntryR\acontext\x12\x12\n" +
+	"\x04lost\x18\x04 \x01(\tR\x04lost\x1a:\n" +
 	"\fContextEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xc2\x01\n" +
@@ -5309,14 +5561,16 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\x05count\x18\x02 \x01(\x03R\x05count\x12\x14\n" +
 	"\x05names\x18\x03 \x03(\tR\x05names\x12\x19\n" +
 	"\bsince_ms\x18\x04 \x01(\x03R\asinceMs\x12\x1a\n" +
-	"\bunwanted\x18\x05 \x01(\bR\bunwanted\"\xbf\x01\n" +
+	"\bunwanted\x18\x05 \x01(\bR\bunwanted\"\xde\x01\n" +
 	"\x05Offer\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12-\n" +
 	"\x04item\x18\x02 \x01(\v2\x19.fairlead.adapter.v1.ItemR\x04item\x126\n" +
 	"\acontent\x18\x03 \x01(\v2\x1c.fairlead.adapter.v1.ContentR\acontent\x12\x1d\n" +
 	"\n" +
 	"former_key\x18\x04 \x01(\tR\tformerKey\x12\x14\n" +
-	"\x05fresh\x18\x05 \x01(\bR\x05fresh\"\x8d\x01\n" +
+	"\x05fresh\x18\x05 \x01(\bR\x05fresh\x12\x1d\n" +
+	"\n" +
+	"timeout_ms\x18\x06 \x01(\x03R\ttimeoutMs\"\x8d\x01\n" +
 	"\x04Take\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x1b\n" +
@@ -5359,12 +5613,18 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"ReadFailed\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x120\n" +
-	"\x05error\x18\x03 \x01(\v2\x1a.fairlead.adapter.v1.ErrorR\x05error\"\x86\x01\n" +
+	"\x05error\x18\x03 \x01(\v2\x1a.fairlead.adapter.v1.ErrorR\x05error\"\xbb\x01\n" +
 	"\x06Settle\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x126\n" +
 	"\averdict\x18\x03 \x01(\x0e2\x1c.fairlead.adapter.v1.VerdictR\averdict\x12\x16\n" +
-	"\x06reason\x18\x04 \x01(\tR\x06reason\"i\n" +
+	"\x06reason\x18\x04 \x01(\tR\x06reason\x123\n" +
+	"\x06answer\x18\x05 \x01(\v2\x1b.fairlead.adapter.v1.AnswerR\x06answer\"\x84\x01\n" +
+	"\x06Answer\x12\x1d\n" +
+	"\n" +
+	"message_id\x18\x01 \x01(\tR\tmessageId\x12 \n" +
+	"\vfingerprint\x18\x02 \x01(\x06R\vfingerprint\x129\n" +
+	"\bresponse\x18\x03 \x01(\v2\x1d.fairlead.adapter.v1.ResponseR\bresponse\"i\n" +
 	"\aSettled\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x120\n" +
@@ -5377,12 +5637,13 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\tattempted\x18\x05 \x01(\bR\tattempted\x1a:\n" +
 	"\fContextEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"|\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xa3\x01\n" +
 	"\x04Send\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\x04R\x04call\x12\x12\n" +
 	"\x04port\x18\x02 \x01(\tR\x04port\x126\n" +
 	"\amessage\x18\x03 \x01(\v2\x1c.fairlead.adapter.v1.MessageR\amessage\x12\x14\n" +
-	"\x05stage\x18\x04 \x01(\bR\x05stage\"\x9f\x01\n" +
+	"\x05stage\x18\x04 \x01(\bR\x05stage\x12%\n" +
+	"\x0ewants_response\x18\x05 \x01(\bR\rwantsResponse\"\x9f\x01\n" +
 	"\aPublish\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\x04R\x04call\x12\x12\n" +
 	"\x04port\x18\x02 \x01(\tR\x04port\x126\n" +
@@ -5407,13 +5668,14 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\x04call\x18\x01 \x01(\x04R\x04call\x12\x1c\n" +
 	"\tavailable\x18\x02 \x01(\x03R\tavailable\x12\x16\n" +
 	"\x06sha256\x18\x03 \x01(\fR\x06sha256\x12\x16\n" +
-	"\x06broken\x18\x04 \x01(\tR\x06broken\"\xba\x01\n" +
+	"\x06broken\x18\x04 \x01(\tR\x06broken\"\xf5\x01\n" +
 	"\x04Sent\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\x04R\x04call\x120\n" +
 	"\x05error\x18\x02 \x01(\v2\x1a.fairlead.adapter.v1.ErrorR\x05error\x12\x18\n" +
 	"\areceipt\x18\x03 \x01(\tR\areceipt\x12\x1a\n" +
 	"\breplaced\x18\x04 \x01(\tR\breplaced\x126\n" +
-	"\adropped\x18\x05 \x03(\v2\x1c.fairlead.adapter.v1.DroppedR\adropped\"g\n" +
+	"\adropped\x18\x05 \x03(\v2\x1c.fairlead.adapter.v1.DroppedR\adropped\x129\n" +
+	"\bresponse\x18\x06 \x01(\v2\x1d.fairlead.adapter.v1.ResponseR\bresponse\"g\n" +
 	"\x05Probe\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\x04R\x04call\x12\x12\n" +
 	"\x04port\x18\x02 \x01(\tR\x04port\x126\n" +
@@ -5450,13 +5712,14 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\tPERMANENT\x10\x01\x12\x10\n" +
 	"\fDISCONNECTED\x10\x02\x12\b\n" +
 	"\x04GONE\x10\x03\x12\b\n" +
-	"\x04BUSY\x10\x04*{\n" +
+	"\x04BUSY\x10\x04*\x91\x01\n" +
 	"\aVerdict\x12\x17\n" +
 	"\x13VERDICT_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11VERDICT_DELIVERED\x10\x01\x12\x15\n" +
 	"\x11VERDICT_SUSPENDED\x10\x02\x12\x11\n" +
 	"\rVERDICT_RETRY\x10\x03\x12\x16\n" +
-	"\x12VERDICT_FORMER_KEY\x10\x04*`\n" +
+	"\x12VERDICT_FORMER_KEY\x10\x04\x12\x14\n" +
+	"\x10VERDICT_REJECTED\x10\x05*`\n" +
 	"\aArrival\x12\x17\n" +
 	"\x13ARRIVAL_UNSPECIFIED\x10\x00\x12\x13\n" +
 	"\x0fARRIVAL_ARRIVED\x10\x01\x12\x12\n" +
@@ -5487,7 +5750,7 @@ func file_sdk_proto_adapter_proto_rawDescGZIP() []byte {
 }
 
 var file_sdk_proto_adapter_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
-var file_sdk_proto_adapter_proto_msgTypes = make([]protoimpl.MessageInfo, 70)
+var file_sdk_proto_adapter_proto_msgTypes = make([]protoimpl.MessageInfo, 74)
 var file_sdk_proto_adapter_proto_goTypes = []any{
 	(Verdict)(0),                  // 0: fairlead.adapter.v1.Verdict
 	(Arrival)(0),                  // 1: fairlead.adapter.v1.Arrival
@@ -5526,153 +5789,162 @@ var file_sdk_proto_adapter_proto_goTypes = []any{
 	(*Recall)(nil),                // 34: fairlead.adapter.v1.Recall
 	(*Recalled)(nil),              // 35: fairlead.adapter.v1.Recalled
 	(*Item)(nil),                  // 36: fairlead.adapter.v1.Item
-	(*Listing)(nil),               // 37: fairlead.adapter.v1.Listing
-	(*LeftOut)(nil),               // 38: fairlead.adapter.v1.LeftOut
-	(*Offer)(nil),                 // 39: fairlead.adapter.v1.Offer
-	(*Take)(nil),                  // 40: fairlead.adapter.v1.Take
-	(*Content)(nil),               // 41: fairlead.adapter.v1.Content
-	(*Dropped)(nil),               // 42: fairlead.adapter.v1.Dropped
-	(*Reading)(nil),               // 43: fairlead.adapter.v1.Reading
-	(*Part)(nil),                  // 44: fairlead.adapter.v1.Part
-	(*ReadFailed)(nil),            // 45: fairlead.adapter.v1.ReadFailed
-	(*Settle)(nil),                // 46: fairlead.adapter.v1.Settle
-	(*Settled)(nil),               // 47: fairlead.adapter.v1.Settled
-	(*Message)(nil),               // 48: fairlead.adapter.v1.Message
-	(*Send)(nil),                  // 49: fairlead.adapter.v1.Send
-	(*Publish)(nil),               // 50: fairlead.adapter.v1.Publish
-	(*Abort)(nil),                 // 51: fairlead.adapter.v1.Abort
-	(*Release)(nil),               // 52: fairlead.adapter.v1.Release
-	(*Resolved)(nil),              // 53: fairlead.adapter.v1.Resolved
-	(*Growth)(nil),                // 54: fairlead.adapter.v1.Growth
-	(*Sent)(nil),                  // 55: fairlead.adapter.v1.Sent
-	(*Probe)(nil),                 // 56: fairlead.adapter.v1.Probe
-	(*Probed)(nil),                // 57: fairlead.adapter.v1.Probed
-	(*EndpointState)(nil),         // 58: fairlead.adapter.v1.EndpointState
-	(*Drain)(nil),                 // 59: fairlead.adapter.v1.Drain
-	(*Drained)(nil),               // 60: fairlead.adapter.v1.Drained
-	(*Ping)(nil),                  // 61: fairlead.adapter.v1.Ping
-	(*Pong)(nil),                  // 62: fairlead.adapter.v1.Pong
-	(*Error)(nil),                 // 63: fairlead.adapter.v1.Error
-	nil,                           // 64: fairlead.adapter.v1.StepConfig.FilesEntry
-	nil,                           // 65: fairlead.adapter.v1.StepResult.ContextEntry
-	(*CheckResponse_Problem)(nil), // 66: fairlead.adapter.v1.CheckResponse.Problem
-	(*Examination_Step)(nil),      // 67: fairlead.adapter.v1.Examination.Step
-	(*Examination_Item)(nil),      // 68: fairlead.adapter.v1.Examination.Item
-	(*Examination_Rejected)(nil),  // 69: fairlead.adapter.v1.Examination.Rejected
-	nil,                           // 70: fairlead.adapter.v1.Item.ContextEntry
-	(*LeftOut_Group)(nil),         // 71: fairlead.adapter.v1.LeftOut.Group
-	nil,                           // 72: fairlead.adapter.v1.Content.ContextEntry
-	nil,                           // 73: fairlead.adapter.v1.Reading.ContextEntry
-	nil,                           // 74: fairlead.adapter.v1.Message.ContextEntry
+	(*Request)(nil),               // 37: fairlead.adapter.v1.Request
+	(*Response)(nil),              // 38: fairlead.adapter.v1.Response
+	(*Listing)(nil),               // 39: fairlead.adapter.v1.Listing
+	(*LeftOut)(nil),               // 40: fairlead.adapter.v1.LeftOut
+	(*Offer)(nil),                 // 41: fairlead.adapter.v1.Offer
+	(*Take)(nil),                  // 42: fairlead.adapter.v1.Take
+	(*Content)(nil),               // 43: fairlead.adapter.v1.Content
+	(*Dropped)(nil),               // 44: fairlead.adapter.v1.Dropped
+	(*Reading)(nil),               // 45: fairlead.adapter.v1.Reading
+	(*Part)(nil),                  // 46: fairlead.adapter.v1.Part
+	(*ReadFailed)(nil),            // 47: fairlead.adapter.v1.ReadFailed
+	(*Settle)(nil),                // 48: fairlead.adapter.v1.Settle
+	(*Answer)(nil),                // 49: fairlead.adapter.v1.Answer
+	(*Settled)(nil),               // 50: fairlead.adapter.v1.Settled
+	(*Message)(nil),               // 51: fairlead.adapter.v1.Message
+	(*Send)(nil),                  // 52: fairlead.adapter.v1.Send
+	(*Publish)(nil),               // 53: fairlead.adapter.v1.Publish
+	(*Abort)(nil),                 // 54: fairlead.adapter.v1.Abort
+	(*Release)(nil),               // 55: fairlead.adapter.v1.Release
+	(*Resolved)(nil),              // 56: fairlead.adapter.v1.Resolved
+	(*Growth)(nil),                // 57: fairlead.adapter.v1.Growth
+	(*Sent)(nil),                  // 58: fairlead.adapter.v1.Sent
+	(*Probe)(nil),                 // 59: fairlead.adapter.v1.Probe
+	(*Probed)(nil),                // 60: fairlead.adapter.v1.Probed
+	(*EndpointState)(nil),         // 61: fairlead.adapter.v1.EndpointState
+	(*Drain)(nil),                 // 62: fairlead.adapter.v1.Drain
+	(*Drained)(nil),               // 63: fairlead.adapter.v1.Drained
+	(*Ping)(nil),                  // 64: fairlead.adapter.v1.Ping
+	(*Pong)(nil),                  // 65: fairlead.adapter.v1.Pong
+	(*Error)(nil),                 // 66: fairlead.adapter.v1.Error
+	nil,                           // 67: fairlead.adapter.v1.StepConfig.FilesEntry
+	nil,                           // 68: fairlead.adapter.v1.StepResult.ContextEntry
+	(*CheckResponse_Problem)(nil), // 69: fairlead.adapter.v1.CheckResponse.Problem
+	(*Examination_Step)(nil),      // 70: fairlead.adapter.v1.Examination.Step
+	(*Examination_Item)(nil),      // 71: fairlead.adapter.v1.Examination.Item
+	(*Examination_Rejected)(nil),  // 72: fairlead.adapter.v1.Examination.Rejected
+	nil,                           // 73: fairlead.adapter.v1.Item.ContextEntry
+	nil,                           // 74: fairlead.adapter.v1.Response.ContextEntry
+	(*LeftOut_Group)(nil),         // 75: fairlead.adapter.v1.LeftOut.Group
+	nil,                           // 76: fairlead.adapter.v1.Content.ContextEntry
+	nil,                           // 77: fairlead.adapter.v1.Reading.ContextEntry
+	nil,                           // 78: fairlead.adapter.v1.Message.ContextEntry
 }
 var file_sdk_proto_adapter_proto_depIdxs = []int32{
 	15, // 0: fairlead.adapter.v1.Description.receive:type_name -> fairlead.adapter.v1.Side
 	15, // 1: fairlead.adapter.v1.Description.send:type_name -> fairlead.adapter.v1.Side
 	7,  // 2: fairlead.adapter.v1.Description.steps:type_name -> fairlead.adapter.v1.StepDescription
-	64, // 3: fairlead.adapter.v1.StepConfig.files:type_name -> fairlead.adapter.v1.StepConfig.FilesEntry
-	63, // 4: fairlead.adapter.v1.StepState.error:type_name -> fairlead.adapter.v1.Error
-	48, // 5: fairlead.adapter.v1.ProcessRequest.inputs:type_name -> fairlead.adapter.v1.Message
+	67, // 3: fairlead.adapter.v1.StepConfig.files:type_name -> fairlead.adapter.v1.StepConfig.FilesEntry
+	66, // 4: fairlead.adapter.v1.StepState.error:type_name -> fairlead.adapter.v1.Error
+	51, // 5: fairlead.adapter.v1.ProcessRequest.inputs:type_name -> fairlead.adapter.v1.Message
 	14, // 6: fairlead.adapter.v1.ProcessResponse.results:type_name -> fairlead.adapter.v1.StepResult
 	2,  // 7: fairlead.adapter.v1.StepResult.kind:type_name -> fairlead.adapter.v1.StepResult.Kind
-	44, // 8: fairlead.adapter.v1.StepResult.content:type_name -> fairlead.adapter.v1.Part
-	65, // 9: fairlead.adapter.v1.StepResult.context:type_name -> fairlead.adapter.v1.StepResult.ContextEntry
-	66, // 10: fairlead.adapter.v1.CheckResponse.problems:type_name -> fairlead.adapter.v1.CheckResponse.Problem
+	46, // 8: fairlead.adapter.v1.StepResult.content:type_name -> fairlead.adapter.v1.Part
+	68, // 9: fairlead.adapter.v1.StepResult.context:type_name -> fairlead.adapter.v1.StepResult.ContextEntry
+	69, // 10: fairlead.adapter.v1.CheckResponse.problems:type_name -> fairlead.adapter.v1.CheckResponse.Problem
 	25, // 11: fairlead.adapter.v1.ExamineRequest.endpoint:type_name -> fairlead.adapter.v1.Endpoint
-	67, // 12: fairlead.adapter.v1.Examination.steps:type_name -> fairlead.adapter.v1.Examination.Step
-	68, // 13: fairlead.adapter.v1.Examination.items:type_name -> fairlead.adapter.v1.Examination.Item
-	69, // 14: fairlead.adapter.v1.Examination.rejected:type_name -> fairlead.adapter.v1.Examination.Rejected
+	70, // 12: fairlead.adapter.v1.Examination.steps:type_name -> fairlead.adapter.v1.Examination.Step
+	71, // 13: fairlead.adapter.v1.Examination.items:type_name -> fairlead.adapter.v1.Examination.Item
+	72, // 14: fairlead.adapter.v1.Examination.rejected:type_name -> fairlead.adapter.v1.Examination.Rejected
 	24, // 15: fairlead.adapter.v1.ToAdapter.configure:type_name -> fairlead.adapter.v1.Configure
 	31, // 16: fairlead.adapter.v1.ToAdapter.lease:type_name -> fairlead.adapter.v1.Lease
 	32, // 17: fairlead.adapter.v1.ToAdapter.poll:type_name -> fairlead.adapter.v1.Poll
-	40, // 18: fairlead.adapter.v1.ToAdapter.take:type_name -> fairlead.adapter.v1.Take
-	46, // 19: fairlead.adapter.v1.ToAdapter.settle:type_name -> fairlead.adapter.v1.Settle
-	49, // 20: fairlead.adapter.v1.ToAdapter.send:type_name -> fairlead.adapter.v1.Send
-	56, // 21: fairlead.adapter.v1.ToAdapter.probe:type_name -> fairlead.adapter.v1.Probe
-	59, // 22: fairlead.adapter.v1.ToAdapter.drain:type_name -> fairlead.adapter.v1.Drain
-	61, // 23: fairlead.adapter.v1.ToAdapter.ping:type_name -> fairlead.adapter.v1.Ping
+	42, // 18: fairlead.adapter.v1.ToAdapter.take:type_name -> fairlead.adapter.v1.Take
+	48, // 19: fairlead.adapter.v1.ToAdapter.settle:type_name -> fairlead.adapter.v1.Settle
+	52, // 20: fairlead.adapter.v1.ToAdapter.send:type_name -> fairlead.adapter.v1.Send
+	59, // 21: fairlead.adapter.v1.ToAdapter.probe:type_name -> fairlead.adapter.v1.Probe
+	62, // 22: fairlead.adapter.v1.ToAdapter.drain:type_name -> fairlead.adapter.v1.Drain
+	64, // 23: fairlead.adapter.v1.ToAdapter.ping:type_name -> fairlead.adapter.v1.Ping
 	33, // 24: fairlead.adapter.v1.ToAdapter.pause:type_name -> fairlead.adapter.v1.Pause
 	34, // 25: fairlead.adapter.v1.ToAdapter.recall:type_name -> fairlead.adapter.v1.Recall
-	54, // 26: fairlead.adapter.v1.ToAdapter.growth:type_name -> fairlead.adapter.v1.Growth
-	50, // 27: fairlead.adapter.v1.ToAdapter.publish:type_name -> fairlead.adapter.v1.Publish
-	51, // 28: fairlead.adapter.v1.ToAdapter.abort:type_name -> fairlead.adapter.v1.Abort
-	52, // 29: fairlead.adapter.v1.ToAdapter.release:type_name -> fairlead.adapter.v1.Release
+	57, // 26: fairlead.adapter.v1.ToAdapter.growth:type_name -> fairlead.adapter.v1.Growth
+	53, // 27: fairlead.adapter.v1.ToAdapter.publish:type_name -> fairlead.adapter.v1.Publish
+	54, // 28: fairlead.adapter.v1.ToAdapter.abort:type_name -> fairlead.adapter.v1.Abort
+	55, // 29: fairlead.adapter.v1.ToAdapter.release:type_name -> fairlead.adapter.v1.Release
 	27, // 30: fairlead.adapter.v1.ToAdapter.open:type_name -> fairlead.adapter.v1.Open
 	29, // 31: fairlead.adapter.v1.ToAdapter.close:type_name -> fairlead.adapter.v1.Close
 	20, // 32: fairlead.adapter.v1.ToAdapterFrame.messages:type_name -> fairlead.adapter.v1.ToAdapter
 	23, // 33: fairlead.adapter.v1.FromAdapterFrame.messages:type_name -> fairlead.adapter.v1.FromAdapter
 	26, // 34: fairlead.adapter.v1.FromAdapter.ready:type_name -> fairlead.adapter.v1.Ready
-	37, // 35: fairlead.adapter.v1.FromAdapter.listing:type_name -> fairlead.adapter.v1.Listing
-	39, // 36: fairlead.adapter.v1.FromAdapter.offer:type_name -> fairlead.adapter.v1.Offer
-	41, // 37: fairlead.adapter.v1.FromAdapter.content:type_name -> fairlead.adapter.v1.Content
-	45, // 38: fairlead.adapter.v1.FromAdapter.read_failed:type_name -> fairlead.adapter.v1.ReadFailed
-	47, // 39: fairlead.adapter.v1.FromAdapter.settled:type_name -> fairlead.adapter.v1.Settled
-	55, // 40: fairlead.adapter.v1.FromAdapter.sent:type_name -> fairlead.adapter.v1.Sent
-	57, // 41: fairlead.adapter.v1.FromAdapter.probed:type_name -> fairlead.adapter.v1.Probed
-	58, // 42: fairlead.adapter.v1.FromAdapter.endpoint_state:type_name -> fairlead.adapter.v1.EndpointState
-	60, // 43: fairlead.adapter.v1.FromAdapter.drained:type_name -> fairlead.adapter.v1.Drained
-	62, // 44: fairlead.adapter.v1.FromAdapter.pong:type_name -> fairlead.adapter.v1.Pong
+	39, // 35: fairlead.adapter.v1.FromAdapter.listing:type_name -> fairlead.adapter.v1.Listing
+	41, // 36: fairlead.adapter.v1.FromAdapter.offer:type_name -> fairlead.adapter.v1.Offer
+	43, // 37: fairlead.adapter.v1.FromAdapter.content:type_name -> fairlead.adapter.v1.Content
+	47, // 38: fairlead.adapter.v1.FromAdapter.read_failed:type_name -> fairlead.adapter.v1.ReadFailed
+	50, // 39: fairlead.adapter.v1.FromAdapter.settled:type_name -> fairlead.adapter.v1.Settled
+	58, // 40: fairlead.adapter.v1.FromAdapter.sent:type_name -> fairlead.adapter.v1.Sent
+	60, // 41: fairlead.adapter.v1.FromAdapter.probed:type_name -> fairlead.adapter.v1.Probed
+	61, // 42: fairlead.adapter.v1.FromAdapter.endpoint_state:type_name -> fairlead.adapter.v1.EndpointState
+	63, // 43: fairlead.adapter.v1.FromAdapter.drained:type_name -> fairlead.adapter.v1.Drained
+	65, // 44: fairlead.adapter.v1.FromAdapter.pong:type_name -> fairlead.adapter.v1.Pong
 	35, // 45: fairlead.adapter.v1.FromAdapter.recalled:type_name -> fairlead.adapter.v1.Recalled
-	43, // 46: fairlead.adapter.v1.FromAdapter.reading:type_name -> fairlead.adapter.v1.Reading
-	38, // 47: fairlead.adapter.v1.FromAdapter.left_out:type_name -> fairlead.adapter.v1.LeftOut
-	53, // 48: fairlead.adapter.v1.FromAdapter.resolved:type_name -> fairlead.adapter.v1.Resolved
+	45, // 46: fairlead.adapter.v1.FromAdapter.reading:type_name -> fairlead.adapter.v1.Reading
+	40, // 47: fairlead.adapter.v1.FromAdapter.left_out:type_name -> fairlead.adapter.v1.LeftOut
+	56, // 48: fairlead.adapter.v1.FromAdapter.resolved:type_name -> fairlead.adapter.v1.Resolved
 	28, // 49: fairlead.adapter.v1.FromAdapter.opened:type_name -> fairlead.adapter.v1.Opened
 	30, // 50: fairlead.adapter.v1.FromAdapter.closed:type_name -> fairlead.adapter.v1.Closed
 	25, // 51: fairlead.adapter.v1.Configure.endpoints:type_name -> fairlead.adapter.v1.Endpoint
-	58, // 52: fairlead.adapter.v1.Ready.rejected:type_name -> fairlead.adapter.v1.EndpointState
+	61, // 52: fairlead.adapter.v1.Ready.rejected:type_name -> fairlead.adapter.v1.EndpointState
 	25, // 53: fairlead.adapter.v1.Open.endpoint:type_name -> fairlead.adapter.v1.Endpoint
 	26, // 54: fairlead.adapter.v1.Opened.ready:type_name -> fairlead.adapter.v1.Ready
-	63, // 55: fairlead.adapter.v1.Recalled.error:type_name -> fairlead.adapter.v1.Error
-	70, // 56: fairlead.adapter.v1.Item.context:type_name -> fairlead.adapter.v1.Item.ContextEntry
-	36, // 57: fairlead.adapter.v1.Listing.items:type_name -> fairlead.adapter.v1.Item
-	36, // 58: fairlead.adapter.v1.Listing.held_back:type_name -> fairlead.adapter.v1.Item
-	71, // 59: fairlead.adapter.v1.LeftOut.groups:type_name -> fairlead.adapter.v1.LeftOut.Group
-	36, // 60: fairlead.adapter.v1.Offer.item:type_name -> fairlead.adapter.v1.Item
-	41, // 61: fairlead.adapter.v1.Offer.content:type_name -> fairlead.adapter.v1.Content
-	72, // 62: fairlead.adapter.v1.Content.context:type_name -> fairlead.adapter.v1.Content.ContextEntry
-	44, // 63: fairlead.adapter.v1.Content.parts:type_name -> fairlead.adapter.v1.Part
-	42, // 64: fairlead.adapter.v1.Content.dropped:type_name -> fairlead.adapter.v1.Dropped
-	73, // 65: fairlead.adapter.v1.Reading.context:type_name -> fairlead.adapter.v1.Reading.ContextEntry
-	44, // 66: fairlead.adapter.v1.Reading.part:type_name -> fairlead.adapter.v1.Part
-	63, // 67: fairlead.adapter.v1.ReadFailed.error:type_name -> fairlead.adapter.v1.Error
-	0,  // 68: fairlead.adapter.v1.Settle.verdict:type_name -> fairlead.adapter.v1.Verdict
-	63, // 69: fairlead.adapter.v1.Settled.error:type_name -> fairlead.adapter.v1.Error
-	74, // 70: fairlead.adapter.v1.Message.context:type_name -> fairlead.adapter.v1.Message.ContextEntry
-	44, // 71: fairlead.adapter.v1.Message.parts:type_name -> fairlead.adapter.v1.Part
-	48, // 72: fairlead.adapter.v1.Send.message:type_name -> fairlead.adapter.v1.Message
-	48, // 73: fairlead.adapter.v1.Publish.message:type_name -> fairlead.adapter.v1.Message
-	1,  // 74: fairlead.adapter.v1.Resolved.arrival:type_name -> fairlead.adapter.v1.Arrival
-	63, // 75: fairlead.adapter.v1.Resolved.error:type_name -> fairlead.adapter.v1.Error
-	63, // 76: fairlead.adapter.v1.Sent.error:type_name -> fairlead.adapter.v1.Error
-	42, // 77: fairlead.adapter.v1.Sent.dropped:type_name -> fairlead.adapter.v1.Dropped
-	48, // 78: fairlead.adapter.v1.Probe.message:type_name -> fairlead.adapter.v1.Message
-	1,  // 79: fairlead.adapter.v1.Probed.arrival:type_name -> fairlead.adapter.v1.Arrival
-	63, // 80: fairlead.adapter.v1.Probed.error:type_name -> fairlead.adapter.v1.Error
-	3,  // 81: fairlead.adapter.v1.EndpointState.state:type_name -> fairlead.adapter.v1.EndpointState.State
-	63, // 82: fairlead.adapter.v1.EndpointState.error:type_name -> fairlead.adapter.v1.Error
-	4,  // 83: fairlead.adapter.v1.Error.kind:type_name -> fairlead.adapter.v1.Error.Kind
-	5,  // 84: fairlead.adapter.v1.Adapter.Describe:input_type -> fairlead.adapter.v1.DescribeRequest
-	16, // 85: fairlead.adapter.v1.Adapter.Check:input_type -> fairlead.adapter.v1.CheckRequest
-	18, // 86: fairlead.adapter.v1.Adapter.Examine:input_type -> fairlead.adapter.v1.ExamineRequest
-	20, // 87: fairlead.adapter.v1.Adapter.Run:input_type -> fairlead.adapter.v1.ToAdapter
-	21, // 88: fairlead.adapter.v1.Adapter.RunFramed:input_type -> fairlead.adapter.v1.ToAdapterFrame
-	8,  // 89: fairlead.adapter.v1.Steps.CheckStep:input_type -> fairlead.adapter.v1.StepConfig
-	8,  // 90: fairlead.adapter.v1.Steps.OpenStep:input_type -> fairlead.adapter.v1.StepConfig
-	10, // 91: fairlead.adapter.v1.Steps.CloseStep:input_type -> fairlead.adapter.v1.CloseStepRequest
-	12, // 92: fairlead.adapter.v1.Steps.Process:input_type -> fairlead.adapter.v1.ProcessRequest
-	6,  // 93: fairlead.adapter.v1.Adapter.Describe:output_type -> fairlead.adapter.v1.Description
-	17, // 94: fairlead.adapter.v1.Adapter.Check:output_type -> fairlead.adapter.v1.CheckResponse
-	19, // 95: fairlead.adapter.v1.Adapter.Examine:output_type -> fairlead.adapter.v1.Examination
-	23, // 96: fairlead.adapter.v1.Adapter.Run:output_type -> fairlead.adapter.v1.FromAdapter
-	22, // 97: fairlead.adapter.v1.Adapter.RunFramed:output_type -> fairlead.adapter.v1.FromAdapterFrame
-	17, // 98: fairlead.adapter.v1.Steps.CheckStep:output_type -> fairlead.adapter.v1.CheckResponse
-	9,  // 99: fairlead.adapter.v1.Steps.OpenStep:output_type -> fairlead.adapter.v1.StepState
-	11, // 100: fairlead.adapter.v1.Steps.CloseStep:output_type -> fairlead.adapter.v1.CloseStepResponse
-	13, // 101: fairlead.adapter.v1.Steps.Process:output_type -> fairlead.adapter.v1.ProcessResponse
-	93, // [93:102] is the sub-list for method output_type
-	84, // [84:93] is the sub-list for method input_type
-	84, // [84:84] is the sub-list for extension type_name
-	84, // [84:84] is the sub-list for extension extendee
-	0,  // [0:84] is the sub-list for field type_name
+	66, // 55: fairlead.adapter.v1.Recalled.error:type_name -> fairlead.adapter.v1.Error
+	73, // 56: fairlead.adapter.v1.Item.context:type_name -> fairlead.adapter.v1.Item.ContextEntry
+	37, // 57: fairlead.adapter.v1.Item.request:type_name -> fairlead.adapter.v1.Request
+	74, // 58: fairlead.adapter.v1.Response.context:type_name -> fairlead.adapter.v1.Response.ContextEntry
+	36, // 59: fairlead.adapter.v1.Listing.items:type_name -> fairlead.adapter.v1.Item
+	36, // 60: fairlead.adapter.v1.Listing.held_back:type_name -> fairlead.adapter.v1.Item
+	75, // 61: fairlead.adapter.v1.LeftOut.groups:type_name -> fairlead.adapter.v1.LeftOut.Group
+	36, // 62: fairlead.adapter.v1.Offer.item:type_name -> fairlead.adapter.v1.Item
+	43, // 63: fairlead.adapter.v1.Offer.content:type_name -> fairlead.adapter.v1.Content
+	76, // 64: fairlead.adapter.v1.Content.context:type_name -> fairlead.adapter.v1.Content.ContextEntry
+	46, // 65: fairlead.adapter.v1.Content.parts:type_name -> fairlead.adapter.v1.Part
+	44, // 66: fairlead.adapter.v1.Content.dropped:type_name -> fairlead.adapter.v1.Dropped
+	77, // 67: fairlead.adapter.v1.Reading.context:type_name -> fairlead.adapter.v1.Reading.ContextEntry
+	46, // 68: fairlead.adapter.v1.Reading.part:type_name -> fairlead.adapter.v1.Part
+	66, // 69: fairlead.adapter.v1.ReadFailed.error:type_name -> fairlead.adapter.v1.Error
+	0,  // 70: fairlead.adapter.v1.Settle.verdict:type_name -> fairlead.adapter.v1.Verdict
+	49, // 71: fairlead.adapter.v1.Settle.answer:type_name -> fairlead.adapter.v1.Answer
+	38, // 72: fairlead.adapter.v1.Answer.response:type_name -> fairlead.adapter.v1.Response
+	66, // 73: fairlead.adapter.v1.Settled.error:type_name -> fairlead.adapter.v1.Error
+	78, // 74: fairlead.adapter.v1.Message.context:type_name -> fairlead.adapter.v1.Message.ContextEntry
+	46, // 75: fairlead.adapter.v1.Message.parts:type_name -> fairlead.adapter.v1.Part
+	51, // 76: fairlead.adapter.v1.Send.message:type_name -> fairlead.adapter.v1.Message
+	51, // 77: fairlead.adapter.v1.Publish.message:type_name -> fairlead.adapter.v1.Message
+	1,  // 78: fairlead.adapter.v1.Resolved.arrival:type_name -> fairlead.adapter.v1.Arrival
+	66, // 79: fairlead.adapter.v1.Resolved.error:type_name -> fairlead.adapter.v1.Error
+	66, // 80: fairlead.adapter.v1.Sent.error:type_name -> fairlead.adapter.v1.Error
+	44, // 81: fairlead.adapter.v1.Sent.dropped:type_name -> fairlead.adapter.v1.Dropped
+	38, // 82: fairlead.adapter.v1.Sent.response:type_name -> fairlead.adapter.v1.Response
+	51, // 83: fairlead.adapter.v1.Probe.message:type_name -> fairlead.adapter.v1.Message
+	1,  // 84: fairlead.adapter.v1.Probed.arrival:type_name -> fairlead.adapter.v1.Arrival
+	66, // 85: fairlead.adapter.v1.Probed.error:type_name -> fairlead.adapter.v1.Error
+	3,  // 86: fairlead.adapter.v1.EndpointState.state:type_name -> fairlead.adapter.v1.EndpointState.State
+	66, // 87: fairlead.adapter.v1.EndpointState.error:type_name -> fairlead.adapter.v1.Error
+	4,  // 88: fairlead.adapter.v1.Error.kind:type_name -> fairlead.adapter.v1.Error.Kind
+	5,  // 89: fairlead.adapter.v1.Adapter.Describe:input_type -> fairlead.adapter.v1.DescribeRequest
+	16, // 90: fairlead.adapter.v1.Adapter.Check:input_type -> fairlead.adapter.v1.CheckRequest
+	18, // 91: fairlead.adapter.v1.Adapter.Examine:input_type -> fairlead.adapter.v1.ExamineRequest
+	20, // 92: fairlead.adapter.v1.Adapter.Run:input_type -> fairlead.adapter.v1.ToAdapter
+	21, // 93: fairlead.adapter.v1.Adapter.RunFramed:input_type -> fairlead.adapter.v1.ToAdapterFrame
+	8,  // 94: fairlead.adapter.v1.Steps.CheckStep:input_type -> fairlead.adapter.v1.StepConfig
+	8,  // 95: fairlead.adapter.v1.Steps.OpenStep:input_type -> fairlead.adapter.v1.StepConfig
+	10, // 96: fairlead.adapter.v1.Steps.CloseStep:input_type -> fairlead.adapter.v1.CloseStepRequest
+	12, // 97: fairlead.adapter.v1.Steps.Process:input_type -> fairlead.adapter.v1.ProcessRequest
+	6,  // 98: fairlead.adapter.v1.Adapter.Describe:output_type -> fairlead.adapter.v1.Description
+	17, // 99: fairlead.adapter.v1.Adapter.Check:output_type -> fairlead.adapter.v1.CheckResponse
+	19, // 100: fairlead.adapter.v1.Adapter.Examine:output_type -> fairlead.adapter.v1.Examination
+	23, // 101: fairlead.adapter.v1.Adapter.Run:output_type -> fairlead.adapter.v1.FromAdapter
+	22, // 102: fairlead.adapter.v1.Adapter.RunFramed:output_type -> fairlead.adapter.v1.FromAdapterFrame
+	17, // 103: fairlead.adapter.v1.Steps.CheckStep:output_type -> fairlead.adapter.v1.CheckResponse
+	9,  // 104: fairlead.adapter.v1.Steps.OpenStep:output_type -> fairlead.adapter.v1.StepState
+	11, // 105: fairlead.adapter.v1.Steps.CloseStep:output_type -> fairlead.adapter.v1.CloseStepResponse
+	13, // 106: fairlead.adapter.v1.Steps.Process:output_type -> fairlead.adapter.v1.ProcessResponse
+	98, // [98:107] is the sub-list for method output_type
+	89, // [89:98] is the sub-list for method input_type
+	89, // [89:89] is the sub-list for extension type_name
+	89, // [89:89] is the sub-list for extension extendee
+	0,  // [0:89] is the sub-list for field type_name
 }
 
 func init() { file_sdk_proto_adapter_proto_init() }
@@ -5718,7 +5990,7 @@ func file_sdk_proto_adapter_proto_init() {
 		(*FromAdapter_Opened)(nil),
 		(*FromAdapter_Closed)(nil),
 	}
-	file_sdk_proto_adapter_proto_msgTypes[39].OneofWrappers = []any{
+	file_sdk_proto_adapter_proto_msgTypes[41].OneofWrappers = []any{
 		(*Part_Inline)(nil),
 		(*Part_Spooled)(nil),
 	}
@@ -5728,7 +6000,7 @@ func file_sdk_proto_adapter_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sdk_proto_adapter_proto_rawDesc), len(file_sdk_proto_adapter_proto_rawDesc)),
 			NumEnums:      5,
-			NumMessages:   70,
+			NumMessages:   74,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

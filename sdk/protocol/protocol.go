@@ -85,6 +85,10 @@ const (
 	// deployments cannot contain. If one of them is set, a single-part port is an error instead
 	// of a warning.
 	SeveralRefusedKeyword = "x-fairlead-several-refused-with"
+	// ListensKeyword is true in the schema of a receiving side whose items are requests, and
+	// RespondsKeyword in that of a sending side that can return responses.
+	ListensKeyword  = "x-fairlead-listens"
+	RespondsKeyword = "x-fairlead-responds"
 	// ContextKeyword, at the top level of a receive schema, lists the context properties of the
 	// location's items. A name that ends in a dot is a prefix.
 	ContextKeyword = "x-fairlead-context"

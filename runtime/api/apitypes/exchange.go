@@ -13,6 +13,7 @@ const (
 	StepRouted    = "routed"    // the message was routed to Port; one step per port
 	StepSent      = "sent"      // Port confirmed the message
 	StepSplit     = "split"     // processing steps have split the item; each part is a message with its own history
+	StepResponded = "responded" // the response of Port became a new message; Text has its ID
 	StepDropped   = "dropped"   // the source or Port did not forward the part or property in Text, or a step dropped the message
 	StepFailed    = "failed"    // an attempt at Port failed with the error in Text
 	StepSuspended = "suspended" // waiting for an operator; Text has the reason
@@ -25,7 +26,7 @@ const (
 // Step is an entry in a message's history.
 type Step struct {
 	At time.Time `json:"at"`
-	// Kind is StepReceived, StepTakenAgain, StepAsked, StepSplit, StepRouted, StepSent, StepDropped, StepFailed,
+	// Kind is StepReceived, StepTakenAgain, StepAsked, StepSplit, StepRouted, StepSent, StepResponded, StepDropped, StepFailed,
 	// StepSuspended, StepResumed, StepDiscarded, StepSettled, or one of NoticeKinds.
 	Kind string `json:"kind"`
 	// Node is the node that performed the step.

@@ -25,6 +25,7 @@ const (
 	outputNumber   = 27
 	failureNumber  = 28
 	partsNumber    = 29
+	requestNumber  = 30
 )
 
 // Details decodes the fate's details. Changing the result does not change the fate.
@@ -184,6 +185,14 @@ func (x *Fate) GetLikeness() uint64 { return x.fixed64(likenessNumber) }
 
 // GetContent returns the hash of the item's content, or 0 if there is none.
 func (x *Fate) GetContent() uint64 { return x.fixed64(contentNumber) }
+
+// GetRequest returns nil unless the item is a request to a listener.
+func (x *Fate) GetRequest() (r *RequestKey) {
+	for b := range x.detail(requestNumber) {
+		r = decodeDetail(b, &RequestKey{})
+	}
+	return r
+}
 
 // GetName returns the display name of a suspended item.
 func (x *Fate) GetName() string { return x.Details().GetName() }

@@ -1650,6 +1650,7 @@ type DeliverReply struct {
 	Receipt       string           `protobuf:"bytes,6,opt,name=receipt,proto3" json:"receipt,omitempty"`
 	Replaced      string           `protobuf:"bytes,7,opt,name=replaced,proto3" json:"replaced,omitempty"`
 	Dropped       []*proto.Dropped `protobuf:"bytes,8,rep,name=dropped,proto3" json:"dropped,omitempty"`
+	Response      *proto.Response  `protobuf:"bytes,9,opt,name=response,proto3" json:"response,omitempty"`
 	Destination   uint64           `protobuf:"fixed64,20,opt,name=destination,proto3" json:"destination,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1737,6 +1738,13 @@ func (x *DeliverReply) GetReplaced() string {
 func (x *DeliverReply) GetDropped() []*proto.Dropped {
 	if x != nil {
 		return x.Dropped
+	}
+	return nil
+}
+
+func (x *DeliverReply) GetResponse() *proto.Response {
+	if x != nil {
+		return x.Response
 	}
 	return nil
 }
@@ -1845,6 +1853,7 @@ type DeliverRequest_Head struct {
 	Repeated bool   `protobuf:"varint,9,opt,name=repeated,proto3" json:"repeated,omitempty"`
 	// No chunks follow, although the operation usually has content.
 	WithoutContent bool `protobuf:"varint,10,opt,name=without_content,json=withoutContent,proto3" json:"without_content,omitempty"`
+	WantsResponse  bool `protobuf:"varint,11,opt,name=wants_response,json=wantsResponse,proto3" json:"wants_response,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1945,6 +1954,13 @@ func (x *DeliverRequest_Head) GetRepeated() bool {
 func (x *DeliverRequest_Head) GetWithoutContent() bool {
 	if x != nil {
 		return x.WithoutContent
+	}
+	return false
+}
+
+func (x *DeliverRequest_Head) GetWantsResponse() bool {
+	if x != nil {
+		return x.WantsResponse
 	}
 	return false
 }
@@ -2124,10 +2140,10 @@ const file_runtime_transport_peerpb_peer_proto_rawDesc = "" +
 	"\n" +
 	"NOT_LEADER\x10\x05\x12\v\n" +
 	"\aUNCLEAR\x10\x06\x12\v\n" +
-	"\aTOO_OLD\x10\a\"\x9e\x04\n" +
+	"\aTOO_OLD\x10\a\"\xc5\x04\n" +
 	"\x0eDeliverRequest\x12;\n" +
 	"\x04head\x18\x01 \x01(\v2%.fairlead.peer.v1.DeliverRequest.HeadH\x00R\x04head\x12>\n" +
-	"\x05chunk\x18\x02 \x01(\v2&.fairlead.peer.v1.DeliverRequest.ChunkH\x00R\x05chunk\x1a\xa5\x02\n" +
+	"\x05chunk\x18\x02 \x01(\v2&.fairlead.peer.v1.DeliverRequest.ChunkH\x00R\x05chunk\x1a\xcc\x02\n" +
 	"\x04Head\x12\x12\n" +
 	"\x04port\x18\x01 \x01(\tR\x04port\x126\n" +
 	"\amessage\x18\x02 \x01(\v2\x1c.fairlead.adapter.v1.MessageR\amessage\x12\x14\n" +
@@ -2139,7 +2155,8 @@ const file_runtime_transport_peerpb_peer_proto_rawDesc = "" +
 	"\areceipt\x18\b \x01(\tR\areceipt\x12\x1a\n" +
 	"\brepeated\x18\t \x01(\bR\brepeated\x12'\n" +
 	"\x0fwithout_content\x18\n" +
-	" \x01(\bR\x0ewithoutContent\x1a_\n" +
+	" \x01(\bR\x0ewithoutContent\x12%\n" +
+	"\x0ewants_response\x18\v \x01(\bR\rwantsResponse\x1a_\n" +
 	"\x05Chunk\x12\x12\n" +
 	"\x04part\x18\x01 \x01(\x05R\x04part\x12\x12\n" +
 	"\x04data\x18\x02 \x01(\fR\x04data\x12\x16\n" +
@@ -2155,7 +2172,7 @@ const file_runtime_transport_peerpb_peer_proto_rawDesc = "" +
 	"\x0fWithdrawRequest\x12\x12\n" +
 	"\x04port\x18\x01 \x01(\tR\x04port\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\"\x0f\n" +
-	"\rWithdrawReply\"\xe4\x02\n" +
+	"\rWithdrawReply\"\x9f\x03\n" +
 	"\fDeliverReply\x120\n" +
 	"\x05error\x18\x01 \x01(\v2\x1a.fairlead.adapter.v1.ErrorR\x05error\x126\n" +
 	"\aarrival\x18\x02 \x01(\x0e2\x1c.fairlead.adapter.v1.ArrivalR\aarrival\x12 \n" +
@@ -2164,7 +2181,8 @@ const file_runtime_transport_peerpb_peer_proto_rawDesc = "" +
 	"\binferred\x18\x05 \x01(\bR\binferred\x12\x18\n" +
 	"\areceipt\x18\x06 \x01(\tR\areceipt\x12\x1a\n" +
 	"\breplaced\x18\a \x01(\tR\breplaced\x126\n" +
-	"\adropped\x18\b \x03(\v2\x1c.fairlead.adapter.v1.DroppedR\adropped\x12 \n" +
+	"\adropped\x18\b \x03(\v2\x1c.fairlead.adapter.v1.DroppedR\adropped\x129\n" +
+	"\bresponse\x18\t \x01(\v2\x1d.fairlead.adapter.v1.ResponseR\bresponse\x12 \n" +
 	"\vdestination\x18\x14 \x01(\x06R\vdestination\"\x0f\n" +
 	"\rStatusRequest\"!\n" +
 	"\vStatusReply\x12\x12\n" +
@@ -2237,7 +2255,8 @@ var file_runtime_transport_peerpb_peer_proto_goTypes = []any{
 	(*proto.Error)(nil),          // 32: fairlead.adapter.v1.Error
 	(proto.Arrival)(0),           // 33: fairlead.adapter.v1.Arrival
 	(*proto.Dropped)(nil),        // 34: fairlead.adapter.v1.Dropped
-	(*proto.Message)(nil),        // 35: fairlead.adapter.v1.Message
+	(*proto.Response)(nil),       // 35: fairlead.adapter.v1.Response
+	(*proto.Message)(nil),        // 36: fairlead.adapter.v1.Message
 }
 var file_runtime_transport_peerpb_peer_proto_depIdxs = []int32{
 	12, // 0: fairlead.peer.v1.HistoryRequest.describe:type_name -> fairlead.peer.v1.MessageRef
@@ -2247,40 +2266,41 @@ var file_runtime_transport_peerpb_peer_proto_depIdxs = []int32{
 	32, // 4: fairlead.peer.v1.DeliverReply.error:type_name -> fairlead.adapter.v1.Error
 	33, // 5: fairlead.peer.v1.DeliverReply.arrival:type_name -> fairlead.adapter.v1.Arrival
 	34, // 6: fairlead.peer.v1.DeliverReply.dropped:type_name -> fairlead.adapter.v1.Dropped
-	35, // 7: fairlead.peer.v1.DeliverRequest.Head.message:type_name -> fairlead.adapter.v1.Message
-	18, // 8: fairlead.peer.v1.Peer.Renew:input_type -> fairlead.peer.v1.RenewRequest
-	20, // 9: fairlead.peer.v1.Peer.Propose:input_type -> fairlead.peer.v1.ProposeRequest
-	22, // 10: fairlead.peer.v1.Peer.Deliver:input_type -> fairlead.peer.v1.DeliverRequest
-	23, // 11: fairlead.peer.v1.Peer.Follows:input_type -> fairlead.peer.v1.FollowsRequest
-	25, // 12: fairlead.peer.v1.Peer.Withdraw:input_type -> fairlead.peer.v1.WithdrawRequest
-	28, // 13: fairlead.peer.v1.Peer.Status:input_type -> fairlead.peer.v1.StatusRequest
-	7,  // 14: fairlead.peer.v1.Peer.Died:input_type -> fairlead.peer.v1.DiedRequest
-	9,  // 15: fairlead.peer.v1.Peer.Poll:input_type -> fairlead.peer.v1.PollRequest
-	11, // 16: fairlead.peer.v1.Peer.History:input_type -> fairlead.peer.v1.HistoryRequest
-	14, // 17: fairlead.peer.v1.Peer.Content:input_type -> fairlead.peer.v1.ContentRequest
-	16, // 18: fairlead.peer.v1.Peer.Reach:input_type -> fairlead.peer.v1.ReachRequest
-	5,  // 19: fairlead.peer.v1.Peer.Applied:input_type -> fairlead.peer.v1.AppliedRequest
-	3,  // 20: fairlead.peer.v1.Messages.Suspend:input_type -> fairlead.peer.v1.SuspendRequest
-	1,  // 21: fairlead.peer.v1.Drills.Examine:input_type -> fairlead.peer.v1.ExamineRequest
-	19, // 22: fairlead.peer.v1.Peer.Renew:output_type -> fairlead.peer.v1.RenewReply
-	21, // 23: fairlead.peer.v1.Peer.Propose:output_type -> fairlead.peer.v1.ProposeReply
-	27, // 24: fairlead.peer.v1.Peer.Deliver:output_type -> fairlead.peer.v1.DeliverReply
-	24, // 25: fairlead.peer.v1.Peer.Follows:output_type -> fairlead.peer.v1.FollowsReply
-	26, // 26: fairlead.peer.v1.Peer.Withdraw:output_type -> fairlead.peer.v1.WithdrawReply
-	29, // 27: fairlead.peer.v1.Peer.Status:output_type -> fairlead.peer.v1.StatusReply
-	8,  // 28: fairlead.peer.v1.Peer.Died:output_type -> fairlead.peer.v1.DiedReply
-	10, // 29: fairlead.peer.v1.Peer.Poll:output_type -> fairlead.peer.v1.PollReply
-	13, // 30: fairlead.peer.v1.Peer.History:output_type -> fairlead.peer.v1.HistoryReply
-	15, // 31: fairlead.peer.v1.Peer.Content:output_type -> fairlead.peer.v1.ContentReply
-	17, // 32: fairlead.peer.v1.Peer.Reach:output_type -> fairlead.peer.v1.ReachReply
-	6,  // 33: fairlead.peer.v1.Peer.Applied:output_type -> fairlead.peer.v1.AppliedReply
-	4,  // 34: fairlead.peer.v1.Messages.Suspend:output_type -> fairlead.peer.v1.SuspendReply
-	2,  // 35: fairlead.peer.v1.Drills.Examine:output_type -> fairlead.peer.v1.ExamineReply
-	22, // [22:36] is the sub-list for method output_type
-	8,  // [8:22] is the sub-list for method input_type
-	8,  // [8:8] is the sub-list for extension type_name
-	8,  // [8:8] is the sub-list for extension extendee
-	0,  // [0:8] is the sub-list for field type_name
+	35, // 7: fairlead.peer.v1.DeliverReply.response:type_name -> fairlead.adapter.v1.Response
+	36, // 8: fairlead.peer.v1.DeliverRequest.Head.message:type_name -> fairlead.adapter.v1.Message
+	18, // 9: fairlead.peer.v1.Peer.Renew:input_type -> fairlead.peer.v1.RenewRequest
+	20, // 10: fairlead.peer.v1.Peer.Propose:input_type -> fairlead.peer.v1.ProposeRequest
+	22, // 11: fairlead.peer.v1.Peer.Deliver:input_type -> fairlead.peer.v1.DeliverRequest
+	23, // 12: fairlead.peer.v1.Peer.Follows:input_type -> fairlead.peer.v1.FollowsRequest
+	25, // 13: fairlead.peer.v1.Peer.Withdraw:input_type -> fairlead.peer.v1.WithdrawRequest
+	28, // 14: fairlead.peer.v1.Peer.Status:input_type -> fairlead.peer.v1.StatusRequest
+	7,  // 15: fairlead.peer.v1.Peer.Died:input_type -> fairlead.peer.v1.DiedRequest
+	9,  // 16: fairlead.peer.v1.Peer.Poll:input_type -> fairlead.peer.v1.PollRequest
+	11, // 17: fairlead.peer.v1.Peer.History:input_type -> fairlead.peer.v1.HistoryRequest
+	14, // 18: fairlead.peer.v1.Peer.Content:input_type -> fairlead.peer.v1.ContentRequest
+	16, // 19: fairlead.peer.v1.Peer.Reach:input_type -> fairlead.peer.v1.ReachRequest
+	5,  // 20: fairlead.peer.v1.Peer.Applied:input_type -> fairlead.peer.v1.AppliedRequest
+	3,  // 21: fairlead.peer.v1.Messages.Suspend:input_type -> fairlead.peer.v1.SuspendRequest
+	1,  // 22: fairlead.peer.v1.Drills.Examine:input_type -> fairlead.peer.v1.ExamineRequest
+	19, // 23: fairlead.peer.v1.Peer.Renew:output_type -> fairlead.peer.v1.RenewReply
+	21, // 24: fairlead.peer.v1.Peer.Propose:output_type -> fairlead.peer.v1.ProposeReply
+	27, // 25: fairlead.peer.v1.Peer.Deliver:output_type -> fairlead.peer.v1.DeliverReply
+	24, // 26: fairlead.peer.v1.Peer.Follows:output_type -> fairlead.peer.v1.FollowsReply
+	26, // 27: fairlead.peer.v1.Peer.Withdraw:output_type -> fairlead.peer.v1.WithdrawReply
+	29, // 28: fairlead.peer.v1.Peer.Status:output_type -> fairlead.peer.v1.StatusReply
+	8,  // 29: fairlead.peer.v1.Peer.Died:output_type -> fairlead.peer.v1.DiedReply
+	10, // 30: fairlead.peer.v1.Peer.Poll:output_type -> fairlead.peer.v1.PollReply
+	13, // 31: fairlead.peer.v1.Peer.History:output_type -> fairlead.peer.v1.HistoryReply
+	15, // 32: fairlead.peer.v1.Peer.Content:output_type -> fairlead.peer.v1.ContentReply
+	17, // 33: fairlead.peer.v1.Peer.Reach:output_type -> fairlead.peer.v1.ReachReply
+	6,  // 34: fairlead.peer.v1.Peer.Applied:output_type -> fairlead.peer.v1.AppliedReply
+	4,  // 35: fairlead.peer.v1.Messages.Suspend:output_type -> fairlead.peer.v1.SuspendReply
+	2,  // 36: fairlead.peer.v1.Drills.Examine:output_type -> fairlead.peer.v1.ExamineReply
+	23, // [23:37] is the sub-list for method output_type
+	9,  // [9:23] is the sub-list for method input_type
+	9,  // [9:9] is the sub-list for extension type_name
+	9,  // [9:9] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_runtime_transport_peerpb_peer_proto_init() }

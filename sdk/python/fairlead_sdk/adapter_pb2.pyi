@@ -11,6 +11,7 @@ ARRIVAL_UNSPECIFIED: Arrival
 DESCRIPTOR: _descriptor.FileDescriptor
 VERDICT_DELIVERED: Verdict
 VERDICT_FORMER_KEY: Verdict
+VERDICT_REJECTED: Verdict
 VERDICT_RETRY: Verdict
 VERDICT_SUSPENDED: Verdict
 VERDICT_UNSPECIFIED: Verdict
@@ -24,6 +25,16 @@ class Abort(_message.Message):
     port: str
     receipt: str
     def __init__(self, call: _Optional[int] = ..., port: _Optional[str] = ..., receipt: _Optional[str] = ...) -> None: ...
+
+class Answer(_message.Message):
+    __slots__ = ["fingerprint", "message_id", "response"]
+    FINGERPRINT_FIELD_NUMBER: _ClassVar[int]
+    MESSAGE_ID_FIELD_NUMBER: _ClassVar[int]
+    RESPONSE_FIELD_NUMBER: _ClassVar[int]
+    fingerprint: int
+    message_id: str
+    response: Response
+    def __init__(self, message_id: _Optional[str] = ..., fingerprint: _Optional[int] = ..., response: _Optional[_Union[Response, _Mapping]] = ...) -> None: ...
 
 class CheckRequest(_message.Message):
     __slots__ = ["properties", "receive"]
@@ -316,7 +327,7 @@ class Growth(_message.Message):
     def __init__(self, call: _Optional[int] = ..., available: _Optional[int] = ..., sha256: _Optional[bytes] = ..., broken: _Optional[str] = ...) -> None: ...
 
 class Item(_message.Message):
-    __slots__ = ["context", "kept", "key", "recurring", "size", "unopened"]
+    __slots__ = ["context", "kept", "key", "recurring", "request", "size", "unopened"]
     class ContextEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -328,15 +339,17 @@ class Item(_message.Message):
     KEPT_FIELD_NUMBER: _ClassVar[int]
     KEY_FIELD_NUMBER: _ClassVar[int]
     RECURRING_FIELD_NUMBER: _ClassVar[int]
+    REQUEST_FIELD_NUMBER: _ClassVar[int]
     SIZE_FIELD_NUMBER: _ClassVar[int]
     UNOPENED_FIELD_NUMBER: _ClassVar[int]
     context: _containers.ScalarMap[str, str]
     kept: bool
     key: str
     recurring: bool
+    request: Request
     size: int
     unopened: bool
-    def __init__(self, key: _Optional[str] = ..., context: _Optional[_Mapping[str, str]] = ..., size: _Optional[int] = ..., kept: bool = ..., unopened: bool = ..., recurring: bool = ...) -> None: ...
+    def __init__(self, key: _Optional[str] = ..., context: _Optional[_Mapping[str, str]] = ..., size: _Optional[int] = ..., kept: bool = ..., unopened: bool = ..., recurring: bool = ..., request: _Optional[_Union[Request, _Mapping]] = ...) -> None: ...
 
 class Lease(_message.Message):
     __slots__ = ["deadline_ns"]
@@ -401,18 +414,20 @@ class Message(_message.Message):
     def __init__(self, id: _Optional[str] = ..., context: _Optional[_Mapping[str, str]] = ..., parts: _Optional[_Iterable[_Union[Part, _Mapping]]] = ..., redelivered: bool = ..., attempted: bool = ...) -> None: ...
 
 class Offer(_message.Message):
-    __slots__ = ["content", "former_key", "fresh", "item", "location"]
+    __slots__ = ["content", "former_key", "fresh", "item", "location", "timeout_ms"]
     CONTENT_FIELD_NUMBER: _ClassVar[int]
     FORMER_KEY_FIELD_NUMBER: _ClassVar[int]
     FRESH_FIELD_NUMBER: _ClassVar[int]
     ITEM_FIELD_NUMBER: _ClassVar[int]
     LOCATION_FIELD_NUMBER: _ClassVar[int]
+    TIMEOUT_MS_FIELD_NUMBER: _ClassVar[int]
     content: Content
     former_key: str
     fresh: bool
     item: Item
     location: str
-    def __init__(self, location: _Optional[str] = ..., item: _Optional[_Union[Item, _Mapping]] = ..., content: _Optional[_Union[Content, _Mapping]] = ..., former_key: _Optional[str] = ..., fresh: bool = ...) -> None: ...
+    timeout_ms: int
+    def __init__(self, location: _Optional[str] = ..., item: _Optional[_Union[Item, _Mapping]] = ..., content: _Optional[_Union[Content, _Mapping]] = ..., former_key: _Optional[str] = ..., fresh: bool = ..., timeout_ms: _Optional[int] = ...) -> None: ...
 
 class Open(_message.Message):
     __slots__ = ["endpoint"]
@@ -601,6 +616,14 @@ class Release(_message.Message):
     receipt: str
     def __init__(self, call: _Optional[int] = ..., port: _Optional[str] = ..., receipt: _Optional[str] = ...) -> None: ...
 
+class Request(_message.Message):
+    __slots__ = ["fingerprint", "remember_ms"]
+    FINGERPRINT_FIELD_NUMBER: _ClassVar[int]
+    REMEMBER_MS_FIELD_NUMBER: _ClassVar[int]
+    fingerprint: int
+    remember_ms: int
+    def __init__(self, fingerprint: _Optional[int] = ..., remember_ms: _Optional[int] = ...) -> None: ...
+
 class Resolved(_message.Message):
     __slots__ = ["arrival", "call", "error", "inferred", "replaced"]
     ARRIVAL_FIELD_NUMBER: _ClassVar[int]
@@ -615,43 +638,68 @@ class Resolved(_message.Message):
     replaced: str
     def __init__(self, call: _Optional[int] = ..., arrival: _Optional[_Union[Arrival, str]] = ..., error: _Optional[_Union[Error, _Mapping]] = ..., inferred: bool = ..., replaced: _Optional[str] = ...) -> None: ...
 
+class Response(_message.Message):
+    __slots__ = ["body", "content_type", "context", "lost"]
+    class ContextEntry(_message.Message):
+        __slots__ = ["key", "value"]
+        KEY_FIELD_NUMBER: _ClassVar[int]
+        VALUE_FIELD_NUMBER: _ClassVar[int]
+        key: str
+        value: str
+        def __init__(self, key: _Optional[str] = ..., value: _Optional[str] = ...) -> None: ...
+    BODY_FIELD_NUMBER: _ClassVar[int]
+    CONTENT_TYPE_FIELD_NUMBER: _ClassVar[int]
+    CONTEXT_FIELD_NUMBER: _ClassVar[int]
+    LOST_FIELD_NUMBER: _ClassVar[int]
+    body: bytes
+    content_type: str
+    context: _containers.ScalarMap[str, str]
+    lost: str
+    def __init__(self, content_type: _Optional[str] = ..., body: _Optional[bytes] = ..., context: _Optional[_Mapping[str, str]] = ..., lost: _Optional[str] = ...) -> None: ...
+
 class Send(_message.Message):
-    __slots__ = ["call", "message", "port", "stage"]
+    __slots__ = ["call", "message", "port", "stage", "wants_response"]
     CALL_FIELD_NUMBER: _ClassVar[int]
     MESSAGE_FIELD_NUMBER: _ClassVar[int]
     PORT_FIELD_NUMBER: _ClassVar[int]
     STAGE_FIELD_NUMBER: _ClassVar[int]
+    WANTS_RESPONSE_FIELD_NUMBER: _ClassVar[int]
     call: int
     message: Message
     port: str
     stage: bool
-    def __init__(self, call: _Optional[int] = ..., port: _Optional[str] = ..., message: _Optional[_Union[Message, _Mapping]] = ..., stage: bool = ...) -> None: ...
+    wants_response: bool
+    def __init__(self, call: _Optional[int] = ..., port: _Optional[str] = ..., message: _Optional[_Union[Message, _Mapping]] = ..., stage: bool = ..., wants_response: bool = ...) -> None: ...
 
 class Sent(_message.Message):
-    __slots__ = ["call", "dropped", "error", "receipt", "replaced"]
+    __slots__ = ["call", "dropped", "error", "receipt", "replaced", "response"]
     CALL_FIELD_NUMBER: _ClassVar[int]
     DROPPED_FIELD_NUMBER: _ClassVar[int]
     ERROR_FIELD_NUMBER: _ClassVar[int]
     RECEIPT_FIELD_NUMBER: _ClassVar[int]
     REPLACED_FIELD_NUMBER: _ClassVar[int]
+    RESPONSE_FIELD_NUMBER: _ClassVar[int]
     call: int
     dropped: _containers.RepeatedCompositeFieldContainer[Dropped]
     error: Error
     receipt: str
     replaced: str
-    def __init__(self, call: _Optional[int] = ..., error: _Optional[_Union[Error, _Mapping]] = ..., receipt: _Optional[str] = ..., replaced: _Optional[str] = ..., dropped: _Optional[_Iterable[_Union[Dropped, _Mapping]]] = ...) -> None: ...
+    response: Response
+    def __init__(self, call: _Optional[int] = ..., error: _Optional[_Union[Error, _Mapping]] = ..., receipt: _Optional[str] = ..., replaced: _Optional[str] = ..., dropped: _Optional[_Iterable[_Union[Dropped, _Mapping]]] = ..., response: _Optional[_Union[Response, _Mapping]] = ...) -> None: ...
 
 class Settle(_message.Message):
-    __slots__ = ["key", "location", "reason", "verdict"]
+    __slots__ = ["answer", "key", "location", "reason", "verdict"]
+    ANSWER_FIELD_NUMBER: _ClassVar[int]
     KEY_FIELD_NUMBER: _ClassVar[int]
     LOCATION_FIELD_NUMBER: _ClassVar[int]
     REASON_FIELD_NUMBER: _ClassVar[int]
     VERDICT_FIELD_NUMBER: _ClassVar[int]
+    answer: Answer
     key: str
     location: str
     reason: str
     verdict: Verdict
-    def __init__(self, location: _Optional[str] = ..., key: _Optional[str] = ..., verdict: _Optional[_Union[Verdict, str]] = ..., reason: _Optional[str] = ...) -> None: ...
+    def __init__(self, location: _Optional[str] = ..., key: _Optional[str] = ..., verdict: _Optional[_Union[Verdict, str]] = ..., reason: _Optional[str] = ..., answer: _Optional[_Union[Answer, _Mapping]] = ...) -> None: ...
 
 class Settled(_message.Message):
     __slots__ = ["error", "key", "location"]

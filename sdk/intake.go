@@ -1,0 +1,170 @@
+package sdk
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/binary"
+	"errors"
+	"sync/atomic"
+	"time"
+
+	"github.com/google/uuid"
+
+	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
+)
+
+// Intake connects a listener to the runtime. A listener is a [PushedSource] whose senders wait for
+// an answer, and which has no copy of an item once it has answered. Declare it with [Listens], use
+// Run as the source's Run method, and call Submit for each request. The zero value is ready to use,
+// and safe for concurrent use.
+type Intake struct{ deliver atomic.Pointer[Deliver] }
+
+// Listens declares that a pushed source is a listener; see [Intake].
+func Listens() Option { return func(o *options) { o.listens = true } }
+
+// Run accepts requests until ctx is done. It is called again after a pause.
+func (i *Intake) Run(ctx context.Context, deliver Deliver) error {
+	i.deliver.Store(&deliver)
+	defer i.deliver.CompareAndSwap(&deliver, nil)
+	<-ctx.Done()
+	return nil
+}
+
+// Accepting reports whether the location is running. While it is paused or draining, Submit
+// returns [Unavailable] immediately.
+func (i *Intake) Accepting() bool { return i.deliver.Load() != nil }
+
+// Request is a message whose sender waits for an answer.
+type Request struct {
+	// Key identifies the request across repeats, and must include the sender's identity. For
+	// Remember, a repeat gets the first answer and is not delivered again, even after a failover.
+	// Without a key, every request is a new message.
+	Key      string
+	Remember time.Duration
+	// Fingerprint is a hash of the request's content. A request with a known key and another
+	// fingerprint gets [Conflict].
+	Fingerprint []byte
+	// Timeout is how long the sender waits for its answer. Default: one minute.
+	Timeout time.Duration
+	// Context, Size, Dropped and Open are as in [Item] and [Delivery]. Open is called at most once,
+	// and only before Submit returns.
+	Context map[string]string
+	Size    int64
+	Dropped []Dropped
+	Open    func(ctx context.Context) (*Content, error)
+}
+
+// Outcome is the kind of an [Answer].
+type Outcome int
+
+const (
+	// Accepted means that every port has the message, or that it is stored on several nodes. No other
+	// outcome may be answered with success.
+	Accepted Outcome = iota + 1
+	// Rejected means that the message cannot be delivered as it is, and that no port has it.
+	Rejected
+	// Unavailable means that this request had no effect, because the location is paused or full, or
+	// a port is down. The sender should repeat it later.
+	Unavailable
+	// Conflict means that the key was used for other content. This request had no effect.
+	Conflict
+	// InProgress means that an earlier request with the key has not been answered yet.
+	InProgress
+	// Undecided means that some ports may have the message, and that others may still get it.
+	// Repeating the request is safe only if it has a key.
+	Undecided
+)
+
+// Answer is the runtime's answer to a [Request].
+type Answer struct {
+	Outcome Outcome
+	// MessageID is the ID of the message, if it is known.
+	MessageID string
+	// Reason explains any outcome but Accepted. It is written for operators and may name internal
+	// systems.
+	Reason string
+	// Response is the response of the location's reply_from port, or nil. It can come with Accepted
+	// and with Rejected.
+	Response *Response
+}
+
+const (
+	defaultRequestTimeout = time.Minute
+	// answerGrace is how long the runtime's answer may take after a request's timeout.
+	answerGrace = 2 * time.Second
+	// maxSlotWait is how long a request waits while max_in_flight requests are in flight.
+	maxSlotWait = 5 * time.Second
+)
+
+// request is the state of one Submit. Only the goroutine of that call uses it.
+type request struct {
+	wire     *adapterpb.Request
+	deadline time.Time
+	// taken means that the runtime may have the content.
+	taken  bool
+	answer *adapterpb.Settle
+}
+
+// errInFlight is the error for a key that is offered while it is being delivered.
+var errInFlight = errors.New("is already being delivered")
+
+// Submit passes a request to the runtime and waits for the answer. If ctx ends first, the message
+// may still be delivered.
+func (i *Intake) Submit(ctx context.Context, r Request) Answer {
+	deliver := i.deliver.Load()
+	if deliver == nil {
+		return Answer{Outcome: Unavailable, Reason: "the receive location is not accepting requests"}
+	}
+	if r.Timeout <= 0 {
+		r.Timeout = defaultRequestTimeout
+	}
+	state := &request{wire: &adapterpb.Request{}, deadline: time.Now().Add(r.Timeout)}
+	key := "request:" + uuid.NewString()
+	if r.Key != "" {
+		key = "key:" + r.Key
+		sum := sha256.Sum256(r.Fingerprint)
+		state.wire.Fingerprint, state.wire.RememberMs = binary.BigEndian.Uint64(sum[:]), max(r.Remember.Milliseconds(), 1)
+	}
+	ctx, cancel := context.WithDeadline(ctx, state.deadline.Add(answerGrace))
+	defer cancel()
+	_, err := (*deliver)(ctx, Delivery{
+		Item: Item{Key: key, Context: r.Context, Size: r.Size, Dropped: r.Dropped}, Open: r.Open,
+		Settle: func(context.Context, Verdict) error { return nil }, request: state,
+	})
+	return state.result(err)
+}
+
+func (r *request) result(err error) Answer {
+	switch {
+	case errors.Is(err, errInFlight):
+		return Answer{Outcome: InProgress, Reason: "a request with this key is still being processed"}
+	case r.answer == nil && r.taken:
+		return Answer{Outcome: Undecided, Reason: "the message was not delivered to every port in time"}
+	case r.answer == nil:
+		return Answer{Outcome: Unavailable, Reason: "the receive location is busy or not accepting requests"}
+	case r.answer.GetAnswer().GetFingerprint() != r.wire.GetFingerprint():
+		return Answer{Outcome: Conflict, Reason: "the key was already used for a different request"}
+	}
+	a := Answer{Outcome: Undecided, MessageID: r.answer.GetAnswer().GetMessageId(), Reason: r.answer.GetReason(), Response: sdkResponse(r.answer.GetAnswer().GetResponse())}
+	switch r.answer.GetVerdict() {
+	case adapterpb.Verdict_VERDICT_DELIVERED:
+		a.Outcome = Accepted
+	case adapterpb.Verdict_VERDICT_REJECTED:
+		a.Outcome = Rejected
+	case adapterpb.Verdict_VERDICT_RETRY:
+		a.Outcome = Unavailable
+	}
+	return a
+}
+
+// answer passes the runtime's answer to a request, if its sender is still waiting.
+func (l *pushed) answer(m *adapterpb.Settle) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if d := l.held[m.GetKey()]; d != nil {
+		select {
+		case d.answerCh <- m:
+		default: // it has an answer already, or is no request
+		}
+	}
+}
