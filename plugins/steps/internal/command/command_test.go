@@ -78,6 +78,7 @@ func TestOutcomes(t *testing.T) {
 		"described parts": {parts, do{part + "1 x", part + "2 y", result + `{"properties":{"k":"all"},"parts":{"1":{"name":"n","properties":{"k":"own"}},"2":{"position":"line 2","error":"no amount"}}}`},
 			`n text/xml "x" k=own; 2 text/xml "y" k=all bad: line 2: no amount`},
 		"missing part":     {parts, do{part + "1 x", result + `{"parts":{"2":{}}}`}, `failed: program described the part "2"...`},
+		"removed folder":   {parts, do{"leave $FAIRLEAD_PARTS"}, "failed: program removed $FAIRLEAD_PARTS..."},
 		"empty part":       {parts, do{part + "1 x", part + "2"}, `failed: program wrote the empty part "2"...`},
 		"no parts":         {parts, nil, "failed: program wrote no files to $FAIRLEAD_PARTS..."},
 		"no parts allowed": {with{"output": "parts", "allow_empty": true}, nil, "dropped: step 1 (command): program wrote no parts"},

@@ -30,6 +30,7 @@ func (s *step) watchParts(ctx context.Context, dir string) error {
 		case <-timer.C:
 		}
 		began := time.Now()
+		// The folder may be unreadable for a moment, because the program is recreating it.
 		if _, err := s.listParts(dir); err != nil && !sdk.IsBusy(err) {
 			return err
 		}
@@ -39,9 +40,6 @@ func (s *step) watchParts(ctx context.Context, dir string) error {
 
 // listParts checks the parts folder against the limits, and returns the names in it, unsorted.
 func (s *step) listParts(dir string) (names []string, err error) {
-	if info, err := os.Lstat(dir); errors.Is(err, fs.ErrNotExist) || err == nil && !info.IsDir() {
-		return nil, fmt.Errorf("%s removed $FAIRLEAD_PARTS; it must write its parts into that folder", s.Run[0])
-	}
 	f, err := os.Open(dir)
 	if err != nil {
 		return nil, spoolError(err)
@@ -76,6 +74,9 @@ func (s *step) listParts(dir string) (names []string, err error) {
 }
 
 func (s *step) collectParts(dir string, r result, diagnostics *tail, out *sdk.StepOutput) error {
+	if info, err := os.Lstat(dir); errors.Is(err, fs.ErrNotExist) || err == nil && !info.IsDir() {
+		return fmt.Errorf("%s removed $FAIRLEAD_PARTS; it must write its parts into that folder", s.Run[0])
+	}
 	names, err := s.listParts(dir)
 	if err != nil {
 		return err

@@ -49,8 +49,6 @@ func perform(verb, argument string) (err error) {
 		_, err = copyFile(os.Stdout, os.ExpandEnv(argument))
 	case "write":
 		err = os.WriteFile(os.ExpandEnv(name), []byte(text), 0o600)
-	case "mkdir":
-		err = os.Mkdir(os.ExpandEnv(name), 0o700)
 	case "link":
 		err = os.Symlink(text, os.ExpandEnv(name))
 	case "describe":
@@ -63,7 +61,7 @@ func perform(verb, argument string) (err error) {
 	case "alone": // fails if another process is between "alone" and "leave"
 		err = os.Mkdir(argument, 0o700)
 	case "leave":
-		err = os.Remove(argument)
+		err = os.Remove(os.ExpandEnv(argument))
 	case "child", "daemon", "plugin":
 		err = spawn(verb, argument)
 	case "suicide":
