@@ -109,6 +109,9 @@ func renderPort(p *page, s *api.PortStatus) {
 	if n := s.ReplacedFiles; n != nil {
 		p.linef(warn, "%s: fairlead message list --notice %s --port %s", plural(n.Messages, "replaced file"), api.NoticeFileReplaced, s.Name)
 	}
+	if n := s.LostResponses; n != nil {
+		p.linef(warn, "%s: fairlead message list --notice %s --port %s", plural(n.Messages, "lost response"), api.NoticeResponseLost, s.Name)
+	}
 	if s.Retrying > 0 {
 		p.linef(dim, "List the messages: fairlead message list --port %s", s.Name)
 	}

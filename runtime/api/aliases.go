@@ -143,6 +143,7 @@ const (
 	NodeRemove              = apitypes.NodeRemove
 	NodeResume              = apitypes.NodeResume
 	NoticeDeliveryInferred  = apitypes.NoticeDeliveryInferred
+	NoticeResponseLost      = apitypes.NoticeResponseLost
 	NoticeFileReplaced      = apitypes.NoticeFileReplaced
 	NoticePossibleDuplicate = apitypes.NoticePossibleDuplicate
 	PeriodDay               = apitypes.PeriodDay

@@ -34,7 +34,8 @@ func (l *list) port(p *api.PortStatus) {
 	}
 }
 
-// notices adds the alerts about a port's recent possible duplicates and replaced files.
+// notices adds the alerts about a port's recent possible duplicates, replaced files and lost
+// responses.
 func (l *list) notices(p *api.PortStatus) {
 	add := func(typ, notice string, n *api.RecentNotices, title, check string) {
 		l.add(subject{"port", p.Name}, alert{
@@ -51,5 +52,9 @@ func (l *list) notices(p *api.PortStatus) {
 	if n := p.ReplacedFiles; n != nil {
 		add(typeFileReplaced, api.NoticeFileReplaced, n, "has overwritten "+Count(n.Messages, "unconsumed file"),
 			"check which files were lost and set if_exists or use unique names")
+	}
+	if n := p.LostResponses; n != nil {
+		add(typeResponseLost, api.NoticeResponseLost, n, "has lost the response to "+Count(n.Messages, "message"),
+			"get the results from the destination, which has processed the messages")
 	}
 }

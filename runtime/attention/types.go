@@ -49,6 +49,7 @@ const (
 	typePortStopped       = "port-stopped"
 	typePortFailing       = "port-failing"
 	typePossibleDuplicate = "possible-duplicate"
+	typeResponseLost      = "response-lost"
 	typeFileReplaced      = "file-replaced"
 
 	typeStepFailing = "step-failing"

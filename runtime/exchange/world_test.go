@@ -81,7 +81,10 @@ type world struct {
 	mail bool
 	// earlierSteps has the steps of all deployments, at their ID minus one.
 	earlierSteps []Pipeline
-	fenced       atomic.Bool // an exchange has reported a rejected commit
+	// answers holds the answers to requests. response gives the response of a port that is asked for one.
+	answers  []*adapterpb.Settle
+	response func(*Message) *adapterpb.Response
+	fenced   atomic.Bool // an exchange has reported a rejected commit
 }
 
 func newWorld(t *testing.T, items ...string) *world {
@@ -264,7 +267,11 @@ func (w *world) Call(ctx context.Context, t ownership.Tenure, r Request) (Reply,
 	if w.folder != nil && r.Op != OpSend && r.Op != OpProbe {
 		return w.folder.call(ctx, r)
 	}
-	return deliveringCaller{w}.Call(ctx, t, r)
+	reply, err := deliveringCaller{w}.Call(ctx, t, r)
+	if err == nil && r.WantsResponse && w.response != nil {
+		reply.Response = w.response(r.Message)
+	}
+	return reply, err
 }
 
 func (w *world) Follows(_ context.Context, port string) bool { return port != w.deaf }
@@ -334,7 +341,11 @@ func (s *source) Send(_ context.Context, m *adapterpb.ToAdapter) error {
 	case *adapterpb.ToAdapter_Take:
 		answer = s.take(k.Take.GetKey())
 	case *adapterpb.ToAdapter_Settle:
-		answer = s.settle(k.Settle.GetKey(), k.Settle.GetVerdict())
+		if k.Settle.GetAnswer() != nil {
+			s.w.answers = append(s.w.answers, k.Settle)
+		} else {
+			answer = s.settle(k.Settle.GetKey(), k.Settle.GetVerdict())
+		}
 	case *adapterpb.ToAdapter_Recall:
 		s.w.told = append(s.w.told, "recall "+k.Recall.GetKey())
 		answer = s.recall(k.Recall.GetKey())

@@ -19,6 +19,7 @@ const incidentAlertPeriod = 24 * time.Hour
 // addRecentNotices adds the notices that raise an alert to a port's status.
 func addRecentNotices(st *api.PortStatus, s *pb.State, p config.SendPort, now time.Time) {
 	st.PossibleDuplicates = recentNotices(ledger.NoticesOf(s, st.Name, api.NoticePossibleDuplicate), now)
+	st.LostResponses = recentNotices(ledger.NoticesOf(s, st.Name, api.NoticeResponseLost), now)
 	// A port that is configured to replace files, such as a price list, would alert forever.
 	if p.Endpoint["if_exists"] != "replace" {
 		st.ReplacedFiles = recentNotices(ledger.NoticesOf(s, st.Name, api.NoticeFileReplaced), now)

@@ -12,10 +12,13 @@ const (
 	// NoticeDeliveryInferred means that the staged file was missing after a failover, so the new
 	// owner concluded that it had been published and consumed.
 	NoticeDeliveryInferred = "delivery-inferred"
+	// NoticeResponseLost means that the message arrived, but the destination's response, which
+	// reply_from or response_to needs, is lost.
+	NoticeResponseLost = "response-lost"
 )
 
 // NoticeKinds are the kinds that GET /v1/messages filters by.
-var NoticeKinds = []string{NoticePossibleDuplicate, NoticeFileReplaced, NoticeDeliveryInferred}
+var NoticeKinds = []string{NoticePossibleDuplicate, NoticeFileReplaced, NoticeDeliveryInferred, NoticeResponseLost}
 
 // Notice records something unusual about a message's delivery to one port.
 type Notice struct {

@@ -341,6 +341,8 @@ type PortStatus struct {
 	// are none. A port with an explicit if_exists: replace has no ReplacedFiles.
 	PossibleDuplicates *RecentNotices `json:"possible_duplicates,omitempty"`
 	ReplacedFiles      *RecentNotices `json:"replaced_files,omitempty"`
+	// LostResponses summarizes the messages whose response is lost; nil if there are none.
+	LostResponses *RecentNotices `json:"lost_responses,omitempty"`
 	// Steps describes the problems with the port's steps; nil if there are none.
 	Steps *StepsStatus `json:"steps,omitempty"`
 }
@@ -435,7 +437,7 @@ var EventKinds = []string{
 	// An item suspended by its location's policy, or several items changed by one command.
 	"item-suspended", "items-resumed", "items-discarded", "fates-ended",
 	// Notices about one message at one port, and an operator's acknowledgment of a port's notices.
-	NoticePossibleDuplicate, NoticeFileReplaced, NoticeDeliveryInferred, "port-acknowledged",
+	NoticePossibleDuplicate, NoticeFileReplaced, NoticeDeliveryInferred, NoticeResponseLost, "port-acknowledged",
 	// Operator commands that change stored cluster data.
 	"secret-set", "secret-removed", "key-changed", "key-shared", "token-made", "token-removed", "node-admitted",
 	"location-released", "cluster-restored", "cluster-set",
