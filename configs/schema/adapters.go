@@ -73,6 +73,10 @@ func adapterReference(b handler.Binary) ([]byte, error) {
 		if err := json.Unmarshal(side.Schema, &root); err != nil {
 			return nil, fmt.Errorf("parse schema: %w", err)
 		}
+		if root.Properties.Len() == 0 {
+			fmt.Fprintf(&page, "\n## %s\n\nThere are no properties. Use `endpoint: {}`.\n", side.title)
+			continue
+		}
 		fmt.Fprintf(&page, "\n## %s\n%s", side.title, tableHead)
 		if err := root.rows(&page, ""); err != nil {
 			return nil, err
