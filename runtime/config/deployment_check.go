@@ -241,6 +241,7 @@ func (c *deploymentCheck) location(name string) {
 	c.claims(p.with("claims"), name)
 	c.locationSteps(name)
 	c.failedTo("receive_locations", name)
+	c.replyFrom(name)
 	if every, ok := c.lookup(p.with("schedule", "every")).(string); ok {
 		if d, err := time.ParseDuration(every); err == nil && d < minPollInterval && !c.isSuspect(p.with("schedule", "every")) {
 			c.errorf(p.with("schedule", "every"), "use at least 100ms; 30s suits most sources", "poll interval %s is too short", quoted(every))
@@ -284,6 +285,9 @@ func (c *deploymentCheck) unused() {
 		ports[c.text("send_ports", name, "backup")] = true
 		ports[c.text("send_ports", name, "failed_to")] = true
 		ports[c.contentPort(name)] = true
+		for _, port := range c.list("send_ports", name, "response_to") {
+			ports[port] = true
+		}
 	}
 	for _, name := range c.names("send_ports") {
 		hosts[c.text("send_ports", name, "host")] = true

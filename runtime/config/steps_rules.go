@@ -151,9 +151,7 @@ func (c *deploymentCheck) fallbacks(port string) []string {
 func (c *deploymentCheck) failedTo(section, name string) {
 	p, port := keyPath{section, name, "failed_to"}, c.text(section, name, "failed_to")
 	switch {
-	case port == "" || c.isSuspect(p) || c.isSuspect(keyPath{"send_ports"}):
-	case !c.has("send_ports", port):
-		c.errorf(p, c.suggestion(port, c.names("send_ports"), "send ports", "add it under send_ports"), "there is no send port %s", quoted(port))
+	case port == "" || c.isSuspect(p) || c.isSuspect(keyPath{"send_ports"}) || !c.portExists(p, port):
 	case section == "send_ports":
 		if path := c.fallbackPath(port, name, map[string]bool{}); path != nil {
 			c.errorf(p, "remove one of them", "failed_to and backup ports form a cycle: %s", arrows(append([]string{name}, path...)))
