@@ -143,6 +143,8 @@ receive_locations:
     #   on_bad_part: fail_part
     # Send a message that fails a step or routing to a port, instead of suspending it:
     #   failed_to: errors
+    # With an adapter that listens, such as http, answer each request with a port's response:
+    #   reply_from: pricing
 
 send_ports:
   erp:
@@ -175,6 +177,8 @@ send_ports:
     #   steps: [{step: compress, with: {format: gzip}}]
     # Send failed messages to another port, with the error as properties:
     #   failed_to: errors
+    # With an adapter that returns responses, such as http, route each one as a new message:
+    #   response_to: [confirmations]
     # Limit the send rate and the time of day:
     #   rate: 50/s
     #   window: "06:00-22:00"

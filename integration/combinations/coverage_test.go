@@ -27,6 +27,9 @@ var excluded = map[string][]string{
 		`(receive_locations|send_ports)\.\*\.(steps(\..*)?|failed_to)`,
 		`receive_locations\.\*\.on_bad_part(\..*)?`,
 	},
+	"it needs an adapter that returns responses; the tests of runtime/exchange cut the owner off at every step": {
+		`receive_locations\.\*\.reply_from`, `send_ports\.\*\.response_to(\..*)?`,
+	},
 	"it changes how a connection is made or secured; the adapter's tests cover that against real servers": {
 		`(ftp|imap|smtp)\.\w+\.(tls|ca_file|server_name|insecure_skip_verify|timeout)`,
 		`ftp\.\w+\.(tls13|tls_pins|client_certificate|client_key|proxy|proxy_user|proxy_password)`,
