@@ -49,7 +49,7 @@ type Host struct {
 
 // Limits restricts the resources that a host may use on its node.
 type Limits struct {
-	Memory int64 `json:"memory,omitempty" jsonschema:"minimum=33554432" jsonschema_description:"Maximum memory of each adapter process, in bytes or with a unit, such as 256MiB. A process that exceeds it is terminated, which counts as a restart. Requires Linux nodes, and disables standby: warm for the host."`
+	Memory int64 `json:"memory,omitempty" jsonschema:"minimum=33554432" jsonschema_description:"Maximum memory of each adapter or step process, in bytes or with a unit, such as 256MiB. A process that exceeds it is terminated, which counts as a restart. Requires Linux nodes, and disables standby: warm for the host."`
 }
 
 // ReceiveLocation is one source endpoint.

@@ -123,4 +123,11 @@ func TestStepsFollowDeploymentsAndSecrets(t *testing.T) {
 	if opened := c.lines("opened"); len(slices.DeleteFunc(opened, func(name string) bool { return name != "b" })) != 1 {
 		t.Errorf("location b was reopened: %v", c.lines("opened"))
 	}
+
+	c.deploy(strings.Replace(stampedTrays, "PORT", "broken", 1))
+	c.stepAlerts("port/out/steps")
+	checked, err := c.nodes[0].launcher.Examine(t.Context(), []string{"intake"}, 1)
+	if err != nil || !strings.Contains(checked[0].Problem, "out of ink") || checked[1].Problem != "" {
+		t.Errorf("a drill got %+v, %v; want a problem with location a only", checked, err)
+	}
 }

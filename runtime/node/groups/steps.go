@@ -59,8 +59,12 @@ func (p *stepProcess) Close() error {
 	return err
 }
 
-// bindSteps gives the plan's locations and ports their steps.
+// bindSteps gives the plan's locations and ports their steps. The previous plan's steps stay open
+// beside them while its endpoints drain.
 func (g *group) bindSteps(next *plan) {
+	if g.plan != nil {
+		g.chains.Plan(append(g.plan.steps(), next.steps()...))
+	}
 	for name, steps := range next.LocationSteps {
 		l := next.locations[name]
 		l.Steps = g.chains.Pipeline(steps)
