@@ -172,3 +172,11 @@ func TestInvalidSettings(t *testing.T) {
 		}
 	}
 }
+
+func TestConformance(t *testing.T) {
+	steptest.Conformance(t, steptest.Case{
+		Step: Step(), Config: steptest.Config{With: with{"format": "xml", "properties": with{"id": "//Id"}}},
+		Samples: []steptest.Input{{Content: []byte(order)}, {Content: []byte("<Invoice/>")}},
+		Invalid: []steptest.Input{{Content: []byte("<a>")}},
+	})
+}

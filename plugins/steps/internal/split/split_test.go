@@ -171,3 +171,18 @@ func TestArchives(t *testing.T) {
 	})
 	check(t, "tar", map[string]example{"tar": {with: with{"pattern": "*.txt"}, input: tarred.String(), parts: []string{"d/b.txt"}}})
 }
+
+func TestConformance(t *testing.T) {
+	for format, samples := range map[string][2]string{
+		"xml": {`<r xmlns:a="u" xmlns:b="v"><a:x/><b:y/></r>`, "<r><z>1</z></r>"},
+		"x12": {x12Batch, wrapX12(order2)},
+	} {
+		t.Run(format, func(t *testing.T) {
+			steptest.Conformance(t, steptest.Case{
+				Step: Step(), Config: steptest.Config{With: with{"format": format}},
+				Samples: []steptest.Input{{Content: []byte(samples[0])}, {Content: []byte(samples[1])}},
+				Invalid: []steptest.Input{{Content: []byte(samples[0][:30])}},
+			})
+		})
+	}
+}

@@ -62,7 +62,8 @@ func (d *decoder) value() (v any, ok bool, _ error) {
 	if err != nil || t.Kind == jsonscan.Close {
 		return nil, false, err
 	}
-	switch d.values++; t.Raw[0] {
+	d.values += 1 + t.Depth/16 // the validator stores the whole path with each violation
+	switch t.Raw[0] {
 	case '{':
 		v, err = d.object()
 	case '[':

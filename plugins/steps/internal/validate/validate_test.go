@@ -91,3 +91,11 @@ func TestUnusableSchemasAreRefusedInAdvance(t *testing.T) {
 		}
 	}
 }
+
+func TestConformance(t *testing.T) {
+	steptest.Conformance(t, steptest.Case{
+		Step: Step(), Config: steptest.Config{With: with{"format": "json", "schema": "s/order 1.json"}, Files: schemas},
+		Samples: []steptest.Input{{Content: []byte(`{"id":"A"}`)}, {Content: []byte(`{"id":"A2","lines":[]}`)}},
+		Invalid: []steptest.Input{{Content: []byte(`{"a":1,"b":2}`)}},
+	})
+}
