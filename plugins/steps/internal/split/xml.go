@@ -2,7 +2,6 @@ package split
 
 import (
 	"bytes"
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -32,7 +31,10 @@ func (p *step) splitXML(in *sdk.StepInput, w *parts) error {
 	for err == nil {
 		var t *xmlscan.Token
 		if t, err = s.Next(); err == nil {
-			err = cmp.Or(x.handle(t), w.err())
+			err = x.handle(t)
+		}
+		if err == nil {
+			err = w.err()
 		}
 	}
 	switch {

@@ -78,7 +78,7 @@ func NewWithCharset(r io.Reader, charset *text.Charset) (*Scanner, error) {
 func (s *Scanner) Next() (*Token, error) {
 	for s.err == nil {
 		s.in.Discard(len(s.token.Raw))
-		s.token = Token{Attrs: s.token.Attrs[:0]}
+		s.token.reset()
 		if s.selfClosed {
 			s.selfClosed = false
 			s.closeElement()

@@ -21,13 +21,21 @@ type Token struct {
 	Kind Kind
 	// Raw is the token as written. It is empty for the End of an empty-element tag.
 	Raw []byte
-	// Name is set for Start and End.
+	// Name is valid only for Start and End.
 	Name Name
 	// Attrs holds the attributes of a Start, without namespace declarations.
 	Attrs []Attr
 
 	text    []byte
 	literal bool // text has no references
+}
+
+// reset avoids writing pointers, which is slow while the garbage collector runs.
+func (t *Token) reset() {
+	t.Kind, t.literal = skipped, false
+	t.Raw = t.Raw[:0]
+	t.Attrs = t.Attrs[:0]
+	t.text = t.text[:0]
 }
 
 // Name is the name of an element or attribute.
