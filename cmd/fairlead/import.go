@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -37,38 +38,18 @@ func newImportBindingsCommand(c *cli) *cobra.Command {
 		Long: `Read bindings exported from BizTalk Server and print a commented deployment file. The command
 converts FILE, FTP, SFTP, POP3, SMTP and MSMQ receive locations and send ports, including
 schedules, service windows, retries, backup transports and ordered delivery. Filters become
-routes. Anything without an equivalent, such as maps and orchestrations, is listed on standard
-error and at the top of the file.
+routes; pipelines and maps become steps. Stylesheets are read from maps/NAME.xsl in the current
+directory, so save the deployment file there.
+
+A summary on standard error lists what each incomplete endpoint lacks. Incomplete locations are
+disabled, and so are the locations whose messages an incomplete port would get.
 
 Passwords are not imported; the output names the secrets that you need to set. If ports in one
 file subscribe to locations in another, pass all files together. No running node is needed.`,
 		Example: "  fairlead import bindings --timezone Europe/Paris Orders.xml Payments.xml >app.yaml\n  fairlead validate app.yaml",
 		Args:    cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			files := make([]bindings.File, 0, len(args))
-			for _, path := range args {
-				name, data, err := c.readInput(path, bindings.MaxFile)
-				if err != nil {
-					return err
-				}
-				files = append(files, bindings.File{Name: filepath.Base(name), Data: data})
-			}
-			export, err := bindings.Read(files)
-			if err != nil {
-				return &usageError{err}
-			}
-			if err := flags.ask(cmd.Context(), c, export); err != nil {
-				return err
-			}
-			options, err := flags.options(export)
-			if err != nil {
-				return &usageError{err}
-			}
-			made, err := export.Deployment(options)
-			if err != nil {
-				return err
-			}
-			return c.printImport(made)
+			return c.importBindings(cmd.Context(), &flags, args)
 		},
 	}
 	f := cmd.Flags()
@@ -77,6 +58,59 @@ file subscribe to locations in another, pass all files together. No running node
 	f.StringToStringVar(&flags.drives, "drive", nil, "directory on the nodes that replaces a Windows drive, such as D=/srv/edi (default: keep Windows paths)")
 	f.StringVar(&flags.broker, "broker", "", "broker that replaces MSMQ, such as nats://10.0.0.21:4222")
 	return cmd
+}
+
+func (c *cli) importBindings(ctx context.Context, flags *bindingsOptions, paths []string) error {
+	export, err := untilCanceled(ctx, func() (*bindings.Export, error) { return c.readBindings(paths) })
+	if err != nil {
+		return err
+	}
+	if err := flags.ask(ctx, c, export); err != nil {
+		return err
+	}
+	options, err := flags.options(export)
+	if err != nil {
+		return &usageError{err}
+	}
+	made, err := untilCanceled(ctx, func() (*bindings.Result, error) { return export.Deployment(options) })
+	if err != nil {
+		return err
+	}
+	return c.printImport(made)
+}
+
+func (c *cli) readBindings(paths []string) (*bindings.Export, error) {
+	files := make([]bindings.File, 0, len(paths))
+	for _, path := range paths {
+		name, data, err := c.readInput(path, bindings.MaxFile)
+		if err != nil {
+			return nil, err
+		}
+		files = append(files, bindings.File{Name: filepath.Base(name), Data: data})
+	}
+	export, err := bindings.Read(files)
+	if err != nil {
+		return nil, &usageError{err}
+	}
+	return export, nil
+}
+
+// untilCanceled returns the result of work, or an error as soon as ctx is done. Reading standard
+// input cannot be canceled, so work then continues in the background until the process exits.
+func untilCanceled[T any](ctx context.Context, work func() (*T, error)) (*T, error) {
+	var result *T
+	done := make(chan error, 1)
+	go func() {
+		var err error
+		result, err = work()
+		done <- err
+	}()
+	select {
+	case err := <-done:
+		return result, err
+	case <-ctx.Done():
+		return nil, fmt.Errorf("import interrupted: %w", ctx.Err())
+	}
 }
 
 // ask prompts for the settings that are neither in the files nor in the flags.
@@ -102,7 +136,7 @@ func (o *bindingsOptions) ask(ctx context.Context, c *cli, export *bindings.Expo
 }
 
 func (o *bindingsOptions) options(export *bindings.Export) (bindings.Options, error) {
-	made := bindings.Options{Clustered: o.clustered, Broker: o.broker, Drives: map[string]string{}}
+	made := bindings.Options{Clustered: o.clustered, Broker: o.broker, Drives: map[string]string{}, Files: os.DirFS(".")}
 	if o.timezone != "" {
 		zone, err := schedule.LoadZone(o.timezone)
 		if err != nil {
@@ -134,10 +168,15 @@ func (c *cli) printImport(made *bindings.Result) error {
 		return fmt.Errorf("write the deployment: %w", err)
 	}
 	for _, n := range made.Notes {
-		c.warnf("%s", n)
+		if !n.Incomplete {
+			c.warnf("%s", n)
+		}
 	}
 	for _, s := range made.Secrets {
 		c.warnf("set this secret: fairlead secret set %s (%s)", s.Name, s.For)
+	}
+	for _, line := range made.Summary() {
+		fmt.Fprintln(c.stderr(), sanitize(line))
 	}
 	return nil
 }

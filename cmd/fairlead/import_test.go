@@ -1,6 +1,8 @@
 package main
 
 import (
+	"context"
+	"errors"
 	"io"
 	"strings"
 	"testing"
@@ -11,7 +13,8 @@ func TestImportBindingsPrintsOnlyDeploymentToStdout(t *testing.T) {
 	if r.code != 0 || !strings.HasPrefix(r.out, "# Generated from") || !strings.Contains(r.out, "# Receive locations start as soon as this file is deployed.") || !strings.Contains(r.out, "send-host:\n    clustered: true") {
 		t.Errorf("exit %d, printed\n%s", r.code, r.out)
 	}
-	for _, want := range []string{"estate.xml:4: orchestration Estate.Processes.Approve", "fairlead secret set shop-at-pop-example"} {
+	for _, want := range []string{"estate.xml:4: orchestration Estate.Processes.Approve", "fairlead secret set shop-at-pop-example",
+		"send port Web is incomplete:\n  skipped: there is no adapter for WCF-WSHttp", "6 of 16 endpoints complete."} {
 		if !strings.Contains(r.err, want) {
 			t.Errorf("standard error does not say %q", want)
 		}
@@ -37,6 +40,20 @@ func TestImportBindingsAsksForZoneAndClusters(t *testing.T) {
 	r := fairleadIn(t, env, "import", "bindings", "../../runtime/bindings/testdata/estate.xml")
 	if r.code != 0 || !strings.Contains(r.out, "timezone: Europe/Paris") || !strings.Contains(r.out, "send-host:\n    clustered: true") {
 		t.Errorf("exit %d, %s\n%s", r.code, r.err, r.out)
+	}
+}
+
+func TestImportBindingsStopsOnSignal(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	in, feed := io.Pipe()
+	defer feed.Close()
+	go func() {
+		io.WriteString(feed, "<BindingInfo>") // returns once the command is reading
+		cancel()
+	}()
+	err := run(ctx, []string{"import", "bindings", "-"}, environment{in: in, out: io.Discard, err: io.Discard, getenv: func(string) string { return "" }})
+	if !errors.Is(err, context.Canceled) {
+		t.Errorf("got %v", err)
 	}
 }
 

@@ -1,9 +1,9 @@
 package bindings
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -23,50 +23,22 @@ type Note struct {
 	// Of names the port, location or orchestration.
 	Of   string `json:"of"`
 	Text string `json:"text"`
+	// Incomplete means that the note is also listed in [Endpoint].Lacks.
+	Incomplete bool `json:"incomplete,omitempty"`
 }
 
 func (n Note) String() string { return fmt.Sprintf("%s:%d: %s: %s", n.File, n.Line, n.Of, n.Text) }
 
 // Export is the parsed content of the exported files.
 type Export struct {
-	reader    reader
-	locations []*location
-	ports     []*port
-	groups    []portGroup
-	notes     []Note
-	portNames names
-}
-
-// endpoint is what locations and ports have in common.
-type endpoint struct {
-	file    string
-	at      *element
-	of      string // description used in notes
-	title   string // name in BizTalk
-	name    string // name in the deployment
-	host    string
-	adapter string // BizTalk adapter name
-	address string
-	props   *properties
-	window  window
-	notes   []string // written as comments on the endpoint
-}
-
-type location struct {
-	endpoint
-	receivePort string
-	enabled     bool
-	track       bool
-}
-
-type port struct {
-	endpoint
-	filter    *element
-	attempts  int
-	interval  int // minutes
-	ordered   bool
-	stops     bool // stops sending at the first failure
-	secondary *port
+	reader         reader
+	locations      []*location
+	ports          []*port
+	groups         []portGroup
+	orchestrations []orchestration
+	notes          []Note
+	noted          map[Note]bool
+	portNames      names
 }
 
 // portGroup is a send port group: several ports that share one filter.
@@ -79,7 +51,7 @@ type portGroup struct {
 
 // Read parses exported files. Ports in one file may subscribe to locations in another.
 func Read(files []File) (*Export, error) {
-	x := &Export{}
+	x := &Export{noted: map[Note]bool{}}
 	for _, f := range files {
 		if len(f.Data) > MaxFile {
 			return nil, fmt.Errorf("%s is larger than %d MB", f.Name, MaxFile>>20)
@@ -100,13 +72,23 @@ func Read(files []File) (*Export, error) {
 }
 
 func (x *Export) note(file string, at *element, of, format string, args ...any) {
-	x.notes = append(x.notes, Note{File: file, Line: at.line, Of: of, Text: fmt.Sprintf(format, args...)})
+	x.add(Note{File: file, Line: at.line, Of: of, Text: fmt.Sprintf(format, args...)})
+}
+
+// add adds a note and reports whether it is new.
+func (x *Export) add(n Note) bool {
+	if x.noted[n] {
+		return false
+	}
+	x.noted[n] = true
+	x.notes = append(x.notes, n)
+	return true
 }
 
 func (x *Export) read(file string, root *element) error {
 	for _, module := range root.child("ModuleRefCollection").all("ModuleRef") {
 		for _, s := range module.child("Services").all("Service") {
-			x.note(file, s, "orchestration "+shortened(s.attribute("Name")), "has no equivalent; replace it with your own program, using a send port to feed it and a receive location to collect its output")
+			x.readOrchestration(file, s)
 		}
 	}
 	for _, p := range root.child("SendPortCollection").all("SendPort") {
@@ -132,64 +114,60 @@ func (x *Export) read(file string, root *element) error {
 	return nil
 }
 
-const passThrough = "PassThru"
-
-// pipeline adds a note if the pipeline is not a pass-through.
-func (x *Export) pipeline(e *endpoint, p *element) {
-	if name := p.attribute("Name"); name != "" && !strings.Contains(name, passThrough) {
-		x.note(e.file, p, e.of, "pipeline %s has no equivalent; content is passed through unchanged", shortened(name))
-		e.notes = append(e.notes, "used BizTalk pipeline "+shortened(name))
-	}
-}
-
-func (x *Export) maps(e *endpoint, transforms *element) {
-	for _, t := range transforms.children {
-		name := t.attribute("FullName")
-		if name == "" {
-			name = t.attribute("Name")
-		}
-		x.note(e.file, t, e.of, "map %s has no equivalent; content is passed through unchanged", shortened(name))
-		e.notes = append(e.notes, "used BizTalk map "+shortened(name))
-	}
-}
-
 func (x *Export) readPort(file string, e *element) error {
 	title := e.attribute("Name")
 	of := "send port " + shortened(title)
+	p := &port{endpoint: endpoint{x: x, file: file, at: e, of: of, title: title}}
 	switch {
 	case isTrue(e.attribute("IsTwoWay")):
-		x.note(file, e, of, "skipped: two-way send ports are not supported")
-		return nil
+		p.skip("two-way send ports are not supported")
 	case strings.EqualFold(e.attribute("IsStatic"), "false"):
-		x.note(file, e, of, "skipped: dynamic send ports are not supported; use placeholders in a port's directory, name, to or subject instead")
-		return nil
-	}
-	primary, err := x.readTransport(file, e.child("PrimaryTransport"), title, of)
-	if err != nil {
-		return err
-	}
-	primary.filter = e.child("Filter")
-	x.pipeline(&primary.endpoint, e.child("TransmitPipeline"))
-	x.maps(&primary.endpoint, e.child("Transforms"))
-	primary.ordered = primary.ordered || isTrue(e.value("OrderedDelivery"))
-	primary.stops = isTrue(e.value("StopSendingOnFailure"))
-	if p := e.value("Priority"); p != "" && p != "5" {
-		x.note(file, e.child("Priority"), of, "priority %s has no equivalent; use rate and max_in_flight to throttle other ports", shortened(p))
-	}
-	if second := e.child("SecondaryTransport"); second.value("Address") != "" {
-		if primary.secondary, err = x.readTransport(file, second, title+"-backup", of+", backup"); err != nil {
+		p.skip("dynamic send ports are not supported; use placeholders in a port's directory, name, to or subject instead")
+	default:
+		var err error
+		if p, err = x.readTransport(file, e.child("PrimaryTransport"), title, of); err != nil {
 			return err
 		}
+		if second := e.child("SecondaryTransport"); second.value("Address") != "" {
+			if p.secondary, err = x.readTransport(file, second, title+"-backup", of+", backup"); err != nil {
+				return err
+			}
+		}
+		p.readProcessing(e)
 	}
-	x.ports = append(x.ports, primary)
+	p.filter = e.child("Filter")
+	x.ports = append(x.ports, p)
 	return nil
 }
 
+// readProcessing reads the settings that apply to both transports of a port.
+func (p *port) readProcessing(e *element) {
+	p.readPipeline(e.child("TransmitPipeline"), e.child("SendPipelineData"))
+	p.maps = e.child("Transforms").children
+	p.routesFailures = isTrue(e.value("RouteFailedMessage"))
+	p.ordered = p.ordered || isTrue(e.value("OrderedDelivery"))
+	p.stops = isTrue(e.value("StopSendingOnFailure"))
+	if priority := e.value("Priority"); priority != "" && priority != "5" {
+		p.noteAt(e.child("Priority"), "priority %s has no equivalent; use rate and max_in_flight to throttle other ports", shortened(priority))
+	}
+	if wholeNumber(e.value("Tracking"), 0)&trackSentBodies != 0 {
+		p.noteAt(e.child("Tracking"), "message body tracking is set per receive location in Fairlead; set track: content on the locations that feed this port")
+	}
+	cert := e.child("EncryptionCert")
+	if name := cmp.Or(cert.attribute("LongName"), cert.attribute("ShortName"), cert.attribute("ThumbPrint")); name != "" {
+		p.lacksAt(cert, "S/MIME encryption with certificate %s has no equivalent; add a pgp step, or a command step that encrypts", shortened(name))
+	}
+}
+
 func (x *Export) readTransport(file string, t *element, title, of string) (*port, error) {
-	p := &port{endpoint: endpoint{file: file, at: t, of: of, title: title, address: t.value("Address"),
+	p := &port{endpoint: endpoint{x: x, file: file, at: t, of: of, title: title, address: t.value("Address"),
 		adapter: t.child("TransportType").attribute("Name"), host: t.child("SendHandler").attribute("Name")}}
 	if p.adapter == "" {
 		p.adapter = t.child("SendHandler").child("TransportType").attribute("Name")
+	}
+	if senders[strings.ToUpper(p.adapter)] == nil {
+		p.skipAdapter()
+		return p, nil
 	}
 	var err error
 	if p.props, err = x.reader.properties(t.child("TransportTypeData")); err != nil {
@@ -210,86 +188,65 @@ func wholeNumber(text string, otherwise int) int {
 	return otherwise
 }
 
-// trackBodies is the mask of the receive port tracking flags that enable message body tracking.
-const trackBodies = 1 | 2
+// Masks of the tracking flags that enable message body tracking.
+const (
+	trackReceivedBodies = 1 | 2
+	trackSentBodies     = 4 | 8
+)
 
 func (x *Export) readReceivePort(file string, p *element) error {
-	title := p.attribute("Name")
-	if isTrue(p.attribute("IsTwoWay")) {
-		x.note(file, p, "receive port "+shortened(title), "skipped: two-way receive ports are not supported")
-		return nil
+	shared := location{receivePort: p.attribute("Name"), track: wholeNumber(p.value("Tracking"), 0)&trackReceivedBodies != 0,
+		endpoint: endpoint{x: x, file: file, maps: p.child("Transforms").children, routesFailures: isTrue(p.value("RouteFailedMessage"))}}
+	twoWay, authenticates := isTrue(p.attribute("IsTwoWay")), wholeNumber(p.value("Authentication"), 0) != 0
+	if twoWay {
+		x.note(file, p, "receive port "+shortened(shared.receivePort), "skipped: two-way receive ports are not supported")
 	}
-	for _, l := range p.child("ReceiveLocations").all("ReceiveLocation") {
-		found := &location{receivePort: title, enabled: isTrue(l.value("Enable")), track: wholeNumber(p.value("Tracking"), 0)&trackBodies != 0,
-			endpoint: endpoint{file: file, at: l, title: l.attribute("Name"), address: l.value("Address"),
-				adapter: l.child("ReceiveLocationTransportType").attribute("Name"), host: l.child("ReceiveHandler").attribute("Name")}}
-		found.of = "receive location " + shortened(found.title)
-		data := l.child("ReceiveLocationTransportTypeData")
-		var err error
-		if found.props, err = x.reader.properties(data); err != nil {
-			return fmt.Errorf("%s:%d: %s: %w", file, data.line, found.of, err)
+	for _, e := range p.child("ReceiveLocations").all("ReceiveLocation") {
+		l := shared
+		l.at, l.title, l.address, l.enabled = e, e.attribute("Name"), e.value("Address"), isTrue(e.value("Enable"))
+		l.adapter, l.host = e.child("ReceiveLocationTransportType").attribute("Name"), e.child("ReceiveHandler").attribute("Name")
+		l.of = "receive location " + shortened(l.title)
+		x.locations = append(x.locations, &l)
+		if twoWay {
+			l.skip("its receive port is two-way")
+			continue
 		}
-		if found.window, err = windowOf(l.value("ReceiveLocationServiceWindowEnabled"), l.value("ReceiveLocationFromTime"), l.value("ReceiveLocationToTime")); err != nil {
-			return fmt.Errorf("%s:%d: %s: service window: %w", file, l.line, found.of, err)
+		if err := l.read(); err != nil {
+			return err
 		}
-		if zone := l.value("ScheduleTimeZone"); found.window.on && zone != "" && !strings.EqualFold(zone, "UTC") {
-			x.note(file, l, found.of, "schedule uses time zone %s; check the hours of its window", shortened(zone))
+		if authenticates {
+			l.lacks("its receive port accepted messages only from known parties, and Fairlead has no parties; verify senders with a pgp or command step")
 		}
-		if missing := found.window.recurrence(l); missing != "" {
-			x.note(file, l, found.of, "%s", missing)
-		}
-		for _, date := range []string{"Start", "End"} {
-			if isTrue(l.value("ReceiveLocation" + date + "DateEnabled")) {
-				x.note(file, l, found.of, "%s date %s has no equivalent; use fairlead location start and fairlead location stop", strings.ToLower(date), shortened(l.value("ReceiveLocation"+date+"Date")))
-			}
-		}
-		x.pipeline(&found.endpoint, l.child("ReceivePipeline"))
-		x.maps(&found.endpoint, p.child("Transforms"))
-		x.locations = append(x.locations, found)
 	}
 	return nil
 }
 
-var (
-	nonNameChars  = regexp.MustCompile(`[^a-z0-9]+`)
-	camelBoundary = regexp.MustCompile(`([a-z0-9])([A-Z])`)
-)
-
-// slug converts text to a valid Fairlead name of at most the given length.
-func slug(text string, most int) string {
-	text = strings.Trim(nonNameChars.ReplaceAllString(strings.ToLower(camelBoundary.ReplaceAllString(text, "$1-$2")), "-"), "-")
-	return strings.TrimRight(text[:min(len(text), most)], "-")
-}
-
-// names assigns unique names within one namespace.
-type names map[string]bool
-
-func (n names) of(title, otherwise string) string {
-	const most = 50 // leaves room for a disambiguating suffix
-	base := slug(title, most)
-	if base == "" {
-		base = otherwise
+func (l *location) read() (err error) {
+	e := l.at
+	data := e.child("ReceiveLocationTransportTypeData")
+	if l.props, err = l.x.reader.properties(data); err != nil {
+		return fmt.Errorf("%s:%d: %s: %w", l.file, data.line, l.of, err)
 	}
-	name := base
-	for i := 2; n[name]; i++ {
-		name = fmt.Sprintf("%s-%d", base, i)
+	l.readPipeline(e.child("ReceivePipeline"), e.child("ReceivePipelineData"))
+	if receivers[strings.ToUpper(l.adapter)] == nil {
+		l.skipAdapter()
+		return nil
 	}
-	n[name] = true
-	return name
-}
-
-func (x *Export) nameAll() {
-	locations, ports := names{}, names{}
-	x.portNames = ports
-	for _, l := range x.locations {
-		l.name = locations.of(l.title, "location")
+	if l.window, err = windowOf(e.value("ReceiveLocationServiceWindowEnabled"), e.value("ReceiveLocationFromTime"), e.value("ReceiveLocationToTime")); err != nil {
+		return fmt.Errorf("%s:%d: %s: service window: %w", l.file, e.line, l.of, err)
 	}
-	for _, p := range x.ports {
-		p.name = ports.of(p.title, "port")
-		if p.secondary != nil {
-			p.secondary.name = ports.of(p.name+"-backup", "port")
+	if zone := e.value("ScheduleTimeZone"); l.window.on && zone != "" && !strings.EqualFold(zone, "UTC") {
+		l.lacks("schedule uses time zone %s; check the hours of its window", shortened(zone))
+	}
+	if missing := l.window.recurrence(e); missing != "" {
+		l.lacks("%s", missing)
+	}
+	for _, date := range []string{"Start", "End"} {
+		if isTrue(e.value("ReceiveLocation" + date + "DateEnabled")) {
+			l.lacks("%s date %s has no equivalent; use fairlead location start and fairlead location stop", strings.ToLower(date), shortened(e.value("ReceiveLocation"+date+"Date")))
 		}
 	}
+	return nil
 }
 
 // SendingHosts returns the hosts that only send. The export does not record whether they were
@@ -297,10 +254,10 @@ func (x *Export) nameAll() {
 func (x *Export) SendingHosts() []string {
 	receive, send := map[string]bool{}, map[string]bool{}
 	for _, l := range x.locations {
-		receive[l.host] = true
+		receive[l.host] = receive[l.host] || !l.skipped
 	}
 	for _, p := range x.ports {
-		if !receive[p.host] {
+		if !p.skipped && !receive[p.host] {
 			send[p.host] = true
 		}
 	}
@@ -316,11 +273,10 @@ func (x *Export) HasWindows() bool {
 // Hosts returns the names of all hosts in the export.
 func (x *Export) Hosts() []string {
 	all := map[string]bool{}
-	for _, l := range x.locations {
-		all[l.host] = true
-	}
-	for _, p := range x.ports {
-		all[p.host] = true
+	for _, e := range x.endpoints() {
+		if !e.skipped || e.host != "" {
+			all[e.host] = true
+		}
 	}
 	return slices.Sorted(maps.Keys(all))
 }

@@ -34,7 +34,7 @@ func imported(t testing.TB, o Options, files ...File) (*Result, *config.Deployme
 	if err != nil {
 		t.Fatal(err)
 	}
-	d, err := config.ParseDeployment("app.yaml", []byte(made.Deployment), config.Facts{})
+	d, err := config.ParseDeployment("app.yaml", []byte(made.Deployment), config.Facts{Files: fileSource(o.Files)})
 	if err != nil {
 		t.Fatalf("%v\n%s", err, made.Deployment)
 	}
@@ -60,18 +60,17 @@ func TestEveryAdapterIsConverted(t *testing.T) {
 		endpoints[name] = fmt.Sprintf("%s %v %d×%v %s backup %s %v", p.Adapter, p.Endpoint, p.Retry.Attempts, p.Retry.Interval, p.Window, p.Backup, p.Ordered)
 	}
 	for name, want := range map[string]string{
-		"orders-from-disk":   "file map[claim:true directory:/srv/edi/orders ignore_case:true pattern:*.xml] every 5s 06:35-05:55 false",
-		"orders-by-ftp":      "ftp map[address:ftp.supplier.example after_delivery:keep directory:/out listing:nlst max_size:10485760 password:${secret:orders-at-ftp-supplier-example} pattern:*.edi user:orders] every 2m0s  false",
-		"shared":             "smb map[address:files01 directory:out/orders password:${secret:password-at-files01} share:warehouse user:${secret:user-at-files01}] every 5s  false",
-		"payments":           "ftp map[address:bank.example client_certificate:${secret:certificate-for-bank-example} client_key:${secret:key-for-bank-example} directory:pay password:${secret:acme-at-bank-example} tls:implicit user:acme] every 1s  true",
-		"mails":              "pop3 map[address:pop.example body_type:text/xml content:body password:${secret:shop-at-pop-example} tls:implicit user:shop] every 5m0s Mon 00:00-24:00, Wed 00:00-24:00 false",
-		"queue-in":           "queue map[broker:nats://10.0.0.21:4222 consumer:fairlead stream:OUT subject:out] every 30s  false",
-		"archive-orders":     "file map[directory:/srv/edi/archive if_exists:fail name:{{file.name}}] 12×10m0s 06:00-22:00 backup archive-orders-backup false",
-		"archive-orders-ftp": "file map[directory:/srv/edi/archive if_exists:fail name:{{ftp.name}}] 12×10m0s 06:00-22:00 backup archive-orders-ftp-backup false",
-		"partner":            "sftp map[address:sftp.partner.example:2222 connections:5 directory:/in known_hosts:/etc/fairlead/known_hosts name:{{now:2006-01-02T150405}}-{{fairlead.id}}.edi password:${secret:acme-at-sftp-partner-example} user:acme] 3×5m0s  backup  true",
-		"notify":             "smtp map[address:mail.example.com from:biztalk@example.com password:${secret:biztalk-at-mail-example-com} subject:{{ftp.name}} text:See the attachment to:ops@example.com, night@example.com user:biztalk] 3×5m0s  backup  false",
-		"queue-out":          "queue map[broker:nats://10.0.0.21:4222 create:true stream:ORDERS-IN subject:orders-in] 3×5m0s  backup  false",
-		"by-type":            "smb map[address:files02 directory:in domain:EXAMPLE if_exists:fail name:{{fairlead.id}}.xml password:${secret:svc-at-files02} share:types user:svc] 3×5m0s  backup  false",
+		"orders-from-disk": "file map[claim:true directory:/srv/edi/orders ignore_case:true pattern:*.xml] every 5s 06:35-05:55 false",
+		"orders-by-ftp":    "ftp map[address:ftp.supplier.example after_delivery:keep directory:/out listing:nlst max_size:10485760 password:${secret:orders-at-ftp-supplier-example} pattern:*.edi user:orders] every 2m0s  false",
+		"shared":           "smb map[address:files01 directory:out/orders password:${secret:password-at-files01} share:warehouse user:${secret:user-at-files01}] every 5s  false",
+		"payments":         "ftp map[address:bank.example client_certificate:${secret:certificate-for-bank-example} client_key:${secret:key-for-bank-example} directory:pay password:${secret:acme-at-bank-example} tls:implicit user:acme] every 1s  true",
+		"mails":            "pop3 map[address:pop.example body_type:text/xml content:body password:${secret:shop-at-pop-example} tls:implicit user:shop] every 5m0s Mon 00:00-24:00, Wed 00:00-24:00 false",
+		"queue-in":         "queue map[broker:nats://10.0.0.21:4222 consumer:fairlead stream:OUT subject:out] every 30s  false",
+		"archive-orders":   "file map[directory:/srv/edi/archive if_exists:fail name:{{filename}}] 12×10m0s 06:00-22:00 backup archive-orders-backup false",
+		"partner":          "sftp map[address:sftp.partner.example:2222 connections:5 directory:/in known_hosts:/etc/fairlead/known_hosts name:{{now:2006-01-02T150405}}-{{fairlead.id}}.edi password:${secret:acme-at-sftp-partner-example} user:acme] 3×5m0s  backup  true",
+		"notify":           "smtp map[address:mail.example.com from:biztalk@example.com password:${secret:biztalk-at-mail-example-com} subject:{{filename}} text:See the attachment to:ops@example.com, night@example.com user:biztalk] 3×5m0s  backup  false",
+		"queue-out":        "queue map[broker:nats://10.0.0.21:4222 create:true stream:ORDERS-IN subject:orders-in] 3×5m0s  backup  false",
+		"by-type":          "smb map[address:files02 directory:in domain:EXAMPLE if_exists:fail name:{{fairlead.id}}.xml password:${secret:svc-at-files02} share:types user:svc] 3×5m0s  backup  false",
 	} {
 		if endpoints[name] != want {
 			t.Errorf("%s\n got %s\nwant %s", name, endpoints[name], want)
@@ -93,12 +92,13 @@ func TestFiltersBecomeRoutes(t *testing.T) {
 	}
 	want := []string{
 		`location == "orders-from-disk" -> archive-orders`,
-		`location == "orders-by-ftp" -> archive-orders-ftp`,
-		`location == "shared" -> archive-orders-smb`,
+		`location == "orders-by-ftp" -> archive-orders`,
+		`location == "shared" -> archive-orders`,
 		`location == "payments" -> partner,notify`,
 		`location == "mails" && context["mail.subject"] == "Day \"1\"" -> accounting`,
 		`location == "queue-in" -> queue-out,by-type`,
-		`location == "mails" -> notify-other`,
+		`context["xml.message_type"] == "http://example#Order" -> by-type`,
+		`location == "mails" -> notify`,
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
@@ -114,7 +114,7 @@ func TestNothingIsDroppedSilently(t *testing.T) {
 		{"orchestration Estate.Processes.Approve", "has no equivalent", "Estate.Processes.Approve"},
 		{"send port By Type", "map Estate.Maps.ToPartner", "Estate.Maps.ToPartner"},
 		{"send port By Type", "pipeline Estate.Pipelines.Sign", "Estate.Pipelines.Sign"},
-		{"send port By Type", "BTS.MessageType", "<Filter>"},
+		{"receive location Shared", "incomplete send ports: By Type", `Name="Shared"`},
 		{"send port By Type", "priority 1", "<Priority>1"},
 		{"send port Web", "no adapter for WCF-WSHttp", "<PrimaryTransport>"},
 		{"send port Dynamic", "skipped", `Name="Dynamic"`},
@@ -257,6 +257,8 @@ func TestNamesCannotInjectLines(t *testing.T) {
 
 func FuzzRead(f *testing.F) {
 	f.Add([]byte(master))
+	f.Add(largeExport(2).Data)
+	f.Add(exportOf(receivePort("in", ediReceive+pipelineData("ReceivePipelineData", "FileArchive ArchiveTo=/a"), ""), sendPort("out", "EDI.ST01 == 850", backupToDisk)).Data)
 	f.Add([]byte(strings.NewReplacer("FILE", "SFTP", "FTP", "POP3").Replace(master)))
 	f.Add([]byte(`<BindingInfo><SendPortCollection><SendPort Name="%a%"><PrimaryTransport><Address>\\a</Address><TransportType Name="FILE"/></PrimaryTransport></SendPort></SendPortCollection></BindingInfo>`))
 	f.Fuzz(func(t *testing.T, data []byte) {

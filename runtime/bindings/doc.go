@@ -1,7 +1,12 @@
 // Package bindings converts exported BizTalk Server bindings to a commented deployment file.
 //
 // Settings that have a Fairlead equivalent are converted. Anything else that might matter
-// becomes a [Note] with its file and line. Passwords are never copied; they become references to
-// secrets that must be set before the file can be deployed. The package makes no connections and
-// reads no other files.
+// becomes a [Note] with its file and line. An endpoint that would not behave as it did in BizTalk
+// is incomplete: a location is then disabled, and so is every location whose messages an incomplete
+// port would get. Passwords are never copied; they become references to secrets that must be set
+// before the file can be deployed. The package makes no connections, and reads other files only
+// through [Options].Files.
+//
+// To support another adapter, add a function to the tables in adapters.go. Pipeline components are
+// listed in components.go, and filter properties in conditions.go.
 package bindings

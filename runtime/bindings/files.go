@@ -11,21 +11,6 @@ import (
 	"github.com/fairlead-io/fairlead/internal/localpath"
 )
 
-// receiver writes a receive location's endpoint and schedule settings, and returns its adapter
-// and poll interval.
-type receiver func(e *entry, schedule *section) (adapter string, every time.Duration)
-
-// sender writes an endpoint's settings and returns the adapter.
-type sender func(e *entry, source sourceName) (adapter string)
-
-func (c *converter) receivers() map[string]receiver {
-	return map[string]receiver{"FILE": receiveFiles, "FTP": receiveFTP, "SFTP": receiveSFTP, "POP3": receivePOP3, "MSMQ": receiveMSMQ}
-}
-
-func (c *converter) senders() map[string]sender {
-	return map[string]sender{"FILE": sendFiles, "FTP": sendFTP, "SFTP": sendSFTP, "SMTP": sendSMTP, "MSMQ": sendMSMQ}
-}
-
 // isShare reports whether an address is \\server\share.
 func isShare(address string) bool {
 	return strings.HasPrefix(address, `\\`) || strings.HasPrefix(address, "//")
@@ -33,11 +18,14 @@ func isShare(address string) bool {
 
 // folder writes the settings that locate the directory. It returns the last element of the
 // address, which is a file mask or name, and the adapter.
-func (e *entry) folder(source sourceName) (last, adapter string) {
+func (e *entry) folder() (last, adapter string) {
 	text := strings.ReplaceAll(e.address, `\`, "/")
 	dir, last := path.Split(text)
+	if given := e.props.text("FilePath"); dir == "" && given != "" { // the whole address is a variable
+		dir = strings.ReplaceAll(given, `\`, "/")
+	}
 	if !isShare(e.address) {
-		e.settings.add("directory", e.template(e.localFolder(dir), source), "")
+		e.settings.add("directory", e.template(e.localFolder(dir)), "")
 		return last, "file"
 	}
 	server, rest, _ := strings.Cut(strings.TrimPrefix(dir, "//"), "/")
@@ -59,7 +47,7 @@ func (e *entry) folder(source sourceName) (last, adapter string) {
 		e.login(user, server)
 	}
 	if rest = strings.Trim(rest, "/"); rest != "" {
-		e.settings.add("directory", e.template(rest, source), "")
+		e.settings.add("directory", e.template(rest), "")
 	}
 	return last, "smb"
 }
@@ -71,7 +59,7 @@ func (e *entry) localFolder(dir string) string {
 	}
 	drive, rest, ok := strings.Cut(dir, ":")
 	if !ok || len(drive) != 1 {
-		e.note("folder %s is not an absolute path", shortened(e.address))
+		e.lacks("folder %s is not an absolute path", shortened(e.address))
 		return path.Clean("/" + dir)
 	}
 	place, known := e.c.options.Drives[strings.ToUpper(drive)]
@@ -106,7 +94,7 @@ func (c *converter) hasWindowsPaths() bool {
 	onDrive := func(address string) bool { return len(localpath.Volume(address)) == len("C:") }
 	inLocation := func(l *location) bool { return onDrive(l.address) }
 	inPort := func(p *port) bool { return onDrive(p.address) || p.secondary != nil && onDrive(p.secondary.address) }
-	return !c.targetsUnix() && (slices.ContainsFunc(c.x.locations, inLocation) || slices.ContainsFunc(c.x.ports, inPort))
+	return !c.targetsUnix() && (slices.ContainsFunc(c.locations, inLocation) || slices.ContainsFunc(c.ports, inPort))
 }
 
 // mask writes the file name pattern. Set ignoreCase for Windows file systems.
@@ -122,7 +110,7 @@ func (e *entry) mask(mask string, ignoreCase bool) {
 
 func receiveFiles(e *entry, _ *section) (string, time.Duration) {
 	p := e.props
-	last, adapter := e.folder(noFile)
+	last, adapter := e.folder()
 	if mask := p.text("FileMask"); mask != "" {
 		last = mask
 	}
@@ -140,13 +128,13 @@ func receiveFiles(e *entry, _ *section) (string, time.Duration) {
 	return adapter, defaultInterval
 }
 
-func sendFiles(e *entry, source sourceName) string {
+func sendFiles(e *entry) string {
 	p := e.props
-	last, adapter := e.folder(source)
+	last, adapter := e.folder()
 	if name := p.text("FileName"); name != "" {
 		last = name
 	}
-	e.fileName(last, source, e.copyMode(p.text("CopyMode")))
+	e.fileName(last, e.copyMode(p.text("CopyMode")))
 	p.ignore("UseTempFileOnWrite", "AllowCacheOnWrite", "Username", "Password", "uri")
 	return adapter
 }
@@ -159,16 +147,18 @@ func (e *entry) copyMode(mode string) string {
 		return "append"
 	case "2":
 		return ""
+	case keepBoth:
+		return "rename"
 	case "1", "": // create new, BizTalk's default
 	default:
-		e.note("CopyMode %s is unknown, so the port fails if a file exists. Set if_exists to replace or append if that was intended", shortened(mode))
+		e.lacks("CopyMode %s is unknown, so the port fails if a file exists. Set if_exists to replace or append if that was intended", shortened(mode))
 	}
 	return "fail"
 }
 
 // fileName writes a port's file name template and its behavior when the file already exists.
-func (e *entry) fileName(name string, source sourceName, ifExists string) {
-	if name = e.template(name, source); name == "" {
+func (e *entry) fileName(name string, ifExists string) {
+	if name = e.template(name); name == "" {
 		name = "{{fairlead.id}}"
 	}
 	e.settings.add("name", name, "")
@@ -271,25 +261,32 @@ func ftpCommon(e *entry) {
 			e.secret("proxy_password", user+"-at-"+address, "password for "+user+" at proxy "+address)
 		}
 	} else if firewall != "" && !strings.EqualFold(firewall, "NoFirewall") {
-		e.note("proxy type %s has no equivalent; use a SOCKS5 or HTTP proxy", shortened(firewall))
+		e.lacks("proxy type %s has no equivalent; use a SOCKS5 or HTTP proxy", shortened(firewall))
 	}
+	e.temporaryFolder(p.text("spoolingFolder"))
 	if p.text("commandLogFilename") != "" {
 		e.set("trace", true)
 	}
-	p.ignore("uri", "ftpServerType", "password", "spoolingFolder", "allocateStorage", "useDataProtection", "ftpsConnMode",
+	p.ignore("uri", "ftpServerType", "password", "allocateStorage", "useDataProtection", "ftpsConnMode",
 		"firewallAddress", "firewallPort", "firewallUserName", "firewallPassword", "errorThreshold")
 }
 
-func (e *entry) remoteFolder(name string, source sourceName) {
+func (e *entry) temporaryFolder(folder string) {
+	if folder != "" {
+		e.note("temporary folder %s was not imported; uploads get a temporary name in the target folder, and downloads need none", shortened(folder))
+	}
+}
+
+func (e *entry) remoteFolder(name string) {
 	if name != "" {
-		e.settings.add("directory", e.template(strings.ReplaceAll(name, `\`, "/"), source), "")
+		e.settings.add("directory", e.template(strings.ReplaceAll(name, `\`, "/")), "")
 	}
 }
 
 func receiveFTP(e *entry, schedule *section) (string, time.Duration) {
 	p := e.props
 	ftpCommon(e)
-	e.remoteFolder(p.text("targetFolder"), noFile)
+	e.remoteFolder(p.text("targetFolder"))
 	e.mask(p.text("fileMask"), false)
 	if mb := p.number("maxFileSize"); mb > 0 && mb < 1<<30 {
 		e.set("max_size", int64(mb)<<20)
@@ -312,14 +309,14 @@ func receiveFTP(e *entry, schedule *section) (string, time.Duration) {
 	return "ftp", p.interval("pollingInterval", "pollingUnitOfMeasure")
 }
 
-func sendFTP(e *entry, source sourceName) string {
+func sendFTP(e *entry) string {
 	p := e.props
 	ftpCommon(e)
-	e.remoteFolder(p.text("targetFolder"), source)
+	e.remoteFolder(p.text("targetFolder"))
 	e.connections(p.number("connectionLimit"))
 	e.commands("commands_before", p.text("beforePut"))
 	e.commands("commands_after", p.text("afterPut"))
-	e.fileName(p.text("targetFileName"), source, map[bool]string{true: "append"}[p.flag("appendIfExists")])
+	e.fileName(p.text("targetFileName"), map[bool]string{true: "append"}[p.flag("appendIfExists")])
 	return "ftp"
 }
 
@@ -367,9 +364,10 @@ func sftpCommon(e *entry) {
 			e.secret("proxy_password", name+"-at-"+proxy, "password for "+name+" at proxy "+proxy)
 		}
 	}
-	p.ignore("uri", "Password", "PrivateKeyPassword", "ErrorThreshold", "ProxyPassword", "ProxyType", "ProxyPort", "ProxyUserName", "Log", "TemporaryFolder")
+	p.ignore("uri", "Password", "PrivateKeyPassword", "ErrorThreshold", "ProxyPassword", "ProxyType", "ProxyPort", "ProxyUserName", "Log")
+	e.temporaryFolder(p.text("TemporaryFolder"))
 	if mode := p.text("TransferMode"); strings.EqualFold(mode, "ascii") {
-		e.note("transfer mode %s has no equivalent; content is passed through unchanged", shortened(mode))
+		e.lacks("transfer mode %s has no equivalent; content is passed through unchanged", shortened(mode))
 	}
 }
 
@@ -399,7 +397,7 @@ func (e *entry) hostKey(host, given string, any bool) {
 func receiveSFTP(e *entry, _ *section) (string, time.Duration) {
 	p := e.props
 	sftpCommon(e)
-	e.remoteFolder(p.text("FolderPath"), noFile)
+	e.remoteFolder(p.text("FolderPath"))
 	e.mask(p.text("FileMask"), false)
 	p.values["pollingunitofmeasure"] = p.text("PollingIntervalUnit")
 	p.ignore("pollingUnitOfMeasure")
@@ -408,11 +406,11 @@ func receiveSFTP(e *entry, _ *section) (string, time.Duration) {
 	return "sftp", p.interval("PollingInterval", "PollingIntervalUnit")
 }
 
-func sendSFTP(e *entry, source sourceName) string {
+func sendSFTP(e *entry) string {
 	p := e.props
 	sftpCommon(e)
-	e.remoteFolder(p.text("FolderPath"), source)
+	e.remoteFolder(p.text("FolderPath"))
 	e.connections(p.number("ConnectionLimit"))
-	e.fileName(p.text("TargetFileName"), source, map[bool]string{true: "append"}[p.flag("AppendIfExists")])
+	e.fileName(p.text("TargetFileName"), map[bool]string{true: "append"}[p.flag("AppendIfExists")])
 	return "sftp"
 }

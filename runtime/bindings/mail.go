@@ -27,7 +27,7 @@ func receivePOP3(e *entry, _ *section) (string, time.Duration) {
 	case "digest":
 		e.set("auth", "apop")
 	case "spa":
-		e.note("SPA (NTLM) authentication has no equivalent; see auth for the supported methods")
+		e.lacks("SPA (NTLM) authentication has no equivalent; see auth for the supported methods")
 	}
 	if p.flag("applyMIME") {
 		e.set("content", "body")
@@ -43,7 +43,7 @@ func receivePOP3(e *entry, _ *section) (string, time.Duration) {
 	return "pop3", p.interval("pollingInterval", "pollingUnitOfMeasure")
 }
 
-func sendSMTP(e *entry, source sourceName) string {
+func sendSMTP(e *entry) string {
 	p := e.props
 	host := p.text("SMTPHost")
 	if host == "" {
@@ -56,10 +56,10 @@ func sendSMTP(e *entry, source sourceName) string {
 	case "1":
 		e.login(p.text("Username"), host)
 	case "2":
-		e.note("authentication as the BizTalk host's Windows account has no equivalent; set user and password if the server requires a login")
+		e.lacks("authentication as the BizTalk host's Windows account has no equivalent; set user and password if the server requires a login")
 	}
 	if from := p.text("From"); from != "" {
-		e.settings.add("from", e.template(from, source), "")
+		e.settings.add("from", e.template(from), "")
 	} else {
 		e.secret("from", "smtp-from", "sender address from the BizTalk send handler (or write it directly in this file)")
 	}
@@ -71,21 +71,36 @@ func sendSMTP(e *entry, source sourceName) string {
 		}
 	}
 	list := func(text string) string { return strings.Join(strings.FieldsFunc(text, isSeparator), ", ") }
-	e.settings.add("to", e.template(list(to), source), "")
+	e.settings.add("to", e.template(list(to)), "")
 	if cc := p.text("CC"); cc != "" {
-		e.settings.add("cc", e.template(list(cc), source), "")
+		e.settings.add("cc", e.template(list(cc)), "")
 	}
 	if subject := p.text("Subject"); subject != "" {
-		e.settings.add("subject", e.template(subject, source), "")
+		e.settings.add("subject", e.template(subject), "")
 	}
+	e.mailBody()
+	p.ignore("Username", "Password", "uri")
+	return "smtp"
+}
+
+func (e *entry) mailBody() {
+	p := e.props
 	text, parts := p.text("EmailBodyText"), p.number("MessagePartsAttachments")
-	if text != "" {
-		e.settings.add("text", e.template(text, source), "")
-	} else if parts < 2 && p.text("EmailBodyFile") == "" {
+	switch file := p.text("EmailBodyFile"); {
+	case file != "":
+		e.lacks("the mail's text came from file %s; copy its content to text", shortened(file))
+	case text != "":
+		e.settings.add("text", e.template(text), "")
+		if parts == 0 {
+			e.lacks("BizTalk sent only the fixed text, but Fairlead also attaches the message; check that the recipients may see it")
+		}
+	case parts < 2:
 		e.set("send_as", "text")
 	}
-	p.ignore("Username", "Password", "EmailBodyTextCharset", "EmailBodyFileCharset", "uri")
-	return "smtp"
+	if charset := p.text("EmailBodyTextCharset"); text != "" && charset != "" && !strings.EqualFold(charset, "utf-8") {
+		e.note("the mail's text is sent as UTF-8 instead of %s", shortened(charset))
+	}
+	p.ignore("EmailBodyFileCharset")
 }
 
 func isSeparator(r rune) bool { return r == ';' || r == ',' || r == ' ' }

@@ -22,6 +22,7 @@ func (e *entry) queueOf() string {
 	broker := e.c.options.Broker
 	if broker == "" {
 		broker = defaultBroker
+		e.lacks("needs a broker that replaces MSMQ; pass --broker")
 	}
 	e.note("MSMQ is not supported, so %s was replaced by a queue on broker %s (see --broker); the programs that use the queue must switch to it", shortened(address), broker)
 	e.settings.add("broker", broker, "")
@@ -33,17 +34,15 @@ func receiveMSMQ(e *entry, _ *section) (string, time.Duration) {
 	name := e.queueOf()
 	e.settings.add("subject", name, "")
 	e.settings.add("consumer", "fairlead", "")
-	if e.props.flag("serialProcessing") {
-		e.note("used ordered processing; set ordered: true, provided that its ports have no backup")
-	}
-	e.props.ignore("batchSize", "transactional", "onFailure", "uri", "userName", "password")
+	e.ordered, e.stops = e.props.flag("serialProcessing"), strings.EqualFold(e.props.text("onFailure"), "stopOnFailure")
+	e.props.ignore("batchSize", "transactional", "uri", "userName", "password")
 	return "queue", 0
 }
 
-func sendMSMQ(e *entry, _ sourceName) string {
+func sendMSMQ(e *entry) string {
 	name := e.queueOf()
 	e.settings.add("subject", name, "")
 	e.settings.add("create", true, "")
-	e.props.ignore("transactional", "uri", "userName", "password", "maximumMessageSize", "timeOut", "timeOutUnits", "priority", "recoverable", "segmentationSupport", "sendBatchSize", "sendQueueName", "acknowledgeType", "bodyType", "useAuthentication", "useDeadLetterQueue", "useJournalQueue", "encryptionAlgorithm")
+	e.props.ignore("transactional", "uri", "userName", "password", "maximumMessageSize", "timeOut", "timeOutUnits", "priority", "recoverable", "segmentationSupport", "sendBatchSize", "sendQueueName", "bodyType", "useDeadLetterQueue")
 	return "queue"
 }

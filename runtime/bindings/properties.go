@@ -16,10 +16,14 @@ type properties struct {
 	known  map[string]bool
 }
 
+func newProperties() *properties {
+	return &properties{values: map[string]string{}, known: map[string]bool{}}
+}
+
 // properties parses the settings in <CustomProps>. Some adapters nest them further in
 // <AdapterConfig><Config>.
 func (r *reader) properties(e *element) (*properties, error) {
-	p := &properties{values: map[string]string{}, known: map[string]bool{}}
+	p := newProperties()
 	custom, err := r.embedded(e)
 	if err != nil || custom == nil {
 		return p, err
@@ -51,6 +55,9 @@ func (p *properties) add(e *element) {
 		p.names = append(p.names, e.name)
 	}
 	p.values[key] = strings.TrimSpace(e.text)
+	if p.values[key] == "-1" && e.attribute("vt") == "11" { // a boolean; as a number, -1 means off
+		p.values[key] = "true"
+	}
 }
 
 func (p *properties) text(name string) string {
@@ -82,14 +89,22 @@ func (p *properties) ignore(names ...string) {
 	}
 }
 
-// unhandled returns the settings that were not converted, except those whose value is empty or off.
-func (p *properties) unhandled() (found []string) {
+// unhandledNames returns the settings that were not converted, except those whose value is empty or off.
+func (p *properties) unhandledNames() (found []string) {
 	for _, name := range p.names {
 		key := strings.ToLower(name)
-		value := p.values[key]
-		if p.known[key] || slices.Contains([]string{"", "0", "-1", "false", "no", "none"}, strings.ToLower(value)) {
-			continue
+		if !p.known[key] && !slices.Contains([]string{"", "0", "-1", "false", "no", "none"}, strings.ToLower(p.values[key])) {
+			found = append(found, name)
 		}
+	}
+	return found
+}
+
+// unhandled is like unhandledNames, but includes the values that are not secret.
+func (p *properties) unhandled() (found []string) {
+	for _, name := range p.unhandledNames() {
+		key := strings.ToLower(name)
+		value := p.values[key]
 		if strings.Contains(key, "password") || strings.Contains(key, "secret") {
 			value = "(a secret)"
 		}

@@ -42,7 +42,7 @@ func (r *reader) parse(data []byte, line int) (*element, error) {
 	d := xml.NewDecoder(bytes.NewReader(data))
 	d.CharsetReader = charsetReader
 	root := &element{line: line}
-	open := []*element{root}
+	open, texts := []*element{root}, [][]byte{nil}
 	for {
 		token, err := d.Token()
 		if errors.Is(err, io.EOF) {
@@ -50,7 +50,8 @@ func (r *reader) parse(data []byte, line int) (*element, error) {
 		} else if err != nil {
 			return nil, err
 		}
-		top := open[len(open)-1]
+		depth := len(open) - 1
+		top := open[depth]
 		switch token := token.(type) {
 		case xml.StartElement:
 			if r.elements++; r.elements > maxElements {
@@ -62,12 +63,13 @@ func (r *reader) parse(data []byte, line int) (*element, error) {
 			at, _ := d.InputPos()
 			e := &element{name: token.Name.Local, attributes: token.Attr, line: line + at - 1}
 			top.children = append(top.children, e)
-			open = append(open, e)
+			open, texts = append(open, e), append(texts, nil)
 		case xml.EndElement:
-			open = open[:len(open)-1]
+			top.text = string(texts[depth])
+			open, texts = open[:depth], texts[:depth]
 		case xml.CharData:
-			if text := string(token); strings.TrimSpace(text) != "" || top.text != "" {
-				top.text += text
+			if len(texts[depth]) > 0 || len(bytes.TrimSpace(token)) > 0 {
+				texts[depth] = append(texts[depth], token...)
 			}
 		}
 	}

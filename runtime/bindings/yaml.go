@@ -26,8 +26,13 @@ func (s *section) add(key string, value any, comment string) {
 	s.fields = append(s.fields, field{key, value, comment})
 }
 
-func (s *section) has(key string) bool {
-	return slices.ContainsFunc(s.fields, func(f field) bool { return f.key == key })
+// mapping returns an inline section from alternating keys and values.
+func mapping(pairs ...any) *section {
+	s := &section{inline: true}
+	for pair := range slices.Chunk(pairs, 2) {
+		s.add(fmt.Sprint(pair[0]), pair[1], "")
+	}
+	return s
 }
 
 // comment formats lines as YAML comments, sanitizing their content.
@@ -69,7 +74,7 @@ func (s *section) node() (*yaml.Node, error) {
 			return nil, err
 		}
 		if value.Kind != yaml.ScalarNode && len(value.Content) == 0 {
-			if _, empty := f.value.(*section); !empty || f.key != "endpoint" {
+			if _, empty := f.value.(*section); !empty || f.key != "endpoint" && f.key != "hosts" {
 				continue
 			}
 		}
@@ -95,6 +100,7 @@ func nodeOf(v any) (*yaml.Node, error) {
 			if err != nil {
 				return nil, err
 			}
+			item.HeadComment = comment(s.head)
 			n.Content = append(n.Content, item)
 		}
 		return n, nil

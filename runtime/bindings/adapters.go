@@ -1,0 +1,29 @@
+package bindings
+
+import "time"
+
+// receiver writes a receive location's endpoint and schedule settings, and returns its adapter
+// and poll interval. It must read or ignore every setting that it knows; the others make the
+// endpoint incomplete.
+type receiver func(e *entry, schedule *section) (adapter string, every time.Duration)
+
+// sender is like receiver, for a send port.
+type sender func(e *entry) (adapter string)
+
+// The supported adapters, by their uppercase BizTalk names.
+var (
+	receivers = map[string]receiver{"FILE": receiveFiles, "FTP": receiveFTP, "SFTP": receiveSFTP, "POP3": receivePOP3, "MSMQ": receiveMSMQ}
+	senders   = map[string]sender{
+		"FILE": sendFiles, "FTP": sendFTP, "SFTP": sendSFTP, "SMTP": sendSMTP, "MSMQ": sendMSMQ,
+		"NULL": sendNowhere, "NULLADAPTER": sendNowhere, "NOPE": sendNowhere,
+	}
+)
+
+// sendNowhere converts the third-party adapters that drop messages.
+func sendNowhere(e *entry) string {
+	if e.props.flag("logMessages") {
+		e.note("discarded messages are counted and appear in the message history, but are not logged")
+	}
+	e.props.ignore("name", "uri")
+	return "discard"
+}

@@ -1,0 +1,133 @@
+package bindings
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// endpoint is what locations and ports have in common.
+type endpoint struct {
+	x       *Export
+	file    string
+	at      *element
+	of      string // description used in notes
+	title   string // name in BizTalk
+	name    string // name in the deployment
+	host    string
+	adapter string // BizTalk adapter name
+	address string
+	props   *properties
+	window  window
+	ordered bool
+	stops   bool // stops at the first failure
+
+	pipeline       pipeline
+	maps           []*element
+	routesFailures bool
+
+	skipped bool     // not part of the deployment
+	gaps    []string // why the endpoint is incomplete
+	notes   []string // other things to review
+
+	processing
+	failedTo *port
+	// namelessSource means that a port may get messages that have no file name.
+	namelessSource bool
+	section        section
+}
+
+type location struct {
+	endpoint
+	receivePort string
+	enabled     bool
+	track       bool
+
+	subscriptions []*subscription // only those that select the location explicitly
+	orderedFor    string          // an ordered port that the location feeds
+	holds         bool            // a port that it feeds stops at the first failure
+	backupPort    string          // a port that it feeds and whose backup rules out ordering
+}
+
+type port struct {
+	endpoint
+	filter    *element
+	attempts  int
+	interval  int // minutes
+	secondary *port
+
+	// subscribed means that a route or a failed_to may send messages to the port.
+	subscribed   bool
+	getsFailures bool
+	guarded      bool // has a step that fails every message
+}
+
+// backup returns the port's backup in the deployment, or nil.
+func (p *port) backup() *port {
+	if p.secondary == nil || p.secondary.skipped {
+		return nil
+	}
+	return p.secondary
+}
+
+// endpoints returns all endpoints of the export, including backup transports.
+func (x *Export) endpoints() (all []*endpoint) {
+	for _, l := range x.locations {
+		all = append(all, &l.endpoint)
+	}
+	for _, p := range x.ports {
+		all = append(all, &p.endpoint)
+		if p.secondary != nil {
+			all = append(all, &p.secondary.endpoint)
+		}
+	}
+	return all
+}
+
+// note reports a difference that does not affect which content reaches which destination.
+func (e *endpoint) note(format string, args ...any) { e.noteAt(e.at, format, args...) }
+
+func (e *endpoint) noteAt(at *element, format string, args ...any) {
+	if text := fmt.Sprintf(format, args...); e.x.add(Note{File: e.file, Line: at.line, Of: e.of, Text: text}) {
+		e.notes = append(e.notes, text)
+	}
+}
+
+// lacks marks the endpoint as incomplete, and reports why.
+func (e *endpoint) lacks(format string, args ...any) { e.lacksAt(e.at, format, args...) }
+
+func (e *endpoint) lacksAt(at *element, format string, args ...any) {
+	text := fmt.Sprintf(format, args...)
+	// Two endpoints may have the same name and position, and both must become incomplete.
+	if e.x.add(Note{File: e.file, Line: at.line, Of: e.of, Text: text, Incomplete: true}) || len(e.gaps) == 0 {
+		e.gaps = append(e.gaps, text)
+	}
+}
+
+// skip leaves the endpoint out of the deployment.
+func (e *endpoint) skip(reason string) {
+	e.skipped = true
+	e.lacks("skipped: %s", reason)
+}
+
+func (e *endpoint) skipAdapter() {
+	if e.adapter == "" {
+		e.skip("it has no transport")
+		return
+	}
+	e.skip("there is no adapter for " + shortened(e.adapter))
+}
+
+// comments returns the lines that are written above the endpoint.
+func (e *endpoint) comments() []string {
+	lines := []string{e.of}
+	for _, gap := range e.gaps {
+		lines = append(lines, "INCOMPLETE: "+gap)
+	}
+	return append(lines, e.notes...)
+}
+
+// hasFileNames reports whether the location's items have file names.
+func (l *location) hasFileNames() bool {
+	return slices.Contains([]string{"FILE", "FTP", "SFTP"}, strings.ToUpper(l.adapter))
+}

@@ -1,0 +1,56 @@
+package bindings
+
+import (
+	"regexp"
+	"strings"
+
+	"github.com/fairlead-io/fairlead/runtime/config"
+)
+
+var (
+	macro          = regexp.MustCompile(`%[A-Za-z][A-Za-z0-9_.]*%`)
+	percentEncoded = regexp.MustCompile(`^%[0-9A-F]{2}`)
+)
+
+// template converts BizTalk macros in text to Fairlead placeholders.
+func (e *entry) template(text string) string {
+	e.variables(text)
+	return macro.ReplaceAllStringFunc(escaped(text), e.placeholder)
+}
+
+// placeholder returns the replacement for a macro, and reports how its value differs.
+func (e *entry) placeholder(found string) string {
+	replacement, known := config.Placeholder(found)
+	switch strings.ToLower(found) {
+	case "%sourcefilename%":
+		if e.namelessSource {
+			e.note("%s becomes the message ID for messages that have no file name", found)
+		}
+		return "{{filename}}"
+	case "%messageid%":
+		e.note("%s becomes Fairlead's message ID, which is not a GUID in braces", found)
+	case "%datetime%", "%time%":
+		e.note("%s keeps its format, but is the time of receipt instead of the time of sending", found)
+	case "%datetime_bts2000%":
+		e.lacks("%s changes its format from 199707121035234 to 19970712103523.400; check that the recipient accepts that", found)
+	case "%datetime.tz%", "%time.tz%":
+		e.lacks("%s changes from local time with an offset (103508+800) to UTC (023508Z); check that the recipient accepts that", found)
+	case "%sourceparty%", "%sourcepartyid%":
+		e.lacks("%s was replaced by the receive location's name, because Fairlead has no parties", found)
+	case "%destinationparty%", "%destinationpartyid%", "%destinationpartyqualifier%", "%sourcepartyqualifier%":
+		e.lacks("%s has no equivalent, because Fairlead has no parties; it was replaced by the port's name", found)
+		return e.name
+	}
+	if known {
+		return replacement
+	}
+	if percentEncoded.MatchString(found) {
+		return found
+	}
+	replacement = "${env:" + strings.ReplaceAll(strings.Trim(found, "%"), ".", "_") + "}"
+	e.lacks("%s is not a standard BizTalk macro and was replaced by %s; write the intended value or placeholder", shortened(found), shortened(replacement))
+	return replacement
+}
+
+// fixed reports whether a name is the same for all messages.
+func fixed(name string) bool { return !strings.Contains(name, "{{") && !strings.Contains(name, "${") }

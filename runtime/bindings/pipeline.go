@@ -1,0 +1,115 @@
+package bindings
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// pipeline is what the export reveals about an endpoint's pipeline. It has the pipeline's name, and
+// its components only if their settings were changed for this endpoint.
+type pipeline struct {
+	at         *element
+	name       string
+	components []component
+	// opaque means that the components are unknown or were inferred from the name.
+	opaque bool
+}
+
+type component struct {
+	name  string
+	kind  *componentKind // nil if unknown
+	props *properties
+}
+
+// standardPipelines lists the components of BizTalk's own pipelines, by their lowercase names.
+var standardPipelines = map[string][]string{
+	"": nil, "passthrureceive": nil, "passthrutransmit": nil,
+	"xmlreceive": {"XmlDasmComp"}, "xmltransmit": {"XmlAsmComp"},
+	"edireceive": {"EdiDisassembler"}, "edisend": {"EdiAssembler"},
+}
+
+// hints infer the components of a custom pipeline from the words in its name. They are in the order
+// of a receive pipeline.
+var hints = []struct {
+	words         *regexp.Regexp
+	receive, send string
+}{
+	{regexp.MustCompile(`\barchiv`), "LocalFolderArchive", "LocalFolderArchive"},
+	{regexp.MustCompile(`\b(un)?g(un)?zip\b`), "GZip", "GZip"},
+	{regexp.MustCompile(`\b(un)?zip\b`), "UnZipBatch", "ZipFile"},
+	{regexp.MustCompile(`\bff|\b(flat|flatfile|csv)\b`), "FFDasmComp", "FFAsmComp"},
+	{regexp.MustCompile(`\bjson`), "JsonDecoder", "JsonEncoder"},
+	{regexp.MustCompile(`\b(edi|x12|edifact)`), "EdiDisassembler", "EdiAssembler"},
+}
+
+func (e *endpoint) readPipeline(at, data *element) {
+	p := &e.pipeline
+	p.at, p.name = at, at.attribute("Name")
+	var err error
+	if p.components, err = e.x.reader.components(data); err != nil {
+		e.unfinished(data, "the settings of pipeline %s cannot be parsed: %v", shortened(p.name), err)
+	}
+	expected, standard := standardPipelines[strings.ToLower(typeName(p.name))]
+	switch {
+	case standard && (strings.HasPrefix(p.name, "Microsoft.BizTalk.") || !strings.Contains(p.name, ".")):
+	case len(p.components) > 0:
+		e.noteAt(at, "pipeline %s was converted from the components and settings in the export; check that its design has no others", shortened(p.name))
+		return
+	default:
+		p.opaque, expected = true, inferComponents(p.name, strings.EqualFold(at.name, "ReceivePipeline"))
+	}
+	for _, name := range expected {
+		kind := componentKinds[strings.ToLower(name)]
+		if !slices.ContainsFunc(p.components, func(c component) bool { return c.kind == kind }) {
+			p.components = append(p.components, component{name, kind, newProperties()})
+		}
+	}
+}
+
+func inferComponents(pipelineName string, receiving bool) (found []string) {
+	words := slug(typeName(pipelineName), 200)
+	for _, h := range hints {
+		switch {
+		case !h.words.MatchString(words):
+		case receiving:
+			found = append(found, h.receive)
+		default:
+			found = slices.Insert(found, 0, h.send)
+		}
+	}
+	return found
+}
+
+// components parses an endpoint's pipeline settings.
+func (r *reader) components(data *element) (all []component, err error) {
+	root, err := r.embedded(data)
+	if err != nil || root == nil {
+		return nil, err
+	}
+	for _, stage := range root.child("Stages").all("Stage") {
+		for _, e := range stage.child("Components").all("Component") {
+			c := component{name: e.attribute("Name"), props: newProperties()}
+			c.kind = componentKinds[strings.ToLower(typeName(c.name))]
+			for _, property := range e.child("Properties").children {
+				c.props.add(property)
+			}
+			all = append(all, c)
+		}
+	}
+	return all, nil
+}
+
+// setsType reports whether the pipeline may give messages a type.
+func (p *pipeline) setsType() bool {
+	return p.may(func(k *componentKind) bool { return k.setsType })
+}
+
+func (p *pipeline) parsesEDI() bool {
+	return p.may(func(k *componentKind) bool { return k.parsesEDI })
+}
+
+// may reports whether a component has a trait, or is unknown and so could have it.
+func (p *pipeline) may(has func(*componentKind) bool) bool {
+	return p.opaque || slices.ContainsFunc(p.components, func(c component) bool { return c.kind == nil || has(c.kind) })
+}
