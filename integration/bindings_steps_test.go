@@ -27,6 +27,13 @@ const mappedBindings = `<BindingInfo><SendPortCollection>
   <Transforms><Transform FullName="Acme.OrderToInvoice"/></Transforms><RouteFailedMessage>true</RouteFailedMessage>
 </ReceivePort></ReceivePortCollection></BindingInfo>`
 
+// inferredBindings has pipelines whose names yield the remaining kinds of steps.
+const inferredBindings = `<BindingInfo><SendPortCollection><SendPort Name="All"><TransmitPipeline Name="Acme.CsvZipGzip"/>
+  <PrimaryTransport><Address>/all/%MessageID%</Address><TransportType Name="FILE"/></PrimaryTransport></SendPort>
+</SendPortCollection><ReceivePortCollection><ReceivePort Name="All"><ReceiveLocations><ReceiveLocation Name="All">
+  <Address>/everything/*</Address><ReceiveLocationTransportType Name="FILE"/><ReceivePipeline Name="Acme.GunzipUnzipCsvEdi"/>
+</ReceiveLocation></ReceiveLocations></ReceivePort></ReceivePortCollection></BindingInfo>`
+
 const orderToInvoice = `<xsl:stylesheet xmlns:xsl="http://www.w3.org/1999/XSL/Transform" xmlns:s0="urn:acme" version="1.0">
   <xsl:template match="/s0:Order"><s0:Invoice/></xsl:template>
 </xsl:stylesheet>`
@@ -91,7 +98,8 @@ func TestImportedStepsRouteByMessageType(t *testing.T) {
 	d.write("programs/biztalk-map", mapProgram)
 
 	// Without the stylesheet, the import is valid, but lets nothing through.
-	d.write("app.yaml", d.fairlead(0, mappedBindings, "import", "bindings", "-"))
+	d.write("inferred.xml", inferredBindings)
+	d.write("app.yaml", d.fairlead(0, mappedBindings, "import", "bindings", "-", "inferred.xml"))
 	d.fairlead(0, "", "validate", "app.yaml")
 	d.try("--location=orders", "<Ping/>", 1, "failed a.1.xml [] step 1 (set)")
 

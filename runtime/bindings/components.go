@@ -64,7 +64,7 @@ func assembleXML(b *stepBuilder, p *properties) {
 
 func disassembleFlatFile(b *stepBuilder, p *properties) {
 	b.recoverable = p.flag("RecoverableInterchangeProcessing")
-	b.transform("convert", mapping("from", "csv", "to", "xml", "unqualified", true))
+	b.transform("convert", mapping("from", "csv", "to", "xml"))
 	b.needsLayout(p)
 	b.extractXML()
 }
