@@ -26,8 +26,11 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// maxOutputBytes limits the output of each step.
-const maxOutputBytes = 16 << 30
+const (
+	maxInputBytes = 16 << 30
+	// maxOutputBytes limits the output of each step, like the size of a node's spool.
+	maxOutputBytes = 4 << 30
+)
 
 // Config configures a Trial.
 type Config struct {
@@ -162,21 +165,21 @@ func (t *Trial) message(in Input) (*adapterpb.Message, error) {
 		return nil, err
 	}
 	body.Name = in.Name
-	context := map[string]string{
+	properties := map[string]string{
 		"fairlead.id":          id.String(),
 		"fairlead.received_at": time.Now().UTC().Truncate(time.Millisecond).Format(time.RFC3339Nano),
 	}
 	adapter := "file"
 	if t.cfg.Location != "" {
-		adapter, context["fairlead.location"] = t.cfg.Deployment.ReceiveLocations[t.cfg.Location].Adapter, t.cfg.Location
+		adapter, properties["fairlead.location"] = t.cfg.Deployment.ReceiveLocations[t.cfg.Location].Adapter, t.cfg.Location
 	}
 	for last, value := range map[string]string{"name": in.Name, "size": strconv.FormatInt(body.GetSize(), 10), "modified": in.Modified.UTC().Format(time.RFC3339)} {
 		if property := adapter + "." + last; maySet(t.binary(adapter), property) {
-			context[property] = value
+			properties[property] = value
 		}
 	}
-	maps.Copy(context, in.Context)
-	return &adapterpb.Message{Id: id.String(), Context: context, Parts: []*adapterpb.Part{body}}, nil
+	maps.Copy(properties, in.Context)
+	return &adapterpb.Message{Id: id.String(), Context: properties, Parts: []*adapterpb.Part{body}}, nil
 }
 
 // maySet reports whether an adapter declares a property, or its declarations are unknown.
@@ -194,8 +197,8 @@ func spool(path string, content io.Reader) (*adapterpb.Part, error) {
 		return nil, err
 	}
 	sum := sha256.New()
-	size, err := io.Copy(io.MultiWriter(f, sum), io.LimitReader(content, maxOutputBytes+1))
-	if size > maxOutputBytes {
+	size, err := io.Copy(io.MultiWriter(f, sum), io.LimitReader(content, maxInputBytes+1))
+	if size > maxInputBytes {
 		err = errors.New("it is larger than the limit of 16 GiB for a test")
 	}
 	return &adapterpb.Part{Size: size, Sha256: sum.Sum(nil), Content: &adapterpb.Part_Spooled{Spooled: path}}, errors.Join(err, f.Close())
