@@ -4397,7 +4397,7 @@ components:
           format: date-time
         kind:
           type: string
-          description: '`kind` is `received`, `taken-again`, `asked`, `routed`, `sent`, `dropped`, `failed`, `suspended`, `resumed`, `discarded`, `settled`, or one of `possible-duplicate`, `file-replaced`, `delivery-inferred`.'
+          description: '`kind` is `received`, `taken-again`, `asked`, `split`, `routed`, `sent`, `responded`, `dropped`, `failed`, `suspended`, `resumed`, `discarded`, `settled`, or one of `possible-duplicate`, `file-replaced`, `delivery-inferred`.'
         node:
           type: string
           description: '`node` is the node that performed the step.'

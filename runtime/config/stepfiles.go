@@ -25,7 +25,7 @@ const (
 )
 
 // FileSource returns the content of a file that a step lists. key is where the deployment lists
-// it, as in [Finding].Path. An error reads on from the file's name, as in "does not exist", and may
+// it, as in [Finding].Path. The text of an error follows the path, as in "does not exist", and may
 // end with a semicolon and a remedy.
 type FileSource func(key, path string) ([]byte, error)
 
@@ -94,9 +94,9 @@ func readRegular(root *os.Root, path string) ([]byte, error) {
 	return io.ReadAll(io.LimitReader(f, MaxStepFileBytes+1))
 }
 
-// ValidStepFilePath reports whether a path stays inside the deployment file's directory on every
+// validStepFilePath reports whether a path stays inside the deployment file's directory on every
 // operating system, and is the only spelling of that path.
-func ValidStepFilePath(path string) bool {
+func validStepFilePath(path string) bool {
 	return fs.ValidPath(path) && path != "." && len(path) <= maxStepFilePath &&
 		!strings.ContainsAny(path, `\:`) && !strings.ContainsFunc(path, unicode.IsControl)
 }
@@ -162,7 +162,7 @@ func (c *deploymentCheck) readFiles() {
 }
 
 func (c *deploymentCheck) readListed(at keyPath, path string) (data []byte, ok bool) {
-	if !ValidStepFilePath(path) {
+	if !validStepFilePath(path) {
 		c.errorf(at, "write it like maps/order.xsl: with forward slashes, without ./ or ../, and in at most 255 bytes",
 			"%s is not a path inside the deployment file's directory", quoted(path))
 		return nil, false
