@@ -1333,7 +1333,7 @@ paths:
           schema: {type: string}
         - name: notice
           in: query
-          description: '`notice` is one of `possible-duplicate`, `file-replaced`, `delivery-inferred`, and implies `history`. Together with `port`, the notice must be about that port.'
+          description: '`notice` is one of `possible-duplicate`, `file-replaced`, `delivery-inferred`, `response-lost`, and implies `history`. Together with `port`, the notice must be about that port.'
           schema: {type: string}
         - name: id
           in: query
@@ -1406,7 +1406,7 @@ paths:
           schema: {type: string}
         - name: notice
           in: query
-          description: '`notice` is one of `possible-duplicate`, `file-replaced`, `delivery-inferred`, and implies `history`. Together with `port`, the notice must be about that port.'
+          description: '`notice` is one of `possible-duplicate`, `file-replaced`, `delivery-inferred`, `response-lost`, and implies `history`. Together with `port`, the notice must be about that port.'
           schema: {type: string}
         - name: id
           in: query
@@ -2793,7 +2793,7 @@ components:
     AdapterSteps:
       items: {$ref: '#/components/schemas/AdapterStep'}
       type: array
-      description: AdapterSteps lists the steps of a plugin. Adapter holds a pointer to it, to stay comparable.
+      description: AdapterSteps lists the steps of a plugin.
     Attempt:
       properties:
         at:
@@ -3084,7 +3084,7 @@ components:
         source: {type: string}
         files:
           $ref: '#/components/schemas/StepFiles'
-          description: '`files` holds the files that the deployment''s steps list.'
+          description: '`files` holds the files that the deployment''s steps list. a pointer, to stay comparable'
       type: object
       required: [version, name, at, source]
       description: DeploymentFile is a deployment with its original file content.
@@ -3246,7 +3246,7 @@ components:
           format: date-time
         kind:
           type: string
-          description: '`kind` is one of `node-registered`, `node-expired`, `node-left`, `node-drained`, `node-paused`, `node-resumed`, `node-removed`, `group-owned`, `group-unowned`, `group-moving`, `group-failed`, `group-reset`, `group-resumed`, `drill-passed`, `drill-failed`, `host-started`, `host-stopped`, `deployed`, `location-moved`, `location-started`, `location-stopped`, `port-started`, `port-stopped`, `item-suspended`, `items-resumed`, `items-discarded`, `fates-ended`, `possible-duplicate`, `file-replaced`, `delivery-inferred`, `port-acknowledged`, `secret-set`, `secret-removed`, `key-changed`, `key-shared`, `token-made`, `token-removed`, `node-admitted`, `location-released`, `cluster-restored`, `cluster-set`, `location-polled`, `backup-made`, `secrets-exported`, `queue-put`, `queue-purged`, `queue-deleted`, `message-resent`, `endpoint-tested`, `attention-needed`, `attention-over`, `cluster-founded`, `cluster-recovered`, `upgraded`.'
+          description: '`kind` is one of `node-registered`, `node-expired`, `node-left`, `node-drained`, `node-paused`, `node-resumed`, `node-removed`, `group-owned`, `group-unowned`, `group-moving`, `group-failed`, `group-reset`, `group-resumed`, `drill-passed`, `drill-failed`, `host-started`, `host-stopped`, `deployed`, `location-moved`, `location-started`, `location-stopped`, `port-started`, `port-stopped`, `item-suspended`, `items-resumed`, `items-discarded`, `fates-ended`, `possible-duplicate`, `file-replaced`, `delivery-inferred`, `response-lost`, `port-acknowledged`, `secret-set`, `secret-removed`, `key-changed`, `key-shared`, `token-made`, `token-removed`, `node-admitted`, `location-released`, `cluster-restored`, `cluster-set`, `location-polled`, `backup-made`, `secrets-exported`, `queue-put`, `queue-purged`, `queue-deleted`, `message-resent`, `endpoint-tested`, `attention-needed`, `attention-over`, `cluster-founded`, `cluster-recovered`, `upgraded`.'
         node: {type: string}
         group: {type: string}
         host: {type: string}
@@ -3613,7 +3613,7 @@ components:
           description: '`port` is a send port that the message is routed to, was delivered to, or was attempted at.'
         notice:
           type: string
-          description: '`notice` is one of `possible-duplicate`, `file-replaced`, `delivery-inferred`, and implies `history`. Together with `port`, the notice must be about that port.'
+          description: '`notice` is one of `possible-duplicate`, `file-replaced`, `delivery-inferred`, `response-lost`, and implies `history`. Together with `port`, the notice must be about that port.'
         id:
           type: string
           description: '`id` matches the messages whose IDs start with it.'
@@ -3798,7 +3798,7 @@ components:
           format: date-time
         kind:
           type: string
-          description: '`kind` is one of `possible-duplicate`, `file-replaced`, `delivery-inferred`.'
+          description: '`kind` is one of `possible-duplicate`, `file-replaced`, `delivery-inferred`, `response-lost`.'
         port: {type: string}
         text: {type: string}
       type: object
@@ -3862,6 +3862,9 @@ components:
         replaced_files:
           $ref: '#/components/schemas/RecentNotices'
           description: '`possible_duplicates` and `replaced_files` summarize the notices that raise an alert; absent if there are none. A port with an explicit if_exists: replace has no `replaced_files`.'
+        lost_responses:
+          $ref: '#/components/schemas/RecentNotices'
+          description: '`lost_responses` summarizes the messages whose response is lost; absent if there are none.'
         steps:
           $ref: '#/components/schemas/StepsStatus'
           description: '`steps` describes the problems with the port''s steps; absent if there are none.'
@@ -4397,7 +4400,7 @@ components:
           format: date-time
         kind:
           type: string
-          description: '`kind` is `received`, `taken-again`, `asked`, `split`, `routed`, `sent`, `responded`, `dropped`, `failed`, `suspended`, `resumed`, `discarded`, `settled`, or one of `possible-duplicate`, `file-replaced`, `delivery-inferred`.'
+          description: '`kind` is `received`, `taken-again`, `asked`, `split`, `routed`, `sent`, `responded`, `dropped`, `failed`, `suspended`, `resumed`, `discarded`, `settled`, or one of `possible-duplicate`, `file-replaced`, `delivery-inferred`, `response-lost`.'
         node:
           type: string
           description: '`node` is the node that performed the step.'
@@ -4422,7 +4425,7 @@ components:
         type: string
         contentEncoding: base64
       type: object
-      description: StepFiles maps the paths that steps list to the content of those files, in base64. Structs hold a pointer to it, to stay comparable.
+      description: StepFiles maps the paths that steps list to the content of those files, in base64.
     StepsStatus:
       properties:
         node:

@@ -20,11 +20,10 @@ type DeploymentFile struct {
 
 	Source string `json:"source"`
 	// Files holds the files that the deployment's steps list.
-	Files *StepFiles `json:"files,omitempty"`
+	Files *StepFiles `json:"files,omitempty"` // a pointer, to stay comparable
 }
 
-// StepFiles maps the paths that steps list to the content of those files, in base64. Structs hold a
-// pointer to it, to stay comparable.
+// StepFiles maps the paths that steps list to the content of those files, in base64.
 type StepFiles map[string][]byte
 
 // OrNil returns a pointer to f, or nil if f is empty.

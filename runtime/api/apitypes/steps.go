@@ -14,7 +14,7 @@ type AdapterStep struct {
 	Splits bool `json:"splits,omitempty"`
 }
 
-// AdapterSteps lists the steps of a plugin. Adapter holds a pointer to it, to stay comparable.
+// AdapterSteps lists the steps of a plugin.
 type AdapterSteps []AdapterStep
 
 // List returns the steps. s may be nil.
