@@ -164,14 +164,15 @@ func eachField(m protoreflect.Message, text string, visit func(name protoreflect
 			visit(f.FullName(), true)
 		default:
 			m.Set(f, map[protoreflect.Kind]protoreflect.Value{
-				protoreflect.StringKind: value,
-				protoreflect.BytesKind:  protoreflect.ValueOfBytes([]byte{0xff}),
-				protoreflect.BoolKind:   protoreflect.ValueOfBool(true),
-				protoreflect.EnumKind:   protoreflect.ValueOfEnum(1),
-				protoreflect.Int32Kind:  protoreflect.ValueOfInt32(-1),
-				protoreflect.Int64Kind:  protoreflect.ValueOfInt64(-1),
-				protoreflect.Uint32Kind: protoreflect.ValueOfUint32(1 << 31),
-				protoreflect.Uint64Kind: protoreflect.ValueOfUint64(1 << 63),
+				protoreflect.StringKind:  value,
+				protoreflect.BytesKind:   protoreflect.ValueOfBytes([]byte{0xff}),
+				protoreflect.BoolKind:    protoreflect.ValueOfBool(true),
+				protoreflect.EnumKind:    protoreflect.ValueOfEnum(1),
+				protoreflect.Int32Kind:   protoreflect.ValueOfInt32(-1),
+				protoreflect.Int64Kind:   protoreflect.ValueOfInt64(-1),
+				protoreflect.Uint32Kind:  protoreflect.ValueOfUint32(1 << 31),
+				protoreflect.Uint64Kind:  protoreflect.ValueOfUint64(1 << 63),
+				protoreflect.Fixed64Kind: protoreflect.ValueOfUint64(1 << 63),
 			}[f.Kind()])
 			visit(f.FullName(), f.Kind() == protoreflect.StringKind)
 		}

@@ -71,6 +71,11 @@ func (f *schemaField) consume(wireType protowire.Type, data []byte) int {
 			_, n := protowire.ConsumeVarint(data)
 			return n
 		}
+	case protoreflect.Fixed64Kind:
+		if wireType == protowire.Fixed64Type {
+			_, n := protowire.ConsumeFixed64(data)
+			return n
+		}
 	case protoreflect.BytesKind, protoreflect.StringKind, protoreflect.MessageKind:
 		value, n := protowire.ConsumeBytes(data)
 		if wireType == protowire.BytesType &&
