@@ -47,10 +47,16 @@ class StepCall:
 
     def charge(self, size: int) -> Optional[StepError]:
         """Accounts for more output, and returns the reason to refuse it, if there is one."""
-        self._written += size
-        if self._written > self.request.max_bytes:
+        if stop := self.interruption():
+            return stop
+        if self._written + size > self.request.max_bytes:
             return StepError(f"the output does not fit in the node's spool ({self.request.max_bytes} bytes)")
-        return self.interruption()
+        self._written += size
+        return None
+
+    def refund(self, size: int) -> None:
+        """Accounts for discarded output, so that one failed input leaves room for the next."""
+        self._written -= size
 
     def send(self, result: pb.StepResult) -> None:
         self._batch.results.append(result)

@@ -79,7 +79,8 @@ class ContentWriter(io.BufferedIOBase):
 
     def discard(self) -> None:
         """Removes unfinished content."""
-        self._complete = True
+        self._call.refund(self._size)
+        self._complete, self._size = True, 0
         if self._file is not None:
             with contextlib.suppress(OSError):
                 self._file.close()

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import io
+import os
 from dataclasses import dataclass
 from typing import Any, BinaryIO, Callable, Mapping, Optional
 
@@ -42,6 +43,10 @@ class InputContent(io.RawIOBase):
                 self._data = io.FileIO(body.spooled)
             except OSError as err:
                 raise Busy(f"read the spool: {err}") from err
+            # A step would take the end of a truncated file for the end of the message.
+            if (size := os.fstat(self._data.fileno()).st_size) < body.size:
+                self._data.close()
+                raise Busy(f"read the spool: {body.spooled} has {size} of {body.size} bytes")
 
     def readable(self) -> bool:
         return True

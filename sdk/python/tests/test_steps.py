@@ -173,9 +173,21 @@ class Steps(unittest.TestCase):
     def test_spool_errors_are_retried_and_do_not_affect_the_next_input(self):
         results = self.results(lambda m, out: None, pb.Part(size=1, spooled=str(self.dir / "missing")), pb.Part())
         self.assertEqual([r.kind for r in results], [R.RETRY, R.PASSED])
+        (self.dir / "short").touch()
+        [result] = self.results(lambda m, out: None, pb.Part(size=1, spooled=str(self.dir / "short")))
+        self.assertEqual(result.kind, R.RETRY)
         self.spool.touch()
         [result] = self.results(lambda m, out: out.replace().write(bytes(2 << 10)))
         self.assertEqual(result.kind, R.RETRY)
+
+    def test_output_that_exceeds_the_limit_leaves_room_for_the_next_input(self):
+        def process(message, out):
+            writer = out.replace()
+            while byte := message.content.read(1):
+                writer.write(byte)
+
+        results = self.results(process, pb.Part(size=5, inline=b"12345"), pb.Part(size=4, inline=b"1234"), max_bytes=4)
+        self.assertEqual([r.kind for r in results], [R.FAILED, R.PASSED])
 
     def test_canceling_stops_a_step_that_produces_parts_forever(self):
         stopped = threading.Event()
