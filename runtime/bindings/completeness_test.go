@@ -25,6 +25,7 @@ func TestNoEnabledLocationBypassesASubscriber(t *testing.T) {
 		"unsupported backup":    {parts: []string{sendPort("second", fromIn, withAdapter(backupToDisk, "SAP"))}},
 		"unsupported statement": {parts: []string{sendPort("second", fromIn+" && BTS.SourcePartyID == 1", "")}},
 		"by message type":       {parts: []string{withAdapter(sendPort("second", "BTS.MessageType == Order", ""), "SAP")}},
+		"XML of an EDI schema":  {parts: []string{sendPort("second", "BTS.MessageType == urn:edi#X12_00401_850", `<TransmitPipeline Name="EdiSend"/>`)}},
 		"member of a group":     {parts: []string{withAdapter(sendPort("second", "", ""), "SAP"), group("second")}},
 		"member in other file":  {parts: []string{group("second")}},
 		"incomplete error port": {parts: []string{sendPort("second", fromIn, routeFailures), sendPort("errors", "ErrorReport.SendPortName == second", transforms("M"))}},

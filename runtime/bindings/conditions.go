@@ -43,11 +43,15 @@ var systemNamespaces = strings.Fields("BTS Microsoft MIME EdiIntAS XMLNORM BTF2 
 var notFromLocations = strings.Fields(`BTS.Operation BTS.SPName BTS.SPID BTS.AckType BTS.AckID BTS.AckOwnerID
 	BTS.AckSendPortName BTS.AckSendPortID BTS.AckReceivePortName BTS.AckFailureCode`)
 
-func (r *routing) condition(s statement) condition {
+// condition translates a statement. With asEDI, the message type of an EDI schema is compared with
+// the envelope instead of the XML root.
+func (r *routing) condition(s statement, asEDI bool) condition {
 	namespace, name, _ := strings.Cut(s.property, ".")
 	switch {
+	case asEDI && isEDIType(s):
+		return ediTypeCondition(s.value)
 	case s.property == "BTS.MessageType":
-		return typeCondition(s)
+		return condition{class: typedMessage, expression: compare(quote(messageType), s)}
 	case slices.Contains(notFromLocations, s.property):
 		return condition{class: noLocation}
 	case namespace == "EDI":
@@ -101,14 +105,16 @@ var (
 	edifactType = regexp.MustCompile(`#EFACT_([A-Z])(\d\d[A-Z])_([A-Z]{6})$`)
 )
 
-func typeCondition(s statement) condition {
+func isEDIType(s statement) bool {
+	return s.property == "BTS.MessageType" && s.op == "==" && (x12Type.MatchString(s.value) || edifactType.MatchString(s.value))
+}
+
+func ediTypeCondition(schema string) condition {
 	c := condition{class: ediMessage}
-	if found := x12Type.FindStringSubmatch(s.value); found != nil && s.op == "==" {
+	if found := x12Type.FindStringSubmatch(schema); found != nil {
 		c.edi, c.expression = "x12", fmt.Sprintf(`context["edi.st01"] == %q && context["edi.gs08"].startsWith(%q)`, found[2], found[1])
-	} else if found := edifactType.FindStringSubmatch(s.value); found != nil && s.op == "==" {
+	} else if found := edifactType.FindStringSubmatch(schema); found != nil {
 		c.edi, c.expression = "edifact", fmt.Sprintf(`context["edi.unh2_1"] == %q && context["edi.unh2_2"] == %q && context["edi.unh2_3"] == %q`, found[3], found[1], found[2])
-	} else {
-		c.class, c.expression = typedMessage, compare(quote(messageType), s)
 	}
 	return c
 }

@@ -148,15 +148,20 @@ func (c *converter) subscribeOwner(o filterOwner) {
 	for _, g := range groups {
 		if slices.ContainsFunc(g, isAboutFailure) {
 			c.routing.failures = append(c.routing.failures, failureFilter{o, g})
-		} else {
-			c.routing.subscribeGroup(o, g)
+			continue
+		}
+		// Messages of an EDI type can also arrive as XML, or come out of a map.
+		asEDI := slices.ContainsFunc(g, isEDIType) && c.routing.subscribeGroup(o, g, true)
+		if asXML := c.routing.subscribeGroup(o, g, false); !asXML && !asEDI {
+			o.note("%s %s was not converted: it matches no imported location; import all related files together", o.title, g)
 		}
 	}
 }
 
-// subscribeGroup translates a filter group. If one statement cannot be translated, the group gets
-// no route, because dropping the statement would match more messages.
-func (r *routing) subscribeGroup(o filterOwner, g filterGroup) {
+// subscribeGroup translates a filter group, and reports whether it applies to any location. If one
+// statement cannot be translated, the group gets no route, because dropping the statement would
+// match more messages.
+func (r *routing) subscribeGroup(o filterOwner, g filterGroup, asEDI bool) bool {
 	s := &subscription{to: o.ports}
 	own, rest := r.selector.partition(g)
 	problem := ""
@@ -165,20 +170,19 @@ func (r *routing) subscribeGroup(o filterOwner, g filterGroup) {
 		own, problem = nil, "it contains a variable; replace the variable with its value"
 	}
 	for _, st := range rest {
-		c := r.condition(st)
+		c := r.condition(st, asEDI)
 		if c.expression == "" {
 			problem = shortened(st.property) + " " + st.op + " is not supported; run fairlead route test to see what a condition can use"
 		}
 		s.conditions = append(s.conditions, c)
 	}
-	const locationTest = 100
+	const locationTest = 100 // bytes that a route adds to name its location
 	if len(s.when())+locationTest > route.MaxExpression {
 		problem = "it is too long"
 	}
 	s.unconverted = problem != ""
 	if !r.scope(s, own) {
-		o.note("%s %s was not converted: it matches no imported location; import all related files together", o.title, g)
-		return
+		return false
 	}
 	if s.unconverted {
 		o.lacks("%s %s was not converted: %s", o.title, g, problem)
@@ -189,6 +193,7 @@ func (r *routing) subscribeGroup(o filterOwner, g filterGroup) {
 		}
 	}
 	r.add(s)
+	return true
 }
 
 // scope sets the locations that a subscription applies to, and reports whether there are any.
