@@ -107,6 +107,18 @@ func TestOrderingStaysValid(t *testing.T) {
 	importFlow(t, nil, queue, sendPort("out", fromIn, backupToDisk)).lacks("in", "ordered delivery was dropped")
 }
 
+func TestQueuesOnDifferentMachinesStayApart(t *testing.T) {
+	queue := func(name string) string {
+		return strings.Replace(withAdapter(sendPort(name, fromIn, ""), "MSMQ"), "%MessageID%.xml", "orders", 1)
+	}
+	f := importFlow(t, nil, receivePort("in", "", ""), queue("a"), queue("b"))
+	f.lacks("a", "")
+	f.lacks("b", "another MSMQ address")
+	if a, b := f.SendPorts["a"].Endpoint["stream"], f.SendPorts["b"].Endpoint["stream"]; a == b {
+		t.Errorf("both ports use stream %v", a)
+	}
+}
+
 func TestLargeImportsDropComments(t *testing.T) {
 	r := &Result{Deployment: "# head\nsend_ports:\n" + strings.Repeat("  # note\n", maxDeployment/8) + "  out: {}\n"}
 	if r.fit(); r.Deployment != "# head\nsend_ports:\n  out: {}\n" || len(r.Notes) != 1 {

@@ -57,13 +57,16 @@ type converter struct {
 	secrets     []Secret
 	secretNames map[string]bool
 	hosts       map[string]string // by their names in the export
+	queues      map[string]string // names by lowercase MSMQ address
+	queueNames  names
 	// windowsPaths means that the deployment is for Windows nodes.
 	windowsPaths bool
 }
 
 // Deployment generates the deployment file. Call it only once.
 func (x *Export) Deployment(o Options) (*Result, error) {
-	c := &converter{x: x, options: o, stylesheets: map[string]stylesheet{}, secretNames: map[string]bool{}, hosts: map[string]string{}}
+	c := &converter{x: x, options: o, stylesheets: map[string]stylesheet{}, secretNames: map[string]bool{},
+		hosts: map[string]string{}, queues: map[string]string{}, queueNames: names{}}
 	c.locations = slices.DeleteFunc(slices.Clone(x.locations), func(l *location) bool { return l.skipped })
 	c.ports = slices.DeleteFunc(slices.Clone(x.ports), func(p *port) bool { return p.skipped })
 	c.windowsPaths = c.hasWindowsPaths()

@@ -1,6 +1,9 @@
 package bindings
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 func TestLocalPathsAreForOneSystem(t *testing.T) {
 	const unixKeys, windowsKeys = "/etc/fairlead/known_hosts", `C:\ProgramData\fairlead\known_hosts`
@@ -17,5 +20,13 @@ func TestLocalPathsAreForOneSystem(t *testing.T) {
 		if archive != c.archive || knownHosts != c.knownHosts {
 			t.Errorf("drives %v: got %v and %v, want %s and %s", c.drives, archive, knownHosts, c.archive, c.knownHosts)
 		}
+	}
+}
+
+func TestRelativeFoldersMatchTheOtherPaths(t *testing.T) {
+	f := importFlow(t, nil, strings.Replace(receivePort("in", "", ""), "/in/in/", `D:\in\`, 1), strings.Replace(sendPort("out", fromIn, ""), "/out/out/", `..\out\`, 1))
+	f.lacks("out", "not an absolute path")
+	if got := f.SendPorts["out"].Endpoint["directory"]; got != `C:\out` {
+		t.Errorf("got %v", got)
 	}
 }

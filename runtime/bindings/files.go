@@ -54,12 +54,15 @@ func (e *entry) folder() (last, adapter string) {
 
 // localFolder maps a Windows path to a path on the nodes.
 func (e *entry) localFolder(dir string) string {
-	if strings.HasPrefix(dir, "/") || strings.HasPrefix(dir, "${") {
+	if strings.HasPrefix(dir, "/") && !e.c.windowsPaths || strings.HasPrefix(dir, "${") {
 		return path.Clean(dir)
 	}
 	drive, rest, ok := strings.Cut(dir, ":")
 	if !ok || len(drive) != 1 {
 		e.lacks("folder %s is not an absolute path", shortened(e.address))
+		if e.c.windowsPaths { // a host cannot have both kinds of paths
+			return localpath.Native("C:" + path.Clean("/"+dir))
+		}
 		return path.Clean("/" + dir)
 	}
 	place, known := e.c.options.Drives[strings.ToUpper(drive)]

@@ -1,6 +1,7 @@
 package bindings
 
 import (
+	"cmp"
 	"strings"
 	"time"
 )
@@ -15,10 +16,7 @@ func (e *entry) queueOf() string {
 	if address == "" {
 		address = e.address
 	}
-	name := slug(address[strings.LastIndexAny(address, `\/`)+1:], 60)
-	if name == "" {
-		name = e.name
-	}
+	name := e.queueName(address)
 	broker := e.c.options.Broker
 	if broker == "" {
 		broker = defaultBroker
@@ -28,6 +26,19 @@ func (e *entry) queueOf() string {
 	e.settings.add("broker", broker, "")
 	e.settings.add("stream", strings.ToUpper(name), "")
 	return name
+}
+
+// queueName gives each MSMQ address its own name, so that queues on different machines stay apart.
+func (e *entry) queueName(address string) string {
+	c, key := e.c, strings.ToLower(address)
+	base := cmp.Or(slug(address[strings.LastIndexAny(address, `\/`)+1:], 50), e.name)
+	if c.queues[key] == "" {
+		c.queues[key] = c.queueNames.of(base, "queue")
+	}
+	if c.queues[key] != slug(base, 50) {
+		e.lacks("another MSMQ address also ends in %s, so this queue is named %s; if both are the same queue, use the same stream and subject", base, c.queues[key])
+	}
+	return c.queues[key]
 }
 
 func receiveMSMQ(e *entry, _ *section) (string, time.Duration) {
