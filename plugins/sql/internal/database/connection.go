@@ -1,0 +1,153 @@
+package database
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+// Connection holds the connection properties that receive locations and send ports share.
+type Connection struct {
+	Driver   Driver     `json:"driver" jsonschema:"required,enum=postgres,enum=mysql,enum=sqlserver,enum=sqlite" jsonschema_description:"Database product: postgres, mysql (also for MariaDB), sqlserver or sqlite."`
+	Address  string     `json:"address,omitempty" source:"true" reach:"5432,driver=mysql:3306,driver=sqlserver:1433" jsonschema_description:"Server, as host or host:port. The default port is 5432, 3306 or 1433. For postgres, a comma-separated list selects the server that accepts writes. Not used with sqlite."`
+	Instance string     `json:"instance,omitempty" source:"true" destination:"true" jsonschema_description:"Named instance of SQL Server. Unless address has a port, SQL Server Browser is asked for it."`
+	Database string     `json:"database" source:"true" destination:"true" jsonschema:"required,minLength=1" jsonschema_description:"Database name, or for sqlite the path of an existing file."`
+	User     string     `json:"user,omitempty" jsonschema_description:"User name. For Windows authentication with SQL Server, use DOMAIN\\user, or omit it on a Windows node to log in as the service account."`
+	Password sdk.Secret `json:"password,omitempty" jsonschema_description:"Password of the user."`
+
+	TLS                string `json:"tls" jsonschema:"enum=auto,enum=required,enum=none,default=auto" jsonschema_description:"Encryption: required (TLS with a verified certificate), none, or auto (required, except on a loopback address)."`
+	CAFile             string `json:"ca_file,omitempty" local:"true" jsonschema_description:"Path to a PEM file with the CA certificates to trust instead of the system's."`
+	ServerName         string `json:"server_name,omitempty" jsonschema_description:"Host name to verify in the server's certificate. Default: the host in address."`
+	InsecureSkipVerify bool   `json:"insecure_skip_verify" jsonschema:"default=false" jsonschema_description:"Skip verification of the server's certificate. For testing only: anyone on the network path can intercept the password."`
+
+	Timeout                sdk.Duration      `json:"timeout" jsonschema:"default=30s" jsonschema_description:"Time limit for connecting, and for each query or transaction."`
+	LockTimeout            sdk.Duration      `json:"lock_timeout" jsonschema:"default=10s" jsonschema_description:"How long a statement waits for a lock before it fails and is retried."`
+	IdleTransactionTimeout sdk.Duration      `json:"idle_transaction_timeout" jsonschema:"default=20s" jsonschema_description:"The server rolls back a transaction that is idle for this long, which releases the locks of a frozen node. Only postgres and mysql support this."`
+	Options                map[string]string `json:"options,omitempty" jsonschema_description:"Additional connection parameters for the driver, such as search_path (postgres) or failoverpartner (sqlserver). For sqlite, each one is a PRAGMA."`
+}
+
+// Problem returns a validation error for a property.
+func Problem(property, format string, args ...any) error {
+	return &sdk.PropertyError{Property: property, Problem: fmt.Sprintf(format, args...)}
+}
+
+// Problems returns the errors that the schema cannot express.
+func (c Connection) Problems() []error {
+	if dialects[c.Driver] == nil {
+		return []error{Problem("driver", "is %q; use postgres, mysql, sqlserver or sqlite", c.Driver)}
+	}
+	var errs []error
+	check := func(bad bool, property, problem string) {
+		if bad {
+			errs = append(errs, Problem(property, "%s", problem))
+		}
+	}
+	check(c.Timeout.D() <= 0, "timeout", "must be greater than 0s")
+	check(c.LockTimeout.D() < time.Millisecond, "lock_timeout", "must be at least 1ms")
+	check(c.IdleTransactionTimeout.D() < time.Second, "idle_transaction_timeout", "must be at least 1s")
+	check(c.Instance != "" && c.Driver != SQLServer, "instance", "requires driver: sqlserver")
+	for name := range c.Options {
+		if property := reservedOptions[strings.ToLower(name)]; property != "" {
+			errs = append(errs, Problem("options", "cannot set %s; use the property %s", name, property))
+		}
+	}
+	if c.Driver == SQLite {
+		check(c.Address != "", "address", "is not used with sqlite; set database to the path of the file")
+		check(c.User != "" || c.Password != "", "user", "sqlite has no users or passwords; remove them")
+		return errs
+	}
+	servers, err := c.servers()
+	if err != nil {
+		errs = append(errs, Problem("address", "%v", err))
+	}
+	check(len(servers) > 1 && c.Driver != Postgres, "address", "lists several servers, which only postgres supports; use the address of a listener or proxy")
+	check(c.User == "" && c.Driver != SQLServer, "user", "is required")
+	check(c.TLS == "none" && c.customTLS(), "tls", "is none, so ca_file, server_name and insecure_skip_verify have no effect; remove them")
+	return errs
+}
+
+// reservedOptions maps driver options to the properties that replace them.
+var reservedOptions = map[string]string{
+	"password": "password", "pwd": "password", "user": "user", "user id": "user",
+	"host": "address", "server": "address", "port": "address", "dbname": "database", "database": "database",
+	"sslmode": "tls", "tls": "tls", "encrypt": "tls", "sslrootcert": "ca_file", "certificate": "ca_file",
+	"trustservercertificate": "insecure_skip_verify",
+}
+
+// server is one entry of the address property. port is empty if the entry has none.
+type server struct{ host, port string }
+
+func (s server) withPort(fallback string) string {
+	if s.port != "" {
+		fallback = s.port
+	}
+	return net.JoinHostPort(s.host, fallback)
+}
+
+func (c Connection) servers() ([]server, error) {
+	var servers []server
+	for entry := range strings.SplitSeq(c.Address, ",") {
+		entry = strings.TrimSpace(entry)
+		if strings.Contains(entry, `\`) {
+			return nil, errors.New("contains a backslash; put the name of the SQL Server instance in the property instance")
+		}
+		host, port, err := net.SplitHostPort(entry)
+		if err != nil {
+			host, port = strings.Trim(entry, "[]"), "1"
+		}
+		n, _ := strconv.Atoi(port)
+		if host == "" || n < 1 || n > 65535 || strings.ContainsAny(host, "/@=; ") || strings.Trim(host, "0123456789") == "" {
+			// The value is not quoted, because it may be a connection string with a password.
+			return nil, errors.New("is missing or invalid; use host or host:port, not a URL or connection string")
+		}
+		if err != nil {
+			port = ""
+		}
+		servers = append(servers, server{host, port})
+	}
+	return servers, nil
+}
+
+func (c Connection) customTLS() bool {
+	return c.CAFile != "" || c.ServerName != "" || c.InsecureSkipVerify
+}
+
+// tlsConfig returns the TLS configuration for a host, or nil if TLS is off.
+func (c Connection) tlsConfig(host string) (*tls.Config, error) {
+	loopback := strings.EqualFold(host, "localhost") || net.ParseIP(host).IsLoopback()
+	if c.TLS == "none" || c.TLS != "required" && loopback && !c.customTLS() {
+		return nil, nil
+	}
+	cfg := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: host, InsecureSkipVerify: c.InsecureSkipVerify}
+	if c.ServerName != "" {
+		cfg.ServerName = c.ServerName
+	}
+	if c.CAFile == "" {
+		return cfg, nil
+	}
+	pem, err := os.ReadFile(c.CAFile)
+	if err != nil {
+		return nil, fmt.Errorf("read ca_file: %w", err)
+	}
+	cfg.RootCAs = x509.NewCertPool()
+	if !cfg.RootCAs.AppendCertsFromPEM(pem) {
+		return nil, fmt.Errorf("ca_file %s contains no PEM certificate", c.CAFile)
+	}
+	return cfg, nil
+}
+
+// Target names the database in messages.
+func (c Connection) Target() string {
+	if c.Driver == SQLite {
+		return "database " + c.Database
+	}
+	return fmt.Sprintf("database %s at %s", c.Database, c.Address)
+}

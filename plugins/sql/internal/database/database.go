@@ -1,0 +1,215 @@
+// Package database is the part of the sql adapter that both sides share: connection properties,
+// thin dialects, named parameters, values and their encodings, and error classes.
+//
+// Values are always bound, and never pass through a type that could round them. Every session has
+// a lock timeout. Callers decide what to run and what an error means for a message.
+package database
+
+import (
+	"context"
+	"database/sql"
+	"database/sql/driver"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"time"
+)
+
+// Driver is a database product.
+type Driver string
+
+// Values of the driver property.
+const (
+	Postgres  Driver = "postgres"
+	MySQL     Driver = "mysql"
+	SQLServer Driver = "sqlserver"
+	SQLite    Driver = "sqlite"
+)
+
+// dialect holds everything that differs between products.
+type dialect struct {
+	connector func(Connection) (driver.Connector, error)
+	syntax    syntax
+	// kinds maps the driver's type names to kinds. Other types follow their Go value.
+	kinds map[string]Kind
+	// classify recognizes the errors that the server reports.
+	classify func(error) (Class, bool)
+	version  string
+}
+
+var dialects = map[Driver]*dialect{Postgres: &postgres, MySQL: &mySQL, SQLServer: &sqlServer, SQLite: &sqlite}
+
+// Quote quotes an identifier.
+func (d Driver) Quote(name string) string {
+	switch d {
+	case MySQL, SQLite: // SQLite can take an unknown name in double quotes for a string
+		return "`" + strings.ReplaceAll(name, "`", "``") + "`"
+	case SQLServer:
+		return "[" + strings.ReplaceAll(name, "]", "]]") + "]"
+	}
+	return `"` + strings.ReplaceAll(name, `"`, `""`) + `"`
+}
+
+// QuoteTable quotes a table name, which may include a schema.
+func (d Driver) QuoteTable(name string) string {
+	parts := strings.Split(name, ".")
+	for i, part := range parts {
+		parts[i] = d.Quote(part)
+	}
+	return strings.Join(parts, ".")
+}
+
+// DB is a connection pool. It connects on first use.
+type DB struct {
+	*sql.DB
+	Connection Connection
+}
+
+// Open returns a pool of at most size connections. A SQLite pool has one, so do not use the pool
+// while holding a transaction.
+func Open(c Connection, size int) (*DB, error) {
+	if err := errors.Join(c.Problems()...); err != nil {
+		return nil, err
+	}
+	connector, err := dialects[c.Driver].connector(c)
+	if err != nil {
+		return nil, fmt.Errorf("configure the connection to %s: %w", c.Target(), err)
+	}
+	db := &DB{DB: sql.OpenDB(markingConnector{connector}), Connection: c}
+	if c.Driver == SQLite {
+		size = 1 // it has one writer, and waits for locks by sleeping
+	}
+	db.SetMaxOpenConns(size)
+	db.SetMaxIdleConns(size)
+	db.SetConnMaxIdleTime(5 * time.Minute)
+	if c.Driver == MySQL {
+		db.SetConnMaxIdleTime(c.IdleTransactionTimeout.D() / 2) // see wait_timeout
+	}
+	return db, nil
+}
+
+// markingConnector tags the errors of connecting, whatever their type.
+type markingConnector struct{ driver.Connector }
+
+// Connect implements [driver.Connector].
+func (m markingConnector) Connect(ctx context.Context) (driver.Conn, error) {
+	conn, err := m.Connector.Connect(ctx)
+	if err != nil {
+		return nil, &connectError{err}
+	}
+	return conn, nil
+}
+
+// Bound limits ctx to the timeout property.
+func (db *DB) Bound(ctx context.Context) (context.Context, context.CancelFunc) {
+	return context.WithTimeout(ctx, db.Connection.Timeout.D())
+}
+
+// Version connects and returns the server's version.
+func (db *DB) Version(ctx context.Context) (string, error) {
+	ctx, cancel := db.Bound(ctx)
+	defer cancel()
+	var version string
+	err := db.QueryRowContext(ctx, dialects[db.Connection.Driver].version).Scan(&version)
+	return version, err
+}
+
+// ErrInDoubt is wrapped by the error of a COMMIT that may have succeeded.
+var ErrInDoubt = errors.New("the server did not confirm the commit")
+
+// Commit commits tx. The error wraps [ErrInDoubt] unless the server reported a rollback.
+func (db *DB) Commit(tx *sql.Tx) error {
+	err := tx.Commit()
+	if err == nil {
+		return nil
+	}
+	switch db.Classify(err) {
+	case Deadlock, Locked, Duplicate, Rejected:
+		return fmt.Errorf("commit: %w", err)
+	}
+	return fmt.Errorf("%w: %w", ErrInDoubt, err)
+}
+
+// deadlockAttempts is how often Transact runs a transaction that loses deadlocks.
+const deadlockAttempts = 5
+
+// Transact runs do in a transaction, within the timeout property, and commits unless do fails.
+// After a deadlock it runs do again.
+func (db *DB) Transact(ctx context.Context, do func(context.Context, *sql.Tx) error) error {
+	ctx, cancel := db.Bound(ctx)
+	defer cancel()
+	for attempt := 1; ; attempt++ {
+		err := db.transactOnce(ctx, do)
+		if err == nil || attempt == deadlockAttempts || db.Classify(err) != Deadlock {
+			return err
+		}
+		select {
+		case <-time.After(rand.N(time.Duration(attempt) * 20 * time.Millisecond)):
+		case <-ctx.Done():
+			return err
+		}
+	}
+}
+
+func (db *DB) transactOnce(ctx context.Context, do func(context.Context, *sql.Tx) error) error {
+	tx, err := db.BeginTx(ctx, nil)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = tx.Rollback() }() // after a failure, the server rolls back when the connection closes
+	if err := do(ctx, tx); err != nil {
+		return err
+	}
+	return db.Commit(tx)
+}
+
+// ReadOnly runs do in a transaction that is always rolled back, within the timeout property.
+// PostgreSQL and MySQL also reject writes in it.
+func (db *DB) ReadOnly(ctx context.Context, do func(context.Context, *sql.Tx) error) error {
+	ctx, cancel := db.Bound(ctx)
+	defer cancel()
+	tx, err := db.BeginTx(ctx, &sql.TxOptions{ReadOnly: db.Connection.Driver != SQLServer})
+	if err != nil {
+		return err
+	}
+	defer func() { _ = tx.Rollback() }() // there is nothing to keep
+	return do(ctx, tx)
+}
+
+// Check asks the server to compile a statement without running it.
+func (db *DB) Check(ctx context.Context, s *Statement) error {
+	ctx, cancel := db.Bound(ctx)
+	defer cancel()
+	if db.Connection.Driver == SQLServer {
+		// The driver's Prepare does not contact the server.
+		_, err := db.ExecContext(ctx, "EXEC sp_describe_undeclared_parameters @p1", s.SQL)
+		return err
+	}
+	prepared, err := db.PrepareContext(ctx, s.SQL)
+	if err != nil {
+		return err
+	}
+	return prepared.Close()
+}
+
+// Change runs a statement and returns the number of rows that it matched, not counting triggers.
+func (db *DB) Change(ctx context.Context, tx *sql.Tx, s *Statement, args []any) (int64, error) {
+	if db.Connection.Driver != SQLServer {
+		result, err := tx.ExecContext(ctx, s.SQL, args...)
+		if err != nil {
+			return 0, err
+		}
+		return result.RowsAffected()
+	}
+	// The driver adds up the counts of triggers, and sees none under SET NOCOUNT ON.
+	sets, err := db.Read(ctx, tx, s.SQL+"\n;SELECT @@ROWCOUNT", args, 1<<20)
+	if err != nil {
+		return 0, err
+	}
+	var count int64
+	if n := len(sets); n > 0 && len(sets[n-1].Rows) == 1 {
+		_, err = fmt.Sscan(sets[n-1].Rows[0][0].Text, &count)
+	}
+	return count, err
+}

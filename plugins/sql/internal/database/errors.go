@@ -1,0 +1,95 @@
+package database
+
+import (
+	"context"
+	"crypto/tls"
+	"database/sql"
+	"database/sql/driver"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+
+	"github.com/fairlead-io/fairlead/internal/neterr"
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+// Class says what an error means for the caller.
+type Class int
+
+// Error classes.
+const (
+	// Unknown errors are retried according to the endpoint's policy.
+	Unknown Class = iota
+	// Unavailable: no connection, a failed login, a server that is full, read-only or shutting down.
+	Unavailable
+	// Deadlock: the server rolled back the transaction in favor of another.
+	Deadlock
+	// Locked: a lock was not granted within lock_timeout.
+	Locked
+	// Duplicate: a unique constraint was violated.
+	Duplicate
+	// Rejected: another constraint was violated, a value does not fit, or a procedure raised an error.
+	Rejected
+	// Invalid: the statement fails for every row, such as for a missing table or privilege.
+	Invalid
+)
+
+// connectError is an error that occurred before any statement was sent.
+type connectError struct{ err error }
+
+func (e *connectError) Error() string {
+	if _, ok := errors.AsType[*tls.CertificateVerificationError](e.err); ok {
+		return fmt.Sprintf("connect: %v; set ca_file to the CA that issued the server's certificate, or server_name to a name in it", e.err)
+	}
+	return "connect: " + e.err.Error()
+}
+
+func (e *connectError) Unwrap() error { return e.err }
+
+// Classify returns the class of an error from this database.
+func (db *DB) Classify(err error) Class {
+	if _, ok := errors.AsType[*connectError](err); ok {
+		return Unavailable
+	}
+	if class, ok := dialects[db.Connection.Driver].classify(err); ok {
+		return class
+	}
+	if errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled) {
+		return Unknown // possibly one slow statement
+	}
+	if _, ok := errors.AsType[net.Error](err); ok {
+		return Unavailable
+	}
+	for _, lost := range []error{driver.ErrBadConn, sql.ErrConnDone, io.EOF, io.ErrUnexpectedEOF, net.ErrClosed} {
+		if errors.Is(err, lost) {
+			return Unavailable
+		}
+	}
+	return Unknown
+}
+
+// Mark adds the action and the database to an error, and tags it for the runtime. A commit that
+// is in doubt stays untagged, because every tag promises that nothing was written.
+func (db *DB) Mark(action string, err error) error {
+	if err == nil {
+		return nil
+	}
+	class := db.Classify(err)
+	err = fmt.Errorf("%s in %s: %w", action, db.Connection.Target(), err)
+	switch {
+	case errors.Is(err, ErrInDoubt):
+		return err
+	case errors.Is(err, neterr.ErrRefused):
+		return sdk.Unreached(err)
+	case class == Unavailable, class == Invalid:
+		return sdk.Disconnected(err)
+	case class == Deadlock, class == Locked:
+		return sdk.Busy(err)
+	case class == Duplicate, class == Rejected:
+		return sdk.Permanent(err)
+	case errors.Is(err, context.DeadlineExceeded):
+		return fmt.Errorf("%w; check the server's load and indexes, or increase timeout (%s)", err, db.Connection.Timeout.D())
+	}
+	return err
+}

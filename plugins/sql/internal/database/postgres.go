@@ -1,0 +1,102 @@
+package database
+
+import (
+	"context"
+	"database/sql/driver"
+	"errors"
+	"fmt"
+	"net/url"
+	"strings"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/stdlib"
+)
+
+var postgres = dialect{
+	connector: func(c Connection) (driver.Connector, error) {
+		cfg, err := PostgresConfig(c)
+		if err != nil {
+			return nil, err
+		}
+		return stdlib.GetConnector(*cfg), nil
+	},
+	syntax: syntax{placeholder: "$%d", quotes: `'"`, dollarQuotes: true, nestedComments: true},
+	kinds: map[string]Kind{
+		"NUMERIC": Decimal, "FLOAT4": real32, "BYTEA": Binary, "JSON": JSON, "JSONB": JSON,
+		"DATE": Date, "TIMESTAMP": Timestamp, "TIMESTAMPTZ": Instant,
+	},
+	classify: classifyPostgres,
+	version:  "SELECT 'PostgreSQL ' || current_setting('server_version')",
+}
+
+// PostgresConfig returns the driver's configuration, for connections outside the pool.
+func PostgresConfig(c Connection) (*pgx.ConnConfig, error) {
+	servers, err := c.servers()
+	if err != nil {
+		return nil, err
+	}
+	var hosts []string
+	for _, s := range servers {
+		hosts = append(hosts, s.withPort("5432"))
+	}
+	query := url.Values{"sslmode": {"disable"}, "application_name": {"fairlead"}, "client_encoding": {"UTF8"}}
+	if len(hosts) > 1 {
+		query.Set("target_session_attrs", "read-write")
+	}
+	for name, value := range c.Options {
+		query.Set(name, value)
+	}
+	// The password is set afterward, so that no parse error can contain it.
+	u := url.URL{Scheme: "postgres", User: url.User(c.User), Host: strings.Join(hosts, ","), Path: "/" + c.Database}
+	u.RawQuery = strings.ReplaceAll(query.Encode(), "+", "%20")
+	cfg, err := pgx.ParseConfig(u.String())
+	if err != nil {
+		return nil, err
+	}
+	cfg.Password, cfg.ConnectTimeout = c.Password.Reveal(), c.Timeout.D()
+	if cfg.TLSConfig, err = c.tlsConfig(cfg.Host); err != nil {
+		return nil, err
+	}
+	for _, fallback := range cfg.Fallbacks {
+		if fallback.TLSConfig, err = c.tlsConfig(fallback.Host); err != nil {
+			return nil, err
+		}
+	}
+	// PgBouncer rejects these as startup parameters.
+	settings := fmt.Sprintf("SET lock_timeout = %d; SET idle_in_transaction_session_timeout = %d; SET standard_conforming_strings = on",
+		c.LockTimeout.D().Milliseconds(), c.IdleTransactionTimeout.D().Milliseconds())
+	cfg.AfterConnect = func(ctx context.Context, conn *pgconn.PgConn) error { return conn.Exec(ctx, settings).Close() }
+	return cfg, nil
+}
+
+func classifyPostgres(err error) (Class, bool) {
+	if errors.Is(err, pgx.ErrTxCommitRollback) {
+		return Rejected, true
+	}
+	e, ok := errors.AsType[*pgconn.PgError](err)
+	if !ok || len(e.Code) != 5 {
+		return Unavailable, errors.Is(err, pgconn.ErrConnClosed)
+	}
+	switch e.Code {
+	case "40001", "40P01":
+		return Deadlock, true
+	case "55P03":
+		return Locked, true
+	case "23505":
+		return Duplicate, true
+	case "25006", "25P03": // a standby after a failover; the idle transaction timeout
+		return Unavailable, true
+	case "57014": // canceled
+		return Unknown, true
+	}
+	switch e.Code[:2] {
+	case "08", "28", "3D", "53", "57", "58":
+		return Unavailable, true
+	case "21", "22", "23", "44", "P0":
+		return Rejected, true
+	case "0A", "3F", "42":
+		return Invalid, true
+	}
+	return Unknown, true
+}
