@@ -50,6 +50,7 @@ type committer struct {
 	log        *slog.Logger
 	queue      chan commitRequest
 	laterQueue chan commitRequest // changes that no delivery waits for
+	laterAdded chan struct{}      // wakes flushRegularly
 	gathering  chan struct{}      // held by the worker that is building a batch, so that changes are not split between workers
 	active     atomic.Int64       // deliveries that will request a change soon
 	workers    sync.WaitGroup
@@ -69,7 +70,7 @@ func newCommitter(ctx context.Context, t ownership.Tenure, propose ProposeFunc, 
 	c := &committer{
 		ctx: ctx, tenure: t, propose: propose, fenced: fenced, log: log,
 		queue: make(chan commitRequest, maxBatch), laterQueue: make(chan commitRequest, maxBatch),
-		gathering: make(chan struct{}, 1),
+		laterAdded: make(chan struct{}, 1), gathering: make(chan struct{}, 1),
 	}
 	for i := range maxProposals {
 		c.workers.Go(func() { c.work(ctx, &c.proposing[i]) })
@@ -114,6 +115,10 @@ func (c *committer) commitLater(ctx context.Context, change *pb.FateChange, then
 	default:
 		c.start(ctx, p) // laterQueue is full, so commit now
 	}
+	select {
+	case c.laterAdded <- struct{}{}:
+	default:
+	}
 }
 
 // flush blocks until the changes queued by commitLater are committed or ctx is done.
@@ -124,14 +129,14 @@ func (c *committer) flush(ctx context.Context) {
 
 // flushRegularly keeps changes from staying in laterQueue for longer than maxLaterDelay.
 func (c *committer) flushRegularly(ctx context.Context) {
-	tick := time.NewTicker(maxLaterDelay)
-	defer tick.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-tick.C:
-			c.flush(ctx)
+		case <-c.laterAdded:
+			if pause.For(ctx, maxLaterDelay) {
+				c.flush(ctx)
+			}
 		}
 	}
 }

@@ -60,6 +60,7 @@ func (j *janitor) run(ctx context.Context) {
 			now := time.Now()
 			j.recalls.applyCommands()
 			j.recalls.request(ctx, now)
+			j.requests.refuseQueued(now)
 			j.kept.check(ctx)
 			if j.kept.unavailable() == "" { // otherwise the store's contents are unknown
 				j.requests.expire(now)

@@ -102,8 +102,11 @@ func (c *keptItems) drop(key string) {
 // the fate is kept, because an item with content but no fate would be treated as new.
 func (c *keptItems) release(due map[string]absence) map[string]absence {
 	for key, what := range due {
-		if what != forgetFate || !c.has(key) {
+		if what != forgetFate {
 			continue
+		}
+		if c.loc.ReplyFrom != "" { // the next request with this key must not find it
+			c.drop(replyKeyPrefix + key)
 		}
 		if c.drop(key); c.has(key) {
 			delete(due, key)

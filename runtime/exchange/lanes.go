@@ -14,8 +14,8 @@ type candidate struct {
 	pushed  bool
 	resend  bool   // the item is not from the source; see resend.go
 	lane    string // the value of order_by
-	// deadline is when the sender of a request stops waiting; see requests.go.
-	deadline time.Time
+	// For a request: when it came, and when its sender stops waiting. See requests.go.
+	offered, deadline time.Time
 }
 
 // isListed reports whether the item comes from a listing of a polled source.
@@ -137,6 +137,15 @@ func (q *lanes) isEmpty() bool {
 		}
 	}
 	return len(q.unordered) == 0
+}
+
+// remove removes the candidates that match.
+func (q *lanes) remove(match func(candidate) bool) {
+	q.unordered = slices.DeleteFunc(q.unordered, match)
+	for _, l := range q.lanes {
+		l.waiting = slices.DeleteFunc(l.waiting, match)
+		q.enqueue(l)
+	}
 }
 
 // clear removes all candidates, because the source has sent a new listing.

@@ -41,7 +41,8 @@ func (l *Location) storesFirst() bool { return l.KeepShared && l.ReplyFrom == ""
 
 // offeredLocked queues a request, or answers it if it is a repeat or a conflict.
 func (q *requestIntake) offeredLocked(o *adapterpb.Offer) {
-	c := candidate{item: o.GetItem(), content: o.GetContent(), pushed: true, deadline: time.Now().Add(time.Duration(o.GetTimeoutMs()) * time.Millisecond)}
+	c := candidate{item: o.GetItem(), content: o.GetContent(), pushed: true, offered: time.Now()}
+	c.deadline = c.offered.Add(time.Duration(o.GetTimeoutMs()) * time.Millisecond)
 	key := c.item.GetKey()
 	id, fingerprint, known := q.knownLocked(key)
 	switch {

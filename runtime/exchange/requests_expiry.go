@@ -38,6 +38,23 @@ func (q *requestIntake) sortLocked() {
 	})
 }
 
+// refuseQueued answers the requests that would still be queued when their senders stop waiting.
+func (q *requestIntake) refuseQueued(now time.Time) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if !q.handler.pushed {
+		return
+	}
+	q.deliveries.waiting.remove(func(c candidate) bool {
+		late := c.isAwaited() && c.deadline.Before(now.Add(janitorInterval)) && now.Sub(c.offered) > time.Second
+		if late {
+			q.sendLater(answerOf(q.loc.Name, c.item.GetKey(), adapterpb.Verdict_VERDICT_RETRY, "earlier messages are still being delivered",
+				&adapterpb.Answer{Fingerprint: c.item.GetRequest().GetFingerprint()}))
+		}
+		return late
+	})
+}
+
 // expire passes the keys whose time is over to the janitor.
 func (q *requestIntake) expire(now time.Time) {
 	q.mu.Lock()

@@ -254,3 +254,16 @@ func TestMissingResponseIsReported(t *testing.T) {
 }
 
 func newQueueServers(w *world) *queueServers { return &queueServers{w: w, Store: w.disk(1 << 20)} }
+
+func TestQueuedRequestIsRefusedBeforeItsSenderLeaves(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, "earlier")
+		w.fail = func(string, *Message) error { return Unreachable("down") }
+		w.location = func(l *Location) { l.MaxInFlight = 1 }
+		e, s := w.owner(map[string]PortPolicy{"out": {}})
+		defer e.Close()
+		e.Handle(s, offerOf("earlier", 3))
+		time.Sleep(janitorInterval - 2*time.Second)
+		wantVerdict(t, "behind another message", s.request("a"), unavailable)
+	})
+}
