@@ -106,6 +106,8 @@ type Env struct {
 	Ordered bool
 	// MaxInFlight is the maximum number of items or sends in flight.
 	MaxInFlight int
+	// Examining means that the endpoint is opened only for its [Examiner], and will not run.
+	Examining bool
 	// Log writes to the node's log and adds the endpoint's name. Do not log secrets.
 	Log *slog.Logger
 

@@ -142,7 +142,7 @@ func (s *server) examine(ctx context.Context, x *Examination, e *adapterpb.Endpo
 			x.fail("examine", fmt.Errorf("the adapter panicked: %v", p))
 		}
 	}()
-	env := Env{Endpoint: e.GetName(), MaxInFlight: max(int(e.GetMaxInFlight()), 1), Ordered: e.GetOrdered(), Log: slog.New(&warningHandler{x: x})}
+	env := Env{Endpoint: e.GetName(), MaxInFlight: max(int(e.GetMaxInFlight()), 1), Ordered: e.GetOrdered(), Examining: true, Log: slog.New(&warningHandler{x: x})}
 	opened, closing, err := s.openAny(ctx, e, env)
 	if err != nil {
 		x.fail("open", err)

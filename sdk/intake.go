@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"errors"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -17,17 +18,40 @@ import (
 // an answer, and which has no copy of an item once it has answered. Declare it with [Listens], use
 // Run as the source's Run method, and call Submit for each request. The zero value is ready to use,
 // and safe for concurrent use.
-type Intake struct{ deliver atomic.Pointer[Deliver] }
+type Intake struct {
+	deliver atomic.Pointer[Deliver]
 
-// Listens declares that a pushed source is a listener; see [Intake].
+	mu        sync.Mutex
+	startedCh chan struct{} // closed by the first Run
+	starting  sync.Once
+}
+
+// Listens declares that a pushed source is a listener; see [Intake] and [Listen]. Name the property
+// with its address "listen". Locations can share an address if they have different values of a
+// property "path", and if all or none of them set "tls". Deployments are validated against that.
 func Listens() Option { return func(o *options) { o.listens = true } }
 
 // Run accepts requests until ctx is done. It is called again after a pause.
 func (i *Intake) Run(ctx context.Context, deliver Deliver) error {
 	i.deliver.Store(&deliver)
 	defer i.deliver.CompareAndSwap(&deliver, nil)
+	i.starting.Do(func() { close(i.started()) })
 	<-ctx.Done()
 	return nil
+}
+
+// Started returns a channel that is closed when the location first accepts requests. A port opens
+// slightly earlier, so wait for it briefly rather than refuse the first senders. It stays open if
+// the location starts paused.
+func (i *Intake) Started() <-chan struct{} { return i.started() }
+
+func (i *Intake) started() chan struct{} {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	if i.startedCh == nil {
+		i.startedCh = make(chan struct{})
+	}
+	return i.startedCh
 }
 
 // Accepting reports whether the location is running. While it is paused or draining, Submit

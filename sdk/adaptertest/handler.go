@@ -44,6 +44,15 @@ type Endpoint struct {
 	Ordered bool
 }
 
+func (e Endpoint) wire(t testing.TB) *adapterpb.Endpoint {
+	t.Helper()
+	return &adapterpb.Endpoint{
+		Name: e.Name, Receive: e.Receive, Properties: propertiesJSON(t, e.Properties),
+		PollEveryMs: e.PollEvery.Milliseconds(), MaxInFlight: int32(orDefault(e.MaxInFlight, 4)),
+		OfferInlineMax: e.OfferInlineMax, Paused: e.Paused, Ordered: e.Ordered,
+	}
+}
+
 // Handler drives one adapter process, acting as the runtime. Its methods fail the test if the
 // adapter does not reply in time. They are safe for concurrent use.
 type Handler struct {
@@ -81,6 +90,8 @@ type Handler struct {
 	answers  map[string]*adapterpb.FromAdapter
 	waiting  map[string]bool
 	calls    uint64
+	// requests holds the requests that NextRequest has not returned yet, by location.
+	requests map[string][]*adapterpb.Offer
 }
 
 // Start starts a handler with these endpoints and a lease of one hour. It is
@@ -115,11 +126,7 @@ func configure(t testing.TB, a subject, endpoints ...Endpoint) *Handler {
 	go h.receive()
 	c := &adapterpb.Configure{Host: "test-host", Node: orDefault(a.node, "test-node"), Cluster: "test-cluster", Epoch: epochs.Add(1)}
 	for _, e := range endpoints {
-		c.Endpoints = append(c.Endpoints, &adapterpb.Endpoint{
-			Name: e.Name, Receive: e.Receive, Properties: propertiesJSON(t, e.Properties),
-			PollEveryMs: e.PollEvery.Milliseconds(), MaxInFlight: int32(orDefault(e.MaxInFlight, 4)),
-			OfferInlineMax: e.OfferInlineMax, Paused: e.Paused, Ordered: e.Ordered,
-		})
+		c.Endpoints = append(c.Endpoints, e.wire(t))
 	}
 	h.send(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Configure{Configure: c}})
 	h.wait("Ready", func() bool { return h.ready != nil })

@@ -121,6 +121,7 @@ func connect(t testing.TB, a subject) *Handler {
 		partial: map[string]map[string]*adapterpb.Item{}, listings: map[string]int{}, leftOut: map[string]*adapterpb.LeftOut{},
 		states: map[string][]*adapterpb.EndpointState{}, answers: map[string]*adapterpb.FromAdapter{},
 		waiting: map[string]bool{}, order: map[string][]string{}, contents: map[[2]string]*adapterpb.Content{},
+		requests: map[string][]*adapterpb.Offer{},
 	}
 	if a.launch == nil {
 		s := serve(t, a.adapter, h.exited)

@@ -43,6 +43,10 @@ func (h *Handler) note(m *adapterpb.FromAdapter) {
 	switch k := m.GetKind().(type) {
 	case *adapterpb.FromAdapter_Ready:
 		h.ready = k.Ready
+	case *adapterpb.FromAdapter_Opened:
+		h.answer("open", k.Opened.GetEndpoint(), "", m)
+	case *adapterpb.FromAdapter_Closed:
+		h.answer("close", k.Closed.GetEndpoint(), "", m)
 	case *adapterpb.FromAdapter_Drained:
 		h.drained = true
 	case *adapterpb.FromAdapter_Pong:
@@ -81,6 +85,9 @@ func (h *Handler) noteOffer(o *adapterpb.Offer) {
 	location, key := o.GetLocation(), o.GetItem().GetKey()
 	h.known(h.items, location)[key] = o.GetItem()
 	h.order[location] = append(h.order[location], key)
+	if o.GetItem().GetRequest() != nil {
+		h.requests[location] = append(h.requests[location], o)
+	}
 	delete(h.contents, [2]string{location, key})
 	if o.GetContent() != nil {
 		h.contents[[2]string{location, key}] = o.GetContent()

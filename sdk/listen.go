@@ -1,0 +1,34 @@
+package sdk
+
+import (
+	"context"
+	"net"
+)
+
+// Listen opens a TCP listener whose connections are fenced with the lease; see [Guard]. On Linux,
+// the address may be a floating one that is not on this machine yet.
+//
+// Call it in the open function, unless [Env].Examining is set, so that the port is ready when the
+// location reports that it is running. The previous owner may still hold the port for a moment, so
+// retry quickly after an error. The listener outlives ctx.
+func Listen(ctx context.Context, address string) (net.Listener, error) {
+	l, err := (&net.ListenConfig{Control: allowForeignAddress}).Listen(ctx, "tcp", address)
+	if err != nil {
+		return nil, err
+	}
+	return &guardedListener{Listener: l, ctx: ctx}, nil
+}
+
+type guardedListener struct {
+	net.Listener
+	ctx context.Context // only for its lease
+}
+
+// Accept implements net.Listener.
+func (l *guardedListener) Accept() (net.Conn, error) {
+	c, err := l.Listener.Accept()
+	if err != nil {
+		return nil, err
+	}
+	return Guard(l.ctx, c), nil
+}
