@@ -1,0 +1,165 @@
+package listener
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+
+	"golang.org/x/net/http/httpguts"
+
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+// Properties are the settings of a receive location.
+type Properties struct {
+	Listen  string   `json:"listen" jsonschema:"required,minLength=2" jsonschema_description:"Address to listen on, as HOST:PORT, or :PORT for all addresses. Locations of one host can share it. On Linux it may be a floating address that is not on the node yet."`
+	Path    string   `json:"path" source:"true" jsonschema:"default=/" jsonschema_description:"URL path, such as /orders. With /* at the end, it also matches every path below. The longest match wins."`
+	Methods []string `json:"methods" jsonschema:"minItems=1,enum=POST,enum=PUT,enum=PATCH,enum=DELETE,enum=GET,default=POST" jsonschema_description:"Request methods to accept."`
+
+	TLS      *TLS   `json:"tls,omitempty" jsonschema_description:"Serve HTTPS. All or none of the locations on an address must set it."`
+	ClientCA string `json:"client_ca,omitempty" jsonschema_description:"CA certificates in PEM format. Every request to this location then needs a client certificate from one of them. This is the text itself, not a path; use a reference such as ${file:/etc/fairlead/partners.crt}."`
+
+	Auth      string     `json:"auth" jsonschema:"required,enum=none,enum=basic,enum=bearer,enum=certificate,enum=standard_webhooks,enum=hmac" jsonschema_description:"How callers authenticate: basic, bearer, certificate (needs client_ca), standard_webhooks, or hmac (a signature of the body in a header). With none, anyone who can reach the port can submit messages."`
+	Callers   []Caller   `json:"callers,omitempty" jsonschema_description:"Accepted credentials. To rotate one, list the old and the new under the same name."`
+	Signature *Signature `json:"signature,omitempty" jsonschema_description:"Details of webhook signatures. The defaults for hmac suit GitHub."`
+
+	Idempotency Idempotency `json:"idempotency,omitzero" jsonschema_description:"Detection of repeated requests."`
+
+	MaxBodySize    int64        `json:"max_body_size" jsonschema:"minimum=0,default=33554432" jsonschema_description:"Maximum size of a request body, in bytes."`
+	MaxBuffered    int64        `json:"max_buffered" jsonschema:"minimum=0,default=1073741824" jsonschema_description:"Maximum total size in bytes of the temporary files for this location's request bodies above 64 KiB."`
+	MaxConnections int          `json:"max_connections" jsonschema:"minimum=1,maximum=65536,default=1024" jsonschema_description:"Maximum number of connections to the address. The highest value of the locations that share it applies."`
+	ReadTimeout    sdk.Duration `json:"read_timeout" jsonschema:"default=1m" jsonschema_description:"Maximum time to receive a request body."`
+	Timeout        sdk.Duration `json:"timeout" jsonschema:"default=30s" jsonschema_description:"Maximum time to wait for the delivery, after the body has arrived. Keep it below the timeouts of callers and load balancers."`
+
+	AcceptedStatus int      `json:"accepted_status" jsonschema:"minimum=200,maximum=204,default=202" jsonschema_description:"Status for an accepted request that has no reply."`
+	ReplyHeaders   []string `json:"reply_headers,omitempty" jsonschema_description:"With reply_from: response headers to pass to the caller, in addition to Content-Type and Content-Encoding."`
+	ErrorDetails   bool     `json:"error_details" jsonschema:"default=false" jsonschema_description:"Tell callers why a delivery failed. The reason can name internal systems."`
+}
+
+// TLS holds the server's certificate.
+type TLS struct {
+	Certificate string     `json:"certificate" jsonschema:"required,minLength=1" jsonschema_description:"Server certificate and its chain in PEM format. This is the certificate itself, not a path; use a reference such as ${file:/etc/fairlead/edi.crt}."`
+	Key         sdk.Secret `json:"key" jsonschema:"required" jsonschema_description:"Private key of the certificate in PEM format."`
+}
+
+// Caller is one credential, and the name of the caller that presents it.
+type Caller struct {
+	Name     string     `json:"name" jsonschema:"required,minLength=1,maxLength=100" jsonschema_description:"Name of the caller, for the property http.caller. Each name has its own idempotency keys."`
+	User     string     `json:"user,omitempty" jsonschema_description:"For basic: user name. Default: name."`
+	Password sdk.Secret `json:"password,omitempty" jsonschema_description:"For basic: password."`
+	Token    sdk.Secret `json:"token,omitempty" jsonschema_description:"For bearer: token."`
+	Subject  string     `json:"subject,omitempty" jsonschema_description:"For certificate: the common name, or a DNS, URI or email name, of the client certificate."`
+	Secret   sdk.Secret `json:"secret,omitempty" jsonschema_description:"For standard_webhooks and hmac: signing secret."`
+}
+
+// Signature describes webhook signatures.
+type Signature struct {
+	Header    string       `json:"header,omitempty" jsonschema:"default=X-Hub-Signature-256" jsonschema_description:"For hmac: header with the signature. A prefix that names the algorithm, such as sha256=, is optional."`
+	Algorithm string       `json:"algorithm,omitempty" jsonschema:"enum=sha1,enum=sha256,enum=sha512,default=sha256" jsonschema_description:"For hmac: hash function."`
+	Encoding  string       `json:"encoding,omitempty" jsonschema:"enum=hex,enum=base64,default=hex" jsonschema_description:"For hmac: encoding of the signature."`
+	Tolerance sdk.Duration `json:"tolerance,omitempty" jsonschema:"default=5m" jsonschema_description:"For standard_webhooks: maximum difference between the signed timestamp and the node's clock."`
+}
+
+// Idempotency describes request keys.
+type Idempotency struct {
+	Header   string        `json:"header,omitempty" jsonschema_description:"Header with the request's key. Default: Idempotency-Key, or webhook-id with auth: standard_webhooks."`
+	Remember *sdk.Duration `json:"remember,omitempty" jsonschema:"default=24h" jsonschema_description:"How long a repeated key gets the first answer instead of being delivered again."`
+	Required bool          `json:"required,omitempty" jsonschema:"default=false" jsonschema_description:"Refuse requests without a key."`
+}
+
+// Values of the property auth.
+const (
+	authNone        = "none"
+	authBasic       = "basic"
+	authBearer      = "bearer"
+	authCertificate = "certificate"
+	authWebhooks    = "standard_webhooks"
+	authHMAC        = "hmac"
+)
+
+// findings collects the errors of Validate.
+type findings []error
+
+func (f *findings) addIf(wrong bool, property, format string, args ...any) {
+	if wrong {
+		*f = append(*f, &sdk.PropertyError{Property: property, Problem: fmt.Sprintf(format, args...)})
+	}
+}
+
+// Validate implements [sdk.Properties].
+func (p Properties) Validate() error {
+	var f findings
+	_, port, err := net.SplitHostPort(p.Listen)
+	number, _ := strconv.Atoi(port)
+	f.addIf(err != nil || number < 1 || number > 65535, "listen", "%q is not HOST:PORT; use a value such as 192.0.2.10:8443, [2001:db8::10]:8443 or :8443", p.Listen)
+	route := strings.TrimSuffix(p.Path, "/*") + "/"
+	f.addIf(p.Path == "" || !isPlainPath(strings.TrimSuffix(p.Path, "/")+"/") || strings.ContainsAny(route, "*?#{}%"), "path",
+		"%q is not a path; use a value such as /orders or /orders/*, without a query, placeholders or percent-encoding", p.Path)
+	f.addIf(p.MaxBodySize > max(p.MaxBuffered, maxInMemory), "max_buffered", "is less than max_body_size, so the largest bodies would never be accepted; raise it")
+	f.addIf(p.Timeout <= 0, "timeout", "must be greater than 0")
+	f.addIf(p.ReadTimeout <= 0, "read_timeout", "must be greater than 0")
+	f.addIf(p.Idempotency.Remember != nil && *p.Idempotency.Remember <= 0, "idempotency.remember", "must be greater than 0")
+	if h := p.Idempotency.Header; h != "" {
+		f.addIf(!httpguts.ValidHeaderFieldName(h), "idempotency.header", "%q is not a header name", h)
+		f.addIf(isCredential(strings.ToLower(h)), "idempotency.header", "%s holds a credential, and keys are shown to operators; use another header", h)
+	}
+	for _, h := range p.ReplyHeaders {
+		f.addIf(!httpguts.ValidHeaderFieldName(h), "reply_headers", "%q is not a header name", h)
+		f.addIf(slices.Contains(connectionHeaders, strings.ToLower(h)), "reply_headers", "%s describes one connection and cannot be passed on; remove it", h)
+	}
+	p.validateTLS(&f)
+	p.validateAuth(&f)
+	return errors.Join(f...)
+}
+
+func (p Properties) validateTLS(f *findings) {
+	f.addIf(p.ClientCA != "" && p.TLS == nil, "tls", "is required with client_ca")
+	f.addIf(p.Auth == authCertificate && p.ClientCA == "", "client_ca", "is required with auth: certificate")
+	_, err := p.certificate()
+	f.addIf(err != nil, "tls", "%v", err)
+	_, err = p.clientCAs()
+	f.addIf(err != nil, "client_ca", "%v", err)
+}
+
+func (p Properties) validateAuth(f *findings) {
+	if s := p.Signature; s != nil {
+		f.addIf(p.Auth != authHMAC && s.Header+s.Algorithm+s.Encoding != "", "signature", "header, algorithm and encoding apply only to auth: hmac; remove them")
+		f.addIf(p.Auth != authWebhooks && s.Tolerance != 0, "signature.tolerance", "applies only to auth: standard_webhooks, which signs a timestamp; remove it")
+		f.addIf(s.Header != "" && !httpguts.ValidHeaderFieldName(s.Header), "signature.header", "%q is not a header name", s.Header)
+	}
+	if p.Auth == authNone {
+		f.addIf(len(p.Callers) > 0, "callers", "has no effect with auth: none; remove it, or set auth to the method that the callers use")
+		return
+	}
+	needed, known := credentialProperty[p.Auth]
+	f.addIf(!known, "auth", "%q is not an authentication method", p.Auth)
+	f.addIf(known && len(p.Callers) == 0, "callers", "is required with auth: %s; list at least one caller with a name and a %s", p.Auth, needed)
+	owners := map[string]string{}
+	for i, c := range p.Callers {
+		at, given := fmt.Sprintf("callers.%d", i), c.credentials()
+		f.addIf(c.Name == "" || strings.Contains(c.Name, "/"), at+".name", "must not be empty or contain a slash")
+		f.addIf(known && given[needed] == "", at, "needs a %s with auth: %s", needed, p.Auth)
+		for _, other := range []string{"password", "token", "subject", "secret"} {
+			f.addIf(other != needed && given[other] != "", at+"."+other, "has no effect with auth: %s; remove it", p.Auth)
+		}
+		f.addIf(p.Auth != authBasic && c.User != "", at+".user", "has no effect with auth: %s; remove it", p.Auth)
+		f.addIf(p.Auth == authBasic && strings.Contains(c.user(), ":"), at, "has a colon in its user name, which basic authentication cannot carry")
+		credential, err := c.credential(p.Auth)
+		f.addIf(err != nil, at+".secret", "%v", err)
+		owner, taken := owners[string(credential)]
+		f.addIf(taken && owner != c.Name && len(credential) > 0, at, "has the same %s as caller %s; give each caller its own", needed, owner)
+		owners[string(credential)] = c.Name
+	}
+}
+
+// credentialProperty maps each authentication method to the caller property that it needs.
+var credentialProperty = map[string]string{
+	authBasic: "password", authBearer: "token", authCertificate: "subject", authWebhooks: "secret", authHMAC: "secret",
+}
+
+func (c Caller) credentials() map[string]string {
+	return map[string]string{"password": c.Password.Reveal(), "token": c.Token.Reveal(), "subject": c.Subject, "secret": c.Secret.Reveal()}
+}

@@ -1,0 +1,252 @@
+package listener
+
+import (
+	"container/list"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"log"
+	"log/slog"
+	"net"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+const (
+	maxHeaderBytes = 32 << 10
+	// headerTimeout limits the TLS handshake, and separately the request's headers.
+	headerTimeout = 10 * time.Second
+	// idleTimeout is above the usual 60 seconds of load balancers, so that they close first.
+	idleTimeout  = 2 * time.Minute
+	writeTimeout = time.Minute
+	// closeTimeout is how long the last responses may take when a port closes.
+	closeTimeout = time.Second
+	// reopenWindow is how long the path of a closed location gets 503 instead of 404. A deployment
+	// closes a location before it opens the new version, and callers do not retry after 404.
+	reopenWindow = time.Minute
+)
+
+// ports holds the open ports of a process. The zero value is ready to use.
+type ports struct {
+	mu      sync.Mutex
+	servers map[string]*server // by normalized address
+}
+
+// server serves one address for the locations that share it.
+type server struct {
+	http        *http.Server
+	listener    net.Listener
+	doneCh      chan struct{} // closed when Serve has returned
+	connections connectionLimit
+	// routes is replaced under ports.mu.
+	routes atomic.Pointer[routes]
+}
+
+// routes is an immutable view of a server's locations.
+type routes struct {
+	locations      []*location // oldest first
+	closed         []closedPath
+	tls            *tls.Config
+	maxConnections int
+}
+
+type closedPath struct {
+	path  string
+	until time.Time
+}
+
+// normalize returns the same text for all spellings of an address.
+func normalize(address string) string {
+	host, port, _ := net.SplitHostPort(address)
+	if ip := net.ParseIP(host); ip.IsUnspecified() {
+		host = ""
+	} else if ip != nil {
+		host = ip.String()
+	}
+	return net.JoinHostPort(strings.ToLower(host), strings.TrimLeft(port, "0"))
+}
+
+// attach adds a location to the server for its address, and starts that server if necessary.
+func (p *ports) attach(ctx context.Context, l *location) error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	s := p.servers[normalize(l.p.Listen)]
+	if s == nil {
+		s, err := startServer(ctx, l)
+		if err != nil {
+			return fmt.Errorf("%w; check that no other program or host uses the port, and that the node may bind it", err)
+		}
+		if p.servers == nil {
+			p.servers = map[string]*server{}
+		}
+		p.servers[normalize(l.p.Listen)] = s
+		return nil
+	}
+	now := s.routes.Load()
+	for _, other := range now.locations {
+		if other.p.Path == l.p.Path {
+			return fmt.Errorf("receive location %s already serves %s on %s; use another path or port", other.env.Endpoint, l.p.Path, l.p.Listen)
+		}
+		if (other.certificate == nil) != (l.certificate == nil) {
+			return fmt.Errorf("receive location %s also listens on %s, and only one of the two uses TLS; set tls on both or use another port", other.env.Endpoint, l.p.Listen)
+		}
+	}
+	s.setRoutes(append(slices.Clone(now.locations), l), now.closed)
+	return nil
+}
+
+// detach removes a location, and stops the server after its last one.
+func (p *ports) detach(l *location) {
+	if s := p.remove(l); s != nil {
+		s.stop()
+	}
+}
+
+// remove returns the location's server if that has no locations left. Its port is free by then.
+func (p *ports) remove(l *location) *server {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	s := p.servers[normalize(l.p.Listen)]
+	if s == nil || !slices.Contains(s.routes.Load().locations, l) {
+		return nil
+	}
+	now := s.routes.Load()
+	rest := slices.DeleteFunc(slices.Clone(now.locations), func(other *location) bool { return other == l })
+	if len(rest) == 0 {
+		delete(p.servers, normalize(l.p.Listen))
+		_ = s.listener.Close()
+		return s
+	}
+	closed := slices.DeleteFunc(slices.Clone(now.closed), func(c closedPath) bool { return time.Now().After(c.until) })
+	s.setRoutes(rest, append(closed, closedPath{l.p.Path, time.Now().Add(reopenWindow)}))
+	return nil
+}
+
+func startServer(ctx context.Context, first *location) (*server, error) {
+	listener, err := sdk.Listen(ctx, first.p.Listen)
+	if err != nil {
+		return nil, err
+	}
+	s := &server{listener: listener, doneCh: make(chan struct{}), connections: connectionLimit{open: map[net.Conn]*list.Element{}}}
+	s.setRoutes([]*location{first}, nil)
+	if first.certificate != nil {
+		listener = tls.NewListener(listener, &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return s.routes.Load().tls, nil }})
+	}
+	s.http = &http.Server{
+		Handler: s, ConnContext: withConnection, ConnState: s.trackConnection, ErrorLog: log.New(serverLog{first.env.Log}, "", 0),
+		MaxHeaderBytes: maxHeaderBytes, ReadTimeout: headerTimeout, WriteTimeout: writeTimeout, IdleTimeout: idleTimeout,
+		Protocols: new(http.Protocols), DisableGeneralOptionsHandler: true,
+	}
+	s.http.Protocols.SetHTTP1(true) // with one request per connection, the connection limit also limits memory
+	go s.serve(listener)
+	return s, nil
+}
+
+func (s *server) serve(listener net.Listener) {
+	defer close(s.doneCh)
+	if err := s.http.Serve(listener); !errors.Is(err, net.ErrClosed) && !errors.Is(err, http.ErrServerClosed) {
+		for _, l := range s.routes.Load().locations {
+			l.env.ReportError(fmt.Errorf("stopped accepting connections: %w; restart the host", err))
+		}
+	}
+}
+
+func (s *server) stop() {
+	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
+	defer cancel()
+	if s.http.Shutdown(ctx) != nil {
+		_ = s.http.Close()
+	}
+	<-s.doneCh
+}
+
+func (s *server) setRoutes(locations []*location, closed []closedPath) {
+	r := &routes{locations: locations, closed: closed}
+	for _, l := range locations {
+		r.maxConnections = max(r.maxConnections, l.p.MaxConnections)
+	}
+	if locations[0].certificate != nil {
+		r.tls = tlsConfig(locations)
+	}
+	s.routes.Store(r)
+}
+
+func (s *server) trackConnection(c net.Conn, state http.ConnState) {
+	if excess := s.connections.track(c, state, s.routes.Load().maxConnections); excess != nil {
+		drop(excess)
+	}
+}
+
+// ServeHTTP implements http.Handler.
+func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if !isPlainPath(r.URL.Path) {
+		problemPath.write(w, "")
+		return
+	}
+	// Locations start after all of them have opened, so the routes are complete once one has started.
+	s.routes.Load().locations[0].awaitStart()
+	switch l, reopening := s.routes.Load().find(r.URL.Path); {
+	case reopening:
+		problemNotAccepting.write(w, "")
+	case l == nil:
+		problemNotFound.write(w, "")
+	default:
+		l.serve(w, r)
+	}
+}
+
+// find returns the location with the best match for a path. reopening means that a location with a
+// better match has just closed.
+func (r *routes) find(path string) (found *location, reopening bool) {
+	best := 0
+	for _, l := range r.locations {
+		if rank := matchRank(l.p.Path, path); rank > best {
+			found, best = l, rank
+		}
+	}
+	return found, slices.ContainsFunc(r.closed, func(c closedPath) bool { return matchRank(c.path, path) > best && time.Now().Before(c.until) })
+}
+
+// matchRank returns 0 if a pattern does not match a path, and otherwise a higher number for a more
+// specific pattern.
+func matchRank(pattern, path string) int {
+	parent, wildcard := strings.CutSuffix(pattern, "/*")
+	switch {
+	case !wildcard && pattern == path:
+		return len(path) + 2
+	case wildcard && (path == parent || strings.HasPrefix(path, parent+"/")):
+		return len(parent) + 1
+	}
+	return 0
+}
+
+// isPlainPath reports whether a path is absolute and has no segments that a proxy or a destination
+// could resolve to another path.
+func isPlainPath(path string) bool {
+	for segment := range strings.SplitSeq(path, "/") {
+		if segment == "." || segment == ".." {
+			return false
+		}
+	}
+	return strings.HasPrefix(path, "/") && !strings.Contains(path, "//") && !strings.ContainsFunc(path, func(r rune) bool { return r < ' ' || r == '\\' })
+}
+
+// serverLog receives the log of net/http. Any port scan causes handshake errors.
+type serverLog struct{ log *slog.Logger }
+
+// Write implements io.Writer.
+func (s serverLog) Write(line []byte) (int, error) {
+	level := slog.LevelWarn
+	if strings.HasPrefix(string(line), "http: TLS handshake error") {
+		level = slog.LevelDebug
+	}
+	s.log.Log(context.Background(), level, "HTTP server error", "error", strings.TrimSpace(string(line)))
+	return len(line), nil
+}

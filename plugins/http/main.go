@@ -1,0 +1,23 @@
+// Command fairlead-adapter-http receives messages as HTTP requests, and sends messages to HTTP and
+// SOAP services.
+package main
+
+import (
+	"github.com/fairlead-io/fairlead/plugins/http/internal/listener"
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+// version of the adapter, set at build time.
+var version = "0.1.0"
+
+func adapter() sdk.Adapter {
+	return sdk.Adapter{
+		Name:    "http",
+		Version: version,
+		Summary: "Receives HTTP requests and webhooks, and sends messages to HTTP and SOAP services.",
+		Receive: listener.Receiver(),
+		Context: listener.Context,
+	}
+}
+
+func main() { sdk.Serve(adapter()) }
