@@ -382,9 +382,10 @@ func TestFailedMessagesAreRoutedOnceWithTheirError(t *testing.T) {
 		out, error []string
 		properties string
 	}{
-		"step": {only, []testStep{appending("+bad"), rejecting("bad")}, nil, nil, []string{"a,bad"}, "|step 2 (test)||not an invoice"},
-		"part": {only, []testStep{splitting(","), rejecting("bad")}, nil, []string{"a"}, []string{"bad"}, "|step 2 (test)|part 2|not an invoice"},
-		"port": {only, []testStep{splitting(",")}, []testStep{rejecting("bad")}, []string{"a"}, []string{"bad"}, "out|step 1 (test)||not an invoice"},
+		"step":            {only, []testStep{appending("+bad"), rejecting("bad")}, nil, nil, []string{"a,bad"}, "|step 2 (test)||not an invoice"},
+		"part":            {only, []testStep{splitting(","), rejecting("bad")}, nil, []string{"a"}, []string{"bad"}, "|step 2 (test)|part 2|not an invoice"},
+		"port":            {only, []testStep{splitting(",")}, []testStep{rejecting("bad")}, []string{"a"}, []string{"bad"}, "out|step 1 (test)||not an invoice"},
+		"port, not split": {only, nil, []testStep{rejecting("bad")}, nil, []string{"a,bad"}, "out|step 1 (test)||not an invoice"},
 		"route": {
 			func(l *Location) { only(l); l.Route = func(map[string]string) ([]string, error) { return nil, nil } },
 			[]testStep{appending("+in")}, nil, nil, []string{"a,bad+in"}, "|||no route matches the message",

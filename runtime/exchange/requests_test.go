@@ -208,8 +208,11 @@ func TestResponseIsRoutedOnce(t *testing.T) {
 		w.useSteps(func(l *Location) { l.Ports = []string{"out"} }, appending("+in"))
 		ports := map[string]PortPolicy{"out": {ResponseTo: []string{"first", "second"}}, "first": {}, "second": {}}
 		cut := w.term(cutAt, ports)
+		answered := slices.Contains(w.kinds(), "responded")
 		w.node = "node-b"
-		w.term(0, ports)
+		if w.term(0, ports); answered && w.sends["out"] != 1 {
+			w.t.Errorf("%s: the message was sent again although its response was stored", when)
+		}
 		w.want(when, "first", "re a+in")
 		w.want(when, "second", "re a+in")
 		w.folder = &dropFolder{}
