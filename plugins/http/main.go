@@ -4,6 +4,7 @@ package main
 
 import (
 	"github.com/fairlead-io/fairlead/plugins/http/internal/listener"
+	"github.com/fairlead-io/fairlead/plugins/http/internal/send"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -16,6 +17,7 @@ func adapter() sdk.Adapter {
 		Version: version,
 		Summary: "Receives HTTP requests and webhooks, and sends messages to HTTP and SOAP services.",
 		Receive: listener.Receiver(),
+		Send:    send.Sender(),
 		Context: listener.Context,
 	}
 }

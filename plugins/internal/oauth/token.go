@@ -31,8 +31,8 @@ const (
 	tokenTime = 30 * time.Second
 	// textMax limits the token endpoint's text in an error.
 	textMax = 300
-	// commandTokenFor is how long a command's token is cached if it has no expiry.
-	commandTokenFor = 5 * time.Minute
+	// defaultLifetime is how long a token is cached if it has no expiry.
+	defaultLifetime = 5 * time.Minute
 )
 
 // Tokens holds the properties for OAuth 2.0 access tokens, which replace the password. At most
@@ -46,6 +46,9 @@ type Tokens struct {
 	Scope        string     `json:"scope,omitempty" jsonschema:"example=https://outlook.office365.com/.default" jsonschema_description:"Space-separated OAuth 2.0 scopes to request, such as https://outlook.office365.com/.default. Requires token_url."`
 
 	cache *tokenCache
+	// transport and basic are set by UseTransport.
+	transport http.RoundTripper
+	basic     bool
 }
 
 // tokenCache holds the latest token until it expires.
@@ -64,6 +67,12 @@ func (t Tokens) UsesToken() bool {
 
 // KeepToken enables token caching. Call it once, before t is copied.
 func (t *Tokens) KeepToken() { t.cache = &tokenCache{} }
+
+// UseTransport sets how the token endpoint is reached. If basic is set, the client's credentials
+// go into the Authorization header instead of the form. Call it before t is copied.
+func (t *Tokens) UseTransport(transport http.RoundTripper, basic bool) {
+	t.transport, t.basic = transport, basic
+}
 
 // Problems returns the errors that the schema cannot express.
 func (t Tokens) Problems() []error {
@@ -179,7 +188,7 @@ func readToken(name string) (string, error) {
 // fromCommand runs the token command. Its output never appears in an error, because it may
 // contain the token.
 func (t Tokens) fromCommand(ctx context.Context) (string, time.Time, error) {
-	until := time.Now().Add(commandTokenFor)
+	until := time.Now().Add(defaultLifetime)
 	var out bytes.Buffer
 	cmd := exec.CommandContext(ctx, t.TokenCommand[0], t.TokenCommand[1:]...)
 	cmd.Stdout = &limitedBuffer{Buffer: &out, left: tokenMax}
@@ -223,11 +232,17 @@ func (b *limitedBuffer) Write(p []byte) (int, error) {
 }
 
 func (t Tokens) fromURL(ctx context.Context) (string, time.Time, error) {
-	client := &http.Client{Timeout: tokenTime}
+	client := &http.Client{Timeout: tokenTime, Transport: t.transport}
+	if t.transport != nil { // a redirect could take the secret and the client certificate elsewhere
+		client.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
+	}
 	defer client.CloseIdleConnections()
 	cfg := clientcredentials.Config{
 		ClientID: t.ClientID, ClientSecret: t.ClientSecret.Reveal(), TokenURL: t.TokenURL, Scopes: strings.Fields(t.Scope),
 		AuthStyle: oauth2.AuthStyleInParams,
+	}
+	if t.basic {
+		cfg.AuthStyle = oauth2.AuthStyleInHeader
 	}
 	token, err := cfg.Token(context.WithValue(ctx, oauth2.HTTPClient, client))
 	if refused := (*oauth2.RetrieveError)(nil); errors.As(err, &refused) {
@@ -237,6 +252,9 @@ func (t Tokens) fromURL(ctx context.Context) (string, time.Time, error) {
 	}
 	if err != nil {
 		return "", time.Time{}, errors.New(t.clean(err.Error()))
+	}
+	if token.Expiry.IsZero() {
+		return token.AccessToken, time.Now().Add(defaultLifetime), nil
 	}
 	return token.AccessToken, token.Expiry.Add(-time.Minute), nil
 }

@@ -10,10 +10,10 @@ func TestTokenCommandExpiryFormats(t *testing.T) {
 	for said, lasts := range map[string]time.Duration{
 		`{"access_token": "abc", "expires_in": 3600}`:   59 * time.Minute,
 		`{"access_token": "abc", "expires_in": "3600"}`: 59 * time.Minute,
-		`{"access_token": "abc", "expires_in": "soon"}`: commandTokenFor,
+		`{"access_token": "abc", "expires_in": "soon"}`: defaultLifetime,
 		`{"access_token": "abc", "expires_in": 3599.5}`: 59 * time.Minute,
-		`{"accessToken": "abc", "expires_in": null}`:    commandTokenFor,
-		"abc\n": commandTokenFor,
+		`{"accessToken": "abc", "expires_in": null}`:    defaultLifetime,
+		"abc\n": defaultLifetime,
 	} {
 		began := time.Now()
 		token, until, err := Tokens{TokenCommand: []string{"echo", said}}.get(t.Context())

@@ -11,7 +11,7 @@ import (
 
 // Context lists the properties of a request's message, for [sdk.Adapter].
 var Context = []string{
-	"http.method", "http.path", "http.query", "http.query.", "http.caller", "http.remote_address", "http.header.",
+	"http.method", "http.path", "http.query", "http.query.", "http.caller", "http.remote_address", "http.header.", "http.status",
 	"trace.traceparent", "trace.tracestate",
 }
 

@@ -1,0 +1,237 @@
+package send
+
+import (
+	"context"
+	"crypto/tls"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/fairlead-io/fairlead/sdk"
+	"github.com/fairlead-io/fairlead/sdk/proxy"
+)
+
+const (
+	// maxIdle is how long a connection may be idle and still be reused. A request that crosses the
+	// server's close is in doubt, so this is below the shortest common keep-alive timeout (2s).
+	maxIdle = time.Second
+	// explainTimeout is how long a failed write waits for the server's explanation.
+	explainTimeout = time.Second
+	maxHeaderBytes = 256 << 10
+)
+
+// pool holds the connections to one origin. It replaces http.Client and the pool of
+// http.Transport, which follow redirects, resend requests, and cannot keep an NTLM handshake on
+// one connection. It speaks only HTTP/1.1, because HTTP/2 forbids NTLM and renegotiation.
+type pool struct {
+	target  target
+	dialer  *proxy.Dialer
+	tls     *tls.Config
+	timeout time.Duration
+
+	mu   sync.Mutex
+	idle []*conn // oldest first; at most max_in_flight
+}
+
+// conn is a connection that carries one request at a time.
+type conn struct {
+	client *http.ClientConn
+	wire   *wire
+	tls    *tls.ConnectionState // nil for http
+	// idleSince is zero until the connection has been in the pool.
+	idleSince time.Time
+	// loggedIn means that an NTLM handshake has succeeded on this connection.
+	loggedIn bool
+}
+
+// get returns an idle connection, or nil.
+func (p *pool) get() *conn {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for len(p.idle) > 0 {
+		c := p.idle[len(p.idle)-1]
+		p.idle = p.idle[:len(p.idle)-1]
+		if c.client.Err() == nil && time.Since(c.idleSince) < maxIdle {
+			return c
+		}
+		c.close()
+	}
+	return nil
+}
+
+func (p *pool) put(c *conn) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	c.idleSince = time.Now()
+	p.idle = append(p.idle, c)
+}
+
+func (p *pool) close() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, c := range p.idle {
+		c.close()
+	}
+	p.idle = nil
+}
+
+// dial opens a connection that is fenced by the lease.
+func (p *pool) dial(ctx context.Context) (*conn, error) {
+	socket, err := p.dialer.DialContext(ctx, "tcp", p.target.address())
+	if err != nil {
+		return nil, err
+	}
+	c := &conn{wire: &wire{Conn: socket, socket: socket, readEndedCh: make(chan struct{})}}
+	if p.target.scheme == "https" {
+		handshake, cancel := context.WithTimeout(ctx, p.timeout)
+		defer cancel()
+		secure := tls.Client(socket, p.tls)
+		if err := secure.HandshakeContext(handshake); err != nil {
+			_ = socket.Close()
+			return nil, fmt.Errorf("TLS handshake: %w%s", err, tlsHint(err))
+		}
+		c.wire.Conn, c.tls = secure, new(secure.ConnectionState())
+	}
+	transport := &http.Transport{
+		DialContext:        func(context.Context, string, string) (net.Conn, error) { return c.wire, nil },
+		DisableCompression: true, MaxResponseHeaderBytes: maxHeaderBytes,
+	}
+	if c.client, err = transport.NewClientConn(ctx, "http", p.target.address()); err != nil {
+		_ = socket.Close()
+		return nil, err
+	}
+	return c, nil
+}
+
+func (c *conn) close() {
+	_ = c.wire.Close()
+	_ = c.client.Close()
+}
+
+// response is a server's answer, with the start of its body.
+type response struct {
+	status int
+	header http.Header
+	body   []byte
+	// incomplete is the reason why body is not the whole body, or "".
+	incomplete string
+}
+
+// roundTrip sends a request exactly once. An error is marked as disconnected if the server cannot
+// have processed the request.
+func (c *conn) roundTrip(ctx context.Context, r *request, authorization string, timeout time.Duration) (*response, error) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	req, err := r.open(ctx, authorization)
+	if err != nil {
+		return nil, sdk.Disconnected(fmt.Errorf("read the message: %w", err))
+	}
+	watchdog := time.AfterFunc(timeout, func() { cancel(fmt.Errorf("timed out after %s; increase timeout if the server needs longer", timeout)) })
+	defer watchdog.Stop()
+	c.wire.begin(func() { watchdog.Reset(timeout) })
+	defer c.wire.onWrite.Store(nil)
+
+	resp, err := c.client.RoundTrip(req)
+	if err != nil {
+		return nil, c.fail(err)
+	}
+	defer resp.Body.Close()
+	if resp.StatusCode == http.StatusSwitchingProtocols { // the body would be the connection itself
+		c.close()
+		return &response{status: resp.StatusCode, header: resp.Header}, nil
+	}
+	answer := &response{status: resp.StatusCode, header: resp.Header}
+	answer.body, err = io.ReadAll(io.LimitReader(resp.Body, r.limit+1))
+	if err != nil {
+		answer.incomplete = fmt.Sprintf("the response was cut off after %d bytes: %v", len(answer.body), err)
+	} else if int64(len(answer.body)) > r.limit {
+		answer.incomplete = fmt.Sprintf("the response is larger than the limit of %d bytes", r.limit)
+	}
+	if resp.Close || answer.incomplete != "" {
+		c.close()
+	}
+	return answer, nil
+}
+
+// fail closes the connection and classifies the error of a request without a response.
+func (c *conn) fail(err error) error {
+	c.close() // first, so that nothing is written after the check below
+	if alert := c.wire.readError(); refusedHandshake(alert) {
+		return sdk.Disconnected(fmt.Errorf("the server refused the TLS connection: %w%s", alert, tlsHint(alert)))
+	}
+	if !c.wire.written.Load() {
+		return sdk.Unreached(fmt.Errorf("the connection closed before the request was sent: %w", err))
+	}
+	return fmt.Errorf("no response, so the message may have arrived: %w", err)
+}
+
+// wire observes the plaintext side of a connection.
+type wire struct {
+	net.Conn
+	socket  net.Conn
+	written atomic.Bool // since begin
+	onWrite atomic.Pointer[func()]
+
+	readOnce    sync.Once
+	readErr     error
+	readEndedCh chan struct{} // closed by endRead
+}
+
+func (w *wire) begin(onWrite func()) {
+	w.written.Store(false)
+	w.onWrite.Store(&onWrite)
+}
+
+// Write implements net.Conn.
+func (w *wire) Write(b []byte) (int, error) {
+	w.written.Store(true)
+	if f := w.onWrite.Load(); f != nil {
+		(*f)()
+	}
+	n, err := w.Conn.Write(b)
+	if err != nil {
+		// A server that refuses an upload responds and closes. net/http would report this error
+		// instead of that response, and the message would be in doubt.
+		select {
+		case <-w.readEndedCh:
+		case <-time.After(explainTimeout):
+		}
+	}
+	return n, err
+}
+
+// Read implements net.Conn.
+func (w *wire) Read(b []byte) (int, error) {
+	n, err := w.Conn.Read(b)
+	if err != nil && n == 0 {
+		w.endRead(err)
+	}
+	return n, err
+}
+
+// Close implements net.Conn. It skips the TLS close alert, which can block.
+func (w *wire) Close() error {
+	w.endRead(net.ErrClosed)
+	return w.socket.Close()
+}
+
+func (w *wire) endRead(err error) {
+	w.readOnce.Do(func() {
+		w.readErr = err
+		close(w.readEndedCh)
+	})
+}
+
+// readError returns the error that ended reading, or nil.
+func (w *wire) readError() error {
+	select {
+	case <-w.readEndedCh:
+		return w.readErr
+	default:
+		return nil
+	}
+}

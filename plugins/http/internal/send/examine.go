@@ -1,0 +1,68 @@
+package send
+
+import (
+	"context"
+	"crypto/tls"
+	"fmt"
+	"time"
+
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+const (
+	// verdictTimeout is how long Examine waits for a TLS 1.3 server to reject the client.
+	verdictTimeout = 500 * time.Millisecond
+	expiryWarning  = 30 * 24 * time.Hour
+)
+
+// Examine implements [sdk.Examiner]. It sends no request to the server, because even a GET can
+// have an effect.
+func (s *sink) Examine(ctx context.Context, x *sdk.Examination) error {
+	c, err := s.pool.dial(ctx)
+	if err != nil {
+		return s.describe(err)
+	}
+	defer c.close()
+	x.Step("connect", s.builder.target.origin())
+	if c.tls != nil {
+		if err := s.examineTLS(ctx, c, x); err != nil {
+			return s.describe(err)
+		}
+	} else if s.props.Auth != authNone {
+		x.Warn("credentials are sent without encryption; use an https:// URL")
+	}
+	if s.props.UsesToken() {
+		if _, err := s.authorization(ctx); err != nil {
+			return s.describe(err)
+		}
+		x.Step("get a token", "an access token is available")
+	}
+	x.Step("request", "not sent; the path and the credentials are first checked by a real message")
+	return nil
+}
+
+func (s *sink) examineTLS(ctx context.Context, c *conn, x *sdk.Examination) error {
+	if c.tls.Version == tls.VersionTLS13 {
+		select {
+		case <-c.wire.readEndedCh:
+		case <-time.After(verdictTimeout):
+		case <-ctx.Done():
+		}
+		if alert := c.wire.readError(); refusedHandshake(alert) {
+			return c.fail(alert)
+		}
+	}
+	certificate := c.tls.PeerCertificates[0]
+	expires := certificate.NotAfter.Format(time.DateOnly)
+	x.Step("TLS", fmt.Sprintf("%s; certificate %q, valid until %s", tls.VersionName(c.tls.Version), certificate.Subject, expires))
+	if time.Until(certificate.NotAfter) < expiryWarning {
+		x.Warn("the server's certificate expires on %s", expires)
+	}
+	if own, err := s.props.clientCertificate(); err == nil && own.Leaf != nil && time.Until(own.Leaf.NotAfter) < expiryWarning {
+		x.Warn("client_certificate expires on %s", own.Leaf.NotAfter.Format(time.DateOnly))
+	}
+	if s.props.InsecureSkipVerify {
+		x.Warn("the server's certificate is not verified; set ca_file instead of insecure_skip_verify")
+	}
+	return nil
+}

@@ -1,0 +1,123 @@
+package send
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/invopop/jsonschema"
+	"golang.org/x/net/http/httpguts"
+
+	"github.com/fairlead-io/fairlead/plugins/internal/oauth"
+	"github.com/fairlead-io/fairlead/sdk"
+	"github.com/fairlead-io/fairlead/sdk/proxy"
+)
+
+// Values of the auth property.
+const (
+	authNone   = "none"
+	authBasic  = "basic"
+	authBearer = "bearer"
+	authOAuth2 = "oauth2"
+	authNTLM   = "ntlm"
+)
+
+// noKeyHeader is the value of idempotency_header that omits the header.
+const noKeyHeader = "none"
+
+// properties are the endpoint properties of a send port.
+type properties struct {
+	URL     string                    `json:"url" reach:"443" jsonschema:"required,minLength=1,example=https://api.example.com/orders/{{fairlead.id}}" jsonschema_description:"URL to send to. The path and the query may contain placeholders, whose values are percent-encoded."`
+	Method  string                    `json:"method" destination:"true" jsonschema:"enum=POST,enum=PUT,enum=PATCH,enum=DELETE,enum=GET,default=POST" jsonschema_description:"Request method. GET and DELETE do not send the message's content."`
+	Headers map[string]headerTemplate `json:"headers,omitempty" jsonschema_description:"Additional request headers. Values may contain placeholders. Content-Type defaults to the message's content type."`
+	Timeout sdk.Duration              `json:"timeout" jsonschema:"default=1m" jsonschema_description:"How long a connection attempt or an upload may go without progress, and how long the server may take to respond. A message without a response is in doubt."`
+
+	IdempotencyHeader string      `json:"idempotency_header" jsonschema:"default=Idempotency-Key" jsonschema_description:"Header that carries the message ID, or none to omit it."`
+	Idempotent        bool        `json:"idempotent" jsonschema:"default=false" jsonschema_description:"Declares that repeating a request has no further effect, for example because the server honors the idempotency key. A message in doubt is then sent again."`
+	OnStatus          statusRules `json:"on_status,omitzero" jsonschema_description:"Status codes whose default meaning does not fit this server."`
+
+	SOAP       soapVersion `json:"soap,omitempty" jsonschema_description:"SOAP version, 1.1 or 1.2. The message must be a complete envelope. Sets the SOAP headers and recognizes faults."`
+	SOAPAction string      `json:"soap_action,omitempty" jsonschema:"example=urn:acme:orders/{{custom.operation}}" jsonschema_description:"SOAP action, without quotes. May contain placeholders. Default: the action of the request that the message came from, if any."`
+
+	Auth     string     `json:"auth" jsonschema:"enum=none,enum=basic,enum=bearer,enum=oauth2,enum=ntlm,default=none" jsonschema_description:"Authentication: none, basic or ntlm (with user and password), bearer (with token, token_file or token_command), or oauth2 (client credentials, with token_url)."`
+	User     string     `json:"user,omitempty" jsonschema_description:"User name for basic or ntlm. For ntlm, use DOMAIN\\user or user@domain."`
+	Password sdk.Secret `json:"password,omitempty" jsonschema_description:"Password for user."`
+	Token    sdk.Secret `json:"token,omitempty" jsonschema_description:"Fixed token for auth: bearer."`
+	oauth.Tokens
+	ClientAuth string `json:"client_auth" jsonschema:"enum=basic,enum=body,default=basic" jsonschema_description:"How client_id and client_secret are sent to token_url: basic (in the Authorization header) or body (as form fields)."`
+
+	tlsProperties
+	proxy.Proxy
+}
+
+var _ sdk.Properties = properties{}
+
+// headerTemplate is a header value with placeholders. It is not an sdk.Template, whose errors
+// quote the text, because the value may be an API key.
+type headerTemplate string
+
+// JSONSchema describes the value as a template.
+func (headerTemplate) JSONSchema() *jsonschema.Schema {
+	return &jsonschema.Schema{Type: "string", Examples: []any{"{{filename}}"}}
+}
+
+func problem(property, format string, args ...any) error {
+	return &sdk.PropertyError{Property: property, Problem: fmt.Sprintf(format, args...)}
+}
+
+// Validate returns the errors that the schema cannot express.
+func (p properties) Validate() error {
+	_, err := newBuilder(p)
+	errs := slices.Concat([]error{err}, p.authProblems(), p.tlsProblems(), p.OnStatus.problems(), p.Proxy.Problems())
+	if p.Timeout <= 0 {
+		errs = append(errs, problem("timeout", "must be greater than 0s"))
+	}
+	if !httpguts.ValidHeaderFieldName(p.IdempotencyHeader) || reservedHeader(p.IdempotencyHeader) {
+		errs = append(errs, problem("idempotency_header", "%q cannot carry the message ID; use a name such as Idempotency-Key, or none", p.IdempotencyHeader))
+	}
+	if p.SOAP == "" && p.SOAPAction != "" {
+		errs = append(errs, problem("soap_action", "has no effect without soap; set soap to 1.1 or 1.2"))
+	}
+	if p.SOAP != "" && p.Method != "POST" {
+		errs = append(errs, problem("method", "must be POST with soap"))
+	}
+	return errors.Join(errs...)
+}
+
+func (p properties) authProblems() []error {
+	errs := p.Tokens.Problems()
+	for _, s := range []struct {
+		name     string
+		set      bool
+		with     []string
+		required bool
+	}{
+		{"user", p.User != "", []string{authBasic, authNTLM}, true},
+		{"password", p.Password != "", []string{authBasic, authNTLM}, p.Auth == authNTLM}, // some APIs take a key as the user name
+		{"token", p.Token != "", []string{authBearer}, !p.UsesToken()},
+		{"token_file", p.TokenFile != "", []string{authBearer}, false},
+		{"token_command", len(p.TokenCommand) > 0, []string{authBearer}, false},
+		{"token_url", p.TokenURL != "", []string{authOAuth2}, true},
+	} {
+		switch applies := slices.Contains(s.with, p.Auth); {
+		case s.set && !applies:
+			errs = append(errs, problem(s.name, "has no effect with auth: %s; set auth to %s", p.Auth, strings.Join(s.with, " or ")))
+		case !s.set && applies && s.required:
+			errs = append(errs, problem(s.name, "is required with auth: %s", p.Auth))
+		}
+	}
+	if p.Token != "" && p.UsesToken() {
+		errs = append(errs, problem("token", "cannot be combined with token_file, token_command or token_url; remove one of them"))
+	}
+	if p.Auth == authBasic && strings.Contains(p.User, ":") {
+		errs = append(errs, problem("user", "contains a colon, which basic authentication does not allow"))
+	}
+	for _, s := range [][2]string{{"user", p.User}, {"password", p.Password.Reveal()}, {"token", p.Token.Reveal()}} {
+		if strings.ContainsFunc(s[1], unicode.IsControl) {
+			errs = append(errs, problem(s[0], "contains a control character; if it comes from a file, check for a trailing newline"))
+		}
+	}
+	return errs
+}

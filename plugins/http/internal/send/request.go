@@ -1,0 +1,163 @@
+package send
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/net/http/httpguts"
+
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+// request is an HTTP request that can be sent more than once.
+type request struct {
+	method string
+	url    *url.URL
+	header http.Header
+	body   *sdk.MessagePart // nil if the method has no body
+	// limit is the number of bytes to read of the response's body.
+	limit int64
+}
+
+// open returns the request for one round trip, which closes its body.
+func (r *request) open(ctx context.Context, authorization string) (*http.Request, error) {
+	req := (&http.Request{Method: r.method, URL: r.url, Header: r.header.Clone()}).WithContext(ctx)
+	if authorization != "" {
+		req.Header.Set("Authorization", authorization)
+	}
+	if r.body == nil || r.body.Size == 0 {
+		return req, nil
+	}
+	body, err := r.body.Open()
+	req.Body, req.ContentLength = body, r.body.Size
+	return req, err
+}
+
+// builder turns messages into requests.
+type builder struct {
+	target    target
+	method    string
+	headers   map[string]template // by canonical name
+	keyHeader string
+	soap      soapVersion
+	action    template
+}
+
+func newBuilder(p properties) (*builder, error) {
+	b := &builder{method: p.Method, headers: map[string]template{}, soap: p.SOAP}
+	if p.IdempotencyHeader != noKeyHeader {
+		b.keyHeader = http.CanonicalHeaderKey(p.IdempotencyHeader)
+	}
+	var errs []error
+	var err error
+	if b.target, err = parseTarget(p.URL); err != nil {
+		errs = append(errs, problem("url", "%v", err))
+	}
+	if b.action, err = parseHeaderValue(p.SOAPAction); err != nil {
+		errs = append(errs, problem("soap_action", "%v", err))
+	} else if strings.ContainsAny(b.action.sample(), `"\`) {
+		errs = append(errs, problem("soap_action", "contains a quote or a backslash; the adapter adds the quotes"))
+	}
+	for _, name := range slices.Sorted(maps.Keys(p.Headers)) {
+		if err := b.addHeader(p, http.CanonicalHeaderKey(name), string(p.Headers[name])); err != nil {
+			errs = append(errs, problem("headers."+name, "%v", err))
+		}
+	}
+	return b, errors.Join(errs...)
+}
+
+func (b *builder) addHeader(p properties, name, value string) (err error) {
+	_, twice := b.headers[name]
+	switch {
+	case !httpguts.ValidHeaderFieldName(name):
+		return errors.New("is not a valid header name")
+	case twice:
+		return errors.New("is set twice; header names are not case-sensitive")
+	case reservedHeader(name):
+		return errors.New("is set by the adapter; remove it")
+	case name == b.keyHeader:
+		return errors.New("carries the message ID; to use another value, set idempotency_header: none")
+	case name == "Authorization" && p.Auth != authNone:
+		return fmt.Errorf("conflicts with auth: %s; remove one of them", p.Auth)
+	case p.SOAP != "" && (name == "Content-Type" || name == "Soapaction"):
+		return errors.New("is set by soap and soap_action; remove it")
+	}
+	b.headers[name], err = parseHeaderValue(value)
+	return err
+}
+
+// reservedHeader reports whether a header controls routing, framing or the connection.
+func reservedHeader(name string) bool {
+	return slices.Contains([]string{
+		"Host", "Content-Length", "Transfer-Encoding", "Trailer", "Te", "Connection", "Upgrade", "Expect", "Proxy-Authorization",
+	}, http.CanonicalHeaderKey(name))
+}
+
+func parseHeaderValue(text string) (template, error) {
+	if !httpguts.ValidHeaderFieldValue(text) {
+		return nil, errors.New("contains a control character; if it comes from a file, check for a trailing newline")
+	}
+	return parseTemplate(text)
+}
+
+func checkHeaderValue(_ string, _ sdk.Template, value string) (string, error) {
+	if !httpguts.ValidHeaderFieldValue(value) {
+		return "", errors.New("contains a line break or another control character")
+	}
+	return value, nil
+}
+
+// build returns the request for a message. Retrying cannot fix its errors.
+func (b *builder) build(m *sdk.Message, now time.Time) (*request, error) {
+	if len(m.Parts) > 1 {
+		return nil, fmt.Errorf("the message has %d parts, but a request has one body; receive the parts as separate messages", len(m.Parts))
+	}
+	u, err := b.target.expand(m, now)
+	if err != nil {
+		return nil, fmt.Errorf("url: %w", err)
+	}
+	r := &request{method: b.method, url: u, header: http.Header{"User-Agent": {"Fairlead"}}, limit: inspectBytes}
+	if m.WantsResponse() {
+		r.limit = sdk.MaxResponseBytes
+	}
+	if b.method != http.MethodGet && b.method != http.MethodDelete {
+		r.body = m.Body()
+		r.header.Set("Content-Type", cmp.Or(safeValue(r.body.ContentType), "application/octet-stream"))
+	}
+	if b.keyHeader != "" {
+		r.header.Set(b.keyHeader, m.ID)
+	}
+	if parent := safeValue(m.Context["trace.traceparent"]); parent != "" {
+		r.header.Set("Traceparent", parent)
+		if state := safeValue(m.Context["trace.tracestate"]); state != "" {
+			r.header.Set("Tracestate", state)
+		}
+	}
+	for name, t := range b.headers {
+		value, err := t.expand(m, now, checkHeaderValue)
+		if err != nil {
+			return nil, fmt.Errorf("header %s: %w", name, err)
+		}
+		r.header.Set(name, value)
+	}
+	if b.soap != "" {
+		err = b.addSOAPHeaders(r.header, m, now)
+	}
+	return r, err
+}
+
+// safeValue returns value if it can be sent in a header, and "" otherwise.
+func safeValue(value string) string {
+	if !httpguts.ValidHeaderFieldValue(value) {
+		return ""
+	}
+	return value
+}

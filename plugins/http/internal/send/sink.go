@@ -1,0 +1,215 @@
+// Package send is the sending side of the http adapter.
+//
+// It repeats a request only after a response that proves that the server did not process it: a
+// 401, or a 307 or 308 to the same origin. All other retries are up to the runtime. Values from a
+// message cannot change the origin or add headers, and errors show no credentials.
+package send
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+const (
+	maxRedirects = 5
+	// inspectBytes is how much of a response is searched for an explanation or a SOAP fault.
+	inspectBytes = 64 << 10
+
+	statusProperty = "http.status"
+	headerPrefix   = "http.header."
+)
+
+// Sender returns the sending side of the adapter.
+func Sender() sdk.Sender { return sdk.Sends(open, sdk.Probes(), sdk.OnePart(), sdk.Responds()) }
+
+type sink struct {
+	props   properties
+	builder *builder
+	pool    *pool
+	secrets []string
+	// ntlmScheme is the name under which the server accepts NTLM.
+	ntlmScheme atomic.Pointer[string]
+}
+
+var (
+	_ sdk.Prober   = (*sink)(nil)
+	_ sdk.Examiner = (*sink)(nil)
+)
+
+func open(_ context.Context, p properties, _ sdk.Env) (sdk.Sink, error) {
+	b, err := newBuilder(p)
+	if err != nil {
+		return nil, err
+	}
+	serverTLS, tokenTLS, err := p.tlsConfigs(b.target.base().Hostname())
+	if err != nil {
+		return nil, err
+	}
+	dialer, err := p.Dialer(p.Timeout.D())
+	if err != nil {
+		return nil, err
+	}
+	p.KeepToken()
+	p.UseTransport(&http.Transport{DialContext: dialer.DialContext, TLSClientConfig: tokenTLS, DisableKeepAlives: true}, p.ClientAuth == "basic")
+	s := &sink{
+		props: p, builder: b, secrets: secretsOf(p, b),
+		pool: &pool{target: b.target, dialer: dialer, tls: serverTLS, timeout: p.Timeout.D()},
+	}
+	s.ntlmScheme.Store(new("NTLM"))
+	return s, nil
+}
+
+// Send implements [sdk.Sink].
+func (s *sink) Send(ctx context.Context, m *sdk.Message) error {
+	r, err := s.builder.build(m, time.Now())
+	if err != nil {
+		return sdk.Permanent(err)
+	}
+	resp, err := s.follow(ctx, r)
+	if err != nil {
+		return s.describe(err)
+	}
+	var f *fault
+	if s.props.SOAP != "" {
+		f = parseFault(resp.header.Get("Content-Type"), resp.body)
+	}
+	if m.WantsResponse() {
+		m.Respond(s.responseOf(resp))
+	}
+	if o := s.classify(m, resp.status, f); o != delivered {
+		return s.failure(o, resp, f)
+	}
+	return nil
+}
+
+// follow sends a request and follows the redirects that keep its method, body and origin.
+func (s *sink) follow(ctx context.Context, r *request) (*response, error) {
+	for redirects := 0; ; redirects++ {
+		resp, err := s.authenticated(ctx, r)
+		if err != nil {
+			return nil, err
+		}
+		location := resp.header.Get("Location")
+		keepsRequest := resp.status == http.StatusTemporaryRedirect || resp.status == http.StatusPermanentRedirect
+		if !keepsRequest || location == "" || redirects == maxRedirects || s.props.OnStatus.lookup(resp.status) != "" {
+			return resp, nil
+		}
+		to, invalid := r.url.Parse(location)
+		if invalid != nil || !s.builder.target.sameOrigin(to) {
+			return resp, nil //nolint:nilerr // the redirect itself is the response
+		}
+		r.url = to
+	}
+}
+
+// authenticated sends a request with credentials, and replaces a rejected token once.
+func (s *sink) authenticated(ctx context.Context, r *request) (*response, error) {
+	for renewed := false; ; renewed = true {
+		authorization, err := s.authorization(ctx)
+		if err != nil {
+			return nil, err
+		}
+		resp, err := s.exchange(ctx, r, authorization)
+		if err != nil || !s.props.UsesToken() || !s.loginRefused(resp) {
+			return resp, err
+		}
+		if renewed {
+			return resp, nil
+		}
+		if authorization == "Bearer "+s.props.LatestToken() { // otherwise another send has replaced it
+			s.props.TokenRefused()
+		}
+	}
+}
+
+// loginRefused reports whether a response is a 401 that left the message unprocessed.
+func (s *sink) loginRefused(resp *response) bool {
+	o := s.props.OnStatus.lookup(resp.status)
+	return resp.status == http.StatusUnauthorized && o != delivered && o != inDoubt
+}
+
+// exchange sends a request on an idle connection, or else on a new one.
+func (s *sink) exchange(ctx context.Context, r *request, authorization string) (*response, error) {
+	if c := s.pool.get(); c != nil {
+		loggedIn := c.loggedIn
+		resp, err := s.exchangeOn(ctx, c, r, authorization)
+		loginExpired := err == nil && loggedIn && s.loginRefused(resp)
+		if !loginExpired && !sdk.IsDisconnected(err) {
+			return resp, err
+		}
+	}
+	for switched := false; ; switched = true {
+		c, err := s.pool.dial(ctx)
+		if err != nil {
+			if s.props.ProxyUser != "" { // the proxy may count failed logins
+				return nil, sdk.Disconnected(err)
+			}
+			return nil, sdk.Unreached(err)
+		}
+		resp, err := s.exchangeOn(ctx, c, r, authorization)
+		if switched || !errors.Is(err, errOtherScheme) {
+			return resp, err
+		}
+	}
+}
+
+// exchangeOn sends a request on c, and then closes c or returns it to the pool.
+func (s *sink) exchangeOn(ctx context.Context, c *conn, r *request, authorization string) (resp *response, err error) {
+	if s.props.Auth == authNTLM && !c.loggedIn {
+		if authorization, err = s.answerChallenge(ctx, c, r); err != nil {
+			c.close()
+			return nil, sdk.Disconnected(fmt.Errorf("NTLM login: %w", err))
+		}
+		c.loggedIn = true
+	}
+	resp, err = c.roundTrip(ctx, r, authorization, s.props.Timeout.D())
+	if err != nil || resp.status == http.StatusUnauthorized || c.client.Err() != nil {
+		c.close()
+	} else {
+		s.pool.put(c)
+	}
+	return resp, err
+}
+
+// privateHeaders are not passed on as properties: they hold credentials or describe the connection.
+var privateHeaders = []string{
+	"Set-Cookie", "Authorization", "Www-Authenticate", "Authentication-Info", "Proxy-Authenticate", "Proxy-Authentication-Info",
+	"Connection", "Keep-Alive",
+}
+
+func (s *sink) responseOf(resp *response) sdk.Response {
+	if resp.incomplete != "" {
+		return sdk.Response{Lost: fmt.Sprintf("%s returned %d, but %s", s.builder.target.origin(), resp.status, s.redact(resp.incomplete))}
+	}
+	properties := map[string]string{statusProperty: strconv.Itoa(resp.status)}
+	for name, values := range resp.header {
+		if !slices.Contains(privateHeaders, name) {
+			properties[headerPrefix+strings.ToLower(name)] = strings.Join(values, ", ")
+		}
+	}
+	return sdk.Response{ContentType: resp.header.Get("Content-Type"), Body: resp.body, Context: properties}
+}
+
+// Probe implements [sdk.Prober]. HTTP has no way to ask, so only the user can declare that sending
+// again is safe.
+func (s *sink) Probe(context.Context, *sdk.Message) (sdk.Arrival, error) {
+	if s.props.Idempotent {
+		return sdk.Absent, nil
+	}
+	return sdk.Unknown, nil
+}
+
+// Close implements [sdk.Sink].
+func (s *sink) Close() error {
+	s.pool.close()
+	return nil
+}

@@ -1,0 +1,159 @@
+package send
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+// outcome is the meaning of a response. The values are the keys of on_status.
+type outcome string
+
+const (
+	delivered outcome = "delivered"
+	retry     outcome = "retry"
+	pause     outcome = "pause"
+	permanent outcome = "permanent"
+	inDoubt   outcome = "in_doubt"
+)
+
+var outcomes = []outcome{delivered, retry, pause, permanent, inDoubt}
+
+// statusRules overrides the meaning of status codes.
+type statusRules struct {
+	Delivered []int `json:"delivered,omitempty" jsonschema_description:"The server has the message."`
+	Retry     []int `json:"retry,omitempty" jsonschema_description:"The server did not process the message. It is sent again later while other messages continue."`
+	Pause     []int `json:"pause,omitempty" jsonschema_description:"The server did not process the message and cannot process others. The port backs off, or waits for Retry-After."`
+	Permanent []int `json:"permanent,omitempty" jsonschema_description:"The server refused the message. The item is suspended."`
+	InDoubt   []int `json:"in_doubt,omitempty" jsonschema_description:"The server may have processed the message."`
+}
+
+func (r statusRules) codes(o outcome) []int {
+	return map[outcome][]int{delivered: r.Delivered, retry: r.Retry, pause: r.Pause, permanent: r.Permanent, inDoubt: r.InDoubt}[o]
+}
+
+// lookup returns the configured outcome of a status, or "".
+func (r statusRules) lookup(status int) outcome {
+	for _, o := range outcomes {
+		if slices.Contains(r.codes(o), status) {
+			return o
+		}
+	}
+	return ""
+}
+
+func (r statusRules) problems() (errs []error) {
+	for _, o := range outcomes {
+		for _, status := range r.codes(o) {
+			if status < 200 || status > 599 {
+				errs = append(errs, problem("on_status."+string(o), "%d is not a final status code; use 200 to 599", status))
+			} else if first := r.lookup(status); first != o {
+				errs = append(errs, problem("on_status."+string(o), "%d is also listed under %s; remove one of them", status, first))
+			}
+		}
+	}
+	return errs
+}
+
+// classify returns the meaning of a response. f is its SOAP fault, or nil.
+func (s *sink) classify(m *sdk.Message, status int, f *fault) outcome {
+	configured := s.props.OnStatus.lookup(status)
+	byDefault := s.defaultOutcome(m, status)
+	switch {
+	case f != nil && f.blamesSender() && configured != delivered && byDefault != pause:
+		return permanent
+	case configured != "":
+		return configured
+	case f != nil && byDefault == delivered: // some servers send faults with 200
+		return inDoubt
+	}
+	return byDefault
+}
+
+func (s *sink) defaultOutcome(m *sdk.Message, status int) outcome {
+	switch status {
+	case http.StatusRequestTimeout, http.StatusMisdirectedRequest, http.StatusTooEarly:
+		return retry
+	case http.StatusUnauthorized, http.StatusProxyAuthRequired, http.StatusTooManyRequests,
+		http.StatusServiceUnavailable, http.StatusNetworkAuthenticationRequired:
+		return pause
+	case http.StatusMovedPermanently, http.StatusTemporaryRedirect, http.StatusPermanentRedirect:
+		if s.builder.target.varies() { // one message must not stop the others
+			return permanent
+		}
+		return pause
+	case http.StatusConflict:
+		if s.props.Idempotent && (m.Attempted || m.Redelivered) { // the earlier request may still be running
+			return inDoubt
+		}
+	case http.StatusNotImplemented, http.StatusHTTPVersionNotSupported:
+		return permanent
+	}
+	switch status / 100 {
+	case 2:
+		return delivered
+	case 4:
+		return permanent
+	}
+	return inDoubt // including 302 and 303, which lead to a login page or to a receipt
+}
+
+// failure returns the error for a response that is not a delivery.
+func (s *sink) failure(o outcome, resp *response, f *fault) error {
+	text := strings.TrimSpace(fmt.Sprintf("%s returned %d %s", s.builder.target.origin(), resp.status, http.StatusText(resp.status)))
+	detail := string(resp.body[:min(len(resp.body), inspectBytes)])
+	if f != nil {
+		detail = f.String()
+	}
+	if detail = s.excerpt(detail); detail != "" {
+		text += fmt.Sprintf(": %q", detail)
+	}
+	err := errors.New(text + s.remedy(resp))
+	switch {
+	case o == retry:
+		return sdk.Busy(err)
+	case o == pause:
+		return sdk.Throttled(err, retryAfter(resp.header, time.Now()))
+	case o == permanent && resp.status == http.StatusRequestEntityTooLarge:
+		return sdk.TooLarge(err, 0)
+	case o == permanent:
+		return sdk.Permanent(err)
+	}
+	return fmt.Errorf("%w; the server may have processed the message", err)
+}
+
+func (s *sink) remedy(resp *response) string {
+	switch {
+	case resp.status == http.StatusUnauthorized && s.props.Auth == authNone:
+		return "; set auth and the credentials"
+	case resp.status == http.StatusUnauthorized:
+		return "; check the credentials for auth: " + s.props.Auth
+	case resp.status/100 == 3:
+		if to, err := s.builder.target.base().Parse(resp.header.Get("Location")); err == nil {
+			return fmt.Sprintf("; the redirect to a page on %q was not followed, so check url and the credentials", s.excerpt(to.Scheme+"://"+to.Host))
+		}
+	}
+	return ""
+}
+
+// retryAfter returns the wait that a response asks for, or 0. sdk.Throttled caps it.
+func retryAfter(h http.Header, now time.Time) time.Duration {
+	value := h.Get("Retry-After")
+	if seconds, err := strconv.ParseUint(value, 10, 31); err == nil || errors.Is(err, strconv.ErrRange) {
+		return time.Duration(seconds) * time.Second
+	}
+	until, err := http.ParseTime(value)
+	if err != nil {
+		return 0
+	}
+	if date, err := http.ParseTime(h.Get("Date")); err == nil { // the server's clock may differ
+		now = date
+	}
+	return max(until.Sub(now), 0)
+}

@@ -1,0 +1,181 @@
+package send
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+// template is text with placeholders. Unlike an sdk.Template, it encodes each value, and its
+// errors never quote the literal text, which may contain a secret.
+type template []piece
+
+// piece is literal text followed by an optional placeholder.
+type piece struct {
+	literal     string
+	placeholder sdk.Template
+}
+
+func parseTemplate(text string) (template, error) {
+	var t template
+	for text != "" {
+		literal, rest, found := strings.Cut(text, "{{")
+		if !found {
+			return append(t, piece{literal: literal}), nil
+		}
+		name, rest, closed := strings.Cut(rest, "}}")
+		if !closed {
+			return nil, errors.New("has {{ without }}")
+		}
+		placeholder, err := sdk.ParseTemplate("{{" + name + "}}")
+		if err != nil {
+			return nil, err
+		}
+		t, text = append(t, piece{literal, placeholder}), rest
+	}
+	return t, nil
+}
+
+// expand replaces each placeholder with the result of encode, which is given the text so far.
+func (t template) expand(m *sdk.Message, now time.Time, encode func(before string, p sdk.Template, value string) (string, error)) (string, error) {
+	var b strings.Builder
+	for _, p := range t {
+		b.WriteString(p.literal)
+		if !p.placeholder.Varies() {
+			continue
+		}
+		value, err := p.placeholder.ExpandText(m, now)
+		if err != nil {
+			return "", fmt.Errorf("the message has no property for %s", p.placeholder)
+		}
+		if value, err = encode(b.String(), p.placeholder, value); err != nil {
+			return "", fmt.Errorf("the value of %s %w", p.placeholder, err)
+		}
+		b.WriteString(value)
+	}
+	return b.String(), nil
+}
+
+// sample returns the text with an x for each placeholder.
+func (t template) sample() string {
+	var b strings.Builder
+	for _, p := range t {
+		b.WriteString(p.literal)
+		if p.placeholder.Varies() {
+			b.WriteByte('x')
+		}
+	}
+	return b.String()
+}
+
+// target is the parsed url property. Only the path and the query can depend on a message.
+type target struct {
+	scheme string
+	host   string // as written, with or without a port
+	rest   template
+}
+
+func parseTarget(text string) (target, error) {
+	scheme, rest, _ := strings.Cut(text, "://")
+	t := target{scheme: strings.ToLower(scheme), host: rest}
+	if t.scheme != "http" && t.scheme != "https" {
+		return t, errors.New("must start with https:// or http://")
+	}
+	if i := strings.IndexAny(rest, "/?#"); i >= 0 {
+		t.host = rest[:i]
+	}
+	if strings.Contains(t.host, "{{") {
+		return t, errors.New("has a placeholder in the host or port; placeholders are allowed only in the path and the query")
+	}
+	if strings.Contains(t.host, "@") {
+		return t, errors.New("must not contain credentials; set auth, user and password instead")
+	}
+	var err error
+	if t.rest, err = parseTemplate(rest[len(t.host):]); err != nil {
+		return t, err
+	}
+	sample := t.rest.sample()
+	u, err := url.Parse(t.origin() + sample)
+	switch {
+	case strings.ContainsAny(sample, " #\\"):
+		return t, errors.New("contains a space, a # or a backslash; write them as %20, %23 and %5C")
+	case err != nil || u.Hostname() == "":
+		return t, errors.New("is not a valid URL; check the host, the port and the percent-encoding")
+	case climbs(u.Path):
+		return t, errors.New("has . or .. in its path; remove it")
+	}
+	if n, err := strconv.ParseUint(portOf(u), 10, 16); err != nil || n == 0 {
+		return t, errors.New("has an invalid port; use a number from 1 to 65535")
+	}
+	return t, nil
+}
+
+// origin is the only part of the URL that errors show, because webhook URLs have secrets in the
+// path or the query.
+func (t target) origin() string { return t.scheme + "://" + t.host }
+
+func (t target) base() *url.URL { return &url.URL{Scheme: t.scheme, Host: t.host} }
+
+func (t target) address() string { return net.JoinHostPort(t.base().Hostname(), portOf(t.base())) }
+
+func (t target) varies() bool { return len(t.rest) > 0 && t.rest[0].placeholder.Varies() }
+
+func (t target) sameOrigin(u *url.URL) bool {
+	return u.Scheme == t.scheme && u.User == nil && strings.EqualFold(net.JoinHostPort(u.Hostname(), portOf(u)), t.address())
+}
+
+func portOf(u *url.URL) string {
+	switch {
+	case u.Port() != "":
+		return u.Port()
+	case u.Scheme == "https":
+		return "443"
+	}
+	return "80"
+}
+
+// expand returns the URL for a message.
+func (t target) expand(m *sdk.Message, now time.Time) (*url.URL, error) {
+	rest, err := t.rest.expand(m, now, encodeForURL)
+	if err != nil {
+		return nil, err
+	}
+	u, err := url.Parse(t.origin() + rest)
+	if err != nil {
+		return nil, errors.New("the message's properties do not form a valid URL")
+	}
+	if climbs(u.Path) {
+		return nil, errors.New("a property of the message puts . or .. into the path")
+	}
+	return u, nil
+}
+
+func encodeForURL(before string, p sdk.Template, value string) (string, error) {
+	encoded := strings.ReplaceAll(url.QueryEscape(value), "+", "%20")
+	switch {
+	case strings.Contains(before, "?"):
+		return encoded, nil
+	case len(p.Properties()) == 0: // the slashes in {{now:2006/01/02}} come from the deployment
+		return strings.ReplaceAll(encoded, "%2F", "/"), nil
+	case strings.Trim(value, `/\`) == "":
+		return "", errors.New("is empty, so the path would name another resource")
+	}
+	return encoded, nil
+}
+
+// climbs reports whether a decoded path has a dot segment. Encoding is not enough: nginx decodes
+// %2F before it resolves "..", IIS treats a backslash as a slash, and Tomcat ignores ";...".
+func climbs(path string) bool {
+	for segment := range strings.FieldsFuncSeq(path, func(r rune) bool { return r == '/' || r == '\\' }) {
+		if name, _, _ := strings.Cut(segment, ";"); name == "." || name == ".." {
+			return true
+		}
+	}
+	return false
+}
