@@ -65,6 +65,9 @@ func (m *Machine) computeDigest() Digest {
 	for record, h := range m.s.GetHeld() {
 		sum ^= hash("held", []string{record}, boolToUint(h.Delivered))
 	}
+	for address, c := range m.s.GetAddresses() {
+		sum ^= hash("address", []string{address, c.Incarnation}, c.Index)
+	}
 	for node, at := range m.s.GetRevokedMs() {
 		sum ^= hash("revoked", []string{node}, uint64(at))
 	}

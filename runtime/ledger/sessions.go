@@ -32,7 +32,7 @@ func (m *Machine) register(r *pb.Register) error {
 	m.s.Sessions[in.Incarnation] = &pb.Session{
 		Incarnation: in.Incarnation, Node: in.Node, Role: in.Role, Version: in.Version,
 		Adapters: in.Adapters, Certifier: in.Certifier, Lock: in.Lock, Machine: in.Machine, Recipient: in.Recipient,
-		Profile: in.Profile, FileProfile: in.FileProfile, FileSettings: in.FileSettings,
+		Profile: in.Profile, FileProfile: in.FileProfile, FileSettings: in.FileSettings, AddressRefusal: in.AddressRefusal,
 		Registered: m.index, RegisteredAtMs: m.at,
 	}
 	m.event(&pb.Event{Kind: "node-registered", Node: in.Node, Text: fmt.Sprintf("%s registered as incarnation %s", in.Node, in.Incarnation)})
@@ -165,6 +165,9 @@ func (m *Machine) endSession(s *pb.Session, cause, reason string, next []*pb.Pla
 	m.event(&pb.Event{Kind: "node-expired", Node: s.Node, Cause: cause, Text: reason})
 	n := m.node(s.Node)
 	n.ExpiredAtMs = appendBounded(n.ExpiredAtMs, m.at, keptExpiries)
+	if cause == causeDeath {
+		m.releaseAddressesOf(s.Incarnation)
+	}
 	to := map[string]*pb.Placement{}
 	for _, p := range next {
 		to[p.GetGroup()] = p

@@ -16,7 +16,8 @@ import (
 //	4  SetCluster; Grant.ended, Expire.waited_ms; a repeated Register changes the adapters
 //	5  Progress, Notice, Intend.unsent; a repeated Intend adds the content's hash;
 //	   destinations: State.ports, Delivered.destination, Suspend.keep_deliveries,
-//	   Redirect.renamed; Record.predecessors, Record.item_keys; RecordDrill; SetSettings
+//	   Redirect.renamed; Record.predecessors, Record.item_keys; RecordDrill; SetSettings;
+//	   SetAddresses
 const MachineVersion = 5
 
 // VersionOfProgress is the first version in which the ledger records a message's progress at each

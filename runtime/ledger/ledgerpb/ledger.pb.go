@@ -237,7 +237,7 @@ func (x Fate_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Fate_State.Descriptor instead.
 func (Fate_State) EnumDescriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{89, 0}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{91, 0}
 }
 
 type Command struct {
@@ -274,6 +274,7 @@ type Command struct {
 	//	*Command_Note
 	//	*Command_SetCluster
 	//	*Command_SetSettings
+	//	*Command_SetAddresses
 	Kind isCommand_Kind `protobuf_oneof:"kind"`
 	// The proposer's wall time. It is used for display and for coarse policies such as thresholds and
 	// windows, never to decide which node may act.
@@ -591,6 +592,15 @@ func (x *Command) GetSetSettings() *SetSettings {
 	return nil
 }
 
+func (x *Command) GetSetAddresses() *SetAddresses {
+	if x != nil {
+		if x, ok := x.Kind.(*Command_SetAddresses); ok {
+			return x.SetAddresses
+		}
+	}
+	return nil
+}
+
 func (x *Command) GetAtMs() int64 {
 	if x != nil {
 		return x.AtMs
@@ -729,6 +739,10 @@ type Command_SetSettings struct {
 	SetSettings *SetSettings `protobuf:"bytes,140,opt,name=set_settings,json=setSettings,proto3,oneof"` // since version 5
 }
 
+type Command_SetAddresses struct {
+	SetAddresses *SetAddresses `protobuf:"bytes,180,opt,name=set_addresses,json=setAddresses,proto3,oneof"` // since version 5
+}
+
 func (*Command_Register) isCommand_Kind() {}
 
 func (*Command_Grant) isCommand_Kind() {}
@@ -788,6 +802,8 @@ func (*Command_Note) isCommand_Kind() {}
 func (*Command_SetCluster) isCommand_Kind() {}
 
 func (*Command_SetSettings) isCommand_Kind() {}
+
+func (*Command_SetAddresses) isCommand_Kind() {}
 
 // Register announces a new incarnation of a node, which may act only after it is granted a lease.
 // Registering does not expire the node's earlier incarnations: their plugins may still be running,
@@ -5724,13 +5740,14 @@ type State struct {
 	// Arrivals for each receive location's expectations, by location. Since version 3.
 	Expecting map[string]*Expecting `protobuf:"bytes,30,rep,name=expecting,proto3" json:"expecting,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// Alerts, by key. Since version 3.
-	Concerns      map[string]*Concern `protobuf:"bytes,31,rep,name=concerns,proto3" json:"concerns,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	Drills        map[string]*Drill   `protobuf:"bytes,160,rep,name=drills,proto3" json:"drills,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // the latest by host; since version 5
-	Vault         *Vault              `protobuf:"bytes,50,opt,name=vault,proto3" json:"vault,omitempty"`
-	Tokens        map[string]*Token   `protobuf:"bytes,51,rep,name=tokens,proto3" json:"tokens,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`    // by name; since version 3
-	Settings      *Settings           `protobuf:"bytes,90,opt,name=settings,proto3" json:"settings,omitempty"`                                                                          // since version 4
-	Ports         map[string]*Port    `protobuf:"bytes,130,rep,name=ports,proto3" json:"ports,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`     // by name; since version 5
-	Notices       map[string]*Notices `protobuf:"bytes,120,rep,name=notices,proto3" json:"notices,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // by port and kind; since version 5
+	Concerns      map[string]*Concern      `protobuf:"bytes,31,rep,name=concerns,proto3" json:"concerns,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	Drills        map[string]*Drill        `protobuf:"bytes,160,rep,name=drills,proto3" json:"drills,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`       // the latest by host; since version 5
+	Addresses     map[string]*AddressClaim `protobuf:"bytes,180,rep,name=addresses,proto3" json:"addresses,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // by floating IP address; since version 5
+	Vault         *Vault                   `protobuf:"bytes,50,opt,name=vault,proto3" json:"vault,omitempty"`
+	Tokens        map[string]*Token        `protobuf:"bytes,51,rep,name=tokens,proto3" json:"tokens,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`    // by name; since version 3
+	Settings      *Settings                `protobuf:"bytes,90,opt,name=settings,proto3" json:"settings,omitempty"`                                                                          // since version 4
+	Ports         map[string]*Port         `protobuf:"bytes,130,rep,name=ports,proto3" json:"ports,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`     // by name; since version 5
+	Notices       map[string]*Notices      `protobuf:"bytes,120,rep,name=notices,proto3" json:"notices,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // by port and kind; since version 5
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5908,6 +5925,13 @@ func (x *State) GetConcerns() map[string]*Concern {
 func (x *State) GetDrills() map[string]*Drill {
 	if x != nil {
 		return x.Drills
+	}
+	return nil
+}
+
+func (x *State) GetAddresses() map[string]*AddressClaim {
+	if x != nil {
+		return x.Addresses
 	}
 	return nil
 }
@@ -6857,9 +6881,12 @@ type Session struct {
 	LongerMs      int64  `protobuf:"varint,92,opt,name=longer_ms,json=longerMs,proto3" json:"longer_ms,omitempty"`
 	LongerGranted uint64 `protobuf:"varint,93,opt,name=longer_granted,json=longerGranted,proto3" json:"longer_granted,omitempty"`
 	// The node file's values for keys that can be set cluster-wide, for display: secrets are hidden.
-	FileSettings  map[string]string `protobuf:"bytes,140,rep,name=file_settings,json=fileSettings,proto3" json:"file_settings,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	FileSettings map[string]string `protobuf:"bytes,140,rep,name=file_settings,json=fileSettings,proto3" json:"file_settings,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// Why the node cannot have floating addresses; empty if it can. Only placement uses this field, so
+	// a replica of an older version may lack it.
+	AddressRefusal string `protobuf:"bytes,180,opt,name=address_refusal,json=addressRefusal,proto3" json:"address_refusal,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Session) Reset() {
@@ -7051,6 +7078,13 @@ func (x *Session) GetFileSettings() map[string]string {
 		return x.FileSettings
 	}
 	return nil
+}
+
+func (x *Session) GetAddressRefusal() string {
+	if x != nil {
+		return x.AddressRefusal
+	}
+	return ""
 }
 
 type AdapterInfo struct {
@@ -7311,6 +7345,131 @@ func (x *Group) GetLastCause() string {
 	return ""
 }
 
+// SetAddresses claims and releases floating IP addresses.
+type SetAddresses struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The incarnation that claims. The command is rejected if another one has any of the addresses.
+	Incarnation string   `protobuf:"bytes,1,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
+	Claim       []string `protobuf:"bytes,2,rep,name=claim,proto3" json:"claim,omitempty"`
+	// By address: the index of a claim to end. The proposer knows that the address is off the claim's
+	// machine. A later claim is not affected.
+	Release       map[string]uint64 `protobuf:"bytes,3,rep,name=release,proto3" json:"release,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetAddresses) Reset() {
+	*x = SetAddresses{}
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[86]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetAddresses) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetAddresses) ProtoMessage() {}
+
+func (x *SetAddresses) ProtoReflect() protoreflect.Message {
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[86]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetAddresses.ProtoReflect.Descriptor instead.
+func (*SetAddresses) Descriptor() ([]byte, []int) {
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{86}
+}
+
+func (x *SetAddresses) GetIncarnation() string {
+	if x != nil {
+		return x.Incarnation
+	}
+	return ""
+}
+
+func (x *SetAddresses) GetClaim() []string {
+	if x != nil {
+		return x.Claim
+	}
+	return nil
+}
+
+func (x *SetAddresses) GetRelease() map[string]uint64 {
+	if x != nil {
+		return x.Release
+	}
+	return nil
+}
+
+// AddressClaim means that an incarnation's machine may have a floating address.
+type AddressClaim struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Incarnation   string                 `protobuf:"bytes,1,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
+	Node          string                 `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`
+	Index         uint64                 `protobuf:"varint,3,opt,name=index,proto3" json:"index,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AddressClaim) Reset() {
+	*x = AddressClaim{}
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[87]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AddressClaim) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AddressClaim) ProtoMessage() {}
+
+func (x *AddressClaim) ProtoReflect() protoreflect.Message {
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[87]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AddressClaim.ProtoReflect.Descriptor instead.
+func (*AddressClaim) Descriptor() ([]byte, []int) {
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{87}
+}
+
+func (x *AddressClaim) GetIncarnation() string {
+	if x != nil {
+		return x.Incarnation
+	}
+	return ""
+}
+
+func (x *AddressClaim) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *AddressClaim) GetIndex() uint64 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
 // Failure records a release caused by the group's hosts failing on a node.
 type Failure struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -7323,7 +7482,7 @@ type Failure struct {
 
 func (x *Failure) Reset() {
 	*x = Failure{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[86]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7335,7 +7494,7 @@ func (x *Failure) String() string {
 func (*Failure) ProtoMessage() {}
 
 func (x *Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[86]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7348,7 +7507,7 @@ func (x *Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failure.ProtoReflect.Descriptor instead.
 func (*Failure) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{86}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *Failure) GetAtMs() int64 {
@@ -7391,7 +7550,7 @@ type Deployment struct {
 
 func (x *Deployment) Reset() {
 	*x = Deployment{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[87]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7403,7 +7562,7 @@ func (x *Deployment) String() string {
 func (*Deployment) ProtoMessage() {}
 
 func (x *Deployment) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[87]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7416,7 +7575,7 @@ func (x *Deployment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deployment.ProtoReflect.Descriptor instead.
 func (*Deployment) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{87}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *Deployment) GetVersion() uint64 {
@@ -7498,7 +7657,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[88]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7510,7 +7669,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[88]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7523,7 +7682,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{88}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *Location) GetFates() map[string]*Fate {
@@ -7563,7 +7722,7 @@ type Fate struct {
 
 func (x *Fate) Reset() {
 	*x = Fate{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[89]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7575,7 +7734,7 @@ func (x *Fate) String() string {
 func (*Fate) ProtoMessage() {}
 
 func (x *Fate) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[89]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7588,7 +7747,7 @@ func (x *Fate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fate.ProtoReflect.Descriptor instead.
 func (*Fate) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{89}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *Fate) GetState() Fate_State {
@@ -7710,7 +7869,7 @@ type FateDetails struct {
 
 func (x *FateDetails) Reset() {
 	*x = FateDetails{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[90]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7722,7 +7881,7 @@ func (x *FateDetails) String() string {
 func (*FateDetails) ProtoMessage() {}
 
 func (x *FateDetails) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[90]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7735,7 +7894,7 @@ func (x *FateDetails) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FateDetails.ProtoReflect.Descriptor instead.
 func (*FateDetails) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{90}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *FateDetails) GetOrderKey() string {
@@ -7840,7 +7999,7 @@ var File_runtime_ledger_ledgerpb_ledger_proto protoreflect.FileDescriptor
 
 const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\n" +
-	"$runtime/ledger/ledgerpb/ledger.proto\x12\x12fairlead.ledger.v1\"\xa5\x0e\n" +
+	"$runtime/ledger/ledgerpb/ledger.proto\x12\x12fairlead.ledger.v1\"\xef\x0e\n" +
 	"\aCommand\x12:\n" +
 	"\bregister\x18\x01 \x01(\v2\x1c.fairlead.ledger.v1.RegisterH\x00R\bregister\x121\n" +
 	"\x05grant\x18\x02 \x01(\v2\x19.fairlead.ledger.v1.GrantH\x00R\x05grant\x124\n" +
@@ -7875,7 +8034,8 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x04note\x18n \x01(\v2\x18.fairlead.ledger.v1.NoteH\x00R\x04note\x12A\n" +
 	"\vset_cluster\x18Z \x01(\v2\x1e.fairlead.ledger.v1.SetClusterH\x00R\n" +
 	"setCluster\x12E\n" +
-	"\fset_settings\x18\x8c\x01 \x01(\v2\x1f.fairlead.ledger.v1.SetSettingsH\x00R\vsetSettings\x12\x13\n" +
+	"\fset_settings\x18\x8c\x01 \x01(\v2\x1f.fairlead.ledger.v1.SetSettingsH\x00R\vsetSettings\x12H\n" +
+	"\rset_addresses\x18\xb4\x01 \x01(\v2 .fairlead.ledger.v1.SetAddressesH\x00R\fsetAddresses\x12\x13\n" +
 	"\x05at_ms\x18\x0f \x01(\x03R\x04atMs\x12\x0e\n" +
 	"\x02by\x18! \x01(\tR\x02byB\x06\n" +
 	"\x04kind\"U\n" +
@@ -8306,7 +8466,7 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x06Secret\x12\x16\n" +
 	"\x06sealed\x18\x01 \x01(\fR\x06sealed\x12\x18\n" +
 	"\achanged\x18\x02 \x01(\x04R\achanged\x12\x13\n" +
-	"\x05at_ms\x18\x03 \x01(\x03R\x04atMs\"\x97\x17\n" +
+	"\x05at_ms\x18\x03 \x01(\x03R\x04atMs\"\xc0\x18\n" +
 	"\x05State\x12C\n" +
 	"\bsessions\x18\x01 \x03(\v2'.fairlead.ledger.v1.State.SessionsEntryR\bsessions\x12=\n" +
 	"\x06groups\x18\x02 \x03(\v2%.fairlead.ledger.v1.State.GroupsEntryR\x06groups\x12F\n" +
@@ -8332,7 +8492,8 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x05draft\x18\x10 \x01(\v2\x19.fairlead.ledger.v1.DraftR\x05draft\x12F\n" +
 	"\texpecting\x18\x1e \x03(\v2(.fairlead.ledger.v1.State.ExpectingEntryR\texpecting\x12C\n" +
 	"\bconcerns\x18\x1f \x03(\v2'.fairlead.ledger.v1.State.ConcernsEntryR\bconcerns\x12>\n" +
-	"\x06drills\x18\xa0\x01 \x03(\v2%.fairlead.ledger.v1.State.DrillsEntryR\x06drills\x12/\n" +
+	"\x06drills\x18\xa0\x01 \x03(\v2%.fairlead.ledger.v1.State.DrillsEntryR\x06drills\x12G\n" +
+	"\taddresses\x18\xb4\x01 \x03(\v2(.fairlead.ledger.v1.State.AddressesEntryR\taddresses\x12/\n" +
 	"\x05vault\x182 \x01(\v2\x19.fairlead.ledger.v1.VaultR\x05vault\x12=\n" +
 	"\x06tokens\x183 \x03(\v2%.fairlead.ledger.v1.State.TokensEntryR\x06tokens\x128\n" +
 	"\bsettings\x18Z \x01(\v2\x1c.fairlead.ledger.v1.SettingsR\bsettings\x12;\n" +
@@ -8381,7 +8542,10 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\v2\x1b.fairlead.ledger.v1.ConcernR\x05value:\x028\x01\x1aT\n" +
 	"\vDrillsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12/\n" +
-	"\x05value\x18\x02 \x01(\v2\x19.fairlead.ledger.v1.DrillR\x05value:\x028\x01\x1aT\n" +
+	"\x05value\x18\x02 \x01(\v2\x19.fairlead.ledger.v1.DrillR\x05value:\x028\x01\x1a^\n" +
+	"\x0eAddressesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x126\n" +
+	"\x05value\x18\x02 \x01(\v2 .fairlead.ledger.v1.AddressClaimR\x05value:\x028\x01\x1aT\n" +
 	"\vTokensEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12/\n" +
 	"\x05value\x18\x02 \x01(\v2\x19.fairlead.ledger.v1.TokenR\x05value:\x028\x01\x1aR\n" +
@@ -8466,7 +8630,7 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	" \x01(\x03R\x05gapMs\x12\x12\n" +
 	"\x04text\x18\v \x01(\tR\x04text\x12\x12\n" +
 	"\x04host\x18\f \x01(\tR\x04host\x12\x0e\n" +
-	"\x02by\x18\x1e \x01(\tR\x02by\"\xbd\x06\n" +
+	"\x02by\x18\x1e \x01(\tR\x02by\"\xe7\x06\n" +
 	"\aSession\x12 \n" +
 	"\vincarnation\x18\x01 \x01(\tR\vincarnation\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x12\n" +
@@ -8493,7 +8657,8 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\ffile_profile\x18[ \x01(\tR\vfileProfile\x12\x1b\n" +
 	"\tlonger_ms\x18\\ \x01(\x03R\blongerMs\x12%\n" +
 	"\x0elonger_granted\x18] \x01(\x04R\rlongerGranted\x12S\n" +
-	"\rfile_settings\x18\x8c\x01 \x03(\v2-.fairlead.ledger.v1.Session.FileSettingsEntryR\ffileSettings\x1a?\n" +
+	"\rfile_settings\x18\x8c\x01 \x03(\v2-.fairlead.ledger.v1.Session.FileSettingsEntryR\ffileSettings\x12(\n" +
+	"\x0faddress_refusal\x18\xb4\x01 \x01(\tR\x0eaddressRefusal\x1a?\n" +
 	"\x11FileSettingsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xa7\x01\n" +
@@ -8526,7 +8691,18 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"last_owner\x18\x0f \x01(\tR\tlastOwner\x12\x19\n" +
 	"\bsince_ms\x18\x10 \x01(\x03R\asinceMs\x12\x1d\n" +
 	"\n" +
-	"last_cause\x18\x11 \x01(\tR\tlastCause\"J\n" +
+	"last_cause\x18\x11 \x01(\tR\tlastCause\"\xcb\x01\n" +
+	"\fSetAddresses\x12 \n" +
+	"\vincarnation\x18\x01 \x01(\tR\vincarnation\x12\x14\n" +
+	"\x05claim\x18\x02 \x03(\tR\x05claim\x12G\n" +
+	"\arelease\x18\x03 \x03(\v2-.fairlead.ledger.v1.SetAddresses.ReleaseEntryR\arelease\x1a:\n" +
+	"\fReleaseEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01\"Z\n" +
+	"\fAddressClaim\x12 \n" +
+	"\vincarnation\x18\x01 \x01(\tR\vincarnation\x12\x12\n" +
+	"\x04node\x18\x02 \x01(\tR\x04node\x12\x14\n" +
+	"\x05index\x18\x03 \x01(\x04R\x05index\"J\n" +
 	"\aFailure\x12\x13\n" +
 	"\x05at_ms\x18\x01 \x01(\x03R\x04atMs\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x16\n" +
@@ -8612,7 +8788,7 @@ func file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP() []byte {
 }
 
 var file_runtime_ledger_ledgerpb_ledger_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_runtime_ledger_ledgerpb_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 132)
+var file_runtime_ledger_ledgerpb_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 136)
 var file_runtime_ledger_ledgerpb_ledger_proto_goTypes = []any{
 	(SetNode_Order)(0),        // 0: fairlead.ledger.v1.SetNode.Order
 	(Progress_State)(0),       // 1: fairlead.ledger.v1.Progress.State
@@ -8704,52 +8880,56 @@ var file_runtime_ledger_ledgerpb_ledger_proto_goTypes = []any{
 	(*Session)(nil),           // 87: fairlead.ledger.v1.Session
 	(*AdapterInfo)(nil),       // 88: fairlead.ledger.v1.AdapterInfo
 	(*Group)(nil),             // 89: fairlead.ledger.v1.Group
-	(*Failure)(nil),           // 90: fairlead.ledger.v1.Failure
-	(*Deployment)(nil),        // 91: fairlead.ledger.v1.Deployment
-	(*Location)(nil),          // 92: fairlead.ledger.v1.Location
-	(*Fate)(nil),              // 93: fairlead.ledger.v1.Fate
-	(*FateDetails)(nil),       // 94: fairlead.ledger.v1.FateDetails
-	nil,                       // 95: fairlead.ledger.v1.Settings.ValuesEntry
-	nil,                       // 96: fairlead.ledger.v1.SetSettings.ValuesEntry
-	nil,                       // 97: fairlead.ledger.v1.DeploymentSources.SourcesEntry
-	nil,                       // 98: fairlead.ledger.v1.Deploy.LocationsEntry
-	nil,                       // 99: fairlead.ledger.v1.Deploy.SourcesEntry
-	nil,                       // 100: fairlead.ledger.v1.Deploy.RenamedEntry
-	nil,                       // 101: fairlead.ledger.v1.Deploy.ExpectedEntry
-	nil,                       // 102: fairlead.ledger.v1.Deploy.DestinationsEntry
-	nil,                       // 103: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
-	nil,                       // 104: fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
-	nil,                       // 105: fairlead.ledger.v1.Concern.ToldEntry
-	nil,                       // 106: fairlead.ledger.v1.Suspend.ContextEntry
-	nil,                       // 107: fairlead.ledger.v1.BackupSource.SettingsEntry
-	nil,                       // 108: fairlead.ledger.v1.SetKey.SharesEntry
-	nil,                       // 109: fairlead.ledger.v1.SetKey.SealedEntry
-	nil,                       // 110: fairlead.ledger.v1.ShareKey.SharesEntry
-	nil,                       // 111: fairlead.ledger.v1.Vault.SharesEntry
-	nil,                       // 112: fairlead.ledger.v1.Vault.SecretsEntry
-	nil,                       // 113: fairlead.ledger.v1.State.SessionsEntry
-	nil,                       // 114: fairlead.ledger.v1.State.GroupsEntry
-	nil,                       // 115: fairlead.ledger.v1.State.LocationsEntry
-	nil,                       // 116: fairlead.ledger.v1.State.NodesEntry
-	nil,                       // 117: fairlead.ledger.v1.State.HostsEntry
-	nil,                       // 118: fairlead.ledger.v1.State.HoldersEntry
-	nil,                       // 119: fairlead.ledger.v1.State.StoppedLocationsEntry
-	nil,                       // 120: fairlead.ledger.v1.State.StoppedPortsEntry
-	nil,                       // 121: fairlead.ledger.v1.State.RevokedMsEntry
-	nil,                       // 122: fairlead.ledger.v1.State.HeldEntry
-	nil,                       // 123: fairlead.ledger.v1.State.RecordsEntry
-	nil,                       // 124: fairlead.ledger.v1.State.ExpectingEntry
-	nil,                       // 125: fairlead.ledger.v1.State.ConcernsEntry
-	nil,                       // 126: fairlead.ledger.v1.State.DrillsEntry
-	nil,                       // 127: fairlead.ledger.v1.State.TokensEntry
-	nil,                       // 128: fairlead.ledger.v1.State.PortsEntry
-	nil,                       // 129: fairlead.ledger.v1.State.NoticesEntry
-	nil,                       // 130: fairlead.ledger.v1.Expecting.ByTextEntry
-	nil,                       // 131: fairlead.ledger.v1.Session.FileSettingsEntry
-	nil,                       // 132: fairlead.ledger.v1.Deployment.LocationsEntry
-	nil,                       // 133: fairlead.ledger.v1.Deployment.SourcesEntry
-	nil,                       // 134: fairlead.ledger.v1.Location.FatesEntry
-	nil,                       // 135: fairlead.ledger.v1.FateDetails.ContextEntry
+	(*SetAddresses)(nil),      // 90: fairlead.ledger.v1.SetAddresses
+	(*AddressClaim)(nil),      // 91: fairlead.ledger.v1.AddressClaim
+	(*Failure)(nil),           // 92: fairlead.ledger.v1.Failure
+	(*Deployment)(nil),        // 93: fairlead.ledger.v1.Deployment
+	(*Location)(nil),          // 94: fairlead.ledger.v1.Location
+	(*Fate)(nil),              // 95: fairlead.ledger.v1.Fate
+	(*FateDetails)(nil),       // 96: fairlead.ledger.v1.FateDetails
+	nil,                       // 97: fairlead.ledger.v1.Settings.ValuesEntry
+	nil,                       // 98: fairlead.ledger.v1.SetSettings.ValuesEntry
+	nil,                       // 99: fairlead.ledger.v1.DeploymentSources.SourcesEntry
+	nil,                       // 100: fairlead.ledger.v1.Deploy.LocationsEntry
+	nil,                       // 101: fairlead.ledger.v1.Deploy.SourcesEntry
+	nil,                       // 102: fairlead.ledger.v1.Deploy.RenamedEntry
+	nil,                       // 103: fairlead.ledger.v1.Deploy.ExpectedEntry
+	nil,                       // 104: fairlead.ledger.v1.Deploy.DestinationsEntry
+	nil,                       // 105: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
+	nil,                       // 106: fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
+	nil,                       // 107: fairlead.ledger.v1.Concern.ToldEntry
+	nil,                       // 108: fairlead.ledger.v1.Suspend.ContextEntry
+	nil,                       // 109: fairlead.ledger.v1.BackupSource.SettingsEntry
+	nil,                       // 110: fairlead.ledger.v1.SetKey.SharesEntry
+	nil,                       // 111: fairlead.ledger.v1.SetKey.SealedEntry
+	nil,                       // 112: fairlead.ledger.v1.ShareKey.SharesEntry
+	nil,                       // 113: fairlead.ledger.v1.Vault.SharesEntry
+	nil,                       // 114: fairlead.ledger.v1.Vault.SecretsEntry
+	nil,                       // 115: fairlead.ledger.v1.State.SessionsEntry
+	nil,                       // 116: fairlead.ledger.v1.State.GroupsEntry
+	nil,                       // 117: fairlead.ledger.v1.State.LocationsEntry
+	nil,                       // 118: fairlead.ledger.v1.State.NodesEntry
+	nil,                       // 119: fairlead.ledger.v1.State.HostsEntry
+	nil,                       // 120: fairlead.ledger.v1.State.HoldersEntry
+	nil,                       // 121: fairlead.ledger.v1.State.StoppedLocationsEntry
+	nil,                       // 122: fairlead.ledger.v1.State.StoppedPortsEntry
+	nil,                       // 123: fairlead.ledger.v1.State.RevokedMsEntry
+	nil,                       // 124: fairlead.ledger.v1.State.HeldEntry
+	nil,                       // 125: fairlead.ledger.v1.State.RecordsEntry
+	nil,                       // 126: fairlead.ledger.v1.State.ExpectingEntry
+	nil,                       // 127: fairlead.ledger.v1.State.ConcernsEntry
+	nil,                       // 128: fairlead.ledger.v1.State.DrillsEntry
+	nil,                       // 129: fairlead.ledger.v1.State.AddressesEntry
+	nil,                       // 130: fairlead.ledger.v1.State.TokensEntry
+	nil,                       // 131: fairlead.ledger.v1.State.PortsEntry
+	nil,                       // 132: fairlead.ledger.v1.State.NoticesEntry
+	nil,                       // 133: fairlead.ledger.v1.Expecting.ByTextEntry
+	nil,                       // 134: fairlead.ledger.v1.Session.FileSettingsEntry
+	nil,                       // 135: fairlead.ledger.v1.SetAddresses.ReleaseEntry
+	nil,                       // 136: fairlead.ledger.v1.Deployment.LocationsEntry
+	nil,                       // 137: fairlead.ledger.v1.Deployment.SourcesEntry
+	nil,                       // 138: fairlead.ledger.v1.Location.FatesEntry
+	nil,                       // 139: fairlead.ledger.v1.FateDetails.ContextEntry
 }
 var file_runtime_ledger_ledgerpb_ledger_proto_depIdxs = []int32{
 	5,   // 0: fairlead.ledger.v1.Command.register:type_name -> fairlead.ledger.v1.Register
@@ -8782,139 +8962,143 @@ var file_runtime_ledger_ledgerpb_ledger_proto_depIdxs = []int32{
 	69,  // 27: fairlead.ledger.v1.Command.note:type_name -> fairlead.ledger.v1.Note
 	8,   // 28: fairlead.ledger.v1.Command.set_cluster:type_name -> fairlead.ledger.v1.SetCluster
 	10,  // 29: fairlead.ledger.v1.Command.set_settings:type_name -> fairlead.ledger.v1.SetSettings
-	87,  // 30: fairlead.ledger.v1.Register.session:type_name -> fairlead.ledger.v1.Session
-	11,  // 31: fairlead.ledger.v1.Expire.placements:type_name -> fairlead.ledger.v1.Placement
-	95,  // 32: fairlead.ledger.v1.Settings.values:type_name -> fairlead.ledger.v1.Settings.ValuesEntry
-	96,  // 33: fairlead.ledger.v1.SetSettings.values:type_name -> fairlead.ledger.v1.SetSettings.ValuesEntry
-	11,  // 34: fairlead.ledger.v1.Assign.placements:type_name -> fairlead.ledger.v1.Placement
-	11,  // 35: fairlead.ledger.v1.Release.next:type_name -> fairlead.ledger.v1.Placement
-	0,   // 36: fairlead.ledger.v1.SetNode.order:type_name -> fairlead.ledger.v1.SetNode.Order
-	21,  // 37: fairlead.ledger.v1.Upgrade.deployments:type_name -> fairlead.ledger.v1.DeploymentSources
-	97,  // 38: fairlead.ledger.v1.DeploymentSources.sources:type_name -> fairlead.ledger.v1.DeploymentSources.SourcesEntry
-	98,  // 39: fairlead.ledger.v1.Deploy.locations:type_name -> fairlead.ledger.v1.Deploy.LocationsEntry
-	99,  // 40: fairlead.ledger.v1.Deploy.sources:type_name -> fairlead.ledger.v1.Deploy.SourcesEntry
-	100, // 41: fairlead.ledger.v1.Deploy.renamed:type_name -> fairlead.ledger.v1.Deploy.RenamedEntry
-	101, // 42: fairlead.ledger.v1.Deploy.expected:type_name -> fairlead.ledger.v1.Deploy.ExpectedEntry
-	102, // 43: fairlead.ledger.v1.Deploy.destinations:type_name -> fairlead.ledger.v1.Deploy.DestinationsEntry
-	103, // 44: fairlead.ledger.v1.Deploy.previous_destinations:type_name -> fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
-	104, // 45: fairlead.ledger.v1.Deploy.previous_item_keys:type_name -> fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
-	26,  // 46: fairlead.ledger.v1.Port.latest:type_name -> fairlead.ledger.v1.Destination
-	32,  // 47: fairlead.ledger.v1.Arrived.arrivals:type_name -> fairlead.ledger.v1.Arrival
-	30,  // 48: fairlead.ledger.v1.Arrived.waiting:type_name -> fairlead.ledger.v1.Waiting
-	31,  // 49: fairlead.ledger.v1.Waiting.items:type_name -> fairlead.ledger.v1.WaitingItem
-	35,  // 50: fairlead.ledger.v1.Attend.begin:type_name -> fairlead.ledger.v1.Concern
-	34,  // 51: fairlead.ledger.v1.Attend.telling:type_name -> fairlead.ledger.v1.Telling
-	105, // 52: fairlead.ledger.v1.Concern.told:type_name -> fairlead.ledger.v1.Concern.ToldEntry
-	39,  // 53: fairlead.ledger.v1.FateBatch.changes:type_name -> fairlead.ledger.v1.FateChange
-	41,  // 54: fairlead.ledger.v1.FateChange.intend:type_name -> fairlead.ledger.v1.Intend
-	52,  // 55: fairlead.ledger.v1.FateChange.delivered:type_name -> fairlead.ledger.v1.Delivered
-	54,  // 56: fairlead.ledger.v1.FateChange.suspend:type_name -> fairlead.ledger.v1.Suspend
-	57,  // 57: fairlead.ledger.v1.FateChange.settled:type_name -> fairlead.ledger.v1.Settled
-	58,  // 58: fairlead.ledger.v1.FateChange.forget:type_name -> fairlead.ledger.v1.Forget
-	51,  // 59: fairlead.ledger.v1.FateChange.redirect:type_name -> fairlead.ledger.v1.Redirect
-	48,  // 60: fairlead.ledger.v1.FateChange.progress:type_name -> fairlead.ledger.v1.Progress
-	50,  // 61: fairlead.ledger.v1.FateChange.notice:type_name -> fairlead.ledger.v1.Notice
-	40,  // 62: fairlead.ledger.v1.FateChange.poll:type_name -> fairlead.ledger.v1.Poll
-	49,  // 63: fairlead.ledger.v1.FateChange.take_over:type_name -> fairlead.ledger.v1.TakeOver
-	47,  // 64: fairlead.ledger.v1.FateChange.parts:type_name -> fairlead.ledger.v1.PartsChange
-	56,  // 65: fairlead.ledger.v1.FateChange.adopt:type_name -> fairlead.ledger.v1.Adopt
-	43,  // 66: fairlead.ledger.v1.Intend.output:type_name -> fairlead.ledger.v1.Output
-	44,  // 67: fairlead.ledger.v1.Intend.failure:type_name -> fairlead.ledger.v1.MessageFailure
-	42,  // 68: fairlead.ledger.v1.Intend.request:type_name -> fairlead.ledger.v1.RequestKey
-	46,  // 69: fairlead.ledger.v1.Parts.open:type_name -> fairlead.ledger.v1.OpenPart
-	93,  // 70: fairlead.ledger.v1.OpenPart.fate:type_name -> fairlead.ledger.v1.Fate
-	45,  // 71: fairlead.ledger.v1.PartsChange.parts:type_name -> fairlead.ledger.v1.Parts
-	1,   // 72: fairlead.ledger.v1.Progress.state:type_name -> fairlead.ledger.v1.Progress.State
-	43,  // 73: fairlead.ledger.v1.Progress.output:type_name -> fairlead.ledger.v1.Output
-	93,  // 74: fairlead.ledger.v1.TakeOver.fate:type_name -> fairlead.ledger.v1.Fate
-	44,  // 75: fairlead.ledger.v1.Redirect.failure:type_name -> fairlead.ledger.v1.MessageFailure
-	106, // 76: fairlead.ledger.v1.Suspend.context:type_name -> fairlead.ledger.v1.Suspend.ContextEntry
-	55,  // 77: fairlead.ledger.v1.Suspend.attempts:type_name -> fairlead.ledger.v1.Attempt
-	2,   // 78: fairlead.ledger.v1.OrderItems.order:type_name -> fairlead.ledger.v1.OrderItems.Order
-	60,  // 79: fairlead.ledger.v1.OrderItems.items:type_name -> fairlead.ledger.v1.ItemRef
-	65,  // 80: fairlead.ledger.v1.Backup.source:type_name -> fairlead.ledger.v1.BackupSource
-	107, // 81: fairlead.ledger.v1.BackupSource.settings:type_name -> fairlead.ledger.v1.BackupSource.SettingsEntry
-	108, // 82: fairlead.ledger.v1.SetKey.shares:type_name -> fairlead.ledger.v1.SetKey.SharesEntry
-	109, // 83: fairlead.ledger.v1.SetKey.sealed:type_name -> fairlead.ledger.v1.SetKey.SealedEntry
-	110, // 84: fairlead.ledger.v1.ShareKey.shares:type_name -> fairlead.ledger.v1.ShareKey.SharesEntry
-	71,  // 85: fairlead.ledger.v1.SetToken.token:type_name -> fairlead.ledger.v1.Token
-	111, // 86: fairlead.ledger.v1.Vault.shares:type_name -> fairlead.ledger.v1.Vault.SharesEntry
-	112, // 87: fairlead.ledger.v1.Vault.secrets:type_name -> fairlead.ledger.v1.Vault.SecretsEntry
-	113, // 88: fairlead.ledger.v1.State.sessions:type_name -> fairlead.ledger.v1.State.SessionsEntry
-	114, // 89: fairlead.ledger.v1.State.groups:type_name -> fairlead.ledger.v1.State.GroupsEntry
-	115, // 90: fairlead.ledger.v1.State.locations:type_name -> fairlead.ledger.v1.State.LocationsEntry
-	91,  // 91: fairlead.ledger.v1.State.deployments:type_name -> fairlead.ledger.v1.Deployment
-	116, // 92: fairlead.ledger.v1.State.nodes:type_name -> fairlead.ledger.v1.State.NodesEntry
-	117, // 93: fairlead.ledger.v1.State.hosts:type_name -> fairlead.ledger.v1.State.HostsEntry
-	86,  // 94: fairlead.ledger.v1.State.events:type_name -> fairlead.ledger.v1.Event
-	86,  // 95: fairlead.ledger.v1.State.item_events:type_name -> fairlead.ledger.v1.Event
-	118, // 96: fairlead.ledger.v1.State.holders:type_name -> fairlead.ledger.v1.State.HoldersEntry
-	119, // 97: fairlead.ledger.v1.State.stopped_locations:type_name -> fairlead.ledger.v1.State.StoppedLocationsEntry
-	120, // 98: fairlead.ledger.v1.State.stopped_ports:type_name -> fairlead.ledger.v1.State.StoppedPortsEntry
-	121, // 99: fairlead.ledger.v1.State.revoked_ms:type_name -> fairlead.ledger.v1.State.RevokedMsEntry
-	122, // 100: fairlead.ledger.v1.State.held:type_name -> fairlead.ledger.v1.State.HeldEntry
-	123, // 101: fairlead.ledger.v1.State.records:type_name -> fairlead.ledger.v1.State.RecordsEntry
-	80,  // 102: fairlead.ledger.v1.State.draft:type_name -> fairlead.ledger.v1.Draft
-	124, // 103: fairlead.ledger.v1.State.expecting:type_name -> fairlead.ledger.v1.State.ExpectingEntry
-	125, // 104: fairlead.ledger.v1.State.concerns:type_name -> fairlead.ledger.v1.State.ConcernsEntry
-	126, // 105: fairlead.ledger.v1.State.drills:type_name -> fairlead.ledger.v1.State.DrillsEntry
-	72,  // 106: fairlead.ledger.v1.State.vault:type_name -> fairlead.ledger.v1.Vault
-	127, // 107: fairlead.ledger.v1.State.tokens:type_name -> fairlead.ledger.v1.State.TokensEntry
-	9,   // 108: fairlead.ledger.v1.State.settings:type_name -> fairlead.ledger.v1.Settings
-	128, // 109: fairlead.ledger.v1.State.ports:type_name -> fairlead.ledger.v1.State.PortsEntry
-	129, // 110: fairlead.ledger.v1.State.notices:type_name -> fairlead.ledger.v1.State.NoticesEntry
-	77,  // 111: fairlead.ledger.v1.Notices.recorded:type_name -> fairlead.ledger.v1.RecordedNotice
-	50,  // 112: fairlead.ledger.v1.RecordedNotice.notice:type_name -> fairlead.ledger.v1.Notice
-	130, // 113: fairlead.ledger.v1.Expecting.by_text:type_name -> fairlead.ledger.v1.Expecting.ByTextEntry
-	31,  // 114: fairlead.ledger.v1.Record.waiting:type_name -> fairlead.ledger.v1.WaitingItem
-	40,  // 115: fairlead.ledger.v1.Record.poll:type_name -> fairlead.ledger.v1.Poll
-	0,   // 116: fairlead.ledger.v1.Node.order:type_name -> fairlead.ledger.v1.SetNode.Order
-	88,  // 117: fairlead.ledger.v1.Session.adapters:type_name -> fairlead.ledger.v1.AdapterInfo
-	131, // 118: fairlead.ledger.v1.Session.file_settings:type_name -> fairlead.ledger.v1.Session.FileSettingsEntry
-	90,  // 119: fairlead.ledger.v1.Group.failures:type_name -> fairlead.ledger.v1.Failure
-	132, // 120: fairlead.ledger.v1.Deployment.locations:type_name -> fairlead.ledger.v1.Deployment.LocationsEntry
-	133, // 121: fairlead.ledger.v1.Deployment.sources:type_name -> fairlead.ledger.v1.Deployment.SourcesEntry
-	134, // 122: fairlead.ledger.v1.Location.fates:type_name -> fairlead.ledger.v1.Location.FatesEntry
-	3,   // 123: fairlead.ledger.v1.Fate.state:type_name -> fairlead.ledger.v1.Fate.State
-	135, // 124: fairlead.ledger.v1.FateDetails.context:type_name -> fairlead.ledger.v1.FateDetails.ContextEntry
-	55,  // 125: fairlead.ledger.v1.FateDetails.attempts:type_name -> fairlead.ledger.v1.Attempt
-	48,  // 126: fairlead.ledger.v1.FateDetails.progress:type_name -> fairlead.ledger.v1.Progress
-	53,  // 127: fairlead.ledger.v1.FateDetails.deliveries:type_name -> fairlead.ledger.v1.Delivery
-	43,  // 128: fairlead.ledger.v1.FateDetails.output:type_name -> fairlead.ledger.v1.Output
-	44,  // 129: fairlead.ledger.v1.FateDetails.failures:type_name -> fairlead.ledger.v1.MessageFailure
-	45,  // 130: fairlead.ledger.v1.FateDetails.parts:type_name -> fairlead.ledger.v1.Parts
-	42,  // 131: fairlead.ledger.v1.FateDetails.request:type_name -> fairlead.ledger.v1.RequestKey
-	22,  // 132: fairlead.ledger.v1.DeploymentSources.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	22,  // 133: fairlead.ledger.v1.Deploy.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	28,  // 134: fairlead.ledger.v1.Deploy.ExpectedEntry.value:type_name -> fairlead.ledger.v1.Expectations
-	26,  // 135: fairlead.ledger.v1.Deploy.DestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
-	26,  // 136: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
-	36,  // 137: fairlead.ledger.v1.Concern.ToldEntry.value:type_name -> fairlead.ledger.v1.Told
-	73,  // 138: fairlead.ledger.v1.SetKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	73,  // 139: fairlead.ledger.v1.ShareKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	73,  // 140: fairlead.ledger.v1.Vault.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	74,  // 141: fairlead.ledger.v1.Vault.SecretsEntry.value:type_name -> fairlead.ledger.v1.Secret
-	87,  // 142: fairlead.ledger.v1.State.SessionsEntry.value:type_name -> fairlead.ledger.v1.Session
-	89,  // 143: fairlead.ledger.v1.State.GroupsEntry.value:type_name -> fairlead.ledger.v1.Group
-	92,  // 144: fairlead.ledger.v1.State.LocationsEntry.value:type_name -> fairlead.ledger.v1.Location
-	82,  // 145: fairlead.ledger.v1.State.NodesEntry.value:type_name -> fairlead.ledger.v1.Node
-	83,  // 146: fairlead.ledger.v1.State.HostsEntry.value:type_name -> fairlead.ledger.v1.Host
-	63,  // 147: fairlead.ledger.v1.State.HeldEntry.value:type_name -> fairlead.ledger.v1.Hold
-	81,  // 148: fairlead.ledger.v1.State.RecordsEntry.value:type_name -> fairlead.ledger.v1.Record
-	78,  // 149: fairlead.ledger.v1.State.ExpectingEntry.value:type_name -> fairlead.ledger.v1.Expecting
-	35,  // 150: fairlead.ledger.v1.State.ConcernsEntry.value:type_name -> fairlead.ledger.v1.Concern
-	85,  // 151: fairlead.ledger.v1.State.DrillsEntry.value:type_name -> fairlead.ledger.v1.Drill
-	71,  // 152: fairlead.ledger.v1.State.TokensEntry.value:type_name -> fairlead.ledger.v1.Token
-	27,  // 153: fairlead.ledger.v1.State.PortsEntry.value:type_name -> fairlead.ledger.v1.Port
-	76,  // 154: fairlead.ledger.v1.State.NoticesEntry.value:type_name -> fairlead.ledger.v1.Notices
-	79,  // 155: fairlead.ledger.v1.Expecting.ByTextEntry.value:type_name -> fairlead.ledger.v1.Expected
-	22,  // 156: fairlead.ledger.v1.Deployment.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	93,  // 157: fairlead.ledger.v1.Location.FatesEntry.value:type_name -> fairlead.ledger.v1.Fate
-	158, // [158:158] is the sub-list for method output_type
-	158, // [158:158] is the sub-list for method input_type
-	158, // [158:158] is the sub-list for extension type_name
-	158, // [158:158] is the sub-list for extension extendee
-	0,   // [0:158] is the sub-list for field type_name
+	90,  // 30: fairlead.ledger.v1.Command.set_addresses:type_name -> fairlead.ledger.v1.SetAddresses
+	87,  // 31: fairlead.ledger.v1.Register.session:type_name -> fairlead.ledger.v1.Session
+	11,  // 32: fairlead.ledger.v1.Expire.placements:type_name -> fairlead.ledger.v1.Placement
+	97,  // 33: fairlead.ledger.v1.Settings.values:type_name -> fairlead.ledger.v1.Settings.ValuesEntry
+	98,  // 34: fairlead.ledger.v1.SetSettings.values:type_name -> fairlead.ledger.v1.SetSettings.ValuesEntry
+	11,  // 35: fairlead.ledger.v1.Assign.placements:type_name -> fairlead.ledger.v1.Placement
+	11,  // 36: fairlead.ledger.v1.Release.next:type_name -> fairlead.ledger.v1.Placement
+	0,   // 37: fairlead.ledger.v1.SetNode.order:type_name -> fairlead.ledger.v1.SetNode.Order
+	21,  // 38: fairlead.ledger.v1.Upgrade.deployments:type_name -> fairlead.ledger.v1.DeploymentSources
+	99,  // 39: fairlead.ledger.v1.DeploymentSources.sources:type_name -> fairlead.ledger.v1.DeploymentSources.SourcesEntry
+	100, // 40: fairlead.ledger.v1.Deploy.locations:type_name -> fairlead.ledger.v1.Deploy.LocationsEntry
+	101, // 41: fairlead.ledger.v1.Deploy.sources:type_name -> fairlead.ledger.v1.Deploy.SourcesEntry
+	102, // 42: fairlead.ledger.v1.Deploy.renamed:type_name -> fairlead.ledger.v1.Deploy.RenamedEntry
+	103, // 43: fairlead.ledger.v1.Deploy.expected:type_name -> fairlead.ledger.v1.Deploy.ExpectedEntry
+	104, // 44: fairlead.ledger.v1.Deploy.destinations:type_name -> fairlead.ledger.v1.Deploy.DestinationsEntry
+	105, // 45: fairlead.ledger.v1.Deploy.previous_destinations:type_name -> fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
+	106, // 46: fairlead.ledger.v1.Deploy.previous_item_keys:type_name -> fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
+	26,  // 47: fairlead.ledger.v1.Port.latest:type_name -> fairlead.ledger.v1.Destination
+	32,  // 48: fairlead.ledger.v1.Arrived.arrivals:type_name -> fairlead.ledger.v1.Arrival
+	30,  // 49: fairlead.ledger.v1.Arrived.waiting:type_name -> fairlead.ledger.v1.Waiting
+	31,  // 50: fairlead.ledger.v1.Waiting.items:type_name -> fairlead.ledger.v1.WaitingItem
+	35,  // 51: fairlead.ledger.v1.Attend.begin:type_name -> fairlead.ledger.v1.Concern
+	34,  // 52: fairlead.ledger.v1.Attend.telling:type_name -> fairlead.ledger.v1.Telling
+	107, // 53: fairlead.ledger.v1.Concern.told:type_name -> fairlead.ledger.v1.Concern.ToldEntry
+	39,  // 54: fairlead.ledger.v1.FateBatch.changes:type_name -> fairlead.ledger.v1.FateChange
+	41,  // 55: fairlead.ledger.v1.FateChange.intend:type_name -> fairlead.ledger.v1.Intend
+	52,  // 56: fairlead.ledger.v1.FateChange.delivered:type_name -> fairlead.ledger.v1.Delivered
+	54,  // 57: fairlead.ledger.v1.FateChange.suspend:type_name -> fairlead.ledger.v1.Suspend
+	57,  // 58: fairlead.ledger.v1.FateChange.settled:type_name -> fairlead.ledger.v1.Settled
+	58,  // 59: fairlead.ledger.v1.FateChange.forget:type_name -> fairlead.ledger.v1.Forget
+	51,  // 60: fairlead.ledger.v1.FateChange.redirect:type_name -> fairlead.ledger.v1.Redirect
+	48,  // 61: fairlead.ledger.v1.FateChange.progress:type_name -> fairlead.ledger.v1.Progress
+	50,  // 62: fairlead.ledger.v1.FateChange.notice:type_name -> fairlead.ledger.v1.Notice
+	40,  // 63: fairlead.ledger.v1.FateChange.poll:type_name -> fairlead.ledger.v1.Poll
+	49,  // 64: fairlead.ledger.v1.FateChange.take_over:type_name -> fairlead.ledger.v1.TakeOver
+	47,  // 65: fairlead.ledger.v1.FateChange.parts:type_name -> fairlead.ledger.v1.PartsChange
+	56,  // 66: fairlead.ledger.v1.FateChange.adopt:type_name -> fairlead.ledger.v1.Adopt
+	43,  // 67: fairlead.ledger.v1.Intend.output:type_name -> fairlead.ledger.v1.Output
+	44,  // 68: fairlead.ledger.v1.Intend.failure:type_name -> fairlead.ledger.v1.MessageFailure
+	42,  // 69: fairlead.ledger.v1.Intend.request:type_name -> fairlead.ledger.v1.RequestKey
+	46,  // 70: fairlead.ledger.v1.Parts.open:type_name -> fairlead.ledger.v1.OpenPart
+	95,  // 71: fairlead.ledger.v1.OpenPart.fate:type_name -> fairlead.ledger.v1.Fate
+	45,  // 72: fairlead.ledger.v1.PartsChange.parts:type_name -> fairlead.ledger.v1.Parts
+	1,   // 73: fairlead.ledger.v1.Progress.state:type_name -> fairlead.ledger.v1.Progress.State
+	43,  // 74: fairlead.ledger.v1.Progress.output:type_name -> fairlead.ledger.v1.Output
+	95,  // 75: fairlead.ledger.v1.TakeOver.fate:type_name -> fairlead.ledger.v1.Fate
+	44,  // 76: fairlead.ledger.v1.Redirect.failure:type_name -> fairlead.ledger.v1.MessageFailure
+	108, // 77: fairlead.ledger.v1.Suspend.context:type_name -> fairlead.ledger.v1.Suspend.ContextEntry
+	55,  // 78: fairlead.ledger.v1.Suspend.attempts:type_name -> fairlead.ledger.v1.Attempt
+	2,   // 79: fairlead.ledger.v1.OrderItems.order:type_name -> fairlead.ledger.v1.OrderItems.Order
+	60,  // 80: fairlead.ledger.v1.OrderItems.items:type_name -> fairlead.ledger.v1.ItemRef
+	65,  // 81: fairlead.ledger.v1.Backup.source:type_name -> fairlead.ledger.v1.BackupSource
+	109, // 82: fairlead.ledger.v1.BackupSource.settings:type_name -> fairlead.ledger.v1.BackupSource.SettingsEntry
+	110, // 83: fairlead.ledger.v1.SetKey.shares:type_name -> fairlead.ledger.v1.SetKey.SharesEntry
+	111, // 84: fairlead.ledger.v1.SetKey.sealed:type_name -> fairlead.ledger.v1.SetKey.SealedEntry
+	112, // 85: fairlead.ledger.v1.ShareKey.shares:type_name -> fairlead.ledger.v1.ShareKey.SharesEntry
+	71,  // 86: fairlead.ledger.v1.SetToken.token:type_name -> fairlead.ledger.v1.Token
+	113, // 87: fairlead.ledger.v1.Vault.shares:type_name -> fairlead.ledger.v1.Vault.SharesEntry
+	114, // 88: fairlead.ledger.v1.Vault.secrets:type_name -> fairlead.ledger.v1.Vault.SecretsEntry
+	115, // 89: fairlead.ledger.v1.State.sessions:type_name -> fairlead.ledger.v1.State.SessionsEntry
+	116, // 90: fairlead.ledger.v1.State.groups:type_name -> fairlead.ledger.v1.State.GroupsEntry
+	117, // 91: fairlead.ledger.v1.State.locations:type_name -> fairlead.ledger.v1.State.LocationsEntry
+	93,  // 92: fairlead.ledger.v1.State.deployments:type_name -> fairlead.ledger.v1.Deployment
+	118, // 93: fairlead.ledger.v1.State.nodes:type_name -> fairlead.ledger.v1.State.NodesEntry
+	119, // 94: fairlead.ledger.v1.State.hosts:type_name -> fairlead.ledger.v1.State.HostsEntry
+	86,  // 95: fairlead.ledger.v1.State.events:type_name -> fairlead.ledger.v1.Event
+	86,  // 96: fairlead.ledger.v1.State.item_events:type_name -> fairlead.ledger.v1.Event
+	120, // 97: fairlead.ledger.v1.State.holders:type_name -> fairlead.ledger.v1.State.HoldersEntry
+	121, // 98: fairlead.ledger.v1.State.stopped_locations:type_name -> fairlead.ledger.v1.State.StoppedLocationsEntry
+	122, // 99: fairlead.ledger.v1.State.stopped_ports:type_name -> fairlead.ledger.v1.State.StoppedPortsEntry
+	123, // 100: fairlead.ledger.v1.State.revoked_ms:type_name -> fairlead.ledger.v1.State.RevokedMsEntry
+	124, // 101: fairlead.ledger.v1.State.held:type_name -> fairlead.ledger.v1.State.HeldEntry
+	125, // 102: fairlead.ledger.v1.State.records:type_name -> fairlead.ledger.v1.State.RecordsEntry
+	80,  // 103: fairlead.ledger.v1.State.draft:type_name -> fairlead.ledger.v1.Draft
+	126, // 104: fairlead.ledger.v1.State.expecting:type_name -> fairlead.ledger.v1.State.ExpectingEntry
+	127, // 105: fairlead.ledger.v1.State.concerns:type_name -> fairlead.ledger.v1.State.ConcernsEntry
+	128, // 106: fairlead.ledger.v1.State.drills:type_name -> fairlead.ledger.v1.State.DrillsEntry
+	129, // 107: fairlead.ledger.v1.State.addresses:type_name -> fairlead.ledger.v1.State.AddressesEntry
+	72,  // 108: fairlead.ledger.v1.State.vault:type_name -> fairlead.ledger.v1.Vault
+	130, // 109: fairlead.ledger.v1.State.tokens:type_name -> fairlead.ledger.v1.State.TokensEntry
+	9,   // 110: fairlead.ledger.v1.State.settings:type_name -> fairlead.ledger.v1.Settings
+	131, // 111: fairlead.ledger.v1.State.ports:type_name -> fairlead.ledger.v1.State.PortsEntry
+	132, // 112: fairlead.ledger.v1.State.notices:type_name -> fairlead.ledger.v1.State.NoticesEntry
+	77,  // 113: fairlead.ledger.v1.Notices.recorded:type_name -> fairlead.ledger.v1.RecordedNotice
+	50,  // 114: fairlead.ledger.v1.RecordedNotice.notice:type_name -> fairlead.ledger.v1.Notice
+	133, // 115: fairlead.ledger.v1.Expecting.by_text:type_name -> fairlead.ledger.v1.Expecting.ByTextEntry
+	31,  // 116: fairlead.ledger.v1.Record.waiting:type_name -> fairlead.ledger.v1.WaitingItem
+	40,  // 117: fairlead.ledger.v1.Record.poll:type_name -> fairlead.ledger.v1.Poll
+	0,   // 118: fairlead.ledger.v1.Node.order:type_name -> fairlead.ledger.v1.SetNode.Order
+	88,  // 119: fairlead.ledger.v1.Session.adapters:type_name -> fairlead.ledger.v1.AdapterInfo
+	134, // 120: fairlead.ledger.v1.Session.file_settings:type_name -> fairlead.ledger.v1.Session.FileSettingsEntry
+	92,  // 121: fairlead.ledger.v1.Group.failures:type_name -> fairlead.ledger.v1.Failure
+	135, // 122: fairlead.ledger.v1.SetAddresses.release:type_name -> fairlead.ledger.v1.SetAddresses.ReleaseEntry
+	136, // 123: fairlead.ledger.v1.Deployment.locations:type_name -> fairlead.ledger.v1.Deployment.LocationsEntry
+	137, // 124: fairlead.ledger.v1.Deployment.sources:type_name -> fairlead.ledger.v1.Deployment.SourcesEntry
+	138, // 125: fairlead.ledger.v1.Location.fates:type_name -> fairlead.ledger.v1.Location.FatesEntry
+	3,   // 126: fairlead.ledger.v1.Fate.state:type_name -> fairlead.ledger.v1.Fate.State
+	139, // 127: fairlead.ledger.v1.FateDetails.context:type_name -> fairlead.ledger.v1.FateDetails.ContextEntry
+	55,  // 128: fairlead.ledger.v1.FateDetails.attempts:type_name -> fairlead.ledger.v1.Attempt
+	48,  // 129: fairlead.ledger.v1.FateDetails.progress:type_name -> fairlead.ledger.v1.Progress
+	53,  // 130: fairlead.ledger.v1.FateDetails.deliveries:type_name -> fairlead.ledger.v1.Delivery
+	43,  // 131: fairlead.ledger.v1.FateDetails.output:type_name -> fairlead.ledger.v1.Output
+	44,  // 132: fairlead.ledger.v1.FateDetails.failures:type_name -> fairlead.ledger.v1.MessageFailure
+	45,  // 133: fairlead.ledger.v1.FateDetails.parts:type_name -> fairlead.ledger.v1.Parts
+	42,  // 134: fairlead.ledger.v1.FateDetails.request:type_name -> fairlead.ledger.v1.RequestKey
+	22,  // 135: fairlead.ledger.v1.DeploymentSources.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	22,  // 136: fairlead.ledger.v1.Deploy.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	28,  // 137: fairlead.ledger.v1.Deploy.ExpectedEntry.value:type_name -> fairlead.ledger.v1.Expectations
+	26,  // 138: fairlead.ledger.v1.Deploy.DestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
+	26,  // 139: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
+	36,  // 140: fairlead.ledger.v1.Concern.ToldEntry.value:type_name -> fairlead.ledger.v1.Told
+	73,  // 141: fairlead.ledger.v1.SetKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	73,  // 142: fairlead.ledger.v1.ShareKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	73,  // 143: fairlead.ledger.v1.Vault.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	74,  // 144: fairlead.ledger.v1.Vault.SecretsEntry.value:type_name -> fairlead.ledger.v1.Secret
+	87,  // 145: fairlead.ledger.v1.State.SessionsEntry.value:type_name -> fairlead.ledger.v1.Session
+	89,  // 146: fairlead.ledger.v1.State.GroupsEntry.value:type_name -> fairlead.ledger.v1.Group
+	94,  // 147: fairlead.ledger.v1.State.LocationsEntry.value:type_name -> fairlead.ledger.v1.Location
+	82,  // 148: fairlead.ledger.v1.State.NodesEntry.value:type_name -> fairlead.ledger.v1.Node
+	83,  // 149: fairlead.ledger.v1.State.HostsEntry.value:type_name -> fairlead.ledger.v1.Host
+	63,  // 150: fairlead.ledger.v1.State.HeldEntry.value:type_name -> fairlead.ledger.v1.Hold
+	81,  // 151: fairlead.ledger.v1.State.RecordsEntry.value:type_name -> fairlead.ledger.v1.Record
+	78,  // 152: fairlead.ledger.v1.State.ExpectingEntry.value:type_name -> fairlead.ledger.v1.Expecting
+	35,  // 153: fairlead.ledger.v1.State.ConcernsEntry.value:type_name -> fairlead.ledger.v1.Concern
+	85,  // 154: fairlead.ledger.v1.State.DrillsEntry.value:type_name -> fairlead.ledger.v1.Drill
+	91,  // 155: fairlead.ledger.v1.State.AddressesEntry.value:type_name -> fairlead.ledger.v1.AddressClaim
+	71,  // 156: fairlead.ledger.v1.State.TokensEntry.value:type_name -> fairlead.ledger.v1.Token
+	27,  // 157: fairlead.ledger.v1.State.PortsEntry.value:type_name -> fairlead.ledger.v1.Port
+	76,  // 158: fairlead.ledger.v1.State.NoticesEntry.value:type_name -> fairlead.ledger.v1.Notices
+	79,  // 159: fairlead.ledger.v1.Expecting.ByTextEntry.value:type_name -> fairlead.ledger.v1.Expected
+	22,  // 160: fairlead.ledger.v1.Deployment.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	95,  // 161: fairlead.ledger.v1.Location.FatesEntry.value:type_name -> fairlead.ledger.v1.Fate
+	162, // [162:162] is the sub-list for method output_type
+	162, // [162:162] is the sub-list for method input_type
+	162, // [162:162] is the sub-list for extension type_name
+	162, // [162:162] is the sub-list for extension extendee
+	0,   // [0:162] is the sub-list for field type_name
 }
 
 func init() { file_runtime_ledger_ledgerpb_ledger_proto_init() }
@@ -8953,6 +9137,7 @@ func file_runtime_ledger_ledgerpb_ledger_proto_init() {
 		(*Command_Note)(nil),
 		(*Command_SetCluster)(nil),
 		(*Command_SetSettings)(nil),
+		(*Command_SetAddresses)(nil),
 	}
 	file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[35].OneofWrappers = []any{
 		(*FateChange_Intend)(nil),
@@ -8974,7 +9159,7 @@ func file_runtime_ledger_ledgerpb_ledger_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_runtime_ledger_ledgerpb_ledger_proto_rawDesc), len(file_runtime_ledger_ledgerpb_ledger_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   132,
+			NumMessages:   136,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
