@@ -136,6 +136,7 @@ func (c *deploymentCheck) rules() {
 	}
 	c.routing()
 	c.overlaps(c.sameSources())
+	c.listeners()
 	c.sharedClaims()
 	// A misspelled name would make its target look unused.
 	if !c.failed() {

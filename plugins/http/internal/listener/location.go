@@ -26,12 +26,12 @@ const (
 	bindInterval = 10 * time.Millisecond
 	// rebindInterval is the time between attempts after bindPatience.
 	rebindInterval = 100 * time.Millisecond
-	// startPatience is how long after opening a request waits for the location to start.
-	startPatience = time.Second
 )
 
 // Receiver returns the adapter's receiving side.
-func Receiver() sdk.Receiver { return sdk.Pushed(new(ports).open, sdk.Listens()) }
+func Receiver() sdk.Receiver {
+	return sdk.Pushed((&ports{startPatience: time.Second}).open, sdk.Listens())
+}
 
 // location is a receive location.
 type location struct {
@@ -88,7 +88,7 @@ func (l *location) listen(opening context.Context) {
 	}
 	l.background.Go(func() {
 		defer started()
-		pause.For(ctx, startPatience)
+		pause.For(ctx, l.ports.startPatience)
 	})
 	l.background.Go(func() {
 		if err != nil && l.attach(ctx, rebindInterval) != nil {

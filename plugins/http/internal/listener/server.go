@@ -33,8 +33,11 @@ const (
 	reopenWindow = time.Minute
 )
 
-// ports holds the open ports of a process. The zero value is ready to use.
+// ports holds the open ports of a process.
 type ports struct {
+	// startPatience is how long after opening a request waits for the location to start.
+	startPatience time.Duration
+
 	mu      sync.Mutex
 	servers map[string]*server // by normalized address
 }

@@ -1,0 +1,157 @@
+package listener
+
+import (
+	"errors"
+	"io"
+	"net"
+	"os"
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/sdk"
+	"github.com/fairlead-io/fairlead/sdk/adaptertest"
+)
+
+const emptyPost = "POST /in HTTP/1.1\nHost: x\nContent-Length: 0\n\n"
+
+// The other checks need a source that keeps its items.
+func TestConformance(t *testing.T) {
+	checks := adaptertest.SourceChecks(adaptertest.SourceCase{
+		Adapter: testAdapter(),
+		New: func(testing.TB) adaptertest.SourceFixture {
+			return adaptertest.SourceFixture{
+				Properties: newRig(t).endpoint("in", nil).Properties,
+				Put:        func(testing.TB, string, []byte) {}, Remaining: func(testing.TB) []string { return nil },
+			}
+		},
+	})
+	i := slices.IndexFunc(checks, func(c adaptertest.Check) bool { return c.Name == "describes itself" })
+	if outcome := checks[i].Try(t.Context()); outcome.Problems != nil || outcome.Skipped != "" {
+		t.Errorf("%+v", outcome)
+	}
+}
+
+func TestLongestPathWins(t *testing.T) {
+	t.Parallel()
+	r := newRig(t)
+	r.run(r.endpoint("all", tree{"path": "/*"}), r.endpoint("below", tree{"path": "/a/*"}), r.endpoint("exact", tree{"path": "/a/b"}))
+	for path, location := range map[string]string{"/": "all", "/ab": "all", "/a": "below", "/a/b/": "below", "/a/b": "exact"} {
+		r.deliver(location, path, path)
+	}
+}
+
+func TestLocationsOpenAndCloseWithoutDisturbingOthers(t *testing.T) {
+	t.Parallel()
+	r := start(t, nil)
+	conn, other := r.dial(emptyPost), r.endpoint("other", nil)
+	inFlight := r.NextRequest("in")
+	check(t, r.Open(other))
+	r.deliver("other", "/other", "")
+	r.Close(other)
+	r.want(<-r.post("/other", ""), 503, "not_accepting")
+	check(t, r.Open(other))
+	r.deliver("other", "/other", "")
+	r.Close(other)
+
+	r.Answer(inFlight, accepted)
+	r.want(conn.result(), 202, "")
+	conn.send(emptyPost)
+	r.accept("in")
+	r.want(conn.result(), 202, "")
+
+	r.Close(r.endpoint("in", nil))
+	free, err := net.Listen("tcp", r.address)
+	check(t, err)
+	free.Close()
+}
+
+func TestConflictsAreReportedAndResolveThemselves(t *testing.T) {
+	t.Parallel()
+	ca := certificate(t, nil, nil)
+	for want, properties := range map[string]tree{"already serves /in": {"path": "/in"}, "only one of the two uses TLS": {"path": "/in/*", "tls": tlsProperty(t, ca)}} {
+		t.Run(want, func(t *testing.T) {
+			t.Parallel()
+			r := start(t, nil)
+			check(t, r.Open(r.endpoint("second", properties)))
+			if got := r.WaitBackingOff("second"); !strings.Contains(got, want) {
+				t.Errorf("got %q", got)
+			}
+			r.deliver("in", "/in", "")
+			r.Close(r.endpoint("in", nil))
+			if r.WaitWorking("second"); properties["tls"] != nil {
+				r.useTLS(ca, nil)
+			}
+			r.client.CloseIdleConnections()
+			r.deliver("second", "/in", "")
+		})
+	}
+}
+
+func TestPortInUseIsReportedUntilItIsFree(t *testing.T) {
+	t.Parallel()
+	r := newRig(t)
+	previous, err := net.Listen("tcp", r.address)
+	check(t, err)
+	defer previous.Close()
+	r.run(r.endpoint("in", nil))
+	if got := r.WaitBackingOff("in"); !strings.Contains(got, r.address) {
+		t.Errorf("got %q, want the address", got)
+	}
+	previous.Close()
+	r.WaitWorking("in")
+	r.deliver("in", "/in", "")
+}
+
+func TestRequestWaitsForTheLocationToStart(t *testing.T) {
+	t.Parallel()
+	r := newRig(t)
+	r.Handler = adaptertest.StartWithoutLease(t, testAdapter(), r.endpoint("in", nil))
+	conn := r.dial(emptyPost) // the port is open as soon as the handler is ready
+	r.Lease(1 << 40)
+	r.accept("in")
+	r.want(conn.result(), 202, "")
+}
+
+func TestListensOnAnAddressThatIsNotLocalYet(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("needs IP_FREEBIND")
+	}
+	l, err := sdk.Listen(t.Context(), "192.0.2.10:0") // reserved for documentation; binding sends nothing
+	check(t, err)
+	l.Close()
+}
+
+func TestNothingIsAnsweredAfterTheLease(t *testing.T) {
+	t.Parallel()
+	r := start(t, nil)
+	conn := r.dial(emptyPost)
+	r.NextRequest("in")
+	r.Lease(0)
+	r.WaitExit()
+	// The exit is simulated, so the server still tries to answer.
+	if got, err := io.ReadAll(conn); len(got) > 0 || errors.Is(err, os.ErrDeadlineExceeded) {
+		t.Errorf("got %q, %v; want the connection closed without a response", got, err)
+	}
+}
+
+func TestSilentConnectionsMakeRoomAtTheLimit(t *testing.T) {
+	t.Parallel()
+	r := start(t, tree{"max_connections": 2})
+	busy := r.dial(emptyPost)
+	first := r.NextRequest("in")
+	silent, replacing := r.dial("POST /in HT"), r.dial(emptyPost)
+	second := r.NextRequest("in")
+	for _, closed := range []*rawConn{silent, r.dial(emptyPost)} {
+		if got := closed.result(); got.err == nil || errors.Is(got.err, os.ErrDeadlineExceeded) {
+			t.Errorf("got %+v, want the connection closed", got)
+		}
+	}
+	r.Answer(first, accepted)
+	r.Answer(second, accepted)
+	r.want(busy.result(), 202, "")
+	r.want(replacing.result(), 202, "")
+	await.Until(t, "a new connection is served", func() bool { return r.dial("GET /in HTTP/1.1\nHost: x\n\n").result().status == 405 })
+}

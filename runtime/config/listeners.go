@@ -1,0 +1,89 @@
+package config
+
+import (
+	"net"
+	"slices"
+	"strings"
+
+	"github.com/fairlead-io/fairlead/sdk/protocol"
+)
+
+// listener is an enabled receive location that listens on a port; see sdk.Listens.
+type listener struct {
+	name, host, adapter string
+	// ip is empty for all addresses, and path for an adapter without paths.
+	ip, port, path string
+	tls            bool
+}
+
+// listeners reports locations that cannot listen at the same time. Addresses with references are
+// checked when the location opens.
+func (c *deploymentCheck) listeners() {
+	byPort, schemas := map[string][]listener{}, map[string]*schema{}
+	for _, name := range c.inFileOrder("receive_locations") {
+		l, ok := c.listener(name, schemas)
+		if !ok {
+			continue
+		}
+		if !slices.ContainsFunc(byPort[l.port], func(other listener) bool { return c.reportClash(l, other) }) {
+			byPort[l.port] = append(byPort[l.port], l)
+		}
+	}
+}
+
+// listener returns a location if it is a listener. schemas caches the schemas of listening adapters.
+func (c *deploymentCheck) listener(name string, schemas map[string]*schema) (l listener, ok bool) {
+	l = listener{name: name, host: c.text("receive_locations", name, "host"), adapter: c.text("receive_locations", name, "adapter")}
+	endpoint, _ := c.section("receive_locations", name)["endpoint"].(map[string]any)
+	address, _ := endpoint["listen"].(string)
+	var err error
+	if l.ip, l.port, err = net.SplitHostPort(address); err != nil || strings.Contains(address, "${") ||
+		!c.flag("receive_locations", name, "enabled", true) || c.isSuspect(keyPath{"receive_locations", name, "endpoint"}) {
+		return l, false
+	}
+	if _, known := schemas[l.adapter]; !known {
+		schemas[l.adapter], _ = compileSchema(c.facts.Adapters[l.adapter].ReceiveSchema) // an invalid one has been reported
+	}
+	s := schemas[l.adapter]
+	if s == nil || s.raw[protocol.ListensKeyword] != true {
+		return l, false
+	}
+	if ip := net.ParseIP(l.ip); ip.IsUnspecified() {
+		l.ip = ""
+	} else if ip != nil {
+		l.ip = ip.String()
+	}
+	if l.path, _ = endpoint["path"].(string); l.path == "" {
+		l.path, _ = subschema(s.raw, "path")["default"].(string)
+	}
+	l.tls = endpoint["tls"] != nil
+	return l, true
+}
+
+// reportClash reports why two locations with the same port cannot both listen, unless they can.
+func (c *deploymentCheck) reportClash(l, other listener) bool {
+	at, where := keyPath{"receive_locations", l.name, "endpoint", "listen"}, c.formatPosition(keyPath{"receive_locations", other.name})
+	switch {
+	case l.ip != other.ip && l.ip != "" && other.ip != "", l.host != other.host && c.neverMeet(l.host, other.host):
+		return false
+	case l.host != other.host:
+		c.errorf(at, "put both locations on one host, or use another port", "port %s is also used by %s on host %s, and both hosts can run on the same node", l.port, where, other.host)
+	case l.adapter != other.adapter || l.path == "":
+		c.errorf(at, "use another port", "port %s is also used by %s", l.port, where)
+	case l.ip != other.ip:
+		c.errorf(at, "use the same address in both, or another port", "port %s is also used by %s, and one of the two listens on all addresses", l.port, where)
+	case l.path == other.path:
+		c.errorf(at, "use another path or port", "path %s on this address is already served by %s", quoted(l.path), where)
+	case l.tls != other.tls:
+		c.errorf(at, "set tls on both, or use another port", "the address is shared with %s, but only one of the two uses TLS", where)
+	default:
+		return false
+	}
+	return true
+}
+
+// neverMeet reports whether two hosts have no possible owner in common.
+func (c *deploymentCheck) neverMeet(a, b string) bool {
+	first, second := c.list("hosts", a, "possible_owners"), c.list("hosts", b, "possible_owners")
+	return len(first) > 0 && len(second) > 0 && !slices.ContainsFunc(first, func(node string) bool { return slices.Contains(second, node) })
+}
