@@ -90,7 +90,8 @@ type Env struct {
 	Endpoint string
 	// FormerNames lists the previous names of a receive location, oldest first. Anything the
 	// adapter marked at the source under one of these names, such as a claimed file, belongs to
-	// this location.
+	// this location. For a send port, it lists the removed ports with the same destination, in no
+	// particular order; an earlier attempt may have used one of these names.
 	FormerNames []string
 	// Host and Node are the names of the endpoint's host and of the node that runs it.
 	Host, Node string

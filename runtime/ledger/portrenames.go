@@ -33,3 +33,15 @@ func (ports Ports) Renames() map[string]string {
 	}
 	return renames
 }
+
+// FormerNames returns [Destination].Renamed for one deployed port.
+func (ports Ports) FormerNames(port string) []string {
+	own := ports.id(ports.byName[port].GetLatest())
+	for _, p := range ports.byName {
+		// Most ports have no predecessor, and need no hash of every deployed port.
+		if p.Deployment != ports.deployment && ports.id(p.Latest) == own {
+			return ports.Destinations()[port].Renamed
+		}
+	}
+	return nil
+}

@@ -27,3 +27,18 @@ func TestFormerNamesIncludeRemovedPredecessors(t *testing.T) {
 		t.Errorf("former names %q, want orders and xml; csv is still deployed and keeps its claims", got)
 	}
 }
+
+func TestFormerPortNamesFollowAnUnsharedDestination(t *testing.T) {
+	port := func(destination, deployment uint64) *pb.Port {
+		return &pb.Port{Latest: &pb.Destination{Written: destination}, Deployment: deployment}
+	}
+	s := &pb.State{Deployments: []*pb.Deployment{{Version: 2}}, Ports: map[string]*pb.Port{
+		"old": port(1, 1), "new": port(1, 2), "other": port(2, 2),
+		"gone": port(3, 1), "twin-a": port(3, 2), "twin-b": port(3, 2),
+	}}
+	for name, want := range map[string][]string{"new": {"old"}, "other": nil, "twin-a": nil, "unknown": nil} {
+		if got := FormerPortNames(s, name); !slices.Equal(got, want) {
+			t.Errorf("former names of %s: got %q, want %q", name, got, want)
+		}
+	}
+}

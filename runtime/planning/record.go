@@ -45,3 +45,8 @@ func FormerNames(s *pb.State, location string) (names []string) {
 	}
 	return append(names, own.GetNames()...)
 }
+
+// FormerPortNames returns the removed send ports whose messages a port has taken over.
+func FormerPortNames(s *pb.State, port string) []string {
+	return ledger.PortsOf(s).FormerNames(port)
+}

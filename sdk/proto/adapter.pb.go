@@ -2157,8 +2157,9 @@ type Endpoint struct {
 	Paused bool `protobuf:"varint,7,opt,name=paused,proto3" json:"paused,omitempty"`
 	// Receive only: the source must return its items in order, one at a time.
 	Ordered bool `protobuf:"varint,8,opt,name=ordered,proto3" json:"ordered,omitempty"`
-	// Receive only: previous names of this location, oldest first. Anything the adapter marked
-	// at the source under one of them belongs to this location.
+	// Previous names of this location, oldest first. Anything the adapter marked at the source
+	// under one of them belongs to this location. For a port: the removed ports with the same
+	// destination, under whose names an earlier attempt may have been made.
 	FormerNames   []string `protobuf:"bytes,9,rep,name=former_names,json=formerNames,proto3" json:"former_names,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

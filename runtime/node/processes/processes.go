@@ -127,6 +127,7 @@ func (l *Launcher) Resolve(ctx context.Context, h Handler, e host.Endpoint) (*ad
 		PollEveryMs: e.PollEvery.Milliseconds(), MaxInFlight: int32(e.MaxInFlight), Ordered: e.Ordered,
 	}
 	if !e.Receive {
+		l.cfg.Ledger.View(func(s *pb.State) { out.FormerNames = planning.FormerPortNames(s, e.Name) })
 		return out, nil
 	}
 	stopped := false

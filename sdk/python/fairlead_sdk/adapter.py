@@ -40,7 +40,7 @@ class Env:
     changed: Callable[[], None] = lambda: None
     """Notifies the SDK that a polled source has new items, which triggers an immediate poll."""
     former_names: Sequence[str] = ()
-    """Previous names of a receive location. Anything marked at the source under one of them belongs to it."""
+    """Previous names of the endpoint. Anything marked at the server under one of them belongs to it."""
     report_error: Callable[[Optional[BaseException]], None] = lambda err: None
     """Shows an error that stops progress and that no method raises, such as a failure of background work.
     The endpoint counts as failing, which raises an alert, until this is called with None."""
