@@ -402,6 +402,8 @@ func wireErr(e *adapterpb.Error) error {
 		return sdk.Disconnected(err)
 	case adapterpb.Error_GONE:
 		return sdk.Gone(err)
+	case adapterpb.Error_BUSY:
+		return sdk.Busy(err)
 	default:
 		return err
 	}
