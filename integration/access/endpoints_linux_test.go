@@ -116,6 +116,14 @@ func (p *partners) base(t *testing.T, adapter, name string, receive bool) tree {
 		return tree{"address": p.closed, "user": "app", "password": valid, "host_keys": []any{"SHA256:" + strings.Repeat("A", 43)}, "directory": name}
 	case "smb":
 		return tree{"address": p.closed, "share": "edi", "user": "app", "password": valid, "directory": name}
+	case "sql":
+		e := tree{"driver": "postgres", "address": p.closed, "database": name, "user": "app", "password": valid}
+		if receive {
+			maps.Copy(e, tree{"query": "SELECT id FROM orders", "key": []any{"id"}, "after": "DELETE FROM orders WHERE id = :id"})
+		} else {
+			e["statement"] = "DELETE FROM orders"
+		}
+		return e
 	case "queue":
 		if receive {
 			return tree{"broker": "nats://" + p.nats, "stream": name, "consumer": name}

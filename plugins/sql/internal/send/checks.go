@@ -1,0 +1,149 @@
+package send
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/jackc/pgx/v5/pgtype"
+	"github.com/jackc/pgx/v5/stdlib"
+
+	"github.com/fairlead-io/fairlead/plugins/sql/internal/database"
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+// serverLimits holds the limits that a server enforces by closing the connection. Without a check
+// beforehand, one large message would look like an outage and block the port.
+type serverLimits struct {
+	// packet is MySQL's max_allowed_packet, or 0.
+	packet int
+}
+
+func (l *serverLimits) check(args []any) error {
+	const overhead = 16 // for the header, and for each value's type and length
+	size := overhead
+	for _, arg := range args {
+		size += overhead
+		switch arg := arg.(type) {
+		case string:
+			size += len(arg)
+		case []byte:
+			size += len(arg)
+		}
+	}
+	if l.packet > 0 && size > l.packet {
+		return contentError{fmt.Errorf("the parameters have about %d bytes, but the server's max_allowed_packet is %d; increase it", size, l.packet)}
+	}
+	return nil
+}
+
+// ready runs the checks that must pass before the first message is written to a server.
+func (s *sink) ready(ctx context.Context) (*serverLimits, error) {
+	if limits := s.server.Load(); limits != nil {
+		return limits, nil
+	}
+	limits, err := s.checkServer(ctx)
+	if err != nil {
+		if err = s.mark("check the port's setup", err); !sdk.IsDisconnected(err) {
+			err = sdk.Disconnected(err)
+		}
+		return nil, err
+	}
+	s.server.Store(limits)
+	return limits, nil
+}
+
+func (s *sink) checkServer(ctx context.Context) (*serverLimits, error) {
+	ctx, cancel := s.db.Bound(ctx)
+	defer cancel()
+	if s.ids != nil {
+		if err := s.ids.check(ctx); err != nil {
+			return nil, err
+		}
+	}
+	limits := &serverLimits{}
+	switch s.db.Connection.Driver {
+	case database.MySQL:
+		return limits, s.db.QueryRowContext(ctx, "SELECT @@max_allowed_packet").Scan(&limits.packet)
+	case database.Postgres:
+		return limits, s.checkBinaryParameters(ctx)
+	}
+	return limits, nil
+}
+
+// checkBinaryParameters rejects text for a bytea parameter, because PostgreSQL would interpret
+// its backslashes, and would store base64 without decoding it.
+func (s *sink) checkBinaryParameters(ctx context.Context) error {
+	conn, err := s.db.Conn(ctx)
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	return conn.Raw(func(raw any) error {
+		described, err := raw.(*stdlib.Conn).Conn().PgConn().Prepare(ctx, "", s.plan.statement.SQL, nil)
+		if err != nil {
+			return fmt.Errorf("prepare the statement: %w", err)
+		}
+		for i, name := range s.plan.statement.Names {
+			if described.ParamOIDs[i] == pgtype.ByteaOID && s.plan.parameters[name].kind != database.Binary {
+				return fmt.Errorf("parameter :%s is bytea; set types: {%[1]s: binary} on the port", name)
+			}
+		}
+		return nil
+	})
+}
+
+// readOnlyQueries return 1 on a server that rejects writes.
+var readOnlyQueries = map[database.Driver]string{
+	database.Postgres:  "SELECT CASE current_setting('transaction_read_only') WHEN 'on' THEN 1 ELSE 0 END",
+	database.MySQL:     "SELECT CASE WHEN CAST(@@read_only AS char) IN ('0', 'OFF') THEN 0 ELSE 1 END",
+	database.SQLServer: "SELECT CASE WHEN DATABASEPROPERTYEX(DB_NAME(), 'Updateability') = 'READ_ONLY' THEN 1 ELSE 0 END",
+	database.SQLite:    "PRAGMA query_only",
+}
+
+// Examine implements [sdk.Examiner]. It compiles the statements, but runs none of them.
+func (s *sink) Examine(ctx context.Context, x *sdk.Examination) error {
+	ctx, cancel := s.db.Bound(ctx)
+	defer cancel()
+	version, err := s.db.Version(ctx)
+	if err != nil {
+		return s.db.Mark("log in", err)
+	}
+	x.Step("log in", version)
+	var readOnly bool
+	if err := s.db.QueryRowContext(ctx, readOnlyQueries[s.db.Connection.Driver]).Scan(&readOnly); err != nil {
+		return s.db.Mark("check for write access", err)
+	}
+	if readOnly {
+		x.Warn("%s is read-only, so the port would wait; set address to the primary server", s.db.Connection.Target())
+	}
+	if err := s.db.Check(ctx, s.plan.statement); err != nil {
+		return s.db.Mark("prepare the statement", err)
+	}
+	x.Step("prepare the statement", s.plan.describe())
+	if _, err := s.ready(ctx); err != nil {
+		return err
+	}
+	if s.ids == nil {
+		x.Warn("id_table is none, so a message can be written twice after a crash or a lost connection")
+	} else {
+		x.Step("check the ID table", s.ids.name)
+	}
+	return nil
+}
+
+// describe lists the source of each parameter.
+func (p *plan) describe() string {
+	var sources []string
+	for _, name := range p.statement.Names {
+		param := p.parameters[name]
+		source := param.template.String()
+		if param.body {
+			source = "the body"
+		} else if param.path != nil {
+			source = param.path.String()
+		}
+		sources = append(sources, fmt.Sprintf(":%s from %s", name, source))
+	}
+	return strings.Join(sources, ", ")
+}

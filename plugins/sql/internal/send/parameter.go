@@ -1,0 +1,148 @@
+package send
+
+import (
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/fairlead-io/fairlead/plugins/sql/internal/database"
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+// parameter describes where a statement's parameter gets its value: from the body, from the JSON
+// field at path, or else from the template.
+type parameter struct {
+	body     bool
+	path     jsonPath
+	template sdk.Template
+
+	// kind is the declared type, or Null if the value keeps its own.
+	kind     database.Kind
+	optional bool
+}
+
+var types = map[string]database.Kind{
+	"text": database.Text, "binary": database.Binary, "integer": database.Integer, "decimal": database.Decimal,
+	"boolean": database.Bool, "instant": database.Instant, "json": database.JSON,
+}
+
+func (p Properties) parameter(name string) (param parameter, err error) {
+	param.optional = slices.Contains(p.Optional, name)
+	if declared, ok := p.Types[name]; ok {
+		if param.kind, ok = types[declared]; !ok {
+			return param, database.Problem("types", "%s is %q; use one of: %s", name, declared, strings.Join(slices.Sorted(maps.Keys(types)), ", "))
+		}
+	}
+	switch source, listed := p.Parameters[name]; {
+	case !listed:
+		param.path = jsonPath{name}
+	case source == "body":
+		param.body = true
+	case strings.HasPrefix(source, "$"):
+		param.path, err = parsePath(source)
+	case strings.Contains(source, "{{"):
+		param.template, err = sdk.ParseTemplate(source)
+	default: // most likely a field or property without its markers
+		err = errors.New("use body, a JSON path such as $.amount, or a property such as {{custom.order}}; write constants in the statement")
+	}
+	if err != nil {
+		return param, database.Problem("parameters", "%s: %v", name, err)
+	}
+	return param, nil
+}
+
+// row holds the sources of one execution of the statement.
+type row struct {
+	message *sdk.Message
+	body    []byte
+	fields  *document
+}
+
+// errMissing is wrapped by the error for a field that does not exist.
+var errMissing = errors.New("is missing; correct the message, or list the parameter under optional")
+
+func (p parameter) value(r row) (database.Value, error) {
+	switch {
+	case p.body && p.kind == database.Binary:
+		return database.Value{Kind: database.Binary, Text: string(r.body)}, nil
+	case p.body && !utf8.Valid(r.body):
+		return database.Value{}, errors.New("the body is not valid UTF-8; add a charset step, or declare the parameter as binary under types")
+	case p.body && p.kind == database.JSON:
+		return convert(strings.TrimPrefix(string(r.body), utf8BOM), p.kind)
+	case p.body:
+		return convert(string(r.body), p.kind)
+	case p.path != nil:
+		return p.fieldValue(r.fields)
+	}
+	received, err := time.Parse(time.RFC3339Nano, r.message.Context["fairlead.received_at"])
+	if err != nil {
+		received = time.Now()
+	}
+	text, err := p.template.ExpandText(r.message, received)
+	switch {
+	case err == nil:
+		return convert(text, p.kind)
+	case p.optional:
+		return database.Value{}, nil
+	}
+	return database.Value{}, fmt.Errorf("a property in %s %w", p.template, errMissing)
+}
+
+func (p parameter) fieldValue(fields *document) (database.Value, error) {
+	raw, err := fields.find(p.path)
+	switch {
+	case errors.Is(err, errMissing) && p.optional:
+		return database.Value{}, nil
+	case err != nil:
+		return database.Value{}, err
+	case string(raw) == "null":
+		return database.Value{}, nil
+	case p.kind == database.JSON:
+		return database.Value{Kind: database.JSON, Text: string(raw)}, nil
+	}
+	v, err := jsonValue(raw)
+	if err != nil || p.kind == database.Null {
+		return v, err
+	}
+	return convert(v.Text, p.kind)
+}
+
+var decimal = regexp.MustCompile(`^[-+]?(\d+\.?\d*|\.\d+)([eE][-+]?\d+)?$`)
+
+// convert checks that text is of the declared kind. Its errors never quote the text.
+func convert(text string, kind database.Kind) (database.Value, error) {
+	valid, want := true, ""
+	switch kind {
+	case database.Null:
+		kind = database.Text
+	case database.Binary:
+		data, err := base64.StdEncoding.DecodeString(text)
+		text, valid, want = string(data), err == nil, "base64"
+	case database.Integer:
+		_, signed := strconv.ParseInt(text, 10, 64)
+		_, unsigned := strconv.ParseUint(text, 10, 64)
+		valid, want = signed == nil || unsigned == nil, "a 64-bit integer"
+	case database.Decimal:
+		valid, want = decimal.MatchString(text), "a decimal number such as 1234.50"
+	case database.Bool:
+		b, err := strconv.ParseBool(text)
+		text, valid, want = strconv.FormatBool(b), err == nil, "true or false"
+	case database.Instant:
+		_, err := time.Parse(time.RFC3339Nano, text)
+		valid, want = err == nil, "a time with a zone, such as 2026-01-31T09:30:00+01:00"
+	case database.JSON:
+		valid, want = json.Valid([]byte(text)), "valid JSON"
+	}
+	if !valid {
+		return database.Value{}, fmt.Errorf("the value is not %s; correct the message or the port's types", want)
+	}
+	return database.Value{Kind: kind, Text: text}, nil
+}

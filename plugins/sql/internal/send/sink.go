@@ -1,0 +1,202 @@
+// Package send is the sending side of the sql adapter.
+//
+// Each message is one transaction. It first inserts the message ID into the ID table, and then
+// runs the user's statement for each row. A repeat fails at the insert and changes nothing.
+package send
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"slices"
+	"sync/atomic"
+
+	"github.com/fairlead-io/fairlead/plugins/sql/internal/database"
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+// Sender returns the adapter's sending side.
+func Sender() sdk.Sender { return sdk.Sends(open, sdk.Probes(), sdk.OnePart(), sdk.Responds()) }
+
+type sink struct {
+	db       *database.DB
+	poolSize int
+	plan     *plan
+	format   database.Format
+	// ids is nil with id_table: none.
+	ids *idTable
+	// port is the port's name. allNames adds its former names, sorted to avoid deadlocks.
+	port     string
+	allNames []string
+	// callsProcedure means that the statement could end the transaction. PostgreSQL prevents that.
+	callsProcedure bool
+
+	// server is nil until the checks have passed, and again after the server was unavailable.
+	server atomic.Pointer[serverLimits]
+}
+
+var (
+	_ sdk.Prober   = (*sink)(nil)
+	_ sdk.Examiner = (*sink)(nil)
+)
+
+func open(_ context.Context, p Properties, env sdk.Env) (sdk.Sink, error) {
+	plan, err := p.compile()
+	if err != nil {
+		return nil, err
+	}
+	s := &sink{plan: plan, format: p.Format, port: env.Endpoint, poolSize: max(env.MaxInFlight, 1)}
+	s.allNames = slices.Compact(slices.Sorted(slices.Values(append([]string{env.Endpoint}, env.FormerNames...))))
+	s.callsProcedure = p.Driver == database.SQLServer || p.Driver == database.MySQL && plan.statement.Words[0] == "CALL"
+	if s.db, err = database.Open(p.Connection, s.poolSize); err != nil {
+		return nil, err
+	}
+	if p.IDTable != noIDTable {
+		if s.ids, err = newIDTable(s.db, p.IDTable); err != nil {
+			return nil, errors.Join(err, s.db.Close())
+		}
+	}
+	return s, nil
+}
+
+// Send implements [sdk.Sink].
+func (s *sink) Send(ctx context.Context, m *sdk.Message) error {
+	if len(m.Parts) > 1 {
+		return sdk.Permanent(fmt.Errorf("the message has %d parts, but an sql port writes only one; split it at the receive location", len(m.Parts)))
+	}
+	limits, err := s.ready(ctx)
+	if err != nil {
+		return err
+	}
+	ports := []string{s.port}
+	if m.Attempted || m.Redelivered { // possibly under a former name
+		ports = s.allNames
+	}
+	var result record
+	err = s.db.Transact(ctx, func(ctx context.Context, tx *sql.Tx) (err error) {
+		result, err = s.write(ctx, tx, m, ports, limits)
+		return err
+	})
+	if errors.Is(err, errRecorded) {
+		return s.repeat(ctx, m, ports)
+	}
+	if err != nil {
+		return s.mark("write the message", err)
+	}
+	respond(m, result)
+	return nil
+}
+
+// write is the body of a message's transaction.
+func (s *sink) write(ctx context.Context, tx *sql.Tx, m *sdk.Message, ports []string, limits *serverLimits) (record, error) {
+	if s.ids == nil {
+		return s.execute(ctx, tx, m, limits)
+	}
+	// A procedure that commits early also commits the ID, which must not count as a delivery yet.
+	first := outcomeDone
+	if s.callsProcedure || m.WantsResponse() {
+		first = outcomeStarted
+	}
+	if err := s.ids.claim(ctx, tx, m.ID, ports, first); err != nil {
+		return record{}, err
+	}
+	result, err := s.execute(ctx, tx, m, limits)
+	if err != nil || first == outcomeDone {
+		return result, err
+	}
+	return result, s.ids.finish(ctx, tx, m.ID, ports, result)
+}
+
+// execute runs the statement for each row of a message.
+func (s *sink) execute(ctx context.Context, tx *sql.Tx, m *sdk.Message, limits *serverLimits) (record, error) {
+	content, err := m.Body().Open()
+	if err != nil {
+		return record{}, fmt.Errorf("open the content: %w", err)
+	}
+	defer content.Close()
+	var results resultSets
+	err = s.plan.eachRow(m, content, func(args []any) error {
+		if err := limits.check(args); err != nil {
+			return err
+		}
+		if m.WantsResponse() {
+			return results.add(s.db.Read(ctx, tx, s.plan.statement.SQL, args, maxResultBytes))
+		}
+		_, err := tx.ExecContext(ctx, s.plan.statement.SQL, args...)
+		return err
+	})
+	if err != nil || !m.WantsResponse() {
+		return record{outcome: outcomeDone}, err
+	}
+	return results.encode(s.format)
+}
+
+// repeat answers a send of a message that the ID table already has.
+func (s *sink) repeat(ctx context.Context, m *sdk.Message, ports []string) error {
+	r, err := s.ids.find(ctx, m.ID, ports)
+	if err != nil {
+		return err
+	}
+	if r.outcome == outcomeStarted {
+		// Not Permanent, which would promise that nothing was written.
+		return fmt.Errorf("the procedure committed on its own and then failed or was interrupted, so message %s may be partly written in %s; "+
+			"check its data, then discard the message, or delete its row from %s and resume it", m.ID, s.db.Connection.Target(), s.ids.name)
+	}
+	respond(m, r)
+	return nil
+}
+
+// errNotRecorded ends a probe's transaction with a rollback.
+var errNotRecorded = errors.New("the message ID is not recorded")
+
+// Probe implements [sdk.Prober]. A repeat would be harmless, but the runtime also relies on the
+// answer before it uses a backup port. The probe therefore inserts the ID, and rolls back.
+func (s *sink) Probe(ctx context.Context, m *sdk.Message) (sdk.Arrival, error) {
+	if s.ids == nil {
+		return sdk.Unknown, nil
+	}
+	if _, err := s.ready(ctx); err != nil {
+		return sdk.Unknown, err
+	}
+	err := s.db.Transact(ctx, func(ctx context.Context, tx *sql.Tx) error {
+		if err := s.ids.claim(ctx, tx, m.ID, s.allNames, outcomeStarted); err != nil {
+			return err
+		}
+		return errNotRecorded
+	})
+	if errors.Is(err, errNotRecorded) {
+		return sdk.Absent, nil
+	}
+	if !errors.Is(err, errRecorded) {
+		return sdk.Unknown, s.mark("check for the message", err)
+	}
+	switch r, err := s.ids.find(ctx, m.ID, s.allNames); {
+	case err != nil, r.outcome == outcomeStarted:
+		return sdk.Unknown, err
+	case r.outcome == outcomeDone:
+		return sdk.Arrived, nil
+	}
+	return sdk.Absent, nil // only a repeated send can return the stored response
+}
+
+// mark tags an error for the runtime.
+func (s *sink) mark(action string, err error) error {
+	if _, ok := errors.AsType[contentError](err); ok || errors.Is(err, errRolledBack) {
+		return sdk.Permanent(err)
+	}
+	class := s.db.Classify(err)
+	if class == database.Unavailable || class == database.Invalid {
+		// After a failover, pooled connections still lead to the former primary.
+		s.db.SetMaxIdleConns(0)
+		s.db.SetMaxIdleConns(s.poolSize)
+		s.server.Store(nil)
+	}
+	if _, ok := errors.AsType[tableError](err); ok && class != database.Locked && class != database.Deadlock && class != database.Unavailable {
+		return sdk.Disconnected(fmt.Errorf("%s in %s: %w", action, s.db.Connection.Target(), err))
+	}
+	return s.db.Mark(action, err)
+}
+
+// Close implements [sdk.Sink].
+func (s *sink) Close() error { return s.db.Close() }

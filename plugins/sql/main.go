@@ -1,0 +1,19 @@
+// Command fairlead-adapter-sql reads from and writes to SQL databases.
+package main
+
+import (
+	"github.com/fairlead-io/fairlead/plugins/sql/internal/send"
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+// version of the adapter, set at build time.
+var version = "0.1.0"
+
+var adapter = sdk.Adapter{
+	Name:    "sql",
+	Version: version,
+	Summary: "Polls and writes to PostgreSQL, MySQL, MariaDB, SQL Server and SQLite.",
+	Send:    send.Sender(),
+}
+
+func main() { sdk.Serve(adapter) }
