@@ -44,10 +44,19 @@ type queueBench struct {
 	js       jetstream.JetStream
 	streams  map[string]jetstream.Stream
 	subjects map[string]string // by stream
+	content  []byte            // of each message
+	server   *server
+	cluster  *cluster.Cluster
 	costs    costs
 }
 
 func newQueueBench(b *testing.B, nodes int, delivery string, options ...func(*cluster.Config)) *queueBench {
+	b.Helper()
+	return newQueueBenchWith(b, nodes, "delivery: "+delivery, options...)
+}
+
+// newQueueBenchWith adds one line of YAML to the receive location.
+func newQueueBenchWith(b *testing.B, nodes int, setting string, options ...func(*cluster.Config)) *queueBench {
 	b.Helper()
 	server := startServer(b, "nats")
 	nc, err := nats.Connect("nats://"+server.addr(), nats.UserInfo("tester", "secret"))
@@ -55,7 +64,7 @@ func newQueueBench(b *testing.B, nodes int, delivery string, options ...func(*cl
 		b.Fatal(err)
 	}
 	b.Cleanup(nc.Close)
-	q := &queueBench{streams: map[string]jetstream.Stream{}, subjects: map[string]string{}}
+	q := &queueBench{streams: map[string]jetstream.Stream{}, subjects: map[string]string{}, content: make([]byte, queueSize)}
 	if q.js, err = jetstream.New(nc, jetstream.WithPublishAsyncMaxPending(queueWindow)); err != nil {
 		b.Fatal(err)
 	}
@@ -76,7 +85,7 @@ receive_locations:
     adapter: queue
     endpoint: {broker: %[1]q, user: tester, password: secret, stream: IN, consumer: bench, prefetch: %[2]d}
     max_in_flight: %[2]d
-    delivery: %[3]s
+    %[3]s
     track: none
     to: [out]
 send_ports:
@@ -85,8 +94,8 @@ send_ports:
     adapter: queue
     max_in_flight: %[2]d
     endpoint: {broker: %[1]q, user: tester, password: secret, stream: OUT, subject: OUT.x}
-`, "nats://"+server.addr(), queueWindow, delivery), "carrier")
-	q.costs = newCosts(b, server, c)
+`, "nats://"+server.addr(), queueWindow, setting), "carrier")
+	q.server, q.cluster, q.costs = server, c, newCosts(b, server, c)
 	return q
 }
 
@@ -116,9 +125,8 @@ func (q *queueBench) compare(b *testing.B) {
 // fill publishes a round's messages and waits until they are stored.
 func (q *queueBench) fill(b *testing.B, stream string) {
 	b.Helper()
-	content := make([]byte, queueSize)
 	for range queueMessages {
-		if _, err := q.js.PublishAsync(q.subjects[stream], content, jetstream.WithStallWait(time.Minute)); err != nil {
+		if _, err := q.js.PublishAsync(q.subjects[stream], q.content, jetstream.WithStallWait(time.Minute)); err != nil {
 			b.Fatal(err)
 		}
 	}

@@ -73,7 +73,21 @@ func (r *run) put(e event) error {
 		}
 		inputs = append(inputs, in)
 	}
+	if e.Lines {
+		joinIntoFiles(inputs)
+	}
 	return r.add(src, inputs)
+}
+
+// joinIntoFiles makes inputs the lines of files of different lengths.
+func joinIntoFiles(inputs []*input) {
+	for i := 0; len(inputs) > 0; i++ {
+		file := inputs[:min(maxLines-i%3, len(inputs))]
+		for n, in := range file {
+			in.name, in.line, in.lines = file[0].name, n+1, len(file)
+		}
+		inputs = inputs[len(file):]
+	}
 }
 
 // rewrite gives new content of the same size to the delivered files that a source keeps.
@@ -205,12 +219,16 @@ func (r *run) deploy(d tree, number uint64) error {
 	if err != nil {
 		return err
 	}
+	files, err := stepFiles(file)
+	if err != nil {
+		return err
+	}
 	var reply *api.DeployReply
 	err = r.command(func(ctx context.Context, c *api.Client) (err error) {
 		if number != 0 {
 			reply, err = c.Restore(ctx, number, false)
 		} else {
-			reply, err = c.Deploy(ctx, api.DeployRequest{Name: "app.yaml", Source: string(file)})
+			reply, err = c.Deploy(ctx, api.DeployRequest{Name: "app.yaml", Source: string(file), Files: api.StepFiles(files).OrNil()})
 		}
 		return err
 	})

@@ -23,10 +23,6 @@ var excluded = map[string][]string{
 	"it runs at most once a minute, and its moves are those that scenarios already request": {
 		`hosts\.\*\.drill(\..*)?`,
 	},
-	"the generator does not produce processing steps yet": {
-		`(receive_locations|send_ports)\.\*\.(steps(\..*)?|failed_to)`,
-		`receive_locations\.\*\.on_bad_part(\..*)?`,
-	},
 	"it needs an adapter that returns responses; the tests of runtime/exchange cut the owner off at every step": {
 		`receive_locations\.\*\.reply_from`, `send_ports\.\*\.response_to(\..*)?`,
 	},

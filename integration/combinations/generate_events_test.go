@@ -35,7 +35,7 @@ func (g *generator) emit(events ...event) { g.s.Events = append(g.s.Events, even
 func (g *generator) traffic(f *flow, count int) event {
 	l := get[tree](g.d, locations, pick(g, f.sources...))
 	return event{
-		Do: "put", At: text(l, "at"), Count: count, Size: pick(g, 0, 0, 0, 2000, 2000, 300_000/count*3),
+		Do: "put", At: text(l, "at"), Count: count, Lines: f.steps, Size: pick(g, 0, 0, 0, 2000, 2000, 300_000/count*3),
 		Folder: get[int](l, "endpoint", "max_depth") > 0,
 	}
 }
@@ -107,7 +107,7 @@ func (g *generator) editIdle(f *flow) {
 // repeatNames sends different contents under the same names and with the same size.
 func (g *generator) repeatNames(f *flow) {
 	e := g.traffic(f, pick(g, 1, 3))
-	e.Repeat, e.Folder = true, false
+	e.Repeat, e.Folder, e.Lines = true, false, false
 	g.emit(e, e)
 }
 
@@ -130,7 +130,7 @@ func (g *generator) replaceKept(f *flow) {
 
 // fitsLarge reports whether large messages can pass through a flow in reasonable time.
 func (g *generator) fitsLarge(f *flow) bool {
-	return !g.s.has("fill") && !g.usesQueueServer() && !slices.ContainsFunc(f.sources, func(id string) bool {
+	return !f.steps && !g.s.has("fill") && !g.usesQueueServer() && !slices.ContainsFunc(f.sources, func(id string) bool {
 		return text(g.d, locations, id, "endpoint", "retake_interval") != ""
 	})
 }
@@ -191,9 +191,12 @@ func (g *generator) edit(f *flow) event {
 	}
 	changes := tree{}
 	for want := pick(g, 1, 1, 2); len(changes) < want; {
-		if g.chance(50) {
+		switch {
+		case f.steps && g.chance(50):
+			g.editSteps(f, changes)
+		case g.chance(50):
 			g.editLocation(f, changes)
-		} else {
+		default:
 			g.editPort(f, changes)
 		}
 	}

@@ -17,6 +17,8 @@ type generator struct {
 	serial    int
 	flows     []*flow
 	hosts     []string
+	// steps: the flows that can have steps do.
+	steps bool
 }
 
 // flow is a set of sources of one adapter and the ports that they send to.
@@ -26,10 +28,13 @@ type flow struct {
 	sources, ports []string
 	// keeps: the sources keep their items in at least one deployment.
 	keeps, ordered, routed bool
+	// steps: its files have several lines. byLine: it may have steps that treat lines differently,
+	// and so always splits into single lines. encrypts: it may have steps that encrypt.
+	steps, byLine, encrypts bool
 }
 
 func generate(seed uint64) scenario {
-	g := &generator{rng: rand.New(rand.NewPCG(seed, 0)), d: tree{}}
+	g := &generator{rng: rand.New(rand.NewPCG(seed, 0)), d: tree{}, steps: seed%stepsEvery == stepsEvery-1}
 	if g.chance(12) {
 		g.s.Nodes = 3
 	}
@@ -111,16 +116,23 @@ func (g *generator) addHosts() {
 func (g *generator) addFlow() {
 	f := &flow{adapter: pick(g, "file", "file", "file", "file", "ftp", "ftp", "imap"), keeps: g.chance(30), ordered: g.chance(22)}
 	f.routed = g.chance(30) && !slices.ContainsFunc(g.flows, func(other *flow) bool { return other.routed })
+	if g.steps && f.adapter != "imap" {
+		// A file that was split and kept is not checked against later destinations; see guarantees.md.
+		f.steps, f.keeps, f.byLine, f.encrypts = true, false, g.chance(55), g.chance(75)
+	}
 	g.flows = append(g.flows, f)
 	for range pick(g, 1, 1, 2) {
 		if g.chance(14) {
 			f.ports = append(f.ports, g.addQueue(f))
 		} else {
-			f.ports = append(f.ports, g.addPort(f, true))
+			f.ports = append(f.ports, g.addPort(f, !f.steps))
 		}
 	}
 	for range pick(g, 1, 1, 1, 2) {
 		f.sources = append(f.sources, g.addLocation(f))
+	}
+	if f.steps {
+		g.addSteps(f)
 	}
 	if f.routed {
 		routes := []any{tree{"name": "csv", "when": endsWith(f.adapter, ".csv"), "to": list(f.ports[0])}}
@@ -231,8 +243,8 @@ func (g *generator) connectionProperties(e tree) {
 	}
 }
 
-// addPort adds a port with a destination of its own. Only a direct port, which no queue feeds,
-// may name its files after the source's.
+// addPort adds a port with a destination of its own. Only a direct port, which no queue feeds and
+// which gets whole files, may name its files after the source's.
 func (g *generator) addPort(f *flow, direct bool) string {
 	adapter := pick(g, "file", "file", "file", "file", "ftp", "ftp", "smtp")
 	id, p := g.add(ports, adapter, "out")
@@ -277,7 +289,7 @@ func (g *generator) fileProperties(f *flow, p tree, direct bool) {
 	if f.ordered && direct && f.adapter == "imap" { // other ordered flows may have order_by
 		g.maybe(50, p, "ordered", true)
 	}
-	if g.chance(18) {
+	if !f.encrypts && g.chance(18) {
 		set(p, "endpoint.if_exists", "append")
 		set(p, "endpoint.name", "all"+appendSuffix)
 		return

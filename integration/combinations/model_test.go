@@ -3,6 +3,7 @@
 package combinations
 
 import (
+	"cmp"
 	"path"
 	"slices"
 	"strings"
@@ -39,8 +40,9 @@ type plan struct {
 	// id and location are empty if no location takes the input.
 	id       string
 	location tree
-	// targets is empty if no route matches.
+	// targets is empty if the input fails and there is no failed_to port, or if it is dropped.
 	targets []target
+	dropped bool
 }
 
 func planFor(d tree, in *input) plan {
@@ -54,7 +56,10 @@ func planFor(d tree, in *input) plan {
 				continue
 			}
 		}
-		return plan{id, l, targetsOf(d, id, in, target{ordered: true})}
+		if dropsAt(l, in) {
+			return plan{id: id, location: l, dropped: true}
+		}
+		return plan{id: id, location: l, targets: targetsOf(d, id, in, target{ordered: true})}
 	}
 	return plan{}
 }
@@ -77,10 +82,10 @@ func targetsOf(d tree, id string, in *input, way target) (targets []target) {
 	way.ordered = way.ordered && get[bool](l, "ordered")
 	way.atLeastOnce = way.atLeastOnce || l["delivery"] == "at-least-once"
 	way.paused = way.paused || l["enabled"] == false
-	for _, portID := range portsOf(d, l, in) {
+	for _, portID := range portsAfterSteps(d, l, in) {
 		t := way
 		t.port = get[tree](d, ports, portID)
-		backupID := text(t.port, "backup")
+		backupID := cmp.Or(text(t.port, "backup"), text(t.port, "failed_to"))
 		t.backup = get[tree](d, ports, backupID)
 		t.names = slices.Concat(way.names, []string{nameOf(d, locations, id), nameOf(d, ports, portID), nameOf(d, ports, backupID)})
 		t.suspendsInDoubt = t.suspendsInDoubt || t.port["in_doubt"] == "suspend"
@@ -97,6 +102,20 @@ func targetsOf(d tree, id string, in *input, way target) (targets []target) {
 		}
 	}
 	return targets
+}
+
+// portsAfterSteps is portsOf with failed_to ports in the place of those that an input fails to reach.
+func portsAfterSteps(d, location tree, in *input) []string {
+	to := portsOf(d, location, in)
+	if len(to) == 0 || failsAt(location, in) {
+		to = []string{text(location, "failed_to")}
+	}
+	for i, id := range to {
+		if p := get[tree](d, ports, id); hasStep(p, failingStep) && in.line == badLine {
+			to[i] = text(p, "failed_to")
+		}
+	}
+	return slices.DeleteFunc(to, func(id string) bool { return id == "" })
 }
 
 func portsOf(d, location tree, in *input) []string {

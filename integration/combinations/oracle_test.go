@@ -4,6 +4,7 @@ package combinations
 
 import (
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 	"time"
@@ -37,12 +38,14 @@ const (
 
 type violation struct{ kind, detail string }
 
-// input is one file or attachment. Its number is part of its content.
+// input is one file, line or attachment. Its number is part of its content.
 type input struct {
 	number               int
 	source, folder, name string
 	size                 int
 	put                  time.Time
+	// line, from 1, is set for an input that is one of the lines of a file.
+	line, lines int
 	// batch is shared by inputs that appeared at their source at the same instant. 0: none.
 	batch int
 
@@ -63,6 +66,9 @@ type input struct {
 func (in *input) String() string {
 	return fmt.Sprintf("input %d (%s of %s)", in.number, strings.TrimPrefix(in.folder+"/"+in.name, "/"), in.source)
 }
+
+// file returns the number of the first input in the same file.
+func (in *input) file() int { return in.number - max(in.line-1, 0) }
 
 // arrival is one copy of an input at a destination.
 type arrival struct {
@@ -148,8 +154,9 @@ func interruptsAt(place string) func(fault) bool {
 // reports counts the events of a kind that name an input. Behind a queue an input has no name,
 // so there every event about one of its ports counts.
 func (h *history) reports(kind string, in *input) (n int) {
+	stem := strings.TrimSuffix(in.name, path.Ext(in.name)) // a part's name has its number after this
 	for _, e := range h.events {
-		if e.Kind == kind && (strings.Contains(e.Text, in.name) || h.anyTarget(in, func(t target) bool {
+		if e.Kind == kind && (strings.Contains(e.Text, stem) || h.anyTarget(in, func(t target) bool {
 			return t.queued && strings.Contains(e.Text, "port "+t.names[len(t.names)-2]+":")
 		})) {
 			n++
@@ -158,9 +165,9 @@ func (h *history) reports(kind string, in *input) (n int) {
 	return n
 }
 
-// namesakes returns the other inputs with the same name.
+// namesakes returns the inputs in other files of the same name.
 func (h *history) namesakes(in *input) []*input {
-	return slices.DeleteFunc(slices.Clone(h.inputs), func(o *input) bool { return o == in || o.name != in.name })
+	return slices.DeleteFunc(slices.Clone(h.inputs), func(o *input) bool { return o.file() == in.file() || o.name != in.name })
 }
 
 // reached reports whether a target has an input, or had it until a reported replacement.
@@ -184,7 +191,7 @@ func (h *history) reached(in *input, t target) bool {
 }
 
 func (h *history) fulfills(in *input, p plan) bool {
-	return len(p.targets) > 0 && !slices.ContainsFunc(p.targets, func(t target) bool { return !h.reached(in, t) })
+	return p.dropped || len(p.targets) > 0 && !slices.ContainsFunc(p.targets, func(t target) bool { return !h.reached(in, t) })
 }
 
 // delivered reports whether an input has reached all destinations of one deployment. If it has
@@ -197,8 +204,8 @@ func (h *history) delivered(in *input) bool {
 		return slices.ContainsFunc(h.allPlans(in), func(p plan) bool { return h.fulfills(in, p) })
 	}
 	first := in.stayed
-	if adapterOf(in.source) == "imap" {
-		first = in.first // a finished attachment stays until the rest of its mail is finished
+	if adapterOf(in.source) == "imap" || in.line > 0 {
+		first = in.first // a finished attachment or part stays until the rest of its item is finished
 	}
 	plans := h.plans(in, first, in.seen+1)
 	for i, p := range plans {
@@ -374,7 +381,7 @@ func (h *history) overtaken(place string) (older, younger *input) {
 // maySuspend reports whether anything since a given time justifies the suspension of an input.
 func (h *history) maySuspend(in *input, since time.Time) bool {
 	plans := h.allPlans(in)
-	if slices.ContainsFunc(plans, func(p plan) bool { return len(p.targets) == 0 }) {
+	if slices.ContainsFunc(plans, func(p plan) bool { return len(p.targets) == 0 && !p.dropped }) {
 		return true
 	}
 	if h.versions[len(h.versions)-1].at.After(since) && (h.changedTargets(in) || h.changedReader(in)) {

@@ -159,10 +159,15 @@ var firstModified = time.Now().Add(-48 * time.Hour).Truncate(time.Second)
 func (f *folder) put(inputs []*input, doneFiles bool) error {
 	next := filepath.Join(f.root, "next")
 	var names []string
+	var data []byte
 	for _, in := range inputs {
+		if data = append(data, content(in.number, in.size)...); in.line < in.lines {
+			continue
+		}
 		name := filepath.Join(in.folder, in.name)
 		file, modified := filepath.Join(next, name), firstModified.Add(time.Duration(in.number)*7*time.Second)
-		err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, content(in.number, in.size), 0o600), os.Chtimes(file, modified, modified))
+		err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, data, 0o600), os.Chtimes(file, modified, modified))
+		data = data[:0]
 		if names = append(names, name); doneFiles {
 			names, err = append(names, name+doneSuffix), errors.Join(err, os.WriteFile(file+doneSuffix, nil, 0o600))
 		}

@@ -112,7 +112,7 @@ func resolveNames(d, e tree) {
 	for i, id := range texts(e, "to") {
 		get[[]any](e, "to")[i] = nameOf(d, ports, id)
 	}
-	for path, section := range map[string]string{"backup": ports, "claim_check.port": ports, "claims": locations} {
+	for path, section := range map[string]string{"backup": ports, "failed_to": ports, "claim_check.port": ports, "claims": locations} {
 		if id := text(e, strings.Split(path, ".")...); id != "" {
 			set(e, path, nameOf(d, section, id))
 		}

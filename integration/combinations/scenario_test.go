@@ -40,11 +40,12 @@ type event struct {
 	After int `yaml:"after,omitempty"`
 
 	// Count and Size describe the items of a put. Repeat reuses names, and Folder moves all
-	// items into the source at once, in a new subdirectory.
+	// items into the source at once, in a new subdirectory. With Lines, inputs share files.
 	Count  int  `yaml:"count,omitempty"`
 	Size   int  `yaml:"size,omitempty"`
 	Repeat bool `yaml:"repeat,omitempty"`
 	Folder bool `yaml:"folder,omitempty"`
+	Lines  bool `yaml:"lines,omitempty"`
 
 	// Set has the changes of a deploy, by dotted path. A null value removes the key.
 	Set tree `yaml:"set,omitempty"`

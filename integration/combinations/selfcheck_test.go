@@ -63,6 +63,41 @@ func TestShrinkingMinimizesScenario(t *testing.T) {
 	}
 }
 
+func TestOracleKnowsWhereEachLineBelongs(t *testing.T) {
+	const in = "receive_locations.in."
+	base := tree{
+		locations: tree{"in": tree{"at": "file-in", "to": list("out"), "failed_to": "errors", "steps": []any{splitStep(1), filterStep, failingStep}}},
+		ports:     tree{"out": tree{"at": "file-out"}, "errors": tree{"at": "file-errors"}},
+	}
+	for name, test := range map[string]struct {
+		onBadPart       string
+		arrived, failed []int
+		want            string
+	}{
+		"bad part":              {"fail_part", []int{1, 3}, []int{4}, ""},
+		"missing part":          {"fail_part", []int{1}, []int{4}, lost},
+		"part twice":            {"fail_part", []int{1, 3, 3}, []int{4}, duplicated},
+		"dropped part arrives":  {"fail_part", []int{1, 2, 3}, []int{4}, misrouted},
+		"bad item":              {"fail_item", nil, []int{1, 2, 3, 4}, ""},
+		"part of a failed item": {"fail_item", []int{1}, []int{1, 2, 3, 4}, misrouted},
+	} {
+		h := history{versions: []version{{deployment: edited(base, tree{in + "on_bad_part": test.onBadPart})}}}
+		h.arrivals = map[string]map[int][]arrival{"file-out": {}, "file-errors": {}}
+		for n := range maxLines {
+			h.inputs = append(h.inputs, &input{number: n + 1, name: "a.csv", source: "file-in"})
+		}
+		joinIntoFiles(h.inputs)
+		for place, numbers := range map[string][]int{"file-out": test.arrived, "file-errors": test.failed} {
+			for _, n := range numbers {
+				h.arrivals[place][n] = append(h.arrivals[place][n], arrival{})
+			}
+		}
+		if found := h.judge(true); (len(found) == 0) != (test.want == "") || len(found) > 0 && found[0].kind != test.want {
+			t.Errorf("%s: got %v, want %q", name, found, test.want)
+		}
+	}
+}
+
 func TestOracleDetectsViolations(t *testing.T) {
 	const in, out = "receive_locations.in.", "send_ports.out."
 	base := tree{

@@ -46,7 +46,7 @@ func (r *run) scanSources() error {
 			}
 			present[in.source] = found
 		}
-		if in.atSource = present[in.source][in.number]; in.atSource {
+		if in.atSource = present[in.source][in.file()]; in.atSource {
 			in.seen = max(len(r.versions)-1, 0)
 			for in.stayed < r.applied && time.Since(r.versions[in.stayed+1].at) > removalTime {
 				in.stayed++
@@ -107,15 +107,17 @@ func (r *run) noteEvents(events []api.Event) {
 
 func (r *run) noteArrivals(place string, messages []taken) {
 	for _, m := range messages {
-		number := numberOf(m.data)
-		if number == 0 || m.torn && !r.faultSince(r.began, interruptsAt(place)) {
-			r.garbage[place] = append(r.garbage[place], fmt.Sprintf("%d bytes: %.40s", len(m.data), m.data))
-			continue
+		for _, data := range records(m.data) {
+			number := numberOf(data)
+			if number == 0 || m.torn && !r.faultSince(r.began, interruptsAt(place)) {
+				r.garbage[place] = append(r.garbage[place], fmt.Sprintf("%d bytes: %.40s", len(data), data))
+				continue
+			}
+			if r.arrivals[place] == nil {
+				r.arrivals[place] = map[int][]arrival{}
+			}
+			r.arrivals[place][number] = append(r.arrivals[place][number], arrival{m.rank})
 		}
-		if r.arrivals[place] == nil {
-			r.arrivals[place] = map[int][]arrival{}
-		}
-		r.arrivals[place][number] = append(r.arrivals[place][number], arrival{m.rank})
 	}
 }
 

@@ -115,6 +115,9 @@ func (s *scenario) tidy() {
 				delete(e, "backup")
 				delete(e, "backup_after")
 			}
+			if get[tree](d, ports, text(e, "failed_to")) == nil {
+				delete(e, "failed_to")
+			}
 			for key, value := range e {
 				if t, ok := value.(tree); ok && len(t) == 0 {
 					delete(e, key)
