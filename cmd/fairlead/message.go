@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/fairlead-io/fairlead/internal/pipeline"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -243,11 +244,13 @@ func renderMessage(p *page, m *api.Message) {
 	for _, n := range m.Notices {
 		p.linef(eventStyle(n.Kind), "%s at port %s, %s%s", n.Kind, n.Port, localTime(&n.At), withReason(n.Text))
 	}
-	switch m.State {
-	case api.MessageSuspended:
+	switch parent, _ := pipeline.ParentOf(m.ID, m.Context); {
+	case parent != "":
+		p.linef(dim, "Item:     fairlead message show %s", parent)
+	case m.State == api.MessageSuspended:
 		p.linef(dim, "Retry:    fairlead message resume %s [--to PORT]", m.ID)
 		p.linef(dim, "Discard:  fairlead message discard %s", m.ID)
-	case api.MessageInFlight, api.MessageInDoubt:
+	case m.State == api.MessageInFlight, m.State == api.MessageInDoubt:
 		p.linef(dim, "Redirect: fairlead message resume %s --to PORT", m.ID)
 		p.linef(dim, "Discard:  fairlead message discard %s", m.ID)
 	}

@@ -50,7 +50,7 @@ func (s *stage) accept(r *adapterpb.StepResult) error {
 		return fmt.Errorf("%s: %s", s.step.label(), r.GetReason())
 	}
 	if q.parts > 0 { // the parts so far cannot be trusted, so the whole message fails
-		return s.step.failure(within(q.entry, r.GetPosition()), r.GetReason())
+		return s.step.failure(failurePosition(q.entry, r.GetPosition()), r.GetReason())
 	}
 	failed, err := s.failed(q.entry, r.GetPosition(), r.GetReason())
 	if err != nil {
@@ -149,7 +149,7 @@ func (s *stage) add(e *entry) error {
 
 // failed returns the entry for a part that has failed, or a *Failure if the whole message fails.
 func (s *stage) failed(e *entry, position, reason string) (*entry, error) {
-	position = within(e, position)
+	position = failurePosition(e, position)
 	if s.digest == nil || !s.SkipBadParts {
 		return nil, s.step.failure(position, reason)
 	}
@@ -188,6 +188,15 @@ func within(e *entry, position string) string {
 		return outer + position
 	}
 	return outer + ", " + position
+}
+
+// failurePosition is like within, but keeps a position in the part apart from the part's own.
+func failurePosition(e *entry, position string) string {
+	outer := e.GetContext()[itemcontext.Position]
+	if outer == "" || position == "" {
+		return outer + position
+	}
+	return outer + " (" + position + " of the part)"
 }
 
 // numbered returns the default name of a part, such as orders-000001.csv.

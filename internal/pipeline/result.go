@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/google/uuid"
 
@@ -130,6 +131,26 @@ func messageOf(root *adapterpb.Message, e *entry) *adapterpb.Message {
 // deduplicate by ID recognize a repeated part. It is a UUIDv7 with the parent's time, and the IDs
 // of one parent's parts sort in order.
 func PartID(parent string, index int) string { return DerivedID(parent, "", index) }
+
+// IsPartID reports whether id can be that of a part of the parent.
+func IsPartID(id, parent string) bool {
+	const sameTime = len("00000000-0000")
+	if len(id) < sameTime || !strings.HasPrefix(parent, id[:sameTime]) {
+		return false
+	}
+	part, err := uuid.Parse(id)
+	return err == nil && id == PartID(parent, int(binary.BigEndian.Uint32(part[12:])))
+}
+
+// ParentOf returns the ID of the message that a part was split from, and the part's index. parent is
+// empty for any other message, even if it has inherited a part's properties.
+func ParentOf(id string, context map[string]string) (parent string, index int) {
+	number, err := strconv.Atoi(context[itemcontext.Part])
+	if parent = context[itemcontext.ParentID]; err != nil || id != PartID(parent, number-1) {
+		return "", 0
+	}
+	return parent, number - 1
+}
 
 // DerivedID is like PartID for other series of messages that stem from one parent.
 func DerivedID(parent, series string, index int) string {

@@ -48,14 +48,14 @@ func (f *fanOut) begin(first bool) {
 }
 
 // deferred returns the ports that the message cannot reach without another commit: ports that
-// stage, and ports that it has to wait for. The intent records them as unsent. For all other
-// ports, the intent is the last commit before the send.
+// stage or have steps, and ports that it has to wait for. The intent records them as unsent. For
+// all other ports, the intent is the last commit before the send.
 func (f *fanOut) deferred(ctx context.Context, ports []string) (unsent []string) {
 	if f.fate.skipsLedger() || !f.fate.hasProgress() || f.fate.isInDoubt() && f.fate.current() == nil {
 		return nil
 	}
 	for _, port := range ports {
-		if state := f.r.e.sendPorts.get(port); state != nil && state.breaker.allowsNow(time.Now()) {
+		if state := f.r.e.sendPorts.get(port); state != nil && state.policy.Load().Steps == nil && state.breaker.allowsNow(time.Now()) {
 			if can := f.r.e.cfg.Caller.Abilities(ctx, port); can.Running && !can.Stages {
 				continue
 			}

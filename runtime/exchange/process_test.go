@@ -490,3 +490,41 @@ func TestOperatorSuspendsAndDiscardsSplitItem(t *testing.T) {
 		}
 	})
 }
+
+// The owner is lost while parts wait for their port, and the operator redirects the item before
+// the next owner has picked it up.
+func TestRedirectAppliesToPartsThatWereInFlight(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.items["one"] = "a,b"
+		w.useSteps(nil, splitting(","))
+		closed := func(time.Time) (string, time.Time) { return "stopped", time.Time{} }
+		e, s := w.owner(map[string]PortPolicy{"out": {Shut: closed}})
+		s.list()
+		waitIdle()
+		e.Close()
+		e, s = w.owner(map[string]PortPolicy{"out": {}, "other": {}})
+		defer e.Close()
+		if err := e.Suspend(t.Context(), "in", "one", "by an operator"); err != nil {
+			t.Fatal(err)
+		}
+		w.command(e, pb.OrderItems_RESUME, "other", "one")
+		s.list()
+		waitIdle()
+		w.want("", "out")
+		w.want("", "other", "a", "b")
+	})
+}
+
+func TestCrashDuringPortStepsLeavesNoDoubt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, "one")
+		w.probe = func(string, *Message) adapterpb.Arrival { return adapterpb.Arrival_ARRIVAL_UNKNOWN }
+		e, s := w.owner(map[string]PortPolicy{"out": {Steps: chainOf(t, ending(adapterpb.StepResult_RETRY, "", "the key has expired"))}})
+		s.list()
+		waitIdle()
+		e.Close()
+		w.term(0, map[string]PortPolicy{"out": {Steps: chainOf(t, salting()), SuspendInDoubt: true}})
+		w.want("", "out", "one")
+	})
+}

@@ -100,14 +100,15 @@ func mergeParts(open []*pb.OpenPart, c *pb.PartsChange) []*pb.OpenPart {
 	})
 }
 
-// resumeParts resumes the suspended parts of an item. If port is set, they are sent only there.
+// resumeParts resumes the suspended parts of an item. If port is set, all undelivered parts are
+// sent only there.
 func resumeParts(f *pb.Fate, port string) {
 	if len(f.GetParts().GetOpen()) == 0 {
 		return
 	}
 	changeDetails(f, func(d *pb.FateDetails) {
 		for _, p := range d.Parts.Open {
-			if was := p.GetFate(); was.GetState() == pb.Fate_SUSPENDED {
+			if was := p.GetFate(); was.GetState() == pb.Fate_SUSPENDED || port != "" && was.GetState() == pb.Fate_INTENDED {
 				p.Fate = resumed(was, port)
 				permitResend(p.Fate, was)
 			}

@@ -168,6 +168,9 @@ func (x *items) message(i ledger.Item) api.Message {
 		m.State = api.MessageSettled
 	}
 	undecided := f.GetState() == pb.Fate_SUSPENDED || f.GetState() == pb.Fate_INTENDED
+	if undecided {
+		addParts(&m, details.GetParts())
+	}
 	if on := f.GetKeptOn(); on != "" && undecided {
 		m.Where = "in the data directory of " + on + "; it is no longer at its source"
 	}

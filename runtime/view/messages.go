@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/tracking"
 	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
 )
@@ -140,6 +141,7 @@ func (x *items) messagesOf(f *api.MessageFilter, records []tracking.Record) []ap
 		}
 		enrich(&all[i], &records[i])
 	}
+	x.describeParts(all, records)
 	return all
 }
 
@@ -214,10 +216,11 @@ func (v *View) Message(ctx context.Context, id string) (*api.Message, error) {
 	} else {
 		m = x.fromHistory(&records[0])
 	}
-	if len(records) > 0 {
-		enrich(&m, &records[0])
-	}
 	one := []api.Message{m}
+	if len(records) > 0 {
+		enrich(&one[0], &records[0])
+		x.describeParts(one, records[:1])
+	}
 	if err := v.describe(ctx, one); err != nil {
 		return nil, err
 	}
@@ -233,13 +236,17 @@ func (v *View) Selected(ctx context.Context, o api.MessageCommand) (chosen []api
 		if err != nil {
 			return nil, nil, err
 		}
-		return list.Messages, nil, nil
+		return slices.DeleteFunc(list.Messages, func(m api.Message) bool { return strings.HasPrefix(m.Where, inItem) }), nil, nil
 	}
 	byID, x := map[string]api.Message{}, v.items()
 	for _, id := range o.IDs {
 		byID[id] = api.Message{}
 	}
+	var split []string
 	for i := range x.all() {
+		if state := i.Fate.GetState(); (state == pb.Fate_INTENDED || state == pb.Fate_SUSPENDED) && i.Fate.GetParts().IsSplit() {
+			split = append(split, i.Fate.GetMessageId())
+		}
 		if _, named := byID[i.Fate.GetMessageId()]; named && !x.skips(&api.MessageFilter{State: api.MessageDelivered}, i) {
 			byID[i.Fate.GetMessageId()] = x.message(i)
 		}
@@ -247,7 +254,7 @@ func (v *View) Selected(ctx context.Context, o api.MessageCommand) (chosen []api
 	for _, id := range o.IDs {
 		switch m := byID[id]; {
 		case m.ID == "":
-			skipped = append(skipped, api.SkippedMessage{ID: id, Reason: "not found in the ledger; it may already be settled"})
+			skipped = append(skipped, api.SkippedMessage{ID: id, Reason: explainUnknown(id, split)})
 		case m.State != api.MessageSuspended && m.State != api.MessageInFlight && m.State != api.MessageInDoubt && !m.Former:
 			skipped = append(skipped, api.SkippedMessage{ID: id, Reason: "it is already " + m.State})
 		default:

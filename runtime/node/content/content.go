@@ -15,6 +15,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/fairlead-io/fairlead/internal/pipeline"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
@@ -68,6 +69,9 @@ func (f *Finder) Content(ctx context.Context, id string, part int) (*api.Content
 	}
 	if err := api.Authorize(ctx, f.targetOf(m.Location)); err != nil {
 		return nil, err
+	}
+	if parent, _ := pipeline.ParentOf(m.ID, m.Context); parent != "" {
+		return nil, api.NotFound("message %s is a part, and parts are not stored; use the ID of its item, %s", m.ID, parent)
 	}
 	ask := &peerpb.ContentRequest{Message: m.ID, Record: cmp.Or(m.Record, m.Location), Key: m.Key, Location: m.Location, Part: int32(min(part, maxParts))}
 	found, err := f.copyOf(ctx, ask)

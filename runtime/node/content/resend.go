@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/fairlead-io/fairlead/internal/sorted"
+	"github.com/fairlead-io/fairlead/internal/pipeline"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
@@ -88,7 +89,9 @@ func (f *Finder) checkResend(ctx context.Context, m *api.Message, port string) (
 		return "", api.NotFound("no send port %q in the deployment; its ports are %s", port, strings.Join(sorted.Keys(d.SendPorts), ", "))
 	}
 	location, deployed := d.ReceiveLocations[m.Location]
-	switch {
+	switch parent, _ := pipeline.ParentOf(m.ID, m.Context); {
+	case parent != "":
+		return "", api.Conflict("message %s is a part, and parts are not stored; resending its item, %s, sends all parts again", m.ID, parent)
 	case m.State != api.MessageSettled && m.State != api.MessageDelivered && m.State != api.MessageDiscarded:
 		return "", api.Conflict("message %s is %s; only a finished message can be resent, so resume it instead", m.ID, m.State)
 	case m.State == api.MessageSettled && m.Settled == nil && len(m.Delivered) == 0: // the ledger does not track at-least-once messages
