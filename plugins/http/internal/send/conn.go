@@ -32,6 +32,7 @@ type pool struct {
 	dialer  *proxy.Dialer
 	tls     *tls.Config
 	timeout time.Duration
+	maxIdle time.Duration
 
 	mu   sync.Mutex
 	idle []*conn // oldest first; at most max_in_flight
@@ -42,7 +43,7 @@ type conn struct {
 	client *http.ClientConn
 	wire   *wire
 	tls    *tls.ConnectionState // nil for http
-	// idleSince is zero until the connection has been in the pool.
+	// idleSince is when the connection last entered the pool.
 	idleSince time.Time
 	// loggedIn means that an NTLM handshake has succeeded on this connection.
 	loggedIn bool
@@ -55,7 +56,7 @@ func (p *pool) get() *conn {
 	for len(p.idle) > 0 {
 		c := p.idle[len(p.idle)-1]
 		p.idle = p.idle[:len(p.idle)-1]
-		if c.client.Err() == nil && time.Since(c.idleSince) < maxIdle {
+		if c.client.Err() == nil && time.Since(c.idleSince) < p.maxIdle {
 			return c
 		}
 		c.close()

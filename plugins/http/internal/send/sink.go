@@ -62,7 +62,7 @@ func open(_ context.Context, p properties, _ sdk.Env) (sdk.Sink, error) {
 	p.UseTransport(&http.Transport{DialContext: dialer.DialContext, TLSClientConfig: tokenTLS, DisableKeepAlives: true}, p.ClientAuth == "basic")
 	s := &sink{
 		props: p, builder: b, secrets: secretsOf(p, b),
-		pool: &pool{target: b.target, dialer: dialer, tls: serverTLS, timeout: p.Timeout.D()},
+		pool: &pool{target: b.target, dialer: dialer, tls: serverTLS, timeout: p.Timeout.D(), maxIdle: maxIdle},
 	}
 	s.ntlmScheme.Store(new("NTLM"))
 	return s, nil
