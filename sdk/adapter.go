@@ -54,6 +54,7 @@ import (
 	"context"
 	"log/slog"
 	"sync"
+	"time"
 
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
@@ -109,12 +110,16 @@ type Env struct {
 	MaxInFlight int
 	// Examining means that the endpoint is opened only for its [Examiner], and will not run.
 	Examining bool
+	// PollEvery is a receive location's poll interval, or 0 if it is polled at fixed times. The SDK
+	// polls a [PolledSource] itself.
+	PollEvery time.Duration
 	// Log writes to the node's log and adds the endpoint's name. Do not log secrets.
 	Log *slog.Logger
 
 	note        func(text string)
 	changed     func()
 	reportError func(err error)
+	checkpoints *endpoint // nil outside a running receive location
 }
 
 // Note shows operators a notice about a healthy endpoint, such as a guarantee that this server
@@ -143,7 +148,8 @@ func (e Env) Changed() {
 	}
 }
 
-// Receiver is the receiving side of an adapter. Create one with [Polled] or [Pushed].
+// Receiver is the receiving side of an adapter. Create one with [Polled], [Pushed] or
+// [PolledOrPushed].
 type Receiver interface{ receiver() *receiverKind }
 
 // Sender is the sending side of an adapter. Create one with [Sends].
@@ -203,6 +209,23 @@ func Pushed[P any](open func(ctx context.Context, p P, env Env) (PushedSource, e
 	return k
 }
 
+// PolledOrPushed returns the receiving side for an adapter that has both kinds of source. pushes
+// selects the kind for one endpoint.
+func PolledOrPushed[P any](
+	pushes func(p P) bool,
+	openPolled func(ctx context.Context, p P, env Env) (PolledSource, error),
+	openPushed func(ctx context.Context, p P, env Env) (PushedSource, error),
+	opts ...Option,
+) Receiver {
+	k := Polled(openPolled, opts...).receiver()
+	k.openPushed = Pushed(openPushed).receiver().openPushed
+	k.pushes = func(properties []byte) bool {
+		p, err := DecodeProperties[P](properties)
+		return err == nil && pushes(p) // openPolled reports the error
+	}
+	return k
+}
+
 // Sends returns the sending side. open opens the sink for one endpoint.
 func Sends[P any](open func(ctx context.Context, p P, env Env) (Sink, error), opts ...Option) Sender {
 	k := newSenderKind[P](opts)
@@ -223,6 +246,12 @@ type receiverKind struct {
 	check      func(properties []byte) error
 	openPolled func(context.Context, []byte, Env) (PolledSource, error)
 	openPushed func(context.Context, []byte, Env) (PushedSource, error)
+	pushes     func(properties []byte) bool // nil unless both are set
+}
+
+// isPushed reports whether the endpoint with these properties has a PushedSource.
+func (k *receiverKind) isPushed(properties []byte) bool {
+	return k.openPushed != nil && (k.pushes == nil || k.pushes(properties))
 }
 
 type senderKind struct {

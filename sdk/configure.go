@@ -224,8 +224,9 @@ func (s *session) openLocation(ctx context.Context, e *endpoint, ec *adapterpb.E
 		return nil, fmt.Errorf("adapter %s cannot receive", s.adapter.Name)
 	}
 	k := s.adapter.Receive.receiver()
+	env.checkpoints, env.PollEvery = e, time.Duration(max(0, ec.GetPollEveryMs()))*time.Millisecond
 	err = e.guard("open", func() error {
-		if k.openPushed != nil {
+		if k.isPushed(ec.GetProperties()) {
 			src, err := k.openPushed(ctx, ec.GetProperties(), env)
 			l = newPushed(e, src, ec)
 			return checkOpened(err, src == nil)
@@ -234,7 +235,7 @@ func (s *session) openLocation(ctx context.Context, e *endpoint, ec *adapterpb.E
 		env.changed = func() { notify(changedCh) }
 		src, err := k.openPolled(ctx, ec.GetProperties(), env)
 		polled := newPolled(e, src, ec)
-		polled.changedCh, polled.mayTruncate = changedCh, s.config.GetTruncatedListings() && !env.Ordered
+		polled.changedCh, polled.mayTruncate, polled.inOrder = changedCh, s.config.GetTruncatedListings(), env.Ordered
 		l = polled
 		return checkOpened(err, src == nil)
 	})

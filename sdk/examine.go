@@ -180,7 +180,7 @@ func (s *server) openAny(ctx context.Context, e *adapterpb.Endpoint, env Env) (o
 		return nil, nil, fmt.Errorf("adapter %s cannot receive", s.adapter.Name)
 	}
 	k := s.adapter.Receive.receiver()
-	if k.openPushed != nil {
+	if k.isPushed(e.GetProperties()) {
 		src, err := k.openPushed(ctx, e.GetProperties(), env)
 		if err := checkOpened(err, src == nil); err != nil {
 			return nil, nil, err

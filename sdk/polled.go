@@ -32,6 +32,7 @@ type polled struct {
 	batch *batch
 	// mayTruncate means that the runtime can use truncated listings of this location.
 	mayTruncate bool
+	inOrder     bool // see Env.Ordered
 
 	pollCh      chan struct{}
 	changedCh   chan struct{} // see Env.Changed
@@ -49,6 +50,8 @@ type polled struct {
 	listedCh       chan struct{}
 	// truncated means that the latest listing was truncated. Such a listing does not count as merged.
 	truncated bool
+	// latest is the number of the latest successful listing, even if it was truncated.
+	latest int
 	// complete means that a complete listing has been sent.
 	complete bool
 	// settled holds the keys settled since the current listing began. It is nil between listings.
@@ -388,6 +391,7 @@ func (l *polled) mergeLocked(items []Item, started time.Time, truncated bool) me
 	}
 	m.offer = append(m.offer, l.sweepUnlistedLocked(started, now)...)
 	maps.DeleteFunc(l.removed, func(key, _ string) bool { return !l.settled[key] })
+	l.latest = l.rounds
 	if l.truncated = truncated; !truncated {
 		l.merged = l.rounds
 	}

@@ -17,6 +17,8 @@ type scope struct {
 	out     *outbox
 	growths *growthTable  // content that is sent while it is being read
 	workers *workers.Pool // for operations
+	// checkpoints is used only in the root, so that IDs stay unique when an endpoint is reopened.
+	checkpoints checkpointCalls
 
 	// ctx is canceled when the scope ends. accepting is also canceled when a drain begins.
 	ctx           context.Context

@@ -200,7 +200,7 @@ func (l *polled) settleItem(m *adapterpb.Settle) error {
 		if flushed != nil {
 			// The failed session may have deleted the item anyway. If it did not, the retry
 			// needs a handle from a new listing.
-			if l.awaitListing() != nil {
+			if l.awaitListing(key) != nil {
 				return err
 			}
 			if _, listed := l.current(key); !listed {
@@ -254,8 +254,9 @@ func (l *polled) awaitFlush(flushed <-chan error) error {
 	}
 }
 
-// awaitListing requests a listing, and waits for a successful one that began after this call.
-func (l *polled) awaitListing() error {
+// awaitListing requests a listing, and waits for a successful one that began after this call. A
+// truncated listing counts if it has the item, because a complete one may depend on this settle.
+func (l *polled) awaitListing(key string) error {
 	l.mu.Lock()
 	after := l.rounds
 	l.awaiting++
@@ -267,7 +268,7 @@ func (l *polled) awaitListing() error {
 	}()
 	for {
 		l.mu.Lock()
-		seen, next := l.merged > after, l.listedCh
+		seen, next := l.merged > after || l.latest > after && l.items[key].listed, l.listedCh
 		l.mu.Unlock()
 		if seen {
 			return nil

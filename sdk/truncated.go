@@ -2,6 +2,7 @@ package sdk
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 )
 
@@ -11,10 +12,15 @@ import (
 // the others, unless the location is ordered or keeps its items.
 var ErrTruncated = errors.New("the listing is incomplete")
 
+// ErrTruncatedInOrder is an [ErrTruncated] that also promises that every omitted item follows the
+// listed ones. An ordered location can use such a listing.
+var ErrTruncatedInOrder = fmt.Errorf("%w", ErrTruncated)
+
 // usableThoughTruncated reports whether the result of List is a truncated listing whose items can
 // be picked up. Kept items would never make room, and without a complete listing the runtime
 // cannot recognize a restored source.
 func (l *polled) usableThoughTruncated(items []Item, err error) bool {
 	return l.mayTruncate && errors.Is(err, ErrTruncated) && len(items) > 0 &&
+		(!l.inOrder || errors.Is(err, ErrTruncatedInOrder)) &&
 		!slices.ContainsFunc(items, func(it Item) bool { return it.Kept })
 }

@@ -103,6 +103,8 @@ type Config struct {
 	Fates map[string]map[string]*pb.Fate
 	// Fate returns an item's current fate in the replica, or nil.
 	Fate func(record, key string) *pb.Fate
+	// Checkpoint returns a record's checkpoint in the replica, or nil.
+	Checkpoint func(record string) []byte
 	// Suspended returns the number of suspended items that the replica has for a record. While
 	// it matches the exchange's own count, there are no new operator commands for suspended
 	// items. If Suspended is nil, the exchange checks every suspended item instead.
@@ -222,6 +224,8 @@ func locationOf(m *adapterpb.FromAdapter) string {
 	switch k := m.GetKind().(type) {
 	case *adapterpb.FromAdapter_Listing:
 		return k.Listing.GetLocation()
+	case *adapterpb.FromAdapter_Checkpoint:
+		return k.Checkpoint.GetLocation()
 	case *adapterpb.FromAdapter_LeftOut:
 		return k.LeftOut.GetLocation()
 	case *adapterpb.FromAdapter_Offer:

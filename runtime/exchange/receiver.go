@@ -34,6 +34,7 @@ type receiver struct {
 	requests   requestIntake
 	janitor    janitor
 	removals   removals
+	checkpoint checkpointStore
 	status     locationStatus
 	files      *claimFiles // nil unless the location holds claim content
 }
@@ -55,6 +56,7 @@ func newReceiver(e *Exchange, l Location, fates map[string]*pb.Fate) *receiver {
 	r.files = newClaimFiles(r)
 	r.removals = removals{receiver: r, byKey: map[string]*removal{}}
 	r.requests = requestIntake{receiver: r, storing: map[string]*delivery{}}
+	r.checkpoint = checkpointStore{receiver: r}
 	r.fates = fateTable{receiver: r}
 	r.fates.load(fates)
 	r.requests.sortLocked()
@@ -92,6 +94,8 @@ func (r *receiver) handle(link Link, m *adapterpb.FromAdapter) {
 		} else {
 			r.listing.addLocked(k.Listing)
 		}
+	case *adapterpb.FromAdapter_Checkpoint:
+		r.checkpoint.requestedLocked(link, k.Checkpoint)
 	case *adapterpb.FromAdapter_LeftOut:
 		r.status.backlog.report(k.LeftOut.GetGroups())
 	case *adapterpb.FromAdapter_Offer:

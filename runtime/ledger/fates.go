@@ -35,6 +35,9 @@ func (m *Machine) fates(b *pb.FateBatch) error {
 		if m.s.Version < VersionOfProgress && (c.GetProgress() != nil || c.GetNotice() != nil || c.GetPoll() != nil || usesSteps(c)) {
 			return fmt.Errorf("%w: change of kind %T", ErrUnknown, c.GetChange())
 		}
+		if err := m.checkCheckpoint(c); err != nil {
+			return err
+		}
 		if t := c.GetTakeOver(); t != nil && now == nil {
 			if err := m.checkTakeOver(g.Name, itemID.key, t); err != nil {
 				return err
@@ -62,6 +65,7 @@ func (m *Machine) fates(b *pb.FateBatch) error {
 		if r := m.s.Records[c.GetLocation()]; r != nil && c.GetPoll() != nil {
 			r.Poll = c.GetPoll()
 		}
+		m.saveCheckpoint(c)
 		if n := c.GetNotice(); n != nil {
 			m.recordNotice(c)
 			m.itemEvent(&pb.Event{Kind: n.GetKind(), Group: g.Name, Epoch: g.Epoch, GapMs: -1,

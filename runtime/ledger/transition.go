@@ -45,7 +45,7 @@ func NextFate(now *pb.Fate, c *pb.FateChange, epoch uint64, atMs int64) (*pb.Fat
 		return next, err
 	case *pb.FateChange_Parts:
 		return partsChanged(now, k.Parts, epoch)
-	case *pb.FateChange_Notice, *pb.FateChange_Poll:
+	case *pb.FateChange_Notice, *pb.FateChange_Poll, *pb.FateChange_Checkpoint:
 		return now, nil
 	case *pb.FateChange_Redirect:
 		return redirect(now, k.Redirect)

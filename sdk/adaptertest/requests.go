@@ -58,6 +58,8 @@ func (h *Handler) note(m *adapterpb.FromAdapter) {
 		h.noteListing(k.Listing)
 	case *adapterpb.FromAdapter_Offer:
 		h.noteOffer(k.Offer)
+	case *adapterpb.FromAdapter_Checkpoint:
+		h.noteCheckpoint(k.Checkpoint)
 	case *adapterpb.FromAdapter_LeftOut:
 		h.leftOut[k.LeftOut.GetLocation()] = k.LeftOut
 	case *adapterpb.FromAdapter_Content:

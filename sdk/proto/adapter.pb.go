@@ -303,7 +303,7 @@ func (x EndpointState_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use EndpointState_State.Descriptor instead.
 func (EndpointState_State) EnumDescriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{56, 0}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{58, 0}
 }
 
 type Error_Kind int32
@@ -365,7 +365,7 @@ func (x Error_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Error_Kind.Descriptor instead.
 func (Error_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{61, 0}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{63, 0}
 }
 
 type DescribeRequest struct {
@@ -1339,6 +1339,7 @@ type ToAdapter struct {
 	//	*ToAdapter_Release
 	//	*ToAdapter_Open
 	//	*ToAdapter_Close
+	//	*ToAdapter_Checkpointed
 	Kind          isToAdapter_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1534,6 +1535,15 @@ func (x *ToAdapter) GetClose() *Close {
 	return nil
 }
 
+func (x *ToAdapter) GetCheckpointed() *Checkpointed {
+	if x != nil {
+		if x, ok := x.Kind.(*ToAdapter_Checkpointed); ok {
+			return x.Checkpointed
+		}
+	}
+	return nil
+}
+
 type isToAdapter_Kind interface {
 	isToAdapter_Kind()
 }
@@ -1606,6 +1616,10 @@ type ToAdapter_Close struct {
 	Close *Close `protobuf:"bytes,17,opt,name=close,proto3,oneof"`
 }
 
+type ToAdapter_Checkpointed struct {
+	Checkpointed *Checkpointed `protobuf:"bytes,20,opt,name=checkpointed,proto3,oneof"`
+}
+
 func (*ToAdapter_Configure) isToAdapter_Kind() {}
 
 func (*ToAdapter_Lease) isToAdapter_Kind() {}
@@ -1639,6 +1653,8 @@ func (*ToAdapter_Release) isToAdapter_Kind() {}
 func (*ToAdapter_Open) isToAdapter_Kind() {}
 
 func (*ToAdapter_Close) isToAdapter_Kind() {}
+
+func (*ToAdapter_Checkpointed) isToAdapter_Kind() {}
 
 // ToAdapterFrame holds messages in the order in which they were sent.
 type ToAdapterFrame struct {
@@ -1750,6 +1766,7 @@ type FromAdapter struct {
 	//	*FromAdapter_Resolved
 	//	*FromAdapter_Opened
 	//	*FromAdapter_Closed
+	//	*FromAdapter_Checkpoint
 	Kind          isFromAdapter_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1945,6 +1962,15 @@ func (x *FromAdapter) GetClosed() *Closed {
 	return nil
 }
 
+func (x *FromAdapter) GetCheckpoint() *Checkpoint {
+	if x != nil {
+		if x, ok := x.Kind.(*FromAdapter_Checkpoint); ok {
+			return x.Checkpoint
+		}
+	}
+	return nil
+}
+
 type isFromAdapter_Kind interface {
 	isFromAdapter_Kind()
 }
@@ -2017,6 +2043,10 @@ type FromAdapter_Closed struct {
 	Closed *Closed `protobuf:"bytes,19,opt,name=closed,proto3,oneof"`
 }
 
+type FromAdapter_Checkpoint struct {
+	Checkpoint *Checkpoint `protobuf:"bytes,20,opt,name=checkpoint,proto3,oneof"`
+}
+
 func (*FromAdapter_Ready) isFromAdapter_Kind() {}
 
 func (*FromAdapter_Listing) isFromAdapter_Kind() {}
@@ -2050,6 +2080,8 @@ func (*FromAdapter_Resolved) isFromAdapter_Kind() {}
 func (*FromAdapter_Opened) isFromAdapter_Kind() {}
 
 func (*FromAdapter_Closed) isFromAdapter_Kind() {}
+
+func (*FromAdapter_Checkpoint) isFromAdapter_Kind() {}
 
 // Configure lists the endpoints that this handler starts with. It is sent first, once.
 type Configure struct {
@@ -3049,7 +3081,7 @@ type Listing struct {
 	HeldBack []*Item `protobuf:"bytes,4,rep,name=held_back,json=heldBack,proto3" json:"held_back,omitempty"`
 	// With final: the source did not return all of its items. The runtime takes the listed ones,
 	// and does not treat others as gone. Allowed only with Configure.truncated_listings, and not
-	// for ordered locations or kept items.
+	// for kept items. An ordered location may omit only items that follow the listed ones.
 	Truncated     bool `protobuf:"varint,5,opt,name=truncated,proto3" json:"truncated,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3120,6 +3152,149 @@ func (x *Listing) GetTruncated() bool {
 	return false
 }
 
+// Checkpoint loads or saves a receive location's position in a source that cannot store it. The
+// runtime answers with Checkpointed. Older runtimes do not answer.
+type Checkpoint struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Location string                 `protobuf:"bytes,1,opt,name=location,proto3" json:"location,omitempty"`
+	// Chosen by the adapter, and repeated in the answer.
+	Id uint64 `protobuf:"varint,2,opt,name=id,proto3" json:"id,omitempty"`
+	// If set, data replaces the checkpoint. The limit is 512 KiB.
+	Save          bool   `protobuf:"varint,3,opt,name=save,proto3" json:"save,omitempty"`
+	Data          []byte `protobuf:"bytes,4,opt,name=data,proto3" json:"data,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Checkpoint) Reset() {
+	*x = Checkpoint{}
+	mi := &file_sdk_proto_adapter_proto_msgTypes[35]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Checkpoint) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Checkpoint) ProtoMessage() {}
+
+func (x *Checkpoint) ProtoReflect() protoreflect.Message {
+	mi := &file_sdk_proto_adapter_proto_msgTypes[35]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Checkpoint.ProtoReflect.Descriptor instead.
+func (*Checkpoint) Descriptor() ([]byte, []int) {
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{35}
+}
+
+func (x *Checkpoint) GetLocation() string {
+	if x != nil {
+		return x.Location
+	}
+	return ""
+}
+
+func (x *Checkpoint) GetId() uint64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *Checkpoint) GetSave() bool {
+	if x != nil {
+		return x.Save
+	}
+	return false
+}
+
+func (x *Checkpoint) GetData() []byte {
+	if x != nil {
+		return x.Data
+	}
+	return nil
+}
+
+// Checkpointed answers Checkpoint. A save without an error is committed to the ledger; one with an
+// error may be.
+type Checkpointed struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Location string                 `protobuf:"bytes,1,opt,name=location,proto3" json:"location,omitempty"`
+	Id       uint64                 `protobuf:"varint,2,opt,name=id,proto3" json:"id,omitempty"`
+	// After a load: the checkpoint, or empty if there is none.
+	Data          []byte `protobuf:"bytes,3,opt,name=data,proto3" json:"data,omitempty"`
+	Error         *Error `protobuf:"bytes,4,opt,name=error,proto3" json:"error,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Checkpointed) Reset() {
+	*x = Checkpointed{}
+	mi := &file_sdk_proto_adapter_proto_msgTypes[36]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Checkpointed) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Checkpointed) ProtoMessage() {}
+
+func (x *Checkpointed) ProtoReflect() protoreflect.Message {
+	mi := &file_sdk_proto_adapter_proto_msgTypes[36]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Checkpointed.ProtoReflect.Descriptor instead.
+func (*Checkpointed) Descriptor() ([]byte, []int) {
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{36}
+}
+
+func (x *Checkpointed) GetLocation() string {
+	if x != nil {
+		return x.Location
+	}
+	return ""
+}
+
+func (x *Checkpointed) GetId() uint64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *Checkpointed) GetData() []byte {
+	if x != nil {
+		return x.Data
+	}
+	return nil
+}
+
+func (x *Checkpointed) GetError() *Error {
+	if x != nil {
+		return x.Error
+	}
+	return nil
+}
+
 // LeftOut reports the entries that a polled source skipped, and why. Each report replaces
 // the previous one, and is sent only when something has changed. Older runtimes ignore
 // it.
@@ -3133,7 +3308,7 @@ type LeftOut struct {
 
 func (x *LeftOut) Reset() {
 	*x = LeftOut{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[35]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3145,7 +3320,7 @@ func (x *LeftOut) String() string {
 func (*LeftOut) ProtoMessage() {}
 
 func (x *LeftOut) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[35]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3158,7 +3333,7 @@ func (x *LeftOut) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeftOut.ProtoReflect.Descriptor instead.
 func (*LeftOut) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{35}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *LeftOut) GetLocation() string {
@@ -3196,7 +3371,7 @@ type Offer struct {
 
 func (x *Offer) Reset() {
 	*x = Offer{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[36]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3208,7 +3383,7 @@ func (x *Offer) String() string {
 func (*Offer) ProtoMessage() {}
 
 func (x *Offer) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[36]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3221,7 +3396,7 @@ func (x *Offer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Offer.ProtoReflect.Descriptor instead.
 func (*Offer) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{36}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Offer) GetLocation() string {
@@ -3283,7 +3458,7 @@ type Take struct {
 
 func (x *Take) Reset() {
 	*x = Take{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[37]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3295,7 +3470,7 @@ func (x *Take) String() string {
 func (*Take) ProtoMessage() {}
 
 func (x *Take) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[37]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3308,7 +3483,7 @@ func (x *Take) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Take.ProtoReflect.Descriptor instead.
 func (*Take) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{37}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Take) GetLocation() string {
@@ -3364,7 +3539,7 @@ type Content struct {
 
 func (x *Content) Reset() {
 	*x = Content{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[38]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3376,7 +3551,7 @@ func (x *Content) String() string {
 func (*Content) ProtoMessage() {}
 
 func (x *Content) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[38]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3389,7 +3564,7 @@ func (x *Content) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Content.ProtoReflect.Descriptor instead.
 func (*Content) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{38}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Content) GetLocation() string {
@@ -3446,7 +3621,7 @@ type Dropped struct {
 
 func (x *Dropped) Reset() {
 	*x = Dropped{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[39]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3458,7 +3633,7 @@ func (x *Dropped) String() string {
 func (*Dropped) ProtoMessage() {}
 
 func (x *Dropped) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[39]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3471,7 +3646,7 @@ func (x *Dropped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Dropped.ProtoReflect.Descriptor instead.
 func (*Dropped) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{39}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Dropped) GetName() string {
@@ -3507,7 +3682,7 @@ type Reading struct {
 
 func (x *Reading) Reset() {
 	*x = Reading{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[40]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3519,7 +3694,7 @@ func (x *Reading) String() string {
 func (*Reading) ProtoMessage() {}
 
 func (x *Reading) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[40]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3532,7 +3707,7 @@ func (x *Reading) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reading.ProtoReflect.Descriptor instead.
 func (*Reading) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{40}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Reading) GetLocation() string {
@@ -3589,7 +3764,7 @@ type Part struct {
 
 func (x *Part) Reset() {
 	*x = Part{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[41]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3601,7 +3776,7 @@ func (x *Part) String() string {
 func (*Part) ProtoMessage() {}
 
 func (x *Part) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[41]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3614,7 +3789,7 @@ func (x *Part) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Part.ProtoReflect.Descriptor instead.
 func (*Part) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{41}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Part) GetName() string {
@@ -3705,7 +3880,7 @@ type ReadFailed struct {
 
 func (x *ReadFailed) Reset() {
 	*x = ReadFailed{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[42]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3717,7 +3892,7 @@ func (x *ReadFailed) String() string {
 func (*ReadFailed) ProtoMessage() {}
 
 func (x *ReadFailed) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[42]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3730,7 +3905,7 @@ func (x *ReadFailed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadFailed.ProtoReflect.Descriptor instead.
 func (*ReadFailed) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{42}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ReadFailed) GetLocation() string {
@@ -3771,7 +3946,7 @@ type Settle struct {
 
 func (x *Settle) Reset() {
 	*x = Settle{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[43]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3783,7 +3958,7 @@ func (x *Settle) String() string {
 func (*Settle) ProtoMessage() {}
 
 func (x *Settle) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[43]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3796,7 +3971,7 @@ func (x *Settle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settle.ProtoReflect.Descriptor instead.
 func (*Settle) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{43}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Settle) GetLocation() string {
@@ -3848,7 +4023,7 @@ type Answer struct {
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[44]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3860,7 +4035,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[44]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3873,7 +4048,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{44}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Answer) GetMessageId() string {
@@ -3911,7 +4086,7 @@ type Settled struct {
 
 func (x *Settled) Reset() {
 	*x = Settled{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[45]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3923,7 +4098,7 @@ func (x *Settled) String() string {
 func (*Settled) ProtoMessage() {}
 
 func (x *Settled) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[45]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3936,7 +4111,7 @@ func (x *Settled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settled.ProtoReflect.Descriptor instead.
 func (*Settled) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{45}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Settled) GetLocation() string {
@@ -3977,7 +4152,7 @@ type Message struct {
 
 func (x *Message) Reset() {
 	*x = Message{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[46]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3989,7 +4164,7 @@ func (x *Message) String() string {
 func (*Message) ProtoMessage() {}
 
 func (x *Message) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[46]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4002,7 +4177,7 @@ func (x *Message) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Message.ProtoReflect.Descriptor instead.
 func (*Message) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{46}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Message) GetId() string {
@@ -4058,7 +4233,7 @@ type Send struct {
 
 func (x *Send) Reset() {
 	*x = Send{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[47]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4070,7 +4245,7 @@ func (x *Send) String() string {
 func (*Send) ProtoMessage() {}
 
 func (x *Send) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[47]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4083,7 +4258,7 @@ func (x *Send) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Send.ProtoReflect.Descriptor instead.
 func (*Send) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{47}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Send) GetCall() uint64 {
@@ -4141,7 +4316,7 @@ type Publish struct {
 
 func (x *Publish) Reset() {
 	*x = Publish{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[48]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4153,7 +4328,7 @@ func (x *Publish) String() string {
 func (*Publish) ProtoMessage() {}
 
 func (x *Publish) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[48]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4166,7 +4341,7 @@ func (x *Publish) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Publish.ProtoReflect.Descriptor instead.
 func (*Publish) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{48}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Publish) GetCall() uint64 {
@@ -4219,7 +4394,7 @@ type Abort struct {
 
 func (x *Abort) Reset() {
 	*x = Abort{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[49]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4231,7 +4406,7 @@ func (x *Abort) String() string {
 func (*Abort) ProtoMessage() {}
 
 func (x *Abort) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[49]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4244,7 +4419,7 @@ func (x *Abort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Abort.ProtoReflect.Descriptor instead.
 func (*Abort) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{49}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Abort) GetCall() uint64 {
@@ -4281,7 +4456,7 @@ type Release struct {
 
 func (x *Release) Reset() {
 	*x = Release{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[50]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4293,7 +4468,7 @@ func (x *Release) String() string {
 func (*Release) ProtoMessage() {}
 
 func (x *Release) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[50]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4306,7 +4481,7 @@ func (x *Release) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Release.ProtoReflect.Descriptor instead.
 func (*Release) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{50}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *Release) GetCall() uint64 {
@@ -4348,7 +4523,7 @@ type Resolved struct {
 
 func (x *Resolved) Reset() {
 	*x = Resolved{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[51]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4360,7 +4535,7 @@ func (x *Resolved) String() string {
 func (*Resolved) ProtoMessage() {}
 
 func (x *Resolved) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[51]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4373,7 +4548,7 @@ func (x *Resolved) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resolved.ProtoReflect.Descriptor instead.
 func (*Resolved) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{51}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Resolved) GetCall() uint64 {
@@ -4428,7 +4603,7 @@ type Growth struct {
 
 func (x *Growth) Reset() {
 	*x = Growth{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[52]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4440,7 +4615,7 @@ func (x *Growth) String() string {
 func (*Growth) ProtoMessage() {}
 
 func (x *Growth) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[52]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4453,7 +4628,7 @@ func (x *Growth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Growth.ProtoReflect.Descriptor instead.
 func (*Growth) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{52}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Growth) GetCall() uint64 {
@@ -4504,7 +4679,7 @@ type Sent struct {
 
 func (x *Sent) Reset() {
 	*x = Sent{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[53]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4516,7 +4691,7 @@ func (x *Sent) String() string {
 func (*Sent) ProtoMessage() {}
 
 func (x *Sent) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[53]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4529,7 +4704,7 @@ func (x *Sent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sent.ProtoReflect.Descriptor instead.
 func (*Sent) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{53}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Sent) GetCall() uint64 {
@@ -4588,7 +4763,7 @@ type Probe struct {
 
 func (x *Probe) Reset() {
 	*x = Probe{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[54]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4600,7 +4775,7 @@ func (x *Probe) String() string {
 func (*Probe) ProtoMessage() {}
 
 func (x *Probe) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[54]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4613,7 +4788,7 @@ func (x *Probe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probe.ProtoReflect.Descriptor instead.
 func (*Probe) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{54}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *Probe) GetCall() uint64 {
@@ -4648,7 +4823,7 @@ type Probed struct {
 
 func (x *Probed) Reset() {
 	*x = Probed{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[55]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4660,7 +4835,7 @@ func (x *Probed) String() string {
 func (*Probed) ProtoMessage() {}
 
 func (x *Probed) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[55]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4673,7 +4848,7 @@ func (x *Probed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probed.ProtoReflect.Descriptor instead.
 func (*Probed) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{55}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Probed) GetCall() uint64 {
@@ -4710,7 +4885,7 @@ type EndpointState struct {
 
 func (x *EndpointState) Reset() {
 	*x = EndpointState{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[56]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4722,7 +4897,7 @@ func (x *EndpointState) String() string {
 func (*EndpointState) ProtoMessage() {}
 
 func (x *EndpointState) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[56]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4735,7 +4910,7 @@ func (x *EndpointState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndpointState.ProtoReflect.Descriptor instead.
 func (*EndpointState) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{56}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *EndpointState) GetEndpoint() string {
@@ -4775,7 +4950,7 @@ type Drain struct {
 
 func (x *Drain) Reset() {
 	*x = Drain{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[57]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4787,7 +4962,7 @@ func (x *Drain) String() string {
 func (*Drain) ProtoMessage() {}
 
 func (x *Drain) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[57]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4800,7 +4975,7 @@ func (x *Drain) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Drain.ProtoReflect.Descriptor instead.
 func (*Drain) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{57}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{59}
 }
 
 type Drained struct {
@@ -4811,7 +4986,7 @@ type Drained struct {
 
 func (x *Drained) Reset() {
 	*x = Drained{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[58]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4823,7 +4998,7 @@ func (x *Drained) String() string {
 func (*Drained) ProtoMessage() {}
 
 func (x *Drained) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[58]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4836,7 +5011,7 @@ func (x *Drained) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Drained.ProtoReflect.Descriptor instead.
 func (*Drained) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{58}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{60}
 }
 
 // Ping requests a Pong with the same number from the handler's main loop.
@@ -4849,7 +5024,7 @@ type Ping struct {
 
 func (x *Ping) Reset() {
 	*x = Ping{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[59]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4861,7 +5036,7 @@ func (x *Ping) String() string {
 func (*Ping) ProtoMessage() {}
 
 func (x *Ping) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[59]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4874,7 +5049,7 @@ func (x *Ping) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ping.ProtoReflect.Descriptor instead.
 func (*Ping) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{59}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *Ping) GetNumber() uint64 {
@@ -4893,7 +5068,7 @@ type Pong struct {
 
 func (x *Pong) Reset() {
 	*x = Pong{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[60]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4905,7 +5080,7 @@ func (x *Pong) String() string {
 func (*Pong) ProtoMessage() {}
 
 func (x *Pong) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[60]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4918,7 +5093,7 @@ func (x *Pong) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pong.ProtoReflect.Descriptor instead.
 func (*Pong) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{60}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *Pong) GetNumber() uint64 {
@@ -4944,7 +5119,7 @@ type Error struct {
 
 func (x *Error) Reset() {
 	*x = Error{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[61]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4956,7 +5131,7 @@ func (x *Error) String() string {
 func (*Error) ProtoMessage() {}
 
 func (x *Error) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[61]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4969,7 +5144,7 @@ func (x *Error) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Error.ProtoReflect.Descriptor instead.
 func (*Error) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{61}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *Error) GetKind() Error_Kind {
@@ -5011,7 +5186,7 @@ type CheckResponse_Problem struct {
 
 func (x *CheckResponse_Problem) Reset() {
 	*x = CheckResponse_Problem{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[64]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5023,7 +5198,7 @@ func (x *CheckResponse_Problem) String() string {
 func (*CheckResponse_Problem) ProtoMessage() {}
 
 func (x *CheckResponse_Problem) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[64]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5067,7 +5242,7 @@ type Examination_Step struct {
 
 func (x *Examination_Step) Reset() {
 	*x = Examination_Step{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[65]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5079,7 +5254,7 @@ func (x *Examination_Step) String() string {
 func (*Examination_Step) ProtoMessage() {}
 
 func (x *Examination_Step) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[65]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5129,7 +5304,7 @@ type Examination_Item struct {
 
 func (x *Examination_Item) Reset() {
 	*x = Examination_Item{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[66]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5141,7 +5316,7 @@ func (x *Examination_Item) String() string {
 func (*Examination_Item) ProtoMessage() {}
 
 func (x *Examination_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[66]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5189,7 +5364,7 @@ type Examination_Rejected struct {
 
 func (x *Examination_Rejected) Reset() {
 	*x = Examination_Rejected{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[67]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5201,7 +5376,7 @@ func (x *Examination_Rejected) String() string {
 func (*Examination_Rejected) ProtoMessage() {}
 
 func (x *Examination_Rejected) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[67]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5255,7 +5430,7 @@ type LeftOut_Group struct {
 
 func (x *LeftOut_Group) Reset() {
 	*x = LeftOut_Group{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[70]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5267,7 +5442,7 @@ func (x *LeftOut_Group) String() string {
 func (*LeftOut_Group) ProtoMessage() {}
 
 func (x *LeftOut_Group) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[70]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5280,7 +5455,7 @@ func (x *LeftOut_Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeftOut_Group.ProtoReflect.Descriptor instead.
 func (*LeftOut_Group) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{35, 0}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{37, 0}
 }
 
 func (x *LeftOut_Group) GetReason() string {
@@ -5428,7 +5603,7 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\bRejected\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x14\n" +
 	"\x05count\x18\x02 \x01(\x03R\x05count\x12\x14\n" +
-	"\x05names\x18\x03 \x03(\tR\x05names\"\x99\a\n" +
+	"\x05names\x18\x03 \x03(\tR\x05names\"\xe2\a\n" +
 	"\tToAdapter\x12>\n" +
 	"\tconfigure\x18\x01 \x01(\v2\x1e.fairlead.adapter.v1.ConfigureH\x00R\tconfigure\x122\n" +
 	"\x05lease\x18\x02 \x01(\v2\x1a.fairlead.adapter.v1.LeaseH\x00R\x05lease\x12/\n" +
@@ -5447,12 +5622,13 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\x05abort\x18\x0e \x01(\v2\x1a.fairlead.adapter.v1.AbortH\x00R\x05abort\x128\n" +
 	"\arelease\x18\x0f \x01(\v2\x1c.fairlead.adapter.v1.ReleaseH\x00R\arelease\x12/\n" +
 	"\x04open\x18\x10 \x01(\v2\x19.fairlead.adapter.v1.OpenH\x00R\x04open\x122\n" +
-	"\x05close\x18\x11 \x01(\v2\x1a.fairlead.adapter.v1.CloseH\x00R\x05closeB\x06\n" +
+	"\x05close\x18\x11 \x01(\v2\x1a.fairlead.adapter.v1.CloseH\x00R\x05close\x12G\n" +
+	"\fcheckpointed\x18\x14 \x01(\v2!.fairlead.adapter.v1.CheckpointedH\x00R\fcheckpointedB\x06\n" +
 	"\x04kind\"L\n" +
 	"\x0eToAdapterFrame\x12:\n" +
 	"\bmessages\x18\x01 \x03(\v2\x1e.fairlead.adapter.v1.ToAdapterR\bmessages\"P\n" +
 	"\x10FromAdapterFrame\x12<\n" +
-	"\bmessages\x18\x01 \x03(\v2 .fairlead.adapter.v1.FromAdapterR\bmessages\"\xec\a\n" +
+	"\bmessages\x18\x01 \x03(\v2 .fairlead.adapter.v1.FromAdapterR\bmessages\"\xaf\b\n" +
 	"\vFromAdapter\x122\n" +
 	"\x05ready\x18\x01 \x01(\v2\x1a.fairlead.adapter.v1.ReadyH\x00R\x05ready\x128\n" +
 	"\alisting\x18\x02 \x01(\v2\x1c.fairlead.adapter.v1.ListingH\x00R\alisting\x122\n" +
@@ -5472,7 +5648,10 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\bleft_out\x18\x10 \x01(\v2\x1c.fairlead.adapter.v1.LeftOutH\x00R\aleftOut\x12;\n" +
 	"\bresolved\x18\x11 \x01(\v2\x1d.fairlead.adapter.v1.ResolvedH\x00R\bresolved\x125\n" +
 	"\x06opened\x18\x12 \x01(\v2\x1b.fairlead.adapter.v1.OpenedH\x00R\x06opened\x125\n" +
-	"\x06closed\x18\x13 \x01(\v2\x1b.fairlead.adapter.v1.ClosedH\x00R\x06closedB\x06\n" +
+	"\x06closed\x18\x13 \x01(\v2\x1b.fairlead.adapter.v1.ClosedH\x00R\x06closed\x12A\n" +
+	"\n" +
+	"checkpoint\x18\x14 \x01(\v2\x1f.fairlead.adapter.v1.CheckpointH\x00R\n" +
+	"checkpointB\x06\n" +
 	"\x04kind\"\xcf\x01\n" +
 	"\tConfigure\x12\x12\n" +
 	"\x04host\x18\x01 \x01(\tR\x04host\x12\x12\n" +
@@ -5553,7 +5732,18 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\x05items\x18\x02 \x03(\v2\x19.fairlead.adapter.v1.ItemR\x05items\x12\x14\n" +
 	"\x05final\x18\x03 \x01(\bR\x05final\x126\n" +
 	"\theld_back\x18\x04 \x03(\v2\x19.fairlead.adapter.v1.ItemR\bheldBack\x12\x1c\n" +
-	"\ttruncated\x18\x05 \x01(\bR\ttruncated\"\xe6\x01\n" +
+	"\ttruncated\x18\x05 \x01(\bR\ttruncated\"`\n" +
+	"\n" +
+	"Checkpoint\x12\x1a\n" +
+	"\blocation\x18\x01 \x01(\tR\blocation\x12\x0e\n" +
+	"\x02id\x18\x02 \x01(\x04R\x02id\x12\x12\n" +
+	"\x04save\x18\x03 \x01(\bR\x04save\x12\x12\n" +
+	"\x04data\x18\x04 \x01(\fR\x04data\"\x80\x01\n" +
+	"\fCheckpointed\x12\x1a\n" +
+	"\blocation\x18\x01 \x01(\tR\blocation\x12\x0e\n" +
+	"\x02id\x18\x02 \x01(\x04R\x02id\x12\x12\n" +
+	"\x04data\x18\x03 \x01(\fR\x04data\x120\n" +
+	"\x05error\x18\x04 \x01(\v2\x1a.fairlead.adapter.v1.ErrorR\x05error\"\xe6\x01\n" +
 	"\aLeftOut\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12:\n" +
 	"\x06groups\x18\x02 \x03(\v2\".fairlead.adapter.v1.LeftOut.GroupR\x06groups\x1a\x82\x01\n" +
@@ -5751,7 +5941,7 @@ func file_sdk_proto_adapter_proto_rawDescGZIP() []byte {
 }
 
 var file_sdk_proto_adapter_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
-var file_sdk_proto_adapter_proto_msgTypes = make([]protoimpl.MessageInfo, 74)
+var file_sdk_proto_adapter_proto_msgTypes = make([]protoimpl.MessageInfo, 76)
 var file_sdk_proto_adapter_proto_goTypes = []any{
 	(Verdict)(0),                  // 0: fairlead.adapter.v1.Verdict
 	(Arrival)(0),                  // 1: fairlead.adapter.v1.Arrival
@@ -5793,159 +5983,164 @@ var file_sdk_proto_adapter_proto_goTypes = []any{
 	(*Request)(nil),               // 37: fairlead.adapter.v1.Request
 	(*Response)(nil),              // 38: fairlead.adapter.v1.Response
 	(*Listing)(nil),               // 39: fairlead.adapter.v1.Listing
-	(*LeftOut)(nil),               // 40: fairlead.adapter.v1.LeftOut
-	(*Offer)(nil),                 // 41: fairlead.adapter.v1.Offer
-	(*Take)(nil),                  // 42: fairlead.adapter.v1.Take
-	(*Content)(nil),               // 43: fairlead.adapter.v1.Content
-	(*Dropped)(nil),               // 44: fairlead.adapter.v1.Dropped
-	(*Reading)(nil),               // 45: fairlead.adapter.v1.Reading
-	(*Part)(nil),                  // 46: fairlead.adapter.v1.Part
-	(*ReadFailed)(nil),            // 47: fairlead.adapter.v1.ReadFailed
-	(*Settle)(nil),                // 48: fairlead.adapter.v1.Settle
-	(*Answer)(nil),                // 49: fairlead.adapter.v1.Answer
-	(*Settled)(nil),               // 50: fairlead.adapter.v1.Settled
-	(*Message)(nil),               // 51: fairlead.adapter.v1.Message
-	(*Send)(nil),                  // 52: fairlead.adapter.v1.Send
-	(*Publish)(nil),               // 53: fairlead.adapter.v1.Publish
-	(*Abort)(nil),                 // 54: fairlead.adapter.v1.Abort
-	(*Release)(nil),               // 55: fairlead.adapter.v1.Release
-	(*Resolved)(nil),              // 56: fairlead.adapter.v1.Resolved
-	(*Growth)(nil),                // 57: fairlead.adapter.v1.Growth
-	(*Sent)(nil),                  // 58: fairlead.adapter.v1.Sent
-	(*Probe)(nil),                 // 59: fairlead.adapter.v1.Probe
-	(*Probed)(nil),                // 60: fairlead.adapter.v1.Probed
-	(*EndpointState)(nil),         // 61: fairlead.adapter.v1.EndpointState
-	(*Drain)(nil),                 // 62: fairlead.adapter.v1.Drain
-	(*Drained)(nil),               // 63: fairlead.adapter.v1.Drained
-	(*Ping)(nil),                  // 64: fairlead.adapter.v1.Ping
-	(*Pong)(nil),                  // 65: fairlead.adapter.v1.Pong
-	(*Error)(nil),                 // 66: fairlead.adapter.v1.Error
-	nil,                           // 67: fairlead.adapter.v1.StepConfig.FilesEntry
-	nil,                           // 68: fairlead.adapter.v1.StepResult.ContextEntry
-	(*CheckResponse_Problem)(nil), // 69: fairlead.adapter.v1.CheckResponse.Problem
-	(*Examination_Step)(nil),      // 70: fairlead.adapter.v1.Examination.Step
-	(*Examination_Item)(nil),      // 71: fairlead.adapter.v1.Examination.Item
-	(*Examination_Rejected)(nil),  // 72: fairlead.adapter.v1.Examination.Rejected
-	nil,                           // 73: fairlead.adapter.v1.Item.ContextEntry
-	nil,                           // 74: fairlead.adapter.v1.Response.ContextEntry
-	(*LeftOut_Group)(nil),         // 75: fairlead.adapter.v1.LeftOut.Group
-	nil,                           // 76: fairlead.adapter.v1.Content.ContextEntry
-	nil,                           // 77: fairlead.adapter.v1.Reading.ContextEntry
-	nil,                           // 78: fairlead.adapter.v1.Message.ContextEntry
+	(*Checkpoint)(nil),            // 40: fairlead.adapter.v1.Checkpoint
+	(*Checkpointed)(nil),          // 41: fairlead.adapter.v1.Checkpointed
+	(*LeftOut)(nil),               // 42: fairlead.adapter.v1.LeftOut
+	(*Offer)(nil),                 // 43: fairlead.adapter.v1.Offer
+	(*Take)(nil),                  // 44: fairlead.adapter.v1.Take
+	(*Content)(nil),               // 45: fairlead.adapter.v1.Content
+	(*Dropped)(nil),               // 46: fairlead.adapter.v1.Dropped
+	(*Reading)(nil),               // 47: fairlead.adapter.v1.Reading
+	(*Part)(nil),                  // 48: fairlead.adapter.v1.Part
+	(*ReadFailed)(nil),            // 49: fairlead.adapter.v1.ReadFailed
+	(*Settle)(nil),                // 50: fairlead.adapter.v1.Settle
+	(*Answer)(nil),                // 51: fairlead.adapter.v1.Answer
+	(*Settled)(nil),               // 52: fairlead.adapter.v1.Settled
+	(*Message)(nil),               // 53: fairlead.adapter.v1.Message
+	(*Send)(nil),                  // 54: fairlead.adapter.v1.Send
+	(*Publish)(nil),               // 55: fairlead.adapter.v1.Publish
+	(*Abort)(nil),                 // 56: fairlead.adapter.v1.Abort
+	(*Release)(nil),               // 57: fairlead.adapter.v1.Release
+	(*Resolved)(nil),              // 58: fairlead.adapter.v1.Resolved
+	(*Growth)(nil),                // 59: fairlead.adapter.v1.Growth
+	(*Sent)(nil),                  // 60: fairlead.adapter.v1.Sent
+	(*Probe)(nil),                 // 61: fairlead.adapter.v1.Probe
+	(*Probed)(nil),                // 62: fairlead.adapter.v1.Probed
+	(*EndpointState)(nil),         // 63: fairlead.adapter.v1.EndpointState
+	(*Drain)(nil),                 // 64: fairlead.adapter.v1.Drain
+	(*Drained)(nil),               // 65: fairlead.adapter.v1.Drained
+	(*Ping)(nil),                  // 66: fairlead.adapter.v1.Ping
+	(*Pong)(nil),                  // 67: fairlead.adapter.v1.Pong
+	(*Error)(nil),                 // 68: fairlead.adapter.v1.Error
+	nil,                           // 69: fairlead.adapter.v1.StepConfig.FilesEntry
+	nil,                           // 70: fairlead.adapter.v1.StepResult.ContextEntry
+	(*CheckResponse_Problem)(nil), // 71: fairlead.adapter.v1.CheckResponse.Problem
+	(*Examination_Step)(nil),      // 72: fairlead.adapter.v1.Examination.Step
+	(*Examination_Item)(nil),      // 73: fairlead.adapter.v1.Examination.Item
+	(*Examination_Rejected)(nil),  // 74: fairlead.adapter.v1.Examination.Rejected
+	nil,                           // 75: fairlead.adapter.v1.Item.ContextEntry
+	nil,                           // 76: fairlead.adapter.v1.Response.ContextEntry
+	(*LeftOut_Group)(nil),         // 77: fairlead.adapter.v1.LeftOut.Group
+	nil,                           // 78: fairlead.adapter.v1.Content.ContextEntry
+	nil,                           // 79: fairlead.adapter.v1.Reading.ContextEntry
+	nil,                           // 80: fairlead.adapter.v1.Message.ContextEntry
 }
 var file_sdk_proto_adapter_proto_depIdxs = []int32{
-	15, // 0: fairlead.adapter.v1.Description.receive:type_name -> fairlead.adapter.v1.Side
-	15, // 1: fairlead.adapter.v1.Description.send:type_name -> fairlead.adapter.v1.Side
-	7,  // 2: fairlead.adapter.v1.Description.steps:type_name -> fairlead.adapter.v1.StepDescription
-	67, // 3: fairlead.adapter.v1.StepConfig.files:type_name -> fairlead.adapter.v1.StepConfig.FilesEntry
-	66, // 4: fairlead.adapter.v1.StepState.error:type_name -> fairlead.adapter.v1.Error
-	51, // 5: fairlead.adapter.v1.ProcessRequest.inputs:type_name -> fairlead.adapter.v1.Message
-	14, // 6: fairlead.adapter.v1.ProcessResponse.results:type_name -> fairlead.adapter.v1.StepResult
-	2,  // 7: fairlead.adapter.v1.StepResult.kind:type_name -> fairlead.adapter.v1.StepResult.Kind
-	46, // 8: fairlead.adapter.v1.StepResult.content:type_name -> fairlead.adapter.v1.Part
-	68, // 9: fairlead.adapter.v1.StepResult.context:type_name -> fairlead.adapter.v1.StepResult.ContextEntry
-	69, // 10: fairlead.adapter.v1.CheckResponse.problems:type_name -> fairlead.adapter.v1.CheckResponse.Problem
-	25, // 11: fairlead.adapter.v1.ExamineRequest.endpoint:type_name -> fairlead.adapter.v1.Endpoint
-	70, // 12: fairlead.adapter.v1.Examination.steps:type_name -> fairlead.adapter.v1.Examination.Step
-	71, // 13: fairlead.adapter.v1.Examination.items:type_name -> fairlead.adapter.v1.Examination.Item
-	72, // 14: fairlead.adapter.v1.Examination.rejected:type_name -> fairlead.adapter.v1.Examination.Rejected
-	24, // 15: fairlead.adapter.v1.ToAdapter.configure:type_name -> fairlead.adapter.v1.Configure
-	31, // 16: fairlead.adapter.v1.ToAdapter.lease:type_name -> fairlead.adapter.v1.Lease
-	32, // 17: fairlead.adapter.v1.ToAdapter.poll:type_name -> fairlead.adapter.v1.Poll
-	42, // 18: fairlead.adapter.v1.ToAdapter.take:type_name -> fairlead.adapter.v1.Take
-	48, // 19: fairlead.adapter.v1.ToAdapter.settle:type_name -> fairlead.adapter.v1.Settle
-	52, // 20: fairlead.adapter.v1.ToAdapter.send:type_name -> fairlead.adapter.v1.Send
-	59, // 21: fairlead.adapter.v1.ToAdapter.probe:type_name -> fairlead.adapter.v1.Probe
-	62, // 22: fairlead.adapter.v1.ToAdapter.drain:type_name -> fairlead.adapter.v1.Drain
-	64, // 23: fairlead.adapter.v1.ToAdapter.ping:type_name -> fairlead.adapter.v1.Ping
-	33, // 24: fairlead.adapter.v1.ToAdapter.pause:type_name -> fairlead.adapter.v1.Pause
-	34, // 25: fairlead.adapter.v1.ToAdapter.recall:type_name -> fairlead.adapter.v1.Recall
-	57, // 26: fairlead.adapter.v1.ToAdapter.growth:type_name -> fairlead.adapter.v1.Growth
-	53, // 27: fairlead.adapter.v1.ToAdapter.publish:type_name -> fairlead.adapter.v1.Publish
-	54, // 28: fairlead.adapter.v1.ToAdapter.abort:type_name -> fairlead.adapter.v1.Abort
-	55, // 29: fairlead.adapter.v1.ToAdapter.release:type_name -> fairlead.adapter.v1.Release
-	27, // 30: fairlead.adapter.v1.ToAdapter.open:type_name -> fairlead.adapter.v1.Open
-	29, // 31: fairlead.adapter.v1.ToAdapter.close:type_name -> fairlead.adapter.v1.Close
-	20, // 32: fairlead.adapter.v1.ToAdapterFrame.messages:type_name -> fairlead.adapter.v1.ToAdapter
-	23, // 33: fairlead.adapter.v1.FromAdapterFrame.messages:type_name -> fairlead.adapter.v1.FromAdapter
-	26, // 34: fairlead.adapter.v1.FromAdapter.ready:type_name -> fairlead.adapter.v1.Ready
-	39, // 35: fairlead.adapter.v1.FromAdapter.listing:type_name -> fairlead.adapter.v1.Listing
-	41, // 36: fairlead.adapter.v1.FromAdapter.offer:type_name -> fairlead.adapter.v1.Offer
-	43, // 37: fairlead.adapter.v1.FromAdapter.content:type_name -> fairlead.adapter.v1.Content
-	47, // 38: fairlead.adapter.v1.FromAdapter.read_failed:type_name -> fairlead.adapter.v1.ReadFailed
-	50, // 39: fairlead.adapter.v1.FromAdapter.settled:type_name -> fairlead.adapter.v1.Settled
-	58, // 40: fairlead.adapter.v1.FromAdapter.sent:type_name -> fairlead.adapter.v1.Sent
-	60, // 41: fairlead.adapter.v1.FromAdapter.probed:type_name -> fairlead.adapter.v1.Probed
-	61, // 42: fairlead.adapter.v1.FromAdapter.endpoint_state:type_name -> fairlead.adapter.v1.EndpointState
-	63, // 43: fairlead.adapter.v1.FromAdapter.drained:type_name -> fairlead.adapter.v1.Drained
-	65, // 44: fairlead.adapter.v1.FromAdapter.pong:type_name -> fairlead.adapter.v1.Pong
-	35, // 45: fairlead.adapter.v1.FromAdapter.recalled:type_name -> fairlead.adapter.v1.Recalled
-	45, // 46: fairlead.adapter.v1.FromAdapter.reading:type_name -> fairlead.adapter.v1.Reading
-	40, // 47: fairlead.adapter.v1.FromAdapter.left_out:type_name -> fairlead.adapter.v1.LeftOut
-	56, // 48: fairlead.adapter.v1.FromAdapter.resolved:type_name -> fairlead.adapter.v1.Resolved
-	28, // 49: fairlead.adapter.v1.FromAdapter.opened:type_name -> fairlead.adapter.v1.Opened
-	30, // 50: fairlead.adapter.v1.FromAdapter.closed:type_name -> fairlead.adapter.v1.Closed
-	25, // 51: fairlead.adapter.v1.Configure.endpoints:type_name -> fairlead.adapter.v1.Endpoint
-	61, // 52: fairlead.adapter.v1.Ready.rejected:type_name -> fairlead.adapter.v1.EndpointState
-	25, // 53: fairlead.adapter.v1.Open.endpoint:type_name -> fairlead.adapter.v1.Endpoint
-	26, // 54: fairlead.adapter.v1.Opened.ready:type_name -> fairlead.adapter.v1.Ready
-	66, // 55: fairlead.adapter.v1.Recalled.error:type_name -> fairlead.adapter.v1.Error
-	73, // 56: fairlead.adapter.v1.Item.context:type_name -> fairlead.adapter.v1.Item.ContextEntry
-	37, // 57: fairlead.adapter.v1.Item.request:type_name -> fairlead.adapter.v1.Request
-	74, // 58: fairlead.adapter.v1.Response.context:type_name -> fairlead.adapter.v1.Response.ContextEntry
-	36, // 59: fairlead.adapter.v1.Listing.items:type_name -> fairlead.adapter.v1.Item
-	36, // 60: fairlead.adapter.v1.Listing.held_back:type_name -> fairlead.adapter.v1.Item
-	75, // 61: fairlead.adapter.v1.LeftOut.groups:type_name -> fairlead.adapter.v1.LeftOut.Group
-	36, // 62: fairlead.adapter.v1.Offer.item:type_name -> fairlead.adapter.v1.Item
-	43, // 63: fairlead.adapter.v1.Offer.content:type_name -> fairlead.adapter.v1.Content
-	76, // 64: fairlead.adapter.v1.Content.context:type_name -> fairlead.adapter.v1.Content.ContextEntry
-	46, // 65: fairlead.adapter.v1.Content.parts:type_name -> fairlead.adapter.v1.Part
-	44, // 66: fairlead.adapter.v1.Content.dropped:type_name -> fairlead.adapter.v1.Dropped
-	77, // 67: fairlead.adapter.v1.Reading.context:type_name -> fairlead.adapter.v1.Reading.ContextEntry
-	46, // 68: fairlead.adapter.v1.Reading.part:type_name -> fairlead.adapter.v1.Part
-	66, // 69: fairlead.adapter.v1.ReadFailed.error:type_name -> fairlead.adapter.v1.Error
-	0,  // 70: fairlead.adapter.v1.Settle.verdict:type_name -> fairlead.adapter.v1.Verdict
-	49, // 71: fairlead.adapter.v1.Settle.answer:type_name -> fairlead.adapter.v1.Answer
-	38, // 72: fairlead.adapter.v1.Answer.response:type_name -> fairlead.adapter.v1.Response
-	66, // 73: fairlead.adapter.v1.Settled.error:type_name -> fairlead.adapter.v1.Error
-	78, // 74: fairlead.adapter.v1.Message.context:type_name -> fairlead.adapter.v1.Message.ContextEntry
-	46, // 75: fairlead.adapter.v1.Message.parts:type_name -> fairlead.adapter.v1.Part
-	51, // 76: fairlead.adapter.v1.Send.message:type_name -> fairlead.adapter.v1.Message
-	51, // 77: fairlead.adapter.v1.Publish.message:type_name -> fairlead.adapter.v1.Message
-	1,  // 78: fairlead.adapter.v1.Resolved.arrival:type_name -> fairlead.adapter.v1.Arrival
-	66, // 79: fairlead.adapter.v1.Resolved.error:type_name -> fairlead.adapter.v1.Error
-	66, // 80: fairlead.adapter.v1.Sent.error:type_name -> fairlead.adapter.v1.Error
-	44, // 81: fairlead.adapter.v1.Sent.dropped:type_name -> fairlead.adapter.v1.Dropped
-	38, // 82: fairlead.adapter.v1.Sent.response:type_name -> fairlead.adapter.v1.Response
-	51, // 83: fairlead.adapter.v1.Probe.message:type_name -> fairlead.adapter.v1.Message
-	1,  // 84: fairlead.adapter.v1.Probed.arrival:type_name -> fairlead.adapter.v1.Arrival
-	66, // 85: fairlead.adapter.v1.Probed.error:type_name -> fairlead.adapter.v1.Error
-	3,  // 86: fairlead.adapter.v1.EndpointState.state:type_name -> fairlead.adapter.v1.EndpointState.State
-	66, // 87: fairlead.adapter.v1.EndpointState.error:type_name -> fairlead.adapter.v1.Error
-	4,  // 88: fairlead.adapter.v1.Error.kind:type_name -> fairlead.adapter.v1.Error.Kind
-	5,  // 89: fairlead.adapter.v1.Adapter.Describe:input_type -> fairlead.adapter.v1.DescribeRequest
-	16, // 90: fairlead.adapter.v1.Adapter.Check:input_type -> fairlead.adapter.v1.CheckRequest
-	18, // 91: fairlead.adapter.v1.Adapter.Examine:input_type -> fairlead.adapter.v1.ExamineRequest
-	20, // 92: fairlead.adapter.v1.Adapter.Run:input_type -> fairlead.adapter.v1.ToAdapter
-	21, // 93: fairlead.adapter.v1.Adapter.RunFramed:input_type -> fairlead.adapter.v1.ToAdapterFrame
-	8,  // 94: fairlead.adapter.v1.Steps.CheckStep:input_type -> fairlead.adapter.v1.StepConfig
-	8,  // 95: fairlead.adapter.v1.Steps.OpenStep:input_type -> fairlead.adapter.v1.StepConfig
-	10, // 96: fairlead.adapter.v1.Steps.CloseStep:input_type -> fairlead.adapter.v1.CloseStepRequest
-	12, // 97: fairlead.adapter.v1.Steps.Process:input_type -> fairlead.adapter.v1.ProcessRequest
-	6,  // 98: fairlead.adapter.v1.Adapter.Describe:output_type -> fairlead.adapter.v1.Description
-	17, // 99: fairlead.adapter.v1.Adapter.Check:output_type -> fairlead.adapter.v1.CheckResponse
-	19, // 100: fairlead.adapter.v1.Adapter.Examine:output_type -> fairlead.adapter.v1.Examination
-	23, // 101: fairlead.adapter.v1.Adapter.Run:output_type -> fairlead.adapter.v1.FromAdapter
-	22, // 102: fairlead.adapter.v1.Adapter.RunFramed:output_type -> fairlead.adapter.v1.FromAdapterFrame
-	17, // 103: fairlead.adapter.v1.Steps.CheckStep:output_type -> fairlead.adapter.v1.CheckResponse
-	9,  // 104: fairlead.adapter.v1.Steps.OpenStep:output_type -> fairlead.adapter.v1.StepState
-	11, // 105: fairlead.adapter.v1.Steps.CloseStep:output_type -> fairlead.adapter.v1.CloseStepResponse
-	13, // 106: fairlead.adapter.v1.Steps.Process:output_type -> fairlead.adapter.v1.ProcessResponse
-	98, // [98:107] is the sub-list for method output_type
-	89, // [89:98] is the sub-list for method input_type
-	89, // [89:89] is the sub-list for extension type_name
-	89, // [89:89] is the sub-list for extension extendee
-	0,  // [0:89] is the sub-list for field type_name
+	15,  // 0: fairlead.adapter.v1.Description.receive:type_name -> fairlead.adapter.v1.Side
+	15,  // 1: fairlead.adapter.v1.Description.send:type_name -> fairlead.adapter.v1.Side
+	7,   // 2: fairlead.adapter.v1.Description.steps:type_name -> fairlead.adapter.v1.StepDescription
+	69,  // 3: fairlead.adapter.v1.StepConfig.files:type_name -> fairlead.adapter.v1.StepConfig.FilesEntry
+	68,  // 4: fairlead.adapter.v1.StepState.error:type_name -> fairlead.adapter.v1.Error
+	53,  // 5: fairlead.adapter.v1.ProcessRequest.inputs:type_name -> fairlead.adapter.v1.Message
+	14,  // 6: fairlead.adapter.v1.ProcessResponse.results:type_name -> fairlead.adapter.v1.StepResult
+	2,   // 7: fairlead.adapter.v1.StepResult.kind:type_name -> fairlead.adapter.v1.StepResult.Kind
+	48,  // 8: fairlead.adapter.v1.StepResult.content:type_name -> fairlead.adapter.v1.Part
+	70,  // 9: fairlead.adapter.v1.StepResult.context:type_name -> fairlead.adapter.v1.StepResult.ContextEntry
+	71,  // 10: fairlead.adapter.v1.CheckResponse.problems:type_name -> fairlead.adapter.v1.CheckResponse.Problem
+	25,  // 11: fairlead.adapter.v1.ExamineRequest.endpoint:type_name -> fairlead.adapter.v1.Endpoint
+	72,  // 12: fairlead.adapter.v1.Examination.steps:type_name -> fairlead.adapter.v1.Examination.Step
+	73,  // 13: fairlead.adapter.v1.Examination.items:type_name -> fairlead.adapter.v1.Examination.Item
+	74,  // 14: fairlead.adapter.v1.Examination.rejected:type_name -> fairlead.adapter.v1.Examination.Rejected
+	24,  // 15: fairlead.adapter.v1.ToAdapter.configure:type_name -> fairlead.adapter.v1.Configure
+	31,  // 16: fairlead.adapter.v1.ToAdapter.lease:type_name -> fairlead.adapter.v1.Lease
+	32,  // 17: fairlead.adapter.v1.ToAdapter.poll:type_name -> fairlead.adapter.v1.Poll
+	44,  // 18: fairlead.adapter.v1.ToAdapter.take:type_name -> fairlead.adapter.v1.Take
+	50,  // 19: fairlead.adapter.v1.ToAdapter.settle:type_name -> fairlead.adapter.v1.Settle
+	54,  // 20: fairlead.adapter.v1.ToAdapter.send:type_name -> fairlead.adapter.v1.Send
+	61,  // 21: fairlead.adapter.v1.ToAdapter.probe:type_name -> fairlead.adapter.v1.Probe
+	64,  // 22: fairlead.adapter.v1.ToAdapter.drain:type_name -> fairlead.adapter.v1.Drain
+	66,  // 23: fairlead.adapter.v1.ToAdapter.ping:type_name -> fairlead.adapter.v1.Ping
+	33,  // 24: fairlead.adapter.v1.ToAdapter.pause:type_name -> fairlead.adapter.v1.Pause
+	34,  // 25: fairlead.adapter.v1.ToAdapter.recall:type_name -> fairlead.adapter.v1.Recall
+	59,  // 26: fairlead.adapter.v1.ToAdapter.growth:type_name -> fairlead.adapter.v1.Growth
+	55,  // 27: fairlead.adapter.v1.ToAdapter.publish:type_name -> fairlead.adapter.v1.Publish
+	56,  // 28: fairlead.adapter.v1.ToAdapter.abort:type_name -> fairlead.adapter.v1.Abort
+	57,  // 29: fairlead.adapter.v1.ToAdapter.release:type_name -> fairlead.adapter.v1.Release
+	27,  // 30: fairlead.adapter.v1.ToAdapter.open:type_name -> fairlead.adapter.v1.Open
+	29,  // 31: fairlead.adapter.v1.ToAdapter.close:type_name -> fairlead.adapter.v1.Close
+	41,  // 32: fairlead.adapter.v1.ToAdapter.checkpointed:type_name -> fairlead.adapter.v1.Checkpointed
+	20,  // 33: fairlead.adapter.v1.ToAdapterFrame.messages:type_name -> fairlead.adapter.v1.ToAdapter
+	23,  // 34: fairlead.adapter.v1.FromAdapterFrame.messages:type_name -> fairlead.adapter.v1.FromAdapter
+	26,  // 35: fairlead.adapter.v1.FromAdapter.ready:type_name -> fairlead.adapter.v1.Ready
+	39,  // 36: fairlead.adapter.v1.FromAdapter.listing:type_name -> fairlead.adapter.v1.Listing
+	43,  // 37: fairlead.adapter.v1.FromAdapter.offer:type_name -> fairlead.adapter.v1.Offer
+	45,  // 38: fairlead.adapter.v1.FromAdapter.content:type_name -> fairlead.adapter.v1.Content
+	49,  // 39: fairlead.adapter.v1.FromAdapter.read_failed:type_name -> fairlead.adapter.v1.ReadFailed
+	52,  // 40: fairlead.adapter.v1.FromAdapter.settled:type_name -> fairlead.adapter.v1.Settled
+	60,  // 41: fairlead.adapter.v1.FromAdapter.sent:type_name -> fairlead.adapter.v1.Sent
+	62,  // 42: fairlead.adapter.v1.FromAdapter.probed:type_name -> fairlead.adapter.v1.Probed
+	63,  // 43: fairlead.adapter.v1.FromAdapter.endpoint_state:type_name -> fairlead.adapter.v1.EndpointState
+	65,  // 44: fairlead.adapter.v1.FromAdapter.drained:type_name -> fairlead.adapter.v1.Drained
+	67,  // 45: fairlead.adapter.v1.FromAdapter.pong:type_name -> fairlead.adapter.v1.Pong
+	35,  // 46: fairlead.adapter.v1.FromAdapter.recalled:type_name -> fairlead.adapter.v1.Recalled
+	47,  // 47: fairlead.adapter.v1.FromAdapter.reading:type_name -> fairlead.adapter.v1.Reading
+	42,  // 48: fairlead.adapter.v1.FromAdapter.left_out:type_name -> fairlead.adapter.v1.LeftOut
+	58,  // 49: fairlead.adapter.v1.FromAdapter.resolved:type_name -> fairlead.adapter.v1.Resolved
+	28,  // 50: fairlead.adapter.v1.FromAdapter.opened:type_name -> fairlead.adapter.v1.Opened
+	30,  // 51: fairlead.adapter.v1.FromAdapter.closed:type_name -> fairlead.adapter.v1.Closed
+	40,  // 52: fairlead.adapter.v1.FromAdapter.checkpoint:type_name -> fairlead.adapter.v1.Checkpoint
+	25,  // 53: fairlead.adapter.v1.Configure.endpoints:type_name -> fairlead.adapter.v1.Endpoint
+	63,  // 54: fairlead.adapter.v1.Ready.rejected:type_name -> fairlead.adapter.v1.EndpointState
+	25,  // 55: fairlead.adapter.v1.Open.endpoint:type_name -> fairlead.adapter.v1.Endpoint
+	26,  // 56: fairlead.adapter.v1.Opened.ready:type_name -> fairlead.adapter.v1.Ready
+	68,  // 57: fairlead.adapter.v1.Recalled.error:type_name -> fairlead.adapter.v1.Error
+	75,  // 58: fairlead.adapter.v1.Item.context:type_name -> fairlead.adapter.v1.Item.ContextEntry
+	37,  // 59: fairlead.adapter.v1.Item.request:type_name -> fairlead.adapter.v1.Request
+	76,  // 60: fairlead.adapter.v1.Response.context:type_name -> fairlead.adapter.v1.Response.ContextEntry
+	36,  // 61: fairlead.adapter.v1.Listing.items:type_name -> fairlead.adapter.v1.Item
+	36,  // 62: fairlead.adapter.v1.Listing.held_back:type_name -> fairlead.adapter.v1.Item
+	68,  // 63: fairlead.adapter.v1.Checkpointed.error:type_name -> fairlead.adapter.v1.Error
+	77,  // 64: fairlead.adapter.v1.LeftOut.groups:type_name -> fairlead.adapter.v1.LeftOut.Group
+	36,  // 65: fairlead.adapter.v1.Offer.item:type_name -> fairlead.adapter.v1.Item
+	45,  // 66: fairlead.adapter.v1.Offer.content:type_name -> fairlead.adapter.v1.Content
+	78,  // 67: fairlead.adapter.v1.Content.context:type_name -> fairlead.adapter.v1.Content.ContextEntry
+	48,  // 68: fairlead.adapter.v1.Content.parts:type_name -> fairlead.adapter.v1.Part
+	46,  // 69: fairlead.adapter.v1.Content.dropped:type_name -> fairlead.adapter.v1.Dropped
+	79,  // 70: fairlead.adapter.v1.Reading.context:type_name -> fairlead.adapter.v1.Reading.ContextEntry
+	48,  // 71: fairlead.adapter.v1.Reading.part:type_name -> fairlead.adapter.v1.Part
+	68,  // 72: fairlead.adapter.v1.ReadFailed.error:type_name -> fairlead.adapter.v1.Error
+	0,   // 73: fairlead.adapter.v1.Settle.verdict:type_name -> fairlead.adapter.v1.Verdict
+	51,  // 74: fairlead.adapter.v1.Settle.answer:type_name -> fairlead.adapter.v1.Answer
+	38,  // 75: fairlead.adapter.v1.Answer.response:type_name -> fairlead.adapter.v1.Response
+	68,  // 76: fairlead.adapter.v1.Settled.error:type_name -> fairlead.adapter.v1.Error
+	80,  // 77: fairlead.adapter.v1.Message.context:type_name -> fairlead.adapter.v1.Message.ContextEntry
+	48,  // 78: fairlead.adapter.v1.Message.parts:type_name -> fairlead.adapter.v1.Part
+	53,  // 79: fairlead.adapter.v1.Send.message:type_name -> fairlead.adapter.v1.Message
+	53,  // 80: fairlead.adapter.v1.Publish.message:type_name -> fairlead.adapter.v1.Message
+	1,   // 81: fairlead.adapter.v1.Resolved.arrival:type_name -> fairlead.adapter.v1.Arrival
+	68,  // 82: fairlead.adapter.v1.Resolved.error:type_name -> fairlead.adapter.v1.Error
+	68,  // 83: fairlead.adapter.v1.Sent.error:type_name -> fairlead.adapter.v1.Error
+	46,  // 84: fairlead.adapter.v1.Sent.dropped:type_name -> fairlead.adapter.v1.Dropped
+	38,  // 85: fairlead.adapter.v1.Sent.response:type_name -> fairlead.adapter.v1.Response
+	53,  // 86: fairlead.adapter.v1.Probe.message:type_name -> fairlead.adapter.v1.Message
+	1,   // 87: fairlead.adapter.v1.Probed.arrival:type_name -> fairlead.adapter.v1.Arrival
+	68,  // 88: fairlead.adapter.v1.Probed.error:type_name -> fairlead.adapter.v1.Error
+	3,   // 89: fairlead.adapter.v1.EndpointState.state:type_name -> fairlead.adapter.v1.EndpointState.State
+	68,  // 90: fairlead.adapter.v1.EndpointState.error:type_name -> fairlead.adapter.v1.Error
+	4,   // 91: fairlead.adapter.v1.Error.kind:type_name -> fairlead.adapter.v1.Error.Kind
+	5,   // 92: fairlead.adapter.v1.Adapter.Describe:input_type -> fairlead.adapter.v1.DescribeRequest
+	16,  // 93: fairlead.adapter.v1.Adapter.Check:input_type -> fairlead.adapter.v1.CheckRequest
+	18,  // 94: fairlead.adapter.v1.Adapter.Examine:input_type -> fairlead.adapter.v1.ExamineRequest
+	20,  // 95: fairlead.adapter.v1.Adapter.Run:input_type -> fairlead.adapter.v1.ToAdapter
+	21,  // 96: fairlead.adapter.v1.Adapter.RunFramed:input_type -> fairlead.adapter.v1.ToAdapterFrame
+	8,   // 97: fairlead.adapter.v1.Steps.CheckStep:input_type -> fairlead.adapter.v1.StepConfig
+	8,   // 98: fairlead.adapter.v1.Steps.OpenStep:input_type -> fairlead.adapter.v1.StepConfig
+	10,  // 99: fairlead.adapter.v1.Steps.CloseStep:input_type -> fairlead.adapter.v1.CloseStepRequest
+	12,  // 100: fairlead.adapter.v1.Steps.Process:input_type -> fairlead.adapter.v1.ProcessRequest
+	6,   // 101: fairlead.adapter.v1.Adapter.Describe:output_type -> fairlead.adapter.v1.Description
+	17,  // 102: fairlead.adapter.v1.Adapter.Check:output_type -> fairlead.adapter.v1.CheckResponse
+	19,  // 103: fairlead.adapter.v1.Adapter.Examine:output_type -> fairlead.adapter.v1.Examination
+	23,  // 104: fairlead.adapter.v1.Adapter.Run:output_type -> fairlead.adapter.v1.FromAdapter
+	22,  // 105: fairlead.adapter.v1.Adapter.RunFramed:output_type -> fairlead.adapter.v1.FromAdapterFrame
+	17,  // 106: fairlead.adapter.v1.Steps.CheckStep:output_type -> fairlead.adapter.v1.CheckResponse
+	9,   // 107: fairlead.adapter.v1.Steps.OpenStep:output_type -> fairlead.adapter.v1.StepState
+	11,  // 108: fairlead.adapter.v1.Steps.CloseStep:output_type -> fairlead.adapter.v1.CloseStepResponse
+	13,  // 109: fairlead.adapter.v1.Steps.Process:output_type -> fairlead.adapter.v1.ProcessResponse
+	101, // [101:110] is the sub-list for method output_type
+	92,  // [92:101] is the sub-list for method input_type
+	92,  // [92:92] is the sub-list for extension type_name
+	92,  // [92:92] is the sub-list for extension extendee
+	0,   // [0:92] is the sub-list for field type_name
 }
 
 func init() { file_sdk_proto_adapter_proto_init() }
@@ -5971,6 +6166,7 @@ func file_sdk_proto_adapter_proto_init() {
 		(*ToAdapter_Release)(nil),
 		(*ToAdapter_Open)(nil),
 		(*ToAdapter_Close)(nil),
+		(*ToAdapter_Checkpointed)(nil),
 	}
 	file_sdk_proto_adapter_proto_msgTypes[18].OneofWrappers = []any{
 		(*FromAdapter_Ready)(nil),
@@ -5990,8 +6186,9 @@ func file_sdk_proto_adapter_proto_init() {
 		(*FromAdapter_Resolved)(nil),
 		(*FromAdapter_Opened)(nil),
 		(*FromAdapter_Closed)(nil),
+		(*FromAdapter_Checkpoint)(nil),
 	}
-	file_sdk_proto_adapter_proto_msgTypes[41].OneofWrappers = []any{
+	file_sdk_proto_adapter_proto_msgTypes[43].OneofWrappers = []any{
 		(*Part_Inline)(nil),
 		(*Part_Spooled)(nil),
 	}
@@ -6001,7 +6198,7 @@ func file_sdk_proto_adapter_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sdk_proto_adapter_proto_rawDesc), len(file_sdk_proto_adapter_proto_rawDesc)),
 			NumEnums:      5,
-			NumMessages:   74,
+			NumMessages:   76,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

@@ -130,7 +130,7 @@ func (x Progress_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Progress_State.Descriptor instead.
 func (Progress_State) EnumDescriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{44, 0}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{45, 0}
 }
 
 type OrderItems_Order int32
@@ -179,7 +179,7 @@ func (x OrderItems_Order) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use OrderItems_Order.Descriptor instead.
 func (OrderItems_Order) EnumDescriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{55, 0}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{56, 0}
 }
 
 type Fate_State int32
@@ -237,7 +237,7 @@ func (x Fate_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Fate_State.Descriptor instead.
 func (Fate_State) EnumDescriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{91, 0}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{92, 0}
 }
 
 type Command struct {
@@ -3119,6 +3119,7 @@ type FateChange struct {
 	//	*FateChange_Poll
 	//	*FateChange_TakeOver
 	//	*FateChange_Parts
+	//	*FateChange_Checkpoint
 	//	*FateChange_Adopt
 	Change        isFateChange_Change `protobuf_oneof:"change"`
 	unknownFields protoimpl.UnknownFields
@@ -3275,6 +3276,15 @@ func (x *FateChange) GetParts() *PartsChange {
 	return nil
 }
 
+func (x *FateChange) GetCheckpoint() *Checkpoint {
+	if x != nil {
+		if x, ok := x.Change.(*FateChange_Checkpoint); ok {
+			return x.Checkpoint
+		}
+	}
+	return nil
+}
+
 func (x *FateChange) GetAdopt() *Adopt {
 	if x != nil {
 		if x, ok := x.Change.(*FateChange_Adopt); ok {
@@ -3340,6 +3350,11 @@ type FateChange_Parts struct {
 	Parts *PartsChange `protobuf:"bytes,22,opt,name=parts,proto3,oneof"`
 }
 
+type FateChange_Checkpoint struct {
+	// Since version 5: replaces Record.checkpoint. It has no key.
+	Checkpoint *Checkpoint `protobuf:"bytes,40,opt,name=checkpoint,proto3,oneof"`
+}
+
 type FateChange_Adopt struct {
 	// An operator has marked the item as delivered (see ReleaseLocation). Since version 3.
 	Adopt *Adopt `protobuf:"bytes,60,opt,name=adopt,proto3,oneof"`
@@ -3367,7 +3382,71 @@ func (*FateChange_TakeOver) isFateChange_Change() {}
 
 func (*FateChange_Parts) isFateChange_Change() {}
 
+func (*FateChange_Checkpoint) isFateChange_Change() {}
+
 func (*FateChange_Adopt) isFateChange_Change() {}
+
+// Checkpoint is a location's position in its source. Only the adapter understands the data.
+type Checkpoint struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Data  []byte                 `protobuf:"bytes,1,opt,name=data,proto3" json:"data,omitempty"`
+	// The node incarnation that saved it, and a number that increases within that incarnation.
+	Incarnation   string `protobuf:"bytes,2,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
+	Serial        uint64 `protobuf:"varint,3,opt,name=serial,proto3" json:"serial,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Checkpoint) Reset() {
+	*x = Checkpoint{}
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[36]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Checkpoint) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Checkpoint) ProtoMessage() {}
+
+func (x *Checkpoint) ProtoReflect() protoreflect.Message {
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[36]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Checkpoint.ProtoReflect.Descriptor instead.
+func (*Checkpoint) Descriptor() ([]byte, []int) {
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{36}
+}
+
+func (x *Checkpoint) GetData() []byte {
+	if x != nil {
+		return x.Data
+	}
+	return nil
+}
+
+func (x *Checkpoint) GetIncarnation() string {
+	if x != nil {
+		return x.Incarnation
+	}
+	return ""
+}
+
+func (x *Checkpoint) GetSerial() uint64 {
+	if x != nil {
+		return x.Serial
+	}
+	return 0
+}
 
 // Poll is the progress of a location's latest scheduled poll.
 type Poll struct {
@@ -3383,7 +3462,7 @@ type Poll struct {
 
 func (x *Poll) Reset() {
 	*x = Poll{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[36]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3395,7 +3474,7 @@ func (x *Poll) String() string {
 func (*Poll) ProtoMessage() {}
 
 func (x *Poll) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[36]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3408,7 +3487,7 @@ func (x *Poll) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Poll.ProtoReflect.Descriptor instead.
 func (*Poll) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{36}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Poll) GetUnfinished() bool {
@@ -3458,7 +3537,7 @@ type Intend struct {
 
 func (x *Intend) Reset() {
 	*x = Intend{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[37]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3470,7 +3549,7 @@ func (x *Intend) String() string {
 func (*Intend) ProtoMessage() {}
 
 func (x *Intend) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[37]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3483,7 +3562,7 @@ func (x *Intend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Intend.ProtoReflect.Descriptor instead.
 func (*Intend) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{37}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Intend) GetMessageId() string {
@@ -3577,7 +3656,7 @@ type RequestKey struct {
 
 func (x *RequestKey) Reset() {
 	*x = RequestKey{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[38]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3589,7 +3668,7 @@ func (x *RequestKey) String() string {
 func (*RequestKey) ProtoMessage() {}
 
 func (x *RequestKey) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[38]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3602,7 +3681,7 @@ func (x *RequestKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestKey.ProtoReflect.Descriptor instead.
 func (*RequestKey) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{38}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *RequestKey) GetFingerprint() uint64 {
@@ -3632,7 +3711,7 @@ type Output struct {
 
 func (x *Output) Reset() {
 	*x = Output{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[39]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3644,7 +3723,7 @@ func (x *Output) String() string {
 func (*Output) ProtoMessage() {}
 
 func (x *Output) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[39]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3657,7 +3736,7 @@ func (x *Output) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Output.ProtoReflect.Descriptor instead.
 func (*Output) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{39}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Output) GetFilename() string {
@@ -3698,7 +3777,7 @@ type MessageFailure struct {
 
 func (x *MessageFailure) Reset() {
 	*x = MessageFailure{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[40]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3710,7 +3789,7 @@ func (x *MessageFailure) String() string {
 func (*MessageFailure) ProtoMessage() {}
 
 func (x *MessageFailure) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[40]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3723,7 +3802,7 @@ func (x *MessageFailure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageFailure.ProtoReflect.Descriptor instead.
 func (*MessageFailure) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{40}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *MessageFailure) GetPort() string {
@@ -3781,7 +3860,7 @@ type Parts struct {
 
 func (x *Parts) Reset() {
 	*x = Parts{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[41]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3793,7 +3872,7 @@ func (x *Parts) String() string {
 func (*Parts) ProtoMessage() {}
 
 func (x *Parts) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[41]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3806,7 +3885,7 @@ func (x *Parts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Parts.ProtoReflect.Descriptor instead.
 func (*Parts) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{41}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Parts) GetDigest() []byte {
@@ -3856,7 +3935,7 @@ type OpenPart struct {
 
 func (x *OpenPart) Reset() {
 	*x = OpenPart{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[42]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3868,7 +3947,7 @@ func (x *OpenPart) String() string {
 func (*OpenPart) ProtoMessage() {}
 
 func (x *OpenPart) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[42]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3881,7 +3960,7 @@ func (x *OpenPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenPart.ProtoReflect.Descriptor instead.
 func (*OpenPart) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{42}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *OpenPart) GetIndex() uint32 {
@@ -3913,7 +3992,7 @@ type PartsChange struct {
 
 func (x *PartsChange) Reset() {
 	*x = PartsChange{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[43]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3925,7 +4004,7 @@ func (x *PartsChange) String() string {
 func (*PartsChange) ProtoMessage() {}
 
 func (x *PartsChange) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[43]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3938,7 +4017,7 @@ func (x *PartsChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartsChange.ProtoReflect.Descriptor instead.
 func (*PartsChange) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{43}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *PartsChange) GetParts() *Parts {
@@ -3981,7 +4060,7 @@ type Progress struct {
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[44]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3993,7 +4072,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[44]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4006,7 +4085,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{44}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Progress) GetPort() string {
@@ -4064,7 +4143,7 @@ type TakeOver struct {
 
 func (x *TakeOver) Reset() {
 	*x = TakeOver{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[45]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4076,7 +4155,7 @@ func (x *TakeOver) String() string {
 func (*TakeOver) ProtoMessage() {}
 
 func (x *TakeOver) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[45]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4089,7 +4168,7 @@ func (x *TakeOver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeOver.ProtoReflect.Descriptor instead.
 func (*TakeOver) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{45}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *TakeOver) GetFrom() string {
@@ -4128,7 +4207,7 @@ type Notice struct {
 
 func (x *Notice) Reset() {
 	*x = Notice{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[46]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4140,7 +4219,7 @@ func (x *Notice) String() string {
 func (*Notice) ProtoMessage() {}
 
 func (x *Notice) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[46]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4153,7 +4232,7 @@ func (x *Notice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notice.ProtoReflect.Descriptor instead.
 func (*Notice) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{46}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Notice) GetKind() string {
@@ -4205,7 +4284,7 @@ type Redirect struct {
 
 func (x *Redirect) Reset() {
 	*x = Redirect{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[47]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4217,7 +4296,7 @@ func (x *Redirect) String() string {
 func (*Redirect) ProtoMessage() {}
 
 func (x *Redirect) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[47]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4230,7 +4309,7 @@ func (x *Redirect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Redirect.ProtoReflect.Descriptor instead.
 func (*Redirect) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{47}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Redirect) GetFrom() string {
@@ -4272,7 +4351,7 @@ type Delivered struct {
 
 func (x *Delivered) Reset() {
 	*x = Delivered{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[48]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4284,7 +4363,7 @@ func (x *Delivered) String() string {
 func (*Delivered) ProtoMessage() {}
 
 func (x *Delivered) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[48]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4297,7 +4376,7 @@ func (x *Delivered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delivered.ProtoReflect.Descriptor instead.
 func (*Delivered) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{48}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Delivered) GetPorts() []string {
@@ -4325,7 +4404,7 @@ type Delivery struct {
 
 func (x *Delivery) Reset() {
 	*x = Delivery{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[49]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4337,7 +4416,7 @@ func (x *Delivery) String() string {
 func (*Delivery) ProtoMessage() {}
 
 func (x *Delivery) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[49]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4350,7 +4429,7 @@ func (x *Delivery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delivery.ProtoReflect.Descriptor instead.
 func (*Delivery) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{49}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Delivery) GetPort() string {
@@ -4387,7 +4466,7 @@ type Suspend struct {
 
 func (x *Suspend) Reset() {
 	*x = Suspend{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[50]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4399,7 +4478,7 @@ func (x *Suspend) String() string {
 func (*Suspend) ProtoMessage() {}
 
 func (x *Suspend) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[50]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4412,7 +4491,7 @@ func (x *Suspend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Suspend.ProtoReflect.Descriptor instead.
 func (*Suspend) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{50}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Suspend) GetReason() string {
@@ -4469,7 +4548,7 @@ type Attempt struct {
 
 func (x *Attempt) Reset() {
 	*x = Attempt{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[51]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4481,7 +4560,7 @@ func (x *Attempt) String() string {
 func (*Attempt) ProtoMessage() {}
 
 func (x *Attempt) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[51]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4494,7 +4573,7 @@ func (x *Attempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attempt.ProtoReflect.Descriptor instead.
 func (*Attempt) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{51}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *Attempt) GetAtMs() int64 {
@@ -4528,7 +4607,7 @@ type Adopt struct {
 
 func (x *Adopt) Reset() {
 	*x = Adopt{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[52]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4540,7 +4619,7 @@ func (x *Adopt) String() string {
 func (*Adopt) ProtoMessage() {}
 
 func (x *Adopt) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[52]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4553,7 +4632,7 @@ func (x *Adopt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Adopt.ProtoReflect.Descriptor instead.
 func (*Adopt) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{52}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Adopt) GetMessageId() string {
@@ -4578,7 +4657,7 @@ type Settled struct {
 
 func (x *Settled) Reset() {
 	*x = Settled{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[53]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4590,7 +4669,7 @@ func (x *Settled) String() string {
 func (*Settled) ProtoMessage() {}
 
 func (x *Settled) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[53]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4603,7 +4682,7 @@ func (x *Settled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settled.ProtoReflect.Descriptor instead.
 func (*Settled) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{53}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{54}
 }
 
 type Forget struct {
@@ -4614,7 +4693,7 @@ type Forget struct {
 
 func (x *Forget) Reset() {
 	*x = Forget{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[54]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4626,7 +4705,7 @@ func (x *Forget) String() string {
 func (*Forget) ProtoMessage() {}
 
 func (x *Forget) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[54]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4639,7 +4718,7 @@ func (x *Forget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forget.ProtoReflect.Descriptor instead.
 func (*Forget) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{54}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{55}
 }
 
 // OrderItems is an operator's decision about suspended items. Each item is handled independently:
@@ -4658,7 +4737,7 @@ type OrderItems struct {
 
 func (x *OrderItems) Reset() {
 	*x = OrderItems{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[55]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4670,7 +4749,7 @@ func (x *OrderItems) String() string {
 func (*OrderItems) ProtoMessage() {}
 
 func (x *OrderItems) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[55]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4683,7 +4762,7 @@ func (x *OrderItems) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrderItems.ProtoReflect.Descriptor instead.
 func (*OrderItems) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{55}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *OrderItems) GetOrder() OrderItems_Order {
@@ -4725,7 +4804,7 @@ type ItemRef struct {
 
 func (x *ItemRef) Reset() {
 	*x = ItemRef{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[56]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4737,7 +4816,7 @@ func (x *ItemRef) String() string {
 func (*ItemRef) ProtoMessage() {}
 
 func (x *ItemRef) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[56]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4750,7 +4829,7 @@ func (x *ItemRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemRef.ProtoReflect.Descriptor instead.
 func (*ItemRef) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{56}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ItemRef) GetLocation() string {
@@ -4786,7 +4865,7 @@ type SetEndpoint struct {
 
 func (x *SetEndpoint) Reset() {
 	*x = SetEndpoint{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[57]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4798,7 +4877,7 @@ func (x *SetEndpoint) String() string {
 func (*SetEndpoint) ProtoMessage() {}
 
 func (x *SetEndpoint) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[57]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4811,7 +4890,7 @@ func (x *SetEndpoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetEndpoint.ProtoReflect.Descriptor instead.
 func (*SetEndpoint) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{57}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *SetEndpoint) GetName() string {
@@ -4849,7 +4928,7 @@ type ReleaseLocation struct {
 
 func (x *ReleaseLocation) Reset() {
 	*x = ReleaseLocation{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[58]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4861,7 +4940,7 @@ func (x *ReleaseLocation) String() string {
 func (*ReleaseLocation) ProtoMessage() {}
 
 func (x *ReleaseLocation) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[58]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4874,7 +4953,7 @@ func (x *ReleaseLocation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseLocation.ProtoReflect.Descriptor instead.
 func (*ReleaseLocation) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{58}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *ReleaseLocation) GetLocation() string {
@@ -4911,7 +4990,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[59]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4923,7 +5002,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[59]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4936,7 +5015,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{59}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *Hold) GetBackupMs() int64 {
@@ -4977,7 +5056,7 @@ type Backup struct {
 
 func (x *Backup) Reset() {
 	*x = Backup{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[60]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4989,7 +5068,7 @@ func (x *Backup) String() string {
 func (*Backup) ProtoMessage() {}
 
 func (x *Backup) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[60]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5002,7 +5081,7 @@ func (x *Backup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backup.ProtoReflect.Descriptor instead.
 func (*Backup) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{60}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *Backup) GetAtMs() int64 {
@@ -5067,7 +5146,7 @@ type BackupSource struct {
 
 func (x *BackupSource) Reset() {
 	*x = BackupSource{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[61]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5079,7 +5158,7 @@ func (x *BackupSource) String() string {
 func (*BackupSource) ProtoMessage() {}
 
 func (x *BackupSource) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[61]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5092,7 +5171,7 @@ func (x *BackupSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupSource.ProtoReflect.Descriptor instead.
 func (*BackupSource) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{61}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *BackupSource) GetTls() bool {
@@ -5130,7 +5209,7 @@ type SetSecret struct {
 
 func (x *SetSecret) Reset() {
 	*x = SetSecret{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[62]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5142,7 +5221,7 @@ func (x *SetSecret) String() string {
 func (*SetSecret) ProtoMessage() {}
 
 func (x *SetSecret) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[62]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5155,7 +5234,7 @@ func (x *SetSecret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetSecret.ProtoReflect.Descriptor instead.
 func (*SetSecret) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{62}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *SetSecret) GetName() string {
@@ -5194,7 +5273,7 @@ type SetKey struct {
 
 func (x *SetKey) Reset() {
 	*x = SetKey{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[63]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5206,7 +5285,7 @@ func (x *SetKey) String() string {
 func (*SetKey) ProtoMessage() {}
 
 func (x *SetKey) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[63]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5219,7 +5298,7 @@ func (x *SetKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetKey.ProtoReflect.Descriptor instead.
 func (*SetKey) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{63}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *SetKey) GetRecipient() string {
@@ -5261,7 +5340,7 @@ type ShareKey struct {
 
 func (x *ShareKey) Reset() {
 	*x = ShareKey{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[64]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5273,7 +5352,7 @@ func (x *ShareKey) String() string {
 func (*ShareKey) ProtoMessage() {}
 
 func (x *ShareKey) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[64]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5286,7 +5365,7 @@ func (x *ShareKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareKey.ProtoReflect.Descriptor instead.
 func (*ShareKey) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{64}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *ShareKey) GetRecipient() string {
@@ -5314,7 +5393,7 @@ type Note struct {
 
 func (x *Note) Reset() {
 	*x = Note{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[65]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5326,7 +5405,7 @@ func (x *Note) String() string {
 func (*Note) ProtoMessage() {}
 
 func (x *Note) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[65]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5339,7 +5418,7 @@ func (x *Note) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Note.ProtoReflect.Descriptor instead.
 func (*Note) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{65}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *Note) GetKind() string {
@@ -5370,7 +5449,7 @@ type SetToken struct {
 
 func (x *SetToken) Reset() {
 	*x = SetToken{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[66]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5382,7 +5461,7 @@ func (x *SetToken) String() string {
 func (*SetToken) ProtoMessage() {}
 
 func (x *SetToken) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[66]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5395,7 +5474,7 @@ func (x *SetToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetToken.ProtoReflect.Descriptor instead.
 func (*SetToken) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{66}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *SetToken) GetName() string {
@@ -5437,7 +5516,7 @@ type Token struct {
 
 func (x *Token) Reset() {
 	*x = Token{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[67]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5449,7 +5528,7 @@ func (x *Token) String() string {
 func (*Token) ProtoMessage() {}
 
 func (x *Token) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[67]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5462,7 +5541,7 @@ func (x *Token) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Token.ProtoReflect.Descriptor instead.
 func (*Token) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{67}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *Token) GetRole() string {
@@ -5541,7 +5620,7 @@ type Vault struct {
 
 func (x *Vault) Reset() {
 	*x = Vault{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[68]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5553,7 +5632,7 @@ func (x *Vault) String() string {
 func (*Vault) ProtoMessage() {}
 
 func (x *Vault) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[68]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5566,7 +5645,7 @@ func (x *Vault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Vault.ProtoReflect.Descriptor instead.
 func (*Vault) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{68}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *Vault) GetRecipient() string {
@@ -5608,7 +5687,7 @@ type Share struct {
 
 func (x *Share) Reset() {
 	*x = Share{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[69]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5620,7 +5699,7 @@ func (x *Share) String() string {
 func (*Share) ProtoMessage() {}
 
 func (x *Share) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[69]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5633,7 +5712,7 @@ func (x *Share) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Share.ProtoReflect.Descriptor instead.
 func (*Share) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{69}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *Share) GetRecipient() string {
@@ -5661,7 +5740,7 @@ type Secret struct {
 
 func (x *Secret) Reset() {
 	*x = Secret{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[70]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5673,7 +5752,7 @@ func (x *Secret) String() string {
 func (*Secret) ProtoMessage() {}
 
 func (x *Secret) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[70]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5686,7 +5765,7 @@ func (x *Secret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Secret.ProtoReflect.Descriptor instead.
 func (*Secret) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{70}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *Secret) GetSealed() []byte {
@@ -5754,7 +5833,7 @@ type State struct {
 
 func (x *State) Reset() {
 	*x = State{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[71]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5766,7 +5845,7 @@ func (x *State) String() string {
 func (*State) ProtoMessage() {}
 
 func (x *State) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[71]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5779,7 +5858,7 @@ func (x *State) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use State.ProtoReflect.Descriptor instead.
 func (*State) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{71}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *State) GetSessions() map[string]*Session {
@@ -5982,7 +6061,7 @@ type Notices struct {
 
 func (x *Notices) Reset() {
 	*x = Notices{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[72]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5994,7 +6073,7 @@ func (x *Notices) String() string {
 func (*Notices) ProtoMessage() {}
 
 func (x *Notices) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[72]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6007,7 +6086,7 @@ func (x *Notices) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notices.ProtoReflect.Descriptor instead.
 func (*Notices) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{72}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *Notices) GetRecorded() []*RecordedNotice {
@@ -6030,7 +6109,7 @@ type RecordedNotice struct {
 
 func (x *RecordedNotice) Reset() {
 	*x = RecordedNotice{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[73]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6042,7 +6121,7 @@ func (x *RecordedNotice) String() string {
 func (*RecordedNotice) ProtoMessage() {}
 
 func (x *RecordedNotice) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[73]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6055,7 +6134,7 @@ func (x *RecordedNotice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordedNotice.ProtoReflect.Descriptor instead.
 func (*RecordedNotice) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{73}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *RecordedNotice) GetAtMs() int64 {
@@ -6102,7 +6181,7 @@ type Expecting struct {
 
 func (x *Expecting) Reset() {
 	*x = Expecting{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[74]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6114,7 +6193,7 @@ func (x *Expecting) String() string {
 func (*Expecting) ProtoMessage() {}
 
 func (x *Expecting) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[74]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6127,7 +6206,7 @@ func (x *Expecting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Expecting.ProtoReflect.Descriptor instead.
 func (*Expecting) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{74}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *Expecting) GetByText() map[string]*Expected {
@@ -6152,7 +6231,7 @@ type Expected struct {
 
 func (x *Expected) Reset() {
 	*x = Expected{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[75]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6164,7 +6243,7 @@ func (x *Expected) String() string {
 func (*Expected) ProtoMessage() {}
 
 func (x *Expected) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[75]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6177,7 +6256,7 @@ func (x *Expected) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Expected.ProtoReflect.Descriptor instead.
 func (*Expected) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{75}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *Expected) GetSinceMs() int64 {
@@ -6225,7 +6304,7 @@ type Draft struct {
 
 func (x *Draft) Reset() {
 	*x = Draft{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[76]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6237,7 +6316,7 @@ func (x *Draft) String() string {
 func (*Draft) ProtoMessage() {}
 
 func (x *Draft) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[76]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6250,7 +6329,7 @@ func (x *Draft) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Draft.ProtoReflect.Descriptor instead.
 func (*Draft) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{76}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *Draft) GetCommand() string {
@@ -6292,6 +6371,8 @@ type Record struct {
 	// See Waiting.
 	Waiting []*WaitingItem `protobuf:"bytes,31,rep,name=waiting,proto3" json:"waiting,omitempty"`
 	Poll    *Poll          `protobuf:"bytes,32,opt,name=poll,proto3" json:"poll,omitempty"`
+	// Since version 5.
+	Checkpoint *Checkpoint `protobuf:"bytes,40,opt,name=checkpoint,proto3" json:"checkpoint,omitempty"`
 	// Since version 5: see Source.
 	ItemKeys string `protobuf:"bytes,120,opt,name=item_keys,json=itemKeys,proto3" json:"item_keys,omitempty"`
 	// Since version 5: the records that may contain items that this location took over when it was
@@ -6304,7 +6385,7 @@ type Record struct {
 
 func (x *Record) Reset() {
 	*x = Record{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[77]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6316,7 +6397,7 @@ func (x *Record) String() string {
 func (*Record) ProtoMessage() {}
 
 func (x *Record) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[77]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6329,7 +6410,7 @@ func (x *Record) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Record.ProtoReflect.Descriptor instead.
 func (*Record) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{77}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *Record) GetLocation() string {
@@ -6416,6 +6497,13 @@ func (x *Record) GetPoll() *Poll {
 	return nil
 }
 
+func (x *Record) GetCheckpoint() *Checkpoint {
+	if x != nil {
+		return x.Checkpoint
+	}
+	return nil
+}
+
 func (x *Record) GetItemKeys() string {
 	if x != nil {
 		return x.ItemKeys
@@ -6451,7 +6539,7 @@ type Node struct {
 
 func (x *Node) Reset() {
 	*x = Node{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[78]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6463,7 +6551,7 @@ func (x *Node) String() string {
 func (*Node) ProtoMessage() {}
 
 func (x *Node) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[78]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6476,7 +6564,7 @@ func (x *Node) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Node.ProtoReflect.Descriptor instead.
 func (*Node) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{78}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *Node) GetOrder() SetNode_Order {
@@ -6517,7 +6605,7 @@ type Host struct {
 
 func (x *Host) Reset() {
 	*x = Host{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[79]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6529,7 +6617,7 @@ func (x *Host) String() string {
 func (*Host) ProtoMessage() {}
 
 func (x *Host) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[79]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6542,7 +6630,7 @@ func (x *Host) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Host.ProtoReflect.Descriptor instead.
 func (*Host) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{79}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *Host) GetStopped() bool {
@@ -6572,7 +6660,7 @@ type RecordDrill struct {
 
 func (x *RecordDrill) Reset() {
 	*x = RecordDrill{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[80]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6584,7 +6672,7 @@ func (x *RecordDrill) String() string {
 func (*RecordDrill) ProtoMessage() {}
 
 func (x *RecordDrill) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[80]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6597,7 +6685,7 @@ func (x *RecordDrill) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordDrill.ProtoReflect.Descriptor instead.
 func (*RecordDrill) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{80}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *RecordDrill) GetHost() string {
@@ -6640,7 +6728,7 @@ type Drill struct {
 
 func (x *Drill) Reset() {
 	*x = Drill{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[81]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6652,7 +6740,7 @@ func (x *Drill) String() string {
 func (*Drill) ProtoMessage() {}
 
 func (x *Drill) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[81]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6665,7 +6753,7 @@ func (x *Drill) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Drill.ProtoReflect.Descriptor instead.
 func (*Drill) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{81}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *Drill) GetAtMs() int64 {
@@ -6724,7 +6812,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[82]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6736,7 +6824,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[82]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6749,7 +6837,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{82}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *Event) GetIndex() uint64 {
@@ -6891,7 +6979,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[83]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6903,7 +6991,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[83]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6916,7 +7004,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{83}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *Session) GetIncarnation() string {
@@ -7103,7 +7191,7 @@ type AdapterInfo struct {
 
 func (x *AdapterInfo) Reset() {
 	*x = AdapterInfo{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[84]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7115,7 +7203,7 @@ func (x *AdapterInfo) String() string {
 func (*AdapterInfo) ProtoMessage() {}
 
 func (x *AdapterInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[84]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7128,7 +7216,7 @@ func (x *AdapterInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdapterInfo.ProtoReflect.Descriptor instead.
 func (*AdapterInfo) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{84}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *AdapterInfo) GetName() string {
@@ -7198,7 +7286,7 @@ type Group struct {
 
 func (x *Group) Reset() {
 	*x = Group{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[85]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7210,7 +7298,7 @@ func (x *Group) String() string {
 func (*Group) ProtoMessage() {}
 
 func (x *Group) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[85]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7223,7 +7311,7 @@ func (x *Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Group.ProtoReflect.Descriptor instead.
 func (*Group) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{85}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *Group) GetName() string {
@@ -7360,7 +7448,7 @@ type SetAddresses struct {
 
 func (x *SetAddresses) Reset() {
 	*x = SetAddresses{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[86]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7372,7 +7460,7 @@ func (x *SetAddresses) String() string {
 func (*SetAddresses) ProtoMessage() {}
 
 func (x *SetAddresses) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[86]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7385,7 +7473,7 @@ func (x *SetAddresses) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAddresses.ProtoReflect.Descriptor instead.
 func (*SetAddresses) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{86}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *SetAddresses) GetIncarnation() string {
@@ -7421,7 +7509,7 @@ type AddressClaim struct {
 
 func (x *AddressClaim) Reset() {
 	*x = AddressClaim{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[87]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7433,7 +7521,7 @@ func (x *AddressClaim) String() string {
 func (*AddressClaim) ProtoMessage() {}
 
 func (x *AddressClaim) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[87]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7446,7 +7534,7 @@ func (x *AddressClaim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddressClaim.ProtoReflect.Descriptor instead.
 func (*AddressClaim) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{87}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *AddressClaim) GetIncarnation() string {
@@ -7482,7 +7570,7 @@ type Failure struct {
 
 func (x *Failure) Reset() {
 	*x = Failure{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[88]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7494,7 +7582,7 @@ func (x *Failure) String() string {
 func (*Failure) ProtoMessage() {}
 
 func (x *Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[88]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7507,7 +7595,7 @@ func (x *Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failure.ProtoReflect.Descriptor instead.
 func (*Failure) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{88}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *Failure) GetAtMs() int64 {
@@ -7550,7 +7638,7 @@ type Deployment struct {
 
 func (x *Deployment) Reset() {
 	*x = Deployment{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[89]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7562,7 +7650,7 @@ func (x *Deployment) String() string {
 func (*Deployment) ProtoMessage() {}
 
 func (x *Deployment) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[89]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7575,7 +7663,7 @@ func (x *Deployment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deployment.ProtoReflect.Descriptor instead.
 func (*Deployment) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{89}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *Deployment) GetVersion() uint64 {
@@ -7657,7 +7745,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[90]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7669,7 +7757,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[90]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7682,7 +7770,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{90}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *Location) GetFates() map[string]*Fate {
@@ -7722,7 +7810,7 @@ type Fate struct {
 
 func (x *Fate) Reset() {
 	*x = Fate{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[91]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7734,7 +7822,7 @@ func (x *Fate) String() string {
 func (*Fate) ProtoMessage() {}
 
 func (x *Fate) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[91]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7747,7 +7835,7 @@ func (x *Fate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fate.ProtoReflect.Descriptor instead.
 func (*Fate) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{91}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *Fate) GetState() Fate_State {
@@ -7869,7 +7957,7 @@ type FateDetails struct {
 
 func (x *FateDetails) Reset() {
 	*x = FateDetails{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[92]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7881,7 +7969,7 @@ func (x *FateDetails) String() string {
 func (*FateDetails) ProtoMessage() {}
 
 func (x *FateDetails) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[92]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7894,7 +7982,7 @@ func (x *FateDetails) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FateDetails.ProtoReflect.Descriptor instead.
 func (*FateDetails) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{92}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *FateDetails) GetOrderKey() string {
@@ -8243,7 +8331,7 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x14\n" +
 	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\x128\n" +
-	"\achanges\x18\x04 \x03(\v2\x1e.fairlead.ledger.v1.FateChangeR\achanges\"\xe8\x05\n" +
+	"\achanges\x18\x04 \x03(\v2\x1e.fairlead.ledger.v1.FateChangeR\achanges\"\xaa\x06\n" +
 	"\n" +
 	"FateChange\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12\x10\n" +
@@ -8259,9 +8347,17 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	" \x01(\v2\x1a.fairlead.ledger.v1.NoticeH\x00R\x06notice\x12.\n" +
 	"\x04poll\x18\x14 \x01(\v2\x18.fairlead.ledger.v1.PollH\x00R\x04poll\x12;\n" +
 	"\ttake_over\x18\x15 \x01(\v2\x1c.fairlead.ledger.v1.TakeOverH\x00R\btakeOver\x127\n" +
-	"\x05parts\x18\x16 \x01(\v2\x1f.fairlead.ledger.v1.PartsChangeH\x00R\x05parts\x121\n" +
+	"\x05parts\x18\x16 \x01(\v2\x1f.fairlead.ledger.v1.PartsChangeH\x00R\x05parts\x12@\n" +
+	"\n" +
+	"checkpoint\x18( \x01(\v2\x1e.fairlead.ledger.v1.CheckpointH\x00R\n" +
+	"checkpoint\x121\n" +
 	"\x05adopt\x18< \x01(\v2\x19.fairlead.ledger.v1.AdoptH\x00R\x05adoptB\b\n" +
-	"\x06change\"R\n" +
+	"\x06change\"Z\n" +
+	"\n" +
+	"Checkpoint\x12\x12\n" +
+	"\x04data\x18\x01 \x01(\fR\x04data\x12 \n" +
+	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x16\n" +
+	"\x06serial\x18\x03 \x01(\x04R\x06serial\"R\n" +
 	"\x04Poll\x12\x1e\n" +
 	"\n" +
 	"unfinished\x18\x01 \x01(\bR\n" +
@@ -8578,7 +8674,7 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\rearlier_count\x18\x05 \x01(\x03R\fearlierCount\"5\n" +
 	"\x05Draft\x12\x18\n" +
 	"\acommand\x18\x01 \x01(\tR\acommand\x12\x12\n" +
-	"\x04data\x18\x02 \x01(\fR\x04data\"\x86\x04\n" +
+	"\x04data\x18\x02 \x01(\fR\x04data\"\xc6\x04\n" +
 	"\x06Record\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12\x16\n" +
 	"\x06source\x18\x02 \x01(\tR\x06source\x12\x1e\n" +
@@ -8593,7 +8689,10 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x06folder\x18\t \x01(\tR\x06folder\x12\x19\n" +
 	"\btaken_ms\x18\x1e \x01(\x03R\atakenMs\x129\n" +
 	"\awaiting\x18\x1f \x03(\v2\x1f.fairlead.ledger.v1.WaitingItemR\awaiting\x12,\n" +
-	"\x04poll\x18  \x01(\v2\x18.fairlead.ledger.v1.PollR\x04poll\x12\x1b\n" +
+	"\x04poll\x18  \x01(\v2\x18.fairlead.ledger.v1.PollR\x04poll\x12>\n" +
+	"\n" +
+	"checkpoint\x18( \x01(\v2\x1e.fairlead.ledger.v1.CheckpointR\n" +
+	"checkpoint\x12\x1b\n" +
 	"\titem_keys\x18x \x01(\tR\bitemKeys\x12\"\n" +
 	"\fpredecessors\x18y \x03(\tR\fpredecessors\x12&\n" +
 	"\x0fsucceeded_at_ms\x18z \x01(\x03R\rsucceededAtMs\"\xa3\x01\n" +
@@ -8788,7 +8887,7 @@ func file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP() []byte {
 }
 
 var file_runtime_ledger_ledgerpb_ledger_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_runtime_ledger_ledgerpb_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 136)
+var file_runtime_ledger_ledgerpb_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 137)
 var file_runtime_ledger_ledgerpb_ledger_proto_goTypes = []any{
 	(SetNode_Order)(0),        // 0: fairlead.ledger.v1.SetNode.Order
 	(Progress_State)(0),       // 1: fairlead.ledger.v1.Progress.State
@@ -8830,106 +8929,107 @@ var file_runtime_ledger_ledgerpb_ledger_proto_goTypes = []any{
 	(*Yield)(nil),             // 37: fairlead.ledger.v1.Yield
 	(*FateBatch)(nil),         // 38: fairlead.ledger.v1.FateBatch
 	(*FateChange)(nil),        // 39: fairlead.ledger.v1.FateChange
-	(*Poll)(nil),              // 40: fairlead.ledger.v1.Poll
-	(*Intend)(nil),            // 41: fairlead.ledger.v1.Intend
-	(*RequestKey)(nil),        // 42: fairlead.ledger.v1.RequestKey
-	(*Output)(nil),            // 43: fairlead.ledger.v1.Output
-	(*MessageFailure)(nil),    // 44: fairlead.ledger.v1.MessageFailure
-	(*Parts)(nil),             // 45: fairlead.ledger.v1.Parts
-	(*OpenPart)(nil),          // 46: fairlead.ledger.v1.OpenPart
-	(*PartsChange)(nil),       // 47: fairlead.ledger.v1.PartsChange
-	(*Progress)(nil),          // 48: fairlead.ledger.v1.Progress
-	(*TakeOver)(nil),          // 49: fairlead.ledger.v1.TakeOver
-	(*Notice)(nil),            // 50: fairlead.ledger.v1.Notice
-	(*Redirect)(nil),          // 51: fairlead.ledger.v1.Redirect
-	(*Delivered)(nil),         // 52: fairlead.ledger.v1.Delivered
-	(*Delivery)(nil),          // 53: fairlead.ledger.v1.Delivery
-	(*Suspend)(nil),           // 54: fairlead.ledger.v1.Suspend
-	(*Attempt)(nil),           // 55: fairlead.ledger.v1.Attempt
-	(*Adopt)(nil),             // 56: fairlead.ledger.v1.Adopt
-	(*Settled)(nil),           // 57: fairlead.ledger.v1.Settled
-	(*Forget)(nil),            // 58: fairlead.ledger.v1.Forget
-	(*OrderItems)(nil),        // 59: fairlead.ledger.v1.OrderItems
-	(*ItemRef)(nil),           // 60: fairlead.ledger.v1.ItemRef
-	(*SetEndpoint)(nil),       // 61: fairlead.ledger.v1.SetEndpoint
-	(*ReleaseLocation)(nil),   // 62: fairlead.ledger.v1.ReleaseLocation
-	(*Hold)(nil),              // 63: fairlead.ledger.v1.Hold
-	(*Backup)(nil),            // 64: fairlead.ledger.v1.Backup
-	(*BackupSource)(nil),      // 65: fairlead.ledger.v1.BackupSource
-	(*SetSecret)(nil),         // 66: fairlead.ledger.v1.SetSecret
-	(*SetKey)(nil),            // 67: fairlead.ledger.v1.SetKey
-	(*ShareKey)(nil),          // 68: fairlead.ledger.v1.ShareKey
-	(*Note)(nil),              // 69: fairlead.ledger.v1.Note
-	(*SetToken)(nil),          // 70: fairlead.ledger.v1.SetToken
-	(*Token)(nil),             // 71: fairlead.ledger.v1.Token
-	(*Vault)(nil),             // 72: fairlead.ledger.v1.Vault
-	(*Share)(nil),             // 73: fairlead.ledger.v1.Share
-	(*Secret)(nil),            // 74: fairlead.ledger.v1.Secret
-	(*State)(nil),             // 75: fairlead.ledger.v1.State
-	(*Notices)(nil),           // 76: fairlead.ledger.v1.Notices
-	(*RecordedNotice)(nil),    // 77: fairlead.ledger.v1.RecordedNotice
-	(*Expecting)(nil),         // 78: fairlead.ledger.v1.Expecting
-	(*Expected)(nil),          // 79: fairlead.ledger.v1.Expected
-	(*Draft)(nil),             // 80: fairlead.ledger.v1.Draft
-	(*Record)(nil),            // 81: fairlead.ledger.v1.Record
-	(*Node)(nil),              // 82: fairlead.ledger.v1.Node
-	(*Host)(nil),              // 83: fairlead.ledger.v1.Host
-	(*RecordDrill)(nil),       // 84: fairlead.ledger.v1.RecordDrill
-	(*Drill)(nil),             // 85: fairlead.ledger.v1.Drill
-	(*Event)(nil),             // 86: fairlead.ledger.v1.Event
-	(*Session)(nil),           // 87: fairlead.ledger.v1.Session
-	(*AdapterInfo)(nil),       // 88: fairlead.ledger.v1.AdapterInfo
-	(*Group)(nil),             // 89: fairlead.ledger.v1.Group
-	(*SetAddresses)(nil),      // 90: fairlead.ledger.v1.SetAddresses
-	(*AddressClaim)(nil),      // 91: fairlead.ledger.v1.AddressClaim
-	(*Failure)(nil),           // 92: fairlead.ledger.v1.Failure
-	(*Deployment)(nil),        // 93: fairlead.ledger.v1.Deployment
-	(*Location)(nil),          // 94: fairlead.ledger.v1.Location
-	(*Fate)(nil),              // 95: fairlead.ledger.v1.Fate
-	(*FateDetails)(nil),       // 96: fairlead.ledger.v1.FateDetails
-	nil,                       // 97: fairlead.ledger.v1.Settings.ValuesEntry
-	nil,                       // 98: fairlead.ledger.v1.SetSettings.ValuesEntry
-	nil,                       // 99: fairlead.ledger.v1.DeploymentSources.SourcesEntry
-	nil,                       // 100: fairlead.ledger.v1.Deploy.LocationsEntry
-	nil,                       // 101: fairlead.ledger.v1.Deploy.SourcesEntry
-	nil,                       // 102: fairlead.ledger.v1.Deploy.RenamedEntry
-	nil,                       // 103: fairlead.ledger.v1.Deploy.ExpectedEntry
-	nil,                       // 104: fairlead.ledger.v1.Deploy.DestinationsEntry
-	nil,                       // 105: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
-	nil,                       // 106: fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
-	nil,                       // 107: fairlead.ledger.v1.Concern.ToldEntry
-	nil,                       // 108: fairlead.ledger.v1.Suspend.ContextEntry
-	nil,                       // 109: fairlead.ledger.v1.BackupSource.SettingsEntry
-	nil,                       // 110: fairlead.ledger.v1.SetKey.SharesEntry
-	nil,                       // 111: fairlead.ledger.v1.SetKey.SealedEntry
-	nil,                       // 112: fairlead.ledger.v1.ShareKey.SharesEntry
-	nil,                       // 113: fairlead.ledger.v1.Vault.SharesEntry
-	nil,                       // 114: fairlead.ledger.v1.Vault.SecretsEntry
-	nil,                       // 115: fairlead.ledger.v1.State.SessionsEntry
-	nil,                       // 116: fairlead.ledger.v1.State.GroupsEntry
-	nil,                       // 117: fairlead.ledger.v1.State.LocationsEntry
-	nil,                       // 118: fairlead.ledger.v1.State.NodesEntry
-	nil,                       // 119: fairlead.ledger.v1.State.HostsEntry
-	nil,                       // 120: fairlead.ledger.v1.State.HoldersEntry
-	nil,                       // 121: fairlead.ledger.v1.State.StoppedLocationsEntry
-	nil,                       // 122: fairlead.ledger.v1.State.StoppedPortsEntry
-	nil,                       // 123: fairlead.ledger.v1.State.RevokedMsEntry
-	nil,                       // 124: fairlead.ledger.v1.State.HeldEntry
-	nil,                       // 125: fairlead.ledger.v1.State.RecordsEntry
-	nil,                       // 126: fairlead.ledger.v1.State.ExpectingEntry
-	nil,                       // 127: fairlead.ledger.v1.State.ConcernsEntry
-	nil,                       // 128: fairlead.ledger.v1.State.DrillsEntry
-	nil,                       // 129: fairlead.ledger.v1.State.AddressesEntry
-	nil,                       // 130: fairlead.ledger.v1.State.TokensEntry
-	nil,                       // 131: fairlead.ledger.v1.State.PortsEntry
-	nil,                       // 132: fairlead.ledger.v1.State.NoticesEntry
-	nil,                       // 133: fairlead.ledger.v1.Expecting.ByTextEntry
-	nil,                       // 134: fairlead.ledger.v1.Session.FileSettingsEntry
-	nil,                       // 135: fairlead.ledger.v1.SetAddresses.ReleaseEntry
-	nil,                       // 136: fairlead.ledger.v1.Deployment.LocationsEntry
-	nil,                       // 137: fairlead.ledger.v1.Deployment.SourcesEntry
-	nil,                       // 138: fairlead.ledger.v1.Location.FatesEntry
-	nil,                       // 139: fairlead.ledger.v1.FateDetails.ContextEntry
+	(*Checkpoint)(nil),        // 40: fairlead.ledger.v1.Checkpoint
+	(*Poll)(nil),              // 41: fairlead.ledger.v1.Poll
+	(*Intend)(nil),            // 42: fairlead.ledger.v1.Intend
+	(*RequestKey)(nil),        // 43: fairlead.ledger.v1.RequestKey
+	(*Output)(nil),            // 44: fairlead.ledger.v1.Output
+	(*MessageFailure)(nil),    // 45: fairlead.ledger.v1.MessageFailure
+	(*Parts)(nil),             // 46: fairlead.ledger.v1.Parts
+	(*OpenPart)(nil),          // 47: fairlead.ledger.v1.OpenPart
+	(*PartsChange)(nil),       // 48: fairlead.ledger.v1.PartsChange
+	(*Progress)(nil),          // 49: fairlead.ledger.v1.Progress
+	(*TakeOver)(nil),          // 50: fairlead.ledger.v1.TakeOver
+	(*Notice)(nil),            // 51: fairlead.ledger.v1.Notice
+	(*Redirect)(nil),          // 52: fairlead.ledger.v1.Redirect
+	(*Delivered)(nil),         // 53: fairlead.ledger.v1.Delivered
+	(*Delivery)(nil),          // 54: fairlead.ledger.v1.Delivery
+	(*Suspend)(nil),           // 55: fairlead.ledger.v1.Suspend
+	(*Attempt)(nil),           // 56: fairlead.ledger.v1.Attempt
+	(*Adopt)(nil),             // 57: fairlead.ledger.v1.Adopt
+	(*Settled)(nil),           // 58: fairlead.ledger.v1.Settled
+	(*Forget)(nil),            // 59: fairlead.ledger.v1.Forget
+	(*OrderItems)(nil),        // 60: fairlead.ledger.v1.OrderItems
+	(*ItemRef)(nil),           // 61: fairlead.ledger.v1.ItemRef
+	(*SetEndpoint)(nil),       // 62: fairlead.ledger.v1.SetEndpoint
+	(*ReleaseLocation)(nil),   // 63: fairlead.ledger.v1.ReleaseLocation
+	(*Hold)(nil),              // 64: fairlead.ledger.v1.Hold
+	(*Backup)(nil),            // 65: fairlead.ledger.v1.Backup
+	(*BackupSource)(nil),      // 66: fairlead.ledger.v1.BackupSource
+	(*SetSecret)(nil),         // 67: fairlead.ledger.v1.SetSecret
+	(*SetKey)(nil),            // 68: fairlead.ledger.v1.SetKey
+	(*ShareKey)(nil),          // 69: fairlead.ledger.v1.ShareKey
+	(*Note)(nil),              // 70: fairlead.ledger.v1.Note
+	(*SetToken)(nil),          // 71: fairlead.ledger.v1.SetToken
+	(*Token)(nil),             // 72: fairlead.ledger.v1.Token
+	(*Vault)(nil),             // 73: fairlead.ledger.v1.Vault
+	(*Share)(nil),             // 74: fairlead.ledger.v1.Share
+	(*Secret)(nil),            // 75: fairlead.ledger.v1.Secret
+	(*State)(nil),             // 76: fairlead.ledger.v1.State
+	(*Notices)(nil),           // 77: fairlead.ledger.v1.Notices
+	(*RecordedNotice)(nil),    // 78: fairlead.ledger.v1.RecordedNotice
+	(*Expecting)(nil),         // 79: fairlead.ledger.v1.Expecting
+	(*Expected)(nil),          // 80: fairlead.ledger.v1.Expected
+	(*Draft)(nil),             // 81: fairlead.ledger.v1.Draft
+	(*Record)(nil),            // 82: fairlead.ledger.v1.Record
+	(*Node)(nil),              // 83: fairlead.ledger.v1.Node
+	(*Host)(nil),              // 84: fairlead.ledger.v1.Host
+	(*RecordDrill)(nil),       // 85: fairlead.ledger.v1.RecordDrill
+	(*Drill)(nil),             // 86: fairlead.ledger.v1.Drill
+	(*Event)(nil),             // 87: fairlead.ledger.v1.Event
+	(*Session)(nil),           // 88: fairlead.ledger.v1.Session
+	(*AdapterInfo)(nil),       // 89: fairlead.ledger.v1.AdapterInfo
+	(*Group)(nil),             // 90: fairlead.ledger.v1.Group
+	(*SetAddresses)(nil),      // 91: fairlead.ledger.v1.SetAddresses
+	(*AddressClaim)(nil),      // 92: fairlead.ledger.v1.AddressClaim
+	(*Failure)(nil),           // 93: fairlead.ledger.v1.Failure
+	(*Deployment)(nil),        // 94: fairlead.ledger.v1.Deployment
+	(*Location)(nil),          // 95: fairlead.ledger.v1.Location
+	(*Fate)(nil),              // 96: fairlead.ledger.v1.Fate
+	(*FateDetails)(nil),       // 97: fairlead.ledger.v1.FateDetails
+	nil,                       // 98: fairlead.ledger.v1.Settings.ValuesEntry
+	nil,                       // 99: fairlead.ledger.v1.SetSettings.ValuesEntry
+	nil,                       // 100: fairlead.ledger.v1.DeploymentSources.SourcesEntry
+	nil,                       // 101: fairlead.ledger.v1.Deploy.LocationsEntry
+	nil,                       // 102: fairlead.ledger.v1.Deploy.SourcesEntry
+	nil,                       // 103: fairlead.ledger.v1.Deploy.RenamedEntry
+	nil,                       // 104: fairlead.ledger.v1.Deploy.ExpectedEntry
+	nil,                       // 105: fairlead.ledger.v1.Deploy.DestinationsEntry
+	nil,                       // 106: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
+	nil,                       // 107: fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
+	nil,                       // 108: fairlead.ledger.v1.Concern.ToldEntry
+	nil,                       // 109: fairlead.ledger.v1.Suspend.ContextEntry
+	nil,                       // 110: fairlead.ledger.v1.BackupSource.SettingsEntry
+	nil,                       // 111: fairlead.ledger.v1.SetKey.SharesEntry
+	nil,                       // 112: fairlead.ledger.v1.SetKey.SealedEntry
+	nil,                       // 113: fairlead.ledger.v1.ShareKey.SharesEntry
+	nil,                       // 114: fairlead.ledger.v1.Vault.SharesEntry
+	nil,                       // 115: fairlead.ledger.v1.Vault.SecretsEntry
+	nil,                       // 116: fairlead.ledger.v1.State.SessionsEntry
+	nil,                       // 117: fairlead.ledger.v1.State.GroupsEntry
+	nil,                       // 118: fairlead.ledger.v1.State.LocationsEntry
+	nil,                       // 119: fairlead.ledger.v1.State.NodesEntry
+	nil,                       // 120: fairlead.ledger.v1.State.HostsEntry
+	nil,                       // 121: fairlead.ledger.v1.State.HoldersEntry
+	nil,                       // 122: fairlead.ledger.v1.State.StoppedLocationsEntry
+	nil,                       // 123: fairlead.ledger.v1.State.StoppedPortsEntry
+	nil,                       // 124: fairlead.ledger.v1.State.RevokedMsEntry
+	nil,                       // 125: fairlead.ledger.v1.State.HeldEntry
+	nil,                       // 126: fairlead.ledger.v1.State.RecordsEntry
+	nil,                       // 127: fairlead.ledger.v1.State.ExpectingEntry
+	nil,                       // 128: fairlead.ledger.v1.State.ConcernsEntry
+	nil,                       // 129: fairlead.ledger.v1.State.DrillsEntry
+	nil,                       // 130: fairlead.ledger.v1.State.AddressesEntry
+	nil,                       // 131: fairlead.ledger.v1.State.TokensEntry
+	nil,                       // 132: fairlead.ledger.v1.State.PortsEntry
+	nil,                       // 133: fairlead.ledger.v1.State.NoticesEntry
+	nil,                       // 134: fairlead.ledger.v1.Expecting.ByTextEntry
+	nil,                       // 135: fairlead.ledger.v1.Session.FileSettingsEntry
+	nil,                       // 136: fairlead.ledger.v1.SetAddresses.ReleaseEntry
+	nil,                       // 137: fairlead.ledger.v1.Deployment.LocationsEntry
+	nil,                       // 138: fairlead.ledger.v1.Deployment.SourcesEntry
+	nil,                       // 139: fairlead.ledger.v1.Location.FatesEntry
+	nil,                       // 140: fairlead.ledger.v1.FateDetails.ContextEntry
 }
 var file_runtime_ledger_ledgerpb_ledger_proto_depIdxs = []int32{
 	5,   // 0: fairlead.ledger.v1.Command.register:type_name -> fairlead.ledger.v1.Register
@@ -8947,158 +9047,160 @@ var file_runtime_ledger_ledgerpb_ledger_proto_depIdxs = []int32{
 	19,  // 12: fairlead.ledger.v1.Command.found:type_name -> fairlead.ledger.v1.Found
 	20,  // 13: fairlead.ledger.v1.Command.upgrade:type_name -> fairlead.ledger.v1.Upgrade
 	37,  // 14: fairlead.ledger.v1.Command.yield:type_name -> fairlead.ledger.v1.Yield
-	59,  // 15: fairlead.ledger.v1.Command.order_items:type_name -> fairlead.ledger.v1.OrderItems
-	61,  // 16: fairlead.ledger.v1.Command.set_endpoint:type_name -> fairlead.ledger.v1.SetEndpoint
+	60,  // 15: fairlead.ledger.v1.Command.order_items:type_name -> fairlead.ledger.v1.OrderItems
+	62,  // 16: fairlead.ledger.v1.Command.set_endpoint:type_name -> fairlead.ledger.v1.SetEndpoint
 	23,  // 17: fairlead.ledger.v1.Command.confirm_source:type_name -> fairlead.ledger.v1.ConfirmSource
 	18,  // 18: fairlead.ledger.v1.Command.piece:type_name -> fairlead.ledger.v1.Piece
 	29,  // 19: fairlead.ledger.v1.Command.arrived:type_name -> fairlead.ledger.v1.Arrived
 	33,  // 20: fairlead.ledger.v1.Command.attend:type_name -> fairlead.ledger.v1.Attend
-	66,  // 21: fairlead.ledger.v1.Command.set_secret:type_name -> fairlead.ledger.v1.SetSecret
-	67,  // 22: fairlead.ledger.v1.Command.set_key:type_name -> fairlead.ledger.v1.SetKey
-	68,  // 23: fairlead.ledger.v1.Command.share_key:type_name -> fairlead.ledger.v1.ShareKey
-	70,  // 24: fairlead.ledger.v1.Command.set_token:type_name -> fairlead.ledger.v1.SetToken
-	62,  // 25: fairlead.ledger.v1.Command.release_location:type_name -> fairlead.ledger.v1.ReleaseLocation
-	84,  // 26: fairlead.ledger.v1.Command.record_drill:type_name -> fairlead.ledger.v1.RecordDrill
-	69,  // 27: fairlead.ledger.v1.Command.note:type_name -> fairlead.ledger.v1.Note
+	67,  // 21: fairlead.ledger.v1.Command.set_secret:type_name -> fairlead.ledger.v1.SetSecret
+	68,  // 22: fairlead.ledger.v1.Command.set_key:type_name -> fairlead.ledger.v1.SetKey
+	69,  // 23: fairlead.ledger.v1.Command.share_key:type_name -> fairlead.ledger.v1.ShareKey
+	71,  // 24: fairlead.ledger.v1.Command.set_token:type_name -> fairlead.ledger.v1.SetToken
+	63,  // 25: fairlead.ledger.v1.Command.release_location:type_name -> fairlead.ledger.v1.ReleaseLocation
+	85,  // 26: fairlead.ledger.v1.Command.record_drill:type_name -> fairlead.ledger.v1.RecordDrill
+	70,  // 27: fairlead.ledger.v1.Command.note:type_name -> fairlead.ledger.v1.Note
 	8,   // 28: fairlead.ledger.v1.Command.set_cluster:type_name -> fairlead.ledger.v1.SetCluster
 	10,  // 29: fairlead.ledger.v1.Command.set_settings:type_name -> fairlead.ledger.v1.SetSettings
-	90,  // 30: fairlead.ledger.v1.Command.set_addresses:type_name -> fairlead.ledger.v1.SetAddresses
-	87,  // 31: fairlead.ledger.v1.Register.session:type_name -> fairlead.ledger.v1.Session
+	91,  // 30: fairlead.ledger.v1.Command.set_addresses:type_name -> fairlead.ledger.v1.SetAddresses
+	88,  // 31: fairlead.ledger.v1.Register.session:type_name -> fairlead.ledger.v1.Session
 	11,  // 32: fairlead.ledger.v1.Expire.placements:type_name -> fairlead.ledger.v1.Placement
-	97,  // 33: fairlead.ledger.v1.Settings.values:type_name -> fairlead.ledger.v1.Settings.ValuesEntry
-	98,  // 34: fairlead.ledger.v1.SetSettings.values:type_name -> fairlead.ledger.v1.SetSettings.ValuesEntry
+	98,  // 33: fairlead.ledger.v1.Settings.values:type_name -> fairlead.ledger.v1.Settings.ValuesEntry
+	99,  // 34: fairlead.ledger.v1.SetSettings.values:type_name -> fairlead.ledger.v1.SetSettings.ValuesEntry
 	11,  // 35: fairlead.ledger.v1.Assign.placements:type_name -> fairlead.ledger.v1.Placement
 	11,  // 36: fairlead.ledger.v1.Release.next:type_name -> fairlead.ledger.v1.Placement
 	0,   // 37: fairlead.ledger.v1.SetNode.order:type_name -> fairlead.ledger.v1.SetNode.Order
 	21,  // 38: fairlead.ledger.v1.Upgrade.deployments:type_name -> fairlead.ledger.v1.DeploymentSources
-	99,  // 39: fairlead.ledger.v1.DeploymentSources.sources:type_name -> fairlead.ledger.v1.DeploymentSources.SourcesEntry
-	100, // 40: fairlead.ledger.v1.Deploy.locations:type_name -> fairlead.ledger.v1.Deploy.LocationsEntry
-	101, // 41: fairlead.ledger.v1.Deploy.sources:type_name -> fairlead.ledger.v1.Deploy.SourcesEntry
-	102, // 42: fairlead.ledger.v1.Deploy.renamed:type_name -> fairlead.ledger.v1.Deploy.RenamedEntry
-	103, // 43: fairlead.ledger.v1.Deploy.expected:type_name -> fairlead.ledger.v1.Deploy.ExpectedEntry
-	104, // 44: fairlead.ledger.v1.Deploy.destinations:type_name -> fairlead.ledger.v1.Deploy.DestinationsEntry
-	105, // 45: fairlead.ledger.v1.Deploy.previous_destinations:type_name -> fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
-	106, // 46: fairlead.ledger.v1.Deploy.previous_item_keys:type_name -> fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
+	100, // 39: fairlead.ledger.v1.DeploymentSources.sources:type_name -> fairlead.ledger.v1.DeploymentSources.SourcesEntry
+	101, // 40: fairlead.ledger.v1.Deploy.locations:type_name -> fairlead.ledger.v1.Deploy.LocationsEntry
+	102, // 41: fairlead.ledger.v1.Deploy.sources:type_name -> fairlead.ledger.v1.Deploy.SourcesEntry
+	103, // 42: fairlead.ledger.v1.Deploy.renamed:type_name -> fairlead.ledger.v1.Deploy.RenamedEntry
+	104, // 43: fairlead.ledger.v1.Deploy.expected:type_name -> fairlead.ledger.v1.Deploy.ExpectedEntry
+	105, // 44: fairlead.ledger.v1.Deploy.destinations:type_name -> fairlead.ledger.v1.Deploy.DestinationsEntry
+	106, // 45: fairlead.ledger.v1.Deploy.previous_destinations:type_name -> fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
+	107, // 46: fairlead.ledger.v1.Deploy.previous_item_keys:type_name -> fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
 	26,  // 47: fairlead.ledger.v1.Port.latest:type_name -> fairlead.ledger.v1.Destination
 	32,  // 48: fairlead.ledger.v1.Arrived.arrivals:type_name -> fairlead.ledger.v1.Arrival
 	30,  // 49: fairlead.ledger.v1.Arrived.waiting:type_name -> fairlead.ledger.v1.Waiting
 	31,  // 50: fairlead.ledger.v1.Waiting.items:type_name -> fairlead.ledger.v1.WaitingItem
 	35,  // 51: fairlead.ledger.v1.Attend.begin:type_name -> fairlead.ledger.v1.Concern
 	34,  // 52: fairlead.ledger.v1.Attend.telling:type_name -> fairlead.ledger.v1.Telling
-	107, // 53: fairlead.ledger.v1.Concern.told:type_name -> fairlead.ledger.v1.Concern.ToldEntry
+	108, // 53: fairlead.ledger.v1.Concern.told:type_name -> fairlead.ledger.v1.Concern.ToldEntry
 	39,  // 54: fairlead.ledger.v1.FateBatch.changes:type_name -> fairlead.ledger.v1.FateChange
-	41,  // 55: fairlead.ledger.v1.FateChange.intend:type_name -> fairlead.ledger.v1.Intend
-	52,  // 56: fairlead.ledger.v1.FateChange.delivered:type_name -> fairlead.ledger.v1.Delivered
-	54,  // 57: fairlead.ledger.v1.FateChange.suspend:type_name -> fairlead.ledger.v1.Suspend
-	57,  // 58: fairlead.ledger.v1.FateChange.settled:type_name -> fairlead.ledger.v1.Settled
-	58,  // 59: fairlead.ledger.v1.FateChange.forget:type_name -> fairlead.ledger.v1.Forget
-	51,  // 60: fairlead.ledger.v1.FateChange.redirect:type_name -> fairlead.ledger.v1.Redirect
-	48,  // 61: fairlead.ledger.v1.FateChange.progress:type_name -> fairlead.ledger.v1.Progress
-	50,  // 62: fairlead.ledger.v1.FateChange.notice:type_name -> fairlead.ledger.v1.Notice
-	40,  // 63: fairlead.ledger.v1.FateChange.poll:type_name -> fairlead.ledger.v1.Poll
-	49,  // 64: fairlead.ledger.v1.FateChange.take_over:type_name -> fairlead.ledger.v1.TakeOver
-	47,  // 65: fairlead.ledger.v1.FateChange.parts:type_name -> fairlead.ledger.v1.PartsChange
-	56,  // 66: fairlead.ledger.v1.FateChange.adopt:type_name -> fairlead.ledger.v1.Adopt
-	43,  // 67: fairlead.ledger.v1.Intend.output:type_name -> fairlead.ledger.v1.Output
-	44,  // 68: fairlead.ledger.v1.Intend.failure:type_name -> fairlead.ledger.v1.MessageFailure
-	42,  // 69: fairlead.ledger.v1.Intend.request:type_name -> fairlead.ledger.v1.RequestKey
-	46,  // 70: fairlead.ledger.v1.Parts.open:type_name -> fairlead.ledger.v1.OpenPart
-	95,  // 71: fairlead.ledger.v1.OpenPart.fate:type_name -> fairlead.ledger.v1.Fate
-	45,  // 72: fairlead.ledger.v1.PartsChange.parts:type_name -> fairlead.ledger.v1.Parts
-	1,   // 73: fairlead.ledger.v1.Progress.state:type_name -> fairlead.ledger.v1.Progress.State
-	43,  // 74: fairlead.ledger.v1.Progress.output:type_name -> fairlead.ledger.v1.Output
-	95,  // 75: fairlead.ledger.v1.TakeOver.fate:type_name -> fairlead.ledger.v1.Fate
-	44,  // 76: fairlead.ledger.v1.Redirect.failure:type_name -> fairlead.ledger.v1.MessageFailure
-	108, // 77: fairlead.ledger.v1.Suspend.context:type_name -> fairlead.ledger.v1.Suspend.ContextEntry
-	55,  // 78: fairlead.ledger.v1.Suspend.attempts:type_name -> fairlead.ledger.v1.Attempt
-	2,   // 79: fairlead.ledger.v1.OrderItems.order:type_name -> fairlead.ledger.v1.OrderItems.Order
-	60,  // 80: fairlead.ledger.v1.OrderItems.items:type_name -> fairlead.ledger.v1.ItemRef
-	65,  // 81: fairlead.ledger.v1.Backup.source:type_name -> fairlead.ledger.v1.BackupSource
-	109, // 82: fairlead.ledger.v1.BackupSource.settings:type_name -> fairlead.ledger.v1.BackupSource.SettingsEntry
-	110, // 83: fairlead.ledger.v1.SetKey.shares:type_name -> fairlead.ledger.v1.SetKey.SharesEntry
-	111, // 84: fairlead.ledger.v1.SetKey.sealed:type_name -> fairlead.ledger.v1.SetKey.SealedEntry
-	112, // 85: fairlead.ledger.v1.ShareKey.shares:type_name -> fairlead.ledger.v1.ShareKey.SharesEntry
-	71,  // 86: fairlead.ledger.v1.SetToken.token:type_name -> fairlead.ledger.v1.Token
-	113, // 87: fairlead.ledger.v1.Vault.shares:type_name -> fairlead.ledger.v1.Vault.SharesEntry
-	114, // 88: fairlead.ledger.v1.Vault.secrets:type_name -> fairlead.ledger.v1.Vault.SecretsEntry
-	115, // 89: fairlead.ledger.v1.State.sessions:type_name -> fairlead.ledger.v1.State.SessionsEntry
-	116, // 90: fairlead.ledger.v1.State.groups:type_name -> fairlead.ledger.v1.State.GroupsEntry
-	117, // 91: fairlead.ledger.v1.State.locations:type_name -> fairlead.ledger.v1.State.LocationsEntry
-	93,  // 92: fairlead.ledger.v1.State.deployments:type_name -> fairlead.ledger.v1.Deployment
-	118, // 93: fairlead.ledger.v1.State.nodes:type_name -> fairlead.ledger.v1.State.NodesEntry
-	119, // 94: fairlead.ledger.v1.State.hosts:type_name -> fairlead.ledger.v1.State.HostsEntry
-	86,  // 95: fairlead.ledger.v1.State.events:type_name -> fairlead.ledger.v1.Event
-	86,  // 96: fairlead.ledger.v1.State.item_events:type_name -> fairlead.ledger.v1.Event
-	120, // 97: fairlead.ledger.v1.State.holders:type_name -> fairlead.ledger.v1.State.HoldersEntry
-	121, // 98: fairlead.ledger.v1.State.stopped_locations:type_name -> fairlead.ledger.v1.State.StoppedLocationsEntry
-	122, // 99: fairlead.ledger.v1.State.stopped_ports:type_name -> fairlead.ledger.v1.State.StoppedPortsEntry
-	123, // 100: fairlead.ledger.v1.State.revoked_ms:type_name -> fairlead.ledger.v1.State.RevokedMsEntry
-	124, // 101: fairlead.ledger.v1.State.held:type_name -> fairlead.ledger.v1.State.HeldEntry
-	125, // 102: fairlead.ledger.v1.State.records:type_name -> fairlead.ledger.v1.State.RecordsEntry
-	80,  // 103: fairlead.ledger.v1.State.draft:type_name -> fairlead.ledger.v1.Draft
-	126, // 104: fairlead.ledger.v1.State.expecting:type_name -> fairlead.ledger.v1.State.ExpectingEntry
-	127, // 105: fairlead.ledger.v1.State.concerns:type_name -> fairlead.ledger.v1.State.ConcernsEntry
-	128, // 106: fairlead.ledger.v1.State.drills:type_name -> fairlead.ledger.v1.State.DrillsEntry
-	129, // 107: fairlead.ledger.v1.State.addresses:type_name -> fairlead.ledger.v1.State.AddressesEntry
-	72,  // 108: fairlead.ledger.v1.State.vault:type_name -> fairlead.ledger.v1.Vault
-	130, // 109: fairlead.ledger.v1.State.tokens:type_name -> fairlead.ledger.v1.State.TokensEntry
-	9,   // 110: fairlead.ledger.v1.State.settings:type_name -> fairlead.ledger.v1.Settings
-	131, // 111: fairlead.ledger.v1.State.ports:type_name -> fairlead.ledger.v1.State.PortsEntry
-	132, // 112: fairlead.ledger.v1.State.notices:type_name -> fairlead.ledger.v1.State.NoticesEntry
-	77,  // 113: fairlead.ledger.v1.Notices.recorded:type_name -> fairlead.ledger.v1.RecordedNotice
-	50,  // 114: fairlead.ledger.v1.RecordedNotice.notice:type_name -> fairlead.ledger.v1.Notice
-	133, // 115: fairlead.ledger.v1.Expecting.by_text:type_name -> fairlead.ledger.v1.Expecting.ByTextEntry
-	31,  // 116: fairlead.ledger.v1.Record.waiting:type_name -> fairlead.ledger.v1.WaitingItem
-	40,  // 117: fairlead.ledger.v1.Record.poll:type_name -> fairlead.ledger.v1.Poll
-	0,   // 118: fairlead.ledger.v1.Node.order:type_name -> fairlead.ledger.v1.SetNode.Order
-	88,  // 119: fairlead.ledger.v1.Session.adapters:type_name -> fairlead.ledger.v1.AdapterInfo
-	134, // 120: fairlead.ledger.v1.Session.file_settings:type_name -> fairlead.ledger.v1.Session.FileSettingsEntry
-	92,  // 121: fairlead.ledger.v1.Group.failures:type_name -> fairlead.ledger.v1.Failure
-	135, // 122: fairlead.ledger.v1.SetAddresses.release:type_name -> fairlead.ledger.v1.SetAddresses.ReleaseEntry
-	136, // 123: fairlead.ledger.v1.Deployment.locations:type_name -> fairlead.ledger.v1.Deployment.LocationsEntry
-	137, // 124: fairlead.ledger.v1.Deployment.sources:type_name -> fairlead.ledger.v1.Deployment.SourcesEntry
-	138, // 125: fairlead.ledger.v1.Location.fates:type_name -> fairlead.ledger.v1.Location.FatesEntry
-	3,   // 126: fairlead.ledger.v1.Fate.state:type_name -> fairlead.ledger.v1.Fate.State
-	139, // 127: fairlead.ledger.v1.FateDetails.context:type_name -> fairlead.ledger.v1.FateDetails.ContextEntry
-	55,  // 128: fairlead.ledger.v1.FateDetails.attempts:type_name -> fairlead.ledger.v1.Attempt
-	48,  // 129: fairlead.ledger.v1.FateDetails.progress:type_name -> fairlead.ledger.v1.Progress
-	53,  // 130: fairlead.ledger.v1.FateDetails.deliveries:type_name -> fairlead.ledger.v1.Delivery
-	43,  // 131: fairlead.ledger.v1.FateDetails.output:type_name -> fairlead.ledger.v1.Output
-	44,  // 132: fairlead.ledger.v1.FateDetails.failures:type_name -> fairlead.ledger.v1.MessageFailure
-	45,  // 133: fairlead.ledger.v1.FateDetails.parts:type_name -> fairlead.ledger.v1.Parts
-	42,  // 134: fairlead.ledger.v1.FateDetails.request:type_name -> fairlead.ledger.v1.RequestKey
-	22,  // 135: fairlead.ledger.v1.DeploymentSources.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	22,  // 136: fairlead.ledger.v1.Deploy.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	28,  // 137: fairlead.ledger.v1.Deploy.ExpectedEntry.value:type_name -> fairlead.ledger.v1.Expectations
-	26,  // 138: fairlead.ledger.v1.Deploy.DestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
-	26,  // 139: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
-	36,  // 140: fairlead.ledger.v1.Concern.ToldEntry.value:type_name -> fairlead.ledger.v1.Told
-	73,  // 141: fairlead.ledger.v1.SetKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	73,  // 142: fairlead.ledger.v1.ShareKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	73,  // 143: fairlead.ledger.v1.Vault.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	74,  // 144: fairlead.ledger.v1.Vault.SecretsEntry.value:type_name -> fairlead.ledger.v1.Secret
-	87,  // 145: fairlead.ledger.v1.State.SessionsEntry.value:type_name -> fairlead.ledger.v1.Session
-	89,  // 146: fairlead.ledger.v1.State.GroupsEntry.value:type_name -> fairlead.ledger.v1.Group
-	94,  // 147: fairlead.ledger.v1.State.LocationsEntry.value:type_name -> fairlead.ledger.v1.Location
-	82,  // 148: fairlead.ledger.v1.State.NodesEntry.value:type_name -> fairlead.ledger.v1.Node
-	83,  // 149: fairlead.ledger.v1.State.HostsEntry.value:type_name -> fairlead.ledger.v1.Host
-	63,  // 150: fairlead.ledger.v1.State.HeldEntry.value:type_name -> fairlead.ledger.v1.Hold
-	81,  // 151: fairlead.ledger.v1.State.RecordsEntry.value:type_name -> fairlead.ledger.v1.Record
-	78,  // 152: fairlead.ledger.v1.State.ExpectingEntry.value:type_name -> fairlead.ledger.v1.Expecting
-	35,  // 153: fairlead.ledger.v1.State.ConcernsEntry.value:type_name -> fairlead.ledger.v1.Concern
-	85,  // 154: fairlead.ledger.v1.State.DrillsEntry.value:type_name -> fairlead.ledger.v1.Drill
-	91,  // 155: fairlead.ledger.v1.State.AddressesEntry.value:type_name -> fairlead.ledger.v1.AddressClaim
-	71,  // 156: fairlead.ledger.v1.State.TokensEntry.value:type_name -> fairlead.ledger.v1.Token
-	27,  // 157: fairlead.ledger.v1.State.PortsEntry.value:type_name -> fairlead.ledger.v1.Port
-	76,  // 158: fairlead.ledger.v1.State.NoticesEntry.value:type_name -> fairlead.ledger.v1.Notices
-	79,  // 159: fairlead.ledger.v1.Expecting.ByTextEntry.value:type_name -> fairlead.ledger.v1.Expected
-	22,  // 160: fairlead.ledger.v1.Deployment.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	95,  // 161: fairlead.ledger.v1.Location.FatesEntry.value:type_name -> fairlead.ledger.v1.Fate
-	162, // [162:162] is the sub-list for method output_type
-	162, // [162:162] is the sub-list for method input_type
-	162, // [162:162] is the sub-list for extension type_name
-	162, // [162:162] is the sub-list for extension extendee
-	0,   // [0:162] is the sub-list for field type_name
+	42,  // 55: fairlead.ledger.v1.FateChange.intend:type_name -> fairlead.ledger.v1.Intend
+	53,  // 56: fairlead.ledger.v1.FateChange.delivered:type_name -> fairlead.ledger.v1.Delivered
+	55,  // 57: fairlead.ledger.v1.FateChange.suspend:type_name -> fairlead.ledger.v1.Suspend
+	58,  // 58: fairlead.ledger.v1.FateChange.settled:type_name -> fairlead.ledger.v1.Settled
+	59,  // 59: fairlead.ledger.v1.FateChange.forget:type_name -> fairlead.ledger.v1.Forget
+	52,  // 60: fairlead.ledger.v1.FateChange.redirect:type_name -> fairlead.ledger.v1.Redirect
+	49,  // 61: fairlead.ledger.v1.FateChange.progress:type_name -> fairlead.ledger.v1.Progress
+	51,  // 62: fairlead.ledger.v1.FateChange.notice:type_name -> fairlead.ledger.v1.Notice
+	41,  // 63: fairlead.ledger.v1.FateChange.poll:type_name -> fairlead.ledger.v1.Poll
+	50,  // 64: fairlead.ledger.v1.FateChange.take_over:type_name -> fairlead.ledger.v1.TakeOver
+	48,  // 65: fairlead.ledger.v1.FateChange.parts:type_name -> fairlead.ledger.v1.PartsChange
+	40,  // 66: fairlead.ledger.v1.FateChange.checkpoint:type_name -> fairlead.ledger.v1.Checkpoint
+	57,  // 67: fairlead.ledger.v1.FateChange.adopt:type_name -> fairlead.ledger.v1.Adopt
+	44,  // 68: fairlead.ledger.v1.Intend.output:type_name -> fairlead.ledger.v1.Output
+	45,  // 69: fairlead.ledger.v1.Intend.failure:type_name -> fairlead.ledger.v1.MessageFailure
+	43,  // 70: fairlead.ledger.v1.Intend.request:type_name -> fairlead.ledger.v1.RequestKey
+	47,  // 71: fairlead.ledger.v1.Parts.open:type_name -> fairlead.ledger.v1.OpenPart
+	96,  // 72: fairlead.ledger.v1.OpenPart.fate:type_name -> fairlead.ledger.v1.Fate
+	46,  // 73: fairlead.ledger.v1.PartsChange.parts:type_name -> fairlead.ledger.v1.Parts
+	1,   // 74: fairlead.ledger.v1.Progress.state:type_name -> fairlead.ledger.v1.Progress.State
+	44,  // 75: fairlead.ledger.v1.Progress.output:type_name -> fairlead.ledger.v1.Output
+	96,  // 76: fairlead.ledger.v1.TakeOver.fate:type_name -> fairlead.ledger.v1.Fate
+	45,  // 77: fairlead.ledger.v1.Redirect.failure:type_name -> fairlead.ledger.v1.MessageFailure
+	109, // 78: fairlead.ledger.v1.Suspend.context:type_name -> fairlead.ledger.v1.Suspend.ContextEntry
+	56,  // 79: fairlead.ledger.v1.Suspend.attempts:type_name -> fairlead.ledger.v1.Attempt
+	2,   // 80: fairlead.ledger.v1.OrderItems.order:type_name -> fairlead.ledger.v1.OrderItems.Order
+	61,  // 81: fairlead.ledger.v1.OrderItems.items:type_name -> fairlead.ledger.v1.ItemRef
+	66,  // 82: fairlead.ledger.v1.Backup.source:type_name -> fairlead.ledger.v1.BackupSource
+	110, // 83: fairlead.ledger.v1.BackupSource.settings:type_name -> fairlead.ledger.v1.BackupSource.SettingsEntry
+	111, // 84: fairlead.ledger.v1.SetKey.shares:type_name -> fairlead.ledger.v1.SetKey.SharesEntry
+	112, // 85: fairlead.ledger.v1.SetKey.sealed:type_name -> fairlead.ledger.v1.SetKey.SealedEntry
+	113, // 86: fairlead.ledger.v1.ShareKey.shares:type_name -> fairlead.ledger.v1.ShareKey.SharesEntry
+	72,  // 87: fairlead.ledger.v1.SetToken.token:type_name -> fairlead.ledger.v1.Token
+	114, // 88: fairlead.ledger.v1.Vault.shares:type_name -> fairlead.ledger.v1.Vault.SharesEntry
+	115, // 89: fairlead.ledger.v1.Vault.secrets:type_name -> fairlead.ledger.v1.Vault.SecretsEntry
+	116, // 90: fairlead.ledger.v1.State.sessions:type_name -> fairlead.ledger.v1.State.SessionsEntry
+	117, // 91: fairlead.ledger.v1.State.groups:type_name -> fairlead.ledger.v1.State.GroupsEntry
+	118, // 92: fairlead.ledger.v1.State.locations:type_name -> fairlead.ledger.v1.State.LocationsEntry
+	94,  // 93: fairlead.ledger.v1.State.deployments:type_name -> fairlead.ledger.v1.Deployment
+	119, // 94: fairlead.ledger.v1.State.nodes:type_name -> fairlead.ledger.v1.State.NodesEntry
+	120, // 95: fairlead.ledger.v1.State.hosts:type_name -> fairlead.ledger.v1.State.HostsEntry
+	87,  // 96: fairlead.ledger.v1.State.events:type_name -> fairlead.ledger.v1.Event
+	87,  // 97: fairlead.ledger.v1.State.item_events:type_name -> fairlead.ledger.v1.Event
+	121, // 98: fairlead.ledger.v1.State.holders:type_name -> fairlead.ledger.v1.State.HoldersEntry
+	122, // 99: fairlead.ledger.v1.State.stopped_locations:type_name -> fairlead.ledger.v1.State.StoppedLocationsEntry
+	123, // 100: fairlead.ledger.v1.State.stopped_ports:type_name -> fairlead.ledger.v1.State.StoppedPortsEntry
+	124, // 101: fairlead.ledger.v1.State.revoked_ms:type_name -> fairlead.ledger.v1.State.RevokedMsEntry
+	125, // 102: fairlead.ledger.v1.State.held:type_name -> fairlead.ledger.v1.State.HeldEntry
+	126, // 103: fairlead.ledger.v1.State.records:type_name -> fairlead.ledger.v1.State.RecordsEntry
+	81,  // 104: fairlead.ledger.v1.State.draft:type_name -> fairlead.ledger.v1.Draft
+	127, // 105: fairlead.ledger.v1.State.expecting:type_name -> fairlead.ledger.v1.State.ExpectingEntry
+	128, // 106: fairlead.ledger.v1.State.concerns:type_name -> fairlead.ledger.v1.State.ConcernsEntry
+	129, // 107: fairlead.ledger.v1.State.drills:type_name -> fairlead.ledger.v1.State.DrillsEntry
+	130, // 108: fairlead.ledger.v1.State.addresses:type_name -> fairlead.ledger.v1.State.AddressesEntry
+	73,  // 109: fairlead.ledger.v1.State.vault:type_name -> fairlead.ledger.v1.Vault
+	131, // 110: fairlead.ledger.v1.State.tokens:type_name -> fairlead.ledger.v1.State.TokensEntry
+	9,   // 111: fairlead.ledger.v1.State.settings:type_name -> fairlead.ledger.v1.Settings
+	132, // 112: fairlead.ledger.v1.State.ports:type_name -> fairlead.ledger.v1.State.PortsEntry
+	133, // 113: fairlead.ledger.v1.State.notices:type_name -> fairlead.ledger.v1.State.NoticesEntry
+	78,  // 114: fairlead.ledger.v1.Notices.recorded:type_name -> fairlead.ledger.v1.RecordedNotice
+	51,  // 115: fairlead.ledger.v1.RecordedNotice.notice:type_name -> fairlead.ledger.v1.Notice
+	134, // 116: fairlead.ledger.v1.Expecting.by_text:type_name -> fairlead.ledger.v1.Expecting.ByTextEntry
+	31,  // 117: fairlead.ledger.v1.Record.waiting:type_name -> fairlead.ledger.v1.WaitingItem
+	41,  // 118: fairlead.ledger.v1.Record.poll:type_name -> fairlead.ledger.v1.Poll
+	40,  // 119: fairlead.ledger.v1.Record.checkpoint:type_name -> fairlead.ledger.v1.Checkpoint
+	0,   // 120: fairlead.ledger.v1.Node.order:type_name -> fairlead.ledger.v1.SetNode.Order
+	89,  // 121: fairlead.ledger.v1.Session.adapters:type_name -> fairlead.ledger.v1.AdapterInfo
+	135, // 122: fairlead.ledger.v1.Session.file_settings:type_name -> fairlead.ledger.v1.Session.FileSettingsEntry
+	93,  // 123: fairlead.ledger.v1.Group.failures:type_name -> fairlead.ledger.v1.Failure
+	136, // 124: fairlead.ledger.v1.SetAddresses.release:type_name -> fairlead.ledger.v1.SetAddresses.ReleaseEntry
+	137, // 125: fairlead.ledger.v1.Deployment.locations:type_name -> fairlead.ledger.v1.Deployment.LocationsEntry
+	138, // 126: fairlead.ledger.v1.Deployment.sources:type_name -> fairlead.ledger.v1.Deployment.SourcesEntry
+	139, // 127: fairlead.ledger.v1.Location.fates:type_name -> fairlead.ledger.v1.Location.FatesEntry
+	3,   // 128: fairlead.ledger.v1.Fate.state:type_name -> fairlead.ledger.v1.Fate.State
+	140, // 129: fairlead.ledger.v1.FateDetails.context:type_name -> fairlead.ledger.v1.FateDetails.ContextEntry
+	56,  // 130: fairlead.ledger.v1.FateDetails.attempts:type_name -> fairlead.ledger.v1.Attempt
+	49,  // 131: fairlead.ledger.v1.FateDetails.progress:type_name -> fairlead.ledger.v1.Progress
+	54,  // 132: fairlead.ledger.v1.FateDetails.deliveries:type_name -> fairlead.ledger.v1.Delivery
+	44,  // 133: fairlead.ledger.v1.FateDetails.output:type_name -> fairlead.ledger.v1.Output
+	45,  // 134: fairlead.ledger.v1.FateDetails.failures:type_name -> fairlead.ledger.v1.MessageFailure
+	46,  // 135: fairlead.ledger.v1.FateDetails.parts:type_name -> fairlead.ledger.v1.Parts
+	43,  // 136: fairlead.ledger.v1.FateDetails.request:type_name -> fairlead.ledger.v1.RequestKey
+	22,  // 137: fairlead.ledger.v1.DeploymentSources.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	22,  // 138: fairlead.ledger.v1.Deploy.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	28,  // 139: fairlead.ledger.v1.Deploy.ExpectedEntry.value:type_name -> fairlead.ledger.v1.Expectations
+	26,  // 140: fairlead.ledger.v1.Deploy.DestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
+	26,  // 141: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
+	36,  // 142: fairlead.ledger.v1.Concern.ToldEntry.value:type_name -> fairlead.ledger.v1.Told
+	74,  // 143: fairlead.ledger.v1.SetKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	74,  // 144: fairlead.ledger.v1.ShareKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	74,  // 145: fairlead.ledger.v1.Vault.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	75,  // 146: fairlead.ledger.v1.Vault.SecretsEntry.value:type_name -> fairlead.ledger.v1.Secret
+	88,  // 147: fairlead.ledger.v1.State.SessionsEntry.value:type_name -> fairlead.ledger.v1.Session
+	90,  // 148: fairlead.ledger.v1.State.GroupsEntry.value:type_name -> fairlead.ledger.v1.Group
+	95,  // 149: fairlead.ledger.v1.State.LocationsEntry.value:type_name -> fairlead.ledger.v1.Location
+	83,  // 150: fairlead.ledger.v1.State.NodesEntry.value:type_name -> fairlead.ledger.v1.Node
+	84,  // 151: fairlead.ledger.v1.State.HostsEntry.value:type_name -> fairlead.ledger.v1.Host
+	64,  // 152: fairlead.ledger.v1.State.HeldEntry.value:type_name -> fairlead.ledger.v1.Hold
+	82,  // 153: fairlead.ledger.v1.State.RecordsEntry.value:type_name -> fairlead.ledger.v1.Record
+	79,  // 154: fairlead.ledger.v1.State.ExpectingEntry.value:type_name -> fairlead.ledger.v1.Expecting
+	35,  // 155: fairlead.ledger.v1.State.ConcernsEntry.value:type_name -> fairlead.ledger.v1.Concern
+	86,  // 156: fairlead.ledger.v1.State.DrillsEntry.value:type_name -> fairlead.ledger.v1.Drill
+	92,  // 157: fairlead.ledger.v1.State.AddressesEntry.value:type_name -> fairlead.ledger.v1.AddressClaim
+	72,  // 158: fairlead.ledger.v1.State.TokensEntry.value:type_name -> fairlead.ledger.v1.Token
+	27,  // 159: fairlead.ledger.v1.State.PortsEntry.value:type_name -> fairlead.ledger.v1.Port
+	77,  // 160: fairlead.ledger.v1.State.NoticesEntry.value:type_name -> fairlead.ledger.v1.Notices
+	80,  // 161: fairlead.ledger.v1.Expecting.ByTextEntry.value:type_name -> fairlead.ledger.v1.Expected
+	22,  // 162: fairlead.ledger.v1.Deployment.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	96,  // 163: fairlead.ledger.v1.Location.FatesEntry.value:type_name -> fairlead.ledger.v1.Fate
+	164, // [164:164] is the sub-list for method output_type
+	164, // [164:164] is the sub-list for method input_type
+	164, // [164:164] is the sub-list for extension type_name
+	164, // [164:164] is the sub-list for extension extendee
+	0,   // [0:164] is the sub-list for field type_name
 }
 
 func init() { file_runtime_ledger_ledgerpb_ledger_proto_init() }
@@ -9151,6 +9253,7 @@ func file_runtime_ledger_ledgerpb_ledger_proto_init() {
 		(*FateChange_Poll)(nil),
 		(*FateChange_TakeOver)(nil),
 		(*FateChange_Parts)(nil),
+		(*FateChange_Checkpoint)(nil),
 		(*FateChange_Adopt)(nil),
 	}
 	type x struct{}
@@ -9159,7 +9262,7 @@ func file_runtime_ledger_ledgerpb_ledger_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_runtime_ledger_ledgerpb_ledger_proto_rawDesc), len(file_runtime_ledger_ledgerpb_ledger_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   136,
+			NumMessages:   137,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

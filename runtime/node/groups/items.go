@@ -17,7 +17,7 @@ import (
 
 func (g *group) newExchange() *exchange.Exchange {
 	return exchange.New(exchange.Config{
-		Tenure: g.tenure, Fate: g.Fate,
+		Tenure: g.tenure, Fate: g.Fate, Checkpoint: g.checkpoint,
 		Suspended: func(record string) int { return g.cfg.Ledger.Tally(record).Suspended },
 		Propose:   g.cfg.Peers.Propose, Caller: g.cfg.Caller, Spool: g.cfg.Spool, Kept: g.cfg.Kept,
 		Node: g.cfg.Node, NewID: g.cfg.NewID, Tell: g.recordStep, Keep: g.keep, Traffic: g.cfg.Traffic, Fenced: g.fenced,

@@ -57,6 +57,30 @@ class CheckResponse(_message.Message):
     problems: _containers.RepeatedCompositeFieldContainer[CheckResponse.Problem]
     def __init__(self, problems: _Optional[_Iterable[_Union[CheckResponse.Problem, _Mapping]]] = ...) -> None: ...
 
+class Checkpoint(_message.Message):
+    __slots__ = ["data", "id", "location", "save"]
+    DATA_FIELD_NUMBER: _ClassVar[int]
+    ID_FIELD_NUMBER: _ClassVar[int]
+    LOCATION_FIELD_NUMBER: _ClassVar[int]
+    SAVE_FIELD_NUMBER: _ClassVar[int]
+    data: bytes
+    id: int
+    location: str
+    save: bool
+    def __init__(self, location: _Optional[str] = ..., id: _Optional[int] = ..., save: bool = ..., data: _Optional[bytes] = ...) -> None: ...
+
+class Checkpointed(_message.Message):
+    __slots__ = ["data", "error", "id", "location"]
+    DATA_FIELD_NUMBER: _ClassVar[int]
+    ERROR_FIELD_NUMBER: _ClassVar[int]
+    ID_FIELD_NUMBER: _ClassVar[int]
+    LOCATION_FIELD_NUMBER: _ClassVar[int]
+    data: bytes
+    error: Error
+    id: int
+    location: str
+    def __init__(self, location: _Optional[str] = ..., id: _Optional[int] = ..., data: _Optional[bytes] = ..., error: _Optional[_Union[Error, _Mapping]] = ...) -> None: ...
+
 class Close(_message.Message):
     __slots__ = ["endpoint", "receive"]
     ENDPOINT_FIELD_NUMBER: _ClassVar[int]
@@ -271,7 +295,8 @@ class ExamineRequest(_message.Message):
     def __init__(self, endpoint: _Optional[_Union[Endpoint, _Mapping]] = ..., most: _Optional[int] = ..., write_test: bool = ...) -> None: ...
 
 class FromAdapter(_message.Message):
-    __slots__ = ["closed", "content", "drained", "endpoint_state", "left_out", "listing", "offer", "opened", "pong", "probed", "read_failed", "reading", "ready", "recalled", "resolved", "sent", "settled"]
+    __slots__ = ["checkpoint", "closed", "content", "drained", "endpoint_state", "left_out", "listing", "offer", "opened", "pong", "probed", "read_failed", "reading", "ready", "recalled", "resolved", "sent", "settled"]
+    CHECKPOINT_FIELD_NUMBER: _ClassVar[int]
     CLOSED_FIELD_NUMBER: _ClassVar[int]
     CONTENT_FIELD_NUMBER: _ClassVar[int]
     DRAINED_FIELD_NUMBER: _ClassVar[int]
@@ -289,6 +314,7 @@ class FromAdapter(_message.Message):
     RESOLVED_FIELD_NUMBER: _ClassVar[int]
     SENT_FIELD_NUMBER: _ClassVar[int]
     SETTLED_FIELD_NUMBER: _ClassVar[int]
+    checkpoint: Checkpoint
     closed: Closed
     content: Content
     drained: Drained
@@ -306,7 +332,7 @@ class FromAdapter(_message.Message):
     resolved: Resolved
     sent: Sent
     settled: Settled
-    def __init__(self, ready: _Optional[_Union[Ready, _Mapping]] = ..., listing: _Optional[_Union[Listing, _Mapping]] = ..., offer: _Optional[_Union[Offer, _Mapping]] = ..., content: _Optional[_Union[Content, _Mapping]] = ..., read_failed: _Optional[_Union[ReadFailed, _Mapping]] = ..., settled: _Optional[_Union[Settled, _Mapping]] = ..., sent: _Optional[_Union[Sent, _Mapping]] = ..., probed: _Optional[_Union[Probed, _Mapping]] = ..., endpoint_state: _Optional[_Union[EndpointState, _Mapping]] = ..., drained: _Optional[_Union[Drained, _Mapping]] = ..., pong: _Optional[_Union[Pong, _Mapping]] = ..., recalled: _Optional[_Union[Recalled, _Mapping]] = ..., reading: _Optional[_Union[Reading, _Mapping]] = ..., left_out: _Optional[_Union[LeftOut, _Mapping]] = ..., resolved: _Optional[_Union[Resolved, _Mapping]] = ..., opened: _Optional[_Union[Opened, _Mapping]] = ..., closed: _Optional[_Union[Closed, _Mapping]] = ...) -> None: ...
+    def __init__(self, ready: _Optional[_Union[Ready, _Mapping]] = ..., listing: _Optional[_Union[Listing, _Mapping]] = ..., offer: _Optional[_Union[Offer, _Mapping]] = ..., content: _Optional[_Union[Content, _Mapping]] = ..., read_failed: _Optional[_Union[ReadFailed, _Mapping]] = ..., settled: _Optional[_Union[Settled, _Mapping]] = ..., sent: _Optional[_Union[Sent, _Mapping]] = ..., probed: _Optional[_Union[Probed, _Mapping]] = ..., endpoint_state: _Optional[_Union[EndpointState, _Mapping]] = ..., drained: _Optional[_Union[Drained, _Mapping]] = ..., pong: _Optional[_Union[Pong, _Mapping]] = ..., recalled: _Optional[_Union[Recalled, _Mapping]] = ..., reading: _Optional[_Union[Reading, _Mapping]] = ..., left_out: _Optional[_Union[LeftOut, _Mapping]] = ..., resolved: _Optional[_Union[Resolved, _Mapping]] = ..., opened: _Optional[_Union[Opened, _Mapping]] = ..., closed: _Optional[_Union[Closed, _Mapping]] = ..., checkpoint: _Optional[_Union[Checkpoint, _Mapping]] = ...) -> None: ...
 
 class FromAdapterFrame(_message.Message):
     __slots__ = ["messages"]
@@ -814,8 +840,9 @@ class Take(_message.Message):
     def __init__(self, location: _Optional[str] = ..., key: _Optional[str] = ..., spool_dir: _Optional[str] = ..., inline_max: _Optional[int] = ..., max_bytes: _Optional[int] = ...) -> None: ...
 
 class ToAdapter(_message.Message):
-    __slots__ = ["abort", "close", "configure", "drain", "growth", "lease", "open", "pause", "ping", "poll", "probe", "publish", "recall", "release", "send", "settle", "take"]
+    __slots__ = ["abort", "checkpointed", "close", "configure", "drain", "growth", "lease", "open", "pause", "ping", "poll", "probe", "publish", "recall", "release", "send", "settle", "take"]
     ABORT_FIELD_NUMBER: _ClassVar[int]
+    CHECKPOINTED_FIELD_NUMBER: _ClassVar[int]
     CLOSE_FIELD_NUMBER: _ClassVar[int]
     CONFIGURE_FIELD_NUMBER: _ClassVar[int]
     DRAIN_FIELD_NUMBER: _ClassVar[int]
@@ -833,6 +860,7 @@ class ToAdapter(_message.Message):
     SETTLE_FIELD_NUMBER: _ClassVar[int]
     TAKE_FIELD_NUMBER: _ClassVar[int]
     abort: Abort
+    checkpointed: Checkpointed
     close: Close
     configure: Configure
     drain: Drain
@@ -849,7 +877,7 @@ class ToAdapter(_message.Message):
     send: Send
     settle: Settle
     take: Take
-    def __init__(self, configure: _Optional[_Union[Configure, _Mapping]] = ..., lease: _Optional[_Union[Lease, _Mapping]] = ..., poll: _Optional[_Union[Poll, _Mapping]] = ..., take: _Optional[_Union[Take, _Mapping]] = ..., settle: _Optional[_Union[Settle, _Mapping]] = ..., send: _Optional[_Union[Send, _Mapping]] = ..., probe: _Optional[_Union[Probe, _Mapping]] = ..., drain: _Optional[_Union[Drain, _Mapping]] = ..., ping: _Optional[_Union[Ping, _Mapping]] = ..., pause: _Optional[_Union[Pause, _Mapping]] = ..., recall: _Optional[_Union[Recall, _Mapping]] = ..., growth: _Optional[_Union[Growth, _Mapping]] = ..., publish: _Optional[_Union[Publish, _Mapping]] = ..., abort: _Optional[_Union[Abort, _Mapping]] = ..., release: _Optional[_Union[Release, _Mapping]] = ..., open: _Optional[_Union[Open, _Mapping]] = ..., close: _Optional[_Union[Close, _Mapping]] = ...) -> None: ...
+    def __init__(self, configure: _Optional[_Union[Configure, _Mapping]] = ..., lease: _Optional[_Union[Lease, _Mapping]] = ..., poll: _Optional[_Union[Poll, _Mapping]] = ..., take: _Optional[_Union[Take, _Mapping]] = ..., settle: _Optional[_Union[Settle, _Mapping]] = ..., send: _Optional[_Union[Send, _Mapping]] = ..., probe: _Optional[_Union[Probe, _Mapping]] = ..., drain: _Optional[_Union[Drain, _Mapping]] = ..., ping: _Optional[_Union[Ping, _Mapping]] = ..., pause: _Optional[_Union[Pause, _Mapping]] = ..., recall: _Optional[_Union[Recall, _Mapping]] = ..., growth: _Optional[_Union[Growth, _Mapping]] = ..., publish: _Optional[_Union[Publish, _Mapping]] = ..., abort: _Optional[_Union[Abort, _Mapping]] = ..., release: _Optional[_Union[Release, _Mapping]] = ..., open: _Optional[_Union[Open, _Mapping]] = ..., close: _Optional[_Union[Close, _Mapping]] = ..., checkpointed: _Optional[_Union[Checkpointed, _Mapping]] = ...) -> None: ...
 
 class ToAdapterFrame(_message.Message):
     __slots__ = ["messages"]

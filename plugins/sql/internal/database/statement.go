@@ -22,6 +22,9 @@ type Statement struct {
 	Names []string
 	// Words holds the unquoted words in upper case, and the punctuation "(", ")" and ";".
 	Words []string
+	// Table is the first name after the outermost FROM, in lower case and without quotes or schema.
+	// It is empty if there is none.
+	Table string
 
 	driver Driver
 }
@@ -72,10 +75,34 @@ func Parse(d Driver, text string) (*Statement, error) {
 		return nil, errors.New("is empty")
 	}
 	s.SQL, s.Source, s.Words = strings.TrimSpace(out.String()[:sqlEnd]), text[:sourceEnd], s.Words[:wordsEnd]
+	s.Table = syn.table(s.Source)
 	if d == SQLServer {
 		s.SQL = checkReturnStatus(s.SQL)
 	}
 	return s, nil
+}
+
+// table finds [Statement].Table in text that Parse has accepted.
+func (syn syntax) table(text string) (name string) {
+	depth, expected := 0, false
+	for i, n := 0, 0; i < len(text); i += n {
+		var kind tokenKind
+		kind, n = syn.token(text, i)
+		switch token := text[i : i+n]; {
+		case kind == blank:
+		case name != "" && !expected && token != ".", expected && token == "(", kind == unclosed:
+			return name
+		case token == "(":
+			depth++
+		case token == ")":
+			depth--
+		case name != "" && token == ".", !expected && depth == 0 && strings.EqualFold(token, "FROM"):
+			expected = true
+		case expected:
+			name, expected = strings.ToLower(strings.Trim(token, "\"`[]")), false
+		}
+	}
+	return name
 }
 
 // Bind returns the statement's arguments, with the value of each name.

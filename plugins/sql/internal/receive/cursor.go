@@ -1,0 +1,280 @@
+package receive
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+const (
+	// windowBytes limits the keys in a listing, so that a checkpoint fits even if all stay open.
+	windowBytes = sdk.MaxCheckpoint - 64<<10
+	// maxWindow limits the new rows in a listing.
+	maxWindow = 25_000
+	// maxLookupArgs keeps a lookup of open rows within the products' limits on parameters and nesting.
+	maxLookupArgs = 400
+)
+
+// stallAlertAfter is how long an open transaction may hold back rows before that is an error.
+var stallAlertAfter = time.Minute
+
+// cursor is the source for a table that may not be modified. Settling a row means saving a
+// position that covers it, so the runtime treats the row like any item that was removed.
+//
+// Rows are settled out of order. The position therefore moves to the last settled row, and names
+// the unsettled rows before it. That is safe only if no row can still commit behind a listed one:
+// see committed, and StableFor in List.
+type cursor struct {
+	table
+
+	// The SDK never runs Flush concurrently with another method, or List with itself.
+	loaded bool
+	saved  position
+	// open holds the listed rows up to saved.Through, and ahead those after it, both in order.
+	open, ahead []sdk.Item
+	truncated   bool
+	// stalled is the first row that an open transaction holds back, and stalledSince since when.
+	stalled      string
+	stalledSince time.Time
+
+	mu      sync.Mutex
+	settled map[string]bool // since the last Flush
+}
+
+var _ sdk.Batcher = (*cursor)(nil)
+
+// committed returns the condition that no open transaction can write a row before this one, or ""
+// if the database cannot tell.
+func (c *cursor) committed() string {
+	column := c.selection().column(c.p.Key[0])
+	switch c.p.CursorType {
+	case cursorXID8:
+		// Within one statement, the snapshot is the one that the rows are read with.
+		return column + " < (SELECT pg_snapshot_xmin(pg_current_snapshot()))"
+	case cursorRowVersion:
+		return column + " < MIN_ACTIVE_ROWVERSION()"
+	}
+	return ""
+}
+
+// List implements [sdk.PolledSource].
+func (c *cursor) List(ctx context.Context) ([]sdk.Item, error) {
+	c.notifications.start()
+	if err := c.load(ctx); err != nil {
+		return nil, err
+	}
+	open, err := c.listOpen(ctx)
+	if err != nil {
+		return nil, err
+	}
+	ahead, more, err := c.selection().behind(c.saved.Through).where(c.committed()).list(ctx, min(c.p.MaxRows, maxWindow))
+	if err != nil {
+		return nil, err
+	}
+	items, room := slices.Concat(open, ahead), windowBytes
+	for i, it := range items {
+		k := it.Handle.(key)
+		if k.hasNull() || i > 0 && it.Key == items[i-1].Key {
+			return nil, fmt.Errorf("the cursor value %s is NULL or not unique, so rows could be skipped; add a unique NOT NULL column to cursor", it.Key)
+		}
+		if room -= k.size(); room < 0 && i >= len(open) {
+			items, more = items[:i], true
+			break
+		}
+		// By the time a row has been listed for this long, the earlier ones are listed too.
+		items[i].StableFor = c.p.CommitDelay.D()
+	}
+	c.open, c.ahead, c.truncated = slices.Clone(items[:len(open)]), slices.Clone(items[len(open):]), more
+	if more {
+		return items, fmt.Errorf("%w: more than %d rows are pending, so they are delivered over several polls; check for suspended messages",
+			sdk.ErrTruncatedInOrder, len(items))
+	}
+	if err := c.checkStall(ctx); err != nil {
+		return nil, err
+	}
+	return items, nil
+}
+
+// load reads the position from the ledger, or saves the initial one.
+func (c *cursor) load(ctx context.Context) error {
+	if c.loaded {
+		return nil
+	}
+	data, err := c.env.LoadCheckpoint(ctx)
+	if err != nil {
+		return fmt.Errorf("load the position of consumer %s: %w", c.p.Consumer, err)
+	}
+	if len(data) > 0 {
+		if c.saved, err = decodePosition(data, c.query.Table, c.p.Key); err != nil {
+			return fmt.Errorf("consumer %s: %w; restore query and cursor, or choose a new consumer name to start again", c.p.Consumer, err)
+		}
+		c.loaded = true
+		return nil
+	}
+	if c.saved, err = c.initial(ctx); err == nil && c.p.Start == "new" {
+		err = c.save(ctx, c.saved) // or the next owner would skip the rows that arrive until then
+	}
+	c.loaded = err == nil
+	return err
+}
+
+func (c *cursor) initial(ctx context.Context) (position, error) {
+	p := position{Table: c.query.Table, Columns: c.p.Key}
+	if c.p.Start != "new" {
+		return p, nil
+	}
+	last, err := c.last(ctx, c.committed())
+	if last != nil {
+		p.Through = last.Handle.(key)
+	}
+	return p, err
+}
+
+// last returns the last row that meets a condition, or nil.
+func (c *cursor) last(ctx context.Context, condition string) (*sdk.Item, error) {
+	s := c.selection().where(condition)
+	for _, name := range c.p.Key {
+		s.where(s.column(name) + " IS NOT NULL")
+	}
+	s.descending = true
+	items, _, err := s.list(ctx, 1)
+	if len(items) == 0 {
+		return nil, err
+	}
+	return &items[0], nil
+}
+
+// listOpen returns the open rows that the query still returns.
+func (c *cursor) listOpen(ctx context.Context) (open []sdk.Item, err error) {
+	for keys := range slices.Chunk(c.saved.Open, max(maxLookupArgs/len(c.p.Key), 1)) {
+		items, more, err := c.selection().oneOf(keys...).list(ctx, len(keys))
+		if err != nil {
+			return nil, err
+		}
+		if more {
+			return nil, errors.New("the cursor columns are not unique, so rows could be skipped; add a unique column to cursor")
+		}
+		open = append(open, items...)
+	}
+	return open, nil
+}
+
+// checkStall reports rows that have been held back for long, because that stops the location
+// without any call failing.
+func (c *cursor) checkStall(ctx context.Context) error {
+	if c.committed() == "" {
+		return nil
+	}
+	if err := c.checkRewind(ctx); err != nil {
+		return err
+	}
+	through := c.saved.Through
+	if len(c.ahead) > 0 {
+		through = c.ahead[len(c.ahead)-1].Handle.(key)
+	}
+	held, _, err := c.selection().behind(through).list(ctx, 1)
+	switch {
+	case err != nil:
+		return err
+	case len(held) == 0:
+		c.stalled = ""
+		c.env.ReportError(nil)
+	case held[0].Key != c.stalled:
+		c.stalled, c.stalledSince = held[0].Key, time.Now()
+		c.env.ReportError(nil)
+	case time.Since(c.stalledSince) >= stallAlertAfter:
+		c.env.ReportError(fmt.Errorf("row %s and later rows have waited since %s for an older transaction on the server of %s; commit or terminate that transaction",
+			c.stalled, c.stalledSince.UTC().Format(time.RFC3339), c.p.Target()))
+	}
+	return nil
+}
+
+// checkRewind detects a database whose counter is behind the position, such as after a restore.
+func (c *cursor) checkRewind(ctx context.Context) error {
+	if c.saved.Through == nil {
+		return nil
+	}
+	query := "SELECT 1 WHERE pg_snapshot_xmax(pg_current_snapshot()) <= $1::xid8"
+	if c.p.CursorType == cursorRowVersion {
+		query = "SELECT 1 WHERE @@DBTS < @p1"
+	}
+	ctx, cancel := c.db.Bound(ctx)
+	defer cancel()
+	sets, err := c.db.Read(ctx, c.db, query, []any{c.saved.Through[0].Arg(c.p.Driver)}, maxResult)
+	if err == nil && len(rowsOf(sets)) > 0 {
+		return fmt.Errorf("the position of consumer %s is ahead of %s, which may have been restored, so new rows would be skipped; choose a new consumer name to start again", c.p.Consumer, c.p.Target())
+	}
+	return c.db.Mark("check the position", err)
+}
+
+// Settle implements [sdk.PolledSource]. The row counts as settled after the next Flush.
+func (c *cursor) Settle(_ context.Context, it sdk.Item) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.settled == nil {
+		c.settled = map[string]bool{}
+	}
+	c.settled[it.Key] = true
+	return nil
+}
+
+// Flush implements [sdk.Batcher].
+func (c *cursor) Flush(ctx context.Context) error {
+	c.mu.Lock()
+	settled := c.settled
+	c.settled = nil
+	c.mu.Unlock()
+	if len(settled) == 0 {
+		return nil
+	}
+	next, passed := c.saved, 0
+	for i, it := range c.ahead {
+		if settled[it.Key] {
+			next.Through, passed = it.Handle.(key), i+1
+		}
+	}
+	open := slices.DeleteFunc(slices.Concat(c.open, c.ahead[:passed]), func(it sdk.Item) bool { return settled[it.Key] })
+	if c.truncated && len(c.open)+passed-len(open) < len(settled) {
+		// Late rows have pushed a settled row out of the listing, so no position can cover it yet.
+		return errors.New("a delivered row is waiting for earlier rows; retrying automatically")
+	}
+	next.Open = make([]key, len(open))
+	for i, it := range open {
+		next.Open[i] = it.Handle.(key)
+	}
+	if err := c.save(ctx, next); err != nil {
+		return err
+	}
+	c.saved, c.open, c.ahead = next, open, c.ahead[passed:]
+	return nil
+}
+
+func (c *cursor) save(ctx context.Context, p position) error {
+	data, err := json.Marshal(p)
+	if err == nil {
+		err = c.env.SaveCheckpoint(ctx, data)
+	}
+	if err != nil {
+		return fmt.Errorf("save the position of consumer %s: %w", c.p.Consumer, err)
+	}
+	return nil
+}
+
+// Examine implements [sdk.Examiner]. It cannot see the ledger, so it shows what a new consumer
+// would pick up.
+func (c *cursor) Examine(ctx context.Context, x *sdk.Examination) error {
+	if c.p.mayLoseRows() {
+		x.Warn("rows of a transaction that stays open for longer than commit_delay (%s) are never delivered", c.p.CommitDelay.D())
+	}
+	start, err := c.initial(ctx)
+	if err != nil {
+		return err
+	}
+	return c.selection().behind(start.Through).where(c.committed()).examine(ctx, x)
+}

@@ -1,0 +1,75 @@
+package receive
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/fairlead-io/fairlead/plugins/sql/internal/database"
+)
+
+// position is a cursor's checkpoint. Every row up to and including Through is settled, except
+// those in Open.
+type position struct {
+	Table   string   `json:"table"`
+	Columns []string `json:"columns"`
+	Through key      `json:"through,omitempty"`
+	// Open holds the keys of rows that are in flight or suspended, in order.
+	Open []key `json:"open,omitempty"`
+}
+
+// MarshalJSON encodes each value as its kind, a colon, and its quoted bytes.
+func (k key) MarshalJSON() ([]byte, error) {
+	texts := make([]string, len(k))
+	for i, v := range k {
+		quoted := strconv.Quote(v.Text)
+		texts[i] = strconv.Itoa(int(v.Kind)) + ":" + quoted[1:len(quoted)-1]
+	}
+	return json.Marshal(texts)
+}
+
+// UnmarshalJSON reverses MarshalJSON.
+func (k *key) UnmarshalJSON(data []byte) error {
+	var texts []string
+	if err := json.Unmarshal(data, &texts); err != nil {
+		return err
+	}
+	*k = nil
+	for _, text := range texts {
+		number, quoted, _ := strings.Cut(text, ":")
+		kind, err := strconv.ParseUint(number, 10, 8)
+		if err != nil {
+			return err
+		}
+		value, err := strconv.Unquote(`"` + quoted + `"`)
+		if err != nil {
+			return err
+		}
+		*k = append(*k, database.Value{Kind: database.Kind(kind), Text: value})
+	}
+	return nil
+}
+
+// size returns the bytes that k takes in a checkpoint.
+func (k key) size() int {
+	data, _ := k.MarshalJSON() // strings always encode
+	return len(data) + 1
+}
+
+// decodePosition decodes a checkpoint, which must belong to this table and these columns.
+func decodePosition(data []byte, table string, columns []string) (position, error) {
+	var p position
+	if err := json.Unmarshal(data, &p); err != nil {
+		return p, fmt.Errorf("the stored position is unreadable: %w", err)
+	}
+	if p.Table != table || !slices.Equal(p.Columns, columns) {
+		return p, fmt.Errorf("the stored position is for %s (%s), not %s (%s)", p.Table, strings.Join(p.Columns, ", "), table, strings.Join(columns, ", "))
+	}
+	wrong := func(k key) bool { return len(k) != len(columns) }
+	if p.Through != nil && wrong(p.Through) || slices.ContainsFunc(p.Open, wrong) {
+		return p, fmt.Errorf("the stored position does not have %d columns", len(columns))
+	}
+	return p, nil
+}

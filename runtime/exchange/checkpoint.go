@@ -1,0 +1,77 @@
+package exchange
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync/atomic"
+
+	"github.com/fairlead-io/fairlead/runtime/ledger"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
+	"github.com/fairlead-io/fairlead/sdk/protocol"
+)
+
+// checkpointSerial orders the checkpoints of this process. It is global because an incarnation
+// outlives its receivers and exchanges.
+var checkpointSerial atomic.Uint64
+
+// checkpointStore loads and saves a location's position in its source for the adapter.
+type checkpointStore struct {
+	*receiver
+	// saved is the latest checkpoint that this receiver has committed. The replica may lag behind it.
+	saved *pb.Checkpoint
+}
+
+// requestedLocked answers a handler's request in the background.
+func (c *checkpointStore) requestedLocked(link Link, m *adapterpb.Checkpoint) {
+	serial := checkpointSerial.Add(1)
+	c.tasks.start(func(ctx context.Context) {
+		answer := &adapterpb.Checkpointed{Location: m.GetLocation(), Id: m.GetId()}
+		err := c.checkSupport()
+		switch {
+		case err != nil:
+		case m.GetSave():
+			err = c.save(ctx, &pb.Checkpoint{Data: m.GetData(), Incarnation: c.e.cfg.Tenure.Incarnation, Serial: serial})
+		default:
+			answer.Data = c.load()
+		}
+		if err != nil {
+			answer.Error = &adapterpb.Error{Kind: adapterpb.Error_RETRYABLE, Text: err.Error()}
+		}
+		_ = link.Send(ctx, &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Checkpointed{Checkpointed: answer}}) // the handler has exited
+	})
+}
+
+// checkSupport also fails loads, so that a location picks up nothing that it cannot settle.
+func (c *checkpointStore) checkSupport() error {
+	if cfg := &c.e.cfg; cfg.Checkpoint == nil || cfg.LedgerVersion == nil || cfg.LedgerVersion() < ledger.VersionOfCheckpoints {
+		return errors.New("the ledger cannot store checkpoints yet; finish upgrading all nodes")
+	}
+	return nil
+}
+
+func (c *checkpointStore) load() []byte {
+	c.mu.Lock()
+	saved := c.saved
+	c.mu.Unlock()
+	if saved != nil {
+		return saved.GetData()
+	}
+	return c.e.cfg.Checkpoint(c.loc.record())
+}
+
+func (c *checkpointStore) save(ctx context.Context, next *pb.Checkpoint) error {
+	if len(next.GetData()) > protocol.MaxCheckpoint {
+		return fmt.Errorf("the checkpoint has %d bytes; the limit is %d", len(next.GetData()), protocol.MaxCheckpoint)
+	}
+	if err := c.e.committer.commit(ctx, &pb.FateChange{Location: c.loc.record(), Change: &pb.FateChange_Checkpoint{Checkpoint: next}}); err != nil {
+		return fmt.Errorf("commit the checkpoint: %w", err)
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if next.GetSerial() > c.saved.GetSerial() {
+		c.saved = next
+	}
+	return nil
+}
