@@ -76,6 +76,8 @@ type Location struct {
 	// Restored, if not empty, is the reason why the location may not pick up items after a
 	// restore from backup.
 	Restored string
+	// CompleteLedger means that the ledger has never lost an entry in a recovery or a restore.
+	CompleteLedger bool
 	// Waiting is the result of Exchange.Waiting on previous owners.
 	Waiting []Waiting
 	// Poll is the ledger's record of the last scheduled poll, or nil.

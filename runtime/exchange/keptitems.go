@@ -16,7 +16,7 @@ type keptItems struct {
 	*receiver
 	store  ContentStore    // nil if the location has no store
 	queued map[string]bool // items queued for delivery
-	unsent map[string]bool // resent messages whose first delivery has not started
+	unsent map[string]bool // stored messages whose first delivery has not started
 }
 
 // has reports whether an item's content is in the store.
@@ -174,8 +174,18 @@ func (c *keptItems) enqueueOneLocked(item *adapterpb.Item, resend bool) {
 	if c.holds.stopped || c.queued[key] || c.deliveries.inFlight[key] != nil || k != nil && actionFor(k.fate, item.GetKept(), false) == noAction {
 		return
 	}
+	if k == nil && c.awaitsFirstIntent(item) {
+		c.unsent[key] = true
+	}
 	c.queued[key] = true
 	c.deliveries.enqueueLocked(candidate{item: item, resend: resend})
+}
+
+// awaitsFirstIntent reports whether no earlier owner can have sent a stored item that has no fate.
+// That holds for a request that went straight to the queue servers: its intent is committed before
+// any send, even with at-least-once delivery, and its fate outlives its content.
+func (c *keptItems) awaitsFirstIntent(item *adapterpb.Item) bool {
+	return item.GetRequest() != nil && c.loc.storesFirst() && c.loc.CompleteLedger && c.store.IsShared(c.loc.record(), item.GetKey())
 }
 
 // resume resumes an item that was suspended only because its content was unavailable, for

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/fairlead-io/fairlead/runtime/kept"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -167,6 +168,29 @@ func TestStoredRequestsAreAcceptedWhileThePortIsDown(t *testing.T) {
 		w.term(0, ports)
 		w.want("", "out", "a")
 	})
+}
+
+// An owner stored the request and failed before its intent, as happens to a whole backlog.
+func TestStoredRequestIsInDoubtOnlyIfTheLedgerLostEntries(t *testing.T) {
+	for _, complete := range []bool{true, false} {
+		synctest.Test(t, func(t *testing.T) {
+			w, ports := newWorld(t), map[string]PortPolicy{"out": {SuspendInDoubt: true}}
+			w.servers, w.location = newQueueServers(w), func(l *Location) { l.CompleteLedger = complete }
+			w.probe = func(string, *Message) adapterpb.Arrival { return adapterpb.Arrival_ARRIVAL_UNKNOWN }
+			if err := w.servers.Store.Put(t.Context(), kept.Copy{
+				Record: "in", Message: "stored", Item: &adapterpb.Item{Key: "one", Request: &adapterpb.Request{}},
+				Content: &adapterpb.Content{Parts: []*adapterpb.Part{resultWith(0, "a").GetContent()}},
+			}); err != nil {
+				t.Fatal(err)
+			}
+			w.term(0, ports)
+			if complete {
+				w.want("", "out", "a")
+			} else if w.fate("one") != pb.Fate_SUSPENDED {
+				t.Errorf("the request is %v, want it suspended", w.fate("one"))
+			}
+		})
+	}
 }
 
 func TestUnansweredRequestIsReportedAndResumedByItsRepeat(t *testing.T) {

@@ -201,6 +201,13 @@ func lineage(id string) (base string, generation int) {
 	return base, generation
 }
 
+// WasRecovered reports whether a cluster came from a recovery or a restore, either of which can lose
+// committed entries.
+func WasRecovered(cluster string) bool {
+	_, generation := lineage(cluster)
+	return generation > 0
+}
+
 // Succeeds reports whether cluster was recovered from other, directly or indirectly. If so,
 // other must shut down.
 func Succeeds(cluster, other string) bool {

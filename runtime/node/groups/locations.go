@@ -24,6 +24,7 @@ func (g *group) addLocation(planned plannedLocation) {
 	l, record := &runningLocation{plannedLocation: planned}, cmp.Or(planned.Record, planned.Name)
 	g.cfg.Ledger.View(func(s *pb.State) {
 		l.Restored, l.Poll = ledger.HeldText(l.Name, s.GetHeld()[record]), s.GetRecords()[record].GetPoll()
+		l.CompleteLedger = !ledger.WasRecovered(s.GetClusterId())
 	})
 	if l.KeepShared {
 		l.store = kept.OpenShared(kept.SharedConfig{
