@@ -37,6 +37,7 @@ func (q *queues) options(s queueserver.Settings) (*server.Options, error) {
 		Accounts: []*server.Account{system}, SystemAccount: system.Name,
 		JetStream: true, StoreDir: s.Dir, JetStreamMaxStore: unlimited, JetStreamMaxMemory: 64 << 20,
 		SyncAlways: true, DisableJetStreamBanner: true,
+		ReconnectErrorReports: 300, // otherwise each route to a stopped node logs an error every second
 	}
 	// With only a system account and the global account, NATS admits anonymous clients to the
 	// global account unless its configuration has an authorization block. No field of Options
