@@ -9,7 +9,8 @@ const (
 	// ParentID is the ID of the message that a part was split from.
 	ParentID = "fairlead.parent_id"
 	// Part is a part's number, from 1, and Parts the number of parts of its parent.
-	Part, Parts = "fairlead.part", "fairlead.parts"
+	Part  = "fairlead.part"
+	Parts = "fairlead.parts"
 	// Position is where in its parent a part was found, such as "line 12".
 	Position = "fairlead.position"
 )
@@ -24,7 +25,10 @@ const (
 
 // Properties of a port's response that is routed as a new message: the ID of the message that it
 // answers, and the port's name.
-const ResponseOf, ResponsePort = "fairlead.response_of", "fairlead.response_port"
+const (
+	ResponseOf   = "fairlead.response_of"
+	ResponsePort = "fairlead.response_port"
+)
 
 // StepProperties lists the properties above.
 var StepProperties = []string{Filename, ParentID, Part, Parts, Position, ErrorReason, ErrorStep, ErrorPosition, ErrorPort, ResponseOf, ResponsePort}

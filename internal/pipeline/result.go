@@ -157,7 +157,7 @@ func DerivedID(parent, series string, index int) string {
 	id, _ := uuid.Parse(parent)
 	sum := sha256.Sum256([]byte(parent + series))
 	copy(id[6:12], sum[:])
-	binary.BigEndian.PutUint32(id[12:], uint32(index)) //nolint:gosec // at most MaxParts
+	binary.BigEndian.PutUint32(id[12:], uint32(index))
 	id[6], id[8] = id[6]&0x0f|0x70, id[8]&0x3f|0x80
 	return id.String()
 }

@@ -51,7 +51,7 @@ func noParts(reason string) *partSet {
 }
 
 func (s *partSet) state(next uint32, serial uint64) *pb.Parts {
-	return &pb.Parts{Digest: s.digest, Count: uint32(s.count), Next: next, Serial: serial} //nolint:gosec // at most pipeline.MaxParts
+	return &pb.Parts{Digest: s.digest, Count: uint32(s.count), Next: next, Serial: serial}
 }
 
 // sendParts delivers the unfinished parts of an item. If it returns nil, the item is delivered or
@@ -170,7 +170,7 @@ func (s *partSender) startAll(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		index := uint32(o.Index) //nolint:gosec // at most pipeline.MaxParts
+		index := uint32(o.Index)
 		fate, isOpen := s.open[index]
 		if index < s.next && !isOpen {
 			continue

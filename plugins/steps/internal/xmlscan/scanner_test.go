@@ -183,9 +183,10 @@ func FuzzScanner(f *testing.F) {
 		var got, want []byte
 		s, _ := New(bytes.NewReader(doc))
 		for token, err := s.Next(); err == nil; token, err = s.Next() {
-			if token.Kind == Start {
+			switch token.Kind {
+			case Start:
 				got = fmt.Appendf(got, "(%s)", token.Name.Local)
-			} else if token.Kind == Text {
+			case Text:
 				got = token.AppendText(got)
 			}
 		}
