@@ -2,6 +2,7 @@
 package main
 
 import (
+	"github.com/fairlead-io/fairlead/plugins/sql/internal/receive"
 	"github.com/fairlead-io/fairlead/plugins/sql/internal/send"
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -13,7 +14,9 @@ var adapter = sdk.Adapter{
 	Name:    "sql",
 	Version: version,
 	Summary: "Polls and writes to PostgreSQL, MySQL, MariaDB, SQL Server and SQLite.",
+	Receive: receive.Receiver(),
 	Send:    send.Sender(),
+	Context: receive.Context,
 }
 
 func main() { sdk.Serve(adapter) }
