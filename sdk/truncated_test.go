@@ -57,6 +57,43 @@ func TestTruncatedListingIsUsedOnlyWhereItIsSafe(t *testing.T) {
 	}
 }
 
+// truncatedBatcher lists one item, and its first Flush fails.
+type truncatedBatcher struct {
+	PolledSource
+	flushes shared[int]
+}
+
+func (*truncatedBatcher) List(context.Context) ([]Item, error) {
+	return []Item{{Key: "a"}}, ErrTruncatedInOrder
+}
+func (*truncatedBatcher) Settle(context.Context, Item) error { return nil }
+func (*truncatedBatcher) Close() error                       { return nil }
+
+func (b *truncatedBatcher) Flush(context.Context) error {
+	if b.flushes.set(b.flushes.get() + 1); b.flushes.get() == 1 {
+		return fmt.Errorf("no quorum")
+	}
+	return nil
+}
+
+// The listing cannot become complete until items are settled, so a settle must not wait for that.
+func TestFailedFlushIsRetriedAfterATruncatedListing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		open := func(context.Context, struct{}, Env) (PolledSource, error) { return &truncatedBatcher{}, nil }
+		r := newSideOf(t, Adapter{Name: "test", Receive: Polled(open)}, &adapterpb.Configure{TruncatedListings: true, Endpoints: []*adapterpb.Endpoint{
+			{Name: "in", Receive: true, Properties: []byte("{}"), MaxInFlight: 1, Ordered: true, PollEveryMs: 1000},
+		}})
+		defer r.end()
+		r.lease(time.Hour)
+		r.settle("a")
+		time.Sleep(time.Minute)
+		synctest.Wait()
+		if got := all(r, (*adapterpb.FromAdapter).GetSettled); len(got) != 1 || got[0].GetError() != nil {
+			t.Errorf("got %v, want one successful settle", got)
+		}
+	})
+}
+
 // An item beyond the server's limit may have been delivered already, so it must not look gone.
 func TestItemBeyondATruncatedListingIsNeverGone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

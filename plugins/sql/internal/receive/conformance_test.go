@@ -1,0 +1,52 @@
+package receive
+
+import (
+	"sync/atomic"
+	"testing"
+
+	"github.com/fairlead-io/fairlead/plugins/sql/internal/database"
+	"github.com/fairlead-io/fairlead/plugins/sql/internal/sqltest"
+	"github.com/fairlead-io/fairlead/sdk/adaptertest"
+)
+
+// Not parallel, because the kit looks for leaked goroutines.
+func TestConformance(t *testing.T) {
+	for _, d := range sqltest.Drivers {
+		t.Run(string(d), func(t *testing.T) {
+			sqltest.New(t, d) // skips if there is no server
+			adaptertest.Source(t, adaptertest.SourceCase{
+				Adapter: adapter, NameProperty: "sql.column.name", Ordered: true, Concurrent: true, Timeout: patience,
+				New: func(t testing.TB) adaptertest.SourceFixture { return fixture(t, sqltest.New(t, d)) },
+			})
+		})
+	}
+}
+
+func fixture(t testing.TB, db *sqltest.Database) adaptertest.SourceFixture {
+	columns := map[database.Driver]string{
+		database.SQLite: "text, body blob", database.Postgres: "text, body bytea",
+		database.MySQL: "varchar(200), body longblob", database.SQLServer: "nvarchar(200), body varbinary(max)",
+	}
+	db.Run(t, "CREATE TABLE files (id bigint PRIMARY KEY, version int NOT NULL, name "+columns[db.Driver]+")")
+	var lastID atomic.Int64
+	p := props{
+		"query": "SELECT * FROM files", "key": []string{"id", "version"}, "column": "body", "properties": []string{"name"},
+		"after": "DELETE FROM files WHERE id = :id AND version = :version",
+	}
+	replace := func(t testing.TB, name string, content []byte) {
+		db.Run(t, "UPDATE files SET version = version + 1, body = :body WHERE name = :name", content, name)
+	}
+	f := adaptertest.SourceFixture{
+		Put: func(t testing.TB, name string, content []byte) {
+			db.Run(t, "INSERT INTO files VALUES (:id, 1, :name, :body)", lastID.Add(1), name, append([]byte{}, content...))
+		},
+		Remaining: func(t testing.TB) []string { return db.Column(t, "SELECT name FROM files") },
+		Replace:   replace, Rewrite: replace,
+	}
+	if db.Server != nil {
+		f.Proxy = adaptertest.NewProxy(t, db.Connection.Address)
+		f.Down, f.Up, p["address"] = f.Proxy.Down, f.Proxy.Up, f.Proxy.Addr
+	}
+	f.Properties = db.Properties(p)
+	return f
+}

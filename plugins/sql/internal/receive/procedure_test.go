@@ -1,0 +1,102 @@
+package receive
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/plugins/sql/internal/database"
+	"github.com/fairlead-io/fairlead/plugins/sql/internal/sqltest"
+	"github.com/fairlead-io/fairlead/sdk"
+	"github.com/fairlead-io/fairlead/sdk/adaptertest"
+)
+
+// consuming returns the properties of a procedure that deletes and returns all orders.
+func consuming(t testing.TB, db *sqltest.Database) props {
+	statement := "DELETE FROM orders RETURNING id, note"
+	switch db.Driver {
+	case database.MySQL:
+		db.Run(t, "CREATE PROCEDURE take() BEGIN SELECT id, note FROM orders FOR UPDATE; DELETE FROM orders; END")
+		statement = "CALL take()"
+	case database.SQLServer:
+		db.Run(t, "CREATE PROCEDURE take AS DELETE FROM orders OUTPUT deleted.id, deleted.note")
+		statement = "EXEC take"
+	}
+	return props{"procedure": statement, "key": []string{"id"}, "timeout": "1m"}
+}
+
+func waitEmpty(t testing.TB, db *sqltest.Database) {
+	t.Helper()
+	await.Until(t, "the commit", func() bool { return len(db.Column(t, "SELECT id FROM orders")) == 0 })
+}
+
+func TestProcedureCommitsOnlyWhenEveryRowIsAccepted(t *testing.T) {
+	sqltest.Each(t, func(t *testing.T, db *sqltest.Database) {
+		createOrders(t, db, 1, 2)
+		p := consuming(t, db)
+		adaptertest.Examine(t, adapter, true, db.Properties(p))
+		h := startEvery(t, db, p, time.Hour)
+		first, second := h.NextRequest("in"), h.NextRequest("in")
+		h.Answer(first, sdk.Answer{Outcome: sdk.Accepted})
+		h.Answer(second, sdk.Answer{Outcome: sdk.Unavailable, Reason: "the port is down"})
+		if why := h.WaitBackingOff("in"); !strings.Contains(why, "rolled back") || !strings.Contains(why, "the port is down") {
+			t.Errorf("got %q", why)
+		}
+		fingerprints := map[string]uint64{first.Key: first.Fingerprint, second.Key: second.Fingerprint}
+		for range 2 {
+			r := h.NextRequest("in")
+			if r.Fingerprint != fingerprints[r.Key] || r.Remember == 0 {
+				t.Errorf("the runtime cannot recognize the repeat %+v", r)
+			}
+			h.Answer(r, sdk.Answer{Outcome: sdk.Accepted})
+		}
+		waitEmpty(t, db)
+	})
+}
+
+func TestWholeResultKeepsItsKeyUntilTheCommit(t *testing.T) {
+	sqltest.Each(t, func(t *testing.T, db *sqltest.Database) {
+		createOrders(t, db, 1, 2)
+		h := startEvery(t, db, with(consuming(t, db), props{"key": []string{}, "message": "result", "format": "csv"}), 20*time.Millisecond)
+		first := h.NextRequest("in")
+		content, err := h.Take("in", first.Key)
+		if want := "id,note\r\n1,order 1\r\n2,order 2\r\n"; err != nil || string(content.Parts[0].Content) != want {
+			t.Fatalf("got %s, %v; want %q", content, err, want)
+		}
+		h.Answer(first, sdk.Answer{Outcome: sdk.Unavailable})
+		repeat := h.NextRequest("in")
+		h.Answer(repeat, sdk.Answer{Outcome: sdk.Accepted})
+		waitEmpty(t, db)
+		db.Run(t, insertion(1)+", (2, 'order 2')")
+		next := h.NextRequest("in")
+		h.Answer(next, sdk.Answer{Outcome: sdk.Accepted})
+		if repeat.Key != first.Key || next.Key == first.Key {
+			t.Errorf("got the keys %s, %s and %s; want only the last to differ", first.Key, repeat.Key, next.Key)
+		}
+	}, database.SQLite, database.Postgres)
+}
+
+func TestSlowDeliveryOutlastsTheIdleTransactionTimeout(t *testing.T) {
+	sqltest.Each(t, func(t *testing.T, db *sqltest.Database) {
+		createOrders(t, db, 1)
+		h := startEvery(t, db, with(consuming(t, db), props{"idle_transaction_timeout": "4s"}), time.Hour)
+		r := h.NextRequest("in")
+		await.Until(t, "an old transaction", func() bool {
+			return len(db.Column(t, "SELECT 1 FROM pg_stat_activity WHERE datname = current_database() AND now() - xact_start > '4.2s'")) > 0
+		})
+		h.Answer(r, sdk.Answer{Outcome: sdk.Accepted})
+		waitEmpty(t, db)
+	}, database.Postgres)
+}
+
+func TestErrorAfterTheRowsFailsTheProcedure(t *testing.T) {
+	sqltest.Each(t, func(t *testing.T, db *sqltest.Database) {
+		createOrders(t, db, 1)
+		db.Run(t, "CREATE PROCEDURE take() BEGIN SELECT id FROM orders; DELETE FROM orders; SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = 'too late'; END")
+		h := startEvery(t, db, props{"procedure": "CALL take()", "key": []string{"id"}}, time.Hour)
+		wantError(t, fmt.Errorf("%s", h.WaitBackingOff("in")), "too late")
+		wantColumn(t, db, "SELECT id FROM orders", "1")
+	}, database.MySQL)
+}
