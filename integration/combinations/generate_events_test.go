@@ -113,7 +113,7 @@ func (g *generator) repeatNames(f *flow) {
 
 // replaceKept gives new content of the same size to the files that a source keeps.
 func (g *generator) replaceKept(f *flow) {
-	if !f.keeps || f.adapter == "imap" {
+	if !f.keeps || f.adapter == "imap" || f.steps {
 		if f.adapter != "imap" && g.fitsLarge(f) && g.chance(25) {
 			e := g.traffic(f, 2)
 			e.Size = largeSize

@@ -117,8 +117,8 @@ func (g *generator) addFlow() {
 	f := &flow{adapter: pick(g, "file", "file", "file", "file", "ftp", "ftp", "imap"), keeps: g.chance(30), ordered: g.chance(22)}
 	f.routed = g.chance(30) && !slices.ContainsFunc(g.flows, func(other *flow) bool { return other.routed })
 	if g.steps && f.adapter != "imap" {
-		// A file that was split and kept is not checked against later destinations; see guarantees.md.
-		f.steps, f.keeps, f.byLine, f.encrypts = true, false, g.chance(55), g.chance(75)
+		f.steps, f.byLine, f.encrypts = true, g.chance(55), g.chance(75)
+		f.keeps = f.keeps && !f.routed && !f.byLine // see the exceptions for kept items in guarantees.md
 	}
 	g.flows = append(g.flows, f)
 	for range pick(g, 1, 1, 2) {
@@ -218,7 +218,7 @@ func (g *generator) folderProperties(f *flow, l tree) {
 	}
 	if f.keeps {
 		set(l, "endpoint.after_delivery", "keep")
-		if f.ordered || !g.maybe(20, l, "endpoint.retake_interval", retakeInterval.String()) {
+		if f.ordered || f.steps || !g.maybe(20, l, "endpoint.retake_interval", retakeInterval.String()) {
 			g.maybe(15, l, "endpoint.retake", "never", "changed")
 		}
 		return

@@ -16,6 +16,8 @@ type partLog struct {
 	item  *itemFate
 	parts *partSet
 	steps uint64
+	// tracked: see [ledger.TracksParts].
+	tracked bool
 	// committing is held during a commit, and guards serial and failed.
 	committing chan struct{}
 	serial     uint64
@@ -36,7 +38,7 @@ type partBatch struct {
 
 func newPartLog(item *itemFate, parts *partSet, steps uint64, committed *pb.Parts) *partLog {
 	return &partLog{
-		item: item, parts: parts, steps: steps, committing: make(chan struct{}, 1),
+		item: item, parts: parts, steps: steps, tracked: ledger.TracksParts(item.current()), committing: make(chan struct{}, 1),
 		serial: committed.GetSerial(), next: committed.GetNext(), pending: newPartBatch(),
 	}
 }
@@ -53,10 +55,12 @@ func (l *partLog) start(index uint32) {
 }
 
 // finish closes a part with the next commit, and returns that commit.
-func (l *partLog) finish(index uint32) *partBatch {
+func (l *partLog) finish(index uint32, fate *pb.Fate) *partBatch {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	delete(l.pending.open, index)
+	if delete(l.pending.open, index); l.tracked && fate != nil {
+		l.pending.open[index] = ledger.Movable(fate, false)
+	}
 	l.pending.finished = append(l.pending.finished, index)
 	return l.pending
 }
@@ -135,7 +139,7 @@ func (f *itemFate) commitPart(ctx context.Context, changes []*pb.FateChange) err
 	switch {
 	case p.finished:
 	case next.GetState() == pb.Fate_DELIVERED && !hasReceipts(next):
-		err = p.log.await(ctx, p.log.finish(p.index))
+		err = p.log.await(ctx, p.log.finish(p.index, next))
 		p.finished = err == nil
 	default:
 		err = p.log.await(ctx, p.log.put(p.index, next))
@@ -156,6 +160,6 @@ func (p *partEntry) finish() {
 	defer p.committing.Unlock()
 	if !p.finished {
 		p.finished = true
-		p.log.finish(p.index)
+		p.log.finish(p.index, nil)
 	}
 }

@@ -16,6 +16,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/itemcontext"
 	"github.com/fairlead-io/fairlead/internal/pipeline"
+	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -526,5 +527,28 @@ func TestCrashDuringPortStepsLeavesNoDoubt(t *testing.T) {
 		e.Close()
 		w.term(0, map[string]PortPolicy{"out": {Steps: chainOf(t, salting()), SuspendInDoubt: true}})
 		w.want("", "out", "one")
+	})
+}
+
+func TestKeptItemIsNotRemovedUntilItsPartsReachTheNewPort(t *testing.T) {
+	atEveryCut(t, "a,b,c", func(w *world, cutAt int, when string) bool {
+		w.kept = true
+		w.useSteps(nil, splitting(","))
+		ports := map[string]PortPolicy{"out": {Destination: firstDestination}}
+		cut := w.term(cutAt, ports)
+		w.term(0, ports)
+		w.kept, ports["real"] = false, PortPolicy{Destination: ledger.Destination{ID: 3, FirstOf: []string{"real"}}}
+		w.term(0, ports)
+		w.wantSuspended("delivered to out under an earlier deployment, but not to real")
+		for _, fail := range []func(string, *Message) error{refusingAt("real", "b"), nil} {
+			w.fail = fail
+			w.resume("")
+			w.term(0, ports)
+		}
+		w.want(when, "out", "a", "b", "c")
+		if w.want(when, "real", "a", "b", "c"); w.left() != 0 {
+			w.t.Errorf("%s: the item is still at its source: %s", when, w.reason("one"))
+		}
+		return cut
 	})
 }

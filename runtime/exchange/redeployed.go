@@ -32,12 +32,12 @@ func (d *delivery) suspendIfUndelivered(ctx context.Context) (held bool, err err
 	if err != nil {
 		return false, err
 	}
-	missing, reason := today, reasonUnclearSource
+	missing, reason, reached := today, reasonUnclearSource, deliveredPorts(fate)
 	if !fate.GetUnclear() {
 		missing = slices.DeleteFunc(slices.Clone(today), func(port string) bool { return d.r.e.hasMessage(fate, port) })
 		reason = fmt.Sprintf("delivered to %s under an earlier deployment, but not to %s in the current one; resume the message to send it there, or discard it to remove it from its source",
-			strings.Join(fate.GetDelivered(), ", "), strings.Join(missing, ", "))
-		if slices.ContainsFunc(missing, func(port string) bool { return slices.Contains(fate.GetDelivered(), port) }) {
+			strings.Join(reached, ", "), strings.Join(missing, ", "))
+		if slices.ContainsFunc(missing, func(port string) bool { return slices.Contains(reached, port) }) {
 			reason = fmt.Sprintf("delivered to an earlier destination, not to the current destination of %s; resume the message to send it there, or discard it to remove it from its source",
 				strings.Join(missing, ", "))
 		}
@@ -52,6 +52,19 @@ func (d *delivery) suspendIfUndelivered(ctx context.Context) (held bool, err err
 		return false, err
 	}
 	return true, nil
+}
+
+// deliveredPorts returns the ports that have delivered an item or its parts.
+func deliveredPorts(f *pb.Fate) []string {
+	if !f.GetParts().IsSplit() {
+		return f.GetDelivered()
+	}
+	var ports []string
+	for _, d := range f.GetDeliveries() {
+		ports = append(ports, d.GetPort())
+	}
+	slices.Sort(ports)
+	return slices.Compact(ports)
 }
 
 // suspensionOf builds the suspension for an item on which some ports gave up. Ports that are no
@@ -85,7 +98,10 @@ func (d *delivery) suspensionOf(ctx context.Context, reason string) *pb.Suspend 
 // content.
 func (d *delivery) currentPorts(ctx context.Context) ([]string, error) {
 	// Each part went to the ports of its time, and a failed message needs no other port.
-	if fate := d.currentFate(); fate.GetParts().IsSplit() || locationFailure(fate) != nil {
+	switch fate := d.currentFate(); {
+	case fate.GetParts().IsSplit() && d.r.loc.Route == nil && ledger.HasPartDeliveries(fate):
+		return d.r.loc.Ports, nil
+	case fate.GetParts().IsSplit(), locationFailure(fate) != nil:
 		return nil, nil
 	}
 	if ports := d.resendPorts(); ports != nil {

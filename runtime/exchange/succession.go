@@ -56,7 +56,9 @@ func (d *delivery) carryOver(ctx context.Context, ports []string) (have []string
 	})
 	sameItem := func(was earlierFate) bool { return was.SameFolder || content != 0 && was.GetContent() == content }
 	for _, port := range ports {
-		if slices.ContainsFunc(earlier, func(was earlierFate) bool { return sameItem(was) && d.r.e.hasMessage(was.Fate, port) }) {
+		if slices.ContainsFunc(earlier, func(was earlierFate) bool {
+			return sameItem(was) && !was.GetParts().IsSplit() && d.r.e.hasMessage(was.Fate, port)
+		}) {
 			have = append(have, port)
 			continue
 		}

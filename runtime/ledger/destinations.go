@@ -200,6 +200,9 @@ func atCurrentDestinations(now *pb.Fate, current map[string]Destination, named s
 			}
 		}
 	}
+	if next.GetParts().GetNext() > 0 { // a destination may have only some of the parts
+		return next
+	}
 	for _, port := range slices.Clone(next.Pending) {
 		if d, ok := current[port]; ok && !now.Unclear && d.Has(next, port) {
 			next, _ = delivered(next, d.Delivered(port)) // fails only without a fate

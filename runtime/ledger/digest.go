@@ -109,8 +109,8 @@ func hashFate(location, key string, f *pb.Fate) uint64 {
 	for _, d := range f.GetDeliveries() {
 		texts = append(texts, d.GetPort(), strconv.FormatUint(d.GetDestination(), 16))
 	}
-	if p := f.GetParts(); p != nil {
-		texts = append(texts, fmt.Sprint(p.GetSerial(), p.GetNext(), len(p.GetOpen())))
+	if p, open := f.PartsWithoutOpen(); p != nil {
+		texts = append(texts, fmt.Sprint(p.GetSerial(), p.GetNext(), open))
 	}
 	return hash("fate", texts, uint64(f.State), f.Epoch, uint64(len(f.Pending)), uint64(len(f.Delivered)),
 		boolToUint(f.Recall), boolToUint(f.Unclear), f.GetLikeness(), f.GetContent())

@@ -78,6 +78,9 @@ func partsChanged(now *pb.Fate, c *pb.PartsChange, epoch uint64) (*pb.Fate, erro
 		open = nil
 	}
 	parts := &pb.Parts{Digest: to.GetDigest(), Count: to.GetCount(), Next: to.GetNext(), Serial: to.GetSerial(), Open: mergeParts(open, c)}
+	if TracksParts(now) {
+		addPartDeliveries(details, c)
+	}
 	details.Parts, details.Steps = parts, c.GetSteps()
 	next := clone(now)
 	next.Epoch = epoch // the parts have their own doubt; the item is in flight with this owner
@@ -86,6 +89,44 @@ func partsChanged(now *pb.Fate, c *pb.PartsChange, epoch uint64) (*pb.Fate, erro
 	}
 	next.SetDetails(details)
 	return next, nil
+}
+
+// TracksParts reports whether an item's fate records the destinations that its parts have reached.
+// That is needed only if its source keeps it, because a later deployment may then remove it. Each
+// delivered part of such an item is listed as open in some change, even if that also finishes it.
+func TracksParts(f *pb.Fate) bool { return f.GetLikeness() != 0 }
+
+// addPartDeliveries records the destinations of the delivered parts in a change.
+func addPartDeliveries(details *pb.FateDetails, c *pb.PartsChange) {
+	for _, p := range c.GetParts().GetOpen() {
+		part := p.GetFate()
+		if part.GetState() != pb.Fate_DELIVERED || slices.ContainsFunc(part.GetFailures(), func(f *pb.MessageFailure) bool { return f.GetFrom() == "" }) {
+			continue
+		}
+		reached := part.GetDeliveries()
+		for _, port := range part.GetDelivered() {
+			if !hasDelivery(part, port) {
+				reached = append(reached, &pb.Delivery{Port: port})
+			}
+		}
+		for _, r := range reached {
+			if !slices.ContainsFunc(details.Deliveries, func(d *pb.Delivery) bool { return d.Port == r.Port && d.Destination == r.Destination }) {
+				details.Deliveries = append(details.Deliveries, r)
+			}
+		}
+		details.Waived = append(details.Waived, without(part.GetWaived(), details.Waived...)...)
+	}
+}
+
+// HasPartDeliveries reports whether a split item can be checked against the ports of a later
+// deployment.
+func HasPartDeliveries(f *pb.Fate) bool { return TracksParts(f) && len(f.GetDeliveries()) > 0 }
+
+// restartParts makes all parts of a delivered item unfinished, for ports that lack it.
+func restartParts(f *pb.Fate) {
+	if f.GetParts().IsSplit() {
+		changeDetails(f, func(d *pb.FateDetails) { d.Parts.Next, d.Parts.Serial = 0, d.Parts.Serial+1 })
+	}
 }
 
 // mergeParts returns the open parts after a change.

@@ -171,6 +171,9 @@ func suspend(now *pb.Fate, s *pb.Suspend) (*pb.Fate, error) {
 		if s.GetKeepDeliveries() {
 			keepDeliveries(next, s.Missing)
 		}
+		if now.State == pb.Fate_DELIVERED {
+			restartParts(next)
+		}
 		next.Pending = slices.Clone(s.Missing)
 		next.Delivered = slices.DeleteFunc(next.Delivered, func(port string) bool { return slices.Contains(s.Missing, port) })
 	}

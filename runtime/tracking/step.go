@@ -117,11 +117,11 @@ func maybeSecret(name string) bool {
 	return false
 }
 
-// containsFold reports whether s contains the ASCII word, ignoring case. Unlike
+// containsFold reports whether s contains the lowercase ASCII word, ignoring case. Unlike
 // strings.Contains with lower-cased strings, it does not allocate.
 func containsFold(s, word string) bool {
 	for i := 0; i+len(word) <= len(s); i++ {
-		if strings.EqualFold(s[i:i+len(word)], word) {
+		if s[i]|0x20 == word[0] && strings.EqualFold(s[i:i+len(word)], word) {
 			return true
 		}
 	}

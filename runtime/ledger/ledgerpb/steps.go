@@ -45,6 +45,31 @@ func (x *Fate) GetParts() (p *Parts) {
 	return p
 }
 
+// openPartNumber is the field number of Parts.Open.
+const openPartNumber = 5
+
+// PartsWithoutOpen is like GetParts, but only counts the open parts, which are costly to decode.
+func (x *Fate) PartsWithoutOpen() (p *Parts, open int) {
+	for value := range x.detail(partsNumber) {
+		var rest []byte
+		p, open = &Parts{}, 0
+		for b, _ := protowire.ConsumeBytes(value); len(b) > 0; {
+			number, _, size := protowire.ConsumeField(b)
+			switch {
+			case size < 0:
+				return p, open // see Details
+			case number == openPartNumber:
+				open++
+			default:
+				rest = append(rest, b[:size]...)
+			}
+			b = b[size:]
+		}
+		_ = proto.Unmarshal(rest, p) // see Details
+	}
+	return p, open
+}
+
 func decodeDetail[M proto.Message](value []byte, m M) M {
 	encoded, _ := protowire.ConsumeBytes(value)
 	_ = proto.Unmarshal(encoded, m) // see Details

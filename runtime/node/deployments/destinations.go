@@ -55,8 +55,8 @@ func (e *redeployment) lacking(fates iter.Seq2[string, *pb.Fate], ports []string
 		return e.destinations[port], e.to.SendPorts[port].Backup
 	}
 	for _, f := range fates {
-		// An item that steps have split or dropped, or that has failed, needs no further port.
-		if f.GetState() != pb.Fate_DELIVERED || f.GetParts().IsSplit() || len(f.GetFailures()) > 0 {
+		// An item that has failed, or whose parts left no record, needs no further port.
+		if f.GetState() != pb.Fate_DELIVERED || f.GetParts().IsSplit() && !ledger.HasPartDeliveries(f) || len(f.GetFailures()) > 0 {
 			continue
 		}
 		if slices.ContainsFunc(ports, func(port string) bool { return !ledger.Satisfied(f, port, lookup) }) {
