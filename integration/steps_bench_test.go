@@ -146,7 +146,7 @@ func BenchmarkStepsSplitOneGiB(b *testing.B) {
 
 // BenchmarkStepsExtract moves XML messages of 1 KiB between two streams, with and without extract.
 func BenchmarkStepsExtract(b *testing.B) {
-	const rounds = 5
+	const rounds = 3
 	lines := strings.Repeat(`<Line sku="A-1001"><Text>Spare part, stainless steel, 12 mm</Text><Quantity>3</Quantity><Price>12.50</Price></Line>`, 8)
 	content := []byte(`<?xml version="1.0"?><Order xmlns="urn:acme"><Customer>ACME</Customer>` + lines + "</Order>")
 	ways := []*queueBench{
