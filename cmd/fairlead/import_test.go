@@ -14,7 +14,7 @@ func TestImportBindingsPrintsOnlyDeploymentToStdout(t *testing.T) {
 		t.Errorf("exit %d, printed\n%s", r.code, r.out)
 	}
 	for _, want := range []string{"estate.xml:4: orchestration Estate.Processes.Approve", "fairlead secret set shop-at-pop-example",
-		"send port Web is incomplete:\n  skipped: there is no adapter for WCF-WSHttp", "6 of 16 endpoints complete."} {
+		"send port Web is incomplete:\n", "WCF-WSHttp needs WS-Addressing", "6 of 16 endpoints complete."} {
 		if !strings.Contains(r.err, want) {
 			t.Errorf("standard error does not say %q", want)
 		}

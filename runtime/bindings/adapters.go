@@ -12,10 +12,14 @@ type sender func(e *entry) (adapter string)
 
 // The supported adapters, by their uppercase BizTalk names.
 var (
-	receivers = map[string]receiver{"FILE": receiveFiles, "FTP": receiveFTP, "SFTP": receiveSFTP, "POP3": receivePOP3, "MSMQ": receiveMSMQ}
-	senders   = map[string]sender{
+	receivers = map[string]receiver{
+		"FILE": receiveFiles, "FTP": receiveFTP, "SFTP": receiveSFTP, "POP3": receivePOP3, "MSMQ": receiveMSMQ,
+		plainHTTP: receiveHTTP, webHTTP: receiveWCF, basicHTTP: receiveWCF, wsHTTP: receiveWCF,
+	}
+	senders = map[string]sender{
 		"FILE": sendFiles, "FTP": sendFTP, "SFTP": sendSFTP, "SMTP": sendSMTP, "MSMQ": sendMSMQ,
 		"NULL": sendNowhere, "NULLADAPTER": sendNowhere, "NOPE": sendNowhere,
+		plainHTTP: sendHTTP, webHTTP: sendWCF, basicHTTP: sendWCF, wsHTTP: sendWCF,
 	}
 )
 

@@ -119,8 +119,6 @@ func (x *Export) readPort(file string, e *element) error {
 	of := "send port " + shortened(title)
 	p := &port{endpoint: endpoint{x: x, file: file, at: e, of: of, title: title}}
 	switch {
-	case isTrue(e.attribute("IsTwoWay")):
-		p.skip("two-way send ports are not supported")
 	case strings.EqualFold(e.attribute("IsStatic"), "false"):
 		p.skip("dynamic send ports are not supported; use placeholders in a port's directory, name, to or subject instead")
 	default:
@@ -134,6 +132,10 @@ func (x *Export) readPort(file string, e *element) error {
 			}
 		}
 		p.readProcessing(e)
+		if isTrue(e.attribute("IsTwoWay")) {
+			p.readResponseLeg(e.child("ReceivePipeline"), e.child("ReceivePipelineData"), e.child("InboundTransforms"))
+			p.skipUnlessHTTP()
+		}
 	}
 	p.filter = e.child("Filter")
 	x.ports = append(x.ports, p)
@@ -198,21 +200,18 @@ func (x *Export) readReceivePort(file string, p *element) error {
 	shared := location{receivePort: p.attribute("Name"), track: wholeNumber(p.value("Tracking"), 0)&trackReceivedBodies != 0,
 		endpoint: endpoint{x: x, file: file, maps: p.child("Transforms").children, routesFailures: isTrue(p.value("RouteFailedMessage"))}}
 	twoWay, authenticates := isTrue(p.attribute("IsTwoWay")), wholeNumber(p.value("Authentication"), 0) != 0
-	if twoWay {
-		x.note(file, p, "receive port "+shortened(shared.receivePort), "skipped: two-way receive ports are not supported")
-	}
 	for _, e := range p.child("ReceiveLocations").all("ReceiveLocation") {
 		l := shared
 		l.at, l.title, l.address, l.enabled = e, e.attribute("Name"), e.value("Address"), isTrue(e.value("Enable"))
 		l.adapter, l.host = e.child("ReceiveLocationTransportType").attribute("Name"), e.child("ReceiveHandler").attribute("Name")
 		l.of = "receive location " + shortened(l.title)
 		x.locations = append(x.locations, &l)
-		if twoWay {
-			l.skip("its receive port is two-way")
-			continue
-		}
 		if err := l.read(); err != nil {
 			return err
+		}
+		if twoWay {
+			l.readResponseLeg(e.child("SendPipeline"), e.child("SendPipelineData"), p.child("OutboundTransforms"))
+			l.skipUnlessHTTP()
 		}
 		if authenticates {
 			l.lacks("its receive port accepted messages only from known parties, and Fairlead has no parties; verify senders with a pgp or command step")

@@ -91,8 +91,8 @@ func TestFiltersBecomeRoutes(t *testing.T) {
 		got = append(got, r.When+" -> "+strings.Join(r.To, ","))
 	}
 	want := []string{
-		`location == "orders-from-disk" -> archive-orders`,
-		`location == "orders-by-ftp" -> archive-orders`,
+		`location == "orders-from-disk" -> archive-orders,web`,
+		`location == "orders-by-ftp" -> archive-orders,web`,
 		`location == "shared" -> archive-orders`,
 		`location == "payments" -> partner,notify`,
 		`location == "mails" && context["mail.subject"] == "Day \"1\"" -> accounting`,
@@ -116,10 +116,10 @@ func TestNothingIsDroppedSilently(t *testing.T) {
 		{"send port By Type", "pipeline Estate.Pipelines.Sign", "Estate.Pipelines.Sign"},
 		{"receive location Shared", "incomplete send ports: By Type", `Name="Shared"`},
 		{"send port By Type", "priority 1", "<Priority>1"},
-		{"send port Web", "no adapter for WCF-WSHttp", "<PrimaryTransport>"},
+		{"send port Web", "WCF-WSHttp needs WS-Addressing", "<PrimaryTransport>"},
 		{"send port Dynamic", "skipped", `Name="Dynamic"`},
 		{"receive location Lookups", "no adapter for SQL", `Name="Lookups"`},
-		{"receive port Service", "skipped", `Name="Service"`},
+		{"receive location Service", "no authentication", `Name="Service"`},
 		{"receive location Orders By FTP", "newSetting (x y)", `Name="Orders By FTP"`},
 		{"receive location Shared", "PassThru" /* not */, ""},
 		{"receive location Orders From Disk", "--timezone", `Name="Orders From Disk"`},

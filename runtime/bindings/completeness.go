@@ -83,6 +83,10 @@ func (c *converter) checkCompleteness() {
 	for _, p := range c.ports { // a port that gets failures has no failed_to, so one pass suffices
 		p.checkFailedTo()
 	}
+	c.checkResponseTargets()
+	for _, p := range c.ports { // failures may go to a port that the line above has marked
+		p.checkFailedTo()
+	}
 	for _, p := range c.ports {
 		// A port without subscriptions has one gap for that, which needs no guard.
 		p.guarded = p.guarded || len(p.gaps) > 1 || len(p.gaps) == 1 && p.subscribed

@@ -59,6 +59,7 @@ type converter struct {
 	hosts       map[string]string // by their names in the export
 	queues      map[string]string // names by lowercase MSMQ address
 	queueNames  names
+	listeners   listeners
 	// windowsPaths means that the deployment is for Windows nodes.
 	windowsPaths bool
 }
@@ -66,7 +67,8 @@ type converter struct {
 // Deployment generates the deployment file. Call it only once.
 func (x *Export) Deployment(o Options) (*Result, error) {
 	c := &converter{x: x, options: o, stylesheets: map[string]stylesheet{}, secretNames: map[string]bool{},
-		hosts: map[string]string{}, queues: map[string]string{}, queueNames: names{}}
+		hosts: map[string]string{}, queues: map[string]string{}, queueNames: names{},
+		listeners: listeners{ports: map[string]int{}, paths: map[string]bool{}}}
 	c.locations = slices.DeleteFunc(slices.Clone(x.locations), func(l *location) bool { return l.skipped })
 	c.ports = slices.DeleteFunc(slices.Clone(x.ports), func(p *port) bool { return p.skipped })
 	c.windowsPaths = c.hasWindowsPaths()
@@ -75,6 +77,8 @@ func (x *Export) Deployment(o Options) (*Result, error) {
 	c.addArchives()
 	c.addRoutes()
 	c.routeFailures()
+	c.routeResponses()
+	c.checkEnvelopes()
 	c.addOrchestrations()
 	c.order()
 	c.nameHosts()
@@ -200,6 +204,9 @@ func (c *converter) convertLocation(l *location) {
 	s.add("adapter", adapter, "")
 	s.add("endpoint", e.settings, "")
 	s.add("schedule", schedule, "")
+	if l.replyFrom != "" {
+		s.add("reply_from", l.replyFrom, "")
+	}
 	if l.track {
 		s.add("track", config.TrackContent, "")
 	}
@@ -230,6 +237,7 @@ func (c *converter) convertPort(p *port) {
 		p.note("retry interval 0 was replaced by the default interval")
 	}
 	s.add("retry", retry, "")
+	p.writeResponseTo()
 	e.addWindow(s)
 	if p.ordered {
 		s.add("ordered", true, "")

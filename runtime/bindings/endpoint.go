@@ -26,6 +26,11 @@ type endpoint struct {
 	maps           []*element
 	routesFailures bool
 
+	twoWay bool
+	// responseSteps names the map or pipeline that changed the responses, if any.
+	responseSteps  string
+	typesResponses bool // filters can match the responses by their content
+
 	skipped bool     // not part of the deployment
 	gaps    []string // why the endpoint is incomplete
 	notes   []string // other things to review
@@ -42,6 +47,7 @@ type location struct {
 	receivePort string
 	enabled     bool
 	track       bool
+	replyFrom   string
 
 	subscriptions []*subscription // only those that select the location explicitly
 	orderedFor    string          // an ordered port that the location feeds
@@ -51,15 +57,17 @@ type location struct {
 
 type port struct {
 	endpoint
-	filter    *element
-	attempts  int
-	interval  int // minutes
-	secondary *port
+	filter     *element
+	attempts   int
+	interval   int // minutes
+	secondary  *port
+	responseTo []*port
 
 	// subscribed means that a route or a failed_to may send messages to the port.
-	subscribed   bool
-	getsFailures bool
-	guarded      bool // has a step that fails every message
+	subscribed    bool
+	getsFailures  bool
+	getsResponses bool
+	guarded       bool // has a step that fails every message
 }
 
 // backup returns the port's backup in the deployment, or nil.

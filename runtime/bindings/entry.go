@@ -10,6 +10,8 @@ type entry struct {
 	c *converter
 	*endpoint
 	settings *section
+	// plainText and authenticates describe an HTTP port, once its URL and login are written.
+	plainText, authenticates bool
 }
 
 func (c *converter) entry(e *endpoint) *entry {
@@ -56,6 +58,10 @@ func escaped(text string) string {
 
 // secret writes a secret reference and adds the secret to the list of those to set.
 func (e *entry) secret(key, name, what string) {
+	e.settings.add(key, e.secretReference(name, what), "")
+}
+
+func (e *entry) secretReference(name, what string) string {
 	name = slug(name, 100)
 	if name == "" {
 		name = e.name
@@ -64,7 +70,7 @@ func (e *entry) secret(key, name, what string) {
 		e.c.secretNames[name] = true
 		e.c.secrets = append(e.c.secrets, Secret{Name: name, For: what})
 	}
-	e.settings.add(key, "${secret:"+name+"}", "")
+	return "${secret:" + name + "}"
 }
 
 // login writes the user and a password reference, unless user is empty.

@@ -58,6 +58,8 @@ func (c *converter) addOrchestrations() {
 		switch producer := producers[strings.ToLower(p.title)]; {
 		case producer != "" && !p.subscribed:
 			p.lacks("orchestration %s sent its messages; add a route from the program that replaces it", producer)
+		case producer != "" && p.twoWay:
+			p.lacks("orchestration %s also sent requests to it and received the responses; add a route and response_to for the program that replaces it", producer)
 		case producer != "":
 			p.note("orchestration %s also sent messages to it; add a route from the program that replaces it", producer)
 		case !p.subscribed:

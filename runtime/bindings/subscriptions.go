@@ -74,6 +74,8 @@ type routing struct {
 	populated     map[class]bool // classes that have a location
 	nameless      map[class]bool // classes with a location whose items have no file names
 	failures      []failureFilter
+	responses     []responseFilter
+	byContent     []string // some ports with a filter that tests only the type or promoted properties
 	promoted      promotedNames
 	routes        []*routeEntry
 }
@@ -150,6 +152,10 @@ func (c *converter) subscribeOwner(o filterOwner) {
 			c.routing.failures = append(c.routing.failures, failureFilter{o, g})
 			continue
 		}
+		if isAboutResponses(g) {
+			c.routing.responses = append(c.routing.responses, responseFilter{o, g})
+			continue
+		}
 		// Messages of an EDI type can also arrive as XML, or come out of a map.
 		asEDI := slices.ContainsFunc(g, isEDIType) && c.routing.subscribeGroup(o, g, true)
 		if asXML := c.routing.subscribeGroup(o, g, false); !asXML && !asEDI {
@@ -175,6 +181,11 @@ func (r *routing) subscribeGroup(o filterOwner, g filterGroup, asEDI bool) bool 
 			problem = shortened(st.property) + " " + st.op + " is not supported; run fairlead route test to see what a condition can use"
 		}
 		s.conditions = append(s.conditions, c)
+	}
+	if len(rest) == len(g) && !slices.ContainsFunc(s.conditions, func(c condition) bool { return c.class != typedMessage }) {
+		for _, p := range o.ports {
+			r.byContent = appendDistinct(r.byContent, []string{shortened(p.title)})
+		}
 	}
 	const locationTest = 100 // bytes that a route adds to name its location
 	if len(s.when())+locationTest > route.MaxExpression {
