@@ -35,13 +35,21 @@ func (b Binary) Addresses(receive bool, properties map[string]any) []string {
 		} else if byProxy {
 			continue
 		}
-		for one := range strings.SplitSeq(text, ",") {
+		for i, one := range strings.Split(text, ",") {
+			if i > 0 && isWebURL(text) && !strings.Contains(one, "://") {
+				continue // a comma in the path or the query
+			}
 			if a := hostPort(strings.TrimSpace(one), p.portBy(value)); a != "" && !slices.Contains(found, a) {
 				found = append(found, a)
 			}
 		}
 	}
 	return found
+}
+
+func isWebURL(text string) bool {
+	scheme, _, _ := strings.Cut(strings.ToLower(text), "://")
+	return scheme == "http" || scheme == "https"
 }
 
 // schemePorts maps URL schemes to default ports. Other schemes use the property's default port.

@@ -45,6 +45,7 @@ func TestEndpointAddresses(t *testing.T) {
 		{"URLs", map[string]any{"mirror": "nats://a:4223, tls://b,nats://[::1]"}, "[a:4223 b:4222 [::1]:4222]"},
 		{"URLs with a port of their own", map[string]any{"mirror": "https://a/x,http://b,amqps://c:1"}, "[a:443 b:80 c:1]"},
 		{"a URL's credentials and path", map[string]any{"mirror": "nats://user:secret@a/x?y"}, "[a:4222]"},
+		{"commas in a URL", map[string]any{"mirror": "https://a/x?fields=id,name"}, "[a:443]"},
 		{"two properties", map[string]any{"mirror": "b", "address": "a"}, "[a:21 b:4222]"},
 		{"twice the same", map[string]any{"mirror": "a:1,a:1", "address": "a:1"}, "[a:1]"},
 		{"unresolved", map[string]any{"address": "${env:FTP_HOST}"}, "[]"},
