@@ -120,6 +120,8 @@ type response struct {
 	body   []byte
 	// incomplete is the reason why body is not the whole body, or "".
 	incomplete string
+	// early means that the response ended before the whole request was sent.
+	early bool
 }
 
 // roundTrip sends a request exactly once. An error is marked as disconnected if the server cannot
@@ -152,7 +154,10 @@ func (c *conn) roundTrip(ctx context.Context, r *request, authorization string, 
 	} else if int64(len(answer.body)) > r.limit {
 		answer.incomplete = fmt.Sprintf("the response is larger than the limit of %d bytes", r.limit)
 	}
-	if resp.Close || answer.incomplete != "" {
+	if body, ok := req.Body.(*upload); ok {
+		answer.early = body.taken.Load() < req.ContentLength
+	}
+	if resp.Close || answer.early || answer.incomplete != "" {
 		c.close()
 	}
 	return answer, nil

@@ -5,11 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"net/http"
 	"net/url"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/net/http/httpguts"
@@ -37,8 +39,21 @@ func (r *request) open(ctx context.Context, authorization string) (*http.Request
 		return req, nil
 	}
 	body, err := r.body.Open()
-	req.Body, req.ContentLength = body, r.body.Size
+	req.Body, req.ContentLength = &upload{ReadCloser: body}, r.body.Size
 	return req, err
+}
+
+// upload counts the bytes that net/http has taken from a request's body.
+type upload struct {
+	io.ReadCloser
+	taken atomic.Int64
+}
+
+// Read implements [io.Reader].
+func (u *upload) Read(b []byte) (int, error) {
+	n, err := u.ReadCloser.Read(b)
+	u.taken.Add(int64(n))
+	return n, err
 }
 
 // builder turns messages into requests.

@@ -85,7 +85,7 @@ func (s *sink) Send(ctx context.Context, m *sdk.Message) error {
 	if m.WantsResponse() {
 		m.Respond(s.responseOf(resp))
 	}
-	if o := s.classify(m, resp.status, f); o != delivered {
+	if o := s.classify(m, resp, f); o != delivered {
 		return s.failure(o, resp, f)
 	}
 	return nil

@@ -144,18 +144,19 @@ func TestTimeoutIsInDoubt(t *testing.T) {
 	}
 }
 
-func TestRefusalDuringUploadIsNotInDoubt(t *testing.T) {
+func TestResponseDuringUpload(t *testing.T) {
 	t.Parallel()
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		conn, _, _ := http.NewResponseController(w).Hijack()
-		fmt.Fprint(conn, "HTTP/1.1 413 Too Large\r\nContent-Length: 0\r\n\r\n")
+		fmt.Fprintf(conn, "HTTP/1.1 %s Early\r\nContent-Length: 0\r\n\r\n", r.URL.Path[1:])
 		conn.Close()
 	}))
 	defer server.Close()
-	s, m := newSink(t, server.URL), message(strings.Repeat("x", 16<<20))
-	for range 10 {
+	s, m := newSink(t, server.URL+"/413"), message(strings.Repeat("x", 32<<20))
+	for range 5 {
 		expect(t, s, m, permanent, "413")
 	}
+	expect(t, newSink(t, server.URL+"/200"), m, inDoubt, "before the upload was complete")
 }
 
 func TestOnlyTheUserDeclaresIdempotence(t *testing.T) {

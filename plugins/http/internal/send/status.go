@@ -62,15 +62,15 @@ func (r statusRules) problems() (errs []error) {
 }
 
 // classify returns the meaning of a response. f is its SOAP fault, or nil.
-func (s *sink) classify(m *sdk.Message, status int, f *fault) outcome {
-	configured := s.props.OnStatus.lookup(status)
-	byDefault := s.defaultOutcome(m, status)
+func (s *sink) classify(m *sdk.Message, resp *response, f *fault) outcome {
+	configured := s.props.OnStatus.lookup(resp.status)
+	byDefault := s.defaultOutcome(m, resp.status)
 	switch {
 	case f != nil && f.blamesSender() && configured != delivered && byDefault != pause:
 		return permanent
 	case configured != "":
 		return configured
-	case f != nil && byDefault == delivered: // some servers send faults with 200
+	case byDefault == delivered && (f != nil || resp.early): // some servers send faults with 200
 		return inDoubt
 	}
 	return byDefault
@@ -134,6 +134,8 @@ func (s *sink) remedy(resp *response) string {
 		return "; set auth and the credentials"
 	case resp.status == http.StatusUnauthorized:
 		return "; check the credentials for auth: " + s.props.Auth
+	case resp.status/100 == 2 && resp.early:
+		return " before the upload was complete"
 	case resp.status/100 == 3:
 		if to, err := s.builder.target.base().Parse(resp.header.Get("Location")); err == nil {
 			return fmt.Sprintf("; the redirect to a page on %q was not followed, so check url and the credentials", s.excerpt(to.Scheme+"://"+to.Host))
