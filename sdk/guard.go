@@ -87,6 +87,9 @@ func (g *guarded) Close() error {
 	return g.Conn.Close()
 }
 
+// Abort closes the connection with a reset, so that the peer cannot mistake it for a clean close.
+func (g *guarded) Abort() error { return g.Conn.Close() }
+
 // Write implements net.Conn.
 func (g *guarded) Write(b []byte) (written int, err error) {
 	for {

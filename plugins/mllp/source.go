@@ -1,0 +1,171 @@
+package main
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"slices"
+	"sync"
+	"time"
+
+	"golang.org/x/time/rate"
+
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+// retryInterval is the wait after a failed accept, and between attempts to submit a message whose
+// sender cannot be asked to resend it.
+const retryInterval = 250 * time.Millisecond
+
+// source is the listener of one receive location.
+type source struct {
+	props   receiveProperties
+	env     sdk.Env
+	tls     *tls.Config // nil without TLS
+	allowed []netip.Prefix
+	intake  sdk.Intake
+	// warnings keeps peers from flooding the log.
+	warnings *rate.Limiter
+
+	// ctx ends at Close, so that connections survive a pause.
+	ctx       context.Context
+	cancel    context.CancelFunc
+	tasks     sync.WaitGroup
+	listening bool // used only by openSource and Run
+}
+
+var _ sdk.Examiner = (*source)(nil)
+
+func openSource(ctx context.Context, p receiveProperties, env sdk.Env) (sdk.PushedSource, error) {
+	s := &source{props: p, env: env, warnings: rate.NewLimiter(rate.Every(time.Second), 10)}
+	var err error
+	if s.tls, err = p.tlsConfig(); err != nil {
+		return nil, err
+	}
+	if s.allowed, err = parseNetworks(p.Allow); err != nil {
+		return nil, err
+	}
+	s.ctx, s.cancel = context.WithCancel(context.Background())
+	if !env.Examining {
+		_ = s.listen(ctx) // Run tries again and reports the error
+	}
+	return s, nil
+}
+
+// Run implements sdk.PushedSource.
+func (s *source) Run(ctx context.Context, deliver sdk.Deliver) error {
+	if err := s.listen(ctx); err != nil {
+		return sdk.Unreached(fmt.Errorf("%w; check that the address belongs to this node and that the port is free", err))
+	}
+	return s.intake.Run(ctx, deliver)
+}
+
+// listen opens the port, unless it is open.
+func (s *source) listen(ctx context.Context) error {
+	if s.listening {
+		return nil
+	}
+	l, err := sdk.Listen(ctx, s.props.Listen)
+	if s.listening = err == nil; s.listening {
+		s.tasks.Go(func() { s.accept(l) })
+	}
+	return err
+}
+
+// Close implements sdk.PushedSource. It waits for ACKs that are being written.
+func (s *source) Close() error {
+	s.cancel()
+	s.tasks.Wait()
+	return nil
+}
+
+// Examine implements sdk.Examiner.
+func (s *source) Examine(ctx context.Context, x *sdk.Examination) error {
+	if s.tls == nil {
+		x.Warn("messages are not encrypted; set certificate and key to enable TLS")
+	}
+	l, err := sdk.Listen(ctx, s.props.Listen)
+	if err != nil {
+		x.Warn("%v; this is expected if the location is already running, or if the address belongs to another node", err)
+		return nil
+	}
+	x.Step("listen", s.props.Listen+" is available")
+	return l.Close()
+}
+
+func (s *source) accept(l net.Listener) {
+	s.tasks.Go(func() {
+		<-s.ctx.Done()
+		l.Close()
+	})
+	slots := make(chan struct{}, s.props.MaxConnections)
+	for s.ctx.Err() == nil {
+		conn, err := l.Accept()
+		if err != nil {
+			if s.sleep() {
+				s.warn("cannot accept a connection", "error", err)
+			}
+			continue
+		}
+		if err := s.admit(conn, slots); err != nil {
+			s.warn("connection refused", "from", conn.RemoteAddr().String(), "error", err)
+			reset(conn)
+			continue
+		}
+		s.tasks.Go(func() {
+			defer conn.Close()
+			err := s.serve(conn)
+			<-slots
+			if err != nil {
+				s.warn("connection closed", "from", conn.RemoteAddr().String(), "error", err)
+				reset(conn)
+			}
+		})
+	}
+}
+
+// admit takes a slot for a connection from an allowed address.
+func (s *source) admit(conn net.Conn, slots chan<- struct{}) error {
+	from := remoteAddress(conn)
+	if len(s.allowed) > 0 && !slices.ContainsFunc(s.allowed, func(p netip.Prefix) bool { return p.Contains(from) }) {
+		return errors.New("the address is not listed in allow")
+	}
+	select {
+	case slots <- struct{}{}:
+		return nil
+	default:
+		return fmt.Errorf("%d connections are open; raise max_connections or lower idle_timeout", cap(slots))
+	}
+}
+
+// sleep waits for retryInterval. It returns false if the source is closed.
+func (s *source) sleep() bool {
+	select {
+	case <-s.ctx.Done():
+		return false
+	case <-time.After(retryInterval):
+		return true
+	}
+}
+
+func (s *source) warn(text string, args ...any) {
+	if s.warnings.Allow() {
+		s.env.Log.Warn(text, args...)
+	}
+}
+
+func remoteAddress(conn net.Conn) netip.Addr {
+	from, _ := netip.ParseAddrPort(conn.RemoteAddr().String()) // an invalid address matches no network
+	return from.Addr().Unmap().WithZone("")
+}
+
+// reset aborts a connection. A sender that expects no ACK would take a clean close for success.
+func reset(conn net.Conn) {
+	if guarded, ok := conn.(interface{ Abort() error }); ok {
+		_ = guarded.Abort() // fails only if the connection is gone
+	}
+	conn.Close()
+}
