@@ -153,6 +153,16 @@ secrets:
 #   # Disk space for this node's history, and for each of its replicas of other nodes'. Default: 256 MiB.
 #   max_bytes: 1073741824
 
+# Export OpenTelemetry spans over OTLP/HTTP. Default: off.
+# tracing:
+#   url: https://collector.example:4318
+#   headers:
+#     Authorization: Bearer ${file:/etc/fairlead/collector-token}
+#   # CA certificates for the collector. Default: the system's.
+#   ca_file: /etc/fairlead/collector-ca.pem
+#   # Fraction of messages to trace, the same on every node. Default: 1.
+#   sample_ratio: 0.1
+
 # Replicated queues on the nodes' own disks, for endpoints with broker: "embedded:". Default: off.
 # queue_server:
 #   enabled: true

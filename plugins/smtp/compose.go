@@ -21,6 +21,7 @@ import (
 	"github.com/emersion/go-message/textproto"
 	"github.com/google/uuid"
 
+	"github.com/fairlead-io/fairlead/internal/tracecontext"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -38,8 +39,8 @@ type email struct {
 	measured int64
 }
 
-// compose builds everything except the content. The result is the same on every attempt. Errors
-// are permanent, unless the content cannot be read.
+// compose builds everything except the content. Only the trace context differs between attempts.
+// Errors are permanent, unless the content cannot be read.
 func compose(p sendProperties, m *sdk.Message) (*email, error) {
 	made := idTime(m.ID)
 	if p.SendAs == asMail && m.Body().ContentType == claimType {
@@ -84,7 +85,19 @@ func compose(p sendProperties, m *sdk.Message) (*email, error) {
 	if p.SendAs == asMail {
 		return l, nil
 	}
+	l.addTrace()
 	return l, l.describe(made)
+}
+
+// addTrace adds the trace context as raw fields, because folding would insert spaces into them.
+func (l *email) addTrace() {
+	parent, state := tracecontext.Get(l.m.Context)
+	if parent != "" {
+		l.header.AddRaw([]byte("Traceparent: " + parent + "\r\n"))
+	}
+	if state != "" {
+		l.header.AddRaw([]byte("Tracestate: " + state + "\r\n"))
+	}
 }
 
 // describe sets the subject, the text, and the names and types of the attachments.

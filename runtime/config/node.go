@@ -24,6 +24,7 @@ type Node struct {
 	// QueueServer only has an effect if it is enabled.
 	QueueServer QueueServerSection `json:"queue_server,omitzero" jsonschema_description:"The embedded queue server, which stores replicated queues for endpoints with broker: \"embedded:\"."`
 	History     HistorySection     `json:"history,omitzero" jsonschema_description:"Retention of the message history. Set it for all nodes with fairlead cluster set."`
+	Tracing     TracingSection     `json:"tracing,omitzero" jsonschema_description:"Export of OpenTelemetry spans for the messages that this node delivers."`
 	Deploy      string             `json:"deploy,omitempty" jsonschema_description:"Deployment file to deploy at startup and whenever it changes. Intended for single nodes and development. Default: none."`
 	Log         LogSection         `json:"log" jsonschema_description:"The node's log, written to standard error."`
 

@@ -155,6 +155,7 @@ func (d *delivery) transfer(ctx context.Context) error {
 		if err := d.read(ctx); err != nil {
 			return err
 		}
+		d.traceReceive()
 	}
 	if key, alike := d.deliveredBefore(); alike {
 		return d.suspendFor(ctx, "this item was already delivered under the key "+key+" (a mailbox may have been restored, or files touched); resume the message to send it again, or discard it")

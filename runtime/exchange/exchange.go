@@ -9,6 +9,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/workers"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
+	"github.com/fairlead-io/fairlead/runtime/internal/tracing"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/ownership"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
@@ -134,6 +135,8 @@ type Config struct {
 	Arrived func(location, name string, properties map[string]string)
 	// Traffic counts messages. It may be nil.
 	Traffic TrafficRecorder
+	// Tracer records spans. It may be nil.
+	Tracer *tracing.Tracer
 	// Keep stores a copy of a message's content. It may be nil, and must not retain m.
 	Keep func(ctx context.Context, m *Message) error
 	// EarlierSteps returns the steps with the given Location.StepsID from any retained deployment,

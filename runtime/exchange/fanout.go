@@ -226,7 +226,7 @@ func (f *fanOut) reportDuplicate(ctx context.Context, port, text string) error {
 }
 
 func (f *fanOut) call(ctx context.Context, r Request) (Reply, error) {
-	reply, err := f.r.e.cfg.Caller.Call(ctx, f.r.e.cfg.Tenure, r)
+	reply, err := f.tracedCall(ctx, r)
 	if err == nil && r.Op.needsContent() { // a staged message stays where it was staged, whoever publishes it
 		f.answered.note(r.Port, reply.Destination)
 		f.recordDropped(r.Port, reply.Dropped)

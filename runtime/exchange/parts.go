@@ -236,6 +236,7 @@ func (d *delivery) sendPart(ctx context.Context, o pipeline.Outcome) error {
 		return nil
 	}
 	if fate == nil {
+		d.traceReceive()
 		d.addEvent(Event{Kind: "received", Size: sizeOf(d.m), Context: d.m.GetContext(), Text: fmt.Sprintf("part %d of message %s", o.Index+1, d.whole.id)})
 	}
 	switch {

@@ -85,6 +85,7 @@ func (f *fanOut) keepResponse(ctx context.Context, port string, m *Message, r *a
 		return nil
 	}
 	id, properties := f.responseID(port), responseProperties(m, port, to)
+	f.traceResponse(m, properties)
 	item := &adapterpb.Item{Key: resendKeyPrefix + id, Size: int64(len(r.GetBody())), Context: properties}
 	if err := f.storeResponse(ctx, kept.Copy{Message: id, Item: item, Content: contentOfResponse(r), Only: true}); err != nil {
 		return err

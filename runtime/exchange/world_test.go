@@ -19,6 +19,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/fairlead-io/fairlead/internal/growing"
+	"github.com/fairlead-io/fairlead/runtime/internal/tracing"
 	"github.com/fairlead-io/fairlead/runtime/kept"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -30,6 +31,7 @@ import (
 // destination that records every arrival. It outlives owners and can cut one off at any step.
 type world struct {
 	traffic TrafficRecorder
+	tracer  *tracing.Tracer
 	t       *testing.T
 
 	mu       sync.Mutex
@@ -168,7 +170,7 @@ func (w *world) owner(ports map[string]PortPolicy) (*Exchange, *source) {
 		w.disks[w.node] = w.disk(1 << 20)
 	}
 	cfg := Config{
-		Node: w.node, Kept: w.disks[w.node], Traffic: w.traffic,
+		Node: w.node, Kept: w.disks[w.node], Traffic: w.traffic, Tracer: w.tracer,
 		Tenure:    ownership.Tenure{Group: "g", Incarnation: id, Epoch: w.epoch},
 		Locations: append([]Location{location}, w.more...),
 		Tell: func(h Event) {

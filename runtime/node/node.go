@@ -19,6 +19,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/host"
 	"github.com/fairlead-io/fairlead/runtime/internal/replicas"
 	"github.com/fairlead-io/fairlead/runtime/internal/selfcheck"
+	"github.com/fairlead-io/fairlead/runtime/internal/tracing"
 	"github.com/fairlead-io/fairlead/runtime/internal/traffic"
 	"github.com/fairlead-io/fairlead/runtime/kept"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
@@ -110,6 +111,7 @@ type Node struct {
 	history     *tracking.Store
 	replicas    *replicas.Set
 	traffic     *traffic.Store
+	tracer      *tracing.Tracer // nil unless the node file configures tracing
 	arrivals    *arrivals.Arrivals
 	monitor     *datadir.Monitor
 
@@ -158,7 +160,7 @@ func (n *Node) Start(ctx context.Context) (err error) {
 		}
 	}()
 	for _, open := range []func(context.Context) error{
-		n.openStores, n.openTransport, n.openLedger, n.openMonitor, n.openMembership, n.openOwnership, n.openBackend, n.openAPI,
+		n.openStores, n.openTracing, n.openTransport, n.openLedger, n.openMonitor, n.openMembership, n.openOwnership, n.openBackend, n.openAPI,
 	} {
 		if err := open(ctx); err != nil {
 			return err

@@ -259,7 +259,7 @@ func (n *Node) openGroups() {
 		TellBurdened: func(burdened bool) error {
 			return n.membership.Update(func(m *membership.Meta) { m.Burdened = burdened })
 		},
-		Traffic: n.traffic, NewID: newID, Steps: n.cfg.Steps, Log: n.log,
+		Traffic: n.traffic, Tracer: n.tracer, NewID: newID, Steps: n.cfg.Steps, Log: n.log,
 	})
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/emersion/go-message/charset"
 
+	"github.com/fairlead-io/fairlead/internal/tracecontext"
 	"github.com/fairlead-io/fairlead/plugins/internal/mail/parts"
 )
 
@@ -81,6 +82,7 @@ func properties(header parts.Header, uid string) map[string]string {
 	if date, err := netmail.ParseDate(header.Get("Date")); err == nil {
 		set("mail.date", date.UTC().Format(TimeFormat))
 	}
+	tracecontext.Set(props, text(header.Get("Traceparent")), text(header.Get("Tracestate")))
 	n := 0
 	for _, f := range header {
 		name := "mail.header." + f.Name

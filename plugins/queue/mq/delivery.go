@@ -50,6 +50,7 @@ func itemOf(key string, m *Message) sdk.Item {
 		item.Context = decode(m)
 	}
 	maps.Copy(item.Context, m.Properties)
+	addTrace(item.Context)
 	item.Dropped = m.dropped
 	if m.Unfit != nil {
 		item.Size, item.SizeIs = -1, sdk.Estimated

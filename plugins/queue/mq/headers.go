@@ -60,6 +60,7 @@ func encode(m *sdk.Message, include func(name string) bool) (*Message, error) {
 			out.addProperty(name, m.Context)
 		}
 	}
+	SetTraceHeaders(m.Context, include, func(header, value string) { out.Headers[header] = value })
 	if m.Redelivered {
 		out.Headers[headerRedelivered] = "true"
 	}
@@ -90,7 +91,7 @@ func (m *Message) addProperty(name string, context map[string]string) {
 			m.Annotations = map[string]any{}
 		}
 		m.Annotations[annotation] = Typed(context[name], context[propAnnotationType+annotation])
-	case !isReserved(name):
+	case !isReserved(name) && !IsTraceProperty(name):
 		m.Headers[headerContext+name] = context[name]
 	}
 }

@@ -69,7 +69,8 @@ func digestOf(m *Message) digest {
 func variesByAttempt(header string) bool {
 	switch strings.ToLower(header) {
 	case "x-death", "x-delivery-count", "x-acquired-count", "x-received-from", "x-shovelled", "timestamp_in_ms",
-		"jmsxdeliverycount", "traceparent", "tracestate", "diagnostic-id":
+		"jmsxdeliverycount", "traceparent", "tracestate", "diagnostic-id",
+		"fairlead-context-trace.traceparent": // from a port on a node of an earlier version
 		return true
 	}
 	return header == headerRedelivered || header == headerDeadWhy ||

@@ -12,6 +12,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/deployed"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 	"github.com/fairlead-io/fairlead/runtime/host"
+	"github.com/fairlead-io/fairlead/runtime/internal/tracing"
 	"github.com/fairlead-io/fairlead/runtime/kept"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	"github.com/fairlead-io/fairlead/runtime/node/adapters"
@@ -57,6 +58,8 @@ type Config struct {
 	TellBurdened func(burdened bool) error
 	// Traffic counts messages. It may be nil.
 	Traffic exchange.TrafficRecorder
+	// Tracer records spans. It may be nil.
+	Tracer *tracing.Tracer
 	// NewID generates message IDs.
 	NewID func() string
 	// Steps, if not nil, is called at every step of every message. It is for tests.

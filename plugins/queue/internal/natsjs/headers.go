@@ -7,6 +7,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 
+	"github.com/fairlead-io/fairlead/plugins/queue/mq"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -47,7 +48,7 @@ func encodeHeaders(m *sdk.Message, include func(name string) bool) nats.Header {
 		h[name] = values[len(values)-1 : len(values) : len(values)]
 	}
 	for name, value := range m.Context {
-		if !include(name) {
+		if !include(name) || mq.IsTraceProperty(name) {
 			continue
 		}
 		set(headerContext+escapeName(name), escapeValue(value))
@@ -57,6 +58,7 @@ func encodeHeaders(m *sdk.Message, include func(name string) bool) nats.Header {
 			}
 		}
 	}
+	mq.SetTraceHeaders(m.Context, include, set)
 	set(headerID, m.ID)
 	if m.Redelivered {
 		set(headerRedelivered, "true")
