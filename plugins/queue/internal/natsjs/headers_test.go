@@ -115,3 +115,16 @@ func FuzzDecodeHeaders(f *testing.F) {
 		}
 	})
 }
+
+func TestTraceparentIsSentUnderItsOwnName(t *testing.T) {
+	const producer, span = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01", "00-4bf92f3577b34da6a3ce929d0e0e4736-1111111111111111-01"
+	for _, want := range []string{producer, span} {
+		context := decodeHeaders(nats.Header{"Traceparent": {producer}})
+		context["trace.traceparent"], context["trace.tracestate"] = want, "a=1"
+		h := roundTrip(t, encodeHeaders(contextMessage(context), func(string) bool { return true }))
+		if h.Get("Traceparent") != want || h.Get("traceparent") != "" || h.Get("tracestate") != "a=1" ||
+			h.Get(headerContext+"trace.traceparent") != "" || decodeHeaders(h)["queue.header.Traceparent"] != want {
+			t.Errorf("headers are %q; want the traceparent %s", h, want)
+		}
+	}
+}
