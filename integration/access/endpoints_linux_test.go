@@ -124,6 +124,14 @@ func (p *partners) base(t *testing.T, adapter, name string, receive bool) tree {
 			e["statement"] = "DELETE FROM orders"
 		}
 		return e
+	case "mllp":
+		if !receive {
+			return tree{"address": p.closed}
+		}
+		port, release, err := freeport.Take(1)
+		check(t, err)
+		t.Cleanup(release)
+		return tree{"listen": fmt.Sprintf("127.0.0.1:%d", port), "allow": []any{"127.0.0.1"}}
 	case "queue":
 		if receive {
 			return tree{"broker": "nats://" + p.nats, "stream": name, "consumer": name}
@@ -175,6 +183,11 @@ func (p *partners) plant(e tree, adapter, name, property, reference string, isAd
 var kafkaProperties = []string{"client_certificate", "client_key", "client_id", "client_secret", "scope", "token_url", "token_file", "token_command"}
 
 func companions(p *partners, adapter, property string) tree {
+	if adapter == "mllp" {
+		server := tree{"certificate": valid, "key": valid}
+		client := tree{"client_certificate": valid, "client_key": valid}
+		return map[string]tree{"certificate": server, "key": server, "client_ca_file": server, "client_certificate": client, "client_key": client}[property]
+	}
 	switch property {
 	case "proxy_user", "proxy_password":
 		return tree{"proxy": "socks5://" + p.closed, "proxy_user": "app", "proxy_password": valid}
