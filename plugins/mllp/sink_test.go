@@ -128,3 +128,15 @@ func TestContentIsCheckedAndNormalized(t *testing.T) {
 		}
 	}
 }
+
+func TestACKIsTheResponse(t *testing.T) {
+	t.Parallel()
+	address := startReceiver(t, func(p *peer, _ int, message string) { p.send(ackOf(controlID(message), controlID(message))) })
+	h := adaptertest.Start(t, adapter(), adaptertest.Endpoint{Name: "out", Properties: props{"address": address, "tls": "none"}})
+	for _, code := range []string{"AA", "AE"} {
+		r, err := h.SendForResponse("out", adaptertest.Message{ID: code, Parts: []adaptertest.Part{{Content: []byte(adt(code, ""))}}})
+		if (err == nil) != (code == "AA") || r == nil || string(r.Body) != ackOf(code, code) || r.Context["mllp.ack_code"] != code {
+			t.Errorf("%s: got %+v, %v", code, r, err)
+		}
+	}
+}
