@@ -233,6 +233,10 @@ func (d *document) outside(s *schema, origin string, p []string, text string) (s
 		if i, err := strconv.ParseInt(text, 10, 64); err == nil {
 			return key, i
 		}
+	case "number":
+		if f, err := strconv.ParseFloat(text, 64); err == nil && json.Valid([]byte(text)) { // JSON has no NaN or Inf
+			return key, f
+		}
 	case "boolean":
 		if b, err := strconv.ParseBool(text); err == nil {
 			return key, b
@@ -306,7 +310,7 @@ func addFlags(fs *pflag.FlagSet, section map[string]any, p keyPath) {
 			addFlags(fs, sub, p)
 			continue
 		}
-		if sub["writeOnly"] == true {
+		if sub["writeOnly"] == true || object(sub, "additionalProperties")["writeOnly"] == true {
 			continue
 		}
 		flag := strings.ReplaceAll(strings.Join(p, "."), "_", "-")

@@ -1,8 +1,11 @@
 package config
 
 import (
+	"errors"
 	"strings"
 	"testing"
+
+	"github.com/spf13/pflag"
 )
 
 func TestTracingSection(t *testing.T) {
@@ -31,5 +34,18 @@ func TestTracingSection(t *testing.T) {
 		if _, err := parse(section); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hunter2") {
 			t.Errorf("%s: got %v; want %q", section, err, want)
 		}
+	}
+}
+
+func TestTracingFlags(t *testing.T) {
+	fs := pflag.NewFlagSet("run", pflag.ContinueOnError)
+	if err := errors.Join(AddFlags(fs), fs.Parse([]string{"--node.name=a", "--tracing.url=http://localhost", "--tracing.sample-ratio=0.1"})); err != nil {
+		t.Fatal(err)
+	}
+	if n, err := LoadNode("", WithFlags(fs)); err != nil || *n.Tracing.SampleRatio != 0.1 {
+		t.Errorf("got %+v, %v", n, err)
+	}
+	if fs.Lookup("tracing.headers") != nil {
+		t.Error("secret headers can be passed as an argument")
 	}
 }
