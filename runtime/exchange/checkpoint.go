@@ -39,7 +39,10 @@ func (c *checkpointStore) requestedLocked(link Link, m *adapterpb.Checkpoint) {
 		if err != nil {
 			answer.Error = &adapterpb.Error{Kind: adapterpb.Error_RETRYABLE, Text: err.Error()}
 		}
-		_ = link.Send(ctx, &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Checkpointed{Checkpointed: answer}}) // the handler has exited
+		err = link.Send(ctx, &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Checkpointed{Checkpointed: answer}})
+		if err != nil && ctx.Err() == nil {
+			c.log.Warn("cannot answer the handler's checkpoint request", "error", err)
+		}
 	})
 }
 

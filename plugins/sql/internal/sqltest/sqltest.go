@@ -82,8 +82,20 @@ func New(t testing.TB, d database.Driver) *Database {
 // its start script.
 func Private(t testing.TB, d database.Driver, settings ...string) *Database {
 	t.Helper()
-	server := servers.Start(t, scripts[d], settings...)
+	server := start(t, d, settings...)
 	return open(t, server, serverProperties(d, server))
+}
+
+// start starts a server that stops without waiting for its clients or saving its data.
+func start(t testing.TB, d database.Driver, settings ...string) *servers.Server {
+	t.Helper()
+	server := servers.Start(t, scripts[d], settings...)
+	signal := "KILL"
+	if d == database.Postgres {
+		signal = "QUIT" // releases its shared memory
+	}
+	t.Cleanup(func() { server.Control(t, "stop", signal) })
+	return server
 }
 
 func serverProperties(d database.Driver, s *servers.Server) map[string]any {
@@ -197,7 +209,7 @@ func sharedServer(t testing.TB, d database.Driver) (*servers.Server, map[string]
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.server == nil {
-		s.server = servers.Start(outliving{t, s}, scripts[d])
+		s.server = start(outliving{t, s}, d)
 	}
 	return s.server, serverProperties(d, s.server)
 }
@@ -213,6 +225,14 @@ func (o outliving) Cleanup(f func()) { o.state.cleanups = append(o.state.cleanup
 
 // Errorf implements [testing.TB] for cleanups, which run after the test has ended.
 func (outliving) Errorf(format string, args ...any) { fmt.Fprintf(os.Stderr, format+"\n", args...) }
+
+// Fatalf implements [testing.TB]. A failed start must still fail its test.
+func (o outliving) Fatalf(format string, args ...any) {
+	if o.state.server == nil {
+		o.TB.Fatalf(format, args...)
+	}
+	o.Errorf(format, args...)
+}
 
 // Main runs the tests, stops the shared servers, and returns the exit code.
 func Main(m *testing.M) int {
