@@ -40,6 +40,10 @@ hosts:
     # {group: NAME, hard: true} forbids sharing a node. Default: none.
     anti_affinity: []
 
+    # Floating IP addresses that move with the group, for partners that connect to a listener:
+    # 192.0.2.50, or [{ip: 192.0.2.50, interface: eth1}]. Linux only. Default: none.
+    address: []
+
     # warm keeps the adapter processes started on the next owner. Use it for adapters that are
     # slow to start. Default: cold.
     standby: cold

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -135,6 +136,9 @@ func renderHost(p *page, h *hostDetail) {
 	if h.Clustered {
 		p.linef(plain, "previous owner: %s; standby: %s; %s counted toward the limit",
 			orNone(h.LastOwner), orNone(h.Standby), plural(h.Failures, "failover"))
+	}
+	for _, a := range h.Addresses {
+		p.linef(stateStyle(a.State), "address %s: %s%s", strings.TrimSpace(a.Address+" "+a.Interface), a.State, withReason(a.Reason))
 	}
 	if d := h.LastDrill; d != nil && d.Passed {
 		p.linef(plain, "last drill passed at %s: %s", attention.Local(&d.At), d.Summary)

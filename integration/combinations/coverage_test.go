@@ -20,6 +20,9 @@ var excluded = map[string][]string{
 	"it only raises an alert at a time of day, and does not change what is delivered": {
 		`receive_locations\.\*\.expect(\..*)?`,
 	},
+	"it needs network namespaces; integration/netns tests it": {
+		`hosts\.\*\.address(\..*)?`,
+	},
 	"it runs at most once a minute, and its moves are those that scenarios already request": {
 		`hosts\.\*\.drill(\..*)?`,
 	},

@@ -72,9 +72,10 @@ const NotFoundPage = "GET /not-found"
 const TokenCookie = "fairlead_token"
 
 // isPublic reports whether a path needs no authentication: the sign-in pages, static files and
-// the health checks for load balancers, which reveal nothing about the cluster.
+// the health checks for load balancers, which only reveal whether this node is ready.
 func isPublic(path string) bool {
-	return path == SignInPath || strings.HasPrefix(path, SignInPath+"/") || strings.HasPrefix(path, AssetsPath) || path == "/healthz" || path == "/readyz"
+	return path == SignInPath || strings.HasPrefix(path, SignInPath+"/") || strings.HasPrefix(path, AssetsPath) || path == "/healthz" || path == "/readyz" ||
+		strings.HasPrefix(path, hostReadyPath)
 }
 
 // authenticate identifies the caller. It returns nil if the request has no credentials.

@@ -47,6 +47,7 @@ type (
 	HandlerStatus    = apitypes.HandlerStatus
 	Health           = apitypes.Health
 	HostStatus       = apitypes.HostStatus
+	AddressStatus    = apitypes.AddressStatus
 	JoinToken        = apitypes.JoinToken
 	JoinTokenRequest = apitypes.JoinTokenRequest
 	LastDrill        = apitypes.LastDrill

@@ -49,6 +49,7 @@ func (s *Server) routes() http.Handler {
 	get("/v1/version", requestTimeout, func(*http.Request) (any, error) { return s.version(), nil })
 	get("/healthz", requestTimeout, func(*http.Request) (any, error) { return Health{Status: "ok"}, nil })
 	get("/readyz", readyTimeout, s.ready)
+	get(hostReadyPath+"{name}", readyTimeout, s.hostReady)
 	mux.Handle("/openapi.yaml", s.timed(http.MethodGet, requestTimeout, serveOpenAPI))
 	s.operatorRoutes(mux)
 	s.drillRoutes(mux)

@@ -40,6 +40,7 @@ func Of(s *api.Status) []api.Attention {
 	}
 	l.readiness()
 	l.drills()
+	l.addresses()
 	return l.alerts
 }
 

@@ -86,6 +86,23 @@ func (l *list) hosts() {
 	})
 }
 
+// addresses adds an alert for each floating address that its owner cannot add.
+func (l *list) addresses() {
+	seen := map[string]bool{} // every host of a group reports the address
+	for _, h := range l.s.Hosts {
+		for _, a := range h.Addresses {
+			if a.State != "failed" || seen[a.Address] {
+				continue
+			}
+			seen[a.Address] = true
+			l.add(subject{"host", h.Name}, alert{
+				typ: typeAddressFailed, id: "address " + a.Address, title: "address " + a.Address + " of host " + h.Name + " is down on " + h.Owner,
+				cause: a.Reason, action: "retrying automatically; for details", command: "fairlead host show " + h.Name,
+			})
+		}
+	}
+}
+
 // drills adds an alert for each host whose latest drill failed.
 func (l *list) drills() {
 	for _, h := range l.s.Hosts {

@@ -30,6 +30,7 @@ const (
 	typeHostStarting   = "host-starting"
 	typeProcessStuck   = "process-stuck"
 	typeDrillFailed    = "drill-failed"
+	typeAddressFailed  = "address-failed"
 
 	typeLocationStopped   = "location-stopped"
 	typeLocationBlocked   = "location-blocked"

@@ -35,6 +35,7 @@ type Deployment struct {
 type Host struct {
 	Clustered       bool         `json:"clustered" jsonschema:"default=false" jsonschema_description:"If true, exactly one node at a time runs the host; if false, every node runs it. Receive locations require true."`
 	Group           string       `json:"group,omitempty" jsonschema_description:"Hosts in the same group always move together. Default: the host's name."`
+	Address         Addresses    `json:"address,omitempty" jsonschema_description:"Floating IP addresses that move with the host's group: one address, or a list of up to 16. Only Linux nodes with CAP_NET_ADMIN and CAP_NET_RAW can own the group. Default: none."`
 	PossibleOwners  []string     `json:"possible_owners,omitempty" jsonschema_description:"Nodes that may own the host. Default: every member."`
 	PreferredOwners []string     `json:"preferred_owners,omitempty" jsonschema_description:"Nodes that should own the host, in order of preference. Applies when an owner is chosen; see also failback."`
 	Failback        Failback     `json:"failback" jsonschema_description:"Whether the host moves automatically to a preferred owner that has returned, or to a less busy node: never, immediate, or during a daily window. Applies to the whole group."`
@@ -138,6 +139,8 @@ type Group struct {
 	PossibleOwners []string
 	// PreferredOwners joins the hosts' lists in host name order, without duplicates.
 	PreferredOwners []string
+	// Addresses has the floating addresses of all hosts, each once.
+	Addresses []Address `json:",omitempty"`
 	// Adapters that the hosts' locations and ports need, sorted.
 	Adapters []string
 	// Paths has the properties of the hosts' endpoints that look like absolute paths.
@@ -176,6 +179,7 @@ func (d *Deployment) Groups() []Group {
 			byName[group] = g
 		}
 		g.Hosts = append(g.Hosts, name)
+		g.addAddresses(h.Address)
 		g.PossibleOwners, _ = commonOwners(g.PossibleOwners, h.PossibleOwners)
 		for _, n := range h.PreferredOwners {
 			if !slices.Contains(g.PreferredOwners, n) {

@@ -123,6 +123,7 @@ func (c *deploymentCheck) rules() {
 		c.policy(name)
 	}
 	c.ownable()
+	c.addresses()
 	c.checkSystems()
 	c.contradictions()
 	c.pins()

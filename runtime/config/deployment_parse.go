@@ -3,6 +3,7 @@ package config
 import (
 	"context"
 	"fmt"
+	"net/netip"
 	"slices"
 
 	"github.com/knadh/koanf/providers/confmap"
@@ -18,6 +19,8 @@ type Facts struct {
 	Partial bool
 	// Nodes are the names of the cluster's nodes. nil: owners are not checked.
 	Nodes []string
+	// NodeAddresses maps the nodes' own IP addresses to their names. Floating addresses must differ.
+	NodeAddresses map[netip.Addr]string
 	// MemberOS maps the nodes that can run hosts to their operating systems, as in runtime.GOOS.
 	// nil: paths are not checked against them.
 	MemberOS map[string]string

@@ -228,6 +228,7 @@ func (c *deploymentCheck) expandShorthands() {
 				h[key] = copied(v)
 			}
 		}
+		canonicalAddresses(h)
 		items, _ := h["anti_affinity"].([]any)
 		for i, item := range items {
 			if group, ok := item.(string); ok {

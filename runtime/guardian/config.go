@@ -45,6 +45,10 @@ type Config struct {
 	// gets the peer addresses that the runtime last reported, in the same order, and must not
 	// block. If it is nil, no notices are sent.
 	Prepare func(peers []string) Notification
+	// Exited, if not nil, is called with the runtime's PID after all its processes have exited. The
+	// notice is sent when it returns, so it must undo what the runtime left on the machine, such as
+	// floating addresses.
+	Exited func(pid int)
 	// Starting, if not nil, is called before each start of the runtime, to reload settings
 	// that both processes use. It should take at most milliseconds.
 	Starting func()

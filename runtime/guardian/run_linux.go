@@ -259,6 +259,9 @@ func (g *guardian) cleanUp(c *child) error {
 	}
 	err := g.killDescendants(c)
 	if err == nil {
+		if g.cfg.Exited != nil {
+			g.cfg.Exited(c.pid)
+		}
 		g.sendNotice(e, Notice{Node: g.cfg.Node, Proof: c.secret, Reason: c.outcome()}, begun, level(c))
 	} else if e != nil {
 		ended, cancel := context.WithCancel(g.noticeCtx)

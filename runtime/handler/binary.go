@@ -52,6 +52,7 @@ type Side struct {
 	read        schemaProperties
 	suspendedAt []string // as in protocol.SuspendedAtKeyword
 	cursor      string   // as in sdk.Reads
+	listens     bool     // as in protocol.ListensKeyword
 }
 
 // Lookup returns the named adapter's binary. If the adapter is not in dirs (ErrNotFound) or

@@ -36,6 +36,15 @@ func (s *Side) properties() schemaProperties {
 	return s.read
 }
 
+// Listens reports whether the adapter's receive locations wait for senders to connect.
+func (b Binary) Listens() bool {
+	if b.Receive == nil {
+		return false
+	}
+	b.Receive.parse()
+	return b.Receive.listens
+}
+
 // parse parses the schema only once, because a deployment may have thousands of endpoints.
 // Unexpected parts of the schema are ignored.
 func (s *Side) parse() {
@@ -44,6 +53,7 @@ func (s *Side) parse() {
 			Properties  map[string]json.RawMessage `json:"properties"`
 			SuspendedAt json.RawMessage            `json:"x-fairlead-suspended-at"`
 			Reads       json.RawMessage            `json:"x-fairlead-reads"`
+			Listens     json.RawMessage            `json:"x-fairlead-listens"`
 		}
 		if json.Unmarshal(s.Schema, &schema) != nil {
 			return
@@ -52,6 +62,7 @@ func (s *Side) parse() {
 		var reads struct{ Cursor string }
 		_ = json.Unmarshal(schema.Reads, &reads)
 		s.cursor = reads.Cursor
+		s.listens = string(schema.Listens) == "true"
 		for _, name := range slices.Sorted(maps.Keys(schema.Properties)) {
 			s.read = append(s.read, readProperty(name, schema.Properties[name]))
 		}

@@ -43,6 +43,7 @@ var (
 	_ api.ContentStore        = (*backend)(nil)
 	_ api.ConfigurationReader = (*backend)(nil)
 	_ api.ClusterSetter       = (*backend)(nil)
+	_ api.HostChecker         = (*backend)(nil)
 )
 
 // backend implements the API by delegating each request to the responsible component.
@@ -194,6 +195,9 @@ func (b *backend) Ready(context.Context) error {
 	}
 	return nil
 }
+
+// HostReady implements api.HostChecker.
+func (b *backend) HostReady(host string) error { return b.node.groups.HostReady(host) }
 
 // TestNotify implements api.NotifyTester.
 func (b *backend) TestNotify(ctx context.Context) ([]api.NotifyResult, error) {

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/floating"
 	"github.com/fairlead-io/fairlead/internal/mask"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/datadir"
@@ -32,6 +33,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/node/credentials"
 	"github.com/fairlead-io/fairlead/runtime/node/delivery"
 	"github.com/fairlead-io/fairlead/runtime/node/groups"
+	"github.com/fairlead-io/fairlead/runtime/node/internal/addresses"
 	"github.com/fairlead-io/fairlead/runtime/node/peers"
 	"github.com/fairlead-io/fairlead/runtime/node/processes"
 	"github.com/fairlead-io/fairlead/runtime/node/queues"
@@ -102,6 +104,8 @@ type Node struct {
 	launcher    *processes.Launcher
 	selfCheck   *selfcheck.Checker
 	groups      *groups.Groups
+	addresses   *addresses.Manager
+	journal     *floating.Journal
 	ports       *exchange.Ports
 	sender      *delivery.Sender
 	spool       *exchange.Spool
@@ -178,7 +182,7 @@ func (n *Node) onStop(f func(context.Context) error) { n.closers = append(n.clos
 func (n *Node) run() {
 	for _, task := range []func(context.Context){
 		n.coordinator.Run, n.cluster.Run, n.settings.Run, n.credentials.Run, n.vault.Run, n.groups.Run, n.launcher.KeepStandby, n.sweepKept, n.replicateHistory,
-		n.traffic.Run, n.arrivals.Run, n.concerns.Run, n.backend.View.Follow, n.backend.Deployer.Review, n.backend.Orders.RunDrills,
+		n.addresses.Run, n.traffic.Run, n.arrivals.Run, n.concerns.Run, n.backend.View.Follow, n.backend.Deployer.Review, n.backend.Orders.RunDrills,
 	} {
 		n.tasks.Go(func() { task(n.ctx) })
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/fairlead-io/fairlead/internal/floating"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
@@ -26,6 +27,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/node/credentials"
 	"github.com/fairlead-io/fairlead/runtime/node/delivery"
 	"github.com/fairlead-io/fairlead/runtime/node/groups"
+	"github.com/fairlead-io/fairlead/runtime/node/internal/addresses"
 	"github.com/fairlead-io/fairlead/runtime/node/peers"
 	"github.com/fairlead-io/fairlead/runtime/node/processes"
 	"github.com/fairlead-io/fairlead/runtime/node/queues"
@@ -49,6 +51,10 @@ const keptBudget = 16 << 30
 func (n *Node) openStores(ctx context.Context) (err error) {
 	dir := n.cfg.File.Node.DataDir
 	if err := os.MkdirAll(n.runDir(), 0o700); err != nil {
+		return fmt.Errorf("node.data_dir: %w", err)
+	}
+	// This must precede registration, which tells the cluster that the previous process has no address.
+	if n.journal, err = floating.OpenJournal(dir, n.log); err != nil {
 		return fmt.Errorf("node.data_dir: %w", err)
 	}
 	if n.spool, err = exchange.OpenSpool(filepath.Join(dir, "spool"), spoolBudget); err != nil {
@@ -243,9 +249,12 @@ func (n *Node) openGroups() {
 		RuntimeDir: n.runDir(), Inherit: inherit, Env: n.queues.Env(), QueueServer: n.queues.Runs, Log: n.log,
 	})
 	n.onStop(func(context.Context) error { n.launcher.Close(); return nil })
+	n.addresses = addresses.New(addresses.Config{
+		Replica: n.ledger, Propose: n.peers.Propose, Incarnation: func() string { return n.leaseHolder.Incarnation() }, Journal: n.journal, Log: n.log,
+	})
 	n.selfCheck = selfcheck.New(selfcheck.Config{
 		Ledger: n.ledger, Deployed: n.deployed, Adapters: n.adapters, Resolver: n.resolver(), Members: n.membership.Members,
-		HasQueueServer: func() bool { return n.queues.Status() != nil },
+		HasQueueServer: func() bool { return n.queues.Status() != nil }, CheckAddress: n.addresses.Check,
 	})
 	n.openTraffic()
 	n.arrivals = arrivals.New(arrivals.Config{Ledger: n.ledger, Deployed: n.deployed, Peers: n.peers})
@@ -259,7 +268,7 @@ func (n *Node) openGroups() {
 		TellBurdened: func(burdened bool) error {
 			return n.membership.Update(func(m *membership.Meta) { m.Burdened = burdened })
 		},
-		Traffic: n.traffic, Tracer: n.tracer, NewID: newID, Steps: n.cfg.Steps, Log: n.log,
+		Addresses: n.addresses, Traffic: n.traffic, Tracer: n.tracer, NewID: newID, Steps: n.cfg.Steps, Log: n.log,
 	})
 }
 
@@ -269,7 +278,7 @@ func (n *Node) session(incarnation string) *pb.Session {
 		Incarnation: incarnation, Node: n.name, Role: n.cfg.File.Node.Role, Version: n.cfg.Version,
 		Certifier: n.cfg.Certifier, Lock: n.cfg.LockID, Machine: ledger.MachineVersion,
 		Recipient: n.identity.Recipient(), Profile: n.settings.Start().Name, FileProfile: n.cfg.File.Cluster.Profile,
-		FileSettings: n.settings.FileSettings(),
+		FileSettings: n.settings.FileSettings(), AddressRefusal: floating.Refusal(),
 	}
 	for _, a := range n.adapters.List() {
 		if a.Err == nil {

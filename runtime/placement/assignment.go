@@ -186,6 +186,15 @@ func (b *assignment) candidates(g *Group) set {
 		}
 		b.able.and(possible)
 	}
+	if g.HasAddress {
+		able := newSet(len(b.nodes))
+		for i, n := range b.nodes {
+			if n.AddressRefusal == "" {
+				able.add(i)
+			}
+		}
+		b.able.and(able)
+	}
 	if len(g.Adapters) > 0 {
 		b.able.and(b.nodesWith(g.Adapters))
 	}

@@ -48,6 +48,8 @@ type Node struct {
 	// repeated lease expiries. It is empty if the node is not quarantined.
 	Quarantined string
 	Adapters    []Adapter
+	// AddressRefusal is the reason why the node cannot have floating addresses, or empty.
+	AddressRefusal string
 	// Up is when this incarnation started (see [Settled]). The zero value means long ago.
 	Up time.Time
 }
@@ -76,6 +78,8 @@ type Group struct {
 	// Preferred lists the preferred owners, best first.
 	Preferred []string
 	Adapters  []Need
+	// HasAddress is set if the group has a floating address.
+	HasAddress bool
 	// AntiAffinity lists the groups that should be on other nodes. It applies in both
 	// directions, regardless of which group lists the other.
 	AntiAffinity []Affinity

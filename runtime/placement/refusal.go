@@ -42,6 +42,8 @@ func ineligible(n Node, g Group) string {
 		return "is a witness"
 	case len(g.Possible) > 0 && !slices.Contains(g.Possible, n.Name):
 		return "is not a possible owner"
+	case g.HasAddress && n.AddressRefusal != "":
+		return n.AddressRefusal
 	}
 	return missingAdapter(n, g.Adapters)
 }

@@ -30,7 +30,7 @@ func nodeFacts(session *pb.Session, record *pb.Node, now time.Time) placement.No
 	node := placement.Node{
 		Name: session.GetNode(), Incarnation: session.GetIncarnation(), Witness: session.GetRole() == "witness",
 		Draining: record.GetOrder() == pb.SetNode_DRAIN, Paused: record.GetOrder() == pb.SetNode_PAUSE,
-		Leaving:     session.GetLeaving(),
+		Leaving: session.GetLeaving(), AddressRefusal: session.GetAddressRefusal(),
 		Quarantined: Quarantined(record, now), Up: time.UnixMilli(session.GetRegisteredAtMs()),
 	}
 	for _, a := range session.GetAdapters() {
@@ -47,7 +47,7 @@ func groupFacts(g config.Group, s *pb.State, paths localPaths, now time.Time) pl
 	facts := placement.Group{
 		Name: g.Name, Owner: is.GetOwner(), Moving: is.GetMovingTo(),
 		Possible: g.PossibleOwners, Preferred: g.PreferredOwners, Pinned: is.GetPinned(),
-		Stopped: stopped(g, s),
+		Stopped: stopped(g, s), HasAddress: len(g.Addresses) > 0,
 		Failback: placement.Failback{
 			Mode: g.Failback.Mode, From: g.Failback.From, To: g.Failback.To, Location: g.Failback.Location,
 		},

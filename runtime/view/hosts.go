@@ -47,6 +47,7 @@ func hostStatuses(state *pb.State, d *config.Deployment, c placement.Cluster, re
 			}
 			runs, here := reports[st.Owner].Hosts[name]
 			st.Handlers = runs.Handlers
+			st.Addresses = addressStatuses(h, runs)
 			st.State = clusteredState(g, runs, here && runs.Epoch == st.Epoch, time.Now())
 		} else {
 			st.Reason = "not clustered: runs on every member"
@@ -60,6 +61,17 @@ func hostStatuses(state *pb.State, d *config.Deployment, c placement.Cluster, re
 		list = append(list, st)
 	}
 	return list
+}
+
+// addressStatuses returns the addresses as the owner reports them, or else the host's own.
+func addressStatuses(h config.Host, runs HostReport) []api.AddressStatus {
+	all := runs.Addresses
+	if len(all) == 0 {
+		for _, a := range h.Address {
+			all = append(all, api.AddressStatus{Address: a.IP, Interface: a.Interface, State: "down"})
+		}
+	}
+	return all
 }
 
 // fillOwnership copies the group's owner, ownership time and reason to a host's status.

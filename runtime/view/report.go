@@ -53,9 +53,10 @@ type Credentials struct{ Trusted, Gossip, Issuer string }
 
 // HostReport is a host's status on one node.
 type HostReport struct {
-	Epoch    uint64
-	Draining bool
-	Handlers []api.HandlerStatus
+	Epoch     uint64
+	Draining  bool
+	Handlers  []api.HandlerStatus
+	Addresses []api.AddressStatus `json:",omitempty"`
 }
 
 // reportTimeout is the timeout for fetching another node's report.

@@ -196,11 +196,24 @@ type HostStatus struct {
 	Since *time.Time `json:"since,omitempty"`
 	// LastOwner is the group's previous owner, if any.
 	LastOwner string `json:"last_owner"`
+	// Addresses lists the floating addresses of the host's group.
+	Addresses []AddressStatus `json:"addresses,omitempty"`
 	// LastDrill is nil if the host has never been drilled.
 	LastDrill *LastDrill `json:"last_drill,omitempty"`
 	// Planned is true if an operator's command keeps the host from running, such as draining its
 	// only node.
 	Planned bool `json:"planned,omitempty"`
+}
+
+// AddressStatus describes a floating IP address.
+type AddressStatus struct {
+	Address string `json:"address"`
+	// Interface is the owner's network interface, if it is known.
+	Interface string `json:"interface,omitempty"`
+	// State is up, waiting, failed, or down if no node runs the group.
+	State string `json:"state"`
+	// Reason explains the states waiting and failed.
+	Reason string `json:"reason,omitempty"`
 }
 
 // HandlerStatus describes an adapter process of a running host.

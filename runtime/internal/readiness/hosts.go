@@ -80,6 +80,8 @@ func (a *assessment) noSuccessor(g placement.Group, failed string) cause {
 			return a.unavailable(name)
 		}
 		switch why := missingAdapter(n, g.Adapters); {
+		case g.HasAddress && n.AddressRefusal != "":
+			lacking = append(lacking, cause{text: "node " + name + " " + n.AddressRefusal, remedy: "see docs/how-to/reach-the-owner.md"})
 		case why != "" && missingAdapter(n, onAnySystem(g.Adapters)) == "":
 			lacking = append(lacking, cause{
 				text: fmt.Sprintf("node %s %s", name, why), remedy: "add a member with the same operating system as " + failed,

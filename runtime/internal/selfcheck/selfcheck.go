@@ -47,6 +47,8 @@ type Config struct {
 	// HasQueueServer reports whether a queue server is enabled on this node.
 	HasQueueServer func() bool
 	Members        func() []membership.Member
+	// CheckAddress returns why this node could not add a floating address, or nil.
+	CheckAddress func(config.Address) error
 }
 
 // Checker checks this node against the running deployment. Safe for concurrent use.
@@ -117,6 +119,12 @@ type needs struct {
 	queueServer groups
 	references  map[string]groups // by reference, such as ${env:HOME}
 	unsupported map[string]groups // by the key that this operating system rejects
+	addresses   []groupAddress
+}
+
+type groupAddress struct {
+	config.Address
+	group string
 }
 
 func add(to map[string]groups, key, group string) {
@@ -182,6 +190,9 @@ func (c *Checker) needsOf(ctx context.Context, d *config.Deployment, mixed bool)
 		}
 	}
 	for name, h := range d.Hosts {
+		for _, a := range h.Address {
+			n.addresses = append(n.addresses, groupAddress{a, d.GroupOf(name)})
+		}
 		if h.Clustered && h.Limits.Memory > 0 && c.os != "linux" {
 			add(n.unsupported, "hosts."+name+".limits.memory", d.GroupOf(name))
 		}
@@ -241,5 +252,21 @@ func (c *Checker) check(ctx context.Context, n *needs) (found []readiness.Obstac
 			Remedy: "change that setting" + exclude,
 		})
 	}
+	found = append(found, c.checkAddresses(n.addresses)...)
 	return found[:min(len(found), maxObstacles)]
+}
+
+func (c *Checker) checkAddresses(addresses []groupAddress) (found []readiness.Obstacle) {
+	failing := map[string]groups{}
+	for _, a := range addresses {
+		if err := c.cfg.CheckAddress(a.Address); err != nil {
+			add(failing, fmt.Sprintf("cannot add address %s (%v)", a.IP, err), a.group)
+		}
+	}
+	for _, problem := range sorted.Keys(failing) {
+		found = append(found, readiness.Obstacle{
+			Groups: sorted.Keys(failing[problem]), Problem: problem, Remedy: "fix that, or leave the node out of possible_owners",
+		})
+	}
+	return found
 }

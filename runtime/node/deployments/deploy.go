@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"net/netip"
 	"sync/atomic"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
@@ -185,9 +186,12 @@ func (dp *Deployer) encode(ctx context.Context, d *config.Deployment) ([]byte, e
 func (dp *Deployer) parse(r api.DeployRequest, files config.FileSource) (*config.Deployment, error) {
 	f, end := dp.cfg.Adapters.Facts()
 	defer end()
-	f.MemberOS = map[string]string{}
+	f.MemberOS, f.NodeAddresses = map[string]string{}, map[netip.Addr]string{}
 	for _, m := range dp.cfg.Members() {
 		f.Nodes = append(f.Nodes, m.Name)
+		if at, err := netip.ParseAddrPort(m.ClusterAddress); err == nil {
+			f.NodeAddresses[at.Addr().Unmap()] = m.Name
+		}
 		if m.Role != "witness" {
 			f.MemberOS[m.Name] = m.OS
 		}

@@ -1,6 +1,7 @@
 package groups
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -98,6 +99,12 @@ func (g *group) unready(say func(string, ...any)) (starting bool) {
 				say("host %s: endpoint %s is opening", h.id.host, e.Name)
 				starting = true
 			}
+		}
+	}
+	for _, a := range g.addresses.Status() {
+		if a.State != "up" {
+			say("address %s is not up: %s", a.Address, cmp.Or(a.Reason, a.State))
+			starting = starting || a.State == "waiting"
 		}
 	}
 	for _, h := range g.chains.Health() {

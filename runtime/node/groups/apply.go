@@ -17,6 +17,7 @@ import (
 // apply reconciles the running endpoints with the plan. Unchanged endpoints keep running.
 func (g *group) apply(next *plan) {
 	first := g.plan == nil
+	g.updateAddresses(next)
 	g.bindSteps(next)
 	if !first && next.Version != g.plan.Version {
 		g.reroute(next)

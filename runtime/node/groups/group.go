@@ -10,6 +10,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 	"github.com/fairlead-io/fairlead/runtime/host"
+	"github.com/fairlead-io/fairlead/runtime/node/internal/addresses"
 	"github.com/fairlead-io/fairlead/runtime/node/internal/chains"
 	"github.com/fairlead-io/fairlead/runtime/ownership"
 )
@@ -30,6 +31,8 @@ type group struct {
 	exchange *exchange.Exchange
 	// chains holds the processing steps.
 	chains *chains.Set
+	// addresses stay up during a drain, so that requests in flight get their answers.
+	addresses *addresses.Set
 	// drain receives the context of a requested drain, after draining is set.
 	drain    chan context.Context
 	draining atomic.Bool
@@ -41,6 +44,9 @@ type group struct {
 	follows atomic.Uint64
 	// stopCommands stops followCommands. Only run uses it.
 	stopCommands func()
+	// watching tracks watchAddresses, which watchOnce starts.
+	watching  sync.WaitGroup
+	watchOnce sync.Once
 
 	// Only run changes the fields below, so it reads them without the lock.
 	mu        sync.Mutex
@@ -70,6 +76,8 @@ func (g *group) run() {
 func (g *group) cleanUp() {
 	g.cancel()
 	g.killHandlers()
+	g.addresses.Close()
+	g.watching.Wait()
 	g.stopCommands()
 	g.exchange.Close()
 	for _, l := range g.locations {
@@ -101,7 +109,9 @@ func (g *group) Drain(ctx context.Context) error {
 	case <-g.done:
 	case <-ctx.Done():
 	}
-	return g.Kill()
+	err := g.Kill()
+	g.addresses.AwaitRelease(ctx)
+	return err
 }
 
 // Kill implements ownership.Work.

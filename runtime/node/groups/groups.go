@@ -17,6 +17,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	"github.com/fairlead-io/fairlead/runtime/node/adapters"
 	"github.com/fairlead-io/fairlead/runtime/node/arrivals"
+	"github.com/fairlead-io/fairlead/runtime/node/internal/addresses"
 	"github.com/fairlead-io/fairlead/runtime/node/peers"
 	"github.com/fairlead-io/fairlead/runtime/node/processes"
 	"github.com/fairlead-io/fairlead/runtime/node/succession"
@@ -40,6 +41,8 @@ type Config struct {
 	Launcher   *processes.Launcher
 	Gate       *host.Gate
 	Arrivals   *arrivals.Arrivals
+	// Addresses holds the floating addresses. If it is nil, groups get none.
+	Addresses *addresses.Manager
 	// Ports are the ports that run here, and Caller reaches those of all nodes.
 	Ports  *exchange.Ports
 	Caller exchange.PortCaller
@@ -102,6 +105,7 @@ func (gs *Groups) Begin(t ownership.Tenure, lease *ownership.Lease) ownership.Wo
 		failed: make(chan string, 1), stopCommands: func() {},
 		handlers: map[handlerID]*runningHandler{}, locations: map[string]*runningLocation{},
 	}
+	g.addresses = gs.cfg.Addresses.NewSet(ctx, t.Incarnation, lease, log)
 	g.planning, g.cancelPlanning = context.WithCancel(ctx)
 	g.chains, g.exchange = g.newChains(), g.newExchange()
 	gs.mu.Lock()

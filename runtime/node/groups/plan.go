@@ -6,6 +6,7 @@ import (
 	"runtime"
 
 	"github.com/fairlead-io/fairlead/internal/pause"
+	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
@@ -18,6 +19,11 @@ import (
 type plan struct {
 	*planning.Group
 	rebuilt uint64 // number of adapter reloads when the plan was built
+	// addresses are the group's floating addresses.
+	addresses []config.Address
+	// listeners has the names of the locations whose adapters listen, by host.
+	listeners    map[string][]string
+	nodeDraining bool
 	// handlers and locations index the plan.
 	handlers  map[handlerID]planning.Host
 	locations map[string]plannedLocation
@@ -54,12 +60,20 @@ func (gs *Groups) planFor(group string) *plan {
 	rebuilt, _ := gs.cfg.Adapters.Changes()
 	var newest *deployed.Version
 	var facts planning.Facts
-	gs.cfg.Deployed.View(func(s *pb.State) { newest, facts = gs.cfg.Deployed.Now(s), planning.FactsOf(s, group) })
+	var named config.Group
+	draining := false
+	gs.cfg.Deployed.View(func(s *pb.State) {
+		newest, facts = gs.cfg.Deployed.Now(s), planning.FactsOf(s, group)
+		named, _ = gs.cfg.Deployed.Group(s, group)
+		draining = s.GetNodes()[gs.cfg.Node].GetOrder() == pb.SetNode_DRAIN
+	})
 	p, err := planning.Of(group, facts, newest, gs.node())
 	if err != nil { // the plan is empty in that case
 		gs.cfg.Log.Error("the deployment's routes need a newer version of Fairlead on this node", "deployment", p.Version, "error", err)
 	}
-	return newPlan(p, rebuilt)
+	next := newPlan(p, rebuilt)
+	next.addresses, next.listeners, next.nodeDraining = named.Addresses, gs.listenersOf(next), draining
+	return next
 }
 
 // node describes this node for planning.

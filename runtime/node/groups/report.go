@@ -43,7 +43,7 @@ func (g *group) report(to *view.Report, p *plan) (running []survivors.Hosts) {
 		running = append(running, g.hostsOf(h))
 	}
 	for name, handlers := range hosts {
-		to.Hosts[name] = view.HostReport{Epoch: g.tenure.Epoch, Draining: g.draining.Load(), Handlers: handlers}
+		to.Hosts[name] = view.HostReport{Epoch: g.tenure.Epoch, Draining: g.draining.Load(), Handlers: handlers, Addresses: g.addresses.Status()}
 	}
 	if g.tenure.Group != ownership.Local {
 		locations, ports := g.exchange.States()

@@ -36,6 +36,12 @@ var Sections = []Section{
 			Reply:   apitypes.Health{},
 		},
 		{
+			Pattern: "GET /readyz/hosts/{name}", ID: "getHostReadiness", Role: viewer,
+			Summary: "Check that this node runs a host and its listeners.",
+			Details: "Returns 503 on other nodes, without a lease, and while the host is starting or draining.",
+			Reply:   apitypes.Health{},
+		},
+		{
 			Pattern: "GET /metrics", ID: "getMetrics", Role: viewer,
 			Summary: "Get the Prometheus metrics.",
 			Media:   []string{"text/plain"},
