@@ -89,7 +89,7 @@ func setupMounts() error {
 }
 
 // needNamespaces skips the test if namespaces are unavailable, or fails it if they are required.
-func needNamespaces(t *testing.T) {
+func needNamespaces(t testing.TB) {
 	t.Helper()
 	switch {
 	case testing.Short():

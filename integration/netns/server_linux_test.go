@@ -76,7 +76,7 @@ func (s *ftpServer) arrivals() (map[string][]string, error) {
 	return all, nil
 }
 
-func repository(t *testing.T) string {
+func repository(t testing.TB) string {
 	t.Helper()
 	dir, err := filepath.Abs(filepath.Join("..", ".."))
 	if err != nil {
@@ -86,7 +86,7 @@ func repository(t *testing.T) string {
 }
 
 // binaries is where fairlead and its adapters are.
-func binaries(t *testing.T) string {
+func binaries(t testing.TB) string {
 	t.Helper()
 	dir := os.Getenv("FAIRLEAD_BIN")
 	if dir == "" {
@@ -100,7 +100,7 @@ func binaries(t *testing.T) string {
 
 // shortDir creates a world-searchable directory whose path is short enough for Unix sockets. It
 // is kept if the test fails.
-func shortDir(t *testing.T) string {
+func shortDir(t testing.TB) string {
 	t.Helper()
 	dir, err := os.MkdirTemp("", "fl-ns-")
 	if err != nil {

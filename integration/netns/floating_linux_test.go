@@ -1,0 +1,352 @@
+package netns
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/integration/servers"
+	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/pause"
+	"github.com/fairlead-io/fairlead/runtime/api"
+)
+
+const (
+	floating4 = "10.77.0.50"
+	floating6 = "fd77::50"
+	// floatingNodes is the size of the cluster. Its last node lacks CAP_NET_ADMIN, so the address moves
+	// between the first two.
+	floatingNodes = 3
+	// floatingWithin is the time limit for each step, on a busy machine.
+	floatingWithin = time.Minute
+)
+
+const floatingDeployment = `
+hosts:
+  intake:
+    clustered: true
+    address: [` + floating4 + `, {ip: "` + floating6 + `", interface: eth0}]
+receive_locations:
+  orders:
+    host: intake
+    adapter: http
+    endpoint: {listen: ":8080", auth: none}
+    to: [archive]
+send_ports:
+  archive:
+    host: intake
+    adapter: file
+    endpoint: {directory: %q}
+`
+
+// site is a cluster with floating addresses.
+type site struct {
+	net *network
+	c   *cluster.Cluster
+	// out is the directory of the delivered messages.
+	out string
+}
+
+func newFloatingNetwork(t testing.TB) *network {
+	t.Helper()
+	n, err := newNetwork(floatingNodes)
+	must(t, err)
+	t.Cleanup(func() { must(t, n.remove()) })
+	must(t, runAll("ip addr add fd77::1/64 dev br0 nodad"))
+	for i := range floatingNodes {
+		must(t, runAll(fmt.Sprintf("ip -n %s addr add fd77::%d/64 dev eth0 nodad", space(i), 11+i)))
+	}
+	// The clients' neighbor cache never expires, so only announcements lead them to a new owner.
+	for _, family := range []string{"ipv4", "ipv6"} {
+		for setting, value := range map[string]string{"base_reachable_time_ms": "3600000", "delay_first_probe_time": "3600"} {
+			must(t, os.WriteFile("/proc/sys/net/"+family+"/neigh/br0/"+setting, []byte(value), 0))
+		}
+	}
+	return n
+}
+
+func newSite(t testing.TB, n *network) *site {
+	t.Helper()
+	bin, dir := binaries(t), shortDir(t)
+	s := &site{net: n, out: filepath.Join(dir, "out")}
+	must(t, os.Mkdir(s.out, 0o755))
+	var err error
+	s.c, err = cluster.Start(cluster.Config{
+		Binary: filepath.Join(bin, "fairlead"), Adapters: filepath.Join(bin, "adapters"), Dir: dir, Nodes: floatingNodes,
+		Profile: "lan", TLS: true, Addresses: n.addresses(),
+		Wrap: func(i int, command []string) []string {
+			if i == floatingNodes-1 {
+				command = append([]string{"setpriv", "--bounding-set=-net_admin"}, command...)
+			}
+			return n.wrap(i, command)
+		},
+	})
+	must(t, err)
+	t.Cleanup(func() { must(t, s.c.Close()) })
+	ctx, cancel := context.WithTimeout(t.Context(), floatingWithin)
+	defer cancel()
+	must(t, s.c.Deploy(ctx, "floating.yaml", fmt.Sprintf(floatingDeployment, s.out)))
+	return s
+}
+
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// settled waits until every node has a lease and the owner reports both addresses, and returns the owner.
+func (s *site) settled(t testing.TB) (owner int) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), floatingWithin)
+	defer cancel()
+	status, err := s.c.WaitStatus(ctx, "the addresses are up and there is a next owner", func(st *api.Status) bool {
+		if !cluster.Running(host)(st) {
+			return false
+		}
+		h := st.Hosts[0]
+		return h.Standby != "" && len(h.Addresses) == 2 && h.Addresses[0].State == "up" && h.Addresses[1].State == "up" &&
+			ready(0, "") && ready(1, "") && ready(2, "")
+	})
+	must(t, err)
+	if cluster.Owner(status, host) == s.c.Nodes[0].Name {
+		return 0
+	}
+	return 1
+}
+
+// ready reports whether node i answers 200 on /readyz with the given suffix.
+func ready(i int, suffix string) bool {
+	client := http.Client{Timeout: askWithin, Transport: &http.Transport{DisableKeepAlives: true}}
+	reply, err := client.Get("http://" + address(i) + ":7948/readyz" + suffix) //nolint:noctx // the client has a timeout
+	if err != nil {
+		return false
+	}
+	defer reply.Body.Close()
+	return reply.StatusCode == http.StatusOK
+}
+
+// post makes one attempt to send a message whose content is its key. It returns the response's body.
+func post(ctx context.Context, to, key string) (string, error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+net.JoinHostPort(to, "8080"), strings.NewReader(key))
+	if err != nil {
+		return "", err
+	}
+	request.Header.Set("Idempotency-Key", key)
+	client := http.Client{Timeout: askWithin, Transport: &http.Transport{DisableKeepAlives: true}}
+	reply, err := client.Do(request)
+	if err != nil {
+		return "", err
+	}
+	defer reply.Body.Close()
+	body, err := io.ReadAll(reply.Body)
+	if reply.StatusCode != http.StatusAccepted {
+		return "", fmt.Errorf("%s: %s", reply.Status, body)
+	}
+	return string(body), err
+}
+
+// partner sends numbered messages to one address, and repeats each until it is accepted.
+type partner struct {
+	to       string
+	accepted atomic.Int64
+}
+
+func (p *partner) key(n int64) string { return fmt.Sprintf("%s-%d", p.to, n) }
+
+func (p *partner) run(ctx context.Context) {
+	for pause.For(ctx, 20*time.Millisecond) {
+		if _, err := post(ctx, p.to, p.key(p.accepted.Load())); err == nil {
+			p.accepted.Add(1)
+		}
+	}
+}
+
+// served waits until each partner has sent a new message.
+func served(t *testing.T, when string, partners []*partner) {
+	t.Helper()
+	for _, p := range partners {
+		want := p.accepted.Load() + 2 // the next may have been answered already
+		await.Success(t, floatingWithin, func() error {
+			if p.accepted.Load() < want {
+				return fmt.Errorf("%s: no message to %s is accepted", when, p.to)
+			}
+			return nil
+		})
+	}
+}
+
+// ownerFault makes the owner lose the host.
+type ownerFault struct {
+	name         string
+	inject, heal func(i int) error
+}
+
+func (s *site) faults(ctx context.Context) []ownerFault {
+	nothing := func(int) error { return nil }
+	return []ownerFault{
+		{"move", func(i int) error { _, err := s.c.Move(ctx, host, s.c.Nodes[1-i].Name); return err }, nothing},
+		{"kill", func(i int) error { _, err := s.c.Nodes[i].SignalParts(syscall.SIGKILL, cluster.Runtime); return err }, nothing},
+		{"freeze", func(i int) error { return s.c.Nodes[i].Freeze() }, func(i int) error { return s.c.Nodes[i].Thaw() }},
+		{"partition", s.net.partition, s.net.healPartition},
+	}
+}
+
+func TestPartnersReachTheOwnerThroughFaults(t *testing.T) {
+	needNamespaces(t)
+	s := newSite(t, newFloatingNetwork(t))
+	seen := startSampler(t)
+	partners := []*partner{{to: floating4}, {to: floating6}}
+	if startHAProxy(t) {
+		partners = append(partners, &partner{to: hubAddress})
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	var sending sync.WaitGroup
+	stop := func() { cancel(); sending.Wait() }
+	defer stop()
+	for _, p := range partners {
+		sending.Go(func() { p.run(ctx) })
+	}
+	s.checkPrivileges(t, s.settled(t))
+	for _, f := range s.faults(ctx) {
+		owner := s.settled(t)
+		served(t, "before the "+f.name, partners)
+		epoch := s.epoch(t)
+		must(t, f.inject(owner))
+		await.Success(t, floatingWithin, func() error {
+			if s.epoch(t) <= epoch {
+				return errors.New("no failover after the " + f.name)
+			}
+			return nil
+		})
+		served(t, "during the "+f.name, partners)
+		must(t, f.heal(owner))
+	}
+	s.checkHealthPath(t)
+	// A network manager may remove addresses that it does not know.
+	_ = runAll(fmt.Sprintf("ip -n %s addr del %s/32 dev eth0", space(s.settled(t)), floating4)) // fails if it has just lapsed
+	served(t, "after the address was deleted", partners)
+	stop()
+	seen.check(t)
+	s.checkDelivered(t, partners)
+}
+
+// epoch returns the group's epoch, or 0 if no node knows it.
+func (s *site) epoch(t testing.TB) uint64 {
+	status, err := s.c.Nodes[floatingNodes-1].Status(t.Context())
+	if err != nil || len(status.Hosts) == 0 {
+		return 0
+	}
+	return status.Hosts[0].Epoch
+}
+
+func (s *site) checkHealthPath(t *testing.T) {
+	t.Helper()
+	await.Success(t, floatingWithin, func() error {
+		owner := s.settled(t)
+		for i := range floatingNodes {
+			if got := ready(i, "/hosts/"+host); got != (i == owner) || ready(i, "/hosts/unknown") {
+				return fmt.Errorf("node %d: ready is %v, but the owner is node %d", i, got, owner)
+			}
+		}
+		return nil
+	})
+}
+
+// checkPrivileges checks that the adapters cannot manage addresses, and that placement explains why the
+// last node cannot.
+func (s *site) checkPrivileges(t *testing.T, owner int) {
+	t.Helper()
+	pids, err := s.c.Nodes[owner].PIDs(cluster.Plugin)
+	must(t, err)
+	for _, pid := range pids {
+		status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
+		if err != nil {
+			continue // it has exited
+		}
+		const netAdminAndRaw = 1<<12 | 1<<13
+		permitted := regexp.MustCompile(`CapPrm:\s*(\w+)`).FindSubmatch(status)[1]
+		if bits, err := strconv.ParseUint(string(permitted), 16, 64); err != nil || bits&netAdminAndRaw != 0 {
+			t.Errorf("adapter process %d has the capabilities %s", pid, permitted)
+		}
+	}
+	client, err := s.c.Nodes[owner].Client()
+	must(t, err)
+	defer client.Close()
+	why, err := client.Explain(t.Context(), host)
+	must(t, err)
+	if got := strings.Count(strings.Join(why, "\n"), "needs CAP_NET_ADMIN"); got != 1 {
+		t.Errorf("got %q, want one node without the capability", why)
+	}
+}
+
+func (s *site) checkDelivered(t *testing.T, partners []*partner) {
+	t.Helper()
+	files, err := filepath.Glob(filepath.Join(s.out, "[0-9a-f]*"))
+	must(t, err)
+	copies := map[string]int{}
+	for _, file := range files {
+		content, err := os.ReadFile(file)
+		must(t, err)
+		copies[string(content)]++
+	}
+	for _, p := range partners {
+		for n := range p.accepted.Load() {
+			if got := copies[p.key(n)]; got != 1 {
+				t.Errorf("message %s was delivered %d times", p.key(n), got)
+			}
+		}
+		t.Logf("%d messages to %s", p.accepted.Load(), p.to)
+	}
+}
+
+// startProgram runs a program in its own process group until the test ends.
+func startProgram(t testing.TB, command ...string) *exec.Cmd {
+	t.Helper()
+	cmd := exec.Command(command[0], command[1:]...)
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	must(t, cmd.Start())
+	t.Cleanup(func() { stopProgram(cmd) })
+	return cmd
+}
+
+func stopProgram(cmd *exec.Cmd) {
+	if cmd.ProcessState == nil {
+		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL)
+		_ = cmd.Wait()
+	}
+}
+
+// startHAProxy runs the recipe from the documentation. It returns false if HAProxy is not installed.
+func startHAProxy(t *testing.T) bool {
+	t.Helper()
+	program := servers.Program("haproxy")
+	if program == "" {
+		t.Log("NOT TESTED: the HAProxy recipe; run integration/servers/install haproxy")
+		return false
+	}
+	page, err := os.ReadFile(filepath.Join(repository(t), "docs/how-to/reach-the-owner.md"))
+	must(t, err)
+	recipe := regexp.MustCompile("(?s)```haproxy\n(.*?)```").FindSubmatch(page)[1]
+	file := filepath.Join(t.TempDir(), "haproxy.cfg")
+	must(t, os.WriteFile(file, []byte(strings.ReplaceAll(string(recipe), "192.0.2.", "10.77.0.")), 0o600))
+	must(t, run(program, "-c", "-f", file))
+	startProgram(t, program, "-db", "-n", "100", "-f", file)
+	return true
+}

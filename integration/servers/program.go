@@ -1,0 +1,15 @@
+package servers
+
+import (
+	"cmp"
+	"os"
+	"os/exec"
+	"path/filepath"
+)
+
+// Program returns the path of a daemon that ./install has unpacked, or "" if it has not. It is for
+// tests that start the daemon themselves.
+func Program(name string) string {
+	path, _ := exec.LookPath(filepath.Join(cmp.Or(os.Getenv("SERVERS_ROOT"), "/opt/test-servers"), "usr/sbin", name))
+	return path
+}
