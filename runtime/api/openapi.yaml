@@ -51,6 +51,32 @@ paths:
               schema: {$ref: '#/components/schemas/Health'}
         "503": {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/Problem'}
+  /readyz/hosts/{name}:
+    get:
+      operationId: getHostReadiness
+      tags: [Status]
+      summary: Check that this node runs a host and its listeners.
+      description: Returns 503 on other nodes, without a lease, and while the host is starting or draining.
+      x-required-role: none
+      security: []
+      parameters:
+        - name: name
+          in: path
+          required: true
+          description: The host's name.
+          schema: {type: string}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Health'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "404": {$ref: '#/components/responses/NotFound'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Problem'}
   /metrics:
     get:
       operationId: getMetrics
@@ -2794,6 +2820,21 @@ components:
       items: {$ref: '#/components/schemas/AdapterStep'}
       type: array
       description: AdapterSteps lists the steps of a plugin.
+    AddressStatus:
+      properties:
+        address: {type: string}
+        interface:
+          type: string
+          description: '`interface` is the owner''s network interface, if it is known.'
+        state:
+          type: string
+          description: '`state` is up, waiting, failed, or down if no node runs the group.'
+        reason:
+          type: string
+          description: '`reason` explains the states waiting and failed.'
+      type: object
+      required: [address, state]
+      description: AddressStatus describes a floating IP address.
     Attempt:
       properties:
         at:
@@ -3335,10 +3376,10 @@ components:
       properties:
         status:
           type: string
-          description: '`status` is "ok" or "ready", respectively.'
+          description: '`status` is "ok" for /healthz, and otherwise "ready".'
       type: object
       required: [status]
-      description: Health is the response of GET /healthz and GET /readyz.
+      description: Health is the response of GET /healthz, GET /readyz and GET /readyz/hosts/{name}.
     HostStatus:
       properties:
         name: {type: string}
@@ -3376,6 +3417,10 @@ components:
         last_owner:
           type: string
           description: '`last_owner` is the group''s previous owner, if any.'
+        addresses:
+          items: {$ref: '#/components/schemas/AddressStatus'}
+          type: array
+          description: '`addresses` lists the floating addresses of the host''s group.'
         last_drill:
           $ref: '#/components/schemas/LastDrill'
           description: '`last_drill` is absent if the host has never been drilled.'
