@@ -227,7 +227,7 @@ func TestPartnersReachTheOwnerThroughFaults(t *testing.T) {
 	for _, f := range s.faults(ctx) {
 		owner := s.settled(t)
 		served(t, "before the "+f.name, partners)
-		epoch := s.epoch(t)
+		epoch, began := s.epoch(t), time.Now()
 		must(t, f.inject(owner))
 		await.Success(t, floatingWithin, func() error {
 			if s.epoch(t) <= epoch {
@@ -236,6 +236,7 @@ func TestPartnersReachTheOwnerThroughFaults(t *testing.T) {
 			return nil
 		})
 		served(t, "during the "+f.name, partners)
+		t.Logf("%s: all partners are served after %v", f.name, time.Since(began))
 		must(t, f.heal(owner))
 	}
 	s.checkHealthPath(t)
@@ -247,13 +248,19 @@ func TestPartnersReachTheOwnerThroughFaults(t *testing.T) {
 	s.checkDelivered(t, partners)
 }
 
-// epoch returns the group's epoch, or 0 if no node knows it.
-func (s *site) epoch(t testing.TB) uint64 {
-	status, err := s.c.Nodes[floatingNodes-1].Status(t.Context())
-	if err != nil || len(status.Hosts) == 0 {
-		return 0
+// epoch returns the epoch of the group's latest owner. Unlike the status, events do not wait for a frozen
+// node.
+func (s *site) epoch(t testing.TB) (epoch uint64) {
+	client, err := s.c.Nodes[floatingNodes-1].Client()
+	must(t, err)
+	defer client.Close()
+	events, _ := client.Events(t.Context(), 0) // the caller polls
+	for _, e := range events {
+		if e.Kind == "group-owned" {
+			epoch = e.Epoch
+		}
 	}
-	return status.Hosts[0].Epoch
+	return epoch
 }
 
 func (s *site) checkHealthPath(t *testing.T) {

@@ -56,6 +56,9 @@ func (c *deploymentCheck) addresses() {
 			c.errorf(p, "set clustered: true, or put a load balancer in front of the nodes", "host %s runs on every node, but only one node can have an address", host)
 			continue
 		}
+		if len(items) > 0 {
+			c.addressOwners(p, host)
+		}
 		for i, item := range items {
 			a := writtenAddress{addressOf(item), c.groupOf(host), p.with(strconv.Itoa(i))}
 			if ip, ok := c.address(a); ok {
@@ -63,6 +66,24 @@ func (c *deploymentCheck) addresses() {
 				seen[ip] = a
 			}
 		}
+	}
+}
+
+// addressOwners rejects addresses that none of the host's possible owners can have, because the host
+// would stop.
+func (c *deploymentCheck) addressOwners(p keyPath, host string) {
+	possible, example := c.list("hosts", host, "possible_owners"), ""
+	for _, node := range sortedKeys(c.facts.AddressRefusals) {
+		if len(possible) > 0 && !slices.Contains(possible, node) {
+			continue
+		}
+		if c.facts.AddressRefusals[node] == "" {
+			return
+		}
+		example = node + " " + c.facts.AddressRefusals[node]
+	}
+	if example != "" {
+		c.errorf(p, "prepare the nodes as in docs/how-to/reach-the-owner.md, or use a load balancer", "no node can own host %s: %s", host, example)
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 
 func parseHosts(hosts string) (*Deployment, error) {
 	facts := Facts{NodeAddresses: map[netip.Addr]string{netip.MustParseAddr("192.0.2.11"): "edi1"}}
+	facts.AddressRefusals = map[string]string{"edi1": "", "edi2": "runs windows"}
 	return ParseDeployment("d.yaml", []byte("hosts: {"+hosts+"}"), facts)
 }
 
@@ -39,18 +40,19 @@ func TestGroupHasTheAddressesOfItsHosts(t *testing.T) {
 func TestInvalidAddressesAreRejected(t *testing.T) {
 	one := func(address string) string { return "a: {clustered: true, address: " + address + "}" }
 	for hosts, want := range map[string]string{
-		"a: {address: 192.0.2.50}":              "runs on every node",
-		one("192.0.2.50/24"):                    "has a prefix length",
-		one("edi.example.com"):                  "is not an IP address",
-		one(`"::ffff:192.0.2.50"`):              "write 192.0.2.50",
-		one(`"fd00::1%eth0"`):                   "write fd00::1",
-		one("127.0.0.2"):                        "loopback",
-		one("0.0.0.0"):                          "unspecified",
-		one("192.0.2.11"):                       "the address of node edi1",
-		one("{ip: 192.0.2.50, interface: a/b}"): "not a valid interface name",
-		one("{interface: eth0}"):                "ip",
-		one("5"):                                "address",
-		one(`["fd00::1", "FD00:0::1"]`):         "listed twice",
+		"a: {address: 192.0.2.50}":                 "runs on every node",
+		one("192.0.2.50/24"):                       "has a prefix length",
+		one("edi.example.com"):                     "is not an IP address",
+		one(`"::ffff:192.0.2.50"`):                 "write 192.0.2.50",
+		one(`"fd00::1%eth0"`):                      "write fd00::1",
+		one("127.0.0.2"):                           "loopback",
+		one("192.0.2.50, possible_owners: [edi2]"): "edi2 runs windows",
+		one("0.0.0.0"):                             "unspecified",
+		one("192.0.2.11"):                          "the address of node edi1",
+		one("{ip: 192.0.2.50, interface: a/b}"):    "not a valid interface name",
+		one("{interface: eth0}"):                   "ip",
+		one("5"):                                   "address",
+		one(`["fd00::1", "FD00:0::1"]`):            "listed twice",
 		one("192.0.2.50") + ", b: {clustered: true, address: 192.0.2.50}":                                  "already belongs to group a",
 		one("192.0.2.50") + ", b: {clustered: true, group: a, address: {ip: 192.0.2.50, interface: eth1}}": "different interface",
 	} {

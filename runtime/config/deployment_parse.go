@@ -21,6 +21,9 @@ type Facts struct {
 	Nodes []string
 	// NodeAddresses maps the nodes' own IP addresses to their names. Floating addresses must differ.
 	NodeAddresses map[netip.Addr]string
+	// AddressRefusals maps each node that can run hosts to the reason why it cannot have floating
+	// addresses, or to "". nil: not checked.
+	AddressRefusals map[string]string
 	// MemberOS maps the nodes that can run hosts to their operating systems, as in runtime.GOOS.
 	// nil: paths are not checked against them.
 	MemberOS map[string]string

@@ -196,9 +196,24 @@ func (dp *Deployer) parse(r api.DeployRequest, files config.FileSource) (*config
 			f.MemberOS[m.Name] = m.OS
 		}
 	}
+	f.AddressRefusals = dp.addressRefusals()
 	f.Secrets, f.Files = dp.cfg.Secrets.Names(), files
 	d, err := config.ParseDeployment(r.Name, []byte(r.Source), f)
 	return d, invalid(err)
+}
+
+// addressRefusals returns config.Facts.AddressRefusals. It includes nodes that are down, so that an outage
+// does not block deployments.
+func (dp *Deployer) addressRefusals() map[string]string {
+	refusals := map[string]string{}
+	dp.cfg.Ledger.View(func(s *pb.State) {
+		for _, session := range s.GetSessions() {
+			if node := session.GetNode(); session.GetRole() != "witness" && session.GetRegistered() >= s.GetNodes()[node].GetRegistered() {
+				refusals[node] = session.GetAddressRefusal()
+			}
+		}
+	})
+	return refusals
 }
 
 // invalid converts a deployment file's findings to an API problem. Other errors are returned
