@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/kept"
@@ -178,7 +179,7 @@ func (d *delivery) refuse(ctx context.Context, v adapterpb.Verdict, reason strin
 			return fmt.Errorf("forget the refused request: %w", err)
 		}
 	}
-	d.log().Warn("request refused", "reason", reason)
+	d.log().Info("request refused", "reason", reason)
 	d.r.e.cfg.Traffic.LocationFailed(d.r.loc.record())
 	d.addEvent(Event{Kind: "discarded", Text: "the sender was told that the request failed: " + reason})
 	d.answer(ctx, v, reason)
@@ -192,6 +193,9 @@ func (d *delivery) endRequest(ctx context.Context, err error) {
 		return
 	}
 	reason := cmp.Or(d.halt.err(), err, errEnded).Error()
+	if pending := d.currentFate().GetPending(); len(pending) > 0 && errors.Is(d.halt.err(), errSenderLeft) {
+		reason += "; it was waiting for send port " + strings.Join(pending, ", ")
+	}
 	if !d.answered && ctx.Err() == nil && d.canRefuse() {
 		_ = d.refuse(ctx, adapterpb.Verdict_VERDICT_RETRY, reason) // the janitor forgets it otherwise
 	}
