@@ -4,15 +4,16 @@ import (
 	"net"
 	"net/http"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/fairlead-io/fairlead/internal/tracecontext"
 )
 
 // Context lists the properties of a request's message, for [sdk.Adapter].
 var Context = []string{
 	"http.method", "http.path", "http.query", "http.query.", "http.caller", "http.remote_address", "http.header.", "http.status",
-	"trace.traceparent", "trace.tracestate",
+	tracecontext.ParentProperty, tracecontext.StateProperty,
 }
 
 // maxQueryProperties limits the number of query parameters that get a property of their own.
@@ -41,7 +42,7 @@ func (l *location) properties(r *http.Request, caller string) map[string]string 
 	for name, values := range r.Header {
 		name = strings.ToLower(name)
 		hidden := isCredential(name) || strings.EqualFold(name, l.signature.Header)
-		if !hidden && name != "traceparent" && name != "tracestate" && !slices.Contains(connectionHeaders, name) {
+		if !hidden && name != tracecontext.ParentHeader && name != tracecontext.StateHeader && !slices.Contains(connectionHeaders, name) {
 			out["http.header."+name] = strings.Join(values, ", ")
 		}
 	}
@@ -72,32 +73,9 @@ func addQuery(out map[string]string, query string) {
 	out["http.query"] = strings.Join(kept, "&")
 }
 
-// The formats of W3C Trace Context. Versions after 00 may add fields to traceparent.
-var (
-	traceparentFormat = regexp.MustCompile(`^([0-9a-f]{2})-([0-9a-f]{32})-([0-9a-f]{16})-[0-9a-f]{2}(-[!-~]{0,200})?$`)
-	tracestateMember  = regexp.MustCompile(`^[a-z0-9][a-z0-9_*/@-]{0,255}=[ -+\--<>-~]{1,256}$`)
-)
-
+// addTrace adds the W3C trace context. Several traceparent headers are invalid.
 func addTrace(out map[string]string, h http.Header) {
-	parents := h.Values("Traceparent")
-	if len(parents) != 1 {
-		return
-	}
-	m := traceparentFormat.FindStringSubmatch(parents[0])
-	if m == nil || m[1] == "ff" || m[1] == "00" && m[4] != "" || strings.Trim(m[2], "0") == "" || strings.Trim(m[3], "0") == "" {
-		return
-	}
-	out["trace.traceparent"] = parents[0]
-	var members []string
-	for member := range strings.SplitSeq(strings.Join(h.Values("Tracestate"), ","), ",") {
-		if member = strings.Trim(member, " \t"); member == "" {
-			continue
-		}
-		if members = append(members, member); len(members) > 32 || !tracestateMember.MatchString(member) {
-			return
-		}
-	}
-	if len(members) > 0 {
-		out["trace.tracestate"] = strings.Join(members, ",")
+	if parents := h.Values(tracecontext.ParentHeader); len(parents) == 1 {
+		tracecontext.Set(out, parents[0], strings.Join(h.Values(tracecontext.StateHeader), ","))
 	}
 }

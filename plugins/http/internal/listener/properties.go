@@ -130,22 +130,31 @@ func (p Properties) validateAuth(f *findings) {
 		f.addIf(p.Auth != authWebhooks && s.Tolerance != 0, "signature.tolerance", "applies only to auth: standard_webhooks, which signs a timestamp; remove it")
 		f.addIf(s.Header != "" && !httpguts.ValidHeaderFieldName(s.Header), "signature.header", "%q is not a header name", s.Header)
 	}
-	if p.Auth == authNone {
-		f.addIf(len(p.Callers) > 0, "callers", "has no effect with auth: none; remove it, or set auth to the method that the callers use")
-		return
-	}
 	needed, known := credentialProperty[p.Auth]
-	f.addIf(!known, "auth", "%q is not an authentication method", p.Auth)
-	f.addIf(known && len(p.Callers) == 0, "callers", "is required with auth: %s; list at least one caller with a name and a %s", p.Auth, needed)
+	switch {
+	case p.Auth == authNone:
+		f.addIf(len(p.Callers) > 0, "auth", "is none, so callers has no effect; remove callers, or set auth to the method that they use")
+	case !known:
+		f.addIf(true, "auth", "%q is not an authentication method", p.Auth)
+	case len(p.Callers) == 0:
+		f.addIf(true, "callers", "is required with auth: %s; list at least one caller with a name and a %s", p.Auth, needed)
+	default:
+		p.validateCallers(f, needed)
+	}
+}
+
+// validateCallers reports what does not depend on secret values as a problem of auth. Deployment
+// validation ignores the problems of a property that contains references, as callers usually does.
+func (p Properties) validateCallers(f *findings, needed string) {
 	owners := map[string]string{}
 	for i, c := range p.Callers {
 		at, given := fmt.Sprintf("callers.%d", i), c.credentials()
-		f.addIf(c.Name == "" || strings.Contains(c.Name, "/"), at+".name", "must not be empty or contain a slash")
-		f.addIf(known && given[needed] == "", at, "needs a %s with auth: %s", needed, p.Auth)
+		f.addIf(given[needed] == "", "auth", "is %s, so caller %s needs a %s", p.Auth, c.Name, needed)
 		for _, other := range []string{"password", "token", "subject", "secret"} {
-			f.addIf(other != needed && given[other] != "", at+"."+other, "has no effect with auth: %s; remove it", p.Auth)
+			f.addIf(other != needed && given[other] != "", "auth", "is %s, so the %s of caller %s has no effect; remove it", p.Auth, other, c.Name)
 		}
-		f.addIf(p.Auth != authBasic && c.User != "", at+".user", "has no effect with auth: %s; remove it", p.Auth)
+		f.addIf(p.Auth != authBasic && c.User != "", "auth", "is %s, so the user of caller %s has no effect; remove it", p.Auth, c.Name)
+		f.addIf(c.Name == "" || strings.Contains(c.Name, "/"), at+".name", "must not be empty or contain a slash")
 		f.addIf(p.Auth == authBasic && strings.Contains(c.user(), ":"), at, "has a colon in its user name, which basic authentication cannot carry")
 		credential, err := c.credential(p.Auth)
 		f.addIf(err != nil, at+".secret", "%v", err)
