@@ -2,6 +2,7 @@ package access
 
 import (
 	"bufio"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -38,11 +39,13 @@ type partners struct {
 	// closed is a reserved port without a listener, and secret is another one whose address is the
 	// value of ${secret:address}.
 	closed, secret string
+	// listen and listenTLS are reserved ports for HTTP listeners.
+	listen, listenTLS string
 }
 
 func startPartners(t *testing.T) *partners {
 	t.Helper()
-	port, release, err := freeport.Take(2)
+	port, release, err := freeport.Take(4)
 	check(t, err)
 	t.Cleanup(release)
 	dir := t.TempDir()
@@ -68,6 +71,7 @@ func startPartners(t *testing.T) *partners {
 	return &partners{
 		dir: dir, ftp: ftp.Addr(), imap: imap.Addr(), pop3: pop3.Addr(), nats: nats.Addr(), smtp: startEchoingSMTP(t), tokens: tokens.URL,
 		closed: fmt.Sprintf("127.0.0.1:%d", port), secret: fmt.Sprintf("127.0.0.1:%d", port+1),
+		listen: fmt.Sprintf("127.0.0.1:%d", port+2), listenTLS: fmt.Sprintf("127.0.0.1:%d", port+3),
 	}
 }
 
@@ -106,6 +110,11 @@ func (p *partners) base(t *testing.T, adapter, name string, receive bool) tree {
 	case "ftp":
 		check(t, os.Mkdir(filepath.Join(p.dir, name), 0o700))
 		return tree{"address": p.ftp, "tls": "none", "user": "app", "password": valid, "directory": name}
+	case "http":
+		if receive {
+			return tree{"listen": p.listen, "path": "/" + name, "auth": "bearer", "callers": []any{tree{"name": "app", "token": valid}}}
+		}
+		return tree{"url": "http://" + p.closed + "/" + name}
 	case "imap":
 		return tree{"address": p.imap, "tls": "none", "user": "app", "password": valid, "mailbox": name}
 	case "pop3":
@@ -145,6 +154,9 @@ func (p *partners) base(t *testing.T, adapter, name string, receive bool) tree {
 // plant puts a reference into a property, and adds the properties without which it is invalid or
 // unused. A nil value removes one. Properties that name a host get loopback addresses only.
 func (p *partners) plant(e tree, adapter, name, property, reference string, isAddress bool) {
+	if adapter == "http" && p.plantHTTP(e, name, property, reference) {
+		return
+	}
 	with := tree{property: reference}
 	oauth := tree{"user": "app", "password": nil, "token_url": p.tokens, "client_id": "app", "client_secret": valid}
 	switch property {
@@ -177,6 +189,45 @@ func (p *partners) plant(e tree, adapter, name, property, reference string, isAd
 		e["user"] = name // each location needs its own maildrop
 	}
 	maps.DeleteFunc(e, func(_ string, v any) bool { return v == nil })
+}
+
+// plantHTTP adds what a property of the http adapter needs. It reports whether it has also planted
+// the reference.
+func (p *partners) plantHTTP(e tree, name, property, reference string) (planted bool) {
+	switch property {
+	case "url":
+		e[property] = "http://" + p.closed + "/?key=" + reference
+		return true
+	case "path":
+		e[property] = "/" + name + "/" + reference
+		return true
+	case "tls", "client_ca":
+		e["listen"], e["tls"] = p.listenTLS, tree{"certificate": valid, "key": valid}
+	case "signature":
+		e["auth"], e["callers"] = "hmac", []any{tree{"name": "app", "secret": reference}}
+	case "soap_action":
+		e["soap"] = "1.1"
+	case "user", "password":
+		maps.Copy(e, tree{"auth": "basic", "user": "app", "password": valid})
+	case "token", "token_file", "token_command":
+		e["auth"], e[property] = "bearer", reference
+		return true
+	case "token_url", "client_id", "client_secret", "scope":
+		e["auth"] = "oauth2"
+		maps.Copy(e, tree{"token_url": p.tokens, "client_id": "app", "client_secret": valid, property: reference})
+		if property == "token_url" {
+			e[property] = "http://" + p.closed + "/token?key=" + reference
+		}
+		return true
+	case "ca_file", "server_name", "client_certificate", "client_key":
+		e["url"] = "https://" + p.closed
+		if strings.HasPrefix(property, "client_") {
+			e["client_certificate"], e["client_key"] = valid, valid
+		}
+		e[property] = reference
+		return true
+	}
+	return false
 }
 
 // kafkaProperties are the properties of the queue adapter that only Kafka supports.
@@ -244,6 +295,9 @@ func (p *partners) plantedEndpoints(t *testing.T, adapter string, side *api.Adap
 		}
 		for _, field := range slices.Backward(property.path[1:]) {
 			e[key] = tree{field: e[key]}
+		}
+		if pair, ok := e[key].(tree); ok && key == "tls" { // both of its fields are required
+			pair["certificate"], pair["key"] = cmp.Or[any](pair["certificate"], valid), cmp.Or[any](pair["key"], valid)
 		}
 		entry := tree{"host": "main", "adapter": adapter, "endpoint": e}
 		if property.command {

@@ -1,0 +1,177 @@
+package integration
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/fairlead-io/fairlead/demo/cluster"
+)
+
+const (
+	httpClients  = 64
+	httpRequests = 10_000 // per round
+	httpRounds   = 3
+)
+
+const listenerToQueue = `
+hosts:
+  intake:
+    clustered: true
+    standby: %s
+    failover: {max: 60, within: 1m, retry_after: 1m}
+receive_locations:
+  in:
+    host: intake
+    adapter: http
+    endpoint: {listen: %q, auth: bearer, callers: [{name: acme, token: test-token}]}
+    max_in_flight: 64
+    track: none
+    to: [out]
+send_ports:
+  out: {host: intake, adapter: queue, max_in_flight: 64, endpoint: %s}
+`
+
+// BenchmarkHTTPToQueue posts 1 KiB requests with idempotency keys into JetStream, exactly once. The
+// plain handler publishes each body with its key as the message ID and waits for the acknowledgment,
+// so it detects repeats only within the broker's two-minute window.
+func BenchmarkHTTPToQueue(b *testing.B) {
+	for _, nodes := range []int{1, 3} {
+		b.Run(fmt.Sprintf("nodes-%d", nodes), func(b *testing.B) {
+			broker, address, client := startBroker(b), listenAddress(b), newHTTPClient(b)
+			c := startCluster(b, nodes)
+			deploy(b, c, fmt.Sprintf(listenerToQueue, "cold", address, broker.port("out.x")), "intake")
+			plainURL, costs := startPlainHandler(b, broker), newCosts(b, broker.server, c)
+			var keys atomic.Int64
+			var ours, plain []float64
+			for b.Loop() {
+				for range httpRounds {
+					costs.count("plain-", func() { plain = append(plain, postRound(b, client, plainURL, &keys)) })
+					costs.count("", func() { ours = append(ours, postRound(b, client, "http://"+address, &keys)) })
+				}
+			}
+			if got, want := broker.count(b), 2*len(ours)*httpRequests; got != want {
+				b.Fatalf("the stream has %d messages, want %d", got, want)
+			}
+			slices.Sort(ours)
+			slices.Sort(plain)
+			costs.report(b, len(ours)*httpRequests)
+			b.ReportMetric(ours[len(ours)/2], "requests/s")
+			b.ReportMetric(plain[len(plain)/2], "plain-requests/s")
+			b.ReportMetric(ours[len(ours)/2]/plain[len(plain)/2], "ratio-to-plain")
+			b.ReportMetric(0, "ns/op")
+		})
+	}
+}
+
+func startPlainHandler(b *testing.B, broker *broker) (url string) {
+	nc, err := nats.Connect("nats://"+broker.addr(), nats.UserInfo("tester", "secret"))
+	if err != nil {
+		b.Fatal(err)
+	}
+	b.Cleanup(nc.Close)
+	js, err := jetstream.New(nc)
+	if err != nil {
+		b.Fatal(err)
+	}
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body, err := io.ReadAll(r.Body)
+		if err == nil {
+			_, err = js.Publish(r.Context(), "out.x", body, jetstream.WithMsgID(r.Header.Get("Idempotency-Key")))
+		}
+		if err != nil {
+			http.Error(w, err.Error(), http.StatusServiceUnavailable)
+			return
+		}
+		w.WriteHeader(http.StatusAccepted)
+	}))
+	b.Cleanup(server.Close)
+	return server.URL
+}
+
+// postRound sends one round of requests with new keys, and returns the rate per second.
+func postRound(b *testing.B, client *http.Client, url string, keys *atomic.Int64) float64 {
+	ctx, cancel := context.WithTimeout(b.Context(), 5*time.Minute)
+	defer cancel()
+	body, last, start := strings.Repeat("x", 1<<10), keys.Load()+httpRequests, time.Now()
+	var clients sync.WaitGroup
+	for range httpClients {
+		clients.Go(func() {
+			for key := keys.Add(1); key <= last; key = keys.Add(1) {
+				if a := postUntilDecided(ctx, client, url, fmt.Sprint(key), body); a.status != http.StatusAccepted {
+					b.Errorf("got %+v, want status 202", a)
+					return
+				}
+			}
+		})
+	}
+	clients.Wait()
+	return httpRequests / time.Since(start).Seconds()
+}
+
+// BenchmarkHTTPTakeover measures the time from kill -9 of the owner's runtime until a client that
+// retries every 5 ms has a new request accepted by the next owner.
+func BenchmarkHTTPTakeover(b *testing.B) {
+	for _, standby := range []string{"cold", "warm"} {
+		b.Run(standby, func(b *testing.B) {
+			broker, address, client := startBroker(b), listenAddress(b), newHTTPClient(b)
+			stage := &takeoverStage{b: b, c: startCluster(b, 3, func(cfg *cluster.Config) { cfg.Profile = "lan" })}
+			deploy(b, stage.c, fmt.Sprintf(listenerToQueue, standby, address, broker.port("out.x")), takeoverHost)
+			for _, leads := range []bool{false, true} {
+				b.Run(map[bool]string{false: "leader-elsewhere", true: "it-led-too"}[leads], func(b *testing.B) {
+					var gaps []float64
+					for b.Loop() {
+						for range min(takeoverTrials(b), 10) {
+							gaps = append(gaps, requestGap(b, stage, client, "http://"+address, leads).Seconds()*1000)
+						}
+					}
+					slices.Sort(gaps)
+					b.ReportMetric(gaps[len(gaps)/2], "median-ms")
+					b.ReportMetric(gaps[len(gaps)-1], "max-ms")
+					b.ReportMetric(0, "ns/op")
+				})
+			}
+		})
+	}
+}
+
+// requestGap kills the owner's runtime once, and then restores the cluster.
+func requestGap(b *testing.B, stage *takeoverStage, client *http.Client, url string, leads bool) time.Duration {
+	ctx, cancel := context.WithTimeout(b.Context(), 90*time.Second)
+	defer cancel()
+	must := func(err error) {
+		if err != nil {
+			b.Helper()
+			b.Fatal(err)
+		}
+	}
+	node, err := stage.ready(ctx, &leads)
+	must(err)
+	runtimes, err := node.PIDs(cluster.Runtime)
+	must(err)
+	start := time.Now()
+	must(cluster.Process{PID: runtimes[0]}.Signal(syscall.SIGKILL))
+	if a := postUntilDecided(ctx, client, url, fmt.Sprint(start.UnixNano()), "content"); a.status != http.StatusAccepted {
+		b.Fatalf("got %+v, want status 202", a)
+	}
+	gap := time.Since(start)
+	_, err = stage.c.WaitStatus(ctx, "another node owns it", cluster.OwnedBy(takeoverHost, node.Name))
+	must(err)
+	if node.PID() != 0 { // a new guardian does not back off
+		must(node.Kill())
+	}
+	must(node.Start())
+	return gap
+}

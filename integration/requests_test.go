@@ -1,0 +1,259 @@
+package integration
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/internal/freeport"
+	"github.com/fairlead-io/fairlead/internal/pause"
+)
+
+// listenAddress reserves a loopback port. All nodes share the machine, so the port behaves like a
+// floating address.
+func listenAddress(t testing.TB) string {
+	t.Helper()
+	port, release, err := freeport.Take(1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(release)
+	return fmt.Sprintf("127.0.0.1:%d", port)
+}
+
+// httpAnswer is a complete response. Its status is 0 after a network error, which body describes.
+type httpAnswer struct {
+	status          int
+	messageID, body string
+}
+
+// post sends one request with an idempotency key.
+func post(ctx context.Context, client *http.Client, url, key, body string) httpAnswer {
+	r, err := http.NewRequestWithContext(ctx, http.MethodPost, url, strings.NewReader(body))
+	if err != nil {
+		return httpAnswer{body: err.Error()}
+	}
+	r.Header.Set("Idempotency-Key", key)
+	r.Header.Set("Authorization", "Bearer test-token")
+	response, err := client.Do(r)
+	if err != nil {
+		return httpAnswer{body: err.Error()}
+	}
+	defer response.Body.Close()
+	text, err := io.ReadAll(response.Body)
+	if err != nil {
+		return httpAnswer{body: err.Error()}
+	}
+	return httpAnswer{response.StatusCode, response.Header.Get("Fairlead-Message-Id"), string(text)}
+}
+
+// postUntilDecided repeats a request as the documentation tells callers to.
+func postUntilDecided(ctx context.Context, client *http.Client, url, key, body string) httpAnswer {
+	for {
+		a := post(ctx, client, url, key, body)
+		switch a.status {
+		case 0, http.StatusConflict, http.StatusServiceUnavailable, http.StatusGatewayTimeout:
+			if pause.For(ctx, 5*time.Millisecond) {
+				continue
+			}
+		}
+		return a
+	}
+}
+
+func newHTTPClient(t testing.TB) *http.Client {
+	transport := &http.Transport{MaxIdleConnsPerHost: 64}
+	t.Cleanup(transport.CloseIdleConnections)
+	return &http.Client{Transport: transport}
+}
+
+// requestStream is the traffic to one path.
+type requestStream struct {
+	url  string
+	want int // status
+
+	answered atomic.Int64
+	mu       sync.Mutex
+	sent     []cluster.Item // named by key
+	answers  map[string]httpAnswer
+}
+
+// send posts requests until stop is set. Every tenth is too large to travel with its offer.
+func (s *requestStream) send(ctx context.Context, t *testing.T, client *http.Client, name int, stop *atomic.Bool) {
+	for i := 0; !stop.Load(); i++ {
+		key := fmt.Sprintf("%d-%d", name, i)
+		body := s.url + " " + key
+		if i%10 == 9 {
+			body += strings.Repeat(".", 300<<10)
+		}
+		a := postUntilDecided(ctx, client, s.url, key, body)
+		if a.status != s.want || a.messageID == "" {
+			t.Errorf("%s, key %s: got %+v, want status %d and a message ID", s.url, key, a, s.want)
+			return
+		}
+		s.mu.Lock()
+		s.sent, s.answers[key] = append(s.sent, cluster.Item{Name: key, Content: []byte(body)}), a
+		s.mu.Unlock()
+		s.answered.Add(1)
+	}
+}
+
+// repeat checks that the current owner gives every key its first answer.
+func (s *requestStream) repeat(ctx context.Context, t *testing.T, client *http.Client) {
+	for _, it := range s.sent {
+		if got, want := postUntilDecided(ctx, client, s.url, it.Name, string(it.Content)), s.answers[it.Name]; got != want {
+			t.Errorf("%s, repeat of key %s: got %+v, want %+v", s.url, it.Name, got, want)
+		}
+	}
+	if got := postUntilDecided(ctx, client, s.url, s.sent[0].Name, "other content"); got.status != http.StatusUnprocessableEntity {
+		t.Errorf("%s, known key with other content: got %+v, want status 422", s.url, got)
+	}
+}
+
+// awaitAnswers waits until each stream has had n more answers.
+func awaitAnswers(t *testing.T, n int64, streams ...*requestStream) {
+	t.Helper()
+	for _, s := range streams {
+		want := s.answered.Load() + n
+		eventually(t, time.Minute, func() string {
+			if got := s.answered.Load(); got < want && !t.Failed() {
+				return fmt.Sprintf("%s answered %d of %d requests", s.url, got, want)
+			}
+			return ""
+		})
+	}
+}
+
+const listeners = `
+hosts: {intake: {clustered: true}}
+receive_locations:
+  direct:
+    host: intake
+    adapter: http
+    endpoint: {listen: %[1]q, path: /direct, auth: bearer, callers: [{name: acme, token: test-token}]}
+    to: [direct-files]
+  stored:
+    host: intake
+    adapter: http
+    endpoint: {listen: %[1]q, path: /stored, auth: bearer, callers: [{name: acme, token: test-token}]}
+    keep: cluster
+    to: [stored-files]
+  asked:
+    host: intake
+    adapter: http
+    endpoint: {listen: %[1]q, path: /asked, auth: bearer, callers: [{name: acme, token: test-token}]}
+    keep: cluster
+    to: [service]
+    reply_from: service
+send_ports:
+  service: {host: intake, adapter: http, endpoint: {url: %[4]q, idempotent: true}}
+  direct-files: {host: intake, adapter: file, endpoint: {directory: %[2]q, name: "{{fairlead.id}}"}}
+  stored-files: {host: intake, adapter: file, endpoint: {directory: %[3]q, name: "{{fairlead.id}}"}}
+`
+
+func TestRequestsArriveOnceWhileTheOwnerIsKilled(t *testing.T) {
+	if testing.Short() {
+		t.Skip("needs the built binaries")
+	}
+	c := startCluster(t, 3, func(cfg *cluster.Config) { cfg.QueueServers = true })
+	address, directDir, storedDir, client := listenAddress(t), t.TempDir(), t.TempDir(), newHTTPClient(t)
+	service := startIdempotentService(t)
+	awaitQueueServers(t, c)
+	deploy(t, c, fmt.Sprintf(listeners, address, directDir, storedDir, service.URL), "intake")
+	stream := func(path string, status int) *requestStream {
+		return &requestStream{url: "http://" + address + path, want: status, answers: map[string]httpAnswer{}}
+	}
+	direct, stored := stream("/direct", http.StatusAccepted), stream("/stored", http.StatusAccepted)
+	asked := stream("/asked", http.StatusCreated)
+	streams := []*requestStream{direct, stored, asked}
+
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
+	var clients sync.WaitGroup
+	var stop atomic.Bool
+	defer clients.Wait()
+	defer cancel()
+	for i := range 4 * len(streams) {
+		clients.Go(func() { streams[i%len(streams)].send(ctx, t, client, i, &stop) })
+	}
+	awaitAnswers(t, 40, streams...)
+	killed := c.Node(owner(t, c, "intake", ""))
+	if err := killed.Kill(); err != nil {
+		t.Fatal(err)
+	}
+	awaitAnswers(t, 20, streams...)
+	stop.Store(true)
+	if clients.Wait(); t.Failed() {
+		return
+	}
+
+	for _, s := range streams {
+		clients.Go(func() { s.repeat(ctx, t, client) })
+	}
+	clients.Wait()
+	awaitFiles(t, storedDir, len(stored.sent))
+	verifyDirectory(t, direct.sent, directDir)
+	verifyDirectory(t, stored.sent, storedDir)
+	verify(t, asked.sent, service.received())
+	for _, it := range asked.sent {
+		if got := asked.answers[it.Name].body; got != cluster.Hash(it.Content) {
+			t.Errorf("key %s got the reply %q, which is not for its request", it.Name, got)
+		}
+	}
+	eventually(t, time.Minute, func() string { return unfinishedEndpoints(t, c) })
+}
+
+// unfinishedEndpoints describes the items in flight, and the alerts about locations and ports.
+func unfinishedEndpoints(t *testing.T, c *cluster.Cluster) (text string) {
+	s, err := c.Status(t.Context())
+	if err != nil {
+		return err.Error()
+	}
+	for _, l := range s.ReceiveLocations {
+		if l.InFlight+l.Suspended+l.InDoubt > 0 {
+			text += fmt.Sprintf("%s has unfinished items: %+v\n", l.Name, l)
+		}
+	}
+	for _, a := range s.Attention {
+		if a.Kind == "location" || a.Kind == "port" {
+			text += a.Text + "\n"
+		}
+	}
+	return text
+}
+
+// idempotentService processes one request per idempotency key, and replies with the body's hash.
+type idempotentService struct {
+	*httptest.Server
+	hashes sync.Map // by key
+}
+
+func startIdempotentService(t *testing.T) *idempotentService {
+	s := &idempotentService{}
+	s.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body, err := io.ReadAll(r.Body)
+		if err != nil {
+			w.WriteHeader(http.StatusRequestTimeout)
+			return
+		}
+		hash, _ := s.hashes.LoadOrStore(r.Header.Get("Idempotency-Key"), cluster.Hash(body))
+		w.WriteHeader(http.StatusCreated)
+		fmt.Fprint(w, hash)
+	}))
+	t.Cleanup(s.Close)
+	return s
+}
+
+func (s *idempotentService) received() (hashes []string) {
+	for _, hash := range s.hashes.Range {
+		hashes = append(hashes, hash.(string))
+	}
+	return hashes
+}
