@@ -17,7 +17,7 @@ import (
 type described struct {
 	Description string          `json:"description"`
 	Default     json.RawMessage `json:"default"`
-	Enum        []string        `json:"enum"`
+	Enum        []any           `json:"enum"`
 	Examples    []any           `json:"examples"`
 	Pattern     string          `json:"pattern"`
 	Required    []string        `json:"required"`
@@ -140,7 +140,13 @@ func (s *described) values() string {
 		return "secret"
 	}
 	if len(s.Enum) > 0 {
-		return "`" + strings.Join(s.Enum, "`, `") + "`"
+		var values []string
+		for _, v := range s.Enum { // a version may be listed as both a string and a number
+			if text := fmt.Sprint(v); !slices.Contains(values, text) {
+				values = append(values, text)
+			}
+		}
+		return "`" + strings.Join(values, "`, `") + "`"
 	}
 	if s.Pattern == sdk.Duration(0).JSONSchema().Pattern {
 		return "duration"
