@@ -218,7 +218,7 @@ func probeHTTP(t *testing.T, address string, connect func() (net.Conn, error)) s
 		body, _ := io.ReadAll(io.LimitReader(resp.Body, 1<<10))
 		resp.Body.Close()
 		switch {
-		case resp.StatusCode == http.StatusUnauthorized, path == "/healthz", path == "/readyz":
+		case resp.StatusCode == http.StatusUnauthorized, path == "/healthz", strings.HasPrefix(path, "/readyz"):
 		case string(body) == "404 page not found\n": // the server for joining nodes has one route
 		case path == authority.JoinPath && strings.Contains(string(body), `"certificate":""`) && strings.Contains(string(body), `"gossip_key":""`):
 		default:

@@ -244,6 +244,7 @@ func TestPartnersReachTheOwnerThroughFaults(t *testing.T) {
 	_ = runAll(fmt.Sprintf("ip -n %s addr del %s/32 dev eth0", space(s.settled(t)), floating4)) // fails if it has just lapsed
 	served(t, "after the address was deleted", partners)
 	stop()
+	s.checkStoppedListener(t)
 	seen.check(t)
 	s.checkDelivered(t, partners)
 }
@@ -274,6 +275,20 @@ func (s *site) checkHealthPath(t *testing.T) {
 		}
 		return nil
 	})
+}
+
+// checkStoppedListener checks that the owner is not ready while its listener is stopped.
+func (s *site) checkStoppedListener(t *testing.T) {
+	t.Helper()
+	client, err := s.c.Nodes[floatingNodes-1].Client()
+	must(t, err)
+	defer client.Close()
+	for _, command := range []string{"stop", "start"} {
+		await.Success(t, floatingWithin, func() error { _, err := client.SetLocation(t.Context(), "orders", command); return err })
+		await.Until(t, "the health path follows the "+command, func() bool {
+			return ready(s.settled(t), "/hosts/"+host) == (command == "start")
+		})
+	}
 }
 
 // checkPrivileges checks that the adapters cannot manage addresses, and that placement explains why the

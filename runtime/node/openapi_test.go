@@ -76,6 +76,9 @@ func readAll(t *testing.T, c *openapitest.Client, messageID string) {
 	names := strings.NewReplacer("/locations/{name}", "/locations/letters", "/ports/{name}", "/ports/out", "/hosts/{name}", "/hosts/intake",
 		"/adapters/{name}", "/adapters/desk", "/nodes/{name}", "/nodes/node-a", "{version}", "newest")
 	for route := range api.Rights() {
+		if strings.Contains(route, "/readyz/hosts/") { // 503 on all nodes but one
+			continue
+		}
 		if messageID != "" {
 			route = strings.Replace(route, "{id}", messageID, 1)
 		}
@@ -109,6 +112,7 @@ func runCommands(t *testing.T, c *openapitest.Client, first, second string) {
 		{"POST /v1/hosts/mail/reset", "{}"},
 		{"POST /v1/nodes/node-b/pause", "{}"},
 		{"POST /v1/nodes/node-b/drain", "{}"},
+		{"GET /readyz/hosts/intake", ""}, // the drain brings the host to this node
 		{"POST /v1/nodes/node-b/resume", "{}"},
 		{"POST /v1/drafts/edit", fmt.Sprintf(`{"source": %q, "changes": [{"path": ["hosts", "mail", "clustered"], "value": false}], "show": ["hosts", "mail"]}`, desks)},
 		{"POST /v1/drafts/test", fmt.Sprintf(`{"source": %q, "port": "out"}`, desks)},
