@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/fairlead-io/fairlead/plugins/sql/internal/database"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -49,18 +50,26 @@ type cursor struct {
 
 var _ sdk.Batcher = (*cursor)(nil)
 
-// committed returns the condition that no open transaction can write a row before this one, or ""
-// if the database cannot tell.
-func (c *cursor) committed() string {
-	column := c.selection().column(c.p.Key[0])
+// committed selects the rows before which no open transaction can write, or all rows if the
+// database cannot tell.
+func (c *cursor) committed(ctx context.Context) (*selection, error) {
+	s := c.selection()
+	column := s.column(c.p.Key[0])
 	switch c.p.CursorType {
 	case cursorXID8:
 		// Within one statement, the snapshot is the one that the rows are read with.
-		return column + " < (SELECT pg_snapshot_xmin(pg_current_snapshot()))"
+		s.where(column + " < (SELECT pg_snapshot_xmin(pg_current_snapshot()))")
 	case cursorRowVersion:
-		return column + " < MIN_ACTIVE_ROWVERSION()"
+		// The function ignores snapshots, so it must run before the rows' snapshot is taken.
+		ctx, cancel := c.db.Bound(ctx)
+		defer cancel()
+		var limit []byte
+		if err := c.db.QueryRowContext(ctx, "SELECT MIN_ACTIVE_ROWVERSION()").Scan(&limit); err != nil {
+			return nil, c.db.Mark("read the lowest active rowversion", err)
+		}
+		s.where(column + " < " + s.bind(database.Value{Kind: database.Binary, Text: string(limit)}))
 	}
-	return ""
+	return s, nil
 }
 
 // List implements [sdk.PolledSource].
@@ -73,7 +82,11 @@ func (c *cursor) List(ctx context.Context) ([]sdk.Item, error) {
 	if err != nil {
 		return nil, err
 	}
-	ahead, more, err := c.selection().behind(c.saved.Through).where(c.committed()).list(ctx, min(c.p.MaxRows, maxWindow))
+	s, err := c.committed(ctx)
+	if err != nil {
+		return nil, err
+	}
+	ahead, more, err := s.behind(c.saved.Through).list(ctx, min(c.p.MaxRows, maxWindow))
 	if err != nil {
 		return nil, err
 	}
@@ -129,25 +142,19 @@ func (c *cursor) initial(ctx context.Context) (position, error) {
 	if c.p.Start != "new" {
 		return p, nil
 	}
-	last, err := c.last(ctx, c.committed())
-	if last != nil {
-		p.Through = last.Handle.(key)
+	s, err := c.committed(ctx)
+	if err != nil {
+		return p, err
 	}
-	return p, err
-}
-
-// last returns the last row that meets a condition, or nil.
-func (c *cursor) last(ctx context.Context, condition string) (*sdk.Item, error) {
-	s := c.selection().where(condition)
 	for _, name := range c.p.Key {
 		s.where(s.column(name) + " IS NOT NULL")
 	}
 	s.descending = true
-	items, _, err := s.list(ctx, 1)
-	if len(items) == 0 {
-		return nil, err
+	last, _, err := s.list(ctx, 1)
+	if len(last) > 0 {
+		p.Through = last[0].Handle.(key)
 	}
-	return &items[0], nil
+	return p, err
 }
 
 // listOpen returns the open rows that the query still returns.
@@ -168,7 +175,7 @@ func (c *cursor) listOpen(ctx context.Context) (open []sdk.Item, err error) {
 // checkStall reports rows that have been held back for long, because that stops the location
 // without any call failing.
 func (c *cursor) checkStall(ctx context.Context) error {
-	if c.committed() == "" {
+	if c.p.CursorType == cursorSequence {
 		return nil
 	}
 	if err := c.checkRewind(ctx); err != nil {
@@ -276,5 +283,9 @@ func (c *cursor) Examine(ctx context.Context, x *sdk.Examination) error {
 	if err != nil {
 		return err
 	}
-	return c.selection().behind(start.Through).where(c.committed()).examine(ctx, x)
+	s, err := c.committed(ctx)
+	if err != nil {
+		return err
+	}
+	return s.behind(start.Through).examine(ctx, x)
 }

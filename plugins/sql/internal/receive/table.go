@@ -47,11 +47,8 @@ func (s *selection) bind(v database.Value) string {
 	return "?"
 }
 
-// where adds a condition, unless it is empty.
 func (s *selection) where(condition string) *selection {
-	if condition != "" {
-		s.conditions = append(s.conditions, "("+condition+")")
-	}
+	s.conditions = append(s.conditions, "("+condition+")")
 	return s
 }
 
