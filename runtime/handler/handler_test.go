@@ -314,6 +314,7 @@ func TestSendAcceptsAllCallerMessages(t *testing.T) {
 		{Kind: &adapterpb.ToAdapter_Recall{Recall: &adapterpb.Recall{Location: "in", Key: "x"}}},
 		{Kind: &adapterpb.ToAdapter_Take{Take: &adapterpb.Take{Location: "in", Key: "x"}}},
 		{Kind: &adapterpb.ToAdapter_Settle{Settle: &adapterpb.Settle{Location: "in", Key: "x"}}},
+		{Kind: &adapterpb.ToAdapter_Checkpointed{Checkpointed: &adapterpb.Checkpointed{Location: "in"}}},
 		{Kind: &adapterpb.ToAdapter_Drain{Drain: &adapterpb.Drain{}}},
 	} {
 		if err := h.Send(t.Context(), m); err != nil {

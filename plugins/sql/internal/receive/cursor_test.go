@@ -42,7 +42,7 @@ func TestCursorKeepsSuspendedRowsAcrossOwners(t *testing.T) {
 		h.WaitItems("in", 2)
 		content, err := h.Take("in", wantListed(t, h, "2 6")["2"])
 		if want := `{"id":2,"note":"order 2"}`; err != nil || string(content.Parts[0].Content) != want {
-			t.Errorf("got %s, %v; want %s", content, err, want)
+			t.Errorf("got %v, %v; want %s", content, err, want)
 		}
 		h.Kill()
 

@@ -98,7 +98,7 @@ func TestValuesSurvive(t *testing.T) {
 		key := h.WaitItems("in", 1)[0].Key
 		content, err := h.Take("in", key)
 		if err != nil || string(content.Parts[0].Content) != c[2] {
-			t.Fatalf("got %s, %v; want %s", content, err, c[2])
+			t.Fatalf("got %v, %v; want %s", content, err, c[2])
 		}
 		settle(t, h, key)
 		wantColumn(t, db, "SELECT count(*) FROM v", "0")
@@ -121,7 +121,7 @@ func TestOutboxIsExaminedWithoutChangesAndThenDelivered(t *testing.T) {
 		it := h.WaitItems("in", 1)[0]
 		content, err := h.Take("in", it.Key)
 		if err != nil || string(content.Parts[0].Content) != `{"n": 1}` || it.Context["sql.column.aggregateid"] != "7" {
-			t.Fatalf("got %v with %s, %v", it, content, err)
+			t.Fatalf("got %v with %v, %v", it, content, err)
 		}
 		settle(t, h, it.Key)
 		wantColumn(t, db, "SELECT count(*) FROM outbox", "0")

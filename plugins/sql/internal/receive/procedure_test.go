@@ -63,7 +63,7 @@ func TestWholeResultKeepsItsKeyUntilTheCommit(t *testing.T) {
 		first := h.NextRequest("in")
 		content, err := h.Take("in", first.Key)
 		if want := "id,note\r\n1,order 1\r\n2,order 2\r\n"; err != nil || string(content.Parts[0].Content) != want {
-			t.Fatalf("got %s, %v; want %q", content, err, want)
+			t.Fatalf("got %v, %v; want %q", content, err, want)
 		}
 		h.Answer(first, sdk.Answer{Outcome: sdk.Unavailable})
 		repeat := h.NextRequest("in")
