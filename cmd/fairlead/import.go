@@ -36,7 +36,7 @@ func newImportBindingsCommand(c *cli) *cobra.Command {
 		Use:   "bindings FILE...",
 		Short: "Convert exported BizTalk bindings to a deployment file",
 		Long: `Read bindings exported from BizTalk Server and print a commented deployment file. The command
-converts FILE, FTP, SFTP, POP3, SMTP, MSMQ, HTTP, WCF-WebHttp and WCF-BasicHttp endpoints, with
+converts FILE, FTP, SFTP, POP3, SMTP, MSMQ, SQL, HTTP, WCF-WebHttp and WCF-BasicHttp endpoints, with
 schedules, service windows, retries, backup transports and ordered delivery. Filters become
 routes; pipelines and maps become steps. Stylesheets are read from maps/NAME.xsl in the current
 directory, so save the deployment file there.

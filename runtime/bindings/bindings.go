@@ -134,7 +134,9 @@ func (x *Export) readPort(file string, e *element) error {
 		p.readProcessing(e)
 		if isTrue(e.attribute("IsTwoWay")) {
 			p.readResponseLeg(e.child("ReceivePipeline"), e.child("ReceivePipelineData"), e.child("InboundTransforms"))
-			p.skipUnlessHTTP()
+			if !p.usesSQL() {
+				p.skipUnlessHTTP()
+			}
 		}
 	}
 	p.filter = e.child("Filter")
@@ -167,7 +169,7 @@ func (x *Export) readTransport(file string, t *element, title, of string) (*port
 	if p.adapter == "" {
 		p.adapter = t.child("SendHandler").child("TransportType").attribute("Name")
 	}
-	if senders[strings.ToUpper(p.adapter)] == nil {
+	if senders[p.converterName()] == nil {
 		p.skipAdapter()
 		return p, nil
 	}
@@ -227,7 +229,7 @@ func (l *location) read() (err error) {
 		return fmt.Errorf("%s:%d: %s: %w", l.file, data.line, l.of, err)
 	}
 	l.readPipeline(e.child("ReceivePipeline"), e.child("ReceivePipelineData"))
-	if receivers[strings.ToUpper(l.adapter)] == nil {
+	if receivers[l.converterName()] == nil {
 		l.skipAdapter()
 		return nil
 	}

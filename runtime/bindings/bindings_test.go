@@ -118,7 +118,7 @@ func TestNothingIsDroppedSilently(t *testing.T) {
 		{"send port By Type", "priority 1", "<Priority>1"},
 		{"send port Web", "WCF-WSHttp needs WS-Addressing", "<PrimaryTransport>"},
 		{"send port Dynamic", "skipped", `Name="Dynamic"`},
-		{"receive location Lookups", "no adapter for SQL", `Name="Lookups"`},
+		{"receive location Lookups", "has no polling statement", `Name="Lookups"`},
 		{"receive location Service", "no authentication", `Name="Service"`},
 		{"receive location Orders By FTP", "newSetting (x y)", `Name="Orders By FTP"`},
 		{"receive location Shared", "PassThru" /* not */, ""},

@@ -193,7 +193,7 @@ func (c *converter) hostSections() *section {
 
 func (c *converter) convertLocation(l *location) {
 	e, schedule := c.entry(&l.endpoint), &section{}
-	adapter, every := receivers[strings.ToUpper(l.adapter)](e, schedule)
+	adapter, every := receivers[l.converterName()](e, schedule)
 	e.reportUnhandled()
 	if every > 0 || slices.Contains(l.props.names, "pollingInterval") { // an interval of 0 means continuous polling
 		schedule.fields = append([]field{{"every", duration(max(every, time.Second)), ""}}, schedule.fields...)
@@ -220,7 +220,7 @@ func (c *converter) convertLocation(l *location) {
 func (c *converter) convertPort(p *port) {
 	const maxAttempts = 1000
 	e := c.entry(&p.endpoint)
-	adapter := senders[strings.ToUpper(p.adapter)](e)
+	adapter := senders[p.converterName()](e)
 	e.reportUnhandled()
 	s := &p.section
 	s.add("host", c.hosts[p.host], "")

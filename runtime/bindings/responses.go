@@ -36,7 +36,7 @@ func (e *endpoint) readResponseLeg(pipeline, data, maps *element) {
 
 func (e *endpoint) skipUnlessHTTP() {
 	if !e.skipped && !e.usesHTTP() {
-		e.skip("two-way ports are supported only for HTTP, WCF-WebHttp and WCF-BasicHttp")
+		e.skip("two-way ports are supported only for HTTP, WCF-WebHttp and WCF-BasicHttp, and for sending to SQL")
 	}
 }
 

@@ -1,0 +1,106 @@
+package bindings
+
+import (
+	"fmt"
+	"html"
+	"strings"
+	"testing"
+)
+
+// sqlProperties returns escaped adapter settings from alternating names and values.
+func sqlProperties(pairs ...string) string {
+	xml := ""
+	for i := 0; i < len(pairs); i += 2 {
+		xml += fmt.Sprintf(`<%s vt="8">%s</%[1]s>`, pairs[i], html.EscapeString(pairs[i+1]))
+	}
+	return html.EscapeString("<CustomProps>" + xml + "</CustomProps>")
+}
+
+func sqlLocation(adapter, address string, settings ...string) string {
+	location := receivePort("in", "<ReceiveLocationTransportTypeData>"+sqlProperties(settings...)+"</ReceiveLocationTransportTypeData>", "")
+	return strings.Replace(withAdapter(location, adapter), "/in/in/*", html.EscapeString(address), 1)
+}
+
+func polling(statement, more string) string {
+	return `<binding name="sqlBinding" pollingStatement="` + html.EscapeString(statement) + `" ` + more + "/>"
+}
+
+func TestPollingStatementsAreFlaggedAndNeverRunAsQueries(t *testing.T) {
+	for _, c := range []struct {
+		statement, lacks string
+		leftOut          bool
+	}{
+		{"SELECT * FROM t WHERE s = 0; update t SET s = 1", "modifies rows", false},
+		{"DELETE TOP (5) t OUTPUT deleted.*", "modifies rows", false},
+		{"exec dbo.next @n = 5;", "may modify rows", false},
+		{"[dbo].next", "may modify rows", false},
+		{"SELECT [update], 'delete :x', geography::Null FROM t -- insert", "only reads", false},
+		{"BEGIN TRAN; DELETE t OUTPUT deleted.*; COMMIT", "commits or cannot be parsed", true},
+		{"SELECT 'open", "cannot be parsed", true},
+		{"SELECT :x", "cannot be parsed", true},
+		{"SELECT 1 /* /* */", "cannot be parsed", true},
+		{"-- nothing", "no polling statement", true},
+	} {
+		f := importFlow(t, nil, sqlLocation("WCF-SQL", "mssql://db//shop?", "BindingConfiguration", polling(c.statement, "")), sendPort("out", fromIn, ""))
+		f.lacks("in", c.lacks)
+		want := c.statement
+		if c.leftOut {
+			want = unfinishedSQL
+		}
+		if e := f.ReceiveLocations["in"].Endpoint; e["procedure"] != want || e["query"] != nil {
+			t.Errorf("%s: got %v", c.statement, e)
+		}
+	}
+}
+
+func TestSQLConnectionsAreConverted(t *testing.T) {
+	const rest = "driver:sqlserver format:xml"
+	for _, c := range []struct{ location, want, lacks string }{
+		{sqlLocation("WCF-Custom", "mssql://u:hunter2@db:1444/EDI/My%20Shop?FailoverPartner=db2&InboundId=x", "UserName", "app", "Password", "hunter2",
+			"BindingConfiguration", polling("EXEC p", `pollingIntervalInSeconds="5" pollWhileDataFound="true" polledDataAvailableStatement="SELECT 1"`)),
+			"5s map[address:db:1444 database:My Shop " + rest + " instance:EDI message:result options:map[failoverpartner:db2] password:${secret:app-at-db} procedure:EXEC p repeat:true user:app]",
+			"Fairlead always polls"},
+		{sqlLocation("WCF-SQL", "mssql://.//shop", "BindingConfiguration", polling("EXEC p", `inboundOperationType="Notification"`)),
+			"30s map[address:localhost database:shop " + rest + " message:result procedure:" + unfinishedSQL + "]", "notifications are not supported"},
+		{sqlLocation("WCF-SQL", "mssql://db:x", "BindingConfiguration", polling("EXEC p", "")),
+			"30s map[address:${secret:sql-server-of-in} database:master " + rest + " message:result procedure:EXEC p]", "default database"},
+		{sqlLocation("SQL", "SQL://db/shop/", "sqlCommand", "EXEC p", "pollingInterval", "2", "pollingUnitOfMeasure", "Minutes",
+			"connectionString", `Provider=SQLOLEDB.1;Password="a;User ID=hunter2";User ID=app;Initial Catalog=shop;Data Source=db\EDI,1444`),
+			"2m0s map[address:db:1444 database:shop " + rest + " instance:EDI message:result password:${secret:app-at-db} procedure:EXEC p user:app]", "BizTalk's XML"},
+	} {
+		f := importFlow(t, nil, c.location, sendPort("out", fromIn, ""))
+		f.lacks("in", c.lacks)
+		l := f.ReceiveLocations["in"]
+		if got := fmt.Sprint(l.Schedule.Every, " ", l.Endpoint); got != c.want || l.Adapter != "sql" {
+			t.Errorf("got  %s\nwant %s", got, c.want)
+		}
+		if strings.Contains(f.Result.Deployment+fmt.Sprint(f.Notes), "hunter2") {
+			t.Errorf("the output has the password:\n%s", f.Result.Deployment)
+		}
+	}
+}
+
+func TestSQLPortsAreGuardedUntilTheirStatementsAreFinished(t *testing.T) {
+	mapping := func(actions ...string) string {
+		return `<BtsActionMapping><Operation Name="a" Action="` + strings.Join(actions, `"/><Operation Name="b" Action="`) + `"/></BtsActionMapping>`
+	}
+	for _, c := range []struct{ adapter, action, statement, lacks string }{
+		{"WCF-SQL", "Procedure/dbo/pay", "EXEC [dbo].[pay]", "parameters from the XML"},
+		{"WCF-Custom", mapping("TypedProcedure/dbo/pay"), "EXEC [dbo].[pay]", "fairlead_sent"},
+		{"WCF-SQL", mapping("Procedure/dbo/a", "Procedure/dbo/b"), unfinishedSQL, "several operations"},
+		{"WCF-SQL", "TableOp/Insert/dbo/orders", unfinishedSQL, "TableOp/Insert/dbo/orders"},
+		{"WCF-SQL", "Procedure/dbo/a]; DROP TABLE t", unfinishedSQL, "write statement"},
+		{"SQL", "", unfinishedSQL, "updategram"},
+	} {
+		transport := "mssql://db//shop</Address><TransportTypeData>" + sqlProperties("StaticAction", c.action) + "</TransportTypeData>"
+		port := strings.Replace(withAdapter(sendPort("out", fromIn, ""), c.adapter), "/out/out/%MessageID%.xml</Address>", transport, 1)
+		f := importFlow(t, nil, receivePort("in", "", ""), port)
+		f.lacks("out", c.lacks)
+		importFlow(t, nil, strings.Replace(port, `Name="out"`, `Name="out" IsTwoWay="true"`, 1)).lacks("out", "its responses are <rows>")
+		f.lacks("in", "incomplete send ports")
+		f.steps("out", "guard")
+		if got := f.SendPorts["out"].Endpoint["statement"]; got != c.statement {
+			t.Errorf("%s: got statement %v, want %s", c.action, got, c.statement)
+		}
+	}
+}
