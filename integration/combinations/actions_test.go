@@ -59,7 +59,7 @@ func (r *run) put(e event) error {
 		f, isFolder := src.(*folder)
 		switch {
 		case !isFolder:
-			in.batch = -1 // a mailbox lists its mails in the order of their arrival
+			in.batch = -1 // a mailbox or table lists its items in the order of their arrival
 		case e.Folder:
 			in.batch = len(r.inputs) + 1
 			in.folder = fmt.Sprintf("batch%05d", in.batch)

@@ -36,6 +36,14 @@ var excluded = map[string][]string{
 		`(imap|smtp)\.\w+\.(auth|token_file|token_command|token_url|client_id|client_secret|scope)`,
 		`smtp\.send\.(user|password|hello_name)`,
 	},
+	"it is for a database server; scenarios use SQLite": {
+		`sql\.\w+\.(address|instance|user|password|tls|ca_file|server_name|insecure_skip_verify|timeout|\w+_timeout)`,
+		`sql\.receive\.channel`,
+	},
+	"it is another way to read or write rows; scenarios mark each row and carry its content in one column": {
+		`sql\.receive\.(outbox|procedure|repeat|message|cursor|cursor_type|commit_delay|consumer|start|format|properties|max_rows)`,
+		`sql\.send\.(rows|optional|max_row_size|id_table|format)`,
+	},
 	"it adapts to a kind of FTP server that the test does not run": {
 		`ftp\.\w+\.(server_time_zone|encoding|transfer|commands_before|commands_after)`,
 	},
@@ -66,7 +74,7 @@ var excluded = map[string][]string{
 	},
 }
 
-var usedAdapters = []string{"file", "ftp", "imap", "queue", "smtp"}
+var usedAdapters = []string{"file", "ftp", "imap", "queue", "smtp", "sql"}
 
 // ofAdapter matches the exclusions that start with the name of an adapter.
 var ofAdapter = regexp.MustCompile(`^\(?(` + strings.Join(usedAdapters, "|") + `)\b`)

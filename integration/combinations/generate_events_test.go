@@ -63,7 +63,7 @@ func (g *generator) whileBlocked(f *flow) {
 	var block []event
 	var unblock func() []event
 	events := func(e ...event) func() []event { return func() []event { return e } }
-	rejects := adapterOf(place) == "smtp" || text(p, "endpoint", "if_exists") == "fail"
+	rejects := adapterOf(place) == "smtp" || adapterOf(place) == "sql" || text(p, "endpoint", "if_exists") == "fail"
 	switch choice := g.rng.IntN(10); {
 	case rejects && g.chance(70):
 		block, unblock = []event{{Do: "reject", At: place}}, events(event{Do: "accept", At: place}, event{Do: "resume"}, event{Do: "settle"})
@@ -206,7 +206,7 @@ func (g *generator) edit(f *flow) event {
 func (g *generator) editLocation(f *flow, changes tree) {
 	id := pick(g, f.sources...)
 	l, at := get[tree](edited(g.d, changes), locations, id), locations+"."+id+"."
-	folder, whole := f.adapter != "imap", text(l, "endpoint", "pattern") == ""
+	folder, whole := isFolder(f.adapter), text(l, "endpoint", "pattern") == ""
 	keeping := text(l, "endpoint", "after_delivery") == "keep"
 	switch g.rng.IntN(8) {
 	case 0:

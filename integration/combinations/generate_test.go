@@ -19,6 +19,8 @@ type generator struct {
 	hosts     []string
 	// steps: the flows that can have steps do.
 	steps bool
+	// tables: the first flow reads a table, and many ports write to one.
+	tables bool
 }
 
 // flow is a set of sources of one adapter and the ports that they send to.
@@ -35,6 +37,7 @@ type flow struct {
 
 func generate(seed uint64) scenario {
 	g := &generator{rng: rand.New(rand.NewPCG(seed, 0)), d: tree{}, steps: seed%stepsEvery == stepsEvery-1}
+	g.tables = seed%tablesEvery == tablesEvery-1
 	if g.chance(12) {
 		g.s.Nodes = 3
 	}
@@ -115,6 +118,9 @@ func (g *generator) addHosts() {
 
 func (g *generator) addFlow() {
 	f := &flow{adapter: pick(g, "file", "file", "file", "file", "ftp", "ftp", "imap"), keeps: g.chance(30), ordered: g.chance(22)}
+	if g.tables && !g.steps && len(g.flows) == 0 {
+		f.adapter, f.keeps = "sql", false
+	}
 	f.routed = g.chance(30) && !slices.ContainsFunc(g.flows, func(other *flow) bool { return other.routed })
 	if g.steps && f.adapter != "imap" {
 		f.steps, f.byLine, f.encrypts = true, g.chance(55), g.chance(75)
@@ -173,9 +179,12 @@ func (g *generator) addLocation(f *flow) string {
 	} else {
 		g.maybe(35, l, "max_in_flight", 1, 2, 4, 64)
 	}
-	if f.adapter == "imap" {
+	switch f.adapter {
+	case "imap":
 		g.mailboxProperties(f, l)
-	} else {
+	case "sql":
+		g.tableProperties(l)
+	default:
 		g.folderProperties(f, l)
 	}
 	return id
@@ -247,12 +256,17 @@ func (g *generator) connectionProperties(e tree) {
 // which gets whole files, may name its files after the source's.
 func (g *generator) addPort(f *flow, direct bool) string {
 	adapter := pick(g, "file", "file", "file", "file", "ftp", "ftp", "smtp")
+	if g.tables && g.chance(70) {
+		adapter = "sql"
+	}
 	id, p := g.add(ports, adapter, "out")
 	g.portSettings(f, p)
-	if adapter == "smtp" {
+	switch adapter {
+	case "sql":
+	case "smtp":
 		g.maybe(30, p, "endpoint.subject", "message {{fairlead.id}}")
 		g.maybe(30, p, "endpoint.attachment_name", "{{fairlead.id}}.txt")
-	} else {
+	default:
 		g.fileProperties(f, p, direct)
 	}
 	if !f.ordered && g.chance(22) {
@@ -261,7 +275,7 @@ func (g *generator) addPort(f *flow, direct bool) string {
 		g.maybe(40, p, "backup_after", "300ms")
 		if direct && g.chance(70) { // both can reject the same message
 			for _, e := range []tree{p, b} {
-				if adapterOf(text(e, "at")) != "smtp" {
+				if isFolder(adapterOf(text(e, "at"))) {
 					e["endpoint"] = tree{"name": sourceName(f.adapter), "if_exists": "fail"}
 				}
 				set(e, "retry.attempts", 1)
@@ -352,11 +366,16 @@ func (g *generator) addQueue(f *flow) string {
 
 // nameProperty returns the context property in which an adapter reports an item's name.
 func nameProperty(adapter string) string {
-	if adapter == "imap" {
+	switch adapter {
+	case "imap":
 		return "mail.attachment"
+	case "sql":
+		return "sql.column.name"
 	}
 	return adapter + ".name"
 }
+
+func isFolder(adapter string) bool { return adapter == "file" || adapter == "ftp" }
 
 func sourceName(adapter string) string { return "{{" + nameProperty(adapter) + "}}" }
 

@@ -63,9 +63,7 @@ func render(d tree, address func(place string) tree, symbols map[string]string) 
 			delete(e, "at")
 			delete(e, "as")
 			e["adapter"] = adapterOf(place)
-			for key, value := range address(place) {
-				setDefault(e, "endpoint."+key, value)
-			}
+			setDefaults(e, address(place))
 			setDefault(e, "host", mainHost)
 			host := hosts + "." + text(e, "host")
 			setDefault(out, host+".clustered", true)
@@ -74,7 +72,7 @@ func render(d tree, address func(place string) tree, symbols map[string]string) 
 			if section == locations {
 				locationDefaults(e)
 			} else {
-				setDefault(e, "retry.interval", "100ms")
+				portDefaults(e)
 			}
 			resolveNames(d, e)
 		}
@@ -91,6 +89,8 @@ func locationDefaults(l tree) {
 	case "queue":
 		setDefault(l, "endpoint.retry_delay", "200ms")
 		return
+	case "sql":
+		setDefaults(l, tableLocation)
 	case "imap":
 		setDefault(l, "endpoint.split", "attachments")
 	default:
@@ -98,6 +98,20 @@ func locationDefaults(l tree) {
 	}
 	if text(l, "schedule", "cron") == "" {
 		setDefault(l, "schedule.every", "100ms")
+	}
+}
+
+func portDefaults(p tree) {
+	setDefault(p, "retry.interval", "100ms")
+	if p["adapter"] == "sql" {
+		setDefaults(p, tablePort)
+	}
+}
+
+// setDefaults sets the properties that an endpoint lacks.
+func setDefaults(e, properties tree) {
+	for key, value := range properties {
+		setDefault(e, "endpoint."+key, value)
 	}
 }
 
@@ -146,6 +160,8 @@ func addressOf(place, dir, server string) tree {
 		return tree{"address": server, "user": user, "password": password, "directory": "/" + dataDir}
 	case "imap":
 		return tree{"address": server, "user": user, "password": password}
+	case "sql":
+		return tree{"driver": "sqlite", "database": dir + "/" + databaseFile, "options": tree{"synchronous": "off"}}
 	case "smtp":
 		return tree{"address": server, "from": "fairlead@example.org", "to": "consumer@example.org"}
 	}

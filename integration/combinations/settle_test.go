@@ -173,7 +173,7 @@ func (r *run) checkMessages(v view) {
 func (r *run) checkNames(v view) {
 	for _, m := range v.open {
 		inputs, exact := r.inputsOf(m)
-		if !exact || m.Name != m.Key || adapterOf(inputs[0].source) == "imap" || r.faultSince(inputs[0].put, isCrash) {
+		if !exact || m.Name != m.Key || !isFolder(adapterOf(inputs[0].source)) || r.faultSince(inputs[0].put, isCrash) {
 			continue
 		}
 		if r.currentPlan(inputs[0]).location["track"] != "none" {

@@ -82,6 +82,8 @@ func (w *world) open(name string) (p place, err error) {
 		p, err = newFolder(filepath.Join(w.root, name), adapter == "ftp", w.step)
 	case "imap":
 		p, err = newMailbox()
+	case "sql":
+		p, err = newTable(filepath.Join(w.root, name, dataDir))
 	case "smtp":
 		p, err = newMailServer(w.step)
 	default:
