@@ -165,7 +165,8 @@ type options struct {
 }
 
 // Exclusive declares that the protocol has no locking, so two handlers reading the same endpoint
-// would receive duplicates. Such locations must run on clustered hosts.
+// would receive duplicates. Such locations must run on clustered hosts, unless they meet
+// [Reads].Competing. Without this option, a location may run on every node at the same time.
 func Exclusive() Option { return func(o *options) { o.exclusive = true } }
 
 // Probes declares that the adapter's sinks implement [Prober], at least in some configurations.

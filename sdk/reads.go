@@ -55,6 +55,11 @@ type Reads struct {
 	// Lock is a condition under which the source allows only one reader at a time. Locations
 	// that both meet it may even have identical endpoints.
 	Lock string `json:"lock,omitempty"`
+	// Competing is a condition under which several nodes may read one location at the same time,
+	// although the adapter is [Exclusive]. Solitary names properties that rule this out when they are
+	// set, although the adapter is not.
+	Competing string   `json:"competing,omitempty"`
+	Solitary  []string `json:"solitary,omitempty"`
 	// Keys names the properties that affect item keys. When one changes, the location no longer
 	// recognizes the items it has delivered and kept, so it is held until an operator releases
 	// it.
@@ -77,8 +82,8 @@ func markReads(s *jsonschema.Schema, t reflect.Type) error {
 		return nil
 	}
 	r := declares.Reads()
-	single := []string{r.Directory, r.Depth, r.Pattern, r.IgnoreCase, r.Topic, r.Cursor, r.Keeps, r.Lock, r.Requires}
-	for _, named := range slices.Concat(single, r.Members, r.Equal, r.Filters, r.Shared, r.Keys) {
+	single := []string{r.Directory, r.Depth, r.Pattern, r.IgnoreCase, r.Topic, r.Cursor, r.Keeps, r.Lock, r.Competing, r.Requires}
+	for _, named := range slices.Concat(single, r.Members, r.Equal, r.Filters, r.Shared, r.Solitary, r.Keys) {
 		name, _, _ := strings.Cut(named, "=")
 		if _, ok := s.Properties.Get(name); name != "" && !ok {
 			return fmt.Errorf("the Reads method of %s: no such property %q", t, name)

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fairlead-io/fairlead/internal/overlap"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -26,7 +27,11 @@ func renderAdapter(p *page, a *api.Adapter) {
 	if a.Receive != nil {
 		renderSide(p, "RECEIVE LOCATIONS", a.Receive)
 		if a.Receive.Exclusive {
-			p.linef(warn, "A host with these locations must be clustered, because two readers would receive items twice.")
+			unless := ""
+			if name, value, ok := strings.Cut(overlap.Of(a.Receive.Schema).Competing, "="); ok {
+				unless = " unless they set " + name + ": " + value
+			}
+			p.linef(warn, "A host with these locations must be clustered%s, because two readers would receive items twice.", unless)
 		}
 	}
 	if a.Send != nil {

@@ -85,7 +85,7 @@ func locationLine(l *api.LocationStatus) string {
 		line += " by an operator"
 	}
 	if l.Node != "" {
-		line += " on " + l.Node
+		line += " on " + nodesOfLocation(l.Node, l.Nodes)
 	}
 	if l.NextPoll != nil {
 		line += ", next poll at " + localTime(l.NextPoll)
@@ -97,7 +97,7 @@ func renderLocations(p *page, locations []api.LocationStatus) {
 	rows := make([][]cell, 0, len(locations))
 	for i := range locations {
 		l := &locations[i]
-		rows = append(rows, []cell{{l.Name, bold}, {text: l.Host}, {text: l.Node}, state(l.State), count(l.Received, plain),
+		rows = append(rows, []cell{{l.Name, bold}, {text: l.Host}, {text: nodesOfLocation(l.Node, l.Nodes)}, state(l.State), count(l.Received, plain),
 			count(l.InFlight, plain), count(l.Settling, plain), count(l.InDoubt, warn), count(l.Suspended, warn), count(l.Held, warn),
 			{text: localTime(l.NextPoll)}, {l.LastError, warn}})
 	}
@@ -172,4 +172,12 @@ func renderBacklog(p *page, l *api.LocationStatus) {
 	if len(rows) > 0 {
 		p.section("EXPECTED", []string{"RULE", "STATE", "RECEIVED", "DUE"}, rows)
 	}
+}
+
+// nodesOfLocation lists the nodes that run a location.
+func nodesOfLocation(node string, nodes []string) string {
+	if len(nodes) == 0 {
+		return node
+	}
+	return strings.Join(nodes, ",")
 }

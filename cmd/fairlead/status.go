@@ -122,7 +122,7 @@ func renderStatus(p *page, s *api.Status) {
 
 	rows = nil
 	for _, l := range s.ReceiveLocations {
-		rows = append(rows, []cell{{l.Name, bold}, {text: l.Host}, {text: l.Adapter}, {text: l.Node}, state(l.State),
+		rows = append(rows, []cell{{l.Name, bold}, {text: l.Host}, {text: l.Adapter}, {text: nodesOfLocation(l.Node, l.Nodes)}, state(l.State),
 			count(l.Received, plain), count(l.InFlight, plain), count(l.InDoubt, warn), count(l.Suspended, warn),
 			{text: p.fit(l.LastItem, 32)}, {l.LastError, warn}, count(l.Undelivered, plain)})
 	}

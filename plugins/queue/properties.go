@@ -67,7 +67,7 @@ func (receiveProperties) Reads() sdk.Reads {
 	return sdk.Reads{
 		Cursor: "consumer", Topic: "subject", Wildcards: "*>",
 		Members: []string{"partitions"}, All: "all", Member: "partition",
-		Requires: "partitions", Refuse: true,
+		Requires: "partitions", Refuse: true, Solitary: []string{"partitions"},
 		Problem: "reads {{shared}}, which {{other}} also reads with the same consumer, so its messages would be delivered twice",
 		Remedy:  "assign each partition to only one location, or use a different consumer",
 	}

@@ -2784,7 +2784,7 @@ components:
           description: '`schema` is the JSON schema of the endpoint''s properties, exactly as the adapter provides it, so that the display order of properties is preserved.'
         exclusive:
           type: boolean
-          description: '`exclusive` is true if only one node may receive at a time, so the host must be clustered.'
+          description: '`exclusive` is true if only one node may receive at a time, so the host must be clustered unless the schema declares a condition for competing consumers.'
         probes:
           type: boolean
           description: '`probes` is true if the send side can check whether a message has already arrived.'
@@ -3488,6 +3488,10 @@ components:
         host: {type: string}
         adapter: {type: string}
         node: {type: string}
+        nodes:
+          items: {type: string}
+          type: array
+          description: '`nodes` lists the nodes that run a location whose host is not clustered. The counts are then their totals, and `node` is the one whose state is shown.'
         state:
           type: string
           description: '`state` is idle, polling, backing-off, stopped, outside-window or waiting-for-spool.'

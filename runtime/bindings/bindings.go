@@ -251,7 +251,7 @@ func (l *location) read() (err error) {
 }
 
 // SendingHosts returns the hosts that only send. The export does not record whether they were
-// clustered. Hosts that receive must always be clustered in Fairlead.
+// clustered. Hosts that receive are always clustered, which suits every source.
 func (x *Export) SendingHosts() []string {
 	receive, send := map[string]bool{}, map[string]bool{}
 	for _, l := range x.locations {

@@ -33,7 +33,7 @@ type Deployment struct {
 
 // Host is a set of adapter handlers that run and move together.
 type Host struct {
-	Clustered       bool         `json:"clustered" jsonschema:"default=false" jsonschema_description:"If true, exactly one node at a time runs the host; if false, every node runs it. Receive locations require true."`
+	Clustered       bool         `json:"clustered" jsonschema:"default=false" jsonschema_description:"If true, exactly one node at a time runs the host; if false, every node runs it, and its receive locations share the work. That requires sources that allow competing consumers, such as queues, listeners and files with claim: true."`
 	Group           string       `json:"group,omitempty" jsonschema_description:"Hosts in the same group always move together. Default: the host's name."`
 	Address         Addresses    `json:"address,omitempty" jsonschema_description:"Floating IP addresses that move with the host's group: one address, or a list of up to 16. Only Linux nodes with CAP_NET_ADMIN and CAP_NET_RAW can own the group. Default: none."`
 	PossibleOwners  []string     `json:"possible_owners,omitempty" jsonschema_description:"Nodes that may own the host. Default: every member."`

@@ -249,23 +249,7 @@ func (c *deploymentCheck) location(name string) {
 			c.errorf(p.with("schedule", "every"), "use at least 100ms; 30s suits most sources", "poll interval %s is too short", quoted(every))
 		}
 	}
-	c.clusteredHost(p, name)
-}
-
-// clusteredHost rejects locations on hosts that run on every node.
-func (c *deploymentCheck) clusteredHost(p keyPath, name string) {
-	host := c.text("receive_locations", name, "host")
-	if !c.has("hosts", host) || c.flag("hosts", host, "clustered", false) || c.isSuspect(keyPath{"hosts", host, "clustered"}) {
-		return
-	}
-	at := c.place(keyPath{"hosts", host}, true)
-	remedy := fmt.Sprintf("set clustered: true on host %s (line %d)", host, at.line)
-	adapter := c.text("receive_locations", name, "adapter")
-	if c.facts.Adapters[adapter].Exclusive {
-		c.errorf(p.with("host"), remedy, "host %s is not clustered, so every node would run this location, and %s cannot lock items at the source: items would be received more than once", host, adapter)
-		return
-	}
-	c.errorf(p.with("host"), remedy, "host %s is not clustered, and receive locations require a clustered host", host)
+	c.sharedLocation(name)
 }
 
 // unused warns of hosts, ports and routes that have no effect.

@@ -88,13 +88,6 @@ func TestInvalidDeployments(t *testing.T) {
 	}
 }
 
-func TestQueueLocationRequiresAClusteredHost(t *testing.T) {
-	text := strings.Replace(goodDeployment, "clustered: true", "clustered: false", 1)
-	text = strings.Replace(text, "adapter: ftp\n    endpoint: {address: \"ftp.example:21\"}", "adapter: queue\n    endpoint: {broker: b}", 1)
-	_, err := ParseDeployment("app.yaml", file(text), testFacts())
-	wantFindings(t, err, `app.yaml:6:11: receive_locations.orders.host: host intake is not clustered, and receive locations require a clustered host; set clustered: true on host intake (line 2)`)
-}
-
 func TestInvalidHosts(t *testing.T) {
 	_, err := ParseDeployment("app.yaml", file(`
 hosts:

@@ -84,6 +84,9 @@ func (e *NeedsVersionError) Error() string {
 // newer key is omitted if it has its default value; otherwise the error is a
 // [*NeedsVersionError].
 func (d *Deployment) EncodeFor(version uint32) ([]byte, error) {
+	if name := d.firstSharedLocation(); name != "" && version < versionOfSharing {
+		return nil, &NeedsVersionError{Key: "receive_locations." + name + " on a host that is not clustered", Version: versionOfSharing}
+	}
 	whole, err := d.Encode()
 	if err != nil {
 		return nil, err

@@ -48,6 +48,9 @@ func (c *checkpointStore) requestedLocked(link Link, m *adapterpb.Checkpoint) {
 
 // checkSupport also fails loads, so that a location picks up nothing that it cannot settle.
 func (c *checkpointStore) checkSupport() error {
+	if c.loc.Shared {
+		return errors.New("the location keeps a position in its source, which several nodes cannot share; set clustered: true on its host")
+	}
 	if cfg := &c.e.cfg; cfg.Checkpoint == nil || cfg.LedgerVersion == nil || cfg.LedgerVersion() < ledger.VersionOfCheckpoints {
 		return errors.New("the ledger cannot store checkpoints yet; finish upgrading all nodes")
 	}

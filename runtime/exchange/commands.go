@@ -33,7 +33,7 @@ type recaller struct{ *receiver }
 // command and a new suspension can cancel out in the count; the command is then detected as soon
 // as this owner has counted the suspension.
 func (c *recaller) commandsPending() bool {
-	if c.e.cfg.Suspended == nil {
+	if c.e.cfg.Suspended == nil || c.loc.Shared { // the count would include other nodes' items
 		return true
 	}
 	now := c.e.cfg.Suspended(c.loc.record())

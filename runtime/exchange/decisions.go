@@ -21,7 +21,7 @@ func (d *delivery) recordRetake() {
 	switch {
 	case fate.GetRecall():
 		why = "the message was resumed"
-	case fate.GetEpoch() != 0 && fate.GetEpoch() != d.r.e.cfg.Tenure.Epoch:
+	case !d.r.loc.Shared && fate.GetEpoch() != 0 && fate.GetEpoch() != d.r.e.cfg.Tenure.Epoch:
 		why = fmt.Sprintf("a previous owner started this delivery (epoch %d, now %d)", fate.GetEpoch(), d.r.e.cfg.Tenure.Epoch)
 	}
 	if d.fate.isInDoubt() && !fate.IsUnsent() {

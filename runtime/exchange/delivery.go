@@ -49,6 +49,8 @@ type delivery struct {
 	uncounted bool
 	// answered means that the sender of a request has been given an answer.
 	answered bool
+	// unlocked means that the change that releases the item's lock has been requested.
+	unlocked bool
 }
 
 func newDelivery(r *receiver, next candidate, fate *pb.Fate, inDoubt bool) *delivery {

@@ -1,6 +1,8 @@
 package exchange
 
 import (
+	"time"
+
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -89,49 +91,68 @@ func (p *dispatcher) enqueueLocked(c candidate) {
 		}
 		c.lane = lane
 	}
+	if p.loc.Shared && c.seen.IsZero() {
+		c.seen = time.Now()
+	}
 	p.noteBlockerLocked(c)
 	p.waiting.add(c)
 }
 
 // startLocked starts deliveries while max_in_flight allows and items are waiting.
 func (p *dispatcher) startLocked() {
-	for p.files == nil && p.hasCapacityLocked() && !p.stopping && p.holds.reasonLocked() == "" && p.tasks.ctx.Err() == nil {
+	for p.hasCapacityLocked() && p.isOpenLocked() {
 		next, ok := p.waiting.next()
 		if !ok {
 			return
 		}
 		key := next.item.GetKey()
 		delete(p.kept.queued, key)
-		if p.inFlight[key] != nil {
+		if p.inFlight[key] != nil || p.sharing.locking[key] {
 			if next.pushed {
 				// The broker gave up on the offer in flight and expects an answer to the new one.
 				p.reoffered[key] = next
 			}
 			continue // the delivery in flight will free the lane
 		}
-		var fate *pb.Fate
-		inDoubt := false
-		if k := p.fates.byKey[key]; k != nil {
-			fate, inDoubt = k.fate, k.inDoubt
+		if p.loc.Shared {
+			p.sharing.lockLocked(next)
 		} else {
-			inDoubt = p.kept.has(key) && !p.kept.unsent[key] // a previous owner's intent may have committed without a reply
+			p.beginLocked(next)
 		}
-		action := p.actionLocked(next, fate)
-		if action == noAction || p.isInspectingLocked(key) || p.deferOfferLocked(next) { // the item is listed or queued again later
-			p.waiting.done(next.lane)
-			continue
-		}
-		if action == deliverNew && next.isListed() && p.readFailures[key] == 0 && !p.pollLimit.take(next.item.GetSize()) {
-			p.pollLimit.closed = p.loc.Ordered
-			p.waiting.done(next.lane) // the next listing will have the item again
-			continue
-		}
-		d := newDelivery(p.receiver, next, fate, inDoubt)
-		p.inFlight[key] = d
-		delete(p.kept.unsent, key)
-		p.e.committer.countActive(1)
-		p.launch(d, action)
 	}
+}
+
+// isOpenLocked reports whether the location may start deliveries.
+func (p *dispatcher) isOpenLocked() bool {
+	return p.files == nil && !p.stopping && p.holds.reasonLocked() == "" && p.tasks.ctx.Err() == nil
+}
+
+// beginLocked starts a candidate's delivery if it needs one now, and reports whether it did.
+func (p *dispatcher) beginLocked(next candidate) bool {
+	key := next.item.GetKey()
+	var fate *pb.Fate
+	inDoubt := false
+	if k := p.fates.byKey[key]; k != nil {
+		fate, inDoubt = k.fate, k.inDoubt
+	} else {
+		inDoubt = p.kept.has(key) && !p.kept.unsent[key] // a previous owner's intent may have committed without a reply
+	}
+	action := p.actionLocked(next, fate)
+	if action == noAction || p.isInspectingLocked(key) || p.deferOfferLocked(next) { // the item is listed or queued again later
+		p.waiting.done(next.lane)
+		return false
+	}
+	if action == deliverNew && next.isListed() && p.readFailures[key] == 0 && !p.pollLimit.take(next.item.GetSize()) {
+		p.pollLimit.closed = p.loc.Ordered
+		p.waiting.done(next.lane) // the next listing will have the item again
+		return false
+	}
+	d := newDelivery(p.receiver, next, fate, inDoubt)
+	p.inFlight[key] = d
+	delete(p.kept.unsent, key)
+	p.e.committer.countActive(1)
+	p.launch(d, action)
+	return true
 }
 
 // action chooses an item's next step.
@@ -163,6 +184,9 @@ func (p *dispatcher) launch(d *delivery, a action) {
 	p.e.work(func() {
 		d.run(p.tasks.ctx, a)
 		p.e.committer.countActive(-1)
+		if !d.unlocked {
+			p.sharing.unlock(p.tasks.ctx, d.candidate)
+		}
 		p.finished(d)
 	})
 }
@@ -170,7 +194,7 @@ func (p *dispatcher) launch(d *delivery, a action) {
 // hasCapacityLocked reports whether another delivery may start. Up to the maxRetrying limit,
 // deliveries waiting for a retry do not count against max_in_flight.
 func (p *dispatcher) hasCapacityLocked() bool {
-	return len(p.inFlight)-min(p.retrying, maxRetrying*p.loc.MaxInFlight) < p.loc.MaxInFlight
+	return len(p.inFlight)+len(p.sharing.locking)-min(p.retrying, maxRetrying*p.loc.MaxInFlight) < p.loc.MaxInFlight
 }
 
 // countRetrying adjusts the number of deliveries waiting for a retry.

@@ -3,6 +3,7 @@ package exchange
 import (
 	"cmp"
 	"context"
+	"iter"
 	"log/slog"
 	"sync"
 	"time"
@@ -70,6 +71,9 @@ type Location struct {
 	// unchanged. HoldsClaims means that this location holds claim content.
 	Claims      string
 	HoldsClaims bool
+	// Shared means that other nodes run the location too; see shared.go. It requires Config.View,
+	// and excludes Ordered, KeepShared, claims and polls at fixed times.
+	Shared bool `json:",omitempty"`
 	// Timetable controls when the location polls for items.
 	Timetable Timetable
 	// Stopped means that an operator has stopped the location.
@@ -112,6 +116,11 @@ type Config struct {
 	// it matches the exchange's own count, there are no new operator commands for suspended
 	// items. If Suspended is nil, the exchange checks every suspended item instead.
 	Suspended func(record string) int
+	// View calls its argument with the replica's state, and AllFates iterates over a record's fates
+	// there. Only shared locations need them. If View is set, Propose must not return nil before the
+	// replica has applied the command.
+	View     func(func(*pb.State))
+	AllFates func(record string) iter.Seq2[string, *pb.Fate]
 	// LedgerVersion returns the version of the replica's state machine. Staged sends require
 	// ledger.VersionOfProgress or later. If LedgerVersion is nil, sends are never staged.
 	LedgerVersion func() uint32
@@ -168,6 +177,7 @@ type Exchange struct {
 	tasks     sync.WaitGroup
 	workers   *workers.Pool // for deliveries; tasks include the workers
 	sendPorts *sendPorts
+	locks     itemLocks
 }
 
 // New starts an exchange. Its locations are idle until Attach gives them handlers.
@@ -193,6 +203,10 @@ func New(cfg Config) *Exchange {
 			cfg.Fenced(err)
 		}
 	}, cfg.Log)
+	e.locks.e = e
+	if cfg.View != nil {
+		e.tasks.Go(func() { e.locks.run(ctx) })
+	}
 	for _, l := range cfg.Locations {
 		e.Add(l, fates[l.Name])
 	}

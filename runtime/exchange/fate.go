@@ -72,7 +72,7 @@ func (f *itemFate) commit(ctx context.Context, changes ...*pb.FateChange) error 
 	}
 	durable := !f.skipsLedger()
 	for _, change := range changes {
-		change.Location, change.Key = f.r.loc.record(), f.item.GetKey()
+		change.Location, change.Key, change.Token = f.r.loc.record(), f.item.GetKey(), f.token
 	}
 	if durable {
 		err := f.r.e.committer.commit(ctx, changes...)

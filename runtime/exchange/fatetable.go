@@ -88,10 +88,14 @@ func (t *fateTable) commitIdle(ctx context.Context, changes []*pb.FateChange) {
 		return
 	}
 	if err := t.e.committer.commit(ctx, changes...); err != nil {
-		if ctx.Err() == nil && len(changes) > 1 { // retry one by one to isolate the rejected change
+		// At a shared location, another node could act between two changes to one item.
+		together := t.loc.Shared && changes[0].GetKey() == changes[len(changes)-1].GetKey()
+		if ctx.Err() == nil && len(changes) > 1 && !together { // retry one by one to isolate the rejected change
 			for _, change := range changes {
 				t.commitIdle(ctx, []*pb.FateChange{change})
 			}
+		} else if t.loc.Shared {
+			t.sharing.refused(changes[0].GetKey())
 		} else if ctx.Err() == nil {
 			t.log.Warn("cannot commit delivery state", "item", changes[0].GetKey(), "error", err)
 		}
@@ -161,6 +165,10 @@ func (t *fateTable) applyCommitted(change *pb.FateChange) {
 	var was *pb.Fate
 	if k := t.byKey[change.GetKey()]; k != nil {
 		was = k.fate
+	}
+	if t.loc.Shared { // another node may have had the item in the meantime
+		t.sharing.refreshLocked(change.GetKey())
+		return
 	}
 	next, err := ledger.NextFate(was, change, t.e.cfg.Tenure.Epoch, time.Now().UnixMilli())
 	if err != nil {

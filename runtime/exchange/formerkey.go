@@ -22,7 +22,7 @@ func (p *dispatcher) askForFormerKeyLocked(o *adapterpb.Offer) bool {
 }
 
 func (p *dispatcher) needsFormerKeyLocked(o *adapterpb.Offer) bool {
-	known := func(key string) bool { return p.fates.byKey[key] != nil || p.inFlight[key] != nil }
+	known := func(key string) bool { return p.sharing.fateLocked(key) != nil || p.inFlight[key] != nil }
 	if o.GetFormerKey() == "" || known(o.GetItem().GetKey()) {
 		return false
 	}

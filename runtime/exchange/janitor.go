@@ -57,6 +57,9 @@ func (j *janitor) run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-tick.C:
+			if j.loc.Shared && !j.sharing.tend(ctx) {
+				continue
+			}
 			now := time.Now()
 			j.recalls.applyCommands()
 			j.recalls.request(ctx, now)
@@ -74,7 +77,7 @@ func (j *janitor) run(ctx context.Context) {
 }
 
 func (j *janitor) commitDue(ctx context.Context, due map[string]absence) {
-	j.commitAbsences(ctx, j.kept.release(due))
+	j.commitAbsences(ctx, j.kept.release(j.sharing.current(due)))
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.forgetting = nil
@@ -90,7 +93,7 @@ func (j *janitor) expiredItems(now time.Time) map[string]absence {
 	for len(j.expiring) > 0 {
 		next := j.expiring[0]
 		age := now.Sub(next.since)
-		if age < settledGrace && (len(j.expiring) <= maxSettled || age < minSettledGrace) || j.mayRedeliverLocked(next.since, now) {
+		if age < settledGrace && (len(j.expiring) <= maxSettled || j.loc.Shared || age < minSettledGrace) || j.mayRedeliverLocked(next.since, now) {
 			break
 		}
 		j.expiring = j.expiring[1:]

@@ -128,18 +128,18 @@ func (c *keptItems) check(ctx context.Context) {
 			key = strings.TrimPrefix(key, replyKeyPrefix)
 		}
 		c.mu.Lock()
-		k, busy := c.fates.byKey[key], c.deliveries.inFlight[key] != nil
+		fate, busy := c.sharing.fateLocked(key), c.deliveries.inFlight[key] != nil
 		c.mu.Unlock()
 		switch {
 		case busy:
 		case isReply(item.Item):
-			if k == nil {
+			if fate == nil {
 				c.drop(item.Item.GetKey())
 			}
-		case k == nil && item.Known, k != nil && isFinished(k.fate, item.Item):
+		case fate == nil && item.Known, isFinished(fate, item.Item):
 			c.drop(key)
-		case k != nil && k.fate.GetState() == pb.Fate_SUSPENDED && lacksContent(k.fate.GetReason()):
-			c.resume(ctx, key, k.fate)
+		case fate.GetState() == pb.Fate_SUSPENDED && lacksContent(fate.GetReason()):
+			c.resume(ctx, key, fate)
 		}
 	}
 	c.mu.Lock()
@@ -162,7 +162,7 @@ func (c *keptItems) enqueueLocked() {
 		return
 	}
 	for _, item := range c.store.Items(c.loc.record()) {
-		if key := item.Item.GetKey(); !isReply(item.Item) && (c.fates.byKey[key] != nil || !item.Known) {
+		if key := item.Item.GetKey(); !isReply(item.Item) && (c.sharing.fateLocked(key) != nil || !item.Known) {
 			c.enqueueOneLocked(item.Item, isResend(key, item.Message))
 		}
 	}
@@ -170,11 +170,11 @@ func (c *keptItems) enqueueLocked() {
 
 func (c *keptItems) enqueueOneLocked(item *adapterpb.Item, resend bool) {
 	key := item.GetKey()
-	k := c.fates.byKey[key]
-	if c.holds.stopped || c.queued[key] || c.deliveries.inFlight[key] != nil || k != nil && actionFor(k.fate, item.GetKept(), false) == noAction {
+	fate := c.sharing.fateLocked(key)
+	if c.holds.stopped || c.queued[key] || c.deliveries.inFlight[key] != nil || actionFor(fate, item.GetKept(), false) == noAction {
 		return
 	}
-	if k == nil && c.awaitsFirstIntent(item) {
+	if fate == nil && c.awaitsFirstIntent(item) {
 		c.unsent[key] = true
 	}
 	c.queued[key] = true

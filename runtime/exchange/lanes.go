@@ -16,6 +16,10 @@ type candidate struct {
 	lane    string // the value of order_by
 	// For a request: when it came, and when its sender stops waiting. See requests.go.
 	offered, deadline time.Time
+	// seen is when the source last showed the item, and token identifies this node's lock on it. Both
+	// are set only at a shared location.
+	seen  time.Time
+	token uint64
 }
 
 // isListed reports whether the item comes from a listing of a polled source.

@@ -47,6 +47,10 @@ func (s *listingState) addLocked(l *adapterpb.Listing) {
 		if k != nil {
 			fate, k.absent, k.listed, k.likeness = k.fate, 0, true, s.keys[key]
 		}
+		if s.loc.Shared {
+			s.sharing.listedLocked(item)
+			continue
+		}
 		action := s.deliveries.actionLocked(candidate{item: item}, fate)
 		if action == noAction {
 			continue

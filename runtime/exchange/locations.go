@@ -22,6 +22,9 @@ func (e *Exchange) Add(l Location, fates map[string]*pb.Fate) {
 	e.receivers.set(l.Name, r)
 	r.tasks.start(r.janitor.run)
 	r.tasks.start(r.schedule.run)
+	if l.Shared {
+		r.tasks.start(r.sharing.run)
+	}
 	if l.KeepShared {
 		r.tasks.start(r.kept.watch)
 	}
@@ -63,6 +66,7 @@ func (e *Exchange) Remove(ctx context.Context, locations []string) {
 	closing.Wait()
 	if len(locations) > 0 {
 		e.committer.sync(ctx)
+		e.locks.releaseUnused(ctx)
 	}
 }
 

@@ -60,6 +60,7 @@ func (h *outageHold) observeLocked(m *adapterpb.FromAdapter) {
 		for s := range h.blocked {
 			h.blocked[s]++
 		}
+		h.sharing.reclaimed = len(h.sharing.blocked) > 0
 		h.schedule.nudge()
 	}
 }
@@ -87,7 +88,7 @@ func (h *outageHold) state(now time.Time) (paused bool, check time.Time) {
 	if watch {
 		check = now.Add(outageCheckInterval)
 	}
-	return port != "", check
+	return port != "" || h.sharing.reclaimed, check
 }
 
 // describeLocked returns the state and error to show for a paused location. ok is false if it is
@@ -96,10 +97,12 @@ func (h *outageHold) state(now time.Time) (paused bool, check time.Time) {
 func (h *outageHold) describeLocked(now time.Time) (state, lastError string, ok bool) {
 	name, _ := h.portLocked(now)
 	port := h.e.sendPorts.get(name)
-	if port == nil {
+	const reason = ", so that the broker does not redeliver messages until it drops them"
+	if port == nil && h.sharing.reclaimed {
+		return "backing-off", "not receiving until another node finishes the messages that were redelivered here" + reason, true
+	} else if port == nil {
 		return "", "", false
 	}
-	const reason = ", so that the broker does not redeliver messages until it drops them"
 	switch why, _ := port.shut(now); {
 	case why == "":
 		return "backing-off", "not receiving until send port " + name + " recovers" + reason, true

@@ -36,6 +36,7 @@ type receiver struct {
 	removals   removals
 	checkpoint checkpointStore
 	status     locationStatus
+	sharing    sharing
 	files      *claimFiles // nil unless the location holds claim content
 }
 
@@ -58,6 +59,10 @@ func newReceiver(e *Exchange, l Location, fates map[string]*pb.Fate) *receiver {
 	r.requests = requestIntake{receiver: r, storing: map[string]*delivery{}}
 	r.checkpoint = checkpointStore{receiver: r}
 	r.fates = fateTable{receiver: r}
+	r.sharing = sharing{receiver: r, locking: map[string]bool{}, blocked: map[string]candidate{}}
+	if l.Shared {
+		r.loc.AtLeastOnce, fates = false, nil // other nodes need the fates, and sharing.tend loads this node's
+	}
 	r.fates.load(fates)
 	r.requests.sortLocked()
 	return r
@@ -73,6 +78,7 @@ func (r *receiver) attach(link Link) {
 	r.deliveries.waiting.clear()
 	clear(r.deliveries.reoffered)
 	clear(r.kept.queued)
+	clear(r.sharing.blocked)
 	r.status.backlog.reported = nil
 	for _, k := range r.fates.byKey {
 		k.recalled = time.Time{}

@@ -47,6 +47,8 @@ func (q *requestIntake) offeredLocked(o *adapterpb.Offer) {
 	key := c.item.GetKey()
 	id, fingerprint, known := q.knownLocked(key)
 	switch {
+	case q.loc.Shared: // the fate is known only once the key is locked
+		q.deliveries.enqueueLocked(c)
 	case q.storing[key] != nil: // its answer goes to whoever is waiting then
 	case known && (fingerprint != c.item.GetRequest().GetFingerprint() || q.loc.storesFirst() && q.isSafeLocked(key)):
 		q.sendLater(answerOf(q.loc.Name, key, adapterpb.Verdict_VERDICT_DELIVERED, "", &adapterpb.Answer{MessageId: id, Fingerprint: fingerprint}))

@@ -66,7 +66,10 @@ func (d *delivery) noteSettled(ctx context.Context) {
 		return
 	}
 	change := &pb.FateChange{Location: d.r.loc.record(), Key: d.item.GetKey(), Change: &pb.FateChange_Settled{Settled: &pb.Settled{}}}
+	token := d.token
+	change.Token, d.unlocked = token, true // the ledger releases the lock with this change
 	d.r.e.committer.commitLater(ctx, change, func(err error) {
+		d.r.e.locks.retire(token)
 		if err != nil {
 			return // the tenure has ended, or the item's fate was forgotten
 		}

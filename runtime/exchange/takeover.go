@@ -14,7 +14,7 @@ import (
 // item, after a deployment has split or merged locations. The message keeps its ID and progress.
 // This is safe only if the other location has certainly stopped; otherwise carryOver decides.
 func (d *delivery) takeOver(ctx context.Context) error {
-	if d.currentFate() != nil {
+	if d.currentFate() != nil || d.r.loc.Shared { // other nodes may still run the other location
 		return nil
 	}
 	key := d.item.GetKey()

@@ -151,12 +151,20 @@ func (w *world) owner(ports map[string]PortPolicy) (*Exchange, *source) {
 		must(w.apply(&pb.Command{Kind: &pb.Command_Expire{Expire: &pb.Expire{Incarnation: old, Placements: []*pb.Placement{place}}}}))
 	}
 	w.epoch++
+	return w.start(ownership.Tenure{Group: "g", Incarnation: id, Epoch: w.epoch}, ports, func(*Config) {})
+}
+
+// start starts an exchange, whose configuration edit may change. The caller holds w.mu.
+func (w *world) start(tenure ownership.Tenure, ports map[string]PortPolicy, edit func(*Config)) (*Exchange, *source) {
+	w.t.Helper()
 	fates := map[string]map[string]*pb.Fate{"in": {}}
 	for key, f := range w.machine.State().GetLocations()["in"].GetFates() {
 		fates["in"][key] = proto.CloneOf(f)
 	}
 	spool, err := OpenSpool(w.t.TempDir(), 1<<30)
-	must(err)
+	if err != nil {
+		w.t.Fatal(err)
+	}
 	var to []string
 	for name := range ports {
 		to = append(to, name)
@@ -171,7 +179,7 @@ func (w *world) owner(ports map[string]PortPolicy) (*Exchange, *source) {
 	}
 	cfg := Config{
 		Node: w.node, Kept: w.disks[w.node], Traffic: w.traffic, Tracer: w.tracer,
-		Tenure:    ownership.Tenure{Group: "g", Incarnation: id, Epoch: w.epoch},
+		Tenure:    tenure,
 		Locations: append([]Location{location}, w.more...),
 		Tell: func(h Event) {
 			w.mu.Lock()
@@ -216,6 +224,7 @@ func (w *world) owner(ports map[string]PortPolicy) (*Exchange, *source) {
 	if w.servers != nil {
 		cfg.KeptShared, cfg.Locations[0].KeepShared = w.servers, true
 	}
+	edit(&cfg)
 	e := New(cfg)
 	s := &source{w: w, e: e, done: make(chan struct{})}
 	w.cut = func() { e.cancel() }

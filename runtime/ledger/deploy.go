@@ -59,6 +59,7 @@ func (m *Machine) deploy(d *pb.Deploy) error {
 			m.s.Holders[location] = group
 		}
 	}
+	m.dropEndedLocks()
 	// An owned group that was removed from the deployment remains until its owner has stopped
 	// acting and released it.
 	for _, name := range sortedKeys(m.s.Groups) {
@@ -90,11 +91,12 @@ func (m *Machine) transferLocations(group string) {
 	for _, location := range sortedKeys(m.s.Holders) {
 		switch to := belongs[location]; {
 		case m.s.Holders[location] != group || to == group:
+		case group == Shared && m.hasLocks(location):
 		case to == "":
 			delete(m.s.Holders, location)
 		default:
 			m.s.Holders[location] = to
-			m.event(&pb.Event{Kind: "location-moved", Group: to, GapMs: -1, Text: fmt.Sprintf("location %s moved from group %s to %s", location, group, to)})
+			m.event(&pb.Event{Kind: "location-moved", Group: to, GapMs: -1, Text: movedText(location, group, to)})
 		}
 	}
 }

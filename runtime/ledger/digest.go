@@ -43,6 +43,11 @@ func (m *Machine) computeDigest() Digest {
 	for location, group := range m.s.Holders {
 		sum ^= hash("holder", []string{location, group})
 	}
+	for record, locks := range m.s.Locks {
+		for key, l := range locks.GetByKey() {
+			sum ^= hash("lock", []string{record, key, l.Incarnation}, l.Token)
+		}
+	}
 	for key, r := range m.s.Records {
 		sum ^= hash("record", []string{key, r.Location, r.Source, string(r.Resolved)}, r.Deployment, r.Settings, r.SettingsDeployment)
 		if r.ItemKeys != "" || len(r.Predecessors) > 0 {

@@ -12,6 +12,9 @@ import (
 // batch has no effect unless it carries the group's current epoch, regardless of which node sent
 // it or how late it arrives.
 func (m *Machine) fates(b *pb.FateBatch) error {
+	if b.GetGroup() == "" && m.s.Version >= VersionOfSharing {
+		return m.sharedFates(b)
+	}
 	g := m.s.Groups[b.GetGroup()]
 	if g == nil || g.Incarnation != b.GetIncarnation() || g.Epoch != b.GetEpoch() || m.live(b.GetIncarnation()) == nil {
 		return fmt.Errorf("update fates of group %q at epoch %d: %w", b.GetGroup(), b.GetEpoch(), ErrFenced)
@@ -57,7 +60,13 @@ func (m *Machine) fates(b *pb.FateBatch) error {
 	for _, itemID := range order {
 		m.setFate(itemID.location, itemID.key, changed[itemID])
 	}
-	for _, c := range b.GetChanges() {
+	m.recordEffects(g, b.GetChanges())
+	return nil
+}
+
+// recordEffects records the events, notices and polls of a group's applied changes.
+func (m *Machine) recordEffects(g *pb.Group, changes []*pb.FateChange) {
+	for _, c := range changes {
 		if s := c.GetSuspend(); s != nil {
 			m.itemEvent(&pb.Event{Kind: "item-suspended", Group: g.Name, Epoch: g.Epoch, GapMs: -1,
 				Text: fmt.Sprintf("location %s, item %q: %s", m.locationOf(c.GetLocation()), c.GetKey(), s.GetReason())})
@@ -72,7 +81,6 @@ func (m *Machine) fates(b *pb.FateBatch) error {
 				Text: fmt.Sprintf("location %s, message %s (%s), port %s: %s", m.locationOf(c.GetLocation()), n.GetMessageId(), n.GetName(), n.GetPort(), n.GetText())})
 		}
 	}
-	return nil
 }
 
 // versionOfFormerReaders is the first version in which readLast applies.

@@ -174,7 +174,7 @@ func (m *Machine) rename(d *pb.Deploy, inherited map[string]string) {
 		}
 		m.nameRecord(key, location)
 		to[was] = location
-		if holder := holders[was]; m.s.Groups[holder].GetOwner() != "" {
+		if holder := holders[was]; m.s.Groups[holder].GetOwner() != "" || holder == Shared {
 			m.s.Holders[location] = holder
 		}
 		m.event(&pb.Event{Kind: "location-moved", GapMs: -1, Text: fmt.Sprintf("location %s was renamed to %s, with %s", was, location, countOf(len(m.s.Locations[key].GetFates()), "known item"))})

@@ -164,7 +164,9 @@ func countOf(n int, what string) string {
 // confirmSource records the hash of a source's identity once the owner has resolved its references.
 func (m *Machine) confirmSource(c *pb.ConfirmSource) error {
 	g := m.s.Groups[c.GetGroup()]
-	if g == nil || g.Incarnation != c.GetIncarnation() || g.Epoch != c.GetEpoch() || m.live(c.GetIncarnation()) == nil {
+	owns := g != nil && g.Incarnation == c.GetIncarnation() && g.Epoch == c.GetEpoch()
+	shares := c.GetGroup() == "" && m.s.Version >= VersionOfSharing
+	if !owns && !shares || m.live(c.GetIncarnation()) == nil {
 		return fmt.Errorf("confirm source of %q at epoch %d: %w", c.GetRecord(), c.GetEpoch(), ErrFenced)
 	}
 	r := m.s.Records[c.GetRecord()]

@@ -185,6 +185,7 @@ func (m *Machine) endSession(s *pb.Session, cause, reason string, next []*pb.Pla
 		m.changeOwner(g, p, cause, s.GrantedAtMs)
 		m.forgetRetired(name)
 	}
+	m.dropEndedLocks()
 }
 
 // node returns the node's entry in the state, creating it if necessary.
@@ -207,5 +208,6 @@ func (m *Machine) leave(l *pb.Leave) error {
 	}
 	s.Expired, s.Left, s.ExpiredReason = true, true, "left"
 	m.event(&pb.Event{Kind: "node-left", Node: s.Node, Text: s.Node + " shut down cleanly"})
+	m.dropEndedLocks()
 	return nil
 }

@@ -41,6 +41,9 @@ func (m *Machine) checkTakeOver(group, key string, t *pb.TakeOver) error {
 	if !former && (t.GetFormer() || m.s.Holders[location] != group) {
 		return fmt.Errorf("%w: location %q is deployed in another group", ErrIllegal, location)
 	}
+	if LockOf(m.s, t.GetFrom(), key) != nil {
+		return fmt.Errorf("%w: a node is still working on item %q at location %q", ErrIllegal, key, location)
+	}
 	if was.GetMessageId() != t.GetFate().GetMessageId() || was.GetState() != pb.Fate_INTENDED && was.GetState() != pb.Fate_SUSPENDED {
 		return fmt.Errorf("%w: item %q is not in flight or suspended at location %q", ErrIllegal, key, location)
 	}

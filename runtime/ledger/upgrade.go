@@ -17,7 +17,7 @@ import (
 //	5  Progress, Notice, Intend.unsent; a repeated Intend adds the content's hash;
 //	   destinations: State.ports, Delivered.destination, Suspend.keep_deliveries,
 //	   Redirect.renamed; Record.predecessors, Record.item_keys; RecordDrill; SetSettings;
-//	   SetAddresses
+//	   SetAddresses; shared locations: State.locks, Locking
 const MachineVersion = 5
 
 // VersionOfProgress is the first version in which the ledger records a message's progress at each

@@ -52,6 +52,8 @@ type Host struct {
 // Node describes the node for which a plan is made.
 type Node struct {
 	Witness bool
+	// Leaving means that the node is shutting down, and no longer takes part in shared locations.
+	Leaving bool
 	// OS is the node's operating system, as in runtime.GOOS.
 	OS string
 	// Adapter returns the checksum of an adapter's binary, and whether the node has one.
@@ -88,11 +90,19 @@ func FactsOf(s *pb.State, group string) Facts {
 		f.secrets[name] = secret.GetChanged()
 	}
 	for location, holder := range f.holders {
-		if holder == group {
+		if holder == holderName(group) {
 			f.records[location] = RecordOf(s, location)
 		}
 	}
 	return f
+}
+
+// holderName returns the name under which the ledger lists a group's locations.
+func holderName(group string) string {
+	if group == ownership.Local {
+		return ledger.Shared
+	}
+	return group
 }
 
 // Of returns the plan for a group on the node. An error means that the deployment requires a
@@ -121,11 +131,11 @@ func Of(group string, f Facts, v *deployed.Version, n Node) (*Group, error) {
 	addClaimChecks(g.Ports, d)
 	for _, name := range hosts {
 		if !f.stopped[name] && (group != ownership.Local || n.runs(d, name) && f.paths.fit(n.OS, v.Paths[name])) {
-			g.addHost(routes, d, name, func(location string) bool { return f.holders[location] == group }, n)
+			g.addHost(routes, d, name, func(location string) bool { return f.holders[location] == holderName(group) && n.reads(d, location) }, n)
 		}
 	}
 	for _, location := range slices.Sorted(maps.Keys(f.holders)) {
-		if f.holders[location] == group && d.LocationGroup(location) != group {
+		if f.holders[location] == group && (d.LocationGroup(location) != group || d.IsShared(location)) {
 			g.Foreign = append(g.Foreign, location)
 		}
 	}
@@ -157,6 +167,15 @@ func (n Node) runs(d *config.Deployment, name string) bool {
 	return true
 }
 
+// reads reports whether the node may run a location of one of its hosts.
+func (n Node) reads(d *config.Deployment, location string) bool {
+	if !d.IsShared(location) {
+		return true
+	}
+	_, ok := n.Adapter(d.ReceiveLocations[location].Adapter)
+	return ok && !n.Leaving
+}
+
 func (g *Group) addHost(routes *route.Table, d *config.Deployment, name string, held func(location string) bool, n Node) {
 	r := d.Hosts[name].Restart
 	h := Host{
@@ -171,7 +190,7 @@ func (g *Group) addHost(routes *route.Table, d *config.Deployment, name string, 
 			continue
 		}
 		of := exchangeLocation(location, l, routes)
-		of.Stopped = n.Stopped(location, true)
+		of.Stopped, of.Shared = n.Stopped(location, true), d.IsShared(location)
 		g.Locations = append(g.Locations, of)
 		h.Endpoints[l.Adapter] = append(h.Endpoints[l.Adapter], locationEndpoint(location, l, &of))
 	}

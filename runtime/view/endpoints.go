@@ -52,6 +52,9 @@ func locationStatuses(state *pb.State, plan *deployed.Version, reports map[strin
 		l, record := d.ReceiveLocations[name], ledger.RecordOf(state, name)
 		owner := state.GetGroups()[d.GroupOf(l.Host)].GetOwner()
 		st, runs := reports[owner].Locations[name]
+		if d.IsShared(name) {
+			st, runs = sharedStatus(name, reports, u.Of(record))
+		}
 		if !runs {
 			st = api.LocationStatus{State: "stopped", Suspended: u.Of(record).Suspended, InDoubt: u.Of(record).Intended, KeptOn: kept[record]}
 		}

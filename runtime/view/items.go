@@ -32,6 +32,7 @@ type recordFacts struct {
 	source   string
 	owner    string // owner of the location's group
 	epoch    uint64
+	shared   bool // every node runs the location
 }
 
 func (v *View) items() *items {
@@ -49,7 +50,7 @@ func (x *items) record(key string) *recordFacts {
 		if d := x.v.cfg.Deployed.Of(s); d != nil {
 			r.location = d.ReceiveLocations[r.name]
 			g := s.GetGroups()[d.LocationGroup(r.name)]
-			r.owner, r.epoch = g.GetOwner(), g.GetEpoch()
+			r.owner, r.epoch, r.shared = g.GetOwner(), g.GetEpoch(), d.IsShared(r.name)
 		}
 	})
 	x.records[key] = r
@@ -166,6 +167,9 @@ func (x *items) message(i ledger.Item) api.Message {
 		m.State = api.MessageDiscarded
 	default:
 		m.State = api.MessageSettled
+	}
+	if r.shared {
+		x.locateShared(&m, i)
 	}
 	undecided := f.GetState() == pb.Fate_SUSPENDED || f.GetState() == pb.Fate_INTENDED
 	if undecided {

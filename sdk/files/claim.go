@@ -32,6 +32,10 @@ const (
 // former owner that wakes up late: it can delete only names with its own epoch, and its
 // successor has already adopted the file by renaming it to a later one.
 //
+// On a host that is not clustered, the epoch is 0 on every node. All nodes then list each other's
+// claims, and the runtime's lock on an item decides which of them reads and removes the file. They
+// adopt the claims of every epoch, which date from when the host was clustered.
+//
 // If a location's settings no longer select a file that it claimed, it releases the claim by
 // renaming the file to a claim without a location, which any location in the cluster may adopt.
 // Restoring the original name would be unsafe, because a partner may be writing to that name.
@@ -250,7 +254,7 @@ func (c *Claims) original(base string) (name, why string) {
 		return base, ""
 	case c == nil || !c.owns(made):
 		return base, "claimed by another receive location or another cluster"
-	case made.location == c.location && made.epoch > c.epoch:
+	case made.location == c.location && made.epoch > c.epoch && c.epoch != 0:
 		return base, fmt.Sprintf("claimed under epoch %d by a later owner; this owner's epoch is %d", made.epoch, c.epoch)
 	}
 	return made.name, ""

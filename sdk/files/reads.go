@@ -9,7 +9,8 @@ func Reads() sdk.Reads {
 		Directory: "directory", Depth: "max_depth", Pattern: "pattern", IgnoreCase: "ignore_case",
 		Filters: []string{"regexp", "exclude", "exclude_directories", "min_age", "max_size", "done_file"},
 		Keeps:   "after_delivery=keep", Shared: []string{"claim=true"}, Keys: []string{"retake", "retake_interval"},
-		Problem: "can pick up the same files as {{other}}: {{shared}}",
-		Remedy:  "use patterns that do not overlap, or use one location and list all ports under to",
+		Competing: "claim=true",
+		Problem:   "can pick up the same files as {{other}}: {{shared}}",
+		Remedy:    "use patterns that do not overlap, or use one location and list all ports under to",
 	}
 }

@@ -251,6 +251,9 @@ type LocationStatus struct {
 	Host    string `json:"host"`
 	Adapter string `json:"adapter"`
 	Node    string `json:"node"`
+	// Nodes lists the nodes that run a location whose host is not clustered. The counts are then their
+	// totals, and Node is the one whose state is shown.
+	Nodes []string `json:"nodes,omitempty"`
 	// State is idle, polling, backing-off, stopped, outside-window or
 	// waiting-for-spool.
 	State string `json:"state"`
@@ -491,7 +494,8 @@ type AdapterSide struct {
 	// Schema is the JSON schema of the endpoint's properties, exactly as the adapter provides
 	// it, so that the display order of properties is preserved.
 	Schema json.RawMessage `json:"schema" jsonschema:"type=object"`
-	// Exclusive is true if only one node may receive at a time, so the host must be clustered.
+	// Exclusive is true if only one node may receive at a time, so the host must be clustered
+	// unless the schema declares a condition for competing consumers.
 	Exclusive bool `json:"exclusive,omitempty"`
 	// Probes is true if the send side can check whether a message has already arrived.
 	Probes bool `json:"probes,omitempty"`

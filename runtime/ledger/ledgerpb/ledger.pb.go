@@ -24,6 +24,61 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// Locking is a change to an item's lock or keeper. It is never rejected: the proposer reads the
+// outcome from its replica.
+type Locking int32
+
+const (
+	Locking_LOCKING_UNSPECIFIED Locking = 0
+	Locking_LOCK                Locking = 1
+	Locking_UNLOCK              Locking = 2
+	// Makes the proposer the keeper of a fate whose keeper's session has ended.
+	Locking_INHERIT Locking = 3
+)
+
+// Enum value maps for Locking.
+var (
+	Locking_name = map[int32]string{
+		0: "LOCKING_UNSPECIFIED",
+		1: "LOCK",
+		2: "UNLOCK",
+		3: "INHERIT",
+	}
+	Locking_value = map[string]int32{
+		"LOCKING_UNSPECIFIED": 0,
+		"LOCK":                1,
+		"UNLOCK":              2,
+		"INHERIT":             3,
+	}
+)
+
+func (x Locking) Enum() *Locking {
+	p := new(Locking)
+	*p = x
+	return p
+}
+
+func (x Locking) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Locking) Descriptor() protoreflect.EnumDescriptor {
+	return file_runtime_ledger_ledgerpb_ledger_proto_enumTypes[0].Descriptor()
+}
+
+func (Locking) Type() protoreflect.EnumType {
+	return &file_runtime_ledger_ledgerpb_ledger_proto_enumTypes[0]
+}
+
+func (x Locking) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Locking.Descriptor instead.
+func (Locking) EnumDescriptor() ([]byte, []int) {
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{0}
+}
+
 type SetNode_Order int32
 
 const (
@@ -60,11 +115,11 @@ func (x SetNode_Order) String() string {
 }
 
 func (SetNode_Order) Descriptor() protoreflect.EnumDescriptor {
-	return file_runtime_ledger_ledgerpb_ledger_proto_enumTypes[0].Descriptor()
+	return file_runtime_ledger_ledgerpb_ledger_proto_enumTypes[1].Descriptor()
 }
 
 func (SetNode_Order) Type() protoreflect.EnumType {
-	return &file_runtime_ledger_ledgerpb_ledger_proto_enumTypes[0]
+	return &file_runtime_ledger_ledgerpb_ledger_proto_enumTypes[1]
 }
 
 func (x SetNode_Order) Number() protoreflect.EnumNumber {
@@ -117,11 +172,11 @@ func (x Progress_State) String() string {
 }
 
 func (Progress_State) Descriptor() protoreflect.EnumDescriptor {
-	return file_runtime_ledger_ledgerpb_ledger_proto_enumTypes[1].Descriptor()
+	return file_runtime_ledger_ledgerpb_ledger_proto_enumTypes[2].Descriptor()
 }
 
 func (Progress_State) Type() protoreflect.EnumType {
-	return &file_runtime_ledger_ledgerpb_ledger_proto_enumTypes[1]
+	return &file_runtime_ledger_ledgerpb_ledger_proto_enumTypes[2]
 }
 
 func (x Progress_State) Number() protoreflect.EnumNumber {
@@ -166,11 +221,11 @@ func (x OrderItems_Order) String() string {
 }
 
 func (OrderItems_Order) Descriptor() protoreflect.EnumDescriptor {
-	return file_runtime_ledger_ledgerpb_ledger_proto_enumTypes[2].Descriptor()
+	return file_runtime_ledger_ledgerpb_ledger_proto_enumTypes[3].Descriptor()
 }
 
 func (OrderItems_Order) Type() protoreflect.EnumType {
-	return &file_runtime_ledger_ledgerpb_ledger_proto_enumTypes[2]
+	return &file_runtime_ledger_ledgerpb_ledger_proto_enumTypes[3]
 }
 
 func (x OrderItems_Order) Number() protoreflect.EnumNumber {
@@ -224,11 +279,11 @@ func (x Fate_State) String() string {
 }
 
 func (Fate_State) Descriptor() protoreflect.EnumDescriptor {
-	return file_runtime_ledger_ledgerpb_ledger_proto_enumTypes[3].Descriptor()
+	return file_runtime_ledger_ledgerpb_ledger_proto_enumTypes[4].Descriptor()
 }
 
 func (Fate_State) Type() protoreflect.EnumType {
-	return &file_runtime_ledger_ledgerpb_ledger_proto_enumTypes[3]
+	return &file_runtime_ledger_ledgerpb_ledger_proto_enumTypes[4]
 }
 
 func (x Fate_State) Number() protoreflect.EnumNumber {
@@ -237,7 +292,7 @@ func (x Fate_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Fate_State.Descriptor instead.
 func (Fate_State) EnumDescriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{92, 0}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{94, 0}
 }
 
 type Command struct {
@@ -3121,7 +3176,11 @@ type FateChange struct {
 	//	*FateChange_Parts
 	//	*FateChange_Checkpoint
 	//	*FateChange_Adopt
-	Change        isFateChange_Change `protobuf_oneof:"change"`
+	//	*FateChange_Locking
+	Change isFateChange_Change `protobuf_oneof:"change"`
+	// Since version 5, for shared locations: the token of the lock under which the change is made, or
+	// 0 for a change to an idle item.
+	Token         uint64 `protobuf:"varint,71,opt,name=token,proto3" json:"token,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3294,6 +3353,22 @@ func (x *FateChange) GetAdopt() *Adopt {
 	return nil
 }
 
+func (x *FateChange) GetLocking() Locking {
+	if x != nil {
+		if x, ok := x.Change.(*FateChange_Locking); ok {
+			return x.Locking
+		}
+	}
+	return Locking_LOCKING_UNSPECIFIED
+}
+
+func (x *FateChange) GetToken() uint64 {
+	if x != nil {
+		return x.Token
+	}
+	return 0
+}
+
 type isFateChange_Change interface {
 	isFateChange_Change()
 }
@@ -3360,6 +3435,11 @@ type FateChange_Adopt struct {
 	Adopt *Adopt `protobuf:"bytes,60,opt,name=adopt,proto3,oneof"`
 }
 
+type FateChange_Locking struct {
+	// Since version 5, for shared locations: takes or releases the item's lock.
+	Locking Locking `protobuf:"varint,70,opt,name=locking,proto3,enum=fairlead.ledger.v1.Locking,oneof"`
+}
+
 func (*FateChange_Intend) isFateChange_Change() {}
 
 func (*FateChange_Delivered) isFateChange_Change() {}
@@ -3385,6 +3465,8 @@ func (*FateChange_Parts) isFateChange_Change() {}
 func (*FateChange_Checkpoint) isFateChange_Change() {}
 
 func (*FateChange_Adopt) isFateChange_Change() {}
+
+func (*FateChange_Locking) isFateChange_Change() {}
 
 // Checkpoint is a location's position in its source. Only the adapter understands the data.
 type Checkpoint struct {
@@ -5819,14 +5901,16 @@ type State struct {
 	// Arrivals for each receive location's expectations, by location. Since version 3.
 	Expecting map[string]*Expecting `protobuf:"bytes,30,rep,name=expecting,proto3" json:"expecting,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// Alerts, by key. Since version 3.
-	Concerns      map[string]*Concern      `protobuf:"bytes,31,rep,name=concerns,proto3" json:"concerns,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	Drills        map[string]*Drill        `protobuf:"bytes,160,rep,name=drills,proto3" json:"drills,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`       // the latest by host; since version 5
-	Addresses     map[string]*AddressClaim `protobuf:"bytes,180,rep,name=addresses,proto3" json:"addresses,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // by floating IP address; since version 5
-	Vault         *Vault                   `protobuf:"bytes,50,opt,name=vault,proto3" json:"vault,omitempty"`
-	Tokens        map[string]*Token        `protobuf:"bytes,51,rep,name=tokens,proto3" json:"tokens,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`    // by name; since version 3
-	Settings      *Settings                `protobuf:"bytes,90,opt,name=settings,proto3" json:"settings,omitempty"`                                                                          // since version 4
-	Ports         map[string]*Port         `protobuf:"bytes,130,rep,name=ports,proto3" json:"ports,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`     // by name; since version 5
-	Notices       map[string]*Notices      `protobuf:"bytes,120,rep,name=notices,proto3" json:"notices,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // by port and kind; since version 5
+	Concerns  map[string]*Concern      `protobuf:"bytes,31,rep,name=concerns,proto3" json:"concerns,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	Drills    map[string]*Drill        `protobuf:"bytes,160,rep,name=drills,proto3" json:"drills,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`       // the latest by host; since version 5
+	Addresses map[string]*AddressClaim `protobuf:"bytes,180,rep,name=addresses,proto3" json:"addresses,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // by floating IP address; since version 5
+	Vault     *Vault                   `protobuf:"bytes,50,opt,name=vault,proto3" json:"vault,omitempty"`
+	Tokens    map[string]*Token        `protobuf:"bytes,51,rep,name=tokens,proto3" json:"tokens,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`    // by name; since version 3
+	Settings  *Settings                `protobuf:"bytes,90,opt,name=settings,proto3" json:"settings,omitempty"`                                                                          // since version 4
+	Ports     map[string]*Port         `protobuf:"bytes,130,rep,name=ports,proto3" json:"ports,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`     // by name; since version 5
+	Notices   map[string]*Notices      `protobuf:"bytes,120,rep,name=notices,proto3" json:"notices,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // by port and kind; since version 5
+	// Since version 5: the items of shared locations that nodes are working on, by record.
+	Locks         map[string]*ItemLocks `protobuf:"bytes,170,rep,name=locks,proto3" json:"locks,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6050,6 +6134,112 @@ func (x *State) GetNotices() map[string]*Notices {
 	return nil
 }
 
+func (x *State) GetLocks() map[string]*ItemLocks {
+	if x != nil {
+		return x.Locks
+	}
+	return nil
+}
+
+// ItemLocks holds the locks of one record, by item key.
+type ItemLocks struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	ByKey         map[string]*ItemLock   `protobuf:"bytes,1,rep,name=by_key,json=byKey,proto3" json:"by_key,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ItemLocks) Reset() {
+	*x = ItemLocks{}
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[73]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ItemLocks) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ItemLocks) ProtoMessage() {}
+
+func (x *ItemLocks) ProtoReflect() protoreflect.Message {
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[73]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ItemLocks.ProtoReflect.Descriptor instead.
+func (*ItemLocks) Descriptor() ([]byte, []int) {
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{73}
+}
+
+func (x *ItemLocks) GetByKey() map[string]*ItemLock {
+	if x != nil {
+		return x.ByKey
+	}
+	return nil
+}
+
+// ItemLock is an incarnation's exclusive right to work on an item; see shared.go.
+type ItemLock struct {
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Incarnation string                 `protobuf:"bytes,1,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
+	// Higher for each later lock of the incarnation.
+	Token         uint64 `protobuf:"varint,2,opt,name=token,proto3" json:"token,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ItemLock) Reset() {
+	*x = ItemLock{}
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[74]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ItemLock) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ItemLock) ProtoMessage() {}
+
+func (x *ItemLock) ProtoReflect() protoreflect.Message {
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[74]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ItemLock.ProtoReflect.Descriptor instead.
+func (*ItemLock) Descriptor() ([]byte, []int) {
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{74}
+}
+
+func (x *ItemLock) GetIncarnation() string {
+	if x != nil {
+		return x.Incarnation
+	}
+	return ""
+}
+
+func (x *ItemLock) GetToken() uint64 {
+	if x != nil {
+		return x.Token
+	}
+	return 0
+}
+
 // Notices holds one port's notices of one kind, oldest first. It is never empty, and limited in
 // length.
 type Notices struct {
@@ -6061,7 +6251,7 @@ type Notices struct {
 
 func (x *Notices) Reset() {
 	*x = Notices{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[73]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6073,7 +6263,7 @@ func (x *Notices) String() string {
 func (*Notices) ProtoMessage() {}
 
 func (x *Notices) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[73]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6086,7 +6276,7 @@ func (x *Notices) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notices.ProtoReflect.Descriptor instead.
 func (*Notices) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{73}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *Notices) GetRecorded() []*RecordedNotice {
@@ -6109,7 +6299,7 @@ type RecordedNotice struct {
 
 func (x *RecordedNotice) Reset() {
 	*x = RecordedNotice{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[74]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6121,7 +6311,7 @@ func (x *RecordedNotice) String() string {
 func (*RecordedNotice) ProtoMessage() {}
 
 func (x *RecordedNotice) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[74]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6134,7 +6324,7 @@ func (x *RecordedNotice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordedNotice.ProtoReflect.Descriptor instead.
 func (*RecordedNotice) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{74}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *RecordedNotice) GetAtMs() int64 {
@@ -6181,7 +6371,7 @@ type Expecting struct {
 
 func (x *Expecting) Reset() {
 	*x = Expecting{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[75]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6193,7 +6383,7 @@ func (x *Expecting) String() string {
 func (*Expecting) ProtoMessage() {}
 
 func (x *Expecting) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[75]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6206,7 +6396,7 @@ func (x *Expecting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Expecting.ProtoReflect.Descriptor instead.
 func (*Expecting) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{75}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *Expecting) GetByText() map[string]*Expected {
@@ -6231,7 +6421,7 @@ type Expected struct {
 
 func (x *Expected) Reset() {
 	*x = Expected{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[76]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6243,7 +6433,7 @@ func (x *Expected) String() string {
 func (*Expected) ProtoMessage() {}
 
 func (x *Expected) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[76]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6256,7 +6446,7 @@ func (x *Expected) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Expected.ProtoReflect.Descriptor instead.
 func (*Expected) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{76}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *Expected) GetSinceMs() int64 {
@@ -6304,7 +6494,7 @@ type Draft struct {
 
 func (x *Draft) Reset() {
 	*x = Draft{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[77]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6316,7 +6506,7 @@ func (x *Draft) String() string {
 func (*Draft) ProtoMessage() {}
 
 func (x *Draft) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[77]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6329,7 +6519,7 @@ func (x *Draft) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Draft.ProtoReflect.Descriptor instead.
 func (*Draft) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{77}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *Draft) GetCommand() string {
@@ -6385,7 +6575,7 @@ type Record struct {
 
 func (x *Record) Reset() {
 	*x = Record{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[78]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6397,7 +6587,7 @@ func (x *Record) String() string {
 func (*Record) ProtoMessage() {}
 
 func (x *Record) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[78]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6410,7 +6600,7 @@ func (x *Record) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Record.ProtoReflect.Descriptor instead.
 func (*Record) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{78}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *Record) GetLocation() string {
@@ -6539,7 +6729,7 @@ type Node struct {
 
 func (x *Node) Reset() {
 	*x = Node{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[79]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6551,7 +6741,7 @@ func (x *Node) String() string {
 func (*Node) ProtoMessage() {}
 
 func (x *Node) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[79]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6564,7 +6754,7 @@ func (x *Node) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Node.ProtoReflect.Descriptor instead.
 func (*Node) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{79}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *Node) GetOrder() SetNode_Order {
@@ -6605,7 +6795,7 @@ type Host struct {
 
 func (x *Host) Reset() {
 	*x = Host{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[80]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6617,7 +6807,7 @@ func (x *Host) String() string {
 func (*Host) ProtoMessage() {}
 
 func (x *Host) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[80]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6630,7 +6820,7 @@ func (x *Host) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Host.ProtoReflect.Descriptor instead.
 func (*Host) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{80}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *Host) GetStopped() bool {
@@ -6660,7 +6850,7 @@ type RecordDrill struct {
 
 func (x *RecordDrill) Reset() {
 	*x = RecordDrill{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[81]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6672,7 +6862,7 @@ func (x *RecordDrill) String() string {
 func (*RecordDrill) ProtoMessage() {}
 
 func (x *RecordDrill) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[81]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6685,7 +6875,7 @@ func (x *RecordDrill) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordDrill.ProtoReflect.Descriptor instead.
 func (*RecordDrill) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{81}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *RecordDrill) GetHost() string {
@@ -6728,7 +6918,7 @@ type Drill struct {
 
 func (x *Drill) Reset() {
 	*x = Drill{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[82]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6740,7 +6930,7 @@ func (x *Drill) String() string {
 func (*Drill) ProtoMessage() {}
 
 func (x *Drill) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[82]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6753,7 +6943,7 @@ func (x *Drill) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Drill.ProtoReflect.Descriptor instead.
 func (*Drill) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{82}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *Drill) GetAtMs() int64 {
@@ -6812,7 +7002,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[83]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6824,7 +7014,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[83]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6837,7 +7027,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{83}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *Event) GetIndex() uint64 {
@@ -6979,7 +7169,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[84]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6991,7 +7181,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[84]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7004,7 +7194,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{84}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *Session) GetIncarnation() string {
@@ -7191,7 +7381,7 @@ type AdapterInfo struct {
 
 func (x *AdapterInfo) Reset() {
 	*x = AdapterInfo{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[85]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7203,7 +7393,7 @@ func (x *AdapterInfo) String() string {
 func (*AdapterInfo) ProtoMessage() {}
 
 func (x *AdapterInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[85]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7216,7 +7406,7 @@ func (x *AdapterInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdapterInfo.ProtoReflect.Descriptor instead.
 func (*AdapterInfo) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{85}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *AdapterInfo) GetName() string {
@@ -7286,7 +7476,7 @@ type Group struct {
 
 func (x *Group) Reset() {
 	*x = Group{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[86]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7298,7 +7488,7 @@ func (x *Group) String() string {
 func (*Group) ProtoMessage() {}
 
 func (x *Group) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[86]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7311,7 +7501,7 @@ func (x *Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Group.ProtoReflect.Descriptor instead.
 func (*Group) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{86}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *Group) GetName() string {
@@ -7448,7 +7638,7 @@ type SetAddresses struct {
 
 func (x *SetAddresses) Reset() {
 	*x = SetAddresses{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[87]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7460,7 +7650,7 @@ func (x *SetAddresses) String() string {
 func (*SetAddresses) ProtoMessage() {}
 
 func (x *SetAddresses) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[87]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7473,7 +7663,7 @@ func (x *SetAddresses) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAddresses.ProtoReflect.Descriptor instead.
 func (*SetAddresses) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{87}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *SetAddresses) GetIncarnation() string {
@@ -7509,7 +7699,7 @@ type AddressClaim struct {
 
 func (x *AddressClaim) Reset() {
 	*x = AddressClaim{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[88]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7521,7 +7711,7 @@ func (x *AddressClaim) String() string {
 func (*AddressClaim) ProtoMessage() {}
 
 func (x *AddressClaim) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[88]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7534,7 +7724,7 @@ func (x *AddressClaim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddressClaim.ProtoReflect.Descriptor instead.
 func (*AddressClaim) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{88}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *AddressClaim) GetIncarnation() string {
@@ -7570,7 +7760,7 @@ type Failure struct {
 
 func (x *Failure) Reset() {
 	*x = Failure{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[89]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7582,7 +7772,7 @@ func (x *Failure) String() string {
 func (*Failure) ProtoMessage() {}
 
 func (x *Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[89]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7595,7 +7785,7 @@ func (x *Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failure.ProtoReflect.Descriptor instead.
 func (*Failure) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{89}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *Failure) GetAtMs() int64 {
@@ -7638,7 +7828,7 @@ type Deployment struct {
 
 func (x *Deployment) Reset() {
 	*x = Deployment{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[90]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7650,7 +7840,7 @@ func (x *Deployment) String() string {
 func (*Deployment) ProtoMessage() {}
 
 func (x *Deployment) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[90]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7663,7 +7853,7 @@ func (x *Deployment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deployment.ProtoReflect.Descriptor instead.
 func (*Deployment) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{90}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *Deployment) GetVersion() uint64 {
@@ -7745,7 +7935,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[91]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7757,7 +7947,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[91]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7770,7 +7960,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{91}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *Location) GetFates() map[string]*Fate {
@@ -7810,7 +8000,7 @@ type Fate struct {
 
 func (x *Fate) Reset() {
 	*x = Fate{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[92]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7822,7 +8012,7 @@ func (x *Fate) String() string {
 func (*Fate) ProtoMessage() {}
 
 func (x *Fate) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[92]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7835,7 +8025,7 @@ func (x *Fate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fate.ProtoReflect.Descriptor instead.
 func (*Fate) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{92}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *Fate) GetState() Fate_State {
@@ -7957,7 +8147,7 @@ type FateDetails struct {
 
 func (x *FateDetails) Reset() {
 	*x = FateDetails{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[93]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7969,7 +8159,7 @@ func (x *FateDetails) String() string {
 func (*FateDetails) ProtoMessage() {}
 
 func (x *FateDetails) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[93]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7982,7 +8172,7 @@ func (x *FateDetails) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FateDetails.ProtoReflect.Descriptor instead.
 func (*FateDetails) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{93}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *FateDetails) GetOrderKey() string {
@@ -8331,7 +8521,7 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x14\n" +
 	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\x128\n" +
-	"\achanges\x18\x04 \x03(\v2\x1e.fairlead.ledger.v1.FateChangeR\achanges\"\xaa\x06\n" +
+	"\achanges\x18\x04 \x03(\v2\x1e.fairlead.ledger.v1.FateChangeR\achanges\"\xf9\x06\n" +
 	"\n" +
 	"FateChange\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12\x10\n" +
@@ -8351,7 +8541,9 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\n" +
 	"checkpoint\x18( \x01(\v2\x1e.fairlead.ledger.v1.CheckpointH\x00R\n" +
 	"checkpoint\x121\n" +
-	"\x05adopt\x18< \x01(\v2\x19.fairlead.ledger.v1.AdoptH\x00R\x05adoptB\b\n" +
+	"\x05adopt\x18< \x01(\v2\x19.fairlead.ledger.v1.AdoptH\x00R\x05adopt\x127\n" +
+	"\alocking\x18F \x01(\x0e2\x1b.fairlead.ledger.v1.LockingH\x00R\alocking\x12\x14\n" +
+	"\x05token\x18G \x01(\x04R\x05tokenB\b\n" +
 	"\x06change\"Z\n" +
 	"\n" +
 	"Checkpoint\x12\x12\n" +
@@ -8562,7 +8754,7 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x06Secret\x12\x16\n" +
 	"\x06sealed\x18\x01 \x01(\fR\x06sealed\x12\x18\n" +
 	"\achanged\x18\x02 \x01(\x04R\achanged\x12\x13\n" +
-	"\x05at_ms\x18\x03 \x01(\x03R\x04atMs\"\xc0\x18\n" +
+	"\x05at_ms\x18\x03 \x01(\x03R\x04atMs\"\xd6\x19\n" +
 	"\x05State\x12C\n" +
 	"\bsessions\x18\x01 \x03(\v2'.fairlead.ledger.v1.State.SessionsEntryR\bsessions\x12=\n" +
 	"\x06groups\x18\x02 \x03(\v2%.fairlead.ledger.v1.State.GroupsEntryR\x06groups\x12F\n" +
@@ -8594,7 +8786,8 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x06tokens\x183 \x03(\v2%.fairlead.ledger.v1.State.TokensEntryR\x06tokens\x128\n" +
 	"\bsettings\x18Z \x01(\v2\x1c.fairlead.ledger.v1.SettingsR\bsettings\x12;\n" +
 	"\x05ports\x18\x82\x01 \x03(\v2$.fairlead.ledger.v1.State.PortsEntryR\x05ports\x12@\n" +
-	"\anotices\x18x \x03(\v2&.fairlead.ledger.v1.State.NoticesEntryR\anotices\x1aX\n" +
+	"\anotices\x18x \x03(\v2&.fairlead.ledger.v1.State.NoticesEntryR\anotices\x12;\n" +
+	"\x05locks\x18\xaa\x01 \x03(\v2$.fairlead.ledger.v1.State.LocksEntryR\x05locks\x1aX\n" +
 	"\rSessionsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x121\n" +
 	"\x05value\x18\x02 \x01(\v2\x1b.fairlead.ledger.v1.SessionR\x05value:\x028\x01\x1aT\n" +
@@ -8651,7 +8844,20 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\v2\x18.fairlead.ledger.v1.PortR\x05value:\x028\x01\x1aW\n" +
 	"\fNoticesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x121\n" +
-	"\x05value\x18\x02 \x01(\v2\x1b.fairlead.ledger.v1.NoticesR\x05value:\x028\x01\"I\n" +
+	"\x05value\x18\x02 \x01(\v2\x1b.fairlead.ledger.v1.NoticesR\x05value:\x028\x01\x1aW\n" +
+	"\n" +
+	"LocksEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x123\n" +
+	"\x05value\x18\x02 \x01(\v2\x1d.fairlead.ledger.v1.ItemLocksR\x05value:\x028\x01\"\xa4\x01\n" +
+	"\tItemLocks\x12?\n" +
+	"\x06by_key\x18\x01 \x03(\v2(.fairlead.ledger.v1.ItemLocks.ByKeyEntryR\x05byKey\x1aV\n" +
+	"\n" +
+	"ByKeyEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x122\n" +
+	"\x05value\x18\x02 \x01(\v2\x1c.fairlead.ledger.v1.ItemLockR\x05value:\x028\x01\"B\n" +
+	"\bItemLock\x12 \n" +
+	"\vincarnation\x18\x01 \x01(\tR\vincarnation\x12\x14\n" +
+	"\x05token\x18\x02 \x01(\x04R\x05token\"I\n" +
 	"\aNotices\x12>\n" +
 	"\brecorded\x18\x01 \x03(\v2\".fairlead.ledger.v1.RecordedNoticeR\brecorded\"\xab\x01\n" +
 	"\x0eRecordedNotice\x12\x13\n" +
@@ -8872,7 +9078,13 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\arequest\x18\x1e \x01(\v2\x1e.fairlead.ledger.v1.RequestKeyR\arequest\x1a:\n" +
 	"\fContextEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B9Z7github.com/fairlead-io/fairlead/runtime/ledger/ledgerpbb\x06proto3"
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01*E\n" +
+	"\aLocking\x12\x17\n" +
+	"\x13LOCKING_UNSPECIFIED\x10\x00\x12\b\n" +
+	"\x04LOCK\x10\x01\x12\n" +
+	"\n" +
+	"\x06UNLOCK\x10\x02\x12\v\n" +
+	"\aINHERIT\x10\x03B9Z7github.com/fairlead-io/fairlead/runtime/ledger/ledgerpbb\x06proto3"
 
 var (
 	file_runtime_ledger_ledgerpb_ledger_proto_rawDescOnce sync.Once
@@ -8886,321 +9098,331 @@ func file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP() []byte {
 	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescData
 }
 
-var file_runtime_ledger_ledgerpb_ledger_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_runtime_ledger_ledgerpb_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 137)
+var file_runtime_ledger_ledgerpb_ledger_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
+var file_runtime_ledger_ledgerpb_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 141)
 var file_runtime_ledger_ledgerpb_ledger_proto_goTypes = []any{
-	(SetNode_Order)(0),        // 0: fairlead.ledger.v1.SetNode.Order
-	(Progress_State)(0),       // 1: fairlead.ledger.v1.Progress.State
-	(OrderItems_Order)(0),     // 2: fairlead.ledger.v1.OrderItems.Order
-	(Fate_State)(0),           // 3: fairlead.ledger.v1.Fate.State
-	(*Command)(nil),           // 4: fairlead.ledger.v1.Command
-	(*Register)(nil),          // 5: fairlead.ledger.v1.Register
-	(*Grant)(nil),             // 6: fairlead.ledger.v1.Grant
-	(*Expire)(nil),            // 7: fairlead.ledger.v1.Expire
-	(*SetCluster)(nil),        // 8: fairlead.ledger.v1.SetCluster
-	(*Settings)(nil),          // 9: fairlead.ledger.v1.Settings
-	(*SetSettings)(nil),       // 10: fairlead.ledger.v1.SetSettings
-	(*Placement)(nil),         // 11: fairlead.ledger.v1.Placement
-	(*Assign)(nil),            // 12: fairlead.ledger.v1.Assign
-	(*Move)(nil),              // 13: fairlead.ledger.v1.Move
-	(*Release)(nil),           // 14: fairlead.ledger.v1.Release
-	(*SetNode)(nil),           // 15: fairlead.ledger.v1.SetNode
-	(*SetHost)(nil),           // 16: fairlead.ledger.v1.SetHost
-	(*SetGroup)(nil),          // 17: fairlead.ledger.v1.SetGroup
-	(*Piece)(nil),             // 18: fairlead.ledger.v1.Piece
-	(*Found)(nil),             // 19: fairlead.ledger.v1.Found
-	(*Upgrade)(nil),           // 20: fairlead.ledger.v1.Upgrade
-	(*DeploymentSources)(nil), // 21: fairlead.ledger.v1.DeploymentSources
-	(*Source)(nil),            // 22: fairlead.ledger.v1.Source
-	(*ConfirmSource)(nil),     // 23: fairlead.ledger.v1.ConfirmSource
-	(*Leave)(nil),             // 24: fairlead.ledger.v1.Leave
-	(*Deploy)(nil),            // 25: fairlead.ledger.v1.Deploy
-	(*Destination)(nil),       // 26: fairlead.ledger.v1.Destination
-	(*Port)(nil),              // 27: fairlead.ledger.v1.Port
-	(*Expectations)(nil),      // 28: fairlead.ledger.v1.Expectations
-	(*Arrived)(nil),           // 29: fairlead.ledger.v1.Arrived
-	(*Waiting)(nil),           // 30: fairlead.ledger.v1.Waiting
-	(*WaitingItem)(nil),       // 31: fairlead.ledger.v1.WaitingItem
-	(*Arrival)(nil),           // 32: fairlead.ledger.v1.Arrival
-	(*Attend)(nil),            // 33: fairlead.ledger.v1.Attend
-	(*Telling)(nil),           // 34: fairlead.ledger.v1.Telling
-	(*Concern)(nil),           // 35: fairlead.ledger.v1.Concern
-	(*Told)(nil),              // 36: fairlead.ledger.v1.Told
-	(*Yield)(nil),             // 37: fairlead.ledger.v1.Yield
-	(*FateBatch)(nil),         // 38: fairlead.ledger.v1.FateBatch
-	(*FateChange)(nil),        // 39: fairlead.ledger.v1.FateChange
-	(*Checkpoint)(nil),        // 40: fairlead.ledger.v1.Checkpoint
-	(*Poll)(nil),              // 41: fairlead.ledger.v1.Poll
-	(*Intend)(nil),            // 42: fairlead.ledger.v1.Intend
-	(*RequestKey)(nil),        // 43: fairlead.ledger.v1.RequestKey
-	(*Output)(nil),            // 44: fairlead.ledger.v1.Output
-	(*MessageFailure)(nil),    // 45: fairlead.ledger.v1.MessageFailure
-	(*Parts)(nil),             // 46: fairlead.ledger.v1.Parts
-	(*OpenPart)(nil),          // 47: fairlead.ledger.v1.OpenPart
-	(*PartsChange)(nil),       // 48: fairlead.ledger.v1.PartsChange
-	(*Progress)(nil),          // 49: fairlead.ledger.v1.Progress
-	(*TakeOver)(nil),          // 50: fairlead.ledger.v1.TakeOver
-	(*Notice)(nil),            // 51: fairlead.ledger.v1.Notice
-	(*Redirect)(nil),          // 52: fairlead.ledger.v1.Redirect
-	(*Delivered)(nil),         // 53: fairlead.ledger.v1.Delivered
-	(*Delivery)(nil),          // 54: fairlead.ledger.v1.Delivery
-	(*Suspend)(nil),           // 55: fairlead.ledger.v1.Suspend
-	(*Attempt)(nil),           // 56: fairlead.ledger.v1.Attempt
-	(*Adopt)(nil),             // 57: fairlead.ledger.v1.Adopt
-	(*Settled)(nil),           // 58: fairlead.ledger.v1.Settled
-	(*Forget)(nil),            // 59: fairlead.ledger.v1.Forget
-	(*OrderItems)(nil),        // 60: fairlead.ledger.v1.OrderItems
-	(*ItemRef)(nil),           // 61: fairlead.ledger.v1.ItemRef
-	(*SetEndpoint)(nil),       // 62: fairlead.ledger.v1.SetEndpoint
-	(*ReleaseLocation)(nil),   // 63: fairlead.ledger.v1.ReleaseLocation
-	(*Hold)(nil),              // 64: fairlead.ledger.v1.Hold
-	(*Backup)(nil),            // 65: fairlead.ledger.v1.Backup
-	(*BackupSource)(nil),      // 66: fairlead.ledger.v1.BackupSource
-	(*SetSecret)(nil),         // 67: fairlead.ledger.v1.SetSecret
-	(*SetKey)(nil),            // 68: fairlead.ledger.v1.SetKey
-	(*ShareKey)(nil),          // 69: fairlead.ledger.v1.ShareKey
-	(*Note)(nil),              // 70: fairlead.ledger.v1.Note
-	(*SetToken)(nil),          // 71: fairlead.ledger.v1.SetToken
-	(*Token)(nil),             // 72: fairlead.ledger.v1.Token
-	(*Vault)(nil),             // 73: fairlead.ledger.v1.Vault
-	(*Share)(nil),             // 74: fairlead.ledger.v1.Share
-	(*Secret)(nil),            // 75: fairlead.ledger.v1.Secret
-	(*State)(nil),             // 76: fairlead.ledger.v1.State
-	(*Notices)(nil),           // 77: fairlead.ledger.v1.Notices
-	(*RecordedNotice)(nil),    // 78: fairlead.ledger.v1.RecordedNotice
-	(*Expecting)(nil),         // 79: fairlead.ledger.v1.Expecting
-	(*Expected)(nil),          // 80: fairlead.ledger.v1.Expected
-	(*Draft)(nil),             // 81: fairlead.ledger.v1.Draft
-	(*Record)(nil),            // 82: fairlead.ledger.v1.Record
-	(*Node)(nil),              // 83: fairlead.ledger.v1.Node
-	(*Host)(nil),              // 84: fairlead.ledger.v1.Host
-	(*RecordDrill)(nil),       // 85: fairlead.ledger.v1.RecordDrill
-	(*Drill)(nil),             // 86: fairlead.ledger.v1.Drill
-	(*Event)(nil),             // 87: fairlead.ledger.v1.Event
-	(*Session)(nil),           // 88: fairlead.ledger.v1.Session
-	(*AdapterInfo)(nil),       // 89: fairlead.ledger.v1.AdapterInfo
-	(*Group)(nil),             // 90: fairlead.ledger.v1.Group
-	(*SetAddresses)(nil),      // 91: fairlead.ledger.v1.SetAddresses
-	(*AddressClaim)(nil),      // 92: fairlead.ledger.v1.AddressClaim
-	(*Failure)(nil),           // 93: fairlead.ledger.v1.Failure
-	(*Deployment)(nil),        // 94: fairlead.ledger.v1.Deployment
-	(*Location)(nil),          // 95: fairlead.ledger.v1.Location
-	(*Fate)(nil),              // 96: fairlead.ledger.v1.Fate
-	(*FateDetails)(nil),       // 97: fairlead.ledger.v1.FateDetails
-	nil,                       // 98: fairlead.ledger.v1.Settings.ValuesEntry
-	nil,                       // 99: fairlead.ledger.v1.SetSettings.ValuesEntry
-	nil,                       // 100: fairlead.ledger.v1.DeploymentSources.SourcesEntry
-	nil,                       // 101: fairlead.ledger.v1.Deploy.LocationsEntry
-	nil,                       // 102: fairlead.ledger.v1.Deploy.SourcesEntry
-	nil,                       // 103: fairlead.ledger.v1.Deploy.RenamedEntry
-	nil,                       // 104: fairlead.ledger.v1.Deploy.ExpectedEntry
-	nil,                       // 105: fairlead.ledger.v1.Deploy.DestinationsEntry
-	nil,                       // 106: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
-	nil,                       // 107: fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
-	nil,                       // 108: fairlead.ledger.v1.Concern.ToldEntry
-	nil,                       // 109: fairlead.ledger.v1.Suspend.ContextEntry
-	nil,                       // 110: fairlead.ledger.v1.BackupSource.SettingsEntry
-	nil,                       // 111: fairlead.ledger.v1.SetKey.SharesEntry
-	nil,                       // 112: fairlead.ledger.v1.SetKey.SealedEntry
-	nil,                       // 113: fairlead.ledger.v1.ShareKey.SharesEntry
-	nil,                       // 114: fairlead.ledger.v1.Vault.SharesEntry
-	nil,                       // 115: fairlead.ledger.v1.Vault.SecretsEntry
-	nil,                       // 116: fairlead.ledger.v1.State.SessionsEntry
-	nil,                       // 117: fairlead.ledger.v1.State.GroupsEntry
-	nil,                       // 118: fairlead.ledger.v1.State.LocationsEntry
-	nil,                       // 119: fairlead.ledger.v1.State.NodesEntry
-	nil,                       // 120: fairlead.ledger.v1.State.HostsEntry
-	nil,                       // 121: fairlead.ledger.v1.State.HoldersEntry
-	nil,                       // 122: fairlead.ledger.v1.State.StoppedLocationsEntry
-	nil,                       // 123: fairlead.ledger.v1.State.StoppedPortsEntry
-	nil,                       // 124: fairlead.ledger.v1.State.RevokedMsEntry
-	nil,                       // 125: fairlead.ledger.v1.State.HeldEntry
-	nil,                       // 126: fairlead.ledger.v1.State.RecordsEntry
-	nil,                       // 127: fairlead.ledger.v1.State.ExpectingEntry
-	nil,                       // 128: fairlead.ledger.v1.State.ConcernsEntry
-	nil,                       // 129: fairlead.ledger.v1.State.DrillsEntry
-	nil,                       // 130: fairlead.ledger.v1.State.AddressesEntry
-	nil,                       // 131: fairlead.ledger.v1.State.TokensEntry
-	nil,                       // 132: fairlead.ledger.v1.State.PortsEntry
-	nil,                       // 133: fairlead.ledger.v1.State.NoticesEntry
-	nil,                       // 134: fairlead.ledger.v1.Expecting.ByTextEntry
-	nil,                       // 135: fairlead.ledger.v1.Session.FileSettingsEntry
-	nil,                       // 136: fairlead.ledger.v1.SetAddresses.ReleaseEntry
-	nil,                       // 137: fairlead.ledger.v1.Deployment.LocationsEntry
-	nil,                       // 138: fairlead.ledger.v1.Deployment.SourcesEntry
-	nil,                       // 139: fairlead.ledger.v1.Location.FatesEntry
-	nil,                       // 140: fairlead.ledger.v1.FateDetails.ContextEntry
+	(Locking)(0),              // 0: fairlead.ledger.v1.Locking
+	(SetNode_Order)(0),        // 1: fairlead.ledger.v1.SetNode.Order
+	(Progress_State)(0),       // 2: fairlead.ledger.v1.Progress.State
+	(OrderItems_Order)(0),     // 3: fairlead.ledger.v1.OrderItems.Order
+	(Fate_State)(0),           // 4: fairlead.ledger.v1.Fate.State
+	(*Command)(nil),           // 5: fairlead.ledger.v1.Command
+	(*Register)(nil),          // 6: fairlead.ledger.v1.Register
+	(*Grant)(nil),             // 7: fairlead.ledger.v1.Grant
+	(*Expire)(nil),            // 8: fairlead.ledger.v1.Expire
+	(*SetCluster)(nil),        // 9: fairlead.ledger.v1.SetCluster
+	(*Settings)(nil),          // 10: fairlead.ledger.v1.Settings
+	(*SetSettings)(nil),       // 11: fairlead.ledger.v1.SetSettings
+	(*Placement)(nil),         // 12: fairlead.ledger.v1.Placement
+	(*Assign)(nil),            // 13: fairlead.ledger.v1.Assign
+	(*Move)(nil),              // 14: fairlead.ledger.v1.Move
+	(*Release)(nil),           // 15: fairlead.ledger.v1.Release
+	(*SetNode)(nil),           // 16: fairlead.ledger.v1.SetNode
+	(*SetHost)(nil),           // 17: fairlead.ledger.v1.SetHost
+	(*SetGroup)(nil),          // 18: fairlead.ledger.v1.SetGroup
+	(*Piece)(nil),             // 19: fairlead.ledger.v1.Piece
+	(*Found)(nil),             // 20: fairlead.ledger.v1.Found
+	(*Upgrade)(nil),           // 21: fairlead.ledger.v1.Upgrade
+	(*DeploymentSources)(nil), // 22: fairlead.ledger.v1.DeploymentSources
+	(*Source)(nil),            // 23: fairlead.ledger.v1.Source
+	(*ConfirmSource)(nil),     // 24: fairlead.ledger.v1.ConfirmSource
+	(*Leave)(nil),             // 25: fairlead.ledger.v1.Leave
+	(*Deploy)(nil),            // 26: fairlead.ledger.v1.Deploy
+	(*Destination)(nil),       // 27: fairlead.ledger.v1.Destination
+	(*Port)(nil),              // 28: fairlead.ledger.v1.Port
+	(*Expectations)(nil),      // 29: fairlead.ledger.v1.Expectations
+	(*Arrived)(nil),           // 30: fairlead.ledger.v1.Arrived
+	(*Waiting)(nil),           // 31: fairlead.ledger.v1.Waiting
+	(*WaitingItem)(nil),       // 32: fairlead.ledger.v1.WaitingItem
+	(*Arrival)(nil),           // 33: fairlead.ledger.v1.Arrival
+	(*Attend)(nil),            // 34: fairlead.ledger.v1.Attend
+	(*Telling)(nil),           // 35: fairlead.ledger.v1.Telling
+	(*Concern)(nil),           // 36: fairlead.ledger.v1.Concern
+	(*Told)(nil),              // 37: fairlead.ledger.v1.Told
+	(*Yield)(nil),             // 38: fairlead.ledger.v1.Yield
+	(*FateBatch)(nil),         // 39: fairlead.ledger.v1.FateBatch
+	(*FateChange)(nil),        // 40: fairlead.ledger.v1.FateChange
+	(*Checkpoint)(nil),        // 41: fairlead.ledger.v1.Checkpoint
+	(*Poll)(nil),              // 42: fairlead.ledger.v1.Poll
+	(*Intend)(nil),            // 43: fairlead.ledger.v1.Intend
+	(*RequestKey)(nil),        // 44: fairlead.ledger.v1.RequestKey
+	(*Output)(nil),            // 45: fairlead.ledger.v1.Output
+	(*MessageFailure)(nil),    // 46: fairlead.ledger.v1.MessageFailure
+	(*Parts)(nil),             // 47: fairlead.ledger.v1.Parts
+	(*OpenPart)(nil),          // 48: fairlead.ledger.v1.OpenPart
+	(*PartsChange)(nil),       // 49: fairlead.ledger.v1.PartsChange
+	(*Progress)(nil),          // 50: fairlead.ledger.v1.Progress
+	(*TakeOver)(nil),          // 51: fairlead.ledger.v1.TakeOver
+	(*Notice)(nil),            // 52: fairlead.ledger.v1.Notice
+	(*Redirect)(nil),          // 53: fairlead.ledger.v1.Redirect
+	(*Delivered)(nil),         // 54: fairlead.ledger.v1.Delivered
+	(*Delivery)(nil),          // 55: fairlead.ledger.v1.Delivery
+	(*Suspend)(nil),           // 56: fairlead.ledger.v1.Suspend
+	(*Attempt)(nil),           // 57: fairlead.ledger.v1.Attempt
+	(*Adopt)(nil),             // 58: fairlead.ledger.v1.Adopt
+	(*Settled)(nil),           // 59: fairlead.ledger.v1.Settled
+	(*Forget)(nil),            // 60: fairlead.ledger.v1.Forget
+	(*OrderItems)(nil),        // 61: fairlead.ledger.v1.OrderItems
+	(*ItemRef)(nil),           // 62: fairlead.ledger.v1.ItemRef
+	(*SetEndpoint)(nil),       // 63: fairlead.ledger.v1.SetEndpoint
+	(*ReleaseLocation)(nil),   // 64: fairlead.ledger.v1.ReleaseLocation
+	(*Hold)(nil),              // 65: fairlead.ledger.v1.Hold
+	(*Backup)(nil),            // 66: fairlead.ledger.v1.Backup
+	(*BackupSource)(nil),      // 67: fairlead.ledger.v1.BackupSource
+	(*SetSecret)(nil),         // 68: fairlead.ledger.v1.SetSecret
+	(*SetKey)(nil),            // 69: fairlead.ledger.v1.SetKey
+	(*ShareKey)(nil),          // 70: fairlead.ledger.v1.ShareKey
+	(*Note)(nil),              // 71: fairlead.ledger.v1.Note
+	(*SetToken)(nil),          // 72: fairlead.ledger.v1.SetToken
+	(*Token)(nil),             // 73: fairlead.ledger.v1.Token
+	(*Vault)(nil),             // 74: fairlead.ledger.v1.Vault
+	(*Share)(nil),             // 75: fairlead.ledger.v1.Share
+	(*Secret)(nil),            // 76: fairlead.ledger.v1.Secret
+	(*State)(nil),             // 77: fairlead.ledger.v1.State
+	(*ItemLocks)(nil),         // 78: fairlead.ledger.v1.ItemLocks
+	(*ItemLock)(nil),          // 79: fairlead.ledger.v1.ItemLock
+	(*Notices)(nil),           // 80: fairlead.ledger.v1.Notices
+	(*RecordedNotice)(nil),    // 81: fairlead.ledger.v1.RecordedNotice
+	(*Expecting)(nil),         // 82: fairlead.ledger.v1.Expecting
+	(*Expected)(nil),          // 83: fairlead.ledger.v1.Expected
+	(*Draft)(nil),             // 84: fairlead.ledger.v1.Draft
+	(*Record)(nil),            // 85: fairlead.ledger.v1.Record
+	(*Node)(nil),              // 86: fairlead.ledger.v1.Node
+	(*Host)(nil),              // 87: fairlead.ledger.v1.Host
+	(*RecordDrill)(nil),       // 88: fairlead.ledger.v1.RecordDrill
+	(*Drill)(nil),             // 89: fairlead.ledger.v1.Drill
+	(*Event)(nil),             // 90: fairlead.ledger.v1.Event
+	(*Session)(nil),           // 91: fairlead.ledger.v1.Session
+	(*AdapterInfo)(nil),       // 92: fairlead.ledger.v1.AdapterInfo
+	(*Group)(nil),             // 93: fairlead.ledger.v1.Group
+	(*SetAddresses)(nil),      // 94: fairlead.ledger.v1.SetAddresses
+	(*AddressClaim)(nil),      // 95: fairlead.ledger.v1.AddressClaim
+	(*Failure)(nil),           // 96: fairlead.ledger.v1.Failure
+	(*Deployment)(nil),        // 97: fairlead.ledger.v1.Deployment
+	(*Location)(nil),          // 98: fairlead.ledger.v1.Location
+	(*Fate)(nil),              // 99: fairlead.ledger.v1.Fate
+	(*FateDetails)(nil),       // 100: fairlead.ledger.v1.FateDetails
+	nil,                       // 101: fairlead.ledger.v1.Settings.ValuesEntry
+	nil,                       // 102: fairlead.ledger.v1.SetSettings.ValuesEntry
+	nil,                       // 103: fairlead.ledger.v1.DeploymentSources.SourcesEntry
+	nil,                       // 104: fairlead.ledger.v1.Deploy.LocationsEntry
+	nil,                       // 105: fairlead.ledger.v1.Deploy.SourcesEntry
+	nil,                       // 106: fairlead.ledger.v1.Deploy.RenamedEntry
+	nil,                       // 107: fairlead.ledger.v1.Deploy.ExpectedEntry
+	nil,                       // 108: fairlead.ledger.v1.Deploy.DestinationsEntry
+	nil,                       // 109: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
+	nil,                       // 110: fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
+	nil,                       // 111: fairlead.ledger.v1.Concern.ToldEntry
+	nil,                       // 112: fairlead.ledger.v1.Suspend.ContextEntry
+	nil,                       // 113: fairlead.ledger.v1.BackupSource.SettingsEntry
+	nil,                       // 114: fairlead.ledger.v1.SetKey.SharesEntry
+	nil,                       // 115: fairlead.ledger.v1.SetKey.SealedEntry
+	nil,                       // 116: fairlead.ledger.v1.ShareKey.SharesEntry
+	nil,                       // 117: fairlead.ledger.v1.Vault.SharesEntry
+	nil,                       // 118: fairlead.ledger.v1.Vault.SecretsEntry
+	nil,                       // 119: fairlead.ledger.v1.State.SessionsEntry
+	nil,                       // 120: fairlead.ledger.v1.State.GroupsEntry
+	nil,                       // 121: fairlead.ledger.v1.State.LocationsEntry
+	nil,                       // 122: fairlead.ledger.v1.State.NodesEntry
+	nil,                       // 123: fairlead.ledger.v1.State.HostsEntry
+	nil,                       // 124: fairlead.ledger.v1.State.HoldersEntry
+	nil,                       // 125: fairlead.ledger.v1.State.StoppedLocationsEntry
+	nil,                       // 126: fairlead.ledger.v1.State.StoppedPortsEntry
+	nil,                       // 127: fairlead.ledger.v1.State.RevokedMsEntry
+	nil,                       // 128: fairlead.ledger.v1.State.HeldEntry
+	nil,                       // 129: fairlead.ledger.v1.State.RecordsEntry
+	nil,                       // 130: fairlead.ledger.v1.State.ExpectingEntry
+	nil,                       // 131: fairlead.ledger.v1.State.ConcernsEntry
+	nil,                       // 132: fairlead.ledger.v1.State.DrillsEntry
+	nil,                       // 133: fairlead.ledger.v1.State.AddressesEntry
+	nil,                       // 134: fairlead.ledger.v1.State.TokensEntry
+	nil,                       // 135: fairlead.ledger.v1.State.PortsEntry
+	nil,                       // 136: fairlead.ledger.v1.State.NoticesEntry
+	nil,                       // 137: fairlead.ledger.v1.State.LocksEntry
+	nil,                       // 138: fairlead.ledger.v1.ItemLocks.ByKeyEntry
+	nil,                       // 139: fairlead.ledger.v1.Expecting.ByTextEntry
+	nil,                       // 140: fairlead.ledger.v1.Session.FileSettingsEntry
+	nil,                       // 141: fairlead.ledger.v1.SetAddresses.ReleaseEntry
+	nil,                       // 142: fairlead.ledger.v1.Deployment.LocationsEntry
+	nil,                       // 143: fairlead.ledger.v1.Deployment.SourcesEntry
+	nil,                       // 144: fairlead.ledger.v1.Location.FatesEntry
+	nil,                       // 145: fairlead.ledger.v1.FateDetails.ContextEntry
 }
 var file_runtime_ledger_ledgerpb_ledger_proto_depIdxs = []int32{
-	5,   // 0: fairlead.ledger.v1.Command.register:type_name -> fairlead.ledger.v1.Register
-	6,   // 1: fairlead.ledger.v1.Command.grant:type_name -> fairlead.ledger.v1.Grant
-	7,   // 2: fairlead.ledger.v1.Command.expire:type_name -> fairlead.ledger.v1.Expire
-	12,  // 3: fairlead.ledger.v1.Command.assign:type_name -> fairlead.ledger.v1.Assign
-	13,  // 4: fairlead.ledger.v1.Command.move:type_name -> fairlead.ledger.v1.Move
-	14,  // 5: fairlead.ledger.v1.Command.release:type_name -> fairlead.ledger.v1.Release
-	25,  // 6: fairlead.ledger.v1.Command.deploy:type_name -> fairlead.ledger.v1.Deploy
-	38,  // 7: fairlead.ledger.v1.Command.fates:type_name -> fairlead.ledger.v1.FateBatch
-	24,  // 8: fairlead.ledger.v1.Command.leave:type_name -> fairlead.ledger.v1.Leave
-	15,  // 9: fairlead.ledger.v1.Command.set_node:type_name -> fairlead.ledger.v1.SetNode
-	16,  // 10: fairlead.ledger.v1.Command.set_host:type_name -> fairlead.ledger.v1.SetHost
-	17,  // 11: fairlead.ledger.v1.Command.set_group:type_name -> fairlead.ledger.v1.SetGroup
-	19,  // 12: fairlead.ledger.v1.Command.found:type_name -> fairlead.ledger.v1.Found
-	20,  // 13: fairlead.ledger.v1.Command.upgrade:type_name -> fairlead.ledger.v1.Upgrade
-	37,  // 14: fairlead.ledger.v1.Command.yield:type_name -> fairlead.ledger.v1.Yield
-	60,  // 15: fairlead.ledger.v1.Command.order_items:type_name -> fairlead.ledger.v1.OrderItems
-	62,  // 16: fairlead.ledger.v1.Command.set_endpoint:type_name -> fairlead.ledger.v1.SetEndpoint
-	23,  // 17: fairlead.ledger.v1.Command.confirm_source:type_name -> fairlead.ledger.v1.ConfirmSource
-	18,  // 18: fairlead.ledger.v1.Command.piece:type_name -> fairlead.ledger.v1.Piece
-	29,  // 19: fairlead.ledger.v1.Command.arrived:type_name -> fairlead.ledger.v1.Arrived
-	33,  // 20: fairlead.ledger.v1.Command.attend:type_name -> fairlead.ledger.v1.Attend
-	67,  // 21: fairlead.ledger.v1.Command.set_secret:type_name -> fairlead.ledger.v1.SetSecret
-	68,  // 22: fairlead.ledger.v1.Command.set_key:type_name -> fairlead.ledger.v1.SetKey
-	69,  // 23: fairlead.ledger.v1.Command.share_key:type_name -> fairlead.ledger.v1.ShareKey
-	71,  // 24: fairlead.ledger.v1.Command.set_token:type_name -> fairlead.ledger.v1.SetToken
-	63,  // 25: fairlead.ledger.v1.Command.release_location:type_name -> fairlead.ledger.v1.ReleaseLocation
-	85,  // 26: fairlead.ledger.v1.Command.record_drill:type_name -> fairlead.ledger.v1.RecordDrill
-	70,  // 27: fairlead.ledger.v1.Command.note:type_name -> fairlead.ledger.v1.Note
-	8,   // 28: fairlead.ledger.v1.Command.set_cluster:type_name -> fairlead.ledger.v1.SetCluster
-	10,  // 29: fairlead.ledger.v1.Command.set_settings:type_name -> fairlead.ledger.v1.SetSettings
-	91,  // 30: fairlead.ledger.v1.Command.set_addresses:type_name -> fairlead.ledger.v1.SetAddresses
-	88,  // 31: fairlead.ledger.v1.Register.session:type_name -> fairlead.ledger.v1.Session
-	11,  // 32: fairlead.ledger.v1.Expire.placements:type_name -> fairlead.ledger.v1.Placement
-	98,  // 33: fairlead.ledger.v1.Settings.values:type_name -> fairlead.ledger.v1.Settings.ValuesEntry
-	99,  // 34: fairlead.ledger.v1.SetSettings.values:type_name -> fairlead.ledger.v1.SetSettings.ValuesEntry
-	11,  // 35: fairlead.ledger.v1.Assign.placements:type_name -> fairlead.ledger.v1.Placement
-	11,  // 36: fairlead.ledger.v1.Release.next:type_name -> fairlead.ledger.v1.Placement
-	0,   // 37: fairlead.ledger.v1.SetNode.order:type_name -> fairlead.ledger.v1.SetNode.Order
-	21,  // 38: fairlead.ledger.v1.Upgrade.deployments:type_name -> fairlead.ledger.v1.DeploymentSources
-	100, // 39: fairlead.ledger.v1.DeploymentSources.sources:type_name -> fairlead.ledger.v1.DeploymentSources.SourcesEntry
-	101, // 40: fairlead.ledger.v1.Deploy.locations:type_name -> fairlead.ledger.v1.Deploy.LocationsEntry
-	102, // 41: fairlead.ledger.v1.Deploy.sources:type_name -> fairlead.ledger.v1.Deploy.SourcesEntry
-	103, // 42: fairlead.ledger.v1.Deploy.renamed:type_name -> fairlead.ledger.v1.Deploy.RenamedEntry
-	104, // 43: fairlead.ledger.v1.Deploy.expected:type_name -> fairlead.ledger.v1.Deploy.ExpectedEntry
-	105, // 44: fairlead.ledger.v1.Deploy.destinations:type_name -> fairlead.ledger.v1.Deploy.DestinationsEntry
-	106, // 45: fairlead.ledger.v1.Deploy.previous_destinations:type_name -> fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
-	107, // 46: fairlead.ledger.v1.Deploy.previous_item_keys:type_name -> fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
-	26,  // 47: fairlead.ledger.v1.Port.latest:type_name -> fairlead.ledger.v1.Destination
-	32,  // 48: fairlead.ledger.v1.Arrived.arrivals:type_name -> fairlead.ledger.v1.Arrival
-	30,  // 49: fairlead.ledger.v1.Arrived.waiting:type_name -> fairlead.ledger.v1.Waiting
-	31,  // 50: fairlead.ledger.v1.Waiting.items:type_name -> fairlead.ledger.v1.WaitingItem
-	35,  // 51: fairlead.ledger.v1.Attend.begin:type_name -> fairlead.ledger.v1.Concern
-	34,  // 52: fairlead.ledger.v1.Attend.telling:type_name -> fairlead.ledger.v1.Telling
-	108, // 53: fairlead.ledger.v1.Concern.told:type_name -> fairlead.ledger.v1.Concern.ToldEntry
-	39,  // 54: fairlead.ledger.v1.FateBatch.changes:type_name -> fairlead.ledger.v1.FateChange
-	42,  // 55: fairlead.ledger.v1.FateChange.intend:type_name -> fairlead.ledger.v1.Intend
-	53,  // 56: fairlead.ledger.v1.FateChange.delivered:type_name -> fairlead.ledger.v1.Delivered
-	55,  // 57: fairlead.ledger.v1.FateChange.suspend:type_name -> fairlead.ledger.v1.Suspend
-	58,  // 58: fairlead.ledger.v1.FateChange.settled:type_name -> fairlead.ledger.v1.Settled
-	59,  // 59: fairlead.ledger.v1.FateChange.forget:type_name -> fairlead.ledger.v1.Forget
-	52,  // 60: fairlead.ledger.v1.FateChange.redirect:type_name -> fairlead.ledger.v1.Redirect
-	49,  // 61: fairlead.ledger.v1.FateChange.progress:type_name -> fairlead.ledger.v1.Progress
-	51,  // 62: fairlead.ledger.v1.FateChange.notice:type_name -> fairlead.ledger.v1.Notice
-	41,  // 63: fairlead.ledger.v1.FateChange.poll:type_name -> fairlead.ledger.v1.Poll
-	50,  // 64: fairlead.ledger.v1.FateChange.take_over:type_name -> fairlead.ledger.v1.TakeOver
-	48,  // 65: fairlead.ledger.v1.FateChange.parts:type_name -> fairlead.ledger.v1.PartsChange
-	40,  // 66: fairlead.ledger.v1.FateChange.checkpoint:type_name -> fairlead.ledger.v1.Checkpoint
-	57,  // 67: fairlead.ledger.v1.FateChange.adopt:type_name -> fairlead.ledger.v1.Adopt
-	44,  // 68: fairlead.ledger.v1.Intend.output:type_name -> fairlead.ledger.v1.Output
-	45,  // 69: fairlead.ledger.v1.Intend.failure:type_name -> fairlead.ledger.v1.MessageFailure
-	43,  // 70: fairlead.ledger.v1.Intend.request:type_name -> fairlead.ledger.v1.RequestKey
-	47,  // 71: fairlead.ledger.v1.Parts.open:type_name -> fairlead.ledger.v1.OpenPart
-	96,  // 72: fairlead.ledger.v1.OpenPart.fate:type_name -> fairlead.ledger.v1.Fate
-	46,  // 73: fairlead.ledger.v1.PartsChange.parts:type_name -> fairlead.ledger.v1.Parts
-	1,   // 74: fairlead.ledger.v1.Progress.state:type_name -> fairlead.ledger.v1.Progress.State
-	44,  // 75: fairlead.ledger.v1.Progress.output:type_name -> fairlead.ledger.v1.Output
-	96,  // 76: fairlead.ledger.v1.TakeOver.fate:type_name -> fairlead.ledger.v1.Fate
-	45,  // 77: fairlead.ledger.v1.Redirect.failure:type_name -> fairlead.ledger.v1.MessageFailure
-	109, // 78: fairlead.ledger.v1.Suspend.context:type_name -> fairlead.ledger.v1.Suspend.ContextEntry
-	56,  // 79: fairlead.ledger.v1.Suspend.attempts:type_name -> fairlead.ledger.v1.Attempt
-	2,   // 80: fairlead.ledger.v1.OrderItems.order:type_name -> fairlead.ledger.v1.OrderItems.Order
-	61,  // 81: fairlead.ledger.v1.OrderItems.items:type_name -> fairlead.ledger.v1.ItemRef
-	66,  // 82: fairlead.ledger.v1.Backup.source:type_name -> fairlead.ledger.v1.BackupSource
-	110, // 83: fairlead.ledger.v1.BackupSource.settings:type_name -> fairlead.ledger.v1.BackupSource.SettingsEntry
-	111, // 84: fairlead.ledger.v1.SetKey.shares:type_name -> fairlead.ledger.v1.SetKey.SharesEntry
-	112, // 85: fairlead.ledger.v1.SetKey.sealed:type_name -> fairlead.ledger.v1.SetKey.SealedEntry
-	113, // 86: fairlead.ledger.v1.ShareKey.shares:type_name -> fairlead.ledger.v1.ShareKey.SharesEntry
-	72,  // 87: fairlead.ledger.v1.SetToken.token:type_name -> fairlead.ledger.v1.Token
-	114, // 88: fairlead.ledger.v1.Vault.shares:type_name -> fairlead.ledger.v1.Vault.SharesEntry
-	115, // 89: fairlead.ledger.v1.Vault.secrets:type_name -> fairlead.ledger.v1.Vault.SecretsEntry
-	116, // 90: fairlead.ledger.v1.State.sessions:type_name -> fairlead.ledger.v1.State.SessionsEntry
-	117, // 91: fairlead.ledger.v1.State.groups:type_name -> fairlead.ledger.v1.State.GroupsEntry
-	118, // 92: fairlead.ledger.v1.State.locations:type_name -> fairlead.ledger.v1.State.LocationsEntry
-	94,  // 93: fairlead.ledger.v1.State.deployments:type_name -> fairlead.ledger.v1.Deployment
-	119, // 94: fairlead.ledger.v1.State.nodes:type_name -> fairlead.ledger.v1.State.NodesEntry
-	120, // 95: fairlead.ledger.v1.State.hosts:type_name -> fairlead.ledger.v1.State.HostsEntry
-	87,  // 96: fairlead.ledger.v1.State.events:type_name -> fairlead.ledger.v1.Event
-	87,  // 97: fairlead.ledger.v1.State.item_events:type_name -> fairlead.ledger.v1.Event
-	121, // 98: fairlead.ledger.v1.State.holders:type_name -> fairlead.ledger.v1.State.HoldersEntry
-	122, // 99: fairlead.ledger.v1.State.stopped_locations:type_name -> fairlead.ledger.v1.State.StoppedLocationsEntry
-	123, // 100: fairlead.ledger.v1.State.stopped_ports:type_name -> fairlead.ledger.v1.State.StoppedPortsEntry
-	124, // 101: fairlead.ledger.v1.State.revoked_ms:type_name -> fairlead.ledger.v1.State.RevokedMsEntry
-	125, // 102: fairlead.ledger.v1.State.held:type_name -> fairlead.ledger.v1.State.HeldEntry
-	126, // 103: fairlead.ledger.v1.State.records:type_name -> fairlead.ledger.v1.State.RecordsEntry
-	81,  // 104: fairlead.ledger.v1.State.draft:type_name -> fairlead.ledger.v1.Draft
-	127, // 105: fairlead.ledger.v1.State.expecting:type_name -> fairlead.ledger.v1.State.ExpectingEntry
-	128, // 106: fairlead.ledger.v1.State.concerns:type_name -> fairlead.ledger.v1.State.ConcernsEntry
-	129, // 107: fairlead.ledger.v1.State.drills:type_name -> fairlead.ledger.v1.State.DrillsEntry
-	130, // 108: fairlead.ledger.v1.State.addresses:type_name -> fairlead.ledger.v1.State.AddressesEntry
-	73,  // 109: fairlead.ledger.v1.State.vault:type_name -> fairlead.ledger.v1.Vault
-	131, // 110: fairlead.ledger.v1.State.tokens:type_name -> fairlead.ledger.v1.State.TokensEntry
-	9,   // 111: fairlead.ledger.v1.State.settings:type_name -> fairlead.ledger.v1.Settings
-	132, // 112: fairlead.ledger.v1.State.ports:type_name -> fairlead.ledger.v1.State.PortsEntry
-	133, // 113: fairlead.ledger.v1.State.notices:type_name -> fairlead.ledger.v1.State.NoticesEntry
-	78,  // 114: fairlead.ledger.v1.Notices.recorded:type_name -> fairlead.ledger.v1.RecordedNotice
-	51,  // 115: fairlead.ledger.v1.RecordedNotice.notice:type_name -> fairlead.ledger.v1.Notice
-	134, // 116: fairlead.ledger.v1.Expecting.by_text:type_name -> fairlead.ledger.v1.Expecting.ByTextEntry
-	31,  // 117: fairlead.ledger.v1.Record.waiting:type_name -> fairlead.ledger.v1.WaitingItem
-	41,  // 118: fairlead.ledger.v1.Record.poll:type_name -> fairlead.ledger.v1.Poll
-	40,  // 119: fairlead.ledger.v1.Record.checkpoint:type_name -> fairlead.ledger.v1.Checkpoint
-	0,   // 120: fairlead.ledger.v1.Node.order:type_name -> fairlead.ledger.v1.SetNode.Order
-	89,  // 121: fairlead.ledger.v1.Session.adapters:type_name -> fairlead.ledger.v1.AdapterInfo
-	135, // 122: fairlead.ledger.v1.Session.file_settings:type_name -> fairlead.ledger.v1.Session.FileSettingsEntry
-	93,  // 123: fairlead.ledger.v1.Group.failures:type_name -> fairlead.ledger.v1.Failure
-	136, // 124: fairlead.ledger.v1.SetAddresses.release:type_name -> fairlead.ledger.v1.SetAddresses.ReleaseEntry
-	137, // 125: fairlead.ledger.v1.Deployment.locations:type_name -> fairlead.ledger.v1.Deployment.LocationsEntry
-	138, // 126: fairlead.ledger.v1.Deployment.sources:type_name -> fairlead.ledger.v1.Deployment.SourcesEntry
-	139, // 127: fairlead.ledger.v1.Location.fates:type_name -> fairlead.ledger.v1.Location.FatesEntry
-	3,   // 128: fairlead.ledger.v1.Fate.state:type_name -> fairlead.ledger.v1.Fate.State
-	140, // 129: fairlead.ledger.v1.FateDetails.context:type_name -> fairlead.ledger.v1.FateDetails.ContextEntry
-	56,  // 130: fairlead.ledger.v1.FateDetails.attempts:type_name -> fairlead.ledger.v1.Attempt
-	49,  // 131: fairlead.ledger.v1.FateDetails.progress:type_name -> fairlead.ledger.v1.Progress
-	54,  // 132: fairlead.ledger.v1.FateDetails.deliveries:type_name -> fairlead.ledger.v1.Delivery
-	44,  // 133: fairlead.ledger.v1.FateDetails.output:type_name -> fairlead.ledger.v1.Output
-	45,  // 134: fairlead.ledger.v1.FateDetails.failures:type_name -> fairlead.ledger.v1.MessageFailure
-	46,  // 135: fairlead.ledger.v1.FateDetails.parts:type_name -> fairlead.ledger.v1.Parts
-	43,  // 136: fairlead.ledger.v1.FateDetails.request:type_name -> fairlead.ledger.v1.RequestKey
-	22,  // 137: fairlead.ledger.v1.DeploymentSources.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	22,  // 138: fairlead.ledger.v1.Deploy.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	28,  // 139: fairlead.ledger.v1.Deploy.ExpectedEntry.value:type_name -> fairlead.ledger.v1.Expectations
-	26,  // 140: fairlead.ledger.v1.Deploy.DestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
-	26,  // 141: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
-	36,  // 142: fairlead.ledger.v1.Concern.ToldEntry.value:type_name -> fairlead.ledger.v1.Told
-	74,  // 143: fairlead.ledger.v1.SetKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	74,  // 144: fairlead.ledger.v1.ShareKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	74,  // 145: fairlead.ledger.v1.Vault.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	75,  // 146: fairlead.ledger.v1.Vault.SecretsEntry.value:type_name -> fairlead.ledger.v1.Secret
-	88,  // 147: fairlead.ledger.v1.State.SessionsEntry.value:type_name -> fairlead.ledger.v1.Session
-	90,  // 148: fairlead.ledger.v1.State.GroupsEntry.value:type_name -> fairlead.ledger.v1.Group
-	95,  // 149: fairlead.ledger.v1.State.LocationsEntry.value:type_name -> fairlead.ledger.v1.Location
-	83,  // 150: fairlead.ledger.v1.State.NodesEntry.value:type_name -> fairlead.ledger.v1.Node
-	84,  // 151: fairlead.ledger.v1.State.HostsEntry.value:type_name -> fairlead.ledger.v1.Host
-	64,  // 152: fairlead.ledger.v1.State.HeldEntry.value:type_name -> fairlead.ledger.v1.Hold
-	82,  // 153: fairlead.ledger.v1.State.RecordsEntry.value:type_name -> fairlead.ledger.v1.Record
-	79,  // 154: fairlead.ledger.v1.State.ExpectingEntry.value:type_name -> fairlead.ledger.v1.Expecting
-	35,  // 155: fairlead.ledger.v1.State.ConcernsEntry.value:type_name -> fairlead.ledger.v1.Concern
-	86,  // 156: fairlead.ledger.v1.State.DrillsEntry.value:type_name -> fairlead.ledger.v1.Drill
-	92,  // 157: fairlead.ledger.v1.State.AddressesEntry.value:type_name -> fairlead.ledger.v1.AddressClaim
-	72,  // 158: fairlead.ledger.v1.State.TokensEntry.value:type_name -> fairlead.ledger.v1.Token
-	27,  // 159: fairlead.ledger.v1.State.PortsEntry.value:type_name -> fairlead.ledger.v1.Port
-	77,  // 160: fairlead.ledger.v1.State.NoticesEntry.value:type_name -> fairlead.ledger.v1.Notices
-	80,  // 161: fairlead.ledger.v1.Expecting.ByTextEntry.value:type_name -> fairlead.ledger.v1.Expected
-	22,  // 162: fairlead.ledger.v1.Deployment.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	96,  // 163: fairlead.ledger.v1.Location.FatesEntry.value:type_name -> fairlead.ledger.v1.Fate
-	164, // [164:164] is the sub-list for method output_type
-	164, // [164:164] is the sub-list for method input_type
-	164, // [164:164] is the sub-list for extension type_name
-	164, // [164:164] is the sub-list for extension extendee
-	0,   // [0:164] is the sub-list for field type_name
+	6,   // 0: fairlead.ledger.v1.Command.register:type_name -> fairlead.ledger.v1.Register
+	7,   // 1: fairlead.ledger.v1.Command.grant:type_name -> fairlead.ledger.v1.Grant
+	8,   // 2: fairlead.ledger.v1.Command.expire:type_name -> fairlead.ledger.v1.Expire
+	13,  // 3: fairlead.ledger.v1.Command.assign:type_name -> fairlead.ledger.v1.Assign
+	14,  // 4: fairlead.ledger.v1.Command.move:type_name -> fairlead.ledger.v1.Move
+	15,  // 5: fairlead.ledger.v1.Command.release:type_name -> fairlead.ledger.v1.Release
+	26,  // 6: fairlead.ledger.v1.Command.deploy:type_name -> fairlead.ledger.v1.Deploy
+	39,  // 7: fairlead.ledger.v1.Command.fates:type_name -> fairlead.ledger.v1.FateBatch
+	25,  // 8: fairlead.ledger.v1.Command.leave:type_name -> fairlead.ledger.v1.Leave
+	16,  // 9: fairlead.ledger.v1.Command.set_node:type_name -> fairlead.ledger.v1.SetNode
+	17,  // 10: fairlead.ledger.v1.Command.set_host:type_name -> fairlead.ledger.v1.SetHost
+	18,  // 11: fairlead.ledger.v1.Command.set_group:type_name -> fairlead.ledger.v1.SetGroup
+	20,  // 12: fairlead.ledger.v1.Command.found:type_name -> fairlead.ledger.v1.Found
+	21,  // 13: fairlead.ledger.v1.Command.upgrade:type_name -> fairlead.ledger.v1.Upgrade
+	38,  // 14: fairlead.ledger.v1.Command.yield:type_name -> fairlead.ledger.v1.Yield
+	61,  // 15: fairlead.ledger.v1.Command.order_items:type_name -> fairlead.ledger.v1.OrderItems
+	63,  // 16: fairlead.ledger.v1.Command.set_endpoint:type_name -> fairlead.ledger.v1.SetEndpoint
+	24,  // 17: fairlead.ledger.v1.Command.confirm_source:type_name -> fairlead.ledger.v1.ConfirmSource
+	19,  // 18: fairlead.ledger.v1.Command.piece:type_name -> fairlead.ledger.v1.Piece
+	30,  // 19: fairlead.ledger.v1.Command.arrived:type_name -> fairlead.ledger.v1.Arrived
+	34,  // 20: fairlead.ledger.v1.Command.attend:type_name -> fairlead.ledger.v1.Attend
+	68,  // 21: fairlead.ledger.v1.Command.set_secret:type_name -> fairlead.ledger.v1.SetSecret
+	69,  // 22: fairlead.ledger.v1.Command.set_key:type_name -> fairlead.ledger.v1.SetKey
+	70,  // 23: fairlead.ledger.v1.Command.share_key:type_name -> fairlead.ledger.v1.ShareKey
+	72,  // 24: fairlead.ledger.v1.Command.set_token:type_name -> fairlead.ledger.v1.SetToken
+	64,  // 25: fairlead.ledger.v1.Command.release_location:type_name -> fairlead.ledger.v1.ReleaseLocation
+	88,  // 26: fairlead.ledger.v1.Command.record_drill:type_name -> fairlead.ledger.v1.RecordDrill
+	71,  // 27: fairlead.ledger.v1.Command.note:type_name -> fairlead.ledger.v1.Note
+	9,   // 28: fairlead.ledger.v1.Command.set_cluster:type_name -> fairlead.ledger.v1.SetCluster
+	11,  // 29: fairlead.ledger.v1.Command.set_settings:type_name -> fairlead.ledger.v1.SetSettings
+	94,  // 30: fairlead.ledger.v1.Command.set_addresses:type_name -> fairlead.ledger.v1.SetAddresses
+	91,  // 31: fairlead.ledger.v1.Register.session:type_name -> fairlead.ledger.v1.Session
+	12,  // 32: fairlead.ledger.v1.Expire.placements:type_name -> fairlead.ledger.v1.Placement
+	101, // 33: fairlead.ledger.v1.Settings.values:type_name -> fairlead.ledger.v1.Settings.ValuesEntry
+	102, // 34: fairlead.ledger.v1.SetSettings.values:type_name -> fairlead.ledger.v1.SetSettings.ValuesEntry
+	12,  // 35: fairlead.ledger.v1.Assign.placements:type_name -> fairlead.ledger.v1.Placement
+	12,  // 36: fairlead.ledger.v1.Release.next:type_name -> fairlead.ledger.v1.Placement
+	1,   // 37: fairlead.ledger.v1.SetNode.order:type_name -> fairlead.ledger.v1.SetNode.Order
+	22,  // 38: fairlead.ledger.v1.Upgrade.deployments:type_name -> fairlead.ledger.v1.DeploymentSources
+	103, // 39: fairlead.ledger.v1.DeploymentSources.sources:type_name -> fairlead.ledger.v1.DeploymentSources.SourcesEntry
+	104, // 40: fairlead.ledger.v1.Deploy.locations:type_name -> fairlead.ledger.v1.Deploy.LocationsEntry
+	105, // 41: fairlead.ledger.v1.Deploy.sources:type_name -> fairlead.ledger.v1.Deploy.SourcesEntry
+	106, // 42: fairlead.ledger.v1.Deploy.renamed:type_name -> fairlead.ledger.v1.Deploy.RenamedEntry
+	107, // 43: fairlead.ledger.v1.Deploy.expected:type_name -> fairlead.ledger.v1.Deploy.ExpectedEntry
+	108, // 44: fairlead.ledger.v1.Deploy.destinations:type_name -> fairlead.ledger.v1.Deploy.DestinationsEntry
+	109, // 45: fairlead.ledger.v1.Deploy.previous_destinations:type_name -> fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
+	110, // 46: fairlead.ledger.v1.Deploy.previous_item_keys:type_name -> fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
+	27,  // 47: fairlead.ledger.v1.Port.latest:type_name -> fairlead.ledger.v1.Destination
+	33,  // 48: fairlead.ledger.v1.Arrived.arrivals:type_name -> fairlead.ledger.v1.Arrival
+	31,  // 49: fairlead.ledger.v1.Arrived.waiting:type_name -> fairlead.ledger.v1.Waiting
+	32,  // 50: fairlead.ledger.v1.Waiting.items:type_name -> fairlead.ledger.v1.WaitingItem
+	36,  // 51: fairlead.ledger.v1.Attend.begin:type_name -> fairlead.ledger.v1.Concern
+	35,  // 52: fairlead.ledger.v1.Attend.telling:type_name -> fairlead.ledger.v1.Telling
+	111, // 53: fairlead.ledger.v1.Concern.told:type_name -> fairlead.ledger.v1.Concern.ToldEntry
+	40,  // 54: fairlead.ledger.v1.FateBatch.changes:type_name -> fairlead.ledger.v1.FateChange
+	43,  // 55: fairlead.ledger.v1.FateChange.intend:type_name -> fairlead.ledger.v1.Intend
+	54,  // 56: fairlead.ledger.v1.FateChange.delivered:type_name -> fairlead.ledger.v1.Delivered
+	56,  // 57: fairlead.ledger.v1.FateChange.suspend:type_name -> fairlead.ledger.v1.Suspend
+	59,  // 58: fairlead.ledger.v1.FateChange.settled:type_name -> fairlead.ledger.v1.Settled
+	60,  // 59: fairlead.ledger.v1.FateChange.forget:type_name -> fairlead.ledger.v1.Forget
+	53,  // 60: fairlead.ledger.v1.FateChange.redirect:type_name -> fairlead.ledger.v1.Redirect
+	50,  // 61: fairlead.ledger.v1.FateChange.progress:type_name -> fairlead.ledger.v1.Progress
+	52,  // 62: fairlead.ledger.v1.FateChange.notice:type_name -> fairlead.ledger.v1.Notice
+	42,  // 63: fairlead.ledger.v1.FateChange.poll:type_name -> fairlead.ledger.v1.Poll
+	51,  // 64: fairlead.ledger.v1.FateChange.take_over:type_name -> fairlead.ledger.v1.TakeOver
+	49,  // 65: fairlead.ledger.v1.FateChange.parts:type_name -> fairlead.ledger.v1.PartsChange
+	41,  // 66: fairlead.ledger.v1.FateChange.checkpoint:type_name -> fairlead.ledger.v1.Checkpoint
+	58,  // 67: fairlead.ledger.v1.FateChange.adopt:type_name -> fairlead.ledger.v1.Adopt
+	0,   // 68: fairlead.ledger.v1.FateChange.locking:type_name -> fairlead.ledger.v1.Locking
+	45,  // 69: fairlead.ledger.v1.Intend.output:type_name -> fairlead.ledger.v1.Output
+	46,  // 70: fairlead.ledger.v1.Intend.failure:type_name -> fairlead.ledger.v1.MessageFailure
+	44,  // 71: fairlead.ledger.v1.Intend.request:type_name -> fairlead.ledger.v1.RequestKey
+	48,  // 72: fairlead.ledger.v1.Parts.open:type_name -> fairlead.ledger.v1.OpenPart
+	99,  // 73: fairlead.ledger.v1.OpenPart.fate:type_name -> fairlead.ledger.v1.Fate
+	47,  // 74: fairlead.ledger.v1.PartsChange.parts:type_name -> fairlead.ledger.v1.Parts
+	2,   // 75: fairlead.ledger.v1.Progress.state:type_name -> fairlead.ledger.v1.Progress.State
+	45,  // 76: fairlead.ledger.v1.Progress.output:type_name -> fairlead.ledger.v1.Output
+	99,  // 77: fairlead.ledger.v1.TakeOver.fate:type_name -> fairlead.ledger.v1.Fate
+	46,  // 78: fairlead.ledger.v1.Redirect.failure:type_name -> fairlead.ledger.v1.MessageFailure
+	112, // 79: fairlead.ledger.v1.Suspend.context:type_name -> fairlead.ledger.v1.Suspend.ContextEntry
+	57,  // 80: fairlead.ledger.v1.Suspend.attempts:type_name -> fairlead.ledger.v1.Attempt
+	3,   // 81: fairlead.ledger.v1.OrderItems.order:type_name -> fairlead.ledger.v1.OrderItems.Order
+	62,  // 82: fairlead.ledger.v1.OrderItems.items:type_name -> fairlead.ledger.v1.ItemRef
+	67,  // 83: fairlead.ledger.v1.Backup.source:type_name -> fairlead.ledger.v1.BackupSource
+	113, // 84: fairlead.ledger.v1.BackupSource.settings:type_name -> fairlead.ledger.v1.BackupSource.SettingsEntry
+	114, // 85: fairlead.ledger.v1.SetKey.shares:type_name -> fairlead.ledger.v1.SetKey.SharesEntry
+	115, // 86: fairlead.ledger.v1.SetKey.sealed:type_name -> fairlead.ledger.v1.SetKey.SealedEntry
+	116, // 87: fairlead.ledger.v1.ShareKey.shares:type_name -> fairlead.ledger.v1.ShareKey.SharesEntry
+	73,  // 88: fairlead.ledger.v1.SetToken.token:type_name -> fairlead.ledger.v1.Token
+	117, // 89: fairlead.ledger.v1.Vault.shares:type_name -> fairlead.ledger.v1.Vault.SharesEntry
+	118, // 90: fairlead.ledger.v1.Vault.secrets:type_name -> fairlead.ledger.v1.Vault.SecretsEntry
+	119, // 91: fairlead.ledger.v1.State.sessions:type_name -> fairlead.ledger.v1.State.SessionsEntry
+	120, // 92: fairlead.ledger.v1.State.groups:type_name -> fairlead.ledger.v1.State.GroupsEntry
+	121, // 93: fairlead.ledger.v1.State.locations:type_name -> fairlead.ledger.v1.State.LocationsEntry
+	97,  // 94: fairlead.ledger.v1.State.deployments:type_name -> fairlead.ledger.v1.Deployment
+	122, // 95: fairlead.ledger.v1.State.nodes:type_name -> fairlead.ledger.v1.State.NodesEntry
+	123, // 96: fairlead.ledger.v1.State.hosts:type_name -> fairlead.ledger.v1.State.HostsEntry
+	90,  // 97: fairlead.ledger.v1.State.events:type_name -> fairlead.ledger.v1.Event
+	90,  // 98: fairlead.ledger.v1.State.item_events:type_name -> fairlead.ledger.v1.Event
+	124, // 99: fairlead.ledger.v1.State.holders:type_name -> fairlead.ledger.v1.State.HoldersEntry
+	125, // 100: fairlead.ledger.v1.State.stopped_locations:type_name -> fairlead.ledger.v1.State.StoppedLocationsEntry
+	126, // 101: fairlead.ledger.v1.State.stopped_ports:type_name -> fairlead.ledger.v1.State.StoppedPortsEntry
+	127, // 102: fairlead.ledger.v1.State.revoked_ms:type_name -> fairlead.ledger.v1.State.RevokedMsEntry
+	128, // 103: fairlead.ledger.v1.State.held:type_name -> fairlead.ledger.v1.State.HeldEntry
+	129, // 104: fairlead.ledger.v1.State.records:type_name -> fairlead.ledger.v1.State.RecordsEntry
+	84,  // 105: fairlead.ledger.v1.State.draft:type_name -> fairlead.ledger.v1.Draft
+	130, // 106: fairlead.ledger.v1.State.expecting:type_name -> fairlead.ledger.v1.State.ExpectingEntry
+	131, // 107: fairlead.ledger.v1.State.concerns:type_name -> fairlead.ledger.v1.State.ConcernsEntry
+	132, // 108: fairlead.ledger.v1.State.drills:type_name -> fairlead.ledger.v1.State.DrillsEntry
+	133, // 109: fairlead.ledger.v1.State.addresses:type_name -> fairlead.ledger.v1.State.AddressesEntry
+	74,  // 110: fairlead.ledger.v1.State.vault:type_name -> fairlead.ledger.v1.Vault
+	134, // 111: fairlead.ledger.v1.State.tokens:type_name -> fairlead.ledger.v1.State.TokensEntry
+	10,  // 112: fairlead.ledger.v1.State.settings:type_name -> fairlead.ledger.v1.Settings
+	135, // 113: fairlead.ledger.v1.State.ports:type_name -> fairlead.ledger.v1.State.PortsEntry
+	136, // 114: fairlead.ledger.v1.State.notices:type_name -> fairlead.ledger.v1.State.NoticesEntry
+	137, // 115: fairlead.ledger.v1.State.locks:type_name -> fairlead.ledger.v1.State.LocksEntry
+	138, // 116: fairlead.ledger.v1.ItemLocks.by_key:type_name -> fairlead.ledger.v1.ItemLocks.ByKeyEntry
+	81,  // 117: fairlead.ledger.v1.Notices.recorded:type_name -> fairlead.ledger.v1.RecordedNotice
+	52,  // 118: fairlead.ledger.v1.RecordedNotice.notice:type_name -> fairlead.ledger.v1.Notice
+	139, // 119: fairlead.ledger.v1.Expecting.by_text:type_name -> fairlead.ledger.v1.Expecting.ByTextEntry
+	32,  // 120: fairlead.ledger.v1.Record.waiting:type_name -> fairlead.ledger.v1.WaitingItem
+	42,  // 121: fairlead.ledger.v1.Record.poll:type_name -> fairlead.ledger.v1.Poll
+	41,  // 122: fairlead.ledger.v1.Record.checkpoint:type_name -> fairlead.ledger.v1.Checkpoint
+	1,   // 123: fairlead.ledger.v1.Node.order:type_name -> fairlead.ledger.v1.SetNode.Order
+	92,  // 124: fairlead.ledger.v1.Session.adapters:type_name -> fairlead.ledger.v1.AdapterInfo
+	140, // 125: fairlead.ledger.v1.Session.file_settings:type_name -> fairlead.ledger.v1.Session.FileSettingsEntry
+	96,  // 126: fairlead.ledger.v1.Group.failures:type_name -> fairlead.ledger.v1.Failure
+	141, // 127: fairlead.ledger.v1.SetAddresses.release:type_name -> fairlead.ledger.v1.SetAddresses.ReleaseEntry
+	142, // 128: fairlead.ledger.v1.Deployment.locations:type_name -> fairlead.ledger.v1.Deployment.LocationsEntry
+	143, // 129: fairlead.ledger.v1.Deployment.sources:type_name -> fairlead.ledger.v1.Deployment.SourcesEntry
+	144, // 130: fairlead.ledger.v1.Location.fates:type_name -> fairlead.ledger.v1.Location.FatesEntry
+	4,   // 131: fairlead.ledger.v1.Fate.state:type_name -> fairlead.ledger.v1.Fate.State
+	145, // 132: fairlead.ledger.v1.FateDetails.context:type_name -> fairlead.ledger.v1.FateDetails.ContextEntry
+	57,  // 133: fairlead.ledger.v1.FateDetails.attempts:type_name -> fairlead.ledger.v1.Attempt
+	50,  // 134: fairlead.ledger.v1.FateDetails.progress:type_name -> fairlead.ledger.v1.Progress
+	55,  // 135: fairlead.ledger.v1.FateDetails.deliveries:type_name -> fairlead.ledger.v1.Delivery
+	45,  // 136: fairlead.ledger.v1.FateDetails.output:type_name -> fairlead.ledger.v1.Output
+	46,  // 137: fairlead.ledger.v1.FateDetails.failures:type_name -> fairlead.ledger.v1.MessageFailure
+	47,  // 138: fairlead.ledger.v1.FateDetails.parts:type_name -> fairlead.ledger.v1.Parts
+	44,  // 139: fairlead.ledger.v1.FateDetails.request:type_name -> fairlead.ledger.v1.RequestKey
+	23,  // 140: fairlead.ledger.v1.DeploymentSources.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	23,  // 141: fairlead.ledger.v1.Deploy.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	29,  // 142: fairlead.ledger.v1.Deploy.ExpectedEntry.value:type_name -> fairlead.ledger.v1.Expectations
+	27,  // 143: fairlead.ledger.v1.Deploy.DestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
+	27,  // 144: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
+	37,  // 145: fairlead.ledger.v1.Concern.ToldEntry.value:type_name -> fairlead.ledger.v1.Told
+	75,  // 146: fairlead.ledger.v1.SetKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	75,  // 147: fairlead.ledger.v1.ShareKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	75,  // 148: fairlead.ledger.v1.Vault.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	76,  // 149: fairlead.ledger.v1.Vault.SecretsEntry.value:type_name -> fairlead.ledger.v1.Secret
+	91,  // 150: fairlead.ledger.v1.State.SessionsEntry.value:type_name -> fairlead.ledger.v1.Session
+	93,  // 151: fairlead.ledger.v1.State.GroupsEntry.value:type_name -> fairlead.ledger.v1.Group
+	98,  // 152: fairlead.ledger.v1.State.LocationsEntry.value:type_name -> fairlead.ledger.v1.Location
+	86,  // 153: fairlead.ledger.v1.State.NodesEntry.value:type_name -> fairlead.ledger.v1.Node
+	87,  // 154: fairlead.ledger.v1.State.HostsEntry.value:type_name -> fairlead.ledger.v1.Host
+	65,  // 155: fairlead.ledger.v1.State.HeldEntry.value:type_name -> fairlead.ledger.v1.Hold
+	85,  // 156: fairlead.ledger.v1.State.RecordsEntry.value:type_name -> fairlead.ledger.v1.Record
+	82,  // 157: fairlead.ledger.v1.State.ExpectingEntry.value:type_name -> fairlead.ledger.v1.Expecting
+	36,  // 158: fairlead.ledger.v1.State.ConcernsEntry.value:type_name -> fairlead.ledger.v1.Concern
+	89,  // 159: fairlead.ledger.v1.State.DrillsEntry.value:type_name -> fairlead.ledger.v1.Drill
+	95,  // 160: fairlead.ledger.v1.State.AddressesEntry.value:type_name -> fairlead.ledger.v1.AddressClaim
+	73,  // 161: fairlead.ledger.v1.State.TokensEntry.value:type_name -> fairlead.ledger.v1.Token
+	28,  // 162: fairlead.ledger.v1.State.PortsEntry.value:type_name -> fairlead.ledger.v1.Port
+	80,  // 163: fairlead.ledger.v1.State.NoticesEntry.value:type_name -> fairlead.ledger.v1.Notices
+	78,  // 164: fairlead.ledger.v1.State.LocksEntry.value:type_name -> fairlead.ledger.v1.ItemLocks
+	79,  // 165: fairlead.ledger.v1.ItemLocks.ByKeyEntry.value:type_name -> fairlead.ledger.v1.ItemLock
+	83,  // 166: fairlead.ledger.v1.Expecting.ByTextEntry.value:type_name -> fairlead.ledger.v1.Expected
+	23,  // 167: fairlead.ledger.v1.Deployment.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	99,  // 168: fairlead.ledger.v1.Location.FatesEntry.value:type_name -> fairlead.ledger.v1.Fate
+	169, // [169:169] is the sub-list for method output_type
+	169, // [169:169] is the sub-list for method input_type
+	169, // [169:169] is the sub-list for extension type_name
+	169, // [169:169] is the sub-list for extension extendee
+	0,   // [0:169] is the sub-list for field type_name
 }
 
 func init() { file_runtime_ledger_ledgerpb_ledger_proto_init() }
@@ -9255,14 +9477,15 @@ func file_runtime_ledger_ledgerpb_ledger_proto_init() {
 		(*FateChange_Parts)(nil),
 		(*FateChange_Checkpoint)(nil),
 		(*FateChange_Adopt)(nil),
+		(*FateChange_Locking)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_runtime_ledger_ledgerpb_ledger_proto_rawDesc), len(file_runtime_ledger_ledgerpb_ledger_proto_rawDesc)),
-			NumEnums:      4,
-			NumMessages:   137,
+			NumEnums:      5,
+			NumMessages:   141,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -183,6 +183,9 @@ func (s *Sender) admit(h *peerpb.DeliverRequest_Head) error {
 		if g := state.GetGroups()[h.GetGroup()]; g.GetEpoch() > h.GetEpoch() {
 			err = exchange.Unreachable("group %s is at epoch %d on this node, but the message was sent under epoch %d", h.GetGroup(), g.GetEpoch(), h.GetEpoch())
 		}
+		if session := state.GetSessions()[h.GetIncarnation()]; h.GetGroup() == ownership.Local && session.GetExpired() {
+			err = exchange.Unreachable("the message was sent by %s, whose session has ended", session.GetNode())
+		}
 	})
 	return err
 }

@@ -157,6 +157,11 @@ func (dp *Deployer) commit(ctx context.Context, c *pb.Deploy, d *config.Deployme
 		c.Groups = append(c.Groups, g.Name)
 	}
 	c.Locations = d.LocationGroups()
+	for name := range d.ReceiveLocations {
+		if d.IsShared(name) {
+			c.Locations[name] = ledger.Shared
+		}
+	}
 	err := dp.cfg.Peers.ProposeAndApply(ctx, &pb.Command{Kind: &pb.Command_Deploy{Deploy: c}, By: by})
 	switch {
 	case errors.Is(err, ledger.ErrStale):

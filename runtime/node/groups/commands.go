@@ -42,7 +42,7 @@ func commandMarksOf(s *pb.State, group string) commandMarks {
 
 // startCommands runs followCommands until stop is called.
 func (g *group) startCommands(locations []exchange.Location) (stop func()) {
-	if g.tenure.Group == ownership.Local {
+	if g.tenure.Group == ownership.Local && len(locations) == 0 {
 		return func() {}
 	}
 	ctx, cancel := context.WithCancel(g.ctx)

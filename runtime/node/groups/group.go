@@ -27,7 +27,7 @@ type group struct {
 	// after that.
 	planning       context.Context
 	cancelPlanning context.CancelFunc
-	// exchange lasts as long as the tenure. It has no locations for the unclustered hosts.
+	// exchange lasts as long as the tenure.
 	exchange *exchange.Exchange
 	// chains holds the processing steps.
 	chains *chains.Set

@@ -74,13 +74,18 @@ type Config struct {
 type Groups struct {
 	cfg       Config
 	survivors survivors.StuckProcesses
+	// leaving is closed by StopSharing.
+	leaving     chan struct{}
+	leavingOnce sync.Once
 
 	mu      sync.Mutex
 	running map[*group]bool
 }
 
 // New returns an empty Groups. Begin adds groups to it.
-func New(cfg Config) *Groups { return &Groups{cfg: cfg, running: map[*group]bool{}} }
+func New(cfg Config) *Groups {
+	return &Groups{cfg: cfg, running: map[*group]bool{}, leaving: make(chan struct{})}
+}
 
 // Run runs the background tasks shared by all groups until ctx is done: it kills stuck processes
 // again, records long-waiting items, and sheds groups when the node is overloaded.

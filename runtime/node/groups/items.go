@@ -11,12 +11,13 @@ import (
 
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+	"github.com/fairlead-io/fairlead/runtime/ownership"
 	"github.com/fairlead-io/fairlead/runtime/tracking"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
 func (g *group) newExchange() *exchange.Exchange {
-	return exchange.New(exchange.Config{
+	cfg := exchange.Config{
 		Tenure: g.tenure, Fate: g.Fate, Checkpoint: g.checkpoint,
 		Suspended: func(record string) int { return g.cfg.Ledger.Tally(record).Suspended },
 		Propose:   g.cfg.Peers.Propose, Caller: g.cfg.Caller, Spool: g.cfg.Spool, Kept: g.cfg.Kept,
@@ -24,7 +25,11 @@ func (g *group) newExchange() *exchange.Exchange {
 		Arrived: func(location, name string, _ map[string]string) { g.cfg.Arrivals.Note(location, name) },
 		Steps:   g.cfg.Steps, Log: g.log, LedgerVersion: g.cfg.Peers.Version, EarlierSteps: g.earlierSteps,
 		Deliverer: g.cfg.Sender, //nolint:staticcheck // both are deprecated
-	})
+	}
+	if g.tenure.Group == ownership.Local {
+		cfg.Propose, cfg.View, cfg.AllFates = g.cfg.Peers.ProposeAndApply, g.cfg.Ledger.View, g.cfg.Ledger.Fates
+	}
+	return exchange.New(cfg)
 }
 
 // Fate returns an item's fate from the replica, or nil if it has none.

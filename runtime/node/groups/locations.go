@@ -34,7 +34,11 @@ func (g *group) addLocation(planned plannedLocation) {
 		l.SharedStore = l.store
 	}
 	g.cfg.Arrivals.Begin(l.Name)
-	g.exchange.Add(l.Location, maps.Collect(g.cfg.Ledger.Fates(record)))
+	var fates map[string]*pb.Fate
+	if !l.Shared { // a shared location loads only the fates that this node keeps
+		fates = maps.Collect(g.cfg.Ledger.Fates(record))
+	}
+	g.exchange.Add(l.Location, fates)
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.locations[l.Name] = l

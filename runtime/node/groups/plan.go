@@ -24,6 +24,7 @@ type plan struct {
 	// listeners has the names of the locations whose adapters listen, by host.
 	listeners    map[string][]string
 	nodeDraining bool
+	leaving      bool // the node had begun to shut down
 	// handlers and locations index the plan.
 	handlers  map[handlerID]planning.Host
 	locations map[string]plannedLocation
@@ -67,19 +68,21 @@ func (gs *Groups) planFor(group string) *plan {
 		named, _ = gs.cfg.Deployed.Group(s, group)
 		draining = s.GetNodes()[gs.cfg.Node].GetOrder() == pb.SetNode_DRAIN
 	})
-	p, err := planning.Of(group, facts, newest, gs.node())
+	node := gs.node()
+	p, err := planning.Of(group, facts, newest, node)
 	if err != nil { // the plan is empty in that case
 		gs.cfg.Log.Error("the deployment's routes need a newer version of Fairlead on this node", "deployment", p.Version, "error", err)
 	}
 	next := newPlan(p, rebuilt)
 	next.addresses, next.listeners, next.nodeDraining = named.Addresses, gs.listenersOf(next), draining
+	next.leaving = node.Leaving
 	return next
 }
 
 // node describes this node for planning.
 func (gs *Groups) node() planning.Node {
 	return planning.Node{
-		Witness: gs.cfg.Witness, OS: runtime.GOOS,
+		Witness: gs.cfg.Witness, OS: runtime.GOOS, Leaving: gs.isLeaving(),
 		Adapter: func(name string) (string, bool) {
 			binary, err := gs.cfg.Adapters.Lookup(name)
 			return binary.SHA256, err == nil
@@ -95,6 +98,10 @@ func (gs *Groups) node() planning.Node {
 // returns nil when the group is drained or killed.
 func (g *group) nextPlan(p *plan, changes <-chan struct{}) *plan {
 	group, event := g.tenure.Group, p.Event
+	var leaving <-chan struct{}
+	if group == ownership.Local && !p.leaving {
+		leaving = g.leaving
+	}
 	for g.planning.Err() == nil {
 		var now uint64
 		deployed := group == ownership.Local
@@ -113,6 +120,8 @@ func (g *group) nextPlan(p *plan, changes <-chan struct{}) *plan {
 		case <-g.planning.Done():
 		case <-changes:
 		case <-nextRebuilt:
+		case <-leaving:
+			return g.planFor(group)
 		}
 	}
 	return nil

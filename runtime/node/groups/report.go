@@ -45,8 +45,7 @@ func (g *group) report(to *view.Report, p *plan) (running []survivors.Hosts) {
 	for name, handlers := range hosts {
 		to.Hosts[name] = view.HostReport{Epoch: g.tenure.Epoch, Draining: g.draining.Load(), Handlers: handlers, Addresses: g.addresses.Status()}
 	}
-	if g.tenure.Group != ownership.Local {
-		locations, ports := g.exchange.States()
+	if locations, ports := g.exchange.States(); g.tenure.Group != ownership.Local || len(locations) > 0 {
 		to.AddExchange(g.cfg.Node, locations, ports, listing)
 	}
 	for _, h := range g.chains.Health() {

@@ -49,7 +49,7 @@ func (gs *Groups) waiting() (news []*pb.Waiting) {
 			continue
 		}
 		for _, l := range g.runningLocations() {
-			if l.Record != "" {
+			if l.Record != "" && !l.Shared { // the nodes would overwrite each other's reports
 				found[l.Record] = waitingAt(g.exchange, l.Name, newest.Deployment.ReceiveLocations[l.Name])
 			}
 		}
