@@ -220,6 +220,23 @@ func TestSuccessorWaitsOutAnExpiredNode(t *testing.T) {
 	}
 }
 
+func TestElectionDoesNotAddToTheWait(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.a.want()
+		w.b.want()
+		time.Sleep(time.Minute)
+		w.must(&pb.Command{Kind: &pb.Command_Grant{Grant: &pb.Grant{Incarnations: []string{"a"}, LeaseMs: 1500}}})
+		expire := &pb.Expire{Incarnation: "a", WaitedMs: 1650}
+		w.with(func() {
+			w.a.leaseEnd, w.a.cutOff = time.Now().Add(w.a.ttl), true
+			expire.Granted = w.machine.State().GetIndex()
+		})
+		time.Sleep(time.Second + 1650*time.Millisecond)
+		w.must(&pb.Command{Kind: &pb.Command_Expire{Expire: expire}})
+		w.b.wantHas(500*time.Millisecond, true)
+	})
+}
+
 func TestFailedRemovalIsWaitedOut(t *testing.T) {
 	for _, leaves := range []bool{false, true} {
 		inWorld(t, func(w *world) {

@@ -16,9 +16,10 @@
 //     first waits for the lifetime to end.
 //  5. A proof of death ends the incarnation's claims. The guardian and a starting node remove the
 //     addresses in the [floating.Journal], or wait for them to expire, before they present one.
-//  6. The claims of any other incarnation that has ended are released by whichever node has seen that
-//     for long enough. After a lease has expired, that is the bound in (2). Otherwise it is the
-//     longest possible lifetime.
+//  6. The claims of any other incarnation that has ended are released by any node, after a wait on
+//     its own clock. If the lease has expired, the node waits for the bound in (2). The lease ended
+//     no later than the expiry, and no later than 1.1 times its TTL after the node saw its last
+//     grant. Otherwise the node waits for the longest possible lifetime.
 //
 // Only (6) delays the next owner.
 //

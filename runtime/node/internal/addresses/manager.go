@@ -11,6 +11,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/floating"
 	"github.com/fairlead-io/fairlead/runtime/config"
+	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/ownership"
 )
@@ -123,7 +124,7 @@ func (m *Manager) propose(ctx context.Context, a *pb.SetAddresses) error {
 func (m *Manager) Run(ctx context.Context) {
 	changes, stop := m.cfg.Replica.Changes()
 	defer stop()
-	expiries := map[string]expiry{}
+	expiries := map[string]*expiry{}
 	for {
 		var wake <-chan time.Time
 		release, next := m.releasable(expiries)
@@ -146,27 +147,51 @@ func (m *Manager) Run(ctx context.Context) {
 	}
 }
 
-// expiry is the time by which the address of an ended incarnation's claim is certain to be gone.
+// expiry tracks the time by which another incarnation's address is certain to be gone.
 type expiry struct {
 	claim uint64
-	at    time.Time
+	// granted is the incarnation's latest grant, and seen is when this node first saw it.
+	granted uint64
+	seen    time.Time
+	// at is zero until the incarnation has ended.
+	at time.Time
+}
+
+// observe updates the expiry from the claim's session, which is nil if the ledger no longer has it.
+func (e *expiry) observe(session *pb.Session) {
+	now := time.Now()
+	if e.seen.IsZero() || e.granted != session.GetGranted() {
+		e.granted, e.seen = session.GetGranted(), now
+	}
+	switch {
+	case !e.at.IsZero():
+	case session == nil || session.GetLeft(): // its lease may still be valid
+		e.at = now.Add(floating.MaxLifetime + floating.ExpiryDelay)
+	case session.GetExpired():
+		// A new leader expires a lease later than necessary, because it counts from its election.
+		leaseEnd := e.seen.Add(ledger.ExpiryWait(ledger.LongestLease(session)))
+		if session.GetLeaseMs() == 0 || now.Before(leaseEnd) {
+			leaseEnd = now
+		}
+		e.at = leaseEnd.Add(overhang + floating.ExpiryDelay)
+	}
 }
 
 // releasable returns the claims that can be released now, and the time until the next one can, or 0.
-func (m *Manager) releasable(expiries map[string]expiry) (release map[string]uint64, next time.Duration) {
+func (m *Manager) releasable(expiries map[string]*expiry) (release map[string]uint64, next time.Duration) {
 	self, own := m.cfg.Incarnation(), map[string]uint64{}
 	release = map[string]uint64{}
 	m.cfg.Replica.View(func(s *pb.State) {
-		maps.DeleteFunc(expiries, func(address string, e expiry) bool { return s.GetAddresses()[address].GetIndex() != e.claim })
+		maps.DeleteFunc(expiries, func(address string, e *expiry) bool { return s.GetAddresses()[address].GetIndex() != e.claim })
 		for address, c := range s.GetAddresses() {
-			session := s.GetSessions()[c.GetIncarnation()]
-			_, known := expiries[address]
-			switch {
-			case c.GetIncarnation() == self:
+			if c.GetIncarnation() == self {
 				own[address] = c.GetIndex()
-			case !known && (session == nil || session.GetExpired()):
-				expiries[address] = expiry{c.GetIndex(), time.Now().Add(expiryWait(session))}
+				continue
 			}
+			if expiries[address] == nil {
+				expiries[address] = &expiry{claim: c.GetIndex()}
+			}
+			expiries[address].observe(s.GetSessions()[c.GetIncarnation()])
 		}
 	})
 	// Check this after reading the claims. A holder that starts later makes a newer claim.
@@ -176,20 +201,13 @@ func (m *Manager) releasable(expiries map[string]expiry) (release map[string]uin
 		}
 	}
 	for address, e := range expiries {
-		if left := time.Until(e.at); left <= 0 {
+		switch left := time.Until(e.at); {
+		case e.at.IsZero():
+		case left <= 0:
 			release[address] = e.claim
-		} else if next == 0 || left < next {
+		case next == 0 || left < next:
 			next = left
 		}
 	}
 	return release, next
-}
-
-// expiryWait returns how long an address may remain after its incarnation has ended. session is nil if
-// the ledger no longer has it.
-func expiryWait(session *pb.Session) time.Duration {
-	if session == nil || session.GetLeft() { // its lease may still be valid
-		return floating.MaxLifetime + floating.ExpiryDelay
-	}
-	return overhang + floating.ExpiryDelay
 }
