@@ -46,17 +46,20 @@ func TestNoPlantedSecretIsEmitted(t *testing.T) {
 	check(t, err)
 	locations, ports := tree{}, tree{}
 	commandLocations, commandPorts := tree{}, tree{}
+	planted := map[string]bool{} // by adapter; some have no string properties
 	for secret, value := range canaries {
 		check(t, node.SetSecret(ctx, secret, value))
 		for _, a := range adapters {
 			in, commandsIn := p.plantedEndpoints(t, a.Name, a.Receive, true, secret)
 			out, commandsOut := p.plantedEndpoints(t, a.Name, a.Send, false, secret)
+			planted[a.Name] = len(in)+len(out) > 0
 			maps.Copy(locations, in)
 			maps.Copy(ports, out)
 			maps.Copy(commandLocations, commandsIn)
 			maps.Copy(commandPorts, commandsOut)
 		}
 	}
+	maps.Copy(ports, p.plantedSteps(t))
 	t.Logf("%d locations and %d ports have a secret", len(locations), len(ports))
 
 	checkCommandsAreRefused(t, node, commandLocations, commandPorts)
@@ -80,7 +83,7 @@ func TestNoPlantedSecretIsEmitted(t *testing.T) {
 	awaitAllUsed(t, node)
 	all := emitted(t, n)
 	for _, a := range adapters {
-		if !regexp.MustCompile(`=` + a.Name + `-(in|out)-.*\$\{secret:`).MatchString(all[n.LogFile()]) {
+		if planted[a.Name] && !regexp.MustCompile(`=`+a.Name+`-(in|out)-.*\$\{secret:`).MatchString(all[n.LogFile()]) {
 			t.Errorf("no error from adapter %s mentions a secret, so the test does not cover this adapter", a.Name)
 		}
 	}
@@ -92,6 +95,24 @@ func TestNoPlantedSecretIsEmitted(t *testing.T) {
 			}
 		}
 	}
+}
+
+// plantedSteps returns ports whose steps cannot use the secret in their settings.
+func (p *partners) plantedSteps(t *testing.T) tree {
+	t.Helper()
+	ports := tree{}
+	for secret := range canaries {
+		reference := "${secret:" + secret + "}"
+		for i, step := range []tree{
+			{"step": "pgp", "with": tree{"action": "sign", "private_keys": []any{reference}, "passphrases": []any{reference}}},
+			{"step": "charset", "with": tree{"from": reference, "to": "utf-8"}},
+			{"step": "filter", "with": tree{"keep": reference}},
+		} {
+			name := fmt.Sprintf("step-%d-%s", i, secret)
+			ports[name] = tree{"host": "main", "adapter": "file", "endpoint": p.base(t, "file", name, false), "steps": []any{step}}
+		}
+	}
+	return ports
 }
 
 // checkCommandsAreRefused deploys endpoints that would run a program with a secret as its argument.
@@ -127,7 +148,8 @@ func awaitAllUsed(t *testing.T, node *api.Client) {
 			}
 		}
 		for _, p := range s.SendPorts {
-			if used[p.Name] = used[p.Name] || p.LastError != "" || p.Sent > 0; !used[p.Name] {
+			stepFails := strings.HasPrefix(p.Name, "step-") && slices.ContainsFunc(s.Attention, func(a api.Attention) bool { return a.Name == p.Name })
+			if used[p.Name] = used[p.Name] || stepFails || p.LastError != "" || p.Sent > 0; !used[p.Name] {
 				unused = append(unused, p.Name+" "+p.State)
 			}
 		}
