@@ -171,6 +171,7 @@ soak: all servers
 	FAIRLEAD_SOAK=$(SOAK) $(GO) test -count=1 -timeout 600m -v ./integration/soak
 	FAIRLEAD_SOAK=$(SOAK) $(GO) test -count=1 -timeout 120m -v -run 'TestTheEmbeddedQueue|TestMessagesOfAQueue' ./integration
 	FAIRLEAD_SOAK=$(SOAK) $(GO) test -count=1 -timeout 30m -v -run TestRabbitMQ ./plugins/queue
+	FAIRLEAD_SOAK=$(SOAK) $(GO) test -count=1 -timeout 60m -v -run TestRowsArriveOnceAcrossDatabaseRestarts ./integration/crash
 
 # packages: .deb and .rpm for Linux and archives for SYSTEMS (linux darwin windows), each for
 # ARCHES (amd64 arm64), in bin/packages
