@@ -51,7 +51,7 @@ func BenchmarkHTTPToQueue(b *testing.B) {
 	for _, nodes := range []int{1, 3} {
 		b.Run(fmt.Sprintf("nodes-%d", nodes), func(b *testing.B) {
 			broker, address, client := startBroker(b), listenAddress(b), newHTTPClient(b)
-			c := startCluster(b, nodes)
+			c := startCluster(b, nodes, longLease)
 			deploy(b, c, fmt.Sprintf(listenerToQueue, "cold", address, broker.port("out.x")), "intake")
 			plainURL, costs := startPlainHandler(b, broker), newCosts(b, broker.server, c)
 			var keys atomic.Int64

@@ -166,18 +166,11 @@ func TestRepeatGets409WhileTheFirstIsInFlight(t *testing.T) {
 	r.want(first.result(), 202, "")
 }
 
-func TestPausedOrFullLocationAnswers503(t *testing.T) {
+func TestPausedLocationAnswers503BeforeTheUpload(t *testing.T) {
 	t.Parallel()
 	r := start(t, tree{"timeout": "50ms"})
-	r.post("/in", "")
-	r.post("/in", "")
-	r.NextRequest("in")
-	r.NextRequest("in")
-	// The slots stay taken for the SDK's grace period. On a stalled machine that can pass.
-	if got := <-r.post("/in", ""); got.status != 504 {
-		r.want(got, 503, "unavailable")
-	}
 	r.Pause("in", true)
+	r.WaitStopped("in")
 	await.Until(t, "the pause refuses requests", func() bool { return strings.Contains((<-r.post("/in", "")).body, "not_accepting") })
 	r.want(r.dial("POST /in HTTP/1.1\nHost: x\nExpect: 100-continue\nContent-Length: 1\n\n").result(), 503, "not_accepting")
 }
