@@ -20,7 +20,9 @@ type endpointID struct {
 // opening is an endpoint that is being opened.
 type opening struct {
 	config *adapterpb.Endpoint
-	scope  *scope // nil if the name is already in use
+	// scope and endpoint are nil if the name is already in use.
+	scope    *scope
+	endpoint *endpoint
 
 	// Exactly one of these holds the result.
 	location location
@@ -65,6 +67,9 @@ func (s *session) openOne(ec *adapterpb.Endpoint) error {
 		_ = s.out.put(s.ctx, &adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Opened{Opened: &adapterpb.Opened{
 			Endpoint: ec.GetName(), Receive: ec.GetReceive(), Ready: readyOf(o),
 		}}})
+		if o.err == nil {
+			o.endpoint.repeatReport()
+		}
 		o.run()
 	})
 	return nil
@@ -127,6 +132,7 @@ func (s *session) callOpen(o *opening) (l location, p *port, err error) {
 	}
 	c, ec := s.config, o.config
 	e := newEndpoint(o.scope, s.log, ec)
+	o.endpoint = e
 	env := Env{Endpoint: ec.GetName(), Host: c.GetHost(), Node: c.GetNode(), Log: e.log,
 		Cluster: c.GetCluster(), Epoch: c.GetEpoch(), FormerNames: ec.GetFormerNames(),
 		Ordered: ec.GetReceive() && ec.GetOrdered(), MaxInFlight: int(max(1, ec.GetMaxInFlight())), note: e.note, reportError: e.reportError}

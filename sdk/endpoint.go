@@ -55,7 +55,8 @@ type endpoint struct {
 	reportMu sync.Mutex
 	state    adapterpb.EndpointState_State
 	text     string
-	noted    string // see Env.Note
+	noted    string                 // see Env.Note
+	reported *adapterpb.FromAdapter // the last report, or nil
 	// background is the error given to Env.ReportError. It overrides a healthy state, so ownState
 	// and ownErr keep the state to return to.
 	background, ownErr error
@@ -138,9 +139,20 @@ func (e *endpoint) reportLocked(state adapterpb.EndpointState_State, err error) 
 	case was == adapterpb.EndpointState_BACKING_OFF && state != adapterpb.EndpointState_STOPPED:
 		e.log.Info("endpoint recovered")
 	}
-	e.emit(&adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_EndpointState{EndpointState: &adapterpb.EndpointState{
+	e.reported = &adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_EndpointState{EndpointState: &adapterpb.EndpointState{
 		Endpoint: e.name, Receive: e.receive, State: state, Error: wireError(err),
-	}}})
+	}}}
+	e.emit(e.reported)
+}
+
+// repeatReport sends the last report again, if any. The runtime ignores reports about a location
+// until Opened.
+func (e *endpoint) repeatReport() {
+	e.reportMu.Lock()
+	defer e.reportMu.Unlock()
+	if e.reported != nil {
+		e.emit(e.reported)
+	}
 }
 
 // emit queues a message for the runtime. Queuing fails only after the session has ended, when

@@ -179,3 +179,19 @@ func TestResponseIsSentOnlyIfWantedAndWithinItsLimit(t *testing.T) {
 		t.Errorf("oversized response: got %d bytes, lost %q; want it lost", len(got.Body), got.Lost)
 	}
 }
+
+func TestErrorFromOpeningIsReportedAfterOpened(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newSide(t, Adapter{Receive: Pushed(func(_ context.Context, _ struct{}, env Env) (PushedSource, error) {
+			env.ReportError(errTest) // as for a port that is in use
+			return &fakePushed{run: new(Intake).Run}, nil
+		})}, 1)
+		r.lease(time.Hour)
+		r.openEndpoint("in", true)
+		sent := all(r, func(m *adapterpb.FromAdapter) *adapterpb.FromAdapter { return m })
+		if last := sent[len(sent)-1]; last.GetEndpointState().GetState() != adapterpb.EndpointState_BACKING_OFF {
+			t.Errorf("the last message is %v, want the error", last)
+		}
+		r.end()
+	})
+}
