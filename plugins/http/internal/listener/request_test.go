@@ -168,11 +168,17 @@ func TestRepeatGets409WhileTheFirstIsInFlight(t *testing.T) {
 
 func TestPausedLocationAnswers503BeforeTheUpload(t *testing.T) {
 	t.Parallel()
-	r := start(t, tree{"timeout": "50ms"})
+	r := start(t, nil)
+	r.deliver("in", "/in", "")
 	r.Pause("in", true)
-	r.WaitStopped("in")
-	await.Until(t, "the pause refuses requests", func() bool { return strings.Contains((<-r.post("/in", "")).body, "not_accepting") })
-	r.want(r.dial("POST /in HTTP/1.1\nHost: x\nExpect: 100-continue\nContent-Length: 1\n\n").result(), 503, "not_accepting")
+	var got result
+	await.Until(t, "the pause refuses requests", func() bool {
+		conn := r.dial("POST /in HTTP/1.1\nHost: x\nExpect: 100-continue\nContent-Length: 1\n\n")
+		defer conn.Close()
+		got = conn.result()
+		return got.status != 100
+	})
+	r.want(got, 503, "not_accepting")
 }
 
 func TestBadRequestsNeverBecomeMessages(t *testing.T) {
