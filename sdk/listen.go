@@ -3,6 +3,7 @@ package sdk
 import (
 	"context"
 	"net"
+	"sync"
 )
 
 // Listen opens a TCP listener whose connections are fenced with the lease; see [Guard]. On Linux,
@@ -16,16 +17,32 @@ func Listen(ctx context.Context, address string) (net.Listener, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &guardedListener{Listener: l, ctx: ctx}, nil
+	return &guardedListener{Listener: l, ctx: ctx, closedCh: make(chan struct{})}, nil
 }
 
 type guardedListener struct {
 	net.Listener
 	ctx context.Context // only for its lease
+
+	closedCh chan struct{}
+	closing  sync.Once
 }
 
-// Accept implements net.Listener.
+// Close implements net.Listener.
+func (l *guardedListener) Close() error {
+	l.closing.Do(func() { close(l.closedCh) })
+	return l.Listener.Close()
+}
+
+// Accept implements net.Listener. Clients wait in the backlog until the lease is first granted,
+// because nothing could be written to them.
 func (l *guardedListener) Accept() (net.Conn, error) {
+	if lease, ok := l.ctx.Value(leaseKey{}).(*lease); ok {
+		select {
+		case <-lease.granted:
+		case <-l.closedCh:
+		}
+	}
 	c, err := l.Listener.Accept()
 	if err != nil {
 		return nil, err
