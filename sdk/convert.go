@@ -150,6 +150,8 @@ func wireArrival(a Arrival) adapterpb.Arrival {
 		return adapterpb.Arrival_ARRIVAL_ARRIVED
 	case Absent:
 		return adapterpb.Arrival_ARRIVAL_ABSENT
+	case Repeatable:
+		return adapterpb.Arrival_ARRIVAL_REPEATABLE
 	default:
 		return adapterpb.Arrival_ARRIVAL_UNKNOWN
 	}

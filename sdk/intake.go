@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"errors"
+	"math/rand/v2"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -142,7 +143,7 @@ func (i *Intake) Submit(ctx context.Context, r Request) Answer {
 	if r.Timeout <= 0 {
 		r.Timeout = defaultRequestTimeout
 	}
-	state := &request{wire: &adapterpb.Request{}, deadline: time.Now().Add(r.Timeout)}
+	state := &request{wire: &adapterpb.Request{Serial: rand.Uint64() | 1}, deadline: time.Now().Add(r.Timeout)}
 	key := "request:" + uuid.NewString()
 	if r.Key != "" {
 		key = "key:" + r.Key
@@ -185,10 +186,16 @@ func (r *request) result(err error) Answer {
 func (l *pushed) answer(m *adapterpb.Settle) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if d := l.held[m.GetKey()]; d != nil {
+	if d := l.held[m.GetKey()]; d != nil && d.isOffer(m.GetAnswer().GetSerial()) {
 		select {
 		case d.answerCh <- m:
 		default: // it has an answer already, or is no request
 		}
 	}
+}
+
+// isOffer reports whether a message from the runtime with this serial is meant for the delivery,
+// and not for an earlier request with its key.
+func (d *delivery) isOffer(serial uint64) bool {
+	return serial == 0 || d.item.request != nil && d.item.request.wire.GetSerial() == serial
 }

@@ -101,7 +101,7 @@ func (l *pushed) take(t *adapterpb.Take) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	d := l.held[t.GetKey()]
-	if d == nil {
+	if d == nil || !d.isOffer(t.GetSerial()) {
 		l.s.op(func() { l.emit(readFailed(t, errNotHeld(t.GetKey()))) })
 		l.s.end()
 		return

@@ -122,6 +122,9 @@ const (
 	Absent
 	// Unknown means that the sink cannot tell. The port's in_doubt setting decides what happens.
 	Unknown
+	// Repeatable means that the message may have arrived, but that the destination ignores a repeat.
+	// It is sent again, and counts as in doubt if it goes to another port instead.
+	Repeatable
 )
 
 // Message is a message to send. Its fields are read-only, and it is valid until the call returns.

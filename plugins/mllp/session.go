@@ -3,6 +3,7 @@ package main
 import (
 	"bufio"
 	"bytes"
+	"bytes"
 	"context"
 	"crypto/sha256"
 	"crypto/tls"
@@ -36,7 +37,8 @@ func (s *source) serve(conn net.Conn) error {
 		return fmt.Errorf("TLS handshake: %w", err)
 	}
 	defer context.AfterFunc(s.ctx, func() { _ = conn.SetReadDeadline(time.Now()) })()
-	for r := bufio.NewReader(c.conn); c.readWithin(s.props.IdleTimeout.D()); {
+	r := bufio.NewReader(c.conn)
+	for c.readWithin(s.props.IdleTimeout.D()); {
 		if err := readStart(r); errors.Is(err, io.EOF) || errors.Is(err, os.ErrDeadlineExceeded) {
 			return nil
 		} else if err != nil {
@@ -54,6 +56,10 @@ func (s *source) serve(conn net.Conn) error {
 		if err := c.handle(message); err != nil {
 			return err
 		}
+	}
+	// A sender that asks for no ACKs takes a clean close for success.
+	if waiting, _ := r.Peek(r.Buffered()); bytes.IndexByte(waiting, startBlock) >= 0 {
+		return errors.New("the location stopped while a message was waiting")
 	}
 	return nil
 }

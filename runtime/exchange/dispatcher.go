@@ -112,7 +112,10 @@ func (p *dispatcher) startLocked() {
 				// The broker gave up on the offer in flight and expects an answer to the new one.
 				p.reoffered[key] = next
 			}
-			continue // the delivery in flight will free the lane
+			if d := p.inFlight[key]; d != nil && next.lane != d.lane { // the delivery in flight frees only its own
+				p.waiting.done(next.lane)
+			}
+			continue
 		}
 		if p.loc.Shared {
 			p.sharing.lockLocked(next)
@@ -246,6 +249,7 @@ func (p *dispatcher) stopIntake() <-chan struct{} {
 		for _, d := range p.inFlight {
 			d.halt.signal(errDraining) // after setting stopping: a delivery that abandons its retry frees its lane
 		}
+		p.requests.refuseWaitingLocked(errDraining.Error(), func(candidate) bool { return true })
 		if len(p.inFlight) == 0 {
 			close(p.idle)
 		}

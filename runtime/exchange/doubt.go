@@ -56,7 +56,7 @@ func (s *portSend) resolveDoubt(ctx context.Context) (arrived bool, err error) {
 	}
 	policy := s.f.r.e.sendPorts.policy(s.port)
 	arrived = reply.Arrival == adapterpb.Arrival_ARRIVAL_ARRIVED
-	s.doubt.absent = reply.Arrival == adapterpb.Arrival_ARRIVAL_ABSENT || s.doubt.harmless && !arrived
+	s.doubt.absent = reply.Arrival == adapterpb.Arrival_ARRIVAL_ABSENT || reply.Arrival == adapterpb.Arrival_ARRIVAL_REPEATABLE || s.doubt.harmless && !arrived
 	s.doubt.redelivered = !s.doubt.absent
 	s.f.log().Info("message in doubt", "port", s.port, "probe", reply.Arrival)
 	s.recordProbeResult(arrived, policy)

@@ -75,7 +75,7 @@ func (f *fanOut) deliver(ctx context.Context, port string, m *Message, stream *s
 			return f.commitDelivered(ctx, s)
 		}
 		if s.last.Response != nil && f.repliesFrom(port) {
-			f.reply.Store(s.last.Response)
+			f.reply.Store(s.last.Response) // a refusal
 		}
 		var given *suspension
 		if name := f.r.e.renamedTo(f.fate.current(), port); name != "" && errors.As(err, &given) {
@@ -97,6 +97,11 @@ func (f *fanOut) deliver(ctx context.Context, port string, m *Message, stream *s
 		if next == nil {
 			inDoubt = s.doubt.open
 			continue
+		}
+		if next.GetFailure() != nil && s.last.Response != nil {
+			if err := f.keepReply(ctx, port, s.last.Response); err != nil {
+				return err
+			}
 		}
 		if sends, err := f.redirect(ctx, s, next, given); err != nil || !sends {
 			return err
@@ -160,6 +165,7 @@ func (f *fanOut) redirect(ctx context.Context, from *portSend, r *pb.Redirect, g
 	f.log().Warn("sending message to the "+role+" port", "port", from.port, role, to, "reason", given.reason)
 	f.addEvent(Event{Kind: "routed", Port: to, Text: role + " of " + from.port})
 	if from.mayHaveArrived() {
+		r.MaybeSent = f.isRequest()
 		if err := f.reportDuplicate(ctx, from.port, "an earlier attempt may have arrived; sending the message to "+role+" port "+to); err != nil {
 			return false, err
 		}

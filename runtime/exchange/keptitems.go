@@ -17,6 +17,8 @@ type keptItems struct {
 	store  ContentStore    // nil if the location has no store
 	queued map[string]bool // items queued for delivery
 	unsent map[string]bool // stored messages whose first delivery has not started
+	// backlogQueued means that the stored items have been queued since the handler was attached.
+	backlogQueued bool
 }
 
 // has reports whether an item's content is in the store.
@@ -51,6 +53,9 @@ func (c *keptItems) add(ctx context.Context, item kept.Copy) error {
 	if err != nil {
 		delete(c.unsent, key)
 		return fmt.Errorf("store the new message: %w", err)
+	}
+	if !c.backlogQueued { // older items come first
+		c.enqueueLocked()
 	}
 	c.enqueueOneLocked(item.Item, isResend(key, item.Message))
 	c.deliveries.startLocked()
@@ -158,6 +163,7 @@ func isFinished(f *pb.Fate, item *adapterpb.Item) bool {
 
 // enqueueLocked queues the items whose content is in the store, once each.
 func (c *keptItems) enqueueLocked() {
+	c.backlogQueued = c.store != nil && !c.holds.stopped && c.unavailable() == ""
 	if c.store == nil || c.holds.stopped {
 		return
 	}

@@ -71,7 +71,9 @@ func (d *delivery) process(ctx context.Context) error {
 }
 
 // isPartlySent reports whether any port may have the item or a part of it.
-func isPartlySent(f *pb.Fate) bool { return len(f.GetDelivered()) > 0 || !f.IsUnsent() }
+func isPartlySent(f *pb.Fate) bool {
+	return len(f.GetDelivered()) > 0 || !f.IsUnsent() || f.GetRequest().GetMaybeSent()
+}
 
 // runSteps sets d.steps to the result of steps, which may be nil.
 func (d *delivery) runSteps(ctx context.Context, steps Pipeline, id uint64) error {

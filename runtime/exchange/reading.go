@@ -159,6 +159,7 @@ func (r *reader) take(ctx context.Context) (*adapterpb.FromAdapter, error) {
 		return nil, err
 	}
 	return r.source.ask(ctx, &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Take{Take: &adapterpb.Take{
+		Serial:   r.item.GetRequest().GetSerial(),
 		Location: r.r.loc.Name, Key: r.item.GetKey(), SpoolDir: dir, InlineMax: inlineMax, MaxBytes: 2*size + 1<<20,
 	}}})
 }

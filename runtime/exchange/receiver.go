@@ -79,6 +79,7 @@ func (r *receiver) attach(link Link) {
 	clear(r.deliveries.reoffered)
 	clear(r.kept.queued)
 	clear(r.sharing.blocked)
+	r.kept.backlogQueued = false
 	r.status.backlog.reported = nil
 	for _, k := range r.fates.byKey {
 		k.recalled = time.Time{}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"strings"
 	"time"
 
@@ -47,11 +48,14 @@ func (q *requestIntake) offeredLocked(o *adapterpb.Offer) {
 	key := c.item.GetKey()
 	id, fingerprint, known := q.knownLocked(key)
 	switch {
+	case q.deliveries.stopping:
+		q.refuseLater(c, errDraining.Error())
 	case q.loc.Shared: // the fate is known only once the key is locked
 		q.deliveries.enqueueLocked(c)
-	case q.storing[key] != nil: // its answer goes to whoever is waiting then
+	case q.storing[key] != nil: // if it succeeds, whoever is waiting then gets the answer
 	case known && (fingerprint != c.item.GetRequest().GetFingerprint() || q.loc.storesFirst() && q.isSafeLocked(key)):
-		q.sendLater(answerOf(q.loc.Name, key, adapterpb.Verdict_VERDICT_DELIVERED, "", &adapterpb.Answer{MessageId: id, Fingerprint: fingerprint}))
+		a := &adapterpb.Answer{MessageId: id, Fingerprint: fingerprint, Serial: c.item.GetRequest().GetSerial()}
+		q.sendLater(answerOf(q.loc.Name, key, adapterpb.Verdict_VERDICT_DELIVERED, "", a))
 	case q.loc.storesFirst() && !known:
 		d := newDelivery(q.receiver, c, nil, false)
 		q.storing[key] = d
@@ -86,6 +90,28 @@ func (q *requestIntake) isSafeLocked(key string) bool {
 		return true
 	}
 	return q.kept.has(key) && q.kept.store.IsShared(q.loc.record(), key)
+}
+
+// refuseLater tells the sender of a request that has not been started to repeat it.
+func (q *requestIntake) refuseLater(c candidate, reason string) {
+	r := c.item.GetRequest()
+	q.sendLater(answerOf(q.loc.Name, c.item.GetKey(), adapterpb.Verdict_VERDICT_RETRY, reason, &adapterpb.Answer{Fingerprint: r.GetFingerprint(), Serial: r.GetSerial()}))
+}
+
+// refuseWaitingLocked removes and refuses the waiting requests that match.
+func (q *requestIntake) refuseWaitingLocked(reason string, match func(candidate) bool) {
+	if !q.handler.pushed {
+		return
+	}
+	refuse := func(c candidate) bool {
+		matches := c.isAwaited() && match(c)
+		if matches {
+			q.refuseLater(c, reason)
+		}
+		return matches
+	}
+	q.deliveries.waiting.remove(refuse)
+	maps.DeleteFunc(q.deliveries.reoffered, func(_ string, c candidate) bool { return refuse(c) })
 }
 
 func (q *requestIntake) sendLater(m *adapterpb.ToAdapter) {
@@ -137,8 +163,18 @@ func answerOf(location, key string, v adapterpb.Verdict, reason string, a *adapt
 // confirmation to wait for: a sender that misses the answer repeats the request.
 func (d *delivery) answer(ctx context.Context, v adapterpb.Verdict, reason string) {
 	a := &adapterpb.Answer{MessageId: d.id, Fingerprint: d.item.GetRequest().GetFingerprint()}
+	// With storesFirst, the sender was told of success before the message was discarded.
+	if v == adapterpb.Verdict_VERDICT_DELIVERED && d.currentFate().GetRequest().GetDiscarded() && !d.r.loc.storesFirst() {
+		v, reason = adapterpb.Verdict_VERDICT_REJECTED, "an operator has discarded the message; to send it again, use a new key"
+		if len(d.currentFate().GetDelivered()) > 0 {
+			v = adapterpb.Verdict_VERDICT_SUSPENDED
+		}
+	}
 	if v == adapterpb.Verdict_VERDICT_DELIVERED || v == adapterpb.Verdict_VERDICT_REJECTED {
 		a.Response = d.reply(ctx)
+	}
+	if v != adapterpb.Verdict_VERDICT_DELIVERED { // a repeat that is waiting meanwhile may still be delivered
+		a.Serial = d.item.GetRequest().GetSerial()
 	}
 	if d.source.link != nil {
 		_ = d.source.link.Send(ctx, answerOf(d.r.loc.Name, d.item.GetKey(), v, reason, a)) // see sendLater
@@ -155,7 +191,7 @@ func (d *delivery) answerConflict(ctx context.Context) bool {
 	if first == d.item.GetRequest().GetFingerprint() {
 		return false
 	}
-	_ = d.source.link.Send(ctx, answerOf(d.r.loc.Name, d.item.GetKey(), adapterpb.Verdict_VERDICT_RETRY, "", &adapterpb.Answer{Fingerprint: first}))
+	_ = d.source.link.Send(ctx, answerOf(d.r.loc.Name, d.item.GetKey(), adapterpb.Verdict_VERDICT_RETRY, "", &adapterpb.Answer{Fingerprint: first, Serial: d.item.GetRequest().GetSerial()}))
 	d.answered = true
 	return true
 }

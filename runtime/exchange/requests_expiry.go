@@ -42,16 +42,8 @@ func (q *requestIntake) sortLocked() {
 func (q *requestIntake) refuseQueued(now time.Time) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if !q.handler.pushed {
-		return
-	}
-	q.deliveries.waiting.remove(func(c candidate) bool {
-		late := c.isAwaited() && c.deadline.Before(now.Add(janitorInterval)) && now.Sub(c.offered) > time.Second
-		if late {
-			q.sendLater(answerOf(q.loc.Name, c.item.GetKey(), adapterpb.Verdict_VERDICT_RETRY, "earlier messages are still being delivered",
-				&adapterpb.Answer{Fingerprint: c.item.GetRequest().GetFingerprint()}))
-		}
-		return late
+	q.refuseWaitingLocked("earlier messages are still being delivered", func(c candidate) bool {
+		return c.deadline.Before(now.Add(janitorInterval)) && now.Sub(c.offered) > time.Second
 	})
 }
 

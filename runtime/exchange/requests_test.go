@@ -294,3 +294,60 @@ func TestQueuedRequestIsRefusedBeforeItsSenderLeaves(t *testing.T) {
 		wantVerdict(t, "behind another message", s.request("a"), unavailable)
 	})
 }
+
+func TestDiscardedRequestIsNotAnsweredWithSuccess(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, ports := newWorld(t), map[string]PortPolicy{"out": {}}
+		w.requestTerm(2, ports)
+		w.node, w.cutAt = "node-b", 0
+		e, s := w.owner(ports)
+		defer e.Close()
+		time.Sleep(repeatWithin + time.Minute)
+		w.command(e, pb.OrderItems_DISCARD, "", "one")
+		for range 3 { // before and after it is settled
+			wantVerdict(t, "after the discard", s.request("a"), rejected)
+		}
+	})
+}
+
+func TestRepeatDoesNotOverrideInDoubtSuspend(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, ports := newWorld(t), map[string]PortPolicy{"out": {SuspendInDoubt: true}}
+		w.probe = func(string, *Message) adapterpb.Arrival { return adapterpb.Arrival_ARRIVAL_UNKNOWN }
+		w.requestTerm(3, ports) // the port's answer is lost
+		w.node, w.cutAt = "node-b", 0
+		e, s := w.owner(ports)
+		defer e.Close()
+		time.Sleep(repeatWithin + time.Minute)
+		wantVerdict(t, "the repeat", s.request("a"), undecided)
+		w.want("", "out", "a")
+	})
+}
+
+func TestRequestThatLeavesItsPortInDoubtIsNotForgotten(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.location = func(l *Location) { l.Ports = []string{"out"} }
+		w.probe = func(string, *Message) adapterpb.Arrival { return adapterpb.Arrival_ARRIVAL_REPEATABLE }
+		w.fail = func(port string, _ *Message) error {
+			if port == "out" {
+				return errBroken
+			}
+			return Unreachable("down")
+		}
+		answer, _ := w.requestTerm(0, map[string]PortPolicy{"out": {Backup: "backup"}, "backup": {}})
+		if wantVerdict(t, "backup down", answer, undecided); !slices.Contains(w.kinds(), "possible-duplicate") {
+			t.Errorf("no possible duplicate is reported: %v", w.kinds())
+		}
+	})
+}
+
+func TestRequestIsRefusedDuringDrain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		e, s := w.owner(map[string]PortPolicy{"out": {}})
+		defer e.Close()
+		e.StopIntake([]string{"in"})
+		wantVerdict(t, "draining", s.request("a"), unavailable)
+	})
+}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"slices"
 	"strings"
 
 	"github.com/fairlead-io/fairlead/internal/itemcontext"
@@ -74,11 +75,8 @@ func (f *fanOut) keepResponse(ctx context.Context, port string, m *Message, r *a
 	if r.GetLost() != "" {
 		return f.report(ctx, "response-lost", port, "the message has arrived, but its response is lost: "+r.GetLost())
 	}
-	if f.repliesFrom(port) && f.r.loc.KeepShared && f.item.GetRequest().GetRememberMs() > 0 {
-		item := &adapterpb.Item{Key: replyKeyPrefix + f.item.GetKey(), Size: int64(len(r.GetBody())), Request: f.item.GetRequest()}
-		if err := f.storeResponse(ctx, kept.Copy{Message: f.id, Item: item, Content: contentOfResponse(r)}); err != nil {
-			return err
-		}
+	if err := f.keepReply(ctx, port, r); err != nil {
+		return err
 	}
 	to := f.r.e.sendPorts.policy(port).ResponseTo
 	if len(to) == 0 {
@@ -92,6 +90,15 @@ func (f *fanOut) keepResponse(ctx context.Context, port string, m *Message, r *a
 	}
 	f.addEvent(Event{Kind: "responded", Port: port, Text: "the response is message " + id})
 	return nil
+}
+
+// keepReply stores a response if the sender of a request can ask for it again.
+func (f *fanOut) keepReply(ctx context.Context, port string, r *adapterpb.Response) error {
+	if !f.repliesFrom(port) || !f.r.loc.KeepShared || f.item.GetRequest().GetRememberMs() == 0 || r.GetLost() != "" {
+		return nil
+	}
+	item := &adapterpb.Item{Key: replyKeyPrefix + f.item.GetKey(), Size: int64(len(r.GetBody())), Request: f.item.GetRequest()}
+	return f.storeResponse(ctx, kept.Copy{Message: f.id, Item: item, Content: contentOfResponse(r)})
 }
 
 // responseProperties returns the properties of a message that its response inherits. Those of
@@ -144,19 +151,15 @@ func (d *delivery) reply(ctx context.Context) *adapterpb.Response {
 		return r
 	}
 	if d.hasReplied(d.currentFate()) {
-		return &adapterpb.Response{Lost: "the request was delivered, but its response is not stored; set keep: cluster on the location to store responses"}
+		return &adapterpb.Response{Lost: "the request was processed, but its response is not stored; set keep: cluster on the location to store responses"}
 	}
 	return nil
 }
 
-// hasReplied reports whether a port that replies to the sender has the message.
+// hasReplied reports whether a port that replies to the sender has accepted or refused the message.
 func (d *delivery) hasReplied(fate *pb.Fate) bool {
-	for _, port := range fate.GetDelivered() {
-		if d.sends.repliesFrom(port) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(fate.GetDelivered(), d.sends.repliesFrom) ||
+		slices.ContainsFunc(fate.GetFailures(), func(f *pb.MessageFailure) bool { return d.sends.repliesFrom(f.GetFrom()) })
 }
 
 // findResponse reads a stored reply.

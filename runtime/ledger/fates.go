@@ -215,7 +215,7 @@ func (m *Machine) fateAfterCommand(now *pb.Fate, o *pb.OrderItems, former bool) 
 	if m.s.Version < VersionOfRecords {
 		changeDetails(next, func(d *pb.FateDetails) { d.Waived = nil })
 	}
-	if m.s.Version >= VersionOfProgress {
+	if m.s.Version >= VersionOfProgress && o.GetReason() == "" { // only an operator overrides in_doubt
 		permitResend(next, now)
 	}
 	return next, true

@@ -147,6 +147,9 @@ func redirect(now *pb.Fate, r *pb.Redirect) (*pb.Fate, error) {
 	if i >= 0 {
 		redirectFailure(next, r)
 	}
+	if r.GetMaybeSent() {
+		changeRequest(next, func(k *pb.RequestKey) { k.MaybeSent = true })
+	}
 	switch {
 	case i < 0: // redirected before, or delivered meanwhile
 	case slices.Contains(next.Pending, r.GetTo()), slices.Contains(next.Delivered, r.GetTo()):
@@ -218,6 +221,7 @@ func without(ports []string, excluded ...string) []string {
 func discarded(now *pb.Fate) *pb.Fate {
 	next := unsuspend(clone(now), pb.Fate_DISCARDED)
 	next.Pending = nil
+	changeRequest(next, func(k *pb.RequestKey) { k.Discarded = true })
 	return next
 }
 
@@ -248,6 +252,13 @@ func settled(now *pb.Fate) (*pb.Fate, error) {
 		return next, nil
 	}
 	return nil, fmt.Errorf("%w: settled before it was delivered to every port", ErrIllegal)
+}
+
+// changeRequest changes the details of a fate that belongs to a request.
+func changeRequest(f *pb.Fate, change func(*pb.RequestKey)) {
+	if f.GetRequest() != nil {
+		changeDetails(f, func(d *pb.FateDetails) { change(d.Request) })
+	}
 }
 
 func changeDetails(f *pb.Fate, change func(*pb.FateDetails)) {

@@ -132,6 +132,8 @@ const (
 	Arrival_ARRIVAL_ABSENT Arrival = 2
 	// The adapter cannot tell.
 	Arrival_ARRIVAL_UNKNOWN Arrival = 3
+	// Only from Probe: the message may have arrived, but the destination ignores a repeat.
+	Arrival_ARRIVAL_REPEATABLE Arrival = 4
 )
 
 // Enum value maps for Arrival.
@@ -141,12 +143,14 @@ var (
 		1: "ARRIVAL_ARRIVED",
 		2: "ARRIVAL_ABSENT",
 		3: "ARRIVAL_UNKNOWN",
+		4: "ARRIVAL_REPEATABLE",
 	}
 	Arrival_value = map[string]int32{
 		"ARRIVAL_UNSPECIFIED": 0,
 		"ARRIVAL_ARRIVED":     1,
 		"ARRIVAL_ABSENT":      2,
 		"ARRIVAL_UNKNOWN":     3,
+		"ARRIVAL_REPEATABLE":  4,
 	}
 )
 
@@ -2950,7 +2954,9 @@ type Request struct {
 	// A hash of the request's content, or 0 if its key is never repeated.
 	Fingerprint uint64 `protobuf:"fixed64,1,opt,name=fingerprint,proto3" json:"fingerprint,omitempty"`
 	// How long a repeat of the key gets the first answer, or 0 if the key is never repeated.
-	RememberMs    int64 `protobuf:"varint,2,opt,name=remember_ms,json=rememberMs,proto3" json:"remember_ms,omitempty"`
+	RememberMs int64 `protobuf:"varint,2,opt,name=remember_ms,json=rememberMs,proto3" json:"remember_ms,omitempty"`
+	// Tells this offer from others with the same key. Not 0.
+	Serial        uint64 `protobuf:"varint,3,opt,name=serial,proto3" json:"serial,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2995,6 +3001,13 @@ func (x *Request) GetFingerprint() uint64 {
 func (x *Request) GetRememberMs() int64 {
 	if x != nil {
 		return x.RememberMs
+	}
+	return 0
+}
+
+func (x *Request) GetSerial() uint64 {
+	if x != nil {
+		return x.Serial
 	}
 	return 0
 }
@@ -3451,7 +3464,9 @@ type Take struct {
 	SpoolDir  string `protobuf:"bytes,3,opt,name=spool_dir,json=spoolDir,proto3" json:"spool_dir,omitempty"`
 	InlineMax int64  `protobuf:"varint,4,opt,name=inline_max,json=inlineMax,proto3" json:"inline_max,omitempty"`
 	// Reading more than this fails with a retryable error.
-	MaxBytes      int64 `protobuf:"varint,5,opt,name=max_bytes,json=maxBytes,proto3" json:"max_bytes,omitempty"`
+	MaxBytes int64 `protobuf:"varint,5,opt,name=max_bytes,json=maxBytes,proto3" json:"max_bytes,omitempty"`
+	// For a request: its Request.serial.
+	Serial        uint64 `protobuf:"varint,6,opt,name=serial,proto3" json:"serial,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3517,6 +3532,13 @@ func (x *Take) GetInlineMax() int64 {
 func (x *Take) GetMaxBytes() int64 {
 	if x != nil {
 		return x.MaxBytes
+	}
+	return 0
+}
+
+func (x *Take) GetSerial() uint64 {
+	if x != nil {
+		return x.Serial
 	}
 	return 0
 }
@@ -4016,7 +4038,9 @@ type Answer struct {
 	// one, its key was already used for other content, whatever the verdict is.
 	Fingerprint uint64 `protobuf:"fixed64,2,opt,name=fingerprint,proto3" json:"fingerprint,omitempty"`
 	// The response of the location's reply_from port, if any.
-	Response      *Response `protobuf:"bytes,3,opt,name=response,proto3" json:"response,omitempty"`
+	Response *Response `protobuf:"bytes,3,opt,name=response,proto3" json:"response,omitempty"`
+	// If not 0, the answer is only for the offer with this Request.serial.
+	Serial        uint64 `protobuf:"varint,4,opt,name=serial,proto3" json:"serial,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4070,6 +4094,13 @@ func (x *Answer) GetResponse() *Response {
 		return x.Response
 	}
 	return nil
+}
+
+func (x *Answer) GetSerial() uint64 {
+	if x != nil {
+		return x.Serial
+	}
+	return 0
 }
 
 // Settled answers Settle. No error means that the source has confirmed it. BUSY means that
@@ -5714,11 +5745,12 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\arequest\x18\a \x01(\v2\x1c.fairlead.adapter.v1.RequestR\arequest\x1a:\n" +
 	"\fContextEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"L\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"d\n" +
 	"\aRequest\x12 \n" +
 	"\vfingerprint\x18\x01 \x01(\x06R\vfingerprint\x12\x1f\n" +
 	"\vremember_ms\x18\x02 \x01(\x03R\n" +
-	"rememberMs\"\xd7\x01\n" +
+	"rememberMs\x12\x16\n" +
+	"\x06serial\x18\x03 \x01(\x04R\x06serial\"\xd7\x01\n" +
 	"\bResponse\x12!\n" +
 	"\fcontent_type\x18\x01 \x01(\tR\vcontentType\x12\x12\n" +
 	"\x04body\x18\x02 \x01(\fR\x04body\x12D\n" +
@@ -5761,14 +5793,15 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"former_key\x18\x04 \x01(\tR\tformerKey\x12\x14\n" +
 	"\x05fresh\x18\x05 \x01(\bR\x05fresh\x12\x1d\n" +
 	"\n" +
-	"timeout_ms\x18\x06 \x01(\x03R\ttimeoutMs\"\x8d\x01\n" +
+	"timeout_ms\x18\x06 \x01(\x03R\ttimeoutMs\"\xa5\x01\n" +
 	"\x04Take\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x1b\n" +
 	"\tspool_dir\x18\x03 \x01(\tR\bspoolDir\x12\x1d\n" +
 	"\n" +
 	"inline_max\x18\x04 \x01(\x03R\tinlineMax\x12\x1b\n" +
-	"\tmax_bytes\x18\x05 \x01(\x03R\bmaxBytes\"\xb5\x02\n" +
+	"\tmax_bytes\x18\x05 \x01(\x03R\bmaxBytes\x12\x16\n" +
+	"\x06serial\x18\x06 \x01(\x04R\x06serial\"\xb5\x02\n" +
 	"\aContent\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12C\n" +
@@ -5810,12 +5843,13 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x126\n" +
 	"\averdict\x18\x03 \x01(\x0e2\x1c.fairlead.adapter.v1.VerdictR\averdict\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\x123\n" +
-	"\x06answer\x18\x05 \x01(\v2\x1b.fairlead.adapter.v1.AnswerR\x06answer\"\x84\x01\n" +
+	"\x06answer\x18\x05 \x01(\v2\x1b.fairlead.adapter.v1.AnswerR\x06answer\"\x9c\x01\n" +
 	"\x06Answer\x12\x1d\n" +
 	"\n" +
 	"message_id\x18\x01 \x01(\tR\tmessageId\x12 \n" +
 	"\vfingerprint\x18\x02 \x01(\x06R\vfingerprint\x129\n" +
-	"\bresponse\x18\x03 \x01(\v2\x1d.fairlead.adapter.v1.ResponseR\bresponse\"i\n" +
+	"\bresponse\x18\x03 \x01(\v2\x1d.fairlead.adapter.v1.ResponseR\bresponse\x12\x16\n" +
+	"\x06serial\x18\x04 \x01(\x04R\x06serial\"i\n" +
 	"\aSettled\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x120\n" +
@@ -5910,12 +5944,13 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\x11VERDICT_SUSPENDED\x10\x02\x12\x11\n" +
 	"\rVERDICT_RETRY\x10\x03\x12\x16\n" +
 	"\x12VERDICT_FORMER_KEY\x10\x04\x12\x14\n" +
-	"\x10VERDICT_REJECTED\x10\x05*`\n" +
+	"\x10VERDICT_REJECTED\x10\x05*x\n" +
 	"\aArrival\x12\x17\n" +
 	"\x13ARRIVAL_UNSPECIFIED\x10\x00\x12\x13\n" +
 	"\x0fARRIVAL_ARRIVED\x10\x01\x12\x12\n" +
 	"\x0eARRIVAL_ABSENT\x10\x02\x12\x13\n" +
-	"\x0fARRIVAL_UNKNOWN\x10\x032\xa9\x03\n" +
+	"\x0fARRIVAL_UNKNOWN\x10\x03\x12\x16\n" +
+	"\x12ARRIVAL_REPEATABLE\x10\x042\xa9\x03\n" +
 	"\aAdapter\x12R\n" +
 	"\bDescribe\x12$.fairlead.adapter.v1.DescribeRequest\x1a .fairlead.adapter.v1.Description\x12N\n" +
 	"\x05Check\x12!.fairlead.adapter.v1.CheckRequest\x1a\".fairlead.adapter.v1.CheckResponse\x12P\n" +

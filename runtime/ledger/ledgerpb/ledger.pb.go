@@ -3731,7 +3731,11 @@ type RequestKey struct {
 	Fingerprint uint64 `protobuf:"fixed64,1,opt,name=fingerprint,proto3" json:"fingerprint,omitempty"`
 	// How long after the intent the fate is kept, so that a repeat is recognized. 0 if there can be
 	// no repeat.
-	RememberMs    int64 `protobuf:"varint,2,opt,name=remember_ms,json=rememberMs,proto3" json:"remember_ms,omitempty"`
+	RememberMs int64 `protobuf:"varint,2,opt,name=remember_ms,json=rememberMs,proto3" json:"remember_ms,omitempty"`
+	// An operator has discarded the message.
+	Discarded bool `protobuf:"varint,3,opt,name=discarded,proto3" json:"discarded,omitempty"`
+	// A port that was replaced by another one may have the message.
+	MaybeSent     bool `protobuf:"varint,4,opt,name=maybe_sent,json=maybeSent,proto3" json:"maybe_sent,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3778,6 +3782,20 @@ func (x *RequestKey) GetRememberMs() int64 {
 		return x.RememberMs
 	}
 	return 0
+}
+
+func (x *RequestKey) GetDiscarded() bool {
+	if x != nil {
+		return x.Discarded
+	}
+	return false
+}
+
+func (x *RequestKey) GetMaybeSent() bool {
+	if x != nil {
+		return x.MaybeSent
+	}
+	return false
 }
 
 // Output describes content that steps have produced. Steps may produce other bytes when they run
@@ -4359,7 +4377,9 @@ type Redirect struct {
 	// Since version 5: it is the same port under a new name, and keeps its progress.
 	Renamed bool `protobuf:"varint,20,opt,name=renamed,proto3" json:"renamed,omitempty"`
 	// Since version 5: the message has failed, and "to" is a failed_to port.
-	Failure       *MessageFailure `protobuf:"bytes,21,opt,name=failure,proto3" json:"failure,omitempty"`
+	Failure *MessageFailure `protobuf:"bytes,21,opt,name=failure,proto3" json:"failure,omitempty"`
+	// Since version 5, for a request: "from" may have the message.
+	MaybeSent     bool `protobuf:"varint,22,opt,name=maybe_sent,json=maybeSent,proto3" json:"maybe_sent,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4420,6 +4440,13 @@ func (x *Redirect) GetFailure() *MessageFailure {
 		return x.Failure
 	}
 	return nil
+}
+
+func (x *Redirect) GetMaybeSent() bool {
+	if x != nil {
+		return x.MaybeSent
+	}
+	return false
 }
 
 type Delivered struct {
@@ -8569,12 +8596,15 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x06output\x18\t \x01(\v2\x1a.fairlead.ledger.v1.OutputR\x06output\x12<\n" +
 	"\afailure\x18\n" +
 	" \x01(\v2\".fairlead.ledger.v1.MessageFailureR\afailure\x128\n" +
-	"\arequest\x18\v \x01(\v2\x1e.fairlead.ledger.v1.RequestKeyR\arequest\"O\n" +
+	"\arequest\x18\v \x01(\v2\x1e.fairlead.ledger.v1.RequestKeyR\arequest\"\x8c\x01\n" +
 	"\n" +
 	"RequestKey\x12 \n" +
 	"\vfingerprint\x18\x01 \x01(\x06R\vfingerprint\x12\x1f\n" +
 	"\vremember_ms\x18\x02 \x01(\x03R\n" +
-	"rememberMs\"P\n" +
+	"rememberMs\x12\x1c\n" +
+	"\tdiscarded\x18\x03 \x01(\bR\tdiscarded\x12\x1d\n" +
+	"\n" +
+	"maybe_sent\x18\x04 \x01(\bR\tmaybeSent\"P\n" +
 	"\x06Output\x12\x1a\n" +
 	"\bfilename\x18\x01 \x01(\tR\bfilename\x12\x12\n" +
 	"\x04size\x18\x02 \x01(\x03R\x04size\x12\x16\n" +
@@ -8622,12 +8652,14 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"message_id\x18\x02 \x01(\tR\tmessageId\x12\x12\n" +
 	"\x04name\x18\x03 \x01(\tR\x04name\x12\x12\n" +
 	"\x04port\x18\x04 \x01(\tR\x04port\x12\x12\n" +
-	"\x04text\x18\x05 \x01(\tR\x04text\"\x86\x01\n" +
+	"\x04text\x18\x05 \x01(\tR\x04text\"\xa5\x01\n" +
 	"\bRedirect\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\tR\x04from\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\tR\x02to\x12\x18\n" +
 	"\arenamed\x18\x14 \x01(\bR\arenamed\x12<\n" +
-	"\afailure\x18\x15 \x01(\v2\".fairlead.ledger.v1.MessageFailureR\afailure\"C\n" +
+	"\afailure\x18\x15 \x01(\v2\".fairlead.ledger.v1.MessageFailureR\afailure\x12\x1d\n" +
+	"\n" +
+	"maybe_sent\x18\x16 \x01(\bR\tmaybeSent\"C\n" +
 	"\tDelivered\x12\x14\n" +
 	"\x05ports\x18\x01 \x03(\tR\x05ports\x12 \n" +
 	"\vdestination\x18\x02 \x01(\x06R\vdestination\"@\n" +

@@ -6,6 +6,7 @@ from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Map
 
 ARRIVAL_ABSENT: Arrival
 ARRIVAL_ARRIVED: Arrival
+ARRIVAL_REPEATABLE: Arrival
 ARRIVAL_UNKNOWN: Arrival
 ARRIVAL_UNSPECIFIED: Arrival
 DESCRIPTOR: _descriptor.FileDescriptor
@@ -27,14 +28,16 @@ class Abort(_message.Message):
     def __init__(self, call: _Optional[int] = ..., port: _Optional[str] = ..., receipt: _Optional[str] = ...) -> None: ...
 
 class Answer(_message.Message):
-    __slots__ = ["fingerprint", "message_id", "response"]
+    __slots__ = ["fingerprint", "message_id", "response", "serial"]
     FINGERPRINT_FIELD_NUMBER: _ClassVar[int]
     MESSAGE_ID_FIELD_NUMBER: _ClassVar[int]
     RESPONSE_FIELD_NUMBER: _ClassVar[int]
+    SERIAL_FIELD_NUMBER: _ClassVar[int]
     fingerprint: int
     message_id: str
     response: Response
-    def __init__(self, message_id: _Optional[str] = ..., fingerprint: _Optional[int] = ..., response: _Optional[_Union[Response, _Mapping]] = ...) -> None: ...
+    serial: int
+    def __init__(self, message_id: _Optional[str] = ..., fingerprint: _Optional[int] = ..., response: _Optional[_Union[Response, _Mapping]] = ..., serial: _Optional[int] = ...) -> None: ...
 
 class CheckRequest(_message.Message):
     __slots__ = ["properties", "receive"]
@@ -643,12 +646,14 @@ class Release(_message.Message):
     def __init__(self, call: _Optional[int] = ..., port: _Optional[str] = ..., receipt: _Optional[str] = ...) -> None: ...
 
 class Request(_message.Message):
-    __slots__ = ["fingerprint", "remember_ms"]
+    __slots__ = ["fingerprint", "remember_ms", "serial"]
     FINGERPRINT_FIELD_NUMBER: _ClassVar[int]
     REMEMBER_MS_FIELD_NUMBER: _ClassVar[int]
+    SERIAL_FIELD_NUMBER: _ClassVar[int]
     fingerprint: int
     remember_ms: int
-    def __init__(self, fingerprint: _Optional[int] = ..., remember_ms: _Optional[int] = ...) -> None: ...
+    serial: int
+    def __init__(self, fingerprint: _Optional[int] = ..., remember_ms: _Optional[int] = ..., serial: _Optional[int] = ...) -> None: ...
 
 class Resolved(_message.Message):
     __slots__ = ["arrival", "call", "error", "inferred", "replaced"]
@@ -826,18 +831,20 @@ class StepState(_message.Message):
     def __init__(self, error: _Optional[_Union[Error, _Mapping]] = ..., warnings: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class Take(_message.Message):
-    __slots__ = ["inline_max", "key", "location", "max_bytes", "spool_dir"]
+    __slots__ = ["inline_max", "key", "location", "max_bytes", "serial", "spool_dir"]
     INLINE_MAX_FIELD_NUMBER: _ClassVar[int]
     KEY_FIELD_NUMBER: _ClassVar[int]
     LOCATION_FIELD_NUMBER: _ClassVar[int]
     MAX_BYTES_FIELD_NUMBER: _ClassVar[int]
+    SERIAL_FIELD_NUMBER: _ClassVar[int]
     SPOOL_DIR_FIELD_NUMBER: _ClassVar[int]
     inline_max: int
     key: str
     location: str
     max_bytes: int
+    serial: int
     spool_dir: str
-    def __init__(self, location: _Optional[str] = ..., key: _Optional[str] = ..., spool_dir: _Optional[str] = ..., inline_max: _Optional[int] = ..., max_bytes: _Optional[int] = ...) -> None: ...
+    def __init__(self, location: _Optional[str] = ..., key: _Optional[str] = ..., spool_dir: _Optional[str] = ..., inline_max: _Optional[int] = ..., max_bytes: _Optional[int] = ..., serial: _Optional[int] = ...) -> None: ...
 
 class ToAdapter(_message.Message):
     __slots__ = ["abort", "checkpointed", "close", "configure", "drain", "growth", "lease", "open", "pause", "ping", "poll", "probe", "publish", "recall", "release", "send", "settle", "take"]

@@ -203,7 +203,7 @@ func (s *sink) responseOf(resp *response) sdk.Response {
 // again is safe.
 func (s *sink) Probe(context.Context, *sdk.Message) (sdk.Arrival, error) {
 	if s.props.Idempotent {
-		return sdk.Absent, nil
+		return sdk.Repeatable, nil
 	}
 	return sdk.Unknown, nil
 }

@@ -163,7 +163,7 @@ func TestOnlyTheUserDeclaresIdempotence(t *testing.T) {
 	server := serve(t, statusFromPath)
 	again := message("x")
 	again.Redelivered = true
-	for idempotent, want := range map[bool]sdk.Arrival{false: sdk.Unknown, true: sdk.Absent} {
+	for idempotent, want := range map[bool]sdk.Arrival{false: sdk.Unknown, true: sdk.Repeatable} {
 		s := newSink(t, server.URL+"/409", "idempotent", idempotent)
 		if got, err := s.Probe(t.Context(), again); got != want || err != nil {
 			t.Errorf("idempotent: %v: probe returned %v, %v", idempotent, got, err)

@@ -177,7 +177,7 @@ func (s *sink) Probe(ctx context.Context, m *sdk.Message) (sdk.Arrival, error) {
 	case r.outcome == outcomeDone:
 		return sdk.Arrived, nil
 	}
-	return sdk.Absent, nil // only a repeated send can return the stored response
+	return sdk.Repeatable, nil // only a repeated send can return the stored response
 }
 
 // mark tags an error for the runtime.

@@ -308,7 +308,7 @@ func TestARepeatReturnsTheFirstResponse(t *testing.T) {
 
 		more["format"] = "csv"
 		p = startPort(t, db, "out", more)
-		p.probes(m, sdk.Absent)
+		p.probes(m, sdk.Repeatable)
 		responds(p, m, first)
 		responds(p, message(`[{"id": 3, "amount": 1}, {"id": 4, "amount": 2}]`), "text/csv id,twice\r\n3,2\r\n4,4\r\n")
 
