@@ -334,3 +334,21 @@ func TestHistoryRecordsEachStep(t *testing.T) {
 		}
 	})
 }
+
+// A location that is removed or fenced cancels its deliveries without halting them first.
+func TestCanceledRetryDoesNotCountAsDelivered(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, "one")
+		w.location = func(l *Location) { l.AtLeastOnce = true }
+		w.fail = func(string, *Message) error { return errBroken }
+		e, s := w.owner(map[string]PortPolicy{"out": retrying(1000)})
+		defer e.Close()
+		s.list()
+		waitIdle()
+		w.cut()
+		waitIdle()
+		if w.left() != 1 {
+			t.Error("the item was removed from its source although no port has it")
+		}
+	})
+}

@@ -90,7 +90,7 @@ func (s *portSend) sendWithRetries(ctx context.Context) error {
 		s.f.r.outage.end(s)
 	}
 	if errors.Is(err, errHalted) {
-		err = s.f.halt.err()
+		err = cmp.Or(s.f.halt.err(), ctx.Err(), err) // a canceled wait has no halt, and nil would mean arrival
 		if operator := (*suspension)(nil); errors.As(err, &operator) {
 			if s.abort(ctx) {
 				return s.reportArrival(ctx)
