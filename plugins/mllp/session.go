@@ -3,7 +3,6 @@ package main
 import (
 	"bufio"
 	"bytes"
-	"bytes"
 	"context"
 	"crypto/sha256"
 	"crypto/tls"
@@ -38,7 +37,7 @@ func (s *source) serve(conn net.Conn) error {
 	}
 	defer context.AfterFunc(s.ctx, func() { _ = conn.SetReadDeadline(time.Now()) })()
 	r := bufio.NewReader(c.conn)
-	for c.readWithin(s.props.IdleTimeout.D()); {
+	for c.readWithin(s.props.IdleTimeout.D()) {
 		if err := readStart(r); errors.Is(err, io.EOF) || errors.Is(err, os.ErrDeadlineExceeded) {
 			return nil
 		} else if err != nil {
