@@ -64,6 +64,8 @@ type Broker struct {
 	// that result expires.
 	checked *conn
 	until   time.Time
+
+	searches searches
 }
 
 var (

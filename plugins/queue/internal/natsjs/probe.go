@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/fairlead-io/fairlead/sdk"
@@ -115,12 +114,12 @@ func nothingSince(info *jetstream.StreamInfo, made time.Time) bool {
 // firstEver returns the sequence number at which the stream started.
 func firstEver(info *jetstream.StreamInfo) uint64 { return max(1, info.Config.FirstSeq) }
 
-// search scans for the message from the ID's timestamp up to the last message in info. It
-// transfers only headers.
-func (b *Broker) search(ctx context.Context, c *conn, info *jetstream.StreamInfo, id string, made time.Time) (bool, error) {
+// scan looks for the batch's messages, from the oldest ID's timestamp up to the batch's last
+// sequence. It transfers only headers.
+func (b *Broker) scan(ctx context.Context, c *conn, info *jetstream.StreamInfo, batch *searchBatch) error {
 	ctx, cancel := context.WithTimeout(ctx, scanTimeout)
 	defer cancel()
-	from := made.Add(-clockSlack)
+	from := batch.oldest.Add(-clockSlack)
 	cfg := jetstream.OrderedConsumerConfig{
 		DeliverPolicy:     jetstream.DeliverByStartTimePolicy,
 		OptStartTime:      &from,
@@ -134,32 +133,30 @@ func (b *Broker) search(ctx context.Context, c *conn, info *jetstream.StreamInfo
 	}
 	consumer, err := c.js.OrderedConsumer(ctx, b.cfg.Stream, cfg)
 	if err != nil {
-		return false, err
+		return err
 	}
 	if consumer.CachedInfo().NumPending == 0 {
-		return false, nil
+		return nil
 	}
 	messages, err := consumer.Messages()
 	if err != nil {
-		return false, err
+		return err
 	}
 	defer messages.Stop()
 	for {
 		msg, err := messages.Next(jetstream.NextContext(ctx))
 		if err != nil {
-			return false, err
+			return err
 		}
-		if hasMsgID(msg.Headers(), id) {
-			return true, nil
+		if batch.markFound(msg.Headers().Get(jetstream.MsgIDHeader)) {
+			return nil
 		}
 		meta, err := msg.Metadata()
 		if err != nil {
-			return false, err
+			return err
 		}
-		if meta.NumPending == 0 || meta.Sequence.Stream >= info.State.LastSeq {
-			return false, nil
+		if meta.NumPending == 0 || meta.Sequence.Stream >= batch.last {
+			return nil
 		}
 	}
 }
-
-func hasMsgID(h nats.Header, id string) bool { return h.Get(jetstream.MsgIDHeader) == id }
