@@ -65,6 +65,7 @@ func (d *delivery) sendParts(ctx context.Context) error {
 	s := &partSender{
 		item: d, log: newPartLog(&d.fate, d.steps.parts, d.steps.id, committed), next: committed.GetNext(),
 		open: map[uint32]*pb.Fate{}, window: semaphore.NewWeighted(windowBytes), ports: d.currentFate().GetPending(),
+		catchingUp: committed.GetCatchingUp() && d.r.loc.Route != nil,
 	}
 	if len(s.ports) == 0 {
 		s.ports = d.resendPorts()
@@ -149,9 +150,11 @@ type partSender struct {
 	next uint32
 	open map[uint32]*pb.Fate
 	// ports replaces routing if the item itself has ports, such as one that an operator has chosen.
-	ports   []string
-	window  *semaphore.Weighted
-	running sync.WaitGroup
+	ports []string
+	// catchingUp means that each of those ports gets only the parts that are routed there.
+	catchingUp bool
+	window     *semaphore.Weighted
+	running    sync.WaitGroup
 
 	mu     sync.Mutex
 	failed int   // suspended parts
@@ -219,6 +222,13 @@ func (s *partSender) newPart(o pipeline.Outcome, index uint32, fate *pb.Fate) *d
 }
 
 func (s *partSender) deliver(ctx context.Context, d *delivery, o pipeline.Outcome) {
+	if s.catchingUp && d.currentFate() == nil && o.Failure == nil {
+		routed, _ := d.r.portsOf(o.Message) // as in portsOfParts
+		if d.steps.ports = slices.DeleteFunc(slices.Clone(s.ports), func(port string) bool { return !slices.Contains(routed, port) }); len(d.steps.ports) == 0 {
+			d.fate.part.finish()
+			return
+		}
+	}
 	err := d.sendPart(ctx, o)
 	s.mu.Lock()
 	defer s.mu.Unlock()

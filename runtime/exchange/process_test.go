@@ -552,3 +552,29 @@ func TestKeptItemIsNotRemovedUntilItsPartsReachTheNewPort(t *testing.T) {
 		return cut
 	})
 }
+
+func TestKeptItemCatchesUpOnlyThePartsThatAreRoutedToTheNewPort(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, first := newWorld(t), "out"
+		w.items["one"], w.kept = "a,b,c", true
+		w.useSteps(func(l *Location) {
+			l.Route = func(p map[string]string) ([]string, error) {
+				if p[itemcontext.Part] == "1" {
+					return []string{first}, nil
+				}
+				return []string{"out"}, nil
+			}
+		}, splitting(","))
+		ports := map[string]PortPolicy{"out": {Destination: firstDestination}, "real": {Destination: ledger.Destination{ID: 3, FirstOf: []string{"real"}}}}
+		w.term(0, ports)
+		w.kept, first = false, "real"
+		w.term(0, ports)
+		w.wantSuspended("but not to real")
+		w.resume("")
+		w.term(0, ports)
+		w.want("", "out", "a", "b", "c")
+		if w.want("", "real", "a"); w.left() != 0 {
+			t.Errorf("the item is still at its source: %s", w.reason("one"))
+		}
+	})
+}

@@ -99,8 +99,8 @@ func (d *delivery) suspensionOf(ctx context.Context, reason string) *pb.Suspend 
 func (d *delivery) currentPorts(ctx context.Context) ([]string, error) {
 	// Each part went to the ports of its time, and a failed message needs no other port.
 	switch fate := d.currentFate(); {
-	case fate.GetParts().IsSplit() && d.r.loc.Route == nil && ledger.HasPartDeliveries(fate):
-		return d.r.loc.Ports, nil
+	case fate.GetParts().IsSplit() && ledger.HasPartDeliveries(fate):
+		return d.portsOfParts(ctx)
 	case fate.GetParts().IsSplit(), locationFailure(fate) != nil:
 		return nil, nil
 	}
@@ -123,6 +123,33 @@ func (d *delivery) currentPorts(ctx context.Context) ([]string, error) {
 		return nil, nil
 	}
 	return d.r.portsOf(m)
+}
+
+// portsOfParts is currentPorts for an item that was split.
+func (d *delivery) portsOfParts(ctx context.Context) (ports []string, err error) {
+	if d.r.loc.Route == nil {
+		return d.r.loc.Ports, nil
+	}
+	if err := d.reread(ctx); kindOf(err) == adapterpb.Error_GONE {
+		return nil, nil
+	} else if err != nil {
+		return nil, fmt.Errorf("read item to recheck its routes before removal: %w", err)
+	}
+	if m, err := d.reprocess(ctx); m != nil { // the current steps do not split it
+		return d.r.portsOf(m)
+	} else if err != nil || d.steps.parts == nil {
+		return nil, err
+	}
+	for o, err := range d.steps.parts.outcomes {
+		if err != nil {
+			return nil, err
+		}
+		if o.Dropped == "" && o.Failure == nil {
+			to, _ := d.r.portsOf(o.Message) // a part that cannot be routed needs no port
+			ports = slices.Compact(slices.Sorted(slices.Values(append(ports, to...))))
+		}
+	}
+	return ports, nil
 }
 
 // hasMessage reports whether a port no longer needs the message: see [ledger.Satisfied].

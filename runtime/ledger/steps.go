@@ -78,6 +78,7 @@ func partsChanged(now *pb.Fate, c *pb.PartsChange, epoch uint64) (*pb.Fate, erro
 		open = nil
 	}
 	parts := &pb.Parts{Digest: to.GetDigest(), Count: to.GetCount(), Next: to.GetNext(), Serial: to.GetSerial(), Open: mergeParts(open, c)}
+	parts.CatchingUp = was.GetCatchingUp()
 	if TracksParts(now) {
 		addPartDeliveries(details, c)
 	}
@@ -125,7 +126,7 @@ func HasPartDeliveries(f *pb.Fate) bool { return TracksParts(f) && len(f.GetDeli
 // restartParts makes all parts of a delivered item unfinished, for ports that lack it.
 func restartParts(f *pb.Fate) {
 	if f.GetParts().IsSplit() {
-		changeDetails(f, func(d *pb.FateDetails) { d.Parts.Next, d.Parts.Serial = 0, d.Parts.Serial+1 })
+		changeDetails(f, func(d *pb.FateDetails) { d.Parts.Next, d.Parts.Serial, d.Parts.CatchingUp = 0, d.Parts.Serial+1, true })
 	}
 }
 
@@ -144,10 +145,11 @@ func mergeParts(open []*pb.OpenPart, c *pb.PartsChange) []*pb.OpenPart {
 // resumeParts resumes the suspended parts of an item. If port is set, all undelivered parts are
 // sent only there.
 func resumeParts(f *pb.Fate, port string) {
-	if len(f.GetParts().GetOpen()) == 0 {
+	if f.GetParts() == nil {
 		return
 	}
 	changeDetails(f, func(d *pb.FateDetails) {
+		d.Parts.CatchingUp = d.Parts.CatchingUp && port == ""
 		for _, p := range d.Parts.Open {
 			if was := p.GetFate(); was.GetState() == pb.Fate_SUSPENDED || port != "" && was.GetState() == pb.Fate_INTENDED {
 				p.Fate = resumed(was, port)

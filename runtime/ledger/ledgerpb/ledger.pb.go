@@ -3953,7 +3953,10 @@ type Parts struct {
 	// Incremented with each change, so that a delayed duplicate has no effect.
 	Serial uint64 `protobuf:"varint,4,opt,name=serial,proto3" json:"serial,omitempty"`
 	// Sorted by index.
-	Open          []*OpenPart `protobuf:"bytes,5,rep,name=open,proto3" json:"open,omitempty"`
+	Open []*OpenPart `protobuf:"bytes,5,rep,name=open,proto3" json:"open,omitempty"`
+	// The item was delivered before, and its pending ports are those that lack it. Each of them gets
+	// only the parts that are routed there.
+	CatchingUp    bool `protobuf:"varint,6,opt,name=catching_up,json=catchingUp,proto3" json:"catching_up,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4021,6 +4024,13 @@ func (x *Parts) GetOpen() []*OpenPart {
 		return x.Open
 	}
 	return nil
+}
+
+func (x *Parts) GetCatchingUp() bool {
+	if x != nil {
+		return x.CatchingUp
+	}
+	return false
 }
 
 // OpenPart is a part that is in flight or suspended.
@@ -8614,13 +8624,15 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x04from\x18\x02 \x01(\tR\x04from\x12\x12\n" +
 	"\x04step\x18\x03 \x01(\tR\x04step\x12\x1a\n" +
 	"\bposition\x18\x04 \x01(\tR\bposition\x12\x16\n" +
-	"\x06reason\x18\x05 \x01(\tR\x06reason\"\x93\x01\n" +
+	"\x06reason\x18\x05 \x01(\tR\x06reason\"\xb4\x01\n" +
 	"\x05Parts\x12\x16\n" +
 	"\x06digest\x18\x01 \x01(\fR\x06digest\x12\x14\n" +
 	"\x05count\x18\x02 \x01(\rR\x05count\x12\x12\n" +
 	"\x04next\x18\x03 \x01(\rR\x04next\x12\x16\n" +
 	"\x06serial\x18\x04 \x01(\x04R\x06serial\x120\n" +
-	"\x04open\x18\x05 \x03(\v2\x1c.fairlead.ledger.v1.OpenPartR\x04open\"N\n" +
+	"\x04open\x18\x05 \x03(\v2\x1c.fairlead.ledger.v1.OpenPartR\x04open\x12\x1f\n" +
+	"\vcatching_up\x18\x06 \x01(\bR\n" +
+	"catchingUp\"N\n" +
 	"\bOpenPart\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\rR\x05index\x12,\n" +
 	"\x04fate\x18\x02 \x01(\v2\x18.fairlead.ledger.v1.FateR\x04fate\"p\n" +
