@@ -64,6 +64,8 @@ func (d Driver) QuoteTable(name string) string {
 type DB struct {
 	*sql.DB
 	Connection Connection
+
+	size int
 }
 
 // Open returns a pool of at most size connections. A SQLite pool has one, so do not use the pool
@@ -80,6 +82,7 @@ func Open(c Connection, size int) (*DB, error) {
 	if c.Driver == SQLite {
 		size = 1 // it has one writer, and waits for locks by sleeping
 	}
+	db.size = size
 	db.SetMaxOpenConns(size)
 	db.SetMaxIdleConns(size)
 	db.SetConnMaxIdleTime(5 * time.Minute)
@@ -87,6 +90,17 @@ func Open(c Connection, size int) (*DB, error) {
 		db.SetConnMaxIdleTime(c.IdleTransactionTimeout.D() / 2) // see wait_timeout
 	}
 	return db, nil
+}
+
+// ResetAfter closes the idle connections if err suggests a failover, because they may still lead to
+// the former primary. It reports whether it did. Release the failed connection first.
+func (db *DB) ResetAfter(err error) bool {
+	if class := db.Classify(err); class != Unavailable && class != Invalid {
+		return false
+	}
+	db.SetMaxIdleConns(0)
+	db.SetMaxIdleConns(db.size)
+	return true
 }
 
 // markingConnector tags the errors of connecting, whatever their type.

@@ -73,3 +73,14 @@ func TestEncodingsKeepNullEmptyAndDigitsApart(t *testing.T) {
 		}
 	}
 }
+
+func TestSQLServerArguments(t *testing.T) {
+	if b, ok := (Value{Kind: NullBinary}).Arg(SQLServer).([]byte); !ok || b != nil {
+		t.Error("a binary NULL is not a nil []byte")
+	}
+	for text, want := range map[string]any{"a-1": mssql.VarChar("a-1"), "ä": "ä"} {
+		if got := (Value{Text, text}).KeyArg(SQLServer); got != want {
+			t.Errorf("key %s: got %T, want %T", text, got, want)
+		}
+	}
+}

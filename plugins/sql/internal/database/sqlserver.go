@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net"
 	"net/url"
-	"regexp"
 	"strings"
 
 	mssql "github.com/microsoft/go-mssqldb"
@@ -66,19 +65,6 @@ func sqlServerConfig(c Connection) (msdsn.Config, error) {
 		cfg.TLSConfig, cfg.HostInCertificateProvided = secure, c.ServerName != ""
 	}
 	return cfg, nil
-}
-
-var procedureCall = regexp.MustCompile(`(?is)^EXEC(?:UTE)?\s+([\pL_\["][^;]*)$`)
-
-// checkReturnStatus makes a single procedure call fail if the procedure returns a nonzero status,
-// which the server does not treat as an error.
-func checkReturnStatus(statement string) string {
-	call := procedureCall.FindStringSubmatch(statement)
-	if call == nil {
-		return statement
-	}
-	return "DECLARE @fairlead_status int; EXEC @fairlead_status = " + call[1] +
-		"\n;IF @fairlead_status <> 0 RAISERROR('the procedure returned status %d', 16, 1, @fairlead_status)"
 }
 
 func classifySQLServer(err error) (Class, bool) {

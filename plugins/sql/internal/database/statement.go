@@ -22,8 +22,8 @@ type Statement struct {
 	Names []string
 	// Words holds the unquoted words in upper case, and the punctuation "(", ")" and ";".
 	Words []string
-	// Table is the first name after the outermost FROM, in lower case and without quotes or schema.
-	// It is empty if there is none.
+	// Table is the first name after the outermost FROM, with its schema if it has one, in lower case
+	// and without quotes. It is empty if there is none.
 	Table string
 
 	driver Driver
@@ -77,7 +77,10 @@ func Parse(d Driver, text string) (*Statement, error) {
 	s.SQL, s.Source, s.Words = strings.TrimSpace(out.String()[:sqlEnd]), text[:sourceEnd], s.Words[:wordsEnd]
 	s.Table = syn.table(s.Source)
 	if d == SQLServer {
-		s.SQL = checkReturnStatus(s.SQL)
+		var err error
+		if s.SQL, err = checkReturnStatus(syn, s.SQL); err != nil {
+			return nil, err
+		}
 	}
 	return s, nil
 }
@@ -96,10 +99,12 @@ func (syn syntax) table(text string) (name string) {
 			depth++
 		case token == ")":
 			depth--
-		case name != "" && token == ".", !expected && depth == 0 && strings.EqualFold(token, "FROM"):
+		case name != "" && token == ".":
+			name, expected = name+".", true
+		case !expected && depth == 0 && strings.EqualFold(token, "FROM"):
 			expected = true
 		case expected:
-			name, expected = strings.ToLower(strings.Trim(token, "\"`[]")), false
+			name, expected = name+strings.ToLower(strings.Trim(token, "\"`[]")), false
 		}
 	}
 	return name

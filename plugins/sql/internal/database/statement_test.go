@@ -6,6 +6,11 @@ import (
 	"testing"
 )
 
+const (
+	declare1 = "DECLARE @fairlead_status1 int; "
+	check1   = "\n;IF @fairlead_status1 <> 0 RAISERROR('the procedure returned status %d', 16, 1, @fairlead_status1)"
+)
+
 var parseCases = []struct {
 	driver          Driver
 	text, sql, want string // want: the names, or the error after "!"
@@ -15,7 +20,12 @@ var parseCases = []struct {
 	{Postgres, "SELECT $$ :x $$, $t$ $$ :y $t$ /* /* :z */ :z */, a[1:n], b ? 'k', a$b$ = :größe", "SELECT $$ :x $$, $t$ $$ :y $t$ /* /* :z */ :z */, a[1:n], b ? 'k', a$b$ = $1", "größe"},
 	{MySQL, "SELECT 'it\\'s :x', `:y`, @v := 1--:a # :z\n, :b -- :z", "SELECT 'it\\'s :x', `:y`, @v := 1--? # :z\n, ?", "a b"},
 	{SQLServer, "UPDATE [a]]:x] SET b=:b WHERE c = geography::Point(:c)", "UPDATE [a]]:x] SET b=@p1 WHERE c = geography::Point(@p2)", "b c"},
-	{SQLServer, "EXEC dbo.take :n;", "DECLARE @fairlead_status int; EXEC @fairlead_status = dbo.take @p1\n;IF @fairlead_status <> 0 RAISERROR('the procedure returned status %d', 16, 1, @fairlead_status)", "n"},
+	{SQLServer, "EXEC dbo.take :n;", declare1 + "EXEC @fairlead_status1 = dbo.take @p1" + check1, "n"},
+	{SQLServer, "-- pay\nSET NOCOUNT ON; exec pay 'a;EXEC b'", declare1 + "-- pay\nSET NOCOUNT ON; exec @fairlead_status1 = pay 'a;EXEC b'" + check1, ""},
+	{SQLServer, "EXEC a EXECUTE[b]", declare1 + "DECLARE @fairlead_status2 int; EXEC @fairlead_status1 = a EXECUTE @fairlead_status2 =[b]" + check1 + strings.ReplaceAll(check1, "status1", "status2"), ""},
+	{SQLServer, "DECLARE @s int; EXEC @s = a; EXEC ('b'); RETURN", "DECLARE @s int; EXEC @s = a; EXEC ('b'); RETURN", ""},
+	{SQLServer, "EXEC a; RETURN", "", "!combines EXEC with RETURN"},
+	{SQLServer, "dbo.pay :id", "", "!write EXEC"},
 	{SQLite, "SELECT [:x], '12:30', :a", "SELECT [:x], '12:30', ?", "a"},
 	{SQLite, "SELECT 1,\n'open", "", "!line 2 is not closed"},
 	{Postgres, "SELECT $1", "", "!positional"},
@@ -38,7 +48,7 @@ func TestParseFindsParametersOutsideQuotesAndComments(t *testing.T) {
 
 func TestParseFindsTheTable(t *testing.T) {
 	for text, want := range map[string]string{
-		`SELECT extract(day FROM d), (SELECT 1 FROM x) from app."Orders" o JOIN y`: "orders",
+		`SELECT extract(day FROM d), (SELECT 1 FROM x) from app."Orders" o JOIN y`: "app.orders",
 		"DELETE FROM jobs RETURNING *":                                             "jobs",
 		"SELECT * FROM (SELECT 1) a":                                               "",
 		"CALL take()":                                                              "",

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
 
 	mssql "github.com/microsoft/go-mssqldb"
 )
@@ -15,17 +16,18 @@ type Kind uint8
 
 // The kinds of values. Cursors store these numbers, so only append to the list.
 const (
-	Null      Kind = iota
-	Text           // also UUIDs, times of day and every type not listed here
-	Bool           // "true" or "false"
-	Integer        // signed or unsigned, 64 bits
-	Decimal        // exact digits
-	Float          // the shortest digits that identify the number
-	Binary         // Text holds the raw bytes
-	JSON           // a JSON document
-	Date           // 2006-01-02
-	Timestamp      // 2006-01-02T15:04:05.999999999, without a zone
-	Instant        // RFC 3339
+	Null       Kind = iota
+	Text            // also UUIDs, times of day and every type not listed here
+	Bool            // "true" or "false"
+	Integer         // signed or unsigned, 64 bits
+	Decimal         // exact digits
+	Float           // the shortest digits that identify the number
+	Binary          // Text holds the raw bytes
+	JSON            // a JSON document
+	Date            // 2006-01-02
+	Timestamp       // 2006-01-02T15:04:05.999999999, without a zone
+	Instant         // RFC 3339
+	NullBinary      // NULL as a parameter for a binary column
 )
 
 // Column types that need a conversion. No Value has these kinds.
@@ -55,7 +57,9 @@ func (v Value) String() string {
 // PostgreSQL interprets backslashes in text that it converts to bytea.
 func (v Value) Arg(d Driver) any {
 	switch {
-	case v.Kind == Null:
+	case v.Kind == NullBinary && d == SQLServer:
+		return []byte(nil) // the driver declares nil as nvarchar, which does not convert to varbinary
+	case v.Kind == Null, v.Kind == NullBinary:
 		return nil
 	case v.Kind == Binary:
 		return []byte(v.Text)
@@ -82,6 +86,16 @@ func (v Value) Arg(d Driver) any {
 		}
 	}
 	return v.Text
+}
+
+// KeyArg is Arg for a comparison with a key column. SQL Server would convert a varchar column to
+// the nvarchar of a string argument, which can sort differently and defeats its index. The driver
+// does not convert a VarChar to the server's code page, so only ASCII can be bound as one.
+func (v Value) KeyArg(d Driver) any {
+	if d == SQLServer && v.Kind == Text && !strings.ContainsFunc(v.Text, func(r rune) bool { return r > unicode.MaxASCII }) {
+		return mssql.VarChar(v.Text)
+	}
+	return v.Arg(d)
 }
 
 // newValue converts a driver's value. column is the kind of its column, or Null if the dialect

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -40,12 +41,14 @@ type cursor struct {
 	// open holds the listed rows up to saved.Through, and ahead those after it, both in order.
 	open, ahead []sdk.Item
 	truncated   bool
+	// rewound is saved.Rewound, but is set even if saving fails.
+	rewound bool
 	// stalled is the first row that an open transaction holds back, and stalledSince since when.
 	stalled      string
 	stalledSince time.Time
 
 	mu      sync.Mutex
-	settled map[string]bool // since the last Flush
+	settled map[string]key // since the last Flush
 }
 
 var _ sdk.Batcher = (*cursor)(nil)
@@ -76,6 +79,9 @@ func (c *cursor) committed(ctx context.Context) (*selection, error) {
 func (c *cursor) List(ctx context.Context) ([]sdk.Item, error) {
 	c.notifications.start()
 	if err := c.load(ctx); err != nil {
+		return nil, err
+	}
+	if err := c.checkRewind(ctx); err != nil {
 		return nil, err
 	}
 	open, err := c.listOpen(ctx)
@@ -124,7 +130,7 @@ func (c *cursor) load(ctx context.Context) error {
 		return fmt.Errorf("load the position of consumer %s: %w", c.p.Consumer, err)
 	}
 	if len(data) > 0 {
-		if c.saved, err = decodePosition(data, c.query.Table, c.p.Key); err != nil {
+		if c.saved, err = decodePosition(data, positionTable(c.query), c.p.Key); err != nil {
 			return fmt.Errorf("consumer %s: %w; restore query and cursor, or choose a new consumer name to start again", c.p.Consumer, err)
 		}
 		c.loaded = true
@@ -138,7 +144,7 @@ func (c *cursor) load(ctx context.Context) error {
 }
 
 func (c *cursor) initial(ctx context.Context) (position, error) {
-	p := position{Table: c.query.Table, Columns: c.p.Key}
+	p := position{Table: positionTable(c.query), Columns: c.p.Key}
 	if c.p.Start != "new" {
 		return p, nil
 	}
@@ -178,9 +184,6 @@ func (c *cursor) checkStall(ctx context.Context) error {
 	if c.p.CursorType == cursorSequence {
 		return nil
 	}
-	if err := c.checkRewind(ctx); err != nil {
-		return err
-	}
 	through := c.saved.Through
 	if len(c.ahead) > 0 {
 		through = c.ahead[len(c.ahead)-1].Handle.(key)
@@ -202,10 +205,27 @@ func (c *cursor) checkStall(ctx context.Context) error {
 	return nil
 }
 
-// checkRewind detects a database whose counter is behind the position, such as after a restore.
-func (c *cursor) checkRewind(ctx context.Context) error {
-	if c.saved.Through == nil {
-		return nil
+// checkRewind fails once the database's counter has been behind the position, such as after a restore.
+func (c *cursor) checkRewind(ctx context.Context) (err error) {
+	if !c.saved.Rewound {
+		if !c.rewound {
+			if c.rewound, err = c.counterIsBehind(ctx); !c.rewound {
+				return err
+			}
+		}
+		next := c.saved
+		next.Rewound = true
+		if err = c.save(ctx, next); err == nil {
+			c.saved = next
+		}
+	}
+	return errors.Join(fmt.Errorf("the position of consumer %s was ahead of %s, which may have been restored, so new rows would be skipped; choose a new consumer name to start again",
+		c.p.Consumer, c.p.Target()), err)
+}
+
+func (c *cursor) counterIsBehind(ctx context.Context) (bool, error) {
+	if c.p.CursorType == cursorSequence || c.saved.Through == nil {
+		return false, nil
 	}
 	query := "SELECT 1 WHERE pg_snapshot_xmax(pg_current_snapshot()) <= $1::xid8"
 	if c.p.CursorType == cursorRowVersion {
@@ -214,10 +234,7 @@ func (c *cursor) checkRewind(ctx context.Context) error {
 	ctx, cancel := c.db.Bound(ctx)
 	defer cancel()
 	sets, err := c.db.Read(ctx, c.db, query, []any{c.saved.Through[0].Arg(c.p.Driver)}, maxResult)
-	if err == nil && len(rowsOf(sets)) > 0 {
-		return fmt.Errorf("the position of consumer %s is ahead of %s, which may have been restored, so new rows would be skipped; choose a new consumer name to start again", c.p.Consumer, c.p.Target())
-	}
-	return c.db.Mark("check the position", err)
+	return err == nil && len(rowsOf(sets)) > 0, c.db.Mark("check the position", err)
 }
 
 // Settle implements [sdk.PolledSource]. The row counts as settled after the next Flush.
@@ -225,9 +242,9 @@ func (c *cursor) Settle(_ context.Context, it sdk.Item) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.settled == nil {
-		c.settled = map[string]bool{}
+		c.settled = map[string]key{}
 	}
-	c.settled[it.Key] = true
+	c.settled[it.Key] = it.Handle.(key)
 	return nil
 }
 
@@ -242,14 +259,15 @@ func (c *cursor) Flush(ctx context.Context) error {
 	}
 	next, passed := c.saved, 0
 	for i, it := range c.ahead {
-		if settled[it.Key] {
+		if settled[it.Key] != nil {
 			next.Through, passed = it.Handle.(key), i+1
 		}
 	}
-	open := slices.DeleteFunc(slices.Concat(c.open, c.ahead[:passed]), func(it sdk.Item) bool { return settled[it.Key] })
+	open := slices.DeleteFunc(slices.Concat(c.open, c.ahead[:passed]), func(it sdk.Item) bool { return settled[it.Key] != nil })
 	if c.truncated && len(c.open)+passed-len(open) < len(settled) {
-		// Late rows have pushed a settled row out of the listing, so no position can cover it yet.
-		return errors.New("a delivered row is waiting for earlier rows; retrying automatically")
+		if err := c.checkCovered(ctx, next.Through, settled); err != nil {
+			return err
+		}
 	}
 	next.Open = make([]key, len(open))
 	for i, it := range open {
@@ -259,6 +277,21 @@ func (c *cursor) Flush(ctx context.Context) error {
 		return err
 	}
 	c.saved, c.open, c.ahead = next, open, c.ahead[passed:]
+	return nil
+}
+
+// checkCovered fails if a settled row still exists after through. Late rows have then pushed it out
+// of the listing, so no position can cover it yet. A row that was deleted or changed needs none.
+func (c *cursor) checkCovered(ctx context.Context, through key, settled map[string]key) error {
+	for keys := range slices.Chunk(slices.Collect(maps.Values(settled)), max(maxLookupArgs/len(c.p.Key), 1)) {
+		items, _, err := c.selection().oneOf(keys...).behind(through).list(ctx, 1)
+		if err != nil {
+			return err
+		}
+		if len(items) > 0 {
+			return fmt.Errorf("delivered row %s is waiting for earlier rows; retrying automatically", items[0].Key)
+		}
+	}
 	return nil
 }
 

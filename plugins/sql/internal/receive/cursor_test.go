@@ -2,6 +2,7 @@ package receive
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"reflect"
@@ -13,6 +14,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/await"
 	"github.com/fairlead-io/fairlead/plugins/sql/internal/database"
 	"github.com/fairlead-io/fairlead/plugins/sql/internal/sqltest"
+	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
 
@@ -116,10 +118,16 @@ func TestTransactionCursor(t *testing.T) {
 	})
 	t.Run("delivers concurrent writers' rows once", func(t *testing.T) { concurrentWriters(t, db) })
 	t.Run("reports a restored database", func(t *testing.T) {
-		c := open(t, db, byTransaction).(*cursor)
-		c.loaded, c.saved.Through = true, key{{Kind: database.Text, Text: "999999999"}, {Kind: database.Integer, Text: "1"}}
-		_, err := c.List(t.Context())
-		wantError(t, err, "may have been restored")
+		// A function that shadows the built-in one stands in for a counter that falls back and recovers.
+		db.Run(t, "CREATE FUNCTION public.pg_snapshot_xmax(pg_snapshot) RETURNS xid8 AS $$ SELECT '3'::xid8 $$ LANGUAGE sql")
+		p := with(byTransaction, props{"start": "new"})
+		for _, path := range []string{"public,pg_catalog", "public"} {
+			h := startEvery(t, db, with(p, props{"options": props{"search_path": path}}), time.Hour)
+			if why := h.WaitBackingOff("in"); !strings.Contains(why, "may have been restored") {
+				t.Errorf("got %q", why)
+			}
+			h.Kill()
+		}
 	})
 }
 
@@ -157,6 +165,39 @@ func concurrentWriters(t *testing.T, db *sqltest.Database) {
 		}
 		return nil
 	})
+}
+
+func TestTruncatedCursorSettlesADeletedRow(t *testing.T) {
+	sqltest.Each(t, func(t *testing.T, db *sqltest.Database) {
+		createOrders(t, db, 3, 4, 5, 6)
+		c := open(t, db, with(byID, props{"max_rows": 2})).(*cursor)
+		items, _ := c.List(t.Context())
+		flush := func() error {
+			if _, err := c.List(t.Context()); !errors.Is(err, sdk.ErrTruncatedInOrder) {
+				t.Fatalf("got %v, want a truncated listing", err)
+			}
+			return errors.Join(c.Settle(t.Context(), items[0]), c.Flush(t.Context()))
+		}
+		insert(t, db, 1, 2)
+		wantError(t, flush(), "waiting for earlier rows")
+		db.Run(t, "DELETE FROM orders WHERE id = 3")
+		if err := flush(); err != nil && !strings.HasPrefix(err.Error(), "save the position") { // this source has no ledger
+			t.Error(err)
+		}
+	})
+}
+
+func TestPositionsOfDifferentTablesDiffer(t *testing.T) {
+	seen := map[string]bool{}
+	for _, form := range []string{"SELECT * FROM %s.events", "SELECT * FROM (SELECT * FROM %s.events) e", "WITH e AS (SELECT * FROM %s.events) SELECT * FROM e"} {
+		for _, schema := range []string{"eu", "us"} {
+			query, err := database.Parse(database.Postgres, fmt.Sprintf(form, schema))
+			if err != nil || seen[positionTable(query)] {
+				t.Fatalf("%+v shares a position (%v)", query, err)
+			}
+			seen[positionTable(query)] = true
+		}
+	}
 }
 
 func FuzzPosition(f *testing.F) {

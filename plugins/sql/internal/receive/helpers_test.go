@@ -16,7 +16,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	stallAlertAfter = 0
+	stallAlertAfter, resubmitAfter = 0, time.Millisecond
 	os.Exit(sqltest.Main(m))
 }
 

@@ -54,18 +54,19 @@ func (m *marked) List(ctx context.Context) ([]sdk.Item, error) {
 // Settle implements [sdk.PolledSource].
 func (m *marked) Settle(ctx context.Context, it sdk.Item) error {
 	k := it.Handle.(key)
-	args, err := m.after.Bind(func(name string) (database.Value, error) { return k[slices.Index(m.p.Key, name)], nil })
-	if err != nil {
-		return err
+	args := make([]any, len(m.after.Names))
+	for i, name := range m.after.Names {
+		args[i] = k[slices.Index(m.p.Key, name)].KeyArg(m.p.Driver)
 	}
 	var changed int64
-	err = m.db.Transact(ctx, func(ctx context.Context, tx *sql.Tx) (err error) {
+	err := m.db.Transact(ctx, func(ctx context.Context, tx *sql.Tx) (err error) {
 		if changed, err = m.db.Change(ctx, tx, m.after, args); err == nil && changed > 1 {
 			return fmt.Errorf("it matched %d rows and was rolled back; correct after or key so that it matches one", changed)
 		}
 		return err
 	})
 	if err != nil {
+		m.db.ResetAfter(err)
 		// The SDK retries an untagged error and reports it. Busy would wait for the next poll silently.
 		return fmt.Errorf("run after for row %s in %s: %w", it.Key, m.p.Target(), err)
 	}

@@ -110,11 +110,11 @@ func TestOutboxIsExaminedWithoutChangesAndThenDelivered(t *testing.T) {
 		db.Run(t, "CREATE TABLE outbox (id int PRIMARY KEY, aggregatetype varchar(9), aggregateid varchar(9), type varchar(9), payload varchar(99))")
 		db.Run(t, `INSERT INTO outbox VALUES (1, 'order', '7', 'created', '{"n": 1}')`)
 		found := adaptertest.Examine(t, adapter, true, db.Properties(props{"outbox": "outbox"}))
-		if steps := found.GetSteps(); found.GetCount() != 1 || found.GetItems()[0].GetSize() != 8 || len(steps) != 3 || steps[2].GetProblem() != "" {
+		if steps := found.GetSteps(); found.GetCount() != 1 || found.GetItems()[0].GetSize() != 8 || len(steps) != 4 || steps[2].GetDetail() != `{"n": 1}` || steps[3].GetProblem() != "" {
 			t.Errorf("got %v", found)
 		}
 		found = adaptertest.Examine(t, adapter, true, db.Properties(props{"outbox": "outbox", "after": "DELETE FROM outbx WHERE id = :id"}))
-		if !strings.Contains(found.GetSteps()[2].GetProblem(), "outbx") {
+		if !strings.Contains(found.GetSteps()[3].GetProblem(), "outbx") {
 			t.Errorf("got %v, want the misspelled table", found)
 		}
 		h := start(t, db, props{"outbox": "outbox"})
@@ -148,7 +148,7 @@ func TestFrozenOwnerLosesItsLocks(t *testing.T) {
 			t.Fatalf("got %v, want a lock timeout that is reported", err)
 		}
 		holder.Rollback()
-		frozen := begin(t, db.OpenWith(t, props{"idle_transaction_timeout": "1s"}), "UPDATE orders SET note = 'frozen'")
+		frozen := db.Freeze(t, "UPDATE orders SET note = 'frozen'")
 		await.Success(t, patience, func() error { return src.Settle(t.Context(), it) })
 		if frozen.Commit() == nil {
 			t.Error("the frozen owner could still commit")

@@ -1,6 +1,7 @@
 package receive
 
 import (
+	"crypto/sha256"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -18,6 +19,19 @@ type position struct {
 	Through key      `json:"through,omitempty"`
 	// Open holds the keys of rows that are in flight or suspended, in order.
 	Open []key `json:"open,omitempty"`
+	// Rewound means that the database's counter was seen behind Through. It is never cleared, because
+	// the counter eventually passes Through again.
+	Rewound bool `json:"rewound,omitempty"`
+}
+
+// positionTable returns the name of the table that a query reads, or a hash of the query if its
+// FROM clause names a subquery, or may name a common table expression.
+func positionTable(query *database.Statement) string {
+	if query.Table != "" && query.Words[0] != "WITH" {
+		return query.Table
+	}
+	sum := sha256.Sum256([]byte(strings.Join(strings.Fields(query.Source), " ")))
+	return fmt.Sprintf("query %x", sum[:8])
 }
 
 // MarshalJSON encodes each value as its kind, a colon, and its quoted bytes.

@@ -34,6 +34,9 @@ type procedure struct {
 	// nonce is part of the key of a whole result. It changes with each commit, because an identical
 	// result is then a new message.
 	nonce string
+	// halted is why the procedure is no longer run, and stranded holds its undelivered rows; see halt.
+	halted   error
+	stranded []sdk.Request
 }
 
 func openProcedure(_ context.Context, p Properties, env sdk.Env) (sdk.PushedSource, error) {
@@ -70,9 +73,17 @@ func (s *procedure) Run(ctx context.Context, deliver sdk.Deliver) error {
 		time.Sleep(time.Millisecond)
 	}
 	for ctx.Err() == nil {
-		// A drain must not roll back rows that are being delivered.
-		found, err := s.poll(context.WithoutCancel(ctx))
+		if s.halted != nil {
+			s.deliverStranded(ctx)
+			<-ctx.Done()
+			break
+		}
+		found, err := s.poll(ctx)
+		if s.halted != nil {
+			continue
+		}
 		if err != nil {
+			s.db.ResetAfter(err)
 			return err
 		}
 		if found && s.p.Repeat {
@@ -88,8 +99,9 @@ func (s *procedure) Run(ctx context.Context, deliver sdk.Deliver) error {
 }
 
 // poll runs the procedure once, and reports whether it returned rows.
-func (s *procedure) poll(ctx context.Context) (found bool, err error) {
-	ctx, cancel := context.WithCancel(ctx)
+func (s *procedure) poll(running context.Context) (found bool, err error) {
+	// A drain must not roll back rows that are being delivered.
+	ctx, cancel := context.WithCancel(context.WithoutCancel(running))
 	defer cancel()
 	// The transaction lives as long as ctx, so each database call gets a timer instead of a deadline.
 	timer := time.AfterFunc(s.p.Timeout.D(), cancel)
@@ -99,7 +111,15 @@ func (s *procedure) poll(ctx context.Context) (found bool, err error) {
 		return false, s.db.Mark("begin a transaction", err)
 	}
 	defer func() { _ = tx.Rollback() }() // if it fails, the server rolls back when the connection closes
-	sets, err := s.db.Read(ctx, tx, s.statement.SQL, nil, maxResult)
+	var sets []database.Set
+	ended, err := s.db.DetectEnd(ctx, tx, func() (err error) {
+		sets, err = s.db.Read(ctx, tx, s.statement.SQL, nil, maxResult)
+		return err
+	})
+	if ended {
+		s.halt(sets, err)
+		return false, nil
+	}
 	if !timer.Stop() {
 		err = context.DeadlineExceeded
 	}
@@ -107,45 +127,64 @@ func (s *procedure) poll(ctx context.Context) (found bool, err error) {
 		return false, s.db.Mark("run procedure", err)
 	}
 	requests, err := s.requests(sets)
+	whole := s.p.Message == "result" && len(requests) > 0
 	if err == nil {
-		err = s.submit(ctx, tx, requests)
+		stop := s.keepAlive(ctx, tx)
+		if whole {
+			err = s.submitResult(running, requests[0])
+		} else {
+			err = s.submit(ctx, requests)
+		}
+		stop()
 	}
 	if err != nil {
 		return false, fmt.Errorf("procedure was rolled back: %w", err)
 	}
 	timer.Reset(s.p.Timeout.D())
 	if err := s.db.Commit(tx); err != nil {
-		return false, s.db.Mark("commit procedure", err)
+		if err = s.db.Mark("commit procedure", err); whole {
+			err = s.warnOfDuplicates(requests[0], err)
+		}
+		return false, err
 	}
 	s.nonce = rand.Text()
 	return len(requests) > 0, nil
 }
 
-// requests turns a result into messages.
-func (s *procedure) requests(sets []database.Set) (requests []sdk.Request, err error) {
+// requests turns a result into messages. With an error, it still returns those of the good rows.
+func (s *procedure) requests(sets []database.Set) (requests []sdk.Request, first error) {
 	if s.p.Message == "result" {
 		return s.wholeResult(sets)
 	}
-	columns, seen := s.p.listedColumns(), map[string]bool{}
+	seen := map[string]bool{}
 	for _, set := range sets {
 		for _, row := range set.Rows {
-			values, err := pick(set, row, columns...)
-			if err != nil {
-				return nil, err
+			r, err := s.rowRequest(set, row)
+			if err == nil && seen[r.Key] {
+				err = fmt.Errorf("several rows have the key %s; add a unique column to key", r.Key)
 			}
-			it := s.p.item(s.statement.Table, columns, values)
-			if seen[it.Key] {
-				return nil, fmt.Errorf("several rows have the key %s; add a unique column to key", it.Key)
+			if err == nil {
+				seen[r.Key], requests = true, append(requests, r)
+			} else if first == nil {
+				first = err
 			}
-			seen[it.Key] = true
-			b, err := s.p.encodeRow(set, row)
-			if err != nil {
-				return nil, fmt.Errorf("row %s: %w", it.Key, err)
-			}
-			requests = append(requests, s.request(it, b))
 		}
 	}
-	return requests, nil
+	return requests, first
+}
+
+func (s *procedure) rowRequest(set database.Set, row []database.Value) (sdk.Request, error) {
+	columns := s.p.listedColumns()
+	values, err := pick(set, row, columns...)
+	if err != nil {
+		return sdk.Request{}, err
+	}
+	it := s.p.item(s.statement.Table, columns, values)
+	b, err := s.p.encodeRow(set, row)
+	if err != nil {
+		return sdk.Request{}, fmt.Errorf("row %s: %w", it.Key, err)
+	}
+	return s.request(it, b), nil
 }
 
 // wholeResult returns one message, or none if there are no rows. With column, the content is that
@@ -188,8 +227,7 @@ func (s *procedure) request(it sdk.Item, b body) sdk.Request {
 }
 
 // submit returns nil once the runtime has accepted every request. It stops at the first failure.
-func (s *procedure) submit(ctx context.Context, tx *sql.Tx, requests []sdk.Request) error {
-	defer s.keepAlive(ctx, tx)()
+func (s *procedure) submit(ctx context.Context, requests []sdk.Request) error {
 	group, failed := errgroup.WithContext(ctx)
 	if group.SetLimit(max(s.env.MaxInFlight, 1)); s.env.Ordered {
 		group.SetLimit(1)
@@ -199,19 +237,24 @@ func (s *procedure) submit(ctx context.Context, tx *sql.Tx, requests []sdk.Reque
 			if err := failed.Err(); err != nil {
 				return err
 			}
-			switch answer := s.intake.Submit(ctx, r); answer.Outcome {
-			case sdk.Accepted:
-				return nil
-			case sdk.Conflict:
-				return fmt.Errorf("row %s was already delivered with other content; add a version column to key, or remove values such as the current time from the result", r.Key)
-			case sdk.Rejected:
-				return fmt.Errorf("%s was rejected, which blocks later rows: %s; correct it, or set keep: cluster so that it is suspended instead", r.Key, answer.Reason)
-			default:
-				return fmt.Errorf("%s was not delivered: %s", r.Key, answer.Reason)
-			}
+			return answerError(r, s.intake.Submit(ctx, r))
 		})
 	}
 	return group.Wait()
+}
+
+// answerError returns nil if the request was accepted.
+func answerError(r sdk.Request, answer sdk.Answer) error {
+	switch answer.Outcome {
+	case sdk.Accepted:
+		return nil
+	case sdk.Conflict:
+		return fmt.Errorf("row %s was already delivered with other content; add a version column to key, or remove values such as the current time from the result", r.Key)
+	case sdk.Rejected:
+		return fmt.Errorf("%s was rejected, which blocks later rows: %s; correct it, or set keep: cluster so that it is suspended instead", r.Key, answer.Reason)
+	default:
+		return fmt.Errorf("%s was not delivered: %s", r.Key, answer.Reason)
+	}
 }
 
 // keepAlive uses the transaction regularly, so that idle_transaction_timeout ends it only if this
@@ -242,6 +285,9 @@ func (s *procedure) keepAlive(ctx context.Context, tx *sql.Tx) (stop func()) {
 // Close implements [sdk.PushedSource].
 func (s *procedure) Close() error {
 	s.notifications.stop()
+	for _, r := range s.stranded {
+		s.env.Log.Error("a row that the procedure committed may not have been delivered; restore it in the database", "row", r.Key)
+	}
 	return s.db.Close()
 }
 

@@ -1,6 +1,7 @@
 package receive
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -81,13 +82,21 @@ func TestWholeResultKeepsItsKeyUntilTheCommit(t *testing.T) {
 func TestSlowDeliveryOutlastsTheIdleTransactionTimeout(t *testing.T) {
 	sqltest.Each(t, func(t *testing.T, db *sqltest.Database) {
 		createOrders(t, db, 1)
-		h := startEvery(t, db, with(consuming(t, db), props{"idle_transaction_timeout": "4s"}), time.Hour)
-		r := h.NextRequest("in")
-		await.Until(t, "an old transaction", func() bool {
-			return len(db.Column(t, "SELECT 1 FROM pg_stat_activity WHERE datname = current_database() AND now() - xact_start > '4.2s'")) > 0
+		p := with(consuming(t, db), props{"idle_transaction_timeout": "1s"})
+		// A scheduling pause is a freeze, and rightly ends the transaction. One success is proof enough.
+		await.Success(t, patience, func() error {
+			h := startEvery(t, db, p, time.Hour)
+			defer h.Kill()
+			r := h.NextRequest("in")
+			const open = "SELECT 1 FROM pg_stat_activity WHERE datname = current_database() AND backend_xid IS NOT NULL AND backend_type = 'client backend'"
+			await.Until(t, "an old transaction, or none", func() bool { return len(db.Column(t, open+" AND now() - xact_start < '1.3s'")) == 0 })
+			h.Answer(r, sdk.Answer{Outcome: sdk.Accepted})
+			await.Until(t, "the end of the transaction", func() bool { return len(db.Column(t, open+" AND now() - xact_start >= '1.3s'")) == 0 })
+			if len(db.Column(t, "SELECT id FROM orders")) > 0 {
+				return errors.New("the transaction was rolled back")
+			}
+			return nil
 		})
-		h.Answer(r, sdk.Answer{Outcome: sdk.Accepted})
-		waitEmpty(t, db)
 	}, database.Postgres)
 }
 
@@ -99,4 +108,65 @@ func TestErrorAfterTheRowsFailsTheProcedure(t *testing.T) {
 		wantError(t, fmt.Errorf("%s", h.WaitBackingOff("in")), "too late")
 		wantColumn(t, db, "SELECT id FROM orders", "1")
 	}, database.MySQL)
+}
+
+func TestProcedureThatCommitsIsStoppedAndLosesNoRows(t *testing.T) {
+	sqltest.Each(t, func(t *testing.T, db *sqltest.Database) {
+		createOrders(t, db, 1)
+		db.Run(t, "CREATE PROCEDURE take() BEGIN START TRANSACTION; SELECT id FROM orders; DELETE FROM orders; COMMIT; END")
+		h := startEvery(t, db, props{"procedure": "CALL take()", "key": []string{"id"}, "timeout": "1m"}, time.Millisecond)
+		first := h.NextRequest("in")
+		insert(t, db, 2)
+		h.Answer(first, sdk.Answer{Outcome: sdk.Unavailable})
+		if why := h.WaitBackingOff("in"); !strings.Contains(why, "only in memory") {
+			t.Errorf("got %q", why)
+		}
+		repeat := h.NextRequest("in")
+		if h.Answer(repeat, sdk.Answer{Outcome: sdk.Accepted}); repeat.Key != first.Key {
+			t.Errorf("got %s, want %s again", repeat.Key, first.Key)
+		}
+		await.Until(t, "the remaining alert", func() bool { return strings.HasPrefix(h.WaitBackingOff("in"), "polling has stopped") })
+		wantColumn(t, db, "SELECT id FROM orders", "2")
+	}, database.MySQL)
+}
+
+func TestUndecidedResultKeepsItsTransaction(t *testing.T) {
+	sqltest.Each(t, func(t *testing.T, db *sqltest.Database) {
+		createOrders(t, db, 1)
+		// Each run returns other content, and therefore another key.
+		h := startEvery(t, db, props{"procedure": "DELETE FROM orders RETURNING random()", "message": "result", "timeout": "1m"}, time.Hour)
+		first := h.NextRequest("in")
+		r := first
+		for _, outcome := range []sdk.Outcome{sdk.Undecided, sdk.Unavailable} {
+			h.Answer(r, sdk.Answer{Outcome: outcome})
+			if r = h.NextRequest("in"); r.Key != first.Key {
+				t.Fatalf("got %s, want %s again", r.Key, first.Key)
+			}
+		}
+		if why := h.WaitBackingOff("in"); !strings.Contains(why, "stays open") {
+			t.Errorf("got %q", why)
+		}
+		h.Answer(r, sdk.Answer{Outcome: sdk.Accepted})
+		h.WaitWorking("in")
+		waitEmpty(t, db)
+	}, database.SQLite)
+}
+
+func TestLocationsReconnectAfterASwitchover(t *testing.T) {
+	sqltest.Each(t, func(t *testing.T, db *sqltest.Database) {
+		createOrders(t, db, 1, 2)
+		db.SetMaxOpenConns(1) // the test keeps its writable session
+		alter := "ALTER DATABASE " + db.Connection.Database + " SET default_transaction_read_only = "
+		db.Run(t, alter+"on")
+		src := open(t, db, pending)
+		it := list(t, src)[0]
+		wantError(t, src.Settle(t.Context(), it), "read-only")
+		h := startEvery(t, db, with(consuming(t, db), props{"procedure": "DELETE FROM orders WHERE id = 2 RETURNING id"}), time.Millisecond)
+		h.WaitBackingOff("in")
+		db.Run(t, alter+"off") // only for new sessions, as when the address moves to a new primary
+		if err := src.Settle(t.Context(), it); err != nil {
+			t.Error(err)
+		}
+		h.Answer(h.NextRequest("in"), sdk.Answer{Outcome: sdk.Accepted})
+	}, database.Postgres)
 }

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/fairlead-io/fairlead/plugins/sql/internal/database"
 	"github.com/fairlead-io/fairlead/sdk"
@@ -37,7 +38,7 @@ func (t *table) selection() *selection { return &selection{table: t} }
 func (s *selection) column(name string) string { return "q." + s.p.Driver.Quote(name) }
 
 func (s *selection) bind(v database.Value) string {
-	s.args = append(s.args, v.Arg(s.p.Driver))
+	s.args = append(s.args, v.KeyArg(s.p.Driver))
 	switch s.p.Driver {
 	case database.Postgres:
 		return "$" + strconv.Itoa(len(s.args))
@@ -121,6 +122,7 @@ func (s *selection) list(ctx context.Context, limit int) (items []sdk.Item, more
 		return err
 	})
 	if more = errors.Is(err, database.ErrTooLarge); err != nil && !more {
+		s.db.ResetAfter(err)
 		// Any other tag would hide a lock timeout from operators.
 		return nil, false, sdk.Disconnected(s.db.Mark("run query", err))
 	}
@@ -187,8 +189,24 @@ func (t *table) Close() error {
 	return t.db.Close()
 }
 
-// examinedRows is the number of rows whose content Examine reads.
-const examinedRows = 20
+// Examine reads the content of examinedRows rows, and shows previewBytes of the first previewRows.
+const (
+	examinedRows = 20
+	previewRows  = 3
+	previewBytes = 200
+)
+
+// preview returns the start of a message as one line.
+func preview(data []byte) string {
+	if !utf8.Valid(data) {
+		return fmt.Sprintf("%d bytes of binary data", len(data))
+	}
+	text := strings.Join(strings.Fields(strings.ToValidUTF8(string(data[:min(len(data), previewBytes)]), "")), " ")
+	if len(data) > previewBytes {
+		text += "..."
+	}
+	return text
+}
 
 // examine connects, and shows the rows that the selection would pick up.
 func (s *selection) examine(ctx context.Context, x *sdk.Examination) error {
@@ -212,7 +230,9 @@ func (s *selection) examine(ctx context.Context, x *sdk.Examination) error {
 			} else if err != nil {
 				x.Warn("%v", err)
 			}
-			size = int64(len(b.data))
+			if size = int64(len(b.data)); err == nil && i < previewRows {
+				x.Step("row "+it.Key, preview(b.data))
+			}
 		}
 		x.Take(it.Key, size, time.Time{})
 	}

@@ -9,7 +9,9 @@ package sqltest
 
 import (
 	"crypto/rand"
+	"database/sql"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"net/url"
@@ -19,8 +21,10 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/fairlead-io/fairlead/integration/servers"
+	"github.com/fairlead-io/fairlead/internal/await"
 	"github.com/fairlead-io/fairlead/plugins/sql/internal/database"
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -105,7 +109,8 @@ func serverProperties(d database.Driver, s *servers.Server) map[string]any {
 func open(t testing.TB, server *servers.Server, properties map[string]any) *Database {
 	t.Helper()
 	db := &Database{Server: server, properties: properties}
-	db.DB = db.OpenWith(t, nil)
+	// A scheduling pause must not end the test's own transactions or statements.
+	db.DB = db.OpenWith(t, map[string]any{"idle_transaction_timeout": "1h", "timeout": "1m", "lock_timeout": "50s"})
 	db.Driver = db.Connection.Driver
 	return db
 }
@@ -119,6 +124,26 @@ func (db *Database) OpenWith(t testing.TB, more map[string]any) *database.DB {
 	}
 	t.Cleanup(func() { pool.Close() })
 	return pool
+}
+
+// Freeze runs statements and abandons their transaction, like a frozen owner with the shortest
+// idle_transaction_timeout. It starts again if a scheduling pause lets that expire too early.
+func (db *Database) Freeze(t testing.TB, statements ...string) (tx *sql.Tx) {
+	t.Helper()
+	pool := db.OpenWith(t, map[string]any{"idle_transaction_timeout": "1s"})
+	await.Success(t, time.Minute, func() (err error) {
+		if tx, err = pool.Begin(); err != nil {
+			return err
+		}
+		for _, statement := range statements {
+			if _, err := tx.Exec(statement); err != nil {
+				return errors.Join(err, tx.Rollback())
+			}
+		}
+		return nil
+	})
+	t.Cleanup(func() { _ = tx.Rollback() }) // the server has usually ended it
+	return tx
 }
 
 // Decode decodes endpoint properties as the SDK does.
