@@ -75,8 +75,7 @@ func (t *idTable) claim(ctx context.Context, tx *sql.Tx, id string, ports []stri
 }
 
 // errRolledBack means that the rows of claim have disappeared from the transaction.
-var errRolledBack = errors.New("the procedure rolled back the transaction without raising an error; " +
-	"make it raise the error instead, and check whether it wrote anything before you resume the message")
+var errRolledBack = errors.New("the procedure rolled back the transaction without raising an error; make it raise the error instead")
 
 // finish replaces outcomeStarted.
 func (t *idTable) finish(ctx context.Context, tx *sql.Tx, id string, ports []string, r record) error {
@@ -107,6 +106,14 @@ func (t *idTable) find(ctx context.Context, id string, ports []string) (r record
 		return r, fmt.Errorf("message %s is already in %s, but its row cannot be read: %v", id, t.name, err)
 	}
 	return r, nil
+}
+
+// lacks reports whether the table certainly has no committed row for the message.
+func (t *idTable) lacks(ctx context.Context, id, port string) bool {
+	ctx, cancel := t.db.Bound(ctx)
+	defer cancel()
+	var r record
+	return errors.Is(t.db.QueryRowContext(ctx, t.read.SQL, id, port).Scan(&r.outcome, &r.response), sql.ErrNoRows)
 }
 
 // tableError is a failure of the ID table, which is never the message's fault.

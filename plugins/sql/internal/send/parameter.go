@@ -69,6 +69,15 @@ type row struct {
 // errMissing is wrapped by the error for a field that does not exist.
 var errMissing = errors.New("is missing; correct the message, or list the parameter under optional")
 
+// typedValue is value, with a NULL that fits the declared type.
+func (p parameter) typedValue(r row) (database.Value, error) {
+	v, err := p.value(r)
+	if v.Kind == database.Null && p.kind == database.Binary {
+		v.Kind = database.NullBinary
+	}
+	return v, err
+}
+
 func (p parameter) value(r row) (database.Value, error) {
 	switch {
 	case p.body && p.kind == database.Binary:

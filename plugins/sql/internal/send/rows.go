@@ -28,7 +28,7 @@ func (e contentError) Unwrap() error { return e.error }
 // row is in memory at a time.
 func (p *plan) eachRow(m *sdk.Message, content io.Reader, run func(args []any) error) error {
 	bindAndRun := func(r row) error {
-		args, err := p.statement.Bind(func(name string) (database.Value, error) { return p.parameters[name].value(r) })
+		args, err := p.statement.Bind(func(name string) (database.Value, error) { return p.parameters[name].typedValue(r) })
 		if err != nil {
 			return contentError{err}
 		}

@@ -20,10 +20,9 @@ import (
 func Sender() sdk.Sender { return sdk.Sends(open, sdk.Probes(), sdk.OnePart(), sdk.Responds()) }
 
 type sink struct {
-	db       *database.DB
-	poolSize int
-	plan     *plan
-	format   database.Format
+	db     *database.DB
+	plan   *plan
+	format database.Format
 	// ids is nil with id_table: none.
 	ids *idTable
 	// port is the port's name. allNames adds its former names, sorted to avoid deadlocks.
@@ -46,10 +45,10 @@ func open(_ context.Context, p Properties, env sdk.Env) (sdk.Sink, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &sink{plan: plan, format: p.Format, port: env.Endpoint, poolSize: max(env.MaxInFlight, 1)}
+	s := &sink{plan: plan, format: p.Format, port: env.Endpoint}
 	s.allNames = slices.Compact(slices.Sorted(slices.Values(append([]string{env.Endpoint}, env.FormerNames...))))
 	s.callsProcedure = p.Driver == database.SQLServer || p.Driver == database.MySQL && plan.statement.Words[0] == "CALL"
-	if s.db, err = database.Open(p.Connection, s.poolSize); err != nil {
+	if s.db, err = database.Open(p.Connection, max(env.MaxInFlight, 1)); err != nil {
 		return nil, err
 	}
 	if p.IDTable != noIDTable {
@@ -82,6 +81,9 @@ func (s *sink) Send(ctx context.Context, m *sdk.Message) error {
 		return s.repeat(ctx, m, ports)
 	}
 	if err != nil {
+		if doubt := s.partlyWritten(ctx, m, ports, err); doubt != nil {
+			return doubt
+		}
 		return s.mark("write the message", err)
 	}
 	respond(m, result)
@@ -91,7 +93,7 @@ func (s *sink) Send(ctx context.Context, m *sdk.Message) error {
 // write is the body of a message's transaction.
 func (s *sink) write(ctx context.Context, tx *sql.Tx, m *sdk.Message, ports []string, limits *serverLimits) (record, error) {
 	if s.ids == nil {
-		return s.execute(ctx, tx, m, limits)
+		return s.writeUnrecorded(ctx, tx, m, limits)
 	}
 	// A procedure that commits early also commits the ID, which must not count as a delivery yet.
 	first := outcomeDone
@@ -102,10 +104,55 @@ func (s *sink) write(ctx context.Context, tx *sql.Tx, m *sdk.Message, ports []st
 		return record{}, err
 	}
 	result, err := s.execute(ctx, tx, m, limits)
-	if err != nil || first == outcomeDone {
-		return result, err
+	if err == nil && first != outcomeDone {
+		err = s.ids.finish(ctx, tx, m.ID, ports, result)
 	}
-	return result, s.ids.finish(ctx, tx, m.ID, ports, result)
+	if err != nil && s.callsProcedure {
+		err = procedureError{err}
+	}
+	return result, err
+}
+
+// writeUnrecorded is write for a port without an ID table.
+func (s *sink) writeUnrecorded(ctx context.Context, tx *sql.Tx, m *sdk.Message, limits *serverLimits) (result record, err error) {
+	if !s.callsProcedure {
+		return s.execute(ctx, tx, m, limits)
+	}
+	ended, err := s.db.DetectEnd(ctx, tx, func() (err error) {
+		result, err = s.execute(ctx, tx, m, limits)
+		return err
+	})
+	if err != nil && (ended || s.db.Classify(err) == database.Unavailable) {
+		err = procedureError{err}
+	}
+	return result, err
+}
+
+// procedureError is a failure after a procedure may have committed on its own.
+type procedureError struct{ error }
+
+func (e procedureError) Unwrap() error { return e.error }
+
+// partlyWritten returns an error if a failed transaction may have taken effect. That error wraps
+// nothing and has no tag, because every tag promises that nothing was written.
+func (s *sink) partlyWritten(ctx context.Context, m *sdk.Message, ports []string, cause error) error {
+	if _, ok := errors.AsType[procedureError](cause); !ok {
+		return nil
+	}
+	advice := "check its data"
+	switch {
+	case s.ids == nil:
+	case errors.Is(cause, errRolledBack):
+		// Its later statements committed one by one. Without the ID, a probe would report them absent.
+		err := s.db.Transact(ctx, func(ctx context.Context, tx *sql.Tx) error { return s.ids.claim(ctx, tx, m.ID, ports, outcomeStarted) })
+		if err != nil && !errors.Is(err, errRecorded) {
+			advice += fmt.Sprintf(" (it may be sent again, because recording its ID failed: %v)", err)
+		}
+	case s.ids.lacks(ctx, m.ID, ports[0]):
+		return nil
+	}
+	s.reset(cause)
+	return fmt.Errorf("message %s may be partly written in %s, because a procedure can end the transaction on its own: %v; %s", m.ID, s.db.Connection.Target(), cause, advice)
 }
 
 // execute runs the statement for each row of a message.
@@ -140,7 +187,7 @@ func (s *sink) repeat(ctx context.Context, m *sdk.Message, ports []string) error
 	}
 	if r.outcome == outcomeStarted {
 		// Not Permanent, which would promise that nothing was written.
-		return fmt.Errorf("the procedure committed on its own and then failed or was interrupted, so message %s may be partly written in %s; "+
+		return fmt.Errorf("the procedure rolled back, or committed on its own and then failed or was interrupted, so message %s may be partly written in %s; "+
 			"check its data, then discard the message, or delete its row from %s and resume it", m.ID, s.db.Connection.Target(), s.ids.name)
 	}
 	respond(m, r)
@@ -182,20 +229,22 @@ func (s *sink) Probe(ctx context.Context, m *sdk.Message) (sdk.Arrival, error) {
 
 // mark tags an error for the runtime.
 func (s *sink) mark(action string, err error) error {
-	if _, ok := errors.AsType[contentError](err); ok || errors.Is(err, errRolledBack) {
+	if _, ok := errors.AsType[contentError](err); ok {
 		return sdk.Permanent(err)
 	}
 	class := s.db.Classify(err)
-	if class == database.Unavailable || class == database.Invalid {
-		// After a failover, pooled connections still lead to the former primary.
-		s.db.SetMaxIdleConns(0)
-		s.db.SetMaxIdleConns(s.poolSize)
-		s.server.Store(nil)
-	}
+	s.reset(err)
 	if _, ok := errors.AsType[tableError](err); ok && class != database.Locked && class != database.Deadlock && class != database.Unavailable {
 		return sdk.Disconnected(fmt.Errorf("%s in %s: %w", action, s.db.Connection.Target(), err))
 	}
 	return s.db.Mark(action, err)
+}
+
+// reset makes the port reconnect and repeat its checks if err suggests a failover.
+func (s *sink) reset(err error) {
+	if s.db.ResetAfter(err) {
+		s.server.Store(nil)
+	}
 }
 
 // Close implements [sdk.Sink].

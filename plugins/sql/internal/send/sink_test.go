@@ -145,9 +145,14 @@ func beginAttempt(t *testing.T, pool *database.DB, m adaptertest.Message) *sql.T
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { tx.Rollback() })
-	execute(t, tx, "INSERT INTO fairlead_sent (message_id, port, outcome) VALUES ('"+m.ID+"', 'out', 'done')")
-	execute(t, tx, "INSERT INTO payments VALUES (1, 5)")
+	for _, statement := range attempt(m) {
+		execute(t, tx, statement)
+	}
 	return tx
+}
+
+func attempt(m adaptertest.Message) []string {
+	return []string{"INSERT INTO fairlead_sent (message_id, port, outcome) VALUES ('" + m.ID + "', 'out', 'done')", "INSERT INTO payments VALUES (1, 5)"}
 }
 
 func execute(t *testing.T, tx *sql.Tx, statement string) {
@@ -202,7 +207,7 @@ func TestAFrozenOwnerLosesItsLocks(t *testing.T) {
 	sqltest.Each(t, func(t *testing.T, db *sqltest.Database) {
 		createTables(t, db)
 		p, m := startPort(t, db, "out", nil), message(`{"id": 1, "amount": 5}`)
-		frozen := beginAttempt(t, db.OpenWith(t, settings{"idle_transaction_timeout": "2s"}), m)
+		frozen := db.Freeze(t, attempt(m)...)
 		await.Success(t, time.Minute, func() error { return p.try(m) })
 		if frozen.Commit() == nil {
 			t.Error("the frozen owner could still commit")
@@ -362,10 +367,13 @@ func TestAProcedureThatEndsTheTransactionLosesNothing(t *testing.T) {
 		p, good, bad := startPort(t, db, "out", settings{"statement": "CALL commits(:id)"}), message(`{"id": 1}`), message(`{"id": -1}`)
 		p.send(good)
 		p.send(good)
-		p.fails(bad, sdk.IsPermanent, "")
+		p.fails(bad, isInDoubt, "partly written")
 		p.probes(bad, sdk.Unknown)
 		p.fails(bad, isInDoubt, "committed on its own")
-		startPort(t, db, "other", settings{"statement": "CALL hides(:id)"}).fails(bad, sdk.IsPermanent, "rolled back")
+		startPort(t, db, "plain", settings{"statement": "CALL commits(:id)", "id_table": "none"}).fails(bad, isInDoubt, "partly written")
+		other := startPort(t, db, "other", settings{"statement": "CALL hides(:id)"})
+		other.fails(bad, isInDoubt, "rolled back")
+		other.probes(bad, sdk.Unknown)
 		wantPayments(t, db, "1")
 	}, database.MySQL)
 }
