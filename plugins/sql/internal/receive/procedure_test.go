@@ -88,10 +88,11 @@ func TestSlowDeliveryOutlastsTheIdleTransactionTimeout(t *testing.T) {
 			h := startEvery(t, db, p, time.Hour)
 			defer h.Kill()
 			r := h.NextRequest("in")
-			const open = "SELECT 1 FROM pg_stat_activity WHERE datname = current_database() AND backend_xid IS NOT NULL AND backend_type = 'client backend'"
-			await.Until(t, "an old transaction, or none", func() bool { return len(db.Column(t, open+" AND now() - xact_start < '1.3s'")) == 0 })
+			// The row's xmax identifies the transaction that is deleting it.
+			active := "SELECT 1 FROM pg_stat_activity WHERE backend_xid::text = '" + db.Column(t, "SELECT xmax::text FROM orders")[0] + "'"
+			await.Until(t, "an old transaction, or none", func() bool { return len(db.Column(t, active+" AND now() - xact_start < '1.3s'")) == 0 })
 			h.Answer(r, sdk.Answer{Outcome: sdk.Accepted})
-			await.Until(t, "the end of the transaction", func() bool { return len(db.Column(t, open+" AND now() - xact_start >= '1.3s'")) == 0 })
+			await.Until(t, "the end of the transaction", func() bool { return len(db.Column(t, active)) == 0 })
 			if len(db.Column(t, "SELECT id FROM orders")) > 0 {
 				return errors.New("the transaction was rolled back")
 			}
