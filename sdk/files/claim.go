@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"iter"
+	"math/rand/v2"
 	"path"
 	"slices"
 	"strconv"
@@ -34,7 +35,8 @@ const (
 //
 // On a host that is not clustered, the epoch is 0 on every node. All nodes then list each other's
 // claims, and the runtime's lock on an item decides which of them reads and removes the file. They
-// adopt the claims of every epoch, which date from when the host was clustered.
+// adopt the claims of every epoch, which date from when the host was clustered. VERSION ends with a
+// dot and a random tag there, so that a frozen node's late rename cannot replace another node's claim.
 //
 // If a location's settings no longer select a file that it claimed, it releases the claim by
 // renaming the file to a claim without a location, which any location in the cluster may adopt.
@@ -54,6 +56,8 @@ type Claims struct {
 	// vacant is the cluster's tag for released claims.
 	vacant string
 	epoch  uint64
+	// process makes this process's names unique if the epoch does not. It is "" otherwise.
+	process string
 
 	mu sync.Mutex
 	// made holds this process's unsettled claims. A caller with an older listing still knows
@@ -71,6 +75,9 @@ const claimsMax = 100_000
 // NewClaims returns the claims of one receive location under one owner.
 func NewClaims(env sdk.Env) *Claims {
 	c := &Claims{location: locationTag(env.Cluster, env.Endpoint), vacant: locationTag(env.Cluster, ""), epoch: env.Epoch, made: map[string]bool{}}
+	if c.epoch == 0 {
+		c.process = fmt.Sprintf("%08x", rand.Uint32())
+	}
 	for _, name := range env.FormerNames {
 		c.former = append(c.former, locationTag(env.Cluster, name))
 	}
@@ -96,7 +103,7 @@ func (c *Claims) releasedName(n Name) string {
 	if !ok || n.At == n.Path || made.location == c.vacant {
 		return ""
 	}
-	return dir + claim{c.vacant, 0, made.version, made.name}.String()
+	return dir + claim{c.vacant, 0, made.version, made.process, made.name}.String()
 }
 
 // Path returns the path that a file must be renamed to before it is read. name is its path
@@ -104,7 +111,7 @@ func (c *Claims) releasedName(n Name) string {
 // [sdk.Permanent].
 func (c *Claims) Path(name, key string) (string, error) {
 	dir, base := path.Split(name)
-	claimed := claim{c.location, c.epoch, versionOf(key), base}.String()
+	claimed := claim{c.location, c.epoch, versionOf(key), c.process, base}.String()
 	if len(claimed) > nameMax {
 		return "", sdk.Permanent(fmt.Errorf("file name %q is %d bytes too long to claim; shorten the name or set claim: false", base, len(claimed)-nameMax))
 	}
@@ -133,6 +140,15 @@ func (c *Claims) Forget(name, key string) {
 		delete(c.made, claimed)
 	}
 	delete(c.seen, name)
+}
+
+// lost records that another process has adopted this one's claim on a file.
+func (c *Claims) lost(name, key string) {
+	if claimed, err := c.Path(name, key); err == nil {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		delete(c.made, claimed)
+	}
 }
 
 // Hold reports whether names, a directory listing, contains this version of a file under a claim
@@ -221,6 +237,7 @@ type claim struct {
 	location string
 	epoch    uint64
 	version  string
+	process  string
 	name     string
 }
 
@@ -230,7 +247,11 @@ func versionOf(key string) string {
 }
 
 func (c claim) String() string {
-	return fmt.Sprintf("%s%s-%d-%s-%s%s", claimPrefix, c.location, c.epoch, c.version, c.name, claimSuffix)
+	version := c.version
+	if c.process != "" {
+		version += "." + c.process // released versions accept any text in this field
+	}
+	return fmt.Sprintf("%s%s-%d-%s-%s%s", claimPrefix, c.location, c.epoch, version, c.name, claimSuffix)
 }
 
 // parseClaim parses the name of a claimed file. ok is false for any other name.
@@ -242,7 +263,8 @@ func parseClaim(base string) (c claim, ok bool) {
 		return claim{}, false
 	}
 	epoch, err := strconv.ParseUint(fields[1], 10, 64)
-	return claim{fields[0], epoch, fields[2], fields[3]}, err == nil
+	version, process, _ := strings.Cut(fields[2], ".")
+	return claim{fields[0], epoch, version, process, fields[3]}, err == nil
 }
 
 // original returns a file's name before it was claimed, or the reason why this location must not

@@ -115,6 +115,7 @@ func (s *source) missing(ctx context.Context, l listed, err error) error {
 		}
 	}
 	if s.claims.Hold(names, l.name, s.versioned(l)) {
+		s.claims.lost(l.name, s.versioned(l)) // the next attempt uses the listed name
 		return fmt.Errorf("file %q is claimed under another name and will be looked up again: %w", Text(l.name), err)
 	}
 	return sdk.Gone(fmt.Errorf("file %q no longer exists", Text(l.name)))
