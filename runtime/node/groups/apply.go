@@ -17,7 +17,9 @@ import (
 // apply reconciles the running endpoints with the plan. Unchanged endpoints keep running.
 func (g *group) apply(next *plan) {
 	first := g.plan == nil
-	g.updateAddresses(next)
+	if first { // a takeover does not wait for anything
+		g.updateAddresses(next)
+	}
 	g.bindSteps(next)
 	if !first && next.Version != g.plan.Version {
 		g.reroute(next)
@@ -26,6 +28,7 @@ func (g *group) apply(next *plan) {
 	if restart && !g.stopChanged(next) {
 		return
 	}
+	g.updateAddresses(next) // only now, because a draining listener answers from its old address
 	g.chains.Plan(next.steps())
 	g.exchange.SetPorts(next.Ports)
 	if restart {

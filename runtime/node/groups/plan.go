@@ -21,7 +21,7 @@ type plan struct {
 	rebuilt uint64 // number of adapter reloads when the plan was built
 	// addresses are the group's floating addresses.
 	addresses []config.Address
-	// listeners has the names of the locations whose adapters listen, by host.
+	// listeners has the names of the deployment's listening locations, by host.
 	listeners    map[string][]string
 	nodeDraining bool
 	leaving      bool // the node had begun to shut down
@@ -74,8 +74,10 @@ func (gs *Groups) planFor(group string) *plan {
 		gs.cfg.Log.Error("the deployment's routes need a newer version of Fairlead on this node", "deployment", p.Version, "error", err)
 	}
 	next := newPlan(p, rebuilt)
-	next.addresses, next.listeners, next.nodeDraining = named.Addresses, gs.listenersOf(next), draining
-	next.leaving = node.Leaving
+	next.addresses, next.nodeDraining, next.leaving = named.Addresses, draining, node.Leaving
+	if newest != nil {
+		next.listeners = listenersOf(newest.Deployment, gs.mayListen)
+	}
 	return next
 }
 

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/host"
 	"github.com/fairlead-io/fairlead/runtime/ownership"
 	"github.com/fairlead-io/fairlead/runtime/planning"
@@ -26,7 +27,9 @@ func (gs *Groups) HostReady(name string) error {
 		if p == nil || !slices.ContainsFunc(p.Hosts, func(h planning.Host) bool { return h.Name == name }) {
 			continue
 		}
-		if err = g.hostReady(name, p); err == nil {
+		if !g.lease.Valid() {
+			err = errNoLease
+		} else if err = g.hostReady(name, p); err == nil {
 			break
 		}
 	}
@@ -35,16 +38,14 @@ func (gs *Groups) HostReady(name string) error {
 
 func (g *group) hostReady(name string, p *plan) error {
 	switch {
-	case !g.lease.Valid():
-		return errNoLease
 	case g.ctx.Err() != nil:
 		return errNotHere
-	case g.draining.Load() || p.nodeDraining && g.tenure.Group == ownership.Local: // a clustered host gets its own drain
+	case g.draining.Load() || (p.nodeDraining || g.isLeaving()) && g.tenure.Group == ownership.Local: // a clustered host gets its own drain
 		return errHostDraining
 	}
 	for _, location := range p.listeners[name] {
 		g.mu.Lock()
-		h := g.handlers[p.locations[location].handler]
+		h := g.handlers[p.locations[location].handler] // nil if the plan omits the location
 		g.mu.Unlock()
 		isThis := func(e host.PendingEndpoint) bool { return e.Name == location }
 		if h == nil || h.state().State != "running" || slices.ContainsFunc(h.Pending(), isThis) || !g.exchange.Receiving(location) {
@@ -54,16 +55,20 @@ func (g *group) hostReady(name string, p *plan) error {
 	return nil
 }
 
-// listenersOf returns the plan's listening locations, by host.
-func (gs *Groups) listenersOf(p *plan) map[string][]string {
-	listeners, listens := map[string][]string{}, map[string]bool{}
-	for _, binary := range gs.cfg.Adapters.List() {
-		listens[binary.Name] = listens[binary.Name] || binary.Err == nil && binary.Listens()
-	}
-	for name, l := range p.locations {
-		if listens[l.handler.adapter] {
-			listeners[l.handler.host] = append(listeners[l.handler.host], name)
+// listenersOf returns the deployment's enabled locations that may listen, by host. A plan omits those
+// that this node cannot run yet, or at all.
+func listenersOf(d *config.Deployment, mayListen func(adapter string) bool) map[string][]string {
+	listeners := map[string][]string{}
+	for name, l := range d.ReceiveLocations {
+		if l.Enabled && mayListen(l.Adapter) {
+			listeners[l.Host] = append(listeners[l.Host], name)
 		}
 	}
 	return listeners
+}
+
+// mayListen reports whether an adapter listens. Without its binary, this node has to assume so.
+func (gs *Groups) mayListen(adapter string) bool {
+	binary, err := gs.cfg.Adapters.Lookup(adapter)
+	return err != nil || binary.Listens()
 }
