@@ -107,7 +107,7 @@ func (p *dispatcher) startLocked() {
 		}
 		key := next.item.GetKey()
 		delete(p.kept.queued, key)
-		if p.inFlight[key] != nil || p.sharing.locking[key] {
+		if p.inFlight[key] != nil || p.sharing.locking[key] != nil {
 			if next.pushed {
 				// The broker gave up on the offer in flight and expects an answer to the new one.
 				p.reoffered[key] = next
@@ -250,6 +250,7 @@ func (p *dispatcher) stopIntake() <-chan struct{} {
 			d.halt.signal(errDraining) // after setting stopping: a delivery that abandons its retry frees its lane
 		}
 		p.requests.refuseWaitingLocked(errDraining.Error(), func(candidate) bool { return true })
+		p.sharing.refuseLockingLocked()
 		if len(p.inFlight) == 0 {
 			close(p.idle)
 		}

@@ -189,7 +189,8 @@ func (c *keptItems) enqueueOneLocked(item *adapterpb.Item, resend bool) {
 
 // awaitsFirstIntent reports whether no earlier owner can have sent a stored item that has no fate.
 // That holds for a request that went straight to the queue servers: its intent is committed before
-// any send, even with at-least-once delivery, and its fate outlives its content.
+// any send, even with at-least-once delivery, and its fate outlives its content. It does not hold for
+// responses and resent messages, which an earlier owner may have sent at least once, without a fate.
 func (c *keptItems) awaitsFirstIntent(item *adapterpb.Item) bool {
 	return item.GetRequest() != nil && c.loc.storesFirst() && c.loc.CompleteLedger && c.store.IsShared(c.loc.record(), item.GetKey())
 }

@@ -59,7 +59,7 @@ func newReceiver(e *Exchange, l Location, fates map[string]*pb.Fate) *receiver {
 	r.requests = requestIntake{receiver: r, storing: map[string]*delivery{}}
 	r.checkpoint = checkpointStore{receiver: r}
 	r.fates = fateTable{receiver: r}
-	r.sharing = sharing{receiver: r, locking: map[string]bool{}, blocked: map[string]candidate{}}
+	r.sharing = sharing{receiver: r, locking: map[string]*candidate{}, blocked: map[string]candidate{}}
 	if l.Shared {
 		r.loc.AtLeastOnce, fates = false, nil // other nodes need the fates, and sharing.tend loads this node's
 	}

@@ -112,6 +112,7 @@ func (q *requestIntake) refuseWaitingLocked(reason string, match func(candidate)
 	}
 	q.deliveries.waiting.remove(refuse)
 	maps.DeleteFunc(q.deliveries.reoffered, func(_ string, c candidate) bool { return refuse(c) })
+	maps.DeleteFunc(q.sharing.blocked, func(_ string, c candidate) bool { return refuse(c) })
 }
 
 func (q *requestIntake) sendLater(m *adapterpb.ToAdapter) {

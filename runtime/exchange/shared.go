@@ -29,7 +29,7 @@ const (
 // sharing coordinates a location with the other nodes that run it.
 type sharing struct {
 	*receiver
-	locking map[string]bool // items whose locks are being taken; they count against max_in_flight
+	locking map[string]*candidate // items whose locks are being taken; they count against max_in_flight
 	// blocked holds the offers of items that another node has locked. They stay unanswered, because
 	// returning them would count against the broker's delivery limit.
 	blocked map[string]candidate
@@ -118,7 +118,8 @@ func (s *sharing) lockLocked(c candidate) {
 	case v.fate == nil && s.dropStaleLocked(c):
 		return
 	}
-	c.token, s.locking[key] = s.e.locks.newToken(), true
+	s.locking[key] = new(c)
+	c.token = s.e.locks.newToken()
 	link := s.handler.link
 	s.e.work(func() {
 		ctx := s.tasks.ctx
@@ -204,8 +205,18 @@ func (s *sharing) dropStaleLocked(c candidate) bool {
 
 // blockLocked makes an offer wait for the item's lock. Other candidates are queued again anyway.
 func (s *sharing) blockLocked(c candidate) {
-	if c.pushed {
+	if refused := c.isAwaited() && s.deliveries.stopping; c.pushed && !refused {
 		s.blocked[c.item.GetKey()] = c
+	}
+}
+
+// refuseLockingLocked refuses the requests whose locks are being taken. The location must be stopping,
+// so that begin does not start their deliveries.
+func (s *sharing) refuseLockingLocked() {
+	for _, c := range s.locking {
+		if c.isAwaited() {
+			s.requests.refuseLater(*c, errDraining.Error())
+		}
 	}
 }
 
@@ -221,8 +232,7 @@ func (s *sharing) retryBlocked() {
 	for key, c := range s.blocked {
 		switch {
 		case c.isAwaited() && !time.Now().Before(c.deadline):
-			s.requests.sendLater(answerOf(s.loc.Name, key, adapterpb.Verdict_VERDICT_SUSPENDED, "another node may still be delivering a request with this key",
-				&adapterpb.Answer{Fingerprint: c.item.GetRequest().GetFingerprint()}))
+			s.requests.refuseLater(c, "another node may still be delivering a request with this key")
 		case s.view(key).unavailable || !s.deliveries.isOpenLocked():
 			continue
 		default:

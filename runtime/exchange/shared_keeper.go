@@ -1,6 +1,7 @@
 package exchange
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"sync"
@@ -17,11 +18,16 @@ import (
 // fullScanInterval is how often all fates of a record are scanned although no node has left.
 const fullScanInterval = time.Minute
 
+// maxTakenOver is the maximum number of resumed items that one scan takes from live keepers.
+const maxTakenOver = 1000
+
 // keeperState decides when to scan a record's fates.
 type keeperState struct {
 	mu      sync.Mutex        // held while tending
 	live    map[uint64]string // the keepers at the last scan
 	scanned time.Time
+	// resumed has the time at which a scan first saw each resumed item that another node keeps.
+	resumed map[string]time.Time
 }
 
 // tend brings the fate table up to date, and inherits the fates of ended sessions. It returns false
@@ -94,26 +100,45 @@ func (s *sharing) unsettled() (keys []string) {
 	return keys
 }
 
-// inherit asks for the fates without a live keeper. The first node to ask gets them. It returns the
-// keys of all fates that this node may keep now.
+// inherit asks for the fates without a live keeper. The first node to ask gets them. It also asks for
+// resumed items that have waited since an earlier scan, because their keeper's handler may be down. It
+// returns the keys of all fates that this node may keep now.
 func (s *sharing) inherit(ctx context.Context, self uint64, live map[uint64]string) (keys []string) {
 	var changes []*pb.FateChange
+	k, running, taken := &s.keeping, s.e.Receiving(s.loc.Name), 0
+	before := k.resumed
+	k.resumed = map[string]time.Time{}
 	for key, f := range s.e.cfg.AllFates(s.loc.record()) {
-		if live[f.GetEpoch()] == "" {
-			changes = append(changes, lockChange(s.loc.record(), key, pb.Locking_INHERIT, 0))
-		} else if f.GetEpoch() != self {
-			continue
+		wanted := live[f.GetEpoch()] == ""
+		if !wanted && f.GetEpoch() != self && running && awaitsRecall(f) {
+			k.resumed[key] = cmp.Or(before[key], k.scanned)
+			if wanted = k.scanned.Sub(k.resumed[key]) >= fullScanInterval && taken < maxTakenOver; wanted {
+				delete(k.resumed, key)
+				taken++
+			}
 		}
-		keys = append(keys, key)
+		if wanted {
+			changes = append(changes, lockChange(s.loc.record(), key, pb.Locking_INHERIT, 0))
+		}
+		if wanted || f.GetEpoch() == self {
+			keys = append(keys, key)
+		}
 	}
 	s.e.locks.commit(ctx, changes)
 	return keys
 }
 
+// awaitsRecall reports whether an operator has resumed an item that its source has to offer again. A
+// discarded item stays with its keeper: if that node has already recalled it, another node would find
+// it missing and forget it, and the pending offer would then be delivered as new.
+func awaitsRecall(f *pb.Fate) bool {
+	return f.GetRecall() && f.GetState() == pb.Fate_INTENDED && f.GetRequest() == nil
+}
+
 func (s *sharing) refreshIdle(key string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.deliveries.inFlight[key] == nil && !s.locking[key] {
+	if s.deliveries.inFlight[key] == nil && s.locking[key] == nil {
 		s.refreshLocked(key)
 	}
 }

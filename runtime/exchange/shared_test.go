@@ -393,3 +393,58 @@ func TestThreeNodesShareTheLoadEvenly(t *testing.T) {
 		}
 	})
 }
+
+func TestAnotherNodeRecallsAResumedItemWhileItsKeepersHandlerIsDown(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newSharedWorld(t, "x")
+		a, b := w.join("a", retrying(0)), w.join("b", retrying(0))
+		w.setFail(func(string, *Message) error { return &AdapterError{adapterpb.Error_PERMANENT, "no"} })
+		a.offer("x")
+		waitIdle()
+		a.end()
+		a.e.Attach(unresponsive{a}, []string{"in"})
+		w.setFail(nil)
+		w.command(b.e, pb.OrderItems_RESUME, "", "x")
+		time.Sleep(fullScanInterval / 2)
+		w.wantArrivals(0)
+		time.Sleep(3 * fullScanInterval)
+		w.wantArrivals(1)
+		b.wantVerdicts(adapterpb.Verdict_VERDICT_DELIVERED)
+	})
+}
+
+// unresponsive is a handler that ignores all messages.
+type unresponsive struct{ Link }
+
+func (unresponsive) Send(context.Context, *adapterpb.ToAdapter) error { return nil }
+
+func TestARequestThatWaitsForItsLockIsRefusedByItsSerial(t *testing.T) {
+	for _, c := range []struct{ locking, drain bool }{{false, false}, {false, true}, {true, true}} {
+		synctest.Test(t, func(t *testing.T) {
+			w := newSharedWorld(t)
+			a, b := w.join("a", retrying(3)), w.join("b", retrying(3))
+			w.mu.Lock()
+			w.latency = 500 * time.Millisecond
+			w.mu.Unlock()
+			if !c.locking {
+				w.setFail(portIsDown)
+				a.request("k", 7)
+				time.Sleep(time.Second)
+			}
+			b.e.Handle(b, &adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Offer{Offer: &adapterpb.Offer{
+				Location: "in", TimeoutMs: 500, Item: &adapterpb.Item{Key: "k", Request: &adapterpb.Request{Fingerprint: 7, Serial: 9}},
+			}}})
+			if c.drain {
+				b.e.StopIntake([]string{"in"})
+				synctest.Wait()
+				b.wantVerdicts(adapterpb.Verdict_VERDICT_RETRY)
+			}
+			time.Sleep(3 * time.Second)
+			b.wantVerdicts(adapterpb.Verdict_VERDICT_RETRY)
+			if got := b.told()[0].GetAnswer().GetSerial(); got != 9 {
+				t.Errorf("%+v: the answer has serial %d", c, got)
+			}
+			w.wantArrivals(0)
+		})
+	}
+}

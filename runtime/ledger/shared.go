@@ -22,7 +22,8 @@ import (
 //
 // Fate.epoch identifies the keeper, by the index at which its session was registered. A fate from a
 // clustered host has a group's epoch there. If that happens to match a session, that node is its
-// keeper, which is as good as any other.
+// keeper, unless it is a witness. A live keeper may be unable to run the location, so any node may
+// take over an idle fate that waits for a recall.
 
 // Shared stands for the group of a shared location, in State.holders and Deployment.locations. It is
 // not a valid group name.
@@ -47,11 +48,11 @@ func KeeperID(s *pb.State, incarnation string) uint64 {
 	return 0
 }
 
-// Keepers returns the nodes of the live sessions, by KeeperID.
+// Keepers returns the nodes of the live sessions, by KeeperID. Witnesses keep no fates.
 func Keepers(s *pb.State) map[uint64]string {
 	nodes := map[uint64]string{}
 	for _, session := range s.GetSessions() {
-		if !session.Expired {
+		if !session.Expired && session.Role != "witness" {
 			nodes[session.Registered] = session.Node
 		}
 	}
@@ -133,7 +134,7 @@ func (b *sharedBatch) changeLock(i *sharedItem, c *pb.FateChange) {
 		if b.live == nil {
 			b.live = Keepers(b.s)
 		}
-		if b.live[i.fate.GetEpoch()] == "" && i.lock == nil && MayLock(b.s, c.GetLocation()) {
+		if (b.live[i.fate.GetEpoch()] == "" || i.fate.GetRecall()) && i.lock == nil && MayLock(b.s, c.GetLocation()) {
 			b.keep(i)
 		}
 	}

@@ -133,3 +133,20 @@ func TestALocationIsSharedOnlyOnceItsGroupHasYielded(t *testing.T) {
 		t.Error("no item can be locked after the group has yielded")
 	}
 }
+
+func TestAFateDoesNotStayWithAKeeperThatCannotWorkOnIt(t *testing.T) {
+	l := newSharedLedger(t)
+	witness := &pb.Session{Incarnation: "w", Node: "w", Role: "witness", Machine: MachineVersion}
+	l.must(l.run(&pb.Command{Kind: &pb.Command_Register{Register: &pb.Register{Session: witness}}}))
+	for _, c := range []struct {
+		keeper string
+		recall bool
+		want   string
+	}{{"w", false, "b"}, {"a", false, "a"}, {"a", true, "b"}} {
+		l.setFate("in", "k", &pb.Fate{State: pb.Fate_INTENDED, Epoch: KeeperID(l.s, c.keeper), Recall: c.recall})
+		l.locking("b", 0, pb.Locking_INHERIT)
+		if got := Keepers(l.s)[l.s.Locations["in"].GetFates()["k"].GetEpoch()]; got != c.want {
+			t.Errorf("%+v: the keeper is %q", c, got)
+		}
+	}
+}

@@ -32,7 +32,7 @@ const (
 	Locking_LOCKING_UNSPECIFIED Locking = 0
 	Locking_LOCK                Locking = 1
 	Locking_UNLOCK              Locking = 2
-	// Makes the proposer the keeper of a fate whose keeper's session has ended.
+	// Makes the proposer the keeper of a fate whose keeper's session has ended, or that waits for a recall.
 	Locking_INHERIT Locking = 3
 )
 
