@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -225,15 +226,25 @@ func TestPartnersReachTheOwnerThroughFaults(t *testing.T) {
 	}
 	s.checkPrivileges(t, s.settled(t))
 	for _, f := range s.faults(ctx) {
-		owner := s.settled(t)
-		served(t, "before the "+f.name, partners)
-		epoch, began := s.epoch(t), time.Now()
-		must(t, f.inject(owner))
+		var owner int
+		var epoch uint64
+		var began time.Time
+		// On a busy machine the group can fail over at any time, which may make a move fail.
+		await.Success(t, floatingWithin, func() (err error) {
+			s.settled(t)
+			served(t, "before the "+f.name, partners)
+			if owner, epoch, err = s.latestOwner(ctx); err != nil {
+				return err
+			}
+			began = time.Now()
+			return f.inject(owner)
+		})
 		await.Success(t, floatingWithin, func() error {
-			if s.epoch(t) <= epoch {
+			_, now, err := s.latestOwner(ctx)
+			if err == nil && now <= epoch {
 				return errors.New("no failover after the " + f.name)
 			}
-			return nil
+			return err
 		})
 		served(t, "during the "+f.name, partners)
 		t.Logf("%s: all partners are served after %v", f.name, time.Since(began))
@@ -249,19 +260,26 @@ func TestPartnersReachTheOwnerThroughFaults(t *testing.T) {
 	s.checkDelivered(t, partners)
 }
 
-// epoch returns the epoch of the group's latest owner. Unlike the status, events do not wait for a frozen
-// node.
-func (s *site) epoch(t testing.TB) (epoch uint64) {
+// latestOwner returns the group's latest owner and its epoch. Unlike the status, events do not wait for
+// a frozen node.
+func (s *site) latestOwner(ctx context.Context) (owner int, epoch uint64, err error) {
 	client, err := s.c.Nodes[floatingNodes-1].Client()
-	must(t, err)
+	if err != nil {
+		return 0, 0, err
+	}
 	defer client.Close()
-	events, _ := client.Events(t.Context(), 0) // the caller polls
-	for _, e := range events {
-		if e.Kind == "group-owned" {
-			epoch = e.Epoch
+	events, err := client.Events(ctx, 0)
+	if err != nil {
+		return 0, 0, err
+	}
+	for _, e := range slices.Backward(events) {
+		for i, n := range s.c.Nodes {
+			if e.Kind == "group-owned" && e.To == n.Name {
+				return i, e.Epoch, nil
+			}
 		}
 	}
-	return epoch
+	return 0, 0, errors.New("no event names an owner")
 }
 
 func (s *site) checkHealthPath(t *testing.T) {
