@@ -55,11 +55,11 @@ func (r *run) put(e event) error {
 	for i := range e.Count {
 		number := len(r.inputs) + 1 + i
 		extension := []string{".csv", ".xml"}[i%2]
-		in := &input{number: number, source: e.At, size: e.Size, name: fmt.Sprintf("u%05d%s", number, extension)}
+		in := &input{number: number, source: e.At, size: e.Size, hl7: e.HL7, name: fmt.Sprintf("u%05d%s", number, extension)}
 		f, isFolder := src.(*folder)
 		switch {
 		case !isFolder:
-			in.batch = -1 // a mailbox or table lists its items in the order of their arrival
+			in.batch = -1 // other sources keep their items in the order of their arrival
 		case e.Folder:
 			in.batch = len(r.inputs) + 1
 			in.folder = fmt.Sprintf("batch%05d", in.batch)
@@ -110,7 +110,7 @@ func (r *run) rewrite(e event) error {
 		})
 		if old.source == e.At && old.atSource && always && !old.discarded && r.delivered(old) {
 			old.replaced = true
-			inputs = append(inputs, &input{number: len(r.inputs) + 1 + len(inputs), source: e.At, folder: old.folder, name: old.name, size: old.size})
+			inputs = append(inputs, &input{number: len(r.inputs) + 1 + len(inputs), source: e.At, folder: old.folder, name: old.name, size: old.size, hl7: old.hl7})
 		}
 	}
 	return r.add(f, inputs)

@@ -26,8 +26,8 @@ var excluded = map[string][]string{
 	"it runs at most once a minute, and its moves are those that scenarios already request": {
 		`hosts\.\*\.drill(\..*)?`,
 	},
-	"it needs an adapter that returns responses; the tests of runtime/exchange cut the owner off at every step": {
-		`receive_locations\.\*\.reply_from`, `send_ports\.\*\.response_to(\..*)?`,
+	"the oracle does not follow responses; the tests of runtime/exchange cut the owner off at every step": {
+		`send_ports\.\*\.response_to(\..*)?`,
 	},
 	"it changes how a connection is made or secured; the adapter's tests cover that against real servers": {
 		`(ftp|imap|smtp)\.\w+\.(tls|ca_file|server_name|insecure_skip_verify|timeout)`,
@@ -35,6 +35,18 @@ var excluded = map[string][]string{
 		`ftp\.\w+\.(connection_limit|disable_epsv|data_mode|active_ports|active_address|trace)`,
 		`(imap|smtp)\.\w+\.(auth|token_file|token_command|token_url|client_id|client_secret|scope)`,
 		`smtp\.send\.(user|password|hello_name)`,
+		`http\.receive\.(tls(\..*)?|client_ca|callers(\..*)?|signature(\..*)?)`,
+		`http\.send\.(auth|user|password|token\w*|client_\w+|scope|proxy\w*)`,
+		`(http|mllp)\.send\.(ca_file|server_name|insecure_skip_verify|timeout|client_certificate|client_key)`,
+		`mllp\.receive\.(allow|certificate|key|client_ca_file)`,
+	},
+	"it limits what a peer may send; the test's peers stay within the defaults": {
+		`(http|mllp)\.\w+\.(max_\w+|read_timeout|idle_timeout)`,
+	},
+	"it adapts to a peer's dialect of HTTP or HL7; the test's peers use the defaults": {
+		`http\.receive\.(methods|idempotency\.header|accepted_status|reply_headers)`,
+		`http\.send\.(headers|idempotency_header|on_status(\..*)?|soap|soap_action)`,
+		`mllp\.\w+\.(ack|on_error|on_reject)`,
 	},
 	"it is for a database server; scenarios use SQLite": {
 		`sql\.\w+\.(address|instance|user|password|tls|ca_file|server_name|insecure_skip_verify|timeout|\w+_timeout)`,
@@ -74,7 +86,7 @@ var excluded = map[string][]string{
 	},
 }
 
-var usedAdapters = []string{"file", "ftp", "imap", "queue", "smtp", "sql"}
+var usedAdapters = []string{"file", "ftp", "http", "imap", "mllp", "queue", "smtp", "sql"}
 
 // ofAdapter matches the exclusions that start with the name of an adapter.
 var ofAdapter = regexp.MustCompile(`^\(?(` + strings.Join(usedAdapters, "|") + `)\b`)

@@ -36,7 +36,7 @@ func (g *generator) traffic(f *flow, count int) event {
 	l := get[tree](g.d, locations, pick(g, f.sources...))
 	return event{
 		Do: "put", At: text(l, "at"), Count: count, Lines: f.steps, Size: pick(g, 0, 0, 0, 2000, 2000, 300_000/count*3),
-		Folder: get[int](l, "endpoint", "max_depth") > 0,
+		Folder: get[int](l, "endpoint", "max_depth") > 0, HL7: f.hl7,
 	}
 }
 
@@ -63,7 +63,7 @@ func (g *generator) whileBlocked(f *flow) {
 	var block []event
 	var unblock func() []event
 	events := func(e ...event) func() []event { return func() []event { return e } }
-	rejects := adapterOf(place) == "smtp" || adapterOf(place) == "sql" || text(p, "endpoint", "if_exists") == "fail"
+	rejects := adapterOf(place) == "smtp" || adapterOf(place) == "sql" || hasListener(adapterOf(place)) || text(p, "endpoint", "if_exists") == "fail"
 	switch choice := g.rng.IntN(10); {
 	case rejects && g.chance(70):
 		block, unblock = []event{{Do: "reject", At: place}}, events(event{Do: "accept", At: place}, event{Do: "resume"}, event{Do: "settle"})
@@ -130,7 +130,7 @@ func (g *generator) replaceKept(f *flow) {
 
 // fitsLarge reports whether large messages can pass through a flow in reasonable time.
 func (g *generator) fitsLarge(f *flow) bool {
-	return !f.steps && !g.s.has("fill") && !g.usesQueueServer() && !slices.ContainsFunc(f.sources, func(id string) bool {
+	return !f.steps && !hasListener(f.adapter) && !g.s.has("fill") && !g.usesQueueServer() && !slices.ContainsFunc(f.sources, func(id string) bool {
 		return text(g.d, locations, id, "endpoint", "retake_interval") != ""
 	})
 }
@@ -165,6 +165,8 @@ func (g *generator) disruption(f *flow) event {
 		switch p := get[tree](g.d, ports, id); {
 		case adapterOf(text(p, "at")) == "smtp":
 			steps = append(steps, "DATA")
+		case hasListener(adapterOf(text(p, "at"))):
+			steps = append(steps, replyStep)
 		case adapterOf(text(p, "at")) != "ftp":
 		case text(p, "endpoint", "if_exists") == "append":
 			steps = append(steps, "APPE")
@@ -214,9 +216,9 @@ func (g *generator) editLocation(f *flow, changes tree) {
 	case 1, 2:
 		changes[at+"as"], changes[at+"was"] = g.name("renamed"), nameOf(g.d, locations, id)
 	case 3:
-		changes[at+"host"] = pick(g, g.hosts...)
+		changes[at+"host"] = g.otherHost(l)
 	case 4:
-		if folder && !f.keeps {
+		if folder && !f.keeps && l["host"] != sharedHost {
 			changes[at+"endpoint.claim"] = !get[bool](l, "endpoint", "claim")
 		}
 	case 5:

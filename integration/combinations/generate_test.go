@@ -21,6 +21,8 @@ type generator struct {
 	steps bool
 	// tables: the first flow reads a table, and many ports write to one.
 	tables bool
+	// network: flows use http and mllp. shared: locations run on every node.
+	network, shared bool
 }
 
 // flow is a set of sources of one adapter and the ports that they send to.
@@ -33,18 +35,27 @@ type flow struct {
 	// steps: its files have several lines. byLine: it may have steps that treat lines differently,
 	// and so always splits into single lines. encrypts: it may have steps that encrypt.
 	steps, byLine, encrypts bool
+	// hl7: its inputs are HL7 messages, so it can use mllp.
+	hl7 bool
 }
 
 func generate(seed uint64) scenario {
 	g := &generator{rng: rand.New(rand.NewPCG(seed, 0)), d: tree{}, steps: seed%stepsEvery == stepsEvery-1}
 	g.tables = seed%tablesEvery == tablesEvery-1
-	if g.chance(12) {
+	if seed >= networkSeeds {
+		g.network = seed%networkEvery == 0 || g.steps && g.chance(50) // seeds with steps are odd
+		g.shared = seed%sharedEvery == 0
+	}
+	if g.chance(12) || g.shared && g.chance(80) {
 		g.s.Nodes = 3
 	}
 	g.addHosts()
 	g.addFlow()
 	if g.chance(35) {
 		g.addFlow()
+	}
+	if g.shared {
+		g.share()
 	}
 	g.maybe(5, g.d, "adapters.file.sha256", list(fileChecksum))
 	g.s.Deployment = clone(g.d)
@@ -121,6 +132,7 @@ func (g *generator) addFlow() {
 	if g.tables && !g.steps && len(g.flows) == 0 {
 		f.adapter, f.keeps = "sql", false
 	}
+	g.adaptFlow(f)
 	f.routed = g.chance(30) && !slices.ContainsFunc(g.flows, func(other *flow) bool { return other.routed })
 	if g.steps && f.adapter != "imap" {
 		f.steps, f.byLine, f.encrypts = true, g.chance(55), g.chance(75)
@@ -184,6 +196,8 @@ func (g *generator) addLocation(f *flow) string {
 		g.mailboxProperties(f, l)
 	case "sql":
 		g.tableProperties(l)
+	case "http", "mllp":
+		g.listenerProperties(f, l)
 	default:
 		g.folderProperties(f, l)
 	}
@@ -259,10 +273,15 @@ func (g *generator) addPort(f *flow, direct bool) string {
 	if g.tables && g.chance(70) {
 		adapter = "sql"
 	}
+	if g.network && g.chance(60) {
+		adapter = g.networkAdapter(f)
+	}
 	id, p := g.add(ports, adapter, "out")
 	g.portSettings(f, p)
 	switch adapter {
 	case "sql":
+	case "http", "mllp":
+		g.networkPortProperties(p)
 	case "smtp":
 		g.maybe(30, p, "endpoint.subject", "message {{fairlead.id}}")
 		g.maybe(30, p, "endpoint.attachment_name", "{{fairlead.id}}.txt")
@@ -371,6 +390,10 @@ func nameProperty(adapter string) string {
 		return "mail.attachment"
 	case "sql":
 		return "sql.column.name"
+	case "http":
+		return "http.query.name"
+	case "mllp":
+		return "mllp.sending_application"
 	}
 	return adapter + ".name"
 }

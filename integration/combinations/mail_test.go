@@ -55,7 +55,7 @@ func (m *mailbox) put(inputs []*input, _ bool) error {
 		fmt.Fprintf(&b, "From: partner@example.org\r\nSubject: mail %d\r\nMIME-Version: 1.0\r\nContent-Type: multipart/mixed; boundary=b\r\n\r\n", pair[0].number)
 		for _, in := range pair {
 			fmt.Fprintf(&b, "--b\r\nContent-Type: application/octet-stream\r\nContent-Disposition: attachment; filename=%q\r\nContent-Transfer-Encoding: base64\r\n\r\n", in.name)
-			for line := range slices.Chunk(base64.StdEncoding.AppendEncode(nil, content(in.number, in.size)), 76) {
+			for line := range slices.Chunk(base64.StdEncoding.AppendEncode(nil, in.content()), 76) {
 				fmt.Fprintf(&b, "%s\r\n", line)
 			}
 		}

@@ -72,8 +72,14 @@ func (p plan) paused() bool {
 	return slices.ContainsFunc(p.targets, func(t target) bool { return t.paused })
 }
 
+// stores reports whether a listener accepts a request before the ports have it.
+func (p plan) stores() bool {
+	return isSender(text(p.location, "at")) && p.location["keep"] == "cluster" && p.location["reply_from"] == nil
+}
+
+// queued reports whether an input can leave its source before it arrives.
 func (p plan) queued() bool {
-	return slices.ContainsFunc(p.targets, func(t target) bool { return t.queued })
+	return p.stores() || slices.ContainsFunc(p.targets, func(t target) bool { return t.queued })
 }
 
 // targetsOf follows an input from a location to its destinations. way describes the path so far.
@@ -135,7 +141,11 @@ func portsOf(d, location tree, in *input) []string {
 
 // canDuplicate reports whether a port has no way to prevent a duplicate after a crash.
 func canDuplicate(port tree) bool {
-	return adapterOf(text(port, "at")) == "smtp" || text(port, "endpoint", "if_exists") == "append" || get[bool](port, "endpoint", "write_only")
+	adapter := adapterOf(text(port, "at"))
+	if hasListener(adapter) {
+		return !get[bool](port, "endpoint", "idempotent")
+	}
+	return adapter == "smtp" || text(port, "endpoint", "if_exists") == "append" || get[bool](port, "endpoint", "write_only")
 }
 
 // onConflict returns what a port does when another input has taken a file's name, or "" if its

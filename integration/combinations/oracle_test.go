@@ -38,12 +38,13 @@ const (
 
 type violation struct{ kind, detail string }
 
-// input is one file, line or attachment. Its number is part of its content.
+// input is one file, line, attachment, row or request. Its number is part of its content.
 type input struct {
 	number               int
 	source, folder, name string
 	size                 int
 	put                  time.Time
+	hl7                  bool
 	// line, from 1, is set for an input that is one of the lines of a file.
 	line, lines int
 	// batch is shared by inputs that appeared at their source at the same instant. 0: none.
@@ -59,6 +60,8 @@ type input struct {
 	// replaced: the partner overwrote the delivered file with a newer one.
 	replaced                         bool
 	wasSuspended, resumed, discarded bool
+	// rejected: its sender was told that no port has it.
+	rejected bool
 
 	planCache []plan
 }
@@ -183,7 +186,7 @@ func (h *history) reached(in *input, t target) bool {
 	for _, o := range others {
 		arrived := func(t target) bool { return len(h.arrivals[text(t.port, "at")][o.number]) > 0 }
 		here := func(ot target) bool { return ot.port["at"] == t.port["at"] }
-		if o.number < in.number && !o.discarded && h.anyTarget(o, here) && !h.anyTarget(o, arrived) {
+		if o.number < in.number && !o.discarded && !o.rejected && h.anyTarget(o, here) && !h.anyTarget(o, arrived) {
 			missing++
 		}
 	}
@@ -197,7 +200,7 @@ func (h *history) fulfills(in *input, p plan) bool {
 // delivered reports whether an input has reached all destinations of one deployment. If it has
 // left its source, that must be a deployment which can have removed it.
 func (h *history) delivered(in *input) bool {
-	if in.discarded {
+	if in.discarded || in.rejected {
 		return true
 	}
 	if in.atSource || in.replaced {
@@ -208,6 +211,9 @@ func (h *history) delivered(in *input) bool {
 		first = in.first // a finished attachment or part stays until the rest of its item is finished
 	}
 	plans := h.plans(in, first, in.seen+1)
+	if isSender(in.source) {
+		plans = h.allPlans(in) // a repeat gets the first answer, and a stored request is delivered later
+	}
 	for i, p := range plans {
 		if !p.keeps() && (h.fulfills(in, p) || i > 0 && h.straddles(in, plans[i-1], p)) {
 			return true
@@ -246,6 +252,8 @@ func (h *history) judge(final bool) (found []violation) {
 		for _, place := range h.placesWith(in) {
 			if !h.anyTarget(in, func(t target) bool { return slices.Contains(t.places(), place) }) {
 				add(misrouted, "%v arrived at %s", in, place)
+			} else if in.rejected {
+				add(misrouted, "%v arrived at %s although its sender was told that it was rejected", in, place)
 			} else if n := h.copies(in, place); n > 1 {
 				if why := h.whyNoDuplicate(in, place, n, final); why != "" {
 					add(duplicated, "%v arrived %d times at %s %s", in, n, place, why)

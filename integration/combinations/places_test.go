@@ -40,6 +40,14 @@ func content(number, size int) []byte {
 	return append(append([]byte(head), bytes.Repeat([]byte{byte('a' + number%26)}, size)...), '\n')
 }
 
+// content returns what a partner sends for an input.
+func (in *input) content() []byte {
+	if in.hl7 {
+		return append(fmt.Appendf(nil, hl7Format, in.name, in.number), content(in.number, in.size)...)
+	}
+	return content(in.number, in.size)
+}
+
 // numberOf returns the number of the input with exactly this content, or 0.
 func numberOf(data []byte) int {
 	var number, size int
@@ -161,7 +169,7 @@ func (f *folder) put(inputs []*input, doneFiles bool) error {
 	var names []string
 	var data []byte
 	for _, in := range inputs {
-		if data = append(data, content(in.number, in.size)...); in.line < in.lines {
+		if data = append(data, in.content()...); in.line < in.lines {
 			continue
 		}
 		name := filepath.Join(in.folder, in.name)
@@ -203,10 +211,10 @@ func (f *folder) present() (map[int]bool, error) {
 			} else if err != nil {
 				return nil, err
 			}
-			head := make([]byte, len("#000000"))
+			head := make([]byte, 100)
 			_, _ = file.Read(head)
 			file.Close()
-			if number, err := strconv.Atoi(string(head[1:])); err == nil {
+			if number, err := strconv.Atoi(string(withoutHL7(head)[1:len("#000000")])); err == nil {
 				found[number] = true
 			}
 		}
@@ -287,6 +295,7 @@ func (f *folder) readAppended(name string) (got []taken, err error) {
 			break
 		}
 		f.offset += len(line)
+		line = withoutHL7(line)
 		start := max(bytes.LastIndexByte(line, '#'), 0)
 		got = append(got, taken{data: line[start:], rank: int64(f.offset), torn: start > 0})
 	}

@@ -38,6 +38,11 @@ func adapterOf(place string) string {
 	return adapter
 }
 
+// isSender reports whether a place is the client of a listener, as in http-in2.
+func isSender(place string) bool {
+	return hasListener(adapterOf(place)) && strings.Contains(place, "-in")
+}
+
 // nameOf returns the name under which an endpoint is deployed.
 func nameOf(d tree, section, id string) string {
 	if name := text(d, section, id, "as"); name != "" {
@@ -89,6 +94,8 @@ func locationDefaults(l tree) {
 	case "queue":
 		setDefault(l, "endpoint.retry_delay", "200ms")
 		return
+	case "http", "mllp":
+		return
 	case "sql":
 		setDefaults(l, tableLocation)
 	case "imap":
@@ -126,7 +133,7 @@ func resolveNames(d, e tree) {
 	for i, id := range texts(e, "to") {
 		get[[]any](e, "to")[i] = nameOf(d, ports, id)
 	}
-	for path, section := range map[string]string{"backup": ports, "failed_to": ports, "claim_check.port": ports, "claims": locations} {
+	for path, section := range map[string]string{"backup": ports, "failed_to": ports, "reply_from": ports, "claim_check.port": ports, "claims": locations} {
 		if id := text(e, strings.Split(path, ".")...); id != "" {
 			set(e, path, nameOf(d, section, id))
 		}
@@ -162,6 +169,16 @@ func addressOf(place, dir, server string) tree {
 		return tree{"address": server, "user": user, "password": password}
 	case "sql":
 		return tree{"driver": "sqlite", "database": dir + "/" + databaseFile, "options": tree{"synchronous": "off"}}
+	case "http":
+		if isSender(place) {
+			return tree{"listen": server, "path": requestPath, "auth": "none", "error_details": true}
+		}
+		return tree{"url": "http://" + server + requestPath}
+	case "mllp":
+		if isSender(place) {
+			return tree{"listen": server, "auth": "none"}
+		}
+		return tree{"address": server, "tls": "none"}
 	case "smtp":
 		return tree{"address": server, "from": "fairlead@example.org", "to": "consumer@example.org"}
 	}

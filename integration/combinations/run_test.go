@@ -88,7 +88,7 @@ func execute(ctx context.Context, s scenario, o options) outcome {
 	if r.dir, err = os.MkdirTemp("", "fl-co-"); err != nil { // short, because of the sockets
 		return outcome{violations: []violation{{failed, err.Error()}}}
 	}
-	r.world = newWorld(r.dir, s.Lazy)
+	r.world = newWorld(r.dir, s.Lazy, max(s.Nodes, 1))
 	err = r.play()
 	r.close()
 	if err != nil && !errors.Is(err, errRefused) {
@@ -147,6 +147,9 @@ func (r *run) startCluster() error {
 	r.cluster, err = cluster.Start(cluster.Config{
 		Binary: filepath.Join(r.bin, "fairlead"), Adapters: filepath.Join(r.bin, "adapters"), Dir: r.dir,
 		Nodes: max(r.s.Nodes, 1), Join: r.s.Nodes > 1, Profile: "lan", QueueServers: usesQueueServer(r.s.Deployment),
+		Wrap: func(node int, command []string) []string {
+			return append([]string{"env", nodeIPVariable + "=" + nodeIP(node)}, command...)
+		},
 	})
 	if err != nil {
 		return err

@@ -40,12 +40,14 @@ type event struct {
 	After int `yaml:"after,omitempty"`
 
 	// Count and Size describe the items of a put. Repeat reuses names, and Folder moves all
-	// items into the source at once, in a new subdirectory. With Lines, inputs share files.
+	// items into the source at once, in a new subdirectory. With Lines, inputs share files. With
+	// HL7, each is an HL7 message.
 	Count  int  `yaml:"count,omitempty"`
 	Size   int  `yaml:"size,omitempty"`
 	Repeat bool `yaml:"repeat,omitempty"`
 	Folder bool `yaml:"folder,omitempty"`
 	Lines  bool `yaml:"lines,omitempty"`
+	HL7    bool `yaml:"hl7,omitempty"`
 
 	// Set has the changes of a deploy, by dotted path. A null value removes the key.
 	Set tree `yaml:"set,omitempty"`

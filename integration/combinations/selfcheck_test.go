@@ -13,7 +13,8 @@ import (
 )
 
 func TestScenarioRoundTripsThroughFile(t *testing.T) {
-	for seed := range uint64(200) {
+	for i := range uint64(200) {
+		seed := networkSeeds - 100 + i
 		s := generate(seed)
 		again, err := parseScenario([]byte(s.String()))
 		if err != nil || !reflect.DeepEqual(again, s) {
@@ -110,22 +111,29 @@ func TestOracleDetectsViolations(t *testing.T) {
 		// settings change the first deployment, and edit makes a second one from it.
 		settings, edit tree
 		// arrived and atSpare are input numbers in the order of their arrival.
-		arrived, atSpare []int
-		sameName, crash  bool
-		event, want      string
+		arrived, atSpare          []int
+		sameName, crash, rejected bool
+		event, want               string
 	}{
-		"delivered":                     {arrived: []int{2, 1}},
-		"missing":                       {arrived: []int{2}, want: lost},
-		"at the wrong place":            {arrived: []int{1, 2}, atSpare: []int{1}, want: misrouted},
-		"at the backup":                 {settings: tree{out + "backup": "spare"}, arrived: []int{1}, atSpare: []int{2}},
-		"at the port and its backup":    {settings: tree{out + "backup": "spare"}, arrived: []int{1, 2}, atSpare: []int{2}, want: duplicated},
-		"at the backup in any order":    {settings: tree{out + "backup": "spare"}, atSpare: []int{2, 1}},
-		"in order":                      {settings: tree{in + "ordered": true}, arrived: []int{1, 2}},
-		"out of order":                  {settings: tree{in + "ordered": true}, arrived: []int{2, 1}, want: reordered},
-		"file twice after a crash":      {arrived: []int{1, 1, 2}, crash: true, event: possibleDuplicate, want: duplicated},
-		"appended twice, reported":      {settings: appends, arrived: []int{1, 1, 2}, crash: true, event: possibleDuplicate},
-		"appended twice, not reported":  {settings: appends, arrived: []int{1, 1, 2}, crash: true, want: duplicated},
-		"appended twice, no crash":      {settings: appends, arrived: []int{1, 1, 2}, event: possibleDuplicate, want: duplicated},
+		"delivered":                    {arrived: []int{2, 1}},
+		"missing":                      {arrived: []int{2}, want: lost},
+		"at the wrong place":           {arrived: []int{1, 2}, atSpare: []int{1}, want: misrouted},
+		"at the backup":                {settings: tree{out + "backup": "spare"}, arrived: []int{1}, atSpare: []int{2}},
+		"at the port and its backup":   {settings: tree{out + "backup": "spare"}, arrived: []int{1, 2}, atSpare: []int{2}, want: duplicated},
+		"at the backup in any order":   {settings: tree{out + "backup": "spare"}, atSpare: []int{2, 1}},
+		"in order":                     {settings: tree{in + "ordered": true}, arrived: []int{1, 2}},
+		"out of order":                 {settings: tree{in + "ordered": true}, arrived: []int{2, 1}, want: reordered},
+		"file twice after a crash":     {arrived: []int{1, 1, 2}, crash: true, event: possibleDuplicate, want: duplicated},
+		"appended twice, reported":     {settings: appends, arrived: []int{1, 1, 2}, crash: true, event: possibleDuplicate},
+		"appended twice, not reported": {settings: appends, arrived: []int{1, 1, 2}, crash: true, want: duplicated},
+		"appended twice, no crash":     {settings: appends, arrived: []int{1, 1, 2}, event: possibleDuplicate, want: duplicated},
+		"idempotent request twice": {
+			settings: tree{out + "at": "http-out", out + "endpoint.idempotent": true},
+			arrived:  []int{1, 1, 2}, crash: true, event: possibleDuplicate, want: duplicated,
+		},
+		"other request twice, reported": {settings: tree{out + "at": "http-out"}, arrived: []int{1, 1, 2}, crash: true, event: possibleDuplicate},
+		"rejected":                      {rejected: true, arrived: []int{2}},
+		"rejected, but arrived":         {rejected: true, arrived: []int{1, 2}, want: misrouted},
 		"at least once after a crash":   {settings: tree{in + "delivery": "at-least-once"}, arrived: []int{1, 1, 2}, crash: true},
 		"at least once without a crash": {settings: tree{in + "delivery": "at-least-once"}, arrived: []int{1, 1, 2}, want: duplicated},
 		"overwritten, reported":         {settings: replaces, sameName: true, arrived: []int{2}, event: fileReplaced},
@@ -143,6 +151,7 @@ func TestOracleDetectsViolations(t *testing.T) {
 				h.versions = append(h.versions, version{deployment: edited(h.deployment(), test.edit)})
 			}
 			h.inputs = []*input{{number: 1, name: "a.csv", source: "file-in", batch: 1}, {number: 2, name: "b.csv", source: "file-in", batch: 1}}
+			h.inputs[0].rejected = test.rejected
 			if test.sameName {
 				h.inputs[1].name = "a.csv"
 			}
@@ -150,7 +159,7 @@ func TestOracleDetectsViolations(t *testing.T) {
 				h.faults = []fault{{until: time.Now()}}
 			}
 			h.events = []api.Event{{Kind: test.event, Text: "a.csv at port out"}}
-			for place, numbers := range map[string][]int{"file-out": test.arrived, "file-spare": test.atSpare} {
+			for place, numbers := range map[string][]int{text(h.versions[0].deployment, ports, "out", "at"): test.arrived, "file-spare": test.atSpare} {
 				h.arrivals[place] = map[int][]arrival{}
 				for i, n := range numbers {
 					h.arrivals[place][n] = append(h.arrivals[place][n], arrival{rank: int64(i + 1)})

@@ -53,7 +53,28 @@ func (r *run) scanSources() error {
 			}
 		}
 	}
+	r.noteRejections()
 	return nil
+}
+
+// noteRejections requires the same causes for rejecting a request as for suspending it.
+func (r *run) noteRejections() {
+	for _, p := range r.world.places {
+		s, ok := p.(*sender)
+		if !ok {
+			continue
+		}
+		for number, why := range s.takeRejections() {
+			inputs := r.inputs[number-1:][:max(r.inputs[number-1].lines, 1)]
+			for _, in := range inputs {
+				in.rejected = true
+			}
+			r.logf("%v was rejected: %s", inputs[0], why)
+			if !slices.ContainsFunc(inputs, func(in *input) bool { return r.maySuspend(in, in.put) }) {
+				r.report(suspended, "%v was rejected: %s", inputs[0], why)
+			}
+		}
+	}
 }
 
 // observe updates the history. It checks sources before destinations, so that an input that has
@@ -108,7 +129,7 @@ func (r *run) noteEvents(events []api.Event) {
 func (r *run) noteArrivals(place string, messages []taken) {
 	for _, m := range messages {
 		for _, data := range records(m.data) {
-			number := numberOf(data)
+			number := numberOf(withoutHL7(data))
 			if number == 0 || m.torn && !r.faultSince(r.began, interruptsAt(place)) {
 				r.garbage[place] = append(r.garbage[place], fmt.Sprintf("%d bytes: %.40s", len(data), data))
 				continue
@@ -324,7 +345,7 @@ func (r *run) decide(v view, discard bool) error {
 		inputs, exact := r.inputsOf(m)
 		needed := slices.ContainsFunc(inputs, func(in *input) bool {
 			p := r.currentPlan(in)
-			return len(p.targets) > 0 && !r.fulfills(in, p)
+			return len(p.targets) > 0 && !in.rejected && !r.fulfills(in, p)
 		})
 		// At least once, a crash between removing a claim's file and settling the claim repeats the claim.
 		repeatedClaim := !discard && strings.Contains(m.Reason, "does not have claim file") && r.faultSince(r.began, isCrash)
@@ -332,6 +353,9 @@ func (r *run) decide(v view, discard bool) error {
 		for _, in := range inputs {
 			in.discarded = in.discarded || giveUp && (discard || len(r.currentPlan(in).targets) == 0)
 			in.resumed = in.resumed || !giveUp
+			if s, ok := r.world.places[in.source].(*sender); ok && giveUp && exact {
+				s.withdraw(in.file())
+			}
 		}
 		if giveUp {
 			toDiscard = append(toDiscard, m.ID)

@@ -118,6 +118,9 @@ func (s *scenario) tidy() {
 			if get[tree](d, ports, text(e, "failed_to")) == nil {
 				delete(e, "failed_to")
 			}
+			if get[tree](d, ports, text(e, "reply_from")) == nil {
+				delete(e, "reply_from")
+			}
 			for key, value := range e {
 				if t, ok := value.(tree); ok && len(t) == 0 {
 					delete(e, key)

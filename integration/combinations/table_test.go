@@ -94,7 +94,7 @@ func (t *table) setRejecting(rejecting bool) {
 func (t *table) put(inputs []*input, _ bool) error {
 	return t.write(func(tx *sql.Tx) error {
 		for _, in := range inputs {
-			if _, err := tx.Exec("INSERT INTO items (number, name, content) VALUES (?, ?, ?)", in.number, in.name, content(in.number, in.size)); err != nil {
+			if _, err := tx.Exec("INSERT INTO items (number, name, content) VALUES (?, ?, ?)", in.number, in.name, in.content()); err != nil {
 				return err
 			}
 		}

@@ -18,8 +18,9 @@ const consumeEvery = 8 * time.Millisecond
 
 // world has the places of one run, and their consumers.
 type world struct {
-	root string
-	lazy []string
+	root  string
+	lazy  []string
+	nodes int
 	// arrived counts the messages that consumers have taken.
 	arrived atomic.Int64
 	// atStep, if set, is called with each command that a server has carried out, before the reply.
@@ -36,9 +37,9 @@ type world struct {
 	err      error
 }
 
-func newWorld(root string, lazy []string) *world {
+func newWorld(root string, lazy []string, nodes int) *world {
 	w := &world{
-		root: root, lazy: lazy, stopCh: make(chan struct{}),
+		root: root, lazy: lazy, nodes: nodes, stopCh: make(chan struct{}),
 		places: map[string]place{}, destinations: map[string]destination{}, consumed: map[string][]taken{},
 	}
 	w.consumer.Go(func() {
@@ -84,6 +85,12 @@ func (w *world) open(name string) (p place, err error) {
 		p, err = newMailbox()
 	case "sql":
 		p, err = newTable(filepath.Join(w.root, name, dataDir))
+	case "http", "mllp":
+		if isSender(name) {
+			p, err = newSender(protocols[adapter], w.nodes)
+		} else {
+			p, err = newReceiver(protocols[adapter], w.step)
+		}
 	case "smtp":
 		p, err = newMailServer(w.step)
 	default:
@@ -109,6 +116,9 @@ func (w *world) prepare(d tree) error {
 			}
 			if err != nil {
 				return err
+			}
+			if c, ok := p.(interface{ configure(endpoint tree) }); ok {
+				c.configure(get[tree](d, section, id))
 			}
 			if dest, ok := p.(destination); ok && section == ports && !strings.Contains(name, storeRole) {
 				w.mu.Lock()
