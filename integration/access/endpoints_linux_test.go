@@ -233,7 +233,23 @@ func (p *partners) plantHTTP(e tree, name, property, reference string) (planted 
 // kafkaProperties are the properties of the queue adapter that only Kafka supports.
 var kafkaProperties = []string{"client_certificate", "client_key", "client_id", "client_secret", "scope", "token_url", "token_file", "token_command"}
 
+// sqlMode returns the properties that select the mode in which a property of the sql adapter is used.
+func sqlMode(property string) tree {
+	switch property {
+	case "cursor", "consumer":
+		return tree{"key": nil, "after": nil, "cursor": []any{"id"}, "consumer": "app", "commit_delay": "1m"}
+	case "outbox":
+		return tree{"query": nil, "key": nil, "after": nil}
+	case "procedure", "key":
+		return tree{"query": nil, "after": nil, "procedure": "SELECT * FROM take_orders()"}
+	}
+	return nil
+}
+
 func companions(p *partners, adapter, property string) tree {
+	if adapter == "sql" {
+		return sqlMode(property)
+	}
 	if adapter == "mllp" {
 		server := tree{"certificate": valid, "key": valid}
 		client := tree{"client_certificate": valid, "client_key": valid}
