@@ -84,8 +84,8 @@ func TestDocsPathsInSourceExist(t *testing.T) {
 		text := readFile(t, file)
 		for _, match := range docsPath.FindAllStringIndex(text, -1) {
 			target, anchor, _ := strings.Cut(text[match[0]:match[1]], "#")
-			if steps := "plugins/steps/"; strings.HasSuffix(text[:match[0]], steps) {
-				target = steps + target
+			if strings.HasSuffix(text[:match[0]], "/steps/") {
+				target = "plugins/steps/" + target
 			}
 			checkLink(t, file, link{line: lineAt(text, match[0]), path: target, anchor: anchor})
 		}
