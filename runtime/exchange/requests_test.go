@@ -76,6 +76,9 @@ func TestRepeatedRequestIsDeliveredOnce(t *testing.T) {
 				w.node = "node-b"
 				second, _ := w.requestTerm(0, ports)
 				wantVerdict(w.t, when, second, accepted)
+				e, _ := w.owner(ports) // the janitor cleans up what an answered request has left
+				time.Sleep(2 * janitorInterval)
+				e.Close()
 				w.want(when, "out", "a")
 				if w.want(when, "copy", "a"); !slices.Equal(w.arrivals("out"), []string{second.GetAnswer().GetMessageId()}) {
 					w.t.Errorf("%s: the answer has message ID %q, but %v arrived", when, second.GetAnswer().GetMessageId(), w.arrivals("out"))
