@@ -10,7 +10,7 @@ import (
 const (
 	// minHeapGrowth is the minimum allocation between garbage collections. A node with few hosts has
 	// a small heap, and would otherwise spend a tenth of its CPU time collecting it.
-	minHeapGrowth = 24 << 20
+	minHeapGrowth = 64 << 20
 	// busyGrowth is the percentage by which a large heap grows between collections.
 	busyGrowth = 50
 	// quietGrowth replaces busyGrowth while collections are at least quietInterval apart. A node with

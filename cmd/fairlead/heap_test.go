@@ -8,7 +8,7 @@ import (
 )
 
 func TestHeapGrowthShrinksWithHeapSize(t *testing.T) {
-	for live, want := range map[uint64]int{0: 300, 10 << 20: 225, 24 << 20: 100, 1 << 30: busyGrowth} {
+	for live, want := range map[uint64]int{0: 800, 10 << 20: 625, 64 << 20: 100, 1 << 30: busyGrowth} {
 		if got := heapGrowth(live, time.Second); got != want {
 			t.Errorf("a heap of %d MiB may grow by %d %%, want %d", live>>20, got, want)
 		}
