@@ -44,7 +44,7 @@ func WithholdCapabilities() error {
 	}
 	var errs []error
 	if sets[0].Inheritable&capabilities != 0 {
-		sets[0].Inheritable &^= capabilities                                                                                         // also removes them from the ambient set
+		sets[0].Inheritable &^= capabilities // also removes them from the ambient set
 		_, _, errno := syscall.AllThreadsSyscall(unix.SYS_CAPSET, uintptr(unsafe.Pointer(header)), uintptr(unsafe.Pointer(sets)), 0)
 		runtime.KeepAlive(header)
 		runtime.KeepAlive(sets)
