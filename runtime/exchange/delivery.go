@@ -35,7 +35,7 @@ type delivery struct {
 	// m is the message. It is set once the content has been read or has started streaming.
 	m      *Message
 	stream *stream
-	// steps is what the location's steps have made of m.
+	// steps holds the result of running the location's steps on m.
 	steps processing
 	// sourceHash is the hash of the content as the source gave it, or 0 until it has been read.
 	sourceHash uint64

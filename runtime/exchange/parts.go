@@ -36,7 +36,7 @@ const (
 	flushEvery = 4096
 )
 
-// partSet is what steps have made of an item that does not continue as one message.
+// partSet holds the parts of an item that steps have split or dropped.
 type partSet struct {
 	digest   []byte
 	count    int
