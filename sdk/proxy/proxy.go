@@ -165,7 +165,8 @@ func (d *Dialer) handshake(ctx context.Context, conn net.Conn, address string) e
 	} else {
 		err = d.handshakeHTTP(conn, address)
 	}
-	if !stop() {
+	// The SOCKS library also watches ctx, and can return before the AfterFunc has started.
+	if !stop() || ctx.Err() != nil {
 		if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 			return fmt.Errorf("no response within %v: %w", d.timeout, context.Cause(ctx))
 		}
