@@ -21,10 +21,11 @@ func (g *group) apply(next *plan) {
 		g.updateAddresses(next)
 	}
 	g.bindSteps(next)
+	draining := !first && g.markListenersForDrain(next)
 	if !first && next.Version != g.plan.Version {
 		g.reroute(next)
 	}
-	restart := first || next.Fingerprint != g.plan.Fingerprint
+	restart := first || draining || next.Fingerprint != g.plan.Fingerprint
 	if restart && !g.stopChanged(next) {
 		return
 	}

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 	"github.com/fairlead-io/fairlead/runtime/host"
 	"github.com/fairlead-io/fairlead/runtime/planning"
@@ -74,6 +75,30 @@ func runningBy(t *testing.T, p *plan) *group {
 	}
 	synctest.Wait()
 	return g
+}
+
+func TestOnlyARemovedAddressRestartsListeners(t *testing.T) {
+	one, two := config.Address{IP: "192.0.2.50"}, config.Address{IP: "192.0.2.51"}
+	for _, c := range []struct {
+		addresses []config.Address
+		want      []string
+	}{
+		{addresses: []config.Address{one}},
+		{addresses: []config.Address{two, one}},
+		{addresses: []config.Address{two}, want: []string{"a"}},
+		{want: []string{"a"}},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			old, next := planWith("", 0), planWith("", 0)
+			old.listeners, old.addresses, next.addresses = map[string][]string{"h": {"a"}}, []config.Address{one}, c.addresses
+			g := runningBy(t, old)
+			g.plan = old
+			marked := g.markListenersForDrain(next)
+			if got := g.restartsFor(next).locationNames(); !slices.Equal(got, c.want) || marked != (c.want != nil) {
+				t.Errorf("addresses %v: restarts %q (%v), want %q", c.addresses, got, marked, c.want)
+			}
+		})
+	}
 }
 
 func TestRestartsForChange(t *testing.T) {
