@@ -208,16 +208,55 @@ func TestAddressMovesBetweenGroupsOfOneNode(t *testing.T) {
 	})
 }
 
-func TestSuccessorWaitsOutAnExpiredNode(t *testing.T) {
+// forEachLease runs a test in which node a has the address, for each profile's TTL and at each phase of
+// the address's renewals.
+func forEachLease(t *testing.T, test func(w *world)) {
 	for _, ttl := range []time.Duration{1200 * time.Millisecond, 1500 * time.Millisecond, 8 * time.Second} {
-		inWorld(t, func(w *world) {
-			w.with(func() { w.a.ttl = ttl })
-			w.a.want()
-			w.a.expire()
-			w.b.want()
-			w.b.wantHas(1500*time.Millisecond, true)
-		})
+		for phase := time.Duration(0); phase < renewInterval; phase += 40 * time.Millisecond {
+			inWorld(t, func(w *world) {
+				w.with(func() { w.a.ttl = ttl })
+				w.a.want()
+				time.Sleep(phase)
+				test(w)
+			})
+		}
 	}
+}
+
+func TestSuccessorWaitsOutAnExpiredNode(t *testing.T) {
+	forEachLease(t, func(w *world) {
+		w.a.expire()
+		w.b.want()
+		w.b.wantHas(floating.ExpiryDelay, true)
+	})
+}
+
+// Listeners stop an eighth of the TTL before the lease ends.
+func TestLifetimeEndsBetweenTheListenersAndTheLease(t *testing.T) {
+	forEachLease(t, func(w *world) {
+		w.a.expire()
+		w.with(func() {
+			if early := w.a.leaseEnd.Sub(w.a.has.Add(-floating.ExpiryDelay)); early < 0 || early > w.a.ttl/8 {
+				t.Errorf("the lifetime ends %v before a lease of %v", early, w.a.ttl)
+			}
+		})
+	})
+}
+
+func TestLapsedAddressIsAnnouncedAgain(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.a.want()
+		time.Sleep(time.Minute)
+		w.with(func() { w.a.leaseEnd = time.Now() })
+		w.a.wantHas(floating.MaxLifetime, false)
+		w.with(func() { w.a.leaseEnd, w.a.announcements = time.Time{}, 0 })
+		w.a.wantHas(time.Second, true)
+		w.with(func() {
+			if w.a.announcements < 3 {
+				t.Errorf("got %d announcements in the first second, want at least 3", w.a.announcements)
+			}
+		})
+	})
 }
 
 func TestElectionDoesNotAddToTheWait(t *testing.T) {
@@ -233,7 +272,7 @@ func TestElectionDoesNotAddToTheWait(t *testing.T) {
 		})
 		time.Sleep(time.Second + 1650*time.Millisecond)
 		w.must(&pb.Command{Kind: &pb.Command_Expire{Expire: expire}})
-		w.b.wantHas(500*time.Millisecond, true)
+		w.b.wantHas(250*time.Millisecond, true)
 	})
 }
 

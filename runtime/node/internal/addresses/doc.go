@@ -7,7 +7,7 @@
 //  1. A node adds an address only after the ledger has committed its incarnation's claim on it. The
 //     ledger holds one claim per address. Claims do not refer to groups, so it makes no difference
 //     whether a failover or a deployment moves the address, or how far a node's replica lags.
-//  2. An address always has a lifetime, which ends at most overhang after the lease. The kernel removes
+//  2. An address always has a lifetime, which ends no later than the lease. The kernel removes
 //     the address at most [floating.ExpiryDelay] later, even if the node is frozen.
 //  3. A claim ends only when the address is gone (4 to 6). A release identifies the claim by its
 //     ledger index, and a node claims again each time it takes an address, so a delayed release

@@ -124,8 +124,8 @@ func (r *renewal) renew() error {
 	if err := r.device.CheckLink(); err != nil {
 		return err
 	}
-	lapsed, deadline := time.Now().After(r.expires), r.set.lease.Left()+overhang
-	lifetime := min(deadline, floating.MaxLifetime).Truncate(time.Second)
+	lapsed := time.Now().After(r.expires)
+	lifetime := min(r.set.lease.Left(), floating.MaxLifetime).Truncate(time.Second)
 	if r.skipped = lifetime < time.Second; r.skipped {
 		if lapsed {
 			r.setStatus(stateWaiting, r.name, "the node's lease renewal is late")
@@ -137,7 +137,7 @@ func (r *renewal) renew() error {
 	if err != nil {
 		return err
 	}
-	if r.set.lease.Left()+overhang < lifetime-maxCallTime {
+	if r.skipped = r.set.lease.Left() < lifetime-maxCallTime; r.skipped {
 		r.remove() // the call was delayed, so the lifetime reaches too far
 		return nil
 	}
@@ -170,10 +170,14 @@ func (r *renewal) wait(ctx context.Context, extended <-chan struct{}) {
 	if !r.skipped {
 		extended = nil
 	}
+	delay := renewInterval
+	if untilLast := r.set.lease.Left() - lastRenewal; untilLast > 0 {
+		delay = min(delay, untilLast)
+	}
 	select {
 	case <-ctx.Done():
 	case <-extended:
-	case <-time.After(renewInterval):
+	case <-time.After(delay):
 	}
 }
 

@@ -17,11 +17,11 @@ import (
 )
 
 const (
-	// overhang is how far an address's lifetime may reach past the lease. Lifetimes are whole seconds,
-	// so without it the address would be lost up to a second before the lease, during an election.
-	overhang = 250 * time.Millisecond
-	// renewInterval is the time between renewals, and between attempts after an error.
+	// renewInterval is the maximum time between renewals, and the delay after an error.
 	renewInterval = 250 * time.Millisecond
+	// lastRenewal is the time left on the lease when the address is renewed for the last time. Lifetimes
+	// are whole seconds, so only a well-timed renewal keeps the address up as long as the listeners.
+	lastRenewal = time.Second + 100*time.Millisecond
 	// proposeTimeout is the timeout for one ledger command, and proposeRetry the delay after a failure.
 	proposeTimeout = time.Second
 	proposeRetry   = 20 * time.Millisecond
@@ -173,7 +173,7 @@ func (e *expiry) observe(session *pb.Session) {
 		if session.GetLeaseMs() == 0 || now.Before(leaseEnd) {
 			leaseEnd = now
 		}
-		e.at = leaseEnd.Add(overhang + floating.ExpiryDelay)
+		e.at = leaseEnd.Add(floating.ExpiryDelay)
 	}
 }
 
