@@ -101,7 +101,8 @@ func newSite(t testing.TB, n *network) *site {
 	t.Cleanup(func() { must(t, s.c.Close()) })
 	ctx, cancel := context.WithTimeout(t.Context(), floatingWithin)
 	defer cancel()
-	must(t, s.c.Deploy(ctx, "floating.yaml", fmt.Sprintf(floatingDeployment, s.out)))
+	// The deployment is rejected as long as only the last node has registered.
+	await.Success(t, floatingWithin, func() error { return s.c.Deploy(ctx, "floating.yaml", fmt.Sprintf(floatingDeployment, s.out)) })
 	return s
 }
 
@@ -144,13 +145,14 @@ func ready(i int, suffix string) bool {
 }
 
 // post makes one attempt to send a message whose content is its key. It returns the response's body.
-func post(ctx context.Context, to, key string) (string, error) {
+func post(ctx context.Context, to, key string, timeout time.Duration) (string, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+net.JoinHostPort(to, "8080"), strings.NewReader(key))
 	if err != nil {
 		return "", err
 	}
 	request.Header.Set("Idempotency-Key", key)
-	client := http.Client{Timeout: askWithin, Transport: &http.Transport{DisableKeepAlives: true}}
+	dialer := net.Dialer{Timeout: askWithin} // a new attempt is quicker than TCP's backoff
+	client := http.Client{Timeout: timeout, Transport: &http.Transport{DisableKeepAlives: true, DialContext: dialer.DialContext}}
 	reply, err := client.Do(request)
 	if err != nil {
 		return "", err
@@ -173,7 +175,7 @@ func (p *partner) key(n int64) string { return fmt.Sprintf("%s-%d", p.to, n) }
 
 func (p *partner) run(ctx context.Context) {
 	for pause.For(ctx, 20*time.Millisecond) {
-		if _, err := post(ctx, p.to, p.key(p.accepted.Load())); err == nil {
+		if _, err := post(ctx, p.to, p.key(p.accepted.Load()), askWithin); err == nil {
 			p.accepted.Add(1)
 		}
 	}
@@ -199,10 +201,11 @@ type ownerFault struct {
 	inject, heal func(i int) error
 }
 
-func (s *site) faults(ctx context.Context) []ownerFault {
+func (s *site) faults(t *testing.T) []ownerFault {
 	nothing := func(int) error { return nil }
 	return []ownerFault{
-		{"move", func(i int) error { _, err := s.c.Move(ctx, host, s.c.Nodes[1-i].Name); return err }, nothing},
+		{"move", func(i int) error { _, err := s.c.Move(t.Context(), host, s.c.Nodes[1-i].Name); return err }, nothing},
+		{"unannounced move", func(i int) error { return s.moveUnannounced(t, i) }, nothing},
 		{"kill", func(i int) error { _, err := s.c.Nodes[i].SignalParts(syscall.SIGKILL, cluster.Runtime); return err }, nothing},
 		{"freeze", func(i int) error { return s.c.Nodes[i].Freeze() }, func(i int) error { return s.c.Nodes[i].Thaw() }},
 		{"partition", s.net.partition, s.net.healPartition},
@@ -224,8 +227,8 @@ func TestPartnersReachTheOwnerThroughFaults(t *testing.T) {
 	for _, p := range partners {
 		sending.Go(func() { p.run(ctx) })
 	}
-	s.checkPrivileges(t, s.settled(t))
-	for _, f := range s.faults(ctx) {
+	s.checkPrivileges(t)
+	for _, f := range s.faults(t) {
 		var owner int
 		var epoch uint64
 		var began time.Time
@@ -254,8 +257,11 @@ func TestPartnersReachTheOwnerThroughFaults(t *testing.T) {
 	// A network manager may remove addresses that it does not know.
 	_ = runAll(fmt.Sprintf("ip -n %s addr del %s/32 dev eth0", space(s.settled(t)), floating4)) // fails if it has just lapsed
 	served(t, "after the address was deleted", partners)
+	misdirectClients(t)
+	served(t, "after the neighbor cache was misdirected", partners)
 	stop()
 	s.checkStoppedListener(t)
+	s.checkAddressRemovalDrains(t)
 	seen.check(t)
 	s.checkDelivered(t, partners)
 }
@@ -311,29 +317,44 @@ func (s *site) checkStoppedListener(t *testing.T) {
 
 // checkPrivileges checks that the adapters cannot manage addresses, and that placement explains why the
 // last node cannot.
-func (s *site) checkPrivileges(t *testing.T, owner int) {
+func (s *site) checkPrivileges(t *testing.T) {
 	t.Helper()
-	pids, err := s.c.Nodes[owner].PIDs(cluster.Plugin)
-	must(t, err)
+	// On a busy machine, adapters may be restarting, and the last node may have no lease.
+	await.Success(t, floatingWithin, func() error {
+		owner := s.c.Nodes[s.settled(t)]
+		if err := checkAdapterCapabilities(owner); err != nil {
+			return err
+		}
+		client, err := owner.Client()
+		if err != nil {
+			return err
+		}
+		defer client.Close()
+		why, err := client.Explain(t.Context(), host)
+		if err == nil && strings.Count(strings.Join(why, "\n"), "needs CAP_NET_ADMIN") != 1 {
+			return fmt.Errorf("got %q, want one node without the capability", why)
+		}
+		return err
+	})
+}
+
+func checkAdapterCapabilities(n *cluster.Node) error {
+	pids, err := n.PIDs(cluster.Plugin)
+	if len(pids) == 0 {
+		return errors.Join(errors.New("no adapter is running"), err)
+	}
 	for _, pid := range pids {
 		status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 		if err != nil {
-			continue // it has exited
+			return err
 		}
 		const netAdminAndRaw = 1<<12 | 1<<13
 		permitted := regexp.MustCompile(`CapPrm:\s*(\w+)`).FindSubmatch(status)[1]
 		if bits, err := strconv.ParseUint(string(permitted), 16, 64); err != nil || bits&netAdminAndRaw != 0 {
-			t.Errorf("adapter process %d has the capabilities %s", pid, permitted)
+			return fmt.Errorf("adapter process %d has the capabilities %s", pid, permitted)
 		}
 	}
-	client, err := s.c.Nodes[owner].Client()
-	must(t, err)
-	defer client.Close()
-	why, err := client.Explain(t.Context(), host)
-	must(t, err)
-	if got := strings.Count(strings.Join(why, "\n"), "needs CAP_NET_ADMIN"); got != 1 {
-		t.Errorf("got %q, want one node without the capability", why)
-	}
+	return nil
 }
 
 func (s *site) checkDelivered(t *testing.T, partners []*partner) {

@@ -64,7 +64,8 @@ func reportGaps(b *testing.B, measure func() time.Duration) {
 }
 
 // clientGap injects a fault and returns the time until a request gets an answer other than ignored. It
-// starts a request every few milliseconds, so that the client's own timeouts do not count.
+// starts a request every few milliseconds, so that the client's own timeouts do not count. Connected
+// requests wait for their answers: on a busy machine they queue up, and a timeout would hide every success.
 func clientGap(b *testing.B, inject func() error, ignored string) time.Duration {
 	ctx, cancel := context.WithTimeout(b.Context(), floatingWithin)
 	var requests sync.WaitGroup
@@ -82,7 +83,7 @@ func clientGap(b *testing.B, inject func() error, ignored string) time.Duration 
 		case <-tick:
 		}
 		requests.Go(func() {
-			if body, err := post(ctx, floating4, uuid.NewString()); err == nil && body != ignored {
+			if body, err := post(ctx, floating4, uuid.NewString(), floatingWithin); err == nil && body != ignored {
 				select {
 				case accepted <- time.Since(began):
 				default:
@@ -137,7 +138,7 @@ func keepalivedGap(b *testing.B, n *network, signal syscall.Signal) time.Duratio
 	}
 	// Before the election ends, the clients' cache may still point to the previous round's backup.
 	await.Success(b, floatingWithin, func() error {
-		if body, err := post(b.Context(), floating4, "ready"); body != "0" {
+		if body, err := post(b.Context(), floating4, "ready", askWithin); body != "0" {
 			return errors.Join(errors.New("node 0 is not the master"), err)
 		}
 		return nil

@@ -96,7 +96,7 @@ func (n *network) dropPackets(i int, outgoing bool) error {
 	return runAll(n.tc(i, outgoing, "qdisc replace dev DEV root bfifo limit 1"))
 }
 
-// restorePackets undoes dropPackets.
+// restorePackets undoes dropPackets and dropMatching.
 func (n *network) restorePackets(i int, outgoing bool) error {
 	return runAll(n.tc(i, outgoing, "qdisc del dev DEV root"))
 }
@@ -109,23 +109,31 @@ func (n *network) partition(i int) error {
 		if outgoing {
 			end = "dst"
 		}
-		lines := []string{
-			n.tc(i, outgoing, "qdisc add dev DEV root handle 1: htb default 10"),
-			n.tc(i, outgoing, "class add dev DEV parent 1: classid 1:10 htb rate 10gbit quantum 60000"),
-			n.tc(i, outgoing, "class add dev DEV parent 1: classid 1:20 htb rate 10gbit quantum 60000"),
-			n.tc(i, outgoing, "qdisc add dev DEV parent 1:20 handle 20: bfifo limit 1"),
-		}
+		var filters []string
 		for peer := range n.nodes {
 			if peer != i {
-				lines = append(lines, n.tc(i, outgoing, fmt.Sprintf(
-					"filter add dev DEV parent 1: protocol ip u32 match ip %s %s/32 flowid 1:20", end, address(peer))))
+				filters = append(filters, fmt.Sprintf("protocol ip u32 match ip %s %s/32", end, address(peer)))
 			}
 		}
-		if err := runAll(lines...); err != nil {
+		if err := n.dropMatching(i, outgoing, filters); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// dropMatching drops node i's outgoing or incoming packets that match one of the tc filters.
+func (n *network) dropMatching(i int, outgoing bool, filters []string) error {
+	lines := []string{
+		n.tc(i, outgoing, "qdisc add dev DEV root handle 1: htb default 10"),
+		n.tc(i, outgoing, "class add dev DEV parent 1: classid 1:10 htb rate 10gbit quantum 60000"),
+		n.tc(i, outgoing, "class add dev DEV parent 1: classid 1:20 htb rate 10gbit quantum 60000"),
+		n.tc(i, outgoing, "qdisc add dev DEV parent 1:20 handle 20: bfifo limit 1"),
+	}
+	for _, filter := range filters {
+		lines = append(lines, n.tc(i, outgoing, "filter add dev DEV parent 1: "+filter+" flowid 1:20"))
+	}
+	return runAll(lines...)
 }
 
 // healPartition undoes partition.
