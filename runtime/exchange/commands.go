@@ -131,6 +131,8 @@ func (c *recaller) answeredLocked(m *adapterpb.Recalled) {
 		return
 	case c.deliveries.inFlight[m.GetKey()] != nil:
 		return
+	case c.redeliveries.postponesLocked(k, time.Now()):
+		return // request asks again
 	}
 	c.status.lastError = fmt.Sprintf("cannot recall item %q from the source: %s", m.GetKey(), m.GetError().GetText())
 	c.log.Warn("cannot recall item from the source", "item", m.GetKey(), "error", m.GetError().GetText())

@@ -53,8 +53,9 @@ func (p *dispatcher) resumeOfferLocked(key string) {
 func (c *recaller) endUnrecalledLocked(key string, what absence, reason string) {
 	k := c.fates.byKey[key]
 	// Keep the fate if the discarded item can still reappear: it is listed, the source was never
-	// told about the suspension, or an earlier recall found it.
-	forget := k.fate.GetState() == pb.Fate_DISCARDED && !k.listed && !k.sourceUnaware && k.recall != recallConfirmed
+	// told about the suspension, an earlier recall found it, or another node may have stored it.
+	forget := k.fate.GetState() == pb.Fate_DISCARDED && !k.listed && !k.sourceUnaware && !k.fate.IsOutstanding() &&
+		k.recall != recallConfirmed && !isResend(key, k.fate.GetMessageId())
 	k.recall = recallEnding
 	c.tasks.start(func(ctx context.Context) {
 		changes := []*pb.FateChange{c.janitor.absenceChange(key, what, reason)}

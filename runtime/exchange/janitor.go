@@ -61,6 +61,7 @@ func (j *janitor) run(ctx context.Context) {
 				continue
 			}
 			now := time.Now()
+			j.redeliveries.observe(now)
 			j.recalls.applyCommands()
 			j.recalls.request(ctx, now)
 			j.requests.refuseQueued(now)
@@ -90,6 +91,8 @@ func (j *janitor) expiredItems(now time.Time) map[string]absence {
 	defer j.mu.Unlock()
 	due := map[string]absence{}
 	j.forgetting = map[string]bool{}
+	var postponed []expiry
+	defer func() { j.expiring = append(j.expiring, postponed...) }()
 	for len(j.expiring) > 0 {
 		next := j.expiring[0]
 		age := now.Sub(next.since)
@@ -103,6 +106,8 @@ func (j *janitor) expiredItems(now time.Time) map[string]absence {
 		case j.deliveries.inFlight[next.key] != nil:
 			j.expiring = append(j.expiring, expiry{next.key, k.since})
 			return due
+		case j.redeliveries.isExpectedLocked(k, now):
+			postponed = append(postponed, next)
 		case j.removals.releaseLocked(next.key):
 			due[next.key], j.forgetting[next.key] = forgetFate, true
 		}

@@ -14,6 +14,8 @@ type candidate struct {
 	pushed  bool
 	resend  bool   // the item is not from the source; see resend.go
 	lane    string // the value of order_by
+	// recalled means that the offer follows a recall, so it may be a copy such as a dead letter.
+	recalled bool
 	// For a request: when it came, and when its sender stops waiting. See requests.go.
 	offered, deadline time.Time
 	// seen is when the source last showed the item, and token identifies this node's lock on it. Both

@@ -21,23 +21,24 @@ type receiver struct {
 	// route is the current function behind loc.Route.
 	route atomic.Pointer[routeFunc]
 
-	mu         sync.Mutex
-	handler    handlerLink
-	listing    listingState
-	fates      fateTable
-	deliveries dispatcher
-	holds      intakeHolds
-	outage     outageHold
-	schedule   scheduler
-	kept       keptItems
-	recalls    recaller
-	requests   requestIntake
-	janitor    janitor
-	removals   removals
-	checkpoint checkpointStore
-	status     locationStatus
-	sharing    sharing
-	files      *claimFiles // nil unless the location holds claim content
+	mu           sync.Mutex
+	handler      handlerLink
+	listing      listingState
+	fates        fateTable
+	deliveries   dispatcher
+	holds        intakeHolds
+	outage       outageHold
+	schedule     scheduler
+	kept         keptItems
+	recalls      recaller
+	redeliveries redeliveries
+	requests     requestIntake
+	janitor      janitor
+	removals     removals
+	checkpoint   checkpointStore
+	status       locationStatus
+	sharing      sharing
+	files        *claimFiles // nil unless the location holds claim content
 }
 
 type routeFunc = func(properties map[string]string) ([]string, error)
@@ -58,6 +59,7 @@ func newReceiver(e *Exchange, l Location, fates map[string]*pb.Fate) *receiver {
 	r.removals = removals{receiver: r, byKey: map[string]*removal{}}
 	r.requests = requestIntake{receiver: r, storing: map[string]*delivery{}}
 	r.checkpoint = checkpointStore{receiver: r}
+	r.redeliveries = redeliveries{receiver: r, stalled: time.Now()}
 	r.fates = fateTable{receiver: r}
 	r.sharing = sharing{receiver: r, locking: map[string]*candidate{}, blocked: map[string]candidate{}}
 	if l.Shared {
@@ -115,7 +117,8 @@ func (r *receiver) handle(link Link, m *adapterpb.FromAdapter) {
 		if r.deliveries.askForFormerKeyLocked(k.Offer) {
 			break
 		}
-		r.deliveries.enqueueLocked(candidate{item: k.Offer.GetItem(), content: k.Offer.GetContent(), pushed: true})
+		item := k.Offer.GetItem()
+		r.deliveries.enqueueLocked(candidate{item: item, content: k.Offer.GetContent(), pushed: true, recalled: r.fates.byKey[item.GetKey()].isRecalled()})
 	case *adapterpb.FromAdapter_Content:
 		r.deliveries.replyLocked(k.Content.GetKey(), m)
 	case *adapterpb.FromAdapter_ReadFailed:

@@ -88,6 +88,9 @@ func (d *delivery) verdict(ctx context.Context, v adapterpb.Verdict) error {
 	if err != nil {
 		return err
 	}
+	if reply.GetSettled().GetError() == nil && v != adapterpb.Verdict_VERDICT_RETRY {
+		d.noteAcknowledged(ctx)
+	}
 	return settleError(reply.GetSettled().GetError())
 }
 

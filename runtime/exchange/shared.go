@@ -66,6 +66,20 @@ func (s *sharing) view(key string) (v itemView) {
 	return v
 }
 
+// isAnotherNodeStalled reports whether another node is working on an old message. That node may be
+// too busy to start the messages that it has prefetched.
+func (s *sharing) isAnotherNodeStalled(now time.Time) (stalled bool) {
+	record := s.loc.record()
+	s.e.cfg.View(func(state *pb.State) {
+		for key, lock := range state.GetLocks()[record].GetByKey() {
+			f := state.GetLocations()[record].GetFates()[key]
+			stalled = stalled || lock.GetIncarnation() != s.e.cfg.Tenure.Incarnation &&
+				f.GetState() == pb.Fate_INTENDED && now.Sub(time.UnixMilli(f.GetIntendedAtMs())) >= staleAfter
+		}
+	})
+	return stalled
+}
+
 // fateLocked returns an item's fate, whichever node keeps it, or nil. It works for every location.
 func (s *sharing) fateLocked(key string) *pb.Fate {
 	if s.loc.Shared {

@@ -130,9 +130,10 @@ func (s *sharing) inherit(ctx context.Context, self uint64, live map[uint64]stri
 
 // awaitsRecall reports whether an operator has resumed an item that its source has to offer again. A
 // discarded item stays with its keeper: if that node has already recalled it, another node would find
-// it missing and forget it, and the pending offer would then be delivered as new.
+// it missing and forget it, and the pending offer would then be delivered as new. An outstanding
+// item stays too, because its broker offers it to a working node anyway.
 func awaitsRecall(f *pb.Fate) bool {
-	return f.GetRecall() && f.GetState() == pb.Fate_INTENDED && f.GetRequest() == nil
+	return f.GetRecall() && f.GetState() == pb.Fate_INTENDED && f.GetRequest() == nil && !f.IsOutstanding()
 }
 
 func (s *sharing) refreshIdle(key string) {

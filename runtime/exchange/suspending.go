@@ -69,7 +69,7 @@ func (p *dispatcher) suspendIdle(ctx context.Context, key string, ended *deliver
 	busy := p.inspecting != nil || p.inFlight[key] != nil && p.inFlight[key] != ended
 	if fate.GetState() == pb.Fate_INTENDED && !busy {
 		p.inspecting = newDelivery(p.receiver, candidate{item: &adapterpb.Item{Key: key}}, fate, true) // keeps deliveries of the item from starting
-		p.fates.byKey[key].sourceUnaware = true
+		p.fates.byKey[key].sourceUnaware = !p.inspecting.fate.hasProgress()
 	}
 	d := p.inspecting
 	p.mu.Unlock()
@@ -148,6 +148,7 @@ func (d *delivery) suspend(ctx context.Context, s *pb.Suspend) error {
 		d.archiveContent(ctx, d.m)
 	}
 	s.Name, s.Context, s.Attempts = d.name(), boundedContext(d.r.properties(d.item), cmp.Or(d.steps.m, d.m).GetContext()), d.sends.failedAttempts()
+	s.Outstanding = d.staysOutstanding()
 	if err := d.commitSuspension(ctx, s); err != nil {
 		return err
 	}

@@ -117,6 +117,9 @@ func hashFate(location, key string, f *pb.Fate) uint64 {
 	if p, open := f.PartsWithoutOpen(); p != nil {
 		texts = append(texts, fmt.Sprint(p.GetSerial(), p.GetNext(), open))
 	}
+	if f.IsOutstanding() {
+		texts = append(texts, "outstanding")
+	}
 	return hash("fate", texts, uint64(f.State), f.Epoch, uint64(len(f.Pending)), uint64(len(f.Delivered)),
 		boolToUint(f.Recall), boolToUint(f.Unclear), f.GetLikeness(), f.GetContent())
 }

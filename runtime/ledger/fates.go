@@ -35,7 +35,7 @@ func (m *Machine) fates(b *pb.FateBatch) error {
 			now = m.s.Locations[itemID.location].GetFates()[itemID.key]
 			order = append(order, itemID)
 		}
-		if m.s.Version < VersionOfProgress && (c.GetProgress() != nil || c.GetNotice() != nil || c.GetPoll() != nil || usesSteps(c)) {
+		if m.s.Version < VersionOfProgress && (c.GetProgress() != nil || c.GetNotice() != nil || c.GetPoll() != nil || usesSteps(c) || usesOutstanding(c)) {
 			return fmt.Errorf("%w: change of kind %T", ErrUnknown, c.GetChange())
 		}
 		if err := m.checkCheckpoint(c); err != nil {
@@ -62,6 +62,10 @@ func (m *Machine) fates(b *pb.FateBatch) error {
 	}
 	m.recordEffects(g, b.GetChanges())
 	return nil
+}
+
+func usesOutstanding(c *pb.FateChange) bool {
+	return c.GetAcknowledged() != nil || c.GetSuspend().GetOutstanding()
 }
 
 // recordEffects records the events, notices and polls of a group's applied changes.

@@ -18,9 +18,9 @@ import (
 //	                        SUSPENDED ◀── Suspend(missing ports) ─┘        │
 //	                           └── operator: discard ──▶ DISCARDED ────────┘
 //
-// Adopt moves an unknown or INTENDED item to DISCARDED. Progress and Notice do not change the
-// state. An item that is split becomes DELIVERED with the Parts change that finishes its last
-// part; each open part has a fate of its own, with the same transitions.
+// Adopt moves an unknown or INTENDED item to DISCARDED. Progress, Notice and Acknowledged do not
+// change the state. An item that is split becomes DELIVERED with the Parts change that finishes its
+// last part; each open part has a fate of its own, with the same transitions.
 //
 // Changes are idempotent, so they can be retried after an indeterminate result. A nil fate is an
 // unknown item. NextFate never modifies now. epoch and atMs come from the command that carries
@@ -55,6 +55,8 @@ func NextFate(now *pb.Fate, c *pb.FateChange, epoch uint64, atMs int64) (*pb.Fat
 			next.SuspendedAtMs = atMs
 		}
 		return next, err
+	case *pb.FateChange_Acknowledged:
+		return acknowledged(now, atMs), nil
 	case *pb.FateChange_Adopt:
 		return adopted(now, k.Adopt, epoch, atMs), nil
 	case *pb.FateChange_Settled:
@@ -184,9 +186,23 @@ func suspend(now *pb.Fate, s *pb.Suspend) (*pb.Fate, error) {
 	next.Suspensions++
 	changeDetails(next, func(d *pb.FateDetails) {
 		d.Name, d.Context, d.Attempts = s.GetName(), s.GetContext(), s.GetAttempts()
+		d.Outstanding = s.GetOutstanding()
 	})
 	next.PackDetails()
 	return next, nil
+}
+
+// acknowledged returns the fate of an item that its broker no longer redelivers.
+func acknowledged(now *pb.Fate, atMs int64) *pb.Fate {
+	if !now.IsOutstanding() {
+		return now
+	}
+	next := clone(now)
+	changeDetails(next, func(d *pb.FateDetails) { d.Outstanding, d.AcknowledgedAtMs = false, atMs })
+	if next.State == pb.Fate_SUSPENDED {
+		next.PackDetails()
+	}
+	return next
 }
 
 // unsuspend ends a suspension. It also clears Unclear, because the operator's command confirms

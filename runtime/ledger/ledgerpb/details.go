@@ -26,6 +26,8 @@ const (
 	failureNumber  = 28
 	partsNumber    = 29
 	requestNumber  = 30
+
+	outstandingNumber = 31
 )
 
 // Details decodes the fate's details. Changing the result does not change the fate.
@@ -192,6 +194,14 @@ func (x *Fate) GetRequest() (r *RequestKey) {
 		r = decodeDetail(b, &RequestKey{})
 	}
 	return r
+}
+
+// IsOutstanding reports whether a broker may still redeliver an item that was suspended.
+func (x *Fate) IsOutstanding() bool {
+	for range x.detail(outstandingNumber) {
+		return true // false is not encoded
+	}
+	return false
 }
 
 // GetName returns the display name of a suspended item.

@@ -234,7 +234,7 @@ func (x OrderItems_Order) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use OrderItems_Order.Descriptor instead.
 func (OrderItems_Order) EnumDescriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{56, 0}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{57, 0}
 }
 
 type Fate_State int32
@@ -292,7 +292,7 @@ func (x Fate_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Fate_State.Descriptor instead.
 func (Fate_State) EnumDescriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{94, 0}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{95, 0}
 }
 
 type Command struct {
@@ -3175,6 +3175,7 @@ type FateChange struct {
 	//	*FateChange_TakeOver
 	//	*FateChange_Parts
 	//	*FateChange_Checkpoint
+	//	*FateChange_Acknowledged
 	//	*FateChange_Adopt
 	//	*FateChange_Locking
 	Change isFateChange_Change `protobuf_oneof:"change"`
@@ -3344,6 +3345,15 @@ func (x *FateChange) GetCheckpoint() *Checkpoint {
 	return nil
 }
 
+func (x *FateChange) GetAcknowledged() *Acknowledged {
+	if x != nil {
+		if x, ok := x.Change.(*FateChange_Acknowledged); ok {
+			return x.Acknowledged
+		}
+	}
+	return nil
+}
+
 func (x *FateChange) GetAdopt() *Adopt {
 	if x != nil {
 		if x, ok := x.Change.(*FateChange_Adopt); ok {
@@ -3430,6 +3440,11 @@ type FateChange_Checkpoint struct {
 	Checkpoint *Checkpoint `protobuf:"bytes,40,opt,name=checkpoint,proto3,oneof"`
 }
 
+type FateChange_Acknowledged struct {
+	// Since version 5: clears FateDetails.outstanding.
+	Acknowledged *Acknowledged `protobuf:"bytes,41,opt,name=acknowledged,proto3,oneof"`
+}
+
 type FateChange_Adopt struct {
 	// An operator has marked the item as delivered (see ReleaseLocation). Since version 3.
 	Adopt *Adopt `protobuf:"bytes,60,opt,name=adopt,proto3,oneof"`
@@ -3463,6 +3478,8 @@ func (*FateChange_TakeOver) isFateChange_Change() {}
 func (*FateChange_Parts) isFateChange_Change() {}
 
 func (*FateChange_Checkpoint) isFateChange_Change() {}
+
+func (*FateChange_Acknowledged) isFateChange_Change() {}
 
 func (*FateChange_Adopt) isFateChange_Change() {}
 
@@ -4579,8 +4596,10 @@ type Suspend struct {
 	// Since version 5: missing ports that have delivered the item did so to an earlier destination,
 	// which is remembered for a rollback.
 	KeepDeliveries bool `protobuf:"varint,6,opt,name=keep_deliveries,json=keepDeliveries,proto3" json:"keep_deliveries,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Since version 5: see FateDetails.
+	Outstanding   bool `protobuf:"varint,7,opt,name=outstanding,proto3" json:"outstanding,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Suspend) Reset() {
@@ -4655,6 +4674,50 @@ func (x *Suspend) GetKeepDeliveries() bool {
 	return false
 }
 
+func (x *Suspend) GetOutstanding() bool {
+	if x != nil {
+		return x.Outstanding
+	}
+	return false
+}
+
+// Acknowledged means that a pushed source has confirmed a verdict on its offer of an item.
+type Acknowledged struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Acknowledged) Reset() {
+	*x = Acknowledged{}
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[52]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Acknowledged) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Acknowledged) ProtoMessage() {}
+
+func (x *Acknowledged) ProtoReflect() protoreflect.Message {
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[52]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Acknowledged.ProtoReflect.Descriptor instead.
+func (*Acknowledged) Descriptor() ([]byte, []int) {
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{52}
+}
+
 // Attempt is one failed send attempt.
 type Attempt struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -4667,7 +4730,7 @@ type Attempt struct {
 
 func (x *Attempt) Reset() {
 	*x = Attempt{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[52]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4679,7 +4742,7 @@ func (x *Attempt) String() string {
 func (*Attempt) ProtoMessage() {}
 
 func (x *Attempt) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[52]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4692,7 +4755,7 @@ func (x *Attempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attempt.ProtoReflect.Descriptor instead.
 func (*Attempt) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{52}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Attempt) GetAtMs() int64 {
@@ -4726,7 +4789,7 @@ type Adopt struct {
 
 func (x *Adopt) Reset() {
 	*x = Adopt{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[53]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4738,7 +4801,7 @@ func (x *Adopt) String() string {
 func (*Adopt) ProtoMessage() {}
 
 func (x *Adopt) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[53]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4751,7 +4814,7 @@ func (x *Adopt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Adopt.ProtoReflect.Descriptor instead.
 func (*Adopt) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{53}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Adopt) GetMessageId() string {
@@ -4776,7 +4839,7 @@ type Settled struct {
 
 func (x *Settled) Reset() {
 	*x = Settled{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[54]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4788,7 +4851,7 @@ func (x *Settled) String() string {
 func (*Settled) ProtoMessage() {}
 
 func (x *Settled) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[54]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4801,7 +4864,7 @@ func (x *Settled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settled.ProtoReflect.Descriptor instead.
 func (*Settled) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{54}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{55}
 }
 
 type Forget struct {
@@ -4812,7 +4875,7 @@ type Forget struct {
 
 func (x *Forget) Reset() {
 	*x = Forget{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[55]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4824,7 +4887,7 @@ func (x *Forget) String() string {
 func (*Forget) ProtoMessage() {}
 
 func (x *Forget) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[55]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4837,7 +4900,7 @@ func (x *Forget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forget.ProtoReflect.Descriptor instead.
 func (*Forget) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{55}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{56}
 }
 
 // OrderItems is an operator's decision about suspended items. Each item is handled independently:
@@ -4856,7 +4919,7 @@ type OrderItems struct {
 
 func (x *OrderItems) Reset() {
 	*x = OrderItems{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[56]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4868,7 +4931,7 @@ func (x *OrderItems) String() string {
 func (*OrderItems) ProtoMessage() {}
 
 func (x *OrderItems) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[56]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4881,7 +4944,7 @@ func (x *OrderItems) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrderItems.ProtoReflect.Descriptor instead.
 func (*OrderItems) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{56}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *OrderItems) GetOrder() OrderItems_Order {
@@ -4923,7 +4986,7 @@ type ItemRef struct {
 
 func (x *ItemRef) Reset() {
 	*x = ItemRef{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[57]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4935,7 +4998,7 @@ func (x *ItemRef) String() string {
 func (*ItemRef) ProtoMessage() {}
 
 func (x *ItemRef) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[57]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4948,7 +5011,7 @@ func (x *ItemRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemRef.ProtoReflect.Descriptor instead.
 func (*ItemRef) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{57}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *ItemRef) GetLocation() string {
@@ -4984,7 +5047,7 @@ type SetEndpoint struct {
 
 func (x *SetEndpoint) Reset() {
 	*x = SetEndpoint{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[58]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4996,7 +5059,7 @@ func (x *SetEndpoint) String() string {
 func (*SetEndpoint) ProtoMessage() {}
 
 func (x *SetEndpoint) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[58]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5009,7 +5072,7 @@ func (x *SetEndpoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetEndpoint.ProtoReflect.Descriptor instead.
 func (*SetEndpoint) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{58}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *SetEndpoint) GetName() string {
@@ -5047,7 +5110,7 @@ type ReleaseLocation struct {
 
 func (x *ReleaseLocation) Reset() {
 	*x = ReleaseLocation{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[59]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5059,7 +5122,7 @@ func (x *ReleaseLocation) String() string {
 func (*ReleaseLocation) ProtoMessage() {}
 
 func (x *ReleaseLocation) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[59]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5072,7 +5135,7 @@ func (x *ReleaseLocation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseLocation.ProtoReflect.Descriptor instead.
 func (*ReleaseLocation) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{59}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *ReleaseLocation) GetLocation() string {
@@ -5109,7 +5172,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[60]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5121,7 +5184,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[60]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5134,7 +5197,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{60}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *Hold) GetBackupMs() int64 {
@@ -5175,7 +5238,7 @@ type Backup struct {
 
 func (x *Backup) Reset() {
 	*x = Backup{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[61]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5187,7 +5250,7 @@ func (x *Backup) String() string {
 func (*Backup) ProtoMessage() {}
 
 func (x *Backup) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[61]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5200,7 +5263,7 @@ func (x *Backup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backup.ProtoReflect.Descriptor instead.
 func (*Backup) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{61}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *Backup) GetAtMs() int64 {
@@ -5265,7 +5328,7 @@ type BackupSource struct {
 
 func (x *BackupSource) Reset() {
 	*x = BackupSource{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[62]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5277,7 +5340,7 @@ func (x *BackupSource) String() string {
 func (*BackupSource) ProtoMessage() {}
 
 func (x *BackupSource) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[62]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5290,7 +5353,7 @@ func (x *BackupSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupSource.ProtoReflect.Descriptor instead.
 func (*BackupSource) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{62}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *BackupSource) GetTls() bool {
@@ -5328,7 +5391,7 @@ type SetSecret struct {
 
 func (x *SetSecret) Reset() {
 	*x = SetSecret{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[63]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5340,7 +5403,7 @@ func (x *SetSecret) String() string {
 func (*SetSecret) ProtoMessage() {}
 
 func (x *SetSecret) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[63]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5353,7 +5416,7 @@ func (x *SetSecret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetSecret.ProtoReflect.Descriptor instead.
 func (*SetSecret) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{63}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *SetSecret) GetName() string {
@@ -5392,7 +5455,7 @@ type SetKey struct {
 
 func (x *SetKey) Reset() {
 	*x = SetKey{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[64]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5404,7 +5467,7 @@ func (x *SetKey) String() string {
 func (*SetKey) ProtoMessage() {}
 
 func (x *SetKey) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[64]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5417,7 +5480,7 @@ func (x *SetKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetKey.ProtoReflect.Descriptor instead.
 func (*SetKey) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{64}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *SetKey) GetRecipient() string {
@@ -5459,7 +5522,7 @@ type ShareKey struct {
 
 func (x *ShareKey) Reset() {
 	*x = ShareKey{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[65]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5471,7 +5534,7 @@ func (x *ShareKey) String() string {
 func (*ShareKey) ProtoMessage() {}
 
 func (x *ShareKey) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[65]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5484,7 +5547,7 @@ func (x *ShareKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareKey.ProtoReflect.Descriptor instead.
 func (*ShareKey) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{65}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *ShareKey) GetRecipient() string {
@@ -5512,7 +5575,7 @@ type Note struct {
 
 func (x *Note) Reset() {
 	*x = Note{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[66]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5524,7 +5587,7 @@ func (x *Note) String() string {
 func (*Note) ProtoMessage() {}
 
 func (x *Note) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[66]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5537,7 +5600,7 @@ func (x *Note) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Note.ProtoReflect.Descriptor instead.
 func (*Note) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{66}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *Note) GetKind() string {
@@ -5568,7 +5631,7 @@ type SetToken struct {
 
 func (x *SetToken) Reset() {
 	*x = SetToken{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[67]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5580,7 +5643,7 @@ func (x *SetToken) String() string {
 func (*SetToken) ProtoMessage() {}
 
 func (x *SetToken) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[67]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5593,7 +5656,7 @@ func (x *SetToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetToken.ProtoReflect.Descriptor instead.
 func (*SetToken) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{67}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *SetToken) GetName() string {
@@ -5635,7 +5698,7 @@ type Token struct {
 
 func (x *Token) Reset() {
 	*x = Token{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[68]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5647,7 +5710,7 @@ func (x *Token) String() string {
 func (*Token) ProtoMessage() {}
 
 func (x *Token) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[68]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5660,7 +5723,7 @@ func (x *Token) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Token.ProtoReflect.Descriptor instead.
 func (*Token) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{68}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *Token) GetRole() string {
@@ -5739,7 +5802,7 @@ type Vault struct {
 
 func (x *Vault) Reset() {
 	*x = Vault{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[69]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5751,7 +5814,7 @@ func (x *Vault) String() string {
 func (*Vault) ProtoMessage() {}
 
 func (x *Vault) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[69]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5764,7 +5827,7 @@ func (x *Vault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Vault.ProtoReflect.Descriptor instead.
 func (*Vault) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{69}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *Vault) GetRecipient() string {
@@ -5806,7 +5869,7 @@ type Share struct {
 
 func (x *Share) Reset() {
 	*x = Share{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[70]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5818,7 +5881,7 @@ func (x *Share) String() string {
 func (*Share) ProtoMessage() {}
 
 func (x *Share) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[70]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5831,7 +5894,7 @@ func (x *Share) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Share.ProtoReflect.Descriptor instead.
 func (*Share) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{70}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *Share) GetRecipient() string {
@@ -5859,7 +5922,7 @@ type Secret struct {
 
 func (x *Secret) Reset() {
 	*x = Secret{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[71]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5871,7 +5934,7 @@ func (x *Secret) String() string {
 func (*Secret) ProtoMessage() {}
 
 func (x *Secret) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[71]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5884,7 +5947,7 @@ func (x *Secret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Secret.ProtoReflect.Descriptor instead.
 func (*Secret) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{71}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *Secret) GetSealed() []byte {
@@ -5954,7 +6017,7 @@ type State struct {
 
 func (x *State) Reset() {
 	*x = State{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[72]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5966,7 +6029,7 @@ func (x *State) String() string {
 func (*State) ProtoMessage() {}
 
 func (x *State) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[72]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5979,7 +6042,7 @@ func (x *State) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use State.ProtoReflect.Descriptor instead.
 func (*State) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{72}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *State) GetSessions() map[string]*Session {
@@ -6188,7 +6251,7 @@ type ItemLocks struct {
 
 func (x *ItemLocks) Reset() {
 	*x = ItemLocks{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[73]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6200,7 +6263,7 @@ func (x *ItemLocks) String() string {
 func (*ItemLocks) ProtoMessage() {}
 
 func (x *ItemLocks) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[73]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6213,7 +6276,7 @@ func (x *ItemLocks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemLocks.ProtoReflect.Descriptor instead.
 func (*ItemLocks) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{73}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *ItemLocks) GetByKey() map[string]*ItemLock {
@@ -6235,7 +6298,7 @@ type ItemLock struct {
 
 func (x *ItemLock) Reset() {
 	*x = ItemLock{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[74]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6247,7 +6310,7 @@ func (x *ItemLock) String() string {
 func (*ItemLock) ProtoMessage() {}
 
 func (x *ItemLock) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[74]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6260,7 +6323,7 @@ func (x *ItemLock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemLock.ProtoReflect.Descriptor instead.
 func (*ItemLock) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{74}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *ItemLock) GetIncarnation() string {
@@ -6288,7 +6351,7 @@ type Notices struct {
 
 func (x *Notices) Reset() {
 	*x = Notices{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[75]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6300,7 +6363,7 @@ func (x *Notices) String() string {
 func (*Notices) ProtoMessage() {}
 
 func (x *Notices) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[75]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6313,7 +6376,7 @@ func (x *Notices) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notices.ProtoReflect.Descriptor instead.
 func (*Notices) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{75}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *Notices) GetRecorded() []*RecordedNotice {
@@ -6336,7 +6399,7 @@ type RecordedNotice struct {
 
 func (x *RecordedNotice) Reset() {
 	*x = RecordedNotice{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[76]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6348,7 +6411,7 @@ func (x *RecordedNotice) String() string {
 func (*RecordedNotice) ProtoMessage() {}
 
 func (x *RecordedNotice) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[76]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6361,7 +6424,7 @@ func (x *RecordedNotice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordedNotice.ProtoReflect.Descriptor instead.
 func (*RecordedNotice) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{76}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *RecordedNotice) GetAtMs() int64 {
@@ -6408,7 +6471,7 @@ type Expecting struct {
 
 func (x *Expecting) Reset() {
 	*x = Expecting{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[77]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6420,7 +6483,7 @@ func (x *Expecting) String() string {
 func (*Expecting) ProtoMessage() {}
 
 func (x *Expecting) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[77]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6433,7 +6496,7 @@ func (x *Expecting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Expecting.ProtoReflect.Descriptor instead.
 func (*Expecting) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{77}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *Expecting) GetByText() map[string]*Expected {
@@ -6458,7 +6521,7 @@ type Expected struct {
 
 func (x *Expected) Reset() {
 	*x = Expected{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[78]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6470,7 +6533,7 @@ func (x *Expected) String() string {
 func (*Expected) ProtoMessage() {}
 
 func (x *Expected) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[78]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6483,7 +6546,7 @@ func (x *Expected) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Expected.ProtoReflect.Descriptor instead.
 func (*Expected) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{78}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *Expected) GetSinceMs() int64 {
@@ -6531,7 +6594,7 @@ type Draft struct {
 
 func (x *Draft) Reset() {
 	*x = Draft{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[79]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6543,7 +6606,7 @@ func (x *Draft) String() string {
 func (*Draft) ProtoMessage() {}
 
 func (x *Draft) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[79]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6556,7 +6619,7 @@ func (x *Draft) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Draft.ProtoReflect.Descriptor instead.
 func (*Draft) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{79}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *Draft) GetCommand() string {
@@ -6612,7 +6675,7 @@ type Record struct {
 
 func (x *Record) Reset() {
 	*x = Record{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[80]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6624,7 +6687,7 @@ func (x *Record) String() string {
 func (*Record) ProtoMessage() {}
 
 func (x *Record) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[80]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6637,7 +6700,7 @@ func (x *Record) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Record.ProtoReflect.Descriptor instead.
 func (*Record) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{80}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *Record) GetLocation() string {
@@ -6766,7 +6829,7 @@ type Node struct {
 
 func (x *Node) Reset() {
 	*x = Node{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[81]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6778,7 +6841,7 @@ func (x *Node) String() string {
 func (*Node) ProtoMessage() {}
 
 func (x *Node) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[81]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6791,7 +6854,7 @@ func (x *Node) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Node.ProtoReflect.Descriptor instead.
 func (*Node) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{81}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *Node) GetOrder() SetNode_Order {
@@ -6832,7 +6895,7 @@ type Host struct {
 
 func (x *Host) Reset() {
 	*x = Host{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[82]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6844,7 +6907,7 @@ func (x *Host) String() string {
 func (*Host) ProtoMessage() {}
 
 func (x *Host) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[82]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6857,7 +6920,7 @@ func (x *Host) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Host.ProtoReflect.Descriptor instead.
 func (*Host) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{82}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *Host) GetStopped() bool {
@@ -6887,7 +6950,7 @@ type RecordDrill struct {
 
 func (x *RecordDrill) Reset() {
 	*x = RecordDrill{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[83]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6899,7 +6962,7 @@ func (x *RecordDrill) String() string {
 func (*RecordDrill) ProtoMessage() {}
 
 func (x *RecordDrill) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[83]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6912,7 +6975,7 @@ func (x *RecordDrill) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordDrill.ProtoReflect.Descriptor instead.
 func (*RecordDrill) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{83}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *RecordDrill) GetHost() string {
@@ -6955,7 +7018,7 @@ type Drill struct {
 
 func (x *Drill) Reset() {
 	*x = Drill{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[84]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6967,7 +7030,7 @@ func (x *Drill) String() string {
 func (*Drill) ProtoMessage() {}
 
 func (x *Drill) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[84]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6980,7 +7043,7 @@ func (x *Drill) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Drill.ProtoReflect.Descriptor instead.
 func (*Drill) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{84}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *Drill) GetAtMs() int64 {
@@ -7039,7 +7102,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[85]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7051,7 +7114,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[85]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7064,7 +7127,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{85}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *Event) GetIndex() uint64 {
@@ -7206,7 +7269,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[86]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7218,7 +7281,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[86]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7231,7 +7294,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{86}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *Session) GetIncarnation() string {
@@ -7418,7 +7481,7 @@ type AdapterInfo struct {
 
 func (x *AdapterInfo) Reset() {
 	*x = AdapterInfo{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[87]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7430,7 +7493,7 @@ func (x *AdapterInfo) String() string {
 func (*AdapterInfo) ProtoMessage() {}
 
 func (x *AdapterInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[87]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7443,7 +7506,7 @@ func (x *AdapterInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdapterInfo.ProtoReflect.Descriptor instead.
 func (*AdapterInfo) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{87}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *AdapterInfo) GetName() string {
@@ -7513,7 +7576,7 @@ type Group struct {
 
 func (x *Group) Reset() {
 	*x = Group{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[88]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7525,7 +7588,7 @@ func (x *Group) String() string {
 func (*Group) ProtoMessage() {}
 
 func (x *Group) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[88]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7538,7 +7601,7 @@ func (x *Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Group.ProtoReflect.Descriptor instead.
 func (*Group) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{88}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *Group) GetName() string {
@@ -7675,7 +7738,7 @@ type SetAddresses struct {
 
 func (x *SetAddresses) Reset() {
 	*x = SetAddresses{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[89]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7687,7 +7750,7 @@ func (x *SetAddresses) String() string {
 func (*SetAddresses) ProtoMessage() {}
 
 func (x *SetAddresses) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[89]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7700,7 +7763,7 @@ func (x *SetAddresses) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAddresses.ProtoReflect.Descriptor instead.
 func (*SetAddresses) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{89}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *SetAddresses) GetIncarnation() string {
@@ -7736,7 +7799,7 @@ type AddressClaim struct {
 
 func (x *AddressClaim) Reset() {
 	*x = AddressClaim{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[90]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7748,7 +7811,7 @@ func (x *AddressClaim) String() string {
 func (*AddressClaim) ProtoMessage() {}
 
 func (x *AddressClaim) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[90]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7761,7 +7824,7 @@ func (x *AddressClaim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddressClaim.ProtoReflect.Descriptor instead.
 func (*AddressClaim) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{90}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *AddressClaim) GetIncarnation() string {
@@ -7797,7 +7860,7 @@ type Failure struct {
 
 func (x *Failure) Reset() {
 	*x = Failure{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[91]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7809,7 +7872,7 @@ func (x *Failure) String() string {
 func (*Failure) ProtoMessage() {}
 
 func (x *Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[91]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7822,7 +7885,7 @@ func (x *Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failure.ProtoReflect.Descriptor instead.
 func (*Failure) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{91}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *Failure) GetAtMs() int64 {
@@ -7865,7 +7928,7 @@ type Deployment struct {
 
 func (x *Deployment) Reset() {
 	*x = Deployment{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[92]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7877,7 +7940,7 @@ func (x *Deployment) String() string {
 func (*Deployment) ProtoMessage() {}
 
 func (x *Deployment) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[92]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7890,7 +7953,7 @@ func (x *Deployment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deployment.ProtoReflect.Descriptor instead.
 func (*Deployment) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{92}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *Deployment) GetVersion() uint64 {
@@ -7972,7 +8035,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[93]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7984,7 +8047,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[93]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7997,7 +8060,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{93}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *Location) GetFates() map[string]*Fate {
@@ -8037,7 +8100,7 @@ type Fate struct {
 
 func (x *Fate) Reset() {
 	*x = Fate{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[94]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8049,7 +8112,7 @@ func (x *Fate) String() string {
 func (*Fate) ProtoMessage() {}
 
 func (x *Fate) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[94]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8062,7 +8125,7 @@ func (x *Fate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fate.ProtoReflect.Descriptor instead.
 func (*Fate) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{94}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *Fate) GetState() Fate_State {
@@ -8177,14 +8240,19 @@ type FateDetails struct {
 	// Since version 5.
 	Parts *Parts `protobuf:"bytes,29,opt,name=parts,proto3" json:"parts,omitempty"`
 	// Since version 5.
-	Request       *RequestKey `protobuf:"bytes,30,opt,name=request,proto3" json:"request,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Request *RequestKey `protobuf:"bytes,30,opt,name=request,proto3" json:"request,omitempty"`
+	// Since version 5: the item was suspended, and its source has not confirmed a verdict since. A
+	// broker may therefore redeliver it to any node, whatever an operator decides in the meantime.
+	Outstanding bool `protobuf:"varint,31,opt,name=outstanding,proto3" json:"outstanding,omitempty"`
+	// Since version 5: when outstanding was cleared.
+	AcknowledgedAtMs int64 `protobuf:"varint,32,opt,name=acknowledged_at_ms,json=acknowledgedAtMs,proto3" json:"acknowledged_at_ms,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *FateDetails) Reset() {
 	*x = FateDetails{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[95]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8196,7 +8264,7 @@ func (x *FateDetails) String() string {
 func (*FateDetails) ProtoMessage() {}
 
 func (x *FateDetails) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[95]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8209,7 +8277,7 @@ func (x *FateDetails) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FateDetails.ProtoReflect.Descriptor instead.
 func (*FateDetails) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{95}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *FateDetails) GetOrderKey() string {
@@ -8308,6 +8376,20 @@ func (x *FateDetails) GetRequest() *RequestKey {
 		return x.Request
 	}
 	return nil
+}
+
+func (x *FateDetails) GetOutstanding() bool {
+	if x != nil {
+		return x.Outstanding
+	}
+	return false
+}
+
+func (x *FateDetails) GetAcknowledgedAtMs() int64 {
+	if x != nil {
+		return x.AcknowledgedAtMs
+	}
+	return 0
 }
 
 var File_runtime_ledger_ledgerpb_ledger_proto protoreflect.FileDescriptor
@@ -8558,7 +8640,7 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x14\n" +
 	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\x128\n" +
-	"\achanges\x18\x04 \x03(\v2\x1e.fairlead.ledger.v1.FateChangeR\achanges\"\xf9\x06\n" +
+	"\achanges\x18\x04 \x03(\v2\x1e.fairlead.ledger.v1.FateChangeR\achanges\"\xc1\a\n" +
 	"\n" +
 	"FateChange\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12\x10\n" +
@@ -8577,7 +8659,8 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x05parts\x18\x16 \x01(\v2\x1f.fairlead.ledger.v1.PartsChangeH\x00R\x05parts\x12@\n" +
 	"\n" +
 	"checkpoint\x18( \x01(\v2\x1e.fairlead.ledger.v1.CheckpointH\x00R\n" +
-	"checkpoint\x121\n" +
+	"checkpoint\x12F\n" +
+	"\facknowledged\x18) \x01(\v2 .fairlead.ledger.v1.AcknowledgedH\x00R\facknowledged\x121\n" +
 	"\x05adopt\x18< \x01(\v2\x19.fairlead.ledger.v1.AdoptH\x00R\x05adopt\x127\n" +
 	"\alocking\x18F \x01(\x0e2\x1b.fairlead.ledger.v1.LockingH\x00R\alocking\x12\x14\n" +
 	"\x05token\x18G \x01(\x04R\x05tokenB\b\n" +
@@ -8677,17 +8760,19 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\vdestination\x18\x02 \x01(\x06R\vdestination\"@\n" +
 	"\bDelivery\x12\x12\n" +
 	"\x04port\x18\x01 \x01(\tR\x04port\x12 \n" +
-	"\vdestination\x18\x02 \x01(\x06R\vdestination\"\xb1\x02\n" +
+	"\vdestination\x18\x02 \x01(\x06R\vdestination\"\xd3\x02\n" +
 	"\aSuspend\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12B\n" +
 	"\acontext\x18\x03 \x03(\v2(.fairlead.ledger.v1.Suspend.ContextEntryR\acontext\x127\n" +
 	"\battempts\x18\x04 \x03(\v2\x1b.fairlead.ledger.v1.AttemptR\battempts\x12\x18\n" +
 	"\amissing\x18\x05 \x03(\tR\amissing\x12'\n" +
-	"\x0fkeep_deliveries\x18\x06 \x01(\bR\x0ekeepDeliveries\x1a:\n" +
+	"\x0fkeep_deliveries\x18\x06 \x01(\bR\x0ekeepDeliveries\x12 \n" +
+	"\voutstanding\x18\a \x01(\bR\voutstanding\x1a:\n" +
 	"\fContextEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"H\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x0e\n" +
+	"\fAcknowledged\"H\n" +
 	"\aAttempt\x12\x13\n" +
 	"\x05at_ms\x18\x01 \x01(\x03R\x04atMs\x12\x12\n" +
 	"\x04port\x18\x02 \x01(\tR\x04port\x12\x14\n" +
@@ -9102,7 +9187,7 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\tDELIVERED\x10\x02\x12\r\n" +
 	"\tSUSPENDED\x10\x03\x12\v\n" +
 	"\aSETTLED\x10\x04\x12\r\n" +
-	"\tDISCARDED\x10\x05J\x04\b\b\x10\tJ\x04\b\v\x10\x10J\x04\b\x11\x10\x12\"\xb6\x05\n" +
+	"\tDISCARDED\x10\x05J\x04\b\b\x10\tJ\x04\b\v\x10\x10J\x04\b\x11\x10\x12\"\x86\x06\n" +
 	"\vFateDetails\x12\x1b\n" +
 	"\torder_key\x18\b \x01(\tR\borderKey\x12\x12\n" +
 	"\x04name\x18\v \x01(\tR\x04name\x12F\n" +
@@ -9119,7 +9204,9 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x06output\x18\x1b \x01(\v2\x1a.fairlead.ledger.v1.OutputR\x06output\x12>\n" +
 	"\bfailures\x18\x1c \x03(\v2\".fairlead.ledger.v1.MessageFailureR\bfailures\x12/\n" +
 	"\x05parts\x18\x1d \x01(\v2\x19.fairlead.ledger.v1.PartsR\x05parts\x128\n" +
-	"\arequest\x18\x1e \x01(\v2\x1e.fairlead.ledger.v1.RequestKeyR\arequest\x1a:\n" +
+	"\arequest\x18\x1e \x01(\v2\x1e.fairlead.ledger.v1.RequestKeyR\arequest\x12 \n" +
+	"\voutstanding\x18\x1f \x01(\bR\voutstanding\x12,\n" +
+	"\x12acknowledged_at_ms\x18  \x01(\x03R\x10acknowledgedAtMs\x1a:\n" +
 	"\fContextEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01*E\n" +
@@ -9143,7 +9230,7 @@ func file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP() []byte {
 }
 
 var file_runtime_ledger_ledgerpb_ledger_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
-var file_runtime_ledger_ledgerpb_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 141)
+var file_runtime_ledger_ledgerpb_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 142)
 var file_runtime_ledger_ledgerpb_ledger_proto_goTypes = []any{
 	(Locking)(0),              // 0: fairlead.ledger.v1.Locking
 	(SetNode_Order)(0),        // 1: fairlead.ledger.v1.SetNode.Order
@@ -9202,95 +9289,96 @@ var file_runtime_ledger_ledgerpb_ledger_proto_goTypes = []any{
 	(*Delivered)(nil),         // 54: fairlead.ledger.v1.Delivered
 	(*Delivery)(nil),          // 55: fairlead.ledger.v1.Delivery
 	(*Suspend)(nil),           // 56: fairlead.ledger.v1.Suspend
-	(*Attempt)(nil),           // 57: fairlead.ledger.v1.Attempt
-	(*Adopt)(nil),             // 58: fairlead.ledger.v1.Adopt
-	(*Settled)(nil),           // 59: fairlead.ledger.v1.Settled
-	(*Forget)(nil),            // 60: fairlead.ledger.v1.Forget
-	(*OrderItems)(nil),        // 61: fairlead.ledger.v1.OrderItems
-	(*ItemRef)(nil),           // 62: fairlead.ledger.v1.ItemRef
-	(*SetEndpoint)(nil),       // 63: fairlead.ledger.v1.SetEndpoint
-	(*ReleaseLocation)(nil),   // 64: fairlead.ledger.v1.ReleaseLocation
-	(*Hold)(nil),              // 65: fairlead.ledger.v1.Hold
-	(*Backup)(nil),            // 66: fairlead.ledger.v1.Backup
-	(*BackupSource)(nil),      // 67: fairlead.ledger.v1.BackupSource
-	(*SetSecret)(nil),         // 68: fairlead.ledger.v1.SetSecret
-	(*SetKey)(nil),            // 69: fairlead.ledger.v1.SetKey
-	(*ShareKey)(nil),          // 70: fairlead.ledger.v1.ShareKey
-	(*Note)(nil),              // 71: fairlead.ledger.v1.Note
-	(*SetToken)(nil),          // 72: fairlead.ledger.v1.SetToken
-	(*Token)(nil),             // 73: fairlead.ledger.v1.Token
-	(*Vault)(nil),             // 74: fairlead.ledger.v1.Vault
-	(*Share)(nil),             // 75: fairlead.ledger.v1.Share
-	(*Secret)(nil),            // 76: fairlead.ledger.v1.Secret
-	(*State)(nil),             // 77: fairlead.ledger.v1.State
-	(*ItemLocks)(nil),         // 78: fairlead.ledger.v1.ItemLocks
-	(*ItemLock)(nil),          // 79: fairlead.ledger.v1.ItemLock
-	(*Notices)(nil),           // 80: fairlead.ledger.v1.Notices
-	(*RecordedNotice)(nil),    // 81: fairlead.ledger.v1.RecordedNotice
-	(*Expecting)(nil),         // 82: fairlead.ledger.v1.Expecting
-	(*Expected)(nil),          // 83: fairlead.ledger.v1.Expected
-	(*Draft)(nil),             // 84: fairlead.ledger.v1.Draft
-	(*Record)(nil),            // 85: fairlead.ledger.v1.Record
-	(*Node)(nil),              // 86: fairlead.ledger.v1.Node
-	(*Host)(nil),              // 87: fairlead.ledger.v1.Host
-	(*RecordDrill)(nil),       // 88: fairlead.ledger.v1.RecordDrill
-	(*Drill)(nil),             // 89: fairlead.ledger.v1.Drill
-	(*Event)(nil),             // 90: fairlead.ledger.v1.Event
-	(*Session)(nil),           // 91: fairlead.ledger.v1.Session
-	(*AdapterInfo)(nil),       // 92: fairlead.ledger.v1.AdapterInfo
-	(*Group)(nil),             // 93: fairlead.ledger.v1.Group
-	(*SetAddresses)(nil),      // 94: fairlead.ledger.v1.SetAddresses
-	(*AddressClaim)(nil),      // 95: fairlead.ledger.v1.AddressClaim
-	(*Failure)(nil),           // 96: fairlead.ledger.v1.Failure
-	(*Deployment)(nil),        // 97: fairlead.ledger.v1.Deployment
-	(*Location)(nil),          // 98: fairlead.ledger.v1.Location
-	(*Fate)(nil),              // 99: fairlead.ledger.v1.Fate
-	(*FateDetails)(nil),       // 100: fairlead.ledger.v1.FateDetails
-	nil,                       // 101: fairlead.ledger.v1.Settings.ValuesEntry
-	nil,                       // 102: fairlead.ledger.v1.SetSettings.ValuesEntry
-	nil,                       // 103: fairlead.ledger.v1.DeploymentSources.SourcesEntry
-	nil,                       // 104: fairlead.ledger.v1.Deploy.LocationsEntry
-	nil,                       // 105: fairlead.ledger.v1.Deploy.SourcesEntry
-	nil,                       // 106: fairlead.ledger.v1.Deploy.RenamedEntry
-	nil,                       // 107: fairlead.ledger.v1.Deploy.ExpectedEntry
-	nil,                       // 108: fairlead.ledger.v1.Deploy.DestinationsEntry
-	nil,                       // 109: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
-	nil,                       // 110: fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
-	nil,                       // 111: fairlead.ledger.v1.Concern.ToldEntry
-	nil,                       // 112: fairlead.ledger.v1.Suspend.ContextEntry
-	nil,                       // 113: fairlead.ledger.v1.BackupSource.SettingsEntry
-	nil,                       // 114: fairlead.ledger.v1.SetKey.SharesEntry
-	nil,                       // 115: fairlead.ledger.v1.SetKey.SealedEntry
-	nil,                       // 116: fairlead.ledger.v1.ShareKey.SharesEntry
-	nil,                       // 117: fairlead.ledger.v1.Vault.SharesEntry
-	nil,                       // 118: fairlead.ledger.v1.Vault.SecretsEntry
-	nil,                       // 119: fairlead.ledger.v1.State.SessionsEntry
-	nil,                       // 120: fairlead.ledger.v1.State.GroupsEntry
-	nil,                       // 121: fairlead.ledger.v1.State.LocationsEntry
-	nil,                       // 122: fairlead.ledger.v1.State.NodesEntry
-	nil,                       // 123: fairlead.ledger.v1.State.HostsEntry
-	nil,                       // 124: fairlead.ledger.v1.State.HoldersEntry
-	nil,                       // 125: fairlead.ledger.v1.State.StoppedLocationsEntry
-	nil,                       // 126: fairlead.ledger.v1.State.StoppedPortsEntry
-	nil,                       // 127: fairlead.ledger.v1.State.RevokedMsEntry
-	nil,                       // 128: fairlead.ledger.v1.State.HeldEntry
-	nil,                       // 129: fairlead.ledger.v1.State.RecordsEntry
-	nil,                       // 130: fairlead.ledger.v1.State.ExpectingEntry
-	nil,                       // 131: fairlead.ledger.v1.State.ConcernsEntry
-	nil,                       // 132: fairlead.ledger.v1.State.DrillsEntry
-	nil,                       // 133: fairlead.ledger.v1.State.AddressesEntry
-	nil,                       // 134: fairlead.ledger.v1.State.TokensEntry
-	nil,                       // 135: fairlead.ledger.v1.State.PortsEntry
-	nil,                       // 136: fairlead.ledger.v1.State.NoticesEntry
-	nil,                       // 137: fairlead.ledger.v1.State.LocksEntry
-	nil,                       // 138: fairlead.ledger.v1.ItemLocks.ByKeyEntry
-	nil,                       // 139: fairlead.ledger.v1.Expecting.ByTextEntry
-	nil,                       // 140: fairlead.ledger.v1.Session.FileSettingsEntry
-	nil,                       // 141: fairlead.ledger.v1.SetAddresses.ReleaseEntry
-	nil,                       // 142: fairlead.ledger.v1.Deployment.LocationsEntry
-	nil,                       // 143: fairlead.ledger.v1.Deployment.SourcesEntry
-	nil,                       // 144: fairlead.ledger.v1.Location.FatesEntry
-	nil,                       // 145: fairlead.ledger.v1.FateDetails.ContextEntry
+	(*Acknowledged)(nil),      // 57: fairlead.ledger.v1.Acknowledged
+	(*Attempt)(nil),           // 58: fairlead.ledger.v1.Attempt
+	(*Adopt)(nil),             // 59: fairlead.ledger.v1.Adopt
+	(*Settled)(nil),           // 60: fairlead.ledger.v1.Settled
+	(*Forget)(nil),            // 61: fairlead.ledger.v1.Forget
+	(*OrderItems)(nil),        // 62: fairlead.ledger.v1.OrderItems
+	(*ItemRef)(nil),           // 63: fairlead.ledger.v1.ItemRef
+	(*SetEndpoint)(nil),       // 64: fairlead.ledger.v1.SetEndpoint
+	(*ReleaseLocation)(nil),   // 65: fairlead.ledger.v1.ReleaseLocation
+	(*Hold)(nil),              // 66: fairlead.ledger.v1.Hold
+	(*Backup)(nil),            // 67: fairlead.ledger.v1.Backup
+	(*BackupSource)(nil),      // 68: fairlead.ledger.v1.BackupSource
+	(*SetSecret)(nil),         // 69: fairlead.ledger.v1.SetSecret
+	(*SetKey)(nil),            // 70: fairlead.ledger.v1.SetKey
+	(*ShareKey)(nil),          // 71: fairlead.ledger.v1.ShareKey
+	(*Note)(nil),              // 72: fairlead.ledger.v1.Note
+	(*SetToken)(nil),          // 73: fairlead.ledger.v1.SetToken
+	(*Token)(nil),             // 74: fairlead.ledger.v1.Token
+	(*Vault)(nil),             // 75: fairlead.ledger.v1.Vault
+	(*Share)(nil),             // 76: fairlead.ledger.v1.Share
+	(*Secret)(nil),            // 77: fairlead.ledger.v1.Secret
+	(*State)(nil),             // 78: fairlead.ledger.v1.State
+	(*ItemLocks)(nil),         // 79: fairlead.ledger.v1.ItemLocks
+	(*ItemLock)(nil),          // 80: fairlead.ledger.v1.ItemLock
+	(*Notices)(nil),           // 81: fairlead.ledger.v1.Notices
+	(*RecordedNotice)(nil),    // 82: fairlead.ledger.v1.RecordedNotice
+	(*Expecting)(nil),         // 83: fairlead.ledger.v1.Expecting
+	(*Expected)(nil),          // 84: fairlead.ledger.v1.Expected
+	(*Draft)(nil),             // 85: fairlead.ledger.v1.Draft
+	(*Record)(nil),            // 86: fairlead.ledger.v1.Record
+	(*Node)(nil),              // 87: fairlead.ledger.v1.Node
+	(*Host)(nil),              // 88: fairlead.ledger.v1.Host
+	(*RecordDrill)(nil),       // 89: fairlead.ledger.v1.RecordDrill
+	(*Drill)(nil),             // 90: fairlead.ledger.v1.Drill
+	(*Event)(nil),             // 91: fairlead.ledger.v1.Event
+	(*Session)(nil),           // 92: fairlead.ledger.v1.Session
+	(*AdapterInfo)(nil),       // 93: fairlead.ledger.v1.AdapterInfo
+	(*Group)(nil),             // 94: fairlead.ledger.v1.Group
+	(*SetAddresses)(nil),      // 95: fairlead.ledger.v1.SetAddresses
+	(*AddressClaim)(nil),      // 96: fairlead.ledger.v1.AddressClaim
+	(*Failure)(nil),           // 97: fairlead.ledger.v1.Failure
+	(*Deployment)(nil),        // 98: fairlead.ledger.v1.Deployment
+	(*Location)(nil),          // 99: fairlead.ledger.v1.Location
+	(*Fate)(nil),              // 100: fairlead.ledger.v1.Fate
+	(*FateDetails)(nil),       // 101: fairlead.ledger.v1.FateDetails
+	nil,                       // 102: fairlead.ledger.v1.Settings.ValuesEntry
+	nil,                       // 103: fairlead.ledger.v1.SetSettings.ValuesEntry
+	nil,                       // 104: fairlead.ledger.v1.DeploymentSources.SourcesEntry
+	nil,                       // 105: fairlead.ledger.v1.Deploy.LocationsEntry
+	nil,                       // 106: fairlead.ledger.v1.Deploy.SourcesEntry
+	nil,                       // 107: fairlead.ledger.v1.Deploy.RenamedEntry
+	nil,                       // 108: fairlead.ledger.v1.Deploy.ExpectedEntry
+	nil,                       // 109: fairlead.ledger.v1.Deploy.DestinationsEntry
+	nil,                       // 110: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
+	nil,                       // 111: fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
+	nil,                       // 112: fairlead.ledger.v1.Concern.ToldEntry
+	nil,                       // 113: fairlead.ledger.v1.Suspend.ContextEntry
+	nil,                       // 114: fairlead.ledger.v1.BackupSource.SettingsEntry
+	nil,                       // 115: fairlead.ledger.v1.SetKey.SharesEntry
+	nil,                       // 116: fairlead.ledger.v1.SetKey.SealedEntry
+	nil,                       // 117: fairlead.ledger.v1.ShareKey.SharesEntry
+	nil,                       // 118: fairlead.ledger.v1.Vault.SharesEntry
+	nil,                       // 119: fairlead.ledger.v1.Vault.SecretsEntry
+	nil,                       // 120: fairlead.ledger.v1.State.SessionsEntry
+	nil,                       // 121: fairlead.ledger.v1.State.GroupsEntry
+	nil,                       // 122: fairlead.ledger.v1.State.LocationsEntry
+	nil,                       // 123: fairlead.ledger.v1.State.NodesEntry
+	nil,                       // 124: fairlead.ledger.v1.State.HostsEntry
+	nil,                       // 125: fairlead.ledger.v1.State.HoldersEntry
+	nil,                       // 126: fairlead.ledger.v1.State.StoppedLocationsEntry
+	nil,                       // 127: fairlead.ledger.v1.State.StoppedPortsEntry
+	nil,                       // 128: fairlead.ledger.v1.State.RevokedMsEntry
+	nil,                       // 129: fairlead.ledger.v1.State.HeldEntry
+	nil,                       // 130: fairlead.ledger.v1.State.RecordsEntry
+	nil,                       // 131: fairlead.ledger.v1.State.ExpectingEntry
+	nil,                       // 132: fairlead.ledger.v1.State.ConcernsEntry
+	nil,                       // 133: fairlead.ledger.v1.State.DrillsEntry
+	nil,                       // 134: fairlead.ledger.v1.State.AddressesEntry
+	nil,                       // 135: fairlead.ledger.v1.State.TokensEntry
+	nil,                       // 136: fairlead.ledger.v1.State.PortsEntry
+	nil,                       // 137: fairlead.ledger.v1.State.NoticesEntry
+	nil,                       // 138: fairlead.ledger.v1.State.LocksEntry
+	nil,                       // 139: fairlead.ledger.v1.ItemLocks.ByKeyEntry
+	nil,                       // 140: fairlead.ledger.v1.Expecting.ByTextEntry
+	nil,                       // 141: fairlead.ledger.v1.Session.FileSettingsEntry
+	nil,                       // 142: fairlead.ledger.v1.SetAddresses.ReleaseEntry
+	nil,                       // 143: fairlead.ledger.v1.Deployment.LocationsEntry
+	nil,                       // 144: fairlead.ledger.v1.Deployment.SourcesEntry
+	nil,                       // 145: fairlead.ledger.v1.Location.FatesEntry
+	nil,                       // 146: fairlead.ledger.v1.FateDetails.ContextEntry
 }
 var file_runtime_ledger_ledgerpb_ledger_proto_depIdxs = []int32{
 	6,   // 0: fairlead.ledger.v1.Command.register:type_name -> fairlead.ledger.v1.Register
@@ -9308,51 +9396,51 @@ var file_runtime_ledger_ledgerpb_ledger_proto_depIdxs = []int32{
 	20,  // 12: fairlead.ledger.v1.Command.found:type_name -> fairlead.ledger.v1.Found
 	21,  // 13: fairlead.ledger.v1.Command.upgrade:type_name -> fairlead.ledger.v1.Upgrade
 	38,  // 14: fairlead.ledger.v1.Command.yield:type_name -> fairlead.ledger.v1.Yield
-	61,  // 15: fairlead.ledger.v1.Command.order_items:type_name -> fairlead.ledger.v1.OrderItems
-	63,  // 16: fairlead.ledger.v1.Command.set_endpoint:type_name -> fairlead.ledger.v1.SetEndpoint
+	62,  // 15: fairlead.ledger.v1.Command.order_items:type_name -> fairlead.ledger.v1.OrderItems
+	64,  // 16: fairlead.ledger.v1.Command.set_endpoint:type_name -> fairlead.ledger.v1.SetEndpoint
 	24,  // 17: fairlead.ledger.v1.Command.confirm_source:type_name -> fairlead.ledger.v1.ConfirmSource
 	19,  // 18: fairlead.ledger.v1.Command.piece:type_name -> fairlead.ledger.v1.Piece
 	30,  // 19: fairlead.ledger.v1.Command.arrived:type_name -> fairlead.ledger.v1.Arrived
 	34,  // 20: fairlead.ledger.v1.Command.attend:type_name -> fairlead.ledger.v1.Attend
-	68,  // 21: fairlead.ledger.v1.Command.set_secret:type_name -> fairlead.ledger.v1.SetSecret
-	69,  // 22: fairlead.ledger.v1.Command.set_key:type_name -> fairlead.ledger.v1.SetKey
-	70,  // 23: fairlead.ledger.v1.Command.share_key:type_name -> fairlead.ledger.v1.ShareKey
-	72,  // 24: fairlead.ledger.v1.Command.set_token:type_name -> fairlead.ledger.v1.SetToken
-	64,  // 25: fairlead.ledger.v1.Command.release_location:type_name -> fairlead.ledger.v1.ReleaseLocation
-	88,  // 26: fairlead.ledger.v1.Command.record_drill:type_name -> fairlead.ledger.v1.RecordDrill
-	71,  // 27: fairlead.ledger.v1.Command.note:type_name -> fairlead.ledger.v1.Note
+	69,  // 21: fairlead.ledger.v1.Command.set_secret:type_name -> fairlead.ledger.v1.SetSecret
+	70,  // 22: fairlead.ledger.v1.Command.set_key:type_name -> fairlead.ledger.v1.SetKey
+	71,  // 23: fairlead.ledger.v1.Command.share_key:type_name -> fairlead.ledger.v1.ShareKey
+	73,  // 24: fairlead.ledger.v1.Command.set_token:type_name -> fairlead.ledger.v1.SetToken
+	65,  // 25: fairlead.ledger.v1.Command.release_location:type_name -> fairlead.ledger.v1.ReleaseLocation
+	89,  // 26: fairlead.ledger.v1.Command.record_drill:type_name -> fairlead.ledger.v1.RecordDrill
+	72,  // 27: fairlead.ledger.v1.Command.note:type_name -> fairlead.ledger.v1.Note
 	9,   // 28: fairlead.ledger.v1.Command.set_cluster:type_name -> fairlead.ledger.v1.SetCluster
 	11,  // 29: fairlead.ledger.v1.Command.set_settings:type_name -> fairlead.ledger.v1.SetSettings
-	94,  // 30: fairlead.ledger.v1.Command.set_addresses:type_name -> fairlead.ledger.v1.SetAddresses
-	91,  // 31: fairlead.ledger.v1.Register.session:type_name -> fairlead.ledger.v1.Session
+	95,  // 30: fairlead.ledger.v1.Command.set_addresses:type_name -> fairlead.ledger.v1.SetAddresses
+	92,  // 31: fairlead.ledger.v1.Register.session:type_name -> fairlead.ledger.v1.Session
 	12,  // 32: fairlead.ledger.v1.Expire.placements:type_name -> fairlead.ledger.v1.Placement
-	101, // 33: fairlead.ledger.v1.Settings.values:type_name -> fairlead.ledger.v1.Settings.ValuesEntry
-	102, // 34: fairlead.ledger.v1.SetSettings.values:type_name -> fairlead.ledger.v1.SetSettings.ValuesEntry
+	102, // 33: fairlead.ledger.v1.Settings.values:type_name -> fairlead.ledger.v1.Settings.ValuesEntry
+	103, // 34: fairlead.ledger.v1.SetSettings.values:type_name -> fairlead.ledger.v1.SetSettings.ValuesEntry
 	12,  // 35: fairlead.ledger.v1.Assign.placements:type_name -> fairlead.ledger.v1.Placement
 	12,  // 36: fairlead.ledger.v1.Release.next:type_name -> fairlead.ledger.v1.Placement
 	1,   // 37: fairlead.ledger.v1.SetNode.order:type_name -> fairlead.ledger.v1.SetNode.Order
 	22,  // 38: fairlead.ledger.v1.Upgrade.deployments:type_name -> fairlead.ledger.v1.DeploymentSources
-	103, // 39: fairlead.ledger.v1.DeploymentSources.sources:type_name -> fairlead.ledger.v1.DeploymentSources.SourcesEntry
-	104, // 40: fairlead.ledger.v1.Deploy.locations:type_name -> fairlead.ledger.v1.Deploy.LocationsEntry
-	105, // 41: fairlead.ledger.v1.Deploy.sources:type_name -> fairlead.ledger.v1.Deploy.SourcesEntry
-	106, // 42: fairlead.ledger.v1.Deploy.renamed:type_name -> fairlead.ledger.v1.Deploy.RenamedEntry
-	107, // 43: fairlead.ledger.v1.Deploy.expected:type_name -> fairlead.ledger.v1.Deploy.ExpectedEntry
-	108, // 44: fairlead.ledger.v1.Deploy.destinations:type_name -> fairlead.ledger.v1.Deploy.DestinationsEntry
-	109, // 45: fairlead.ledger.v1.Deploy.previous_destinations:type_name -> fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
-	110, // 46: fairlead.ledger.v1.Deploy.previous_item_keys:type_name -> fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
+	104, // 39: fairlead.ledger.v1.DeploymentSources.sources:type_name -> fairlead.ledger.v1.DeploymentSources.SourcesEntry
+	105, // 40: fairlead.ledger.v1.Deploy.locations:type_name -> fairlead.ledger.v1.Deploy.LocationsEntry
+	106, // 41: fairlead.ledger.v1.Deploy.sources:type_name -> fairlead.ledger.v1.Deploy.SourcesEntry
+	107, // 42: fairlead.ledger.v1.Deploy.renamed:type_name -> fairlead.ledger.v1.Deploy.RenamedEntry
+	108, // 43: fairlead.ledger.v1.Deploy.expected:type_name -> fairlead.ledger.v1.Deploy.ExpectedEntry
+	109, // 44: fairlead.ledger.v1.Deploy.destinations:type_name -> fairlead.ledger.v1.Deploy.DestinationsEntry
+	110, // 45: fairlead.ledger.v1.Deploy.previous_destinations:type_name -> fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
+	111, // 46: fairlead.ledger.v1.Deploy.previous_item_keys:type_name -> fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
 	27,  // 47: fairlead.ledger.v1.Port.latest:type_name -> fairlead.ledger.v1.Destination
 	33,  // 48: fairlead.ledger.v1.Arrived.arrivals:type_name -> fairlead.ledger.v1.Arrival
 	31,  // 49: fairlead.ledger.v1.Arrived.waiting:type_name -> fairlead.ledger.v1.Waiting
 	32,  // 50: fairlead.ledger.v1.Waiting.items:type_name -> fairlead.ledger.v1.WaitingItem
 	36,  // 51: fairlead.ledger.v1.Attend.begin:type_name -> fairlead.ledger.v1.Concern
 	35,  // 52: fairlead.ledger.v1.Attend.telling:type_name -> fairlead.ledger.v1.Telling
-	111, // 53: fairlead.ledger.v1.Concern.told:type_name -> fairlead.ledger.v1.Concern.ToldEntry
+	112, // 53: fairlead.ledger.v1.Concern.told:type_name -> fairlead.ledger.v1.Concern.ToldEntry
 	40,  // 54: fairlead.ledger.v1.FateBatch.changes:type_name -> fairlead.ledger.v1.FateChange
 	43,  // 55: fairlead.ledger.v1.FateChange.intend:type_name -> fairlead.ledger.v1.Intend
 	54,  // 56: fairlead.ledger.v1.FateChange.delivered:type_name -> fairlead.ledger.v1.Delivered
 	56,  // 57: fairlead.ledger.v1.FateChange.suspend:type_name -> fairlead.ledger.v1.Suspend
-	59,  // 58: fairlead.ledger.v1.FateChange.settled:type_name -> fairlead.ledger.v1.Settled
-	60,  // 59: fairlead.ledger.v1.FateChange.forget:type_name -> fairlead.ledger.v1.Forget
+	60,  // 58: fairlead.ledger.v1.FateChange.settled:type_name -> fairlead.ledger.v1.Settled
+	61,  // 59: fairlead.ledger.v1.FateChange.forget:type_name -> fairlead.ledger.v1.Forget
 	53,  // 60: fairlead.ledger.v1.FateChange.redirect:type_name -> fairlead.ledger.v1.Redirect
 	50,  // 61: fairlead.ledger.v1.FateChange.progress:type_name -> fairlead.ledger.v1.Progress
 	52,  // 62: fairlead.ledger.v1.FateChange.notice:type_name -> fairlead.ledger.v1.Notice
@@ -9360,113 +9448,114 @@ var file_runtime_ledger_ledgerpb_ledger_proto_depIdxs = []int32{
 	51,  // 64: fairlead.ledger.v1.FateChange.take_over:type_name -> fairlead.ledger.v1.TakeOver
 	49,  // 65: fairlead.ledger.v1.FateChange.parts:type_name -> fairlead.ledger.v1.PartsChange
 	41,  // 66: fairlead.ledger.v1.FateChange.checkpoint:type_name -> fairlead.ledger.v1.Checkpoint
-	58,  // 67: fairlead.ledger.v1.FateChange.adopt:type_name -> fairlead.ledger.v1.Adopt
-	0,   // 68: fairlead.ledger.v1.FateChange.locking:type_name -> fairlead.ledger.v1.Locking
-	45,  // 69: fairlead.ledger.v1.Intend.output:type_name -> fairlead.ledger.v1.Output
-	46,  // 70: fairlead.ledger.v1.Intend.failure:type_name -> fairlead.ledger.v1.MessageFailure
-	44,  // 71: fairlead.ledger.v1.Intend.request:type_name -> fairlead.ledger.v1.RequestKey
-	48,  // 72: fairlead.ledger.v1.Parts.open:type_name -> fairlead.ledger.v1.OpenPart
-	99,  // 73: fairlead.ledger.v1.OpenPart.fate:type_name -> fairlead.ledger.v1.Fate
-	47,  // 74: fairlead.ledger.v1.PartsChange.parts:type_name -> fairlead.ledger.v1.Parts
-	2,   // 75: fairlead.ledger.v1.Progress.state:type_name -> fairlead.ledger.v1.Progress.State
-	45,  // 76: fairlead.ledger.v1.Progress.output:type_name -> fairlead.ledger.v1.Output
-	99,  // 77: fairlead.ledger.v1.TakeOver.fate:type_name -> fairlead.ledger.v1.Fate
-	46,  // 78: fairlead.ledger.v1.Redirect.failure:type_name -> fairlead.ledger.v1.MessageFailure
-	112, // 79: fairlead.ledger.v1.Suspend.context:type_name -> fairlead.ledger.v1.Suspend.ContextEntry
-	57,  // 80: fairlead.ledger.v1.Suspend.attempts:type_name -> fairlead.ledger.v1.Attempt
-	3,   // 81: fairlead.ledger.v1.OrderItems.order:type_name -> fairlead.ledger.v1.OrderItems.Order
-	62,  // 82: fairlead.ledger.v1.OrderItems.items:type_name -> fairlead.ledger.v1.ItemRef
-	67,  // 83: fairlead.ledger.v1.Backup.source:type_name -> fairlead.ledger.v1.BackupSource
-	113, // 84: fairlead.ledger.v1.BackupSource.settings:type_name -> fairlead.ledger.v1.BackupSource.SettingsEntry
-	114, // 85: fairlead.ledger.v1.SetKey.shares:type_name -> fairlead.ledger.v1.SetKey.SharesEntry
-	115, // 86: fairlead.ledger.v1.SetKey.sealed:type_name -> fairlead.ledger.v1.SetKey.SealedEntry
-	116, // 87: fairlead.ledger.v1.ShareKey.shares:type_name -> fairlead.ledger.v1.ShareKey.SharesEntry
-	73,  // 88: fairlead.ledger.v1.SetToken.token:type_name -> fairlead.ledger.v1.Token
-	117, // 89: fairlead.ledger.v1.Vault.shares:type_name -> fairlead.ledger.v1.Vault.SharesEntry
-	118, // 90: fairlead.ledger.v1.Vault.secrets:type_name -> fairlead.ledger.v1.Vault.SecretsEntry
-	119, // 91: fairlead.ledger.v1.State.sessions:type_name -> fairlead.ledger.v1.State.SessionsEntry
-	120, // 92: fairlead.ledger.v1.State.groups:type_name -> fairlead.ledger.v1.State.GroupsEntry
-	121, // 93: fairlead.ledger.v1.State.locations:type_name -> fairlead.ledger.v1.State.LocationsEntry
-	97,  // 94: fairlead.ledger.v1.State.deployments:type_name -> fairlead.ledger.v1.Deployment
-	122, // 95: fairlead.ledger.v1.State.nodes:type_name -> fairlead.ledger.v1.State.NodesEntry
-	123, // 96: fairlead.ledger.v1.State.hosts:type_name -> fairlead.ledger.v1.State.HostsEntry
-	90,  // 97: fairlead.ledger.v1.State.events:type_name -> fairlead.ledger.v1.Event
-	90,  // 98: fairlead.ledger.v1.State.item_events:type_name -> fairlead.ledger.v1.Event
-	124, // 99: fairlead.ledger.v1.State.holders:type_name -> fairlead.ledger.v1.State.HoldersEntry
-	125, // 100: fairlead.ledger.v1.State.stopped_locations:type_name -> fairlead.ledger.v1.State.StoppedLocationsEntry
-	126, // 101: fairlead.ledger.v1.State.stopped_ports:type_name -> fairlead.ledger.v1.State.StoppedPortsEntry
-	127, // 102: fairlead.ledger.v1.State.revoked_ms:type_name -> fairlead.ledger.v1.State.RevokedMsEntry
-	128, // 103: fairlead.ledger.v1.State.held:type_name -> fairlead.ledger.v1.State.HeldEntry
-	129, // 104: fairlead.ledger.v1.State.records:type_name -> fairlead.ledger.v1.State.RecordsEntry
-	84,  // 105: fairlead.ledger.v1.State.draft:type_name -> fairlead.ledger.v1.Draft
-	130, // 106: fairlead.ledger.v1.State.expecting:type_name -> fairlead.ledger.v1.State.ExpectingEntry
-	131, // 107: fairlead.ledger.v1.State.concerns:type_name -> fairlead.ledger.v1.State.ConcernsEntry
-	132, // 108: fairlead.ledger.v1.State.drills:type_name -> fairlead.ledger.v1.State.DrillsEntry
-	133, // 109: fairlead.ledger.v1.State.addresses:type_name -> fairlead.ledger.v1.State.AddressesEntry
-	74,  // 110: fairlead.ledger.v1.State.vault:type_name -> fairlead.ledger.v1.Vault
-	134, // 111: fairlead.ledger.v1.State.tokens:type_name -> fairlead.ledger.v1.State.TokensEntry
-	10,  // 112: fairlead.ledger.v1.State.settings:type_name -> fairlead.ledger.v1.Settings
-	135, // 113: fairlead.ledger.v1.State.ports:type_name -> fairlead.ledger.v1.State.PortsEntry
-	136, // 114: fairlead.ledger.v1.State.notices:type_name -> fairlead.ledger.v1.State.NoticesEntry
-	137, // 115: fairlead.ledger.v1.State.locks:type_name -> fairlead.ledger.v1.State.LocksEntry
-	138, // 116: fairlead.ledger.v1.ItemLocks.by_key:type_name -> fairlead.ledger.v1.ItemLocks.ByKeyEntry
-	81,  // 117: fairlead.ledger.v1.Notices.recorded:type_name -> fairlead.ledger.v1.RecordedNotice
-	52,  // 118: fairlead.ledger.v1.RecordedNotice.notice:type_name -> fairlead.ledger.v1.Notice
-	139, // 119: fairlead.ledger.v1.Expecting.by_text:type_name -> fairlead.ledger.v1.Expecting.ByTextEntry
-	32,  // 120: fairlead.ledger.v1.Record.waiting:type_name -> fairlead.ledger.v1.WaitingItem
-	42,  // 121: fairlead.ledger.v1.Record.poll:type_name -> fairlead.ledger.v1.Poll
-	41,  // 122: fairlead.ledger.v1.Record.checkpoint:type_name -> fairlead.ledger.v1.Checkpoint
-	1,   // 123: fairlead.ledger.v1.Node.order:type_name -> fairlead.ledger.v1.SetNode.Order
-	92,  // 124: fairlead.ledger.v1.Session.adapters:type_name -> fairlead.ledger.v1.AdapterInfo
-	140, // 125: fairlead.ledger.v1.Session.file_settings:type_name -> fairlead.ledger.v1.Session.FileSettingsEntry
-	96,  // 126: fairlead.ledger.v1.Group.failures:type_name -> fairlead.ledger.v1.Failure
-	141, // 127: fairlead.ledger.v1.SetAddresses.release:type_name -> fairlead.ledger.v1.SetAddresses.ReleaseEntry
-	142, // 128: fairlead.ledger.v1.Deployment.locations:type_name -> fairlead.ledger.v1.Deployment.LocationsEntry
-	143, // 129: fairlead.ledger.v1.Deployment.sources:type_name -> fairlead.ledger.v1.Deployment.SourcesEntry
-	144, // 130: fairlead.ledger.v1.Location.fates:type_name -> fairlead.ledger.v1.Location.FatesEntry
-	4,   // 131: fairlead.ledger.v1.Fate.state:type_name -> fairlead.ledger.v1.Fate.State
-	145, // 132: fairlead.ledger.v1.FateDetails.context:type_name -> fairlead.ledger.v1.FateDetails.ContextEntry
-	57,  // 133: fairlead.ledger.v1.FateDetails.attempts:type_name -> fairlead.ledger.v1.Attempt
-	50,  // 134: fairlead.ledger.v1.FateDetails.progress:type_name -> fairlead.ledger.v1.Progress
-	55,  // 135: fairlead.ledger.v1.FateDetails.deliveries:type_name -> fairlead.ledger.v1.Delivery
-	45,  // 136: fairlead.ledger.v1.FateDetails.output:type_name -> fairlead.ledger.v1.Output
-	46,  // 137: fairlead.ledger.v1.FateDetails.failures:type_name -> fairlead.ledger.v1.MessageFailure
-	47,  // 138: fairlead.ledger.v1.FateDetails.parts:type_name -> fairlead.ledger.v1.Parts
-	44,  // 139: fairlead.ledger.v1.FateDetails.request:type_name -> fairlead.ledger.v1.RequestKey
-	23,  // 140: fairlead.ledger.v1.DeploymentSources.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	23,  // 141: fairlead.ledger.v1.Deploy.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	29,  // 142: fairlead.ledger.v1.Deploy.ExpectedEntry.value:type_name -> fairlead.ledger.v1.Expectations
-	27,  // 143: fairlead.ledger.v1.Deploy.DestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
-	27,  // 144: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
-	37,  // 145: fairlead.ledger.v1.Concern.ToldEntry.value:type_name -> fairlead.ledger.v1.Told
-	75,  // 146: fairlead.ledger.v1.SetKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	75,  // 147: fairlead.ledger.v1.ShareKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	75,  // 148: fairlead.ledger.v1.Vault.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	76,  // 149: fairlead.ledger.v1.Vault.SecretsEntry.value:type_name -> fairlead.ledger.v1.Secret
-	91,  // 150: fairlead.ledger.v1.State.SessionsEntry.value:type_name -> fairlead.ledger.v1.Session
-	93,  // 151: fairlead.ledger.v1.State.GroupsEntry.value:type_name -> fairlead.ledger.v1.Group
-	98,  // 152: fairlead.ledger.v1.State.LocationsEntry.value:type_name -> fairlead.ledger.v1.Location
-	86,  // 153: fairlead.ledger.v1.State.NodesEntry.value:type_name -> fairlead.ledger.v1.Node
-	87,  // 154: fairlead.ledger.v1.State.HostsEntry.value:type_name -> fairlead.ledger.v1.Host
-	65,  // 155: fairlead.ledger.v1.State.HeldEntry.value:type_name -> fairlead.ledger.v1.Hold
-	85,  // 156: fairlead.ledger.v1.State.RecordsEntry.value:type_name -> fairlead.ledger.v1.Record
-	82,  // 157: fairlead.ledger.v1.State.ExpectingEntry.value:type_name -> fairlead.ledger.v1.Expecting
-	36,  // 158: fairlead.ledger.v1.State.ConcernsEntry.value:type_name -> fairlead.ledger.v1.Concern
-	89,  // 159: fairlead.ledger.v1.State.DrillsEntry.value:type_name -> fairlead.ledger.v1.Drill
-	95,  // 160: fairlead.ledger.v1.State.AddressesEntry.value:type_name -> fairlead.ledger.v1.AddressClaim
-	73,  // 161: fairlead.ledger.v1.State.TokensEntry.value:type_name -> fairlead.ledger.v1.Token
-	28,  // 162: fairlead.ledger.v1.State.PortsEntry.value:type_name -> fairlead.ledger.v1.Port
-	80,  // 163: fairlead.ledger.v1.State.NoticesEntry.value:type_name -> fairlead.ledger.v1.Notices
-	78,  // 164: fairlead.ledger.v1.State.LocksEntry.value:type_name -> fairlead.ledger.v1.ItemLocks
-	79,  // 165: fairlead.ledger.v1.ItemLocks.ByKeyEntry.value:type_name -> fairlead.ledger.v1.ItemLock
-	83,  // 166: fairlead.ledger.v1.Expecting.ByTextEntry.value:type_name -> fairlead.ledger.v1.Expected
-	23,  // 167: fairlead.ledger.v1.Deployment.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	99,  // 168: fairlead.ledger.v1.Location.FatesEntry.value:type_name -> fairlead.ledger.v1.Fate
-	169, // [169:169] is the sub-list for method output_type
-	169, // [169:169] is the sub-list for method input_type
-	169, // [169:169] is the sub-list for extension type_name
-	169, // [169:169] is the sub-list for extension extendee
-	0,   // [0:169] is the sub-list for field type_name
+	57,  // 67: fairlead.ledger.v1.FateChange.acknowledged:type_name -> fairlead.ledger.v1.Acknowledged
+	59,  // 68: fairlead.ledger.v1.FateChange.adopt:type_name -> fairlead.ledger.v1.Adopt
+	0,   // 69: fairlead.ledger.v1.FateChange.locking:type_name -> fairlead.ledger.v1.Locking
+	45,  // 70: fairlead.ledger.v1.Intend.output:type_name -> fairlead.ledger.v1.Output
+	46,  // 71: fairlead.ledger.v1.Intend.failure:type_name -> fairlead.ledger.v1.MessageFailure
+	44,  // 72: fairlead.ledger.v1.Intend.request:type_name -> fairlead.ledger.v1.RequestKey
+	48,  // 73: fairlead.ledger.v1.Parts.open:type_name -> fairlead.ledger.v1.OpenPart
+	100, // 74: fairlead.ledger.v1.OpenPart.fate:type_name -> fairlead.ledger.v1.Fate
+	47,  // 75: fairlead.ledger.v1.PartsChange.parts:type_name -> fairlead.ledger.v1.Parts
+	2,   // 76: fairlead.ledger.v1.Progress.state:type_name -> fairlead.ledger.v1.Progress.State
+	45,  // 77: fairlead.ledger.v1.Progress.output:type_name -> fairlead.ledger.v1.Output
+	100, // 78: fairlead.ledger.v1.TakeOver.fate:type_name -> fairlead.ledger.v1.Fate
+	46,  // 79: fairlead.ledger.v1.Redirect.failure:type_name -> fairlead.ledger.v1.MessageFailure
+	113, // 80: fairlead.ledger.v1.Suspend.context:type_name -> fairlead.ledger.v1.Suspend.ContextEntry
+	58,  // 81: fairlead.ledger.v1.Suspend.attempts:type_name -> fairlead.ledger.v1.Attempt
+	3,   // 82: fairlead.ledger.v1.OrderItems.order:type_name -> fairlead.ledger.v1.OrderItems.Order
+	63,  // 83: fairlead.ledger.v1.OrderItems.items:type_name -> fairlead.ledger.v1.ItemRef
+	68,  // 84: fairlead.ledger.v1.Backup.source:type_name -> fairlead.ledger.v1.BackupSource
+	114, // 85: fairlead.ledger.v1.BackupSource.settings:type_name -> fairlead.ledger.v1.BackupSource.SettingsEntry
+	115, // 86: fairlead.ledger.v1.SetKey.shares:type_name -> fairlead.ledger.v1.SetKey.SharesEntry
+	116, // 87: fairlead.ledger.v1.SetKey.sealed:type_name -> fairlead.ledger.v1.SetKey.SealedEntry
+	117, // 88: fairlead.ledger.v1.ShareKey.shares:type_name -> fairlead.ledger.v1.ShareKey.SharesEntry
+	74,  // 89: fairlead.ledger.v1.SetToken.token:type_name -> fairlead.ledger.v1.Token
+	118, // 90: fairlead.ledger.v1.Vault.shares:type_name -> fairlead.ledger.v1.Vault.SharesEntry
+	119, // 91: fairlead.ledger.v1.Vault.secrets:type_name -> fairlead.ledger.v1.Vault.SecretsEntry
+	120, // 92: fairlead.ledger.v1.State.sessions:type_name -> fairlead.ledger.v1.State.SessionsEntry
+	121, // 93: fairlead.ledger.v1.State.groups:type_name -> fairlead.ledger.v1.State.GroupsEntry
+	122, // 94: fairlead.ledger.v1.State.locations:type_name -> fairlead.ledger.v1.State.LocationsEntry
+	98,  // 95: fairlead.ledger.v1.State.deployments:type_name -> fairlead.ledger.v1.Deployment
+	123, // 96: fairlead.ledger.v1.State.nodes:type_name -> fairlead.ledger.v1.State.NodesEntry
+	124, // 97: fairlead.ledger.v1.State.hosts:type_name -> fairlead.ledger.v1.State.HostsEntry
+	91,  // 98: fairlead.ledger.v1.State.events:type_name -> fairlead.ledger.v1.Event
+	91,  // 99: fairlead.ledger.v1.State.item_events:type_name -> fairlead.ledger.v1.Event
+	125, // 100: fairlead.ledger.v1.State.holders:type_name -> fairlead.ledger.v1.State.HoldersEntry
+	126, // 101: fairlead.ledger.v1.State.stopped_locations:type_name -> fairlead.ledger.v1.State.StoppedLocationsEntry
+	127, // 102: fairlead.ledger.v1.State.stopped_ports:type_name -> fairlead.ledger.v1.State.StoppedPortsEntry
+	128, // 103: fairlead.ledger.v1.State.revoked_ms:type_name -> fairlead.ledger.v1.State.RevokedMsEntry
+	129, // 104: fairlead.ledger.v1.State.held:type_name -> fairlead.ledger.v1.State.HeldEntry
+	130, // 105: fairlead.ledger.v1.State.records:type_name -> fairlead.ledger.v1.State.RecordsEntry
+	85,  // 106: fairlead.ledger.v1.State.draft:type_name -> fairlead.ledger.v1.Draft
+	131, // 107: fairlead.ledger.v1.State.expecting:type_name -> fairlead.ledger.v1.State.ExpectingEntry
+	132, // 108: fairlead.ledger.v1.State.concerns:type_name -> fairlead.ledger.v1.State.ConcernsEntry
+	133, // 109: fairlead.ledger.v1.State.drills:type_name -> fairlead.ledger.v1.State.DrillsEntry
+	134, // 110: fairlead.ledger.v1.State.addresses:type_name -> fairlead.ledger.v1.State.AddressesEntry
+	75,  // 111: fairlead.ledger.v1.State.vault:type_name -> fairlead.ledger.v1.Vault
+	135, // 112: fairlead.ledger.v1.State.tokens:type_name -> fairlead.ledger.v1.State.TokensEntry
+	10,  // 113: fairlead.ledger.v1.State.settings:type_name -> fairlead.ledger.v1.Settings
+	136, // 114: fairlead.ledger.v1.State.ports:type_name -> fairlead.ledger.v1.State.PortsEntry
+	137, // 115: fairlead.ledger.v1.State.notices:type_name -> fairlead.ledger.v1.State.NoticesEntry
+	138, // 116: fairlead.ledger.v1.State.locks:type_name -> fairlead.ledger.v1.State.LocksEntry
+	139, // 117: fairlead.ledger.v1.ItemLocks.by_key:type_name -> fairlead.ledger.v1.ItemLocks.ByKeyEntry
+	82,  // 118: fairlead.ledger.v1.Notices.recorded:type_name -> fairlead.ledger.v1.RecordedNotice
+	52,  // 119: fairlead.ledger.v1.RecordedNotice.notice:type_name -> fairlead.ledger.v1.Notice
+	140, // 120: fairlead.ledger.v1.Expecting.by_text:type_name -> fairlead.ledger.v1.Expecting.ByTextEntry
+	32,  // 121: fairlead.ledger.v1.Record.waiting:type_name -> fairlead.ledger.v1.WaitingItem
+	42,  // 122: fairlead.ledger.v1.Record.poll:type_name -> fairlead.ledger.v1.Poll
+	41,  // 123: fairlead.ledger.v1.Record.checkpoint:type_name -> fairlead.ledger.v1.Checkpoint
+	1,   // 124: fairlead.ledger.v1.Node.order:type_name -> fairlead.ledger.v1.SetNode.Order
+	93,  // 125: fairlead.ledger.v1.Session.adapters:type_name -> fairlead.ledger.v1.AdapterInfo
+	141, // 126: fairlead.ledger.v1.Session.file_settings:type_name -> fairlead.ledger.v1.Session.FileSettingsEntry
+	97,  // 127: fairlead.ledger.v1.Group.failures:type_name -> fairlead.ledger.v1.Failure
+	142, // 128: fairlead.ledger.v1.SetAddresses.release:type_name -> fairlead.ledger.v1.SetAddresses.ReleaseEntry
+	143, // 129: fairlead.ledger.v1.Deployment.locations:type_name -> fairlead.ledger.v1.Deployment.LocationsEntry
+	144, // 130: fairlead.ledger.v1.Deployment.sources:type_name -> fairlead.ledger.v1.Deployment.SourcesEntry
+	145, // 131: fairlead.ledger.v1.Location.fates:type_name -> fairlead.ledger.v1.Location.FatesEntry
+	4,   // 132: fairlead.ledger.v1.Fate.state:type_name -> fairlead.ledger.v1.Fate.State
+	146, // 133: fairlead.ledger.v1.FateDetails.context:type_name -> fairlead.ledger.v1.FateDetails.ContextEntry
+	58,  // 134: fairlead.ledger.v1.FateDetails.attempts:type_name -> fairlead.ledger.v1.Attempt
+	50,  // 135: fairlead.ledger.v1.FateDetails.progress:type_name -> fairlead.ledger.v1.Progress
+	55,  // 136: fairlead.ledger.v1.FateDetails.deliveries:type_name -> fairlead.ledger.v1.Delivery
+	45,  // 137: fairlead.ledger.v1.FateDetails.output:type_name -> fairlead.ledger.v1.Output
+	46,  // 138: fairlead.ledger.v1.FateDetails.failures:type_name -> fairlead.ledger.v1.MessageFailure
+	47,  // 139: fairlead.ledger.v1.FateDetails.parts:type_name -> fairlead.ledger.v1.Parts
+	44,  // 140: fairlead.ledger.v1.FateDetails.request:type_name -> fairlead.ledger.v1.RequestKey
+	23,  // 141: fairlead.ledger.v1.DeploymentSources.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	23,  // 142: fairlead.ledger.v1.Deploy.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	29,  // 143: fairlead.ledger.v1.Deploy.ExpectedEntry.value:type_name -> fairlead.ledger.v1.Expectations
+	27,  // 144: fairlead.ledger.v1.Deploy.DestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
+	27,  // 145: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
+	37,  // 146: fairlead.ledger.v1.Concern.ToldEntry.value:type_name -> fairlead.ledger.v1.Told
+	76,  // 147: fairlead.ledger.v1.SetKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	76,  // 148: fairlead.ledger.v1.ShareKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	76,  // 149: fairlead.ledger.v1.Vault.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	77,  // 150: fairlead.ledger.v1.Vault.SecretsEntry.value:type_name -> fairlead.ledger.v1.Secret
+	92,  // 151: fairlead.ledger.v1.State.SessionsEntry.value:type_name -> fairlead.ledger.v1.Session
+	94,  // 152: fairlead.ledger.v1.State.GroupsEntry.value:type_name -> fairlead.ledger.v1.Group
+	99,  // 153: fairlead.ledger.v1.State.LocationsEntry.value:type_name -> fairlead.ledger.v1.Location
+	87,  // 154: fairlead.ledger.v1.State.NodesEntry.value:type_name -> fairlead.ledger.v1.Node
+	88,  // 155: fairlead.ledger.v1.State.HostsEntry.value:type_name -> fairlead.ledger.v1.Host
+	66,  // 156: fairlead.ledger.v1.State.HeldEntry.value:type_name -> fairlead.ledger.v1.Hold
+	86,  // 157: fairlead.ledger.v1.State.RecordsEntry.value:type_name -> fairlead.ledger.v1.Record
+	83,  // 158: fairlead.ledger.v1.State.ExpectingEntry.value:type_name -> fairlead.ledger.v1.Expecting
+	36,  // 159: fairlead.ledger.v1.State.ConcernsEntry.value:type_name -> fairlead.ledger.v1.Concern
+	90,  // 160: fairlead.ledger.v1.State.DrillsEntry.value:type_name -> fairlead.ledger.v1.Drill
+	96,  // 161: fairlead.ledger.v1.State.AddressesEntry.value:type_name -> fairlead.ledger.v1.AddressClaim
+	74,  // 162: fairlead.ledger.v1.State.TokensEntry.value:type_name -> fairlead.ledger.v1.Token
+	28,  // 163: fairlead.ledger.v1.State.PortsEntry.value:type_name -> fairlead.ledger.v1.Port
+	81,  // 164: fairlead.ledger.v1.State.NoticesEntry.value:type_name -> fairlead.ledger.v1.Notices
+	79,  // 165: fairlead.ledger.v1.State.LocksEntry.value:type_name -> fairlead.ledger.v1.ItemLocks
+	80,  // 166: fairlead.ledger.v1.ItemLocks.ByKeyEntry.value:type_name -> fairlead.ledger.v1.ItemLock
+	84,  // 167: fairlead.ledger.v1.Expecting.ByTextEntry.value:type_name -> fairlead.ledger.v1.Expected
+	23,  // 168: fairlead.ledger.v1.Deployment.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	100, // 169: fairlead.ledger.v1.Location.FatesEntry.value:type_name -> fairlead.ledger.v1.Fate
+	170, // [170:170] is the sub-list for method output_type
+	170, // [170:170] is the sub-list for method input_type
+	170, // [170:170] is the sub-list for extension type_name
+	170, // [170:170] is the sub-list for extension extendee
+	0,   // [0:170] is the sub-list for field type_name
 }
 
 func init() { file_runtime_ledger_ledgerpb_ledger_proto_init() }
@@ -9520,6 +9609,7 @@ func file_runtime_ledger_ledgerpb_ledger_proto_init() {
 		(*FateChange_TakeOver)(nil),
 		(*FateChange_Parts)(nil),
 		(*FateChange_Checkpoint)(nil),
+		(*FateChange_Acknowledged)(nil),
 		(*FateChange_Adopt)(nil),
 		(*FateChange_Locking)(nil),
 	}
@@ -9529,7 +9619,7 @@ func file_runtime_ledger_ledgerpb_ledger_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_runtime_ledger_ledgerpb_ledger_proto_rawDesc), len(file_runtime_ledger_ledgerpb_ledger_proto_rawDesc)),
 			NumEnums:      5,
-			NumMessages:   141,
+			NumMessages:   142,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
