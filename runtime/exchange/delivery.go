@@ -58,7 +58,8 @@ func newDelivery(r *receiver, next candidate, fate *pb.Fate, inDoubt bool) *deli
 	d.uncounted, d.pickedUp = fate == nil, pickupTime(fate)
 	s := &d.subject
 	d.halt.closed = make(chan struct{})
-	d.fate = itemFate{subject: s, committed: fate, inDoubt: inDoubt, recorded: fate != nil || next.isRequest() && (!next.pushed || next.item.GetRequest().GetRememberMs() > 0)}
+	needsFate := next.isResponse() || next.isRequest() && (!next.pushed || next.item.GetRequest().GetRememberMs() > 0) // see awaitsFirstIntent
+	d.fate = itemFate{subject: s, committed: fate, inDoubt: inDoubt, recorded: fate != nil || needsFate}
 	d.source = newSourceLink(r.handler.link)
 	d.reader = reader{subject: s, source: &d.source}
 	d.copy = keptCopy{subject: s, fate: &d.fate}

@@ -3,6 +3,7 @@ package exchange
 import (
 	"time"
 
+	"github.com/fairlead-io/fairlead/runtime/kept"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -230,7 +231,7 @@ func (p *dispatcher) finished(d *delivery) {
 		delete(p.reoffered, key)
 		p.waiting.add(again)
 	} else if d.isAwaited() && p.kept.has(key) { // its sender has left, so it continues from the store
-		p.kept.enqueueOneLocked(d.item, false)
+		p.kept.enqueueOneLocked(kept.Item{Item: d.item})
 	}
 	if p.stopping && len(p.inFlight) == 0 {
 		close(p.idle)

@@ -200,6 +200,8 @@ type queueServers struct {
 	*kept.Store
 	mu   sync.Mutex
 	away string
+	// uploaded means that the items have been on a node's disk.
+	uploaded bool
 }
 
 func (w *world) keepShared() {
@@ -219,6 +221,14 @@ func (q *queueServers) Ready(string) string {
 }
 
 func (q *queueServers) IsShared(record, key string) bool { return q.Has(record, key) }
+
+func (q *queueServers) Items(record string) []kept.Item {
+	items := q.Store.Items(record)
+	for i := range items {
+		items[i].Direct = !q.uploaded
+	}
+	return items
+}
 
 // step counts as an effect on the world, so an owner can be cut off before it.
 func (q *queueServers) step() error {

@@ -57,7 +57,7 @@ func (c *keptItems) add(ctx context.Context, item kept.Copy) error {
 	if !c.backlogQueued { // older items come first
 		c.enqueueLocked()
 	}
-	c.enqueueOneLocked(item.Item, isResend(key, item.Message))
+	c.enqueueOneLocked(kept.Item{Message: item.Message, Item: item.Item})
 	c.deliveries.startLocked()
 	return nil
 }
@@ -169,30 +169,33 @@ func (c *keptItems) enqueueLocked() {
 	}
 	for _, item := range c.store.Items(c.loc.record()) {
 		if key := item.Item.GetKey(); !isReply(item.Item) && (c.sharing.fateLocked(key) != nil || !item.Known) {
-			c.enqueueOneLocked(item.Item, isResend(key, item.Message))
+			c.enqueueOneLocked(item)
 		}
 	}
 }
 
-func (c *keptItems) enqueueOneLocked(item *adapterpb.Item, resend bool) {
-	key := item.GetKey()
+func (c *keptItems) enqueueOneLocked(stored kept.Item) {
+	item, key := stored.Item, stored.Item.GetKey()
 	fate := c.sharing.fateLocked(key)
 	if c.holds.stopped || c.queued[key] || c.deliveries.inFlight[key] != nil || actionFor(fate, item.GetKept(), false) == noAction {
 		return
 	}
-	if fate == nil && c.awaitsFirstIntent(item) {
+	next := candidate{item: item, resend: isResend(key, stored.Message)}
+	if fate == nil && c.awaitsFirstIntent(next, stored.Direct) {
 		c.unsent[key] = true
 	}
 	c.queued[key] = true
-	c.deliveries.enqueueLocked(candidate{item: item, resend: resend})
+	c.deliveries.enqueueLocked(next)
 }
 
 // awaitsFirstIntent reports whether no earlier owner can have sent a stored item that has no fate.
-// That holds for a request that went straight to the queue servers: its intent is committed before
-// any send, even with at-least-once delivery, and its fate outlives its content. It does not hold for
-// responses and resent messages, which an earlier owner may have sent at least once, without a fate.
-func (c *keptItems) awaitsFirstIntent(item *adapterpb.Item) bool {
-	return item.GetRequest() != nil && c.loc.storesFirst() && c.loc.CompleteLedger && c.store.IsShared(c.loc.record(), item.GetKey())
+// That holds for a request or response that went straight to the queue servers: its intent is committed
+// before any send, even with at-least-once delivery, and its fate outlives its content. It does not hold
+// for a resent message, which may have been sent without a fate. Nor does it hold for a response on a
+// node's disk: another owner may have obtained it again, delivered it and forgotten it.
+func (c *keptItems) awaitsFirstIntent(next candidate, direct bool) bool {
+	recorded := next.isRequest() && c.loc.storesFirst() || next.isResponse() && direct
+	return recorded && c.loc.CompleteLedger && c.store.IsShared(c.loc.record(), next.item.GetKey())
 }
 
 // resume resumes an item that was suspended only because its content was unavailable, for

@@ -23,8 +23,9 @@ type header struct {
 	Item, Content        []byte // protobuf-encoded; Content omits the parts' data
 	Parts                []part
 	At                   time.Time
-	// Known and Pieces are used only on queue servers. See [Item] and the pieces type.
+	// Known, Direct and Pieces are used only on queue servers. See [Item] and the pieces type.
 	Known  bool   `json:",omitempty"`
+	Direct bool   `json:",omitempty"`
 	Pieces string `json:",omitempty"`
 }
 

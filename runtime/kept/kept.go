@@ -50,6 +50,8 @@ type Item struct {
 	At      time.Time
 	// Known is set if the ledger has had a fate for the item.
 	Known bool
+	// Direct is set if this copy went straight to the queue servers, and not through a node's disk.
+	Direct bool
 }
 
 // Copy is an item's content, to be stored.
@@ -121,7 +123,7 @@ func Open(dir string, budget int64, log *slog.Logger) (*Store, error) {
 			return nil, fmt.Errorf("kept content: %s: %w", path, err)
 		}
 		_, unknown := os.Stat(filepath.Join(path, knownFile))
-		s.add(id{h.Record, h.Key}, &entry{Item{h.Message, item, h.At, unknown == nil}, h.size()})
+		s.add(id{h.Record, h.Key}, &entry{Item{Message: h.Message, Item: item, At: h.At, Known: unknown == nil}, h.size()})
 	}
 	return s, nil
 }
@@ -163,7 +165,7 @@ func (s *Store) Put(_ context.Context, c Copy) error {
 	if err := errors.Join(os.RemoveAll(path), os.Rename(path+tempSuffix, path), durable.Directory(s.dir)); err != nil {
 		return fmt.Errorf("kept content: %w", err)
 	}
-	s.add(i, &entry{Item{c.Message, c.Item, at, false}, size})
+	s.add(i, &entry{Item{Message: c.Message, Item: c.Item, At: at}, size})
 	return nil
 }
 

@@ -180,7 +180,7 @@ func (r *record) stored(ctx context.Context, s *session, owner uint64) (map[stri
 		if err := proto.Unmarshal(h.Item, item); err != nil {
 			return nil, fmt.Errorf("kept content: %s: %w", subject, err)
 		}
-		found[h.Key] = &sharedItem{Item: Item{h.Message, item, h.At, h.Known}, sequence: m.Sequence, pieces: h.Pieces, size: h.size()}
+		found[h.Key] = &sharedItem{Item: Item{h.Message, item, h.At, h.Known, h.Direct}, sequence: m.Sequence, pieces: h.Pieces, size: h.size()}
 	}
 	return found, nil
 }
@@ -248,8 +248,8 @@ func (r *record) begin() (*session, uint64, error) {
 	return s, r.owner, nil
 }
 
-// store stores an item. known is true if the ledger has had a fate for it.
-func (r *record) store(ctx context.Context, c Copy, known bool) error {
+// store stores an item. The caller sets Known and Direct in h.
+func (r *record) store(ctx context.Context, c Copy, h header) error {
 	s, owner, err := r.begin()
 	if err != nil {
 		return err
@@ -258,7 +258,7 @@ func (r *record) store(ctx context.Context, c Copy, known bool) error {
 	if owner == 0 {
 		return fmt.Errorf("%w: %s", ErrFull, fullRemedy)
 	}
-	h := header{At: time.Now(), Known: known}
+	h.At = time.Now()
 	var content *adapterpb.Content
 	if c.size() <= maxSingleMessage {
 		content, h.Parts, err = inMemory(c.Content)
@@ -287,7 +287,7 @@ func (r *record) store(ctx context.Context, c Copy, known bool) error {
 	}
 	r.mu.Lock()
 	before := r.items[c.Item.GetKey()]
-	r.items[c.Item.GetKey()] = &sharedItem{Item: Item{c.Message, c.Item, h.At, known}, sequence: sequence, pieces: h.Pieces, size: h.size()}
+	r.items[c.Item.GetKey()] = &sharedItem{Item: Item{c.Message, c.Item, h.At, h.Known, h.Direct}, sequence: sequence, pieces: h.Pieces, size: h.size()}
 	r.mu.Unlock()
 	if before != nil {
 		r.discard(before)

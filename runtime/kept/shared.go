@@ -94,7 +94,7 @@ func (s *Shared) Put(ctx context.Context, c Copy) error {
 	if r == nil {
 		return s.cfg.Disk.Put(ctx, c)
 	}
-	err := r.store(ctx, c, false)
+	err := r.store(ctx, c, header{Direct: true})
 	if err == nil || !c.Only {
 		return err
 	}
@@ -199,7 +199,7 @@ func (r *record) uploadLocal(ctx context.Context) {
 			continue // the delivery will report the problem
 		}
 		c := Copy{Record: r.name, Message: message, Item: item.Item, Content: content, Only: true}
-		if err := r.store(ctx, c, item.Known); err != nil {
+		if err := r.store(ctx, c, header{Known: item.Known}); err != nil {
 			r.cfg.Log.Warn("cannot upload an item to the queue servers; its only copy is still on this node's disk", "item", key, "message", message, "error", err)
 			return
 		}

@@ -210,15 +210,18 @@ func TestLocalItemsAreUploaded(t *testing.T) {
 		}
 		return ""
 	})
+	if err := n.put(t, "direct", true, inline("x")); err != nil {
+		t.Fatal(err)
+	}
 	n.Close()
 	next := q.node(t).awaitReady(t)
 	for _, item := range next.Items("record") {
-		if item.Known != (item.Item.GetKey() == "from before") {
-			t.Errorf("%s: known is %v", item.Item.GetKey(), item.Known)
+		if key := item.Item.GetKey(); item.Known != (key == "from before") || item.Direct != (key == "direct") {
+			t.Errorf("%s: known is %v, and direct is %v", key, item.Known, item.Direct)
 		}
 	}
-	if got := next.keys(); strings.Count(got, " ") != 3 {
-		t.Errorf("the next owner finds %q, want both", got)
+	if got := next.keys(); strings.Count(got, " ") != 4 {
+		t.Errorf("the next owner finds %q, want all three", got)
 	}
 }
 
