@@ -2,6 +2,7 @@ package main
 
 import (
 	"testing"
+	"time"
 
 	"github.com/fairlead-io/fairlead/demo/popd"
 	"github.com/fairlead-io/fairlead/plugins/internal/mail/mailtest"
@@ -27,14 +28,22 @@ func TestSessionLockHoldsUntilReadEmailsAreDeleted(t *testing.T) {
 		t.Errorf("the first is delivered: %v, want it to wait for the second", err)
 	}
 	one.endIdle()
+	for range 2 { // the second does not log in
+		if _, err := other.List(testContext(t)); !sdk.IsBusy(err) {
+			t.Errorf("the other location's listing: %v, want it to wait for its turn", err)
+		}
+	}
+	other.lockout = lockout{first: time.Now().Add(-maxLockout)}
 	_, err := other.List(testContext(t))
-	mailtest.Contains(t, err, "locked by another session")
+	if mailtest.Contains(t, err, "locked by another session"); !sdk.IsDisconnected(err) {
+		t.Errorf("after a long lockout: %v, want the location to back off", err)
+	}
 	mustSettle(t, one, items[1])
 	mustFlush(t, one)
 	if left := mustList(t, other, 1); left[0].Key != items[2].Key {
 		t.Errorf("the other location sees %s, want %s", left[0].Key, items[2].Key)
 	}
-	if n := server.commands("AUTH"); n != 3 {
-		t.Errorf("%d logins, want one for the first location and two for the other", n)
+	if n := server.commands("AUTH"); n != 4 {
+		t.Errorf("%d logins, want one for the first location and three for the other", n)
 	}
 }

@@ -50,8 +50,9 @@ type source struct {
 	// known holds the UIDLs from the latest listing.
 	known map[string]bool
 	// warned is set once the warning about server-side expiry was logged.
-	warned bool
-	logins loginLimiter
+	warned  bool
+	logins  loginLimiter
+	lockout lockout
 	// dates holds the arrival times fetched so far. Zero means that the header has no date.
 	dates map[string]time.Time
 	// copies is the last reported number of duplicate UIDLs.
@@ -133,7 +134,7 @@ func (s *source) List(ctx context.Context) ([]sdk.Item, error) {
 	if s.logins.until() > 0 {
 		return nil, sdk.Busy(s.notYet())
 	}
-	if err := s.begin(ctx); err != nil {
+	if err := s.beginInTurn(ctx); err != nil {
 		return nil, err
 	}
 	items := s.session.items(s.props)
@@ -188,7 +189,7 @@ func (s *source) begin(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.session = se
+	s.session, s.lockout = se, lockout{}
 	s.warnOfExpiry(se)
 	s.mu.Lock()
 	s.view = se.items(s.props)
@@ -263,7 +264,7 @@ func (s *source) forget() *session {
 func (s *source) retrieve(ctx context.Context, uidl string) error {
 	for {
 		fresh := s.session == nil
-		if err := s.begin(ctx); err != nil {
+		if err := s.beginInTurn(ctx); err != nil {
 			return err
 		}
 		number, ok := s.session.numbers[uidl]
