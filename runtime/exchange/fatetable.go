@@ -29,7 +29,7 @@ type knownItem struct {
 	recalled time.Time
 	recall   recallState
 	// sourceUnaware means that this owner suspended the item while the source was not offering it.
-	// It stands in for Fate.IsOutstanding before ledger version 5.
+	// It replaces Fate.IsOutstanding before ledger version 5.
 	sourceUnaware bool
 	// removalDeferred means that the source was told to remove the item and will do so in a
 	// later batch. This cannot be undone.
