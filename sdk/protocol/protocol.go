@@ -17,7 +17,11 @@
 // "inherited" as NETWORK and the descriptor's number as ADDRESS.
 package protocol
 
-import "google.golang.org/grpc"
+import (
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/experimental"
+	"google.golang.org/grpc/mem"
+)
 
 const (
 	// MaxMessageBytes is the maximum size of a message sent to an adapter. Content larger than a
@@ -113,6 +117,13 @@ const (
 	Cookie      = "FAIRLEAD_ADAPTER"
 	CookieValue = "6f1c3f0c-9d52-4c36-a7a5-0d1b7d8e5a10"
 )
+
+// gRPC clears a whole pooled buffer for each message, and its default pool has no size between
+// 32 KiB and 1 MiB. Many full frames and step responses are in that range. The codec's pool can
+// only be replaced for the whole process, and only during initialization.
+func init() {
+	experimental.SetDefaultBufferPool(mem.NewTieredBufferPool(256, 4<<10, 16<<10, 32<<10, 64<<10, 128<<10, 256<<10, 512<<10, 1<<20))
+}
 
 // NewServer creates an adapter's gRPC server with the limits defined in this package.
 func NewServer(opts []grpc.ServerOption) *grpc.Server {
