@@ -35,7 +35,7 @@ func servePlugin(srv *server, log *slog.Logger) (started bool) {
 		VersionedPlugins: wire.ServerPlugins(srv),
 		TLSProvider:      announceCertificate,
 		GRPCServer: func(opts []grpc.ServerOption) *grpc.Server {
-			s := wire.NewServer(append(opts, keepStandardStreams()))
+			s := wire.NewServer(append(opts, keepStandardStreams(), srv.streamWorkers()))
 			grpcServer.Store(s)
 			return s
 		},

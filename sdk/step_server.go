@@ -25,6 +25,9 @@ const (
 	// response is older than responseEvery. The runtime takes silence for a hung step.
 	responseBytes = 256 << 10
 	responseEvery = time.Second
+	// stepWorkers is the number of goroutines that are reused for calls. It does not limit
+	// concurrency: gRPC starts a new goroutine if all of them are busy.
+	stepWorkers = 64
 )
 
 // stepServer implements the Steps gRPC service.
@@ -39,6 +42,15 @@ type stepServer struct {
 
 func newStepServer(types []StepType, log *slog.Logger) *stepServer {
 	return &stepServer{types: types, log: cmp.Or(log, slog.Default()), open: map[string]Step{}}
+}
+
+// streamWorkers makes a plugin with steps reuse goroutines. Each message is a call of its own, and
+// a new goroutine would have to grow its stack several times.
+func (s *stepServer) streamWorkers() grpc.ServerOption {
+	if len(s.types) == 0 {
+		return grpc.EmptyServerOption{}
+	}
+	return grpc.NumStreamWorkers(stepWorkers)
 }
 
 func (s *stepServer) typeOf(name string) (StepType, error) {
