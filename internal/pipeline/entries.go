@@ -9,6 +9,8 @@ import (
 	"os"
 
 	"google.golang.org/protobuf/encoding/protodelim"
+	"google.golang.org/protobuf/encoding/protowire"
+	"google.golang.org/protobuf/proto"
 
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -31,6 +33,7 @@ type entryList struct {
 	path     string // empty while the entries are in memory
 	file     *os.File
 	buffered *bufio.Writer
+	encoded  []byte // reused by write
 }
 
 func (l *entryList) add(e *entry) error {
@@ -57,7 +60,7 @@ func (l *entryList) spill() (err error) {
 		l.path, l.buffered = l.file.Name(), bufio.NewWriterSize(l.file, 64<<10)
 	}
 	for _, e := range l.memory {
-		if _, err := protodelim.MarshalTo(l.buffered, e); err != nil {
+		if err := l.write(e); err != nil {
 			return err
 		}
 	}
@@ -66,13 +69,23 @@ func (l *entryList) spill() (err error) {
 	return nil
 }
 
+// write is like protodelim.MarshalTo, which would allocate a copy of every entry's content.
+func (l *entryList) write(e *entry) (err error) {
+	l.encoded = protowire.AppendVarint(l.encoded[:0], uint64(proto.Size(e)))
+	if l.encoded, err = (proto.MarshalOptions{}).MarshalAppend(l.encoded, e); err != nil {
+		return err
+	}
+	_, err = l.buffered.Write(l.encoded)
+	return err
+}
+
 // finish must be called after the last add, even if that failed.
 func (l *entryList) finish() error {
 	if l.file == nil {
 		return nil
 	}
 	err := errors.Join(l.buffered.Flush(), l.file.Close())
-	l.file, l.buffered = nil, nil
+	l.file, l.buffered, l.encoded = nil, nil, nil
 	if err != nil {
 		return fmt.Errorf("write to the spool: %w", err)
 	}

@@ -28,6 +28,9 @@ const (
 	hangGrace = 10 * time.Second
 )
 
+// errHung cancels a call to a step that has been silent for too long.
+var errHung = errors.New("the step is not responding")
+
 // run is one run of a chain.
 type run struct {
 	Options
@@ -170,10 +173,9 @@ func (s *stage) call(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	hung := s.step.failure("", fmt.Sprintf("timed out after %v and did not stop; its process was killed", s.step.Timeout))
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	silence := time.AfterFunc(s.step.Timeout+hangGrace, func() { cancel(hung) })
+	silence := time.AfterFunc(s.step.Timeout+hangGrace, func() { cancel(errHung) })
 	defer silence.Stop()
 	stream, err := p.Steps().Process(ctx, &adapterpb.ProcessRequest{
 		Id: s.step.id, Inputs: s.inputs, SpoolDir: s.Dir, InlineMax: inlineMax,
@@ -192,9 +194,9 @@ func (s *stage) call(ctx context.Context) error {
 	switch {
 	case errors.Is(err, io.EOF):
 		return nil
-	case errors.Is(context.Cause(ctx), hung):
+	case errors.Is(context.Cause(ctx), errHung):
 		_ = p.Close() // the handler package logs a failure
-		return hung
+		return s.step.failure("", fmt.Sprintf("timed out after %v and did not stop; its process was killed", s.step.Timeout))
 	}
 	return &crashError{s.step, mask.Text(status.Convert(err).Message())}
 }
