@@ -43,7 +43,7 @@ func fixture(t testing.TB, db *sqltest.Database) adaptertest.SourceFixture {
 		Remaining: func(t testing.TB) []string { return db.Column(t, "SELECT name FROM files") },
 		Replace:   replace, Rewrite: replace,
 	}
-	if db.Server != nil {
+	if db.Driver != database.SQLite {
 		f.Proxy = adaptertest.NewProxy(t, db.Connection.Address)
 		f.Down, f.Up, p["address"] = f.Proxy.Down, f.Proxy.Up, f.Proxy.Addr
 	}

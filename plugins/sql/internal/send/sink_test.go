@@ -3,6 +3,7 @@ package send
 import (
 	"database/sql"
 	"fmt"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -130,8 +131,12 @@ func TestAValueThatDoesNotFitSuspends(t *testing.T) {
 			startPort(t, db, "out", settings{"statement": "INSERT INTO documents VALUES (:d)", "parameters": settings{"d": "body"}}).
 				fails(message(`{"a": "\u0000"}`), sdk.IsPermanent, "Unicode")
 		case database.MySQL:
-			startPort(t, db, "out", settings{"statement": "INSERT INTO codes VALUES (:d)", "parameters": settings{"d": "body"}}).
-				fails(message(strings.Repeat("x", 16<<20)), sdk.IsPermanent, "max_allowed_packet")
+			limit, err := strconv.Atoi(db.Column(t, "SELECT @@max_allowed_packet")[0])
+			if err != nil {
+				t.Fatal(err)
+			}
+			startPort(t, db, "out", settings{"statement": "INSERT INTO codes VALUES (:d)", "parameters": settings{"d": "body"}, "max_row_size": 2 * limit}).
+				fails(message(strings.Repeat("x", limit)), sdk.IsPermanent, "max_allowed_packet")
 		}
 		wantColumn(t, db, "SELECT code FROM codes")
 	}, servers...)
@@ -298,8 +303,12 @@ func TestARepeatReturnsTheFirstResponse(t *testing.T) {
 	sqltest.Each(t, func(t *testing.T, db *sqltest.Database) {
 		createTables(t, db)
 		more := settings{"statement": insertPayment + " RETURNING id, amount * 2 AS twice", "rows": "$"}
-		if db.Driver == database.SQLServer {
+		switch db.Driver {
+		case database.SQLServer:
 			more["statement"] = "INSERT INTO payments OUTPUT inserted.id, inserted.amount * 2 AS twice VALUES (:id, :amount)"
+		case database.MySQL: // only MariaDB has RETURNING
+			db.Run(t, "CREATE PROCEDURE pay(i bigint, a bigint) BEGIN INSERT INTO payments VALUES (i, a); SELECT i AS id, a * 2 AS twice; END")
+			more["statement"] = "CALL pay(:id, :amount)"
 		}
 		responds := func(p port, m adaptertest.Message, want string) {
 			t.Helper()
