@@ -134,10 +134,13 @@ var ErrInDoubt = errors.New("the server did not confirm the commit")
 
 // Commit commits tx. The error wraps [ErrInDoubt] unless the server reported a rollback.
 func (db *DB) Commit(tx *sql.Tx) error {
-	err := tx.Commit()
-	if err == nil {
-		return nil
+	if err := tx.Commit(); err != nil {
+		return db.commitError(err)
 	}
+	return nil
+}
+
+func (db *DB) commitError(err error) error {
 	switch db.Classify(err) {
 	case Deadlock, Locked, Duplicate, Rejected:
 		return fmt.Errorf("commit: %w", err)

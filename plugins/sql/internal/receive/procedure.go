@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
-	"database/sql"
 	"errors"
 	"fmt"
 	"sync"
@@ -106,16 +105,15 @@ func (s *procedure) poll(running context.Context) (found bool, err error) {
 	// The transaction lives as long as ctx, so each database call gets a timer instead of a deadline.
 	timer := time.AfterFunc(s.p.Timeout.D(), cancel)
 	defer timer.Stop()
-	tx, err := s.db.BeginTx(ctx, nil)
+	tx, err := s.db.BeginProtected(ctx)
 	if err != nil {
 		return false, s.db.Mark("begin a transaction", err)
 	}
-	defer func() { _ = tx.Rollback() }() // if it fails, the server rolls back when the connection closes
-	var sets []database.Set
-	ended, err := s.db.DetectEnd(ctx, tx, func() (err error) {
-		sets, err = s.db.Read(ctx, tx, s.statement.SQL, nil, maxResult)
-		return err
-	})
+	defer tx.Close()
+	sets, ended, err := tx.Read(ctx, s.statement.SQL, maxResult)
+	if errors.Is(err, database.ErrTriedToEnd) {
+		err = fmt.Errorf("%w, which could lose rows, and was rolled back; remove its transaction statements and any that commit implicitly, such as TRUNCATE", err)
+	}
 	if ended {
 		s.halt(sets, err)
 		return false, nil
@@ -141,7 +139,7 @@ func (s *procedure) poll(running context.Context) (found bool, err error) {
 		return false, fmt.Errorf("procedure was rolled back: %w", err)
 	}
 	timer.Reset(s.p.Timeout.D())
-	if err := s.db.Commit(tx); err != nil {
+	if err := tx.Commit(ctx); err != nil {
 		if err = s.db.Mark("commit procedure", err); whole {
 			err = s.warnOfDuplicates(requests[0], err)
 		}
@@ -259,7 +257,7 @@ func answerError(r sdk.Request, answer sdk.Answer) error {
 
 // keepAlive uses the transaction regularly, so that idle_transaction_timeout ends it only if this
 // process is frozen.
-func (s *procedure) keepAlive(ctx context.Context, tx *sql.Tx) (stop func()) {
+func (s *procedure) keepAlive(ctx context.Context, tx *database.ProtectedTx) (stop func()) {
 	var wg sync.WaitGroup
 	stopCh := make(chan struct{})
 	wg.Go(func() {
@@ -271,7 +269,7 @@ func (s *procedure) keepAlive(ctx context.Context, tx *sql.Tx) (stop func()) {
 				return
 			case <-tick.C:
 				ctx, cancel := s.db.Bound(ctx)
-				_, _ = tx.ExecContext(ctx, "SELECT 1") // the commit reports a lost connection
+				_ = tx.Ping(ctx) // the commit reports a lost connection
 				cancel()
 			}
 		}

@@ -1,6 +1,7 @@
 package receive
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"strings"
@@ -19,7 +20,9 @@ func consuming(t testing.TB, db *sqltest.Database) props {
 	statement := "DELETE FROM orders RETURNING id, note"
 	switch db.Driver {
 	case database.MySQL:
-		db.Run(t, "CREATE PROCEDURE take() BEGIN SELECT id, note FROM orders FOR UPDATE; DELETE FROM orders; END")
+		// MySQL's default settings reject a temporary table in an XA transaction.
+		db.Run(t, `CREATE PROCEDURE take() BEGIN CREATE TEMPORARY TABLE taken (id bigint, note varchar(50));
+			INSERT INTO taken SELECT id, note FROM orders FOR UPDATE; DELETE FROM orders; SELECT * FROM taken; DROP TEMPORARY TABLE taken; END`)
 		statement = "CALL take()"
 	case database.SQLServer:
 		db.Run(t, "CREATE PROCEDURE take AS DELETE FROM orders OUTPUT deleted.id, deleted.note")
@@ -111,11 +114,35 @@ func TestErrorAfterTheRowsFailsTheProcedure(t *testing.T) {
 	}, database.MySQL)
 }
 
+func TestProcedureCannotEndItsTransaction(t *testing.T) {
+	sqltest.Each(t, func(t *testing.T, db *sqltest.Database) {
+		createOrders(t, db, 1)
+		for i, end := range []string{"COMMIT", "START TRANSACTION", "ROLLBACK; DELETE FROM orders", "TRUNCATE orders"} {
+			db.Run(t, fmt.Sprintf("CREATE PROCEDURE take%d() BEGIN SELECT id FROM orders; DELETE FROM orders; %s; END", i, end))
+			h := startEvery(t, db, props{"procedure": fmt.Sprintf("CALL take%d()", i), "key": []string{"id"}, "timeout": "1m"}, time.Hour)
+			wantError(t, errors.New(h.WaitBackingOff("in")), "remove its transaction statements")
+			h.Kill()
+			wantColumn(t, db, "SELECT id FROM orders FOR UPDATE", "1")
+		}
+	}, database.MySQL)
+}
+
 func TestProcedureThatCommitsIsStoppedAndLosesNoRows(t *testing.T) {
+	// A session that is already in a transaction refuses XA, and stands in for a server without it.
+	withoutXA := adapter
+	withoutXA.Receive = sdk.Pushed(func(ctx context.Context, p Properties, env sdk.Env) (sdk.PushedSource, error) {
+		src, err := openProcedure(ctx, p, env)
+		if err == nil {
+			_, err = src.(*procedure).db.ExecContext(ctx, "START TRANSACTION")
+		}
+		return src, err
+	})
 	sqltest.Each(t, func(t *testing.T, db *sqltest.Database) {
 		createOrders(t, db, 1)
 		db.Run(t, "CREATE PROCEDURE take() BEGIN START TRANSACTION; SELECT id FROM orders; DELETE FROM orders; COMMIT; END")
-		h := startEvery(t, db, props{"procedure": "CALL take()", "key": []string{"id"}, "timeout": "1m"}, time.Millisecond)
+		p := db.Properties(props{"procedure": "CALL take()", "key": []string{"id"}, "timeout": "1m", "idle_transaction_timeout": "1h"})
+		h := adaptertest.Start(t, withoutXA, adaptertest.Endpoint{Name: "in", Receive: true, Properties: p, PollEvery: time.Millisecond})
+		h.SetTimeout(patience)
 		first := h.NextRequest("in")
 		insert(t, db, 2)
 		h.Answer(first, sdk.Answer{Outcome: sdk.Unavailable})
