@@ -120,7 +120,8 @@ func (x *tables) arrivedOnce(when string) {
 	x.t.Helper()
 	for _, s := range x.both {
 		eventually(x.t, 2*settledWithin+time.Duration(x.rows)*10*time.Millisecond, func() string {
-			if s.count("COUNT(*) FROM (SELECT id FROM orders WHERE sent = 0 LIMIT 1) o") > 0 {
+			// Starting at the last row avoids a scan of all delivered ones at each check.
+			if s.count("COUNT(*) FROM (SELECT id FROM orders WHERE sent = 0 ORDER BY id DESC LIMIT 1) o") > 0 {
 				return fmt.Sprintf("%s: rows in %s are still pending", when, s.driver)
 			}
 			return ""
