@@ -274,6 +274,9 @@ func (s *session) fromLIST(dir string, parsed []*ftpclient.Entry, lines []string
 		return nil, nil, s.useNames(sample(lost))
 	}
 	told, below, err := s.statNames(dir, missing)
+	if err == nil {
+		told, err = s.withoutVanished(dir, told)
+	}
 	if err != nil && !isRefusal(err) {
 		return nil, nil, err
 	}
@@ -284,10 +287,32 @@ func (s *session) fromLIST(dir string, parsed []*ftpclient.Entry, lines []string
 		}
 		return nil, nil, replyErrorf("cannot parse the server's LIST: %q is missing from it, and SIZE gives no information; sample line: %q; try listing: nlst, or if the line is part of a file name that contains a line break, rename that file", name, sample(lost))
 	}
-	s.end.oddLines.Do(func() {
-		s.end.log.Warn("cannot parse some lines of the server's LIST; using SIZE and MDTM for those files", "line", printable(sample(lost)))
-	})
+	if len(lost) > 0 { // otherwise the files may have arrived after the LIST
+		s.end.oddLines.Do(func() {
+			s.end.log.Warn("cannot parse some lines of the server's LIST; using SIZE and MDTM for those files", "line", printable(sample(lost)))
+		})
+	}
 	return append(entries, told...), below, nil
+}
+
+// withoutVanished removes the entries that have no size because another client, such as another
+// node, has claimed or deleted them since NLST.
+func (s *session) withoutVanished(dir string, entries []entry) ([]entry, error) {
+	if !slices.ContainsFunc(entries, func(e entry) bool { return e.size < 0 }) {
+		return entries, nil
+	}
+	if err := s.ftp.ChangeDir(dir); err != nil { // statNames may have left it
+		return nil, err
+	}
+	names, err := s.nameList()
+	if err != nil && (!isRefusal(err) || outage(err) != nil) {
+		return nil, err
+	}
+	listed := make(map[string]bool, len(names))
+	for _, name := range names {
+		listed[path.Base(name)] = true
+	}
+	return slices.DeleteFunc(entries, func(e entry) bool { return e.size < 0 && !listed[e.name] }), nil
 }
 
 // sizeOf returns the entry's size, or -1 if it is out of range.

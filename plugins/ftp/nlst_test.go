@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/fairlead-io/fairlead/sdk"
@@ -39,6 +40,24 @@ func vms(t *testing.T, features string, more map[string]handler) *scriptedServer
 		handlers[name] = h
 	}
 	return startScripted(t, features, handlers)
+}
+
+// A file arrives after an empty LIST, and another node claims it before SIZE.
+func TestFileThatVanishesAfterNLSTIsNotAnError(t *testing.T) {
+	t.Parallel()
+	for _, later := range []handler{sends(""), says("550 no files found")} {
+		var listed atomic.Bool
+		s := vms(t, "SIZE", map[string]handler{"LIST": sends(""), "NLST": func(c *scriptedConn, arg string) {
+			if listed.Swap(true) {
+				later(c, arg)
+			} else {
+				sends("A.TXT\r\nCLAIMED.TXT\r\n")(c, arg)
+			}
+		}})
+		if got := itemNames(list(t, newSource(t, s.props("timeout", "10s")))); !slices.Equal(got, []string{"A.TXT"}) {
+			t.Errorf("listed %q, want only the file that is still there", got)
+		}
+	}
 }
 
 func TestUnknownLISTFormatFallsBackToNLST(t *testing.T) {
