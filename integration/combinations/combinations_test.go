@@ -93,17 +93,28 @@ func check(t *testing.T, s scenario, o options) {
 		result.dir, file, result.violations[0].kind)
 }
 
-// TestSeeds runs FAIRLEAD_SEEDS generated scenarios, starting with the seed FAIRLEAD_FROM.
+// sharedHTTPSeed has an http location on a host that is not clustered, three nodes, and a kill.
+const sharedHTTPSeed = 1011
+
+// TestSeeds runs FAIRLEAD_SEEDS generated scenarios, starting with the seed FAIRLEAD_FROM. If
+// neither is set, it also runs sharedHTTPSeed.
 func TestSeeds(t *testing.T) {
 	o := optionsFromEnv(t)
 	if _, ok := chosen(t); ok {
 		t.Skip("one scenario is selected, so only TestReplay runs")
 	}
+	var seeds []uint64
+	if os.Getenv("FAIRLEAD_FROM")+os.Getenv("FAIRLEAD_SEEDS") == "" {
+		seeds = append(seeds, sharedHTTPSeed)
+	}
 	from := number(t, "FAIRLEAD_FROM", 0)
 	for i := range number(t, "FAIRLEAD_SEEDS", defaultSeeds) {
-		t.Run(fmt.Sprint(from+i), func(t *testing.T) {
+		seeds = append(seeds, from+i)
+	}
+	for _, seed := range seeds {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
-			check(t, generate(from+i), o)
+			check(t, generate(seed), o)
 		})
 	}
 }

@@ -62,6 +62,8 @@ type input struct {
 	wasSuspended, resumed, discarded bool
 	// rejected: its sender was told that no port has it.
 	rejected bool
+	// message is the ID that its sender was told, if any.
+	message string
 
 	planCache []plan
 }
@@ -159,7 +161,8 @@ func interruptsAt(place string) func(fault) bool {
 func (h *history) reports(kind string, in *input) (n int) {
 	stem := strings.TrimSuffix(in.name, path.Ext(in.name)) // a part's name has its number after this
 	for _, e := range h.events {
-		if e.Kind == kind && (strings.Contains(e.Text, stem) || h.anyTarget(in, func(t target) bool {
+		named := strings.Contains(e.Text, stem) || in.message != "" && strings.Contains(e.Text, in.message) // a request's parts are named by its ID
+		if e.Kind == kind && (named || h.anyTarget(in, func(t target) bool {
 			return t.queued && strings.Contains(e.Text, "port "+t.names[len(t.names)-2]+":")
 		})) {
 			n++

@@ -32,6 +32,12 @@ func askHTTP(conn net.Conn, q *request) answer {
 		return answer{}
 	}
 	defer response.Body.Close()
+	a := answerOf(response, q)
+	a.message = response.Header.Get("Fairlead-Message-Id")
+	return a
+}
+
+func answerOf(response *http.Response, q *request) answer {
 	body, err := io.ReadAll(response.Body)
 	switch status := response.StatusCode; {
 	case err != nil, status == http.StatusConflict, status == http.StatusServiceUnavailable, status == http.StatusGatewayTimeout:

@@ -44,6 +44,8 @@ type request struct {
 // answer is what a sender learns from one attempt. The zero value asks for a repeat.
 type answer struct {
 	accepted bool
+	// message is the ID of the message that the request has become, if the answer has it.
+	message string
 	// rejection is the text of a final refusal.
 	rejection string
 	// err is an answer that the sender should never get.
@@ -63,6 +65,7 @@ type sender struct {
 	attempts      int
 	ordered, down bool
 	rejected      map[int]string
+	messages      map[int]string // the latest message ID, by the request's number
 	err           error
 }
 
@@ -72,7 +75,7 @@ func newSender(protocol wireProtocol, nodes int) (*sender, error) {
 		return nil, err
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	s := &sender{protocol: protocol, port: port, nodes: nodes, release: release, cancel: cancel, rejected: map[int]string{}}
+	s := &sender{protocol: protocol, port: port, nodes: nodes, release: release, cancel: cancel, rejected: map[int]string{}, messages: map[int]string{}}
 	for range connections {
 		s.workers.Go(func() { s.work(ctx) })
 	}
@@ -131,6 +134,13 @@ func (s *sender) takeRejections() map[int]string {
 	return maps.Clone(s.rejected)
 }
 
+// messageOf returns the message ID of a request, or "".
+func (s *sender) messageOf(number int) string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.messages[number]
+}
+
 // withdraw stops repeating a request, as a partner does when an operator has discarded it.
 func (s *sender) withdraw(number int) {
 	s.mu.Lock()
@@ -183,6 +193,9 @@ func (s *sender) record(q *request, a answer) {
 	defer s.mu.Unlock()
 	if a.err != nil && s.err == nil {
 		s.err = errors.Join(fmt.Errorf("unexpected answer to the request for input %d", q.number), a.err)
+	}
+	if a.message != "" {
+		s.messages[q.number] = a.message
 	}
 	i := slices.Index(s.pending, q)
 	if i < 0 {

@@ -54,6 +54,7 @@ func (r *run) scanSources() error {
 		}
 	}
 	r.noteRejections()
+	r.noteMessages()
 	return nil
 }
 
@@ -73,6 +74,15 @@ func (r *run) noteRejections() {
 			if !slices.ContainsFunc(inputs, func(in *input) bool { return r.maySuspend(in, in.put) }) {
 				r.report(suspended, "%v was rejected: %s", inputs[0], why)
 			}
+		}
+	}
+}
+
+// noteMessages copies the message IDs that the senders have learned to their inputs.
+func (r *run) noteMessages() {
+	for _, in := range r.inputs {
+		if s, ok := r.world.places[in.source].(*sender); ok {
+			in.message = s.messageOf(in.file())
 		}
 	}
 }
