@@ -180,6 +180,7 @@ func eventually(t testing.TB, within time.Duration, missing func() string) {
 // broker is a real NATS server with one stream.
 type broker struct {
 	*server
+	js     jetstream.JetStream
 	stream jetstream.Stream
 }
 
@@ -191,11 +192,10 @@ func startBroker(t testing.TB) *broker {
 		t.Fatal(err)
 	}
 	t.Cleanup(nc.Close)
-	js, err := jetstream.New(nc)
-	if err != nil {
+	if b.js, err = jetstream.New(nc); err != nil {
 		t.Fatal(err)
 	}
-	b.stream, err = js.CreateStream(t.Context(), jetstream.StreamConfig{Name: "OUT", Subjects: []string{"out.>"}})
+	b.stream, err = b.js.CreateStream(t.Context(), jetstream.StreamConfig{Name: "OUT", Subjects: []string{"out.>"}})
 	if err != nil {
 		t.Fatal(err)
 	}
