@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-plugin"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
@@ -116,7 +117,11 @@ func (i *instance) describe(ctx context.Context) (*adapterpb.Description, error)
 // callError returns the error for a failed unary call: the process's exit error if it exited,
 // and otherwise the adapter's error.
 func (i *instance) callError(ctx context.Context, what string, err error) error {
-	if ctx.Err() == nil && i.proc.wait(pipesGrace) {
+	wait := pipesGrace
+	if status.Code(err) == codes.Unavailable {
+		wait = exitTimeout // the connection closes first, and on a busy machine long before the exit
+	}
+	if ctx.Err() == nil && i.proc.wait(wait) {
 		return i.proc.exitError(true)
 	}
 	return fmt.Errorf("adapter %s: %s: %s (%s)", i.spec.name, what,
