@@ -48,18 +48,20 @@ func timedOut(err error) bool {
 // Simulate a firewall that silently drops data connections.
 func TestDataConnectionDialTimesOut(t *testing.T) {
 	port := deafPort(t)
-	s := startScripted(t, "MLST", map[string]handler{"EPSV": says(fmt.Sprintf("229 ok (|||%d|)", port))})
+	handlers := map[string]handler{"EPSV": says(fmt.Sprintf("229 ok (|||%d|)", port))}
+	s := startScripted(t, "MLST", handlers)
 	src := newSource(t, s.props("timeout", "200ms"))
 	err := within(t, testWait, func() error { _, err := src.List(testContext(t)); return err })
 	if !timedOut(err) {
 		t.Errorf("error %v, want a timeout", err)
 	}
 
+	s = startScripted(t, "MLST", handlers)
 	src = newSource(t, s.props("timeout", "1h"))
 	ctx, cancel := context.WithCancel(testContext(t))
 	listed := make(chan error, 1)
 	go func() { _, err := src.List(ctx); listed <- err }()
-	waitFor(t, "the attempt to connect", func() bool { return s.count("EPSV") == 2 })
+	waitFor(t, "the attempt to connect", func() bool { return s.count("EPSV") > 0 })
 	cancel()
 	if err := within(t, testWait, func() error { return <-listed }); !errors.Is(err, context.Canceled) {
 		t.Errorf("error %v, want that of the context", err)

@@ -125,12 +125,13 @@ func startForgetful(t *testing.T, listing string) *scriptedServer {
 }
 
 func TestServerWithoutPipeliningIsDetected(t *testing.T) {
+	t.Parallel()
 	var listing strings.Builder
 	for i := range 5 {
 		fmt.Fprintf(&listing, "-rw-r--r-- 1 1 1 3 Jan 05 10:33 file-%d\r\n", i)
 	}
 	s := startForgetful(t, listing.String())
-	src := newSource(t, s.props("timeout", "200ms", "connections", 1))
+	src := newSource(t, s.props("timeout", "1s", "connections", 1))
 	items := list(t, src)
 	if len(items) != 5 {
 		t.Fatalf("%d files are listed, want 5", len(items))

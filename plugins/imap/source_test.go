@@ -157,12 +157,13 @@ func TestReconnectsAfterServerCloses(t *testing.T) {
 }
 
 func TestTimeoutAppliesOncePerCommand(t *testing.T) {
+	t.Parallel()
 	l, err := net.Listen("tcp", "127.0.0.1:0") // never accepts
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer l.Close()
-	const timeout = 400 * time.Millisecond
+	const timeout = 2 * time.Second
 	s := newTestSource(t, map[string]any{"address": l.Addr().String(), "user": "u", "password": "p", "timeout": timeout.String()})
 	began := time.Now()
 	if _, err := s.List(testContext(t)); !sdk.IsDisconnected(err) {

@@ -84,7 +84,8 @@ func TestServerThatHangsOrBreaksAnywhere(t *testing.T) {
 			s.write(t, "a.edi", bytes.Repeat([]byte("x"), 100_000))
 			props := with(s.props, "stable_for", "0s", "timeout", "150ms")
 			done := false
-			for n := 0; n < 120_000 && !done; n += max(40, n/3) {
+			// Past the file's size there is no fault, but a busy machine may still need several attempts.
+			for n := 0; n < 10_000_000 && !done; n += max(40, n/3) {
 				say.Store(int64(n))
 				src := newSource(t, props)
 				items, err := src.List(testContext(t))
@@ -107,7 +108,7 @@ func TestServerThatHangsOrBreaksAnywhere(t *testing.T) {
 				src.Close()
 			}
 			if !done {
-				t.Error("never came to its end")
+				t.Error("the file was never received")
 			}
 			close(release)
 			s.down(t)

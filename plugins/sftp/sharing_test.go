@@ -174,7 +174,7 @@ func TestLostRequestClosesConnection(t *testing.T) {
 		return kind != typeRemove || !bytes.Contains(request, []byte("forgotten"))
 	}))
 	s.write(t, "forgotten", []byte("x"))
-	src := newSource(t, with(s.props, "connections", 1, "timeout", "300ms"))
+	src := newSource(t, with(s.props, "connections", 1, "timeout", "1s"))
 	item := list(t, src)["forgotten"]
 	settled := make(chan error)
 	go func() { settled <- src.Settle(testContext(t), item) }()

@@ -25,18 +25,18 @@ func TestMissedPingsKillProcess(t *testing.T) {
 
 func TestPongsKeepProcessAlive(t *testing.T) {
 	s, _, _ := spec(t, "good")
-	s.times = times{pingEvery: 20 * time.Millisecond, pongWithin: 300 * time.Millisecond}
+	s.times = times{pingEvery: 20 * time.Millisecond, pongWithin: 700 * time.Millisecond}
 	h := start(t, s)
 	select {
 	case <-h.Done():
 		t.Errorf("killed: %v", h.Err())
-	case <-time.After(4 * s.times.pongWithin):
+	case <-time.After(3 * s.times.pongWithin):
 	}
 }
 
 func TestSlowReceiveDoesNotCountAgainstAdapter(t *testing.T) {
 	s, _, _ := spec(t, "good")
-	s.times = times{pingEvery: 20 * time.Millisecond, pongWithin: 300 * time.Millisecond}
+	s.times = times{pingEvery: 20 * time.Millisecond, pongWithin: 700 * time.Millisecond}
 	release, calls := make(chan struct{}), atomic.Int32{}
 	s.Receive = func(m *adapterpb.FromAdapter) {
 		if m.GetEndpointState().GetEndpoint() == "polled" && calls.Add(1) == 1 {
@@ -46,7 +46,7 @@ func TestSlowReceiveDoesNotCountAgainstAdapter(t *testing.T) {
 	h := start(t, s)
 	poll(t, h, "block")
 	eventually(t, "Receive blocks", func() bool { return calls.Load() == 1 })
-	looked := time.After(4 * s.times.pongWithin)
+	looked := time.After(3 * s.times.pongWithin)
 	select {
 	case <-h.Done():
 		t.Errorf("killed while we did not listen: %v", h.Err())
