@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -87,6 +88,9 @@ func (d *delivery) accept(ctx context.Context, content *adapterpb.Content) error
 	whole, err := d.reader.redeem(ctx, content)
 	if err != nil {
 		return err
+	}
+	if !slices.ContainsFunc(whole.GetParts(), func(p *adapterpb.Part) bool { return p.GetSpooled() != "" }) {
+		d.reader.room.free() // or a few small items of unknown size could reserve the whole spool
 	}
 	d.m, d.sourceHash = d.reader.message(whole), hashOfParts(content.GetParts())
 	d.copy.hold(ctx, content)

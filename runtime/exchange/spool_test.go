@@ -4,7 +4,32 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"testing/synctest"
+
+	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
+
+func TestSmallItemOfUnknownSizeHoldsNoSpoolSpace(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, "one")
+		w.fail = func(string, *Message) error { return Unreachable("connection refused") }
+		e, s := w.owner(map[string]PortPolicy{"out": {}})
+		defer e.Close()
+		listing := &adapterpb.Listing{Location: "in", Final: true}
+		for key := range w.items {
+			listing.Items = append(listing.Items, &adapterpb.Item{Key: key, Size: -1})
+		}
+		e.Handle(s, &adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Listing{Listing: listing}})
+		waitIdle()
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		e.cfg.Spool.mu.Lock()
+		defer e.cfg.Spool.mu.Unlock()
+		if used := e.cfg.Spool.used; used != 0 || w.sends["out"] == 0 {
+			t.Errorf("%d bytes are reserved after %d sends, want none after at least one", used, w.sends["out"])
+		}
+	})
+}
 
 // The spool may be a mount point, which cannot be removed, so it must be emptied in place.
 func TestSpoolIsEmptiedAndNotReplaced(t *testing.T) {
