@@ -198,10 +198,11 @@ func (x *Fate) GetRequest() (r *RequestKey) {
 
 // IsOutstanding reports whether a broker may still redeliver an item that was suspended.
 func (x *Fate) IsOutstanding() bool {
-	for range x.detail(outstandingNumber) {
-		return true // false is not encoded
+	var v uint64
+	for b := range x.detail(outstandingNumber) {
+		v, _ = protowire.ConsumeVarint(b)
 	}
-	return false
+	return v != 0
 }
 
 // GetName returns the display name of a suspended item.
