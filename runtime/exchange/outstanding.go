@@ -69,12 +69,8 @@ func (r *redeliveries) isExpectedLocked(k *knownItem, now time.Time) bool {
 	return k.fate.IsOutstanding() && age < pushedGrace && min(age, now.Sub(r.stalled)) < settledGrace
 }
 
-// postponesLocked reports whether it is too early to act on a failed recall. A resumed item may still
-// be redelivered. A discarded item is about to be forgotten, so any offer of it that waits at another
-// node has to be stale first.
+// postponesLocked reports whether it is too early to act on a failed recall, because a resumed item may
+// still be redelivered.
 func (r *redeliveries) postponesLocked(k *knownItem, now time.Time) bool {
-	if k.fate.GetState() != pb.Fate_DISCARDED {
-		return k.fate.GetState() == pb.Fate_INTENDED && r.isExpectedLocked(k, now)
-	}
-	return r.loc.Shared && now.Sub(time.UnixMilli(k.fate.Details().GetAcknowledgedAtMs())) < staleAfter
+	return k.fate.GetState() == pb.Fate_INTENDED && r.isExpectedLocked(k, now)
 }

@@ -118,23 +118,3 @@ func TestADiscardOutlastsAFailoverBeforeTheVerdict(t *testing.T) {
 		}
 	})
 }
-
-func TestASecondOfferOfADiscardedItemIsNotDelivered(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		w := newSharedWorld(t, "x")
-		w.noRecall = true
-		a, b := w.join("a", retrying(0)), w.join("b", retrying(0))
-		b.e.Hold("in", "busy")
-		b.offer("x")
-		w.setFail(portRefuses)
-		a.offer("x")
-		waitIdle()
-		w.setFail(nil)
-		w.command(a.e, pb.OrderItems_DISCARD, "", "x")
-		time.Sleep(janitorInterval)
-		b.e.Hold("in", "")
-		time.Sleep(5 * settledGrace)
-		w.wantArrivals(0)
-		w.wantEmptyLedger("after the grace period")
-	})
-}

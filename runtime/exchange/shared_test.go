@@ -327,7 +327,7 @@ func TestADiscardedItemThatIsSubmittedAgainAtAnotherNodeIsNew(t *testing.T) {
 		a, b := w.join("a", retrying(0)), w.join("b", retrying(0))
 		w.setFail(func(string, *Message) error { return &AdapterError{adapterpb.Error_PERMANENT, "no"} })
 		a.offer("x")
-		time.Sleep(staleAfter + time.Second)
+		waitIdle()
 		w.setFail(nil)
 		w.commandWithoutRefresh(pb.OrderItems_DISCARD, "", "x")
 		b.offer("x")

@@ -56,7 +56,7 @@ func NextFate(now *pb.Fate, c *pb.FateChange, epoch uint64, atMs int64) (*pb.Fat
 		}
 		return next, err
 	case *pb.FateChange_Acknowledged:
-		return acknowledged(now, atMs), nil
+		return acknowledged(now), nil
 	case *pb.FateChange_Adopt:
 		return adopted(now, k.Adopt, epoch, atMs), nil
 	case *pb.FateChange_Settled:
@@ -193,12 +193,12 @@ func suspend(now *pb.Fate, s *pb.Suspend) (*pb.Fate, error) {
 }
 
 // acknowledged returns the fate of an item that its broker no longer redelivers.
-func acknowledged(now *pb.Fate, atMs int64) *pb.Fate {
+func acknowledged(now *pb.Fate) *pb.Fate {
 	if !now.IsOutstanding() {
 		return now
 	}
 	next := clone(now)
-	changeDetails(next, func(d *pb.FateDetails) { d.Outstanding, d.AcknowledgedAtMs = false, atMs })
+	changeDetails(next, func(d *pb.FateDetails) { d.Outstanding = false })
 	if next.State == pb.Fate_SUSPENDED {
 		next.PackDetails()
 	}

@@ -8243,11 +8243,9 @@ type FateDetails struct {
 	Request *RequestKey `protobuf:"bytes,30,opt,name=request,proto3" json:"request,omitempty"`
 	// Since version 5: the item was suspended, and its source has not confirmed a verdict since. A
 	// broker may therefore redeliver it to any node, whatever an operator decides in the meantime.
-	Outstanding bool `protobuf:"varint,31,opt,name=outstanding,proto3" json:"outstanding,omitempty"`
-	// Since version 5: when outstanding was cleared.
-	AcknowledgedAtMs int64 `protobuf:"varint,32,opt,name=acknowledged_at_ms,json=acknowledgedAtMs,proto3" json:"acknowledged_at_ms,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	Outstanding   bool `protobuf:"varint,31,opt,name=outstanding,proto3" json:"outstanding,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *FateDetails) Reset() {
@@ -8383,13 +8381,6 @@ func (x *FateDetails) GetOutstanding() bool {
 		return x.Outstanding
 	}
 	return false
-}
-
-func (x *FateDetails) GetAcknowledgedAtMs() int64 {
-	if x != nil {
-		return x.AcknowledgedAtMs
-	}
-	return 0
 }
 
 var File_runtime_ledger_ledgerpb_ledger_proto protoreflect.FileDescriptor
@@ -9187,7 +9178,7 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\tDELIVERED\x10\x02\x12\r\n" +
 	"\tSUSPENDED\x10\x03\x12\v\n" +
 	"\aSETTLED\x10\x04\x12\r\n" +
-	"\tDISCARDED\x10\x05J\x04\b\b\x10\tJ\x04\b\v\x10\x10J\x04\b\x11\x10\x12\"\x86\x06\n" +
+	"\tDISCARDED\x10\x05J\x04\b\b\x10\tJ\x04\b\v\x10\x10J\x04\b\x11\x10\x12\"\xd8\x05\n" +
 	"\vFateDetails\x12\x1b\n" +
 	"\torder_key\x18\b \x01(\tR\borderKey\x12\x12\n" +
 	"\x04name\x18\v \x01(\tR\x04name\x12F\n" +
@@ -9205,8 +9196,7 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\bfailures\x18\x1c \x03(\v2\".fairlead.ledger.v1.MessageFailureR\bfailures\x12/\n" +
 	"\x05parts\x18\x1d \x01(\v2\x19.fairlead.ledger.v1.PartsR\x05parts\x128\n" +
 	"\arequest\x18\x1e \x01(\v2\x1e.fairlead.ledger.v1.RequestKeyR\arequest\x12 \n" +
-	"\voutstanding\x18\x1f \x01(\bR\voutstanding\x12,\n" +
-	"\x12acknowledged_at_ms\x18  \x01(\x03R\x10acknowledgedAtMs\x1a:\n" +
+	"\voutstanding\x18\x1f \x01(\bR\voutstanding\x1a:\n" +
 	"\fContextEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01*E\n" +
