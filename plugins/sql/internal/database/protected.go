@@ -7,12 +7,17 @@ import (
 	"database/sql/driver"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/go-sql-driver/mysql"
 )
 
 // mySQLWrongXAState is the error for a statement that would end an XA transaction.
 const mySQLWrongXAState = 1399
+
+// mySQLNoXA lists the errors of a server or session that cannot use XA: a syntax error, an unknown
+// variable, an unsupported feature, and a transaction that has already begun.
+var mySQLNoXA = []uint16{1064, 1193, 1235, 1400}
 
 // ErrTriedToEnd is wrapped by the error of a statement that a [ProtectedTx] stopped.
 var ErrTriedToEnd = errors.New("it tried to start, commit or roll back a transaction")
@@ -56,7 +61,7 @@ func (t *ProtectedTx) startXA(ctx context.Context) error {
 	if err == nil {
 		_, err = t.conn.ExecContext(ctx, "XA START "+t.xid)
 	}
-	if _, refused := errors.AsType[*mysql.MySQLError](err); refused {
+	if e, ok := errors.AsType[*mysql.MySQLError](err); ok && slices.Contains(mySQLNoXA, e.Number) {
 		t.xid, err = "", nil
 	}
 	return err
