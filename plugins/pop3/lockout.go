@@ -21,7 +21,10 @@ const (
 var errLocked = sdk.Busy(errors.New("waiting for another session to release the mailbox"))
 
 // lockout is a series of logins that have found the maildrop locked.
-type lockout struct{ first, last time.Time }
+type lockout struct {
+	first, last time.Time
+	reported    bool
+}
 
 // beginInTurn is begin, but returns errLocked while another reader has its turn.
 func (s *source) beginInTurn(ctx context.Context) error {
@@ -32,12 +35,13 @@ func (s *source) beginInTurn(ctx context.Context) error {
 	if r := (*refusal)(nil); !s.props.SessionLock || !errors.As(err, &r) || !r.locked() {
 		return err
 	}
-	if s.lockout.first.IsZero() {
-		s.lockout.first = time.Now()
+	now := time.Now()
+	if !s.lockout.reported && now.Sub(s.lockout.last) >= maxLockout { // the location was not trying meanwhile
+		s.lockout.first = now
 	}
-	if time.Since(s.lockout.first) >= maxLockout {
+	if s.lockout.reported = now.Sub(s.lockout.first) >= maxLockout; s.lockout.reported {
 		return err
 	}
-	s.lockout.last = time.Now()
+	s.lockout.last = now
 	return errLocked
 }

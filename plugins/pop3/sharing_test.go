@@ -33,7 +33,12 @@ func TestSessionLockHoldsUntilReadEmailsAreDeleted(t *testing.T) {
 			t.Errorf("the other location's listing: %v, want it to wait for its turn", err)
 		}
 	}
-	other.lockout = lockout{first: time.Now().Add(-maxLockout)}
+	longAgo := time.Now().Add(-maxLockout)
+	other.lockout = lockout{first: longAgo, last: longAgo}
+	if _, err := other.List(testContext(t)); !sdk.IsBusy(err) {
+		t.Errorf("after a long pause: %v, want it to wait for its turn", err)
+	}
+	other.lockout = lockout{first: longAgo, last: time.Now().Add(-lockedRetryDelay)}
 	_, err := other.List(testContext(t))
 	if mailtest.Contains(t, err, "locked by another session"); !sdk.IsDisconnected(err) {
 		t.Errorf("after a long lockout: %v, want the location to back off", err)
@@ -43,7 +48,7 @@ func TestSessionLockHoldsUntilReadEmailsAreDeleted(t *testing.T) {
 	if left := mustList(t, other, 1); left[0].Key != items[2].Key {
 		t.Errorf("the other location sees %s, want %s", left[0].Key, items[2].Key)
 	}
-	if n := server.commands("AUTH"); n != 4 {
-		t.Errorf("%d logins, want one for the first location and three for the other", n)
+	if n := server.commands("AUTH"); n != 5 {
+		t.Errorf("%d logins, want one for the first location and four for the other", n)
 	}
 }
