@@ -13,6 +13,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/pause"
 )
 
 // heldPort is an additional send port whose destination answers when the test lets it.
@@ -53,7 +54,9 @@ func (s *site) removeAddressDuringRequest(t *testing.T) error {
 	tasks.Go(func() { _ = destination.Serve(listener) })
 
 	before := strings.Replace(fmt.Sprintf(floatingDeployment, s.out), "to: [archive]", "to: [held]", 1) + heldPort
-	must(t, s.c.Deploy(ctx, "floating.yaml", before))
+	if err := s.c.Deploy(ctx, "floating.yaml", before); err != nil {
+		return err
+	}
 	owner := s.settled(t)
 	answered := make(chan error, 1)
 	tasks.Go(func() { _, err := post(ctx, floating4, uuid.NewString(), floatingWithin/4); answered <- err })
@@ -62,7 +65,12 @@ func (s *site) removeAddressDuringRequest(t *testing.T) error {
 	case err := <-answered:
 		return errors.Join(errors.New("the request did not reach the destination"), err)
 	}
-	tasks.Go(func() { _ = s.c.Deploy(ctx, "floating.yaml", strings.Replace(before, floating4+", ", "", 1)) }) // its effect is awaited below
+	tasks.Go(func() { // its effect is awaited below
+		after := strings.Replace(before, floating4+", ", "", 1)
+		for s.c.Deploy(ctx, "floating.yaml", after) != nil && pause.For(ctx, askWithin) {
+			t.Log("the deployment without the address failed; retrying")
+		}
+	})
 	await.Success(t, floatingWithin, func() error {
 		if ready(owner, "/hosts/"+host) && runAll(fmt.Sprintf("ip -n %s route get %s from %s", space(owner), hubAddress, floating4)) == nil {
 			return fmt.Errorf("node %d has neither started to drain nor removed the address", owner)
