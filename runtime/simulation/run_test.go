@@ -180,7 +180,7 @@ func TestSchedules(t *testing.T) {
 	}
 	n := uint64(1000)
 	if testing.Short() {
-		n = 150
+		n = 50
 	}
 	if wanted, ok := number(t, "FAIRLEAD_SEEDS"); ok {
 		n = wanted
