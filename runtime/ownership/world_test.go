@@ -69,18 +69,21 @@ type simNode struct {
 	boot     int    // number of process starts
 	proof    []byte // proof of death for its current process
 	gaveUp   error
-	holder   *LeaseHolder
-	coord    *Coordinator
-	stop     context.CancelFunc
-	leave    context.CancelFunc // triggers a clean shutdown
-	gone     chan struct{}      // closed when the lease holder has exited
-	done     sync.WaitGroup
+	// start replaces holder and coord while goroutines of other and earlier processes still run.
+	// Only the test's goroutine may read them without the lock.
+	holder *LeaseHolder
+	coord  *Coordinator
+	stop   context.CancelFunc
+	leave  context.CancelFunc // triggers a clean shutdown
+	gone   chan struct{}      // closed when the lease holder has exited
+	done   sync.WaitGroup
 }
 
 // simWork acts from Begin until Kill or Drain, while the lease is valid, like a handler that
 // checks the lease itself.
 type simWork struct {
 	n      *simNode
+	holder *LeaseHolder
 	tenure Tenure
 	lease  *Lease
 	failed chan string
@@ -129,6 +132,7 @@ func (n *simNode) start() {
 	staying, leave := context.WithCancel(ctx)
 	log := slog.New(slog.NewTextHandler(io.Discard, nil))
 	n.w.mu.Lock()
+	defer n.w.mu.Unlock()
 	n.up, n.stop, n.leave = true, stop, leave
 	n.machine, n.subs, n.works = ledger.NewMachine(), map[chan struct{}]bool{}, map[string]*simWork{}
 	n.leaderCh, n.gaveUp = make(chan bool, 1), nil
@@ -136,9 +140,9 @@ func (n *simNode) start() {
 	boot := n.boot
 	n.proof = fmt.Appendf(nil, "%s died as process %d", n.name, boot)
 	certifier := ledger.Certifier(n.proof)
-	n.w.mu.Unlock()
-	n.coord = NewCoordinator(CoordinatorConfig{Log: n, TTL: n.ttl, Profile: n.ttl.String(), Lease: leaseOf, Plan: n.plan, Digest: n.digest, Now: n.now, Logger: log})
-	n.holder = NewLeaseHolder(LeaseHolderConfig{
+	coord := NewCoordinator(CoordinatorConfig{Log: n, TTL: n.ttl, Profile: n.ttl.String(), Lease: leaseOf, Plan: n.plan, Digest: n.digest, Now: n.now, Logger: log})
+	var holder *LeaseHolder
+	holder = NewLeaseHolder(LeaseHolderConfig{
 		Replica: n, TTL: n.ttl, Profile: n.ttl.String(), Digest: n.digest, Now: n.now, Logger: log,
 		Session: func(id string) *pb.Session {
 			return &pb.Session{Incarnation: id, Node: n.name, Certifier: certifier, Machine: ledger.MachineVersion}
@@ -163,14 +167,14 @@ func (n *simNode) start() {
 			}
 			return n.propose(ctx, c)
 		},
-		Begin: func(t Tenure, l *Lease) Work { return n.begin(t, l, boot) },
+		Begin: func(t Tenure, l *Lease) Work { return n.begin(t, l, holder, boot) },
 		Successor: func(h Handover) (*pb.Placement, int64) {
 			var d placement.Decision
 			n.View(func(s *pb.State) { d = placement.Elsewhere(n.plan(s), h.Group, n.name) })
 			return &pb.Placement{Group: h.Group, Node: d.Node, Incarnation: d.Incarnation, Reason: d.Reason}, 0
 		},
 		Renewed: func(time.Duration) {
-			left := n.holder.Lease().Left()
+			left := holder.Lease().Left()
 			n.w.mu.Lock()
 			defer n.w.mu.Unlock()
 			n.left = left
@@ -182,13 +186,14 @@ func (n *simNode) start() {
 		},
 		DrainTimeout: func(string) time.Duration { return 100 * time.Millisecond },
 	})
+	n.coord, n.holder = coord, holder
 	if n.sabotage != nil && boot == 1 {
 		n.sabotage(n)
 	}
-	n.done.Go(func() { n.coord.Run(ctx) })
+	n.done.Go(func() { coord.Run(ctx) })
 	gone := make(chan struct{})
 	n.gone = gone
-	n.done.Go(func() { defer close(gone); n.holder.Run(staying, 5*time.Second) })
+	n.done.Go(func() { defer close(gone); holder.Run(staying, 5*time.Second) })
 	n.done.Go(func() { n.replicate(ctx, boot) })
 }
 
@@ -355,8 +360,8 @@ func (n *simNode) toLeader() *simNode {
 
 func (n *simNode) renew(ctx context.Context, r LeaseRequest) (LeaseGrant, error) {
 	n.w.mu.Lock()
-	mute, refused, late := n.mute, n.refused, n.late
-	if n.silent {
+	mute, refused, late, silent := n.mute, n.refused, n.late, n.silent
+	if silent {
 		r = LeaseRequest{Incarnation: r.Incarnation}
 	}
 	n.w.mu.Unlock()
@@ -371,8 +376,11 @@ func (n *simNode) renew(ctx context.Context, r LeaseRequest) (LeaseGrant, error)
 	if l == nil || !pause.For(ctx, late+n.w.delay(30*time.Millisecond)) {
 		return LeaseGrant{}, errNoLeader
 	}
-	grant, err := l.coord.Grant(ctx, r)
-	if n.silent {
+	n.w.mu.Lock()
+	coord := l.coord
+	n.w.mu.Unlock()
+	grant, err := coord.Grant(ctx, r)
+	if silent {
 		grant.TTL = 0
 	}
 	if !pause.For(ctx, n.w.delay(30*time.Millisecond)) || n.toLeader() != l {
@@ -407,10 +415,10 @@ func (n *simNode) plan(s *pb.State) placement.Cluster {
 	return c
 }
 
-func (n *simNode) begin(t Tenure, l *Lease, boot int) Work {
+func (n *simNode) begin(t Tenure, l *Lease, holder *LeaseHolder, boot int) Work {
 	n.w.mu.Lock()
 	defer n.w.mu.Unlock()
-	work := &simWork{n: n, tenure: t, lease: l, failed: make(chan string, 1)}
+	work := &simWork{n: n, holder: holder, tenure: t, lease: l, failed: make(chan string, 1)}
 	if work.ended = !n.up || n.boot != boot; !work.ended {
 		n.works[t.Group] = work
 	}
@@ -419,9 +427,9 @@ func (n *simNode) begin(t Tenure, l *Lease, boot int) Work {
 
 func (s *simWork) Kill() error {
 	// Work that is being killed may query the lease holder.
-	s.n.holder.Lease().Valid()
-	s.n.holder.Incarnation()
-	s.n.holder.Counts()
+	s.holder.Lease().Valid()
+	s.holder.Incarnation()
+	s.holder.Counts()
 	s.n.w.mu.Lock()
 	defer s.n.w.mu.Unlock()
 	if s.unkillable {
