@@ -194,6 +194,10 @@ func (w *wire) begin(onWrite func()) {
 
 // Write implements net.Conn.
 func (w *wire) Write(b []byte) (int, error) {
+	// net/http may not have noticed the close yet, and the first write would put the message in doubt.
+	if err := w.readError(); err != nil && !w.written.Load() {
+		return 0, err
+	}
 	w.written.Store(true)
 	if f := w.onWrite.Load(); f != nil {
 		(*f)()

@@ -81,6 +81,19 @@ func TestNoResendWhenAReusedConnectionBreaks(t *testing.T) {
 	}
 }
 
+// net/http marks a connection as closed a moment after reading from it has failed.
+func TestNoRequestFollowsTheEndOfReading(t *testing.T) {
+	server := serve(t, nil)
+	s := newSink(t, server.URL)
+	s.pool.maxIdle = time.Hour
+	expect(t, s, message("1"), delivered)
+	s.pool.idle[0].wire.endRead(io.EOF)
+	expect(t, s, message("2"), delivered)
+	if seen := server.requests(); len(seen) != 2 || seen[0].RemoteAddr == seen[1].RemoteAddr {
+		t.Errorf("got %d requests, want 2 on different connections", len(seen))
+	}
+}
+
 func TestClosedConnections(t *testing.T) {
 	server := serve(t, nil)
 	s := newSink(t, server.URL)
