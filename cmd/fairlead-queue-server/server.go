@@ -26,6 +26,7 @@ type queues struct {
 	janitor  *janitor
 	quota    *quota
 	trust    trust
+	swept    sweep
 	apps     *applications
 	// adminPassword is the password of the system account. It never leaves this process.
 	adminPassword string

@@ -7,6 +7,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -113,13 +114,34 @@ func (t *trust) forget(key string) {
 	delete(t.accepted, key)
 }
 
+// sweep records the last time that routes with invalid certificates were closed.
+type sweep struct {
+	at     time.Time
+	routes map[uint64]bool // the routes that NATS listed then, by ID
+}
+
+// missed reports whether a route was still opening during the sweep. It may have passed the TLS
+// handshake with a certificate that is no longer valid.
+func (s sweep) missed(r *server.RouteInfo) bool { return !r.Start.After(s.at) && !s.routes[r.Rid] }
+
 // closeUntrusted closes the connections to servers whose certificates are no longer valid. NATS
 // closes a route only when a reload pins a set of keys that excludes the route's key, so the
 // valid keys are pinned briefly. A server with a new certificate reconnects within a second.
 func (q *queues) closeUntrusted(now time.Time) error {
+	open, err := q.ns.Routez(nil)
+	if err != nil {
+		return err
+	}
 	valid, invalid := q.trust.review(now)
-	if len(invalid) == 0 {
+	if len(invalid) == 0 && !slices.ContainsFunc(open.Routes, q.swept.missed) {
 		return nil
+	}
+	q.swept.routes = map[uint64]bool{}
+	for _, r := range open.Routes {
+		q.swept.routes[r.Rid] = true
+	}
+	if len(invalid) > 0 {
+		q.swept.at = time.Now()
 	}
 	for _, pinned := range []server.PinnedCertSet{valid, nil} {
 		o, err := q.options(q.settings)

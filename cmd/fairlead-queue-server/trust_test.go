@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bufio"
 	"crypto/tls"
 	"fmt"
 	"slices"
@@ -33,12 +34,15 @@ func certify(t *testing.T, s *queueserver.Settings, ca *authority.Authority) {
 	s.CA, s.Cert, s.Key = ca.PEM(), pem, pem
 }
 
-// awaitRoutes waits until a server is connected to exactly these others.
-func awaitRoutes(t *testing.T, q *queues, want string) {
+// awaitRoutes waits until a server is connected to exactly the wanted servers. Meanwhile, it runs the
+// periodic certificate check on that server and on its peers.
+func awaitRoutes(t *testing.T, q *queues, want string, peers ...*queues) {
 	t.Helper()
 	eventually(t, time.Minute, func() string {
-		if err := q.closeUntrusted(time.Now()); err != nil {
-			t.Fatal(err)
+		for _, each := range append([]*queues{q}, peers...) {
+			if err := each.closeUntrusted(time.Now()); err != nil {
+				t.Fatal(err)
+			}
 		}
 		routes, err := q.ns.Routez(&server.RoutezOptions{})
 		if err != nil {
@@ -80,7 +84,7 @@ func TestInvalidCertificateEndsOpenRoutes(t *testing.T) {
 			}
 			awaitRoutes(t, servers[0], "b")
 			awaitRoutes(t, servers[1], "a")
-			awaitRoutes(t, servers[2], "")
+			awaitRoutes(t, servers[2], "", servers[:2]...)
 
 			c, err := tls.X509KeyPair(servers[2].settings.Cert, servers[2].settings.Key)
 			if err != nil {
@@ -96,5 +100,49 @@ func TestInvalidCertificateEndsOpenRoutes(t *testing.T) {
 				t.Error("a new connection with the invalid certificate was answered")
 			}
 		})
+	}
+}
+
+// NATS lists a route only after the TLS handshake and the other server's INFO.
+func TestRevocationEndsRouteThatWasStillOpening(t *testing.T) {
+	ca, settings := newAuthority(t), three(t, "a", "b", "c")
+	a, c := settings[0], settings[2]
+	certify(t, &a, ca)
+	certify(t, &c, ca)
+	q := startServer(t, a)
+
+	pair, err := tls.X509KeyPair(c.Cert, c.Key)
+	if err != nil {
+		t.Fatal(err)
+	}
+	conn, err := tls.Dial("tcp", a.Listen, &tls.Config{Certificates: []tls.Certificate{pair}, InsecureSkipVerify: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	_ = conn.SetDeadline(time.Now().Add(time.Minute))
+	if _, err := bufio.NewReader(conn).ReadString('\n'); err != nil {
+		t.Fatalf("the valid certificate was not accepted: %v", err)
+	}
+	fmt.Fprintf(conn, `CONNECT {"name":"C","cluster":%q,"user":%q,"pass":%q}`+"\r\n", c.Cluster, routeUser, c.RoutePassword)
+
+	a.Revoked = map[string]time.Time{"c": time.Now()}
+	if err := q.change(a); err != nil {
+		t.Fatal(err)
+	}
+	awaitRoutes(t, q, "")
+
+	fmt.Fprintf(conn, `INFO {"server_id":"C","server_name":"c","cluster":%q,"proto":1}`+"\r\n", c.Cluster)
+	eventually(t, time.Minute, func() string {
+		if q.ns.NumRoutes() == 0 {
+			return "the route is not open"
+		}
+		return ""
+	})
+	if err := q.closeUntrusted(time.Now()); err != nil {
+		t.Fatal(err)
+	}
+	if n := q.ns.NumRoutes(); n != 0 {
+		t.Errorf("%d routes of the removed node are still open", n)
 	}
 }
