@@ -298,9 +298,10 @@ func (r *rabbit) survivesRestart(t *testing.T) {
 
 // stream keeps sending concurrent messages to a port until it is stopped.
 type stream struct {
-	ctx context.Context
-	t   *testing.T
-	s   sdk.Sink
+	ctx    context.Context
+	cancel context.CancelFunc
+	t      *testing.T
+	s      sdk.Sink
 	// sure means that no message may be in doubt.
 	sure bool
 	wg   sync.WaitGroup
@@ -312,10 +313,13 @@ type stream struct {
 	// refused counts the messages that the broker did not accept, and doubted those that may
 	// have arrived.
 	refused, doubted int
+	lastRefusal      error
 }
 
 func startStream(ctx context.Context, t *testing.T, s sdk.Sink, sure bool) *stream {
-	st := &stream{ctx: ctx, t: t, s: s, sure: sure}
+	ctx, cancel := context.WithCancel(ctx)
+	t.Cleanup(cancel)
+	st := &stream{ctx: ctx, cancel: cancel, t: t, s: s, sure: sure}
 	for range 3 {
 		st.wg.Go(st.send)
 	}
@@ -336,6 +340,7 @@ func (st *stream) send() {
 			st.confirmed = append(st.confirmed, id)
 		case sdk.IsDisconnected(err):
 			st.refused++
+			st.lastRefusal = err
 		default:
 			st.doubted++
 			// A known limit: go-amqp keeps sending if the session window closes during a transfer,
@@ -372,7 +377,11 @@ func (st *stream) awaitRefusal() {
 // end waits for the last messages, and returns those that were confirmed.
 func (st *stream) end() []string {
 	st.ending.Store(true)
+	limit := time.AfterFunc(3*waitTimeout, st.cancel)
 	st.wg.Wait()
+	if !limit.Stop() {
+		st.t.Fatalf("the port did not recover within %v; last refusal: %v", 3*waitTimeout, st.lastRefusal)
+	}
 	return slices.Sorted(slices.Values(st.confirmed))
 }
 

@@ -132,6 +132,10 @@ func (s *steps) finish(t *testing.T, late *amqpLocation, forgets bool) {
 func (r *rabbit) inject(t *testing.T, what fault) {
 	user := r.user(t)
 	all := []*steps{r.startSteps(t, "amqp", user, what.doubts), r.startSteps(t, "amqp1", user, what.doubts)}
+	if what.forgets {
+		// Mnesia buffers its log, so a kill can lose the queues that were just declared.
+		r.eval(t, `case mnesia:system_info(is_running) of yes -> ok = mnesia:sync_log(); _ -> ok end.`)
+	}
 	for _, s := range all {
 		s.answer()
 	}
