@@ -120,8 +120,8 @@ type sweep struct {
 	routes map[uint64]bool // the routes that NATS listed then, by ID
 }
 
-// missed reports whether a route was still opening during the sweep. It may have passed the TLS
-// handshake with a certificate that is no longer valid.
+// missed reports whether a route was still opening during the sweep. Its certificate may have been
+// revoked after the TLS handshake.
 func (s sweep) missed(r *server.RouteInfo) bool { return !r.Start.After(s.at) && !s.routes[r.Rid] }
 
 // closeUntrusted closes the connections to servers whose certificates are no longer valid. NATS
