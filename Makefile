@@ -13,7 +13,10 @@ DEPLOYMENTS ?= 100
 SCENARIOS ?= 500
 SEEDS    ?= 100000
 SOAK     ?= 30m
+BASE     ?= HEAD
+COUNT    ?= 3
 
+GOTESTSUM_VERSION  := v1.13.0
 GOLANGCI_LINT      := v2.15.0
 PROTOC_GEN_GO      := v1.36.12
 PROTOC_GEN_GO_GRPC := v1.6.2
@@ -30,16 +33,13 @@ export GOFLAGS := $(strip $(filter-out $(BUILD_FLAGS),$(shell $(GO) env GOFLAGS)
 export CGO_ENABLED := 0
 BUILD := $(GO) build -ldflags '-s -w -X main.version=$(VERSION) -X main.commit=$(COMMIT)'
 
-# SUMMARY runs one `go test` for each `--` that follows it. `make lint` runs vet.
-SUMMARY := $(GO) run ./internal/testsummary -go $(GO)
-UNIT    := $$($(GO) list ./... | grep -v /integration)
-# Integration packages run one at a time, because some keep every core busy on purpose. Their
-# results are not cached, because Go cannot see all that the programs they start depend on.
-SERIAL  := -p 1 -count=1
+# internal/testrun chooses the tests, and gotestsum runs them. `make lint` runs vet.
+export GOTESTSUM := $(TOOLS)/gotestsum-$(GOTESTSUM_VERSION)
+TESTRUN := GO=$(GO) $(GO) run ./internal/testrun $(TESTFLAGS)
 
 .DEFAULT_GOAL := all
 .PHONY: all packages demo bench vuln generate fuzz chaos soak clean servers bin/fairlead
-.PHONY: test test-short test-all test-long test-protocol1 test-race lint lint-go lint-python lint-workflows
+.PHONY: check test test-short test-all test-long test-protocol1 test-race lint lint-go lint-python lint-workflows
 
 # all: bin/fairlead, and in bin/adapters one fairlead-adapter-NAME per folder in plugins/, the queue
 # server and the demo
@@ -67,38 +67,31 @@ demo: all
 
 # test: the short tests, the compatibility checks and one failover of real processes; needs no root
 # and installs nothing
-test: all
-	@$(SUMMARY) -- -vet=off -short -timeout 10m $(UNIT) \
-		-- -vet=off -short -timeout 10m $(SERIAL) ./integration/compat \
-		-- -vet=off -short -timeout 10m $(SERIAL) -run '^TestANewOwnerKnowsWhatWasDone$$' ./integration/crash
-	@echo "Not run, to save time: the rest of integration/, and the race detector. make test-all runs them and the skipped tests."
+test: all $(GOTESTSUM)
+	@$(TESTRUN) short
 
 test-short: test
 
-# test-all: what `make test` leaves out; continues after a failed step
-test-all: all
-	@failed=; for step in servers test-long test-protocol1 test-race; do \
-		echo "== make $$step"; start=$$(date +%s); \
-		$(MAKE) --no-print-directory -o all $$step || failed="$$failed $$step"; \
-		echo "== make $$step took $$(($$(date +%s) - start))s"; \
-	done; \
-	if [ -n "$$failed" ]; then echo "test-all failed in:$$failed" >&2; exit 1; fi
+# test-race: the same, with the packages outside integration/ under the race detector; needs a C compiler
+test-race: all $(GOTESTSUM)
+	@$(TESTRUN) -race short
 
-# test-long: without -short, integration/ and the packages in which `make test` may have skipped or
-# shortened a test
-test-long: all
-	@long=$$(GO=$(GO) .ci/long-packages) && \
-	$(SUMMARY) -- -vet=off -timeout 30m $$(echo "$$long" | grep -v /integration) \
-		-- -vet=off -timeout 30m $(SERIAL) ./integration/...
+# test-long: the tests without -short, integration/ included
+test-long: all $(GOTESTSUM)
+	@$(TESTRUN) long
 
 # test-protocol1: the boundary between runtime and adapters, with version 1 of the adapter protocol
-test-protocol1:
-	@FAIRLEAD_ADAPTER_PROTOCOL=1 $(SUMMARY) -- -vet=off -timeout 30m ./runtime/handler ./runtime/host ./sdk/...
+test-protocol1: $(GOTESTSUM)
+	@$(TESTRUN) protocol1
 
-# test-race: the short tests outside integration/ under the race detector; needs a C compiler.
-# By default, every process built with -race sleeps for a second when it exits.
-test-race:
-	@GORACE=atexit_sleep_ms=0 CGO_ENABLED=1 $(SUMMARY) -- -vet=off -race -short -timeout 20m $(UNIT)
+# test-all: test-race, the tests that it skipped or shortened, and test-protocol1
+test-all: all servers $(GOTESTSUM)
+	@$(TESTRUN) -race short long protocol1
+
+# check: lint, and the tests that the changes since BASE (HEAD) affect, the short ones COUNT (3)
+# times under the race detector
+check: lint all $(GOTESTSUM)
+	@$(TESTRUN) -base $(BASE) -count $(COUNT) affected
 
 # servers: unpack the real servers that tests use, from Debian's packages, where that is possible
 servers:
@@ -220,6 +213,9 @@ clean:
 $(TOOLS)/golangci-lint-$(GOLANGCI_LINT):
 	$(call tool,github.com/golangci/golangci-lint/v2/cmd/golangci-lint@$(GOLANGCI_LINT))
 
+$(GOTESTSUM):
+	$(call tool,gotest.tools/gotestsum@$(GOTESTSUM_VERSION))
+
 $(TOOLS)/protoc-gen-go-$(PROTOC_GEN_GO):
 	$(call tool,google.golang.org/protobuf/cmd/protoc-gen-go@$(PROTOC_GEN_GO))
 
@@ -237,7 +233,7 @@ $(TOOLS)/govulncheck-$(GOVULNCHECK):
 
 define tool
 	@mkdir -p $(TOOLS)
-	GOBIN=$(TOOLS)/new $(GO) install $(1)
-	mv $(TOOLS)/new/* $@
-	@rmdir $(TOOLS)/new
+	GOBIN=$@.new $(GO) install $(1)
+	mv $@.new/* $@
+	@rmdir $@.new
 endef

@@ -18,6 +18,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/fairlead-io/fairlead/internal/itemcontext"
+	"github.com/fairlead-io/fairlead/internal/testsize"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -160,10 +161,7 @@ func liveHeap() int64 {
 }
 
 func TestManyPartsUseFlatMemory(t *testing.T) {
-	count := 100_000
-	if testing.Short() {
-		count = 2000
-	}
+	count := testsize.Pick(t, 2000, 100_000)
 	const totalBytes, maxGrowth = 16 << 20, 6 << 20
 	padding, before := strings.Repeat(" ", totalBytes/count), liveHeap()
 	measure := func(where string, n int) {

@@ -20,9 +20,6 @@ func atEveryServer(t *testing.T, test func(t *testing.T, dir string, props map[s
 			test(t, s.Dir, s.props)
 		})
 	}
-	if testing.Short() {
-		return
-	}
 	everyRealServer(t, func(t *testing.T, s *realServer) { test(t, s.Dir, s.props) })
 }
 

@@ -17,9 +17,6 @@ func atEveryServer(t *testing.T, test func(t *testing.T, dir string, props map[s
 		s := startServer(t)
 		test(t, s.Dir, s.props)
 	})
-	if testing.Short() {
-		return
-	}
 	t.Run("OpenSSH", func(t *testing.T) {
 		dir, props := startOpenSSH(t)
 		test(t, dir, props)

@@ -99,7 +99,7 @@ func TestLimitsOfStepFiles(t *testing.T) {
 		}
 	}
 	if testing.Short() {
-		return
+		t.Skip("slow: the rest compresses several MiB")
 	}
 	if err := parse(4, text); err != nil {
 		t.Error(err)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
+	"github.com/fairlead-io/fairlead/internal/testsize"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
@@ -189,10 +190,8 @@ func record(t *testing.T, seed uint64, calls int, stale bool) (history []porcupi
 const checkWithin = 30 * time.Second
 
 func TestLedgerIsLinearizable(t *testing.T) {
-	first, runs, calls := uint64(time.Now().UnixNano()), uint64(60), 150
-	if testing.Short() {
-		runs, calls = 8, 100
-	}
+	first := uint64(time.Now().UnixNano())
+	runs, calls := testsize.Pick(t, 8, uint64(60)), testsize.Pick(t, 100, 150)
 	if given := os.Getenv("FAIRLEAD_SEED"); given != "" {
 		var err error
 		if first, err = strconv.ParseUint(given, 10, 64); err != nil {

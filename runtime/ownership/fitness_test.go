@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/testsize"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
@@ -36,10 +37,7 @@ func mixedProfiles(t *testing.T, seed uint64, setUp func(*simNode)) (doubles int
 }
 
 func TestMixedProfilesNeverOverlap(t *testing.T) {
-	seeds := uint64(200)
-	if testing.Short() {
-		seeds = 40
-	}
+	seeds := testsize.Pick(t, 40, uint64(200))
 	for seed := range seeds {
 		if doubles := mixedProfiles(t, seed, slow); doubles > 0 {
 			t.Fatalf("seed %d: two nodes acted for one group at %d moments", seed, doubles)

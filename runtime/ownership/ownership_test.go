@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/testsize"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
@@ -130,10 +131,7 @@ func (w *world) move() {
 }
 
 func TestSingleOwnerUnderRandomFaults(t *testing.T) {
-	seeds := 300
-	if testing.Short() {
-		seeds = 40
-	}
+	seeds := testsize.Pick(t, 40, 300)
 	for seed := range uint64(seeds) {
 		if doubles := schedule(t, seed, nil); doubles > 0 {
 			t.Fatalf("seed %d: two nodes acted for one group at %d moments", seed, doubles)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/testsize"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
@@ -40,10 +41,7 @@ func changingProfiles(t *testing.T, seed uint64, forgetful bool) (doubles int) {
 }
 
 func TestSingleOwnerWhileProfileChanges(t *testing.T) {
-	seeds := uint64(150)
-	if testing.Short() {
-		seeds = 30
-	}
+	seeds := testsize.Pick(t, 30, uint64(150))
 	for seed := range seeds {
 		if doubles := changingProfiles(t, seed, false); doubles > 0 {
 			t.Fatalf("seed %d: two nodes acted for one group at %d moments", seed, doubles)

@@ -15,6 +15,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/testsize"
 )
 
 // Schedules run in workers, which are single-threaded processes of this test binary. Otherwise a
@@ -172,16 +174,13 @@ func number(t *testing.T, name string) (n uint64, ok bool) {
 	return n, true
 }
 
-// TestSchedules runs FAIRLEAD_SEEDS schedules (1000, with -short 150), beginning with seed
+// TestSchedules runs FAIRLEAD_SEEDS schedules (1000, with -short 50), beginning with seed
 // FAIRLEAD_FROM (0).
 func TestSchedules(t *testing.T) {
 	if _, ok := number(t, "FAIRLEAD_SEED"); ok {
 		t.Skip("FAIRLEAD_SEED is set, so only TestSeed runs")
 	}
-	n := uint64(1000)
-	if testing.Short() {
-		n = 50
-	}
+	n := testsize.Pick(t, 50, uint64(1000))
 	if wanted, ok := number(t, "FAIRLEAD_SEEDS"); ok {
 		n = wanted
 	}

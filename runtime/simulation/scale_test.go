@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/testsize"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 )
 
@@ -32,10 +33,7 @@ func (w *world) finish(t *testing.T) {
 }
 
 func TestFiftyMembersStayStable(t *testing.T) {
-	calm := 2 * time.Minute
-	if testing.Short() {
-		calm = 10 * time.Second
-	}
+	calm := testsize.Pick(t, 10*time.Second, 2*time.Minute)
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(plan{seed: 50, nodes: 50, voters: 5, groups: groupNames(100), idle: true})
 		defer w.finish(t)

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/fairlead-io/fairlead/internal/testsize"
 	"github.com/fairlead-io/fairlead/sdk/steptest"
 )
 
@@ -64,7 +65,7 @@ func TestSchema(t *testing.T) {
 		`{"id":"A","lines":[{"amount":9007199254740993}]}`:   "/lines/0/amount: the message does not match the schema: must be at most 9007199254740992",
 		`{"id":1,"x":1,"day":"","lines":[{"amount":0.001}]}`: "'x' not allowed; at /day: is not a valid date; at /id: got number, want string; and 1 more",
 	}
-	if !testing.Short() {
+	if large := testsize.Pick(t, false, true); large {
 		messages["["+strings.Repeat("0,", maxDocumentValues)+"0]"] = "500000 values"
 		messages[`"`+strings.Repeat("x", maxDocumentBytes)+`"`] = "16 MiB"
 	}

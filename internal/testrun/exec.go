@@ -1,0 +1,93 @@
+package main
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"time"
+)
+
+// execCommand is the argument with which go test calls this program to start each test binary.
+const execCommand = "exec"
+
+// execPlan tells those calls about the job.
+type execPlan struct {
+	Job, Root string
+	Filters   map[string]string
+}
+
+// execFlag saves a job's plan and returns the flag that makes go test use it.
+func execFlag(j job) (string, error) {
+	self, err := os.Executable()
+	if err != nil {
+		return "", err
+	}
+	root, err := os.Getwd()
+	if err != nil {
+		return "", err
+	}
+	plan, err := json.Marshal(execPlan{Job: j.name, Root: root, Filters: j.filters})
+	if err != nil {
+		return "", err
+	}
+	file := filepath.Join(root, resultsDir, "plan")
+	return fmt.Sprintf(`-exec="%s" %s "%s"`, self, execCommand, file), os.WriteFile(file, plan, 0o644)
+}
+
+// execTest runs a test binary with its package's filter, and returns an exit status.
+func execTest(planFile string, command []string) int {
+	if err := runTestBinary(planFile, command); err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		return 1
+	}
+	return 0
+}
+
+func runTestBinary(planFile string, command []string) error {
+	var plan execPlan
+	text, err := os.ReadFile(planFile)
+	if err != nil {
+		return err
+	}
+	if err := json.Unmarshal(text, &plan); err != nil {
+		return err
+	}
+	dir, err := os.Getwd()
+	if err != nil {
+		return err
+	}
+	dir = filepath.ToSlash(strings.TrimPrefix(dir, plan.Root+string(filepath.Separator)))
+	if filter := plan.Filters[dir]; filter != "" {
+		command = append(command, filter)
+	}
+	cmd := exec.Command(command[0], command[1:]...)
+	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
+	// Only the race detector needs cgo. Programs that tests build share make's compiled packages.
+	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
+	start := time.Now()
+	if err := cmd.Start(); err != nil {
+		return err
+	}
+	exit := cmd.Wait()
+	times, err := os.OpenFile(filepath.Join(filepath.Dir(planFile), "times.txt"), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644)
+	if err != nil {
+		return errors.Join(exit, err)
+	}
+	cpu := cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
+	_, err = fmt.Fprintf(times, "%6.1fs elapsed %6.1fs CPU  %-9s %s\n", time.Since(start).Seconds(), cpu.Seconds(), plan.Job, dir)
+	return errors.Join(exit, err, times.Close())
+}
+
+// pattern returns a value for -run or -skip that matches exactly these tests and their subtests.
+func pattern(tests []string) string {
+	alternatives := make([]string, len(tests))
+	for i, name := range tests {
+		alternatives[i] = "^" + strings.ReplaceAll(regexp.QuoteMeta(name), "/", "$/^") + "$"
+	}
+	return strings.Join(alternatives, "|")
+}

@@ -1,0 +1,94 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"slices"
+)
+
+// job is one run of go test.
+type job struct {
+	name             string
+	dirs, flags, env []string
+	race             bool
+	// filters holds a flag for the test binary of each directory. The flags of go test itself
+	// would apply to all packages, which have tests of the same name.
+	filters map[string]string
+}
+
+// runner runs jobs and collects their results, which it keeps in resultsDir.
+type runner struct {
+	out     io.Writer
+	results *results
+	jobs    int
+}
+
+func newRunner(out io.Writer, all packages, allowed skipRules, resume bool) (*runner, error) {
+	if len(all) == 0 {
+		return nil, errors.New("no packages found; run this in the root of the module")
+	}
+	if !resume {
+		if err := os.RemoveAll(resultsDir); err != nil {
+			return nil, err
+		}
+	}
+	earlier, _ := filepath.Glob(resultsDir + "/*.json") // the pattern is valid
+	r := &runner{out: out, results: newResults(all[0].Module.Path, allowed), jobs: len(earlier)}
+	for _, file := range earlier {
+		if _, err := r.results.read(file); err != nil {
+			return nil, err
+		}
+	}
+	return r, os.MkdirAll(resultsDir, 0o755)
+}
+
+// run returns an error only if the job's results are unknown. Failed tests are results.
+func (r *runner) run(j job) error {
+	if len(j.dirs) == 0 {
+		return nil
+	}
+	r.jobs++
+	events := fmt.Sprintf("%s/%02d-%s.json", resultsDir, r.jobs, j.name)
+	wrapper, err := execFlag(j)
+	if err != nil {
+		return err
+	}
+	// Most tests wait more than they compute, so more of them run than there are cores.
+	width := 2 * runtime.GOMAXPROCS(0)
+	args := []string{
+		"--format=pkgname", "--format-icons=text", "--format-hide-empty-pkg", "--hide-summary=skipped", "--jsonfile=" + events, "--raw-command", "--",
+		goTool(), "test", "-json", "-vet=off", "-count=1", "-timeout=20m", wrapper, fmt.Sprint("-p=", width), "-parallel=4",
+	}
+	env := slices.Concat(os.Environ(), j.env)
+	if j.race {
+		args = append(args, "-race")
+		// By default, every process built with -race sleeps for a second when it exits.
+		env = append(env, "CGO_ENABLED=1", "GORACE=atexit_sleep_ms=0")
+	}
+	args = append(args, j.flags...)
+	for _, dir := range j.dirs {
+		args = append(args, "./"+dir)
+	}
+	fmt.Fprintf(r.out, "\n-- %s tests\n", j.name)
+	cmd := exec.Command(cmp.Or(os.Getenv("GOTESTSUM"), "gotestsum"), args...)
+	cmd.Env, cmd.Stdout, cmd.Stderr = env, r.out, r.out
+	before := len(r.results.failures())
+	exit := cmd.Run()
+	started, err := r.results.read(events)
+	switch {
+	case err != nil:
+		return errors.Join(exit, err)
+	case len(r.results.failures()) > before:
+	case exit != nil:
+		r.results.broken = append(r.results.broken, fmt.Sprintf("%s tests: %v", j.name, exit))
+	case started == 0:
+		r.results.broken = append(r.results.broken, j.name+" tests: ran no tests")
+	}
+	return nil
+}
