@@ -11,11 +11,12 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 )
 
 // baseline returns the option that starts a cluster from another build. FAIRLEAD_BASELINE names
 // that build's bin directory.
-func baseline(b *testing.B) func(*cluster.Config) {
+func baseline(b *testing.B) testcluster.Option {
 	b.Helper()
 	bin := os.Getenv("FAIRLEAD_BASELINE")
 	if bin == "" {
@@ -52,12 +53,12 @@ const smallFiles = 2000
 
 // smallFileRound starts a node, and returns a function that has it move files of 10 KiB. from is
 // file or ftp.
-func smallFileRound(b *testing.B, from, to string, options ...func(*cluster.Config)) func() time.Duration {
+func smallFileRound(b *testing.B, from, to string, options ...testcluster.Option) func() time.Duration {
 	b.Helper()
 	source, in := dropFolder(b, from)
 	destination, out := dropFolder(b, to)
-	c := startCluster(b, 1, options...)
-	deploy(b, c, fmt.Sprintf(`
+	c := testcluster.Start(b, 1, options...)
+	c.MustDeploy(b, fmt.Sprintf(`
 hosts: {h: {clustered: true}}
 receive_locations:
   in: {host: h, adapter: %s, endpoint: {%s, stable_for: 0s}, schedule: {every: %s}, max_in_flight: 64, to: [out]}

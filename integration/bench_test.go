@@ -22,6 +22,8 @@ import (
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
 	"github.com/fairlead-io/fairlead/integration/servers"
+	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -39,7 +41,7 @@ import (
 const manualPolling = time.Hour
 
 // poll returns a function that triggers a poll of a location.
-func poll(c *cluster.Cluster, location string) func(ctx context.Context) error {
+func poll(c *testcluster.Cluster, location string) func(ctx context.Context) error {
 	return func(ctx context.Context) error {
 		client, err := c.Nodes[0].Client()
 		if err != nil {
@@ -80,7 +82,7 @@ const usualLog = "EXTRA=log_ftp_protocol=NO"
 // directory.
 type receiveBench struct {
 	src         *server
-	c           *cluster.Cluster
+	c           *testcluster.Cluster
 	dst         string
 	connections int
 	files, size int
@@ -91,8 +93,8 @@ func newReceiveBench(b *testing.B, connections, files, size int) *receiveBench {
 	r := &receiveBench{src: startServer(b, "vsftpd", usualLog), dst: b.TempDir(), connections: connections, files: files, size: size}
 	r.src.folder(b, "out")
 	r.src.folder(b, "plain")
-	r.c = startCluster(b, 1)
-	deploy(b, r.c, fmt.Sprintf(`
+	r.c = testcluster.Start(b, 1)
+	r.c.MustDeploy(b, fmt.Sprintf(`
 hosts:
   intake: {clustered: true}
 receive_locations:
@@ -399,17 +401,17 @@ func BenchmarkFTPReceiveOneGiB(b *testing.B) {
 // checks.
 func awaitEmpty(b testing.TB, path string, within time.Duration) {
 	b.Helper()
-	eventually(b, within, func() string {
+	await.Success(b, within, func() error {
 		dir, err := os.Open(path)
 		if err != nil {
-			return err.Error()
+			return err
 		}
 		defer dir.Close()
 		left, err := dir.Readdirnames(1)
 		if errors.Is(err, io.EOF) {
-			return ""
+			return nil
 		}
-		return fmt.Sprintf("%s still has %q (%v)", path, left, err)
+		return fmt.Errorf("%s still has %q (%v)", path, left, err)
 	})
 }
 
@@ -472,7 +474,7 @@ func ticks(field string) time.Duration {
 }
 
 // memory returns the combined resident memory of the runtime and its plugins, in MiB.
-func memory(tb testing.TB, c *cluster.Cluster) float64 {
+func memory(tb testing.TB, c *testcluster.Cluster) float64 {
 	all, err := c.Nodes[0].Processes()
 	if err != nil {
 		tb.Fatal(err)
@@ -501,7 +503,7 @@ func resident(pid int) float64 {
 }
 
 // watchMemory records peak memory use until stop is called.
-func watchMemory(b *testing.B, c *cluster.Cluster) (stop func() float64) {
+func watchMemory(b *testing.B, c *testcluster.Cluster) (stop func() float64) {
 	ctx, cancel := context.WithCancel(b.Context())
 	done := make(chan struct{})
 	most := 0.0

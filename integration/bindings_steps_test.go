@@ -3,11 +3,12 @@ package integration
 import (
 	"encoding/json"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"runtime"
 	"strings"
 	"testing"
+
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 )
 
 // mappedBindings maps orders to invoices, routes by the resulting type, and sends invoices zipped.
@@ -43,8 +44,8 @@ const mapProgram = "#!/bin/sh\ngrep -q s0:Invoice \"$1\" && sed s/Order/Invoice/
 
 // importDir is a directory in which a user imports bindings and tries the result.
 type importDir struct {
-	t        *testing.T
-	bin, dir string
+	t   *testing.T
+	dir string
 }
 
 func (d importDir) write(name, content string) {
@@ -61,8 +62,8 @@ func (d importDir) write(name, content string) {
 func (d importDir) fairlead(wantCode int, input string, args ...string) string {
 	d.t.Helper()
 	var stderr strings.Builder
-	cmd := exec.CommandContext(d.t.Context(), filepath.Join(d.bin, "fairlead"), args...)
-	cmd.Dir, cmd.Stdin, cmd.Stderr = d.dir, strings.NewReader(input), &stderr
+	cmd := testcluster.NewCLI(d.t, d.dir).Command(args...)
+	cmd.Stdin, cmd.Stderr = strings.NewReader(input), &stderr
 	out, err := cmd.Output()
 	if cmd.ProcessState.ExitCode() != wantCode {
 		d.t.Fatalf("fairlead %v: %v, want exit status %d\n%s%s", args, err, wantCode, out, &stderr)
@@ -90,11 +91,12 @@ func (d importDir) try(endpoint, message string, wantCode int, want string) {
 }
 
 func TestImportedStepsRouteByMessageType(t *testing.T) {
+	t.Parallel()
 	if testing.Short() || runtime.GOOS == "windows" {
 		t.Skip("needs the built programs and a shell")
 	}
 	const order = `<Order xmlns="urn:acme"/>`
-	d := importDir{t, filepath.Join(repo(t), "bin"), t.TempDir()}
+	d := importDir{t, t.TempDir()}
 	d.write("programs/biztalk-map", mapProgram)
 
 	// Without the stylesheet, the import is valid, but lets nothing through.

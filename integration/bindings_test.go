@@ -9,8 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fairlead-io/fairlead/demo/cluster"
 	"github.com/fairlead-io/fairlead/demo/ftpd"
+	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/bindings"
 )
@@ -47,6 +48,7 @@ const exported = `<?xml version="1.0" encoding="utf-16"?>
 
 // A node accepts a deployment imported from BizTalk bindings, and the deployment moves files.
 func TestImportedBindingsAreDeployed(t *testing.T) {
+	t.Parallel()
 	partner, disk := t.TempDir(), t.TempDir()
 	for _, dir := range []string{filepath.Join(partner, "in"), filepath.Join(disk, "orders"), filepath.Join(disk, "back")} {
 		if err := os.Mkdir(dir, 0o755); err != nil {
@@ -64,7 +66,7 @@ func TestImportedBindingsAreDeployed(t *testing.T) {
 	}()
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
-	c := startCluster(t, 1)
+	c := testcluster.Start(t, 1)
 
 	// Larger bindings are only validated, because their servers do not exist here.
 	others := map[string]string{"estate.xml": "../runtime/bindings/testdata/estate.xml", "sample.xml": "../../shared/reference/bindings-sample.xml"}
@@ -76,32 +78,32 @@ func TestImportedBindingsAreDeployed(t *testing.T) {
 			t.Fatal(err)
 		}
 		made := imported(ctx, t, c, disk, name, string(data))
-		eventually(t, time.Minute, func() string {
-			if err := through(ctx, c, func(ctx context.Context, n *api.Client) error {
+		await.Success(t, time.Minute, func() error {
+			if err := c.CallAny(ctx, func(ctx context.Context, n *api.Client) error {
 				_, err := n.Deploy(ctx, api.DeployRequest{Name: name + ".yaml", Source: made, DryRun: true})
 				return err
 			}); err != nil {
-				return fmt.Sprintf("%s: %v", name, err)
+				return fmt.Errorf("%s: %w", name, err)
 			}
-			return ""
+			return nil
 		})
 	}
 
 	host, port, _ := strings.Cut(server.Addr(), ":")
-	deploy(t, c, imported(ctx, t, c, disk, "edi.xml", strings.NewReplacer("HOST", host, "PORT", port).Replace(exported)), "edi-host")
-	if err := os.WriteFile(filepath.Join(disk, "orders", "Order 1.XML"), []byte("<order/>"), 0o644); err != nil {
+	c.MustDeploy(t, imported(ctx, t, c, disk, "edi.xml", strings.NewReplacer("HOST", host, "PORT", port).Replace(exported)), "edi-host")
+	if err := testcluster.PutFile(filepath.Join(disk, "orders", "Order 1.XML"), []byte("<order/>"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, time.Minute, func() string {
+	await.Success(t, time.Minute, func() error {
 		if content, err := os.ReadFile(filepath.Join(disk, "back", "Order 1.XML")); err != nil || string(content) != "<order/>" {
-			return fmt.Sprintf("the file did not come back: %q, %v", content, err)
+			return fmt.Errorf("the file did not come back: %q, %v", content, err)
 		}
-		return ""
+		return nil
 	})
 }
 
 // imported converts bindings to a deployment and creates the secrets that it references.
-func imported(ctx context.Context, t *testing.T, c *cluster.Cluster, disk, name, text string) string {
+func imported(ctx context.Context, t *testing.T, c *testcluster.Cluster, disk, name, text string) string {
 	t.Helper()
 	export, err := bindings.Read([]bindings.File{{Name: name, Data: []byte(text)}})
 	if err != nil {
@@ -112,11 +114,11 @@ func imported(ctx context.Context, t *testing.T, c *cluster.Cluster, disk, name,
 		t.Fatal(err)
 	}
 	for _, s := range made.Secrets {
-		eventually(t, time.Minute, func() string { // the node is starting
-			if err := through(ctx, c, func(ctx context.Context, n *api.Client) error { return n.SetSecret(ctx, s.Name, "of the partner") }); err != nil {
-				return err.Error()
+		await.Success(t, time.Minute, func() error { // the node is starting
+			if err := c.CallAny(ctx, func(ctx context.Context, n *api.Client) error { return n.SetSecret(ctx, s.Name, "of the partner") }); err != nil {
+				return err
 			}
-			return ""
+			return nil
 		})
 	}
 	return made.Deployment

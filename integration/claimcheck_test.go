@@ -3,6 +3,7 @@ package integration
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -13,6 +14,8 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/fairlead-io/fairlead/demo/natsd"
+	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 )
 
 // claimBroker is a broker with one stream.
@@ -42,9 +45,10 @@ func claimBroker(t *testing.T) (string, jetstream.Stream) {
 // A message above the broker's size limit is stored through a file port. The consumer of the
 // claim can find the file from the claim's body and from the receive location's properties.
 func TestLargeMessagesUseClaimCheck(t *testing.T) {
+	t.Parallel()
 	broker, stream := claimBroker(t)
 	in, contents, told := t.TempDir(), t.TempDir(), t.TempDir()
-	deploy(t, startCluster(t, 1), fmt.Sprintf(`
+	testcluster.Start(t, 1).MustDeploy(t, fmt.Sprintf(`
 hosts: {h: {clustered: true}}
 receive_locations:
   files: {host: h, adapter: file, endpoint: {directory: %q, stable_for: 0s}, schedule: {every: 100ms}, to: [erp]}
@@ -56,14 +60,14 @@ send_ports:
 routes: [{when: '"claim.name" in context', to: [told]}]
 `, in, contents, told, broker), "h")
 	large := bytes.Repeat([]byte("0123456789abcdef"), 3<<16) // three times what the broker accepts
-	if err := os.WriteFile(filepath.Join(in, "large.bin"), large, 0o644); err != nil {
+	if err := testcluster.PutFile(filepath.Join(in, "large.bin"), large, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, time.Minute, func() string {
+	await.Success(t, time.Minute, func() error {
 		if found, _ := filepath.Glob(filepath.Join(told, "*.bin")); len(found) == 0 {
-			return "no claim came back from the broker"
+			return errors.New("no claim came back from the broker")
 		}
-		return ""
+		return nil
 	})
 	m, err := stream.GetMsg(t.Context(), 1)
 	if err != nil {
@@ -88,9 +92,10 @@ routes: [{when: '"claim.name" in context', to: [told]}]
 // A second location retrieves the full message and removes the file. Small messages bypass the
 // claim check.
 func TestClaimCheckRestoresLargeMessages(t *testing.T) {
+	t.Parallel()
 	broker, _ := claimBroker(t)
 	in, contents, out := t.TempDir(), t.TempDir(), t.TempDir()
-	deploy(t, startCluster(t, 1), fmt.Sprintf(`
+	testcluster.Start(t, 1).MustDeploy(t, fmt.Sprintf(`
 hosts: {h: {clustered: true}}
 receive_locations:
   files: {host: h, adapter: file, endpoint: {directory: %q, stable_for: 0s}, schedule: {every: 100ms}, to: [erp]}
@@ -106,19 +111,19 @@ send_ports:
 		sent[fmt.Sprintf("large%d.bin", i)] = bytes.Repeat([]byte(fmt.Sprintf("%016d", i)), 3<<16) // three times what the broker accepts
 	}
 	for name, content := range sent {
-		if err := os.WriteFile(filepath.Join(in, name), content, 0o644); err != nil {
+		if err := testcluster.PutFile(filepath.Join(in, name), content, 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
-	eventually(t, time.Minute, func() string {
+	await.Success(t, time.Minute, func() error {
 		for name, want := range sent {
 			if got, err := os.ReadFile(filepath.Join(out, name)); err != nil || !bytes.Equal(got, want) {
-				return fmt.Sprintf("%s: %d bytes, %v; want %d", name, len(got), err, len(want))
+				return fmt.Errorf("%s: %d bytes, %v; want %d", name, len(got), err, len(want))
 			}
 		}
 		if left, _ := filepath.Glob(filepath.Join(contents, "*.bin")); len(left) > 0 {
-			return fmt.Sprintf("%d files of claims are left", len(left))
+			return fmt.Errorf("%d files of claims are left", len(left))
 		}
-		return ""
+		return nil
 	})
 }

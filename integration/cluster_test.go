@@ -5,20 +5,19 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
-	"time"
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 )
 
 // All traffic between nodes uses mutual TLS here: Raft, leases, and content forwarded from the
 // receiving node to the sending node.
 func TestCrossNodeDeliveryOverMutualTLS(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs the built binaries")
-	}
-	c := startCluster(t, 3, func(cfg *cluster.Config) { cfg.TLS = true })
+	t.Parallel()
+	c := testcluster.Start(t, 3, testcluster.TLS)
 	in, out := t.TempDir(), t.TempDir()
-	deploy(t, c, fmt.Sprintf(`
+	c.MustDeploy(t, fmt.Sprintf(`
 hosts:
   intake: {clustered: true, preferred_owners: [node-a]}
   delivery: {clustered: true, preferred_owners: [node-b]}
@@ -32,11 +31,11 @@ receive_locations:
 send_ports:
   partner: {host: delivery, adapter: file, endpoint: {directory: %q, name: "{{file.name}}"}}
 `, in, out), "intake", "delivery")
-	if a := owner(t, c, "intake", ""); a == owner(t, c, "delivery", "") {
+	if a := c.AwaitOwner(t, "intake", ""); a == c.AwaitOwner(t, "delivery", "") {
 		if _, err := c.Move(t.Context(), "delivery", ""); err != nil { // a node was late
 			t.Fatal(err)
 		}
-		owner(t, c, "delivery", a)
+		c.AwaitOwner(t, "delivery", a)
 	}
 	files := cluster.Files(3, 40, 3<<20) // some are large enough to be spooled
 	for _, f := range files {
@@ -47,11 +46,11 @@ send_ports:
 			t.Fatal(err)
 		}
 	}
-	eventually(t, 30*time.Second, func() string {
+	await.Success(t, await.Limit, func() error {
 		if have := len(finalNames(t, out)); have != len(files) {
-			return fmt.Sprintf("%d of %d files arrived", have, len(files))
+			return fmt.Errorf("%d of %d files arrived", have, len(files))
 		}
-		return ""
+		return nil
 	})
 	var hashes []string
 	for _, name := range finalNames(t, out) {

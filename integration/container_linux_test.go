@@ -2,6 +2,7 @@ package integration
 
 import (
 	"context"
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -11,27 +12,26 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
 // A node runs as PID 1 with only the files from packaging/Containerfile, and shuts down cleanly
 // when signaled.
 func TestContainerIsSelfContained(t *testing.T) {
-	if os.Getuid() != 0 || exec.Command("unshare", "--net", "--pid", "--fork", "--mount-proc", "true").Run() != nil {
+	t.Parallel()
+	if testing.Short() || os.Getuid() != 0 || exec.Command("unshare", "--net", "--pid", "--fork", "--mount-proc", "true").Run() != nil {
 		t.Skip("needs root, and a machine that permits namespaces")
 	}
-	root, err := os.MkdirTemp("", "fl-box-") // short, because of the socket
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer os.RemoveAll(root)
+	root := testcluster.TempDir(t)
 	for _, dir := range []string{"proc", "tmp", "run/fairlead", "var/lib/fairlead", "usr/bin", "usr/lib/fairlead/adapters", "etc/fairlead", "in", "out"} {
 		if err := os.MkdirAll(filepath.Join(root, dir), 0o755); err != nil {
 			t.Fatal(err)
 		}
 	}
 	for from, to := range map[string]string{"bin/fairlead": "usr/bin/fairlead", "bin/adapters/fairlead-adapter-file": "usr/lib/fairlead/adapters/fairlead-adapter-file", "packaging/node-container.yaml": "etc/fairlead/node.yaml"} {
-		data, err := os.ReadFile(filepath.Join(repo(t), from))
+		data, err := os.ReadFile(filepath.Join(testcluster.Root(t), from))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -56,25 +56,25 @@ func TestContainerIsSelfContained(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer node.Close()
-	eventually(t, time.Minute, func() string {
+	await.Success(t, time.Minute, func() error {
 		if _, err := node.Deploy(ctx, api.DeployRequest{Source: `
 hosts: {mover: {clustered: true}}
 receive_locations:
   in: {host: mover, adapter: file, endpoint: {directory: /in, stable_for: 0s}, schedule: {every: 100ms}, to: [out]}
 send_ports:
   out: {host: mover, adapter: file, endpoint: {directory: /out, name: "{{file.name}}"}}`}); err != nil {
-			return err.Error()
+			return err
 		}
-		return ""
+		return nil
 	})
-	if err := os.WriteFile(filepath.Join(root, "in/order"), []byte("10 pencils"), 0o644); err != nil {
+	if err := testcluster.PutFile(filepath.Join(root, "in/order"), []byte("10 pencils"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, time.Minute, func() string {
+	await.Success(t, time.Minute, func() error {
 		if content, err := os.ReadFile(filepath.Join(root, "out/order")); err != nil || string(content) != "10 pencils" {
-			return "the file has not moved"
+			return errors.New("the file has not moved")
 		}
-		return ""
+		return nil
 	})
 	children, err := os.ReadFile(filepath.Join("/proc", strconv.Itoa(box.Process.Pid), "task", strconv.Itoa(box.Process.Pid), "children"))
 	if err != nil {

@@ -12,17 +12,20 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
 // Any node can serve the content of a suspended message. The owner reads it from the source, or
 // from a copy if the source has lost it.
 func TestSuspendedContentIsAvailableFromAnyNode(t *testing.T) {
+	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
-	c := startCluster(t, 3)
+	c := testcluster.Start(t, 3)
 	plain, copied := t.TempDir(), t.TempDir()
-	deploy(t, c, fmt.Sprintf(`
+	c.MustDeploy(t, fmt.Sprintf(`
 hosts: {intake: {clustered: true}}
 receive_locations:
   plain: {host: intake, adapter: file, endpoint: {directory: %q, stable_for: 0s}, schedule: {every: 100ms}}
@@ -35,23 +38,23 @@ routes: [{when: 'location == "nowhere"', to: [out]}]
 	for name, content := range map[string][]byte{
 		filepath.Join(plain, "small.txt"): []byte("from the source"), filepath.Join(plain, "large.bin"): large, filepath.Join(copied, "lost.txt"): large,
 	} {
-		if err := os.WriteFile(name, content, 0o644); err != nil {
+		if err := testcluster.PutFile(name, content, 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
 	ids := map[string]string{}
-	eventually(t, time.Minute, func() string {
+	await.Success(t, time.Minute, func() error {
 		list, err := client(t, c.Nodes[0]).Messages(ctx, api.MessageFilter{State: api.MessageSuspended})
 		if err != nil {
-			return err.Error()
+			return err
 		}
 		for _, m := range list.Messages {
 			ids[m.Name] = m.ID
 		}
 		if len(ids) < 3 {
-			return fmt.Sprintf("only %v are suspended", ids)
+			return fmt.Errorf("only %v are suspended", ids)
 		}
-		return ""
+		return nil
 	})
 	if err := os.Remove(filepath.Join(copied, "lost.txt")); err != nil {
 		t.Fatal(err)
@@ -61,17 +64,17 @@ routes: [{when: 'location == "nowhere"', to: [out]}]
 			content []byte
 			from    string
 		}{"small.txt": {[]byte("from the source"), "its source"}, "large.bin": {large, "its source"}, "lost.txt": {large, "a copy"}} {
-			eventually(t, time.Minute, func() string {
+			await.Success(t, time.Minute, func() error {
 				found, err := client(t, n).Content(ctx, ids[name], 0)
 				if err != nil {
-					return fmt.Sprintf("%s by %s: %v", name, n.Name, err)
+					return fmt.Errorf("%s by %s: %w", name, n.Name, err)
 				}
 				defer found.Body.Close()
 				got, err := io.ReadAll(found.Body)
 				if err != nil || !bytes.Equal(got, want.content) || found.Name != name || !strings.Contains(found.From, want.from) {
 					t.Fatalf("%s by %s: %d bytes of %d from %s, %v", found.Name, n.Name, len(got), len(want.content), found.From, err)
 				}
-				return ""
+				return nil
 			})
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 )
 
 // costs records the resources that each process uses for a benchmark's messages.
@@ -27,7 +28,7 @@ type cost struct {
 }
 
 // newCosts finds the processes of a server and of a cluster's nodes. The client is this process.
-func newCosts(b *testing.B, s *server, c *cluster.Cluster) costs {
+func newCosts(b *testing.B, s *server, c *testcluster.Cluster) costs {
 	b.Helper()
 	found := map[string][]int{"client": {os.Getpid()}, "broker": processesOf(s.Dir)}
 	for _, n := range c.Nodes {

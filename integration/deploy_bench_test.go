@@ -11,7 +11,9 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/internal/await"
 	"github.com/fairlead-io/fairlead/internal/pause"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 )
 
 // pauseDeployment has a steady location that no variant changes. It shares its host and adapter
@@ -50,7 +52,7 @@ func BenchmarkPauseDuringDeployments(b *testing.B) {
 			for i := range 40 {
 				dropFile(b, filepath.Join(root, "bulk"), i)
 			}
-			c := startCluster(b, 1, func(cfg *cluster.Config) {
+			c := testcluster.Start(b, 1, func(cfg *cluster.Config) {
 				if bin := os.Getenv("FAIRLEAD_BIN"); bin != "" {
 					cfg.Binary, cfg.Adapters = filepath.Join(bin, "fairlead"), filepath.Join(bin, "adapters")
 				}
@@ -58,14 +60,14 @@ func BenchmarkPauseDuringDeployments(b *testing.B) {
 			})
 			values := [5]int{1, 1, 1, 1}
 			source := func() string { return fmt.Sprintf(pauseDeployment, root, values[0], values[1], values[2], values[3]) }
-			deploy(b, c, source(), "h")
+			c.MustDeploy(b, source(), "h")
 			flow := startSteadyFlow(b, root)
 			flow.await(400) // past the rate's initial burst
 			flow.takeLongest()
 			for b.Loop() {
 				for range 5 {
 					values[kind]++
-					deploy(b, c, source(), "h")
+					c.MustDeploy(b, source(), "h")
 					flow.await(300)
 				}
 			}
@@ -126,11 +128,11 @@ func (f *steadyFlow) count() int {
 // await waits for n more files.
 func (f *steadyFlow) await(n int) {
 	want := f.count() + n
-	eventually(f.b, time.Minute, func() string {
+	await.Success(f.b, time.Minute, func() error {
 		if missing := want - f.count(); missing > 0 {
-			return fmt.Sprintf("%d files have not arrived", missing)
+			return fmt.Errorf("%d files have not arrived", missing)
 		}
-		return ""
+		return nil
 	})
 }
 

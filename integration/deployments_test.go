@@ -10,13 +10,15 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
 // A rollback restores an earlier deployment in full, and the differences can be previewed.
 func TestDeploymentsAreComparedAndRestored(t *testing.T) {
-	c := startCluster(t, 1)
+	t.Parallel()
+	c := testcluster.Start(t, 1)
 	in, one, two := t.TempDir(), t.TempDir(), t.TempDir()
 	file := func(out string) string {
 		return fmt.Sprintf(`
@@ -27,13 +29,13 @@ send_ports:
   out: {host: files, adapter: file, endpoint: {directory: %q, name: "{{file.name}}"}}
 `, in, out)
 	}
-	deploy(t, c, file(one), "files")
-	deploy(t, c, file(two), "files")
+	c.MustDeploy(t, file(one), "files")
+	c.MustDeploy(t, file(two), "files")
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	ask := func(do func(context.Context, *api.Client) error) {
 		t.Helper()
-		if err := through(ctx, c, do); err != nil {
+		if err := c.CallAny(ctx, do); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -65,36 +67,27 @@ send_ports:
 		}
 		return nil
 	})
-	if err := os.WriteFile(filepath.Join(in, "order"), []byte("x"), 0o644); err != nil {
+	if err := testcluster.PutFile(filepath.Join(in, "order"), []byte("x"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, 30*time.Second, func() string {
+	await.Success(t, await.Limit, func() error {
 		if _, err := os.Stat(filepath.Join(one, "order")); err != nil {
-			return err.Error()
+			return err
 		}
-		return ""
+		return nil
 	})
 }
 
 // answer deploys a file through a running node and returns the reply.
-func answer(t *testing.T, c *cluster.Cluster, source string, dry bool) (reply *api.DeployReply) {
+func answer(t *testing.T, c *testcluster.Cluster, source string, dry bool) (reply *api.DeployReply) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	for {
-		err := through(ctx, c, func(ctx context.Context, n *api.Client) (err error) {
+	await.Success(t, await.Limit, func() error { // nodes may be starting
+		return c.CallAny(t.Context(), func(ctx context.Context, n *api.Client) (err error) {
 			reply, err = n.Deploy(ctx, api.DeployRequest{Name: "test.yaml", Source: source, DryRun: dry})
 			return err
 		})
-		if err == nil {
-			return reply
-		}
-		select {
-		case <-ctx.Done():
-			t.Fatal(err)
-		case <-time.After(50 * time.Millisecond): // nodes may be starting
-		}
-	}
+	})
+	return reply
 }
 
 // folders returns a deployment with one host and one location per folder.
@@ -110,14 +103,9 @@ func folders(every string, names ...string) string {
 }
 
 // processes returns the handler PIDs by host.
-func processes(t *testing.T, c *cluster.Cluster) map[string]int {
+func processes(t *testing.T, c *testcluster.Cluster) map[string]int {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
-	defer cancel()
-	s, err := c.Status(ctx)
-	if err != nil {
-		t.Fatal(err)
-	}
+	s := status(t, c)
 	pids := map[string]int{}
 	for _, h := range s.Hosts {
 		for _, handler := range h.Handlers {
@@ -130,9 +118,10 @@ func processes(t *testing.T, c *cluster.Cluster) map[string]int {
 }
 
 func TestDeployReturnsAfterAllNodesApply(t *testing.T) {
-	c := startCluster(t, 3)
+	t.Parallel()
+	c := testcluster.Start(t, 3)
 	dirs := []string{t.TempDir(), t.TempDir(), t.TempDir(), t.TempDir()}
-	deploy(t, c, folders("100ms", dirs...), "host-0", "host-3")
+	c.MustDeploy(t, folders("100ms", dirs...), "host-0", "host-3")
 	before := processes(t, c)
 	// A changed endpoint keeps its process; a changed memory limit does not.
 	reply := answer(t, c, strings.Replace(folders("200ms", dirs...), "host-0: {", "host-0: {limits: {memory: 1GiB}, ", 1), false)
@@ -177,8 +166,9 @@ func TestDeployReturnsAfterAllNodesApply(t *testing.T) {
 }
 
 func TestDeployReportsMissingOrMismatchedAdapters(t *testing.T) {
-	c := startCluster(t, 3)
-	has, err := os.ReadFile(filepath.Join(repo(t), "bin", "adapters", "fairlead-adapter-file"))
+	t.Parallel()
+	c := testcluster.Start(t, 3)
+	has, err := os.ReadFile(filepath.Join(testcluster.Current(t).Adapters, "fairlead-adapter-file"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -191,29 +181,21 @@ func TestDeployReportsMissingOrMismatchedAdapters(t *testing.T) {
 		if err := n.Kill(); err != nil {
 			t.Fatal(err)
 		}
-		file := filepath.Join(n.Dir, "node.yaml")
-		text, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		text = []byte(strings.Replace(string(text), filepath.Join(repo(t), "bin", "adapters"), dir, 1))
-		if err := os.WriteFile(file, text, 0o600); err != nil {
-			t.Fatal(err)
-		}
+		c.SetBuild(t, n, testcluster.Build{Binary: testcluster.Current(t).Binary, Adapters: dir})
 		if err := n.Start(); err != nil {
 			t.Fatal(err)
 		}
 	}
 	wanted := []string{"adapter file is missing on node-c, which cannot run host host-0", "adapter file differs: "}
 	source := folders("100ms", t.TempDir())
-	eventually(t, time.Minute, func() string { // the nodes are known again
+	await.Success(t, time.Minute, func() error { // the nodes are known again
 		reply := answer(t, c, source, true)
 		for _, want := range wanted {
 			if !slices.ContainsFunc(reply.Warnings, func(s string) bool { return strings.HasPrefix(s, want) }) {
-				return fmt.Sprintf("a dry run warns of %q, want %q", reply.Warnings, want)
+				return fmt.Errorf("a dry run warns of %q, want %q", reply.Warnings, want)
 			}
 		}
-		return ""
+		return nil
 	})
 	if reply := answer(t, c, source, false); len(reply.Warnings) != 2 || len(reply.Pending) > 0 {
 		t.Errorf("got reply %+v although the host can run on two nodes", reply)

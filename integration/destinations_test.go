@@ -9,9 +9,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
-	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -19,12 +19,12 @@ import (
 // files by message ID, so every duplicate is an extra file.
 type site struct {
 	t    *testing.T
-	c    *cluster.Cluster
+	c    *testcluster.Cluster
 	root string
 }
 
 func newSite(t *testing.T, files ...string) *site {
-	s := &site{t: t, c: startCluster(t, 1), root: t.TempDir()}
+	s := &site{t: t, c: testcluster.Start(t, 1), root: t.TempDir()}
 	s.mkdir("in/sub", "test", "real")
 	s.put(files...)
 	return s
@@ -61,9 +61,9 @@ func (s *site) deploy(port, folder string, locations ...string) string {
 
 func (s *site) ask(do func(context.Context, *api.Client) error) {
 	s.t.Helper()
-	ctx, cancel := context.WithTimeout(s.t.Context(), 20*time.Second)
+	ctx, cancel := context.WithTimeout(s.t.Context(), await.Limit)
 	defer cancel()
-	if err := through(ctx, s.c, do); err != nil {
+	if err := s.c.CallAny(ctx, do); err != nil {
 		s.t.Fatal(err)
 	}
 }
@@ -72,7 +72,7 @@ func (s *site) ask(do func(context.Context, *api.Client) error) {
 func (s *site) await(folder string, want ...string) {
 	s.t.Helper()
 	slices.Sort(want)
-	eventually(s.t, 20*time.Second, func() string {
+	await.Success(s.t, await.Limit, func() error {
 		var got []string
 		for _, name := range finalNames(s.t, filepath.Join(s.root, folder)) {
 			if content, err := os.ReadFile(filepath.Join(s.root, folder, name)); err == nil {
@@ -80,19 +80,19 @@ func (s *site) await(folder string, want ...string) {
 			}
 		}
 		if slices.Sort(got); !slices.Equal(got, want) {
-			return fmt.Sprintf("%s has %q, want %q", folder, got, want)
+			return fmt.Errorf("%s has %q, want %q", folder, got, want)
 		}
-		return ""
+		return nil
 	})
 }
 
 func (s *site) awaitMessages(location, state string, want int) {
 	s.t.Helper()
-	eventually(s.t, 20*time.Second, func() (missing string) {
+	await.Success(s.t, await.Limit, func() (missing error) {
 		s.ask(func(ctx context.Context, n *api.Client) error {
 			list, err := n.Messages(ctx, api.MessageFilter{Location: location, State: state})
 			if err == nil && len(list.Messages) != want {
-				missing = fmt.Sprintf("%s has %d %s messages, want %d", location, len(list.Messages), state, want)
+				missing = fmt.Errorf("%s has %d %s messages, want %d", location, len(list.Messages), state, want)
 			}
 			return err
 		})
@@ -113,8 +113,10 @@ const (
 )
 
 func TestItemsStayUntilARepointedPortHasThem(t *testing.T) {
+	t.Parallel()
 	for _, then := range []string{"real", "test"} { // the latter is a rollback
 		t.Run(then, func(t *testing.T) {
+			t.Parallel()
 			s := newSite(t, "a", "b")
 			s.deploy("erp", "test", "orders in "+keepsFiles)
 			s.awaitMessages("orders", "delivered", 2)
@@ -133,6 +135,7 @@ func TestItemsStayUntilARepointedPortHasThem(t *testing.T) {
 }
 
 func TestRenamedPortKeepsMessages(t *testing.T) {
+	t.Parallel()
 	s := newSite(t, "a")
 	s.deploy("erp", "real", "orders in "+keepsFiles)
 	s.awaitMessages("orders", "delivered", 1)
@@ -151,6 +154,7 @@ func TestRenamedPortKeepsMessages(t *testing.T) {
 }
 
 func TestSplitAndMergedLocationsDoNotResend(t *testing.T) {
+	t.Parallel()
 	s := newSite(t, "a.csv", "b.xml", "sub/c.csv")
 	s.deploy("erp", "real", "all in max_depth: 1, "+keepsFiles)
 	s.awaitMessages("all", "delivered", 3)
@@ -168,6 +172,7 @@ func TestSplitAndMergedLocationsDoNotResend(t *testing.T) {
 }
 
 func TestSplitLocationSendsToNewDestination(t *testing.T) {
+	t.Parallel()
 	s := newSite(t, "a.csv", "b.xml")
 	s.deploy("erp", "test", "all in "+keepsFiles)
 	s.awaitMessages("all", "delivered", 2)
@@ -176,13 +181,14 @@ func TestSplitLocationSendsToNewDestination(t *testing.T) {
 }
 
 func TestLocationIsHeldWhenItemKeysChange(t *testing.T) {
+	t.Parallel()
 	s := newSite(t, "a")
 	s.deploy("erp", "real", "orders in retake: never, "+keepsFiles)
 	s.awaitMessages("orders", "delivered", 1)
 	if effects := s.deploy("erp", "real", "orders in "+deletesFiles); !strings.Contains(effects, "location orders is held") {
 		t.Errorf("deploy reported %q", effects)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), await.Limit)
 	defer cancel()
 	if _, err := s.c.WaitStatus(ctx, "the hold is reported", func(status *api.Status) bool {
 		return strings.Contains(fmt.Sprint(status.Attention), "changed how its items are identified")

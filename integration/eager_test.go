@@ -2,6 +2,7 @@ package integration
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -11,7 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 )
 
 // fileAdapters are the adapters that write files.
@@ -76,13 +78,13 @@ func (c *eagerConsumer) count() int {
 
 // killUnderBacklog kills a node repeatedly while it sends a backlog to an eager consumer. It
 // returns the number of lost and duplicated files, and the leftover temporary files.
-func killUnderBacklog(t testing.TB, adapter string, kills int, options ...func(*cluster.Config)) (files, lost, duplicated int, temporary []string) {
+func killUnderBacklog(t testing.TB, adapter string, kills int, options ...testcluster.Option) (files, lost, duplicated int, temporary []string) {
 	t.Helper()
 	const backlog = 100
 	properties, out := dropFolder(t, adapter)
-	in, next, random := t.TempDir(), filepath.Join(t.TempDir(), "next"), seed(t)
-	c, consumer := startCluster(t, 1, options...), startEagerConsumer(t, out)
-	deploy(t, c, fmt.Sprintf(`
+	in, next, random := t.TempDir(), filepath.Join(t.TempDir(), "next"), testcluster.Rand(t)
+	c, consumer := testcluster.Start(t, 1, append(options, testcluster.Failover)...), startEagerConsumer(t, out)
+	c.MustDeploy(t, fmt.Sprintf(`
 hosts: {h: {clustered: true}}
 receive_locations:
   in: {host: h, adapter: file, endpoint: {directory: %q, stable_for: 0s}, schedule: {every: 100ms}, to: [out]}
@@ -98,22 +100,22 @@ send_ports:
 			}
 		}
 		killAt := consumer.count() + 1 + random.IntN(backlog/2)
-		eventually(t, time.Minute, func() string {
+		await.Success(t, time.Minute, func() error {
 			if left, _ := os.ReadDir(in); consumer.count() < killAt && len(left) > 0 {
-				return "the consumer gets no files"
+				return errors.New("the consumer gets no files")
 			}
-			return ""
+			return nil
 		})
 		if err := cmp.Or(c.Nodes[0].Kill(), c.Nodes[0].Start()); err != nil {
 			t.Fatal(err)
 		}
 	}
-	eventually(t, time.Minute, func() string {
+	await.Success(t, time.Minute, func() error {
 		left, _ := os.ReadDir(in)
 		if published, _ := filepath.Glob(filepath.Join(out, "[^.]*")); len(left)+len(published) > 0 {
-			return fmt.Sprintf("%d files are at the source, %d wait for the consumer", len(left), len(published))
+			return fmt.Errorf("%d files are at the source, %d wait for the consumer", len(left), len(published))
 		}
-		return ""
+		return nil
 	})
 	temporary, _ = filepath.Glob(filepath.Join(out, ".*"))
 	consumer.mu.Lock()
@@ -127,6 +129,7 @@ send_ports:
 
 // FAIRLEAD_KILLS sets the number of kills per adapter.
 func TestAnEagerConsumerGetsEachFileOnceThroughKills(t *testing.T) {
+	t.Parallel()
 	kills, err := strconv.Atoi(cmp.Or(os.Getenv("FAIRLEAD_KILLS"), "5"))
 	if err != nil {
 		t.Fatalf("FAIRLEAD_KILLS: %v", err)

@@ -14,7 +14,9 @@ import (
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
 	"github.com/fairlead-io/fairlead/integration/servers"
+	"github.com/fairlead-io/fairlead/internal/await"
 	"github.com/fairlead-io/fairlead/internal/queuestore"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/queueserver"
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
@@ -41,25 +43,25 @@ send_ports:
 func BenchmarkEmbeddedQueue(b *testing.B) {
 	for _, delivery := range []string{"exactly-once", "at-least-once"} {
 		b.Run(delivery, func(b *testing.B) {
-			c := startCluster(b, 3, func(cfg *cluster.Config) {
+			c := testcluster.Start(b, 3, func(cfg *cluster.Config) {
 				cfg.Join, cfg.Witness, cfg.QueueServers, cfg.Profile = true, true, true, "lan"
 			})
 			awaitQueueServers(b, c)
 			q := &queueBench{js: connectEmbedded(b, c.Nodes[0]), streams: map[string]jetstream.Stream{}, subjects: map[string]string{}}
 			for _, name := range []string{"PLAININ", "PLAINOUT", "IN", "OUT"} {
 				q.subjects[name] = queuestore.SubjectPrefix + name
-				eventually(b, time.Minute, func() string {
+				await.Success(b, time.Minute, func() error {
 					ctx, cancel := context.WithTimeout(b.Context(), 5*time.Second)
 					defer cancel()
 					var err error
 					if q.streams[name], err = queuestore.Ensure(ctx, q.js, name, queueserver.FullReplicas); err != nil {
-						return err.Error()
+						return err
 					}
-					return ""
+					return nil
 				})
 			}
-			deploy(b, c, fmt.Sprintf(embeddedToEmbedded, queueWindow, delivery), "carrier")
-			program := filepath.Join(repo(b), "bin", "adapters", queueserver.Program)
+			c.MustDeploy(b, fmt.Sprintf(embeddedToEmbedded, queueWindow, delivery), "carrier")
+			program := filepath.Join(testcluster.Current(b).Adapters, queueserver.Program)
 			q.costs = newCosts(b, &server{&servers.Server{Dir: program}}, c)
 			q.compare(b)
 		})

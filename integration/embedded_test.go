@@ -2,6 +2,7 @@ package integration
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -10,6 +11,8 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -39,13 +42,11 @@ func faultDuration() time.Duration {
 const killEvery = 10 * time.Second
 
 func TestTheEmbeddedQueueDeliversOnceAcrossNodeKills(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs the built binaries")
-	}
-	c := startCluster(t, 3, asDocumented, func(cfg *cluster.Config) { cfg.QueueServers, cfg.Witness = true, true })
+	t.Parallel()
+	c := testcluster.Start(t, 3, testcluster.Failover, testcluster.Witness, testcluster.QueueServers)
 	in, out := t.TempDir(), t.TempDir()
 	awaitQueueServers(t, c)
-	deploy(t, c, fmt.Sprintf(throughTheQueue, in, out), "intake", "outbound")
+	c.MustDeploy(t, fmt.Sprintf(throughTheQueue, in, out), "intake", "outbound")
 
 	hurt := faultDuration()
 	files := cluster.Files(5, 25*int(hurt/time.Second), 8<<10)
@@ -74,7 +75,7 @@ func TestTheEmbeddedQueueDeliversOnceAcrossNodeKills(t *testing.T) {
 	fed.Wait()
 	awaitFiles(t, out, len(files))
 	// Any duplicate would still be queued or in flight.
-	eventually(t, 60*time.Second, func() string { return unsettled(t, c) })
+	await.Success(t, await.Limit, func() error { return unsettled(t, c) })
 	verifyDirectory(t, files, out)
 }
 
@@ -83,17 +84,17 @@ func awaitFiles(t *testing.T, dir string, want int) {
 	t.Helper()
 	for have := -1; have < want; {
 		before := have
-		eventually(t, time.Minute, func() string {
+		await.Success(t, time.Minute, func() error {
 			if have = len(finalNames(t, dir)); have == before {
-				return fmt.Sprintf("%d of %d files arrived, then delivery stalled", have, want)
+				return fmt.Errorf("%d of %d files arrived, then delivery stalled", have, want)
 			}
-			return ""
+			return nil
 		})
 	}
 }
 
 // awaitQueueServers waits until the queue server on every node accepts messages.
-func awaitQueueServers(t testing.TB, c *cluster.Cluster) {
+func awaitQueueServers(t testing.TB, c *testcluster.Cluster) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
@@ -112,13 +113,13 @@ func awaitQueueServers(t testing.TB, c *cluster.Cluster) {
 }
 
 // unsettled describes the messages that are not settled yet.
-func unsettled(t *testing.T, c *cluster.Cluster) string {
+func unsettled(t *testing.T, c *testcluster.Cluster) error {
 	t.Helper()
 	s, err := c.Status(t.Context())
 	if err != nil {
-		return err.Error()
+		return err
 	}
-	var left []string
+	var left []error
 	known := false
 	for _, n := range s.Nodes {
 		if n.QueueServer == nil {
@@ -127,26 +128,24 @@ func unsettled(t *testing.T, c *cluster.Cluster) string {
 		for _, q := range n.QueueServer.Queues {
 			known = known || q.Name == "orders"
 			if q.Waiting > 0 {
-				left = append(left, fmt.Sprintf("%d messages in queue %s", q.Waiting, q.Name))
+				left = append(left, fmt.Errorf("%d messages in queue %s", q.Waiting, q.Name))
 			}
 		}
 	}
 	for _, l := range s.ReceiveLocations {
 		if l.InFlight+l.InDoubt+l.Suspended > 0 {
-			left = append(left, fmt.Sprintf("location %s has %d in flight, %d in doubt, %d suspended", l.Name, l.InFlight, l.InDoubt, l.Suspended))
+			left = append(left, fmt.Errorf("location %s has %d in flight, %d in doubt, %d suspended", l.Name, l.InFlight, l.InDoubt, l.Suspended))
 		}
 	}
 	if !known {
-		left = append(left, "no queue server reports the queue")
+		left = append(left, errors.New("no queue server reports the queue"))
 	}
-	return strings.Join(left, "; ")
+	return errors.Join(left...)
 }
 
 func TestDeployRequiresQueueServers(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs the built binaries")
-	}
-	c := startCluster(t, 1)
+	t.Parallel()
+	c := testcluster.Start(t, 1)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	err := c.Deploy(ctx, "test.yaml", fmt.Sprintf(throughTheQueue, t.TempDir(), t.TempDir()))

@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 )
 
 // rounds returns the number of faults to inject. CHAOS_ROUNDS overrides it.
@@ -30,13 +32,13 @@ func rounds(t *testing.T, usual int) int {
 
 // disruptOwner kills the host's owner or moves the host the given number of times, at random
 // moments. It restarts every node that it kills.
-func disruptOwner(t *testing.T, c *cluster.Cluster, rng *rand.Rand, host string, times int) {
+func disruptOwner(t *testing.T, c *testcluster.Cluster, rng *rand.Rand, host string, times int) {
 	t.Helper()
 	for i := range times {
 		wait(t, time.Duration(200+rng.IntN(1800))*time.Millisecond)
-		from := owner(t, c, host, "")
+		from := c.AwaitOwner(t, host, "")
 		if i%3 == 2 {
-			ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+			ctx, cancel := context.WithTimeout(t.Context(), await.Limit)
 			moved, err := c.Move(ctx, host, "")
 			cancel()
 			if err != nil {
@@ -49,7 +51,7 @@ func disruptOwner(t *testing.T, c *cluster.Cluster, rng *rand.Rand, host string,
 		if err := c.Node(from).Kill(); err != nil {
 			t.Fatal(err)
 		}
-		to := owner(t, c, host, from)
+		to := c.AwaitOwner(t, host, from)
 		t.Logf("killed %s; %s runs %s after %d ms", from, to, host, time.Since(began).Milliseconds())
 		wait(t, time.Duration(rng.IntN(500))*time.Millisecond)
 		if err := c.Node(from).Start(); err != nil {
@@ -87,13 +89,15 @@ func feed(t *testing.T, items []cluster.Item, over time.Duration, put func(i int
 }
 
 func TestFilesFromFTPToAStreamThroughTheDeathOfTheirOwner(t *testing.T) {
+	t.Parallel()
 	for _, name := range []string{"vsftpd", "proftpd"} {
 		t.Run(name, func(t *testing.T) {
-			rng := seed(t)
+			t.Parallel()
+			rng := testcluster.Rand(t)
 			ftp, queue := startServer(t, name), startBroker(t)
 			ftp.folder(t, "out")
-			c := startCluster(t, 3, asDocumented)
-			deploy(t, c, fmt.Sprintf(`
+			c := testcluster.Start(t, 3, testcluster.Failover, testcluster.Joined)
+			c.MustDeploy(t, fmt.Sprintf(`
 hosts:
   intake: {clustered: true}
   outbound: {clustered: false}
@@ -112,7 +116,7 @@ send_ports:
 			disruptOwner(t, c, rng, "intake", rounds(t, 5))
 			fed.Wait()
 			queue.waitFor(t, len(files), time.Minute)
-			ftp.drained(t, "out", 30*time.Second)
+			ftp.drained(t, "out", await.Limit)
 			verify(t, files, queue.hashes(t))
 		})
 	}
@@ -128,10 +132,11 @@ func ftpDir(name string, s *server, folder string) string {
 }
 
 func TestMailsFromPOP3ToAStreamThroughTheDeathOfTheirOwner(t *testing.T) {
-	rng := seed(t)
+	t.Parallel()
+	rng := testcluster.Rand(t)
 	pop, queue := startServer(t, "dovecot"), startBroker(t)
-	c := startCluster(t, 3, asDocumented)
-	deploy(t, c, fmt.Sprintf(`
+	c := testcluster.Start(t, 3, testcluster.Failover, testcluster.Joined)
+	c.MustDeploy(t, fmt.Sprintf(`
 hosts:
   mail: {clustered: true}
   outbound: {clustered: false}
@@ -152,11 +157,11 @@ send_ports:
 	disruptOwner(t, c, rng, "mail", rounds(t, 4))
 	fed.Wait()
 	queue.waitFor(t, len(mails), time.Minute)
-	eventually(t, 30*time.Second, func() string {
+	await.Success(t, await.Limit, func() error {
 		if n := maildir(pop.Data); n > 0 {
-			return fmt.Sprintf("%d mails are still in the mailbox", n)
+			return fmt.Errorf("%d mails are still in the mailbox", n)
 		}
-		return ""
+		return nil
 	})
 	verify(t, mails, queue.hashes(t))
 }
@@ -173,13 +178,17 @@ func maildir(dir string) int {
 // The destination's host is clustered, too, so that sends go to another node over the cluster
 // port and their owner dies as well.
 func TestFilesAreNeverVisibleInPart(t *testing.T) {
+	t.Parallel()
 	for adapter, name := range map[string]string{"ftp": "vsftpd", "smb": "samba"} {
-		t.Run(adapter, func(t *testing.T) { neverVisibleInPart(t, adapter, name) })
+		t.Run(adapter, func(t *testing.T) {
+			t.Parallel()
+			neverVisibleInPart(t, adapter, name)
+		})
 	}
 }
 
 func neverVisibleInPart(t *testing.T, adapter, name string) {
-	rng := seed(t)
+	rng := testcluster.Rand(t)
 	src, dst := startServer(t, name), startServer(t, name)
 	endpoint := func(s *server, directory string) string {
 		text := fmt.Sprintf("address: %q, user: tester, password: secret, directory: /%s", s.addr(), directory)
@@ -190,8 +199,8 @@ func neverVisibleInPart(t *testing.T, adapter, name string) {
 	}
 	src.folder(t, "out")
 	in := dst.folder(t, "in")
-	c := startCluster(t, 3)
-	deploy(t, c, fmt.Sprintf(`
+	c := testcluster.Start(t, 3, testcluster.Failover)
+	c.MustDeploy(t, fmt.Sprintf(`
 hosts:
   intake: {clustered: true, preferred_owners: [node-a]}
   delivery: {clustered: true, preferred_owners: [node-b]}

@@ -3,10 +3,8 @@ package integration
 import (
 	"context"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -16,91 +14,10 @@ import (
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
 	"github.com/fairlead-io/fairlead/integration/servers"
+	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
-
-func repo(t testing.TB) string {
-	t.Helper()
-	dir, err := filepath.Abs("..")
-	if err != nil {
-		t.Fatal(err)
-	}
-	return dir
-}
-
-// seed returns the test's random source. It logs the seed, and FAIRLEAD_SEED overrides it.
-func seed(t testing.TB) *rand.Rand {
-	t.Helper()
-	s := uint64(time.Now().UnixNano())
-	if given := os.Getenv("FAIRLEAD_SEED"); given != "" {
-		var err error
-		if s, err = strconv.ParseUint(given, 10, 64); err != nil {
-			t.Fatalf("FAIRLEAD_SEED: %v", err)
-		}
-	}
-	t.Logf("FAIRLEAD_SEED=%d repeats this run's choices", s)
-	return rand.New(rand.NewPCG(s, 0))
-}
-
-// startCluster starts nodes from the built binaries.
-func startCluster(t testing.TB, nodes int, options ...func(*cluster.Config)) *cluster.Cluster {
-	t.Helper()
-	bin := filepath.Join(repo(t), "bin")
-	if _, err := os.Stat(filepath.Join(bin, "fairlead")); err != nil {
-		t.Fatal("bin/fairlead is missing: run `make` first (`make test` does)")
-	}
-	dir, err := os.MkdirTemp("", "fl-it-") // short, because of the sockets
-	if err != nil {
-		t.Fatal(err)
-	}
-	cfg := cluster.Config{
-		Binary: filepath.Join(bin, "fairlead"), Adapters: filepath.Join(bin, "adapters"), Dir: dir, Nodes: nodes,
-	}
-	for _, o := range options {
-		o(&cfg)
-	}
-	c, err := cluster.Start(cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		_ = c.Close()
-		if t.Failed() {
-			t.Logf("the nodes' logs are in %s", dir)
-			for _, n := range c.Nodes {
-				tail(t, n.LogFile(), 60)
-			}
-			return
-		}
-		os.RemoveAll(dir)
-	})
-	if cfg.Join {
-		awaitVoters(t, c)
-	}
-	return c
-}
-
-// awaitVoters waits until the nodes that have joined vote, so that the cluster survives a failure.
-func awaitVoters(t testing.TB, c *cluster.Cluster) {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	if _, err := c.WaitStatus(ctx, "every node votes", func(s *api.Status) bool { return len(s.Cluster.Voters) == len(c.Nodes) }); err != nil {
-		t.Fatal(err)
-	}
-}
-
-// asDocumented sets the nodes up with `cluster init` and `cluster join`.
-func asDocumented(cfg *cluster.Config) { cfg.Join = true }
-
-func tail(t testing.TB, file string, lines int) {
-	data, err := os.ReadFile(file)
-	if err != nil {
-		return
-	}
-	all := strings.Split(strings.TrimSpace(string(data)), "\n")
-	t.Logf("--- %s\n%s", file, strings.Join(all[max(0, len(all)-lines):], "\n"))
-}
 
 // server is one real server.
 type server struct{ *servers.Server }
@@ -149,32 +66,16 @@ func (s *server) folder(t testing.TB, name string) string {
 // drained waits until nothing is left in a folder of the server.
 func (s *server) drained(t testing.TB, folder string, within time.Duration) {
 	t.Helper()
-	eventually(t, within, func() string {
+	await.Success(t, within, func() error {
 		left, err := os.ReadDir(filepath.Join(s.Data, folder))
 		if err != nil {
-			return err.Error()
+			return err
 		}
 		if len(left) > 0 {
-			return fmt.Sprintf("%d items are still in %s, such as %q", len(left), folder, left[0].Name())
+			return fmt.Errorf("%d items are still in %s, such as %q", len(left), folder, left[0].Name())
 		}
-		return ""
+		return nil
 	})
-}
-
-// eventually waits until missing returns nothing.
-func eventually(t testing.TB, within time.Duration, missing func() string) {
-	t.Helper()
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	for end := time.Now().Add(within); ; <-tick.C {
-		what := missing()
-		if what == "" {
-			return
-		}
-		if time.Now().After(end) {
-			t.Fatalf("after %v: %s", within, what)
-		}
-	}
 }
 
 // broker is a real NATS server with one stream.
@@ -237,51 +138,12 @@ func (b *broker) hashes(t testing.TB) []string {
 
 func (b *broker) waitFor(t testing.TB, n int, within time.Duration) {
 	t.Helper()
-	eventually(t, within, func() string {
+	await.Success(t, within, func() error {
 		if have := b.count(t); have < n {
-			return fmt.Sprintf("%d of %d messages arrived", have, n)
+			return fmt.Errorf("%d of %d messages arrived", have, n)
 		}
-		return ""
+		return nil
 	})
-}
-
-func deploy(t testing.TB, c *cluster.Cluster, source string, hosts ...string) {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 40*time.Second)
-	defer cancel()
-	if err := c.Deploy(ctx, "test.yaml", source); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := c.WaitStatus(ctx, "the hosts run", cluster.Running(hosts...)); err != nil {
-		t.Fatal(err)
-	}
-}
-
-func owner(t testing.TB, c *cluster.Cluster, host, not string) string {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 40*time.Second)
-	defer cancel()
-	s, err := c.WaitStatus(ctx, host+" runs on a node other than "+strconv.Quote(not), cluster.OwnedBy(host, not))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return cluster.Owner(s, host)
-}
-
-// through calls do on each node in turn until one succeeds.
-func through(ctx context.Context, c *cluster.Cluster, do func(context.Context, *api.Client) error) (err error) {
-	for _, n := range c.Nodes {
-		var client *api.Client
-		if client, err = n.Client(); err != nil {
-			continue
-		}
-		err = do(ctx, client)
-		client.Close()
-		if err == nil {
-			return nil
-		}
-	}
-	return err
 }
 
 func verify(t testing.TB, in []cluster.Item, out []string) {
@@ -308,14 +170,20 @@ func verifyDirectory(t testing.TB, in []cluster.Item, dir string) {
 }
 
 // setPartnerPort starts or stops the send port "partner".
-func setPartnerPort(t *testing.T, c *cluster.Cluster, order string) {
+func setPartnerPort(t *testing.T, c *testcluster.Cluster, order string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	if err := through(ctx, c, func(ctx context.Context, client *api.Client) error {
+	if err := c.CallAny(ctx, func(ctx context.Context, client *api.Client) error {
 		_, err := client.SetPort(ctx, "partner", order)
 		return err
 	}); err != nil {
 		t.Fatal(err)
 	}
+}
+
+// status retries, because a busy machine can exceed the timeout of a single query.
+func status(t *testing.T, c *testcluster.Cluster) *api.Status {
+	t.Helper()
+	return c.AwaitStatus(t, "a node answers", func(*api.Status) bool { return true })
 }

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -28,9 +30,10 @@ send_ports:
 
 // Delivered messages are resent, and are still found after their node is lost with its disk.
 func TestResendAndHistoryAfterLosingANode(t *testing.T) {
+	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
-	c, dir := startCluster(t, 3), t.TempDir()
+	c, dir := testcluster.Start(t, 3, testcluster.Failover), t.TempDir()
 	for _, folder := range []string{"kept", "plain", "erp", "archive"} {
 		if err := os.Mkdir(filepath.Join(dir, folder), 0o755); err != nil {
 			t.Fatal(err)
@@ -42,34 +45,33 @@ func TestResendAndHistoryAfterLosingANode(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	deploy(t, c, strings.ReplaceAll(historyDeployment, "DIR", dir), "intake")
-	awaitVoters(t, c)
+	c.MustDeploy(t, strings.ReplaceAll(historyDeployment, "DIR", dir), "intake")
 	other := client(t, c.Nodes[0])
 
 	find := func(text, state string) (m api.Message) {
 		t.Helper()
-		eventually(t, time.Minute, func() string {
+		await.Success(t, time.Minute, func() error {
 			list, err := other.Messages(ctx, api.MessageFilter{Text: text, State: state})
 			if err != nil || len(list.Messages) != 1 || state == api.MessageSettled && list.Messages[0].Settled == nil {
-				return fmt.Sprintf("want one %s message with %q, got %+v, %v", state, text, list, err)
+				return fmt.Errorf("want one %s message with %q, got %+v, %v", state, text, list, err)
 			}
 			m = list.Messages[0]
-			return ""
+			return nil
 		})
 		return m
 	}
 	resend := func(id, port, refusal string) (copied string) {
 		t.Helper()
-		eventually(t, time.Minute, func() string { // a node refuses while its ledger lags or the location restarts
+		await.Success(t, time.Minute, func() error { // a node refuses while its ledger lags or the location restarts
 			reply, err := other.ResendMessage(ctx, id, api.ResendRequest{Port: port})
 			if err != nil && (refusal == "" || !strings.Contains(err.Error(), refusal)) {
-				return fmt.Sprintf("resend to %q: got %v, want the refusal %q", port, err, refusal)
+				return fmt.Errorf("resend to %q: got %v, want the refusal %q", port, err, refusal)
 			}
 			if err == nil && refusal != "" {
 				t.Fatalf("resend to %q succeeded, want the refusal %q", port, refusal)
 			}
 			copied = reply.ID
-			return ""
+			return nil
 		})
 		return copied
 	}
@@ -109,12 +111,12 @@ func TestResendAndHistoryAfterLosingANode(t *testing.T) {
 	if err != nil || before.Context["fairlead.resend_of"] != invoice.ID {
 		t.Fatalf("the copy does not refer to the original: %+v, %v", before, err)
 	}
-	eventually(t, time.Minute, func() string {
+	await.Success(t, time.Minute, func() error {
 		own := stepsIn(filepath.Join(lost.Dir, "data", "history"))
 		if replica := stepsIn(filepath.Join(holder.Dir, "data", "history-replicas", lost.Name)); len(own) == 0 || !bytes.Equal(own, replica) {
-			return fmt.Sprintf("%s has %d of the %d bytes of the history of %s", holder.Name, len(replica), len(own), lost.Name)
+			return fmt.Errorf("%s has %d of the %d bytes of the history of %s", holder.Name, len(replica), len(own), lost.Name)
 		}
-		return ""
+		return nil
 	})
 	if err := lost.Kill(); err != nil {
 		t.Fatal(err)
@@ -122,12 +124,12 @@ func TestResendAndHistoryAfterLosingANode(t *testing.T) {
 	if err := os.RemoveAll(filepath.Join(lost.Dir, "data")); err != nil {
 		t.Fatal(err)
 	}
-	owner(t, c, "intake", lost.Name)
-	eventually(t, time.Minute, func() string {
+	c.AwaitOwner(t, "intake", lost.Name)
+	await.Success(t, time.Minute, func() error {
 		if _, err := other.ResendMessage(ctx, invoice.ID, api.ResendRequest{}); err == nil || !strings.Contains(err.Error(), lost.Name+", which is down") {
-			return fmt.Sprintf("resend without the node that has the content: %v", err)
+			return fmt.Errorf("resend without the node that has the content: %v", err)
 		}
-		return ""
+		return nil
 	})
 	if after, err := other.Message(ctx, again.ID); err != nil || !slices.Equal(after.History, before.History) {
 		t.Errorf("history after the loss: %+v, %v; want %+v", after, err, before.History)

@@ -14,12 +14,16 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 )
 
 // Records from a topic are batched into files, one per line. The node is killed after it writes
 // a partial batch but before it commits the offsets, and more records arrive before it restarts.
 // The test also splits a file into records.
 func TestKafkaRecordsBecomeLinesOnceThroughTheDeathOfTheirNode(t *testing.T) {
+	t.Parallel()
 	const some, kills = 10, 3
 	broker, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(1, "orders", "lines"))
 	if err != nil {
@@ -29,8 +33,8 @@ func TestKafkaRecordsBecomeLinesOnceThroughTheDeathOfTheirNode(t *testing.T) {
 	var refusing atomic.Bool
 	settledOffset := refuseOffsets(broker, &refusing)
 	files, drop := t.TempDir(), t.TempDir()
-	c := startCluster(t, 1)
-	deploy(t, c, fmt.Sprintf(`
+	c := testcluster.Start(t, 1, testcluster.Failover)
+	c.MustDeploy(t, fmt.Sprintf(`
 hosts: {h: {clustered: true}}
 receive_locations:
   orders:
@@ -62,16 +66,16 @@ send_ports:
 			t.Fatal(err)
 		}
 	}
-	written := func() string {
+	written := func() error {
 		if n := len(linesIn(t, files)); n < sent {
-			return fmt.Sprintf("%d of %d lines", n, sent)
+			return fmt.Errorf("%d of %d lines", n, sent)
 		}
-		return ""
+		return nil
 	}
 	for range kills {
 		refusing.Store(true)
 		produce()
-		eventually(t, time.Minute, written)
+		await.Success(t, time.Minute, written)
 		if err := c.Nodes[0].Kill(); err != nil {
 			t.Fatal(err)
 		}
@@ -80,13 +84,13 @@ send_ports:
 		if err := c.Nodes[0].Start(); err != nil {
 			t.Fatal(err)
 		}
-		eventually(t, time.Minute, written)
+		await.Success(t, time.Minute, written)
 		// If the broker refused these batches' offsets too, the next batch would wait behind them.
-		eventually(t, time.Minute, func() string {
+		await.Success(t, time.Minute, func() error {
 			if n := settledOffset.Load(); n < int64(sent) {
-				return fmt.Sprintf("the broker has offset %d of %d", n, sent)
+				return fmt.Errorf("the broker has offset %d of %d", n, sent)
 			}
-			return ""
+			return nil
 		})
 	}
 	lines := linesIn(t, files)
@@ -95,7 +99,7 @@ send_ports:
 		t.Errorf("%d lines, %d of them distinct, want %d", len(lines), distinct, sent)
 	}
 
-	if err := os.WriteFile(filepath.Join(drop, "a.txt"), []byte("1\n2\n3\n"), 0o600); err != nil {
+	if err := testcluster.PutFile(filepath.Join(drop, "a.txt"), []byte("1\n2\n3\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	in, err := kgo.NewClient(kgo.SeedBrokers(broker.ListenAddrs()...), kgo.ConsumeTopics("lines"), kgo.FetchIsolationLevel(kgo.ReadCommitted()))

@@ -13,6 +13,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 )
 
 // kafkaPartitions is the number of partitions per topic.
@@ -93,9 +95,9 @@ func newKafkaBench(b *testing.B, delivery, receive, send string) *kafkaBench {
 	in := kafkaClient(b, broker, kgo.ConsumerGroup("plain"), kgo.ConsumeTopics("plain-in"), kgo.DisableAutoCommit())
 	loop.Go(func() { copyRecords(ctx, b, in, q.producer) })
 	b.Cleanup(func() { cancel(); loop.Wait() })
-	c := startCluster(b, 1)
+	c := testcluster.Start(b, 1)
 	q.node = c.Nodes[0]
-	deploy(b, c, fmt.Sprintf(`
+	c.MustDeploy(b, fmt.Sprintf(`
 hosts:
   carrier: {clustered: true}
 receive_locations:
@@ -170,11 +172,11 @@ func (q *kafkaBench) carry(b *testing.B, messages int, from, to string) time.Dur
 			}
 		})
 	}
-	eventually(b, 3*time.Minute, func() string {
+	await.Success(b, 3*time.Minute, func() error {
 		if left := want - q.stored(to); left > 0 {
-			return fmt.Sprintf("%d messages are not there yet", left)
+			return fmt.Errorf("%d messages are not there yet", left)
 		}
-		return ""
+		return nil
 	})
 	return time.Since(began)
 }

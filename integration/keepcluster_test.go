@@ -2,6 +2,7 @@ package integration
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -10,6 +11,8 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/queueserver"
 )
 
@@ -24,47 +27,44 @@ send_ports:
 
 // The owner's disk is lost after it receives the items and before it delivers them.
 func TestKeptContentSurvivesLossOfOwnersDisk(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs the built binaries")
-	}
-	c := startCluster(t, 3, asDocumented, func(cfg *cluster.Config) { cfg.QueueServers, cfg.Witness = true, true })
+	t.Parallel()
+	c := testcluster.Start(t, 3, testcluster.Failover, testcluster.Witness, testcluster.QueueServers)
 	in, out := t.TempDir(), t.TempDir()
 	awaitQueueServers(t, c)
-	deploy(t, c, fmt.Sprintf(keptOnServers, in, out), "intake")
+	c.MustDeploy(t, fmt.Sprintf(keptOnServers, in, out), "intake")
 	setPartnerPort(t, c, "stop")
 	files := cluster.Files(7, 51, 3<<20) // the last one is that large
 	for _, f := range files {
-		if err := os.WriteFile(filepath.Join(in, f.Name), f.Content, 0o600); err != nil {
+		if err := testcluster.PutFile(filepath.Join(in, f.Name), f.Content, 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
-	eventually(t, 2*time.Minute, func() string { return keptOnQueueServers(t, c, len(files)) })
+	await.Success(t, 2*time.Minute, func() error { return keptOnQueueServers(t, c, len(files)) })
 	for _, f := range files {
 		if err := os.Remove(filepath.Join(in, f.Name)); err != nil {
 			t.Fatal(err)
 		}
 	}
-	lost := c.Node(owner(t, c, "intake", ""))
+	lost := c.Node(c.AwaitOwner(t, "intake", ""))
 	if err := lost.Kill(); err != nil {
 		t.Fatal(err)
 	}
 	if err := os.RemoveAll(filepath.Join(lost.Dir, "data")); err != nil {
 		t.Fatal(err)
 	}
-	t.Logf("destroyed %s and its disk; %s took over", lost.Name, owner(t, c, "intake", lost.Name))
+	t.Logf("destroyed %s and its disk; %s took over", lost.Name, c.AwaitOwner(t, "intake", lost.Name))
 	setPartnerPort(t, c, "start")
 	awaitFiles(t, out, len(files))
-	eventually(t, time.Minute, func() string { return keptOnQueueServers(t, c, 0) })
+	await.Success(t, time.Minute, func() error { return keptOnQueueServers(t, c, 0) })
 	verifyDirectory(t, files, out)
 }
 
-// keptOnQueueServers returns "" if the queue servers hold want items, and otherwise describes
-// the count.
-func keptOnQueueServers(t *testing.T, c *cluster.Cluster, want int) string {
+// keptOnQueueServers returns an error unless the queue servers hold want items.
+func keptOnQueueServers(t *testing.T, c *testcluster.Cluster, want int) error {
 	t.Helper()
 	s, err := c.Status(t.Context())
 	if err != nil {
-		return err.Error()
+		return err
 	}
 	for _, n := range s.Nodes {
 		if n.QueueServer == nil {
@@ -72,20 +72,18 @@ func keptOnQueueServers(t *testing.T, c *cluster.Cluster, want int) string {
 		}
 		for _, q := range n.QueueServer.Queues {
 			if q.Name == queueserver.ContentStream && int(q.Waiting) == want {
-				return ""
+				return nil
 			} else if q.Name == queueserver.ContentStream {
-				return fmt.Sprintf("%d items are kept on the queue servers, want %d", q.Waiting, want)
+				return fmt.Errorf("%d items are kept on the queue servers, want %d", q.Waiting, want)
 			}
 		}
 	}
-	return "no queue server reports kept content"
+	return errors.New("no queue server reports kept content")
 }
 
 func TestKeepClusterIsRefusedWithoutQueueServers(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs the built binaries")
-	}
-	c := startCluster(t, 1)
+	t.Parallel()
+	c := testcluster.Start(t, 1)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	err := c.Deploy(ctx, "test.yaml", fmt.Sprintf(keptOnServers, t.TempDir(), t.TempDir()))

@@ -9,7 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 )
 
 // loadFor returns how long the cluster stays under load. FAIRLEAD_LOAD overrides it, for example
@@ -62,12 +63,13 @@ func burn(t *testing.T) {
 }
 
 func TestNoOwnershipIsLostUnderFullLoad(t *testing.T) {
+	// Not parallel: it saturates the CPUs.
 	if testing.Short() {
 		t.Skip("needs the built binaries, and every core for a while")
 	}
-	c := startCluster(t, 3, func(cfg *cluster.Config) { cfg.Profile = "lan" })
+	c := testcluster.Start(t, 3, testcluster.Profile("lan"))
 	in, out := t.TempDir(), t.TempDir()
-	deploy(t, c, fmt.Sprintf(`
+	c.MustDeploy(t, fmt.Sprintf(`
 hosts:
   intake: {clustered: true}
   delivery: {clustered: true}
@@ -96,11 +98,11 @@ send_ports:
 		}
 		<-tick.C
 	}
-	eventually(t, time.Minute, func() string {
+	await.Success(t, time.Minute, func() error {
 		if have := len(finalNames(t, out)); have != sent {
-			return fmt.Sprintf("%d of %d files arrived", have, sent)
+			return fmt.Errorf("%d of %d files arrived", have, sent)
 		}
-		return ""
+		return nil
 	})
 	if after := ownership(t, c); after != before {
 		t.Errorf("load alone changed ownership; before:\n%s\nafter:\n%s", before, after)
@@ -109,12 +111,9 @@ send_ports:
 }
 
 // ownership describes the current owners, epochs and incarnations.
-func ownership(t *testing.T, c *cluster.Cluster) string {
+func ownership(t *testing.T, c *testcluster.Cluster) string {
 	t.Helper()
-	s, err := c.Status(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
+	s := status(t, c)
 	var all string
 	for _, n := range s.Nodes {
 		all += fmt.Sprintf("%s %s\n", n.Name, n.Incarnation)

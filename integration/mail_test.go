@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 )
 
 // withAttachments returns an email with the files attached.
@@ -32,10 +34,11 @@ func withAttachments(subject string, files []cluster.Item) []byte {
 
 // Each attachment is a separate message, so owners can die between attachments of one email.
 func TestAttachmentsArriveOnceThroughTheDeathOfTheirOwner(t *testing.T) {
-	rng := seed(t)
+	t.Parallel()
+	rng := testcluster.Rand(t)
 	pop, queue := startServer(t, "dovecot"), startBroker(t)
-	c := startCluster(t, 3)
-	deploy(t, c, fmt.Sprintf(`
+	c := testcluster.Start(t, 3, testcluster.Failover)
+	c.MustDeploy(t, fmt.Sprintf(`
 hosts:
   mail: {clustered: true}
   outbound: {clustered: false}
@@ -61,11 +64,11 @@ send_ports:
 	disruptOwner(t, c, rng, "mail", rounds(t, 3))
 	fed.Wait()
 	queue.waitFor(t, len(files), time.Minute)
-	eventually(t, 30*time.Second, func() string {
+	await.Success(t, await.Limit, func() error {
 		if n := maildir(pop.Data); n > 0 {
-			return fmt.Sprintf("%d mails are still in the mailbox", n)
+			return fmt.Errorf("%d mails are still in the mailbox", n)
 		}
-		return ""
+		return nil
 	})
 	verify(t, files, queue.hashes(t))
 }
@@ -158,11 +161,11 @@ func fetchAll(b *testing.B, s *server, mails int, mail []byte, run func(context.
 			b.Fatalf("%v\n%s", err, out)
 		}
 	}
-	eventually(b, toolLimit, func() string {
+	await.Success(b, toolLimit, func() error {
 		if left := maildir(s.Data); left > 0 {
-			return fmt.Sprintf("%d mails are left", left)
+			return fmt.Errorf("%d mails are left", left)
 		}
-		return ""
+		return nil
 	})
 	return time.Since(began).Seconds()
 }

@@ -1,6 +1,7 @@
 package integration
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -9,14 +10,14 @@ import (
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
 	"github.com/fairlead-io/fairlead/demo/popd"
+	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 )
 
 // The server rate-limits logins, and another client initially holds the maildrop's lock. Every
 // email must arrive once, in few sessions, each of which lists the maildrop once.
 func TestLargeMaildropDrainsInFewSessions(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs the built binaries")
-	}
+	t.Parallel()
 	const mails, delay = 5000, 2 * time.Second
 	server, err := popd.Start(popd.Config{User: "tester", Password: "secret", LoginDelay: delay})
 	if err != nil {
@@ -32,8 +33,8 @@ func TestLargeMaildropDrainsInFewSessions(t *testing.T) {
 		t.Fatal("the maildrop is already locked")
 	}
 	out := t.TempDir()
-	c := startCluster(t, 1)
-	deploy(t, c, fmt.Sprintf(`
+	c := testcluster.Start(t, 1)
+	c.MustDeploy(t, fmt.Sprintf(`
 hosts: {mail: {clustered: true}}
 receive_locations:
   mails:
@@ -53,19 +54,19 @@ send_ports:
 		}
 		return n
 	}
-	eventually(t, time.Minute, func() string {
+	await.Success(t, time.Minute, func() error {
 		if commands()["AUTH"] == 0 {
-			return "no login has been attempted"
+			return errors.New("no login has been attempted")
 		}
-		return ""
+		return nil
 	})
 	server.Unlock()
 	began := time.Now()
-	eventually(t, 2*time.Minute, func() string {
+	await.Success(t, 2*testcluster.Timeout, func() error {
 		if left := server.Count(); left > 0 {
-			return fmt.Sprintf("%d mails are left", left)
+			return fmt.Errorf("%d mails are left", left)
 		}
-		return ""
+		return nil
 	})
 	took := time.Since(began)
 	var arrived []string

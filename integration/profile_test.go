@@ -6,11 +6,12 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -48,7 +49,7 @@ func (f *traffic) end() []cluster.Item {
 }
 
 // leasesLost describes how often nodes have lost their lease since they started.
-func leasesLost(t *testing.T, c *cluster.Cluster) (lost string) {
+func leasesLost(t *testing.T, c *testcluster.Cluster) (lost string) {
 	t.Helper()
 	for _, n := range c.Nodes {
 		client, err := n.Client()
@@ -69,11 +70,11 @@ func leasesLost(t *testing.T, c *cluster.Cluster) (lost string) {
 	return lost
 }
 
-func settings(t *testing.T, c *cluster.Cluster, do func(context.Context, *api.Client) (*api.ClusterSettings, error)) (s *api.ClusterSettings) {
+func settings(t *testing.T, c *testcluster.Cluster, do func(context.Context, *api.Client) (*api.ClusterSettings, error)) (s *api.ClusterSettings) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	err := through(ctx, c, func(ctx context.Context, n *api.Client) (err error) {
+	err := c.CallAny(ctx, func(ctx context.Context, n *api.Client) (err error) {
 		s, err = do(ctx, n)
 		return err
 	})
@@ -84,19 +85,17 @@ func settings(t *testing.T, c *cluster.Cluster, do func(context.Context, *api.Cl
 }
 
 func TestProfileChangeUnderTraffic(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs the built binaries")
-	}
-	c := startCluster(t, 3, func(cfg *cluster.Config) { cfg.Profile = "lan" })
+	// Not parallel: no node may miss a 1.5 s lease.
+	c := testcluster.Start(t, 3, testcluster.Profile("lan"))
 	in, out := t.TempDir(), t.TempDir()
-	deploy(t, c, fmt.Sprintf(`
+	c.MustDeploy(t, fmt.Sprintf(`
 hosts: {intake: {clustered: true}}
 receive_locations:
   orders: {host: intake, adapter: file, endpoint: {directory: %q, stable_for: 0s}, schedule: {every: 100ms}, to: [partner]}
 send_ports:
   partner: {host: intake, adapter: file, endpoint: {directory: %q, name: "{{file.name}}"}}
 `, in, out), "intake")
-	first := owner(t, c, "intake", "")
+	first := c.AwaitOwner(t, "intake", "")
 	under := startTraffic(t, in)
 	for _, step := range []struct {
 		profile string
@@ -110,7 +109,7 @@ send_ports:
 		}
 		wantLeases(t, c, step.lease)
 	}
-	if now := owner(t, c, "intake", ""); now != first {
+	if now := c.AwaitOwner(t, "intake", ""); now != first {
 		t.Errorf("the host moved from %s to %s", first, now)
 	}
 	if lost := leasesLost(t, c); lost != "" {
@@ -125,51 +124,40 @@ send_ports:
 	}
 	wantLeases(t, c, 1200)
 	sent := under.end()
-	eventually(t, time.Minute, func() string {
+	await.Success(t, time.Minute, func() error {
 		if have := len(finalNames(t, out)); have < len(sent) {
-			return fmt.Sprintf("%d of %d files arrived", have, len(sent))
+			return fmt.Errorf("%d of %d files arrived", have, len(sent))
 		}
-		return ""
+		return nil
 	})
 	verifyDirectory(t, sent, out)
 }
 
 // wantLeases waits until every node's lease has the expected duration: after a renewal, the
 // remaining time is between half of it and all of it.
-func wantLeases(t *testing.T, c *cluster.Cluster, ms int64) {
+func wantLeases(t *testing.T, c *testcluster.Cluster, ms int64) {
 	t.Helper()
 	for _, n := range c.Nodes {
-		eventually(t, time.Minute, func() string {
+		await.Success(t, time.Minute, func() error {
 			s, err := n.Status(t.Context())
 			if err != nil {
-				return err.Error()
+				return err
 			}
 			for _, node := range s.Nodes {
 				if node.Name == n.Name && (node.LeaseMS > ms || node.LeaseMS < ms/2) {
-					return fmt.Sprintf("%s has a lease for another %d ms, want up to %d", n.Name, node.LeaseMS, ms)
+					return fmt.Errorf("%s has a lease for another %d ms, want up to %d", n.Name, node.LeaseMS, ms)
 				}
 			}
-			return ""
+			return nil
 		})
 	}
 }
 
 // restart cleanly restarts a node and waits until it has rejoined.
-func restart(t *testing.T, c *cluster.Cluster, n *cluster.Node) {
+func restart(t *testing.T, c *testcluster.Cluster, n *cluster.Node) {
 	t.Helper()
-	pid := n.PID()
-	if err := n.Signal(syscall.SIGTERM); err != nil {
-		t.Fatal(err)
-	}
-	if err := cluster.Gone([]int{pid}, time.Minute); err != nil {
-		t.Fatal(err)
-	}
-	if err := n.Start(); err != nil {
-		t.Fatal(err)
-	}
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	_, err := c.WaitStatus(ctx, n.Name+" is back", func(s *api.Status) bool {
+	c.Restart(t, n)
+	c.AwaitStatus(t, n.Name+" is back", func(s *api.Status) bool {
 		for _, node := range s.Nodes {
 			if node.Name == n.Name {
 				return node.State == "alive" && node.LeaseMS > 0
@@ -177,7 +165,4 @@ func restart(t *testing.T, c *cluster.Cluster, n *cluster.Node) {
 		}
 		return false
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
 }

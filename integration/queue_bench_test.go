@@ -13,7 +13,8 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
-	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 )
 
 const (
@@ -46,17 +47,17 @@ type queueBench struct {
 	subjects map[string]string // by stream
 	content  []byte            // of each message
 	server   *server
-	cluster  *cluster.Cluster
+	cluster  *testcluster.Cluster
 	costs    costs
 }
 
-func newQueueBench(b *testing.B, nodes int, delivery string, options ...func(*cluster.Config)) *queueBench {
+func newQueueBench(b *testing.B, nodes int, delivery string, options ...testcluster.Option) *queueBench {
 	b.Helper()
 	return newQueueBenchWith(b, nodes, "delivery: "+delivery, options...)
 }
 
 // newQueueBenchWith adds one line of YAML to the receive location.
-func newQueueBenchWith(b *testing.B, nodes int, setting string, options ...func(*cluster.Config)) *queueBench {
+func newQueueBenchWith(b *testing.B, nodes int, setting string, options ...testcluster.Option) *queueBench {
 	b.Helper()
 	server := startServer(b, "nats")
 	nc, err := nats.Connect("nats://"+server.addr(), nats.UserInfo("tester", "secret"))
@@ -75,8 +76,8 @@ func newQueueBenchWith(b *testing.B, nodes int, setting string, options ...func(
 			b.Fatal(err)
 		}
 	}
-	c := startCluster(b, nodes, options...)
-	deploy(b, c, fmt.Sprintf(`
+	c := testcluster.Start(b, nodes, append([]testcluster.Option{testcluster.Profile("local")}, options...)...)
+	c.MustDeploy(b, fmt.Sprintf(`
 hosts:
   carrier: {clustered: true}
 receive_locations:
@@ -152,11 +153,11 @@ func (q *queueBench) ours(b *testing.B) time.Duration {
 	want := q.count(b, "OUT") + queueMessages
 	began := time.Now()
 	q.fill(b, "IN")
-	eventually(b, 3*time.Minute, func() string {
+	await.Success(b, 3*time.Minute, func() error {
 		if have := q.count(b, "OUT"); have < want {
-			return fmt.Sprintf("%d messages are not there yet", want-have)
+			return fmt.Errorf("%d messages are not there yet", want-have)
 		}
-		return ""
+		return nil
 	})
 	return time.Since(began)
 }

@@ -10,6 +10,9 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 	amqp "github.com/rabbitmq/amqp091-go"
+
+	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 )
 
 // orderedMessages returns the number of messages to send. It is 100,000 if FAIRLEAD_SOAK is set.
@@ -30,6 +33,7 @@ func orderedFor() time.Duration {
 }
 
 func TestMessagesOfAQueueKeepTheirOrderThroughTheDeathsOfTheirOwners(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("needs the built binaries and real brokers")
 	}
@@ -52,7 +56,7 @@ func TestMessagesOfAQueueKeepTheirOrderThroughTheDeathsOfTheirOwners(t *testing.
 				t.Fatal(err)
 			}
 		}
-		<-js.PublishAsyncComplete()
+		await.Until(t, "the broker has confirmed all messages", func() bool { return js.PublishAsyncPending() == 0 })
 		keepsOrder(t, b, fmt.Sprintf("{broker: %q, user: tester, password: secret, stream: IN, consumer: fairlead, ack_wait: 5s}", "nats://"+b.addr()))
 	})
 	t.Run("RabbitMQ", func(t *testing.T) {
@@ -93,11 +97,11 @@ func (b *broker) awaitMore(t *testing.T, want int) (have int) {
 	t.Helper()
 	for have = b.count(t); have < want; {
 		before := have
-		eventually(t, time.Minute, func() string {
+		await.Success(t, time.Minute, func() error {
 			if have = b.count(t); have == before {
-				return fmt.Sprintf("%d of %d messages arrived, then delivery stalled", have, want)
+				return fmt.Errorf("%d of %d messages arrived, then delivery stalled", have, want)
 			}
-			return ""
+			return nil
 		})
 	}
 	return have
@@ -107,15 +111,15 @@ func (b *broker) awaitMore(t *testing.T, want int) (have int) {
 // that each arrives once and in order.
 func keepsOrder(t *testing.T, b *broker, endpoint string) {
 	t.Helper()
-	c := startCluster(t, 3)
-	deploy(t, c, fmt.Sprintf(`
+	c := testcluster.Start(t, 3, testcluster.Failover)
+	c.MustDeploy(t, fmt.Sprintf(`
 hosts: {carrier: {clustered: true}}
 receive_locations:
   in: {host: carrier, adapter: queue, endpoint: %s, ordered: true, to: [out]}
 send_ports:
   out: {host: carrier, adapter: queue, endpoint: %s, retry: {attempts: 50, interval: 1s}}
 `, endpoint, b.port("out.x")), "carrier")
-	want, rng := orderedMessages(), seed(t)
+	want, rng := orderedMessages(), testcluster.Rand(t)
 	// After each kill, the broker withholds the in-flight message for ack_wait. Without a pause
 	// between faults, few messages would be delivered.
 	have := 0

@@ -8,11 +8,17 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 )
 
 // TestReadmeFailoverExample runs the README's failover example as written. Its nodes have fixed
 // ports, so it runs in its own network namespace. A PID namespace cleans up its processes.
 func TestReadmeFailoverExample(t *testing.T) {
+	t.Parallel()
+	if testing.Short() {
+		t.Skip("runs real nodes")
+	}
 	if os.Getuid() != 0 || exec.Command("unshare", "--net", "--pid", "--fork", "--mount-proc", "true").Run() != nil {
 		if os.Getenv("FAIRLEAD_REQUIRE_NETNS") != "" {
 			t.Fatal("this machine does not permit network namespaces")
@@ -20,10 +26,10 @@ func TestReadmeFailoverExample(t *testing.T) {
 		t.Skip("needs root and network namespaces")
 	}
 	dir, folders := t.TempDir(), t.TempDir()
-	if err := os.CopyFS(filepath.Join(dir, "configs"), os.DirFS(filepath.Join(repo(t), "configs"))); err != nil {
+	if err := os.CopyFS(filepath.Join(dir, "configs"), os.DirFS(filepath.Join(testcluster.Root(t), "configs"))); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.Symlink(filepath.Join(repo(t), "bin"), filepath.Join(dir, "bin")); err != nil {
+	if err := os.Symlink(testcluster.BinDir(t), filepath.Join(dir, "bin")); err != nil {
 		t.Fatal(err)
 	}
 	deployment := filepath.Join(dir, "configs", "folder-to-folder.yaml")
@@ -58,7 +64,7 @@ func TestReadmeFailoverExample(t *testing.T) {
 // failoverExample returns the commands in the README's section "Try a failover".
 func failoverExample(t *testing.T) string {
 	t.Helper()
-	readme, err := os.ReadFile(filepath.Join(repo(t), "README.md"))
+	readme, err := os.ReadFile(filepath.Join(testcluster.Root(t), "README.md"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,6 +11,8 @@ import (
 	amqp "github.com/rabbitmq/amqp091-go"
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 )
 
 // BenchmarkRabbitToRabbit carries messages from one queue of RabbitMQ to another, as
@@ -96,9 +98,9 @@ func newRabbitBench(b *testing.B, delivery string) *rabbitBench {
 			b.Fatal(err)
 		}
 	}
-	c := startCluster(b, 1)
+	c := testcluster.Start(b, 1)
 	q.node = c.Nodes[0]
-	deploy(b, c, fmt.Sprintf(`
+	c.MustDeploy(b, fmt.Sprintf(`
 hosts:
   carrier: {clustered: true}
 receive_locations:
@@ -150,15 +152,15 @@ func (q *rabbitBench) carry(b *testing.B, from, to string, way func(b *testing.B
 			b.Fatal(err)
 		}
 	}
-	eventually(b, 3*time.Minute, func() string {
+	await.Success(b, 3*time.Minute, func() error {
 		out, err := ch.QueueDeclarePassive(to, true, false, false, false, nil)
 		if err != nil {
 			b.Fatal(err)
 		}
 		if out.Messages < queueMessages {
-			return fmt.Sprintf("%d messages are not there yet", queueMessages-out.Messages)
+			return fmt.Errorf("%d messages are not there yet", queueMessages-out.Messages)
 		}
-		return ""
+		return nil
 	})
 	took := time.Since(began)
 	close(doneCh)

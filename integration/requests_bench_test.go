@@ -18,6 +18,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 )
 
 const (
@@ -51,8 +52,8 @@ func BenchmarkHTTPToQueue(b *testing.B) {
 	for _, nodes := range []int{1, 3} {
 		b.Run(fmt.Sprintf("nodes-%d", nodes), func(b *testing.B) {
 			broker, address, client := startBroker(b), listenAddress(b), newHTTPClient(b)
-			c := startCluster(b, nodes, longLease)
-			deploy(b, c, fmt.Sprintf(listenerToQueue, "cold", address, broker.port("out.x")), "intake")
+			c := testcluster.Start(b, nodes)
+			c.MustDeploy(b, fmt.Sprintf(listenerToQueue, "cold", address, broker.port("out.x")), "intake")
 			plainURL, costs := startPlainHandler(b, broker), newCosts(b, broker.server, c)
 			var keys atomic.Int64
 			var ours, plain []float64
@@ -127,8 +128,8 @@ func BenchmarkHTTPTakeover(b *testing.B) {
 	for _, standby := range []string{"cold", "warm"} {
 		b.Run(standby, func(b *testing.B) {
 			broker, address, client := startBroker(b), listenAddress(b), newHTTPClient(b)
-			stage := &takeoverStage{b: b, c: startCluster(b, 3, func(cfg *cluster.Config) { cfg.Profile = "lan" })}
-			deploy(b, stage.c, fmt.Sprintf(listenerToQueue, standby, address, broker.port("out.x")), takeoverHost)
+			stage := &takeoverStage{b: b, c: testcluster.Start(b, 3, testcluster.Profile("lan"))}
+			stage.c.MustDeploy(b, fmt.Sprintf(listenerToQueue, standby, address, broker.port("out.x")), takeoverHost)
 			for _, leads := range []bool{false, true} {
 				b.Run(map[bool]string{false: "leader-elsewhere", true: "it-led-too"}[leads], func(b *testing.B) {
 					var gaps []float64

@@ -2,6 +2,7 @@ package integration
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -13,8 +14,10 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/internal/await"
 	"github.com/fairlead-io/fairlead/internal/freeport"
 	"github.com/fairlead-io/fairlead/internal/pause"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 )
 
 // listenAddress reserves a loopback port. All nodes share the machine, so the port behaves like a
@@ -123,11 +126,11 @@ func awaitAnswers(t *testing.T, n int64, streams ...*requestStream) {
 	t.Helper()
 	for _, s := range streams {
 		want := s.answered.Load() + n
-		eventually(t, time.Minute, func() string {
+		await.Success(t, time.Minute, func() error {
 			if got := s.answered.Load(); got < want && !t.Failed() {
-				return fmt.Sprintf("%s answered %d of %d requests", s.url, got, want)
+				return fmt.Errorf("%s answered %d of %d requests", s.url, got, want)
 			}
-			return ""
+			return nil
 		})
 	}
 }
@@ -160,14 +163,12 @@ send_ports:
 `
 
 func TestRequestsArriveOnceWhileTheOwnerIsKilled(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs the built binaries")
-	}
-	c := startCluster(t, 3, func(cfg *cluster.Config) { cfg.QueueServers = true })
+	t.Parallel()
+	c := testcluster.Start(t, 3, testcluster.Failover, testcluster.QueueServers)
 	address, directDir, storedDir, client := listenAddress(t), t.TempDir(), t.TempDir(), newHTTPClient(t)
 	service := startIdempotentService(t)
 	awaitQueueServers(t, c)
-	deploy(t, c, fmt.Sprintf(listeners, address, directDir, storedDir, service.URL), "intake")
+	c.MustDeploy(t, fmt.Sprintf(listeners, address, directDir, storedDir, service.URL), "intake")
 	stream := func(path string, status int) *requestStream {
 		return &requestStream{url: "http://" + address + path, want: status, answers: map[string]httpAnswer{}}
 	}
@@ -184,7 +185,7 @@ func TestRequestsArriveOnceWhileTheOwnerIsKilled(t *testing.T) {
 		clients.Go(func() { streams[i%len(streams)].send(ctx, t, client, i, &stop) })
 	}
 	awaitAnswers(t, 40, streams...)
-	killed := c.Node(owner(t, c, "intake", ""))
+	killed := c.Node(c.AwaitOwner(t, "intake", ""))
 	if err := killed.Kill(); err != nil {
 		t.Fatal(err)
 	}
@@ -207,26 +208,26 @@ func TestRequestsArriveOnceWhileTheOwnerIsKilled(t *testing.T) {
 			t.Errorf("key %s got the reply %q, which is not for its request", it.Name, got)
 		}
 	}
-	eventually(t, time.Minute, func() string { return unfinishedEndpoints(t, c) })
+	await.Success(t, time.Minute, func() error { return unfinishedEndpoints(t, c) })
 }
 
 // unfinishedEndpoints describes the items in flight, and the alerts about locations and ports.
-func unfinishedEndpoints(t *testing.T, c *cluster.Cluster) (text string) {
+func unfinishedEndpoints(t *testing.T, c *testcluster.Cluster) error {
 	s, err := c.Status(t.Context())
 	if err != nil {
-		return err.Error()
+		return err
 	}
 	for _, l := range s.ReceiveLocations {
 		if l.InFlight+l.Suspended+l.InDoubt > 0 {
-			text += fmt.Sprintf("%s has unfinished items: %+v\n", l.Name, l)
+			err = errors.Join(err, fmt.Errorf("%s has unfinished items: %+v", l.Name, l))
 		}
 	}
 	for _, a := range s.Attention {
 		if a.Kind == "location" || a.Kind == "port" {
-			text += a.Text + "\n"
+			err = errors.Join(err, errors.New(a.Text))
 		}
 	}
-	return text
+	return err
 }
 
 // idempotentService processes one request per idempotency key, and replies with the body's hash.

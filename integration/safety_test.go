@@ -6,16 +6,20 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 )
 
 // A frozen runtime with live plugins is the worst case for a lease, because only the plugins
 // themselves can enforce it.
 func TestFrozenRuntimesPluginsExitBeforeTakeover(t *testing.T) {
+	// Not parallel: it must observe the exits within milliseconds.
 	const logged = "LogFormat fairlead \"%{iso8601} %P %m\"\nExtendedLog %s ALL fairlead"
 	dir := t.TempDir()
 	if err := os.Chmod(dir, 0o755); err != nil {
@@ -25,8 +29,8 @@ func TestFrozenRuntimesPluginsExitBeforeTakeover(t *testing.T) {
 	ftp := startServer(t, "proftpd", "EXTRA="+strings.Replace(logged, "%s", journal, 1))
 	queue := startBroker(t)
 	ftp.folder(t, "out")
-	c := startCluster(t, 3)
-	deploy(t, c, fmt.Sprintf(`
+	c := testcluster.Start(t, 3, testcluster.Failover)
+	c.MustDeploy(t, fmt.Sprintf(`
 hosts:
   intake: {clustered: true}
   outbound: {clustered: false}
@@ -44,37 +48,36 @@ send_ports:
 	for _, f := range files[:20] {
 		ftp.put(t, "out", f.Name, f.Content)
 	}
-	queue.waitFor(t, 20, 30*time.Second)
+	queue.waitFor(t, 20, await.Limit)
 
-	from := owner(t, c, "intake", "")
+	from := c.AwaitOwner(t, "intake", "")
 	old := c.Node(from)
 	processes := plugins(t, old)
 	if len(processes) < 2 {
 		t.Fatalf("%s has the plugin processes %v, want an FTP and a queue adapter", from, processes)
 	}
-	before := incarnation(t, c, from)
+	var before string
+	await.Until(t, from+" is alive", func() bool { before = incarnation(t, c, from); return before != "" })
 	frozen := time.Now()
 	if err := old.Freeze(cluster.Runtime); err != nil {
 		t.Fatal(err)
 	}
 	gone := make(chan time.Time, 1)
 	go func() { // ends when the plugins do, or with the test
-		for alive(processes) && t.Context().Err() == nil {
-			wait(t, time.Millisecond)
-		}
+		await.Every(t.Context(), time.Millisecond, time.Hour, func() bool { return !alive(processes) })
 		gone <- time.Now()
 	}()
 	for _, f := range files[20:40] {
 		ftp.put(t, "out", f.Name, f.Content)
 	}
-	to := owner(t, c, "intake", from)
+	to := c.AwaitOwner(t, "intake", from)
 	var ended time.Time
 	select {
 	case ended = <-gone:
 	case <-time.After(10 * time.Second):
 		t.Fatalf("plugins %v still run 10 s after their runtime was frozen", processes)
 	}
-	queue.waitFor(t, 40, 30*time.Second)
+	queue.waitFor(t, 40, await.Limit)
 	first := firstLoginAfter(t, journal, frozen)
 	t.Logf("plugins exited %d ms after the freeze; first command from %s came %d ms after it",
 		ended.Sub(frozen).Milliseconds(), to, first.Sub(frozen).Milliseconds())
@@ -85,18 +88,18 @@ send_ports:
 	if err := old.Thaw(cluster.Runtime); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, 30*time.Second, func() string {
+	await.Success(t, await.Limit, func() error {
 		if now := incarnation(t, c, from); now == before || now == "" {
-			return fmt.Sprintf("%s is still incarnation %s", from, now)
+			return fmt.Errorf("%s is still incarnation %s", from, now)
 		}
-		return ""
+		return nil
 	})
 	for _, f := range files[40:] {
 		ftp.put(t, "out", f.Name, f.Content)
 	}
-	queue.waitFor(t, 60, 30*time.Second)
-	ftp.drained(t, "out", 30*time.Second)
-	if now := owner(t, c, "intake", ""); now != to {
+	queue.waitFor(t, 60, await.Limit)
+	ftp.drained(t, "out", await.Limit)
+	if now := c.AwaitOwner(t, "intake", ""); now != to {
 		t.Errorf("the group moved to %s although %s was healthy", now, to)
 	}
 	verify(t, files, queue.hashes(t))
@@ -113,20 +116,9 @@ func plugins(t testing.TB, n *cluster.Node) []int {
 }
 
 // alive reports whether any of the processes is still running. Zombies do not count.
-func alive(pids []int) bool {
-	for _, pid := range pids {
-		data, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-		if err != nil {
-			continue
-		}
-		if _, rest, _ := strings.Cut(string(data), ") "); !strings.HasPrefix(rest, "Z") {
-			return true
-		}
-	}
-	return false
-}
+func alive(pids []int) bool { return slices.ContainsFunc(pids, cluster.Alive) }
 
-func incarnation(t *testing.T, c *cluster.Cluster, node string) string {
+func incarnation(t *testing.T, c *testcluster.Cluster, node string) string {
 	t.Helper()
 	s, err := c.Status(t.Context())
 	if err != nil {
@@ -167,10 +159,11 @@ func firstLoginAfter(t *testing.T, journal string, at time.Time) time.Time {
 }
 
 func TestWorkStopsWithoutQuorumAndResumes(t *testing.T) {
+	t.Parallel()
 	ftp, queue := startServer(t, "vsftpd"), startBroker(t)
 	ftp.folder(t, "out")
-	c := startCluster(t, 3)
-	deploy(t, c, fmt.Sprintf(`
+	c := testcluster.Start(t, 3, testcluster.Failover)
+	c.MustDeploy(t, fmt.Sprintf(`
 hosts:
   intake: {clustered: true, preferred_owners: [node-a]}
   outbound: {clustered: false}
@@ -188,10 +181,10 @@ send_ports:
 	for _, f := range files[:20] {
 		ftp.put(t, "out", f.Name, f.Content)
 	}
-	queue.waitFor(t, 20, 30*time.Second)
-	ftp.drained(t, "out", 30*time.Second)
+	queue.waitFor(t, 20, await.Limit)
+	ftp.drained(t, "out", await.Limit)
 
-	last := c.Node(owner(t, c, "intake", ""))
+	last := c.Node(c.AwaitOwner(t, "intake", ""))
 	for _, n := range c.Nodes {
 		if n != last {
 			if err := n.Kill(); err != nil {
@@ -199,11 +192,11 @@ send_ports:
 			}
 		}
 	}
-	eventually(t, 10*time.Second, func() string {
+	await.Success(t, 10*time.Second, func() error {
 		if left := plugins(t, last); alive(left) {
-			return fmt.Sprintf("%s alone still runs plugins %v", last.Name, left)
+			return fmt.Errorf("%s alone still runs plugins %v", last.Name, left)
 		}
-		return ""
+		return nil
 	})
 	if _, err := c.Status(t.Context()); err == nil {
 		t.Error("one node out of three reports a quorum")
@@ -231,8 +224,8 @@ send_ports:
 			break
 		}
 	}
-	queue.waitFor(t, 60, 30*time.Second)
-	ftp.drained(t, "out", 30*time.Second)
+	queue.waitFor(t, 60, await.Limit)
+	ftp.drained(t, "out", await.Limit)
 	verify(t, files, queue.hashes(t))
 }
 
@@ -247,30 +240,28 @@ func size(t *testing.T, file string) int64 {
 
 // A single node is a complete cluster, and its state survives a crash.
 func TestSingleNodeRecoversFromDisk(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs the built binaries")
-	}
-	c := startCluster(t, 1)
+	t.Parallel()
+	c := testcluster.Start(t, 1)
 	in, out := t.TempDir(), t.TempDir()
 	put := func(name, content string) {
-		if err := os.WriteFile(filepath.Join(in, name), []byte(content), 0o600); err != nil {
+		if err := testcluster.PutFile(filepath.Join(in, name), []byte(content), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
 	arrived := func(n int) {
 		t.Helper()
-		eventually(t, 20*time.Second, func() string {
+		await.Success(t, await.Limit, func() error {
 			if have := len(finalNames(t, out)); have != n {
-				return fmt.Sprintf("%d files arrived, want %d", have, n)
+				return fmt.Errorf("%d files arrived, want %d", have, n)
 			}
-			return ""
+			return nil
 		})
 	}
 	// The source keeps its items, so only the ledger knows which are done. Every delivery gets a
 	// unique name, so duplicates are visible.
 	put("one", "1")
 	put("two", "2")
-	deploy(t, c, fmt.Sprintf(`
+	c.MustDeploy(t, fmt.Sprintf(`
 hosts:
   files: {clustered: true}
 receive_locations:
@@ -292,12 +283,6 @@ send_ports:
 		t.Fatal(err)
 	}
 	arrived(3)
-	before := time.Now()
-	eventually(t, 20*time.Second, func() string { // a few more polls
-		if time.Since(before) < time.Second {
-			return "not polled long enough"
-		}
-		return ""
-	})
+	wait(t, time.Second) // a few more polls
 	arrived(3)
 }

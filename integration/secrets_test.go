@@ -3,6 +3,7 @@ package integration
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -17,6 +18,8 @@ import (
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
 	"github.com/fairlead-io/fairlead/demo/ftpd"
+	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -29,6 +32,7 @@ const (
 // Every node can log in to the partner's server with a password stored in the cluster. Changing
 // the password needs no deployment, and neither value appears anywhere in plain text.
 func TestClusterSecretsWorkAndDoNotLeak(t *testing.T) {
+	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
 	partner, out := t.TempDir(), t.TempDir()
@@ -41,18 +45,18 @@ func TestClusterSecretsWorkAndDoNotLeak(t *testing.T) {
 			t.Error(err)
 		}
 	}()
-	c := startCluster(t, 3)
+	c := testcluster.Start(t, 3, testcluster.Failover)
 	set := func(value string) {
 		t.Helper()
-		eventually(t, time.Minute, func() string { // the nodes are starting
-			if err := through(ctx, c, func(ctx context.Context, n *api.Client) error { return n.SetSecret(ctx, "partner", value) }); err != nil {
-				return err.Error()
+		await.Success(t, time.Minute, func() error { // the nodes are starting
+			if err := c.CallAny(ctx, func(ctx context.Context, n *api.Client) error { return n.SetSecret(ctx, "partner", value) }); err != nil {
+				return err
 			}
-			return ""
+			return nil
 		})
 	}
 	set(wrongCanary)
-	deploy(t, c, fmt.Sprintf(`
+	c.MustDeploy(t, fmt.Sprintf(`
 hosts: {intake: {clustered: true}}
 receive_locations:
   files:
@@ -72,23 +76,23 @@ send_ports:
 	set(rightCanary)
 	arrives := func(name string) {
 		t.Helper()
-		if err := os.WriteFile(filepath.Join(partner, name), []byte(name), 0o644); err != nil {
+		if err := testcluster.PutFile(filepath.Join(partner, name), []byte(name), 0o644); err != nil {
 			t.Fatal(err)
 		}
-		eventually(t, time.Minute, func() string {
+		await.Success(t, time.Minute, func() error {
 			if _, err := os.Stat(filepath.Join(out, name)); err != nil {
-				return err.Error()
+				return err
 			}
-			return ""
+			return nil
 		})
 	}
 	arrives("first")
-	was := owner(t, c, "intake", "")
+	was := c.AwaitOwner(t, "intake", "")
 	if err := c.Node(was).Kill(); err != nil {
 		t.Fatal(err)
 	}
 	arrives("second") // the new owner decrypts the secret itself
-	now := c.Node(owner(t, c, "intake", was))
+	now := c.Node(c.AwaitOwner(t, "intake", was))
 	checkAPIForLeaks(t, now)
 	crash(t, now)
 	arrives("third")
@@ -107,12 +111,12 @@ func crash(t *testing.T, n *cluster.Node) {
 	if _, err := n.SignalParts(syscall.SIGABRT, cluster.Runtime); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, time.Minute, func() string {
+	await.Success(t, time.Minute, func() error {
 		data, err := os.ReadFile(n.LogFile())
 		if err != nil || !bytes.Contains(data, []byte("goroutine ")) {
-			return "the log has no crash output"
+			return errors.New("the log has no crash output")
 		}
-		return ""
+		return nil
 	})
 }
 

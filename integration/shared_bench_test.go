@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -51,8 +53,8 @@ func BenchmarkLoadOnEveryNode(b *testing.B) {
 
 func measureShares(b *testing.B, source string, put func(cluster.Item) error) {
 	b.Helper()
-	c, out := startCluster(b, 3, longLease), b.TempDir()
-	deploy(b, c, fmt.Sprintf(rateLimitedOnEveryNode, source, out, sharedRate), "all")
+	c, out := testcluster.Start(b, 3), b.TempDir()
+	c.MustDeploy(b, fmt.Sprintf(rateLimitedOnEveryNode, source, out, sharedRate), "all")
 	var sent []cluster.Item
 	for b.Loop() {
 		for _, f := range cluster.Files(7, len(sent)+sharedMessages, 1<<10)[len(sent):] {
@@ -61,11 +63,11 @@ func measureShares(b *testing.B, source string, put func(cluster.Item) error) {
 			}
 			sent = append(sent, f)
 		}
-		eventually(b, 5*time.Minute, func() string {
+		await.Success(b, 5*time.Minute, func() error {
 			if have := len(finalNames(b, out)); have < len(sent) {
-				return fmt.Sprintf("%d of %d messages arrived", have, len(sent))
+				return fmt.Errorf("%d of %d messages arrived", have, len(sent))
 			}
-			return ""
+			return nil
 		})
 	}
 	verifyDirectory(b, sent, out)
@@ -77,10 +79,10 @@ func measureShares(b *testing.B, source string, put func(cluster.Item) error) {
 }
 
 // messagesByNode counts the latest messages in the history by the node that handled them.
-func messagesByNode(b *testing.B, c *cluster.Cluster) (byNode map[string]int, total int) {
+func messagesByNode(b *testing.B, c *testcluster.Cluster) (byNode map[string]int, total int) {
 	b.Helper()
 	var list api.MessageList
-	err := through(b.Context(), c, func(ctx context.Context, client *api.Client) error {
+	err := c.CallAny(b.Context(), func(ctx context.Context, client *api.Client) error {
 		got, err := client.Messages(ctx, api.MessageFilter{Location: "in", History: true, Limit: 1000})
 		if err == nil {
 			list = *got

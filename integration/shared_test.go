@@ -2,6 +2,7 @@ package integration
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -9,6 +10,8 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -31,14 +34,11 @@ send_ports:
 `
 
 func TestLocationsOnEveryNodeDeliverOnceAcrossAKillAndRedeployments(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs the built binaries")
-	}
 	t.Parallel()
-	c, b := startCluster(t, 3), startBroker(t)
+	c, b := testcluster.Start(t, 3, testcluster.Failover), startBroker(t)
 	in, out := t.TempDir(), t.TempDir()
 	redeploy := func(clustered bool) {
-		deploy(t, c, fmt.Sprintf(onEveryNode, clustered, in, out, b.addr(), b.port("out.orders")), "all")
+		c.MustDeploy(t, fmt.Sprintf(onEveryNode, clustered, in, out, b.addr(), b.port("out.orders")), "all")
 	}
 	var files []cluster.Item
 	all := cluster.Files(6, 1000, 1<<10)
@@ -73,15 +73,15 @@ func TestLocationsOnEveryNodeDeliverOnceAcrossAKillAndRedeployments(t *testing.T
 		redeploy(clustered)
 	}
 	awaitFiles(t, out, len(files))
-	eventually(t, time.Minute, func() string { return unfinishedOnEveryNode(t, c, b, in) })
+	await.Success(t, time.Minute, func() error { return unfinishedOnEveryNode(t, c, b, in) })
 	verifyDirectory(t, files, out)
 }
 
 // allNodesReceived reports whether every node has received a message at the location.
-func allNodesReceived(t *testing.T, c *cluster.Cluster, location string) bool {
+func allNodesReceived(t *testing.T, c *testcluster.Cluster, location string) bool {
 	t.Helper()
 	byNode := map[string]int{}
-	err := through(t.Context(), c, func(ctx context.Context, client *api.Client) error {
+	err := c.CallAny(t.Context(), func(ctx context.Context, client *api.Client) error {
 		list, err := client.Messages(ctx, api.MessageFilter{Location: location, History: true, Limit: 1000})
 		if err == nil {
 			for _, m := range list.Messages {
@@ -99,26 +99,26 @@ func allNodesReceived(t *testing.T, c *cluster.Cluster, location string) bool {
 }
 
 // unfinishedOnEveryNode describes what could still turn into a duplicate, or is stuck.
-func unfinishedOnEveryNode(t *testing.T, c *cluster.Cluster, b *broker, in string) string {
+func unfinishedOnEveryNode(t *testing.T, c *testcluster.Cluster, b *broker, in string) error {
 	t.Helper()
 	if left := finalNames(t, in); len(left) > 0 {
-		return fmt.Sprint("files at the source: ", left)
+		return fmt.Errorf("files at the source: %v", left)
 	}
 	consumer, err := b.stream.Consumer(t.Context(), "orders")
 	if err != nil {
-		return err.Error()
+		return err
 	}
 	if info := consumer.CachedInfo(); info.NumPending > 0 || info.NumAckPending > 0 {
-		return "the stream has unacknowledged messages"
+		return errors.New("the stream has unacknowledged messages")
 	}
 	s, err := c.Status(t.Context())
 	if err != nil {
-		return err.Error()
+		return err
 	}
 	for _, l := range s.ReceiveLocations {
 		if len(l.Nodes) != 2 || l.InFlight+l.InDoubt+l.Suspended > 0 {
-			return fmt.Sprintf("%+v", l)
+			return fmt.Errorf("%+v", l)
 		}
 	}
-	return ""
+	return nil
 }

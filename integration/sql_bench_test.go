@@ -17,7 +17,8 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 )
 
 const (
@@ -68,7 +69,7 @@ type sqlBench struct {
 	db      *pgxpool.Pool
 	js      jetstream.JetStream
 	streams map[string]jetstream.Stream
-	cluster *cluster.Cluster
+	cluster *testcluster.Cluster
 }
 
 func mustSucceed(b *testing.B, err error) {
@@ -96,8 +97,8 @@ func newSQLBench(b *testing.B) *sqlBench {
 	_, err = s.db.Exec(b.Context(), sqlTables)
 	mustSucceed(b, err)
 	const login = "user: tester, password: secret"
-	s.cluster = startCluster(b, 1)
-	deploy(b, s.cluster, fmt.Sprintf(sqlDeployment, fmt.Sprintf("driver: postgres, address: %q, database: postgres, %s", postgres.addr(), login),
+	s.cluster = testcluster.Start(b, 1)
+	s.cluster.MustDeploy(b, fmt.Sprintf(sqlDeployment, fmt.Sprintf("driver: postgres, address: %q, database: postgres, %s", postgres.addr(), login),
 		fmt.Sprintf("broker: %q, %s", "nats://"+broker.addr(), login), sqlConnections, queueWindow), "carrier")
 	return s
 }
@@ -148,11 +149,11 @@ func (s *sqlBench) drainOutbox(b *testing.B, table, stream string, drain func())
 func (s *sqlBench) outboxByFairlead(b *testing.B) time.Duration {
 	return s.drainOutbox(b, "outbox", "OUT", func() {
 		mustSucceed(b, poll(s.cluster, "outbox")(b.Context()))
-		eventually(b, 3*time.Minute, func() string {
+		await.Success(b, 3*time.Minute, func() error {
 			if s.count(b, "(SELECT FROM outbox ORDER BY id DESC LIMIT 1) o") > 0 {
-				return "the outbox is not empty"
+				return errors.New("the outbox is not empty")
 			}
-			return ""
+			return nil
 		})
 	})
 }
@@ -193,12 +194,12 @@ func (s *sqlBench) fillTable(b *testing.B, stream, table string) time.Duration {
 		_, err := s.js.PublishAsync(stream+".x", content, jetstream.WithStallWait(time.Minute))
 		mustSucceed(b, err)
 	}
-	eventually(b, 3*time.Minute, func() string {
+	await.Success(b, 3*time.Minute, func() error {
 		info, err := consumer.Info(b.Context())
 		if err != nil || int(info.AckFloor.Stream) < before+sqlMessages {
-			return fmt.Sprintf("messages in %s are not acknowledged (%v)", stream, err)
+			return fmt.Errorf("messages in %s are not acknowledged (%v)", stream, err)
 		}
-		return ""
+		return nil
 	})
 	took := time.Since(began)
 	if n := s.count(b, table) - before; n != sqlMessages {
@@ -208,11 +209,11 @@ func (s *sqlBench) fillTable(b *testing.B, stream, table string) time.Duration {
 }
 
 func (s *sqlBench) tableByFairlead(b *testing.B) time.Duration {
-	eventually(b, time.Minute, func() string {
+	await.Success(b, time.Minute, func() error {
 		if _, err := s.streams["IN"].Consumer(b.Context(), "bench"); err != nil {
-			return err.Error()
+			return err
 		}
-		return ""
+		return nil
 	})
 	return s.fillTable(b, "IN", "documents")
 }

@@ -14,12 +14,12 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
-	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 )
 
 // stepsBench is a node with a location that splits files.
 type stepsBench struct {
-	c       *cluster.Cluster
+	c       *testcluster.Cluster
 	in, dir string
 	files   int
 }
@@ -27,8 +27,8 @@ type stepsBench struct {
 // newStepsBench deploys the location. split has the step's settings, and port those of the port.
 func newStepsBench(b *testing.B, split, track, port string) *stepsBench {
 	b.Helper()
-	s := &stepsBench{c: startCluster(b, 1, longLease), in: b.TempDir(), dir: b.TempDir()}
-	deploy(b, s.c, fmt.Sprintf(`
+	s := &stepsBench{c: testcluster.Start(b, 1), in: b.TempDir(), dir: b.TempDir()}
+	s.c.MustDeploy(b, fmt.Sprintf(`
 hosts: {h: {clustered: true}}
 receive_locations:
   in:
@@ -44,9 +44,6 @@ send_ports:
 `, s.in, manualPolling, track, split, queueWindow, port), "h")
 	return s
 }
-
-// longLease lets the node keep its lease while a large file is flushed to the same disk.
-func longLease(c *cluster.Config) { c.Profile = "wan" }
 
 // write creates a file with numbered records, and returns its path.
 func (s *stepsBench) write(b *testing.B, head, record, tail string, records int) string {
@@ -153,8 +150,8 @@ func BenchmarkStepsExtract(b *testing.B) {
 	lines := strings.Repeat(`<Line sku="A-1001"><Text>Spare part, stainless steel, 12 mm</Text><Quantity>3</Quantity><Price>12.50</Price></Line>`, 8)
 	content := []byte(`<?xml version="1.0"?><Order xmlns="urn:acme"><Customer>ACME</Customer>` + lines + "</Order>")
 	ways := []*queueBench{
-		newQueueBenchWith(b, 1, "steps: [{step: extract, with: {format: xml, properties: {customer: /*/Customer}}}]", longLease),
-		newQueueBenchWith(b, 1, "", longLease),
+		newQueueBenchWith(b, 1, "steps: [{step: extract, with: {format: xml, properties: {customer: /*/Customer}}}]"),
+		newQueueBenchWith(b, 1, ""),
 	}
 	var took [2][]time.Duration
 	for _, q := range ways {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
 	"github.com/fairlead-io/fairlead/demo/ftpd"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -129,7 +130,7 @@ func takeoverTrials(b *testing.B) int {
 // takeoverStage is a cluster that polls an FTP server, with the server's observations.
 type takeoverStage struct {
 	b   *testing.B
-	c   *cluster.Cluster
+	c   *testcluster.Cluster
 	rng *rand.Rand
 
 	mu sync.Mutex
@@ -142,7 +143,7 @@ type takeoverStage struct {
 }
 
 func newTakeoverStage(b *testing.B, standby string, restarts int) *takeoverStage {
-	s := &takeoverStage{b: b, rng: seed(b), logins: map[uint32]time.Time{}, arrived: make(chan struct{})}
+	s := &takeoverStage{b: b, rng: testcluster.Rand(b), logins: map[uint32]time.Time{}, arrived: make(chan struct{})}
 	server, err := ftpd.Start(ftpd.Config{Root: b.TempDir(), User: "tester", Password: "secret", Log: s.saw})
 	if err != nil {
 		b.Fatal(err)
@@ -152,9 +153,9 @@ func newTakeoverStage(b *testing.B, standby string, restarts int) *takeoverStage
 			b.Error(err)
 		}
 	})
-	s.c = startCluster(b, 3, func(cfg *cluster.Config) { cfg.Profile = "lan" })
+	s.c = testcluster.Start(b, 3, testcluster.Profile("lan"))
 	// One connection, so that a new session is a new owner's.
-	deploy(b, s.c, fmt.Sprintf(`
+	s.c.MustDeploy(b, fmt.Sprintf(`
 hosts:
   intake:
     clustered: true
@@ -326,7 +327,7 @@ func (s *takeoverStage) settled(ctx context.Context) (*api.Status, error) {
 
 // order sends a node command through a different node, since the command may make its target leave.
 func (s *takeoverStage) order(ctx context.Context, about *cluster.Node, order string) error {
-	return through(ctx, s.c, func(ctx context.Context, c *api.Client) error {
+	return s.c.CallAny(ctx, func(ctx context.Context, c *api.Client) error {
 		_, err := c.SetNode(ctx, about.Name, order)
 		return err
 	})
@@ -334,7 +335,7 @@ func (s *takeoverStage) order(ctx context.Context, about *cluster.Node, order st
 
 // unpin re-enables automatic placement of the host.
 func (s *takeoverStage) unpin(ctx context.Context) error {
-	return through(ctx, s.c, func(ctx context.Context, c *api.Client) error {
+	return s.c.CallAny(ctx, func(ctx context.Context, c *api.Client) error {
 		_, err := c.SetHost(ctx, takeoverHost, api.HostResume)
 		return err
 	})

@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fairlead-io/fairlead/demo/cluster"
 	"github.com/fairlead-io/fairlead/integration/servers"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 )
 
 // These benchmarks compare a single-node cluster with common file transfer tools. The contenders
@@ -189,10 +189,10 @@ type transfer struct {
 }
 
 // deployTransfer starts a single-node cluster that performs the transfer.
-func deployTransfer(b *testing.B, w transfer, pollEvery time.Duration) *cluster.Cluster {
+func deployTransfer(b *testing.B, w transfer, pollEvery time.Duration) *testcluster.Cluster {
 	b.Helper()
-	c := startCluster(b, 1)
-	deploy(b, c, fmt.Sprintf(`
+	c := testcluster.Start(b, 1)
+	c.MustDeploy(b, fmt.Sprintf(`
 hosts: {carrier: {clustered: true}}
 receive_locations:
   in: {host: carrier, %s, schedule: {every: %s}, max_in_flight: 64, to: [out]}

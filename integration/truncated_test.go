@@ -4,16 +4,19 @@ import (
 	"fmt"
 	"testing"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 )
 
 func TestDirectoryLargerThanTheServersListingLimitIsDrained(t *testing.T) {
+	t.Parallel()
 	const limit, files = 8, 30
 	s, dst := startServer(t, "pureftpd", fmt.Sprintf("EXTRA=--limitrecursion %d:5", limit)), t.TempDir()
 	src := s.folder(t, "in")
 	for i := range files {
 		s.put(t, "in", fmt.Sprintf("%02d.edi", i), []byte("order"))
 	}
-	deploy(t, startCluster(t, 1), fmt.Sprintf(`
+	testcluster.Start(t, 1).MustDeploy(t, fmt.Sprintf(`
 hosts: {edi: {clustered: true}}
 receive_locations:
   in:

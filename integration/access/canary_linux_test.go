@@ -17,6 +17,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
 	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -34,11 +35,13 @@ var canaries = map[string]string{"plain": marker + "plain", "awkward": marker + 
 // A secret is planted in every string property of every adapter, one endpoint for each. After every
 // endpoint has been used, the secret is in nothing that the node shows, logs or stores.
 func TestNoPlantedSecretIsEmitted(t *testing.T) {
+	t.Parallel()
 	if !isolated(t) {
 		return
 	}
 	p := startPartners(t)
-	n := start(t, cluster.Config{Nodes: 1, Profile: "wan"}).Nodes[0]
+	c := testcluster.Start(t, 1, testcluster.Joined)
+	n := c.Nodes[0]
 	node, ctx := client(t, n), t.Context()
 	check(t, node.SetSecret(ctx, "address", p.secret))
 	check(t, node.SetSecret(ctx, "valid", password))
@@ -81,7 +84,7 @@ func TestNoPlantedSecretIsEmitted(t *testing.T) {
 	_, err = node.Deploy(ctx, deployment(t, locations, ports))
 	check(t, err)
 	awaitAllUsed(t, node)
-	all := emitted(t, n)
+	all := emitted(t, n, c.CLI(t, n))
 	for _, a := range adapters {
 		if planted[a.Name] && !regexp.MustCompile(`=`+a.Name+`-(in|out)-.*\$\{secret:`).MatchString(all[n.LogFile()]) {
 			t.Errorf("no error from adapter %s mentions a secret, so the test does not cover this adapter", a.Name)
@@ -161,7 +164,7 @@ func awaitAllUsed(t *testing.T, node *api.Client) {
 }
 
 // emitted collects what the node shows, logs and stores, by place.
-func emitted(t *testing.T, n *cluster.Node) map[string]string {
+func emitted(t *testing.T, n *cluster.Node, cli testcluster.CLI) map[string]string {
 	t.Helper()
 	all := map[string]string{}
 	messages, err := client(t, n).Messages(t.Context(), api.MessageFilter{Location: "feed"})
@@ -175,7 +178,7 @@ func emitted(t *testing.T, n *cluster.Node) map[string]string {
 		"doctor -c " + filepath.Join(n.Dir, "node.yaml") + " --log " + n.LogFile() + " --bundle " + bundle,
 	} {
 		// Some of them exit with an error when there are alerts.
-		if all[command], err = fairlead(t, n, strings.Fields(command)...); len(all[command]) < 100 {
+		if all[command], err = cli.Try(strings.Fields(command)...); len(all[command]) < 100 {
 			t.Errorf("fairlead %s: %v: %s", command, err, all[command])
 		}
 	}

@@ -1,16 +1,12 @@
 package access
 
 import (
-	"context"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
-	"github.com/fairlead-io/fairlead/internal/await"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -21,61 +17,12 @@ func check(t *testing.T, err error) {
 	}
 }
 
-func binaries(t *testing.T) string {
-	t.Helper()
-	bin, err := filepath.Abs("../../bin")
-	check(t, err)
-	return bin
-}
-
-// start builds a cluster with `cluster init` and `cluster join`, and waits until all nodes vote.
-func start(t *testing.T, cfg cluster.Config) *cluster.Cluster {
-	t.Helper()
-	if testing.Short() {
-		t.Skip("needs the built binaries")
-	}
-	dir, err := os.MkdirTemp("", "fl-") // short, because of the sockets
-	check(t, err)
-	t.Cleanup(func() { os.RemoveAll(dir) })
-	cfg.Binary, cfg.Adapters, cfg.Dir, cfg.Join = filepath.Join(binaries(t), "fairlead"), filepath.Join(binaries(t), "adapters"), dir, true
-	c, err := cluster.Start(cfg)
-	check(t, err)
-	t.Cleanup(func() {
-		if err := c.Close(); err != nil {
-			t.Error(err)
-		}
-		for _, n := range c.Nodes {
-			if log, _ := os.ReadFile(n.LogFile()); t.Failed() {
-				t.Logf("end of the log of %s:\n%s", n.Name, log[max(0, len(log)-3000):])
-			}
-		}
-	})
-	for _, n := range c.Nodes {
-		await.Until(t, n.Name+" sees all voters", func() bool {
-			s, err := n.Status(t.Context())
-			return err == nil && s.Cluster.Quorum && len(s.Cluster.Voters) == cfg.Nodes
-		})
-	}
-	return c
-}
-
 func client(t *testing.T, n *cluster.Node) *api.Client {
 	t.Helper()
 	c, err := n.Client()
 	check(t, err)
 	t.Cleanup(c.Close)
 	return c
-}
-
-// fairlead runs a command against the node's socket.
-func fairlead(t *testing.T, n *cluster.Node, args ...string) (output string, err error) {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
-	defer cancel()
-	cmd := exec.CommandContext(ctx, filepath.Join(binaries(t), "fairlead"), args...)
-	cmd.Env = append(os.Environ(), "FAIRLEAD_ADDRESS=unix:"+n.Socket())
-	out, err := cmd.CombinedOutput()
-	return string(out), err
 }
 
 // isolated runs the calling test again in new network and PID namespaces, which have only a

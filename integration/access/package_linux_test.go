@@ -1,41 +1,28 @@
 package access
 
 import (
-	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 
 	"github.com/fairlead-io/fairlead/internal/await"
-	"github.com/fairlead-io/fairlead/internal/freeport"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
 // The node of a new package installation has no tls section, and is closed to local users anyway.
 func TestThePackagedNodeIsClosed(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs the built binaries")
-	}
-	dir, err := os.MkdirTemp("", "fl-") // short, because of the socket
+	t.Parallel()
+	m := testcluster.NewMachine(t)
+	packaged, err := os.ReadFile("../../packaging/node.yaml")
 	check(t, err)
-	t.Cleanup(func() { os.RemoveAll(dir) })
-	port, release, err := freeport.Take(3)
-	check(t, err)
-	t.Cleanup(release)
-	gossip, peers, web := fmt.Sprint("127.0.0.1:", port), fmt.Sprint("127.0.0.1:", port+1), fmt.Sprint("127.0.0.1:", port+2)
-	cmd := exec.Command(filepath.Join(binaries(t), "fairlead"), "run", "-c", "../../packaging/node.yaml")
-	cmd.Env = append(os.Environ(), "FAIRLEAD_NODE__NAME=single", "FAIRLEAD_NODE__DATA_DIR="+dir, "FAIRLEAD_LISTEN__SOCKET="+dir+"/s",
-		"FAIRLEAD_CLUSTER__PROFILE=local", "FAIRLEAD_LISTEN__GOSSIP="+gossip, "FAIRLEAD_LISTEN__CLUSTER="+peers, "FAIRLEAD_LISTEN__HTTP="+web)
-	cmd.Stderr = t.Output()
-	check(t, cmd.Start())
-	t.Cleanup(func() {
-		_ = cmd.Process.Signal(syscall.SIGTERM)
-		_ = cmd.Wait() // the guardian limits the time
-	})
-	node, err := api.Dial("unix:" + dir + "/s")
+	check(t, os.WriteFile(filepath.Join(m.Dir, "node.yaml"), packaged, 0o600))
+	gossip, peers, web := m.Address(0), m.Address(1), m.Address(2)
+	m.Start("FAIRLEAD_NODE__NAME=single", "FAIRLEAD_NODE__DATA_DIR="+filepath.Join(m.Dir, "data"), "FAIRLEAD_LISTEN__SOCKET="+m.Socket(),
+		"FAIRLEAD_CLUSTER__PROFILE="+testcluster.LongLeaseProfile,
+		"FAIRLEAD_LISTEN__GOSSIP="+gossip, "FAIRLEAD_LISTEN__CLUSTER="+peers, "FAIRLEAD_LISTEN__HTTP="+web)
+	node, err := api.Dial("unix:" + m.Socket())
 	check(t, err)
 	defer node.Close()
 	await.Until(t, "the node has a quorum", func() bool {

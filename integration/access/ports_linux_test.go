@@ -23,6 +23,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
 	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/authority"
 	"github.com/fairlead-io/fairlead/runtime/transport"
@@ -31,10 +32,10 @@ import (
 // Every port on which a process of the cluster listens is identified by how it behaves, and is then
 // asked, in its own protocol and without credentials, for what it serves. A port with a protocol
 // that this test does not know fails it.
-func noPortAnswersWithoutCredentials(t *testing.T, c *cluster.Cluster) {
+func noPortAnswersWithoutCredentials(t *testing.T, c *testcluster.Cluster) {
 	t.Helper()
 	retry(t, "open the port for applications", func(context.Context) error {
-		_, err := fairlead(t, c.Nodes[0], "token", "make", rand.Text(), "--queues", "orders")
+		_, err := c.CLI(t, c.Nodes[0]).Try("token", "make", rand.Text(), "--queues", "orders")
 		return err
 	})
 	for _, n := range c.Nodes {

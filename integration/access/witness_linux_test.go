@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fairlead-io/fairlead/demo/cluster"
 	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
@@ -30,13 +30,14 @@ func retry(t *testing.T, what string, do func(context.Context) error) {
 
 // The checks share one cluster, because it takes a while until three nodes vote.
 func TestTwoMembersAndAWitness(t *testing.T) {
-	c := start(t, cluster.Config{Nodes: 3, Witness: true, QueueServers: true})
+	t.Parallel()
+	c := testcluster.Start(t, 3, testcluster.Witness, testcluster.QueueServers)
 	t.Run("no port answers without credentials", func(t *testing.T) { noPortAnswersWithoutCredentials(t, c) })
 	t.Run("the witness works without the key to the secrets", func(t *testing.T) { witnessWorksWithoutTheKey(t, c) })
 	t.Run("backups without a quorum require the socket", func(t *testing.T) { backupNeedsTheSocket(t, c) })
 }
 
-func witnessWorksWithoutTheKey(t *testing.T, c *cluster.Cluster) {
+func witnessWorksWithoutTheKey(t *testing.T, c *testcluster.Cluster) {
 	t.Helper()
 	member, witness := client(t, c.Nodes[0]), client(t, c.Nodes[2])
 	retry(t, "set a secret at the witness", func(ctx context.Context) error { return witness.SetSecret(ctx, "bank", "correct horse") })
@@ -70,7 +71,7 @@ func witnessWorksWithoutTheKey(t *testing.T, c *cluster.Cluster) {
 }
 
 // A node without a quorum cannot know whether a token was revoked.
-func backupNeedsTheSocket(t *testing.T, c *cluster.Cluster) {
+func backupNeedsTheSocket(t *testing.T, c *testcluster.Cluster) {
 	t.Helper()
 	n := c.Nodes[0]
 	socket := client(t, n)

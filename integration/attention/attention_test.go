@@ -6,6 +6,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 )
 
 // stall is one way for processing to stop.
@@ -141,6 +143,7 @@ var ways = []stall{
 }
 
 func TestEveryStallRaisesAlertWithFix(t *testing.T) {
+	t.Parallel()
 	p := start(t, 1)
 	for _, w := range ways {
 		t.Run(w.name, func(t *testing.T) {
@@ -168,7 +171,7 @@ func TestEveryStallRaisesAlertWithFix(t *testing.T) {
 
 func TestStalledNodesRaiseAlerts(t *testing.T) {
 	t.Parallel()
-	p := start(t, 3)
+	p := start(t, 3, testcluster.Failover)
 	p.deploy("three")
 	p.await(nothing)
 	p.failOverFromHungShare()
@@ -236,12 +239,12 @@ func (p *site) useAnotherProfile(i int) {
 		p.edit(n.Dir+"/node.yaml", from, to)
 		p.startNode(i)
 	}
-	edit("profile: local", "profile: lan")
+	edit("profile: lan", "profile: wan")
 	p.await(nothing)
-	if out, _ := p.run("cluster", "settings"); !strings.Contains(out, "is ignored in the node files of "+n.Name+" (lan)") {
+	if out, _ := p.run("cluster", "settings"); !strings.Contains(out, "is ignored in the node files of "+n.Name+" (wan)") {
 		p.t.Errorf("the cluster settings do not mention the node file of %s:\n%s", n.Name, out)
 	}
-	edit("profile: lan", "profile: local")
+	edit("profile: wan", "profile: lan")
 	p.await(nothing)
 }
 
@@ -263,7 +266,7 @@ func (p *site) crashRepeatedly(i int) {
 }
 
 func TestNotificationFailureRaisesAlert(t *testing.T) {
-	t.Parallel() // it waits most of the time
+	t.Parallel()
 	p := start(t, 1)
 	refuses := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) }))
 	t.Cleanup(refuses.Close)

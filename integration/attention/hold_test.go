@@ -4,28 +4,30 @@ package attention
 
 import (
 	"encoding/json"
+	"fmt"
 	"os"
 	"runtime"
 	"syscall"
-	"time"
 
 	"golang.org/x/sys/unix"
 
+	"github.com/fairlead-io/fairlead/internal/await"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
 // process waits for a host to run and returns the PID of its adapter process.
-func (p *site) process(host string) int {
+func (p *site) process(host string) (pid int) {
 	p.t.Helper()
-	for end := time.Now().Add(time.Minute); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
+	await.Success(p.t, await.Limit, func() error {
 		var h api.HostStatus
 		out, _ := p.run("host", "show", host, "-o", "json")
-		if json.Unmarshal([]byte(out), &h) == nil && h.State == "running" && len(h.Handlers) > 0 {
-			return h.Handlers[0].PID
+		if json.Unmarshal([]byte(out), &h) != nil || h.State != "running" || len(h.Handlers) == 0 {
+			return fmt.Errorf("host %s is not running: %s", host, out)
 		}
-	}
-	p.t.Fatalf("host %s is not running after a minute", host)
-	return 0
+		pid = h.Handlers[0].PID
+		return nil
+	})
+	return pid
 }
 
 // Pin the main goroutine to the main thread. Go terminates any other locked thread when its
@@ -62,12 +64,10 @@ func (p *site) release() {
 // arrives waits for a file in a folder.
 func (p *site) arrives(folder string) {
 	p.t.Helper()
-	for end := time.Now().Add(time.Minute); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
-		if files, err := os.ReadDir(p.path(folder)); err == nil && len(files) > 0 {
-			return
-		}
-	}
-	p.t.Fatalf("no file arrived in %s within a minute", folder)
+	await.Until(p.t, "a file arrives in "+folder, func() bool {
+		files, err := os.ReadDir(p.path(folder))
+		return err == nil && len(files) > 0
+	})
 }
 
 // failOverFromHungShare moves a host whose process is blocked on an unresponsive share to

@@ -1,77 +1,42 @@
 package attention
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
-	"time"
 
-	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 )
 
 // site is a cluster with source and destination folders.
 type site struct {
-	t   *testing.T
-	c   *cluster.Cluster
-	bin string
-	dir string
+	t *testing.T
+	c *testcluster.Cluster
 	// free releases the process that hold stopped.
 	free func()
 }
 
-func start(t *testing.T, nodes int) *site {
+func start(t *testing.T, nodes int, options ...testcluster.Option) *site {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("runs real nodes")
-	}
-	bin, err := filepath.Abs(filepath.Join("..", "..", "bin"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := os.Stat(filepath.Join(bin, "fairlead")); err != nil {
-		t.Fatal("bin/fairlead is missing: run `make` first (`make test` does)")
-	}
-	dir, err := os.MkdirTemp("", "fl-at-") // short, because of the sockets
-	if err != nil {
-		t.Fatal(err)
-	}
-	c, err := cluster.Start(cluster.Config{
-		Binary: filepath.Join(bin, "fairlead"), Adapters: filepath.Join(bin, "adapters"), Dir: dir, Nodes: nodes,
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		_ = c.Close()
-		if t.Failed() {
-			t.Logf("the nodes' logs are in %s", dir)
-			return
-		}
-		os.RemoveAll(dir)
-	})
-	p := &site{t: t, c: c, bin: filepath.Join(bin, "fairlead"), dir: dir}
-	p.await(": quorum, leader")
-	return p
+	return &site{t: t, c: testcluster.Start(t, nodes, options...)}
 }
 
 // run runs a command against a running node and returns its output and exit status.
 func (p *site) run(words ...string) (string, int) {
 	p.t.Helper()
-	socket := ""
+	via := p.c.Nodes[0]
 	for _, n := range p.c.Nodes {
 		if n.PID() != 0 {
-			socket = n.Socket()
+			via = n
 		}
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-	defer cancel()
-	cmd := exec.CommandContext(ctx, p.bin, words...)
-	cmd.Env = append(os.Environ(), "FAIRLEAD_ADDRESS="+socket)
+	cmd := p.c.CLI(p.t, via).Command(words...)
 	out, err := cmd.CombinedOutput()
 	var exit *exec.ExitError
 	if err != nil && !errors.As(err, &exit) {
@@ -88,21 +53,19 @@ func (p *site) alerts() string {
 }
 
 // await waits until an alert contains one of the texts, and returns that alert.
-func (p *site) await(texts ...string) string {
+func (p *site) await(texts ...string) (alert string) {
 	p.t.Helper()
-	first := ""
-	for end := time.Now().Add(90 * time.Second); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
-		first = p.alerts()
-		for line := range strings.Lines(first) {
-			for _, text := range texts {
-				if strings.Contains(line, text) {
-					return strings.TrimSpace(line)
-				}
+	await.Success(p.t, testcluster.Timeout, func() error {
+		alerts := p.alerts()
+		for line := range strings.Lines(alerts) {
+			if slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(line, text) }) {
+				alert = strings.TrimSpace(line)
+				return nil
 			}
 		}
-	}
-	p.t.Fatalf("no alert contains %q after 90s:\n%s", texts, first)
-	return ""
+		return fmt.Errorf("no alert contains %q:\n%s", texts, alerts)
+	})
+	return alert
 }
 
 // mustRun runs a command that must succeed.
@@ -187,7 +150,7 @@ send_ports:
 	}
 }
 
-func (p *site) path(name string) string { return filepath.Join(p.dir, name) }
+func (p *site) path(name string) string { return filepath.Join(p.c.Dir, name) }
 
 func (p *site) make(name string) {
 	p.t.Helper()

@@ -16,6 +16,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/internal/await"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -68,7 +69,7 @@ func (r *run) put(e event) error {
 		}
 		// A partner that overwrites an undelivered file loses it, so it waits for the name.
 		name := fmt.Sprintf("r%05d%s", i, extension)
-		if e.Repeat && (!isFolder || r.within(time.Second/time.Duration(e.Count), consumeEvery, func() bool { return !f.has(name) && !f.has(name+doneSuffix) })) {
+		if e.Repeat && (!isFolder || await.Every(r.ctx, consumeEvery, time.Second/time.Duration(e.Count), func() bool { return !f.has(name) && !f.has(name+doneSuffix) })) {
 			in.name = name
 		}
 		inputs = append(inputs, in)
@@ -155,7 +156,7 @@ func (r *run) poll(inputs []*input) {
 			continue // it is stopped, or has no owner
 		}
 		inputs := byLocation[name]
-		started := r.within(time.Second, lookEvery/4, func() bool {
+		started := await.Every(r.ctx, lookEvery/4, time.Second, func() bool {
 			return r.once(func(ctx context.Context, c *api.Client) error {
 				list, err := c.Messages(ctx, api.MessageFilter{Location: name, History: true})
 				if err == nil && !slices.ContainsFunc(list.Messages, func(m api.Message) bool {
@@ -348,7 +349,7 @@ func (r *run) restart(e event) error {
 	if err := n.Signal(syscall.SIGTERM); err != nil {
 		return err
 	}
-	if !r.within(commandWithin, consumeEvery, func() bool { return n.PID() == 0 }) {
+	if !await.Every(r.ctx, consumeEvery, commandWithin, func() bool { return n.PID() == 0 }) {
 		return fmt.Errorf("%s still runs %v after SIGTERM", n.Name, commandWithin)
 	}
 	defer func() { r.restarted = time.Now() }()
@@ -396,7 +397,7 @@ func (r *run) kill(e event) error {
 	if err := cluster.Gone(pids, commandWithin); err != nil {
 		return err
 	}
-	if e.Part == "" && !r.within(commandWithin, consumeEvery, func() bool { return n.PID() == 0 }) {
+	if e.Part == "" && !await.Every(r.ctx, consumeEvery, commandWithin, func() bool { return n.PID() == 0 }) {
 		return fmt.Errorf("%s still runs %v after SIGKILL", n.Name, commandWithin)
 	}
 	defer r.noteCrash(time.Time{})

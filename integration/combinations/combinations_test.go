@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 )
 
 const (
@@ -44,18 +46,11 @@ func optionsFromEnv(t *testing.T) options {
 	if testing.Short() {
 		t.Skip("needs the built binaries")
 	}
-	bin, err := filepath.Abs(cmp.Or(os.Getenv("FAIRLEAD_BIN"), filepath.Join("..", "..", "bin")))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := os.Stat(filepath.Join(bin, "fairlead")); err != nil {
-		t.Fatalf("%v: run `make` first", err)
-	}
 	patience, err := time.ParseDuration(cmp.Or(os.Getenv("FAIRLEAD_PATIENCE"), defaultTimeout.String()))
 	if err != nil {
 		t.Fatalf("FAIRLEAD_PATIENCE: %v", err)
 	}
-	return options{bin: bin, timeout: patience}
+	return options{bin: testcluster.BinDir(t), timeout: patience}
 }
 
 // chosen returns the scenario that FAIRLEAD_SCENARIO or FAIRLEAD_SEED selects.
@@ -99,6 +94,7 @@ const sharedHTTPSeed = 1011
 // TestSeeds runs FAIRLEAD_SEEDS generated scenarios, starting with the seed FAIRLEAD_FROM. If
 // neither is set, it also runs sharedHTTPSeed.
 func TestSeeds(t *testing.T) {
+	t.Parallel()
 	o := optionsFromEnv(t)
 	if _, ok := chosen(t); ok {
 		t.Skip("one scenario is selected, so only TestReplay runs")
@@ -121,6 +117,7 @@ func TestSeeds(t *testing.T) {
 
 // TestScenarios runs the files in testdata.
 func TestScenarios(t *testing.T) {
+	t.Parallel()
 	o := optionsFromEnv(t)
 	if _, ok := chosen(t); ok {
 		t.Skip("one scenario is selected, so only TestReplay runs")

@@ -16,6 +16,8 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -59,7 +61,7 @@ type run struct {
 	began   time.Time
 	symbols map[string]string
 	world   *world
-	cluster *cluster.Cluster
+	cluster *testcluster.Cluster
 
 	// applied is the newest deployment that all nodes are known to have applied.
 	applied int
@@ -144,12 +146,15 @@ func (r *run) startCluster() error {
 	if r.s.has("fill") {
 		r.mountSmallDisk()
 	}
-	r.cluster, err = cluster.Start(cluster.Config{
-		Binary: filepath.Join(r.bin, "fairlead"), Adapters: filepath.Join(r.bin, "adapters"), Dir: r.dir,
-		Nodes: max(r.s.Nodes, 1), Join: r.s.Nodes > 1, Profile: "lan", QueueServers: usesQueueServer(r.s.Deployment),
-		Wrap: func(node int, command []string) []string {
+	nodes := max(r.s.Nodes, 1)
+	r.cluster, err = testcluster.Launch(testcluster.BuildIn(r.bin), r.dir, nodes, func(cfg *cluster.Config) {
+		cfg.Join, cfg.QueueServers = nodes > 1, usesQueueServer(r.s.Deployment)
+		if r.s.has("kill") || r.s.has("fill") { // a full disk also stops the ledger
+			testcluster.Failover(cfg)
+		}
+		cfg.Wrap = func(node int, command []string) []string {
 			return append([]string{"env", nodeIPVariable + "=" + nodeIP(node)}, command...)
-		},
+		}
 	})
 	if err != nil {
 		return err
@@ -208,46 +213,26 @@ func (r *run) report(kind, format string, args ...any) {
 	}
 }
 
-// within polls until a condition holds, and reports whether it did in time.
-func (r *run) within(limit, every time.Duration, holds func() bool) bool {
-	tick := time.NewTicker(every)
-	defer tick.Stop()
-	for end := time.Now().Add(limit); !holds(); <-tick.C {
-		if time.Now().After(end) || r.ctx.Err() != nil {
-			return false
-		}
-	}
-	return true
-}
-
 // awaitArrivals delays an event until n messages arrive. Its timeout is short, since traffic may
 // be blocked or finished.
 func (r *run) awaitArrivals(n int) {
 	want := r.world.arrived.Load() + int64(n)
-	r.within(600*time.Millisecond, time.Millisecond, func() bool { return r.world.arrived.Load() >= want })
+	await.Every(r.ctx, time.Millisecond, 600*time.Millisecond, func() bool { return r.world.arrived.Load() >= want })
 }
 
 // once calls the API of the first node that runs.
 func (r *run) once(call func(context.Context, *api.Client) error) error {
 	for _, n := range r.cluster.Nodes {
-		if n.PID() == 0 {
-			continue
+		if n.PID() != 0 {
+			return testcluster.Call(r.ctx, n, call)
 		}
-		client, err := n.Client()
-		if err != nil {
-			return err
-		}
-		defer client.Close()
-		ctx, cancel := context.WithTimeout(r.ctx, commandWithin)
-		defer cancel()
-		return call(ctx, client)
 	}
 	return errors.New("no node runs")
 }
 
 // command retries a call until it succeeds, or until a deployment is found to be invalid.
 func (r *run) command(call func(context.Context, *api.Client) error) (err error) {
-	r.within(commandWithin, lookEvery, func() bool {
+	await.Every(r.ctx, lookEvery, commandWithin, func() bool {
 		err = r.once(call)
 		return err == nil || findings(err) != ""
 	})
@@ -273,7 +258,7 @@ func (r *run) awaitNodes() error {
 	for _, n := range r.cluster.Nodes {
 		var s *api.Status
 		var err error
-		if !r.within(commandWithin, lookEvery, func() bool {
+		if !await.Every(r.ctx, lookEvery, commandWithin, func() bool {
 			if s, err = n.Status(r.ctx); err != nil || !s.Cluster.Quorum || len(s.Cluster.Voters) < len(r.cluster.Nodes) {
 				return false
 			}

@@ -10,13 +10,15 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/fairlead-io/fairlead/internal/await"
 	"github.com/fairlead-io/fairlead/internal/chromium"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 )
 
 // The steps share one node and one browser, and each builds on the one before.
 func TestEditor(t *testing.T) {
 	u := user{chromium.Start(t), t}
-	n := startNode(t, "node-a", "cluster", "init", "edi", "--profile", "wan")
+	n := startNode(t, "node-a", "cluster", "init", "edi", "--profile", testcluster.LongLeaseProfile)
 	for _, step := range []func(user, *node){
 		needsAnAdmin, createsAWorkingFlow, keepsTheRestOfTheFile, refusesAConcurrentChange, showsErrorsAtTheirLines,
 		editsRoutes, storesPasswordsAsSecrets, showsEveryKindOfProperty, obeysReadOnly, acceptsOneOfManyRacingDeployments,
@@ -85,9 +87,9 @@ func createsAWorkingFlow(u user, n *node) {
 	u.click("Deploy version 1")
 	u.sees("Version 1 is deployed")
 
-	must(u.t, os.WriteFile(filepath.Join(n.dir, "order.csv"), []byte("17 bolts"), 0o600))
-	must(u.t, os.Rename(filepath.Join(n.dir, "order.csv"), filepath.Join(in, "order.csv")))
-	until(u.t, "the file is delivered", func() bool {
+	must(u.t, os.WriteFile(filepath.Join(n.Dir, "order.csv"), []byte("17 bolts"), 0o600))
+	must(u.t, os.Rename(filepath.Join(n.Dir, "order.csv"), filepath.Join(in, "order.csv")))
+	await.Until(u.t, "the file is delivered", func() bool {
 		names, _ := filepath.Glob(filepath.Join(out, "[^.]*"))
 		if len(names) != 1 {
 			return false
@@ -120,7 +122,7 @@ send_ports:
       directory: %[1]s/out
     retry:
       attempts: %[3]d
-`, n.dir, every, attempts)
+`, n.Dir, every, attempts)
 }
 
 func (n *node) mustDeploy(source string, flags ...string) {
@@ -132,7 +134,7 @@ func (n *node) mustDeploy(source string, flags ...string) {
 
 func (n *node) runs(want string) {
 	n.t.Helper()
-	if got := n.run("deployment", "show"); got != want {
+	if got := n.Run("deployment", "show"); got != want {
 		n.t.Fatalf("the deployed file is\n%s\nwant\n%s", got, want)
 	}
 }
@@ -143,7 +145,7 @@ func keepsTheRestOfTheFile(u user, n *node) {
 	u.click("Edit")
 	u.fill("[name=schedule] [name=every]", "2s")
 	u.inspect("edit")
-	if page := u.Run("fetch(location.href).then((r) => r.text())").(string); strings.Contains(page, "Anna") || strings.Contains(page, n.dir) {
+	if page := u.Run("fetch(location.href).then((r) => r.text())").(string); strings.Contains(page, "Anna") || strings.Contains(page, n.Dir) {
 		u.t.Error("the page contains the deployment file")
 	}
 	u.click("Save to draft")
@@ -229,7 +231,7 @@ func editsRoutes(u user, n *node) {
 	u.click("Save to draft")
 	u.click("Deploy version 8")
 	u.sees("Version 8 is deployed")
-	if file := n.run("deployment", "show"); !strings.Contains(file, "routes:\n  - name: all\n    to: [outbox]\n") || strings.Count(file, "[outbox]") != 1 {
+	if file := n.Run("deployment", "show"); !strings.Contains(file, "routes:\n  - name: all\n    to: [outbox]\n") || strings.Count(file, "[outbox]") != 1 {
 		u.t.Errorf("the route does not replace the location's ports:\n%s", file)
 	}
 	u.Open(n.url + "/routes")
@@ -254,18 +256,18 @@ func storesPasswordsAsSecrets(u user, n *node) {
 	u.click("Save to draft")
 	u.click("Deploy version 10")
 	u.sees("Version 10 is deployed")
-	if file := n.run("deployment", "show"); strings.Contains(file, "-pass") || !strings.Contains(file, `password: "${secret:partner.password.`) {
+	if file := n.Run("deployment", "show"); strings.Contains(file, "-pass") || !strings.Contains(file, `password: "${secret:partner.password.`) {
 		u.t.Errorf("want a reference instead of the password:\n%s", file)
 	}
 
 	// A discarded draft neither changes the secret in use nor leaves its own behind.
-	before := n.run("secret", "list", "-o", "json")
+	before := n.Run("secret", "list", "-o", "json")
 	u.click("partner")
 	u.fill("[name=password]", "discarded")
 	u.click("Save to draft")
 	u.click("Discard draft")
 	u.sees("No changes")
-	if after := n.run("secret", "list", "-o", "json"); after != before {
+	if after := n.Run("secret", "list", "-o", "json"); after != before {
 		u.t.Errorf("the secrets changed from %s to %s", before, after)
 	}
 }
@@ -322,7 +324,7 @@ func acceptsOneOfManyRacingDeployments(u user, n *node) {
 }
 
 func obeysReadOnly(u user, n *node) {
-	n.run("cluster", "set", "console.read_only=true")
+	n.Run("cluster", "set", "console.read_only=true")
 	u.Open(n.url + "/deployments")
 	u.sees("turned off by the setting console.read_only")
 	if u.Run(`document.querySelector("main [href^='/edit'], main [data-post]") === null`) != true {
@@ -335,13 +337,13 @@ func obeysReadOnly(u user, n *node) {
 		}
 	}
 	n.mustDeploy(handwritten(n, "9s", 8))
-	n.run("cluster", "unset", "console")
+	n.Run("cluster", "unset", "console")
 }
 
 func testsOnAPossibleOwner(u user, n *node) {
-	token := regexp.MustCompile(`fairlead_join_\S+`).FindString(n.run("cluster", "token"))
-	startNode(u.t, "node-b", "cluster", "join", n.cluster, token)
-	until(u.t, "node-a knows the adapters of node-b", func() bool {
+	token := regexp.MustCompile(`fairlead_join_\S+`).FindString(n.Run("cluster", "token"))
+	startNode(u.t, "node-b", "cluster", "join", n.Address(1), token)
+	await.Until(u.t, "node-a knows the adapters of node-b", func() bool {
 		return u.Run(`fetch("/v1/nodes").then((r) => r.json()).then((all) => all.some((n) => n.name === "node-b" && n.adapters.length > 0))`) == true
 	})
 	u.Open(n.url + "/hosts")

@@ -1,65 +1,43 @@
 package console
 
 import (
-	"context"
 	"flag"
 	"fmt"
 	"io"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"strconv"
 	"strings"
-	"syscall"
 	"testing"
-	"time"
 
+	"github.com/fairlead-io/fairlead/internal/await"
 	"github.com/fairlead-io/fairlead/internal/chromium"
-	"github.com/fairlead-io/fairlead/internal/freeport"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 )
 
 var screenshots = flag.String("screenshots", "", "write pictures of the editor, in both themes and at three widths, to this directory")
 
-// node is a process of the built program. Its directory's path is short enough for Unix sockets.
+var httpClient = &http.Client{Timeout: testcluster.Timeout}
+
+// node is a running node with the URL of its console.
 type node struct {
-	t                      *testing.T
-	bin, dir, url, cluster string
+	*testcluster.Machine
+	t   *testing.T
+	url string
 }
 
 // startNode starts a node after a command, such as cluster init, has created its files.
 func startNode(t *testing.T, name string, create ...string) *node {
 	t.Helper()
-	bin, err := filepath.Abs("../../bin")
-	must(t, err)
-	port, release, err := freeport.Take(5)
-	must(t, err)
-	t.Cleanup(release)
-	dir, err := os.MkdirTemp("", "fl-")
-	must(t, err)
-	t.Cleanup(func() { os.RemoveAll(dir) })
-	n := &node{t: t, bin: bin, dir: dir, url: fmt.Sprintf("http://127.0.0.1:%d", port+2), cluster: fmt.Sprintf("127.0.0.1:%d", port+1)}
-	n.run(append(create, "--host", "127.0.0.1", "--port", strconv.Itoa(port), "--node", name)...)
-
-	log, err := os.Create(filepath.Join(dir, "log"))
-	must(t, err)
-	defer log.Close()
-	process := n.command(context.Background(), "run", "-c", "node.yaml")
-	process.Env = append(process.Env, "FAIRLEAD_LISTEN__HTTP_ACCESS=open") // local users need no token
-	process.Stdout, process.Stderr = log, log
-	must(t, process.Start())
-	t.Cleanup(func() {
-		_ = process.Process.Signal(syscall.SIGTERM)
-		_ = process.Process.Signal(syscall.SIGINT) // a second signal skips draining
-		_ = process.Wait()                         // the guardian enforces a shutdown timeout
-		if text, _ := os.ReadFile(log.Name()); t.Failed() {
-			t.Logf("log of %s:\n%s", name, text[max(0, len(text)-2000):])
-		}
-	})
-	until(t, name+" is ready", func() bool {
+	m := testcluster.NewMachine(t)
+	m.Name = name
+	m.Create(create...)
+	m.Start("FAIRLEAD_LISTEN__HTTP_ACCESS=open") // local users need no token
+	n := &node{m, t, "http://" + m.Address(2)}
+	await.Until(t, name+" is ready", func() bool {
 		r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, n.url+"/readyz", nil)
 		must(t, err)
-		response, err := http.DefaultClient.Do(r)
+		response, err := httpClient.Do(r)
 		return err == nil && response.Body.Close() == nil && response.StatusCode == http.StatusOK
 	})
 	return n
@@ -72,50 +50,16 @@ func must(t *testing.T, err error) {
 	}
 }
 
-func until(t *testing.T, what string, met func() bool) {
-	t.Helper()
-	tick := time.NewTicker(50 * time.Millisecond)
-	defer tick.Stop()
-	for end := time.Now().Add(time.Minute); !met(); <-tick.C {
-		if time.Now().After(end) {
-			t.Fatal("timed out after a minute waiting until " + what)
-		}
-	}
-}
-
-func (n *node) command(ctx context.Context, args ...string) *exec.Cmd {
-	cmd := exec.CommandContext(ctx, filepath.Join(n.bin, "fairlead"), args...)
-	cmd.Dir = n.dir
-	cmd.Env = append(os.Environ(), "FAIRLEAD_NODE__ADAPTER_DIRS="+filepath.Join(n.bin, "adapters"), "FAIRLEAD_ADDRESS=unix:"+filepath.Join(n.dir, "data", "fairlead.sock"))
-	return cmd
-}
-
-func (n *node) try(args ...string) (string, error) {
-	ctx, cancel := context.WithTimeout(n.t.Context(), time.Minute)
-	defer cancel()
-	out, err := n.command(ctx, args...).CombinedOutput()
-	return string(out), err
-}
-
-func (n *node) run(args ...string) string {
-	n.t.Helper()
-	out, err := n.try(args...)
-	if err != nil {
-		n.t.Fatalf("fairlead %s: %v\n%s", strings.Join(args, " "), err, out)
-	}
-	return out
-}
-
 func (n *node) folder(name string) string {
 	n.t.Helper()
-	must(n.t, os.MkdirAll(filepath.Join(n.dir, name), 0o755))
-	return filepath.Join(n.dir, name)
+	must(n.t, os.MkdirAll(filepath.Join(n.Dir, name), 0o755))
+	return filepath.Join(n.Dir, name)
 }
 
 // deploy deploys a file with the CLI.
 func (n *node) deploy(source string, flags ...string) (string, error) {
-	must(n.t, os.WriteFile(filepath.Join(n.dir, "app.yaml"), []byte(source), 0o600))
-	return n.try(append([]string{"deploy", "app.yaml"}, flags...)...)
+	must(n.t, os.WriteFile(filepath.Join(n.Dir, "app.yaml"), []byte(source), 0o600))
+	return n.Try(append([]string{"deploy", "app.yaml"}, flags...)...)
 }
 
 // post sends a request without credentials, and returns the status and the reply.
@@ -124,7 +68,7 @@ func (n *node) post(path, body string) (int, string) {
 	r, err := http.NewRequestWithContext(n.t.Context(), http.MethodPost, n.url+path, strings.NewReader(body))
 	must(n.t, err)
 	r.Header.Set("Content-Type", "application/json")
-	response, err := http.DefaultClient.Do(r)
+	response, err := httpClient.Do(r)
 	must(n.t, err)
 	defer response.Body.Close()
 	reply, err := io.ReadAll(response.Body)
@@ -144,7 +88,7 @@ const idle = `(document.readyState === "complete" && !globalThis.leaving && (doc
 
 func (u user) signIn(n *node, role string) {
 	u.t.Helper()
-	token := strings.Fields(n.run("token", "create", role, "--role", role))[0]
+	token := strings.Fields(n.Run("token", "create", role, "--role", role))[0]
 	u.Call("Page.navigate", map[string]any{"url": n.url + "/sign-in"}, nil)
 	u.fill("[name=token]", token)
 	u.Run("document.forms[0].submit()")

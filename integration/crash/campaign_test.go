@@ -1,12 +1,14 @@
 package crash
 
 import (
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"strings"
 	"testing"
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/internal/await"
 )
 
 // campaign runs a series of crashes on one node with one source and one destination.
@@ -124,9 +126,9 @@ func (c *campaign) settled() {
 // awaitIdle waits until the source is empty and the node has no pending work.
 func (c *campaign) awaitIdle() {
 	c.t.Helper()
-	eventually(c.t, settledWithin, func() string {
+	await.Success(c.t, settledWithin, func() error {
 		if left := c.from.left(c.t); left != "" {
-			return left
+			return errors.New(left)
 		}
 		return c.node.unfinished(c.pushed)
 	})

@@ -3,18 +3,22 @@ package crash
 import (
 	"bytes"
 	"context"
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"testing"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 )
 
 // A Python adapter has the same guarantees as a Go adapter. The test kills the node at every
 // step, and the adapter's processes at the steps that involve them.
 func TestPythonAdapterDeliversOnceAcrossCrashes(t *testing.T) {
+	t.Parallel()
 	const interpreter = "/usr/bin/python3"
 	if out, err := exec.Command(interpreter, "-c", "import grpc, google.protobuf").CombinedOutput(); err != nil {
 		t.Skipf("%s has no grpcio (Debian: python3-grpcio; `make servers` installs it): %v: %s", interpreter, err, out)
@@ -67,7 +71,7 @@ func TestRebuiltAdapterDeliversOnce(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	c := newCampaign(t, w, "rebuilt", "file", "file")
-	binary, err := os.ReadFile(filepath.Join(adapters(t), "fairlead-adapter-file"))
+	binary, err := os.ReadFile(filepath.Join(testcluster.Current(t).Adapters, "fairlead-adapter-file"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -84,16 +88,16 @@ func TestRebuiltAdapterDeliversOnce(t *testing.T) {
 			t.Fatal(err)
 		}
 		batches := 0
-		eventually(t, answerWithin, func() string {
+		await.Success(t, answerWithin, func() error {
 			if batches++; batches < 10 {
 				c.put() // keep items in flight
 			}
 			for host, pid := range before {
 				if h := c.node.running()[host].Handlers; len(h) != 1 || h[0].PID == 0 || h[0].PID == pid {
-					return "host " + host + " still runs the old binary"
+					return errors.New("host " + host + " still runs the old binary")
 				}
 			}
-			return ""
+			return nil
 		})
 		c.settled()
 	}

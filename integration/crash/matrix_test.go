@@ -31,6 +31,7 @@ func pairs() (all [][2]string) {
 
 // After a crash at any step, the node recovers from its ledger and delivers each item once.
 func TestNodeCrashAtAnyStepDeliversOnce(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	for _, p := range pairs() {
 		t.Run(p[0]+" to "+p[1], func(t *testing.T) {
@@ -49,6 +50,7 @@ func TestNodeCrashAtAnyStepDeliversOnce(t *testing.T) {
 // A large item is sent while it is still being read, so its temporary file grows before the item
 // is known to be complete.
 func TestNodeCrashAtAnyStepDeliversLargeItemOnce(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	c := newCampaign(t, w, "large", "ftp", "file")
 	c.sizes = []int{20 << 20}
@@ -97,6 +99,7 @@ func (c *campaign) scene(what string, do func()) {
 // A handler that crashes at any step is restarted, and the node treats the outcome of an
 // interrupted send as unknown.
 func TestHandlerCrashAtAnyStepDeliversOnce(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("-short covers only node crashes")
 	}

@@ -1,11 +1,13 @@
 package crash
 
 import (
+	"errors"
 	"testing"
 	"time"
 
 	"github.com/nats-io/nats.go/jetstream"
 
+	"github.com/fairlead-io/fairlead/internal/await"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 )
 
@@ -60,11 +62,11 @@ func TestHarnessDetectsUnfinishedMessage(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.put()
-	eventually(t, settledWithin, func() string {
-		if c.node.unfinished(false) == "" {
-			return "messages without a destination count as done"
+	await.Success(t, settledWithin, func() error {
+		if c.node.unfinished(false) == nil {
+			return errors.New("messages without a destination count as done")
 		}
-		return ""
+		return nil
 	})
 	if left := c.from.left(t); left == "" {
 		t.Error("a source whose items were not delivered counts as empty")

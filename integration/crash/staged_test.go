@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/internal/await"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 )
@@ -30,6 +31,7 @@ func (f *folder) take(t testing.TB, pattern string) (hashes []string) {
 
 // The consumer empties the folder while the node is down.
 func TestEagerConsumerGetsEachFileOnce(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	for _, to := range []string{"file", "ftp"} {
 		t.Run(to, func(t *testing.T) {
@@ -56,6 +58,7 @@ func TestEagerConsumerGetsEachFileOnce(t *testing.T) {
 
 // A missing staged file must not be mistaken for a published one.
 func TestTemporaryFileCleanupLosesNothing(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	for _, policy := range []string{"resend", "suspend"} {
 		t.Run(policy, func(t *testing.T) {
@@ -74,12 +77,12 @@ func TestTemporaryFileCleanupLosesNothing(t *testing.T) {
 				c.settled()
 				return
 			}
-			eventually(t, settledWithin, func() string {
+			await.Success(t, settledWithin, func() error {
 				list, err := c.node.client.Messages(t.Context(), api.MessageFilter{})
 				if err != nil || len(list.Messages) != 1 || list.Messages[0].State != api.MessageSuspended {
-					return fmt.Sprintf("want one suspended message, have %+v, %v", list, err)
+					return fmt.Errorf("want one suspended message, have %+v, %v", list, err)
 				}
-				return ""
+				return nil
 			})
 			if c.from.left(t) == "" {
 				t.Error("the item has left its source")

@@ -15,6 +15,7 @@ import (
 	"github.com/ProtonMail/go-crypto/openpgp/packet"
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/internal/await"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 )
 
@@ -48,6 +49,7 @@ send_ports:
 // An encrypted file is decrypted and split. Its parts go to a queue, and encrypted again, with
 // other bytes in every run, to a folder that its consumer empties while the node is down.
 func TestNodeCrashAtAnyStepDeliversEachPartOnce(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("-short covers parts only in the tests of runtime/exchange")
 	}
@@ -101,11 +103,11 @@ func (c *partsCampaign) storeKey(secret, blockType string, serialize func(io.Wri
 	c.must(err)
 	c.must(serialize(w))
 	c.must(w.Close())
-	eventually(c.t, answerWithin, func() string {
+	await.Success(c.t, answerWithin, func() error {
 		if err := c.node.client.SetSecret(c.t.Context(), secret, text.String()); err != nil {
-			return "set secret: " + err.Error()
+			return fmt.Errorf("set secret: %w", err)
 		}
-		return ""
+		return nil
 	})
 }
 

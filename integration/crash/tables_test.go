@@ -2,6 +2,7 @@ package crash
 
 import (
 	"database/sql"
+	"errors"
 	"fmt"
 	"os"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	_ "github.com/jackc/pgx/v5/stdlib"
 
 	"github.com/fairlead-io/fairlead/integration/servers"
+	"github.com/fairlead-io/fairlead/internal/await"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 )
 
@@ -119,12 +121,12 @@ func (x *tables) put(n int) {
 func (x *tables) arrivedOnce(when string) {
 	x.t.Helper()
 	for _, s := range x.both {
-		eventually(x.t, 2*settledWithin+time.Duration(x.rows)*10*time.Millisecond, func() string {
+		await.Success(x.t, 2*settledWithin+time.Duration(x.rows)*10*time.Millisecond, func() error {
 			// Starting at the last row avoids a scan of all delivered ones at each check.
 			if s.count("COUNT(*) FROM (SELECT id FROM orders WHERE sent = 0 ORDER BY id DESC LIMIT 1) o") > 0 {
-				return fmt.Sprintf("%s: rows in %s are still pending", when, s.driver)
+				return fmt.Errorf("%s: rows in %s are still pending", when, s.driver)
 			}
-			return ""
+			return nil
 		})
 	}
 	for _, s := range x.both {
@@ -147,7 +149,7 @@ func TestRowsArriveOnceAfterACrashAtAnyStep(t *testing.T) {
 		node.start()
 		x.arrivedOnce(fmt.Sprintf("after a crash at %q", step))
 		// Otherwise the last steps of this round could trigger the next crash.
-		eventually(t, settledWithin, func() string { return node.unfinished(false) })
+		await.Success(t, settledWithin, func() error { return node.unfinished(false) })
 	}
 	x.put(4)
 	x.arrivedOnce("at the end")
@@ -166,11 +168,11 @@ func TestRowsArriveOnceAcrossDatabaseRestarts(t *testing.T) {
 	for _, fault := range []func(){x.both[0].crash, x.both[1].crash, func() { node.kill(); node.start() }, func() {}} {
 		before := x.rows
 		x.put(batch)
-		eventually(t, settledWithin, func() string {
+		await.Success(t, settledWithin, func() error {
 			if x.both[0].count("COUNT(*) FROM copies") == before && x.both[1].count("COUNT(*) FROM copies") == before {
-				return "no row of the batch has arrived"
+				return errors.New("no row of the batch has arrived")
 			}
-			return ""
+			return nil
 		})
 		fault()
 		x.arrivedOnce(fmt.Sprintf("after %d rows", x.rows))

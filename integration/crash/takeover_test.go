@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/internal/await"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 )
@@ -42,21 +43,21 @@ func (c *nodeSet) status() (*api.Status, error) {
 // owner waits until the host runs on a node other than not, and every live node is a voter.
 func (c *nodeSet) owner(host string, not *victim) (owner *victim) {
 	c.t.Helper()
-	eventually(c.t, answerWithin, func() string {
+	await.Success(c.t, answerWithin, func() error {
 		s, err := c.status()
 		if err != nil {
-			return err.Error()
+			return err
 		}
 		for _, n := range s.Nodes {
 			if v := c.named(n.Name); !v.dead() && (n.State != "alive" || !n.Voter) {
-				return fmt.Sprintf("node %s is %s, voter: %v", n.Name, n.State, n.Voter)
+				return fmt.Errorf("node %s is %s, voter: %v", n.Name, n.State, n.Voter)
 			}
 		}
 		if not != nil && !cluster.OwnedBy(host, not.name)(s) || !cluster.Running(host)(s) {
-			return fmt.Sprintf("host %s is not running on another node: %+v", host, s.Hosts)
+			return fmt.Errorf("host %s is not running on another node: %+v", host, s.Hosts)
 		}
 		owner = c.named(cluster.Owner(s, host))
-		return ""
+		return nil
 	})
 	return owner
 }
@@ -74,13 +75,13 @@ func (c *nodeSet) named(name string) *victim {
 // deploy deploys through the first node that accepts the request.
 func (c *nodeSet) deploy(source string) {
 	c.t.Helper()
-	eventually(c.t, answerWithin, func() string {
+	await.Success(c.t, answerWithin, func() error {
 		ctx, cancel := context.WithTimeout(c.t.Context(), answerWithin)
 		defer cancel()
 		if _, err := c.nodes[0].client.Deploy(ctx, api.DeployRequest{Name: "crash.yaml", Source: source}); err != nil {
-			return "deploy: " + err.Error()
+			return fmt.Errorf("deploy: %w", err)
 		}
-		return ""
+		return nil
 	})
 }
 
@@ -88,13 +89,13 @@ func (c *nodeSet) deploy(source string) {
 func (c *nodeSet) restart(v *victim) {
 	c.t.Helper()
 	v.start()
-	eventually(c.t, answerWithin, func() string {
+	await.Success(c.t, answerWithin, func() error {
 		ctx, cancel := context.WithTimeout(c.t.Context(), answerWithin)
 		defer cancel()
 		if _, err := v.client.SetNode(ctx, v.name, api.NodeResume); err != nil {
-			return "resume " + v.name + ": " + err.Error()
+			return errors.New("resume " + v.name + ": " + err.Error())
 		}
-		return ""
+		return nil
 	})
 }
 
@@ -173,11 +174,14 @@ func crashOwners(t *testing.T, c *nodeSet, office mailServer, to *queue, moments
 	arrived := func() {
 		t.Helper()
 		var v cluster.Verdict
-		eventually(t, settledWithin, func() string {
+		await.Success(t, settledWithin, func() error {
 			if v = cluster.Judge(all, to.hashes(t)); v.Lost > 0 {
-				return fmt.Sprint(v)
+				return errors.New(v.String())
 			}
-			return office.left()
+			if left := office.left(); left != "" {
+				return errors.New(left)
+			}
+			return nil
 		})
 		if !v.OK() {
 			t.Fatalf("%v\n%s", v, strings.Join(v.Problems, "\n"))
@@ -194,7 +198,7 @@ func crashOwners(t *testing.T, c *nodeSet, office mailServer, to *queue, moments
 			h := newHalt(t, haltedCommand, m.done)
 			office.haltAt(m.command, h)
 			put(m.mailbox)
-			await(t, h.reachedCh, m.name)
+			awaitClosed(t, h.reachedCh, m.name)
 			owner.kill()
 			h.resume()
 		}
@@ -205,18 +209,18 @@ func crashOwners(t *testing.T, c *nodeSet, office mailServer, to *queue, moments
 	}
 	owner = c.owner("mail", nil)
 	put(moments[0].mailbox)
-	eventually(t, settledWithin, func() string { return owner.unfinished(false) })
+	await.Success(t, settledWithin, func() error { return owner.unfinished(false) })
 	arrived() // also catches duplicates from earlier crashes
 }
 
-func await(t testing.TB, ch <-chan struct{}, what string) {
+func awaitClosed(t testing.TB, ch <-chan struct{}, what string) {
 	t.Helper()
-	eventually(t, answerWithin, func() string {
+	await.Success(t, answerWithin, func() error {
 		select {
 		case <-ch:
-			return ""
+			return nil
 		default:
-			return "waiting for " + what
+			return errors.New("waiting for " + what)
 		}
 	})
 }

@@ -2,6 +2,7 @@ package crash
 
 import (
 	"context"
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -16,6 +17,8 @@ import (
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
 	"github.com/fairlead-io/fairlead/demo/ftpd"
+	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 )
 
@@ -36,12 +39,12 @@ func kept(t *testing.T, w *world, to string) (*campaign, *folder) {
 // arrived waits until the destination has as many items as were put in, and checks them.
 func (c *campaign) arrived() {
 	c.t.Helper()
-	eventually(c.t, settledWithin, func() string {
+	await.Success(c.t, settledWithin, func() error {
 		v := c.verdict()
 		if v.Lost > 0 {
-			return v.String() + "\n" + strings.Join(v.Problems, "\n")
+			return errors.New(v.String() + "\n" + strings.Join(v.Problems, "\n"))
 		}
-		return ""
+		return nil
 	})
 	if v := c.verdict(); !v.OK() {
 		c.t.Fatalf("%v\n%s", v, strings.Join(v.Problems, "\n"))
@@ -73,15 +76,15 @@ func TestDoneMarkSurvivesFailedAttemptWithSameName(t *testing.T) {
 
 	// A second version exceeds the broker's size limit and is suspended.
 	from.put(t, cluster.Item{Name: done.Name, Content: make([]byte, maxItem+1)})
-	eventually(t, settledWithin, func() string {
+	await.Success(t, settledWithin, func() error {
 		s, err := c.node.status()
 		switch {
 		case err != nil:
-			return err.Error()
+			return err
 		case s.ReceiveLocations[0].Suspended != 1:
-			return "the version that is too large is not suspended"
+			return errors.New("the version that is too large is not suspended")
 		}
-		return ""
+		return nil
 	})
 	// Restore the first version, with identical content and modification time.
 	staged := filepath.Join(from.staging, done.Name)
@@ -307,7 +310,7 @@ func TestANewOwnerKnowsWhatWasDone(t *testing.T) {
 	w := newWorld(t)
 	from := w.folder(t, "listed")
 	c := &campaign{t: t, from: from, to: w.destination(t, "file", "listed")}
-	nodes := startCluster(t, 3)
+	nodes := testcluster.StartEvenIfShort(t, 3, testcluster.Failover)
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
 	endpoint := `{directory: "` + from.dir + `", stable_for: 0s, after_delivery: keep}`
@@ -344,30 +347,6 @@ func (c *campaign) more() {
 	c.all = append(c.all, one)
 	c.from.put(c.t, one)
 	c.arrived()
-}
-
-// startCluster starts nodes from the built binaries.
-func startCluster(t *testing.T, nodes int) *cluster.Cluster {
-	t.Helper()
-	dir, err := os.MkdirTemp("", "fl-crash-")
-	if err != nil {
-		t.Fatal(err)
-	}
-	binary := filepath.Join(filepath.Dir(adapters(t)), "fairlead")
-	c, err := cluster.Start(cluster.Config{Binary: binary, Adapters: adapters(t), Dir: dir, Nodes: nodes})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		_ = c.Close()
-		if t.Failed() {
-			for _, n := range c.Nodes {
-				t.Logf("--- %s\n%s", n.Name, tail(n.LogFile(), 40))
-			}
-		}
-		os.RemoveAll(dir)
-	})
-	return c
 }
 
 // jcustenborder/kafka-connect-spooldir#72: a stopped task left its marker behind, and the file

@@ -3,6 +3,7 @@ package crash
 import (
 	"bufio"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -13,7 +14,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/await"
 	"github.com/fairlead-io/fairlead/internal/freeport"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 )
@@ -21,12 +24,13 @@ import (
 const (
 	// answerWithin is the timeout for output from a node under test. Startup takes one to two
 	// seconds, and the machine may be busy.
-	answerWithin = 40 * time.Second
+	answerWithin = await.Limit
 	// settledWithin is the timeout for all items to reach their destination.
-	settledWithin = 40 * time.Second
+	settledWithin = await.Limit
 )
 
-// victim is the node under test. Its directory persists across restarts.
+// victim is the node under test. Its directory persists across restarts. It runs in the test binary
+// instead of bin/fairlead, so that it can crash at an exact step.
 type victim struct {
 	t      testing.TB
 	name   string
@@ -48,20 +52,17 @@ func newVictim(t testing.TB) *victim {
 // newVictims writes the node files of a cluster and starts its nodes.
 func newVictims(t testing.TB, count int) []*victim {
 	t.Helper()
-	adapters := adapters(t)
+	adapters := testcluster.Current(t).Adapters
 	nodes, join, ports := make([]*victim, count), make([]string, count), make([]int, count)
 	for i := range nodes {
-		dir, err := os.MkdirTemp("", "fl-crash-")
-		if err != nil {
-			t.Fatal(err)
-		}
-		v := &victim{t: t, dir: dir, name: "node-" + string(rune('a'+i))}
-		t.Cleanup(func() { v.clean() })
+		v := &victim{t: t, dir: testcluster.TempDir(t), name: "node-" + string(rune('a'+i))}
 		port, release, err := freeport.Take(3)
 		if err != nil {
 			t.Fatal(err)
 		}
 		t.Cleanup(release)
+		testcluster.LogOnFailure(t, v.log())
+		t.Cleanup(v.clean)
 		nodes[i], ports[i], join[i] = v, port, fmt.Sprintf("%q", fmt.Sprintf("127.0.0.1:%d", port))
 	}
 	for i, v := range nodes {
@@ -94,24 +95,6 @@ func (v *victim) data() string   { return filepath.Join(v.dir, "data") }
 func (v *victim) socket() string { return filepath.Join(v.dir, "sock") }
 func (v *victim) file() string   { return filepath.Join(v.dir, "node.yaml") }
 func (v *victim) log() string    { return filepath.Join(v.dir, "log") }
-
-// adapters is the folder of the built adapters.
-func adapters(t testing.TB) string {
-	t.Helper()
-	dir, err := filepath.Abs(filepath.Join("..", "..", "bin", "adapters"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, name := range append([]string{"pop3", "imap"}, kinds...) {
-		if _, err := os.Stat(filepath.Join(dir, "fairlead-adapter-"+name)); err != nil {
-			if testing.Short() {
-				t.Skipf("adapter %s is not built: %v", name, err)
-			}
-			t.Fatalf("adapter %s is not built: run `make` first (`make test` does): %v", name, err)
-		}
-	}
-	return dir
-}
 
 // start starts the node and waits until it is serving.
 func (v *victim) start() {
@@ -220,7 +203,7 @@ func (v *victim) kill() {
 	<-v.done // SIGKILL guarantees the exit
 }
 
-// clean kills the node and removes its directory, unless the test failed.
+// clean kills the node and closes its client.
 func (v *victim) clean() {
 	if v.cmd != nil && v.cmd.Process != nil {
 		_ = v.cmd.Process.Kill()
@@ -229,34 +212,18 @@ func (v *victim) clean() {
 	if v.client != nil {
 		v.client.Close()
 	}
-	if v.t.Failed() {
-		v.t.Logf("the node's directory is kept: %s\n%s", v.dir, tail(v.log(), 60))
-		return
-	}
-	if err := os.RemoveAll(v.dir); err != nil {
-		v.t.Error(err)
-	}
-}
-
-func tail(file string, lines int) string {
-	data, err := os.ReadFile(file)
-	if err != nil {
-		return err.Error()
-	}
-	all := strings.Split(strings.TrimSpace(string(data)), "\n")
-	return strings.Join(all[max(0, len(all)-lines):], "\n")
 }
 
 // deploy deploys and waits until every host runs.
 func (v *victim) deploy(source string) {
 	v.t.Helper()
-	eventually(v.t, answerWithin, func() string {
+	await.Success(v.t, answerWithin, func() error {
 		ctx, cancel := context.WithTimeout(v.t.Context(), answerWithin)
 		defer cancel()
 		if _, err := v.client.Deploy(ctx, api.DeployRequest{Name: "crash.yaml", Source: source}); err != nil {
-			return "deploy: " + err.Error()
+			return fmt.Errorf("deploy: %w", err)
 		}
-		return ""
+		return nil
 	})
 	v.running()
 }
@@ -264,22 +231,22 @@ func (v *victim) deploy(source string) {
 // running waits until every host runs and returns the hosts.
 func (v *victim) running() (hosts map[string]api.HostStatus) {
 	v.t.Helper()
-	eventually(v.t, answerWithin, func() string {
+	await.Success(v.t, answerWithin, func() error {
 		s, err := v.status()
 		if err != nil {
-			return err.Error()
+			return err
 		}
 		hosts = map[string]api.HostStatus{}
 		for _, h := range s.Hosts {
 			hosts[h.Name] = h
 			if h.State != "running" {
-				return fmt.Sprintf("host %s is %s: %s", h.Name, h.State, h.Reason)
+				return fmt.Errorf("host %s is %s: %s", h.Name, h.State, h.Reason)
 			}
 		}
 		if len(hosts) == 0 {
-			return "nothing is deployed"
+			return errors.New("nothing is deployed")
 		}
-		return ""
+		return nil
 	})
 	return hosts
 }
@@ -300,24 +267,24 @@ func (v *victim) status() (*api.Status, error) {
 	return v.client.Status(ctx)
 }
 
-// unfinished describes the node's pending work, or returns "" if there is none. With a push
+// unfinished describes the node's pending work, or returns nil if there is none. With a push
 // source, delivered items may remain listed: if the node died after the broker confirmed but
 // before recording that, the item is never redelivered and its fate expires a day later.
-func (v *victim) unfinished(pushed bool) string {
+func (v *victim) unfinished(pushed bool) error {
 	ctx, cancel := context.WithTimeout(v.t.Context(), answerWithin)
 	defer cancel()
 	list, err := v.client.Messages(ctx, api.MessageFilter{})
 	if err != nil {
-		return "list of messages: " + err.Error()
+		return fmt.Errorf("list of messages: %w", err)
 	}
 	for _, m := range list.Messages {
 		if !pushed || m.State != api.MessageDelivered {
-			return fmt.Sprintf("fates are left, such as %s of %q: %s, pending %v %s", m.ID, m.Name, m.State, m.Pending, m.Reason)
+			return fmt.Errorf("fates are left, such as %s of %q: %s, pending %v %s", m.ID, m.Name, m.State, m.Pending, m.Reason)
 		}
 	}
 	s, err := v.client.Status(ctx)
 	if err != nil {
-		return err.Error()
+		return err
 	}
 	for _, l := range s.ReceiveLocations {
 		busy := l.InFlight + l.InDoubt + l.Suspended + l.Held
@@ -325,38 +292,22 @@ func (v *victim) unfinished(pushed bool) string {
 			busy += l.Settling
 		}
 		if busy > 0 {
-			return fmt.Sprintf("location %s has pending work: %+v", l.Name, l)
+			return fmt.Errorf("location %s has pending work: %+v", l.Name, l)
 		}
 	}
 	return v.spooled()
 }
 
 // spooled describes the files left in the node's spools.
-func (v *victim) spooled() string {
+func (v *victim) spooled() error {
 	for _, spool := range []string{"spool", "spool-remote"} {
 		left, err := os.ReadDir(filepath.Join(v.data(), spool))
 		if err != nil {
-			return err.Error()
+			return err
 		}
 		if len(left) > 0 {
-			return fmt.Sprintf("%d directories are left in %s, such as %s", len(left), spool, left[0].Name())
+			return fmt.Errorf("%d directories are left in %s, such as %s", len(left), spool, left[0].Name())
 		}
 	}
-	return ""
-}
-
-// eventually waits until missing returns nothing.
-func eventually(t testing.TB, within time.Duration, missing func() string) {
-	t.Helper()
-	tick := time.NewTicker(10 * time.Millisecond)
-	defer tick.Stop()
-	for end := time.Now().Add(within); ; <-tick.C {
-		what := missing()
-		if what == "" {
-			return
-		}
-		if time.Now().After(end) {
-			t.Fatalf("after %v: %s", within, what)
-		}
-	}
+	return nil
 }

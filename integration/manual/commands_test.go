@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 )
 
 var (
@@ -95,7 +97,8 @@ func (p page) codeLines(visit func(line int, code string)) {
 }
 
 func TestCommandLinesUseRealCommandsAndFlags(t *testing.T) {
-	tree := &commandTree{program: filepath.Join(binDir(t), "fairlead"), cache: map[string]string{}}
+	t.Parallel()
+	tree := &commandTree{program: filepath.Join(testcluster.BinDir(t), "fairlead"), cache: map[string]string{}}
 	for _, wrong := range []string{"stauts", "node explode", "node list --verbose", "-o json host lisst"} {
 		if tree.check(strings.Fields(wrong)) == nil {
 			t.Errorf("the check accepts fairlead %s", wrong)

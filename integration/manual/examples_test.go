@@ -8,6 +8,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 )
 
 var (
@@ -30,6 +32,7 @@ func (b block) deployment() (string, bool) {
 // Every complete deployment must validate, and those in the README, the tutorial and the recipes
 // must do so without warnings.
 func TestExampleDeploymentsValidate(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	var files []string
 	strict := map[string]bool{}
@@ -55,7 +58,7 @@ func TestExampleDeploymentsValidate(t *testing.T) {
 	}
 
 	// One run for all files starts each adapter only once.
-	validate := exec.CommandContext(t.Context(), filepath.Join(binDir(t), "fairlead"), append([]string{"validate"}, files...)...)
+	validate := exec.CommandContext(t.Context(), filepath.Join(testcluster.BinDir(t), "fairlead"), append([]string{"validate"}, files...)...)
 	validate.Dir = dir
 	out, err := validate.CombinedOutput()
 	if err != nil {

@@ -71,6 +71,7 @@ func checkLink(t *testing.T, from string, l link) {
 }
 
 func TestRelativeLinksResolve(t *testing.T) {
+	t.Parallel()
 	for _, p := range allPages(t) {
 		for _, l := range p.links() {
 			checkLink(t, p.path, l)
@@ -80,6 +81,7 @@ func TestRelativeLinksResolve(t *testing.T) {
 
 // Messages, comments, sample configurations and packaging refer to pages by path.
 func TestDocsPathsInSourceExist(t *testing.T) {
+	t.Parallel()
 	for _, file := range sourceFiles(t) {
 		text := readFile(t, file)
 		for _, match := range docsPath.FindAllStringIndex(text, -1) {
@@ -95,6 +97,7 @@ func TestDocsPathsInSourceExist(t *testing.T) {
 // The README must link to every page under docs: directly, through its directory, or through a
 // README.md in docs that it links to.
 func TestIndexListsEveryPage(t *testing.T) {
+	t.Parallel()
 	listed := map[string]bool{}
 	for _, l := range readPage(t, "README.md").links() {
 		listed[l.path] = true

@@ -29,19 +29,6 @@ type block struct {
 
 var codeSpan = regexp.MustCompile("``.+?``|`[^`]+`")
 
-// binDir returns the directory of the built programs.
-func binDir(t *testing.T) string {
-	t.Helper()
-	dir, err := filepath.Abs(filepath.Join(root, "bin"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := os.Stat(filepath.Join(dir, "fairlead")); err != nil {
-		t.Fatal("bin/fairlead is missing: run `make` first")
-	}
-	return dir
-}
-
 // sourceFiles returns the repository's files, without build output and test data.
 func sourceFiles(t *testing.T) []string {
 	t.Helper()

@@ -13,6 +13,9 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 )
 
 // stepTimeout is generous because it only limits how long a broken step takes to fail.
@@ -29,6 +32,7 @@ var (
 // until: REGEXP" until its output also matches. The placeholder for a join token is replaced with
 // the last token printed.
 func TestTutorial(t *testing.T) {
+	t.Parallel()
 	machines := startMachines(t, map[string]string{"edi1": "10.0.0.11", "edi2": "10.0.0.12", "witness": "10.0.0.13"})
 	var token string
 	var delivered []string
@@ -77,6 +81,9 @@ type machine struct {
 // startMachines starts one machine for each name and address, and connects them to a bridge.
 func startMachines(t *testing.T, addresses map[string]string) map[string]*machine {
 	t.Helper()
+	if testing.Short() {
+		t.Skip("runs real nodes")
+	}
 	probe := exec.Command("unshare", "--net", "--pid", "--fork", "--mount-proc", "ip", "link", "add", "br0", "type", "bridge")
 	if os.Getuid() != 0 || probe.Run() != nil {
 		if os.Getenv("FAIRLEAD_REQUIRE_NETNS") != "" {
@@ -108,7 +115,7 @@ func startMachine(t *testing.T, name string) *machine {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { os.RemoveAll(home) })
-	if err := os.Symlink(binDir(t), filepath.Join(home, "fairlead")); err != nil {
+	if err := os.Symlink(testcluster.BinDir(t), filepath.Join(home, "fairlead")); err != nil {
 		t.Fatal(err)
 	}
 	stdout, writeEnd, err := os.Pipe()
@@ -177,15 +184,18 @@ func (m *machine) mustRun(commands string) {
 func (m *machine) runUntil(commands string, want *regexp.Regexp) string {
 	m.t.Helper()
 	start := time.Now()
-	for {
-		out, ok := m.run(commands)
-		if ok && (want == nil || want.MatchString(out)) {
-			m.t.Logf("%s, %s:\n%s\n%s", m.name, time.Since(start).Round(time.Millisecond), commands, out)
-			return out
-		}
-		if want == nil || time.Since(start) > stepTimeout {
-			m.t.Fatalf("%s: step failed (want %v):\n%s\n%s", m.name, want, commands, out)
-		}
-		time.Sleep(200 * time.Millisecond)
+	timeout := stepTimeout
+	if want == nil {
+		timeout = 0
 	}
+	var out string
+	await.Success(m.t, timeout, func() error {
+		var ok bool
+		if out, ok = m.run(commands); !ok || want != nil && !want.MatchString(out) {
+			return fmt.Errorf("%s: step failed (want %v):\n%s\n%s", m.name, want, commands, out)
+		}
+		return nil
+	})
+	m.t.Logf("%s, %s:\n%s\n%s", m.name, time.Since(start).Round(time.Millisecond), commands, out)
+	return out
 }

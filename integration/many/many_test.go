@@ -1,12 +1,8 @@
 package many
 
 import (
-	"errors"
-	"syscall"
 	"testing"
 	"time"
-
-	"github.com/fairlead-io/fairlead/demo/cluster"
 )
 
 const (
@@ -48,7 +44,12 @@ func TestManyHostsCauseNoLeaseLoss(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, n := range w.Nodes {
-		w.restart(t, n)
+		w.AwaitReady(t, n)
+		began := time.Now()
+		w.Restart(t, n)
+		if took := time.Since(began); took > 2*recoveryTimeout {
+			t.Errorf("%s took %v to stop and rejoin", n.Name, took)
+		}
 	}
 	w.awaitActive(t, "rolling restart", recoveryTimeout)
 
@@ -58,34 +59,4 @@ func TestManyHostsCauseNoLeaseLoss(t *testing.T) {
 	if lost := w.leasesLost(t); lost > 0 {
 		t.Errorf("%d leases were lost", lost)
 	}
-}
-
-// restart shuts a node down cleanly and starts it again.
-func (w *world) restart(t *testing.T, n *cluster.Node) {
-	t.Helper()
-	w.ready(t, n)
-	pids, err := n.PIDs()
-	if err == nil {
-		err = errors.Join(n.Signal(syscall.SIGTERM), cluster.Gone(pids, recoveryTimeout))
-	}
-	if err == nil {
-		err = n.Start()
-	}
-	if err != nil {
-		t.Fatalf("restart %s: %v", n.Name, err)
-	}
-	w.ready(t, n)
-}
-
-// ready waits until a node has rejoined the cluster.
-func (w *world) ready(t *testing.T, n *cluster.Node) {
-	t.Helper()
-	eventually(t, n.Name+" takes part", recoveryTimeout, func() error {
-		client, err := n.Client()
-		if err != nil {
-			return err
-		}
-		defer client.Close()
-		return client.Ready(t.Context())
-	})
 }

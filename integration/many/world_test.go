@@ -12,59 +12,35 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
 // world is a cluster with many hosts. Each host reads its own directory, and all send to one
 // directory.
 type world struct {
-	*cluster.Cluster
+	*testcluster.Cluster
 	hosts int
-	dir   string
 	in    []cluster.Item
 }
 
 func newWorld(t testing.TB, nodes, hosts int) *world {
 	t.Helper()
-	bin, err := filepath.Abs("../../bin")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := os.Stat(filepath.Join(bin, "fairlead")); err != nil {
-		t.Fatal("bin/fairlead is missing: run `make` first (`make test` does)")
-	}
-	dir, err := os.MkdirTemp("", "fl-many-") // short, because of the sockets
-	if err != nil {
-		t.Fatal(err)
-	}
-	w := &world{hosts: hosts, dir: dir}
+	w := &world{Cluster: testcluster.Start(t, nodes, testcluster.Failover), hosts: hosts}
 	for _, d := range append(w.sources(), w.out()) {
 		if err := os.MkdirAll(d, 0o700); err != nil {
 			t.Fatal(err)
 		}
 	}
-	w.Cluster, err = cluster.Start(cluster.Config{
-		Binary: filepath.Join(bin, "fairlead"), Adapters: filepath.Join(bin, "adapters"), Dir: dir, Nodes: nodes, Profile: "lan",
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		_ = w.Close()
-		if t.Failed() {
-			t.Logf("the nodes' logs are in %s", dir)
-			return
-		}
-		os.RemoveAll(dir)
-	})
 	return w
 }
 
-func (w *world) out() string { return filepath.Join(w.dir, "out") }
+func (w *world) out() string { return filepath.Join(w.Dir, "out") }
 
 func (w *world) sources() (dirs []string) {
 	for i := range w.hosts {
-		dirs = append(dirs, filepath.Join(w.dir, "in", fmt.Sprintf("h%03d", i)))
+		dirs = append(dirs, filepath.Join(w.Dir, "in", fmt.Sprintf("h%03d", i)))
 	}
 	return dirs
 }
@@ -79,9 +55,7 @@ func (w *world) deploy(t testing.TB, every time.Duration) {
 	}
 	app := fmt.Sprintf("hosts:\n  delivery: {}\n%sreceive_locations:\n%ssend_ports:\n"+
 		"  out: {host: delivery, adapter: file, endpoint: {directory: %q, name: \"{{file.name}}\", if_exists: rename}}\n", &hosts, &locations, w.out())
-	if err := w.Deploy(t.Context(), "many.yaml", app); err != nil {
-		t.Fatal(err)
-	}
+	w.MustDeploy(t, app)
 }
 
 // put gives each location a file.
@@ -100,16 +74,17 @@ func (w *world) put(t testing.TB) {
 // awaitActive waits until every host is running and has delivered its files exactly once.
 func (w *world) awaitActive(t testing.TB, what string, within time.Duration) {
 	t.Helper()
+	t.Log(what)
 	began := time.Now()
 	w.put(t)
 	var verdict cluster.Verdict
-	eventually(t, what, within, func() error {
+	await.Success(t, within, func() error {
 		if verdict = w.verify(t); !verdict.OK() {
 			return errors.New(verdict.String())
 		}
 		return nil
 	})
-	eventually(t, what, within, func() error {
+	await.Success(t, within, func() error {
 		s, err := w.Status(t.Context())
 		if err != nil {
 			return err
@@ -186,20 +161,4 @@ func burn(t testing.TB) {
 		})
 	}
 	t.Cleanup(wg.Wait)
-}
-
-// eventually waits until missing returns nil.
-func eventually(t testing.TB, what string, within time.Duration, missing func() error) {
-	t.Helper()
-	tick := time.NewTicker(200 * time.Millisecond)
-	defer tick.Stop()
-	for end := time.Now().Add(within); ; <-tick.C {
-		err := missing()
-		if err == nil {
-			return
-		}
-		if time.Now().After(end) {
-			t.Fatalf("%s: after %v: %v", what, within, err)
-		}
-	}
 }

@@ -10,12 +10,12 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
-	"strings"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 )
 
 const (
@@ -65,12 +65,11 @@ send_ports:
 // arena holds the cluster, its network, its servers and the observers.
 type arena struct {
 	net  *network
-	c    *cluster.Cluster
+	c    *testcluster.Cluster
 	ftp  *ftpServer
 	feed *traffic
 	rng  *rand.Rand
-	// bin is where the binaries are.
-	bin string
+	cli  testcluster.CLI
 
 	// owners maps each epoch of the group to its node, according to the ledger.
 	owners map[uint64]string
@@ -78,7 +77,7 @@ type arena struct {
 
 func newArena(t *testing.T) *arena {
 	t.Helper()
-	a := &arena{rng: seeded(t), owners: map[uint64]string{}}
+	a := &arena{rng: testcluster.Rand(t), owners: map[uint64]string{}}
 	var err error
 	if a.net, err = newNetwork(nodes); err != nil {
 		t.Fatal(err)
@@ -89,8 +88,9 @@ func newArena(t *testing.T) *arena {
 		}
 	})
 	a.ftp = startFTP(t)
-	a.bin = binaries(t)
-	dir := shortDir(t)
+	testcluster.LogOnFailure(t, a.ftp.log())
+	dir := testcluster.TempDir(t)
+	a.cli = testcluster.NewCLI(t, dir)
 	for i := range nodes {
 		data := filepath.Join(dir, "node-"+string(rune('a'+i)), "data")
 		if err := os.MkdirAll(data, 0o700); err != nil {
@@ -101,45 +101,12 @@ func newArena(t *testing.T) *arena {
 		}
 		t.Cleanup(func() { _ = syscall.Unmount(data, syscall.MNT_DETACH) })
 	}
-	a.c, err = cluster.Start(cluster.Config{
-		Binary: filepath.Join(a.bin, "fairlead"), Adapters: filepath.Join(a.bin, "adapters"), Dir: dir, Nodes: nodes,
-		Profile: "lan", TLS: true, Addresses: a.net.addresses(), Wrap: a.net.wrap,
+	a.c = testcluster.Start(t, nodes, testcluster.Failover, testcluster.TLS, testcluster.InDir(dir), func(cfg *cluster.Config) {
+		cfg.Addresses, cfg.Wrap = a.net.addresses(), a.net.wrap
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := a.c.Close(); err != nil {
-			t.Error(err)
-		}
-		if t.Failed() {
-			a.dump(t)
-		}
-	})
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	if err := a.c.Deploy(ctx, "netns.yaml", fmt.Sprintf(deployment, net.JoinHostPort(hubAddress, strconv.Itoa(ftpPort)))); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := a.c.WaitStatus(ctx, "the host runs", cluster.Running(host)); err != nil {
-		t.Fatal(err)
-	}
+	a.c.MustDeploy(t, fmt.Sprintf(deployment, net.JoinHostPort(hubAddress, strconv.Itoa(ftpPort))), host)
 	a.feed = startTraffic(t, a.ftp, a.rng)
 	return a
-}
-
-// seeded returns the test's random source and logs the seed.
-func seeded(t *testing.T) *rand.Rand {
-	t.Helper()
-	s := uint64(time.Now().UnixNano())
-	if given := os.Getenv("FAIRLEAD_SEED"); given != "" {
-		var err error
-		if s, err = strconv.ParseUint(given, 10, 64); err != nil {
-			t.Fatalf("FAIRLEAD_SEED: %v", err)
-		}
-	}
-	t.Logf("FAIRLEAD_SEED=%d repeats this run's choices", s)
-	return rand.New(rand.NewPCG(s, 0))
 }
 
 // remember copies the ledger's ownership history, which the ledger retains only for a while.
@@ -192,25 +159,4 @@ func (a *arena) history() ([]string, error) {
 		all = append(all, address(i))
 	}
 	return all, nil
-}
-
-// dump writes the tail of every node's log to the test log.
-func (a *arena) dump(t *testing.T) {
-	for _, n := range a.c.Nodes {
-		t.Logf("--- %s\n%s", n.Name, lastLines(n.LogFile(), 40))
-	}
-	t.Logf("--- the FTP server\n%s", lastLines(a.ftp.log(), 20))
-}
-
-func lastLines(file string, n int) string {
-	data, err := os.ReadFile(file)
-	if err != nil {
-		return err.Error()
-	}
-	lines := strings.Split(strings.TrimSpace(string(data)), "\n")
-	lines = lines[max(0, len(lines)-n):]
-	for i, line := range lines {
-		lines[i] = line[:min(len(line), 300)]
-	}
-	return strings.Join(lines, "\n")
 }

@@ -30,6 +30,7 @@ const drainWithin = time.Minute
 // One cluster goes through all faults, so that each fault meets the state left by the previous
 // one. The cluster must converge after each, and deliveries are checked at the end.
 func TestFiveNodesSurviveFaults(t *testing.T) {
+	t.Parallel() // the only parallel test in this process's namespaces
 	needNamespaces(t)
 	a := newArena(t)
 	step := func(name string, do func(ctx context.Context) (string, error)) bool {
@@ -132,15 +133,15 @@ func (a *arena) isolateLeader(ctx context.Context) (string, error) {
 	}
 	began := time.Now()
 	story := a.c.Nodes[leader].Name + " was the leader and is partitioned from the other nodes"
-	took, err := until(ctx, takeoverWithin, func(ctx context.Context) string {
+	took, err := until(ctx, takeoverWithin, func(ctx context.Context) error {
 		s := a.view(ctx, leader)
 		if s == nil || s.Cluster.Leader == a.c.Nodes[leader].Name {
-			return "no new leader has been elected"
+			return errors.New("no new leader has been elected")
 		}
 		if owner := hostStatus(s); owner.State != "running" || owner.Owner == a.c.Nodes[leader].Name {
-			return describe(s)
+			return errors.New(describe(s))
 		}
-		return ""
+		return nil
 	})
 	story += fmt.Sprintf("; new leader after %d ms", took.Milliseconds())
 	pause.For(ctx, beyondLease-time.Since(began))
@@ -194,7 +195,7 @@ func (a *arena) killThree(ctx context.Context) (string, error) {
 	quiet, err := a.quiet(ctx)
 	if err == nil {
 		story += fmt.Sprintf("; server activity stopped after %d ms", quiet.Milliseconds())
-		err = a.reportsNoQuorum(ctx, owner)
+		err = a.reportsNoQuorum(owner)
 	}
 	for _, i := range dead {
 		err = errors.Join(err, a.revive(i))
@@ -207,18 +208,18 @@ func (a *arena) killThree(ctx context.Context) (string, error) {
 func (a *arena) quiet(ctx context.Context) (time.Duration, error) {
 	began := time.Now()
 	size, last := int64(-1), began
-	_, err := until(ctx, takeoverWithin+quietFor, func(context.Context) string {
+	_, err := until(ctx, takeoverWithin+quietFor, func(context.Context) error {
 		info, err := os.Stat(a.ftp.log())
 		if err != nil {
-			return err.Error()
+			return err
 		}
 		if info.Size() != size {
 			size, last = info.Size(), time.Now()
 		}
 		if time.Since(last) < quietFor {
-			return "a node is contacting the server without a quorum"
+			return errors.New("a node is contacting the server without a quorum")
 		}
-		return ""
+		return nil
 	})
 	if err == nil && last.Sub(began) > takeoverWithin {
 		err = fmt.Errorf("a node contacted the server %v after quorum was lost", last.Sub(began))
@@ -227,16 +228,14 @@ func (a *arena) quiet(ctx context.Context) (time.Duration, error) {
 }
 
 // reportsNoQuorum checks that `fairlead status` on the node reports the lost quorum.
-func (a *arena) reportsNoQuorum(ctx context.Context, i int) error {
-	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
-	defer cancel()
+func (a *arena) reportsNoQuorum(i int) error {
 	n := a.c.Nodes[i]
-	out, err := exec.CommandContext(ctx, filepath.Join(a.bin, "fairlead"), "status", "--address", "unix:"+n.Socket()).CombinedOutput()
+	out, err := a.cli.Try("status", "--address", "unix:"+n.Socket())
 	var exit *exec.ExitError
 	if err != nil && !errors.As(err, &exit) {
 		return fmt.Errorf("fairlead status: %w", err)
 	}
-	if !strings.Contains(strings.ToLower(string(out)), "quorum") {
+	if !strings.Contains(strings.ToLower(out), "quorum") {
 		return fmt.Errorf("fairlead status on %s does not mention the quorum:\n%s", n.Name, out)
 	}
 	return nil
@@ -282,15 +281,15 @@ func (a *arena) verdict(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := until(t.Context(), drainWithin, func(context.Context) string {
+	if _, err := until(t.Context(), drainWithin, func(context.Context) error {
 		left, err := os.ReadDir(a.ftp.folder("out"))
 		if err != nil {
-			return err.Error()
+			return err
 		}
 		if len(left) > 0 {
-			return fmt.Sprintf("%d files are still at the source, such as %s", len(left), left[0].Name())
+			return fmt.Errorf("%d files are still at the source, such as %s", len(left), left[0].Name())
 		}
-		return ""
+		return nil
 	}); err != nil {
 		t.Error(err)
 	}

@@ -24,6 +24,7 @@ import (
 	"github.com/fairlead-io/fairlead/integration/servers"
 	"github.com/fairlead-io/fairlead/internal/await"
 	"github.com/fairlead-io/fairlead/internal/pause"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -58,7 +59,7 @@ send_ports:
 // site is a cluster with floating addresses.
 type site struct {
 	net *network
-	c   *cluster.Cluster
+	c   *testcluster.Cluster
 	// out is the directory of the delivered messages.
 	out string
 }
@@ -83,22 +84,17 @@ func newFloatingNetwork(t testing.TB) *network {
 
 func newSite(t testing.TB, n *network) *site {
 	t.Helper()
-	bin, dir := binaries(t), shortDir(t)
-	s := &site{net: n, out: filepath.Join(dir, "out")}
-	must(t, os.Mkdir(s.out, 0o755))
-	var err error
-	s.c, err = cluster.Start(cluster.Config{
-		Binary: filepath.Join(bin, "fairlead"), Adapters: filepath.Join(bin, "adapters"), Dir: dir, Nodes: floatingNodes,
-		Profile: "lan", TLS: true, Addresses: n.addresses(),
-		Wrap: func(i int, command []string) []string {
+	c := testcluster.Start(t, floatingNodes, testcluster.Failover, testcluster.TLS, func(cfg *cluster.Config) {
+		cfg.Addresses = n.addresses()
+		cfg.Wrap = func(i int, command []string) []string {
 			if i == floatingNodes-1 {
 				command = append([]string{"setpriv", "--bounding-set=-net_admin"}, command...)
 			}
 			return n.wrap(i, command)
-		},
+		}
 	})
-	must(t, err)
-	t.Cleanup(func() { must(t, s.c.Close()) })
+	s := &site{net: n, c: c, out: filepath.Join(c.Dir, "out")}
+	must(t, os.Mkdir(s.out, 0o755))
 	ctx, cancel := context.WithTimeout(t.Context(), floatingWithin)
 	defer cancel()
 	// The deployment is rejected as long as only the last node has registered.
@@ -213,7 +209,10 @@ func (s *site) faults(t *testing.T) []ownerFault {
 }
 
 func TestPartnersReachTheOwnerThroughFaults(t *testing.T) {
-	needNamespaces(t)
+	t.Parallel()
+	if !inOwnNamespaces(t) {
+		return
+	}
 	s := newSite(t, newFloatingNetwork(t))
 	seen := startSampler(t)
 	partners := []*partner{{to: floating4}, {to: floating6}}
@@ -402,7 +401,7 @@ func startHAProxy(t *testing.T) bool {
 		t.Log("NOT TESTED: the HAProxy recipe; run integration/servers/install haproxy")
 		return false
 	}
-	page, err := os.ReadFile(filepath.Join(repository(t), "docs/how-to/reach-the-owner.md"))
+	page, err := os.ReadFile(filepath.Join(testcluster.Root(t), "docs/how-to/reach-the-owner.md"))
 	must(t, err)
 	recipe := regexp.MustCompile("(?s)```haproxy\n(.*?)```").FindSubmatch(page)[1]
 	file := filepath.Join(t.TempDir(), "haproxy.cfg")

@@ -4,15 +4,17 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"runtime"
+	"strings"
 	"syscall"
 	"testing"
 )
 
 const (
-	// insideEnv marks the process in the new namespaces.
+	// insideEnv marks the process in the new namespaces, and names the tests that they are for.
 	insideEnv = "FAIRLEAD_NETNS_INSIDE"
 	// requireEnv turns a skip into a failure.
 	requireEnv = "FAIRLEAD_REQUIRE_NETNS"
@@ -30,7 +32,7 @@ func TestMain(m *testing.M) {
 		errUnavailable = setupMounts()
 		os.Exit(m.Run())
 	}
-	code, err := reexec()
+	code, err := reexec(os.Stdout, os.Stderr, "all", os.Args[1:]...)
 	if err != nil {
 		errUnavailable = err
 		code = m.Run()
@@ -40,7 +42,7 @@ func TestMain(m *testing.M) {
 
 // reexec runs this test binary in new namespaces and returns its exit status. An error means
 // that it could not be started.
-func reexec() (int, error) {
+func reexec(stdout, stderr io.Writer, tests string, args ...string) (int, error) {
 	if os.Getuid() != 0 {
 		return 0, errors.New("network namespaces need root")
 	}
@@ -49,9 +51,10 @@ func reexec() (int, error) {
 			return 0, fmt.Errorf("%w; install iproute2", err)
 		}
 	}
-	cmd := exec.Command("/proc/self/exe", os.Args[1:]...)
-	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
-	cmd.Env = append(os.Environ(), insideEnv+"=1")
+	cmd := exec.Command("/proc/self/exe", args...)
+	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, stdout, stderr
+	cmd.WaitDelay = toolTimeout
+	cmd.Env = append(os.Environ(), insideEnv+"="+tests)
 	cmd.SysProcAttr = &syscall.SysProcAttr{
 		Cloneflags: syscall.CLONE_NEWNS | syscall.CLONE_NEWNET,
 		Pdeathsig:  syscall.SIGKILL,
@@ -102,4 +105,22 @@ func needNamespaces(t testing.TB) {
 		fmt.Fprintln(os.Stderr, line)
 		t.Skip(line)
 	}
+}
+
+// inOwnNamespaces runs the calling test again in separate namespaces, so that its bridge and
+// addresses do not collide with those of a parallel test. It reports whether the caller is that run.
+func inOwnNamespaces(t *testing.T) bool {
+	t.Helper()
+	needNamespaces(t)
+	if os.Getenv(insideEnv) == t.Name() {
+		return true
+	}
+	var out strings.Builder
+	code, err := reexec(&out, &out, t.Name(), "-test.v", "-test.timeout=15m", "-test.run=^"+t.Name()+"$")
+	t.Log(strings.ReplaceAll("\n"+out.String(), "\n", "\n| "))
+	must(t, err)
+	if code != 0 || !strings.Contains(out.String(), "--- PASS: "+t.Name()) {
+		t.Errorf("the test did not pass in its namespaces: exit status %d", code)
+	}
+	return false
 }

@@ -97,11 +97,11 @@ func TestNetworkFaultsApplyAndHeal(t *testing.T) {
 	expect := func(when string, hub, peer bool) {
 		t.Helper()
 		// A restored link takes a moment to carry traffic.
-		_, err := until(t.Context(), 5*time.Second, func(context.Context) string {
+		_, err := until(t.Context(), 5*time.Second, func(context.Context) error {
 			if h, p := reaches(server); h != hub || p != peer {
-				return fmt.Sprintf("the hub is reached: %t, the other node: %t; want %t, %t", h, p, hub, peer)
+				return fmt.Errorf("the hub is reached: %t, the other node: %t; want %t, %t", h, p, hub, peer)
 			}
-			return ""
+			return nil
 		})
 		if err != nil {
 			t.Errorf("%s: %v", when, err)
@@ -183,11 +183,11 @@ func TestSlowLinkDelaysWithoutCorruption(t *testing.T) {
 	if err := n.speedUp(0); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := until(t.Context(), 5*time.Second, func(context.Context) string {
+	if _, err := until(t.Context(), 5*time.Second, func(context.Context) error {
 		if d := roundTrip(1); d > 20*time.Millisecond {
-			return fmt.Sprintf("one byte still takes %v", d)
+			return fmt.Errorf("one byte still takes %v", d)
 		}
-		return ""
+		return nil
 	}); err != nil {
 		t.Fatal(err)
 	}

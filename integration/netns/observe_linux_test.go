@@ -2,6 +2,7 @@ package netns
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/internal/await"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -65,56 +67,49 @@ func (a *arena) number(name string) int {
 	return slices.IndexFunc(a.c.Nodes, func(n *cluster.Node) bool { return n.Name == name })
 }
 
-// until waits until missing returns nothing, and returns the time that it took.
-func until(ctx context.Context, within time.Duration, missing func(context.Context) string) (time.Duration, error) {
+// until waits until check returns nil, and returns the time that it took.
+func until(ctx context.Context, within time.Duration, check func(context.Context) error) (time.Duration, error) {
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
 	began := time.Now()
-	tick := time.NewTicker(25 * time.Millisecond)
-	defer tick.Stop()
-	for last := ""; ; {
-		what := missing(ctx)
-		if what == "" {
-			return time.Since(began), nil
+	var last error
+	err := await.Poll(ctx, within, func() error {
+		// The error of a check that the timeout has interrupted is meaningless.
+		if err := check(ctx); err == nil || last == nil || ctx.Err() == nil {
+			last = err
 		}
-		if ctx.Err() == nil {
-			last = what // a check interrupted by the timeout is meaningless
-		}
-		select {
-		case <-ctx.Done():
-			return time.Since(began), fmt.Errorf("after %v: %s", within, last)
-		case <-tick.C:
-		}
-	}
+		return last
+	})
+	return time.Since(began), err
 }
 
 // roles waits for a running owner and returns its index and the leader's.
 func (a *arena) roles(ctx context.Context) (owner, leader int, err error) {
-	_, err = until(ctx, convergeWithin, func(ctx context.Context) string {
+	_, err = until(ctx, convergeWithin, func(ctx context.Context) error {
 		s := a.view(ctx)
 		if s == nil {
-			return "no node has a quorum"
+			return errors.New("no node has a quorum")
 		}
 		owner, leader = a.number(hostStatus(s).Owner), a.number(s.Cluster.Leader)
 		if owner < 0 || leader < 0 || hostStatus(s).State != "running" {
-			return describe(s)
+			return errors.New(describe(s))
 		}
-		return ""
+		return nil
 	})
 	return owner, leader, err
 }
 
 // takenOver waits until a node that is not in hurt runs the host.
 func (a *arena) takenOver(ctx context.Context, hurt []int) (to int, took time.Duration, err error) {
-	took, err = until(ctx, takeoverWithin, func(ctx context.Context) string {
+	took, err = until(ctx, takeoverWithin, func(ctx context.Context) error {
 		s := a.view(ctx, hurt...)
 		if s == nil {
-			return "no node has a quorum"
+			return errors.New("no node has a quorum")
 		}
 		if to = a.number(hostStatus(s).Owner); to < 0 || slices.Contains(hurt, to) || hostStatus(s).State != "running" {
-			return "no node has taken over: " + describe(s)
+			return errors.New("no node has taken over: " + describe(s))
 		}
-		return ""
+		return nil
 	})
 	return to, took, err
 }
@@ -123,10 +118,10 @@ func (a *arena) takenOver(ctx context.Context, hurt []int) (to int, took time.Du
 // how long that took and which condition was met last.
 func (a *arena) converged(ctx context.Context) (story string, err error) {
 	probe, last := a.feed.next(), "nothing"
-	took, err := until(ctx, convergeWithin, func(ctx context.Context) string {
+	took, err := until(ctx, convergeWithin, func(ctx context.Context) error {
 		what := a.diverging(ctx)
-		if what != "" && ctx.Err() == nil {
-			last = what
+		if what != nil && ctx.Err() == nil {
+			last = what.Error()
 		}
 		return what
 	})
@@ -146,39 +141,39 @@ func (a *arena) arrives(ctx context.Context, name string) (took time.Duration, e
 	defer cancel()
 	began, arrived, there := time.Now(), -1, false
 	for !there && err == nil {
-		_, err = until(ctx, listedWithin+convergeWithin, func(context.Context) string {
+		_, err = until(ctx, listedWithin+convergeWithin, func(context.Context) error {
 			files, err := a.ftp.arrivals()
 			if err != nil {
-				return err.Error()
+				return err
 			}
 			there = len(files[name]) > 0
 			if !there && len(files) <= arrived {
-				return fmt.Sprintf("%s, created after the fault, has not arrived; delivery stalled after %d files", name, arrived)
+				return fmt.Errorf("%s, created after the fault, has not arrived; delivery stalled after %d files", name, arrived)
 			}
 			arrived = len(files)
-			return ""
+			return nil
 		})
 	}
 	return time.Since(began), err
 }
 
 // diverging describes why the cluster has not converged.
-func (a *arena) diverging(ctx context.Context) string {
+func (a *arena) diverging(ctx context.Context) error {
 	answers := a.ask(ctx)
 	if len(answers) < nodes {
-		return fmt.Sprintf("only %d of %d nodes answer", len(answers), nodes)
+		return fmt.Errorf("only %d of %d nodes answer", len(answers), nodes)
 	}
 	first := answers[0]
 	for i, s := range answers {
 		h := hostStatus(s)
 		switch {
 		case !s.Cluster.Quorum || h.State != "running" || s.Cluster.Leader != first.Cluster.Leader || h.Owner != hostStatus(first).Owner || h.Epoch != epoch(first):
-			return fmt.Sprintf("%s sees %s; %s sees %s", a.c.Nodes[0].Name, describe(first), a.c.Nodes[i].Name, describe(s))
+			return fmt.Errorf("%s sees %s; %s sees %s", a.c.Nodes[0].Name, describe(first), a.c.Nodes[i].Name, describe(s))
 		case present(s) < nodes:
-			return fmt.Sprintf("%s sees %s", a.c.Nodes[i].Name, describe(s))
+			return fmt.Errorf("%s sees %s", a.c.Nodes[i].Name, describe(s))
 		}
 	}
-	return ""
+	return nil
 }
 
 // move moves the host and checks that every node sees the move. This exposes a replica that has
@@ -190,14 +185,14 @@ func (a *arena) move(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("move %s: %w", host, err)
 	}
-	_, err = until(ctx, convergeWithin, func(ctx context.Context) string {
+	_, err = until(ctx, convergeWithin, func(ctx context.Context) error {
 		answers := a.ask(ctx)
 		for i, n := range a.c.Nodes {
 			if s := answers[i]; s == nil || epoch(s) < moved.Epoch {
-				return fmt.Sprintf("%s has not seen epoch %d", n.Name, moved.Epoch)
+				return fmt.Errorf("%s has not seen epoch %d", n.Name, moved.Epoch)
 			}
 		}
-		return ""
+		return nil
 	})
 	return err
 }
@@ -216,10 +211,10 @@ func present(s *api.Status) int {
 // unquarantine releases quarantined nodes, as an operator would, so that one fault does not
 // affect the next.
 func (a *arena) unquarantine(ctx context.Context) error {
-	_, err := until(ctx, convergeWithin, func(ctx context.Context) string {
+	_, err := until(ctx, convergeWithin, func(ctx context.Context) error {
 		s := a.view(ctx)
 		if s == nil {
-			return "no node has a quorum"
+			return errors.New("no node has a quorum")
 		}
 		held := 0
 		for _, node := range s.Nodes {
@@ -228,13 +223,13 @@ func (a *arena) unquarantine(ctx context.Context) error {
 			}
 			held++
 			if err := a.order(ctx, node.Name, api.NodeResume); err != nil {
-				return err.Error()
+				return err
 			}
 		}
 		if held > 0 {
-			return fmt.Sprintf("%d nodes are still in quarantine", held)
+			return fmt.Errorf("%d nodes are still in quarantine", held)
 		}
-		return ""
+		return nil
 	})
 	return err
 }

@@ -12,27 +12,28 @@ import (
 // A support bundle describes the running system and contains no secrets, wherever they were
 // configured.
 func TestSupportBundleContainsNoSecrets(t *testing.T) {
+	t.Parallel()
 	m, other := newMachine(t), newMachine(t)
 	for _, each := range []*machine{m, other} {
-		each.make("cluster", "init", "edi", "--host", "127.0.0.1", "--profile", "local")
-		each.start()
+		each.Init("edi")
+		each.startHealthy()
 	}
-	m.run("secret", "set", "partner", m.file("canary", "canary-in-the-vault"))
-	token := strings.TrimSpace(m.run("token", "make", "grafana"))
+	m.Run("secret", "set", "partner", m.file("canary", "canary-in-the-vault"))
+	token := strings.TrimSpace(m.Run("token", "make", "grafana"))
 	m.deploy(`# the password was canary-in-a-comment
 hosts: {files: {clustered: true}}
 send_ports:
   out: {host: files, adapter: ftp, endpoint: {address: "127.0.0.1:1", user: me, password: canary-in-the-file}}
   safe: {host: files, adapter: ftp, endpoint: {address: "127.0.0.1:1", user: me, password: "${secret:partner}"}}
 `)
-	m.awaitOutput("safe", "status")
-	_, _ = m.try("doctor", "-c", "node.yaml", "--bundle", "support.zip", "--log", "log") // it may have findings
-	z, err := zip.OpenReader(filepath.Join(m.dir, "support.zip"))
+	m.AwaitOutput("safe", "status")
+	_, _ = m.Try("doctor", "-c", "node.yaml", "--bundle", "support.zip", "--log", "log") // it may have findings
+	z, err := zip.OpenReader(filepath.Join(m.Dir, "support.zip"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer z.Close()
-	gossip, err := os.ReadFile(filepath.Join(m.dir, "data", "tls", "gossip.key"))
+	gossip, err := os.ReadFile(filepath.Join(m.Dir, "data", "tls", "gossip.key"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -63,17 +64,17 @@ send_ports:
 	}
 
 	// Secrets move to another cluster in an encrypted file.
-	m.run("secret", "export", "secrets.age")
-	sealed, err := os.ReadFile(filepath.Join(m.dir, "secrets.age"))
+	m.Run("secret", "export", "secrets.age")
+	sealed, err := os.ReadFile(filepath.Join(m.Dir, "secrets.age"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	m.unseen("canary", sealed)
 	m.unseen("partner", sealed)
-	from := filepath.Join(m.dir, "secrets.age")
-	other.run("secret", "import", from)
-	other.awaitOutput("partner", "secret", "list")
-	if out, err := other.try("secret", "import", from); err == nil || !strings.Contains(out, "--replace") {
+	from := filepath.Join(m.Dir, "secrets.age")
+	other.Run("secret", "import", from)
+	other.AwaitOutput("partner", "secret", "list")
+	if out, err := other.Try("secret", "import", from); err == nil || !strings.Contains(out, "--replace") {
 		t.Errorf("secrets were overwritten without a warning: %v %s", err, out)
 	}
 }

@@ -8,11 +8,14 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 )
 
 // TestHowToCommands checks that page.sh contains every command in the code blocks of the how-to
 // pages for daily operation, and then runs the script.
 func TestHowToCommands(t *testing.T) {
+	t.Parallel()
 	data, err := os.ReadFile("page.sh")
 	if err != nil {
 		t.Fatal(err)
@@ -43,7 +46,7 @@ func TestHowToCommands(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 4*time.Minute)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "unshare", "--mount", "--net", "--uts", "--pid", "--fork", "--kill-child", "--mount-proc", "./page.sh")
-	cmd.Env = append(os.Environ(), "BIN="+programs(t), "DIR="+t.TempDir())
+	cmd.Env = append(os.Environ(), "BIN="+testcluster.BinDir(t), "DIR="+t.TempDir())
 	out, err := cmd.CombinedOutput()
 	t.Logf("%s", out)
 	if err != nil || !strings.Contains(string(out), "all steps passed") {

@@ -1,10 +1,14 @@
 package operations
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 )
 
 const onlyTwoNodes = "the cluster has only two nodes"
@@ -12,36 +16,37 @@ const onlyTwoNodes = "the cluster has only two nodes"
 // After cluster recover, the other nodes join with an empty folder for the ledger. They keep the
 // rest of the data directory: their certificates, and content that exists nowhere else.
 func TestNodesRejoinRecoveredCluster(t *testing.T) {
+	t.Parallel()
 	lost, left := newMachine(t), newMachine(t)
-	lost.make("cluster", "init", "edi", "--host", "127.0.0.1", "--profile", "local")
-	lost.start()
-	join := strings.Fields(lost.run("cluster", "token"))
-	left.make(append(join[1:5], "--host", "127.0.0.1")...)
-	left.startNode()
-	left.awaitOutput(onlyTwoNodes, "status")
+	lost.Init("edi")
+	lost.startHealthy()
+	join := strings.Fields(lost.Run("cluster", "token"))
+	left.Create(join[1:5]...)
+	left.Start()
+	left.AwaitOutput(onlyTwoNodes, "status")
 	for _, name := range []string{"keeps", "deletes", "out"} {
 		left.folder(name)
 	}
 	left.deploy(keepAndDelete)
-	lost.stop()
-	left.stop()
+	lost.Stop()
+	left.Stop()
 
-	left.run("cluster", "recover", "-c", "node.yaml", "--confirm", "edi")
-	left.start()
-	lost.startNode()
+	left.Run("cluster", "recover", "-c", "node.yaml", "--confirm", "edi")
+	left.startHealthy()
+	lost.Start()
 	const remedy = "mv raft raft.lost"
-	until(t, func() string {
-		if log, _ := os.ReadFile(filepath.Join(lost.dir, "log")); strings.Contains(string(log), remedy) {
-			return ""
+	await.Success(t, testcluster.Timeout, func() error {
+		if log, _ := os.ReadFile(filepath.Join(lost.Dir, "log")); strings.Contains(string(log), remedy) {
+			return nil
 		}
-		return "the log of the other node does not say " + remedy
+		return errors.New("the log of the other node does not say " + remedy)
 	})
-	lost.stop()
-	data := filepath.Join(lost.dir, "data")
+	lost.Stop()
+	data := filepath.Join(lost.Dir, "data")
 	if err := os.Rename(filepath.Join(data, "raft"), filepath.Join(data, "raft.lost")); err != nil {
 		t.Fatal(err)
 	}
-	lost.startNode()
-	lost.awaitOutput("deployment 1", "status")
-	lost.awaitOutput(onlyTwoNodes, "status")
+	lost.Start()
+	lost.AwaitOutput("deployment 1", "status")
+	lost.AwaitOutput(onlyTwoNodes, "status")
 }

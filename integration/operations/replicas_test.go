@@ -2,13 +2,16 @@ package operations
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"github.com/fairlead-io/fairlead/internal/await"
 	"github.com/fairlead-io/fairlead/internal/freeport"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -30,7 +33,7 @@ func (m *machine) enableQueueServer(more string) {
 		m.t.Fatal(err)
 	}
 	m.t.Cleanup(release)
-	text, err := os.ReadFile(filepath.Join(m.dir, "node.yaml"))
+	text, err := os.ReadFile(filepath.Join(m.Dir, "node.yaml"))
 	if err != nil {
 		m.t.Fatal(err)
 	}
@@ -41,26 +44,26 @@ func (m *machine) enableQueueServer(more string) {
 func (m *machine) addQueueNode() *machine {
 	m.t.Helper()
 	var join []string
-	for line := range strings.Lines(m.run("cluster", "token")) {
+	for line := range strings.Lines(m.Run("cluster", "token")) {
 		if command, ok := strings.CutPrefix(line, "fairlead "); ok {
 			join = strings.Fields(command)
 		}
 	}
 	added := newMachine(m.t)
-	added.make(append(join, "--host", "127.0.0.1")...)
+	added.Create(join...)
 	added.enableQueueServer("")
-	added.startNode()
+	added.Start()
 	return added
 }
 
 // awaitQueues waits until the status lists queues with these names that satisfy ok.
 func (m *machine) awaitQueues(ok func(api.Queue) bool, names ...string) {
 	m.t.Helper()
-	until(m.t, func() string {
-		out, _ := m.try("status", "-o", "json") // fails while there are alerts
+	await.Success(m.t, testcluster.Timeout, func() error {
+		out, _ := m.Try("status", "-o", "json") // fails while there are alerts
 		var s api.Status
 		if err := json.NewDecoder(strings.NewReader(out)).Decode(&s); err != nil {
-			return out
+			return errors.New(out)
 		}
 		queues := map[string]api.Queue{}
 		for _, n := range s.Nodes {
@@ -72,75 +75,69 @@ func (m *machine) awaitQueues(ok func(api.Queue) bool, names ...string) {
 		}
 		for _, name := range names {
 			if !ok(queues[name]) {
-				return fmt.Sprintf("queue %s is not as expected: %+v", name, queues)
+				return fmt.Errorf("queue %s is not as expected: %+v", name, queues)
 			}
 		}
-		return ""
+		return nil
 	})
 }
 
 func TestQueuesGetThreeReplicasWhenAThirdNodeJoins(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs the built binaries")
-	}
 	t.Parallel()
 	a := newMachine(t)
-	a.make("cluster", "init", "edi", "--host", "127.0.0.1", "--profile", "lan")
+	a.Init("edi")
 	a.enableQueueServer("")
-	a.startNode()
-	a.awaitOutput("is waiting for other queue servers", "status")
-	a.awaitOutput("quorum, leader", "status")
+	a.Start()
+	a.AwaitOutput("is waiting for other queue servers", "status")
+	a.AwaitOutput("quorum, leader", "status")
 	b := a.addQueueNode()
-	b.awaitOutput("quorum, leader", "status")
+	b.AwaitOutput("quorum, leader", "status")
 	in, out := a.folder("in"), a.folder("out")
 	in.put("1", "2", "3", "4", "5")
 	a.deploy(fmt.Sprintf(throughQueue, false))
 	in.has()
-	a.awaitOutput("queue orders has 1 of 3 replicas", "status")
+	a.AwaitOutput("queue orders has 1 of 3 replicas", "status")
 
 	c := a.addQueueNode()
 	a.awaitQueues(func(q api.Queue) bool { return q.Replicas == 3 && len(q.Missing) == 0 }, "orders", "orders~dead", "kept~content")
-	a.awaitOutput("nothing needs attention", "status")
+	a.AwaitOutput("nothing needs attention", "status")
 	for _, m := range []*machine{a, b, c} {
-		access, err := os.ReadFile(filepath.Join(m.dir, "data", "queue", "access.json"))
+		access, err := os.ReadFile(filepath.Join(m.Dir, "data", "queue", "access.json"))
 		var told struct{ Replicas int }
 		if err != nil || json.Unmarshal(access, &told) != nil || told.Replicas != 3 {
 			t.Errorf("adapters create new queues with %d replicas, want 3 (%v)", told.Replicas, err)
 		}
 	}
 
-	b.stop()
+	b.Stop()
 	a.deploy(fmt.Sprintf(throughQueue, true))
-	until(t, func() string {
+	await.Success(t, testcluster.Timeout, func() error {
 		if got := len(strings.Fields(out.list())); got != 5 {
-			return fmt.Sprintf("%d of 5 messages have arrived", got)
+			return fmt.Errorf("%d of 5 messages have arrived", got)
 		}
-		return ""
+		return nil
 	})
-	if status, _ := a.try("status"); strings.Contains(status, "came back empty") {
+	if status, _ := a.Try("status"); strings.Contains(status, "came back empty") {
 		t.Errorf("an intact queue is reported as lost:\n%s", status)
 	}
 }
 
 func TestEmptiedQueueRaisesAlert(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs the built binaries")
-	}
 	t.Parallel()
 	m := newMachine(t)
-	m.make("cluster", "init", "edi", "--host", "127.0.0.1", "--profile", "lan")
+	m.Init("edi")
 	m.enableQueueServer(", servers: 1")
-	m.start()
+	m.startHealthy()
 	m.folder("in").put("1", "2")
 	m.folder("out")
 	m.deploy(fmt.Sprintf(throughQueue, false))
 	m.awaitQueues(func(q api.Queue) bool { return q.Waiting == 2 }, "orders")
-	m.stop()
-	if err := os.RemoveAll(filepath.Join(m.dir, "data", "queue")); err != nil {
+	m.Stop()
+	if err := os.RemoveAll(filepath.Join(m.Dir, "data", "queue")); err != nil {
 		t.Fatal(err)
 	}
-	m.startNode()
-	m.awaitOutput("quorum, leader", "status")
+	m.Start()
+	m.AwaitOutput("quorum, leader", "status")
 	m.deploy(fmt.Sprintf(throughQueue, true))
-	m.awaitOutput("queue orders came back empty", "status")
+	m.AwaitOutput("queue orders came back empty", "status")
 }

@@ -18,31 +18,27 @@ func installed(t *testing.T) *machine {
 		t.Fatal(err)
 	}
 	m.file("node.yaml", strings.NewReplacer("/var/lib/fairlead", "DIR/data", "\nlisten:\n", "\nlisten:\n  socket: DIR/data/fairlead.sock\n").Replace(string(packaged)))
-	for i, key := range []string{"GOSSIP", "CLUSTER", "HTTP"} { // instead of the default ports
-		t.Setenv("FAIRLEAD_LISTEN__"+key, "127.0.0.1:"+strconv.Itoa(m.port+i))
-	}
-	m.startHeld()
-	for _, key := range []string{"GOSSIP", "CLUSTER", "HTTP"} {
-		t.Setenv("FAIRLEAD_LISTEN__"+key, "")
-	}
+	// Avoid the default ports.
+	m.startHeld("FAIRLEAD_LISTEN__GOSSIP="+m.Address(0), "FAIRLEAD_LISTEN__CLUSTER="+m.Address(1), "FAIRLEAD_LISTEN__HTTP="+m.Address(2))
 	return m
 }
 
 func TestRestoreOnNewMachineKeepsSecurity(t *testing.T) {
+	t.Parallel()
 	old := newMachine(t)
-	old.make("cluster", "init", "edi", "--host", "127.0.0.1")
-	old.file("node.yaml", old.readFile("node.yaml")+"notify: {url: 'http://127.0.0.1:"+strconv.Itoa(old.port+2)+"/hook'}\n")
+	old.Init("edi")
+	old.file("node.yaml", old.readFile("node.yaml")+"notify: {url: 'http://127.0.0.1:"+strconv.Itoa(old.Port+2)+"/hook'}\n")
 	old.startHeld()
-	old.run("cluster", "set", "queue_server.max_bytes=100000000")
-	old.run("token", "make", "night", "--role", "operator")
-	old.run("token", "make", "leaked", "--role", "admin")
-	old.run("backup", "edi.age")
-	old.stop()
+	old.Run("cluster", "set", "queue_server.max_bytes=100000000")
+	old.Run("token", "make", "night", "--role", "operator")
+	old.Run("token", "make", "leaked", "--role", "admin")
+	old.Run("backup", "edi.age")
+	old.Stop()
 
 	m := installed(t)
-	restore := []string{"restore", filepath.Join(old.dir, "edi.age"), "--host", "127.0.0.1", "--port", strconv.Itoa(m.port), "--revoke-token", "leaked"}
-	m.stop()
-	printed := m.run(restore...)
+	restore := []string{"restore", filepath.Join(old.Dir, "edi.age"), "--host", "127.0.0.1", "--port", strconv.Itoa(m.Port), "--revoke-token", "leaked"}
+	m.Stop()
+	printed := m.Run(restore...)
 	if !strings.Contains(printed, "night") || strings.Contains(printed, "leaked") {
 		t.Errorf("restore does not list exactly the restored tokens:\n%s", printed)
 	}
@@ -53,61 +49,63 @@ func TestRestoreOnNewMachineKeepsSecurity(t *testing.T) {
 	if status := m.firstAnswer(); status != http.StatusUnauthorized {
 		t.Errorf("an anonymous request gets %d", status)
 	}
-	m.awaitOutput("notify.url", "cluster", "settings")
-	m.awaitOutput("queue_server.max_bytes", "cluster", "settings")
-	if tokens := m.run("token", "list"); !strings.Contains(tokens, "night") || strings.Contains(tokens, "leaked") {
+	m.AwaitOutput("notify.url", "cluster", "settings")
+	m.AwaitOutput("queue_server.max_bytes", "cluster", "settings")
+	if tokens := m.Run("token", "list"); !strings.Contains(tokens, "night") || strings.Contains(tokens, "leaked") {
 		t.Errorf("tokens after the restore:\n%s", tokens)
 	}
 }
 
 func TestBackupWithoutCARestoresWithoutNodeFile(t *testing.T) {
+	t.Parallel()
 	old := installed(t)
 	old.deploy(`hosts: {files: {clustered: true}}`)
-	old.run("backup", "edi.age")
-	old.stop()
-	backup := filepath.Join(old.dir, "edi.age")
+	old.Run("backup", "edi.age")
+	old.Stop()
+	backup := filepath.Join(old.Dir, "edi.age")
 	old.refuses("move the raft directory", "restore", backup) // a ledger with a deployment stays
 
 	m := newMachine(t)
-	m.make("restore", backup, "--host", "127.0.0.1")
+	m.Create("restore", backup)
 	m.startHeld()
 	if status := m.firstAnswer(); status != http.StatusUnauthorized {
 		t.Errorf("an anonymous request gets %d", status)
 	}
-	m.awaitOutput("deployment 1", "status")
-	m.awaitOutput("fairlead cluster join", "cluster", "token")
+	m.AwaitOutput("deployment 1", "status")
+	m.AwaitOutput("fairlead cluster join", "cluster", "token")
 }
 
 // Files that appear after the node has started, and are not yet stable when the command runs, count.
 func TestReleaseAsDeliveredCoversAllSourceItems(t *testing.T) {
+	t.Parallel()
 	m := newMachine(t)
-	m.make("cluster", "init", "edi", "--host", "127.0.0.1")
+	m.Init("edi")
 	m.startHeld()
 	keeps, deletes, out := m.folder("keeps"), m.folder("deletes"), m.folder("out")
 	m.deploy(strings.ReplaceAll(keepAndDelete, "stable_for: 0s", "stable_for: 2s"))
-	m.run("backup", "edi.age")
-	m.stop()
-	if err := os.RemoveAll(filepath.Join(m.dir, "data")); err != nil {
+	m.Run("backup", "edi.age")
+	m.Stop()
+	if err := os.RemoveAll(filepath.Join(m.Dir, "data")); err != nil {
 		t.Fatal(err)
 	}
-	m.run("restore", "edi.age")
+	m.Run("restore", "edi.age")
 	m.startHeld()
 	dryRun := []string{"location", "release", "--all", "--as", "delivered", "--dry-run"}
-	m.awaitOutput("deletes: 0 items", dryRun...)
-	m.awaitOutput("keeps: 0 items", dryRun...)
+	m.AwaitOutput("deletes: 0 items", dryRun...)
+	m.AwaitOutput("keeps: 0 items", dryRun...)
 
 	deletes.put("d1")
-	if printed := m.run(dryRun...); !strings.Contains(printed, "deletes: 1 item to treat as delivered, 1 of them to delete or move") || !strings.Contains(printed, "d1") {
+	if printed := m.Run(dryRun...); !strings.Contains(printed, "deletes: 1 item to treat as delivered, 1 of them to delete or move") || !strings.Contains(printed, "d1") {
 		t.Errorf("the dry run prints:\n%s", printed)
 	}
 	deletes.has("d1")
 	keeps.put("k1")
 	deletes.put("d2")
-	if printed := m.run("location", "release", "--all", "--as", "delivered"); !strings.Contains(printed, "k1") || !strings.Contains(printed, "d2") {
+	if printed := m.Run("location", "release", "--all", "--as", "delivered"); !strings.Contains(printed, "k1") || !strings.Contains(printed, "d2") {
 		t.Errorf("the release does not list its items:\n%s", printed)
 	}
-	m.awaitOutput("keeps: existing items were marked as delivered", "events")
-	m.awaitOutput("deletes: existing items were marked as delivered", "events")
+	m.AwaitOutput("keeps: existing items were marked as delivered", "events")
+	m.AwaitOutput("deletes: existing items were marked as delivered", "events")
 	keeps.put("k2")
 	deletes.put("d3")
 	out.counts(map[string]int{"k2": 1, "d3": 1})

@@ -21,19 +21,20 @@ send_ports:
 // After all disks are lost, a backup restores the cluster. Nothing is resent: neither items
 // delivered before the backup, nor items delivered after it that are still at their source.
 func TestRestoreCausesNoDuplicates(t *testing.T) {
+	t.Parallel()
 	m := newMachine(t)
-	m.make("cluster", "init", "edi", "--host", "127.0.0.1", "--profile", "local")
-	m.start()
+	m.Init("edi")
+	m.startHealthy()
 	keeps, deletes, out := m.folder("keeps"), m.folder("deletes"), m.folder("out")
 	m.deploy(keepAndDelete)
-	m.run("secret", "set", "partner", m.file("canary", "canary-91bc"))
+	m.Run("secret", "set", "partner", m.file("canary", "canary-91bc"))
 
 	keeps.put("k1")
 	deletes.put("d1")
 	out.counts(map[string]int{"k1": 1, "d1": 1})
 	deletes.has()
-	m.run("backup", "edi.age")
-	backup, err := os.ReadFile(filepath.Join(m.dir, "edi.age"))
+	m.Run("backup", "edi.age")
+	backup, err := os.ReadFile(filepath.Join(m.Dir, "edi.age"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -44,60 +45,61 @@ func TestRestoreCausesNoDuplicates(t *testing.T) {
 	out.counts(map[string]int{"k1": 1, "d1": 1, "k2": 1, "d2": 1})
 	deletes.has()
 
-	m.stop()
+	m.Stop()
 	for _, lost := range []string{"data", "node.yaml"} {
-		if err := os.RemoveAll(filepath.Join(m.dir, lost)); err != nil {
+		if err := os.RemoveAll(filepath.Join(m.Dir, lost)); err != nil {
 			t.Fatal(err)
 		}
 	}
 	deletes.put("d3") // arrives while the cluster is down
-	m.make("restore", "edi.age", "--host", "127.0.0.1")
+	m.Create("restore", "edi.age")
 	m.startHeld()
-	m.awaitOutput("location keeps is not receiving", "status")
-	m.awaitOutput("the ledger was restored from the backup of", "status")
-	m.awaitOutput("fairlead location release deletes --as new", "status")
-	m.awaitOutput("partner", "secret", "list")
+	m.AwaitOutput("location keeps is not receiving", "status")
+	m.AwaitOutput("the ledger was restored from the backup of", "status")
+	m.AwaitOutput("fairlead location release deletes --as new", "status")
+	m.AwaitOutput("partner", "secret", "list")
 
-	m.run("location", "release", "deletes", "--as", "new")
+	m.Run("location", "release", "deletes", "--as", "new")
 	out.counts(map[string]int{"k1": 1, "d1": 1, "k2": 1, "d2": 1, "d3": 1})
 	deletes.has()
-	m.run("location", "release", "--all", "--as", "delivered")
-	m.awaitOutput("existing items were marked as delivered", "events")
+	m.Run("location", "release", "--all", "--as", "delivered")
+	m.AwaitOutput("existing items were marked as delivered", "events")
 	keeps.put("k3")
 	out.counts(map[string]int{"k1": 1, "d1": 1, "k2": 1, "d2": 1, "d3": 1, "k3": 1})
 	keeps.has("k1", "k2", "k3")
-	m.awaitOutput("nothing needs attention", "status")
+	m.AwaitOutput("nothing needs attention", "status")
 
 	// The restored state survives a restart.
-	m.stop()
-	m.start()
+	m.Stop()
+	m.startHealthy()
 	keeps.put("k4")
 	out.counts(map[string]int{"k1": 1, "d1": 1, "k2": 1, "d2": 1, "d3": 1, "k3": 1, "k4": 1})
 
-	if text, err := m.try("restore", "edi.age"); err == nil {
+	if text, err := m.Try("restore", "edi.age"); err == nil {
 		t.Errorf("restore overwrote an existing cluster: %s", text)
 	}
 }
 
 // If a location deletes files after delivery, it also deletes files that are released as delivered.
 func TestItemsReleasedAsDeliveredAreRemoved(t *testing.T) {
+	t.Parallel()
 	m := newMachine(t)
-	m.make("cluster", "init", "edi", "--host", "127.0.0.1", "--profile", "local")
-	m.start()
+	m.Init("edi")
+	m.startHealthy()
 	keeps, deletes, out := m.folder("keeps"), m.folder("deletes"), m.folder("out")
 	m.deploy(keepAndDelete)
 	keeps.put("k1")
 	out.counts(map[string]int{"k1": 1})
-	m.run("backup", "edi.age")
-	m.stop()
-	if err := os.RemoveAll(filepath.Join(m.dir, "data")); err != nil {
+	m.Run("backup", "edi.age")
+	m.Stop()
+	if err := os.RemoveAll(filepath.Join(m.Dir, "data")); err != nil {
 		t.Fatal(err)
 	}
 	deletes.put("d1") // simulates a file that the failure prevented from being removed
-	m.run("restore", "edi.age", "-c", "node.yaml")
+	m.Run("restore", "edi.age", "-c", "node.yaml")
 	m.startHeld()
-	m.awaitOutput("location deletes is not receiving", "status")
-	m.run("location", "release", "deletes", "keeps", "--as", "delivered")
+	m.AwaitOutput("location deletes is not receiving", "status")
+	m.Run("location", "release", "deletes", "keeps", "--as", "delivered")
 	deletes.has()
 	deletes.put("d2")
 	out.counts(map[string]int{"k1": 1, "d2": 1})

@@ -2,6 +2,7 @@ package operations
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -10,6 +11,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -26,12 +29,10 @@ send_ports:
 `
 
 func TestLimitedOperatorCannotTouchAnotherGroup(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs the built binaries")
-	}
+	t.Parallel()
 	m := newMachine(t)
-	m.make("cluster", "init", "edi", "--host", "127.0.0.1", "--profile", "wan")
-	m.start()
+	m.Init("edi")
+	m.startHealthy()
 	for _, group := range []string{"shop", "bank"} { // the name is taken, so the message is suspended
 		m.folder(group + "-in").put(group + ".csv")
 		m.folder(group + "-out").put(group + ".csv")
@@ -42,7 +43,7 @@ func TestLimitedOperatorCannotTouchAnotherGroup(t *testing.T) {
 
 	var token string
 	for _, scope := range []string{"locations", "hosts", "groups"} {
-		token = strings.Fields(m.run("token", "make", scope, "--role", "operator", "--"+scope, "shop"))[0]
+		token = strings.Fields(m.Run("token", "make", scope, "--role", "operator", "--"+scope, "shop"))[0]
 		// Every route is tried, so that a new one cannot be added without a check.
 		for route, role := range api.Rights() {
 			if role != api.RoleOperator {
@@ -75,7 +76,7 @@ func TestLimitedOperatorCannotTouchAnotherGroup(t *testing.T) {
 	if id := m.suspendedAt("bank"); id != foreign {
 		t.Errorf("location bank has message %s suspended, want %s", id, foreign)
 	}
-	if _, err := os.Stat(filepath.Join(m.dir, "bank-out", "shop.csv")); err == nil {
+	if _, err := os.Stat(filepath.Join(m.Dir, "bank-out", "shop.csv")); err == nil {
 		t.Error("the message of shop went through port bank")
 	}
 }
@@ -83,14 +84,14 @@ func TestLimitedOperatorCannotTouchAnotherGroup(t *testing.T) {
 // suspendedAt waits until a location has one suspended message, and returns its ID.
 func (m *machine) suspendedAt(location string) (id string) {
 	m.t.Helper()
-	until(m.t, func() string {
-		reply := m.run("message", "list", "--state", "suspended", "--location", location, "-o", "json")
+	await.Success(m.t, testcluster.Timeout, func() error {
+		reply := m.Run("message", "list", "--state", "suspended", "--location", location, "-o", "json")
 		var list []api.Message
 		if err := json.Unmarshal([]byte(reply), &list); err != nil || len(list) != 1 {
-			return "want one suspended message at " + location + ", got " + reply
+			return errors.New("want one suspended message at " + location + ", got " + reply)
 		}
 		id = list[0].ID
-		return ""
+		return nil
 	})
 	return id
 }
@@ -99,13 +100,13 @@ func (m *machine) suspendedAt(location string) (id string) {
 func (m *machine) request(token, route, body string) (status int, reply string) {
 	m.t.Helper()
 	method, path, _ := strings.Cut(route, " ")
-	req, err := http.NewRequestWithContext(m.t.Context(), method, fmt.Sprintf("http://127.0.0.1:%d%s", m.port+2, path), strings.NewReader(body))
+	req, err := http.NewRequestWithContext(m.t.Context(), method, fmt.Sprintf("http://127.0.0.1:%d%s", m.Port+2, path), strings.NewReader(body))
 	if err != nil {
 		m.t.Fatal(err)
 	}
 	req.Header.Set("Content-Type", "application/json")
 	req.Header.Set("Authorization", "Bearer "+token)
-	resp, err := http.DefaultClient.Do(req)
+	resp, err := httpClient.Do(req)
 	if err != nil {
 		m.t.Fatal(err)
 	}

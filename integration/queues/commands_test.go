@@ -10,6 +10,9 @@ import (
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 )
 
 // bridge reads the queue orders with the given consumer, and writes files to the given queue.
@@ -25,7 +28,7 @@ send_ports:
 
 func (s *site) awaitDelivery(content string) {
 	s.t.Helper()
-	s.until(func() error {
+	await.Success(s.t, testcluster.Timeout, func() error {
 		if all := s.contents("out"); !slices.Contains(all, content) {
 			return fmt.Errorf("%q is not among the delivered messages %q", content, all)
 		}
@@ -35,7 +38,7 @@ func (s *site) awaitDelivery(content string) {
 
 func TestOperatorFixesAMisspelledQueueOnALoneNode(t *testing.T) {
 	t.Parallel()
-	s := newSite(t, 1, "in", "out")
+	s := newSite(t, testcluster.Start(t, 1, testcluster.Joined, testcluster.QueueServers), "in", "out")
 	s.prints("status", "run `fairlead cluster set queue_server.servers=1`")
 	s.prints("queue list", "queues do not work until another node joins")
 	s.run("cluster set queue_server.servers=1")
@@ -75,14 +78,14 @@ func TestOperatorFixesAMisspelledQueueOnALoneNode(t *testing.T) {
 
 func TestApplicationUsesQueuesUntilItsTokenIsRemoved(t *testing.T) {
 	t.Parallel()
-	s := newSite(t, 3, "in", "out")
+	s := newSite(t, testcluster.Start(t, 3, testcluster.Witness, testcluster.QueueServers), "in", "out")
 	s.awaitRedundancy()
 	token := strings.TrimSpace(s.run("token make shop --queues orders:put,invoices:get"))
 	if out := s.deploy(fmt.Sprintf(bridge, "erp", "invoices")); strings.Contains(out, "no reader") {
 		t.Errorf("deploy ignores the application:\n%s", out)
 	}
 	var conn *nats.Conn
-	s.until(func() error {
+	await.Success(s.t, testcluster.Timeout, func() error {
 		status, err := s.via.Status(t.Context())
 		if err != nil {
 			return err
@@ -99,14 +102,14 @@ func TestApplicationUsesQueuesUntilItsTokenIsRemoved(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.until(func() error {
+	await.Success(s.t, testcluster.Timeout, func() error {
 		_, err := js.Publish(t.Context(), "queue.orders", []byte("order"), jetstream.WithMsgID("order"))
 		return err
 	})
 	s.awaitDelivery("order")
 
 	s.write("in/1", "invoice")
-	s.until(func() error {
+	await.Success(s.t, testcluster.Timeout, func() error {
 		reader, err := js.Consumer(t.Context(), "invoices", "app")
 		if err != nil {
 			return err
@@ -124,13 +127,13 @@ func TestApplicationUsesQueuesUntilItsTokenIsRemoved(t *testing.T) {
 	s.prints("queue show invoices", "replicas 3")
 
 	s.run("token remove shop")
-	s.until(func() error {
+	await.Success(s.t, testcluster.Timeout, func() error {
 		if !conn.IsClosed() {
 			return fmt.Errorf("the connection is %v", conn.Status())
 		}
 		return nil
 	})
 	s.deploy(fmt.Sprintf(bridge, "erp", "orders"))
-	_, _ = s.try("queue delete invoices --yes")
+	_, _ = s.CLI(t, s.via).Try("queue", "delete", "invoices", "--yes")
 	s.prints("queue delete invoices --yes", `queue "invoices" does not exist`)
 }

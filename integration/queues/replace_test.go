@@ -16,6 +16,8 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/queueserver"
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
@@ -36,7 +38,8 @@ send_ports:
 `
 
 func TestReplacingEachNodeDeliversOnce(t *testing.T) {
-	s := newSite(t, 3, "in", "once", "out")
+	t.Parallel()
+	s := newSite(t, testcluster.Start(t, 3, testcluster.Failover, testcluster.Witness, testcluster.QueueServers), "in", "once", "out")
 	s.awaitRedundancy()
 	s.deploy(fmt.Sprintf(twoQueues, false))
 	stopTraffic := s.startTraffic()
@@ -51,8 +54,8 @@ func TestReplacingEachNodeDeliversOnce(t *testing.T) {
 		sent = append(sent, content)
 		s.run("port stop backlog")
 		s.write("once/"+content, content)
-		s.until(func() error { return s.findKept(content) })
-		if err := os.Remove(filepath.Join(s.dir, "once", content)); err != nil {
+		await.Success(s.t, testcluster.Timeout, func() error { return s.findKept(content) })
+		if err := os.Remove(filepath.Join(s.Dir, "once", content)); err != nil {
 			t.Fatal(err)
 		}
 
@@ -69,7 +72,7 @@ func TestReplacingEachNodeDeliversOnce(t *testing.T) {
 		s.awaitRedundancy("orders", "backlog", queueserver.ContentStream)
 		delivered := len(s.contents("out"))
 		t.Logf("%s is replaced after %v; %d messages have arrived", victim.Name, time.Since(killed).Round(time.Second), delivered)
-		s.until(func() error {
+		await.Success(s.t, testcluster.Timeout, func() error {
 			if len(s.contents("out")) == delivered {
 				return errors.New("the traffic has not resumed")
 			}
@@ -79,7 +82,7 @@ func TestReplacingEachNodeDeliversOnce(t *testing.T) {
 
 	sent = append(sent, stopTraffic()...)
 	s.deploy(fmt.Sprintf(twoQueues, true))
-	s.until(func() error {
+	await.Success(s.t, testcluster.Timeout, func() error {
 		if left := len(s.contents("in")); left > 0 {
 			return fmt.Errorf("%d files are still at the source", left)
 		}

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -19,7 +19,7 @@ import (
 // those that lack it or discards it.
 type operator struct {
 	t   *testing.T
-	c   *cluster.Cluster
+	c   *testcluster.Cluster
 	w   *world
 	rng *rand.Rand
 

@@ -7,7 +7,6 @@ import (
 	"math"
 	"math/rand/v2"
 	"os"
-	"path/filepath"
 	"strconv"
 	"strings"
 	"sync"
@@ -15,6 +14,8 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -40,40 +41,10 @@ func number(t *testing.T, name string, otherwise uint64) uint64 {
 	return n
 }
 
-func startCluster(t *testing.T) *cluster.Cluster {
-	t.Helper()
-	bin, err := filepath.Abs(filepath.Join("..", "..", "bin"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := os.Stat(filepath.Join(bin, "fairlead")); err != nil {
-		t.Fatal("bin/fairlead is missing: run `make` first (`make test` does)")
-	}
-	dir, err := os.MkdirTemp("", "fl-re-") // short, because of the sockets
-	if err != nil {
-		t.Fatal(err)
-	}
-	c, err := cluster.Start(cluster.Config{
-		Binary: filepath.Join(bin, "fairlead"), Adapters: filepath.Join(bin, "adapters"), Dir: dir, Nodes: 3,
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		_ = c.Close()
-		if t.Failed() {
-			t.Logf("the nodes' logs are in %s", dir)
-			return
-		}
-		os.RemoveAll(dir)
-	})
-	return c
-}
-
 // run is one run of the test.
 type run struct {
 	t   *testing.T
-	c   *cluster.Cluster
+	c   *testcluster.Cluster
 	w   *world
 	o   *operator
 	rng *rand.Rand
@@ -89,7 +60,7 @@ func TestRandomDeploymentsDeliverOnce(t *testing.T) {
 	t.Logf("FAIRLEAD_SEED=%d repeats this run's choices", seed)
 	random := func(stream uint64) *rand.Rand { return rand.New(rand.NewPCG(seed, stream)) }
 	w := newWorld(t)
-	c := startCluster(t)
+	c := testcluster.Start(t, 3, testcluster.Failover)
 	o := &operator{t: t, c: c, w: w, rng: random(1), gaveUp: map[string][]bool{}, reasons: map[string]int{}}
 	r := &run{t: t, c: c, w: w, o: o, rng: random(2)}
 	r.deploy(firstPlan(), "the first")
@@ -216,19 +187,20 @@ func (r *run) finish() {
 // until waits until left returns no items, for as long as their number keeps falling.
 func (r *run) until(what string, left func(context.Context) ([]string, error)) {
 	r.t.Helper()
-	tick := time.NewTicker(100 * time.Millisecond)
-	defer tick.Stop()
-	least := math.MaxInt
-	for end := time.Now().Add(settleWithin); ; <-tick.C {
-		items, err := left(r.t.Context())
-		if err == nil && len(items) == 0 {
-			return
-		}
-		if err == nil && len(items) < least {
-			least, end = len(items), time.Now().Add(settleWithin)
-		}
-		if time.Now().After(end) {
-			r.t.Errorf("timed out after %v waiting until %s: %d items, %v\n%s", settleWithin, what, len(items), err, strings.Join(items[:min(len(items), 10)], "\n"))
+	for fewest := math.MaxInt; fewest > 0; {
+		err := await.Poll(r.t.Context(), settleWithin, func() error {
+			items, err := left(r.t.Context())
+			if err != nil {
+				return err
+			}
+			if len(items) >= fewest {
+				return fmt.Errorf("%d items are left:\n%s", len(items), strings.Join(items[:min(len(items), 10)], "\n"))
+			}
+			fewest = len(items)
+			return nil
+		})
+		if err != nil {
+			r.t.Errorf("waiting until %s: %v", what, err)
 			return
 		}
 	}

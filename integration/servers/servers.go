@@ -4,6 +4,7 @@
 package servers
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -14,6 +15,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/fairlead-io/fairlead/internal/freeport"
 )
@@ -23,6 +25,13 @@ const SessionUID = 20021
 
 // portsEach is the number of consecutive ports reserved per server.
 const portsEach = 6
+
+const (
+	// startTimeout exceeds the START_TIMEOUT that tests give to the scripts, which report more detail.
+	startTimeout = 6 * time.Minute
+	// commandTimeout limits the other scripts.
+	commandTimeout = 2 * time.Minute
+)
 
 // Server is a running server.
 type Server struct {
@@ -89,10 +98,8 @@ func scripts(t testing.TB) string {
 // Restart starts a stopped server with its existing files.
 func (s *Server) Restart(t testing.TB) {
 	t.Helper()
-	cmd := exec.Command(filepath.Join(s.scripts, "start-"+s.name), s.Dir, strconv.Itoa(s.Port))
-	cmd.Env = append(append(os.Environ(), fmt.Sprintf("OWNER_PID=%d", os.Getpid())), s.settings...)
-	out, err := cmd.CombinedOutput()
-	said := string(out)
+	env := append([]string{fmt.Sprintf("OWNER_PID=%d", os.Getpid())}, s.settings...)
+	said, err := s.run(startTimeout, env, "start-"+s.name, strconv.Itoa(s.Port))
 	if err != nil {
 		if strings.Contains(said, "run ./install first") || strings.Contains(said, "needs root") {
 			t.Skipf("%s cannot be started here: %s", s.name, said)
@@ -110,7 +117,7 @@ func (s *Server) Restart(t testing.TB) {
 // Stop stops the server. It does nothing if the server is not running.
 func (s *Server) Stop(t testing.TB) {
 	t.Helper()
-	if out, err := exec.Command(filepath.Join(s.scripts, "stop"), s.Dir).CombinedOutput(); err != nil {
+	if out, err := s.run(commandTimeout, nil, "stop"); err != nil {
 		t.Errorf("stop %s: %v\n%s", s.name, err, out)
 	}
 }
@@ -118,7 +125,7 @@ func (s *Server) Stop(t testing.TB) {
 // Kill kills the server to simulate a crash.
 func (s *Server) Kill(t testing.TB) {
 	t.Helper()
-	if out, err := exec.Command(filepath.Join(s.scripts, "stop"), s.Dir, "KILL").CombinedOutput(); err != nil {
+	if out, err := s.run(commandTimeout, nil, "stop", "KILL"); err != nil {
 		t.Errorf("kill %s: %v\n%s", s.name, err, out)
 	}
 }
@@ -126,11 +133,26 @@ func (s *Server) Kill(t testing.TB) {
 // Control runs the server's admin tool, such as rabbitmqctl, and returns its output.
 func (s *Server) Control(t testing.TB, tool string, args ...string) string {
 	t.Helper()
-	out, err := exec.Command(filepath.Join(s.scripts, tool), append([]string{s.Dir}, args...)...).CombinedOutput()
+	out, err := s.run(commandTimeout, nil, tool, args...)
 	if err != nil {
 		t.Fatalf("%s %s: %v\n%s", tool, strings.Join(args, " "), err, out)
 	}
-	return string(out)
+	return out
+}
+
+// run runs a script on the server's directory. It ignores the test's context, which has already
+// ended during cleanup.
+func (s *Server) run(timeout time.Duration, env []string, script string, args ...string) (string, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, filepath.Join(s.scripts, script), append([]string{s.Dir}, args...)...)
+	cmd.Env = append(os.Environ(), env...)
+	cmd.WaitDelay = 10 * time.Second // a child of the script may keep the output open
+	out, err := cmd.CombinedOutput()
+	if err != nil && ctx.Err() != nil {
+		err = fmt.Errorf("timed out after %v: %w", timeout, err)
+	}
+	return string(out), err
 }
 
 // Address returns the address of the port at the given offset from Port.

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 )
 
 const (
@@ -27,7 +28,7 @@ const (
 var errIncomplete = errors.New("a node is down")
 
 // takeSample samples the whole cluster.
-func takeSample(ctx context.Context, c *cluster.Cluster) (sample, error) {
+func takeSample(ctx context.Context, c *testcluster.Cluster) (sample, error) {
 	ctx, cancel := context.WithTimeout(ctx, sampleWithin)
 	defer cancel()
 	s := sample{}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -14,7 +13,9 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/internal/await"
 	"github.com/fairlead-io/fairlead/internal/pause"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -48,7 +49,7 @@ func soakFor(t *testing.T) time.Duration {
 func TestSoak(t *testing.T) {
 	d := soakFor(t)
 	o := newOutside(t)
-	c := startCluster(t)
+	c := testcluster.Start(t, 3, testcluster.Failover)
 	ctx, cancel := context.WithTimeout(t.Context(), recoverWithin)
 	defer cancel()
 	if err := c.Deploy(ctx, "soak.yaml", o.plan()); err != nil {
@@ -84,36 +85,6 @@ func TestSoak(t *testing.T) {
 	}
 }
 
-func startCluster(t *testing.T) *cluster.Cluster {
-	t.Helper()
-	bin, err := filepath.Abs(filepath.Join("..", "..", "bin"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := os.Stat(filepath.Join(bin, "fairlead")); err != nil {
-		t.Fatal("bin/fairlead is missing: run `make` first")
-	}
-	dir, err := os.MkdirTemp("", "fl-soak-") // short, because of the sockets
-	if err != nil {
-		t.Fatal(err)
-	}
-	c, err := cluster.Start(cluster.Config{
-		Binary: filepath.Join(bin, "fairlead"), Adapters: filepath.Join(bin, "adapters"), Dir: dir, Nodes: 3, Profile: "lan",
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		_ = c.Close()
-		if t.Failed() {
-			t.Logf("the nodes' logs are in %s", dir)
-			return
-		}
-		os.RemoveAll(dir)
-	})
-	return c
-}
-
 // outages takes the servers down in turn, eight times in total.
 func outages(ctx context.Context, t *testing.T, o *outside, d time.Duration) {
 	lasts := min(15*time.Second, d/40)
@@ -132,7 +103,7 @@ func outages(ctx context.Context, t *testing.T, o *outside, d time.Duration) {
 }
 
 // kills kills an owner, ten times in all, and starts it again.
-func kills(ctx context.Context, t *testing.T, c *cluster.Cluster, d time.Duration) {
+func kills(ctx context.Context, t *testing.T, c *testcluster.Cluster, d time.Duration) {
 	rng := rand.New(rand.NewPCG(1, uint64(d)))
 	for {
 		pause.For(ctx, d/10)
@@ -149,7 +120,7 @@ func kills(ctx context.Context, t *testing.T, c *cluster.Cluster, d time.Duratio
 }
 
 // killOwner kills the owner of a host and waits for a new one. It always restarts the killed node.
-func killOwner(ctx context.Context, c *cluster.Cluster, host string) error {
+func killOwner(ctx context.Context, c *testcluster.Cluster, host string) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), recoverWithin)
 	defer cancel()
 	s, err := c.WaitStatus(ctx, host+" has an owner", cluster.OwnedBy(host, ""))
@@ -165,7 +136,7 @@ func killOwner(ctx context.Context, c *cluster.Cluster, host string) error {
 }
 
 // watch takes samples until ctx is canceled, skipping those during which a node is down.
-func watch(ctx context.Context, t *testing.T, c *cluster.Cluster, every time.Duration) (samples []sample) {
+func watch(ctx context.Context, t *testing.T, c *testcluster.Cluster, every time.Duration) (samples []sample) {
 	tick := time.NewTicker(every)
 	defer tick.Stop()
 	for {
@@ -185,54 +156,43 @@ func watch(ctx context.Context, t *testing.T, c *cluster.Cluster, every time.Dur
 }
 
 // drained waits until the sources are empty and no messages are pending.
-func drained(t *testing.T, c *cluster.Cluster, flows []*flow) {
+func drained(t *testing.T, c *testcluster.Cluster, flows []*flow) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), drainWithin)
 	defer cancel()
-	tick := time.NewTicker(200 * time.Millisecond)
-	defer tick.Stop()
-	for {
-		missing := remaining(ctx, c, flows)
-		if missing == "" {
-			return
-		}
-		select {
-		case <-ctx.Done():
-			t.Errorf("%v after the last item: %s", drainWithin, missing)
-			return
-		case <-tick.C:
-		}
+	if err := await.Poll(ctx, drainWithin, func() error { return remaining(ctx, c, flows) }); err != nil {
+		t.Error(err)
 	}
 }
 
-// remaining describes the pending work, or returns "" if there is none.
-func remaining(ctx context.Context, c *cluster.Cluster, flows []*flow) string {
+// remaining describes the pending work, or returns nil if there is none.
+func remaining(ctx context.Context, c *testcluster.Cluster, flows []*flow) error {
 	for _, f := range flows {
 		n, err := f.waiting(ctx)
 		if err != nil {
-			return fmt.Sprintf("%s: %v", f.name, err)
+			return fmt.Errorf("%s: %w", f.name, err)
 		}
 		if n > 0 {
-			return fmt.Sprintf("%s: %d items are still at the source", f.name, n)
+			return fmt.Errorf("%s: %d items are still at the source", f.name, n)
 		}
 	}
 	client, err := c.Nodes[0].Client()
 	if err != nil {
-		return err.Error()
+		return err
 	}
 	defer client.Close()
 	list, err := client.Messages(ctx, api.MessageFilter{})
 	if err != nil {
-		return err.Error()
+		return err
 	}
 	// Delivered messages count as done. If the broker confirmed to a node that then died, it
 	// does not redeliver the message, and the fate expires a day later.
 	left := slices.DeleteFunc(list.Messages, func(m api.Message) bool { return m.State == api.MessageDelivered })
 	if len(left) > 0 {
 		m := left[0]
-		return fmt.Sprintf("%d messages are left, such as %s of %s: %s, %s", len(left), m.ID, m.Location, m.State, m.Reason)
+		return fmt.Errorf("%d messages are left, such as %s of %s: %s, %s", len(left), m.ID, m.Location, m.State, m.Reason)
 	}
-	return ""
+	return nil
 }
 
 func verify(t *testing.T, f *flow) {
