@@ -113,7 +113,7 @@ func (f outboxFolder) Send(ctx context.Context, m *sdk.Message) error {
 		return err
 	}
 	defer body.Close()
-	temporary, err := os.Create(f.path("." + m.ID))
+	temporary, err := os.Create(f.path("." + m.DeliveryID()))
 	if err != nil {
 		return sdk.Disconnected(err)
 	}
@@ -121,14 +121,14 @@ func (f outboxFolder) Send(ctx context.Context, m *sdk.Message) error {
 	if err = errors.Join(err, temporary.Sync(), temporary.Close(), sdk.CheckLease(ctx)); err != nil {
 		return err
 	}
-	return os.Rename(temporary.Name(), f.path(m.ID))
+	return os.Rename(temporary.Name(), f.path(m.DeliveryID()))
 }
 
 // Probe implements sdk.Prober. A file with the final name has arrived. If only the temporary
 // file exists, it has not. If neither exists, a consumer may have taken it.
 func (f outboxFolder) Probe(_ context.Context, m *sdk.Message) (sdk.Arrival, error) {
-	_, temporary := os.Stat(f.path("." + m.ID)) // check this first: it may be renamed between the two calls
-	_, final := os.Stat(f.path(m.ID))
+	_, temporary := os.Stat(f.path("." + m.DeliveryID())) // check this first: it may be renamed between the two calls
+	_, final := os.Stat(f.path(m.DeliveryID()))
 	switch {
 	case final == nil:
 		return sdk.Arrived, nil

@@ -91,7 +91,7 @@ func (s *server) Describe(context.Context, *adapterpb.DescribeRequest) (*adapter
 		if err != nil {
 			return nil, status.Errorf(codes.Internal, "send properties: %v", err)
 		}
-		d.Send = &adapterpb.Side{Schema: schema, Probes: k.probes}
+		d.Send = &adapterpb.Side{Schema: schema, Probes: k.probes, DeliveryIds: true}
 	}
 	return d, nil
 }

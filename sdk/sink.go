@@ -1,6 +1,7 @@
 package sdk
 
 import (
+	"cmp"
 	"context"
 	"io"
 )
@@ -9,7 +10,7 @@ import (
 type Sink interface {
 	// Send delivers the message and returns nil only when the destination has confirmed the
 	// complete message. The arrival must be atomic: a partial message must never be visible
-	// under a final name. If possible, Send should be idempotent: sending the same message ID
+	// under a final name. If possible, Send should be idempotent: sending the same delivery ID
 	// again has no further effect.
 	//
 	// Send is called from up to max_in_flight goroutines. A plain error is retryable and means
@@ -129,7 +130,8 @@ const (
 
 // Message is a message to send. Its fields are read-only, and it is valid until the call returns.
 type Message struct {
-	// ID is a UUIDv7, the same at every attempt and on every node.
+	// ID is a UUIDv7, the same at every attempt, on every node and at every port. To recognize a
+	// repeat, use [Message.DeliveryID].
 	ID string
 	// Context holds the message's properties, such as "ftp.name".
 	Context map[string]string
@@ -141,10 +143,24 @@ type Message struct {
 	// have left files at the destination even if the message did not arrive.
 	Attempted bool
 
+	deliveryID    string
 	replaced      string
 	dropped       []Dropped
 	wantsResponse bool
 	response      *Response
+}
+
+// DeliveryID identifies this message at this port. Use it for temporary names, deduplication and
+// probes, because several ports may send one message to the same server. It is a UUIDv7 with the
+// time of ID, and survives retries, failovers and port renames. It equals ID if the message was
+// routed only to this port.
+func (m *Message) DeliveryID() string { return cmp.Or(m.deliveryID, m.ID) }
+
+// WithDeliveryID returns a copy of the message with another delivery ID, for tests of a sink.
+func (m *Message) WithDeliveryID(id string) *Message {
+	other := *m
+	other.deliveryID = id
+	return &other
 }
 
 // ReportReplaced tells the runtime that this message overwrote another message that no consumer had

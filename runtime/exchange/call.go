@@ -113,7 +113,8 @@ func replyOf(m *adapterpb.FromAdapter) (Reply, error) {
 
 // withoutContent returns a message that shares everything with m except the content of its parts.
 func withoutContent(m *Message) *Message {
-	head := &Message{Id: m.GetId(), Context: m.GetContext(), Redelivered: m.GetRedelivered(), Attempted: m.GetAttempted()}
+	head := shallowCopy(m)
+	head.Parts = nil
 	for _, p := range m.GetParts() {
 		head.Parts = append(head.Parts, &adapterpb.Part{
 			Name: p.GetName(), ContentType: p.GetContentType(), Size: p.GetSize(), Sha256: p.GetSha256(), Growing: p.GetGrowing(),

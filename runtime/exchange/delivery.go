@@ -256,7 +256,7 @@ func (d *delivery) choosePorts(ctx context.Context, m *Message) ([]string, error
 }
 
 func (d *delivery) intent(ports, unsent []string) *pb.FateChange {
-	i := &pb.Intend{MessageId: d.id, Ports: ports, Unsent: unsent}
+	i := &pb.Intend{MessageId: d.id, Ports: ports, Unsent: unsent, Seeds: d.fate.seeds(ports)}
 	change := &pb.FateChange{Change: &pb.FateChange_Intend{Intend: i}}
 	if len(ports) > 0 {
 		i.Steps, i.Output, i.Failure = d.steps.id, d.steps.output, d.steps.failure

@@ -125,6 +125,9 @@ type Config struct {
 	// ledger.VersionOfProgress or later. If LedgerVersion is nil, sends are never staged.
 	LedgerVersion func() uint32
 	Propose       ProposeFunc
+	// IgnoresDeliveryID, if not nil, reports whether some node's adapter for a port predates
+	// delivery IDs. Such a port gets the message ID, so that all nodes use the same one.
+	IgnoresDeliveryID func(port string) bool
 	// Fenced, if not nil, is called when the exchange has stopped because the ledger rejected a
 	// commit. It must not block.
 	Fenced func(error)

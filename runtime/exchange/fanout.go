@@ -232,6 +232,7 @@ func (f *fanOut) reportDuplicate(ctx context.Context, port, text string) error {
 }
 
 func (f *fanOut) call(ctx context.Context, r Request) (Reply, error) {
+	r.Message = withDeliveryID(r.Message, f.fate.current(), r.Port)
 	reply, err := f.tracedCall(ctx, r)
 	if err == nil && r.Op.needsContent() { // a staged message stays where it was staged, whoever publishes it
 		f.answered.note(r.Port, reply.Destination)

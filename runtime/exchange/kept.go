@@ -109,7 +109,7 @@ func (k *keptCopy) keep(ctx context.Context) error {
 	if k.fate.current() == nil || k.fate.skipsLedger() {
 		return nil
 	}
-	intent := &pb.Intend{MessageId: k.id, KeptOn: k.r.e.cfg.Node}
+	intent := &pb.Intend{MessageId: k.id, KeptOn: k.r.e.cfg.Node, Seeds: k.fate.seeds(nil)}
 	if err := k.fate.commit(ctx, &pb.FateChange{Change: &pb.FateChange_Intend{Intend: intent}}); err != nil {
 		k.log().Warn("cannot record in the ledger which node has the item's content", "error", err)
 	}

@@ -10,6 +10,14 @@ import (
 // Message is a message with its properties and parts. The parts are in memory or in the spool.
 type Message = adapterpb.Message
 
+// shallowCopy returns a message that shares its properties and parts with m.
+func shallowCopy(m *Message) *Message {
+	return &Message{
+		Id: m.GetId(), DeliveryId: m.GetDeliveryId(), Context: m.GetContext(), Parts: m.GetParts(),
+		Redelivered: m.GetRedelivered(), Attempted: m.GetAttempted(),
+	}
+}
+
 // AdapterError is an error returned by an adapter. Kind determines whether to retry.
 type AdapterError struct {
 	Kind adapterpb.Error_Kind

@@ -54,7 +54,8 @@ func (s *subject) tracedCall(ctx context.Context, r Request) (Reply, error) {
 		properties := make(map[string]string, len(m.GetContext())+1) // other ports share the original
 		maps.Copy(properties, m.GetContext())
 		properties[tracecontext.ParentProperty] = traceparent
-		r.Message = &Message{Id: m.GetId(), Context: properties, Parts: m.GetParts(), Redelivered: m.GetRedelivered(), Attempted: m.GetAttempted()}
+		r.Message = shallowCopy(m)
+		r.Message.Context = properties
 	}
 	reply, err := cfg.Caller.Call(ctx, cfg.Tenure, r)
 	switch {

@@ -47,6 +47,8 @@ type Side struct {
 	Exclusive bool
 	// Probes means that a send port can check whether a message has arrived.
 	Probes bool
+	// DeliveryIDs means that a send port supports delivery IDs.
+	DeliveryIDs bool
 
 	once        sync.Once // guards the fields below
 	read        schemaProperties

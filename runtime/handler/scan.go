@@ -185,7 +185,7 @@ func side(s *adapterpb.Side) *Side {
 	if s == nil {
 		return nil
 	}
-	return &Side{Schema: s.GetSchema(), Exclusive: s.GetExclusive(), Probes: s.GetProbes()}
+	return &Side{Schema: s.GetSchema(), Exclusive: s.GetExclusive(), Probes: s.GetProbes(), DeliveryIDs: s.GetDeliveryIds()}
 }
 
 // Examine tests an endpoint in a temporary process: the adapter opens the endpoint, examines the

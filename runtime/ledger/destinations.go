@@ -218,6 +218,7 @@ func renamePort(f *pb.Fate, from, to string) {
 		return
 	}
 	f.Pending[i] = to
+	moveSeed(f, from, to)
 	p := f.ProgressAt(from)
 	keepProgress(f, func(other *pb.Progress) bool { return other.Port != from && other.Port != to })
 	if p != nil {
@@ -245,6 +246,7 @@ func keepDeliveries(f *pb.Fate, ports []string) {
 		if !slices.Contains(f.Delivered, port) {
 			continue
 		}
+		renewSeed(f, port)
 		if !hasDelivery(f, port) {
 			addDelivery(f, port, 0)
 		}

@@ -117,6 +117,9 @@ func hashFate(location, key string, f *pb.Fate) uint64 {
 	if p, open := f.PartsWithoutOpen(); p != nil {
 		texts = append(texts, fmt.Sprint(p.GetSerial(), p.GetNext(), open))
 	}
+	for _, o := range f.GetSeeds().GetOverrides() {
+		texts = append(texts, o.GetPort(), o.GetSeed())
+	}
 	if f.IsOutstanding() {
 		texts = append(texts, "outstanding")
 	}

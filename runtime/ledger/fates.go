@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
@@ -113,7 +115,12 @@ func (m *Machine) withoutNewFields(now *pb.Fate, c *pb.FateChange) *pb.FateChang
 	c = m.withoutDestinations(c)
 	i, s := c.GetIntend(), c.GetSuspend()
 	switch {
+	case m.s.Version >= VersionOfDeliveryIDs:
 	case m.s.Version >= VersionOfProgress:
+		if i.GetSeeds() != nil {
+			c = proto.CloneOf(c)
+			c.GetIntend().Seeds = nil
+		}
 	case m.s.Version >= VersionOfRecords:
 		if i != nil {
 			older := &pb.Intend{MessageId: i.MessageId, Ports: i.Ports, OrderKey: i.OrderKey, Likeness: i.Likeness, KeptOn: i.KeptOn}

@@ -73,8 +73,8 @@ func intend(now *pb.Fate, i *pb.Intend) (*pb.Fate, error) {
 	}
 	if now == nil {
 		f := &pb.Fate{State: pb.Fate_INTENDED, MessageId: i.MessageId, Pending: slices.Clone(i.Ports), KeptOn: i.KeptOn}
-		if i.OrderKey != "" || i.Likeness != 0 || i.Content != 0 || len(i.Unsent) > 0 || i.Request != nil {
-			f.SetDetails(&pb.FateDetails{Request: i.Request, OrderKey: i.OrderKey, Likeness: i.Likeness, Content: i.Content, Progress: unsent(i.Unsent)})
+		if i.OrderKey != "" || i.Likeness != 0 || i.Content != 0 || len(i.Unsent) > 0 || i.Request != nil || i.Seeds != nil {
+			f.SetDetails(&pb.FateDetails{Request: i.Request, OrderKey: i.OrderKey, Likeness: i.Likeness, Content: i.Content, Progress: unsent(i.Unsent), Seeds: i.Seeds})
 		}
 		setProcessing(f, i)
 		return f, nil
@@ -87,6 +87,9 @@ func intend(now *pb.Fate, i *pb.Intend) (*pb.Fate, error) {
 		next.Pending = slices.Clone(i.Ports)
 		if len(i.Unsent) > 0 {
 			changeDetails(next, func(d *pb.FateDetails) { d.Progress = unsent(i.Unsent) })
+		}
+		if i.Seeds != nil {
+			changeDetails(next, func(d *pb.FateDetails) { d.Seeds = i.Seeds })
 		}
 		if len(i.Ports) > 0 {
 			setProcessing(next, i)
@@ -220,6 +223,9 @@ func resumed(now *pb.Fate, port string) *pb.Fate {
 	next := clone(now)
 	resumeParts(next, port)
 	if port != "" {
+		if len(next.Pending)+len(next.Delivered) == 0 { // a message's only port uses the message ID
+			changeSeeds(next, func(s *pb.DeliverySeeds) { s.Set(port, "") })
+		}
 		if len(next.Pending) == 1 {
 			moveFailure(next, next.Pending[0], port)
 		}

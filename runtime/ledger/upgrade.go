@@ -18,7 +18,8 @@ import (
 //	   destinations: State.ports, Delivered.destination, Suspend.keep_deliveries,
 //	   Redirect.renamed; Record.predecessors, Record.item_keys; RecordDrill; SetSettings;
 //	   SetAddresses; shared locations: State.locks, Locking
-const MachineVersion = 5
+//	6  Intend.seeds
+const MachineVersion = 6
 
 // VersionOfProgress is the first version in which the ledger records a message's progress at each
 // port, which staged sends depend on.

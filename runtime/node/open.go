@@ -285,6 +285,7 @@ func (n *Node) session(incarnation string) *pb.Session {
 			s.Adapters = append(s.Adapters, &pb.AdapterInfo{
 				Name: a.Name, Version: a.Version, Sha256: a.SHA256,
 				Os: runtime.GOOS, ReceivePaths: a.LocalPaths(true), SendPaths: a.LocalPaths(false),
+				DeliveryIds: a.Send != nil && a.Send.DeliveryIDs,
 			})
 		}
 	}

@@ -41,7 +41,7 @@ func readPart(t testing.TB, p *adapterpb.Part, private bool) Part {
 // message converts m to its protocol form, spooling large parts as the runtime does.
 func (h *Handler) message(m Message) *adapterpb.Message {
 	h.t.Helper()
-	out := &adapterpb.Message{Id: m.ID, Context: m.Context, Redelivered: m.Redelivered, Attempted: m.Attempted || m.Redelivered}
+	out := &adapterpb.Message{Id: m.ID, DeliveryId: m.DeliveryID, Context: m.Context, Redelivered: m.Redelivered, Attempted: m.Attempted || m.Redelivered}
 	for _, p := range m.Parts {
 		sum := sha256.Sum256(p.Content)
 		part := &adapterpb.Part{Name: p.Name, ContentType: p.ContentType, Size: int64(len(p.Content)), Sha256: sum[:]}

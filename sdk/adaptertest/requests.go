@@ -36,6 +36,8 @@ type Message struct {
 	Parts       []Part
 	Redelivered bool
 	Attempted   bool
+	// DeliveryID defaults to ID.
+	DeliveryID string
 }
 
 // note records a message from the adapter. The caller must hold mu.

@@ -1029,7 +1029,9 @@ type Side struct {
 	// duplicates, so the host must be clustered.
 	Exclusive bool `protobuf:"varint,2,opt,name=exclusive,proto3" json:"exclusive,omitempty"`
 	// Send only: the sink can answer Probe.
-	Probes        bool `protobuf:"varint,3,opt,name=probes,proto3" json:"probes,omitempty"`
+	Probes bool `protobuf:"varint,3,opt,name=probes,proto3" json:"probes,omitempty"`
+	// Send only: the adapter supports Message.delivery_id.
+	DeliveryIds   bool `protobuf:"varint,4,opt,name=delivery_ids,json=deliveryIds,proto3" json:"delivery_ids,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1081,6 +1083,13 @@ func (x *Side) GetExclusive() bool {
 func (x *Side) GetProbes() bool {
 	if x != nil {
 		return x.Probes
+	}
+	return false
+}
+
+func (x *Side) GetDeliveryIds() bool {
+	if x != nil {
+		return x.DeliveryIds
 	}
 	return false
 }
@@ -4176,7 +4185,10 @@ type Message struct {
 	Redelivered bool `protobuf:"varint,4,opt,name=redelivered,proto3" json:"redelivered,omitempty"`
 	// This process or another made an earlier attempt. It may have left files at the destination
 	// even if the message did not arrive.
-	Attempted     bool `protobuf:"varint,5,opt,name=attempted,proto3" json:"attempted,omitempty"`
+	Attempted bool `protobuf:"varint,5,opt,name=attempted,proto3" json:"attempted,omitempty"`
+	// Identifies this message at this port: a UUIDv7 with the time of id, the same for all attempts.
+	// Use it for temporary names, deduplication and probes. If it is empty, use id.
+	DeliveryId    string `protobuf:"bytes,6,opt,name=delivery_id,json=deliveryId,proto3" json:"delivery_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4244,6 +4256,13 @@ func (x *Message) GetAttempted() bool {
 		return x.Attempted
 	}
 	return false
+}
+
+func (x *Message) GetDeliveryId() string {
+	if x != nil {
+		return x.DeliveryId
+	}
+	return ""
 }
 
 type Send struct {
@@ -5596,11 +5615,12 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\aDROPPED\x10\x05\x12\n" +
 	"\n" +
 	"\x06FAILED\x10\x06\x12\t\n" +
-	"\x05RETRY\x10\a\"T\n" +
+	"\x05RETRY\x10\a\"w\n" +
 	"\x04Side\x12\x16\n" +
 	"\x06schema\x18\x01 \x01(\fR\x06schema\x12\x1c\n" +
 	"\texclusive\x18\x02 \x01(\bR\texclusive\x12\x16\n" +
-	"\x06probes\x18\x03 \x01(\bR\x06probes\"H\n" +
+	"\x06probes\x18\x03 \x01(\bR\x06probes\x12!\n" +
+	"\fdelivery_ids\x18\x04 \x01(\bR\vdeliveryIds\"H\n" +
 	"\fCheckRequest\x12\x18\n" +
 	"\areceive\x18\x01 \x01(\bR\areceive\x12\x1e\n" +
 	"\n" +
@@ -5853,13 +5873,15 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\aSettled\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x120\n" +
-	"\x05error\x18\x03 \x01(\v2\x1a.fairlead.adapter.v1.ErrorR\x05error\"\x8b\x02\n" +
+	"\x05error\x18\x03 \x01(\v2\x1a.fairlead.adapter.v1.ErrorR\x05error\"\xac\x02\n" +
 	"\aMessage\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12C\n" +
 	"\acontext\x18\x02 \x03(\v2).fairlead.adapter.v1.Message.ContextEntryR\acontext\x12/\n" +
 	"\x05parts\x18\x03 \x03(\v2\x19.fairlead.adapter.v1.PartR\x05parts\x12 \n" +
 	"\vredelivered\x18\x04 \x01(\bR\vredelivered\x12\x1c\n" +
-	"\tattempted\x18\x05 \x01(\bR\tattempted\x1a:\n" +
+	"\tattempted\x18\x05 \x01(\bR\tattempted\x12\x1f\n" +
+	"\vdelivery_id\x18\x06 \x01(\tR\n" +
+	"deliveryId\x1a:\n" +
 	"\fContextEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xa3\x01\n" +

@@ -660,6 +660,16 @@ func (m *Side) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.DeliveryIds {
+		i--
+		if m.DeliveryIds {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x20
+	}
 	if m.Probes {
 		i--
 		if m.Probes {
@@ -4169,6 +4179,13 @@ func (m *Message) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if len(m.DeliveryId) > 0 {
+		i -= len(m.DeliveryId)
+		copy(dAtA[i:], m.DeliveryId)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.DeliveryId)))
+		i--
+		dAtA[i] = 0x32
+	}
 	if m.Attempted {
 		i--
 		if m.Attempted {
@@ -5327,6 +5344,9 @@ func (m *Side) SizeVT() (n int) {
 		n += 2
 	}
 	if m.Probes {
+		n += 2
+	}
+	if m.DeliveryIds {
 		n += 2
 	}
 	n += len(m.unknownFields)
@@ -6877,6 +6897,10 @@ func (m *Message) SizeVT() (n int) {
 	}
 	if m.Attempted {
 		n += 2
+	}
+	l = len(m.DeliveryId)
+	if l > 0 {
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -9021,6 +9045,26 @@ func (m *Side) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Probes = bool(v != 0)
+		case 4:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field DeliveryIds", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.DeliveryIds = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -17285,6 +17329,38 @@ func (m *Message) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Attempted = bool(v != 0)
+		case 6:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field DeliveryId", wireType)
+			}
+			var stringLen uint64
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				stringLen |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			intStringLen := int(stringLen)
+			if intStringLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + intStringLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.DeliveryId = string(dAtA[iNdEx:postIndex])
+			iNdEx = postIndex
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -28,6 +28,7 @@ const (
 	requestNumber  = 30
 
 	outstandingNumber = 31
+	seedsNumber       = 32
 )
 
 // Details decodes the fate's details. Changing the result does not change the fate.

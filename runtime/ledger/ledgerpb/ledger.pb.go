@@ -3626,10 +3626,12 @@ type Intend struct {
 	// Since version 5: ports that begin as Progress.UNSENT.
 	Unsent []string `protobuf:"bytes,7,rep,name=unsent,proto3" json:"unsent,omitempty"`
 	// Since version 5: see FateDetails.
-	Steps         uint64          `protobuf:"fixed64,8,opt,name=steps,proto3" json:"steps,omitempty"`
-	Output        *Output         `protobuf:"bytes,9,opt,name=output,proto3" json:"output,omitempty"`
-	Failure       *MessageFailure `protobuf:"bytes,10,opt,name=failure,proto3" json:"failure,omitempty"`
-	Request       *RequestKey     `protobuf:"bytes,11,opt,name=request,proto3" json:"request,omitempty"`
+	Steps   uint64          `protobuf:"fixed64,8,opt,name=steps,proto3" json:"steps,omitempty"`
+	Output  *Output         `protobuf:"bytes,9,opt,name=output,proto3" json:"output,omitempty"`
+	Failure *MessageFailure `protobuf:"bytes,10,opt,name=failure,proto3" json:"failure,omitempty"`
+	Request *RequestKey     `protobuf:"bytes,11,opt,name=request,proto3" json:"request,omitempty"`
+	// Since version 6: see FateDetails.
+	Seeds         *DeliverySeeds `protobuf:"bytes,12,opt,name=seeds,proto3" json:"seeds,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3737,6 +3739,13 @@ func (x *Intend) GetFailure() *MessageFailure {
 func (x *Intend) GetRequest() *RequestKey {
 	if x != nil {
 		return x.Request
+	}
+	return nil
+}
+
+func (x *Intend) GetSeeds() *DeliverySeeds {
+	if x != nil {
+		return x.Seeds
 	}
 	return nil
 }
@@ -7473,8 +7482,10 @@ type AdapterInfo struct {
 	// The operating system that the binary runs on, as in GOOS. Older nodes omit it and run Unix.
 	Os string `protobuf:"bytes,4,opt,name=os,proto3" json:"os,omitempty"`
 	// The properties of receive locations and send ports that hold a path on the node.
-	ReceivePaths  []string `protobuf:"bytes,5,rep,name=receive_paths,json=receivePaths,proto3" json:"receive_paths,omitempty"`
-	SendPaths     []string `protobuf:"bytes,6,rep,name=send_paths,json=sendPaths,proto3" json:"send_paths,omitempty"`
+	ReceivePaths []string `protobuf:"bytes,5,rep,name=receive_paths,json=receivePaths,proto3" json:"receive_paths,omitempty"`
+	SendPaths    []string `protobuf:"bytes,6,rep,name=send_paths,json=sendPaths,proto3" json:"send_paths,omitempty"`
+	// The adapter supports delivery IDs.
+	DeliveryIds   bool `protobuf:"varint,7,opt,name=delivery_ids,json=deliveryIds,proto3" json:"delivery_ids,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7549,6 +7560,13 @@ func (x *AdapterInfo) GetSendPaths() []string {
 		return x.SendPaths
 	}
 	return nil
+}
+
+func (x *AdapterInfo) GetDeliveryIds() bool {
+	if x != nil {
+		return x.DeliveryIds
+	}
+	return false
 }
 
 type Group struct {
@@ -8243,7 +8261,9 @@ type FateDetails struct {
 	Request *RequestKey `protobuf:"bytes,30,opt,name=request,proto3" json:"request,omitempty"`
 	// Since version 5: the item was suspended, and its source has not confirmed a verdict since. A
 	// broker may therefore redeliver it to any node, whatever an operator decides in the meantime.
-	Outstanding   bool `protobuf:"varint,31,opt,name=outstanding,proto3" json:"outstanding,omitempty"`
+	Outstanding bool `protobuf:"varint,31,opt,name=outstanding,proto3" json:"outstanding,omitempty"`
+	// Since version 6. If it is unset, every port uses the message ID as its delivery ID.
+	Seeds         *DeliverySeeds `protobuf:"bytes,32,opt,name=seeds,proto3" json:"seeds,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -8381,6 +8401,111 @@ func (x *FateDetails) GetOutstanding() bool {
 		return x.Outstanding
 	}
 	return false
+}
+
+func (x *FateDetails) GetSeeds() *DeliverySeeds {
+	if x != nil {
+		return x.Seeds
+	}
+	return nil
+}
+
+// A delivery ID is derived from the message ID and a seed, which is the port's name by default.
+type DeliverySeeds struct {
+	state         protoimpl.MessageState    `protogen:"open.v1"`
+	Overrides     []*DeliverySeeds_Override `protobuf:"bytes,1,rep,name=overrides,proto3" json:"overrides,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeliverySeeds) Reset() {
+	*x = DeliverySeeds{}
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[97]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeliverySeeds) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeliverySeeds) ProtoMessage() {}
+
+func (x *DeliverySeeds) ProtoReflect() protoreflect.Message {
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[97]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeliverySeeds.ProtoReflect.Descriptor instead.
+func (*DeliverySeeds) Descriptor() ([]byte, []int) {
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{97}
+}
+
+func (x *DeliverySeeds) GetOverrides() []*DeliverySeeds_Override {
+	if x != nil {
+		return x.Overrides
+	}
+	return nil
+}
+
+type DeliverySeeds_Override struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Port  string                 `protobuf:"bytes,1,opt,name=port,proto3" json:"port,omitempty"`
+	// An empty seed selects the message ID itself.
+	Seed          string `protobuf:"bytes,2,opt,name=seed,proto3" json:"seed,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeliverySeeds_Override) Reset() {
+	*x = DeliverySeeds_Override{}
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[143]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeliverySeeds_Override) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeliverySeeds_Override) ProtoMessage() {}
+
+func (x *DeliverySeeds_Override) ProtoReflect() protoreflect.Message {
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[143]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeliverySeeds_Override.ProtoReflect.Descriptor instead.
+func (*DeliverySeeds_Override) Descriptor() ([]byte, []int) {
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{97, 0}
+}
+
+func (x *DeliverySeeds_Override) GetPort() string {
+	if x != nil {
+		return x.Port
+	}
+	return ""
+}
+
+func (x *DeliverySeeds_Override) GetSeed() string {
+	if x != nil {
+		return x.Seed
+	}
+	return ""
 }
 
 var File_runtime_ledger_ledgerpb_ledger_proto protoreflect.FileDescriptor
@@ -8666,7 +8791,7 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"unfinished\x18\x01 \x01(\bR\n" +
 	"unfinished\x12\x14\n" +
 	"\x05items\x18\x02 \x01(\x03R\x05items\x12\x14\n" +
-	"\x05bytes\x18\x03 \x01(\x03R\x05bytes\"\x83\x03\n" +
+	"\x05bytes\x18\x03 \x01(\x03R\x05bytes\"\xbc\x03\n" +
 	"\x06Intend\x12\x1d\n" +
 	"\n" +
 	"message_id\x18\x01 \x01(\tR\tmessageId\x12\x14\n" +
@@ -8680,7 +8805,8 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x06output\x18\t \x01(\v2\x1a.fairlead.ledger.v1.OutputR\x06output\x12<\n" +
 	"\afailure\x18\n" +
 	" \x01(\v2\".fairlead.ledger.v1.MessageFailureR\afailure\x128\n" +
-	"\arequest\x18\v \x01(\v2\x1e.fairlead.ledger.v1.RequestKeyR\arequest\"\x8c\x01\n" +
+	"\arequest\x18\v \x01(\v2\x1e.fairlead.ledger.v1.RequestKeyR\arequest\x127\n" +
+	"\x05seeds\x18\f \x01(\v2!.fairlead.ledger.v1.DeliverySeedsR\x05seeds\"\x8c\x01\n" +
 	"\n" +
 	"RequestKey\x12 \n" +
 	"\vfingerprint\x18\x01 \x01(\x06R\vfingerprint\x12\x1f\n" +
@@ -9086,7 +9212,7 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x0faddress_refusal\x18\xb4\x01 \x01(\tR\x0eaddressRefusal\x1a?\n" +
 	"\x11FileSettingsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xa7\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xca\x01\n" +
 	"\vAdapterInfo\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\tR\aversion\x12\x16\n" +
@@ -9094,7 +9220,8 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x02os\x18\x04 \x01(\tR\x02os\x12#\n" +
 	"\rreceive_paths\x18\x05 \x03(\tR\freceivePaths\x12\x1d\n" +
 	"\n" +
-	"send_paths\x18\x06 \x03(\tR\tsendPaths\"\x93\x04\n" +
+	"send_paths\x18\x06 \x03(\tR\tsendPaths\x12!\n" +
+	"\fdelivery_ids\x18\a \x01(\bR\vdeliveryIds\"\x93\x04\n" +
 	"\x05Group\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05owner\x18\x02 \x01(\tR\x05owner\x12 \n" +
@@ -9178,7 +9305,7 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\tDELIVERED\x10\x02\x12\r\n" +
 	"\tSUSPENDED\x10\x03\x12\v\n" +
 	"\aSETTLED\x10\x04\x12\r\n" +
-	"\tDISCARDED\x10\x05J\x04\b\b\x10\tJ\x04\b\v\x10\x10J\x04\b\x11\x10\x12\"\xd8\x05\n" +
+	"\tDISCARDED\x10\x05J\x04\b\b\x10\tJ\x04\b\v\x10\x10J\x04\b\x11\x10\x12\"\x91\x06\n" +
 	"\vFateDetails\x12\x1b\n" +
 	"\torder_key\x18\b \x01(\tR\borderKey\x12\x12\n" +
 	"\x04name\x18\v \x01(\tR\x04name\x12F\n" +
@@ -9196,10 +9323,16 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\bfailures\x18\x1c \x03(\v2\".fairlead.ledger.v1.MessageFailureR\bfailures\x12/\n" +
 	"\x05parts\x18\x1d \x01(\v2\x19.fairlead.ledger.v1.PartsR\x05parts\x128\n" +
 	"\arequest\x18\x1e \x01(\v2\x1e.fairlead.ledger.v1.RequestKeyR\arequest\x12 \n" +
-	"\voutstanding\x18\x1f \x01(\bR\voutstanding\x1a:\n" +
+	"\voutstanding\x18\x1f \x01(\bR\voutstanding\x127\n" +
+	"\x05seeds\x18  \x01(\v2!.fairlead.ledger.v1.DeliverySeedsR\x05seeds\x1a:\n" +
 	"\fContextEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01*E\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x8d\x01\n" +
+	"\rDeliverySeeds\x12H\n" +
+	"\toverrides\x18\x01 \x03(\v2*.fairlead.ledger.v1.DeliverySeeds.OverrideR\toverrides\x1a2\n" +
+	"\bOverride\x12\x12\n" +
+	"\x04port\x18\x01 \x01(\tR\x04port\x12\x12\n" +
+	"\x04seed\x18\x02 \x01(\tR\x04seed*E\n" +
 	"\aLocking\x12\x17\n" +
 	"\x13LOCKING_UNSPECIFIED\x10\x00\x12\b\n" +
 	"\x04LOCK\x10\x01\x12\n" +
@@ -9220,155 +9353,157 @@ func file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP() []byte {
 }
 
 var file_runtime_ledger_ledgerpb_ledger_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
-var file_runtime_ledger_ledgerpb_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 142)
+var file_runtime_ledger_ledgerpb_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 144)
 var file_runtime_ledger_ledgerpb_ledger_proto_goTypes = []any{
-	(Locking)(0),              // 0: fairlead.ledger.v1.Locking
-	(SetNode_Order)(0),        // 1: fairlead.ledger.v1.SetNode.Order
-	(Progress_State)(0),       // 2: fairlead.ledger.v1.Progress.State
-	(OrderItems_Order)(0),     // 3: fairlead.ledger.v1.OrderItems.Order
-	(Fate_State)(0),           // 4: fairlead.ledger.v1.Fate.State
-	(*Command)(nil),           // 5: fairlead.ledger.v1.Command
-	(*Register)(nil),          // 6: fairlead.ledger.v1.Register
-	(*Grant)(nil),             // 7: fairlead.ledger.v1.Grant
-	(*Expire)(nil),            // 8: fairlead.ledger.v1.Expire
-	(*SetCluster)(nil),        // 9: fairlead.ledger.v1.SetCluster
-	(*Settings)(nil),          // 10: fairlead.ledger.v1.Settings
-	(*SetSettings)(nil),       // 11: fairlead.ledger.v1.SetSettings
-	(*Placement)(nil),         // 12: fairlead.ledger.v1.Placement
-	(*Assign)(nil),            // 13: fairlead.ledger.v1.Assign
-	(*Move)(nil),              // 14: fairlead.ledger.v1.Move
-	(*Release)(nil),           // 15: fairlead.ledger.v1.Release
-	(*SetNode)(nil),           // 16: fairlead.ledger.v1.SetNode
-	(*SetHost)(nil),           // 17: fairlead.ledger.v1.SetHost
-	(*SetGroup)(nil),          // 18: fairlead.ledger.v1.SetGroup
-	(*Piece)(nil),             // 19: fairlead.ledger.v1.Piece
-	(*Found)(nil),             // 20: fairlead.ledger.v1.Found
-	(*Upgrade)(nil),           // 21: fairlead.ledger.v1.Upgrade
-	(*DeploymentSources)(nil), // 22: fairlead.ledger.v1.DeploymentSources
-	(*Source)(nil),            // 23: fairlead.ledger.v1.Source
-	(*ConfirmSource)(nil),     // 24: fairlead.ledger.v1.ConfirmSource
-	(*Leave)(nil),             // 25: fairlead.ledger.v1.Leave
-	(*Deploy)(nil),            // 26: fairlead.ledger.v1.Deploy
-	(*Destination)(nil),       // 27: fairlead.ledger.v1.Destination
-	(*Port)(nil),              // 28: fairlead.ledger.v1.Port
-	(*Expectations)(nil),      // 29: fairlead.ledger.v1.Expectations
-	(*Arrived)(nil),           // 30: fairlead.ledger.v1.Arrived
-	(*Waiting)(nil),           // 31: fairlead.ledger.v1.Waiting
-	(*WaitingItem)(nil),       // 32: fairlead.ledger.v1.WaitingItem
-	(*Arrival)(nil),           // 33: fairlead.ledger.v1.Arrival
-	(*Attend)(nil),            // 34: fairlead.ledger.v1.Attend
-	(*Telling)(nil),           // 35: fairlead.ledger.v1.Telling
-	(*Concern)(nil),           // 36: fairlead.ledger.v1.Concern
-	(*Told)(nil),              // 37: fairlead.ledger.v1.Told
-	(*Yield)(nil),             // 38: fairlead.ledger.v1.Yield
-	(*FateBatch)(nil),         // 39: fairlead.ledger.v1.FateBatch
-	(*FateChange)(nil),        // 40: fairlead.ledger.v1.FateChange
-	(*Checkpoint)(nil),        // 41: fairlead.ledger.v1.Checkpoint
-	(*Poll)(nil),              // 42: fairlead.ledger.v1.Poll
-	(*Intend)(nil),            // 43: fairlead.ledger.v1.Intend
-	(*RequestKey)(nil),        // 44: fairlead.ledger.v1.RequestKey
-	(*Output)(nil),            // 45: fairlead.ledger.v1.Output
-	(*MessageFailure)(nil),    // 46: fairlead.ledger.v1.MessageFailure
-	(*Parts)(nil),             // 47: fairlead.ledger.v1.Parts
-	(*OpenPart)(nil),          // 48: fairlead.ledger.v1.OpenPart
-	(*PartsChange)(nil),       // 49: fairlead.ledger.v1.PartsChange
-	(*Progress)(nil),          // 50: fairlead.ledger.v1.Progress
-	(*TakeOver)(nil),          // 51: fairlead.ledger.v1.TakeOver
-	(*Notice)(nil),            // 52: fairlead.ledger.v1.Notice
-	(*Redirect)(nil),          // 53: fairlead.ledger.v1.Redirect
-	(*Delivered)(nil),         // 54: fairlead.ledger.v1.Delivered
-	(*Delivery)(nil),          // 55: fairlead.ledger.v1.Delivery
-	(*Suspend)(nil),           // 56: fairlead.ledger.v1.Suspend
-	(*Acknowledged)(nil),      // 57: fairlead.ledger.v1.Acknowledged
-	(*Attempt)(nil),           // 58: fairlead.ledger.v1.Attempt
-	(*Adopt)(nil),             // 59: fairlead.ledger.v1.Adopt
-	(*Settled)(nil),           // 60: fairlead.ledger.v1.Settled
-	(*Forget)(nil),            // 61: fairlead.ledger.v1.Forget
-	(*OrderItems)(nil),        // 62: fairlead.ledger.v1.OrderItems
-	(*ItemRef)(nil),           // 63: fairlead.ledger.v1.ItemRef
-	(*SetEndpoint)(nil),       // 64: fairlead.ledger.v1.SetEndpoint
-	(*ReleaseLocation)(nil),   // 65: fairlead.ledger.v1.ReleaseLocation
-	(*Hold)(nil),              // 66: fairlead.ledger.v1.Hold
-	(*Backup)(nil),            // 67: fairlead.ledger.v1.Backup
-	(*BackupSource)(nil),      // 68: fairlead.ledger.v1.BackupSource
-	(*SetSecret)(nil),         // 69: fairlead.ledger.v1.SetSecret
-	(*SetKey)(nil),            // 70: fairlead.ledger.v1.SetKey
-	(*ShareKey)(nil),          // 71: fairlead.ledger.v1.ShareKey
-	(*Note)(nil),              // 72: fairlead.ledger.v1.Note
-	(*SetToken)(nil),          // 73: fairlead.ledger.v1.SetToken
-	(*Token)(nil),             // 74: fairlead.ledger.v1.Token
-	(*Vault)(nil),             // 75: fairlead.ledger.v1.Vault
-	(*Share)(nil),             // 76: fairlead.ledger.v1.Share
-	(*Secret)(nil),            // 77: fairlead.ledger.v1.Secret
-	(*State)(nil),             // 78: fairlead.ledger.v1.State
-	(*ItemLocks)(nil),         // 79: fairlead.ledger.v1.ItemLocks
-	(*ItemLock)(nil),          // 80: fairlead.ledger.v1.ItemLock
-	(*Notices)(nil),           // 81: fairlead.ledger.v1.Notices
-	(*RecordedNotice)(nil),    // 82: fairlead.ledger.v1.RecordedNotice
-	(*Expecting)(nil),         // 83: fairlead.ledger.v1.Expecting
-	(*Expected)(nil),          // 84: fairlead.ledger.v1.Expected
-	(*Draft)(nil),             // 85: fairlead.ledger.v1.Draft
-	(*Record)(nil),            // 86: fairlead.ledger.v1.Record
-	(*Node)(nil),              // 87: fairlead.ledger.v1.Node
-	(*Host)(nil),              // 88: fairlead.ledger.v1.Host
-	(*RecordDrill)(nil),       // 89: fairlead.ledger.v1.RecordDrill
-	(*Drill)(nil),             // 90: fairlead.ledger.v1.Drill
-	(*Event)(nil),             // 91: fairlead.ledger.v1.Event
-	(*Session)(nil),           // 92: fairlead.ledger.v1.Session
-	(*AdapterInfo)(nil),       // 93: fairlead.ledger.v1.AdapterInfo
-	(*Group)(nil),             // 94: fairlead.ledger.v1.Group
-	(*SetAddresses)(nil),      // 95: fairlead.ledger.v1.SetAddresses
-	(*AddressClaim)(nil),      // 96: fairlead.ledger.v1.AddressClaim
-	(*Failure)(nil),           // 97: fairlead.ledger.v1.Failure
-	(*Deployment)(nil),        // 98: fairlead.ledger.v1.Deployment
-	(*Location)(nil),          // 99: fairlead.ledger.v1.Location
-	(*Fate)(nil),              // 100: fairlead.ledger.v1.Fate
-	(*FateDetails)(nil),       // 101: fairlead.ledger.v1.FateDetails
-	nil,                       // 102: fairlead.ledger.v1.Settings.ValuesEntry
-	nil,                       // 103: fairlead.ledger.v1.SetSettings.ValuesEntry
-	nil,                       // 104: fairlead.ledger.v1.DeploymentSources.SourcesEntry
-	nil,                       // 105: fairlead.ledger.v1.Deploy.LocationsEntry
-	nil,                       // 106: fairlead.ledger.v1.Deploy.SourcesEntry
-	nil,                       // 107: fairlead.ledger.v1.Deploy.RenamedEntry
-	nil,                       // 108: fairlead.ledger.v1.Deploy.ExpectedEntry
-	nil,                       // 109: fairlead.ledger.v1.Deploy.DestinationsEntry
-	nil,                       // 110: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
-	nil,                       // 111: fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
-	nil,                       // 112: fairlead.ledger.v1.Concern.ToldEntry
-	nil,                       // 113: fairlead.ledger.v1.Suspend.ContextEntry
-	nil,                       // 114: fairlead.ledger.v1.BackupSource.SettingsEntry
-	nil,                       // 115: fairlead.ledger.v1.SetKey.SharesEntry
-	nil,                       // 116: fairlead.ledger.v1.SetKey.SealedEntry
-	nil,                       // 117: fairlead.ledger.v1.ShareKey.SharesEntry
-	nil,                       // 118: fairlead.ledger.v1.Vault.SharesEntry
-	nil,                       // 119: fairlead.ledger.v1.Vault.SecretsEntry
-	nil,                       // 120: fairlead.ledger.v1.State.SessionsEntry
-	nil,                       // 121: fairlead.ledger.v1.State.GroupsEntry
-	nil,                       // 122: fairlead.ledger.v1.State.LocationsEntry
-	nil,                       // 123: fairlead.ledger.v1.State.NodesEntry
-	nil,                       // 124: fairlead.ledger.v1.State.HostsEntry
-	nil,                       // 125: fairlead.ledger.v1.State.HoldersEntry
-	nil,                       // 126: fairlead.ledger.v1.State.StoppedLocationsEntry
-	nil,                       // 127: fairlead.ledger.v1.State.StoppedPortsEntry
-	nil,                       // 128: fairlead.ledger.v1.State.RevokedMsEntry
-	nil,                       // 129: fairlead.ledger.v1.State.HeldEntry
-	nil,                       // 130: fairlead.ledger.v1.State.RecordsEntry
-	nil,                       // 131: fairlead.ledger.v1.State.ExpectingEntry
-	nil,                       // 132: fairlead.ledger.v1.State.ConcernsEntry
-	nil,                       // 133: fairlead.ledger.v1.State.DrillsEntry
-	nil,                       // 134: fairlead.ledger.v1.State.AddressesEntry
-	nil,                       // 135: fairlead.ledger.v1.State.TokensEntry
-	nil,                       // 136: fairlead.ledger.v1.State.PortsEntry
-	nil,                       // 137: fairlead.ledger.v1.State.NoticesEntry
-	nil,                       // 138: fairlead.ledger.v1.State.LocksEntry
-	nil,                       // 139: fairlead.ledger.v1.ItemLocks.ByKeyEntry
-	nil,                       // 140: fairlead.ledger.v1.Expecting.ByTextEntry
-	nil,                       // 141: fairlead.ledger.v1.Session.FileSettingsEntry
-	nil,                       // 142: fairlead.ledger.v1.SetAddresses.ReleaseEntry
-	nil,                       // 143: fairlead.ledger.v1.Deployment.LocationsEntry
-	nil,                       // 144: fairlead.ledger.v1.Deployment.SourcesEntry
-	nil,                       // 145: fairlead.ledger.v1.Location.FatesEntry
-	nil,                       // 146: fairlead.ledger.v1.FateDetails.ContextEntry
+	(Locking)(0),                   // 0: fairlead.ledger.v1.Locking
+	(SetNode_Order)(0),             // 1: fairlead.ledger.v1.SetNode.Order
+	(Progress_State)(0),            // 2: fairlead.ledger.v1.Progress.State
+	(OrderItems_Order)(0),          // 3: fairlead.ledger.v1.OrderItems.Order
+	(Fate_State)(0),                // 4: fairlead.ledger.v1.Fate.State
+	(*Command)(nil),                // 5: fairlead.ledger.v1.Command
+	(*Register)(nil),               // 6: fairlead.ledger.v1.Register
+	(*Grant)(nil),                  // 7: fairlead.ledger.v1.Grant
+	(*Expire)(nil),                 // 8: fairlead.ledger.v1.Expire
+	(*SetCluster)(nil),             // 9: fairlead.ledger.v1.SetCluster
+	(*Settings)(nil),               // 10: fairlead.ledger.v1.Settings
+	(*SetSettings)(nil),            // 11: fairlead.ledger.v1.SetSettings
+	(*Placement)(nil),              // 12: fairlead.ledger.v1.Placement
+	(*Assign)(nil),                 // 13: fairlead.ledger.v1.Assign
+	(*Move)(nil),                   // 14: fairlead.ledger.v1.Move
+	(*Release)(nil),                // 15: fairlead.ledger.v1.Release
+	(*SetNode)(nil),                // 16: fairlead.ledger.v1.SetNode
+	(*SetHost)(nil),                // 17: fairlead.ledger.v1.SetHost
+	(*SetGroup)(nil),               // 18: fairlead.ledger.v1.SetGroup
+	(*Piece)(nil),                  // 19: fairlead.ledger.v1.Piece
+	(*Found)(nil),                  // 20: fairlead.ledger.v1.Found
+	(*Upgrade)(nil),                // 21: fairlead.ledger.v1.Upgrade
+	(*DeploymentSources)(nil),      // 22: fairlead.ledger.v1.DeploymentSources
+	(*Source)(nil),                 // 23: fairlead.ledger.v1.Source
+	(*ConfirmSource)(nil),          // 24: fairlead.ledger.v1.ConfirmSource
+	(*Leave)(nil),                  // 25: fairlead.ledger.v1.Leave
+	(*Deploy)(nil),                 // 26: fairlead.ledger.v1.Deploy
+	(*Destination)(nil),            // 27: fairlead.ledger.v1.Destination
+	(*Port)(nil),                   // 28: fairlead.ledger.v1.Port
+	(*Expectations)(nil),           // 29: fairlead.ledger.v1.Expectations
+	(*Arrived)(nil),                // 30: fairlead.ledger.v1.Arrived
+	(*Waiting)(nil),                // 31: fairlead.ledger.v1.Waiting
+	(*WaitingItem)(nil),            // 32: fairlead.ledger.v1.WaitingItem
+	(*Arrival)(nil),                // 33: fairlead.ledger.v1.Arrival
+	(*Attend)(nil),                 // 34: fairlead.ledger.v1.Attend
+	(*Telling)(nil),                // 35: fairlead.ledger.v1.Telling
+	(*Concern)(nil),                // 36: fairlead.ledger.v1.Concern
+	(*Told)(nil),                   // 37: fairlead.ledger.v1.Told
+	(*Yield)(nil),                  // 38: fairlead.ledger.v1.Yield
+	(*FateBatch)(nil),              // 39: fairlead.ledger.v1.FateBatch
+	(*FateChange)(nil),             // 40: fairlead.ledger.v1.FateChange
+	(*Checkpoint)(nil),             // 41: fairlead.ledger.v1.Checkpoint
+	(*Poll)(nil),                   // 42: fairlead.ledger.v1.Poll
+	(*Intend)(nil),                 // 43: fairlead.ledger.v1.Intend
+	(*RequestKey)(nil),             // 44: fairlead.ledger.v1.RequestKey
+	(*Output)(nil),                 // 45: fairlead.ledger.v1.Output
+	(*MessageFailure)(nil),         // 46: fairlead.ledger.v1.MessageFailure
+	(*Parts)(nil),                  // 47: fairlead.ledger.v1.Parts
+	(*OpenPart)(nil),               // 48: fairlead.ledger.v1.OpenPart
+	(*PartsChange)(nil),            // 49: fairlead.ledger.v1.PartsChange
+	(*Progress)(nil),               // 50: fairlead.ledger.v1.Progress
+	(*TakeOver)(nil),               // 51: fairlead.ledger.v1.TakeOver
+	(*Notice)(nil),                 // 52: fairlead.ledger.v1.Notice
+	(*Redirect)(nil),               // 53: fairlead.ledger.v1.Redirect
+	(*Delivered)(nil),              // 54: fairlead.ledger.v1.Delivered
+	(*Delivery)(nil),               // 55: fairlead.ledger.v1.Delivery
+	(*Suspend)(nil),                // 56: fairlead.ledger.v1.Suspend
+	(*Acknowledged)(nil),           // 57: fairlead.ledger.v1.Acknowledged
+	(*Attempt)(nil),                // 58: fairlead.ledger.v1.Attempt
+	(*Adopt)(nil),                  // 59: fairlead.ledger.v1.Adopt
+	(*Settled)(nil),                // 60: fairlead.ledger.v1.Settled
+	(*Forget)(nil),                 // 61: fairlead.ledger.v1.Forget
+	(*OrderItems)(nil),             // 62: fairlead.ledger.v1.OrderItems
+	(*ItemRef)(nil),                // 63: fairlead.ledger.v1.ItemRef
+	(*SetEndpoint)(nil),            // 64: fairlead.ledger.v1.SetEndpoint
+	(*ReleaseLocation)(nil),        // 65: fairlead.ledger.v1.ReleaseLocation
+	(*Hold)(nil),                   // 66: fairlead.ledger.v1.Hold
+	(*Backup)(nil),                 // 67: fairlead.ledger.v1.Backup
+	(*BackupSource)(nil),           // 68: fairlead.ledger.v1.BackupSource
+	(*SetSecret)(nil),              // 69: fairlead.ledger.v1.SetSecret
+	(*SetKey)(nil),                 // 70: fairlead.ledger.v1.SetKey
+	(*ShareKey)(nil),               // 71: fairlead.ledger.v1.ShareKey
+	(*Note)(nil),                   // 72: fairlead.ledger.v1.Note
+	(*SetToken)(nil),               // 73: fairlead.ledger.v1.SetToken
+	(*Token)(nil),                  // 74: fairlead.ledger.v1.Token
+	(*Vault)(nil),                  // 75: fairlead.ledger.v1.Vault
+	(*Share)(nil),                  // 76: fairlead.ledger.v1.Share
+	(*Secret)(nil),                 // 77: fairlead.ledger.v1.Secret
+	(*State)(nil),                  // 78: fairlead.ledger.v1.State
+	(*ItemLocks)(nil),              // 79: fairlead.ledger.v1.ItemLocks
+	(*ItemLock)(nil),               // 80: fairlead.ledger.v1.ItemLock
+	(*Notices)(nil),                // 81: fairlead.ledger.v1.Notices
+	(*RecordedNotice)(nil),         // 82: fairlead.ledger.v1.RecordedNotice
+	(*Expecting)(nil),              // 83: fairlead.ledger.v1.Expecting
+	(*Expected)(nil),               // 84: fairlead.ledger.v1.Expected
+	(*Draft)(nil),                  // 85: fairlead.ledger.v1.Draft
+	(*Record)(nil),                 // 86: fairlead.ledger.v1.Record
+	(*Node)(nil),                   // 87: fairlead.ledger.v1.Node
+	(*Host)(nil),                   // 88: fairlead.ledger.v1.Host
+	(*RecordDrill)(nil),            // 89: fairlead.ledger.v1.RecordDrill
+	(*Drill)(nil),                  // 90: fairlead.ledger.v1.Drill
+	(*Event)(nil),                  // 91: fairlead.ledger.v1.Event
+	(*Session)(nil),                // 92: fairlead.ledger.v1.Session
+	(*AdapterInfo)(nil),            // 93: fairlead.ledger.v1.AdapterInfo
+	(*Group)(nil),                  // 94: fairlead.ledger.v1.Group
+	(*SetAddresses)(nil),           // 95: fairlead.ledger.v1.SetAddresses
+	(*AddressClaim)(nil),           // 96: fairlead.ledger.v1.AddressClaim
+	(*Failure)(nil),                // 97: fairlead.ledger.v1.Failure
+	(*Deployment)(nil),             // 98: fairlead.ledger.v1.Deployment
+	(*Location)(nil),               // 99: fairlead.ledger.v1.Location
+	(*Fate)(nil),                   // 100: fairlead.ledger.v1.Fate
+	(*FateDetails)(nil),            // 101: fairlead.ledger.v1.FateDetails
+	(*DeliverySeeds)(nil),          // 102: fairlead.ledger.v1.DeliverySeeds
+	nil,                            // 103: fairlead.ledger.v1.Settings.ValuesEntry
+	nil,                            // 104: fairlead.ledger.v1.SetSettings.ValuesEntry
+	nil,                            // 105: fairlead.ledger.v1.DeploymentSources.SourcesEntry
+	nil,                            // 106: fairlead.ledger.v1.Deploy.LocationsEntry
+	nil,                            // 107: fairlead.ledger.v1.Deploy.SourcesEntry
+	nil,                            // 108: fairlead.ledger.v1.Deploy.RenamedEntry
+	nil,                            // 109: fairlead.ledger.v1.Deploy.ExpectedEntry
+	nil,                            // 110: fairlead.ledger.v1.Deploy.DestinationsEntry
+	nil,                            // 111: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
+	nil,                            // 112: fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
+	nil,                            // 113: fairlead.ledger.v1.Concern.ToldEntry
+	nil,                            // 114: fairlead.ledger.v1.Suspend.ContextEntry
+	nil,                            // 115: fairlead.ledger.v1.BackupSource.SettingsEntry
+	nil,                            // 116: fairlead.ledger.v1.SetKey.SharesEntry
+	nil,                            // 117: fairlead.ledger.v1.SetKey.SealedEntry
+	nil,                            // 118: fairlead.ledger.v1.ShareKey.SharesEntry
+	nil,                            // 119: fairlead.ledger.v1.Vault.SharesEntry
+	nil,                            // 120: fairlead.ledger.v1.Vault.SecretsEntry
+	nil,                            // 121: fairlead.ledger.v1.State.SessionsEntry
+	nil,                            // 122: fairlead.ledger.v1.State.GroupsEntry
+	nil,                            // 123: fairlead.ledger.v1.State.LocationsEntry
+	nil,                            // 124: fairlead.ledger.v1.State.NodesEntry
+	nil,                            // 125: fairlead.ledger.v1.State.HostsEntry
+	nil,                            // 126: fairlead.ledger.v1.State.HoldersEntry
+	nil,                            // 127: fairlead.ledger.v1.State.StoppedLocationsEntry
+	nil,                            // 128: fairlead.ledger.v1.State.StoppedPortsEntry
+	nil,                            // 129: fairlead.ledger.v1.State.RevokedMsEntry
+	nil,                            // 130: fairlead.ledger.v1.State.HeldEntry
+	nil,                            // 131: fairlead.ledger.v1.State.RecordsEntry
+	nil,                            // 132: fairlead.ledger.v1.State.ExpectingEntry
+	nil,                            // 133: fairlead.ledger.v1.State.ConcernsEntry
+	nil,                            // 134: fairlead.ledger.v1.State.DrillsEntry
+	nil,                            // 135: fairlead.ledger.v1.State.AddressesEntry
+	nil,                            // 136: fairlead.ledger.v1.State.TokensEntry
+	nil,                            // 137: fairlead.ledger.v1.State.PortsEntry
+	nil,                            // 138: fairlead.ledger.v1.State.NoticesEntry
+	nil,                            // 139: fairlead.ledger.v1.State.LocksEntry
+	nil,                            // 140: fairlead.ledger.v1.ItemLocks.ByKeyEntry
+	nil,                            // 141: fairlead.ledger.v1.Expecting.ByTextEntry
+	nil,                            // 142: fairlead.ledger.v1.Session.FileSettingsEntry
+	nil,                            // 143: fairlead.ledger.v1.SetAddresses.ReleaseEntry
+	nil,                            // 144: fairlead.ledger.v1.Deployment.LocationsEntry
+	nil,                            // 145: fairlead.ledger.v1.Deployment.SourcesEntry
+	nil,                            // 146: fairlead.ledger.v1.Location.FatesEntry
+	nil,                            // 147: fairlead.ledger.v1.FateDetails.ContextEntry
+	(*DeliverySeeds_Override)(nil), // 148: fairlead.ledger.v1.DeliverySeeds.Override
 }
 var file_runtime_ledger_ledgerpb_ledger_proto_depIdxs = []int32{
 	6,   // 0: fairlead.ledger.v1.Command.register:type_name -> fairlead.ledger.v1.Register
@@ -9404,27 +9539,27 @@ var file_runtime_ledger_ledgerpb_ledger_proto_depIdxs = []int32{
 	95,  // 30: fairlead.ledger.v1.Command.set_addresses:type_name -> fairlead.ledger.v1.SetAddresses
 	92,  // 31: fairlead.ledger.v1.Register.session:type_name -> fairlead.ledger.v1.Session
 	12,  // 32: fairlead.ledger.v1.Expire.placements:type_name -> fairlead.ledger.v1.Placement
-	102, // 33: fairlead.ledger.v1.Settings.values:type_name -> fairlead.ledger.v1.Settings.ValuesEntry
-	103, // 34: fairlead.ledger.v1.SetSettings.values:type_name -> fairlead.ledger.v1.SetSettings.ValuesEntry
+	103, // 33: fairlead.ledger.v1.Settings.values:type_name -> fairlead.ledger.v1.Settings.ValuesEntry
+	104, // 34: fairlead.ledger.v1.SetSettings.values:type_name -> fairlead.ledger.v1.SetSettings.ValuesEntry
 	12,  // 35: fairlead.ledger.v1.Assign.placements:type_name -> fairlead.ledger.v1.Placement
 	12,  // 36: fairlead.ledger.v1.Release.next:type_name -> fairlead.ledger.v1.Placement
 	1,   // 37: fairlead.ledger.v1.SetNode.order:type_name -> fairlead.ledger.v1.SetNode.Order
 	22,  // 38: fairlead.ledger.v1.Upgrade.deployments:type_name -> fairlead.ledger.v1.DeploymentSources
-	104, // 39: fairlead.ledger.v1.DeploymentSources.sources:type_name -> fairlead.ledger.v1.DeploymentSources.SourcesEntry
-	105, // 40: fairlead.ledger.v1.Deploy.locations:type_name -> fairlead.ledger.v1.Deploy.LocationsEntry
-	106, // 41: fairlead.ledger.v1.Deploy.sources:type_name -> fairlead.ledger.v1.Deploy.SourcesEntry
-	107, // 42: fairlead.ledger.v1.Deploy.renamed:type_name -> fairlead.ledger.v1.Deploy.RenamedEntry
-	108, // 43: fairlead.ledger.v1.Deploy.expected:type_name -> fairlead.ledger.v1.Deploy.ExpectedEntry
-	109, // 44: fairlead.ledger.v1.Deploy.destinations:type_name -> fairlead.ledger.v1.Deploy.DestinationsEntry
-	110, // 45: fairlead.ledger.v1.Deploy.previous_destinations:type_name -> fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
-	111, // 46: fairlead.ledger.v1.Deploy.previous_item_keys:type_name -> fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
+	105, // 39: fairlead.ledger.v1.DeploymentSources.sources:type_name -> fairlead.ledger.v1.DeploymentSources.SourcesEntry
+	106, // 40: fairlead.ledger.v1.Deploy.locations:type_name -> fairlead.ledger.v1.Deploy.LocationsEntry
+	107, // 41: fairlead.ledger.v1.Deploy.sources:type_name -> fairlead.ledger.v1.Deploy.SourcesEntry
+	108, // 42: fairlead.ledger.v1.Deploy.renamed:type_name -> fairlead.ledger.v1.Deploy.RenamedEntry
+	109, // 43: fairlead.ledger.v1.Deploy.expected:type_name -> fairlead.ledger.v1.Deploy.ExpectedEntry
+	110, // 44: fairlead.ledger.v1.Deploy.destinations:type_name -> fairlead.ledger.v1.Deploy.DestinationsEntry
+	111, // 45: fairlead.ledger.v1.Deploy.previous_destinations:type_name -> fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
+	112, // 46: fairlead.ledger.v1.Deploy.previous_item_keys:type_name -> fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
 	27,  // 47: fairlead.ledger.v1.Port.latest:type_name -> fairlead.ledger.v1.Destination
 	33,  // 48: fairlead.ledger.v1.Arrived.arrivals:type_name -> fairlead.ledger.v1.Arrival
 	31,  // 49: fairlead.ledger.v1.Arrived.waiting:type_name -> fairlead.ledger.v1.Waiting
 	32,  // 50: fairlead.ledger.v1.Waiting.items:type_name -> fairlead.ledger.v1.WaitingItem
 	36,  // 51: fairlead.ledger.v1.Attend.begin:type_name -> fairlead.ledger.v1.Concern
 	35,  // 52: fairlead.ledger.v1.Attend.telling:type_name -> fairlead.ledger.v1.Telling
-	112, // 53: fairlead.ledger.v1.Concern.told:type_name -> fairlead.ledger.v1.Concern.ToldEntry
+	113, // 53: fairlead.ledger.v1.Concern.told:type_name -> fairlead.ledger.v1.Concern.ToldEntry
 	40,  // 54: fairlead.ledger.v1.FateBatch.changes:type_name -> fairlead.ledger.v1.FateChange
 	43,  // 55: fairlead.ledger.v1.FateChange.intend:type_name -> fairlead.ledger.v1.Intend
 	54,  // 56: fairlead.ledger.v1.FateChange.delivered:type_name -> fairlead.ledger.v1.Delivered
@@ -9444,108 +9579,111 @@ var file_runtime_ledger_ledgerpb_ledger_proto_depIdxs = []int32{
 	45,  // 70: fairlead.ledger.v1.Intend.output:type_name -> fairlead.ledger.v1.Output
 	46,  // 71: fairlead.ledger.v1.Intend.failure:type_name -> fairlead.ledger.v1.MessageFailure
 	44,  // 72: fairlead.ledger.v1.Intend.request:type_name -> fairlead.ledger.v1.RequestKey
-	48,  // 73: fairlead.ledger.v1.Parts.open:type_name -> fairlead.ledger.v1.OpenPart
-	100, // 74: fairlead.ledger.v1.OpenPart.fate:type_name -> fairlead.ledger.v1.Fate
-	47,  // 75: fairlead.ledger.v1.PartsChange.parts:type_name -> fairlead.ledger.v1.Parts
-	2,   // 76: fairlead.ledger.v1.Progress.state:type_name -> fairlead.ledger.v1.Progress.State
-	45,  // 77: fairlead.ledger.v1.Progress.output:type_name -> fairlead.ledger.v1.Output
-	100, // 78: fairlead.ledger.v1.TakeOver.fate:type_name -> fairlead.ledger.v1.Fate
-	46,  // 79: fairlead.ledger.v1.Redirect.failure:type_name -> fairlead.ledger.v1.MessageFailure
-	113, // 80: fairlead.ledger.v1.Suspend.context:type_name -> fairlead.ledger.v1.Suspend.ContextEntry
-	58,  // 81: fairlead.ledger.v1.Suspend.attempts:type_name -> fairlead.ledger.v1.Attempt
-	3,   // 82: fairlead.ledger.v1.OrderItems.order:type_name -> fairlead.ledger.v1.OrderItems.Order
-	63,  // 83: fairlead.ledger.v1.OrderItems.items:type_name -> fairlead.ledger.v1.ItemRef
-	68,  // 84: fairlead.ledger.v1.Backup.source:type_name -> fairlead.ledger.v1.BackupSource
-	114, // 85: fairlead.ledger.v1.BackupSource.settings:type_name -> fairlead.ledger.v1.BackupSource.SettingsEntry
-	115, // 86: fairlead.ledger.v1.SetKey.shares:type_name -> fairlead.ledger.v1.SetKey.SharesEntry
-	116, // 87: fairlead.ledger.v1.SetKey.sealed:type_name -> fairlead.ledger.v1.SetKey.SealedEntry
-	117, // 88: fairlead.ledger.v1.ShareKey.shares:type_name -> fairlead.ledger.v1.ShareKey.SharesEntry
-	74,  // 89: fairlead.ledger.v1.SetToken.token:type_name -> fairlead.ledger.v1.Token
-	118, // 90: fairlead.ledger.v1.Vault.shares:type_name -> fairlead.ledger.v1.Vault.SharesEntry
-	119, // 91: fairlead.ledger.v1.Vault.secrets:type_name -> fairlead.ledger.v1.Vault.SecretsEntry
-	120, // 92: fairlead.ledger.v1.State.sessions:type_name -> fairlead.ledger.v1.State.SessionsEntry
-	121, // 93: fairlead.ledger.v1.State.groups:type_name -> fairlead.ledger.v1.State.GroupsEntry
-	122, // 94: fairlead.ledger.v1.State.locations:type_name -> fairlead.ledger.v1.State.LocationsEntry
-	98,  // 95: fairlead.ledger.v1.State.deployments:type_name -> fairlead.ledger.v1.Deployment
-	123, // 96: fairlead.ledger.v1.State.nodes:type_name -> fairlead.ledger.v1.State.NodesEntry
-	124, // 97: fairlead.ledger.v1.State.hosts:type_name -> fairlead.ledger.v1.State.HostsEntry
-	91,  // 98: fairlead.ledger.v1.State.events:type_name -> fairlead.ledger.v1.Event
-	91,  // 99: fairlead.ledger.v1.State.item_events:type_name -> fairlead.ledger.v1.Event
-	125, // 100: fairlead.ledger.v1.State.holders:type_name -> fairlead.ledger.v1.State.HoldersEntry
-	126, // 101: fairlead.ledger.v1.State.stopped_locations:type_name -> fairlead.ledger.v1.State.StoppedLocationsEntry
-	127, // 102: fairlead.ledger.v1.State.stopped_ports:type_name -> fairlead.ledger.v1.State.StoppedPortsEntry
-	128, // 103: fairlead.ledger.v1.State.revoked_ms:type_name -> fairlead.ledger.v1.State.RevokedMsEntry
-	129, // 104: fairlead.ledger.v1.State.held:type_name -> fairlead.ledger.v1.State.HeldEntry
-	130, // 105: fairlead.ledger.v1.State.records:type_name -> fairlead.ledger.v1.State.RecordsEntry
-	85,  // 106: fairlead.ledger.v1.State.draft:type_name -> fairlead.ledger.v1.Draft
-	131, // 107: fairlead.ledger.v1.State.expecting:type_name -> fairlead.ledger.v1.State.ExpectingEntry
-	132, // 108: fairlead.ledger.v1.State.concerns:type_name -> fairlead.ledger.v1.State.ConcernsEntry
-	133, // 109: fairlead.ledger.v1.State.drills:type_name -> fairlead.ledger.v1.State.DrillsEntry
-	134, // 110: fairlead.ledger.v1.State.addresses:type_name -> fairlead.ledger.v1.State.AddressesEntry
-	75,  // 111: fairlead.ledger.v1.State.vault:type_name -> fairlead.ledger.v1.Vault
-	135, // 112: fairlead.ledger.v1.State.tokens:type_name -> fairlead.ledger.v1.State.TokensEntry
-	10,  // 113: fairlead.ledger.v1.State.settings:type_name -> fairlead.ledger.v1.Settings
-	136, // 114: fairlead.ledger.v1.State.ports:type_name -> fairlead.ledger.v1.State.PortsEntry
-	137, // 115: fairlead.ledger.v1.State.notices:type_name -> fairlead.ledger.v1.State.NoticesEntry
-	138, // 116: fairlead.ledger.v1.State.locks:type_name -> fairlead.ledger.v1.State.LocksEntry
-	139, // 117: fairlead.ledger.v1.ItemLocks.by_key:type_name -> fairlead.ledger.v1.ItemLocks.ByKeyEntry
-	82,  // 118: fairlead.ledger.v1.Notices.recorded:type_name -> fairlead.ledger.v1.RecordedNotice
-	52,  // 119: fairlead.ledger.v1.RecordedNotice.notice:type_name -> fairlead.ledger.v1.Notice
-	140, // 120: fairlead.ledger.v1.Expecting.by_text:type_name -> fairlead.ledger.v1.Expecting.ByTextEntry
-	32,  // 121: fairlead.ledger.v1.Record.waiting:type_name -> fairlead.ledger.v1.WaitingItem
-	42,  // 122: fairlead.ledger.v1.Record.poll:type_name -> fairlead.ledger.v1.Poll
-	41,  // 123: fairlead.ledger.v1.Record.checkpoint:type_name -> fairlead.ledger.v1.Checkpoint
-	1,   // 124: fairlead.ledger.v1.Node.order:type_name -> fairlead.ledger.v1.SetNode.Order
-	93,  // 125: fairlead.ledger.v1.Session.adapters:type_name -> fairlead.ledger.v1.AdapterInfo
-	141, // 126: fairlead.ledger.v1.Session.file_settings:type_name -> fairlead.ledger.v1.Session.FileSettingsEntry
-	97,  // 127: fairlead.ledger.v1.Group.failures:type_name -> fairlead.ledger.v1.Failure
-	142, // 128: fairlead.ledger.v1.SetAddresses.release:type_name -> fairlead.ledger.v1.SetAddresses.ReleaseEntry
-	143, // 129: fairlead.ledger.v1.Deployment.locations:type_name -> fairlead.ledger.v1.Deployment.LocationsEntry
-	144, // 130: fairlead.ledger.v1.Deployment.sources:type_name -> fairlead.ledger.v1.Deployment.SourcesEntry
-	145, // 131: fairlead.ledger.v1.Location.fates:type_name -> fairlead.ledger.v1.Location.FatesEntry
-	4,   // 132: fairlead.ledger.v1.Fate.state:type_name -> fairlead.ledger.v1.Fate.State
-	146, // 133: fairlead.ledger.v1.FateDetails.context:type_name -> fairlead.ledger.v1.FateDetails.ContextEntry
-	58,  // 134: fairlead.ledger.v1.FateDetails.attempts:type_name -> fairlead.ledger.v1.Attempt
-	50,  // 135: fairlead.ledger.v1.FateDetails.progress:type_name -> fairlead.ledger.v1.Progress
-	55,  // 136: fairlead.ledger.v1.FateDetails.deliveries:type_name -> fairlead.ledger.v1.Delivery
-	45,  // 137: fairlead.ledger.v1.FateDetails.output:type_name -> fairlead.ledger.v1.Output
-	46,  // 138: fairlead.ledger.v1.FateDetails.failures:type_name -> fairlead.ledger.v1.MessageFailure
-	47,  // 139: fairlead.ledger.v1.FateDetails.parts:type_name -> fairlead.ledger.v1.Parts
-	44,  // 140: fairlead.ledger.v1.FateDetails.request:type_name -> fairlead.ledger.v1.RequestKey
-	23,  // 141: fairlead.ledger.v1.DeploymentSources.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	23,  // 142: fairlead.ledger.v1.Deploy.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	29,  // 143: fairlead.ledger.v1.Deploy.ExpectedEntry.value:type_name -> fairlead.ledger.v1.Expectations
-	27,  // 144: fairlead.ledger.v1.Deploy.DestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
-	27,  // 145: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
-	37,  // 146: fairlead.ledger.v1.Concern.ToldEntry.value:type_name -> fairlead.ledger.v1.Told
-	76,  // 147: fairlead.ledger.v1.SetKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	76,  // 148: fairlead.ledger.v1.ShareKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	76,  // 149: fairlead.ledger.v1.Vault.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	77,  // 150: fairlead.ledger.v1.Vault.SecretsEntry.value:type_name -> fairlead.ledger.v1.Secret
-	92,  // 151: fairlead.ledger.v1.State.SessionsEntry.value:type_name -> fairlead.ledger.v1.Session
-	94,  // 152: fairlead.ledger.v1.State.GroupsEntry.value:type_name -> fairlead.ledger.v1.Group
-	99,  // 153: fairlead.ledger.v1.State.LocationsEntry.value:type_name -> fairlead.ledger.v1.Location
-	87,  // 154: fairlead.ledger.v1.State.NodesEntry.value:type_name -> fairlead.ledger.v1.Node
-	88,  // 155: fairlead.ledger.v1.State.HostsEntry.value:type_name -> fairlead.ledger.v1.Host
-	66,  // 156: fairlead.ledger.v1.State.HeldEntry.value:type_name -> fairlead.ledger.v1.Hold
-	86,  // 157: fairlead.ledger.v1.State.RecordsEntry.value:type_name -> fairlead.ledger.v1.Record
-	83,  // 158: fairlead.ledger.v1.State.ExpectingEntry.value:type_name -> fairlead.ledger.v1.Expecting
-	36,  // 159: fairlead.ledger.v1.State.ConcernsEntry.value:type_name -> fairlead.ledger.v1.Concern
-	90,  // 160: fairlead.ledger.v1.State.DrillsEntry.value:type_name -> fairlead.ledger.v1.Drill
-	96,  // 161: fairlead.ledger.v1.State.AddressesEntry.value:type_name -> fairlead.ledger.v1.AddressClaim
-	74,  // 162: fairlead.ledger.v1.State.TokensEntry.value:type_name -> fairlead.ledger.v1.Token
-	28,  // 163: fairlead.ledger.v1.State.PortsEntry.value:type_name -> fairlead.ledger.v1.Port
-	81,  // 164: fairlead.ledger.v1.State.NoticesEntry.value:type_name -> fairlead.ledger.v1.Notices
-	79,  // 165: fairlead.ledger.v1.State.LocksEntry.value:type_name -> fairlead.ledger.v1.ItemLocks
-	80,  // 166: fairlead.ledger.v1.ItemLocks.ByKeyEntry.value:type_name -> fairlead.ledger.v1.ItemLock
-	84,  // 167: fairlead.ledger.v1.Expecting.ByTextEntry.value:type_name -> fairlead.ledger.v1.Expected
-	23,  // 168: fairlead.ledger.v1.Deployment.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	100, // 169: fairlead.ledger.v1.Location.FatesEntry.value:type_name -> fairlead.ledger.v1.Fate
-	170, // [170:170] is the sub-list for method output_type
-	170, // [170:170] is the sub-list for method input_type
-	170, // [170:170] is the sub-list for extension type_name
-	170, // [170:170] is the sub-list for extension extendee
-	0,   // [0:170] is the sub-list for field type_name
+	102, // 73: fairlead.ledger.v1.Intend.seeds:type_name -> fairlead.ledger.v1.DeliverySeeds
+	48,  // 74: fairlead.ledger.v1.Parts.open:type_name -> fairlead.ledger.v1.OpenPart
+	100, // 75: fairlead.ledger.v1.OpenPart.fate:type_name -> fairlead.ledger.v1.Fate
+	47,  // 76: fairlead.ledger.v1.PartsChange.parts:type_name -> fairlead.ledger.v1.Parts
+	2,   // 77: fairlead.ledger.v1.Progress.state:type_name -> fairlead.ledger.v1.Progress.State
+	45,  // 78: fairlead.ledger.v1.Progress.output:type_name -> fairlead.ledger.v1.Output
+	100, // 79: fairlead.ledger.v1.TakeOver.fate:type_name -> fairlead.ledger.v1.Fate
+	46,  // 80: fairlead.ledger.v1.Redirect.failure:type_name -> fairlead.ledger.v1.MessageFailure
+	114, // 81: fairlead.ledger.v1.Suspend.context:type_name -> fairlead.ledger.v1.Suspend.ContextEntry
+	58,  // 82: fairlead.ledger.v1.Suspend.attempts:type_name -> fairlead.ledger.v1.Attempt
+	3,   // 83: fairlead.ledger.v1.OrderItems.order:type_name -> fairlead.ledger.v1.OrderItems.Order
+	63,  // 84: fairlead.ledger.v1.OrderItems.items:type_name -> fairlead.ledger.v1.ItemRef
+	68,  // 85: fairlead.ledger.v1.Backup.source:type_name -> fairlead.ledger.v1.BackupSource
+	115, // 86: fairlead.ledger.v1.BackupSource.settings:type_name -> fairlead.ledger.v1.BackupSource.SettingsEntry
+	116, // 87: fairlead.ledger.v1.SetKey.shares:type_name -> fairlead.ledger.v1.SetKey.SharesEntry
+	117, // 88: fairlead.ledger.v1.SetKey.sealed:type_name -> fairlead.ledger.v1.SetKey.SealedEntry
+	118, // 89: fairlead.ledger.v1.ShareKey.shares:type_name -> fairlead.ledger.v1.ShareKey.SharesEntry
+	74,  // 90: fairlead.ledger.v1.SetToken.token:type_name -> fairlead.ledger.v1.Token
+	119, // 91: fairlead.ledger.v1.Vault.shares:type_name -> fairlead.ledger.v1.Vault.SharesEntry
+	120, // 92: fairlead.ledger.v1.Vault.secrets:type_name -> fairlead.ledger.v1.Vault.SecretsEntry
+	121, // 93: fairlead.ledger.v1.State.sessions:type_name -> fairlead.ledger.v1.State.SessionsEntry
+	122, // 94: fairlead.ledger.v1.State.groups:type_name -> fairlead.ledger.v1.State.GroupsEntry
+	123, // 95: fairlead.ledger.v1.State.locations:type_name -> fairlead.ledger.v1.State.LocationsEntry
+	98,  // 96: fairlead.ledger.v1.State.deployments:type_name -> fairlead.ledger.v1.Deployment
+	124, // 97: fairlead.ledger.v1.State.nodes:type_name -> fairlead.ledger.v1.State.NodesEntry
+	125, // 98: fairlead.ledger.v1.State.hosts:type_name -> fairlead.ledger.v1.State.HostsEntry
+	91,  // 99: fairlead.ledger.v1.State.events:type_name -> fairlead.ledger.v1.Event
+	91,  // 100: fairlead.ledger.v1.State.item_events:type_name -> fairlead.ledger.v1.Event
+	126, // 101: fairlead.ledger.v1.State.holders:type_name -> fairlead.ledger.v1.State.HoldersEntry
+	127, // 102: fairlead.ledger.v1.State.stopped_locations:type_name -> fairlead.ledger.v1.State.StoppedLocationsEntry
+	128, // 103: fairlead.ledger.v1.State.stopped_ports:type_name -> fairlead.ledger.v1.State.StoppedPortsEntry
+	129, // 104: fairlead.ledger.v1.State.revoked_ms:type_name -> fairlead.ledger.v1.State.RevokedMsEntry
+	130, // 105: fairlead.ledger.v1.State.held:type_name -> fairlead.ledger.v1.State.HeldEntry
+	131, // 106: fairlead.ledger.v1.State.records:type_name -> fairlead.ledger.v1.State.RecordsEntry
+	85,  // 107: fairlead.ledger.v1.State.draft:type_name -> fairlead.ledger.v1.Draft
+	132, // 108: fairlead.ledger.v1.State.expecting:type_name -> fairlead.ledger.v1.State.ExpectingEntry
+	133, // 109: fairlead.ledger.v1.State.concerns:type_name -> fairlead.ledger.v1.State.ConcernsEntry
+	134, // 110: fairlead.ledger.v1.State.drills:type_name -> fairlead.ledger.v1.State.DrillsEntry
+	135, // 111: fairlead.ledger.v1.State.addresses:type_name -> fairlead.ledger.v1.State.AddressesEntry
+	75,  // 112: fairlead.ledger.v1.State.vault:type_name -> fairlead.ledger.v1.Vault
+	136, // 113: fairlead.ledger.v1.State.tokens:type_name -> fairlead.ledger.v1.State.TokensEntry
+	10,  // 114: fairlead.ledger.v1.State.settings:type_name -> fairlead.ledger.v1.Settings
+	137, // 115: fairlead.ledger.v1.State.ports:type_name -> fairlead.ledger.v1.State.PortsEntry
+	138, // 116: fairlead.ledger.v1.State.notices:type_name -> fairlead.ledger.v1.State.NoticesEntry
+	139, // 117: fairlead.ledger.v1.State.locks:type_name -> fairlead.ledger.v1.State.LocksEntry
+	140, // 118: fairlead.ledger.v1.ItemLocks.by_key:type_name -> fairlead.ledger.v1.ItemLocks.ByKeyEntry
+	82,  // 119: fairlead.ledger.v1.Notices.recorded:type_name -> fairlead.ledger.v1.RecordedNotice
+	52,  // 120: fairlead.ledger.v1.RecordedNotice.notice:type_name -> fairlead.ledger.v1.Notice
+	141, // 121: fairlead.ledger.v1.Expecting.by_text:type_name -> fairlead.ledger.v1.Expecting.ByTextEntry
+	32,  // 122: fairlead.ledger.v1.Record.waiting:type_name -> fairlead.ledger.v1.WaitingItem
+	42,  // 123: fairlead.ledger.v1.Record.poll:type_name -> fairlead.ledger.v1.Poll
+	41,  // 124: fairlead.ledger.v1.Record.checkpoint:type_name -> fairlead.ledger.v1.Checkpoint
+	1,   // 125: fairlead.ledger.v1.Node.order:type_name -> fairlead.ledger.v1.SetNode.Order
+	93,  // 126: fairlead.ledger.v1.Session.adapters:type_name -> fairlead.ledger.v1.AdapterInfo
+	142, // 127: fairlead.ledger.v1.Session.file_settings:type_name -> fairlead.ledger.v1.Session.FileSettingsEntry
+	97,  // 128: fairlead.ledger.v1.Group.failures:type_name -> fairlead.ledger.v1.Failure
+	143, // 129: fairlead.ledger.v1.SetAddresses.release:type_name -> fairlead.ledger.v1.SetAddresses.ReleaseEntry
+	144, // 130: fairlead.ledger.v1.Deployment.locations:type_name -> fairlead.ledger.v1.Deployment.LocationsEntry
+	145, // 131: fairlead.ledger.v1.Deployment.sources:type_name -> fairlead.ledger.v1.Deployment.SourcesEntry
+	146, // 132: fairlead.ledger.v1.Location.fates:type_name -> fairlead.ledger.v1.Location.FatesEntry
+	4,   // 133: fairlead.ledger.v1.Fate.state:type_name -> fairlead.ledger.v1.Fate.State
+	147, // 134: fairlead.ledger.v1.FateDetails.context:type_name -> fairlead.ledger.v1.FateDetails.ContextEntry
+	58,  // 135: fairlead.ledger.v1.FateDetails.attempts:type_name -> fairlead.ledger.v1.Attempt
+	50,  // 136: fairlead.ledger.v1.FateDetails.progress:type_name -> fairlead.ledger.v1.Progress
+	55,  // 137: fairlead.ledger.v1.FateDetails.deliveries:type_name -> fairlead.ledger.v1.Delivery
+	45,  // 138: fairlead.ledger.v1.FateDetails.output:type_name -> fairlead.ledger.v1.Output
+	46,  // 139: fairlead.ledger.v1.FateDetails.failures:type_name -> fairlead.ledger.v1.MessageFailure
+	47,  // 140: fairlead.ledger.v1.FateDetails.parts:type_name -> fairlead.ledger.v1.Parts
+	44,  // 141: fairlead.ledger.v1.FateDetails.request:type_name -> fairlead.ledger.v1.RequestKey
+	102, // 142: fairlead.ledger.v1.FateDetails.seeds:type_name -> fairlead.ledger.v1.DeliverySeeds
+	148, // 143: fairlead.ledger.v1.DeliverySeeds.overrides:type_name -> fairlead.ledger.v1.DeliverySeeds.Override
+	23,  // 144: fairlead.ledger.v1.DeploymentSources.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	23,  // 145: fairlead.ledger.v1.Deploy.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	29,  // 146: fairlead.ledger.v1.Deploy.ExpectedEntry.value:type_name -> fairlead.ledger.v1.Expectations
+	27,  // 147: fairlead.ledger.v1.Deploy.DestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
+	27,  // 148: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
+	37,  // 149: fairlead.ledger.v1.Concern.ToldEntry.value:type_name -> fairlead.ledger.v1.Told
+	76,  // 150: fairlead.ledger.v1.SetKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	76,  // 151: fairlead.ledger.v1.ShareKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	76,  // 152: fairlead.ledger.v1.Vault.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	77,  // 153: fairlead.ledger.v1.Vault.SecretsEntry.value:type_name -> fairlead.ledger.v1.Secret
+	92,  // 154: fairlead.ledger.v1.State.SessionsEntry.value:type_name -> fairlead.ledger.v1.Session
+	94,  // 155: fairlead.ledger.v1.State.GroupsEntry.value:type_name -> fairlead.ledger.v1.Group
+	99,  // 156: fairlead.ledger.v1.State.LocationsEntry.value:type_name -> fairlead.ledger.v1.Location
+	87,  // 157: fairlead.ledger.v1.State.NodesEntry.value:type_name -> fairlead.ledger.v1.Node
+	88,  // 158: fairlead.ledger.v1.State.HostsEntry.value:type_name -> fairlead.ledger.v1.Host
+	66,  // 159: fairlead.ledger.v1.State.HeldEntry.value:type_name -> fairlead.ledger.v1.Hold
+	86,  // 160: fairlead.ledger.v1.State.RecordsEntry.value:type_name -> fairlead.ledger.v1.Record
+	83,  // 161: fairlead.ledger.v1.State.ExpectingEntry.value:type_name -> fairlead.ledger.v1.Expecting
+	36,  // 162: fairlead.ledger.v1.State.ConcernsEntry.value:type_name -> fairlead.ledger.v1.Concern
+	90,  // 163: fairlead.ledger.v1.State.DrillsEntry.value:type_name -> fairlead.ledger.v1.Drill
+	96,  // 164: fairlead.ledger.v1.State.AddressesEntry.value:type_name -> fairlead.ledger.v1.AddressClaim
+	74,  // 165: fairlead.ledger.v1.State.TokensEntry.value:type_name -> fairlead.ledger.v1.Token
+	28,  // 166: fairlead.ledger.v1.State.PortsEntry.value:type_name -> fairlead.ledger.v1.Port
+	81,  // 167: fairlead.ledger.v1.State.NoticesEntry.value:type_name -> fairlead.ledger.v1.Notices
+	79,  // 168: fairlead.ledger.v1.State.LocksEntry.value:type_name -> fairlead.ledger.v1.ItemLocks
+	80,  // 169: fairlead.ledger.v1.ItemLocks.ByKeyEntry.value:type_name -> fairlead.ledger.v1.ItemLock
+	84,  // 170: fairlead.ledger.v1.Expecting.ByTextEntry.value:type_name -> fairlead.ledger.v1.Expected
+	23,  // 171: fairlead.ledger.v1.Deployment.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	100, // 172: fairlead.ledger.v1.Location.FatesEntry.value:type_name -> fairlead.ledger.v1.Fate
+	173, // [173:173] is the sub-list for method output_type
+	173, // [173:173] is the sub-list for method input_type
+	173, // [173:173] is the sub-list for extension type_name
+	173, // [173:173] is the sub-list for extension extendee
+	0,   // [0:173] is the sub-list for field type_name
 }
 
 func init() { file_runtime_ledger_ledgerpb_ledger_proto_init() }
@@ -9609,7 +9747,7 @@ func file_runtime_ledger_ledgerpb_ledger_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_runtime_ledger_ledgerpb_ledger_proto_rawDesc), len(file_runtime_ledger_ledgerpb_ledger_proto_rawDesc)),
 			NumEnums:      5,
-			NumMessages:   142,
+			NumMessages:   144,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

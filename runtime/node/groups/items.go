@@ -12,6 +12,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/ownership"
+	"github.com/fairlead-io/fairlead/runtime/planning"
 	"github.com/fairlead-io/fairlead/runtime/tracking"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -24,12 +25,22 @@ func (g *group) newExchange() *exchange.Exchange {
 		Node: g.cfg.Node, NewID: g.cfg.NewID, Tell: g.recordStep, Keep: g.keep, Traffic: g.cfg.Traffic, Tracer: g.cfg.Tracer, Fenced: g.fenced,
 		Arrived: func(location, name string, _ map[string]string) { g.cfg.Arrivals.Note(location, name) },
 		Steps:   g.cfg.Steps, Log: g.log, LedgerVersion: g.cfg.Peers.Version, EarlierSteps: g.earlierSteps,
-		Deliverer: g.cfg.Sender, //nolint:staticcheck // both are deprecated
+		IgnoresDeliveryID: g.ignoresDeliveryID,
+		Deliverer:         g.cfg.Sender, //nolint:staticcheck // both are deprecated
 	}
 	if g.tenure.Group == ownership.Local {
 		cfg.Propose, cfg.View, cfg.AllFates = g.cfg.Peers.ProposeAndApply, g.cfg.Ledger.View, g.cfg.Ledger.Fates
 	}
 	return exchange.New(cfg)
+}
+
+func (gs *Groups) ignoresDeliveryID(port string) (ignores bool) {
+	gs.cfg.Deployed.View(func(s *pb.State) {
+		if d := gs.cfg.Deployed.Of(s); d != nil {
+			ignores = planning.IgnoresDeliveryID(s, d.SendPorts[port].Adapter)
+		}
+	})
+	return ignores
 }
 
 // Fate returns an item's fate from the replica, or nil if it has none.

@@ -35,12 +35,12 @@ class DropFolder:
         self.release(receipt)
 
     def stage(self, message: sdk.Message) -> str:
-        receipt = f"{message.id}.{secrets.token_hex(4)}"
+        receipt = f"{message.delivery_id}.{secrets.token_hex(4)}"
         staged, marker = self._files(receipt)
         try:
             if message.attempted:
                 for kind in ("marker", "staged"):  # markers first, as in abort
-                    for path in self.root.glob(f".{message.id}.*.{kind}.part"):
+                    for path in self.root.glob(f".{message.delivery_id}.*.{kind}.part"):
                         path.unlink(missing_ok=True)
             marker.touch()
             with message.body.open() as body, staged.open("xb") as file:
@@ -54,7 +54,7 @@ class DropFolder:
 
     def publish(self, message: sdk.Message, receipt: str, repeated: bool) -> sdk.Publication:
         staged, marker = self._files(receipt)
-        final = self.root / message.id
+        final = self.root / message.delivery_id
         sdk.check_lease()
         try:
             staged.rename(final)

@@ -59,7 +59,7 @@ class Endpoint:
         item.handle.unlink()
 
     def send(self, message: sdk.Message) -> None:
-        temporary = self.root / f".{message.id}"
+        temporary = self.root / f".{message.delivery_id}"
         try:
             with message.body.open() as body, temporary.open("wb") as file:
                 shutil.copyfileobj(body, file)
@@ -68,11 +68,11 @@ class Endpoint:
         except OSError as err:  # the message has not arrived: the file is still hidden
             raise sdk.Disconnected(str(err)) from err
         sdk.check_lease()
-        temporary.rename(self.root / message.id)  # atomic, and every attempt uses the same name
+        temporary.rename(self.root / message.delivery_id)  # atomic, and every attempt uses the same name
 
     def probe(self, message: sdk.Message) -> sdk.Arrival:
-        unfinished = (self.root / f".{message.id}").exists()  # check first: it may be renamed in between
-        if (self.root / message.id).exists():
+        unfinished = (self.root / f".{message.delivery_id}").exists()  # check first: it may be renamed in between
+        if (self.root / message.delivery_id).exists():
             return sdk.Arrival.ARRIVED
         return sdk.Arrival.ABSENT if unfinished else sdk.Arrival.UNKNOWN  # a consumer may have taken it
 

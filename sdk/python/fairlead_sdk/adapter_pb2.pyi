@@ -422,7 +422,7 @@ class Listing(_message.Message):
     def __init__(self, location: _Optional[str] = ..., items: _Optional[_Iterable[_Union[Item, _Mapping]]] = ..., final: bool = ..., held_back: _Optional[_Iterable[_Union[Item, _Mapping]]] = ..., truncated: bool = ...) -> None: ...
 
 class Message(_message.Message):
-    __slots__ = ["attempted", "context", "id", "parts", "redelivered"]
+    __slots__ = ["attempted", "context", "delivery_id", "id", "parts", "redelivered"]
     class ContextEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -432,15 +432,17 @@ class Message(_message.Message):
         def __init__(self, key: _Optional[str] = ..., value: _Optional[str] = ...) -> None: ...
     ATTEMPTED_FIELD_NUMBER: _ClassVar[int]
     CONTEXT_FIELD_NUMBER: _ClassVar[int]
+    DELIVERY_ID_FIELD_NUMBER: _ClassVar[int]
     ID_FIELD_NUMBER: _ClassVar[int]
     PARTS_FIELD_NUMBER: _ClassVar[int]
     REDELIVERED_FIELD_NUMBER: _ClassVar[int]
     attempted: bool
     context: _containers.ScalarMap[str, str]
+    delivery_id: str
     id: str
     parts: _containers.RepeatedCompositeFieldContainer[Part]
     redelivered: bool
-    def __init__(self, id: _Optional[str] = ..., context: _Optional[_Mapping[str, str]] = ..., parts: _Optional[_Iterable[_Union[Part, _Mapping]]] = ..., redelivered: bool = ..., attempted: bool = ...) -> None: ...
+    def __init__(self, id: _Optional[str] = ..., context: _Optional[_Mapping[str, str]] = ..., parts: _Optional[_Iterable[_Union[Part, _Mapping]]] = ..., redelivered: bool = ..., attempted: bool = ..., delivery_id: _Optional[str] = ...) -> None: ...
 
 class Offer(_message.Message):
     __slots__ = ["content", "former_key", "fresh", "item", "location", "timeout_ms"]
@@ -743,14 +745,16 @@ class Settled(_message.Message):
     def __init__(self, location: _Optional[str] = ..., key: _Optional[str] = ..., error: _Optional[_Union[Error, _Mapping]] = ...) -> None: ...
 
 class Side(_message.Message):
-    __slots__ = ["exclusive", "probes", "schema"]
+    __slots__ = ["delivery_ids", "exclusive", "probes", "schema"]
+    DELIVERY_IDS_FIELD_NUMBER: _ClassVar[int]
     EXCLUSIVE_FIELD_NUMBER: _ClassVar[int]
     PROBES_FIELD_NUMBER: _ClassVar[int]
     SCHEMA_FIELD_NUMBER: _ClassVar[int]
+    delivery_ids: bool
     exclusive: bool
     probes: bool
     schema: bytes
-    def __init__(self, schema: _Optional[bytes] = ..., exclusive: bool = ..., probes: bool = ...) -> None: ...
+    def __init__(self, schema: _Optional[bytes] = ..., exclusive: bool = ..., probes: bool = ..., delivery_ids: bool = ...) -> None: ...
 
 class StepConfig(_message.Message):
     __slots__ = ["command_dir", "endpoint", "files", "id", "properties", "step"]

@@ -31,7 +31,7 @@ def sdk_message(m: pb.Message, staged: bool = False) -> Message:
         MessagePart(p.name, p.content_type, p.size, p.sha256, inline=p.inline, path=p.spooled, staged=staged)
         for p in m.parts
     ]
-    return Message(m.id, dict(m.context), parts, m.redelivered, m.attempted)
+    return Message(m.id, dict(m.context), parts, m.redelivered, m.attempted, m.delivery_id)
 
 
 class Port(Endpoint):

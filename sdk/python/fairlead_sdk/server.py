@@ -42,6 +42,7 @@ class Server:
             d.receive.schema, d.receive.exclusive = a.receive_schema(), a.receive.exclusive
         if a.send is not None:
             d.send.schema, d.send.probes = a.send_schema(), a.send.probes
+            d.send.delivery_ids = True
         return d
 
     def check(self, request: pb.CheckRequest, context: Any) -> pb.CheckResponse:

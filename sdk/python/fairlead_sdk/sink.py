@@ -35,7 +35,7 @@ class Message:
     """A message to send. Its parts are valid until the call returns."""
 
     id: str
-    """A UUIDv7, the same at every attempt and on every node."""
+    """A UUIDv7, the same at every attempt, on every node and at every port."""
     context: Mapping[str, str]
     parts: Sequence[MessagePart]
     """Never empty; the body is first."""
@@ -43,8 +43,14 @@ class Message:
     """An earlier attempt may have arrived."""
     attempted: bool = False
     """This process or another made an earlier attempt, which may have left files at the destination."""
+    delivery_id: str = ""
+    """Identifies this message at this port, across retries, failovers and port renames. Use it for
+    temporary names, deduplication and probes. It equals id if the message was routed only to this port."""
     _replaced: list[str] = field(default_factory=list, init=False, repr=False, compare=False)
     _dropped: list[Dropped] = field(default_factory=list, init=False, repr=False, compare=False)
+
+    def __post_init__(self) -> None:
+        object.__setattr__(self, "delivery_id", self.delivery_id or self.id)
 
     def report_replaced(self, name: str) -> None:
         """Tells the runtime that this message overwrote another that no consumer had taken, or was itself

@@ -21,10 +21,10 @@ class MemorySink:
             raise self.error
         self.attempted = message.attempted
         with message.body.open() as body:
-            self.arrived[message.id] = body.read()
+            self.arrived[message.delivery_id] = body.read()
 
     def probe(self, message: sdk.Message) -> sdk.Arrival:
-        return sdk.Arrival.ARRIVED if message.id in self.arrived else sdk.Arrival.ABSENT
+        return sdk.Arrival.ARRIVED if message.delivery_id in self.arrived else sdk.Arrival.ABSENT
 
     def close(self) -> None:
         pass
@@ -51,6 +51,15 @@ class Sinks(unittest.TestCase):
         self.assertEqual(sink.arrived, {"id-1": b"hello"})
         r.send(probe=pb.Probe(**message(1)))
         self.assertEqual(r.expect("probed").arrival, pb.ARRIVAL_ARRIVED)
+
+    def test_delivery_id_reaches_sink(self) -> None:
+        sink = MemorySink()
+        r = self.start(sink)
+        request = message(1)
+        request["message"].delivery_id = "own"
+        r.send(send=pb.Send(**request))
+        r.expect("sent")
+        self.assertEqual(sink.arrived, {"own": b"x"})
 
     def test_attempted_flag_reaches_sink(self) -> None:
         sink = MemorySink()
