@@ -65,7 +65,7 @@ func (s *streamSink) Probe(ctx context.Context, m *sdk.Message) (sdk.Arrival, er
 	if !ok {
 		return sdk.Unknown, nil
 	}
-	return s.broker.Find(ctx, m.ID, made)
+	return s.broker.Find(ctx, m.DeliveryID(), made)
 }
 
 // The driver's duplicate detection is sized for MaxPrefetch.

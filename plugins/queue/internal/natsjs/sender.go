@@ -38,13 +38,13 @@ func (b *Broker) Encode(m *sdk.Message, include func(name string) bool) (*mq.Mes
 	h := encodeHeaders(m, include)
 	// If the broker already has the ID, it reports a duplicate, which counts as success. It rejects
 	// the message if the subject belongs to a different stream.
-	h.Set(jetstream.MsgIDHeader, m.ID)
+	h.Set(jetstream.MsgIDHeader, m.DeliveryID())
 	h.Set(jetstream.ExpectedStreamHeader, b.cfg.Stream)
 	size := headerBytes(h)
 	if size > maxHeaderBytes {
 		return nil, fmt.Errorf("message context needs %d bytes of headers, but JetStream allows %d; list only the needed properties in the port's headers property", size, maxHeaderBytes)
 	}
-	return &mq.Message{ID: m.ID, Raw: &outgoing{nats.Msg{Subject: b.cfg.Subject, Header: h}, size}}, nil
+	return &mq.Message{ID: m.DeliveryID(), Raw: &outgoing{nats.Msg{Subject: b.cfg.Subject, Header: h}, size}}, nil
 }
 
 // sender publishes to the port's subject until the connection drops.

@@ -1,0 +1,41 @@
+package main
+
+import (
+	"testing"
+	"time"
+
+	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/fairlead-io/fairlead/demo/natsd"
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+func TestDeliveryIDsSeparatePortsOnOneStream(t *testing.T) {
+	b := newBroker(t, natsd.Config{})
+	b.stream(t, jetstream.StreamConfig{})
+	m := message(newID(t), "order")
+	for _, subject := range []string{"orders.billing", "orders.shipping"} {
+		s, own := newSink(t, b.s.URL(), map[string]any{"subject": subject}), m.WithDeliveryID(newID(t))
+		send(t, s, own)
+		send(t, s, own)
+	}
+	all := b.messages(t, "ORDERS")
+	if len(all) != 2 || all[0].Subject == all[1].Subject {
+		t.Fatalf("stream holds %d messages, want one per subject", len(all))
+	}
+	if got := all[1].Header.Get("Fairlead-Id"); got != m.ID {
+		t.Errorf("Fairlead-Id is %s, want the message ID %s", got, m.ID)
+	}
+}
+
+func TestStreamProbeSearchesForDeliveryID(t *testing.T) {
+	const window = 100 * time.Millisecond
+	b := newBroker(t, natsd.Config{})
+	b.stream(t, jetstream.StreamConfig{Duplicates: window})
+	s, m := newSink(t, b.s.URL(), nil), message(laterID(t), "order")
+	sent := m.WithDeliveryID(newID(t))
+	send(t, s, sent)
+	outgrow(t, m.ID, window)
+	probe(t, s, sent, sdk.Arrived)
+	probe(t, s, m.WithDeliveryID(newID(t)), sdk.Absent)
+}
