@@ -205,8 +205,8 @@ func (k *sink) removeAll(ctx context.Context, at place, id string, temps []attem
 // left to rename. If it was frozen with the file still open, it can only write the same bytes at
 // the same offsets.
 func (k *sink) adoptUpload(ctx context.Context, at place, temp string, m *sdk.Message) (good int64, err error) {
-	if k.OneTemporary && (m.Redelivered || k.hasLeftovers(m.ID)) {
-		if err := k.restoreOriginals(ctx, at, m.ID); err != nil {
+	if k.OneTemporary && (m.Redelivered || k.hasLeftovers(m.DeliveryID())) {
+		if err := k.restoreOriginals(ctx, at, m.DeliveryID()); err != nil {
 			return 0, err
 		}
 	}
@@ -214,9 +214,9 @@ func (k *sink) adoptUpload(ctx context.Context, at place, temp string, m *sdk.Me
 	case k.OneTemporary && (!k.Resume || m.Body().Size <= resumeFrom):
 		return 0, nil // the upload overwrites the file
 	case !k.Resume:
-		return 0, k.removeTemps(ctx, at, m.ID)
+		return 0, k.removeTemps(ctx, at, m.DeliveryID())
 	}
-	temps, err := k.unmarkedTemps(ctx, at, m.ID)
+	temps, err := k.unmarkedTemps(ctx, at, m.DeliveryID())
 	if err != nil {
 		return 0, err
 	}
@@ -243,10 +243,10 @@ func (k *sink) adoptUpload(ctx context.Context, at place, temp string, m *sdk.Me
 			good = 0
 		}
 	}
-	if err := k.removeAll(ctx, at, m.ID, temps); err != nil {
+	if err := k.removeAll(ctx, at, m.DeliveryID(), temps); err != nil {
 		return 0, err
 	}
-	k.setLeftovers(m.ID, good > 0)
+	k.setLeftovers(m.DeliveryID(), good > 0)
 	return good, nil
 }
 

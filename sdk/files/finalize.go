@@ -28,7 +28,7 @@ func (k *sink) renameToFinal(ctx context.Context, s *staged, m *sdk.Message, rep
 			// An earlier attempt's rename may have been executed since the last check.
 			there, err := k.hasContent(ctx, path.Join(s.Directory, s.Name), k.Name.Unique(), m)
 			if there {
-				k.discard(ctx, s.path, m.ID)
+				k.discard(ctx, s.path, s.id)
 			}
 			if there || err != nil {
 				return beforeArrival(err)
@@ -105,7 +105,7 @@ func (k *sink) tryRename(ctx context.Context, s *staged, name string, m *sdk.Mes
 		return err
 	}
 	if k.Placement.IfExists == ExistsReplace {
-		return k.outcome(ctx, s, k.replace(ctx, s.path, target, m.ID))
+		return k.outcome(ctx, s, k.replace(ctx, s.path, target, s.id))
 	}
 	return k.outcome(ctx, s, renameFree(ctx, k.server, s.path, target))
 }

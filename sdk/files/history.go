@@ -38,12 +38,12 @@ type sendRecord struct {
 func (s *sendHistory) begin(m *sdk.Message) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	was, ok := s.recordsLocked().Get(m.ID)
+	was, ok := s.recordsLocked().Get(m.DeliveryID())
 	if !ok {
 		was.open = m.Redelivered
 	}
 	was.inFlight, was.begun = true, was.begun+1
-	s.recordsLocked().Add(m.ID, was)
+	s.recordsLocked().Add(m.DeliveryID(), was)
 }
 
 // end records the outcome of an attempt. arrived means delivered or staged, and open means in
@@ -53,12 +53,12 @@ func (s *sendHistory) end(m *sdk.Message, arrived, open bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if arrived {
-		s.recordsLocked().Remove(m.ID)
+		s.recordsLocked().Remove(m.DeliveryID())
 		return
 	}
-	was, ok := s.recordsLocked().Get(m.ID)
+	was, ok := s.recordsLocked().Get(m.DeliveryID())
 	// If the entry was evicted, the outcome of earlier attempts is unknown.
-	s.recordsLocked().Add(m.ID, sendRecord{open: was.open || open || !ok, begun: was.begun})
+	s.recordsLocked().Add(m.DeliveryID(), sendRecord{open: was.open || open || !ok, begun: was.begun})
 }
 
 // forget drops the history of a message that another process may have staged.
@@ -72,7 +72,7 @@ func (s *sendHistory) forget(id string) {
 func (s *sendHistory) isFirst(m *sdk.Message) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	was, _ := s.recordsLocked().Get(m.ID)
+	was, _ := s.recordsLocked().Get(m.DeliveryID())
 	return was.begun <= 1
 }
 
@@ -81,7 +81,7 @@ func (s *sendHistory) isFirst(m *sdk.Message) bool {
 func (s *sendHistory) knownAbsent(m *sdk.Message) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	was, ok := s.recordsLocked().Get(m.ID)
+	was, ok := s.recordsLocked().Get(m.DeliveryID())
 	return ok && !was.open && !was.inFlight
 }
 

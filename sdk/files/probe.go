@@ -67,7 +67,7 @@ func (k *sink) probeAppended(ctx context.Context, target string, m *sdk.Message)
 func (k *sink) probe(ctx context.Context, at place, m *sdk.Message) (sdk.Arrival, error) {
 	// Check temporary files first, so that a file renamed between the two checks is found by the
 	// second.
-	temps, _, err := k.temps(ctx, at, m.ID)
+	temps, _, err := k.temps(ctx, at, m.DeliveryID())
 	if err != nil {
 		return sdk.Unknown, err
 	}
@@ -79,15 +79,15 @@ func (k *sink) probe(ctx context.Context, at place, m *sdk.Message) (sdk.Arrival
 	case err != nil:
 		return sdk.Unknown, err
 	case there:
-		return sdk.Arrived, k.removeTemps(ctx, at, m.ID)
+		return sdk.Arrived, k.removeTemps(ctx, at, m.DeliveryID())
 	case len(temps) == 0:
 		return sdk.Unknown, nil
 	}
-	k.setLeftovers(m.ID, true)
+	k.setLeftovers(m.DeliveryID(), true)
 	if slices.ContainsFunc(temps, func(t attempt) bool { return strings.HasSuffix(t.path, linkingSuffix) }) {
 		return sdk.Unknown, nil
 	}
-	return sdk.Absent, k.restoreOriginals(ctx, at, m.ID) // restore now, because the message may never be retried
+	return sdk.Absent, k.restoreOriginals(ctx, at, m.DeliveryID()) // restore now, because the message may never be retried
 }
 
 // arrived checks each possible final name for the message's file. Names that other messages also

@@ -21,10 +21,10 @@ func (k *sink) Publish(ctx context.Context, m *sdk.Message, receipt string, repe
 	if err != nil {
 		return sdk.Publication{}, err
 	}
-	if s.id != m.ID {
-		return sdk.Publication{}, sdk.Permanent(fmt.Errorf("the receipt belongs to message %s, not to %s", s.id, m.ID))
+	if s.id != m.DeliveryID() && s.id != m.ID { // an older adapter stages under the message ID
+		return sdk.Publication{}, sdk.Permanent(fmt.Errorf("the receipt belongs to message %s, not to %s", s.id, m.DeliveryID()))
 	}
-	k.sent.forget(m.ID)
+	k.sent.forget(m.DeliveryID())
 	var result sdk.Publication
 	err = k.withReceipt(ctx, s, func(k *sink) (err error) {
 		if result, err = k.publishReceipt(ctx, s, m, repeated); err != nil {

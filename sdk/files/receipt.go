@@ -17,6 +17,7 @@ import (
 // current directory and name.
 type staged struct {
 	place
+	// id is the delivery ID.
 	id string
 	// path is the file. It is meaningless if state is stateArrived.
 	path string

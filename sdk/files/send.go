@@ -28,7 +28,7 @@ const (
 // Placement holds the endpoint properties that control how a send port writes files. Embed it in
 // the properties struct and call Problems from Validate.
 type Placement struct {
-	IfExists          string `json:"if_exists" jsonschema:"enum=replace,enum=fail,enum=rename,enum=append,default=replace" jsonschema_description:"What to do if the file already exists. replace overwrites it. fail retries the message later. rename keeps it and adds a suffix derived from the message ID before the new file's extension. append adds to it; appending is not atomic, so after a failure the port's in_doubt setting decides."`
+	IfExists          string `json:"if_exists" jsonschema:"enum=replace,enum=fail,enum=rename,enum=append,default=replace" jsonschema_description:"What to do if the file already exists. replace overwrites it. fail retries the message later. rename keeps it and adds a suffix derived from the delivery ID before the new file's extension. append adds to it; appending is not atomic, so after a failure the port's in_doubt setting decides."`
 	LatestOnly        bool   `json:"latest_only" jsonschema:"default=false" jsonschema_extras:"x-fairlead-latest-only=name if_exists=replace" jsonschema_description:"Confirm that only the latest message is wanted, so each message may overwrite the previous one. Required with if_exists: replace if name is the same for all messages."`
 	TemporaryNames    string `json:"temporary_names" jsonschema:"enum=hidden,enum=visible,enum=short,default=hidden" jsonschema_description:"Naming of files while they are being written: hidden (.fairlead-ID.part), visible (fairlead-ID.part) for servers that reject a leading dot, or short (FLXXXXXX.TMP) for servers limited to 8.3 names. With visible or short, consumers must ignore *.part or *.TMP."`
 	WriteOnly         bool   `json:"write_only" jsonschema:"default=false" jsonschema_description:"Set if the user can write files but cannot see them. Sizes are then not verified and arrival cannot be checked after a failure, so the port's in_doubt setting decides. Requires if_exists: replace."`
@@ -136,7 +136,7 @@ func (p Placement) Target(directory, name sdk.Template, m *sdk.Message) (Target,
 		return Target{}, err
 	}
 	if p.IfExists == ExistsRename {
-		t.Second = MarkedName(t.Name, m.ID)
+		t.Second = MarkedName(t.Name, m.DeliveryID())
 	}
 	if name := p.SidecarName(t.Name); name != "" {
 		if err := CheckName(name); err != nil {
@@ -155,7 +155,7 @@ func (t Target) Names() []string {
 }
 
 // MarkedName returns the fallback name for a message whose usual name exists. It inserts a
-// suffix derived from the message ID, so the result is unique to the message and the same on
+// suffix derived from the delivery ID, so the result is unique to the delivery and the same on
 // every attempt. For example, orders.csv becomes orders-3f0a9c1b72de.csv.
 func MarkedName(name, id string) string {
 	sum := sha256.Sum256([]byte(id))

@@ -170,7 +170,7 @@ func (k *sink) attempt(ctx context.Context, m *sdk.Message, do func(k *sink, at 
 		return !isInDoubt(err), err
 	})
 	if open = isInDoubt(err); err != nil && !open {
-		k.cleanUp(ctx, at, m.ID)
+		k.cleanUp(ctx, at, m.DeliveryID())
 	}
 	return err
 }

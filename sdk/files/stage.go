@@ -19,7 +19,7 @@ func (k *sink) Stages() bool { return k.Placement.IfExists != ExistsAppend && !k
 func (k *sink) Stage(ctx context.Context, m *sdk.Message) (receipt string, err error) {
 	err = k.attempt(ctx, m, func(k *sink, at place) error {
 		s := k.newStaged(m, at, true)
-		k.unreleased.remove(m.ID) // the new marker may have the same name
+		k.unreleased.remove(m.DeliveryID()) // the new marker may have the same name
 		if n := len(s.receipt()) + receiptGrowth; n > sdk.MaxReceiptBytes {
 			return sdk.Permanent(fmt.Errorf("the paths of %s are %d bytes too long for a staged send; use shorter directory names",
 				at.Name, n-sdk.MaxReceiptBytes))
@@ -42,7 +42,7 @@ const receiptGrowth = 128
 
 // newStaged chooses the names of an attempt. twoStep is false for a plain Send.
 func (k *sink) newStaged(m *sdk.Message, at place, twoStep bool) *staged {
-	s := &staged{place: at, id: m.ID, state: stateUnmarked, path: path.Join(at.temporary, k.temporaryName(m.ID))}
+	s := &staged{place: at, id: m.DeliveryID(), state: stateUnmarked, path: path.Join(at.temporary, k.temporaryName(m.DeliveryID()))}
 	if names := k.Placement.TemporaryNames; names != NamesHidden {
 		s.names = names
 	}
@@ -99,9 +99,9 @@ func (k *sink) prepare(ctx context.Context, s *staged, m *sdk.Message) (offset i
 	// Remove earlier attempts before checking for an arrived file, so that the check is final:
 	// an attempt that was frozen before its rename then has nothing to rename. A leftover
 	// temporary file would also be mistaken for proof that the message has not arrived.
-	again := m.Redelivered || m.Attempted && (s.hasReceipt() || k.sent.isFirst(m)) || k.hasLeftovers(m.ID)
+	again := m.Redelivered || m.Attempted && (s.hasReceipt() || k.sent.isFirst(m)) || k.hasLeftovers(m.DeliveryID())
 	if again && k.OneTemporary {
-		if err := k.removeSharedStaging(ctx, s.place, m.ID, s.hasReceipt()); err != nil {
+		if err := k.removeSharedStaging(ctx, s.place, m.DeliveryID(), s.hasReceipt()); err != nil {
 			return 0, beforeArrival(err)
 		}
 	}
@@ -115,7 +115,7 @@ func (k *sink) prepare(ctx context.Context, s *staged, m *sdk.Message) (offset i
 	if m.Redelivered || k.Near && k.Name.Unique() {
 		there, err := k.arrived(ctx, s.place, m, true)
 		if there && (offset > 0 || k.OneTemporary) {
-			err = k.removeTemps(ctx, s.place, m.ID)
+			err = k.removeTemps(ctx, s.place, m.DeliveryID())
 		}
 		if there || err != nil {
 			s.state = stateArrived
