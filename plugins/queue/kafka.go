@@ -119,11 +119,11 @@ func (s *topicSink) Probe(ctx context.Context, m *sdk.Message) (sdk.Arrival, err
 	if err := s.Connect(ctx); err != nil {
 		return 0, err
 	}
-	arrival, err := s.search.Find(ctx, m.ID, made)
+	arrival, err := s.search.Find(ctx, m.DeliveryID(), made)
 	// The search goes by timestamp, and a forwarded record may have kept an earlier one.
 	kept, _ := time.Parse(time.RFC3339Nano, m.Context["queue.timestamp"])
 	if err == nil && arrival != sdk.Arrived && s.keepsTimestamps && kept.Before(made) && kept.UnixMilli() >= 0 {
-		return s.search.Find(ctx, m.ID, kept)
+		return s.search.Find(ctx, m.DeliveryID(), kept)
 	}
 	return arrival, err
 }

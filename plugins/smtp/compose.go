@@ -80,7 +80,7 @@ func compose(p sendProperties, m *sdk.Message) (*email, error) {
 		l.header.SetAddressList(prefix+name, list)
 	}
 	_, domain, _ := strings.Cut(l.from, "@")
-	l.header.SetMsgIDList(prefix+"Message-Id", []string{m.ID + "@" + domain})
+	l.header.SetMsgIDList(prefix+"Message-Id", []string{m.DeliveryID() + "@" + domain})
 	l.header.Set(prefix+"Date", made.UTC().Format(time.RFC1123Z))
 	if p.SendAs == asMail {
 		return l, nil

@@ -14,6 +14,7 @@ import (
 const (
 	headerOwn         = "Fairlead-" // common prefix
 	headerRedelivered = "Fairlead-Redelivered"
+	headerMessageID   = "Fairlead-Message-Id"
 	headerPartName    = "Fairlead-Part-Name"
 	headerContext     = "Fairlead-Context-"  // followed by the property's name
 	headerProperty    = "Fairlead-Property-" // followed by the name of a standard property
@@ -44,7 +45,7 @@ const (
 // encode returns the outgoing message without its body. include selects the context properties
 // to send as headers.
 func encode(m *sdk.Message, include func(name string) bool) (*Message, error) {
-	out := &Message{ID: m.ID, ContentType: m.Body().ContentType, Headers: map[string]any{}, origin: m, include: include}
+	out := &Message{ID: m.DeliveryID(), ContentType: m.Body().ContentType, Headers: map[string]any{}, origin: m, include: include}
 	if id := m.Context[propMessageID]; id != "" {
 		out.SourceID = Typed(id, m.Context[propMessageIDType])
 	}
@@ -61,6 +62,9 @@ func encode(m *sdk.Message, include func(name string) bool) (*Message, error) {
 		}
 	}
 	SetTraceHeaders(m.Context, include, func(header, value string) { out.Headers[header] = value })
+	if out.ID != m.ID {
+		out.Headers[headerMessageID] = m.ID
+	}
 	if m.Redelivered {
 		out.Headers[headerRedelivered] = "true"
 	}

@@ -34,7 +34,7 @@ type properties struct {
 	Headers map[string]headerTemplate `json:"headers,omitempty" jsonschema_description:"Additional request headers. Values may contain placeholders. Content-Type defaults to the message's content type."`
 	Timeout sdk.Duration              `json:"timeout" jsonschema:"default=1m" jsonschema_description:"How long a connection attempt or an upload may go without progress, and how long the server may take to respond. A message without a response is in doubt."`
 
-	IdempotencyHeader string      `json:"idempotency_header" jsonschema:"default=Idempotency-Key" jsonschema_description:"Header that carries the message ID, or none to omit it."`
+	IdempotencyHeader string      `json:"idempotency_header" jsonschema:"default=Idempotency-Key" jsonschema_description:"Header that carries the delivery ID, or none to omit it."`
 	Idempotent        bool        `json:"idempotent" jsonschema:"default=false" jsonschema_description:"Declares that repeating a request has no further effect, for example because the server honors the idempotency key. A message in doubt is then sent again."`
 	OnStatus          statusRules `json:"on_status,omitzero" jsonschema_description:"Status codes whose default meaning does not fit this server."`
 

@@ -148,7 +148,7 @@ func (b *builder) build(m *sdk.Message, now time.Time) (*request, error) {
 		r.header.Set("Content-Type", cmp.Or(safeValue(r.body.ContentType), "application/octet-stream"))
 	}
 	if b.keyHeader != "" {
-		r.header.Set(b.keyHeader, m.ID)
+		r.header.Set(b.keyHeader, m.DeliveryID())
 	}
 	if parent := safeValue(m.Context["trace.traceparent"]); parent != "" {
 		r.header.Set("Traceparent", parent)

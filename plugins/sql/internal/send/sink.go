@@ -100,12 +100,12 @@ func (s *sink) write(ctx context.Context, tx *sql.Tx, m *sdk.Message, ports []st
 	if s.callsProcedure || m.WantsResponse() {
 		first = outcomeStarted
 	}
-	if err := s.ids.claim(ctx, tx, m.ID, ports, first); err != nil {
+	if err := s.ids.claim(ctx, tx, m.DeliveryID(), ports, first); err != nil {
 		return record{}, err
 	}
 	result, err := s.execute(ctx, tx, m, limits)
 	if err == nil && first != outcomeDone {
-		err = s.ids.finish(ctx, tx, m.ID, ports, result)
+		err = s.ids.finish(ctx, tx, m.DeliveryID(), ports, result)
 	}
 	if err != nil && s.callsProcedure {
 		err = procedureError{err}
@@ -144,11 +144,13 @@ func (s *sink) partlyWritten(ctx context.Context, m *sdk.Message, ports []string
 	case s.ids == nil:
 	case errors.Is(cause, errRolledBack):
 		// Its later statements committed one by one. Without the ID, a probe would report them absent.
-		err := s.db.Transact(ctx, func(ctx context.Context, tx *sql.Tx) error { return s.ids.claim(ctx, tx, m.ID, ports, outcomeStarted) })
+		err := s.db.Transact(ctx, func(ctx context.Context, tx *sql.Tx) error {
+			return s.ids.claim(ctx, tx, m.DeliveryID(), ports, outcomeStarted)
+		})
 		if err != nil && !errors.Is(err, errRecorded) {
 			advice += fmt.Sprintf(" (it may be sent again, because recording its ID failed: %v)", err)
 		}
-	case s.ids.lacks(ctx, m.ID, ports[0]):
+	case s.ids.lacks(ctx, m.DeliveryID(), ports[0]):
 		return nil
 	}
 	s.reset(cause)
@@ -181,14 +183,14 @@ func (s *sink) execute(ctx context.Context, tx *sql.Tx, m *sdk.Message, limits *
 
 // repeat answers a send of a message that the ID table already has.
 func (s *sink) repeat(ctx context.Context, m *sdk.Message, ports []string) error {
-	r, err := s.ids.find(ctx, m.ID, ports)
+	r, err := s.ids.find(ctx, m.DeliveryID(), ports)
 	if err != nil {
 		return err
 	}
 	if r.outcome == outcomeStarted {
 		// Not Permanent, which would promise that nothing was written.
 		return fmt.Errorf("the procedure rolled back, or committed on its own and then failed or was interrupted, so message %s may be partly written in %s; "+
-			"check its data, then discard the message, or delete its row from %s and resume it", m.ID, s.db.Connection.Target(), s.ids.name)
+			"check its data, then discard the message, or delete its row from %s and resume it (the row has message_id %s)", m.ID, s.db.Connection.Target(), s.ids.name, m.DeliveryID())
 	}
 	respond(m, r)
 	return nil
@@ -207,7 +209,7 @@ func (s *sink) Probe(ctx context.Context, m *sdk.Message) (sdk.Arrival, error) {
 		return sdk.Unknown, err
 	}
 	err := s.db.Transact(ctx, func(ctx context.Context, tx *sql.Tx) error {
-		if err := s.ids.claim(ctx, tx, m.ID, s.allNames, outcomeStarted); err != nil {
+		if err := s.ids.claim(ctx, tx, m.DeliveryID(), s.allNames, outcomeStarted); err != nil {
 			return err
 		}
 		return errNotRecorded
@@ -218,7 +220,7 @@ func (s *sink) Probe(ctx context.Context, m *sdk.Message) (sdk.Arrival, error) {
 	if !errors.Is(err, errRecorded) {
 		return sdk.Unknown, s.mark("check for the message", err)
 	}
-	switch r, err := s.ids.find(ctx, m.ID, s.allNames); {
+	switch r, err := s.ids.find(ctx, m.DeliveryID(), s.allNames); {
 	case err != nil, r.outcome == outcomeStarted:
 		return sdk.Unknown, err
 	case r.outcome == outcomeDone:
