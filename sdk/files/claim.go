@@ -58,6 +58,8 @@ type Claims struct {
 	epoch  uint64
 	// process makes this process's names unique if the epoch does not. It is "" otherwise.
 	process string
+	// consumesDone means that claiming a file deletes its done file; see [doneGroup].
+	consumesDone bool
 
 	mu sync.Mutex
 	// made holds this process's unsettled claims. A caller with an older listing still knows
@@ -103,7 +105,8 @@ func (c *Claims) releasedName(n Name) string {
 	if !ok || n.At == n.Path || made.location == c.vacant {
 		return ""
 	}
-	return dir + claim{c.vacant, 0, made.version, made.process, made.name}.String()
+	made.location, made.epoch = c.vacant, 0
+	return dir + made.String()
 }
 
 // Path returns the path that a file must be renamed to before it is read. name is its path
@@ -111,11 +114,25 @@ func (c *Claims) releasedName(n Name) string {
 // [sdk.Permanent].
 func (c *Claims) Path(name, key string) (string, error) {
 	dir, base := path.Split(name)
-	claimed := claim{c.location, c.epoch, versionOf(key), c.process, base}.String()
+	claimed := claim{location: c.location, epoch: c.epoch, version: versionOf(key), process: c.process, name: base, final: c.consumesDone}.String()
 	if len(claimed) > nameMax {
 		return "", sdk.Permanent(fmt.Errorf("file name %q is %d bytes too long to claim; shorten the name or set claim: false", base, len(claimed)-nameMax))
 	}
 	return dir + claimed, nil
+}
+
+// provisionalPath is like Path, for a file whose done file still exists.
+func (c *Claims) provisionalPath(name, key, doneTag string) (string, error) {
+	final, err := c.Path(name, key)
+	if err != nil {
+		return "", err
+	}
+	dir, base := path.Split(final)
+	made, _ := parseClaim(base)
+	if made.final, made.doneTag = false, doneTag; len(made.String()) > nameMax {
+		made.doneTag = ""
+	}
+	return dir + made.String(), nil
 }
 
 // Made records that the file was renamed to this path.
@@ -239,6 +256,16 @@ type claim struct {
 	version  string
 	process  string
 	name     string
+	// doneTag identifies the done file of a provisional claim; see [doneGroup].
+	doneTag string
+	// final means that the done file has been deleted. It is written as a leading zero in the
+	// epoch, which released versions ignore.
+	final bool
+}
+
+func isFinalClaim(at string) bool {
+	made, ok := parseClaim(path.Base(at))
+	return ok && made.final
 }
 
 func versionOf(key string) string {
@@ -248,10 +275,17 @@ func versionOf(key string) string {
 
 func (c claim) String() string {
 	version := c.version
-	if c.process != "" {
+	if c.process != "" || c.doneTag != "" {
 		version += "." + c.process // released versions accept any text in this field
 	}
-	return fmt.Sprintf("%s%s-%d-%s-%s%s", claimPrefix, c.location, c.epoch, version, c.name, claimSuffix)
+	if c.doneTag != "" {
+		version += "_" + c.doneTag
+	}
+	epoch := strconv.FormatUint(c.epoch, 10)
+	if c.final {
+		epoch = "0" + epoch
+	}
+	return fmt.Sprintf("%s%s-%s-%s-%s%s", claimPrefix, c.location, epoch, version, c.name, claimSuffix)
 }
 
 // parseClaim parses the name of a claimed file. ok is false for any other name.
@@ -264,7 +298,9 @@ func parseClaim(base string) (c claim, ok bool) {
 	}
 	epoch, err := strconv.ParseUint(fields[1], 10, 64)
 	version, process, _ := strings.Cut(fields[2], ".")
-	return claim{fields[0], epoch, version, process, fields[3]}, err == nil
+	process, doneTag, _ := strings.Cut(process, "_")
+	final := len(fields[1]) > 1 && fields[1][0] == '0'
+	return claim{fields[0], epoch, version, process, fields[3], doneTag, final}, err == nil
 }
 
 // original returns a file's name before it was claimed, or the reason why this location must not

@@ -14,14 +14,29 @@ import (
 
 // claim renames the file to the claimed name, if it does not have that name yet.
 func (s *source) claim(ctx context.Context, l listed) error {
+	if l.group != nil {
+		return s.claimGroup(ctx, l)
+	}
+	return s.claimFile(ctx, l)
+}
+
+func (s *source) claimFile(ctx context.Context, l listed) error {
 	claimed, err := s.claims.Path(l.name, s.versioned(l))
 	if err != nil {
 		return err
 	}
-	from, to := s.path(l), s.join(claimed)
-	if from == to {
+	if s.path(l) == s.join(claimed) {
 		return nil
 	}
+	if err := s.renameToClaim(ctx, l, claimed); err != nil {
+		return err
+	}
+	s.claims.Made(claimed)
+	return nil
+}
+
+func (s *source) renameToClaim(ctx context.Context, l listed, claimed string) (err error) {
+	from, to := s.path(l), s.join(claimed)
 	// Only this owner uses the claimed name, so a simple existence check is enough. A hard link
 	// would be unsafe, because two processes could both link the file.
 	if err = isFree(ctx, s.server, to); err == nil {
@@ -38,7 +53,6 @@ func (s *source) claim(ctx context.Context, l listed) error {
 	case err != nil:
 		return fmt.Errorf("claim %q: %w", Text(l.name), err)
 	}
-	s.claims.Made(claimed)
 	return nil
 }
 

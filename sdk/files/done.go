@@ -1,6 +1,7 @@
 package files
 
 import (
+	"fmt"
 	"path"
 	"strings"
 	"sync"
@@ -43,6 +44,11 @@ func parseDone(text string, ignoreCase bool) *doneFiles {
 func (d *doneFiles) of(base string) string {
 	stem := strings.TrimSuffix(base, path.Ext(base))
 	return strings.NewReplacer(doneName, base, doneStem, stem).Replace(d.text)
+}
+
+// missing returns the reason for rejecting a file that has no done file.
+func (d *doneFiles) missing(base string) string {
+	return fmt.Sprintf("done_file %q is missing", d.of(base))
 }
 
 // is reports whether base names a done file, whether or not the matching data file exists.

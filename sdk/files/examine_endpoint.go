@@ -75,7 +75,9 @@ func (s *source) examineChanges(ctx context.Context, x *sdk.Examination, items [
 		if err != nil {
 			return err
 		}
-		if was, known := before[l.name]; known && was != l {
+		was, known := before[l.name]
+		was.group = l.group // each listing has its own
+		if known && was != l {
 			x.Warn("%s has a different time or size in each listing: either it is being written, or the server reports the current time for every file, in which case no file is ever picked up; set stable_for: 0s for such a server", Text(l.name))
 			break
 		}

@@ -15,6 +15,9 @@ import (
 // at once, the call that gets a connection settles the files of all waiting calls.
 func (s *source) Settle(ctx context.Context, item sdk.Item) error {
 	l, err := listedOf(item)
+	if err == nil && l.group != nil && l.at != l.name {
+		err = s.claimGroup(ctx, l) // only the provisional claim shows that its done file is used up
+	}
 	if err != nil {
 		return err
 	}
@@ -92,7 +95,7 @@ func (s *source) settle(ctx context.Context, work []*settlement) ([]error, error
 		if l := work[i].listed; outcomes[i] == nil {
 			s.claims.Forget(l.name, s.versioned(l))
 			s.reads.Remove(s.versioned(l))
-			s.removeDone(ctx, l)
+			s.removeDone(ctx, l, paths[i])
 		}
 	}
 	return outcomes, nil
@@ -133,15 +136,22 @@ func (s *source) moveAll(ctx context.Context, paths []string, work []*settlement
 
 // removeDone deletes a file's done file. It must run after the file is removed, because a file
 // without its done file is not listed and would be considered missing. A leftover done file is
-// never picked up as an item.
-func (s *source) removeDone(ctx context.Context, l listed) {
+// never picked up as an item. at is the path that the file was removed from.
+func (s *source) removeDone(ctx context.Context, l listed, at string) {
+	if isFinalClaim(at) || s.claims.consumesDone && l.at != l.name {
+		return // any done file belongs to the next upload
+	}
 	done := s.filter.DoneFile(l.name)
 	if done == "" {
 		return
 	}
 	if err := s.server.Remove(ctx, s.join(done)); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		s.env.Log.Warn("cannot delete the done file of a delivered file; delete it before another file with the same name arrives", "done_file", Text(done), "error", err)
+		s.warnDoneFileLeft(done, err)
 	}
+}
+
+func (s *source) warnDoneFileLeft(done string, err error) {
+	s.env.Log.Warn("cannot delete a done file; delete it before another file with the same name arrives", "done_file", Text(done), "error", err)
 }
 
 // move moves a file to the place given by move_to. It never overwrites an existing file there.

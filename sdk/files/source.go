@@ -105,6 +105,8 @@ type location struct {
 	settling *settleQueue
 	// archive has the known directories of move_to.
 	archive DirCache
+	// doneLocks serializes the claims of files that share a done file.
+	doneLocks KeyedMutex
 }
 
 var (
@@ -127,6 +129,7 @@ func NewSource(l Location, server FileSystem, env sdk.Env) (sdk.PolledSource, er
 		l.Keys.Version = versionText
 	}
 	s := &source{location: &location{Location: l, env: env, filter: filter, claims: NewClaims(env), reads: newReadCache()}, server: server}
+	s.claims.consumesDone = l.Taking.Claim && filter.done != nil && filter.done.own
 	if _, ok := server.(Sessions); ok {
 		s.settling = newSettleQueue()
 	}
@@ -147,6 +150,8 @@ type listed struct {
 	modified time.Time // zero if unknown
 	coarse   bool      // modified is accurate only to the minute or day
 	stamp    uint64    // see [Stamped]; 0 if unknown
+	// group is set if claiming the file must delete a done file.
+	group *doneGroup
 }
 
 // file converts l for the filter.
@@ -249,7 +254,14 @@ func (s *source) walk(ctx context.Context, now time.Time) (taken []listed, err e
 			return nil, err
 		}
 		found, below, err := s.sift(ctx, dir, entries, now)
-		taken = append(taken, found...)
+		if err == nil && s.claims.consumesDone {
+			found, err = s.groupByDoneFile(ctx, dir, entries, found)
+		}
+		for _, l := range found {
+			if s.filter.Rejects(l.file(), now) == "" {
+				taken = append(taken, l)
+			}
+		}
 		return below, err
 	}, func(string) bool { return false })
 	return taken, err
@@ -302,7 +314,7 @@ func (s *source) read(ctx context.Context, dir string) ([]fs.FileInfo, error) {
 	return entries, nil
 }
 
-// sift returns the accepted files and the subdirectories of one directory.
+// sift returns the files of one directory that are selected by name, and its subdirectories.
 func (s *source) sift(ctx context.Context, dir string, entries []fs.FileInfo, now time.Time) (taken []listed, below []string, err error) {
 	if s.GivesOnce {
 		s.seen.list(path.Clean(dir), entries, now)
@@ -350,10 +362,7 @@ func (s *source) sift(ctx context.Context, dir string, entries []fs.FileInfo, no
 		if info.Size() > 0 {
 			s.sized.Store(true)
 		}
-		l := listed{name: n.Path, at: n.At, size: info.Size(), modified: info.ModTime(), coarse: isCoarse(info), stamp: stampOf(info)}
-		if s.filter.Rejects(l.file(), now) == "" {
-			taken = append(taken, l)
-		}
+		taken = append(taken, listed{name: n.Path, at: n.At, size: info.Size(), modified: info.ModTime(), coarse: isCoarse(info), stamp: stampOf(info)})
 	}
 	return taken, below, nil
 }

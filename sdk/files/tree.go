@@ -44,7 +44,7 @@ func (f *Filter) Sift(dir string, names []string, claims *Claims) []Name {
 		// A claimed file had its done file when it was claimed.
 		if n.Rejected == "" && f.done != nil && original == base {
 			if _, ok := released.by(base); !ok {
-				n.Rejected = fmt.Sprintf("done_file %q is missing", f.done.of(base))
+				n.Rejected = f.done.missing(base)
 			}
 		}
 		f.reject(n.Path, n.Rejected)

@@ -1,0 +1,214 @@
+package files
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path"
+	"slices"
+
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+// doneGroup is a done file and the data files that it releases, as of one listing.
+//
+// A claim frees a file's name for the next upload, which the old done file must not release. The
+// group is therefore claimed as a whole:
+//
+//  1. Each file gets a provisional claim, which records the version of the done file.
+//  2. The done file is deleted. Doing that first would let a writer that waits for it to disappear
+//     overwrite an unclaimed file.
+//  3. Each claim is made final. Any done file next to a final claim belongs to a later upload.
+//
+// No file is read or settled under a provisional claim, so a successor can always finish these
+// steps. Claims of older releases, which kept the done file until delivery, count as provisional.
+type doneGroup struct {
+	done        listed
+	provisional []listed
+	unclaimed   []listed
+}
+
+// tag identifies the version of the done file.
+func (g *doneGroup) tag() string {
+	return versionOf(versionText("", g.done.size, g.done.modified))
+}
+
+// releases reports whether the done file belongs to an unclaimed file, and not to an earlier upload.
+func (g *doneGroup) releases(l listed) bool {
+	for _, p := range g.provisional {
+		made, _ := parseClaim(path.Base(p.at))
+		if p.name == l.name && (made.doneTag == g.tag() || g.done.modified.IsZero()) {
+			return false
+		}
+	}
+	// Writers can set any time, so times are compared only after an unfinished claim.
+	return len(g.provisional) == 0 || !l.modified.After(g.done.modified)
+}
+
+// groupByDoneFile assigns the selected files of a directory to their groups, and omits those that
+// still wait for a done file. entries is the directory's listing.
+func (s *source) groupByDoneFile(ctx context.Context, dir string, entries []fs.FileInfo, selected []listed) ([]listed, error) {
+	groups, err := s.doneGroups(ctx, dir, entries, selected)
+	if err != nil {
+		return nil, unreachable(fmt.Errorf("list %s: %w", Text(s.join(dir)), err))
+	}
+	for i, l := range selected {
+		if g := groups[l.name]; g != nil && l.at != l.name && !isFinalClaim(l.at) {
+			g.provisional, selected[i].group = append(g.provisional, l), g
+		}
+	}
+	released := selected[:0]
+	for _, l := range selected {
+		switch g, limit := groups[l.name], s.filter.Limit(); {
+		case l.at != l.name, limit > 0 && l.size > limit:
+		case g == nil || !g.releases(l):
+			s.filter.Skip(l.name, s.filter.done.missing(path.Base(l.name)))
+			continue
+		default:
+			g.unclaimed, l.group = append(g.unclaimed, l), g
+		}
+		released = append(released, l)
+	}
+	return released, nil
+}
+
+// doneGroups returns an empty group for each done file, by the paths of its data files.
+func (s *source) doneGroups(ctx context.Context, dir string, entries []fs.FileInfo, selected []listed) (map[string]*doneGroup, error) {
+	entries = slices.DeleteFunc(slices.Clone(entries), func(e fs.FileInfo) bool { return !e.Mode().IsRegular() })
+	names := make([]string, len(entries))
+	for i, e := range entries {
+		names[i] = e.Name()
+	}
+	index, dataFiles := s.filter.done.among(names), map[string][]string{}
+	for _, l := range selected {
+		if done, ok := index.by(path.Base(l.name)); ok {
+			dataFiles[done] = append(dataFiles[done], l.name)
+		}
+	}
+	entries = slices.DeleteFunc(entries, func(e fs.FileInfo) bool { return dataFiles[e.Name()] == nil })
+	infos, err := statListed(ctx, s.server, s.join(dir), slices.Clone(entries))
+	if err != nil {
+		return nil, err
+	}
+	groups := map[string]*doneGroup{}
+	for i, info := range infos {
+		if info == nil {
+			continue
+		}
+		base := entries[i].Name()
+		g := &doneGroup{done: listed{name: path.Join(dir, base), size: info.Size(), modified: info.ModTime(), coarse: isCoarse(info)}}
+		for _, name := range dataFiles[base] {
+			groups[name] = g
+		}
+	}
+	return groups, nil
+}
+
+// claimGroup claims l and the other files of its group, and deletes their done file.
+func (s *source) claimGroup(ctx context.Context, l listed) error {
+	g := l.group
+	unlock, err := s.doneLocks.Lock(ctx, g.done.name)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	if isFinalClaim(s.path(l)) {
+		return nil
+	}
+	if err := s.checkDoneFile(ctx, g); err != nil {
+		return err
+	}
+	claimed := slices.Clone(g.provisional)
+	for _, member := range g.unclaimed {
+		at, err := s.claimProvisionally(ctx, member, g.tag())
+		switch {
+		case err == nil:
+			member.at = at
+			claimed = append(claimed, member)
+		case member.at == l.at:
+			return err
+		case sdk.IsGone(err): // l itself is not gone
+			return changedSinceListing(member)
+		case !sdk.IsPermanent(err): // a file that can never be claimed must not block the others
+			return err
+		}
+	}
+	if err := s.consumeDoneFile(ctx, g.done, claimed); err != nil {
+		return err
+	}
+	for _, member := range claimed {
+		// Another file's claim is retried when that file is opened.
+		if err := s.claimFile(ctx, member); err != nil && s.versioned(member) == s.versioned(l) {
+			return err
+		}
+	}
+	return nil
+}
+
+func changedSinceListing(l listed) error {
+	return sdk.Busy(fmt.Errorf("file %q has changed since it was listed; retrying after the next poll", Text(l.name)))
+}
+
+// checkDoneFile returns an error if the group may be out of date.
+func (s *source) checkDoneFile(ctx context.Context, g *doneGroup) error {
+	switch info, err := s.server.Stat(ctx, s.join(g.done.name)); {
+	case errors.Is(err, fs.ErrNotExist):
+		// An earlier attempt or another location deleted it. That is harmless, unless a slow
+		// listing saw both the old done file and the next upload.
+		if !slices.ContainsFunc(g.unclaimed, func(l listed) bool { return l.modified.After(g.done.modified) }) {
+			return nil
+		}
+	case err != nil:
+		return fmt.Errorf("stat done file %q: %w", Text(g.done.name), err)
+	case g.done.is(info):
+		return nil
+	}
+	return changedSinceListing(g.done)
+}
+
+// claimProvisionally claims a file if it is unchanged, and returns its new path.
+func (s *source) claimProvisionally(ctx context.Context, l listed, doneTag string) (string, error) {
+	if now := s.claims.Now(l.name, l.at, s.versioned(l)); now != l.at {
+		return now, nil
+	}
+	at, err := s.claims.provisionalPath(l.name, s.versioned(l), doneTag)
+	if err != nil {
+		return "", err
+	}
+	if err := s.checkUnchanged(ctx, l); err != nil {
+		if errors.Is(isFree(ctx, s.server, s.join(at)), fs.ErrExist) {
+			return at, nil // renamed by an earlier attempt
+		}
+		return "", err
+	}
+	return at, s.renameToClaim(ctx, l, at)
+}
+
+// consumeDoneFile deletes the done file of claimed files, unless the next upload has rewritten it.
+func (s *source) consumeDoneFile(ctx context.Context, done listed, claimed []listed) error {
+	info, err := s.server.Stat(ctx, s.join(done.name))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err := cmp.Or(err, sdk.CheckLease(ctx)); err != nil {
+		return fmt.Errorf("check done file %q: %w", Text(done.name), err)
+	}
+	if !done.is(info) {
+		for _, l := range claimed {
+			if err := isFree(ctx, s.server, s.join(l.name)); errors.Is(err, fs.ErrExist) {
+				return nil
+			} else if err != nil {
+				return fmt.Errorf("stat %q: %w", Text(l.name), err)
+			}
+		}
+	}
+	switch err := removeIfThere(ctx, s.server, s.join(done.name)); {
+	case isRefusal(err) && !sdk.IsBusy(err): // after_delivery: move works without permission to delete
+		s.warnDoneFileLeft(done.name, err)
+	case err != nil:
+		return fmt.Errorf("delete done file %q: %w", Text(done.name), err)
+	}
+	return nil
+}
