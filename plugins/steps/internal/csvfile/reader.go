@@ -150,6 +150,11 @@ func (r *Reader) Read() (Record, error) {
 		err = errTooLong
 	case err == nil && string(raw) == "\x1a":
 		err = io.EOF // the end-of-file mark of DOS programs
+	case err == nil && r.csv.LazyQuotes:
+		if err = checkLooseQuotes(raw, r.delimiter); err != nil {
+			line, _ := r.csv.FieldPos(0)
+			err = &csv.ParseError{StartLine: line, Line: line, Err: err}
+		}
 	}
 	if err != nil {
 		r.err = r.explain(err)

@@ -20,7 +20,7 @@ type Settings struct {
 	Delimiter   string `json:"delimiter,omitempty" jsonschema_description:"CSV field delimiter: one character, or comma, semicolon, tab or bar. By default, one of those four is detected in the input."`
 	Header      bool   `json:"header" jsonschema:"default=true" jsonschema_description:"Whether the first CSV record holds the column names."`
 	SkipLines   int    `json:"skip_lines,omitempty" jsonschema:"minimum=0,maximum=1000" jsonschema_description:"Number of lines to skip at the start of the input, such as a title above the CSV header."`
-	LooseQuotes bool   `json:"loose_quotes,omitempty" jsonschema_description:"Accept quotation marks in CSV fields that are not properly quoted. A missing closing quotation mark then goes unnoticed."`
+	LooseQuotes bool   `json:"loose_quotes,omitempty" jsonschema_description:"Accept quotation marks in CSV fields that are not properly quoted. A field that starts with a quotation mark must still end with one, and must be properly quoted if it spans lines."`
 	Encoding    string `json:"encoding,omitempty" jsonschema_description:"Character set of the input, such as windows-1252. A byte order mark overrides it. Default: UTF-8, or UTF-16 if detected."`
 }
 
