@@ -24,12 +24,13 @@ type (
 )
 
 type settings struct {
-	Format       string            `json:"format" jsonschema:"required,enum=xml,enum=json,enum=csv,enum=lines,enum=x12,enum=edifact,enum=zip,enum=tar" jsonschema_description:"Format of the message."`
-	Path         string            `json:"path,omitempty" jsonschema_description:"For XML: the elements that become parts, such as /Orders/Order. Default: the root's children. For JSON: the array whose items become parts, such as data.orders. Default: the whole document."`
-	Namespaces   map[string]string `json:"namespaces,omitempty" jsonschema_description:"For XML: namespace URIs, by the prefix that path uses."`
-	Size         int               `json:"size" jsonschema:"minimum=1,default=1" jsonschema_description:"For CSV and lines: maximum number of records in each part."`
-	RepeatHeader bool              `json:"repeat_header" jsonschema:"default=true" jsonschema_description:"For CSV: whether each part starts with the header. If false, the header is not forwarded."`
-	OnEmpty      string            `json:"on_empty" jsonschema:"enum=fail,enum=drop,default=fail" jsonschema_description:"Whether a message without records fails, or is dropped with a reason in its history."`
+	Format         string            `json:"format" jsonschema:"required,enum=xml,enum=json,enum=csv,enum=lines,enum=x12,enum=edifact,enum=zip,enum=tar" jsonschema_description:"Format of the message."`
+	Path           string            `json:"path,omitempty" jsonschema_description:"For XML: the elements that become parts, such as /Orders/Order. Default: the root's children. For JSON: the array whose items become parts, such as data.orders. Default: the whole document."`
+	Namespaces     map[string]string `json:"namespaces,omitempty" jsonschema_description:"For XML: namespace URIs, by the prefix that path uses."`
+	Size           int               `json:"size" jsonschema:"minimum=1,default=1" jsonschema_description:"For CSV and lines: maximum number of records in each part."`
+	RepeatHeader   bool              `json:"repeat_header" jsonschema:"default=true" jsonschema_description:"For CSV: whether each part starts with the header. If false, the header is not forwarded."`
+	OnEmpty        string            `json:"on_empty" jsonschema:"enum=fail,enum=drop,default=fail" jsonschema_description:"Whether a message without records fails, or is dropped with a reason in its history."`
+	IgnoreElements []string          `json:"ignore_elements,omitempty" jsonschema_description:"For XML: elements that a document without records may have at the last level of path, such as Header. Any other element there fails such a document, regardless of on_empty."`
 	csvSettings
 	archiveSettings
 }
@@ -49,6 +50,7 @@ func (s settings) Validate() error {
 	err := formats.Check(s.Format, []string{"xml", "json", "csv", "lines", "x12", "edifact", "zip", "tar"}, s.csvSettings,
 		formats.Only("path", s.Path != "", "xml", "json"),
 		formats.Only("namespaces", len(s.Namespaces) > 0, "xml"),
+		formats.Only("ignore_elements", len(s.IgnoreElements) > 0, "xml"),
 		formats.Only("size", s.Size != 1, "csv", "lines"),
 		formats.Only("repeat_header", !s.RepeatHeader, "csv"),
 		formats.Only("pattern", s.Pattern != "", "zip", "tar"))
@@ -62,6 +64,7 @@ type step struct {
 	settings
 	charset  *text.Charset
 	xmlPath  xmlscan.Path
+	ignored  []xmlscan.NameTest
 	jsonPath jsonscan.Path
 }
 
@@ -80,6 +83,13 @@ func newStep(s settings) (_ *step, err error) {
 	}
 	if err != nil {
 		return nil, &sdk.PropertyError{Property: "path", Problem: err.Error()}
+	}
+	for _, name := range s.IgnoreElements {
+		path, err := xmlscan.ParsePath("/"+name, s.Namespaces)
+		if err != nil || len(path) != 1 {
+			return nil, &sdk.PropertyError{Property: "ignore_elements", Problem: fmt.Sprintf("%q is not an element name, or its prefix is not listed under namespaces", name)}
+		}
+		p.ignored = append(p.ignored, path[0])
 	}
 	return p, nil
 }

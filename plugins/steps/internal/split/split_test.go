@@ -89,7 +89,7 @@ func TestXML(t *testing.T) {
 		"wrong root":      {with: with{"path": "/Orders/*", "on_empty": "drop"}, input: mixed, err: "root element is urn:e#All, but path expects Orders"},
 		"wrong parent":    {with: with{"path": "/All/Lst/O", "on_empty": "drop"}, input: mixed, err: "no Lst element at level 2, but has Head"},
 		"empty":           {input: "<r/>", err: "on_empty: drop"},
-		"empty dropped":   {with: with{"path": "/r/a", "on_empty": "drop"}, input: "<r><h/></r>", parts: []string{"DROPPED the document has no a element at level 2, but has h there"}},
+		"empty dropped":   {with: with{"path": "/r/a", "on_empty": "drop", "ignore_elements": []string{"h"}}, input: "<r><h/></r>", parts: []string{"DROPPED the document has no a element at level 2, but has h there"}},
 		"descendant path": {with: with{"path": "//a"}, err: "absolute path"},
 		"other predicate": {with: with{"path": "/r/a[@x='1']"}, err: "only supported conditions"},
 		"unknown prefix":  {with: with{"path": "/p:r/a"}, err: "not listed under namespaces"},

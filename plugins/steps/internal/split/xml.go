@@ -2,9 +2,11 @@ package split
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/xmlscan"
@@ -21,13 +23,18 @@ type xmlSplitter struct {
 	// matched counts the open elements that match the path. deepest is its maximum so far.
 	matched, deepest int
 	// other is the first element below the deepest match that did not match, for error messages.
-	other     string
-	inherited []xmlscan.Binding
+	other string
+	// unexpected is the first element at the records' level that is neither a record nor ignored.
+	// hasText means that there is text at that level. Both may be records that path misses.
+	unexpected string
+	hasText    bool
+	ignored    []xmlscan.NameTest
+	inherited  []xmlscan.Binding
 }
 
 func (p *step) splitXML(in *sdk.StepInput, w *parts) error {
 	s, err := xmlscan.NewWithCharset(in.Content, p.charset)
-	x := xmlSplitter{Scanner: s, path: p.xmlPath, w: w}
+	x := xmlSplitter{Scanner: s, path: p.xmlPath, ignored: p.ignored, w: w}
 	for err == nil {
 		var t *xmlscan.Token
 		if t, err = s.Next(); err == nil {
@@ -44,10 +51,16 @@ func (p *step) splitXML(in *sdk.StepInput, w *parts) error {
 		return nil
 	}
 	reason := fmt.Sprintf("the document has no %s element at level %d", x.path[x.deepest], x.deepest+1)
-	if x.other != "" {
-		reason += ", but has " + x.other + " there"
+	if x.hasText {
+		x.other = "text"
 	}
-	if x.deepest < len(x.path)-1 {
+	if other := cmp.Or(x.unexpected, x.other); other != "" {
+		reason += ", but has " + other + " there"
+	}
+	if x.unexpected != "" {
+		return errors.New(reason + "; check path, or add the element to ignore_elements if it is not a record")
+	}
+	if x.deepest < len(x.path)-1 || x.hasText {
 		return errors.New(reason + "; check path")
 	}
 	return noRecords(reason)
@@ -57,6 +70,8 @@ func (x *xmlSplitter) handle(t *xmlscan.Token) error {
 	inPart := x.matched == len(x.path)
 	if inPart {
 		x.w.write(t.Raw)
+	} else if x.w.count == 0 && x.matched == len(x.path)-1 {
+		x.noteUnmatched(t)
 	}
 	switch {
 	case t.Kind == xmlscan.End:
@@ -75,6 +90,17 @@ func (x *xmlSplitter) handle(t *xmlscan.Token) error {
 		x.other = t.Name.MessageType()
 	}
 	return nil
+}
+
+// noteUnmatched checks a token inside the records' parent. The result matters only if no record follows.
+func (x *xmlSplitter) noteUnmatched(t *xmlscan.Token) {
+	switch {
+	case t.Kind == xmlscan.Text && x.Depth() == x.matched:
+		x.hasText = x.hasText || !isBlank(t.AppendText(nil))
+	case t.Kind != xmlscan.Start || x.Depth() != x.matched+1 || x.unexpected != "":
+	case !slices.ContainsFunc(x.ignored, func(test xmlscan.NameTest) bool { return test.Matches(t.Name) }):
+		x.unexpected = t.Name.MessageType()
+	}
 }
 
 var attributeEscaper = strings.NewReplacer("&", "&amp;", "<", "&lt;", `"`, "&quot;", "\t", "&#9;", "\n", "&#10;", "\r", "&#13;")
