@@ -122,6 +122,8 @@ type response struct {
 	incomplete string
 	// early means that the response ended before the whole request was sent.
 	early bool
+	// notSOAP means that a SOAP port got something else, such as a proxy's maintenance page.
+	notSOAP bool
 }
 
 // roundTrip sends a request exactly once. An error is marked as disconnected if the server cannot

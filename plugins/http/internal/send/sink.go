@@ -80,7 +80,9 @@ func (s *sink) Send(ctx context.Context, m *sdk.Message) error {
 	}
 	var f *fault
 	if s.props.SOAP != "" {
-		f = parseFault(resp.header.Get("Content-Type"), resp.body)
+		var valid bool
+		f, valid = parseSOAP(resp)
+		resp.notSOAP = !valid
 	}
 	if m.WantsResponse() {
 		m.Respond(s.responseOf(resp))

@@ -1,8 +1,10 @@
 package send
 
 import (
+	"bufio"
 	"bytes"
 	"cmp"
+	"compress/gzip"
 	"encoding/xml"
 	"errors"
 	"fmt"
@@ -119,38 +121,77 @@ func (f *fault) blamesSender() bool {
 	return slices.Contains([]string{"Client", "Sender", "VersionMismatch", "MustUnderstand", "DataEncodingUnknown", "ActionNotSupported"}, class)
 }
 
-// parseFault returns the fault in a response, or nil. The body may be truncated.
-func parseFault(contentType string, body []byte) *fault {
-	var r io.Reader = bytes.NewReader(body[:min(len(body), inspectBytes)])
-	if media, params, _ := mime.ParseMediaType(contentType); media == "multipart/related" {
-		root, err := multipart.NewReader(r, params["boundary"]).NextPart()
-		if err != nil {
-			return nil
-		}
-		r = root
+// parseSOAP returns the fault in a response, or nil. valid reports whether the response is an
+// envelope, or the empty response of a one-way operation. The body may be truncated.
+func parseSOAP(resp *response) (f *fault, valid bool) {
+	if len(bytes.TrimSpace(resp.body)) == 0 {
+		return nil, resp.incomplete == ""
 	}
-	d := xml.NewDecoder(transform.NewReader(r, unicode.BOMOverride(transform.Nop)))
+	var r io.Reader = bytes.NewReader(resp.body)
+	if strings.EqualFold(resp.header.Get("Content-Encoding"), "gzip") { // headers can ask for it
+		unzipped, err := gzip.NewReader(r)
+		if err != nil {
+			return nil, false
+		}
+		r = unzipped
+	}
+	r = io.LimitReader(r, inspectBytes)
+	cutOff := resp.incomplete != "" && len(resp.body) < inspectBytes
+	media, params, _ := mime.ParseMediaType(resp.header.Get("Content-Type"))
+	if media != "multipart/related" {
+		return parseEnvelope(r, cutOff)
+	}
+	for parts := multipart.NewReader(r, params["boundary"]); !valid; { // the root need not be first
+		part, err := parts.NextPart()
+		if err != nil {
+			break
+		}
+		f, valid = parseEnvelope(part, cutOff)
+	}
+	return f, valid
+}
+
+func parseEnvelope(r io.Reader, cutOff bool) (f *fault, valid bool) {
+	d := newXMLDecoder(r)
+	if !isSOAPElement(nextElement(d), "Envelope") {
+		return nil, false
+	}
+	start := nextElement(d)
+	if start.Name.Local == "Header" && d.Skip() == nil {
+		start = nextElement(d)
+	}
+	if !isSOAPElement(start, "Body") {
+		return nil, !cutOff // the header may be longer than inspectBytes
+	}
+	if start = nextElement(d); !isSOAPElement(start, "Fault") {
+		return nil, !cutOff || start.Name.Local != ""
+	}
+	f = new(fault)
+	_ = d.DecodeElement(f, &start) // the code comes first, so a damaged detail does not matter
+	return f, true
+}
+
+func isSOAPElement(e xml.StartElement, name string) bool {
+	return e.Name.Local == name && (e.Name.Space == envelope11 || e.Name.Space == envelope12)
+}
+
+func newXMLDecoder(r io.Reader) *xml.Decoder {
+	buffered := bufio.NewReader(r)
+	var withoutBOM transform.Transformer = transform.Nop
+	switch start, _ := buffered.Peek(2); string(start) {
+	case "<\x00":
+		withoutBOM = unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM).NewDecoder()
+	case "\x00<":
+		withoutBOM = unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM).NewDecoder()
+	}
+	d := xml.NewDecoder(transform.NewReader(buffered, unicode.BOMOverride(withoutBOM)))
 	d.CharsetReader = func(label string, r io.Reader) (io.Reader, error) {
 		if e, err := htmlindex.Get(label); err == nil && !strings.HasPrefix(strings.ToLower(label), "utf-16") {
 			return e.NewDecoder().Reader(r), nil
 		}
 		return r, nil // UTF-16 is already decoded
 	}
-	for _, want := range []string{"Envelope", "Body", "Fault"} {
-		start := nextElement(d)
-		if want == "Body" && start.Name.Local == "Header" && d.Skip() == nil {
-			start = nextElement(d)
-		}
-		if start.Name.Local != want || start.Name.Space != envelope11 && start.Name.Space != envelope12 {
-			return nil
-		}
-		if want == "Fault" {
-			f := new(fault)
-			_ = d.DecodeElement(f, &start) // the code comes first, so a damaged detail does not matter
-			return f
-		}
-	}
-	return nil
+	return d
 }
 
 // nextElement returns the next child element, or the zero value if there is none.

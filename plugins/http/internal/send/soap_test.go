@@ -87,7 +87,7 @@ func FuzzFault(f *testing.F) {
 	f.Add("text/xml", fault11("s:Client"))
 	f.Add("multipart/related; boundary=b", "--b\r\n\r\n"+fault12("s:Sender"))
 	f.Fuzz(func(t *testing.T, contentType, body string) {
-		if found := parseFault(contentType, []byte(body)); found != nil && found.blamesSender() && found.code() == "" {
+		if found, _ := parseSOAP(&response{header: http.Header{"Content-Type": {contentType}}, body: []byte(body)}); found != nil && found.blamesSender() && found.code() == "" {
 			t.Error("a fault without a code blames the sender")
 		}
 	})

@@ -70,7 +70,7 @@ func (s *sink) classify(m *sdk.Message, resp *response, f *fault) outcome {
 		return permanent
 	case configured != "":
 		return configured
-	case byDefault == delivered && (f != nil || resp.early): // some servers send faults with 200
+	case byDefault == delivered && (f != nil || resp.early || resp.notSOAP): // some servers send faults with 200
 		return inDoubt
 	}
 	return byDefault
@@ -136,6 +136,8 @@ func (s *sink) remedy(resp *response) string {
 		return "; check the credentials for auth: " + s.props.Auth
 	case resp.status/100 == 2 && resp.early:
 		return " before the upload was complete"
+	case resp.status/100 == 2 && resp.notSOAP:
+		return "; the response is not a complete SOAP envelope, so check url and that the service is running"
 	case resp.status/100 == 3:
 		if to, err := s.builder.target.base().Parse(resp.header.Get("Location")); err == nil {
 			return fmt.Sprintf("; the redirect to a page on %q was not followed, so check url and the credentials", s.excerpt(to.Scheme+"://"+to.Host))

@@ -1,0 +1,48 @@
+package send
+
+import (
+	"compress/gzip"
+	"io"
+	"net/http"
+	"strings"
+	"testing"
+)
+
+func TestSOAPDeliveryNeedsAnEnvelope(t *testing.T) {
+	ok := envelope(envelope11, "<Accepted/>")
+	var zipped strings.Builder
+	z := gzip.NewWriter(&zipped)
+	io.WriteString(z, ok)
+	z.Close()
+	for name, c := range map[string]struct {
+		body, header string
+		want         outcome
+	}{
+		"HTML":              {"<html><body>Maintenance</body></html>", "", inDoubt},
+		"JSON":              {`{"error":"login"}`, "Content-Type: text/xml", inDoubt},
+		"other namespace":   {envelope("urn:app", ""), "", inDoubt},
+		"cut off at start":  {"", "Content-Length: 999", inDoubt},
+		"cut off in header": {ok[:strings.Index(ok, "</s:Header>")], "Content-Length: 999", inDoubt},
+		"cut off in result": {ok[:strings.Index(ok, "</s:Body>")], "Content-Length: 999", delivered},
+		"one-way":           {"", "Content-Type: text/html", delivered},
+		"empty Body":        {envelope(envelope12, ""), "", delivered},
+		"mislabeled":        {ok, "Content-Type: text/html", delivered},
+		"large header":      {strings.Replace(ok, "<s:Fault/>", strings.Repeat("<a/>", inspectBytes), 1), "", delivered},
+		"gzip":              {zipped.String(), "Content-Encoding: gzip", delivered},
+		"UTF-16, no BOM":    {strings.Join(strings.Split(ok, ""), "\x00") + "\x00", "", delivered},
+		"MTOM, root last": {"--b\r\nContent-ID: <a>\r\n\r\nx\r\n--b\r\nContent-ID: <r>\r\n\r\n" + ok + "\r\n--b--",
+			`Content-Type: multipart/related; boundary=b; start="<r>"`, delivered},
+	} {
+		t.Run(name, func(t *testing.T) {
+			server := serve(t, func(w http.ResponseWriter, _ *http.Request) {
+				if key, value, found := strings.Cut(c.header, ": "); found {
+					w.Header().Set(key, value)
+				}
+				io.WriteString(w, c.body)
+			})
+			expect(t, newSink(t, server.URL, "soap", "1.1"), message(ok), c.want)
+			expect(t, newSink(t, server.URL, "soap", "1.1", "on_status", object{"delivered": []int{200}}), message(ok), delivered)
+			expect(t, newSink(t, server.URL), message(ok), delivered)
+		})
+	}
+}
