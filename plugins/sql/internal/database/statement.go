@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -77,6 +78,9 @@ func Parse(d Driver, text string) (*Statement, error) {
 	s.SQL, s.Source, s.Words = strings.TrimSpace(out.String()[:sqlEnd]), text[:sourceEnd], s.Words[:wordsEnd]
 	s.Table = syn.table(s.Source)
 	if d == SQLServer {
+		if slices.Contains(s.Words, "MERGE") {
+			s.SQL += ";" // MERGE requires a terminator, and any other statement allows one
+		}
 		var err error
 		if s.SQL, err = checkReturnStatus(syn, s.SQL); err != nil {
 			return nil, err
