@@ -52,6 +52,7 @@ type portGroup struct {
 // Read parses exported files. Ports in one file may subscribe to locations in another.
 func Read(files []File) (*Export, error) {
 	x := &Export{noted: map[Note]bool{}}
+	defined := definitions{}
 	for _, f := range files {
 		if len(f.Data) > MaxFile {
 			return nil, fmt.Errorf("%s is larger than %d MB", f.Name, MaxFile>>20)
@@ -62,6 +63,9 @@ func Read(files []File) (*Export, error) {
 		}
 		if !strings.EqualFold(root.name, "BindingInfo") {
 			return nil, fmt.Errorf("%s:%d: not a bindings export: the root element is <%s>, not <BindingInfo>", f.Name, root.line, shortened(root.name))
+		}
+		if err := defined.removeRepeats(f.Name, root); err != nil {
+			return nil, err
 		}
 		if err := x.read(f.Name, root); err != nil {
 			return nil, err
