@@ -4,9 +4,10 @@
 // history. Accepted differences are listed, with their reasons, in testdata/apidiff-allowed.txt.
 //
 // TestSurface compares commands, flags, configuration keys, HTTP routes, JSON fields, metrics and
-// exit codes with the files in testdata/surface, and needs no history. To record a new release:
+// exit codes with the files in testdata/surface, and needs no history.
 //
-//	go test ./integration/compat -run TestRecord -record COMMIT
+// Both tests check every release in internal/released. After adding one there, record its surface
+// and commit the new file:
 //
-// Commit the new file. Both tests check every release that has a file there.
+//	go test ./integration/compat -run TestSurface -record COMMIT
 package compat

@@ -13,7 +13,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/fairlead-io/fairlead/internal/released"
 )
+
+const checkout = "../.."
 
 // surfaceOf builds a source tree and returns its surface as sorted lines.
 func surfaceOf(t *testing.T, source string) []string {
@@ -24,7 +28,7 @@ func surfaceOf(t *testing.T, source string) []string {
 	if err := os.WriteFile(overlay, []byte(replace), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	run(t, source, "go", "build", "-overlay", overlay, "-ldflags=-s -w", "-o", bin, "./cmd/fairlead", "./plugins/...")
+	released.Run(t, source, "go", "build", "-overlay", overlay, "-ldflags=-s -w", "-o", bin, "./cmd/fairlead", "./plugins/...")
 	fairlead := filepath.Join(bin, "fairlead")
 
 	var probe struct {
@@ -32,7 +36,7 @@ func surfaceOf(t *testing.T, source string) []string {
 		Metrics          string
 		Node, Deployment map[string]any
 	}
-	decode(t, run(t, bin, "env", "FAIRLEAD_PRINT_SURFACE=1", fairlead), &probe)
+	decode(t, released.Run(t, bin, "env", "FAIRLEAD_PRINT_SURFACE=1", fairlead), &probe)
 	lines := slices.Concat(probe.Lines, metrics(probe.Metrics), jsonObjects(t, source),
 		schemaKeys("key node ", probe.Node, probe.Node), schemaKeys("key deployment ", probe.Deployment, probe.Deployment),
 		adapterKeys(t, source, bin), routes(t, fairlead, candidatePaths(t, source, probe.Verbs)))
@@ -47,6 +51,15 @@ func absolute(t *testing.T, path string) string {
 		t.Fatal(err)
 	}
 	return path
+}
+
+func readFile(t *testing.T, path string) string {
+	t.Helper()
+	data, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(data)
 }
 
 func decode(t *testing.T, text string, into any) {
@@ -127,7 +140,7 @@ func adapterKeys(t *testing.T, source, bin string) (lines []string) {
 		Name, Error   string
 		Receive, Send struct{ Schema map[string]any }
 	}
-	decode(t, run(t, bin, filepath.Join(bin, "fairlead"), "adapter", "list", "--adapters", bin, "--timeout", "1m", "-o", "json"), &adapters)
+	decode(t, released.Run(t, bin, filepath.Join(bin, "fairlead"), "adapter", "list", "--adapters", bin, "--timeout", "1m", "-o", "json"), &adapters)
 	for _, a := range adapters {
 		if a.Error != "" {
 			t.Fatalf("adapter %s: %s", a.Name, a.Error)

@@ -1,39 +1,35 @@
 package compat
 
 import (
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/fairlead-io/fairlead/internal/released"
 )
 
-const (
-	apidiffTool = "golang.org/x/exp/cmd/apidiff@v0.0.0-20261211212107-2c960c75c82f"
-	allowedFile = "testdata/apidiff-allowed.txt"
-)
+const allowedFile = "testdata/apidiff-allowed.txt"
 
 func TestGoAPI(t *testing.T) {
 	if testing.Short() {
 		t.Skip("compiles the released versions")
 	}
-	sources := map[string]string{}
-	for _, release := range releases(t) {
-		sources[release] = releasedSource(t, release)
-	}
-	dir := t.TempDir()
-	t.Setenv("GOBIN", dir)
-	run(t, dir, "go", "install", apidiffTool)
-	apidiff, current := filepath.Join(dir, "apidiff"), filepath.Join(dir, "current")
-	run(t, checkout, "env", "GOFLAGS="+os.Getenv("GOFLAGS")+" -overlay="+undoMove(t), apidiff, "-m", "-w", current, module)
+	t.Parallel()
+	apidiff, dir := released.APIDiff(t), t.TempDir()
+	asIs, moveUndone := filepath.Join(dir, "as-is"), filepath.Join(dir, "move-undone")
+	released.Run(t, checkout, apidiff, "-m", "-w", asIs, released.Module)
+	released.Run(t, checkout, "env", "GOFLAGS="+released.BuildFlags+" -overlay="+undoMove(t), apidiff, "-m", "-w", moveUndone, released.Module)
 
 	allowed := allowedFindings(t)
 	var found []string
-	for release, source := range sources {
-		old := filepath.Join(dir, release)
-		run(t, source, apidiff, "-m", "-w", old, module)
-		for line := range strings.Lines(run(t, dir, apidiff, "-m", "-incompatible", old, current)) {
-			finding := release + " " + strings.ReplaceAll(strings.TrimSpace(strings.TrimPrefix(line, "- ")), module+"/", "")
+	for _, release := range released.All {
+		current := asIs
+		if slices.Contains(beforeMove, release.Commit) {
+			current = moveUndone
+		}
+		for line := range strings.Lines(released.Run(t, dir, apidiff, "-m", "-incompatible", release.API(t), current)) {
+			finding := release.Commit + " " + strings.ReplaceAll(strings.TrimSpace(strings.TrimPrefix(line, "- ")), released.Module+"/", "")
 			found = append(found, finding)
 			if !slices.Contains(allowed, finding) {
 				t.Errorf("incompatible change; restore the API in deprecated.go, or add this line with a reason to %s:\n%s", allowedFile, finding)

@@ -10,11 +10,16 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/fairlead-io/fairlead/internal/released"
 )
 
 // The API's wire types have moved from runtime/api to runtime/api/apitypes, and aliases remain.
 // apidiff does not follow an alias into another package. It therefore sees the tree with the move
 // undone, and TestMovedNamesHaveAliases checks that this makes no difference to a caller.
+
+// beforeMove lists the releases that need this. Later ones are compared with the tree as it is.
+var beforeMove = []string{released.First.Commit, released.Second.Commit}
 
 // undoMove returns a build overlay in which runtime/api defines the wire types, and apitypes has the
 // aliases.

@@ -2,21 +2,16 @@ package compat
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"net"
 	"net/http"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/fairlead-io/fairlead/internal/await"
-	"github.com/fairlead-io/fairlead/internal/freeport"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 )
 
 var (
@@ -79,42 +74,18 @@ func routes(t *testing.T, fairlead string, paths []string) (lines []string) {
 // startNode starts an empty cluster of one and returns a client for its socket.
 func startNode(t *testing.T, fairlead string) *http.Client {
 	t.Helper()
-	port, release, err := freeport.Take(3)
+	// Unlike Start, Launch also runs under -short.
+	c, err := testcluster.Launch(testcluster.Build{Binary: fairlead, Adapters: t.TempDir()}, testcluster.TempDir(t), 1)
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(release)
-	dir, err := os.MkdirTemp("", "fl") // t.TempDir can be too long for a socket
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { os.RemoveAll(dir) })
-	socket, file := filepath.Join(dir, "s"), filepath.Join(dir, "node.yaml")
-	settings := fmt.Sprintf(`node: {name: a, data_dir: %q}
-listen: {gossip: "127.0.0.1:%d", cluster: "127.0.0.1:%d", http: "127.0.0.1:%d", socket: %q}
-cluster: {name: compat, bootstrap_expect: 1, profile: local}
-`, filepath.Join(dir, "data"), port, port+1, port+2, socket)
-	if err := os.WriteFile(file, []byte(settings), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	cmd := exec.CommandContext(t.Context(), fairlead, "run", "--no-guardian", "-c", file)
-	cmd.Stderr = t.Output()
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = cmd.Wait() }) // the end of the test's context kills it
-	client := &http.Client{Timeout: 30 * time.Second, Transport: &http.Transport{
+	t.Cleanup(func() { _ = c.Close() })
+	n := c.Nodes[0]
+	testcluster.LogOnFailure(t, n.LogFile())
+	c.AwaitReady(t, n)
+	return &http.Client{Timeout: await.Limit, Transport: &http.Transport{
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-			return (&net.Dialer{}).DialContext(ctx, "unix", socket)
+			return (&net.Dialer{}).DialContext(ctx, "unix", n.Socket())
 		},
 	}}
-	await.Until(t, "the node is ready", func() bool {
-		resp, err := client.Get("http://localhost/readyz")
-		if err != nil {
-			return false
-		}
-		resp.Body.Close()
-		return resp.StatusCode == http.StatusOK
-	})
-	return client
 }

@@ -7,16 +7,23 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/fairlead-io/fairlead/internal/released"
 )
 
-var record = flag.String("record", "", "record the surface of this released `commit`")
+var record = flag.String("record", "", "record the surface of this released `commit` instead of checking the current one")
 
 func TestSurface(t *testing.T) {
+	t.Parallel()
+	if *record != "" {
+		recordSurface(t, *record)
+		return
+	}
 	current := surfaceOf(t, checkout)
-	for _, release := range releases(t) {
-		for line := range strings.Lines(readFile(t, filepath.Join(surfaceDir, release+".txt"))) {
+	for _, release := range released.All {
+		for line := range strings.Lines(readFile(t, surfaceFile(release))) {
 			if line = strings.TrimSpace(line); !strings.HasPrefix(line, "#") && !offers(current, line) {
-				t.Errorf("release %s offers this, but the current tree does not: %s", release, line)
+				t.Errorf("release %s offers this, but the current tree does not: %s", release.Commit, line)
 			}
 		}
 	}
@@ -36,13 +43,19 @@ func offers(surface []string, line string) bool {
 	})
 }
 
-func TestRecord(t *testing.T) {
-	if *record == "" {
-		t.Skip("runs only with -record COMMIT")
+func surfaceFile(r released.Release) string {
+	return filepath.Join("testdata/surface", r.Commit+".txt")
+}
+
+func recordSurface(t *testing.T, commit string) {
+	t.Helper()
+	i := slices.IndexFunc(released.All, func(r released.Release) bool { return r.Commit == commit })
+	if i < 0 {
+		t.Fatalf("%s is not a release; add it to internal/released first", commit)
 	}
-	lines := surfaceOf(t, releasedSource(t, *record))
-	text := "# Recorded from release " + *record + " by TestRecord. Do not edit.\n" + strings.Join(lines, "\n") + "\n"
-	if err := os.WriteFile(filepath.Join(surfaceDir, *record+".txt"), []byte(text), 0o644); err != nil {
+	lines := surfaceOf(t, released.All[i].Source(t))
+	text := "# Recorded from release " + commit + " with -record. Do not edit.\n" + strings.Join(lines, "\n") + "\n"
+	if err := os.WriteFile(surfaceFile(released.All[i]), []byte(text), 0o644); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -1,0 +1,105 @@
+// Package released lists Fairlead's releases, and builds them from the repository's history for the
+// compatibility and upgrade tests.
+//
+// Builds are cached by commit and Go version in fairlead/released under [os.UserCacheDir].
+// Concurrent processes may share the cache, and it is safe to delete between test runs.
+package released
+
+import (
+	"bytes"
+	"os"
+	"os/exec"
+	"path"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// Release is a commit whose programs, API and stored data must keep working.
+type Release struct {
+	Commit string
+	// adapters are the packages that tests need in the release's adapter directory.
+	adapters []string
+}
+
+// The releases, oldest first.
+var (
+	First  = Release{"5b3f638", []string{"plugins/file"}}
+	Second = Release{"1be2c5d", []string{"plugins/file", "plugins/queue", "cmd/fairlead-queue-server"}}
+	Third  = Release{"bbff9ea", []string{"plugins/file", "plugins/queue", "cmd/fairlead-queue-server", "plugins/ftp", "plugins/http", "plugins/sql", "plugins/steps"}}
+
+	All = []Release{First, Second, Third}
+)
+
+// Programs returns the release's fairlead binary and its adapter directory. Callers must not modify
+// them.
+func (r Release) Programs(t testing.TB) (binary, adapters string) {
+	t.Helper()
+	var source string
+	dir := filepath.Join(cacheDir(t), r.Commit)
+	build := func(file, pkg string) {
+		ensure(t, file, func(out string) {
+			if source == "" {
+				source = r.Source(t)
+			}
+			Run(t, source, "go", "build", "-ldflags=-s -w -X main.commit="+r.Commit, "-o", out, "./"+pkg)
+		})
+	}
+	binary, adapters = filepath.Join(dir, "fairlead"), filepath.Join(dir, "adapters")
+	build(binary, "cmd/fairlead")
+	for _, pkg := range r.adapters {
+		build(filepath.Join(adapters, path.Base(strings.Replace(pkg, "plugins/", "fairlead-adapter-", 1))), pkg)
+	}
+	return binary, adapters
+}
+
+// Source unpacks the release into a temporary directory.
+func (r Release) Source(t testing.TB) string {
+	t.Helper()
+	r.requireHistory(t)
+	checkout := strings.TrimSpace(Run(t, "", "git", "rev-parse", "--show-toplevel"))
+	dir, archive := t.TempDir(), filepath.Join(t.TempDir(), "source.tar")
+	Run(t, checkout, "git", "archive", "-o", archive, r.Commit)
+	Run(t, dir, "tar", "-x", "-f", archive)
+	return dir
+}
+
+// File returns the content of one source file of the release.
+func (r Release) File(t testing.TB, name string) []byte {
+	t.Helper()
+	r.requireHistory(t)
+	return []byte(Run(t, "", "git", "show", r.Commit+":"+name))
+}
+
+// requireHistory skips the test if the checkout lacks the release, or fails it if
+// FAIRLEAD_REQUIRE_UPGRADE is set.
+func (r Release) requireHistory(t testing.TB) {
+	t.Helper()
+	out, err := exec.CommandContext(t.Context(), "git", "cat-file", "-e", r.Commit+"^{commit}").CombinedOutput()
+	if err == nil {
+		return
+	}
+	stop := t.Skipf
+	if os.Getenv("FAIRLEAD_REQUIRE_UPGRADE") != "" {
+		stop = t.Fatalf
+	}
+	stop("commit %s is not in this checkout (git: %v %s); fetch the whole history", r.Commit, err, bytes.TrimSpace(out))
+}
+
+// BuildFlags are the Makefile's flags. Builds that use them share its compiled packages.
+const BuildFlags = "-buildvcs=false -trimpath -tags=grpcnotrace"
+
+// Run runs a program in dir with the Makefile's build environment, and returns its standard output.
+func Run(t testing.TB, dir, program string, args ...string) string {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), program, args...)
+	cmd.Dir = dir
+	cmd.Env = append(cmd.Environ(), "CGO_ENABLED=0", "GOFLAGS="+BuildFlags)
+	var stderr bytes.Buffer
+	cmd.Stderr = &stderr
+	out, err := cmd.Output()
+	if err != nil {
+		t.Fatalf("%s %s: %v\n%s%s", program, strings.Join(args, " "), err, out, &stderr)
+	}
+	return string(out)
+}
