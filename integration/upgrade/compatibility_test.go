@@ -9,11 +9,15 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/fairlead-io/fairlead/internal/released"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 )
 
 // Scripts written for the released version must keep working.
 func TestReleasedCommandsAndFlagsExist(t *testing.T) {
-	before, current := commandTree(t, firstRelease.build(t).binary), currentBuild(t).binary
+	t.Parallel()
+	before, current := commandTree(t, buildOf(t, released.First).Binary), testcluster.Current(t).Binary
 	if len(before) < 40 {
 		t.Fatalf("found only %d commands of the released version", len(before))
 	}
@@ -73,13 +77,12 @@ func commandTree(t *testing.T, binary string) map[string][]string {
 // Node files and deployments written for the released version must stay valid: no key or allowed
 // value is removed, and no key becomes required.
 func TestReleasedConfigKeysExist(t *testing.T) {
-	firstRelease.build(t) // skips if the history is unavailable
+	if testing.Short() {
+		t.Skip("needs the repository's history")
+	}
 	for _, name := range []string{"node.json", "deployment.json"} {
 		path := "configs/schema/" + name
-		old, err := exec.CommandContext(t.Context(), "git", "show", firstRelease.commit+":"+path).Output()
-		if err != nil {
-			t.Fatalf("read the released %s: %v", name, err)
-		}
+		old := released.First.File(t, path)
 		current, err := os.ReadFile(filepath.Join("../..", path))
 		if err != nil {
 			t.Fatal(err)

@@ -2,13 +2,15 @@ package upgrade
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"testing"
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/released"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -16,7 +18,10 @@ import (
 // in-flight message and a location stopped by an operator. The current version must preserve all
 // of them.
 func TestReleasedDataDirectoryOpensIntact(t *testing.T) {
-	before, now := firstRelease.build(t), currentBuild(t)
+	eachReleaseSince(t, released.First, testReleasedDataDirectoryOpensIntact)
+}
+
+func testReleasedDataDirectoryOpensIntact(t *testing.T, before, now testcluster.Build) {
 	dir := t.TempDir()
 	for _, d := range []string{"kept", "copies", "clash", "taken", "broken", "stopped", "later"} {
 		if err := os.Mkdir(filepath.Join(dir, d), 0o700); err != nil {
@@ -36,10 +41,7 @@ func TestReleasedDataDirectoryOpensIntact(t *testing.T) {
 
 	f := startFleet(t, 1, before)
 	n := f.Nodes[0]
-	if err := f.Deploy(t.Context(), "app.yaml", app); err != nil {
-		t.Fatal(err)
-	}
-	owner(t, f, "edi")
+	f.MustDeploy(t, app, "edi")
 	setLocation(t, n, api.LocationStop)
 	known, clashing := putAll(t, in("kept"), 20), putAll(t, in("taken"), 2)
 	putAll(t, in("clash"), 2)
@@ -52,7 +54,7 @@ func TestReleasedDataDirectoryOpensIntact(t *testing.T) {
 	if err := n.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	f.set(t, n.Name, now)
+	f.SetBuild(t, n, now)
 	if err := n.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -86,7 +88,7 @@ func TestReleasedDataDirectoryOpensIntact(t *testing.T) {
 // supports them.
 func setLocation(t *testing.T, n *cluster.Node, order string) {
 	t.Helper()
-	eventually(t, "the command "+order+" is accepted", func() error {
+	await.Success(t, await.Limit, func() error {
 		_, err := ask(t, n, func(ctx context.Context, c *api.Client) (*api.LocationStatus, error) {
 			return c.SetLocation(ctx, "stopped", order)
 		})
@@ -96,10 +98,10 @@ func setLocation(t *testing.T, n *cluster.Node, order string) {
 
 func wantMessages(t *testing.T, n *cluster.Node, filter api.MessageFilter, want int) {
 	t.Helper()
-	eventually(t, fmt.Sprintf("%d messages of %+v", want, filter), func() error {
+	await.Success(t, await.Limit, func() error {
 		list, err := ask(t, n, func(ctx context.Context, c *api.Client) (*api.MessageList, error) { return c.Messages(ctx, filter) })
 		if err == nil && len(list.Messages) != want {
-			err = errors.New(fmt.Sprint(len(list.Messages), " are there"))
+			err = fmt.Errorf("got %d messages for %+v, want %d", len(list.Messages), filter, want)
 		}
 		return err
 	})

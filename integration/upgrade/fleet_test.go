@@ -1,204 +1,93 @@
 package upgrade
 
 import (
-	"bytes"
+	"errors"
 	"fmt"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
-	"sync"
 	"testing"
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/released"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
+	"github.com/fairlead-io/fairlead/runtime/ledger"
 )
 
-// release is a commit that clusters are upgraded from. It is built at most once per test run.
-type release struct {
-	commit string
-	// programs are the packages to build besides cmd/fairlead, by the name of their binary.
-	programs map[string]string
-
-	once sync.Once
-	dir  string // removed by TestMain
-	err  error
-}
-
-var (
-	firstRelease  = &release{commit: "5b3f638", programs: map[string]string{"fairlead-adapter-file": "./plugins/file"}}
-	secondRelease = &release{commit: "1be2c5d", programs: map[string]string{
-		"fairlead-adapter-file": "./plugins/file", "fairlead-adapter-queue": "./plugins/queue", "fairlead-queue-server": "./cmd/fairlead-queue-server",
-	}}
-)
-
-// build is one build of Fairlead: its binary and its adapters.
-type build struct{ binary, adapters string }
-
-// currentBuild returns the binaries that `make` built from this checkout.
-func currentBuild(t *testing.T) build {
-	t.Helper()
-	bin, err := filepath.Abs("../../bin")
-	if err != nil {
-		t.Fatal(err)
-	}
-	b := build{filepath.Join(bin, "fairlead"), filepath.Join(bin, "adapters")}
-	if _, err := os.Stat(b.binary); err != nil {
-		t.Fatal("bin/fairlead is missing: run `make` first (`make test` does)")
-	}
-	return b
-}
-
-func TestMain(m *testing.M) {
-	code := m.Run()
-	for _, r := range []*release{firstRelease, secondRelease} {
-		if r.dir != "" {
-			os.RemoveAll(r.dir)
-		}
-	}
-	os.Exit(code)
-}
-
-// build builds the released commit from the repository's history. Without it the
-// test is skipped, or fails where FAIRLEAD_REQUIRE_UPGRADE is set.
-func (r *release) build(t *testing.T) build {
+// buildOf returns the programs of a release.
+func buildOf(t *testing.T, r released.Release) testcluster.Build {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("builds the released version")
 	}
-	if out, err := exec.CommandContext(t.Context(), "git", "cat-file", "-e", r.commit+"^{commit}").CombinedOutput(); err != nil {
-		why := fmt.Sprintf("the released version cannot be built: commit %s is not in this checkout (git: %v %s); fetch the whole history", r.commit, err, bytes.TrimSpace(out))
-		if os.Getenv("FAIRLEAD_REQUIRE_UPGRADE") != "" {
-			t.Fatal(why)
-		}
-		t.Skip(why)
-	}
-	r.once.Do(func() {
-		if r.dir, r.err = os.MkdirTemp("", "fl-released-"); r.err == nil {
-			r.err = r.compile(t)
-		}
-	})
-	if r.err != nil {
-		t.Fatalf("build %s: %v", r.commit, r.err)
-	}
-	return build{filepath.Join(r.dir, "fairlead"), filepath.Join(r.dir, "adapters")}
+	binary, adapters := r.Programs(t)
+	return testcluster.Build{Binary: binary, Adapters: adapters}
 }
 
-func (r *release) compile(t *testing.T) error {
-	source := filepath.Join(r.dir, "source")
-	archive := filepath.Join(r.dir, "source.tar")
-	if err := os.Mkdir(source, 0o700); err != nil {
-		return err
-	}
-	// The flags are those of the Makefile, so that dependencies come from the build cache.
-	goBuild := func(binary, pkg string) []string {
-		return []string{
-			"go", "-C", source, "build", "-tags", "grpcnotrace", "-trimpath", "-buildvcs=false",
-			"-ldflags=-s -w -X main.commit=" + r.commit, "-o", filepath.Join(r.dir, binary), pkg,
-		}
-	}
-	commands := [][]string{
-		{"git", "-C", "../..", "archive", "-o", archive, r.commit},
-		{"tar", "-x", "-f", archive, "-C", source},
-		goBuild("fairlead", "./cmd/fairlead"),
-	}
-	for name, pkg := range r.programs {
-		commands = append(commands, goBuild(filepath.Join("adapters", name), pkg))
-	}
-	for _, command := range commands {
-		cmd := exec.CommandContext(t.Context(), command[0], command[1:]...)
-		cmd.Env = append(os.Environ(), "CGO_ENABLED=0") // as the Makefile builds
-		if out, err := cmd.CombinedOutput(); err != nil {
-			return fmt.Errorf("%s: %w\n%s", strings.Join(command, " "), err, out)
-		}
-	}
-	return nil
+// withAdapters returns the node program of one build with the adapters of another.
+func withAdapters(node, adapters testcluster.Build) testcluster.Build {
+	return testcluster.Build{Binary: node.Binary, Adapters: adapters.Adapters}
 }
 
-// fleet is a cluster whose nodes can run different builds.
-type fleet struct {
-	*cluster.Cluster
-	mu     sync.Mutex
-	builds []build
+// eachReleaseSince runs a parallel subtest for oldest and for every later release.
+func eachReleaseSince(t *testing.T, oldest released.Release, test func(t *testing.T, before, now testcluster.Build)) {
+	t.Helper()
+	t.Parallel()
+	reached := false
+	for _, r := range released.All {
+		if reached = reached || r.Commit == oldest.Commit; reached {
+			t.Run(r.Commit, func(t *testing.T) {
+				t.Parallel()
+				test(t, buildOf(t, r), testcluster.Current(t))
+			})
+		}
+	}
 }
+
+// fleet is a cluster that is being upgraded. Its deployments have one host, edi.
+type fleet struct{ *testcluster.Cluster }
 
 // startFleet starts nodes that all run one build.
-func startFleet(t *testing.T, nodes int, b build, options ...func(*cluster.Config)) *fleet {
+func startFleet(t *testing.T, nodes int, b testcluster.Build, options ...testcluster.Option) *fleet {
 	t.Helper()
-	dir, err := os.MkdirTemp("", "fl-up-") // short, because of the sockets
-	if err != nil {
-		t.Fatal(err)
-	}
-	f := &fleet{builds: make([]build, nodes)}
-	for i := range f.builds {
-		f.builds[i] = b
-	}
-	cfg := cluster.Config{
-		Binary: b.binary, Adapters: b.adapters, Dir: dir, Nodes: nodes,
-		Wrap: func(node int, command []string) []string {
-			f.mu.Lock()
-			defer f.mu.Unlock()
-			return append([]string{f.builds[node].binary}, command[1:]...)
-		},
-	}
-	for _, option := range options {
-		option(&cfg)
-	}
-	if f.Cluster, err = cluster.Start(cfg); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		_ = f.Close()
-		if !t.Failed() {
-			os.RemoveAll(dir)
-			return
-		}
-		t.Logf("the nodes' logs are in %s", dir)
-		for _, n := range f.Nodes {
-			if log, err := os.ReadFile(n.LogFile()); err == nil {
-				lines := strings.Split(strings.TrimSpace(string(log)), "\n")
-				t.Logf("--- %s\n%s", n.Name, strings.Join(lines[max(0, len(lines)-40):], "\n"))
-			}
-		}
-	})
-	return f
+	return &fleet{testcluster.Start(t, nodes, append(options, testcluster.WithBuild(b))...)}
 }
 
-// replace shuts a node down cleanly and starts it with another build and the same data.
-func (f *fleet) replace(t *testing.T, name string, b build) {
+// replace shuts a node down cleanly if it is running, and starts it with another build and the same
+// data.
+func (f *fleet) replace(t *testing.T, n *cluster.Node, b testcluster.Build) {
 	t.Helper()
-	n := f.Node(name)
-	stop(t, n)
-	f.set(t, name, b)
-	if err := n.Start(); err != nil {
-		t.Fatal(err)
-	}
-	eventually(t, name+" is ready", func() error {
-		client, err := n.Client()
-		if err != nil {
-			return err
+	f.SetBuild(t, n, b)
+	f.Restart(t, n)
+}
+
+// moveTo moves host edi to a node and waits until it runs there.
+func (f *fleet) moveTo(t *testing.T, node string) {
+	t.Helper()
+	await.Success(t, await.Limit, func() error {
+		owner := f.AwaitOwner(t, "edi", "")
+		if owner == node {
+			return nil
 		}
-		defer client.Close()
-		return client.Ready(t.Context())
+		_, err := f.Move(t.Context(), "edi", node)
+		return errors.Join(fmt.Errorf("edi is on %s, want %s", owner, node), err)
 	})
 }
 
-// set selects the build for a node's next start.
-func (f *fleet) set(t *testing.T, name string, b build) {
+// awaitNewestLedger waits until the upgrade is complete.
+func (f *fleet) awaitNewestLedger(t *testing.T) {
 	t.Helper()
-	file := filepath.Join(f.Node(name).Dir, "node.yaml")
-	text, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	for i, n := range f.Nodes {
-		if n.Name == name {
-			text = bytes.ReplaceAll(text, fmt.Appendf(nil, "%q", f.builds[i].adapters), fmt.Appendf(nil, "%q", b.adapters))
-			f.builds[i] = b
+	await.Success(t, await.Limit, func() error {
+		text, err := ledgerVersion(t, f.Nodes[0])
+		if err == nil && !strings.Contains(text, fmt.Sprintf("version %d", ledger.MachineVersion)) {
+			err = fmt.Errorf("the ledger is not at the newest version: %q", text)
 		}
-	}
-	if err := os.WriteFile(file, text, 0o600); err != nil {
+		return err
+	})
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
 		t.Fatal(err)
 	}
 }

@@ -7,12 +7,14 @@ import (
 	"io"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/released"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
@@ -37,7 +39,7 @@ send_ports:
   missing: {host: edi, adapter: file, endpoint: {directory: DIR/missing, name: "{{file.name}}", if_exists: rename}, retry: {attempts: 0, interval: 1s}}
 `
 
-// queuedFleet is a cluster in which the second release has stored a secret, a token, queued
+// queuedFleet is a cluster in which a release has stored a secret, a token, queued
 // messages and kept content.
 type queuedFleet struct {
 	*fleet
@@ -45,17 +47,17 @@ type queuedFleet struct {
 	backlog, catalog, once []cluster.Item
 }
 
-func startQueuedFleet(t *testing.T, nodes int) *queuedFleet {
+func startQueuedFleet(t *testing.T, nodes int, b testcluster.Build) *queuedFleet {
 	t.Helper()
 	f := &queuedFleet{dir: t.TempDir()}
-	f.fleet = startFleet(t, nodes, secondRelease.build(t), func(c *cluster.Config) { c.QueueServers, c.TLS, c.Profile = true, true, "lan" })
+	f.fleet = startFleet(t, nodes, b, testcluster.QueueServers, testcluster.TLS)
 	for _, name := range []string{"orders", "backlog", "catalog", "once", "partner", "drained", "copies"} {
 		if err := os.Mkdir(f.path(name), 0o700); err != nil {
 			t.Fatal(err)
 		}
 	}
 	f.awaitQueueServers(t)
-	eventually(t, "a secret and a token are stored", func() error {
+	await.Success(t, await.Limit, func() error {
 		made, err := ask(t, f.Nodes[0], func(ctx context.Context, c *api.Client) (*api.NewToken, error) {
 			if err := c.SetSecret(ctx, "partner", f.path("partner")); err != nil {
 				return nil, err
@@ -70,13 +72,13 @@ func startQueuedFleet(t *testing.T, nodes int) *queuedFleet {
 	f.deploy(t, false)
 	f.backlog, f.catalog, f.once = putAll(t, f.path("backlog"), 20), putAll(t, f.path("catalog"), 5), putAll(t, f.path("once"), 1)
 	arrived(t, f.path("copies"), f.catalog)
-	eventually(t, "the backlog is queued", func() error {
+	await.Success(t, await.Limit, func() error {
 		if left := files(t, f.path("backlog")); len(left) > 0 {
-			return fmt.Errorf("%d files are left", len(left))
+			return fmt.Errorf("%d files of the backlog are not queued", len(left))
 		}
 		return nil
 	})
-	eventually(t, "the content is kept on the queue servers", func() error {
+	await.Success(t, await.Limit, func() error {
 		return f.checkQueues(t, func(q api.Queue) bool { return q.Name == "kept~content" && q.Waiting == 1 })
 	})
 	if err := os.Remove(filepath.Join(f.path("once"), f.once[0].Name)); err != nil {
@@ -90,7 +92,7 @@ func (f *queuedFleet) path(name string) string { return filepath.Join(f.dir, nam
 func (f *queuedFleet) deploy(t *testing.T, drain bool) {
 	t.Helper()
 	source := strings.NewReplacer("DIR", f.dir, "DRAIN", fmt.Sprint(drain)).Replace(queuedApplication)
-	eventually(t, "the deployment is accepted", func() error {
+	await.Success(t, await.Limit, func() error {
 		_, err := deploy(t, f.Nodes[0], source)
 		return err
 	})
@@ -124,7 +126,7 @@ func (f *queuedFleet) checkQueues(t *testing.T, match func(api.Queue) bool) erro
 
 func (f *queuedFleet) awaitQueueServers(t *testing.T) {
 	t.Helper()
-	eventually(t, "all queue servers run", func() error { return f.checkQueues(t, nil) })
+	await.Success(t, await.Limit, func() error { return f.checkQueues(t, nil) })
 }
 
 // wantTokenAccepted relies on a node refusing a token that it does not know.
@@ -135,19 +137,19 @@ func (f *queuedFleet) wantTokenAccepted(t *testing.T, n *cluster.Node) {
 		t.Fatal(err)
 	}
 	for token, want := range map[string]int{f.token: http.StatusOK, f.token + "x": http.StatusUnauthorized} {
-		eventually(t, n.Name+" checks tokens", func() error {
+		await.Success(t, await.Limit, func() error {
 			req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+file.Listen.HTTP+"/v1/version", nil)
 			if err != nil {
 				return err
 			}
 			req.Header.Set("Authorization", "Bearer "+token)
-			resp, err := http.DefaultClient.Do(req)
+			resp, err := (&http.Client{Timeout: await.Limit}).Do(req)
 			if err != nil {
 				return err
 			}
 			defer resp.Body.Close()
 			if resp.StatusCode != want {
-				return fmt.Errorf("got status %d, want %d", resp.StatusCode, want)
+				return fmt.Errorf("token check on %s: got status %d, want %d", n.Name, resp.StatusCode, want)
 			}
 			return nil
 		})
@@ -168,21 +170,23 @@ func (f *queuedFleet) wantStoredMessages(t *testing.T) {
 }
 
 func TestRollingUpgradeWithSecretsTokensAndQueues(t *testing.T) {
-	before, now := secondRelease.build(t), currentBuild(t)
-	t.Parallel()
-	f := startQueuedFleet(t, 3)
+	eachReleaseSince(t, released.Second, testRollingUpgradeWithSecretsTokensAndQueues)
+}
+
+func testRollingUpgradeWithSecretsTokensAndQueues(t *testing.T, before, now testcluster.Build) {
+	f := startQueuedFleet(t, 3, before)
 	a, b, c := f.Nodes[0], f.Nodes[1], f.Nodes[2]
 	orders := startStream(t, f.path("orders"))
 	for _, step := range []struct {
 		node *cluster.Node
-		to   build
+		to   testcluster.Build
 	}{
-		{a, build{now.binary, before.adapters}}, // adapters may be replaced later
-		{b, now},                                // a new queue server beside two old ones
+		{a, withAdapters(now, before)}, // adapters may be replaced later
+		{b, now},                       // a new queue server beside two old ones
 		{c, now},
 		{a, now},
 	} {
-		f.replace(t, step.node.Name, step.to)
+		f.replace(t, step.node, step.to)
 		f.awaitQueueServers(t)
 		f.wantTokenAccepted(t, step.node)
 		f.deliverThrough(t, step.node.Name, f.path("partner"))
@@ -191,11 +195,12 @@ func TestRollingUpgradeWithSecretsTokensAndQueues(t *testing.T) {
 	f.wantStoredMessages(t)
 }
 
-func TestSecondReleaseDataAndBackupOpenIntact(t *testing.T) {
-	now := currentBuild(t)
-	secondRelease.build(t)
-	t.Parallel()
-	f := startQueuedFleet(t, 1)
+func TestReleasedDataAndBackupOpenIntact(t *testing.T) {
+	eachReleaseSince(t, released.Second, testReleasedDataAndBackupOpenIntact)
+}
+
+func testReleasedDataAndBackupOpenIntact(t *testing.T, before, now testcluster.Build) {
+	f := startQueuedFleet(t, 1, before)
 	n := f.Nodes[0]
 	const passphrase = "correct horse"
 	backup, err := ask(t, n, func(ctx context.Context, c *api.Client) ([]byte, error) { return c.Backup(ctx, passphrase) })
@@ -203,7 +208,7 @@ func TestSecondReleaseDataAndBackupOpenIntact(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	f.replace(t, n.Name, now)
+	f.replace(t, n, now)
 	f.wantTokenAccepted(t, n)
 	f.wantStoredMessages(t)
 	arrived(t, f.path("partner"), putAll(t, f.path("orders"), 2))
@@ -223,21 +228,19 @@ func TestSecondReleaseDataAndBackupOpenIntact(t *testing.T) {
 		t.Errorf("tracked content: got %q, %v", content, err)
 	}
 
-	stop(t, n)
+	f.Stop(t, n)
 	if err := os.RemoveAll(filepath.Join(n.Dir, "data")); err != nil {
 		t.Fatal(err)
 	}
-	restore := exec.CommandContext(t.Context(), now.binary, "restore", f.path("backup.age"), "-c", filepath.Join(n.Dir, "node.yaml"))
-	restore.Env = append(os.Environ(), "FAIRLEAD_PASSPHRASE="+passphrase)
-	if out, err := restore.CombinedOutput(); err != nil {
-		t.Fatalf("restore: %v\n%s", err, out)
-	}
+	cli := f.CLI(t, n)
+	cli.Env = []string{"FAIRLEAD_PASSPHRASE=" + passphrase}
+	cli.Run("restore", f.path("backup.age"), "-c", filepath.Join(n.Dir, "node.yaml"))
 	if err := n.Start(); err != nil {
 		t.Fatal(err)
 	}
 	f.wantTokenAccepted(t, n)
 	for _, location := range []string{"orders", "from-orders"} {
-		eventually(t, location+" is released", func() error {
+		await.Success(t, await.Limit, func() error {
 			_, err := ask(t, n, func(ctx context.Context, c *api.Client) (*api.LocationStatus, error) {
 				return c.SetLocation(ctx, location, api.LocationAsNew)
 			})

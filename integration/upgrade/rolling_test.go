@@ -10,8 +10,10 @@ import (
 	"testing"
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/released"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/api"
-	"github.com/fairlead-io/fairlead/runtime/ledger"
 )
 
 // application moves files from one directory and copies files from another.
@@ -41,7 +43,8 @@ send_ports:
 // Three nodes are upgraded from the released version under traffic. One is downgraded once, one
 // is killed, and deployments happen in between.
 func TestRollingUpgradeUnderTraffic(t *testing.T) {
-	before, now := firstRelease.build(t), currentBuild(t)
+	t.Parallel()
+	before, now := buildOf(t, released.First), testcluster.Current(t)
 	in, out, kept, copies := t.TempDir(), t.TempDir(), t.TempDir(), t.TempDir()
 	app := func(more string) string { return application(in, out, kept, copies, more) }
 	f := startFleet(t, 3, before)
@@ -57,12 +60,12 @@ func TestRollingUpgradeUnderTraffic(t *testing.T) {
 		f.deliverThrough(t, node, out)
 	}
 
-	f.replace(t, a.Name, build{now.binary, before.adapters}) // adapters may be upgraded later
+	f.replace(t, a, withAdapters(now, before)) // adapters may be upgraded later
 	act(a.Name)
 	if _, err := deploy(t, a, app("    source: elsewhere")); !isConflict(err, "receive_locations.catalogue.source", b.Name+", "+c.Name) {
 		t.Errorf("deploy a key unknown to the other nodes: got %v, want an error that names them", err)
 	}
-	if _, err := setProfile(t, a, "wan"); !isConflict(err, "changing the cluster's profile", b.Name+", "+c.Name) {
+	if _, err := setProfile(t, a, "lan"); !isConflict(err, "changing the cluster's profile", b.Name+", "+c.Name) {
 		t.Errorf("profile change unsupported by the other nodes: got %v, want an error that names them", err)
 	}
 	for n, why := range map[*cluster.Node]string{a: b.Name + ", " + c.Name, b: "upgrade every node"} {
@@ -81,7 +84,7 @@ func TestRollingUpgradeUnderTraffic(t *testing.T) {
 	}
 	act(b.Name)
 
-	f.replace(t, b.Name, now)
+	f.replace(t, b, now)
 	if _, err := deploy(t, c, app("    max_in_flight: 5")); err != nil {
 		t.Errorf("a deployment through the old node: %v", err)
 	}
@@ -89,8 +92,8 @@ func TestRollingUpgradeUnderTraffic(t *testing.T) {
 	if err := b.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	owner(t, f, "edi")
-	f.set(t, b.Name, build{before.binary, now.adapters}) // downgrade, using data written by the new version
+	f.AwaitOwner(t, "edi", "")
+	f.SetBuild(t, b, withAdapters(before, now)) // downgrade, using data written by the new version
 	if err := b.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -99,32 +102,26 @@ func TestRollingUpgradeUnderTraffic(t *testing.T) {
 		t.Errorf("with two nodes of the released version: %q, %v, want the ledger at version 2", text, err)
 	}
 
-	f.replace(t, c.Name, now)
-	f.replace(t, b.Name, now)
-	f.replace(t, a.Name, now)
-	eventually(t, "the ledger is at the newest version", func() error {
-		text, err := ledgerVersion(t, a)
-		if err == nil && !strings.Contains(text, fmt.Sprintf("version %d", ledger.MachineVersion)) {
-			err = errors.New(text)
-		}
-		return err
-	})
-	if s, err := setProfile(t, a, "lan"); err != nil || s.Profile != "lan" || s.Nodes[0].Profile != "local" {
-		t.Errorf("a change of the profile of a cluster that was local: %+v, %v", s, err)
+	f.replace(t, c, now)
+	f.replace(t, b, now)
+	f.replace(t, a, now)
+	f.awaitNewestLedger(t)
+	if s, err := setProfile(t, a, "lan"); err != nil || s.Profile != "lan" || s.Nodes[0].Profile != testcluster.LongLeaseProfile {
+		t.Errorf("a profile change after the upgrade: %+v, %v", s, err)
 	}
 	act(c.Name)
 	arrived(t, out, orders.finish(t))
 	verify(t, copies, known)
 
-	stop(t, b)
-	f.set(t, b.Name, before)
+	f.Stop(t, b)
+	f.SetBuild(t, b, before)
 	if err := b.Start(); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the released version reports that a downgrade is no longer possible", func() error {
+	await.Success(t, await.Limit, func() error {
 		log, err := os.ReadFile(b.LogFile())
 		if err == nil && !strings.Contains(string(log), "older than the cluster's ledger") {
-			err = errors.New("not in its log")
+			err = errors.New("the released version has not logged that a downgrade is no longer possible")
 		}
 		return err
 	})
@@ -133,17 +130,11 @@ func TestRollingUpgradeUnderTraffic(t *testing.T) {
 // deliverThrough moves host edi to a node, and waits until it has delivered some messages to out.
 func (f *fleet) deliverThrough(t *testing.T, node, out string) {
 	t.Helper()
-	eventually(t, "edi is moved to "+node, func() error {
-		if owner(t, f, "edi") == node {
-			return nil
-		}
-		_, err := f.Move(t.Context(), "edi", node)
-		return err
-	})
+	f.moveTo(t, node)
 	from := len(files(t, out))
-	eventually(t, node+" delivers", func() error {
-		if owner(t, f, "edi") != node || len(files(t, out)) < from+20 {
-			return errors.New("not delivered yet")
+	await.Success(t, await.Limit, func() error {
+		if f.AwaitOwner(t, "edi", "") != node || len(files(t, out)) < from+20 {
+			return fmt.Errorf("%s has not delivered 20 messages", node)
 		}
 		return nil
 	})

@@ -2,46 +2,18 @@ package upgrade
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
-
-// eventually waits until missing returns nil.
-func eventually(t *testing.T, what string, missing func() error) {
-	t.Helper()
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	for end := time.Now().Add(time.Minute); ; <-tick.C {
-		err := missing()
-		if err == nil {
-			return
-		}
-		if time.Now().After(end) {
-			t.Fatalf("timed out after a minute waiting until %s: %v", what, err)
-		}
-	}
-}
-
-// stop shuts a node down cleanly and waits until all its processes have exited.
-func stop(t *testing.T, n *cluster.Node) {
-	t.Helper()
-	pids, err := n.PIDs()
-	if err == nil {
-		err = errors.Join(n.Signal(syscall.SIGTERM), cluster.Gone(pids, time.Minute))
-	}
-	if err != nil {
-		t.Fatalf("stop %s: %v", n.Name, err)
-	}
-}
 
 // order returns the nth test file.
 func order(n int) cluster.Item {
@@ -131,9 +103,9 @@ func files(t *testing.T, dir string) (names []string) {
 // arrived waits until dir has as many files as there were inputs, and verifies them.
 func arrived(t *testing.T, dir string, in []cluster.Item) {
 	t.Helper()
-	eventually(t, fmt.Sprintf("%d messages are in %s", len(in), filepath.Base(dir)), func() error {
+	await.Success(t, await.Limit, func() error {
 		if have := len(files(t, dir)); have < len(in) {
-			return fmt.Errorf("there are %d", have)
+			return fmt.Errorf("%s has %d messages, want %d", dir, have, len(in))
 		}
 		return nil
 	})
@@ -152,7 +124,6 @@ func verify(t *testing.T, dir string, in []cluster.Item) {
 		out = append(out, cluster.Hash(data))
 	}
 	v := cluster.Judge(in, out)
-	t.Logf("%s: %v", filepath.Base(dir), v)
 	if !v.OK() {
 		t.Errorf("%s: %v\n%s", dir, v, strings.Join(v.Problems, "\n"))
 	}
@@ -161,15 +132,12 @@ func verify(t *testing.T, dir string, in []cluster.Item) {
 // ask calls the API of a node.
 func ask[T any](t *testing.T, n *cluster.Node, what func(context.Context, *api.Client) (T, error)) (T, error) {
 	t.Helper()
-	var none T
-	client, err := n.Client()
-	if err != nil {
-		return none, err
-	}
-	defer client.Close()
-	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
-	defer cancel()
-	return what(ctx, client)
+	var result T
+	err := testcluster.Call(t.Context(), n, func(ctx context.Context, c *api.Client) (err error) {
+		result, err = what(ctx, c)
+		return err
+	})
+	return result, err
 }
 
 // deploy deploys through one node.
@@ -178,18 +146,6 @@ func deploy(t *testing.T, n *cluster.Node, source string) (*api.DeployReply, err
 	return ask(t, n, func(ctx context.Context, c *api.Client) (*api.DeployReply, error) {
 		return c.Deploy(ctx, api.DeployRequest{Name: "app.yaml", Source: source})
 	})
-}
-
-// owner waits until a host runs, and returns its node.
-func owner(t *testing.T, f *fleet, host string) string {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	s, err := f.WaitStatus(ctx, host+" runs", cluster.OwnedBy(host, ""))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return cluster.Owner(s, host)
 }
 
 // ledgerVersion returns the text of the most recent ledger upgrade event.
