@@ -13,6 +13,7 @@ import (
 
 // The Python example must pass the same conformance kit as the Go adapters.
 func TestExamplePassesKit(t *testing.T) {
+	t.Parallel()
 	dir := sdk(t)
 	path := filepath.Join(t.TempDir(), "fairlead-adapter-folder")
 	python(t, dir, "-m", "fairlead_sdk", "examples/folder.py", "-o", path)
@@ -21,6 +22,7 @@ func TestExamplePassesKit(t *testing.T) {
 
 // For a network adapter, the kit also stops the server and cuts connections.
 func TestNetworkAdapterPassesKit(t *testing.T) {
+	t.Parallel()
 	dir := sdk(t)
 	path := filepath.Join(t.TempDir(), "fairlead-adapter-shelf")
 	main, err := filepath.Abs("testdata/shelf.py")

@@ -11,6 +11,10 @@ import (
 // The Ruby adapter uses no SDK and implements only docs/protocol.md. A change that breaks it
 // must be announced to adapter authors.
 func TestAdapterWithoutSDK(t *testing.T) {
+	t.Parallel()
+	if testing.Short() {
+		t.Skip("runs Ruby")
+	}
 	if out, err := exec.Command("/usr/bin/ruby", "-e", `require "grpc"`).CombinedOutput(); err != nil {
 		t.Skipf("no Ruby with gRPC (Debian: ruby-grpc; `make servers` installs it): %v: %s", err, out)
 	}

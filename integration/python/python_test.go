@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -20,6 +22,9 @@ const interpreter = "/usr/bin/python3"
 // sdk returns the folder of the Python package, and skips the test where it cannot run.
 func sdk(t *testing.T) string {
 	t.Helper()
+	if testing.Short() {
+		t.Skip("runs Python")
+	}
 	if out, err := exec.Command(interpreter, "-c", "import grpc, google.protobuf").CombinedOutput(); err != nil {
 		t.Skipf("%s has no grpcio (Debian: python3-grpcio; `make servers` installs it): %v: %s", interpreter, err, out)
 	}
@@ -43,11 +48,13 @@ func python(t *testing.T, dir string, args ...string) {
 }
 
 func TestUnits(t *testing.T) {
+	t.Parallel()
 	dir := sdk(t)
 	python(t, dir, "-m", "unittest", "discover", "-s", "tests", "-t", ".")
 }
 
 func TestTypes(t *testing.T) {
+	t.Parallel()
 	dir := sdk(t)
 	if exec.Command(interpreter, "-c", "import mypy").Run() != nil {
 		t.Skip("mypy is missing (Debian: mypy)")
@@ -58,6 +65,7 @@ func TestTypes(t *testing.T) {
 // Files are received and sent through the example while its process is repeatedly killed. Each
 // must arrive once.
 func TestFilesArriveOnceAcrossAdapterKills(t *testing.T) {
+	t.Parallel()
 	dir := sdk(t)
 	filesArriveOnce(t, "folder", "stable_for: 0s", func(output string) {
 		python(t, dir, "-m", "fairlead_sdk", "examples/folder.py", "-o", output)
@@ -68,8 +76,6 @@ func TestFilesArriveOnceAcrossAdapterKills(t *testing.T) {
 // adapter to a single-node cluster.
 func filesArriveOnce(t *testing.T, adapter, property string, install func(output string)) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
-	defer cancel()
 	in, out := t.TempDir(), t.TempDir()
 	c := startNode(t, adapter, install)
 	files := cluster.Files(21, 240, 6<<20)
@@ -78,21 +84,19 @@ func filesArriveOnce(t *testing.T, adapter, property string, install func(output
 			t.Fatal(err)
 		}
 	}
-	if err := c.Deploy(ctx, "folder.yaml", fmt.Sprintf(`
+	c.MustDeploy(t, fmt.Sprintf(`
 hosts: {intake: {clustered: true}}
 receive_locations:
   files: {host: intake, adapter: %[1]s, endpoint: {directory: %[2]q, %[4]s}, schedule: {every: 100ms}, to: [disk]}
 send_ports:
   disk: {host: intake, adapter: %[1]s, endpoint: {directory: %[3]q}}
-`, adapter, in, out, property)); err != nil {
-		t.Fatal(err)
-	}
+`, adapter, in, out, property))
 	for _, part := range []int{4, 2} {
-		arrived(ctx, t, out, len(files)/part)
-		kill(ctx, t, c)
+		arrived(t, out, len(files)/part)
+		kill(t, c)
 	}
-	arrived(ctx, t, out, len(files))
-	until(ctx, t, "the source is empty", func() bool { return len(visible(t, in)) == 0 })
+	arrived(t, out, len(files))
+	await.Until(t, "the source is empty", func() bool { return len(visible(t, in)) == 0 })
 	var hashes []string
 	for _, name := range visible(t, out) {
 		content, err := os.ReadFile(filepath.Join(out, name))
@@ -107,44 +111,18 @@ send_ports:
 }
 
 // startNode starts a single-node cluster with one adapter.
-func startNode(t *testing.T, adapter string, install func(output string)) *cluster.Cluster {
+func startNode(t *testing.T, adapter string, install func(output string)) *testcluster.Cluster {
 	t.Helper()
-	binary, err := filepath.Abs("../../bin/fairlead")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := os.Stat(binary); err != nil {
-		t.Fatal("bin/fairlead is missing: run `make` first (`make test` does)")
-	}
-	dir, err := os.MkdirTemp("", "fl-py-") // short, because of the sockets
-	if err != nil {
-		t.Fatal(err)
-	}
-	adapters := filepath.Join(dir, "adapters")
-	if err := os.Mkdir(adapters, 0o755); err != nil {
-		t.Fatal(err)
-	}
-	install(filepath.Join(adapters, "fairlead-adapter-"+adapter))
-	c, err := cluster.Start(cluster.Config{Binary: binary, Adapters: adapters, Dir: dir, Nodes: 1})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		_ = c.Close()
-		if t.Failed() {
-			t.Logf("the node's log is %s", c.Nodes[0].LogFile())
-			return
-		}
-		os.RemoveAll(dir)
-	})
-	return c
+	b := testcluster.Build{Binary: testcluster.Current(t).Binary, Adapters: t.TempDir()}
+	install(filepath.Join(b.Adapters, "fairlead-adapter-"+adapter))
+	return testcluster.Start(t, 1, testcluster.WithBuild(b))
 }
 
 // kill kills the adapter's process.
-func kill(ctx context.Context, t *testing.T, c *cluster.Cluster) {
+func kill(t *testing.T, c *testcluster.Cluster) {
 	t.Helper()
 	pid := 0
-	if _, err := c.WaitStatus(ctx, "the adapter runs", func(s *api.Status) bool {
+	c.AwaitStatus(t, "the adapter runs", func(s *api.Status) bool {
 		for _, host := range s.Hosts {
 			for _, h := range host.Handlers {
 				if h.State == "running" {
@@ -153,9 +131,7 @@ func kill(ctx context.Context, t *testing.T, c *cluster.Cluster) {
 			}
 		}
 		return pid != 0
-	}); err != nil {
-		t.Fatal(err)
-	}
+	})
 	if err := syscall.Kill(pid, syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
@@ -176,21 +152,7 @@ func visible(t *testing.T, dir string) (names []string) {
 	return names
 }
 
-func arrived(ctx context.Context, t *testing.T, dir string, n int) {
+func arrived(t *testing.T, dir string, n int) {
 	t.Helper()
-	until(ctx, t, fmt.Sprintf("%d files have arrived", n), func() bool { return len(visible(t, dir)) >= n })
-}
-
-// until waits for a condition.
-func until(ctx context.Context, t *testing.T, what string, is func() bool) {
-	t.Helper()
-	tick := time.NewTicker(10 * time.Millisecond)
-	defer tick.Stop()
-	for !is() {
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			t.Fatalf("waiting until %s: %v", what, ctx.Err())
-		}
-	}
+	await.Until(t, fmt.Sprintf("%d files have arrived", n), func() bool { return len(visible(t, dir)) >= n })
 }

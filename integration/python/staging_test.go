@@ -10,6 +10,7 @@ import (
 )
 
 func TestStagingExamplePassesKit(t *testing.T) {
+	t.Parallel()
 	dir := sdk(t)
 	path := filepath.Join(t.TempDir(), "fairlead-adapter-dropfolder")
 	python(t, dir, "-m", "fairlead_sdk", "examples/dropfolder.py", "-o", path)

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -32,7 +33,7 @@ func startMixedCluster(t *testing.T, w *wine) (map[string]*exec.Cmd, *api.Client
 	t.Helper()
 	ports := map[string]int{"lin": takePorts(t), "win1": takePorts(t), "win2": takePorts(t)}
 	adapters := t.TempDir() // with all adapters, the node starts more slowly
-	must(t, os.Symlink(filepath.Join(binDir(t), "adapters", "fairlead-adapter-file"), filepath.Join(adapters, "fairlead-adapter-file")))
+	must(t, os.Symlink(filepath.Join(testcluster.BinDir(t), "adapters", "fairlead-adapter-file"), filepath.Join(adapters, "fairlead-adapter-file")))
 	nodes := map[string]*exec.Cmd{}
 	for name, port := range ports {
 		text := fmt.Sprintf("node: {name: %[1]s, data_dir: %[1]s}\nlisten: {socket: %[1]s/s, %[2]s}\n"+
@@ -40,9 +41,9 @@ func startMixedCluster(t *testing.T, w *wine) (map[string]*exec.Cmd, *api.Client
 		must(t, os.WriteFile(filepath.Join(w.drive, name+".yaml"), []byte(text), 0o644))
 		cmd := w.command(t, "wine", `C:\fairlead\fairlead.exe`, "run", "-c", name+".yaml")
 		if name == "lin" {
-			cmd = w.command(t, filepath.Join(binDir(t), "fairlead"), "run", "--no-guardian", "-c", name+".yaml", "--node.adapter-dirs", adapters)
+			cmd = w.command(t, filepath.Join(testcluster.BinDir(t), "fairlead"), "run", "--no-guardian", "-c", name+".yaml", "--node.adapter-dirs", adapters)
 		}
-		logOnFailure(t, logTo(t, cmd))
+		testcluster.LogOnFailure(t, logTo(t, cmd))
 		must(t, cmd.Start())
 		t.Cleanup(func() {
 			cmd.Process.Kill()

@@ -1,7 +1,6 @@
 package windows
 
 import (
-	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -21,14 +20,6 @@ func must(t *testing.T, err error) {
 	if err != nil {
 		t.Fatal(err)
 	}
-}
-
-// binDir returns the directory with the programs for this operating system.
-func binDir(t *testing.T) string {
-	t.Helper()
-	dir, err := filepath.Abs(cmp.Or(os.Getenv("FAIRLEAD_BIN"), "../../bin"))
-	must(t, err)
-	return dir
 }
 
 // takePorts reserves three consecutive ports and returns the first.
@@ -80,15 +71,5 @@ func awaitEmpty(t *testing.T, dir string) {
 			return fmt.Errorf("%s still has %d files", dir, len(left))
 		}
 		return err
-	})
-}
-
-// logOnFailure prints a log file if the test fails.
-func logOnFailure(t *testing.T, path string) {
-	t.Cleanup(func() {
-		if t.Failed() {
-			text, _ := os.ReadFile(path)
-			t.Logf("%s:\n%s", path, text)
-		}
 	})
 }

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/windows/svc/mgr"
 
 	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
 )
 
 // servicePort returns three free ports. Under Wine, the Linux test reserves them.
@@ -29,7 +30,7 @@ func servicePort(t *testing.T) int {
 func installService(t *testing.T, dir string, port int) *mgr.Service {
 	t.Helper()
 	for _, program := range []string{"fairlead.exe", `adapters\fairlead-adapter-file.exe`} {
-		copyFile(t, filepath.Join(binDir(t), program), filepath.Join(dir, program))
+		copyFile(t, filepath.Join(testcluster.BinDir(t), program), filepath.Join(dir, program))
 	}
 	installParent(t, filepath.Join(dir, "adapters"))
 	nodeFile := filepath.Join(dir, "node.yaml")
@@ -64,7 +65,7 @@ func TestServiceMovesFilesAndRecovers(t *testing.T) {
 	must(t, os.Mkdir(in, 0o755))
 	port := servicePort(t)
 	service, client := installService(t, dir, port), dial(t, port)
-	logOnFailure(t, log)
+	testcluster.LogOnFailure(t, log)
 	await.Success(t, timeout, func() error { return service.Start() }) // Wine may still be starting its own services
 	deploy(t, client, `
 hosts: {h: {clustered: true}}
