@@ -54,7 +54,7 @@ func startLocation(t *testing.T, extra props) *location {
 	maps.Copy(all, extra)
 	a, opened := adapterWithSource()
 	l.Handler = adaptertest.Start(t, a, adaptertest.Endpoint{Name: "in", Receive: true, Properties: all})
-	await.Until(t, "the location runs", (<-opened).intake.Accepting)
+	await.Until(t, "the location runs", await.Receive(t, "the source to open", opened).intake.Accepting)
 	return l
 }
 

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"context"
 	"net"
 	"os"
 	"os/exec"
@@ -9,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/fairlead-io/fairlead/internal/await"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -23,7 +25,9 @@ func python(t *testing.T, args ...string) *exec.Cmd {
 	if err := exec.Command(interpreter, "-c", "import hl7").Run(); err != nil {
 		t.Skipf("%s has no hl7 (Debian: python3-hl7; `make servers` installs it): %v", interpreter, err)
 	}
-	cmd := exec.CommandContext(t.Context(), interpreter, args...)
+	ctx, cancel := context.WithTimeout(t.Context(), await.Limit)
+	t.Cleanup(cancel)
+	cmd := exec.CommandContext(ctx, interpreter, args...)
 	cmd.Stderr = t.Output()
 	return cmd
 }

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/fairlead-io/fairlead/internal/await"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
@@ -74,14 +75,15 @@ func TestTimeoutClosesTheConnectionWithoutResending(t *testing.T) {
 		_, err := p.next()
 		after <- err
 	}), props{"timeout": "200ms"})
-	err := send(adt("1", ""))
-	for sdk.IsDisconnected(err) { // on a busy machine, connecting can take as long
+	var err error
+	await.Until(t, "the port connects", func() bool { // on a busy machine, that can exceed the timeout
 		err = send(adt("1", ""))
-	}
+		return !sdk.IsDisconnected(err)
+	})
 	if !inDoubt(err) {
 		t.Fatalf("got %v; want doubt", err)
 	}
-	if err := <-after; !errors.Is(err, io.EOF) {
+	if err := await.Receive(t, "the receiver's next read", after); !errors.Is(err, io.EOF) {
 		t.Errorf("the receiver read on with %v; want EOF", err)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/await"
 	"github.com/fairlead-io/fairlead/internal/certificates"
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -176,7 +177,7 @@ func TestClientCertificates(t *testing.T) {
 		go func() { done <- send(adt("2", modes)) }()
 		r := l.NextRequest("in")
 		l.Answer(r, sdk.Answer{Outcome: sdk.Accepted})
-		if check(t, <-done); r.Context["mllp.client"] != "CN=ward" {
+		if check(t, await.Receive(t, "the call to return", done)); r.Context["mllp.client"] != "CN=ward" {
 			t.Errorf("properties are %v", r.Context)
 		}
 	}

@@ -1,7 +1,10 @@
 package main
 
 import (
+	"context"
+	"errors"
 	"testing"
+	"time"
 
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -18,6 +21,7 @@ func rejected(condition, text string) *described {
 // A message that the broker refuses is never in doubt: the port waits, or the message is
 // suspended. The port resumes once the broker accepts messages again.
 func TestRefusedMessageIsNotInDoubt(t *testing.T) {
+	t.Parallel()
 	full := refusal("amqp:resource-limit-exceeded", "no room")
 	for name, c := range map[string]struct {
 		script  func(b *sessionBroker)
@@ -41,7 +45,11 @@ func TestRefusedMessageIsNotInDoubt(t *testing.T) {
 			t.Parallel()
 			b := newSessionBroker(t)
 			c.script(b)
-			s, err := openSink(t.Context(), decode[sendProperties](t, b.properties(map[string]any{"timeout": "500ms"})), quiet)
+			timeout := waitTimeout
+			if b.credit == 0 || b.window == 0 { // only these sends end by timing out
+				timeout = 500 * time.Millisecond
+			}
+			s, err := openSink(t.Context(), decode[sendProperties](t, b.properties(map[string]any{"timeout": timeout.String()})), quiet)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -54,9 +62,16 @@ func TestRefusedMessageIsNotInDoubt(t *testing.T) {
 				t.Errorf("the queue has %d messages", n)
 			}
 			b.acceptAll()
-			waitFor(t, "the port to send again", func() bool { return s.Send(t.Context(), message(newID(t), "taken")) == nil })
-			if n := b.left(); n != 1 {
-				t.Errorf("the queue has %d messages, want 1", n)
+			unconfirmed := 0 // sends whose confirmation missed the short timeout
+			waitFor(t, "the port to send again", func() bool {
+				err := s.Send(t.Context(), message(newID(t), "taken"))
+				if errors.Is(err, context.DeadlineExceeded) && !sdk.IsDisconnected(err) {
+					unconfirmed++
+				}
+				return err == nil
+			})
+			if n := b.left(); n < 1 || n > 1+unconfirmed {
+				t.Errorf("the queue has %d messages, want 1 and at most %d unconfirmed ones", n, unconfirmed)
 			}
 		})
 	}
@@ -64,6 +79,7 @@ func TestRefusedMessageIsNotInDoubt(t *testing.T) {
 
 // A link that the broker detached while idle must not cost the next message an attempt.
 func TestDetachedIdleLinkIsDisconnected(t *testing.T) {
+	t.Parallel()
 	b := newSessionBroker(t)
 	s, err := openSink(t.Context(), decode[sendProperties](t, b.properties(nil)), quiet)
 	if err != nil {

@@ -12,6 +12,7 @@ import (
 )
 
 func TestInactiveThresholdIsRemoved(t *testing.T) {
+	t.Parallel()
 	b := newBroker(t, natsd.Config{})
 	stream := b.stream(t, jetstream.StreamConfig{})
 	made, err := stream.CreateConsumer(t.Context(), jetstream.ConsumerConfig{Durable: "fairlead", InactiveThreshold: time.Hour, MaxAckPending: 7})
@@ -30,6 +31,7 @@ func TestInactiveThresholdIsRemoved(t *testing.T) {
 }
 
 func TestStreamWithInactiveThresholdIsRejected(t *testing.T) {
+	t.Parallel()
 	limits := jetstream.StreamConsumerLimits{InactiveThreshold: time.Hour}
 	for name, exists := range map[string]bool{"new": false, "existing": true} {
 		t.Run(name, func(t *testing.T) {
@@ -68,6 +70,7 @@ func TestStreamWithInactiveThresholdIsRejected(t *testing.T) {
 }
 
 func TestMemoryConsumerOnFileStreamIsRejected(t *testing.T) {
+	t.Parallel()
 	for _, storage := range []jetstream.StorageType{jetstream.FileStorage, jetstream.MemoryStorage} {
 		t.Run(storage.String(), func(t *testing.T) {
 			b := newBroker(t, natsd.Config{})
@@ -96,6 +99,7 @@ func TestMemoryConsumerOnFileStreamIsRejected(t *testing.T) {
 }
 
 func TestCreateFalseWaitsForConsumer(t *testing.T) {
+	t.Parallel()
 	b := newBroker(t, natsd.Config{})
 	stream := b.stream(t, jetstream.StreamConfig{})
 	b.put(t, "orders.a", "delivered long ago")

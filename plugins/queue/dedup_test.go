@@ -11,6 +11,7 @@ import (
 )
 
 func TestRedeliveryOfHeldMessageIsDropped(t *testing.T) {
+	t.Parallel()
 	const n = 4
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})

@@ -25,6 +25,7 @@ func problemOf(found *adapterpb.Examination) string {
 }
 
 func TestExamineDetectsLossySettings(t *testing.T) {
+	t.Parallel()
 	b := newBroker(t, natsd.Config{})
 	port := map[string]any{"broker": b.s.URL(), "stream": "ORDERS", "subject": "orders.in", "timeout": "5s"}
 	location := map[string]any{"broker": b.s.URL(), "stream": "ORDERS", "consumer": "fairlead", "timeout": "5s"}
@@ -92,6 +93,7 @@ func TestExamineDetectsLossySettings(t *testing.T) {
 }
 
 func TestLocationRejectsMemoryStream(t *testing.T) {
+	t.Parallel()
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{Storage: jetstream.MemoryStorage})
 	r := receive(t, b.s.URL(), nil)
@@ -109,6 +111,7 @@ func TestLocationRejectsMemoryStream(t *testing.T) {
 }
 
 func TestLossyKafkaTopicsAreRejected(t *testing.T) {
+	t.Parallel()
 	k := newKafka(t, 1, "good")
 	if err := k.CreateTopic("compacted", 1, map[string]string{"cleanup.policy": "compact"}); err != nil {
 		t.Fatal(err)

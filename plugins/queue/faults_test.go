@@ -14,6 +14,7 @@ import (
 )
 
 func TestBrokerRestartCausesNoLossOrDuplicates(t *testing.T) {
+	t.Parallel()
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{Storage: jetstream.FileStorage})
 	b.put(t, "orders.a", "in flight")
@@ -47,7 +48,7 @@ func TestUnconfirmedAckFailsAndCanBeRetried(t *testing.T) {
 	b.stream(t, jetstream.StreamConfig{})
 	b.put(t, "orders.a", "x")
 	p := newProxy(t, b.s.Addr())
-	r := receive(t, p.url(), map[string]any{"timeout": "1s"})
+	r := receive(t, p.url(), nil)
 	h := r.next()
 	p.dropReplies.Store(true)
 	if err := h.Settle(t.Context(), sdk.Delivered); err == nil {
@@ -63,6 +64,7 @@ func TestUnconfirmedAckFailsAndCanBeRetried(t *testing.T) {
 }
 
 func TestHeartbeatsPreventRedelivery(t *testing.T) {
+	t.Parallel()
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
 	b.put(t, "orders.a", "slow")
@@ -130,6 +132,7 @@ func TestExhaustedReconnectsFailRun(t *testing.T) {
 }
 
 func TestDrainFinishesInFlightAndRequeuesRest(t *testing.T) {
+	t.Parallel()
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
 	b.put(t, "orders.a", "1")
@@ -156,6 +159,7 @@ func TestDrainFinishesInFlightAndRequeuesRest(t *testing.T) {
 }
 
 func TestAllMessagesSettleDespiteDisconnects(t *testing.T) {
+	t.Parallel()
 	const n = 200
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})

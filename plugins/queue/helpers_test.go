@@ -73,7 +73,7 @@ func (b *broker) start(t testing.TB) {
 		t.Fatal(err)
 	}
 	b.s, b.cfg.Addr = s, s.Addr()
-	b.nc, err = nats.Connect(s.URL(), nats.UserInfo(b.cfg.User, b.cfg.Password), nats.NoReconnect(), b.trust())
+	b.nc, err = nats.Connect(s.URL(), nats.UserInfo(b.cfg.User, b.cfg.Password), nats.NoReconnect(), nats.Timeout(await.Limit), b.trust())
 	if err != nil {
 		t.Fatal(err)
 	}

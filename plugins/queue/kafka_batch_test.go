@@ -76,6 +76,7 @@ func settleAll(t *testing.T, h *adaptertest.Handler, keys map[string]string) {
 }
 
 func TestConsecutiveRecordsAreBatched(t *testing.T) {
+	t.Parallel()
 	k := newKafka(t, 1, "orders")
 	for i := range 4 {
 		k.put(t, &kgo.Record{Topic: "orders", Key: []byte("k"), Value: []byte(strconv.Itoa(i)), Headers: []kgo.RecordHeader{
@@ -102,6 +103,7 @@ func TestConsecutiveRecordsAreBatched(t *testing.T) {
 // A consumer dies holding a partial batch. The next one sees more records and has different
 // settings, or has batching off.
 func TestBatchBoundariesSurviveFailover(t *testing.T) {
+	t.Parallel()
 	for name, next := range map[string]map[string]any{"other settings": {"messages": 10, "wait": "200ms", "separator": ";"}, "no batches": nil} {
 		t.Run(name, func(t *testing.T) {
 			k := newKafka(t, 1, "orders")
@@ -127,6 +129,7 @@ func TestBatchBoundariesSurviveFailover(t *testing.T) {
 // Records that may have been delivered individually before batching was enabled must stay
 // individual.
 func TestRecordsInDoubtStayUnbatched(t *testing.T) {
+	t.Parallel()
 	k := newKafka(t, 1, "orders")
 	k.putTexts(t, 0, "a", "b", "c")
 	h := k.inBatches(t, nil, nil)
@@ -147,6 +150,7 @@ func TestRecordsInDoubtStayUnbatched(t *testing.T) {
 
 // A record that contains the separator cannot be batched. When resumed, it is delivered on its own.
 func TestRecordWithSeparatorIsSuspended(t *testing.T) {
+	t.Parallel()
 	k := newKafka(t, 1, "orders")
 	k.putTexts(t, 0, "a", "b\nc", "d")
 	h := k.inBatches(t, map[string]any{"wait": "200ms"}, nil)
@@ -171,6 +175,7 @@ func TestRecordWithSeparatorIsSuspended(t *testing.T) {
 }
 
 func TestSuspendedBatchCanBeRecalled(t *testing.T) {
+	t.Parallel()
 	k := newKafka(t, 1, "orders")
 	k.putTexts(t, 0, "a", "b", "c")
 	h := k.inBatches(t, map[string]any{"messages": 2, "wait": "200ms"}, nil)
@@ -243,6 +248,7 @@ func TestBatchesSurviveRebalances(t *testing.T) {
 
 // Neither the records of aborted transactions nor transaction markers become messages.
 func TestAbortedRecordsAreNotReceived(t *testing.T) {
+	t.Parallel()
 	k := newKafka(t, 1, "orders")
 	c := k.client(t, kgo.TransactionalID("test"))
 	defer c.Close()

@@ -72,6 +72,7 @@ func valuesOf(records []*kgo.Record) string {
 }
 
 func TestSplitSendsSeveralRecords(t *testing.T) {
+	t.Parallel()
 	k := newKafka(t, 4, "orders")
 	s := k.splitter(t, nil)
 	m := message(uuid.NewString(), "a\nb\n\nc\n")
@@ -132,7 +133,7 @@ func TestMessagesShareTransactions(t *testing.T) {
 func TestFailedTransactionLeavesNoRecords(t *testing.T) {
 	t.Parallel()
 	k := newKafka(t, 1, "orders")
-	s := k.splitter(t, map[string]any{"timeout": "3s"})
+	s := k.splitter(t, nil)
 	produced := 0
 	k.ControlKey(int16(kmsg.Produce), func(r kmsg.Request) (kmsg.Response, error, bool) {
 		k.KeepControl()
@@ -177,7 +178,7 @@ func TestFailedTransactionLeavesNoRecords(t *testing.T) {
 func TestUnconfirmedCommitIsInDoubt(t *testing.T) {
 	t.Parallel()
 	k := newKafka(t, 1, "orders")
-	s := k.splitter(t, map[string]any{"timeout": "1s"})
+	s := k.splitter(t, nil)
 	k.ControlKey(int16(kmsg.EndTxn), func(kmsg.Request) (kmsg.Response, error, bool) {
 		k.KeepControl()
 		k.SleepControl(func() { <-t.Context().Done() })
@@ -207,6 +208,7 @@ func (k *kafkaBroker) probe(t *testing.T, epoch uint64, more map[string]any, m *
 }
 
 func TestKafkaProbe(t *testing.T) {
+	t.Parallel()
 	k := newKafka(t, 3, "orders")
 	split := map[string]any{"split": map[string]any{}}
 	for name, c := range map[string]struct {
@@ -266,6 +268,7 @@ func (k *kafkaBroker) deleteAll(t *testing.T) {
 // An owner dies before committing a transaction. The next owner aborts it and knows that the
 // message did not arrive.
 func TestNextOwnerAbortsOpenTransaction(t *testing.T) {
+	t.Parallel()
 	k := newKafka(t, 1, "orders")
 	c := k.client(t, kgo.TransactionalID("fairlead--test"))
 	if err := c.BeginTransaction(); err != nil {

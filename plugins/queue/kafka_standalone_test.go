@@ -42,6 +42,7 @@ func placesOf(items []adaptertest.Item) []string {
 
 // Offsets are stored under the group's name, so another node continues where the first stopped.
 func TestStandalonePartitionsUseGroupOffsets(t *testing.T) {
+	t.Parallel()
 	k := newKafka(t, 4, "orders")
 	k.putEverywhere(t, 4)
 	h := k.alone(t, map[string]any{"partitions": []int{0, 3}})
@@ -103,6 +104,7 @@ func TestStandaloneSurvivesOutageAndCoordinatorMove(t *testing.T) {
 }
 
 func TestUnreadablePartitionsAreRejected(t *testing.T) {
+	t.Parallel()
 	k := newKafka(t, 2, "orders")
 	if got := k.alone(t, map[string]any{"partitions": []int{2}}).WaitBackingOff("in"); !strings.Contains(got, "has no partition 2") {
 		t.Errorf("nonexistent partition: %q", got)
@@ -114,7 +116,5 @@ func TestUnreadablePartitionsAreRejected(t *testing.T) {
 	for _, item := range h.WaitItems("in", 2) {
 		_ = h.Settle("in", item.Key, sdk.Delivered)
 	}
-	if got := h.WaitBackingOff("in"); !strings.Contains(got, "has active members") {
-		t.Errorf("a group with members: %q", got)
-	}
+	waitAlert(t, h, "has active members") // a timeout may be reported first
 }

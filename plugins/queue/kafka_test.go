@@ -247,7 +247,7 @@ func TestKafkaCommitsOnlySettledPrefix(t *testing.T) {
 		k.put(t, &kgo.Record{Topic: "orders", Value: []byte(fmt.Sprint(i))})
 	}
 	h := adaptertest.Start(t, adapter(), adaptertest.Endpoint{
-		Name: "in", Receive: true, Properties: k.properties(map[string]any{"consumer": "g", "timeout": "2s"}),
+		Name: "in", Receive: true, Properties: k.properties(map[string]any{"consumer": "g"}),
 	})
 	items := h.WaitItems("in", 3)
 	slices.SortFunc(items, func(a, b adaptertest.Item) int { return strings.Compare(a.Key, b.Key) })
@@ -286,6 +286,7 @@ func TestKafkaCommitsOnlySettledPrefix(t *testing.T) {
 }
 
 func TestKafkaRejectsOversizedMessageAndMissingTopic(t *testing.T) {
+	t.Parallel()
 	k := newKafka(t, 1, "orders")
 	open := func(more map[string]any) sdk.Sink {
 		s, err := openSink(t.Context(), decode[sendProperties](t, k.properties(more)), quiet)

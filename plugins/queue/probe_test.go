@@ -30,6 +30,7 @@ func send(t *testing.T, s *streamSink, m *sdk.Message) {
 }
 
 func TestProbeRecentMessageReliesOnDeduplication(t *testing.T) {
+	t.Parallel()
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
 	s := newSink(t, b.s.URL(), nil)
@@ -67,6 +68,7 @@ func outgrow(t *testing.T, id string, window time.Duration) {
 }
 
 func TestProbeOldMessageScansStream(t *testing.T) {
+	t.Parallel()
 	const window = 100 * time.Millisecond
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{Duplicates: window})
@@ -97,6 +99,7 @@ func TestProbeOldMessageScansStream(t *testing.T) {
 }
 
 func TestProbeIsUnknownAfterDeletions(t *testing.T) {
+	t.Parallel()
 	b := newBroker(t, natsd.Config{})
 	stream := b.stream(t, jetstream.StreamConfig{})
 	s := newSink(t, b.s.URL(), nil)
@@ -149,6 +152,7 @@ func TestProbeIsUnknownAfterDeletions(t *testing.T) {
 }
 
 func TestProbeMissingStreamIsAnError(t *testing.T) {
+	t.Parallel()
 	b := newBroker(t, natsd.Config{})
 	s := newSink(t, b.s.URL(), map[string]any{"create": true})
 	if got, err := s.Probe(t.Context(), message(newID(t), "x")); !sdk.IsDisconnected(err) {

@@ -47,6 +47,7 @@ func TestPrefetchFollowsMaxInFlight(t *testing.T) {
 }
 
 func TestEachMessageIsDeliveredOnce(t *testing.T) {
+	t.Parallel()
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
 	const n = 500
@@ -70,6 +71,7 @@ func TestEachMessageIsDeliveredOnce(t *testing.T) {
 }
 
 func TestConsumerRequestLimitsAreRespected(t *testing.T) {
+	t.Parallel()
 	b := newBroker(t, natsd.Config{})
 	s := b.stream(t, jetstream.StreamConfig{})
 	_, err := s.CreateConsumer(t.Context(), jetstream.ConsumerConfig{
@@ -89,6 +91,7 @@ func TestConsumerRequestLimitsAreRespected(t *testing.T) {
 
 // Pull requests are reissued when they expire without a message.
 func TestReceivesAfterIdlePeriod(t *testing.T) {
+	t.Parallel()
 	b := newBroker(t, natsd.Config{})
 	s := b.stream(t, jetstream.StreamConfig{})
 	_, err := s.CreateConsumer(t.Context(), jetstream.ConsumerConfig{Durable: "fairlead", MaxRequestExpires: 100 * time.Millisecond})
@@ -126,6 +129,7 @@ func TestLargeMessagesAreAllDelivered(t *testing.T) {
 }
 
 func TestMessagesInTransitAreRequeuedOnStop(t *testing.T) {
+	t.Parallel()
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
 	for i := range 50 {
@@ -159,6 +163,7 @@ func TestMessagesInTransitAreRequeuedOnStop(t *testing.T) {
 }
 
 func TestResumeWhileEarlierDeliveriesAreInFlight(t *testing.T) {
+	t.Parallel()
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
 	b.put(t, "orders.a", "long")
@@ -184,6 +189,7 @@ func TestResumeWhileEarlierDeliveriesAreInFlight(t *testing.T) {
 }
 
 func TestOrderedSourceHasOneMessageInFlight(t *testing.T) {
+	t.Parallel()
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
 	for i := range 5 {
@@ -209,6 +215,7 @@ func TestOrderedSourceHasOneMessageInFlight(t *testing.T) {
 }
 
 func TestOrderedSourceRejectsConcurrentConsumer(t *testing.T) {
+	t.Parallel()
 	for _, pending := range []int{0, 2, -1} {
 		b := newBroker(t, natsd.Config{})
 		s := b.stream(t, jetstream.StreamConfig{})

@@ -3,6 +3,7 @@ package main
 import (
 	"testing"
 
+	"github.com/fairlead-io/fairlead/internal/await"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -16,6 +17,7 @@ func newRabbit3(t *testing.T) *sessionBroker {
 
 // Messages in flight to a broker that stops reading are not in doubt, and arrive once.
 func TestSendWaitsForBlockedRabbit3(t *testing.T) {
+	t.Parallel()
 	b := newRabbit3(t)
 	s, err := openSink(t.Context(), decode[sendProperties](t, b.properties(map[string]any{"timeout": "500ms", "allow_loss": true})), quiet)
 	if err != nil {
@@ -48,9 +50,7 @@ func TestPortReplacesUnresponsiveConnection(t *testing.T) {
 		}
 		return err
 	}
-	if err := send(); err != nil {
-		t.Fatal(err)
-	}
+	await.Success(t, await.Limit, send) // connecting may exceed the short timeout
 	b.mu.Lock()
 	for _, c := range b.conns {
 		c.neverEnds = true

@@ -49,9 +49,6 @@ func (r *rabbit) reader(t *testing.T, scheme, queue string) *adaptertest.Handler
 // proton runs a command of testdata/proton_client.py.
 func (r *rabbit) proton(t *testing.T, queue, command string) string {
 	t.Helper()
-	if r.version == 3 {
-		t.Skip("RabbitMQ's AMQP 1.0 plugin alters messages")
-	}
 	out, err := exec.CommandContext(t.Context(), "/usr/bin/python3", "testdata/proton_client.py", r.s.Address(0), queue, command).CombinedOutput()
 	if strings.Contains(string(out), "No module named 'proton'") {
 		t.Skip("needs python3-qpid-proton: run integration/servers/install proton")
@@ -150,9 +147,6 @@ func (r *rabbit) bridges10(t *testing.T) {
 // bridgesProtocols forwards a dead-lettered AMQP 0-9-1 message over AMQP 1.0, which allows no
 // tables in application properties.
 func (r *rabbit) bridgesProtocols(t *testing.T) {
-	if r.version == 3 {
-		t.Skip("RabbitMQ's AMQP 1.0 plugin alters messages")
-	}
 	in, out := r.queue(t, nil), r.queue(t, nil)
 	sample := sample091()
 	sample.Expiration = "1"
@@ -221,9 +215,6 @@ func (r *rabbit) reportsUndecodable(t *testing.T) {
 
 // doesNotRouteByCC suspends and forwards a message that reached its queue through a CC header.
 func (r *rabbit) doesNotRouteByCC(t *testing.T, scheme string) {
-	if !r.isNative(scheme) {
-		t.Skip("RabbitMQ's AMQP 1.0 plugin drops the header")
-	}
 	audit, in, out, dead := r.queue(t, nil), r.queue(t, nil), r.queue(t, nil), r.queue(t, nil)
 	r.put(t, audit, amqp.Publishing{MessageId: "1", Headers: amqp.Table{"CC": []any{in, audit}}, Body: []byte("x")})
 	h := r.location(t, scheme, map[string]any{"queue": in, "dead_letter_queue": dead})

@@ -14,6 +14,7 @@ import (
 	"github.com/google/uuid"
 	amqp "github.com/rabbitmq/amqp091-go"
 
+	"github.com/fairlead-io/fairlead/internal/await"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
@@ -411,7 +412,7 @@ func (r *rabbit) blocks(t *testing.T, scheme string) {
 		r.putAs(t, scheme, in, fmt.Sprint(i), "n", "1", []byte("x"))
 		r.putAs(t, scheme, other, fmt.Sprint(i), "n", "1", []byte("x"))
 	}
-	h := r.location(t, scheme, map[string]any{"queue": in, "dead_letter_queue": dead, "timeout": "1s"})
+	h := r.location(t, scheme, map[string]any{"queue": in, "dead_letter_queue": dead})
 	h.WaitItems("in", 3)
 	free := r.alarm(t)
 	defer free()
@@ -420,7 +421,7 @@ func (r *rabbit) blocks(t *testing.T, scheme string) {
 		sent.awaitRefusal()
 	}
 	// A node that takes over during the alarm must be able to drain the queue.
-	late := r.location(t, scheme, map[string]any{"queue": other, "dead_letter_queue": dead, "timeout": "1s"})
+	late := r.location(t, scheme, map[string]any{"queue": other, "dead_letter_queue": dead})
 	late.WaitItems("in", 3)
 	for i := range 3 {
 		key := fmt.Sprint("id:", i)
@@ -531,13 +532,13 @@ func (r *rabbit) requeuesWhenPaused(t *testing.T, scheme string) {
 		})
 	}()
 	for range 4 {
-		<-heldCh
+		await.Receive(t, "a delivery", heldCh)
 	}
 	if left := len(r.messages(t, queue)); left != 6 {
 		t.Errorf("%d messages are left for others, want 6: prefetch is 4", left)
 	}
 	cancel()
-	if err := <-endCh; err != nil {
+	if err := await.Receive(t, "Run to return", endCh); err != nil {
 		t.Errorf("Run: %v", err)
 	}
 	if err := src.Close(); err != nil {

@@ -87,9 +87,6 @@ func (r *rabbit) retriesWithoutRequeue(t *testing.T, scheme string) {
 // delivery limit, which RabbitMQ 4 sets by default. Each search also passes the dead letter
 // ahead of it.
 func (r *rabbit) keepsDeadLettersThroughSearches(t *testing.T, scheme string) {
-	if !r.isNative(scheme) {
-		t.Skip("RabbitMQ's AMQP 1.0 plugin does not report delivery counts")
-	}
 	const limit = 3
 	queue, dead := r.queue(t, nil), r.queue(t, amqp.Table{"x-queue-type": "quorum", "x-delivery-limit": limit})
 	at := map[string]any{"queue": queue, "dead_letter_queue": dead}

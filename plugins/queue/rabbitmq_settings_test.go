@@ -13,9 +13,6 @@ import (
 )
 
 func (r *rabbit) refusesStream(t *testing.T, scheme string) {
-	if !r.isNative(scheme) {
-		t.Skip("RabbitMQ's AMQP 1.0 plugin does not reveal a queue's type")
-	}
 	stream := r.queue(t, amqp.Table{"x-queue-type": "stream", "x-max-length-bytes": 1 << 30})
 	for user, password := range map[string]string{"tester": "secret", r.user(t): "first"} {
 		h := r.location(t, scheme, map[string]any{"queue": stream, "dead_letter_queue": r.queue(t, nil), "user": user, "password": password})
@@ -30,9 +27,6 @@ func (r *rabbit) refusesStream(t *testing.T, scheme string) {
 
 // warnsOfDiscards checks the arguments that make a queue discard messages, on both sides.
 func (r *rabbit) warnsOfDiscards(t *testing.T, scheme string) {
-	if !r.isNative(scheme) {
-		t.Skip("RabbitMQ's AMQP 1.0 plugin does not reveal a queue's arguments")
-	}
 	dead := r.queue(t, nil)
 	for _, c := range []struct {
 		arguments amqp.Table
@@ -68,9 +62,6 @@ func (r *rabbit) warnsOfDiscards(t *testing.T, scheme string) {
 // waitsForPermission sends concurrently without the write permission. No message may be in doubt
 // or use up an attempt.
 func (r *rabbit) waitsForPermission(t *testing.T, scheme string) {
-	if !r.isNative(scheme) {
-		t.Skip("RabbitMQ's AMQP 1.0 plugin drops the connection without a reason")
-	}
 	user, queue := r.user(t), r.queue(t, nil)
 	r.allowWrites(t, user, "^$")
 	s := r.sender(t, scheme, map[string]any{"queue": queue, "user": user, "password": "first", "timeout": "20s"})
@@ -89,9 +80,6 @@ func (r *rabbit) waitsForPermission(t *testing.T, scheme string) {
 
 // reportsConsumerTimeout lets the broker close the channel of a consumer that holds a message.
 func (r *rabbit) reportsConsumerTimeout(t *testing.T) {
-	if r.version == 3 {
-		t.Skip("version 3.10 has no consumer timeout per queue")
-	}
 	queue := r.queue(t, amqp.Table{"x-consumer-timeout": 1})
 	r.put(t, queue, amqp.Publishing{MessageId: "1", Body: []byte("x")})
 	h := r.reader(t, "amqp", queue)

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	amqp10 "github.com/Azure/go-amqp"
 	"github.com/google/uuid"
@@ -144,13 +145,23 @@ func testRabbitMQ(t *testing.T, version int) {
 	r := &rabbit{s: servers.Start(t, "rabbitmq", "START_TIMEOUT=300", fmt.Sprint("RABBITMQ=", version)), version: version}
 	t.Cleanup(func() { r.s.Kill(t) }) // faster than a shutdown
 	r.connect(t)
-	t.Cleanup(func() { r.conn.Close() })
+	t.Cleanup(func() { r.conn.CloseDeadline(time.Now().Add(waitTimeout)) })
+	// Most calls of the test's AMQP clients take no deadline, but they end with their connection.
+	const phaseTimeout = 6 * time.Minute
+	watchdog := time.AfterFunc(phaseTimeout, func() {
+		t.Errorf("still running after %v; killing the broker to end the calls that wait for it", phaseTimeout)
+		r.s.Kill(t)
+	})
+	defer watchdog.Stop()
 	for _, scheme := range amqpSchemes {
 		t.Run(scheme+" receives", func(t *testing.T) { r.receives(t, scheme) })
 		t.Run(scheme+" sends", func(t *testing.T) { r.sends(t, scheme) })
 	}
+	watchdog.Stop() // while other tests run
 	t.Parallel()
+	watchdog.Reset(phaseTimeout)
 	r.runIndependent(t)
+	watchdog.Reset(phaseTimeout)
 	for _, scheme := range amqpSchemes {
 		t.Run(scheme+" refuses messages above the limit", func(t *testing.T) { r.refusesLarge(t, scheme) })
 		t.Run(scheme+" nothing is in doubt while blocked", func(t *testing.T) { r.blocks(t, scheme) })
@@ -182,32 +193,42 @@ func (r *rabbit) runIndependent(t *testing.T) {
 		"requeues held messages when it stops": r.requeuesWhenPaused,
 		"dead-letters suspended messages":      r.deadLettersWithReason,
 		"retries within the delivery limit":    r.retriesWithoutRequeue,
-		"keeps dead letters through searches":  r.keepsDeadLettersThroughSearches,
 		"waits for room in a full queue":       r.waitsForRoom,
 		"waits for its queue to be created":    r.isMissingAtFirst,
 		"waits for room for dead letters":      r.waitsForDeadLetterRoom,
-		"refuses to read a stream":             r.refusesStream,
-		"warns of queues that discard":         r.warnsOfDiscards,
-		"waits for the write permission":       r.waitsForPermission,
-		"does not route by CC":                 r.doesNotRouteByCC,
+	}
+	// The AMQP 1.0 plugin of version 3 cannot pass these.
+	native := map[string]func(*testing.T, string){
+		"keeps dead letters through searches": r.keepsDeadLettersThroughSearches, // it reports no delivery counts
+		"refuses to read a stream":            r.refusesStream,                   // it hides a queue's type
+		"warns of queues that discard":        r.warnsOfDiscards,                 // it hides a queue's arguments
+		"waits for the write permission":      r.waitsForPermission,              // it disconnects without a reason
+		"does not route by CC":                r.doesNotRouteByCC,                // it drops the header
 	}
 	tests := map[string]func(*testing.T){
-		"refuses unroutable messages":    r.refusesUnroutable,
-		"has one active consumer":        r.hasOneActiveConsumer,
-		"handles x-death headers":        r.handlesDeathHeaders,
-		"refuses sessions":               r.refusesSessions,
-		"without a login at every step":  r.losesItsLoginAtEveryStep,
-		"bridges AMQP 0-9-1":             r.bridges091,
-		"bridges between brokers":        r.bridgesBrokers,
-		"bridges AMQP 1.0":               r.bridges10,
-		"bridges between protocols":      r.bridgesProtocols,
-		"reports undecodable messages":   r.reportsUndecodable,
-		"reports why its channel closed": r.reportsConsumerTimeout,
+		"refuses unroutable messages":   r.refusesUnroutable,
+		"has one active consumer":       r.hasOneActiveConsumer,
+		"handles x-death headers":       r.handlesDeathHeaders,
+		"refuses sessions":              r.refusesSessions,
+		"without a login at every step": r.losesItsLoginAtEveryStep,
+		"bridges AMQP 0-9-1":            r.bridges091,
+		"bridges between brokers":       r.bridgesBrokers,
 	}
 	for _, scheme := range amqpSchemes {
 		for name, test := range both {
 			tests[scheme+" "+name] = func(t *testing.T) { test(t, scheme) }
 		}
+		if r.isNative(scheme) {
+			for name, test := range native {
+				tests[scheme+" "+name] = func(t *testing.T) { test(t, scheme) }
+			}
+		}
+	}
+	if r.version > 3 { // 3.10 alters AMQP 1.0 messages, and has no consumer timeout per queue
+		tests["bridges AMQP 1.0"] = r.bridges10
+		tests["bridges between protocols"] = r.bridgesProtocols
+		tests["reports undecodable messages"] = r.reportsUndecodable
+		tests["reports why its channel closed"] = r.reportsConsumerTimeout
 	}
 	const atOnce = 12
 	slots := make(chan struct{}, atOnce)

@@ -54,6 +54,7 @@ func withDeadLetters(t testing.TB, dead jetstream.StreamConfig) *broker {
 var toDeadLetters = map[string]any{"dead_letter_subject": "dead.orders"}
 
 func TestRecallRestoresDeadLetterAndDeletesItOnDelivery(t *testing.T) {
+	t.Parallel()
 	for _, retention := range []jetstream.RetentionPolicy{jetstream.LimitsPolicy, jetstream.WorkQueuePolicy} {
 		t.Run(retention.String(), func(t *testing.T) {
 			b := withDeadLetters(t, jetstream.StreamConfig{Retention: retention})
@@ -106,6 +107,7 @@ func (r *receiver) recallAgain(key string, d sdk.Delivery) sdk.Delivery {
 }
 
 func TestResuspendedDeadLetterIsNotDuplicated(t *testing.T) {
+	t.Parallel()
 	b := withDeadLetters(t, jetstream.StreamConfig{})
 	b.put(t, "orders.a", "bad")
 	r := receive(t, b.s.URL(), toDeadLetters)
@@ -165,6 +167,7 @@ func TestRecallAfterDeadLetterStreamIsRecreated(t *testing.T) {
 }
 
 func TestRecallInAnyOrderWithLimitedIndex(t *testing.T) {
+	t.Parallel()
 	for _, room := range []int{100, 3, 1} {
 		t.Run(fmt.Sprint(room), func(t *testing.T) {
 			b := withDeadLetters(t, jetstream.StreamConfig{})
@@ -200,6 +203,7 @@ func TestRecallInAnyOrderWithLimitedIndex(t *testing.T) {
 }
 
 func TestRecallFromOriginalStream(t *testing.T) {
+	t.Parallel()
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
 	b.put(t, "orders.a", "bad", jetstream.WithMsgID("m-1"))
@@ -234,6 +238,7 @@ func TestRecallFromOriginalStream(t *testing.T) {
 }
 
 func TestRecallErrors(t *testing.T) {
+	t.Parallel()
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
 	r := receive(t, b.s.URL(), nil)
@@ -256,6 +261,7 @@ func TestRecallErrors(t *testing.T) {
 }
 
 func TestUndeletableDeadLetterStays(t *testing.T) {
+	t.Parallel()
 	b := withDeadLetters(t, jetstream.StreamConfig{DenyDelete: true})
 	b.put(t, "orders.a", "bad")
 	r := receive(t, b.s.URL(), toDeadLetters)

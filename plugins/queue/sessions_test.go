@@ -49,6 +49,7 @@ func keysOf(items []adaptertest.Item) string {
 // A session's next message arrives after the previous one is settled, and an idle session is
 // released.
 func TestSessionsKeepTheirOrder(t *testing.T) {
+	t.Parallel()
 	b := newSessionBroker(t)
 	b.putSession("a", 3)
 	b.putSession("b", 2)
@@ -79,6 +80,7 @@ func TestSessionsKeepTheirOrder(t *testing.T) {
 // When the lock is lost, the message in flight is redelivered under the same key, before the
 // session's next message.
 func TestLostSessionLockRedeliversMessage(t *testing.T) {
+	t.Parallel()
 	b := newSessionBroker(t)
 	b.putSession("a", 2)
 	h := b.location(t, 1)
@@ -107,6 +109,7 @@ func TestSessionLockIsRenewed(t *testing.T) {
 }
 
 func TestTwoNodesHaveDifferentSessions(t *testing.T) {
+	t.Parallel()
 	b := newSessionBroker(t)
 	b.putSession("a", 2)
 	b.putSession("b", 2)
@@ -129,6 +132,7 @@ func TestTwoNodesHaveDifferentSessions(t *testing.T) {
 // Session fields work in both directions. They come from the message's context or the port's
 // group_id.
 func TestMessagesCarryTheirSession(t *testing.T) {
+	t.Parallel()
 	b := newSessionBroker(t)
 	for _, more := range []map[string]any{nil, {"group_id": "{{ftp.directory}}"}} {
 		s, err := openSink(t.Context(), decode[sendProperties](t, b.properties(more)), quiet)
@@ -159,6 +163,7 @@ func TestMessagesCarryTheirSession(t *testing.T) {
 
 // A broker without session support ignores the filter and would interleave messages.
 func TestQueuesWithoutSessionsAreRefused(t *testing.T) {
+	t.Parallel()
 	b := newSessionBroker(t)
 	examine := func(more map[string]any) string {
 		more["allow_loss"] = true

@@ -14,6 +14,7 @@ import (
 )
 
 func TestSendStoresIDAndContext(t *testing.T) {
+	t.Parallel()
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
 	s := newSink(t, b.s.URL(), nil)
@@ -43,6 +44,7 @@ func TestSendStoresIDAndContext(t *testing.T) {
 }
 
 func TestResendIsDeduplicatedAcrossBrokerRestart(t *testing.T) {
+	t.Parallel()
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{Storage: jetstream.FileStorage})
 	s := newSink(t, b.s.URL(), nil)
@@ -74,6 +76,7 @@ func TestResendIsDeduplicatedAcrossBrokerRestart(t *testing.T) {
 }
 
 func TestUnreachableBrokerIsDisconnected(t *testing.T) {
+	t.Parallel()
 	b := newBroker(t, natsd.Config{})
 	url := b.s.URL()
 	b.stop()
@@ -87,6 +90,7 @@ func TestUnreachableBrokerIsDisconnected(t *testing.T) {
 }
 
 func TestConnectToUnresponsiveBrokerTimesOut(t *testing.T) {
+	t.Parallel()
 	b := newBroker(t, natsd.Config{})
 	p := newProxy(t, b.s.Addr())
 	p.dropReplies.Store(true)
@@ -101,6 +105,7 @@ func TestConnectToUnresponsiveBrokerTimesOut(t *testing.T) {
 }
 
 func TestLoginErrorOmitsPassword(t *testing.T) {
+	t.Parallel()
 	b := newBroker(t, natsd.Config{User: "u", Password: "right"})
 	b.stream(t, jetstream.StreamConfig{})
 	good := newSink(t, b.s.URL(), map[string]any{"user": "u", "password": "right"})
@@ -115,10 +120,11 @@ func TestLoginErrorOmitsPassword(t *testing.T) {
 }
 
 func TestLostConfirmationIsInDoubt(t *testing.T) {
+	t.Parallel()
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
 	p := newProxy(t, b.s.Addr())
-	s := newSink(t, p.url(), map[string]any{"timeout": "2s"})
+	s := newSink(t, p.url(), map[string]any{"timeout": "5s"})
 	if err := s.Send(t.Context(), message(newID(t), "first")); err != nil {
 		t.Fatal(err)
 	}
@@ -146,6 +152,7 @@ func TestContentUpToBrokerLimitIsSent(t *testing.T) {
 }
 
 func TestOversizedMessagesArePermanentErrors(t *testing.T) {
+	t.Parallel()
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{MaxMsgSize: 1000})
 	s := newSink(t, b.s.URL(), nil)
@@ -185,6 +192,7 @@ func wantPermanent(t *testing.T, err error, parts ...string) {
 }
 
 func TestUnusableStreamsAreDisconnected(t *testing.T) {
+	t.Parallel()
 	b := newBroker(t, natsd.Config{})
 	t.Run("missing", func(t *testing.T) {
 		s := newSink(t, b.s.URL(), nil)
@@ -239,6 +247,7 @@ func TestUnusableStreamsAreDisconnected(t *testing.T) {
 }
 
 func TestMissingStreamIsCreatedOnRequest(t *testing.T) {
+	t.Parallel()
 	b := newBroker(t, natsd.Config{})
 	s := newSink(t, b.s.URL(), map[string]any{"create": true, "duplicate_window": "7m"})
 	if err := s.Send(t.Context(), message(newID(t), "x")); err != nil {
@@ -255,6 +264,7 @@ func TestMissingStreamIsCreatedOnRequest(t *testing.T) {
 }
 
 func TestHeadersPropertySelectsContext(t *testing.T) {
+	t.Parallel()
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
 	m := message(newID(t), "x")

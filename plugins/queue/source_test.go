@@ -141,6 +141,7 @@ func (r *receiver) ended() error {
 }
 
 func TestReceivedMessageIsAcknowledgedOnlyWhenDelivered(t *testing.T) {
+	t.Parallel()
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
 	msg := &nats.Msg{Subject: "orders.a", Data: []byte("hello"), Header: nats.Header{
@@ -183,6 +184,7 @@ func TestReceivedMessageIsAcknowledgedOnlyWhenDelivered(t *testing.T) {
 }
 
 func TestSentMessageRoundTrips(t *testing.T) {
+	t.Parallel()
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
 	m := message(newID(t), "x")
@@ -210,6 +212,7 @@ func TestSentMessageRoundTrips(t *testing.T) {
 }
 
 func TestRequeuedMessageKeepsKey(t *testing.T) {
+	t.Parallel()
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
 	b.put(t, "orders.a", "x")
@@ -229,6 +232,7 @@ func TestRequeuedMessageKeepsKey(t *testing.T) {
 }
 
 func TestRetryDelayIsNotExtendedByHeartbeats(t *testing.T) {
+	t.Parallel()
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
 	b.put(t, "orders.a", "x")
@@ -282,6 +286,7 @@ func TestRecreatedStreamGivesNewKeys(t *testing.T) {
 }
 
 func TestSuspendedMessageIsDeadLetteredOnce(t *testing.T) {
+	t.Parallel()
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{Retention: jetstream.WorkQueuePolicy})
 	b.stream(t, jetstream.StreamConfig{Name: "DEAD", Subjects: []string{"dead.>"}})
@@ -314,6 +319,7 @@ func TestSuspendedMessageIsDeadLetteredOnce(t *testing.T) {
 }
 
 func TestDeadLetterInSameStreamIsNotDeduplicated(t *testing.T) {
+	t.Parallel()
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
 	b.put(t, "orders.a", "bad", jetstream.WithMsgID("m-1"))
@@ -325,6 +331,7 @@ func TestDeadLetterInSameStreamIsNotDeduplicated(t *testing.T) {
 }
 
 func TestSuspendWithoutDeadLetterSubjectTerminates(t *testing.T) {
+	t.Parallel()
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
 	b.put(t, "orders.a", "bad")
@@ -347,6 +354,7 @@ func TestSuspendWithoutDeadLetterSubjectTerminates(t *testing.T) {
 // Servers before 2.10.4 recognize +TERM only without a reason. With one, they confirm it but
 // redeliver the message.
 func TestTermHasNoReason(t *testing.T) {
+	t.Parallel()
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
 	answers, err := b.nc.SubscribeSync("$JS.ACK.ORDERS.fairlead.>")
@@ -378,6 +386,7 @@ func readContent(t testing.TB, h *held) string {
 }
 
 func TestUnusableStreamsAndConsumersAreRejected(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		stream     *jetstream.StreamConfig
 		consumer   *jetstream.ConsumerConfig
@@ -420,6 +429,7 @@ func TestUnusableStreamsAndConsumersAreRejected(t *testing.T) {
 }
 
 func TestExistingConsumerKeepsPosition(t *testing.T) {
+	t.Parallel()
 	b := newBroker(t, natsd.Config{})
 	s := b.stream(t, jetstream.StreamConfig{})
 	b.put(t, "orders.a", "before")
@@ -436,6 +446,7 @@ func TestExistingConsumerKeepsPosition(t *testing.T) {
 }
 
 func TestDeletedConsumerIsNotRecreated(t *testing.T) {
+	t.Parallel()
 	b := newBroker(t, natsd.Config{})
 	s := b.stream(t, jetstream.StreamConfig{})
 	b.put(t, "orders.a", "x")
@@ -460,6 +471,7 @@ func TestDeletedConsumerIsNotRecreated(t *testing.T) {
 }
 
 func TestStrictOrderWithPrefetchOne(t *testing.T) {
+	t.Parallel()
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
 	for i := range 5 {
@@ -480,6 +492,7 @@ func TestStrictOrderWithPrefetchOne(t *testing.T) {
 }
 
 func TestPrefetchLimitsHeldMessages(t *testing.T) {
+	t.Parallel()
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
 	for range 10 {
@@ -502,6 +515,7 @@ func TestPrefetchLimitsHeldMessages(t *testing.T) {
 }
 
 func TestDeleteMarkersAreSkipped(t *testing.T) {
+	t.Parallel()
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
 	marker := &nats.Msg{Subject: "orders.a", Header: nats.Header{"Nats-Marker-Reason": {"MaxAge"}}}

@@ -29,6 +29,7 @@ func certificate(t *testing.T) (*tls.Config, string) {
 }
 
 func TestTLSRequiresMatchingCA(t *testing.T) {
+	t.Parallel()
 	cfg, ca := certificate(t)
 	_, otherCA := certificate(t)
 	b := newBroker(t, natsd.Config{TLS: cfg})
@@ -53,6 +54,7 @@ func TestTLSRequiresMatchingCA(t *testing.T) {
 }
 
 func TestTLSDoesNotFallBackToPlainText(t *testing.T) {
+	t.Parallel()
 	b := newBroker(t, natsd.Config{})
 	b.stream(t, jetstream.StreamConfig{})
 	url := strings.Replace(b.s.URL(), "nats://", "tls://", 1)

@@ -2,6 +2,7 @@ package listener
 
 import (
 	"bytes"
+	"context"
 	"crypto/x509"
 	"os"
 	"os/exec"
@@ -10,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/fairlead-io/fairlead/internal/await"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -27,7 +29,9 @@ func TestCurl(t *testing.T) {
 	r := start(t, tree{"tls": tlsProperty(t, ca), "client_ca": string(ca.PEM()), "auth": "basic", "callers": []tree{{"name": "acme", "password": "secret"}}})
 
 	var out bytes.Buffer
-	curl := exec.CommandContext(t.Context(), "curl", "-q", "--noproxy", "*", "--silent", "--show-error", "--include", "--retry", "1",
+	ctx, cancel := context.WithTimeout(t.Context(), await.Limit)
+	t.Cleanup(cancel)
+	curl := exec.CommandContext(ctx, "curl", "-q", "--noproxy", "*", "--silent", "--show-error", "--include", "--retry", "1",
 		"--cacert", "ca.crt", "--cert", "client.crt", "--key", "client.key", "--user", "acme:secret", "--data-binary", "@body", "--expect100-timeout", "60",
 		"-H", "Transfer-Encoding: chunked", "-H", "Expect: 100-continue", "-H", "Idempotency-Key: 7", "https://"+r.address+"/in")
 	curl.Dir, curl.Stdout, curl.Stderr = dir, &out, &out

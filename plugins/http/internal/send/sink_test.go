@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/await"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
@@ -100,7 +101,7 @@ func TestClosedConnections(t *testing.T) {
 	s.pool.maxIdle = time.Hour
 	expect(t, s, message("1"), delivered)
 	server.CloseClientConnections()
-	<-s.pool.idle[0].wire.readEndedCh
+	await.Receive(t, "the end of reading", s.pool.idle[0].wire.readEndedCh)
 	expect(t, s, message("2"), delivered)
 
 	s.pool.maxIdle = 0
@@ -148,10 +149,11 @@ func TestTimeoutIsInDoubt(t *testing.T) {
 	server := serve(t, func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
 	s := newSink(t, server.URL)
 	s.props.Timeout = sdk.Duration(50 * time.Millisecond)
-	err := s.Send(t.Context(), message("x"))
-	for sdk.IsDisconnected(err) { // a loaded machine may time out before it writes
+	var err error
+	await.Until(t, "a request is written", func() bool { // a loaded machine may time out before that
 		err = s.Send(t.Context(), message("x"))
-	}
+		return !sdk.IsDisconnected(err)
+	})
 	if outcomeOf(err) != inDoubt || !strings.Contains(err.Error(), "timed out after 50ms") {
 		t.Errorf("got %s: %v", outcomeOf(err), err)
 	}

@@ -58,7 +58,7 @@ func TestSendCachesStreamCheck(t *testing.T) {
 			if !sink.Start(t.Context(), message("last", "x"), func(err error) { doneCh <- err }) {
 				t.Fatal("the asynchronous send was declined")
 			}
-			if err := errors.Join(<-doneCh, s.nc.Flush()); err != nil {
+			if err := errors.Join(await.Receive(t, "the result of the send", doneCh), s.nc.Flush()); err != nil {
 				t.Fatal(err)
 			}
 			if n, _, err := questions.Pending(); n != 0 || err != nil {

@@ -189,7 +189,7 @@ func TestAnUncommittedAttemptIsWaitedFor(t *testing.T) {
 		if err := first.Commit(); err != nil {
 			t.Fatal(err)
 		}
-		if err, arrival := <-sent, <-probed; err != nil || arrival != sdk.Arrived {
+		if err, arrival := await.Receive(t, "the result of the send", sent), await.Receive(t, "the result of the probe", probed); err != nil || arrival != sdk.Arrived {
 			t.Errorf("send returned %v and probe %v, want no error and Arrived", err, arrival)
 		}
 		wantPayments(t, db, "1")
@@ -238,7 +238,7 @@ func TestADeadlockIsRetried(t *testing.T) {
 		waitForWaiters(t, db, "UPDATE", 2)
 		gate.Rollback()
 		for range 2 {
-			if err := <-sent; err != nil {
+			if err := await.Receive(t, "the result of the send", sent); err != nil {
 				t.Error(err)
 			}
 		}

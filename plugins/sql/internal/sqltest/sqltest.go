@@ -29,8 +29,14 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// Drivers lists all drivers.
-var Drivers = []database.Driver{database.SQLite, database.Postgres, database.MySQL, database.SQLServer}
+// Drivers lists the drivers to test. SQL Server is among them only if the environment names a server.
+var Drivers = func() []database.Driver {
+	all := []database.Driver{database.SQLite, database.Postgres, database.MySQL}
+	if os.Getenv("FAIRLEAD_TEST_SQLSERVER") != "" {
+		all = append(all, database.SQLServer)
+	}
+	return all
+}()
 
 var scripts = map[database.Driver]string{database.Postgres: "postgres", database.MySQL: "mariadb"}
 
@@ -52,6 +58,9 @@ func Each(t *testing.T, test func(*testing.T, *Database), drivers ...database.Dr
 		drivers = Drivers
 	}
 	for _, d := range drivers {
+		if !slices.Contains(Drivers, d) {
+			continue
+		}
 		t.Run(string(d), func(t *testing.T) {
 			t.Parallel()
 			test(t, New(t, d))

@@ -47,7 +47,7 @@ func TestCancellationKillsDescendants(t *testing.T) {
 	}()
 	childPID, daemonPID := awaitPID(t, child), awaitPID(t, daemon)
 	cancel()
-	if err := <-done; !errors.Is(err, context.Canceled) {
+	if err := await.Receive(t, "the call to return", done); !errors.Is(err, context.Canceled) {
 		t.Errorf("got %v, want a cancellation", err)
 	}
 	awaitExit(t, childPID)
