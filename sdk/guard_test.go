@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/await"
 	"github.com/fairlead-io/fairlead/sdk/bootclock"
 )
 
@@ -46,7 +47,7 @@ func TestGuardBlocksWritesAfterLeaseExpiry(t *testing.T) {
 		t.Errorf("write after the lease: %v", err)
 	}
 	here.Close()
-	if data := <-got; data != "RETR a" {
+	if data := await.Receive(t, "the peer to finish reading", got); data != "RETR a" {
 		t.Errorf("the peer got %q", data)
 	}
 	select {
@@ -91,7 +92,7 @@ func TestGuardBlocksFileCopyAfterLeaseExpiry(t *testing.T) {
 	if err := dialed.CloseWrite(); err != nil { // flushes the earlier writes
 		t.Fatal(err)
 	}
-	if n := <-got; n != writeChunkBytes+1 {
+	if n := await.Receive(t, "the peer to finish reading", got); n != writeChunkBytes+1 {
 		t.Errorf("the peer got %d bytes, want %d", n, writeChunkBytes+1)
 	}
 }

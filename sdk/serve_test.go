@@ -60,12 +60,15 @@ type child struct {
 	exitedCh chan struct{}
 }
 
-const exitWait = 20 * time.Second
+const exitWait = time.Minute
 
 func startChild(t *testing.T) *child {
 	t.Helper()
 	c := &child{t: t, exitedCh: make(chan struct{})}
-	c.cmd = exec.Command(os.Args[0])
+	// Killing a hung child ends every read from it.
+	ctx, cancel := context.WithTimeout(t.Context(), 2*exitWait)
+	t.Cleanup(cancel)
+	c.cmd = exec.CommandContext(ctx, os.Args[0])
 	c.cmd.Env = append(os.Environ(), roleEnv+"=adapter", "PLUGIN_PROTOCOL_VERSIONS=1",
 		protocol.Cookie+"="+protocol.CookieValue)
 	c.cmd.Stderr = &c.stderr

@@ -14,6 +14,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/fairlead-io/fairlead/internal/await"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -303,7 +304,7 @@ func TestEventsFollowStreams(t *testing.T) {
 	node.live <- api.Event{Index: 41, Kind: "node-expired", Node: "node-a", Text: "node-a expired"}
 	out.await(t, 4)
 	cancel()
-	if err := <-ended; err != nil {
+	if err := await.Receive(t, "the command to exit", ended); err != nil {
 		t.Errorf("interrupted follow ended with %v", err)
 	}
 	for i, want := range []uint64{12, 40, 40, 41} {
@@ -324,7 +325,7 @@ func TestWatchRetriesUnreachableNode(t *testing.T) {
 	}()
 	out.await(t, 4)
 	cancel()
-	if err := <-ended; err != nil {
+	if err := await.Receive(t, "the command to exit", ended); err != nil {
 		t.Errorf("interrupted watch ended with %v", err)
 	}
 	if got := strings.Count(strings.Join(out.all(), "\n"), "cannot reach the node"); got < 2 {

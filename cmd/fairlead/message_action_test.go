@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/await"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -130,7 +131,7 @@ func TestPromptIsCanceledWithCommand(t *testing.T) {
 	}()
 	asked.awaitText(t, "[y/N]")
 	cancel()
-	if err := <-ended; !errors.Is(err, context.Canceled) || !strings.Contains(err.Error(), "nothing was discarded") {
+	if err := await.Receive(t, "the command to exit", ended); !errors.Is(err, context.Canceled) || !strings.Contains(err.Error(), "nothing was discarded") {
 		t.Errorf("got %v", err)
 	}
 	if got := node.messageCommands(); len(got) != 0 {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/fairlead-io/fairlead/internal/await"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -60,7 +61,7 @@ func TestDrainShowsProgressOnlyOnTerminal(t *testing.T) {
 			shown.awaitText(t, "s): 2 groups left: edi, mail\uFFFD[2J")
 		}
 		close(drained)
-		if err := <-ended; err != nil {
+		if err := await.Receive(t, "the command to exit", ended); err != nil {
 			t.Errorf("terminal %v: %v", terminal, err)
 		}
 		progress := strings.Join(shown.all(), "")
@@ -85,15 +86,16 @@ func TestInterruptedDrainReportsThatItContinues(t *testing.T) {
 	go func() {
 		ended <- run(ctx, args, environment{in: strings.NewReader(""), out: io.Discard, err: io.Discard, getenv: func(string) string { return "" }})
 	}()
-	for len(node.received()) == 0 {
+	await.Until(t, "the request arrives", func() bool {
 		select {
 		case err := <-ended:
 			t.Fatalf("exited before sending the request: %v", err)
-		case <-time.After(time.Millisecond):
+		default:
 		}
-	}
+		return len(node.received()) > 0
+	})
 	cancel()
-	if err := <-ended; err == nil || !strings.Contains(err.Error(), "the drain of node-a continues") {
+	if err := await.Receive(t, "the command to exit", ended); err == nil || !strings.Contains(err.Error(), "the drain of node-a continues") {
 		t.Errorf("got %v", err)
 	}
 }
@@ -190,7 +192,7 @@ func TestFollowedEventsAreFiltered(t *testing.T) {
 	node.live <- api.Event{Index: 42, Kind: "group-reset", Group: "edi"}
 	out.await(t, 2)
 	cancel()
-	if err := <-ended; err != nil && !errors.Is(err, context.Canceled) {
+	if err := await.Receive(t, "the command to exit", ended); err != nil && !errors.Is(err, context.Canceled) {
 		t.Error(err)
 	}
 	if got := strings.Join(out.all(), "\n"); strings.Contains(got, "mail") || !strings.Contains(got, "group-reset") {

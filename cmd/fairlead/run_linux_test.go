@@ -96,7 +96,7 @@ func startRun(t *testing.T, args ...string) *running {
 
 func (r *running) expect(t *testing.T, begin string) string {
 	t.Helper()
-	limit := time.After(20 * time.Second)
+	limit := time.After(time.Minute)
 	for {
 		select {
 		case line, ok := <-r.lines:
@@ -130,7 +130,7 @@ func (r *running) node(t *testing.T, guarded bool) (pid int) {
 // awaitExit waits for all processes to exit and checks the exit status.
 func (r *running) awaitExit(t *testing.T, code int) {
 	t.Helper()
-	limit := time.After(20 * time.Second)
+	limit := time.After(time.Minute)
 	for open := true; open; {
 		select {
 		case _, open = <-r.lines:

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/await"
 	"github.com/fairlead-io/fairlead/internal/freeport"
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
@@ -60,9 +61,9 @@ func TestSignalDrainsTheNode(t *testing.T) {
 	ctx, signal := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
 	go func() { ended <- runNode(ctx, n, nil, time.Minute, quiet()) }()
-	<-n.started
+	await.Receive(t, "the node to start", n.started)
 	signal()
-	if err := <-ended; err != nil {
+	if err := await.Receive(t, "the node to stop", ended); err != nil {
 		t.Errorf("a drained node ended with %v, want no error", err)
 	}
 	if n.stopped != 1 {

@@ -75,12 +75,12 @@ func TestFollowerGetsPastAndLiveEventsInOrder(t *testing.T) {
 	go func() {
 		ended <- c.FollowEvents(ctx, 3, func(e Event) error { got <- e; return nil })
 	}()
-	if e := <-got; e.Index != 9 || e.Epoch != 4 {
+	if e := waiting.Receive(t, "an event", got); e.Index != 9 || e.Epoch != 4 {
 		t.Errorf("first event %+v, want index 9", e)
 	}
 	live := Event{Index: 10, Kind: "node-expired", Node: "node-a", Text: "line\nbreak", At: time.Unix(1, 0).UTC()}
 	b.live <- live
-	if e := <-got; !reflect.DeepEqual(e, live) {
+	if e := waiting.Receive(t, "an event", got); !reflect.DeepEqual(e, live) {
 		t.Errorf("live event %+v, want %+v", e, live)
 	}
 	cancel()

@@ -12,6 +12,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	waiting "github.com/fairlead-io/fairlead/internal/await"
 )
 
 // revocable is a backend whose tokens can be revoked, and whose node can be cut off.
@@ -109,7 +111,7 @@ func TestRevocationEndsADownload(t *testing.T) {
 	if _, err := io.Copy(io.Discard, resp.Body); !errors.Is(err, io.ErrUnexpectedEOF) && !strings.Contains(err.Error(), "reset") {
 		t.Errorf("got %v, want a download that is cut off", err)
 	}
-	<-b.closed
+	waiting.Receive(t, "the stream to close", b.closed)
 }
 
 func TestRevocationRejectsPartialRequest(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 
 func open(t *testing.T, dir string) *Lock {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	l, err := Open(ctx, dir)
 	if err != nil {

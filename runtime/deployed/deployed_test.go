@@ -5,6 +5,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/fairlead-io/fairlead/internal/await"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
@@ -50,7 +51,7 @@ func TestDecodingDoesNotBlockLedger(t *testing.T) {
 	default:
 	}
 	c.decoding.Unlock()
-	if got := <-groups; len(got) != 1 || got[0].Name != "h" {
+	if got := await.Receive(t, "the groups", groups); len(got) != 1 || got[0].Name != "h" {
 		t.Errorf("groups %v, want that of host h", got)
 	}
 }

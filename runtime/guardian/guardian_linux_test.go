@@ -3,6 +3,7 @@ package guardian
 import (
 	"crypto/sha256"
 	"encoding/hex"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -11,6 +12,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/fairlead-io/fairlead/internal/await"
 )
 
 // certified fails unless the notice contains the valid proof for the runtime that printed
@@ -266,17 +269,8 @@ func parentsFirst(pids []int) []int {
 // waitGone waits until the process has been reaped.
 func waitGone(t *testing.T, pid int) {
 	t.Helper()
-	limit := time.After(10 * time.Second)
-	tick := time.NewTicker(2 * time.Millisecond)
-	defer tick.Stop()
-	for {
-		if name, _, _ := stat(pid); name == "" {
-			return
-		}
-		select {
-		case <-tick.C:
-		case <-limit:
-			t.Fatalf("process %d has not been reaped", pid)
-		}
-	}
+	await.Until(t, fmt.Sprintf("process %d is reaped", pid), func() bool {
+		name, _, _ := stat(pid)
+		return name == ""
+	})
 }

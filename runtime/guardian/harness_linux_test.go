@@ -74,7 +74,7 @@ func (st *stage) clear(t *testing.T) {
 		_ = st.cmd.Process.Kill()
 		_ = st.cmd.Wait()
 	}
-	limit := time.After(10 * time.Second)
+	limit := time.After(time.Minute)
 	for {
 		for _, line := range st.heard {
 			// These processes ignore all signals but SIGKILL, and their parents are dead.
@@ -99,7 +99,7 @@ func (st *stage) clear(t *testing.T) {
 // expect returns the next line with the given prefix.
 func (st *stage) expect(t *testing.T, begin string) string {
 	t.Helper()
-	limit := time.After(20 * time.Second)
+	limit := time.After(time.Minute)
 	for {
 		select {
 		case line, ok := <-st.lines:
@@ -119,7 +119,7 @@ func (st *stage) expect(t *testing.T, begin string) string {
 // over waits until every process has exited, and checks the guardian's exit status.
 func (st *stage) over(t *testing.T, code int) {
 	t.Helper()
-	limit := time.After(20 * time.Second)
+	limit := time.After(time.Minute)
 	for open := true; open; {
 		select {
 		case line, ok := <-st.lines:

@@ -11,6 +11,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/await"
 )
 
 // linked returns both ends of a link. orphaned is closed when the runtime's end notices that
@@ -37,7 +39,7 @@ func linked(t *testing.T) (l *Link, guardian net.Conn, orphaned chan struct{}) {
 // next returns the next report; ok is false at the end of the link.
 func next(t *testing.T, conn net.Conn) (r report, ok bool) {
 	t.Helper()
-	if err := conn.SetReadDeadline(time.Now().Add(10 * time.Second)); err != nil {
+	if err := conn.SetReadDeadline(time.Now().Add(time.Minute)); err != nil {
 		t.Fatal(err)
 	}
 	err := receive(conn, &r)
@@ -103,7 +105,7 @@ func TestLinkNeverWaitsForTheGuardian(t *testing.T) {
 		}
 		all = r.merge(all)
 	}
-	<-closed
+	await.Receive(t, "Close to return", closed)
 	if !all.Beat || !all.Ready || !slices.Equal(all.Peers, []string{"last:1"}) {
 		t.Errorf("last report: %+v", all)
 	}
@@ -143,7 +145,7 @@ func TestRuntimeDetectsGuardianExit(t *testing.T) {
 	}
 	select {
 	case <-orphaned:
-	case <-time.After(10 * time.Second):
+	case <-time.After(time.Minute):
 		t.Error("the runtime did not detect that its guardian exited")
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/await"
 	"github.com/fairlead-io/fairlead/internal/certificates"
 	"github.com/fairlead-io/fairlead/runtime/transport"
 	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
@@ -49,7 +50,7 @@ func listenAsPeer(t *testing.T, cfg transport.Config) (*peer, string) {
 	peerpb.RegisterPeerServer(port.Server(), p)
 	port.Serve()
 	t.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+		ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 		defer cancel()
 		if err := port.Close(ctx); err != nil {
 			t.Error(err)
@@ -78,7 +79,7 @@ func TestNoticeReachesAPeersClusterPort(t *testing.T) {
 				t.Fatal(err)
 			}
 			gone.Close() // the leader has died, too
-			ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()
 			notice := Notice{Node: "node-a", Proof: []byte("proof"), Reason: "killed"}
 			e := m.Prepare([]string{gone.Addr().String(), address})
@@ -87,7 +88,7 @@ func TestNoticeReachesAPeersClusterPort(t *testing.T) {
 				t.Fatal(err)
 			}
 			t.Logf("notified in %v", time.Since(begun))
-			if r := <-p.told; r.Node != "node-a" || string(r.Proof) != "proof" || r.Reason != "killed" {
+			if r := await.Receive(t, "the notice", p.told); r.Node != "node-a" || string(r.Proof) != "proof" || r.Reason != "killed" {
 				t.Errorf("the peer received %v", r)
 			}
 		})

@@ -134,7 +134,7 @@ func (s *systemd) use(cmd *exec.Cmd) {
 
 func (s *systemd) expect(t *testing.T, begin string) string {
 	t.Helper()
-	limit := time.After(20 * time.Second)
+	limit := time.After(time.Minute)
 	for {
 		select {
 		case word := <-s.words:

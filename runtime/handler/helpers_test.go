@@ -21,7 +21,7 @@ import (
 )
 
 // testTimeout is how long tests wait for an expected event.
-const testTimeout = 20 * time.Second
+const testTimeout = waiting.Limit
 
 // install links the test binary into a directory under the adapters' names.
 func install(t testing.TB, roles ...string) (dir string) {

@@ -162,7 +162,7 @@ func TestPipesHeldFromOutsideTheGroupAreClosed(t *testing.T) {
 	defer sh.Close()
 	forked := make(chan error, 1)
 	go p.run(sh, pp, forked)
-	if err := <-forked; err != nil {
+	if err := await(t, forked, "the fork"); err != nil {
 		t.Fatal(err)
 	}
 	pp.closeChild()

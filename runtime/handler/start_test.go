@@ -220,7 +220,7 @@ func TestFileIsExecutedThroughItsCheckedDescriptor(t *testing.T) {
 	}
 	forked := make(chan error, 1)
 	go p.run(f, pp, forked)
-	if err := <-forked; err != nil {
+	if err := await(t, forked, "the fork"); err != nil {
 		t.Fatal(err)
 	}
 	pp.closeChild()

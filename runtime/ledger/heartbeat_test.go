@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/fairlead-io/fairlead/internal/await"
 )
 
 // fastPathTransport delivers heartbeats directly to the handler, like raft's TCP transport.
@@ -95,7 +97,7 @@ func TestFollowerWithHungDiskAnswersHeartbeats(t *testing.T) {
 			Term:      5, Entries: []*raft.Log{{Index: 1, Term: 5, Type: raft.LogNoop}},
 		}, &raft.AppendEntriesResponse{})
 	}()
-	<-d.waits
+	await.Receive(t, "the write to hang", d.waits)
 	for range 10 {
 		if a := q.sendHeartbeat(t, 5); !a.Success || a.Term != 5 {
 			t.Errorf("heartbeat while the disk hangs: %+v", a)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/fairlead-io/fairlead/internal/await"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
@@ -239,7 +240,7 @@ func TestChangesCoalesceAndNeverBlock(t *testing.T) {
 		}
 	}
 	for _, ch := range []<-chan struct{}{changes, other} {
-		<-ch // several changes give one signal
+		await.Receive(t, "a change signal", ch) // several changes give one signal
 		select {
 		case <-ch:
 			t.Error("a second signal waited")
@@ -251,7 +252,7 @@ func TestChangesCoalesceAndNeverBlock(t *testing.T) {
 	if _, err := n.Apply(within(t), deploy(6, "g")); err != nil {
 		t.Fatal(err)
 	}
-	<-other
+	await.Receive(t, "a change signal", other)
 	select {
 	case <-changes:
 		t.Error("a signal after the subscription ended")

@@ -1,9 +1,9 @@
 package ledger
 
 import (
+	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -240,7 +240,7 @@ func TestLeaderAssignsClusterIDAndUpgrades(t *testing.T) {
 	if version() != MachineVersion || l.ClusterID() != id {
 		t.Errorf("version %d, cluster %s", version(), l.ClusterID())
 	}
-	if _, err := l.Apply(t.Context(), register("b", "b1")); err == nil || !strings.Contains(err.Error(), "older than the cluster") {
+	if _, err := l.Apply(t.Context(), register("b", "b1")); !errors.Is(err, ErrTooOld) {
 		t.Errorf("a node of an older version: %v", err)
 	}
 }

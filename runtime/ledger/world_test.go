@@ -14,7 +14,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/transport"
 )
 
-const longest = 20 * time.Second
+const longest = await.Limit
 
 // calm holds timeouts that suit real disks and connections on a busy machine.
 var calm = Timing{Heartbeat: 600 * time.Millisecond, Election: 600 * time.Millisecond, LeaderLease: 600 * time.Millisecond, Commit: 10 * time.Millisecond}

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"go.uber.org/goleak"
+
+	"github.com/fairlead-io/fairlead/internal/await"
 )
 
 func TestMain(m *testing.M) {
@@ -144,7 +146,7 @@ func TestChangesAreSignaled(t *testing.T) {
 	if err := a.Update(func(m *Meta) { m.Draining = true }); err != nil {
 		t.Fatal(err)
 	}
-	<-two
+	await.Receive(t, "a change signal", two)
 	select {
 	case <-one:
 		t.Error("a signal after the subscription ended")
@@ -380,7 +382,7 @@ func TestStopDoesNotWaitForUnresponsiveSeeds(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	waiting := []net.Conn{<-arrived, <-arrived, <-arrived} // concurrent attempts that wait for an answer
+	waiting := []net.Conn{await.Receive(t, "a join attempt", arrived), await.Receive(t, "a join attempt", arrived), await.Receive(t, "a join attempt", arrived)} // concurrent attempts that wait for an answer
 	ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 	defer cancel()
 	began := time.Now()

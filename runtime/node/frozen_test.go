@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/grpc"
 
+	"github.com/fairlead-io/fairlead/internal/await"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/node/peers"
@@ -41,7 +42,7 @@ func TestCommandAbandonsReplacedFrozenLeader(t *testing.T) {
 	go func() {
 		left <- p.Propose(t.Context(), &pb.Command{Kind: &pb.Command_Note{Note: &pb.Note{Kind: ledger.NoteBackup}}})
 	}()
-	<-leader.asked
+	await.Receive(t, "the proposal", leader.asked)
 	if err := nodes[leads].ledger.TransferLeadership(t.Context()); err != nil {
 		t.Fatal(err)
 	}

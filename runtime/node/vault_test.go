@@ -91,7 +91,7 @@ func vaultOf(n *Node) (v *pb.Vault) {
 func TestSecretInUseCannotBeDeleted(t *testing.T) {
 	n := startNodes(t, "local")[0]
 	until(t, "the ledger supports secrets", func() bool { return n.peers.AwaitVersion(t.Context(), ledger.VersionOfSecrets, "a secret") == nil })
-	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	if err := n.backend.SetSecret(ctx, "ftp", "one"); err != nil {
 		t.Fatal(err)

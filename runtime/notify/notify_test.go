@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/await"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -39,7 +40,7 @@ func mailServer(t *testing.T, cert *tls.Certificate) (address string, got <-chan
 			return
 		}
 		defer func() { _ = conn.Close() }()
-		_ = conn.SetDeadline(time.Now().Add(20 * time.Second))
+		_ = conn.SetDeadline(time.Now().Add(time.Minute))
 		all <- converse(conn, cert)
 	}()
 	return l.Addr().String(), all
@@ -97,7 +98,7 @@ func TestMailIsEncryptedAndListsAlerts(t *testing.T) {
 	if err := m.Send(t.Context(), report()); err != nil {
 		t.Fatal(err)
 	}
-	text := <-got
+	text := await.Receive(t, "the mail", got)
 	login := base64.StdEncoding.EncodeToString([]byte("\x00edi\x00dummy-password"))
 	for _, want := range []string{"STARTTLS\r\n", login, "RCPT TO:<b@example.com>", "Subject: fairlead edi: 1 thing needs attention\r\n", "port erp is down: Gr=C3=B6=C3=9Fe", "node node-b is dead"} {
 		if !strings.Contains(text, want) {
@@ -118,7 +119,7 @@ func TestPlaintextMailNeedsOptIn(t *testing.T) {
 	}
 	address, got := mailServer(t, nil)
 	m.Server, m.TLS = address, "none"
-	if err := m.Send(t.Context(), report()); err != nil || !strings.Contains(<-got, "port erp is down") {
+	if err := m.Send(t.Context(), report()); err != nil || !strings.Contains(await.Receive(t, "the mail", got), "port erp is down") {
 		t.Errorf("got %v, want the mail to be sent unencrypted", err)
 	}
 }
@@ -148,7 +149,7 @@ func TestErrorsNameServerWithoutSecrets(t *testing.T) {
 	defer s.Close()
 	for _, address := range []string{s.URL, gone.URL} {
 		h := HTTP{URL: sdk.Secret(address + "/hook/token-1234?key=token-1234"), Authorization: "token-1234"}
-		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		err := h.Send(ctx, report())
 		cancel()
 		if err == nil || strings.Contains(err.Error(), "token") || !strings.Contains(err.Error(), strings.TrimPrefix(address, "http://")) {

@@ -11,6 +11,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/await"
 )
 
 func TestQuerySeesEveryNoteBeforeIt(t *testing.T) {
@@ -296,14 +298,14 @@ func TestCloseHonorsContext(t *testing.T) {
 	w := newWorld(t, nil)
 	started, release, copied := make(chan struct{}), make(chan struct{}), make(chan error)
 	go func() { copied <- w.Content("m", 0, &stuck{started: started, release: release}) }()
-	<-started
+	await.Receive(t, "the copy to start", started)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if err := w.Close(ctx); !errors.Is(err, context.Canceled) {
 		t.Errorf("got %v", err)
 	}
 	close(release)
-	if err := <-copied; !errors.Is(err, ErrClosed) {
+	if err := await.Receive(t, "the copy to end", copied); !errors.Is(err, ErrClosed) {
 		t.Errorf("the copy ended with %v", err)
 	}
 	if names, _ := os.ReadDir(w.contentPath("")); len(names) != 0 {
@@ -346,7 +348,7 @@ func TestConcurrentQueriesAreLimited(t *testing.T) {
 		wg.Go(func() {
 			w.query(Query{Match: func(*Record) bool { entered <- struct{}{}; <-release; return true }})
 		})
-		<-entered
+		await.Receive(t, "the query to start", entered)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()

@@ -2,6 +2,8 @@ package transport
 
 import (
 	"crypto/tls"
+	"crypto/x509"
+	"errors"
 	"io"
 	"net"
 	"strings"
@@ -26,7 +28,7 @@ func TestNodeFromOtherCAIsRejected(t *testing.T) {
 	a.log.waitFor(t, "rejected a connection", "signed by unknown authority")
 	// Connections in the other direction fail, too.
 	_, err := a.raft.Dial(raft.ServerAddress(stranger.address()), patience)
-	if err == nil || !strings.Contains(err.Error(), "TLS with "+stranger.address()) || !strings.Contains(err.Error(), "unknown authority") {
+	if !errors.As(err, new(x509.UnknownAuthorityError)) || !strings.Contains(err.Error(), stranger.address()) {
 		t.Errorf("Dial = %v", err)
 	}
 	a.log.waitFor(t, "rejected another node's certificate", "unknown authority")

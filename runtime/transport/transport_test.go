@@ -18,6 +18,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/fairlead-io/fairlead/internal/await"
 	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
 )
 
@@ -291,7 +292,7 @@ func TestCloseClosesAllConnections(t *testing.T) {
 				_, err := client.Status(ctx, &peerpb.StatusRequest{})
 				answer <- err
 			}()
-			<-b.peer.held
+			await.Receive(t, "the call to arrive", b.peer.held)
 
 			if err := b.Close(ctx); err != nil {
 				t.Errorf("Close: %v", err)
@@ -299,7 +300,7 @@ func TestCloseClosesAllConnections(t *testing.T) {
 			if err := b.Close(ctx); err != nil {
 				t.Errorf("second Close: %v", err)
 			}
-			if err := <-answer; status.Code(err) != codes.Unavailable {
+			if err := await.Receive(t, "the call to end", answer); status.Code(err) != codes.Unavailable {
 				t.Errorf("the call in flight returned %v", err)
 			}
 			wantCutOff(t, silent)

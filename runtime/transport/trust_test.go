@@ -16,6 +16,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/fairlead-io/fairlead/internal/await"
 	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
 )
 
@@ -63,7 +64,7 @@ func connect(t *testing.T, from, to *node) connections {
 		_, err := client.Status(ctx, &peerpb.StatusRequest{})
 		c.called <- err
 	}()
-	<-to.peer.held
+	await.Receive(t, "the call to arrive", to.peer.held)
 	return c
 }
 
@@ -109,7 +110,7 @@ func TestReplacingCAClosesConnections(t *testing.T) {
 	a.log.waitFor(t, "closing an untrusted connection after its calls finish", "unknown authority")
 	wantCall(t, a, b) // uses a new connection while the earlier call is still in flight
 	close(b.peer.hold)
-	if err := <-old.called; err != nil {
+	if err := await.Receive(t, "the call to end", old.called); err != nil {
 		t.Errorf("the call in flight: %v", err)
 	}
 }
@@ -128,7 +129,7 @@ func TestRemovedNodeCallIsAborted(t *testing.T) {
 	removed.Store(true)
 	a.Recheck()
 	open.wantEnded(t)
-	if err := <-open.called; status.Code(err) != codes.Unavailable {
+	if err := await.Receive(t, "the call to end", open.called); status.Code(err) != codes.Unavailable {
 		t.Errorf("the call was not cut off: %v", err)
 	}
 	a.log.waitFor(t, "its node was removed")
@@ -182,5 +183,5 @@ func TestExpiredCertificateClosesConnection(t *testing.T) {
 	a.closeUntrusted(time.Now().AddDate(2, 0, 0))
 	open.wantEnded(t)
 	a.closeUntrusted(time.Now().AddDate(2, 0, 0)) // the grace period is over
-	<-open.called
+	await.Receive(t, "the call to end", open.called)
 }

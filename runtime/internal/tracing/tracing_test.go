@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/await"
 	"github.com/fairlead-io/fairlead/runtime/internal/tracing/tracingtest"
 )
 
@@ -93,7 +94,7 @@ func TestHungCollectorBlocksNothing(t *testing.T) {
 	for range 2 * maxQueuedSpans { // a blocking queue would take minutes
 		tracer.Received(Message{ID: "1"}, time.Now())
 	}
-	<-reached
+	await.Receive(t, "the first export", reached)
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
 	tracer.Close(ctx)
