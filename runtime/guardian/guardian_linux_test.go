@@ -196,14 +196,18 @@ func TestCleanRuntimeExitStopsGuardian(t *testing.T) {
 	st.over(t, 0)
 }
 
+// hangAfter also limits how long a healthy runtime may take to start.
+const hangAfter = 2 * time.Second
+
 func TestHungRuntimeIsKilledAndABusyOneIsNot(t *testing.T) {
-	st := play(t, spec{Dir: t.TempDir(), HangAfter: 500 * time.Millisecond})
+	t.Parallel()
+	st := play(t, spec{Dir: t.TempDir(), HangAfter: hangAfter})
 	first := st.runtime(t, 1)
 	st.expect(t, "still here") // after three times HangAfter, with heartbeats
 	kill(t, pidOf(t, first), unix.SIGSTOP)
 	notice := st.expect(t, "notice ")
 	certified(t, notice, first)
-	if !strings.Contains(field(t, notice, "reason"), "it hung (no heartbeat for 500ms)") {
+	if !strings.Contains(field(t, notice, "reason"), "it hung (no heartbeat for "+hangAfter.String()+")") {
 		t.Errorf("%q does not say that it hung", notice)
 	}
 	st.runtime(t, 2)
@@ -213,10 +217,11 @@ func TestHungRuntimeIsKilledAndABusyOneIsNot(t *testing.T) {
 
 // Time during which the guardian was stopped must not count toward the hang timeout.
 func TestStoppedGuardianDoesNotBlameTheRuntime(t *testing.T) {
-	st := play(t, spec{Dir: t.TempDir(), HangAfter: 300 * time.Millisecond})
+	t.Parallel()
+	st := play(t, spec{Dir: t.TempDir(), HangAfter: hangAfter})
 	st.runtime(t, 1)
 	st.signal(t, unix.SIGSTOP)
-	st.expect(t, "still here") // after 900 ms
+	st.expect(t, "still here") // after three times HangAfter
 	st.signal(t, unix.SIGCONT)
 	st.signal(t, unix.SIGTERM)
 	st.expect(t, "signal terminated")

@@ -148,6 +148,7 @@ func (s *systemd) expect(t *testing.T, begin string) string {
 }
 
 func TestStatusIsReportedToSystemd(t *testing.T) {
+	t.Parallel()
 	systemd := listenAsSystemd(t)
 	// The guardian checks every 200 ms, and must not count its own check as a heartbeat.
 	st := play(t, spec{Dir: t.TempDir(), HangAfter: 200 * time.Millisecond * ticksToHang}, systemd.use)

@@ -97,6 +97,7 @@ func TestStopKillsProcessThatDoesNotDrain(t *testing.T) {
 }
 
 func TestStopKillsProcessThatDoesNotExit(t *testing.T) {
+	t.Parallel()
 	s, _, _ := spec(t, "stubborn")
 	h := start(t, s)
 	begun := time.Now()
@@ -194,6 +195,7 @@ func TestQueuedAcknowledgmentsAreReceivedAfterExit(t *testing.T) {
 }
 
 func TestAcknowledgmentsBeforeStreamEndAreReceived(t *testing.T) {
+	t.Parallel()
 	s, heard, _ := spec(t, "good")
 	h := start(t, s)
 	poll(t, h, "last-ack")
@@ -228,6 +230,7 @@ func TestKillIsBoundedForAStoppedProcess(t *testing.T) {
 }
 
 func TestStopIsBoundedForAStoppedProcess(t *testing.T) {
+	t.Parallel()
 	s, _, _ := spec(t, "good")
 	h := start(t, s)
 	freeze(t, h.PID())

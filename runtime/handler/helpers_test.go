@@ -33,7 +33,8 @@ func install(t testing.TB, roles ...string) (dir string) {
 	dir = t.TempDir()
 	for _, role := range roles {
 		path := filepath.Join(dir, Prefix+role)
-		if err := os.Link(self, path); err == nil {
+		// A hard link would update the change time, which invalidates the cached checksum.
+		if err := os.Symlink(self, path); err == nil {
 			continue
 		}
 		data, err := os.ReadFile(self)
@@ -56,7 +57,7 @@ func binary(t testing.TB, role string) Binary {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	sum, err := checksum(f)
+	sum, err := checksumOnce(f)
 	if err != nil {
 		t.Fatal(err)
 	}

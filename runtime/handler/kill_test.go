@@ -35,6 +35,7 @@ func immortal(s *Spec) (release func()) {
 }
 
 func TestUnkillableProcessIsReportedInBoundedTime(t *testing.T) {
+	t.Parallel()
 	for name, end := range map[string]func(*Handler) error{
 		"kill": (*Handler).Kill,
 		"stop": func(h *Handler) error {
@@ -136,8 +137,8 @@ func TestRegressionGoPlugin136DescendantsOutsideTheGroupAreKilled(t *testing.T) 
 	}
 }
 
-// marked returns the processes that carry the mark of any handler.
-func marked(t *testing.T) (pids []int) {
+// marked returns the processes that carry the mark of a handler in runtimeDir.
+func marked(t *testing.T, runtimeDir string) (pids []int) {
 	t.Helper()
 	entries, err := os.ReadDir("/proc")
 	if err != nil {
@@ -149,7 +150,7 @@ func marked(t *testing.T) (pids []int) {
 			continue
 		}
 		env, _ := os.ReadFile(fmt.Sprintf("/proc/%d/environ", pid))
-		if strings.Contains(string(env), markEnv+"="+os.TempDir()+"/fh") && alive(pid) {
+		if strings.Contains(string(env), markEnv+"="+runtimeDir+"/") && alive(pid) {
 			pids = append(pids, pid)
 		}
 	}
@@ -191,7 +192,7 @@ func TestRegressionGoPlugin291BossConsole131ACrashLoopLeaksNothing(t *testing.T)
 		}
 		return ok
 	})
-	if left := marked(t); len(left) != 0 {
+	if left := marked(t, s.RuntimeDir); len(left) != 0 {
 		t.Errorf("processes %v are left", left)
 	}
 	checkNothingLeft(t, s.RuntimeDir, 0)

@@ -45,6 +45,7 @@ func TestProcessNearMemoryLimitCollectsGarbage(t *testing.T) {
 }
 
 func TestStepProcessOverMemoryLimitIsKilled(t *testing.T) {
+	t.Parallel()
 	s, _, _ := spec(t, "good")
 	p, err := Prepare(t.Context(), PrepareSpec{Binary: s.Binary, RuntimeDir: s.RuntimeDir, Log: s.Log, Host: "intake", Memory: 64 << 10})
 	if err != nil {

@@ -133,6 +133,7 @@ func TestSDKAdapterUsesACheapKeyAndAdmitsOnlyTheRuntime(t *testing.T) {
 }
 
 func TestAdapterWithoutTLSIsRejected(t *testing.T) {
+	t.Parallel()
 	s, _, _ := spec(t, "uncertified")
 	wantText(t, mustFail(t, s).Error(), "adapter uncertified", "handshake failed")
 }

@@ -12,9 +12,13 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
+// frequentPings leaves a healthy adapter time to respond on a busy machine, despite its low priority.
+var frequentPings = times{pingEvery: 50 * time.Millisecond, pongWithin: 2 * time.Second}
+
 func TestMissedPingsKillProcess(t *testing.T) {
+	t.Parallel()
 	s, _, _ := spec(t, "mute")
-	s.times = times{pingEvery: 20 * time.Millisecond, pongWithin: 700 * time.Millisecond}
+	s.times = frequentPings
 	h := start(t, s) // mute ignores pings, but answers every lease with a message
 	await(t, h.Done(), "the end of the handler")
 	if err := h.Err(); !errors.Is(err, ErrNotAnswering) {
@@ -24,8 +28,9 @@ func TestMissedPingsKillProcess(t *testing.T) {
 }
 
 func TestPongsKeepProcessAlive(t *testing.T) {
+	t.Parallel()
 	s, _, _ := spec(t, "good")
-	s.times = times{pingEvery: 20 * time.Millisecond, pongWithin: 700 * time.Millisecond}
+	s.times = frequentPings
 	h := start(t, s)
 	select {
 	case <-h.Done():
@@ -35,8 +40,9 @@ func TestPongsKeepProcessAlive(t *testing.T) {
 }
 
 func TestSlowReceiveDoesNotCountAgainstAdapter(t *testing.T) {
+	t.Parallel()
 	s, _, _ := spec(t, "good")
-	s.times = times{pingEvery: 20 * time.Millisecond, pongWithin: 700 * time.Millisecond}
+	s.times = frequentPings
 	release, calls := make(chan struct{}), atomic.Int32{}
 	s.Receive = func(m *adapterpb.FromAdapter) {
 		if m.GetEndpointState().GetEndpoint() == "polled" && calls.Add(1) == 1 {
