@@ -193,6 +193,7 @@ func FuzzPages(f *testing.F) {
 }
 
 func TestCorruptSnapshotsErrorIncludesRemedy(t *testing.T) {
+	t.Parallel()
 	c := bootstrapped(t, "a")
 	n := c.leader()
 	if err := n.raft.Snapshot().Error(); err != nil {

@@ -59,6 +59,7 @@ func TestElectSkipsHeartbeatTimeout(t *testing.T) {
 }
 
 func TestUnnecessaryElectionsAreHarmless(t *testing.T) {
+	t.Parallel()
 	c := bootstrapped(t, "a", "b", "c")
 	leader := c.leader()
 	if _, err := leader.Apply(within(t), deploy(1, "g")); err != nil {

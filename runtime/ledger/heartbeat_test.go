@@ -63,6 +63,9 @@ func TestDeposedLeaderDoesNotAppendInNewTerm(t *testing.T) {
 		if err := l.Bootstrap([]Server{{Node: "a", Address: "a", Voter: true}}); err != nil {
 			t.Fatal(err)
 		}
+		if err := l.Elect(); err != nil { // skips the heartbeat timeout
+			t.Fatal(err)
+		}
 		waitFor(t, "a to lead", func() bool { return l.Leading() && l.Barrier(within(t)) == nil })
 		later := l.raft.CurrentTerm() + 10
 		q.sendHeartbeat(t, later)

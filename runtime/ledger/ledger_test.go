@@ -125,6 +125,7 @@ func TestCommandsSurviveLeaderFailure(t *testing.T) {
 }
 
 func TestFollowerRejectsCommands(t *testing.T) {
+	t.Parallel()
 	c := bootstrapped(t, "a", "b", "c")
 	leader := c.leader()
 	for name, n := range c.nodes {
@@ -149,6 +150,7 @@ func TestFollowerRejectsCommands(t *testing.T) {
 }
 
 func TestFollowerAppliesCommittedCommands(t *testing.T) {
+	t.Parallel()
 	c := bootstrapped(t, "a", "b", "c")
 	leader := c.leader()
 	index, err := leader.Apply(within(t), deploy(1, "g"))
@@ -173,6 +175,7 @@ func TestFollowerAppliesCommittedCommands(t *testing.T) {
 }
 
 func TestTransferLeadership(t *testing.T) {
+	t.Parallel()
 	c := bootstrapped(t, "a", "b", "c")
 	old := c.leader()
 	if err := old.TransferLeadership(within(t)); err != nil {
@@ -206,6 +209,7 @@ func TestNoCommitWithoutQuorum(t *testing.T) {
 }
 
 func TestLeaderChKeepsOnlyLatestValue(t *testing.T) {
+	t.Parallel()
 	c := bootstrapped(t, "a", "b", "c")
 	n := c.leader()
 	if err := n.TransferLeadership(within(t)); err != nil {
@@ -229,6 +233,7 @@ func TestLeaderChKeepsOnlyLatestValue(t *testing.T) {
 }
 
 func TestChangesCoalesceAndNeverBlock(t *testing.T) {
+	t.Parallel()
 	c := bootstrapped(t, "a")
 	n := c.leader()
 	changes, stop := n.Changes()
@@ -261,6 +266,7 @@ func TestChangesCoalesceAndNeverBlock(t *testing.T) {
 }
 
 func TestNewNodeCatchesUpFromSnapshot(t *testing.T) {
+	t.Parallel()
 	c := bootstrapped(t, "a")
 	leader := c.leader()
 	own(t, leader.Ledger)
@@ -330,6 +336,7 @@ func TestServersAreAddedAndRemoved(t *testing.T) {
 }
 
 func TestClosedLedgerRejectsCommands(t *testing.T) {
+	t.Parallel()
 	c := bootstrapped(t, "a")
 	n := c.leader()
 	for range 2 {
@@ -368,6 +375,7 @@ func TestCanceledContextProposesNothing(t *testing.T) {
 }
 
 func TestConcurrentCommandsAreAllCommitted(t *testing.T) {
+	t.Parallel()
 	c := bootstrapped(t, "a", "b", "c")
 	leader := c.leader()
 	own(t, leader.Ledger)

@@ -29,12 +29,7 @@ func named3(t *testing.T) *cluster {
 	for _, name := range names {
 		c.start(name, t.TempDir())
 	}
-	for _, n := range c.nodes {
-		if err := n.Bootstrap(c.servers(names...)); err != nil {
-			t.Fatal(err)
-		}
-	}
-	c.leader()
+	c.bootstrap(names...)
 	return c
 }
 
@@ -140,7 +135,7 @@ func TestWipedDiskCannotVoteUnderOldID(t *testing.T) {
 	c.log = slog.New(slog.NewTextHandler(&log, nil))
 	c.start("b", t.TempDir())
 	c.start("c", behind)
-	during(5*calm.Election, func() {
+	during(2*calm.Election, func() {
 		if err := c.nodes["c"].Elect(); err != nil {
 			t.Fatal(err)
 		}
@@ -148,9 +143,7 @@ func TestWipedDiskCannotVoteUnderOldID(t *testing.T) {
 			t.Fatalf("%s leads without a commit that was acknowledged", l)
 		}
 	})
-	if !strings.Contains(log.String(), "disk was replaced") {
-		t.Errorf("b did not log the rejected vote requests:\n%s", &log)
-	}
+	log.waitFor(t, "disk was replaced")
 }
 
 func TestServerAddressChangeIsRecorded(t *testing.T) {
@@ -164,8 +157,9 @@ func TestServerAddressChangeIsRecorded(t *testing.T) {
 	dir, before := c.nodes[moved].dir, c.address(moved)
 	c.kill(moved)
 	c.start(moved, dir)
-	if c.address(moved) == before {
-		t.Skip("needs a new port, but the system assigned the old one again")
+	for c.address(moved) == before { // the system assigned the old port again
+		c.kill(moved)
+		c.start(moved, dir)
 	}
 	waitFor(t, "the new address", func() bool {
 		servers, err := c.leader().Servers()
@@ -193,9 +187,7 @@ func TestSeparateClustersDoNotMerge(t *testing.T) {
 	})
 	// If a leader connects to a node of the other cluster by mistake, that node closes the
 	// connection.
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
-	defer cancel()
-	_ = c.nodes["a"].AddNonvoter(ctx, c.servers("b")[0])
+	_ = c.nodes["a"].AddNonvoter(within(t), c.servers("b")[0])
 	log.waitFor(t, "rejecting raft connections from a node")
 	for name, n := range c.nodes {
 		if !n.Leading() || !slices.Equal(voting(n.Ledger), idsOf(c, name)) {
@@ -271,7 +263,7 @@ func TestAbandonedClusterCannotOverwriteRecovered(t *testing.T) {
 		}
 		return false
 	})
-	during(4*calm.Heartbeat, func() { // they try to send c their entries
+	during(2*calm.Heartbeat, func() { // they try to send c their entries
 		if !alone.Leading() || alone.ClusterID() != recovered.ClusterID {
 			t.Fatalf("c leads: %v, cluster %s", alone.Leading(), alone.ClusterID())
 		}
@@ -364,6 +356,7 @@ func TestLostLogGetsNewDiskID(t *testing.T) {
 		"emptied": func(log string) error { return os.Truncate(log, 0) },
 	} {
 		t.Run(how, func(t *testing.T) {
+			t.Parallel()
 			c := named3(t)
 			dirs := map[string]string{"a": c.nodes["a"].dir, "b": c.nodes["b"].dir, "c": c.nodes["c"].dir}
 			c.kill("c")

@@ -246,6 +246,7 @@ func TestLeaderAssignsClusterIDAndUpgrades(t *testing.T) {
 }
 
 func TestSoleVoterTransfersVote(t *testing.T) {
+	t.Parallel()
 	c := named3(t)
 	leader := c.leader()
 	servers := c.servers("a", "b", "c")

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -54,83 +55,87 @@ func inMemory(t *testing.T, stuckAfter time.Duration, onStuck func(time.Duration
 	if err := l.Bootstrap([]Server{{Node: "a", Address: string(addr), Voter: true}}); err != nil {
 		t.Fatal(err)
 	}
+	if err := l.Elect(); err != nil { // skips the heartbeat timeout
+		t.Fatal(err)
+	}
 	waitFor(t, "leadership", l.Leading)
 	return l, d
 }
 
 func TestHungLeaderDiskIsReported(t *testing.T) {
-	stuck := make(chan time.Duration, 100)
-	l, d := inMemory(t, 200*time.Millisecond, func(silent time.Duration) {
+	synctest.Test(t, func(t *testing.T) {
+		stuck := make(chan time.Duration, 100)
+		l, d := inMemory(t, 200*time.Millisecond, func(silent time.Duration) {
+			select {
+			case stuck <- silent:
+			default:
+			}
+		})
+		if _, err := l.Apply(within(t), deploy(1, "g")); err != nil {
+			t.Fatal(err)
+		}
+		heal := d.hang()
+		defer heal()
+		// The caller's deadline is much shorter than the time after which a disk counts as
+		// stuck.
+		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
+		defer cancel()
+		if _, err := l.Apply(ctx, deploy(2, "g")); !errors.Is(err, ErrIndeterminate) {
+			t.Errorf("Apply = %v, want ErrIndeterminate", err)
+		}
 		select {
-		case stuck <- silent:
-		default:
+		case silent := <-stuck:
+			if silent < 100*time.Millisecond {
+				t.Errorf("called stuck after %v", silent)
+			}
+		case <-time.After(longest):
+			t.Fatal("OnStuck was not called")
+		}
+		if !l.Leading() {
+			t.Error("the test is pointless: raft itself took the leadership away")
 		}
 	})
-	if _, err := l.Apply(within(t), deploy(1, "g")); err != nil {
-		t.Fatal(err)
-	}
-	heal := d.hang()
-	defer heal()
-	// The caller's deadline is much shorter than the time after which a disk counts as
-	// stuck.
-	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
-	defer cancel()
-	if _, err := l.Apply(ctx, deploy(2, "g")); !errors.Is(err, ErrIndeterminate) {
-		t.Errorf("Apply = %v, want ErrIndeterminate", err)
-	}
-	select {
-	case silent := <-stuck:
-		if silent < 100*time.Millisecond {
-			t.Errorf("called stuck after %v", silent)
-		}
-	case <-time.After(longest):
-		t.Fatal("OnStuck was not called")
-	}
-	if !l.Leading() {
-		t.Error("the test is pointless: raft itself took the leadership away")
-	}
 }
 
 func TestHealthyLeaderIsNotReported(t *testing.T) {
-	var stuck atomic.Bool
-	// Long enough that a busy machine does not make the leader look stuck; the test as a
-	// whole takes longer.
-	l, _ := inMemory(t, time.Second, func(time.Duration) { stuck.Store(true) })
-	limit := time.After(2500 * time.Millisecond)
-	for v := uint64(1); ; v++ {
-		if _, err := l.Apply(within(t), deploy(v, "g")); err != nil {
-			t.Fatal(err)
-		}
-		select {
-		case <-limit:
-			if stuck.Load() {
-				t.Error("a working leader was called stuck")
+	synctest.Test(t, func(t *testing.T) {
+		var stuck atomic.Bool
+		l, d := inMemory(t, time.Second, func(time.Duration) { stuck.Store(true) })
+		limit := time.After(2500 * time.Millisecond)
+		for v := uint64(1); ; v++ {
+			time.AfterFunc(7*time.Millisecond, d.hang()) // so that every check finds a pending proposal
+			if _, err := l.Apply(within(t), deploy(v, "g")); err != nil {
+				t.Fatal(err)
 			}
-			return
-		default:
+			select {
+			case <-limit:
+				if stuck.Load() {
+					t.Error("a working leader was called stuck")
+				}
+				return
+			default:
+			}
 		}
-	}
+	})
 }
 
 func TestCloseTimesOutOnHungDisk(t *testing.T) {
-	l, d := inMemory(t, time.Minute, nil)
-	heal := d.hang()
-	go func() { _, _ = l.Apply(context.Background(), deploy(1, "g")) }()
-	waitFor(t, "the proposal", func() bool {
-		l.pending.mu.Lock()
-		defer l.pending.mu.Unlock()
-		return len(l.pending.open) > 0
+	synctest.Test(t, func(t *testing.T) {
+		l, d := inMemory(t, time.Minute, nil)
+		heal := d.hang()
+		go func() { _, _ = l.Apply(context.Background(), deploy(1, "g")) }()
+		synctest.Wait() // the write hangs
+		ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
+		defer cancel()
+		began := time.Now()
+		if err := l.Close(ctx); !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("Close = %v", err)
+		}
+		if d := time.Since(began); d > 5*time.Second {
+			t.Errorf("Close took %v", d)
+		}
+		heal() // all goroutines must now exit, which goleak checks
 	})
-	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
-	defer cancel()
-	began := time.Now()
-	if err := l.Close(ctx); !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("Close = %v", err)
-	}
-	if d := time.Since(began); d > 5*time.Second {
-		t.Errorf("Close took %v", d)
-	}
-	heal() // all goroutines must now exit, which goleak checks
 }
 
 func TestProposalIsStuckOnlyAfterRepeatedChecks(t *testing.T) {

@@ -17,7 +17,7 @@ import (
 const longest = await.Limit
 
 // calm holds timeouts that suit real disks and connections on a busy machine.
-var calm = Timing{Heartbeat: 600 * time.Millisecond, Election: 600 * time.Millisecond, LeaderLease: 600 * time.Millisecond, Commit: 10 * time.Millisecond}
+var calm = Timing{Heartbeat: 1500 * time.Millisecond, Election: 1500 * time.Millisecond, LeaderLease: 1500 * time.Millisecond, Commit: 10 * time.Millisecond}
 
 // cluster has nodes with the real transport on loopback.
 type cluster struct {
@@ -53,13 +53,22 @@ func newCluster(t testing.TB, names ...string) *cluster {
 func bootstrapped(t testing.TB, names ...string) *cluster {
 	t.Helper()
 	c := newCluster(t, names...)
+	c.bootstrap(names...)
+	return c
+}
+
+// bootstrap forms a cluster of the started nodes, and elects a leader without waiting for a timeout.
+func (c *cluster) bootstrap(names ...string) {
+	c.t.Helper()
 	for _, n := range c.nodes {
 		if err := n.Bootstrap(c.servers(names...)); err != nil {
-			t.Fatal(err)
+			c.t.Fatal(err)
 		}
 	}
+	if err := c.nodes[names[0]].Elect(); err != nil {
+		c.t.Fatal(err)
+	}
 	c.leader()
-	return c
 }
 
 func (c *cluster) servers(names ...string) []Server {

@@ -165,16 +165,14 @@ func TestQuickRestartChangesIncarnation(t *testing.T) {
 }
 
 func TestNodeRejoinsWithNewAddress(t *testing.T) {
+	t.Parallel()
 	a := gossip(t, Config{Node: "a"})
 	b := gossip(t, Config{Node: "b", Meta: Meta{Incarnation: "b1"}, Join: []string{addressOf(a)}})
 	sees(t, a, "b", "in its first life", born("b1"))
-	old := addressOf(b)
+	next := newCable(t) // while the old port is still taken
 	crash(t, b)
-	b = gossip(t, Config{Node: "b", Meta: Meta{Incarnation: "b2"}, Join: []string{addressOf(a)}})
+	b = gossip(t, Config{Node: "b", Meta: Meta{Incarnation: "b2"}, transport: next, Join: []string{addressOf(a)}})
 	sees(t, a, "b", "in its second life", func(m Member) bool { return born("b2")(m) && m.Address == addressOf(b) })
-	if addressOf(b) == old {
-		t.Skip("needs a new port, but the system assigned the old one again")
-	}
 }
 
 func TestCrashIsDeadAndStopIsLeft(t *testing.T) {
@@ -186,6 +184,7 @@ func TestCrashIsDeadAndStopIsLeft(t *testing.T) {
 		sees(t, a, name, "alive", in(Alive))
 	}
 	sees(t, b, "c", "alive", in(Alive))
+	sees(t, c, "b", "alive", in(Alive)) // gossip ignores the death of an unknown node
 	crash(t, b)
 	sees(t, a, "b", "dead", in(Dead))
 	sees(t, c, "b", "dead", in(Dead))
@@ -248,6 +247,7 @@ func TestSameKeyAndClusterJoin(t *testing.T) {
 }
 
 func TestDifferentClusterIDsDoNotMerge(t *testing.T) {
+	t.Parallel()
 	var log lines
 	key := bytes.Repeat([]byte{1}, 32)
 	in1 := func(node, cluster string, join ...string) *Membership {

@@ -106,7 +106,8 @@ func TestLiveSeedsAreNotContactedAgain(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b := gossip(t, Config{Node: "b", Join: []string{"localhost:" + port, a.Address(), "does-not-exist.invalid:1", "no port"}})
+	// A name with an empty label fails to resolve without waiting for a DNS server.
+	b := gossip(t, Config{Node: "b", Join: []string{"localhost:" + port, a.Address(), "does-not-exist..invalid:1", "no port"}})
 	sees(t, b, "a", "alive", in(Alive))
 	sees(t, a, "b", "alive", in(Alive))
 	if absent := b.joinTargets(false); len(absent) != 0 {
