@@ -62,7 +62,7 @@ func startGuarded(t *testing.T) *guarded {
 	if g.file, err = config.ParseNode("node.yaml", fmt.Appendf(nil, `
 node: {name: node-a, data_dir: %q, adapter_dirs: [%q]}
 listen: {gossip: "127.0.0.1:%d", cluster: "127.0.0.1:%d", http: "127.0.0.1:%d", http_access: token, http_tls: true, socket: %q}
-cluster: {name: test, profile: local, gossip_key: "${file:%s}"}
+cluster: {name: test, profile: wan, gossip_key: "${file:%s}"}
 tls: {ca: %q, cert: %q, key: %q}
 `, dir, dir, port, port+1, port+2, filepath.Join(dir, "s"), files.GossipKey(), files.CA(), files.Node(), files.Node())); err != nil {
 		t.Fatal(err)
@@ -119,6 +119,7 @@ func refusedWith(err error, text string) bool {
 }
 
 func TestClientCertificateAccess(t *testing.T) {
+	t.Parallel()
 	g := startGuarded(t)
 	ctx := t.Context()
 	year := int64(24 * time.Hour / time.Millisecond)
@@ -175,10 +176,10 @@ func TestClientCertificateAccess(t *testing.T) {
 	if _, err := g.with(g.file.TLS.Cert).Status(ctx); err == nil || errors.Is(err, api.ErrUnreachable) {
 		t.Errorf("the certificate of a node: %v", err)
 	}
-	if err := g.callAsNode(filepath.Join(g.dir, "anna.pem")); err == nil {
+	if err := g.callAsNode(filepath.Join(g.dir, "anna.pem"), time.Minute); err == nil {
 		t.Error("the cluster port accepts a client certificate")
 	}
-	if err := g.callAsNode(g.file.TLS.Cert); err != nil {
+	if err := g.callAsNode(g.file.TLS.Cert, time.Second); err != nil {
 		t.Errorf("the cluster port refuses a node: %v", err)
 	}
 
@@ -199,7 +200,8 @@ func TestClientCertificateAccess(t *testing.T) {
 }
 
 // callAsNode opens a connection to the cluster port, where the client has to send first.
-func (g *guarded) callAsNode(cert string) error {
+// It returns nil unless the node closes the connection within the given time.
+func (g *guarded) callAsNode(cert string, within time.Duration) error {
 	pair, err := tls.LoadX509KeyPair(cert, cert)
 	if err != nil {
 		return err
@@ -213,7 +215,7 @@ func (g *guarded) callAsNode(cert string) error {
 		return err
 	}
 	defer conn.Close()
-	if err := conn.SetReadDeadline(time.Now().Add(time.Second)); err != nil {
+	if err := conn.SetReadDeadline(time.Now().Add(within)); err != nil {
 		return err
 	}
 	_, err = conn.Read(make([]byte, 1))

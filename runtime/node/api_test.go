@@ -42,8 +42,9 @@ func TestMethodsFailBeforeStart(t *testing.T) {
 
 // After the setup, this test uses only exported methods, as an embedding program does.
 func TestEmbeddingProgramOperatesTheCluster(t *testing.T) {
+	t.Parallel()
 	dir := withAdapter(t, "desk")
-	n := startPrepared(t, func(n *Node) { n.cfg.File.Node.AdapterDirs = []string{dir} }, "local", "local")[0]
+	n := startPrepared(t, func(n *Node) { n.cfg.File.Node.AdapterDirs = []string{dir} }, longLease, longLease)[0]
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	check := func(method string, err error, ok func() bool) {

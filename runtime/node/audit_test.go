@@ -73,8 +73,9 @@ send_ports:
 `
 
 func TestStartDoesNotEnableDisabledLocation(t *testing.T) {
+	t.Parallel()
 	dir := withAdapter(t, "desk")
-	a := startPrepared(t, func(n *Node) { n.cfg.File.Node.AdapterDirs = []string{dir} }, "local")[0]
+	a := startPrepared(t, func(n *Node) { n.cfg.File.Node.AdapterDirs = []string{dir} }, longLease)[0]
 	c, err := api.Dial("unix:" + a.cfg.File.Listen.Socket)
 	if err != nil {
 		t.Fatal(err)
@@ -97,8 +98,9 @@ func TestStartDoesNotEnableDisabledLocation(t *testing.T) {
 // Every command is recorded as an event, with who issued it and from where. Add new mutating
 // routes to this table.
 func TestEveryCommandIsRecorded(t *testing.T) {
+	t.Parallel()
 	dir := withAdapter(t, "desk")
-	nodes := startPrepared(t, func(n *Node) { n.cfg.File.Node.AdapterDirs = []string{dir} }, "local", "local")
+	nodes := startPrepared(t, func(n *Node) { n.cfg.File.Node.AdapterDirs = []string{dir} }, longLease, longLease)
 	a := nodes[0]
 	until(t, "the ledger supports every command", func() bool { return a.peers.AwaitVersion(t.Context(), ledger.MachineVersion, "a secret") == nil })
 	c, err := api.Dial("unix:" + a.cfg.File.Listen.Socket)

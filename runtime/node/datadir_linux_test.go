@@ -10,7 +10,8 @@ import (
 )
 
 func TestCopiedLedgerAlertsUntilResumed(t *testing.T) {
-	first := startNodes(t, "local")[0]
+	t.Parallel()
+	first := startNodes(t, longLease)[0]
 	until(t, "the node is ready", func() bool { return first.backend.Ready(t.Context()) == nil })
 	if keys := alertKeys(t, first, "node/node-a/copy"); len(keys) > 0 {
 		t.Errorf("a new node has the alerts %v", keys)
@@ -23,7 +24,7 @@ func TestCopiedLedgerAlertsUntilResumed(t *testing.T) {
 		if err := os.CopyFS(filepath.Join(n.cfg.File.Node.DataDir, "raft"), from); err != nil {
 			t.Fatal(err)
 		}
-	}, "local")[0]
+	}, longLease)[0]
 	alerts := func() bool { return slices.Contains(alertKeys(t, n, "node/"), "node/node-a/copy") }
 	until(t, "the node reports the copy", func() bool { return n.backend.Ready(t.Context()) == nil && alerts() })
 	if _, err := clientOf(t, n).SetNode(t.Context(), "node-a", api.NodeResume); err != nil {

@@ -28,7 +28,8 @@ func (f frozen) Propose(ctx context.Context, _ *peerpb.ProposeRequest, _ ...grpc
 }
 
 func TestCommandAbandonsReplacedFrozenLeader(t *testing.T) {
-	nodes := startNodes(t, "local", "local", "local")
+	t.Parallel()
+	nodes := startNodes(t, longLease, longLease, longLease)
 	until(t, "every node knows the leader", func() bool {
 		return !slices.ContainsFunc(nodes, func(n *Node) bool { return n.ledger.Leader() == "" })
 	})

@@ -37,8 +37,9 @@ func recordMessages(t testing.TB, history *tracking.Store, from, to int) {
 }
 
 func TestSearchExportAndRetention(t *testing.T) {
+	t.Parallel()
 	const settled, suspended = 5000, 3
-	n := startNodes(t, "local")[0]
+	n := startNodes(t, longLease)[0]
 	suspendItems(t, n, suspended)
 	recordMessages(t, n.history, 0, settled)
 	for _, c := range []struct {

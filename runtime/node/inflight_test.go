@@ -19,7 +19,7 @@ send_ports:
   out: {host: intake, adapter: desk, endpoint: {}}
   archive: {host: intake, adapter: desk, endpoint: {}}
 `
-	nodes, c := deployOnDesks(t, source, "lan", "lan")
+	nodes, c := deployOnDesks(t, source, longLease, longLease)
 	if _, err := c.SetPort(t.Context(), "out", api.PortStop); err != nil {
 		t.Fatal(err)
 	}
@@ -42,6 +42,7 @@ send_ports:
 }
 
 func TestWaitingMessageIsFoundByName(t *testing.T) {
+	t.Parallel()
 	for _, track := range []string{"none", "headers"} {
 		t.Run("track "+track, func(t *testing.T) {
 			_, c, waiting := waitForStoppedPort(t, track)
@@ -70,6 +71,7 @@ func TestWaitingMessageIsFoundByName(t *testing.T) {
 }
 
 func TestInFlightRedirectAndDiscardFromAnyNode(t *testing.T) {
+	t.Parallel()
 	owner, other, waiting := waitForStoppedPort(t, "headers")
 	redirected, discarded := waiting[0].ID, waiting[1].ID
 	reply, err := other.ResumeMessages(t.Context(), api.MessageCommand{IDs: []string{redirected}})

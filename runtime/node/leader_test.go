@@ -17,6 +17,7 @@ import (
 // A new cluster accepts a deployment immediately, and a restarted one immediately knows what is
 // deployed.
 func TestCommandsAtStartupWaitForLeader(t *testing.T) {
+	t.Parallel()
 	dir, err := os.MkdirTemp("", "fl") // short enough for a socket's path
 	if err != nil {
 		t.Fatal(err)
@@ -31,7 +32,7 @@ func TestCommandsAtStartupWaitForLeader(t *testing.T) {
 	file, err := config.ParseNode("node.yaml", fmt.Appendf(nil, `
 node: {name: node-a, data_dir: %q, adapter_dirs: [%q]}
 listen: {gossip: "127.0.0.1:%d", cluster: "127.0.0.1:%d", http: "127.0.0.1:%d", socket: %q}
-cluster: {name: test, bootstrap_expect: 1, profile: local}
+cluster: {name: test, bootstrap_expect: 1, profile: wan}
 `, dir, dir, port, port+1, port+2, socket))
 	if err != nil {
 		t.Fatal(err)

@@ -47,7 +47,7 @@ func idOf(i int) string { return fmt.Sprintf("0198f2c4-7e1a-7000-8000-%012d", i)
 
 func TestListCostScalesWithResultSize(t *testing.T) {
 	const items = 20_000
-	n := startNodes(t, "local")[0]
+	n := startNodes(t, longLease)[0]
 	suspendItems(t, n, items)
 	for _, c := range []struct {
 		name      string
@@ -90,7 +90,7 @@ func TestListCostScalesWithResultSize(t *testing.T) {
 // BenchmarkMessageList lists ten of a million suspended messages. "MB" is the live memory
 // of the node.
 func BenchmarkMessageList(b *testing.B) {
-	n := startNodes(b, "local")[0]
+	n := startNodes(b, longLease)[0]
 	suspendItems(b, n, 1_000_000)
 	lost := n.leaseHolder.Counts().Lost
 	b.Run("oldest", func(b *testing.B) {

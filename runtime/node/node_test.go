@@ -19,6 +19,9 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/node/settings"
 )
 
+// longLease is the profile with which a busy machine causes no election and no lease expiry.
+const longLease = "wan"
+
 // startNodes starts a cluster of real nodes in this process, on loopback and without adapters,
 // one for each profile.
 func startNodes(t testing.TB, profiles ...string) []*Node {

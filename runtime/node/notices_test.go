@@ -73,12 +73,13 @@ func metricsOf(t *testing.T, n *Node) string {
 }
 
 func TestNoticesAreListedAndAlertUntilAcknowledged(t *testing.T) {
+	t.Parallel()
 	nodes, c := deployOnDesks(t, `
 hosts: {intake: {clustered: true}}
 send_ports:
   erp: {host: intake, adapter: desk, endpoint: {}}
   mail: {host: intake, adapter: desk, endpoint: {}}
-`, "lan", "lan")
+`, longLease, longLease)
 	a, b := nodes[0], nodes[1]
 	// Message 1 is only in the ledger, and message 5 only in the other node's history.
 	commitNotice(t, a, api.NoticePossibleDuplicate, "erp", 1)

@@ -19,6 +19,7 @@ import (
 // An alert is reported once when it is raised and once when it is resolved, even if the leader
 // changes in between.
 func TestNotifiesOnceAcrossLeaderChange(t *testing.T) {
+	t.Parallel()
 	var mu sync.Mutex
 	var told []string
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -46,7 +47,7 @@ func TestNotifiesOnceAcrossLeaderChange(t *testing.T) {
 		// Keep status checks from resolving the alert that this test records.
 		n.thresholds = concerns.Thresholds{Look: 50 * time.Millisecond, Lasts: time.Hour, Turn: 200 * time.Millisecond}
 		n.cfg.File.Notify.URL = sdk.Secret(server.URL)
-	}, "lan", "lan", "lan")
+	}, longLease, longLease, longLease)
 	leader := func() (leads *Node) {
 		until(t, "there is a leader and the ledger supports alerts", func() bool {
 			i := slices.IndexFunc(nodes, func(n *Node) bool { return n.ledger.Leading() && n.concerns.Known() != nil })

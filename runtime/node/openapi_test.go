@@ -19,7 +19,7 @@ func TestEveryRouteMatchesOpenAPI(t *testing.T) {
 	t.Parallel()
 	dir := withAdapter(t, "desk")
 	install := func(n *Node) { n.cfg.File.Node.AdapterDirs = []string{dir} }
-	nodes := startPrepared(t, install, "local", "local")
+	nodes := startPrepared(t, install, longLease, longLease)
 	c := openapitest.NewClient(t, nodes[0].cfg.File.Listen.Socket)
 	readAll(t, c, "") // an empty cluster is the most likely to return null lists
 
@@ -50,7 +50,7 @@ func TestEveryRouteMatchesOpenAPI(t *testing.T) {
 			if _, err := ledger.Restore(ledger.Restored{Node: f.Node.Name, DataDir: f.Node.DataDir, Address: f.Listen.Cluster, Snapshot: snapshot, At: time.Now()}); err != nil {
 				t.Fatal(err)
 			}
-		}, "local")[0].cfg.File.Listen.Socket
+		}, longLease)[0].cfg.File.Listen.Socket
 		c.Must("GET /v1/locations/letters/release-preview", "")
 		c.Must("POST /v1/locations/letters/"+release, "{}")
 	}

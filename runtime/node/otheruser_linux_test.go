@@ -15,7 +15,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// Environment variables that tell TestAsUnprivilegedUser where to connect.
+// Environment variables that tell the subprocess where to connect.
 const (
 	strangerSocket = "FAIRLEAD_TEST_SOCKET"
 	strangerHTTP   = "FAIRLEAD_TEST_HTTP"
@@ -26,6 +26,10 @@ const nobody = 65534
 
 // Another local user can use neither the socket nor the port.
 func TestOtherLocalUserIsDenied(t *testing.T) {
+	if socket := os.Getenv(strangerSocket); socket != "" {
+		checkAccessIsDenied(t, socket, os.Getenv(strangerHTTP))
+		return
+	}
 	if os.Getuid() != 0 {
 		t.Skip("needs root to become another user")
 	}
@@ -33,12 +37,12 @@ func TestOtherLocalUserIsDenied(t *testing.T) {
 	if err := os.Chmod(g.dir, 0o755); err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.CommandContext(t.Context(), "/proc/self/exe", "-test.run=^TestAsUnprivilegedUser$", "-test.v")
+	cmd := exec.CommandContext(t.Context(), "/proc/self/exe", "-test.run=^TestOtherLocalUserIsDenied$", "-test.v")
 	cmd.Dir = "/"
 	cmd.Env = []string{strangerSocket + "=" + g.file.Listen.Socket, strangerHTTP + "=" + g.file.Listen.HTTP}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: nobody, Gid: nobody}}
 	out, err := cmd.CombinedOutput()
-	if err != nil || !strings.Contains(string(out), "--- PASS: TestAsUnprivilegedUser") {
+	if err != nil || !strings.Contains(string(out), "--- PASS: TestOtherLocalUserIsDenied") {
 		t.Errorf("%v: %s", err, out)
 	}
 	if _, err := g.socket.Status(t.Context()); err != nil {
@@ -46,12 +50,8 @@ func TestOtherLocalUserIsDenied(t *testing.T) {
 	}
 }
 
-// TestAsUnprivilegedUser runs in a subprocess as another user.
-func TestAsUnprivilegedUser(t *testing.T) {
-	socket, address := os.Getenv(strangerSocket), os.Getenv(strangerHTTP)
-	if socket == "" {
-		t.Skip("helper process: runs only when another test starts it")
-	}
+// checkAccessIsDenied runs in a subprocess as another user.
+func checkAccessIsDenied(t *testing.T, socket, address string) {
 	if os.Getuid() != nobody {
 		t.Fatalf("runs as user %d", os.Getuid())
 	}

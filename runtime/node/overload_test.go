@@ -44,6 +44,7 @@ func (sink) Send(context.Context, *sdk.Message) error { return nil }
 func (sink) Close() error                             { return nil }
 
 func TestOverloadedNodeShedsGroups(t *testing.T) {
+	t.Parallel()
 	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
@@ -57,7 +58,7 @@ func TestOverloadedNodeShedsGroups(t *testing.T) {
 		if n.name == "node-a" {
 			n.mayStart = func() bool { return false }
 		}
-	}, "lan", "lan", "lan")
+	}, longLease, longLease, longLease)
 	var hosts, ports strings.Builder
 	for i := range 6 {
 		fmt.Fprintf(&hosts, "  h%d: {clustered: true}\n", i)

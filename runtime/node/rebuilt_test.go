@@ -18,7 +18,7 @@ func TestAdapterAddedAtRuntimeIsRegistered(t *testing.T) {
 	dir := t.TempDir()
 	n := startPrepared(t, func(n *Node) {
 		n.cfg.File.Node.AdapterDirs, n.cfg.File.Node.TakeRebuilt = []string{dir}, true
-	}, "local")[0]
+	}, longLease)[0]
 	until(t, "the node has a lease", func() bool { return n.leaseHolder.Lease().Valid() })
 	if err := os.Symlink(self, filepath.Join(dir, handler.Prefix+"desk")); err != nil {
 		t.Fatal(err)

@@ -19,12 +19,13 @@ import (
 )
 
 func TestNotificationsFollowTheClusterSettings(t *testing.T) {
+	t.Parallel()
 	var path atomic.Value
 	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { path.Store(r.URL.Path) }))
 	t.Cleanup(server.Close)
 	n := startPrepared(t, func(n *Node) {
 		n.thresholds = concerns.Thresholds{Look: 50 * time.Millisecond, Lasts: time.Hour}
-	}, "lan")[0]
+	}, longLease)[0]
 	ctx := t.Context()
 	until(t, "the secret is set", func() bool { return n.vault.SetSecret(ctx, "hook", server.URL+"/key") == nil })
 	until(t, "notify is set", func() bool {
@@ -42,12 +43,13 @@ func TestNotificationsFollowTheClusterSettings(t *testing.T) {
 }
 
 func TestDamagedSettingsCacheRequiresToken(t *testing.T) {
+	t.Parallel()
 	n := startPrepared(t, func(n *Node) {
 		n.cfg.File.Cluster.BootstrapExpect = 3 // there is never a leader
 		if err := os.WriteFile(filepath.Join(n.cfg.File.Node.DataDir, "settings.json"), []byte(`{"revis`), 0o600); err != nil {
 			t.Fatal(err)
 		}
-	}, "lan")[0]
+	}, longLease)[0]
 	if !n.settings.RequiresToken(t.Context()) || settings.LastKnown(n.cfg.File).Err == nil {
 		t.Error("a node that has lost its settings is open")
 	}
@@ -56,11 +58,12 @@ func TestDamagedSettingsCacheRequiresToken(t *testing.T) {
 // A new cluster stores its CA a moment after its first election. This one never does, because the
 // CA is too large for a secret.
 func TestBackupOfNewClusterWaitsForCA(t *testing.T) {
+	t.Parallel()
 	n := startPrepared(t, func(n *Node) {
 		if err := authority.FilesIn(n.cfg.File.Node.DataDir).Write(authority.Credentials{Founding: make([]byte, 100<<10)}); err != nil {
 			t.Fatal(err)
 		}
-	}, "lan")[0]
+	}, longLease)[0]
 	until(t, "the cluster has a key for secrets", func() bool { return n.vault.SetSecret(t.Context(), "any", "value") == nil })
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 	defer cancel()

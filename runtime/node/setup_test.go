@@ -10,6 +10,7 @@ import (
 )
 
 func TestMissingAdaptersAndRefusedDeployFileAreAlerts(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "app.yaml")
 	write := func(text string) {
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
@@ -17,7 +18,7 @@ func TestMissingAdaptersAndRefusedDeployFileAreAlerts(t *testing.T) {
 		}
 	}
 	write(desks)
-	n := startPrepared(t, func(n *Node) { n.cfg.File.Deploy, n.thresholds.Look = file, 100*time.Millisecond }, "lan")[0]
+	n := startPrepared(t, func(n *Node) { n.cfg.File.Deploy, n.thresholds.Look = file, 100*time.Millisecond }, longLease)[0]
 	alertsAre := func(keys ...string) func() bool {
 		return func() bool { return slices.Equal(alertKeys(t, n, ""), keys) }
 	}

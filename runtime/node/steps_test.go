@@ -55,7 +55,7 @@ func startStamps(t *testing.T, nodes int) *trays {
 		} else {
 			n.cfg.File.Node.AdapterDirs = dirs[:1]
 		}
-	}, slices.Repeat([]string{"lan"}, nodes)...)
+	}, slices.Repeat([]string{longLease}, nodes)...)
 	slices.Reverse(c.nodes) // deployments go to the first node, which must know the step
 	until(t, "the cluster is ready", func() bool {
 		return !slices.ContainsFunc(c.nodes, func(n *Node) bool {

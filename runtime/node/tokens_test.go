@@ -16,7 +16,8 @@ import (
 // A token is valid on every node until it is revoked or expires. The ledger does not store its
 // secret.
 func TestTokensAreValidOnEveryNode(t *testing.T) {
-	nodes := startNodes(t, "local", "local", "local")
+	t.Parallel()
+	nodes := startNodes(t, longLease, longLease, longLease)
 	a, b := nodes[0], nodes[1]
 	until(t, "the ledger supports tokens", func() bool { return a.peers.AwaitVersion(t.Context(), ledger.VersionOfSecrets, "a secret") == nil })
 	make := func(name string, r api.TokenRequest) string {
@@ -55,7 +56,8 @@ func TestTokensAreValidOnEveryNode(t *testing.T) {
 }
 
 func TestTokenErrorsNameRemedy(t *testing.T) {
-	n := startNodes(t, "local")[0]
+	t.Parallel()
+	n := startNodes(t, longLease)[0]
 	until(t, "the node is ready", func() bool { return n.Ready(t.Context()) == nil })
 	if _, err := n.Deploy(t.Context(), api.DeployRequest{Source: "hosts: {intake: {clustered: true, group: edi}}"}); err != nil {
 		t.Fatal(err)

@@ -16,7 +16,7 @@ func TestNodeExportsSpans(t *testing.T) {
 	c.nodes = startPrepared(t, func(n *Node) {
 		n.cfg.File.Node.AdapterDirs = []string{dir}
 		n.cfg.File.Tracing = config.TracingSection{URL: collector.URL, Headers: map[string]sdk.Secret{"Authorization": "Bearer token"}}
-	}, "lan")
+	}, longLease)
 	until(t, "the node has a lease", func() bool { return c.nodes[0].leaseHolder.Lease().Valid() })
 	c.deploy(`
 hosts: {main: {clustered: true}}

@@ -94,7 +94,7 @@ func startTrays(t *testing.T, nodes int) *trays {
 	t.Parallel()
 	dir := withAdapter(t, "tray")
 	c := &trays{t: t, root: t.TempDir()}
-	c.nodes = startPrepared(t, func(n *Node) { n.cfg.File.Node.AdapterDirs = []string{dir} }, slices.Repeat([]string{"lan"}, nodes)...)
+	c.nodes = startPrepared(t, func(n *Node) { n.cfg.File.Node.AdapterDirs = []string{dir} }, slices.Repeat([]string{longLease}, nodes)...)
 	until(t, "every node has a lease", func() bool {
 		return !slices.ContainsFunc(c.nodes, func(n *Node) bool { return !n.leaseHolder.Lease().Valid() })
 	})

@@ -11,7 +11,8 @@ import (
 // arrives. Without the wait, it would be committed while the ledger is still at an older
 // version.
 func TestFirstDeploymentWaitsForLedgerVersion(t *testing.T) {
-	n := startNodes(t, "local", "local", "local")[0]
+	t.Parallel()
+	n := startNodes(t, longLease, longLease, longLease)[0]
 	until(t, "there is a leader", func() bool { return n.ledger.Leader() != "" })
 	if _, err := n.backend.Deploy(t.Context(), api.DeployRequest{Name: "a.yaml", Source: "hosts: {h: {clustered: true}}"}); err != nil {
 		t.Fatal(err)

@@ -23,7 +23,8 @@ func opens(n *Node, name, value string) func() bool {
 // Every member can decrypt every secret, including those set through other nodes, before and
 // after a key rotation.
 func TestEveryMemberDecryptsSecrets(t *testing.T) {
-	nodes := startNodes(t, "local", "local", "local")
+	t.Parallel()
+	nodes := startNodes(t, longLease, longLease, longLease)
 	a, b, c := nodes[0], nodes[1], nodes[2]
 	until(t, "the ledger supports secrets", func() bool { return a.peers.AwaitVersion(t.Context(), ledger.VersionOfSecrets, "a secret") == nil })
 	set := func(n *Node, name, value string) {
@@ -51,7 +52,8 @@ func TestEveryMemberDecryptsSecrets(t *testing.T) {
 
 // A node without the cluster's key gets it from a member, regardless of which node is the leader.
 func TestKeyIsSharedWithNewNodes(t *testing.T) {
-	nodes := startNodes(t, "local", "local", "local")
+	t.Parallel()
+	nodes := startNodes(t, longLease, longLease, longLease)
 	a := nodes[0]
 	until(t, "all nodes have registered", func() bool {
 		ready := a.peers.AwaitVersion(t.Context(), ledger.VersionOfSecrets, "a secret") == nil
@@ -89,7 +91,8 @@ func vaultOf(n *Node) (v *pb.Vault) {
 }
 
 func TestSecretInUseCannotBeDeleted(t *testing.T) {
-	n := startNodes(t, "local")[0]
+	t.Parallel()
+	n := startNodes(t, longLease)[0]
 	until(t, "the ledger supports secrets", func() bool { return n.peers.AwaitVersion(t.Context(), ledger.VersionOfSecrets, "a secret") == nil })
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
