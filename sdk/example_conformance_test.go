@@ -66,7 +66,7 @@ func TestGrowingFileIsNotTaken(t *testing.T) {
 	path := filepath.Join(dir, "growing")
 	h := adaptertest.Start(t, outbox, adaptertest.Endpoint{
 		Name: "in", Receive: true, PollEvery: 10 * time.Millisecond,
-		Properties: map[string]any{"directory": dir, "stable_for": "300ms"},
+		Properties: map[string]any{"directory": dir, "stable_for": "2s"},
 	})
 	h.List("in") // files in the first listing are handled differently
 	f, err := os.Create(path)

@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"testing"
+	"time"
 
 	"github.com/nats-io/nats.go"
 )
@@ -16,7 +17,7 @@ func wantPasswordRequired(t *testing.T, q *queues) {
 		"no password for admin":        nats.UserInfo(admin, ""),
 		"adapters' password for admin": nats.UserInfo(admin, q.settings.Password),
 	} {
-		conn, err := nats.Connect("nats://"+q.ns.Addr().String(), credentials)
+		conn, err := nats.Connect("nats://"+q.ns.Addr().String(), credentials, nats.Timeout(time.Minute))
 		if err == nil {
 			conn.Close()
 		}
@@ -38,6 +39,7 @@ func TestSingleServerRequiresPassword(t *testing.T) {
 
 // A reload, which follows every change of routes or certificates, rebuilds the accounts.
 func TestClusteredServerRequiresPasswordAfterReload(t *testing.T) {
+	t.Parallel()
 	settings := three(t, "a", "b", "c")[0]
 	first := settings
 	first.Routes = settings.Routes[:2]

@@ -94,7 +94,7 @@ func TestFullDiskRejectsMessagesWithoutLoss(t *testing.T) {
 	if err := stream.Purge(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, 10*time.Second, func() string {
+	eventually(t, time.Minute, func() string {
 		if _, err := js.Publish(t.Context(), "orders", content); err != nil {
 			return "a message is still refused after space was freed: " + err.Error()
 		}

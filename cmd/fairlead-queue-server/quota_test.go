@@ -12,6 +12,7 @@ import (
 const codeAccountFull = 10002
 
 func TestFullServerRefusesWritersAndServesReaders(t *testing.T) {
+	t.Parallel()
 	settings := three(t, "a", "b", "c")
 	var servers []*queues
 	for _, s := range settings {

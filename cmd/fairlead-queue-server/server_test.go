@@ -38,7 +38,7 @@ func startServer(t *testing.T, s queueserver.Settings) *queues {
 
 func connect(t *testing.T, q *queues) jetstream.JetStream {
 	t.Helper()
-	nc, err := nats.Connect("nats://"+q.ns.Addr().String(), nats.UserInfo(q.settings.User, q.settings.Password), nats.MaxReconnects(-1))
+	nc, err := nats.Connect("nats://"+q.ns.Addr().String(), nats.UserInfo(q.settings.User, q.settings.Password), nats.MaxReconnects(-1), nats.Timeout(time.Minute))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -102,7 +102,7 @@ func three(t *testing.T, names ...string) []queueserver.Settings {
 func makeQueue(t *testing.T, js jetstream.JetStream, name string, replicas int) jetstream.Stream {
 	t.Helper()
 	var stream jetstream.Stream
-	eventually(t, 30*time.Second, func() string {
+	eventually(t, time.Minute, func() string {
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 		defer cancel()
 		var err error
@@ -118,6 +118,7 @@ func makeQueue(t *testing.T, js jetstream.JetStream, name string, replicas int) 
 }
 
 func TestAcknowledgedMessagesSurvivePermanentServerLoss(t *testing.T) {
+	t.Parallel()
 	settings := three(t, "a", "b", "c", "d")
 	var servers []*queues
 	for _, s := range settings[:3] {

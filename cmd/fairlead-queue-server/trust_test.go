@@ -61,6 +61,7 @@ func awaitRoutes(t *testing.T, q *queues, want string, peers ...*queues) {
 }
 
 func TestInvalidCertificateEndsOpenRoutes(t *testing.T) {
+	t.Parallel()
 	next := newAuthority(t)
 	for name, change := range map[string]func(*testing.T, *queueserver.Settings){
 		"node removed": func(_ *testing.T, s *queueserver.Settings) { s.Revoked = map[string]time.Time{"c": time.Now()} },
@@ -105,6 +106,7 @@ func TestInvalidCertificateEndsOpenRoutes(t *testing.T) {
 
 // NATS lists a route only after the TLS handshake and the other server's INFO.
 func TestRevocationEndsRouteThatWasStillOpening(t *testing.T) {
+	t.Parallel()
 	ca, settings := newAuthority(t), three(t, "a", "b", "c")
 	a, c := settings[0], settings[2]
 	certify(t, &a, ca)

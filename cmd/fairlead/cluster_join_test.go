@@ -158,11 +158,12 @@ func issue(t *testing.T, a *authority.Authority, node string, at time.Time) []by
 }
 
 func TestJoinFromEmptyDirectory(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("slow: starts real nodes")
 	}
 	a, b, c := newMachine(t), newMachine(t), newMachine(t)
-	if r := a.setUp("node-a", "init", "edi", "--host", "127.0.0.1", "--profile", "local"); r.code != 0 {
+	if r := a.setUp("node-a", "init", "edi", "--host", "127.0.0.1", "--profile", "wan"); r.code != 0 {
 		t.Fatalf("init: %d %q", r.code, r.err)
 	}
 	founding, err := a.credentials().Founding()
@@ -269,11 +270,12 @@ func TestJoinFromEmptyDirectory(t *testing.T) {
 
 // A starting node has only its latest snapshot until it hears from a leader.
 func TestNodesReconnectAfterKeyRotationAndFullRestart(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("slow: starts real nodes")
 	}
 	a, b := newMachine(t), newMachine(t)
-	if r := a.setUp("node-a", "init", "edi", "--host", "127.0.0.1", "--profile", "local"); r.code != 0 {
+	if r := a.setUp("node-a", "init", "edi", "--host", "127.0.0.1", "--profile", "wan"); r.code != 0 {
 		t.Fatalf("init: %d %q", r.code, r.err)
 	}
 	stopA := a.start()
@@ -340,12 +342,13 @@ func wantAskedForToken(t *testing.T, m *machine) {
 }
 
 func TestJoinRejectsBadTokens(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("slow: starts real nodes")
 	}
 	a, stranger := newMachine(t), newMachine(t)
 	for _, m := range []*machine{a, stranger} {
-		if r := m.setUp("node-a", "init", "edi", "--host", "127.0.0.1", "--profile", "local"); r.code != 0 {
+		if r := m.setUp("node-a", "init", "edi", "--host", "127.0.0.1", "--profile", "wan"); r.code != 0 {
 			t.Fatalf("init: %d %q", r.code, r.err)
 		}
 		m.start()

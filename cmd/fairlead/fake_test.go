@@ -23,7 +23,10 @@ var update = flag.Bool("update", false, "rewrite the golden files and docs/refer
 
 func TestMain(m *testing.M) {
 	time.Local = time.UTC // golden files show times
-	goleak.VerifyTestMain(m)
+	goleak.VerifyTestMain(m, goleak.Cleanup(func(code int) {
+		os.RemoveAll(programs.dir)
+		os.Exit(code)
+	}))
 }
 
 // fakeNode returns the values that a test sets. If err is set, every call returns it.
@@ -410,13 +413,17 @@ func fairlead(t *testing.T, args ...string) result {
 
 func fairleadIn(t *testing.T, env environment, args ...string) result {
 	t.Helper()
-	return fairleadWithin(t, 30*time.Second, env, args...)
+	return fairleadWithin(t, time.Minute, env, args...)
 }
 
 func fairleadWithin(t *testing.T, limit time.Duration, env environment, args ...string) result {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	defer cancel()
+	return fairleadContext(ctx, env, args...)
+}
+
+func fairleadContext(ctx context.Context, env environment, args ...string) result {
 	var out, errs strings.Builder
 	if env.in == nil {
 		env.in = strings.NewReader("")

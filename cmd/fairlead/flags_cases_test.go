@@ -220,7 +220,7 @@ func startCluster(t *testing.T) *machine {
 		t.Skip("starts a node")
 	}
 	m := newMachine(t)
-	if r := m.setUp("node-a", "init", "edi", "--host", "127.0.0.1", "--profile", "local"); r.code != exitOK {
+	if r := m.setUp("node-a", "init", "edi", "--host", "127.0.0.1", "--profile", "wan"); r.code != exitOK {
 		t.Fatal(r.err)
 	}
 	m.start()

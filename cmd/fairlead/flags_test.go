@@ -22,6 +22,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/fairlead-io/fairlead/internal/await"
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
 
@@ -33,7 +34,8 @@ type flagCase struct {
 	args string
 	// setup creates what one run needs.
 	setup func(*testing.T) map[string]string
-	// limit interrupts commands that do not exit by themselves.
+	// limit interrupts commands that do not exit by themselves. It applies to the run without a
+	// flag. The other runs are interrupted when their requests show the effect.
 	limit time.Duration
 	// effects maps a flag, as typed, to text that is observed with the flag and not without it.
 	// With a leading "!", it is the other way around.
@@ -130,10 +132,20 @@ func (c flagCase) observe(t *testing.T, flag string) (observed string) {
 		execProgram: func(_ string, args []string) error { observed += fmt.Sprintln("exec", args); return nil },
 	}
 	limit := time.Minute
-	if c.limit > 0 {
+	if c.limit > 0 && flag == "" {
 		limit = c.limit
 	}
-	r := fairleadWithin(t, limit, env, strings.Fields(os.Expand(c.command+" "+c.args+" "+flag, func(name string) string { return values[name] }))...)
+	ctx, cancel := context.WithTimeout(t.Context(), limit)
+	var watcher sync.WaitGroup
+	defer watcher.Wait()
+	defer cancel()
+	if c.limit > 0 && flag != "" {
+		watcher.Go(func() {
+			await.Every(ctx, 10*time.Millisecond, limit, func() bool { return strings.Contains(proxy.requests(), c.effects[flag]) })
+			cancel()
+		})
+	}
+	r := fairleadContext(ctx, env, strings.Fields(os.Expand(c.command+" "+c.args+" "+flag, func(name string) string { return values[name] }))...)
 	observed += fmt.Sprintf("exit %d\n%s%s%s", r.code, r.err, proxy.requests(), r.out)
 	must(filepath.WalkDir(".", func(path string, d fs.DirEntry, err error) error {
 		if err == nil && d.Type().IsRegular() && !fixture(path) {

@@ -3,7 +3,6 @@ package main
 import (
 	"encoding/json"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -40,9 +39,7 @@ func withTrialSteps(t *testing.T) map[string]string {
 	}
 	return once(t, func() map[string]string {
 		dir := t.TempDir()
-		if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", filepath.Join(dir, "fairlead-adapter-trial"), "./testdata/trialsteps").CombinedOutput(); err != nil {
-			t.Fatalf("build the plugin: %v\n%s", err, out)
-		}
+		installAdapter(t, dir, "trial", "./testdata/trialsteps")
 		for name, content := range map[string]string{
 			"app.yaml": trialDeployment, "stamp.txt": "stamped", "key": "s3cret\n", "good.csv": "pay,first.xml\npay,second.xml\n",
 			"values.yaml": "routes: [{name: from-values, to: [bank]}]",

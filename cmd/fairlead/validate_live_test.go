@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync/atomic"
@@ -23,10 +22,7 @@ func builtAdapters(t *testing.T, names ...string) string {
 	}
 	dir := t.TempDir()
 	for _, name := range names {
-		cmd := exec.CommandContext(t.Context(), "go", "build", "-o", filepath.Join(dir, "fairlead-adapter-"+name), "../../plugins/"+name)
-		if out, err := cmd.CombinedOutput(); err != nil {
-			t.Fatalf("build %s: %v\n%s", name, err, out)
-		}
+		installAdapter(t, dir, name, "../../plugins/"+name)
 	}
 	return dir
 }
@@ -63,13 +59,19 @@ send_ports:
   out: {host: h, adapter: file, endpoint: {directory: %q}}
 `, in, silentServer(t), filepath.Join(dir, "missing")))
 
-	r := fairlead(t, "validate", app, "--adapters", adapters, "--live", "--items", "1", "--endpoint-timeout", "2s")
-	if r.code != exitInvalid || !strings.Contains(r.err, "4 problems") {
+	// Any endpoint can exceed the short timeout, so a second run checks the results of the others.
+	hung := fairlead(t, "validate", app, "--adapters", adapters, "--live", "--endpoint-timeout", "2s")
+	if hung.code != exitInvalid || !strings.Contains(hung.err, fmt.Sprint(strings.Count(hung.out, "  error: "), " problems")) ||
+		!strings.Contains(hung.out, "receive location hangs (ftp)\n  error: timed out after 2s") || !strings.Contains(hung.out, "send port out (file)\n") {
+		t.Errorf("exit status %d, want the timeout as one of the problems:\n%s%s", hung.code, hung.out, hung.err)
+	}
+	r := fairlead(t, "validate", app, "--adapters", adapters, "--live", "--items", "1", "--only", "good,unresolved,secret,out")
+	if r.code != exitInvalid || !strings.Contains(r.err, "3 problems") {
 		t.Errorf("exit status %d: %s", r.code, r.err)
 	}
 	for _, want := range []string{
 		"receive location good (file)\n", "  would be picked up: 2\n    a.edi (5 bytes, ", "    and 1 more\n", "  skipped: 1: pattern \"*.edi\"\n    c.txt\n",
-		"receive location hangs (ftp)\n  error: timed out after 2s", "error: on this machine: password: environment variable FAIRLEAD_TEST_NONE",
+		"error: on this machine: password: environment variable FAIRLEAD_TEST_NONE",
 		"--set receive_locations.secret.endpoint.PROPERTY='${env:NAME}'",
 		"send port out (file)\n  error: examine: stat ",
 	} {
@@ -77,8 +79,8 @@ send_ports:
 			t.Errorf("output lacks %q:\n%s", want, r.out)
 		}
 	}
-	if strings.Contains(r.out+r.err, "s3cret") {
-		t.Errorf("the password is shown:\n%s%s", r.out, r.err)
+	if all := hung.out + hung.err + r.out + r.err; strings.Contains(all, "s3cret") {
+		t.Errorf("the password is shown:\n%s", all)
 	}
 
 	r = fairlead(t, "validate", app, "--adapters", adapters, "--live", "--only", "good", "-o", "json")
