@@ -18,6 +18,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
 
+	"github.com/fairlead-io/fairlead/internal/race"
 	"github.com/fairlead-io/fairlead/sdk/bootclock"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 	"github.com/fairlead-io/fairlead/sdk/protocol"
@@ -33,6 +34,7 @@ func TestMain(m *testing.M) {
 	case "wrong":
 		Serve(Adapter{Name: "Wrong Name"})
 	default:
+		race.SerializeTimers()
 		os.Exit(m.Run())
 	}
 }

@@ -4,9 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/race"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -23,7 +23,7 @@ func TestDeployWaitsForStartingNode(t *testing.T) {
 		"never starts":          {time.Hour, nil, api.ErrUnreachable},
 	} {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			race.Synctest(t, func(t *testing.T) {
 				began := time.Now()
 				err := retryUnreachable(t.Context(), func() error {
 					if time.Since(began) < tt.answerAfter {

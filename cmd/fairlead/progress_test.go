@@ -3,8 +3,9 @@ package main
 import (
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/race"
 )
 
 func TestProgress(t *testing.T) {
@@ -18,7 +19,7 @@ func TestProgress(t *testing.T) {
 		"JSON": {"json", time.Minute, "result"},
 		"YAML": {"yaml", time.Minute, "result"},
 	} {
-		synctest.Test(t, func(t *testing.T) {
+		race.Synctest(t, func(t *testing.T) {
 			var screen strings.Builder
 			c := &cli{output: tt.output, env: environment{out: &screen, err: &screen, progressAfter: 2 * time.Second}}
 			c.startProgress(t.Context(), "Working", nil)

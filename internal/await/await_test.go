@@ -5,8 +5,9 @@ import (
 	"errors"
 	"io"
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/race"
 )
 
 func TestPollEndsAtSuccessTimeoutOrCancellation(t *testing.T) {
@@ -18,7 +19,7 @@ func TestPollEndsAtSuccessTimeoutOrCancellation(t *testing.T) {
 		"timeout":      {time.Hour, time.Second, time.Hour, io.EOF},
 		"cancellation": {time.Hour, time.Hour, time.Second, io.EOF},
 	} {
-		synctest.Test(t, func(t *testing.T) {
+		race.Synctest(t, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), c.cancel)
 			defer cancel()
 			start := time.Now()

@@ -7,8 +7,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/race"
 )
 
 func TestLocate(t *testing.T) {
@@ -44,7 +45,7 @@ func TestLocate(t *testing.T) {
 }
 
 func TestUnreadableJournalIsWaitedOut(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		dir, began := t.TempDir(), time.Now()
 		if err := os.WriteFile(filepath.Join(dir, journalName), []byte("{"), 0o600); err != nil {
 			t.Fatal(err)

@@ -3,12 +3,13 @@ package pause
 import (
 	"context"
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/race"
 )
 
 func TestForHonorsDurationAndContext(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		began := time.Now()
 		if !For(t.Context(), time.Hour) || time.Since(began) != time.Hour {
 			t.Errorf("an hour took %v", time.Since(began))
@@ -35,7 +36,7 @@ func TestDoublingIsCapped(t *testing.T) {
 }
 
 func TestEveryRunsUntilCanceled(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute+time.Second)
 		defer cancel()
 		calls := 0

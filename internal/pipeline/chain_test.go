@@ -8,11 +8,13 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/race"
 )
 
 // bubble runs a test with a fake clock. It also fails if a goroutine is left.
 func bubble(t *testing.T, test func(t *testing.T, f *fixture)) {
-	synctest.Test(t, func(t *testing.T) { test(t, newFixture(t)) })
+	race.Synctest(t, func(t *testing.T) { test(t, newFixture(t)) })
 }
 
 // slow takes a second, and then does what the message says.

@@ -5,10 +5,12 @@ import (
 	"sync"
 	"testing"
 	"testing/synctest"
+
+	"github.com/fairlead-io/fairlead/internal/race"
 )
 
 func TestIdleWorkerTakesNextJob(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		p, done := New(), 0
 		if p.Take(func() { done++ }) {
@@ -33,7 +35,7 @@ func TestIdleWorkerTakesNextJob(t *testing.T) {
 
 // Only maxIdle goroutines remain, however many jobs ran concurrently.
 func TestIdleWorkersAreLimited(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
 		p, release := New(), make(chan struct{})

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/fairlead-io/fairlead/internal/race"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -36,7 +37,7 @@ func TestGroupCommitBatchesBurstOnOneProcessor(t *testing.T) {
 // A round processes the calls that are waiting when it starts. Each call gets its own result,
 // and rounds never overlap.
 func TestGroupCommitBatchesWaitingCalls(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		odd := errors.New("odd")
 		release := make(chan struct{})
 		var rounds []int

@@ -3,8 +3,9 @@ package main
 import (
 	"net"
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/race"
 )
 
 // countingConn notes the deadlines that are set.
@@ -24,7 +25,7 @@ func (c *countingConn) SetWriteDeadline(t time.Time) error {
 // Every read and write gets the full timeout, but few of them set a deadline.
 func TestDeadlinesAreRarelyReset(t *testing.T) {
 	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		const timeout, step, steps = 8 * time.Second, 10 * time.Millisecond, 1000
 		counting := &countingConn{}
 		c := &rollingConn{Conn: counting, timeout: timeout}

@@ -2,8 +2,9 @@ package main
 
 import (
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/race"
 )
 
 // keyAt returns a file's key at a given time, on a server without MLSD or MDTM.
@@ -13,7 +14,7 @@ func keyAt(t *testing.T, now, line string) (key string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		time.Sleep(time.Until(at)) // synctest's fake clock
 		s := startScripted(t, "SIZE", map[string]handler{"LIST": sends(line + "\r\n")})
 		src := newSource(t, s.props("after_delivery", "keep", "server_time_zone", "Asia/Tokyo"))

@@ -13,6 +13,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/race"
 )
 
 // listing returns a deployment whose port has a step that lists the files.
@@ -132,7 +134,7 @@ func TestMergedStepFilesAreRelativeToTheirPart(t *testing.T) {
 
 func TestWatchDeploymentFollowsStepFiles(t *testing.T) {
 	dir := writeTree(t, map[string]string{"app.yaml": listing("p", "a")})
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		changes, done := make(chan struct{}, 10), make(chan error, 1)
 		go func() {

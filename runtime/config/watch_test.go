@@ -8,6 +8,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/race"
 )
 
 // watched runs Watch on a file in a synctest bubble.
@@ -21,7 +23,7 @@ type watched struct {
 func watchFile(t *testing.T, steps ...func(t *testing.T, w *watched)) *watched {
 	w := &watched{path: filepath.Join(t.TempDir(), "app.yaml")}
 	write(t, w.path, "one")
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		done := make(chan error, 1)
 		go func() {

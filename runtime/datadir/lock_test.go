@@ -9,8 +9,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/race"
 )
 
 func open(t *testing.T, dir string) *Lock {
@@ -69,7 +70,7 @@ func TestRecreatedLockFileHasNewID(t *testing.T) {
 func TestWaitingForLockIsLogged(t *testing.T) {
 	dir := t.TempDir()
 	open(t, dir)
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		var log bytes.Buffer
 		ctx, cancel := context.WithTimeout(t.Context(), 45*time.Second)
 		defer cancel()

@@ -8,13 +8,14 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"testing/synctest"
+
+	"github.com/fairlead-io/fairlead/internal/race"
 )
 
 // Two machines that share a directory can each get the lock; see [Open].
 func TestSecondMachineCannotUseSharedDirectory(t *testing.T) {
 	path := filepath.Join(t.TempDir(), presenceName)
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		log := slog.New(slog.DiscardHandler)
 		first, err := startPresence(t.Context(), path, log)
 		if err != nil {
@@ -46,7 +47,7 @@ func TestSecondMachineCannotUseSharedDirectory(t *testing.T) {
 
 func TestConcurrentStartHasOneWinner(t *testing.T) {
 	path := filepath.Join(t.TempDir(), presenceName)
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		results := make(chan error, 2)
 		for range 2 {
 			go func() {

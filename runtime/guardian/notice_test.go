@@ -7,8 +7,9 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/race"
 )
 
 // callLog records the calls to peers and their times.
@@ -27,7 +28,7 @@ func (d *callLog) note(address string) {
 }
 
 func TestOnlyLeaderIsCalledIfItRespondsQuickly(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		d := &callLog{begun: time.Now()}
 		err := deliver(t.Context(), []string{"leader", "b", "c"}, func(_ context.Context, address string) error {
 			d.note(address)
@@ -41,7 +42,7 @@ func TestOnlyLeaderIsCalledIfItRespondsQuickly(t *testing.T) {
 }
 
 func TestOtherPeersAreCalledWhileLeaderIsUnresponsive(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		d := &callLog{begun: time.Now()}
 		err := deliver(t.Context(), []string{"leader", "b", "c"}, func(ctx context.Context, address string) error {
 			d.note(address)
@@ -58,7 +59,7 @@ func TestOtherPeersAreCalledWhileLeaderIsUnresponsive(t *testing.T) {
 }
 
 func TestNextPeerIsCalledImmediatelyAfterFailure(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		d := &callLog{begun: time.Now()}
 		err := deliver(t.Context(), []string{"leader", "b", "c"}, func(_ context.Context, address string) error {
 			d.note(address)
@@ -75,7 +76,7 @@ func TestNextPeerIsCalledImmediatelyAfterFailure(t *testing.T) {
 
 // The dead node was the leader: no peer can accept the notice before the election.
 func TestNoticeIsRetriedUntilLeaderIsElected(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		d := &callLog{begun: time.Now()}
 		err := deliver(t.Context(), []string{"a", "b"}, func(_ context.Context, address string) error {
 			d.note(address)
@@ -94,7 +95,7 @@ func TestNoticeIsRetriedUntilLeaderIsElected(t *testing.T) {
 }
 
 func TestDeliverHonorsContextAndReportsErrors(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
 		defer cancel()
 		begun := time.Now()

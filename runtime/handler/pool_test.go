@@ -6,8 +6,9 @@ import (
 	"sync"
 	"syscall"
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/race"
 )
 
 func startPool(t *testing.T, s Spec, most int) *Pool {
@@ -96,7 +97,7 @@ func TestPoolCloseStopsProcesses(t *testing.T) {
 }
 
 func TestPoolRetriesBrokenBinaryWithBackoff(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		var mu sync.Mutex
 		tries := 0
 		p := NewPool(PoolConfig{prepare: func(context.Context, PrepareSpec) (*Prepared, error) {

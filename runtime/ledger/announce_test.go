@@ -2,18 +2,18 @@ package ledger
 
 import (
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
 
 	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/race"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
 // A takeover after an owner's death waits for this.
 func TestCommitsAreAnnouncedImmediately(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		c := newSlowCluster(t)
 		leader, others := c.leader()
 		has := func(node string, version uint64) (has bool) {

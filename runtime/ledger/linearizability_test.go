@@ -9,11 +9,11 @@ import (
 	"strconv"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/anishathalye/porcupine"
 
+	"github.com/fairlead-io/fairlead/internal/race"
 	"github.com/fairlead-io/fairlead/internal/testsize"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
@@ -201,7 +201,7 @@ func TestLedgerIsLinearizable(t *testing.T) {
 	}
 	for i := range runs {
 		var history []porcupine.Operation
-		synctest.Test(t, func(t *testing.T) { history = record(t, first+i, calls, false) })
+		race.Synctest(t, func(t *testing.T) { history = record(t, first+i, calls, false) })
 		if result := porcupine.CheckOperationsTimeout(groupModel, history, checkWithin); result != porcupine.Ok {
 			t.Errorf("FAIRLEAD_SEED=%d: the history is not linearizable: %v", first+i, result)
 		}
@@ -213,7 +213,7 @@ func TestLedgerIsLinearizable(t *testing.T) {
 func TestReplicaReadsAreNotLinearizable(t *testing.T) {
 	for seed := range uint64(20) {
 		var history []porcupine.Operation
-		synctest.Test(t, func(t *testing.T) { history = record(t, seed, 150, true) })
+		race.Synctest(t, func(t *testing.T) { history = record(t, seed, 150, true) })
 		if porcupine.CheckOperationsTimeout(groupModel, history, checkWithin) == porcupine.Illegal {
 			return
 		}

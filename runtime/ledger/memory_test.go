@@ -8,11 +8,11 @@ import (
 	"math/rand/v2"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
 
+	"github.com/fairlead-io/fairlead/internal/race"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
@@ -231,7 +231,7 @@ func (w *wire) TimeoutNow(id raft.ServerID, at raft.ServerAddress, args *raft.Ti
 func TestPartitionedLeaderCommitsNothingAndStepsDown(t *testing.T) {
 	for how, name := range []string{"outbound", "inbound", "both"} {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			race.Synctest(t, func(t *testing.T) {
 				m := newMemory(t, 1, "a", "b", "c")
 				old := m.leader()
 				m.isolate(old, how)
@@ -279,7 +279,7 @@ func TestPartitionedLeaderCommitsNothingAndStepsDown(t *testing.T) {
 
 // jgroups-raft#17: a delayed election message produced a leader without a majority.
 func TestForcedElectionNeedsQuorum(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		m := newMemory(t, 1, "a", "b", "c")
 		leader := m.leader()
 		var cut string

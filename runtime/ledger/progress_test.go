@@ -4,15 +4,16 @@ import (
 	"context"
 	"errors"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/fairlead-io/fairlead/internal/race"
 )
 
 // A leader whose disk hangs still sends heartbeats (hashicorp/raft#503).
 func TestLeaderWithHungDiskIsReplaced(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		m := newMemory(t, 1, "a", "b", "c")
 		old := m.leader()
 		heal := m.disks[old].hang()
@@ -38,7 +39,7 @@ func TestLeaderWithHungDiskIsReplaced(t *testing.T) {
 // sending it entries, even though its heartbeats succeed.
 func TestReturningFollowerRestoresQuorumQuickly(t *testing.T) {
 	for phase := range 5 { // of raft's backoff
-		synctest.Test(t, func(t *testing.T) {
+		race.Synctest(t, func(t *testing.T) {
 			m := newMemory(t, 1, "a", "b", "c")
 			leader := m.leader()
 			others := m.rest(leader)
@@ -129,7 +130,7 @@ func (granting) RequestPreVote(_ raft.ServerID, _ raft.ServerAddress, _ *raft.Re
 }
 
 func TestResigningLeaderPausesCandidacy(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		a := &candidacy{WithPreVote: granting{}}
 		ask := func() error { return a.RequestPreVote("b", "b", nil, &raft.RequestPreVoteResponse{}) }
 		if err := ask(); err != nil {

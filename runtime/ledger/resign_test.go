@@ -5,12 +5,13 @@ import (
 	"errors"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/race"
 )
 
 func TestUnfitLeaderResigns(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		m := newMemory(t, 1, "a", "b", "c")
 		odd := m.leader()
 		m.nodes[odd].SetFit(false)
@@ -39,7 +40,7 @@ func TestUnfitLeaderResigns(t *testing.T) {
 }
 
 func TestUnfitNodeLeadsAsLastResort(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		m := newMemory(t, 1, "a", "b", "c")
 		odd := m.leader()
 		others := m.rest(odd)
@@ -65,7 +66,7 @@ func TestUnfitNodeLeadsAsLastResort(t *testing.T) {
 
 // The first successor declines while the leader commits nothing.
 func TestResigningLeaderTriesEachSuccessor(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		m := newMemory(t, 1, "a", "b", "c")
 		old := m.leader()
 		unfit := m.nodes[old].successors()[0].Node
@@ -87,7 +88,7 @@ func TestResigningLeaderTriesEachSuccessor(t *testing.T) {
 
 // Entries are committed but not applied.
 func TestLeaderWithStalledReplicaIsReplaced(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		m := newMemory(t, 1, "a", "b", "c")
 		old := m.leader()
 		defer m.halt(old)()

@@ -6,11 +6,11 @@ import (
 	"slices"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
 
+	"github.com/fairlead-io/fairlead/internal/race"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
@@ -152,7 +152,7 @@ func (c *slowCluster) wantStable(l *Ledger, term uint64, slowest time.Duration) 
 }
 
 func TestLargeDeployOnSlowLinkKeepsLeases(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		c := newSlowCluster(t)
 		l, _ := c.leader()
 		term, end := l.raft.CurrentTerm(), c.renewals(l)
@@ -173,7 +173,7 @@ func TestLargeDeployOnSlowLinkKeepsLeases(t *testing.T) {
 // Without the other follower, nothing is committed until this one has received everything,
 // which takes longer than a disk may hang.
 func TestSlowLinkIsNotMistakenForHungDisk(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		c := newSlowCluster(t)
 		l, others := c.leader()
 		c.net.ports[others[0]].isolate(true)
@@ -203,7 +203,7 @@ func TestLaggingFollowerCatchesUpOnSlowLink(t *testing.T) {
 	const lacks = 50_000_000
 	for name, snapshot := range map[string]bool{"entries": false, "snapshot": true} {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			race.Synctest(t, func(t *testing.T) {
 				c := newSlowCluster(t)
 				l, others := c.leader()
 				away := others[0]

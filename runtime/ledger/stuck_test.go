@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/fairlead-io/fairlead/internal/race"
 )
 
 // disk is a log that can hang.
@@ -63,7 +65,7 @@ func inMemory(t *testing.T, stuckAfter time.Duration, onStuck func(time.Duration
 }
 
 func TestHungLeaderDiskIsReported(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		stuck := make(chan time.Duration, 100)
 		l, d := inMemory(t, 200*time.Millisecond, func(silent time.Duration) {
 			select {
@@ -98,7 +100,7 @@ func TestHungLeaderDiskIsReported(t *testing.T) {
 }
 
 func TestHealthyLeaderIsNotReported(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		var stuck atomic.Bool
 		l, d := inMemory(t, time.Second, func(time.Duration) { stuck.Store(true) })
 		limit := time.After(2500 * time.Millisecond)
@@ -120,7 +122,7 @@ func TestHealthyLeaderIsNotReported(t *testing.T) {
 }
 
 func TestCloseTimesOutOnHungDisk(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		l, d := inMemory(t, time.Minute, nil)
 		heal := d.hang()
 		go func() { _, _ = l.Apply(context.Background(), deploy(1, "g")) }()

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/fairlead-io/fairlead/internal/race"
 )
 
 func TestFailedTransferTimesOutAndLeaderResumes(t *testing.T) {
@@ -22,7 +24,7 @@ func TestFailedTransferTimesOutAndLeaderResumes(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			race.Synctest(t, func(t *testing.T) {
 				m := newMemory(t, 1, "a", "b", "c")
 				leader := m.nodes[m.leader()]
 				m.drop(lost)
@@ -46,7 +48,7 @@ func TestFailedTransferTimesOutAndLeaderResumes(t *testing.T) {
 
 // A command that is proposed during a leadership transfer can safely be retried on another node.
 func TestTransferLeavesNoProposalIndeterminate(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		m := newMemory(t, 1, "a", "b", "c")
 		version := uint64(0)
 		for range 10 {
@@ -75,7 +77,7 @@ func TestTransferLeavesNoProposalIndeterminate(t *testing.T) {
 }
 
 func TestStaleTimeoutNowIsRejected(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		m := newMemory(t, 1, "a", "b", "c")
 		leader := m.leader()
 		others := m.rest(leader)

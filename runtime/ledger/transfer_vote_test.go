@@ -3,10 +3,11 @@ package ledger
 import (
 	"context"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/fairlead-io/fairlead/internal/race"
 )
 
 // soleVoter makes the leader the only voter.
@@ -51,7 +52,7 @@ func TestClusterSurvivesInterruptedVoteTransfer(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			race.Synctest(t, func(t *testing.T) {
 				m := newMemory(t, 1, "a", "b", "c")
 				old := m.soleVoter()
 				m.drop(func(request any) bool { return lost(request, old) })

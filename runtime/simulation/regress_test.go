@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/race"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/ownership"
@@ -56,7 +57,7 @@ func (l *soleLog) Barrier(context.Context) error {
 // Seed 405: a leadership transfer started before the new leader had caught up, and failed. The
 // node remained the leader but never coordinated again.
 func TestCoordinatorRetriesFailedBarrier(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		l := &soleLog{machine: ledger.NewMachine(), leader: make(chan bool, 1)}
 		register := &pb.Register{Session: &pb.Session{Incarnation: "a.1", Node: "a", Machine: ledger.MachineVersion}}
 		if _, err := l.Apply(t.Context(), &pb.Command{Kind: &pb.Command_Register{Register: register}}); err != nil {
@@ -86,7 +87,7 @@ func TestCoordinatorRetriesFailedBarrier(t *testing.T) {
 // leadership in the meantime. After it was reelected, it rejected every command forever with
 // "leadership transfer in progress" (hashicorp/raft#696).
 func TestLeaderCommitsAfterFailedTransfer(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		// The node should lead until it is cut off.
 		w := newWorld(plan{nodes: 3, voters: 3, groups: []string{"edi"}, idle: true, sabotage: clinging})
 		defer w.finish(t)

@@ -4,9 +4,9 @@ import (
 	"context"
 	"fmt"
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/race"
 	"github.com/fairlead-io/fairlead/internal/testsize"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 )
@@ -34,7 +34,7 @@ func (w *world) finish(t *testing.T) {
 
 func TestFiftyMembersStayStable(t *testing.T) {
 	calm := testsize.Pick(t, 10*time.Second, 2*time.Minute)
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		w := newWorld(plan{seed: 50, nodes: 50, voters: 5, groups: groupNames(100), idle: true})
 		defer w.finish(t)
 		w.boot()
@@ -79,7 +79,7 @@ func (w *world) turns() (n int) {
 }
 
 func TestThousandGroupsFailOverInOneEntry(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		w := newWorld(plan{seed: 1000, nodes: 3, voters: 3, groups: groupNames(1000), preferred: []string{"n02"}, idle: true})
 		defer w.finish(t)
 		w.boot()

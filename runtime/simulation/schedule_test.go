@@ -4,9 +4,9 @@ import (
 	oldrand "math/rand"
 	"math/rand/v2"
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/race"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
@@ -27,7 +27,7 @@ const leaderBound = 12*150*time.Millisecond + 7*150*time.Millisecond
 // run runs the schedule of a seed.
 func run(t *testing.T, seed uint64, s sabotage) (r report) {
 	t.Helper()
-	synctest.Test(t, func(*testing.T) {
+	race.Synctest(t, func(*testing.T) {
 		p := plan{seed: seed, nodes: 3, voters: 3, groups: []string{"edi", "mail"}, sabotage: s, keepsVoters: seed%4 == 2}
 		if seed%10 == 9 {
 			p.nodes, p.voters = 5, 5

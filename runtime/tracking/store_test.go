@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/race"
 )
 
 func TestQuerySeesEveryNoteBeforeIt(t *testing.T) {
@@ -234,7 +235,7 @@ func TestFullBufferDropsAndCountsSteps(t *testing.T) {
 
 func TestStepsAreWrittenWithoutAQuery(t *testing.T) {
 	dir := t.TempDir()
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		s, err := Open(Config{Dir: dir})
 		if err != nil {
 			t.Fatal(err)
@@ -253,7 +254,7 @@ func TestStepsAreWrittenWithoutAQuery(t *testing.T) {
 
 func TestSegmentsExpireWhileIdle(t *testing.T) {
 	dir := t.TempDir()
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		s, err := Open(Config{Dir: dir, MaxAge: time.Hour})
 		if err != nil {
 			t.Fatal(err)

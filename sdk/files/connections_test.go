@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/race"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -66,7 +67,7 @@ func mustAcquire(t *testing.T, c *Connections) *Borrowed {
 }
 
 func TestBusyPoolDoesNotStarveOthersOfItsAccount(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		s := &countingServer{limit: 1}
 		busy, other := s.pool(t, 4), s.pool(t, 1)
 		held := mustAcquire(t, busy)
@@ -100,7 +101,7 @@ func TestBusyPoolDoesNotStarveOthersOfItsAccount(t *testing.T) {
 }
 
 func TestDialIsRetriedOnlyAfterAnEviction(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		s := &countingServer{limit: 1, lag: 100 * time.Millisecond}
 		mustAcquire(t, s.pool(t, 1)).Release()
 		c := s.pool(t, 1)
@@ -118,7 +119,7 @@ func TestDialIsRetriedOnlyAfterAnEviction(t *testing.T) {
 }
 
 func TestIdleConnectionIsPingedAndThenClosed(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		s := &countingServer{limit: 1}
 		c := s.pool(t, 1)
 		for _, step := range []struct {

@@ -18,6 +18,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/fairlead-io/fairlead/internal/race"
 	"github.com/fairlead-io/fairlead/internal/testlog"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/files"
@@ -305,7 +306,7 @@ func TestLargeDownloadResumesAfterDisconnect(t *testing.T) {
 func TestDownloadFailsIfItCannotResume(t *testing.T) {
 	d := newDisk(t)
 	d.put(t, "large", bytes.Repeat([]byte("x"), 5<<20))
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		down, opened := sdk.Disconnected(errors.New("the server is down")), 0
 		server := faulty{styledFolder: styledFolder{folder{d.dir}, replaces}, before: func(call, _ string) error {
 			if call == "open" {
@@ -419,7 +420,7 @@ func (s silent) List(ctx context.Context, _ string) ([]fs.FileInfo, error) {
 }
 
 func TestSilentServerTimesOutWithinConnectionLimits(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		var dialed, calls, most atomic.Int32
 		server := files.NewConnections(func(context.Context) (files.FileSystem, error) {
 			dialed.Add(1)

@@ -6,10 +6,12 @@ import (
 	"sync"
 	"testing"
 	"testing/synctest"
+
+	"github.com/fairlead-io/fairlead/internal/race"
 )
 
 func TestKeyedMutexSerializesPerFile(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		var turns KeyedMutex
 		done, err := turns.Lock(t.Context(), "a")
 		if err != nil {

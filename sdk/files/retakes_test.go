@@ -3,9 +3,9 @@ package files_test
 import (
 	"slices"
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/race"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
@@ -15,7 +15,7 @@ func TestFilesThatMissARetakeComeFirst(t *testing.T) {
 	for _, name := range []string{"a", "b", "c", "d", "e"} {
 		d.put(t, name, []byte(name))
 	}
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		src, err := files.NewSource(files.Location{
 			Protocol: "file", Directory: ".", SizeIs: sdk.Exact, Selection: files.Selection{Pattern: "*", Sort: "name"},
 			Taking: files.Taking{AfterDelivery: files.AfterKeep, RetakeInterval: sdk.Duration(time.Hour)},

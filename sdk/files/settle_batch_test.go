@@ -10,6 +10,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/fairlead-io/fairlead/internal/race"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
@@ -66,7 +67,7 @@ func (s single) RemoveAll(ctx context.Context, paths []string) []error {
 // One waiting call does the work for all, and each gets its own file's result. A canceled call
 // is not executed later.
 func TestWaitingSettlesAreBatched(t *testing.T) {
-	synctest.Test(t, settleTogether) // synctest can tell when all calls are blocked
+	race.Synctest(t, settleTogether) // synctest can tell when all calls are blocked
 }
 
 func settleTogether(t *testing.T) {

@@ -9,9 +9,9 @@ import (
 	"path/filepath"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/race"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
@@ -154,7 +154,7 @@ func (f *slowFolder) Remove(ctx context.Context, name string) error {
 
 func TestFileThatIsSlowToCompareIsSettled(t *testing.T) {
 	for first, wantGone := range map[string]bool{"a": false, "b": true} {
-		synctest.Test(t, func(t *testing.T) {
+		race.Synctest(t, func(t *testing.T) {
 			d, content := newDisk(t), bytes.Repeat([]byte("a"), 100)
 			d.put(t, "a", content)
 			src := newSource(t, &slowFolder{stampedFolder: stampedFolder{styledFolder: styledFolder{folder{d.dir}, replaces}}})

@@ -12,11 +12,11 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"google.golang.org/grpc"
 
+	"github.com/fairlead-io/fairlead/internal/race"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
@@ -67,7 +67,7 @@ func correctCase() Case {
 }
 
 func TestCorrectStepPassesEveryCheck(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		for _, check := range Checks(correctCase()) {
 			if o := check.Try(t.Context()); len(o.Problems) > 0 || o.Skipped != "" {
 				t.Errorf("%+v", o)
@@ -298,7 +298,7 @@ var wrongSteps = []struct {
 func TestEveryCheckFailsAWrongStep(t *testing.T) {
 	failed := map[string]bool{}
 	for _, wrong := range wrongSteps {
-		synctest.Test(t, func(t *testing.T) {
+		race.Synctest(t, func(t *testing.T) {
 			c := correctCase()
 			wrong.fault(&c)
 			all := Checks(c)

@@ -3,14 +3,15 @@ package mail
 import (
 	"net"
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/race"
 )
 
 // Regression: renewing IMAP IDLE, which happens every half hour, re-enabled the read timeout and
 // so dropped the connection.
 func TestWriteKeepsConnectionIdle(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		ours, theirs := net.Pipe()
 		defer theirs.Close()
 		c := newConn(ours, time.Minute)

@@ -9,9 +9,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/race"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -344,7 +344,7 @@ func TestTextIsConvertedToUTF8OnRequest(t *testing.T) {
 // email that had been delivered and deleted in the meantime was listed as new and served from
 // the cache.
 func TestDeletedEmailIsNotListedAfterSlowInspection(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		b := newBox(orderMail, orderMail)
 		b.fail = func(key string) error {
 			switch {
@@ -378,7 +378,7 @@ func TestDeletedEmailIsNotListedAfterSlowInspection(t *testing.T) {
 }
 
 func TestSettledEmailIsOmittedFromReusedListing(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		b := newBox(orderMail, orderMail)
 		b.fail = func(key string) error {
 			if key == "u2" {

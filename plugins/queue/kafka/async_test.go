@@ -2,12 +2,13 @@ package kafka
 
 import (
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/race"
 )
 
 func TestThrottleExtendsSendTimeout(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		const timeout = 10 * time.Second
 		for name, c := range map[string]struct {
 			age, sinceThrottle time.Duration

@@ -6,11 +6,11 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/fairlead-io/fairlead/internal/race"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
 )
@@ -38,7 +38,7 @@ func wantSent(t *testing.T, s *Store, want uint64) {
 }
 
 func TestPeriods(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		s := newStore(t)
 		s.Sent("in", "former", 100, time.Second)
 		s.Sent("in#2", "out", 50, 3*time.Second)

@@ -5,13 +5,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/race"
 )
 
 // The node is polled repeatedly, and the timeout interrupts the last request.
 func TestSlowNodeIsNotReportedAsUnresponsive(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), appliedWithin)
 		defer cancel()
 		busy := []string{"node node-b: group edi is finishing work in flight from the previous deployment"}

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"log/slog"
 	"testing"
-	"testing/synctest"
 
+	"github.com/fairlead-io/fairlead/internal/race"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/node/internal/addresses"
@@ -56,7 +56,7 @@ func (ip claimedElsewhere) View(view func(*pb.State)) {
 func (claimedElsewhere) Changes() (<-chan struct{}, func()) { return nil, func() {} }
 
 func TestAnAddressStaysUntilTheChangedEndpointsHaveStopped(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		const ip = "192.0.2.50"
 		g := &group{plan: planWith("", 0), chains: chains.New(chains.Config{})}
 		defer g.chains.Close()

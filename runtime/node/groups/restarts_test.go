@@ -7,6 +7,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/fairlead-io/fairlead/internal/race"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 	"github.com/fairlead-io/fairlead/runtime/host"
@@ -88,7 +89,7 @@ func TestOnlyARemovedAddressRestartsListeners(t *testing.T) {
 		{addresses: []config.Address{two}, want: []string{"a"}},
 		{want: []string{"a"}},
 	} {
-		synctest.Test(t, func(t *testing.T) {
+		race.Synctest(t, func(t *testing.T) {
 			old, next := planWith("", 0), planWith("", 0)
 			old.listeners, old.addresses, next.addresses = map[string][]string{"h": {"a"}}, []config.Address{one}, c.addresses
 			g := runningBy(t, old)
@@ -102,7 +103,7 @@ func TestOnlyARemovedAddressRestartsListeners(t *testing.T) {
 }
 
 func TestRestartsForChange(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		g := runningBy(t, planWith("", 0))
 		for _, c := range []struct {
 			changed             string

@@ -6,10 +6,12 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/race"
 )
 
 func TestConcurrentSearchesShareScans(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		var s searches
 		var all sync.WaitGroup
 		scans, release := 0, make(chan struct{})

@@ -6,9 +6,10 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 	"unicode/utf16"
+
+	"github.com/fairlead-io/fairlead/internal/race"
 )
 
 var asked = Path{"corp.example", "dfs", "edi", "in"}
@@ -66,7 +67,7 @@ func FuzzReferral(f *testing.F) {
 func TestCacheHonorsTTLAndFailback(t *testing.T) {
 	a, b := Path{"a", "edi"}, Path{"b", "edi"}
 	for failback, afterRefresh := range map[bool]Path{false: b, true: a} {
-		synctest.Test(t, func(t *testing.T) {
+		race.Synctest(t, func(t *testing.T) {
 			var c Cache
 			want := func(first Path, wantRefresh bool) {
 				t.Helper()

@@ -14,9 +14,9 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/race"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 	"github.com/fairlead-io/fairlead/sdk/steptest"
@@ -230,7 +230,7 @@ func TestMaxProcesses(t *testing.T) {
 }
 
 func TestTimeoutWhileWaitingIsARetry(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		s := &step{settings: settings{Run: []string{"program"}}, slots: make(chan struct{})}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()

@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"strings"
 	"testing"
-	"testing/synctest"
 
+	"github.com/fairlead-io/fairlead/internal/race"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/decompress"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/tooltest"
 	"github.com/fairlead-io/fairlead/sdk"
@@ -54,7 +54,7 @@ func TestOutputDependsOnlyOnTheMessage(t *testing.T) {
 	content := tooltest.Payments(10 << 10)
 	for format := range extensions {
 		var first []byte
-		synctest.Test(t, func(t *testing.T) { first = pack(t, format, "a.csv", content).Content }) // in the year 2000
+		race.Synctest(t, func(t *testing.T) { first = pack(t, format, "a.csv", content).Content }) // in the year 2000
 		used := open(t, Step(), map[string]any{"format": format})
 		run(t, used, "b.csv", content[100:])
 		if !bytes.Equal(run(t, used, "a.csv", content).Content, first) {

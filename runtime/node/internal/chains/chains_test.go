@@ -12,6 +12,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/fairlead-io/fairlead/internal/pipeline"
+	"github.com/fairlead-io/fairlead/internal/race"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 	"github.com/fairlead-io/fairlead/runtime/planning"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
@@ -120,7 +121,7 @@ func start(t *testing.T, p exchange.Pipeline) <-chan error {
 }
 
 func TestStepsOpenOnlyWhenNeeded(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		s, p := newSet(t)
 		close(p.proceed)
 		s.Plan([]*planning.Steps{steps("foreign", false), steps("elsewhere", true)})
@@ -137,7 +138,7 @@ func TestStepsOpenOnlyWhenNeeded(t *testing.T) {
 }
 
 func TestReplacedStepsFinishTheirMessages(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		s, p := newSet(t)
 		old := s.Pipeline(steps("old", true))
 		s.Plan([]*planning.Steps{steps("old", true)})
@@ -165,7 +166,7 @@ func TestReplacedStepsFinishTheirMessages(t *testing.T) {
 }
 
 func TestCloseDoesNotFailMessages(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		s, p := newSet(t)
 		done := start(t, s.Pipeline(steps("a", true)))
 		p.want(t, 1, "a")
@@ -180,7 +181,7 @@ func TestCloseDoesNotFailMessages(t *testing.T) {
 }
 
 func TestHealthFollowsTheSteps(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		s, p := newSet(t)
 		after := func(d time.Duration) Health {
 			time.Sleep(d)
