@@ -127,8 +127,12 @@ func TestAcknowledgedMessagesSurvivePermanentServerLoss(t *testing.T) {
 	}
 	ready(t, servers...)
 	makeQueue(t, connect(t, servers[0]), "orders", 3)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	// A server has no responder until it learns of the new queue. Nothing is stored in that case.
+	untilKnown := jetstream.WithRetryAttempts(240)
 	for i := range 20 {
-		if _, err := connect(t, servers[i%3]).Publish(t.Context(), "orders", fmt.Appendf(nil, "message %d", i)); err != nil {
+		if _, err := connect(t, servers[i%3]).Publish(ctx, "orders", fmt.Appendf(nil, "message %d", i), untilKnown); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -170,7 +174,10 @@ func TestAcknowledgedMessagesSurvivePermanentServerLoss(t *testing.T) {
 		}
 		return ""
 	})
-	if r := replacement.report(); r.Messages != 20 {
-		t.Errorf("the new server has %d messages, want 20", r.Messages)
-	}
+	eventually(t, time.Minute, func() string { // a current replica may still be applying its log
+		if r := replacement.report(); r.Messages != 20 {
+			return fmt.Sprintf("the new server has %d messages, want 20", r.Messages)
+		}
+		return ""
+	})
 }

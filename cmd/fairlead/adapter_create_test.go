@@ -45,7 +45,7 @@ func newProject(t *testing.T, language, kind string) (dir string) {
 // inProject runs a program in the project's directory.
 func inProject(t *testing.T, dir, name string, args ...string) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute) // the build cache may be cold
 	defer cancel()
 	c := exec.CommandContext(ctx, name, args...)
 	c.Dir, c.Env, c.WaitDelay = dir, append(os.Environ(), "GOFLAGS=-mod=mod "+os.Getenv("GOFLAGS")), time.Second
@@ -58,9 +58,11 @@ func TestGeneratedGoAdaptersPassConformance(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: compiles programs")
 	}
-	for _, kind := range sortedKinds() {
+	for i, kind := range sortedKinds() {
 		t.Run(kind, func(t *testing.T) {
-			t.Parallel()
+			if i > 0 { // the first project compiles and vets the dependencies for the others
+				t.Parallel()
+			}
 			dir := newProject(t, "go", kind)
 			inProject(t, dir, "go", "test", "./...")
 			module, err := os.ReadFile(filepath.Join(dir, "go.mod"))

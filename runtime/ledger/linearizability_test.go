@@ -187,7 +187,7 @@ func record(t *testing.T, seed uint64, calls int, stale bool) (history []porcupi
 }
 
 // checkWithin is the timeout for porcupine's search.
-const checkWithin = 30 * time.Second
+const checkWithin = 3 * time.Minute
 
 func TestLedgerIsLinearizable(t *testing.T) {
 	first := uint64(time.Now().UnixNano())
