@@ -48,7 +48,7 @@ func TestLargeMessagesUseClaimCheck(t *testing.T) {
 	t.Parallel()
 	broker, stream := claimBroker(t)
 	in, contents, told := t.TempDir(), t.TempDir(), t.TempDir()
-	testcluster.Start(t, 1).MustDeploy(t, fmt.Sprintf(`
+	testcluster.Start(t, 1, testcluster.Adapters(t, "file", "queue")).MustDeploy(t, fmt.Sprintf(`
 hosts: {h: {clustered: true}}
 receive_locations:
   files: {host: h, adapter: file, endpoint: {directory: %q, stable_for: 0s}, schedule: {every: 100ms}, to: [erp]}
@@ -95,7 +95,7 @@ func TestClaimCheckRestoresLargeMessages(t *testing.T) {
 	t.Parallel()
 	broker, _ := claimBroker(t)
 	in, contents, out := t.TempDir(), t.TempDir(), t.TempDir()
-	testcluster.Start(t, 1).MustDeploy(t, fmt.Sprintf(`
+	testcluster.Start(t, 1, testcluster.Adapters(t, "file", "queue")).MustDeploy(t, fmt.Sprintf(`
 hosts: {h: {clustered: true}}
 receive_locations:
   files: {host: h, adapter: file, endpoint: {directory: %q, stable_for: 0s}, schedule: {every: 100ms}, to: [erp]}

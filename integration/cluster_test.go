@@ -15,7 +15,7 @@ import (
 // receiving node to the sending node.
 func TestCrossNodeDeliveryOverMutualTLS(t *testing.T) {
 	t.Parallel()
-	c := testcluster.Start(t, 3, testcluster.TLS)
+	c := testcluster.Start(t, 3, testcluster.Adapters(t, "file"), testcluster.TLS)
 	in, out := t.TempDir(), t.TempDir()
 	c.MustDeploy(t, fmt.Sprintf(`
 hosts:

@@ -23,7 +23,7 @@ func TestSuspendedContentIsAvailableFromAnyNode(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
-	c := testcluster.Start(t, 3)
+	c := testcluster.Start(t, 3, testcluster.Adapters(t, "file"))
 	plain, copied := t.TempDir(), t.TempDir()
 	c.MustDeploy(t, fmt.Sprintf(`
 hosts: {intake: {clustered: true}}

@@ -18,7 +18,7 @@ import (
 // A rollback restores an earlier deployment in full, and the differences can be previewed.
 func TestDeploymentsAreComparedAndRestored(t *testing.T) {
 	t.Parallel()
-	c := testcluster.Start(t, 1)
+	c := testcluster.Start(t, 1, testcluster.Adapters(t, "file"))
 	in, one, two := t.TempDir(), t.TempDir(), t.TempDir()
 	file := func(out string) string {
 		return fmt.Sprintf(`
@@ -119,7 +119,7 @@ func processes(t *testing.T, c *testcluster.Cluster) map[string]int {
 
 func TestDeployReturnsAfterAllNodesApply(t *testing.T) {
 	t.Parallel()
-	c := testcluster.Start(t, 3)
+	c := testcluster.Start(t, 3, testcluster.Adapters(t, "file"))
 	dirs := []string{t.TempDir(), t.TempDir(), t.TempDir(), t.TempDir()}
 	c.MustDeploy(t, folders("100ms", dirs...), "host-0", "host-3")
 	before := processes(t, c)
@@ -167,7 +167,7 @@ func TestDeployReturnsAfterAllNodesApply(t *testing.T) {
 
 func TestDeployReportsMissingOrMismatchedAdapters(t *testing.T) {
 	t.Parallel()
-	c := testcluster.Start(t, 3)
+	c := testcluster.Start(t, 3, testcluster.Adapters(t, "file"))
 	has, err := os.ReadFile(filepath.Join(testcluster.Current(t).Adapters, "fairlead-adapter-file"))
 	if err != nil {
 		t.Fatal(err)

@@ -24,7 +24,7 @@ type site struct {
 }
 
 func newSite(t *testing.T, files ...string) *site {
-	s := &site{t: t, c: testcluster.Start(t, 1), root: t.TempDir()}
+	s := &site{t: t, c: testcluster.Start(t, 1, testcluster.Adapters(t, "file")), root: t.TempDir()}
 	s.mkdir("in/sub", "test", "real")
 	s.put(files...)
 	return s

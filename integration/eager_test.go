@@ -137,7 +137,7 @@ func TestAnEagerConsumerGetsEachFileOnceThroughKills(t *testing.T) {
 	for _, adapter := range fileAdapters {
 		t.Run(adapter, func(t *testing.T) {
 			t.Parallel()
-			files, lost, duplicated, temporary := killUnderBacklog(t, adapter, kills)
+			files, lost, duplicated, temporary := killUnderBacklog(t, adapter, kills, testcluster.Adapters(t, "file", adapter))
 			t.Logf("%d kills, %d files: %d lost, %d duplicated", kills, files, lost, duplicated)
 			if lost > 0 || duplicated > 0 || len(temporary) > 0 {
 				t.Errorf("%d files lost, %d duplicated; temporary files left: %v", lost, duplicated, temporary)

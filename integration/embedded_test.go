@@ -43,7 +43,7 @@ const killEvery = 10 * time.Second
 
 func TestTheEmbeddedQueueDeliversOnceAcrossNodeKills(t *testing.T) {
 	t.Parallel()
-	c := testcluster.Start(t, 3, testcluster.Failover, testcluster.Witness, testcluster.QueueServers)
+	c := testcluster.Start(t, 3, testcluster.Adapters(t, "file", "queue"), testcluster.Failover, testcluster.Witness, testcluster.QueueServers)
 	in, out := t.TempDir(), t.TempDir()
 	awaitQueueServers(t, c)
 	c.MustDeploy(t, fmt.Sprintf(throughTheQueue, in, out), "intake", "outbound")
@@ -96,9 +96,7 @@ func awaitFiles(t *testing.T, dir string, want int) {
 // awaitQueueServers waits until the queue server on every node accepts messages.
 func awaitQueueServers(t testing.TB, c *testcluster.Cluster) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	_, err := c.WaitStatus(ctx, "every queue server runs", func(s *api.Status) bool {
+	c.AwaitStatus(t, "every queue server runs", func(s *api.Status) bool {
 		running := 0
 		for _, n := range s.Nodes {
 			if n.QueueServer != nil && n.QueueServer.State == "running" {
@@ -107,9 +105,6 @@ func awaitQueueServers(t testing.TB, c *testcluster.Cluster) {
 		}
 		return running == len(c.Nodes)
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 // unsettled describes the messages that are not settled yet.
@@ -145,7 +140,7 @@ func unsettled(t *testing.T, c *testcluster.Cluster) error {
 
 func TestDeployRequiresQueueServers(t *testing.T) {
 	t.Parallel()
-	c := testcluster.Start(t, 1)
+	c := testcluster.Start(t, 1, testcluster.Adapters(t, "file", "queue"))
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	err := c.Deploy(ctx, "test.yaml", fmt.Sprintf(throughTheQueue, t.TempDir(), t.TempDir()))

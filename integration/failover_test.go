@@ -96,7 +96,7 @@ func TestFilesFromFTPToAStreamThroughTheDeathOfTheirOwner(t *testing.T) {
 			rng := testcluster.Rand(t)
 			ftp, queue := startServer(t, name), startBroker(t)
 			ftp.folder(t, "out")
-			c := testcluster.Start(t, 3, testcluster.Failover, testcluster.Joined)
+			c := testcluster.Start(t, 3, testcluster.Adapters(t, "ftp", "queue"), testcluster.Failover, testcluster.Joined)
 			c.MustDeploy(t, fmt.Sprintf(`
 hosts:
   intake: {clustered: true}
@@ -135,7 +135,7 @@ func TestMailsFromPOP3ToAStreamThroughTheDeathOfTheirOwner(t *testing.T) {
 	t.Parallel()
 	rng := testcluster.Rand(t)
 	pop, queue := startServer(t, "dovecot"), startBroker(t)
-	c := testcluster.Start(t, 3, testcluster.Failover, testcluster.Joined)
+	c := testcluster.Start(t, 3, testcluster.Adapters(t, "pop3", "queue"), testcluster.Failover, testcluster.Joined)
 	c.MustDeploy(t, fmt.Sprintf(`
 hosts:
   mail: {clustered: true}
@@ -199,7 +199,7 @@ func neverVisibleInPart(t *testing.T, adapter, name string) {
 	}
 	src.folder(t, "out")
 	in := dst.folder(t, "in")
-	c := testcluster.Start(t, 3, testcluster.Failover)
+	c := testcluster.Start(t, 3, testcluster.Adapters(t, adapter), testcluster.Failover)
 	c.MustDeploy(t, fmt.Sprintf(`
 hosts:
   intake: {clustered: true, preferred_owners: [node-a]}

@@ -33,7 +33,7 @@ func TestResendAndHistoryAfterLosingANode(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
-	c, dir := testcluster.Start(t, 3, testcluster.Failover), t.TempDir()
+	c, dir := testcluster.Start(t, 3, testcluster.Adapters(t, "file"), testcluster.Failover), t.TempDir()
 	for _, folder := range []string{"kept", "plain", "erp", "archive"} {
 		if err := os.Mkdir(filepath.Join(dir, folder), 0o755); err != nil {
 			t.Fatal(err)

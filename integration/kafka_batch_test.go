@@ -33,7 +33,7 @@ func TestKafkaRecordsBecomeLinesOnceThroughTheDeathOfTheirNode(t *testing.T) {
 	var refusing atomic.Bool
 	settledOffset := refuseOffsets(broker, &refusing)
 	files, drop := t.TempDir(), t.TempDir()
-	c := testcluster.Start(t, 1, testcluster.Failover)
+	c := testcluster.Start(t, 1, testcluster.Adapters(t, "file", "queue"), testcluster.Failover)
 	c.MustDeploy(t, fmt.Sprintf(`
 hosts: {h: {clustered: true}}
 receive_locations:

@@ -28,7 +28,7 @@ send_ports:
 // The owner's disk is lost after it receives the items and before it delivers them.
 func TestKeptContentSurvivesLossOfOwnersDisk(t *testing.T) {
 	t.Parallel()
-	c := testcluster.Start(t, 3, testcluster.Failover, testcluster.Witness, testcluster.QueueServers)
+	c := testcluster.Start(t, 3, testcluster.Adapters(t, "file", "queue"), testcluster.Failover, testcluster.Witness, testcluster.QueueServers)
 	in, out := t.TempDir(), t.TempDir()
 	awaitQueueServers(t, c)
 	c.MustDeploy(t, fmt.Sprintf(keptOnServers, in, out), "intake")
@@ -83,7 +83,7 @@ func keptOnQueueServers(t *testing.T, c *testcluster.Cluster, want int) error {
 
 func TestKeepClusterIsRefusedWithoutQueueServers(t *testing.T) {
 	t.Parallel()
-	c := testcluster.Start(t, 1)
+	c := testcluster.Start(t, 1, testcluster.Adapters(t, "file", "queue"))
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	err := c.Deploy(ctx, "test.yaml", fmt.Sprintf(keptOnServers, t.TempDir(), t.TempDir()))

@@ -67,7 +67,7 @@ func TestNoOwnershipIsLostUnderFullLoad(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs the built binaries, and every core for a while")
 	}
-	c := testcluster.Start(t, 3, testcluster.Profile("lan"))
+	c := testcluster.Start(t, 3, testcluster.Adapters(t, "file"), testcluster.Profile("lan"))
 	in, out := t.TempDir(), t.TempDir()
 	c.MustDeploy(t, fmt.Sprintf(`
 hosts:

@@ -37,7 +37,7 @@ func TestAttachmentsArriveOnceThroughTheDeathOfTheirOwner(t *testing.T) {
 	t.Parallel()
 	rng := testcluster.Rand(t)
 	pop, queue := startServer(t, "dovecot"), startBroker(t)
-	c := testcluster.Start(t, 3, testcluster.Failover)
+	c := testcluster.Start(t, 3, testcluster.Adapters(t, "file", "pop3", "queue"), testcluster.Failover)
 	c.MustDeploy(t, fmt.Sprintf(`
 hosts:
   mail: {clustered: true}

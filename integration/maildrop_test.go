@@ -33,7 +33,7 @@ func TestLargeMaildropDrainsInFewSessions(t *testing.T) {
 		t.Fatal("the maildrop is already locked")
 	}
 	out := t.TempDir()
-	c := testcluster.Start(t, 1)
+	c := testcluster.Start(t, 1, testcluster.Adapters(t, "file", "pop3"))
 	c.MustDeploy(t, fmt.Sprintf(`
 hosts: {mail: {clustered: true}}
 receive_locations:

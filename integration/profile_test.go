@@ -86,7 +86,7 @@ func settings(t *testing.T, c *testcluster.Cluster, do func(context.Context, *ap
 
 func TestProfileChangeUnderTraffic(t *testing.T) {
 	// Not parallel: no node may miss a 1.5 s lease.
-	c := testcluster.Start(t, 3, testcluster.Profile("lan"))
+	c := testcluster.Start(t, 3, testcluster.Adapters(t, "file"), testcluster.Profile("lan"))
 	in, out := t.TempDir(), t.TempDir()
 	c.MustDeploy(t, fmt.Sprintf(`
 hosts: {intake: {clustered: true}}

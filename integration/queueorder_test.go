@@ -111,7 +111,7 @@ func (b *broker) awaitMore(t *testing.T, want int) (have int) {
 // that each arrives once and in order.
 func keepsOrder(t *testing.T, b *broker, endpoint string) {
 	t.Helper()
-	c := testcluster.Start(t, 3, testcluster.Failover)
+	c := testcluster.Start(t, 3, testcluster.Adapters(t, "queue"), testcluster.Failover)
 	c.MustDeploy(t, fmt.Sprintf(`
 hosts: {carrier: {clustered: true}}
 receive_locations:

@@ -16,7 +16,7 @@ import (
 // nodes remain intact.
 func TestQueuesSurviveLossOfLedgerMajority(t *testing.T) {
 	t.Parallel()
-	c := testcluster.Start(t, 3, testcluster.QueueServers)
+	c := testcluster.Start(t, 3, testcluster.Adapters(t, "file", "queue"), testcluster.QueueServers)
 	in, out := t.TempDir(), t.TempDir()
 	awaitQueueServers(t, c)
 	c.MustDeploy(t, fmt.Sprintf(throughTheQueue, in, out), "intake", "outbound")

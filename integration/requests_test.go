@@ -164,7 +164,7 @@ send_ports:
 
 func TestRequestsArriveOnceWhileTheOwnerIsKilled(t *testing.T) {
 	t.Parallel()
-	c := testcluster.Start(t, 3, testcluster.Failover, testcluster.QueueServers)
+	c := testcluster.Start(t, 3, testcluster.Adapters(t, "file", "http"), testcluster.Failover, testcluster.QueueServers)
 	address, directDir, storedDir, client := listenAddress(t), t.TempDir(), t.TempDir(), newHTTPClient(t)
 	service := startIdempotentService(t)
 	awaitQueueServers(t, c)

@@ -29,7 +29,7 @@ func TestFrozenRuntimesPluginsExitBeforeTakeover(t *testing.T) {
 	ftp := startServer(t, "proftpd", "EXTRA="+strings.Replace(logged, "%s", journal, 1))
 	queue := startBroker(t)
 	ftp.folder(t, "out")
-	c := testcluster.Start(t, 3, testcluster.Failover)
+	c := testcluster.Start(t, 3, testcluster.Adapters(t, "file", "ftp", "queue"), testcluster.Failover)
 	c.MustDeploy(t, fmt.Sprintf(`
 hosts:
   intake: {clustered: true}
@@ -162,7 +162,7 @@ func TestWorkStopsWithoutQuorumAndResumes(t *testing.T) {
 	t.Parallel()
 	ftp, queue := startServer(t, "vsftpd"), startBroker(t)
 	ftp.folder(t, "out")
-	c := testcluster.Start(t, 3, testcluster.Failover)
+	c := testcluster.Start(t, 3, testcluster.Adapters(t, "file", "ftp", "queue"), testcluster.Failover)
 	c.MustDeploy(t, fmt.Sprintf(`
 hosts:
   intake: {clustered: true, preferred_owners: [node-a]}
@@ -241,7 +241,7 @@ func size(t *testing.T, file string) int64 {
 // A single node is a complete cluster, and its state survives a crash.
 func TestSingleNodeRecoversFromDisk(t *testing.T) {
 	t.Parallel()
-	c := testcluster.Start(t, 1)
+	c := testcluster.Start(t, 1, testcluster.Adapters(t, "file", "ftp", "queue"))
 	in, out := t.TempDir(), t.TempDir()
 	put := func(name, content string) {
 		if err := testcluster.PutFile(filepath.Join(in, name), []byte(content), 0o600); err != nil {

@@ -45,7 +45,7 @@ func TestClusterSecretsWorkAndDoNotLeak(t *testing.T) {
 			t.Error(err)
 		}
 	}()
-	c := testcluster.Start(t, 3, testcluster.Failover)
+	c := testcluster.Start(t, 3, testcluster.Adapters(t, "file", "ftp"), testcluster.Failover)
 	set := func(value string) {
 		t.Helper()
 		await.Success(t, time.Minute, func() error { // the nodes are starting

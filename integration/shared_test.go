@@ -35,7 +35,7 @@ send_ports:
 
 func TestLocationsOnEveryNodeDeliverOnceAcrossAKillAndRedeployments(t *testing.T) {
 	t.Parallel()
-	c, b := testcluster.Start(t, 3, testcluster.Failover), startBroker(t)
+	c, b := testcluster.Start(t, 3, testcluster.Adapters(t, "file", "queue"), testcluster.Failover), startBroker(t)
 	in, out := t.TempDir(), t.TempDir()
 	redeploy := func(clustered bool) {
 		c.MustDeploy(t, fmt.Sprintf(onEveryNode, clustered, in, out, b.addr(), b.port("out.orders")), "all")

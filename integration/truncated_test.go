@@ -16,7 +16,7 @@ func TestDirectoryLargerThanTheServersListingLimitIsDrained(t *testing.T) {
 	for i := range files {
 		s.put(t, "in", fmt.Sprintf("%02d.edi", i), []byte("order"))
 	}
-	testcluster.Start(t, 1).MustDeploy(t, fmt.Sprintf(`
+	testcluster.Start(t, 1, testcluster.Adapters(t, "file", "ftp")).MustDeploy(t, fmt.Sprintf(`
 hosts: {edi: {clustered: true}}
 receive_locations:
   in:

@@ -24,7 +24,7 @@ type site struct {
 
 func start(t *testing.T, nodes int, options ...testcluster.Option) *site {
 	t.Helper()
-	return &site{t: t, c: testcluster.Start(t, nodes, options...)}
+	return &site{t: t, c: testcluster.Start(t, nodes, append(options, testcluster.Adapters(t, "file"))...)}
 }
 
 // run runs a command against a running node and returns its output and exit status.

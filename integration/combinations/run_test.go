@@ -146,8 +146,16 @@ func (r *run) startCluster() error {
 	if r.s.has("fill") {
 		r.mountSmallDisk()
 	}
+	// The names of places start with their adapter. Installing the others would only slow the start.
+	source := r.s.String()
+	build, err := testcluster.BuildIn(r.bin).Filter(filepath.Join(r.dir, "adapters"), func(adapter string) bool {
+		return adapter == "file" || strings.Contains(source, adapter)
+	})
+	if err != nil {
+		return err
+	}
 	nodes := max(r.s.Nodes, 1)
-	r.cluster, err = testcluster.Launch(testcluster.BuildIn(r.bin), r.dir, nodes, func(cfg *cluster.Config) {
+	r.cluster, err = testcluster.Launch(build, r.dir, nodes, func(cfg *cluster.Config) {
 		cfg.Join, cfg.QueueServers = nodes > 1, usesQueueServer(r.s.Deployment)
 		if r.s.has("kill") || r.s.has("fill") { // a full disk also stops the ledger
 			testcluster.Failover(cfg)

@@ -77,17 +77,17 @@ func polled(kind string) string {
 // newCampaign deploys to a new node. name keeps its source and destination apart from others in w.
 func newCampaign(t testing.TB, w *world, name, from, to string) *campaign {
 	t.Helper()
-	c := between(t, w.source(t, from, name), w.destination(t, to, name))
-	c.pushed = from == "queue"
 	adapter := strings.TrimSuffix(from, "-claimed")
+	c := between(t, w.source(t, from, name), w.destination(t, to, name), adapter, to)
+	c.pushed = from == "queue"
 	c.node.deploy(plan(adapter, c.from.endpoint(), polled(adapter), to, c.to.endpoint(), ""))
 	return c
 }
 
-// between starts a node with no deployment.
-func between(t testing.TB, from source, to destination) *campaign {
+// between starts a node with the named adapters and no deployment.
+func between(t testing.TB, from source, to destination, adapters ...string) *campaign {
 	t.Helper()
-	return &campaign{t: t, node: newVictim(t), from: from, to: to, rng: rand.New(rand.NewPCG(1, 2)), sizes: sizes}
+	return &campaign{t: t, node: newVictim(t, adapters...), from: from, to: to, rng: rand.New(rand.NewPCG(1, 2)), sizes: sizes}
 }
 
 // Item sizes in a batch: inline, empty, spooled and intermediate.

@@ -23,7 +23,7 @@ func TestHarnessDetectsDuplicate(t *testing.T) {
 	to := w.outbox(t, "forgetful", jetstream.StreamConfig{
 		Duplicates: 100 * time.Millisecond, Retention: jetstream.WorkQueuePolicy,
 	})
-	c := between(t, from, to)
+	c := between(t, from, to, kinds...)
 	c.node.deploy(plan("file", from.endpoint(), polled("file"), "queue", to.endpoint(), "in_doubt: resend"))
 	c.node.arm(exchange.StepSent, 1, c.node.pid())
 	c.put()

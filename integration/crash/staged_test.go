@@ -63,7 +63,7 @@ func TestTemporaryFileCleanupLosesNothing(t *testing.T) {
 	for _, policy := range []string{"resend", "suspend"} {
 		t.Run(policy, func(t *testing.T) {
 			t.Parallel()
-			c := between(t, w.source(t, "file", "cleanup-"+policy), w.destination(t, "file", "cleanup-"+policy))
+			c := between(t, w.source(t, "file", "cleanup-"+policy), w.destination(t, "file", "cleanup-"+policy), "file")
 			c.sizes = c.sizes[:1]
 			c.node.deploy(plan("file", c.from.endpoint(), polled("file"), "file", c.to.endpoint(), "in_doubt: "+policy))
 			c.node.arm(exchange.StepStaged, 1, c.node.pid())

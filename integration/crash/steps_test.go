@@ -78,7 +78,7 @@ type partsCampaign struct {
 
 func newPartsCampaign(t *testing.T, w *world, name string) *partsCampaign {
 	t.Helper()
-	c := &partsCampaign{campaign: between(t, w.source(t, "file", name), w.destination(t, "queue", name))}
+	c := &partsCampaign{campaign: between(t, w.source(t, "file", name), w.destination(t, "queue", name), "file", "queue", "steps")}
 	c.encrypted = w.destination(t, "file", name).(*folder)
 	var err error
 	c.key, err = openpgp.NewEntity("Test", "", "test@example.org", &packet.Config{Algorithm: packet.PubKeyAlgoEdDSA})

@@ -139,7 +139,7 @@ func (x *tables) arrivedOnce(when string) {
 
 func TestRowsArriveOnceAfterACrashAtAnyStep(t *testing.T) {
 	x := newTables(t)
-	node := newVictim(t)
+	node := newVictim(t, "sql")
 	node.deploy(x.deployment())
 	for _, step := range exchange.Steps {
 		node.running()
@@ -163,7 +163,7 @@ func TestRowsArriveOnceAcrossDatabaseRestarts(t *testing.T) {
 	if os.Getenv("FAIRLEAD_SOAK") != "" {
 		batch = 25_000
 	}
-	node := newVictim(t)
+	node := newVictim(t, "sql")
 	node.deploy(x.deployment())
 	for _, fault := range []func(){x.both[0].crash, x.both[1].crash, func() { node.kill(); node.start() }, func() {}} {
 		before := x.rows

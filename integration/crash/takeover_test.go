@@ -22,7 +22,7 @@ type nodeSet struct {
 
 func newNodeSet(t testing.TB) *nodeSet {
 	t.Helper()
-	return &nodeSet{t: t, nodes: newVictims(t, 3)}
+	return &nodeSet{t: t, nodes: newVictims(t, 3, "pop3", "imap", "queue")}
 }
 
 // status queries the running nodes.

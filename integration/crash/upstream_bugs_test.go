@@ -31,7 +31,7 @@ func kept(t *testing.T, w *world, to string) (*campaign, *folder) {
 	t.Helper()
 	from := w.folder(t, "kept-in")
 	from.text = `{directory: "` + from.dir + `", stable_for: 0s, after_delivery: keep}`
-	c := between(t, from, w.destination(t, to, "kept"))
+	c := between(t, from, w.destination(t, to, "kept"), kinds...)
 	c.node.deploy(plan("file", from.endpoint(), polled("file"), to, c.to.endpoint(), ""))
 	return c, from
 }
@@ -120,7 +120,7 @@ func TestLaterFilesOfTheSameNameAreReadAfterAMove(t *testing.T) {
 			if err := os.Mkdir(filepath.Join(w.root, "moved"), 0o700); err != nil {
 				t.Fatal(err)
 			}
-			c := between(t, from, w.destination(t, "file", "moved"))
+			c := between(t, from, w.destination(t, "file", "moved"), kinds...)
 			c.node.deploy(plan(kind, from.endpoint(), polled(kind), "file", c.to.endpoint(), ""))
 			content := []byte("order 0")
 			for i := range 4 {

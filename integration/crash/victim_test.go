@@ -43,16 +43,16 @@ type victim struct {
 	done   chan struct{} // closed when the process has been reaped
 }
 
-// newVictim starts a single-node cluster.
-func newVictim(t testing.TB) *victim {
+// newVictim starts a single-node cluster with the named adapters.
+func newVictim(t testing.TB, adapters ...string) *victim {
 	t.Helper()
-	return newVictims(t, 1)[0]
+	return newVictims(t, 1, adapters...)[0]
 }
 
 // newVictims writes the node files of a cluster and starts its nodes.
-func newVictims(t testing.TB, count int) []*victim {
+func newVictims(t testing.TB, count int, adapters ...string) []*victim {
 	t.Helper()
-	adapters := testcluster.Current(t).Adapters
+	installed := testcluster.AdapterDir(t, adapters...)
 	nodes, join, ports := make([]*victim, count), make([]string, count), make([]int, count)
 	for i := range nodes {
 		v := &victim{t: t, dir: testcluster.TempDir(t), name: "node-" + string(rune('a'+i))}
@@ -73,7 +73,7 @@ func newVictims(t testing.TB, count int) []*victim {
 node: {name: %s, data_dir: %q, adapter_dirs: [%q, %q], take_rebuilt: true}
 listen: {gossip: "127.0.0.1:%d", cluster: "127.0.0.1:%d", http: "127.0.0.1:%d", socket: %q}
 cluster: {name: crash, bootstrap_expect: %d, join: [%s], profile: local}
-`, v.name, v.data(), v.own(), adapters, ports[i], ports[i]+1, ports[i]+2, v.socket(), count, strings.Join(join, ", "))
+`, v.name, v.data(), v.own(), installed, ports[i], ports[i]+1, ports[i]+2, v.socket(), count, strings.Join(join, ", "))
 		if err := os.WriteFile(v.file(), []byte(file), 0o600); err != nil {
 			t.Fatal(err)
 		}

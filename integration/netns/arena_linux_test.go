@@ -101,7 +101,7 @@ func newArena(t *testing.T) *arena {
 		}
 		t.Cleanup(func() { _ = syscall.Unmount(data, syscall.MNT_DETACH) })
 	}
-	a.c = testcluster.Start(t, nodes, testcluster.Failover, testcluster.TLS, testcluster.InDir(dir), func(cfg *cluster.Config) {
+	a.c = testcluster.Start(t, nodes, testcluster.Adapters(t, "ftp"), testcluster.Failover, testcluster.TLS, testcluster.InDir(dir), func(cfg *cluster.Config) {
 		cfg.Addresses, cfg.Wrap = a.net.addresses(), a.net.wrap
 	})
 	a.c.MustDeploy(t, fmt.Sprintf(deployment, net.JoinHostPort(hubAddress, strconv.Itoa(ftpPort))), host)

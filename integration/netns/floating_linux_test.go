@@ -84,7 +84,7 @@ func newFloatingNetwork(t testing.TB) *network {
 
 func newSite(t testing.TB, n *network) *site {
 	t.Helper()
-	c := testcluster.Start(t, floatingNodes, testcluster.Failover, testcluster.TLS, func(cfg *cluster.Config) {
+	c := testcluster.Start(t, floatingNodes, testcluster.Adapters(t, "file", "http"), testcluster.Failover, testcluster.TLS, func(cfg *cluster.Config) {
 		cfg.Addresses = n.addresses()
 		cfg.Wrap = func(i int, command []string) []string {
 			if i == floatingNodes-1 {

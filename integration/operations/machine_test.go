@@ -21,7 +21,7 @@ type machine struct {
 func newMachine(t testing.TB) *machine {
 	t.Helper()
 	m := &machine{testcluster.NewMachine(t), t}
-	m.Env = append(m.Env, "FAIRLEAD_PASSPHRASE=correct horse")
+	m.Env = append(m.Env, "FAIRLEAD_PASSPHRASE=correct horse", "FAIRLEAD_NODE__ADAPTER_DIRS="+testcluster.AdapterDir(t, "file", "ftp", "queue"))
 	return m
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -82,8 +83,11 @@ func TestClusterSettingsReachEveryNodeWithoutARestart(t *testing.T) {
 		t.Fatalf("a node file with open access answers %d", status)
 	}
 
+	// An alert can call the hook at any time. If it were a node, that node would log the secret path.
+	hook := httptest.NewServer(http.NotFoundHandler())
+	t.Cleanup(hook.Close)
 	issuer := fmt.Sprintf("127.0.0.1:%d", a.Port+2) // never contacted
-	printed := a.Run("cluster", "set", "queue_server.enabled=true", "notify.url=http://"+issuer+"/canary-51f0", "--file",
+	printed := a.Run("cluster", "set", "queue_server.enabled=true", "notify.url="+hook.URL+"/canary-51f0", "--file",
 		a.file("settings.yaml", "sign_in: {issuer: 'http://"+issuer+"', client_id: edi, client_secret: canary-51f0, roles: {admins: admin}}"))
 	b.AwaitOutput("sign_in.issuer", "cluster", "settings")
 	if status, _ := b.anonymous("/v1/status"); status != http.StatusUnauthorized {

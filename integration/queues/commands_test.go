@@ -38,7 +38,7 @@ func (s *site) awaitDelivery(content string) {
 
 func TestOperatorFixesAMisspelledQueueOnALoneNode(t *testing.T) {
 	t.Parallel()
-	s := newSite(t, testcluster.Start(t, 1, testcluster.Joined, testcluster.QueueServers), "in", "out")
+	s := newSite(t, testcluster.Start(t, 1, testcluster.Adapters(t, "file", "queue"), testcluster.Joined, testcluster.QueueServers), "in", "out")
 	s.prints("status", "run `fairlead cluster set queue_server.servers=1`")
 	s.prints("queue list", "queues do not work until another node joins")
 	s.run("cluster set queue_server.servers=1")
@@ -78,7 +78,7 @@ func TestOperatorFixesAMisspelledQueueOnALoneNode(t *testing.T) {
 
 func TestApplicationUsesQueuesUntilItsTokenIsRemoved(t *testing.T) {
 	t.Parallel()
-	s := newSite(t, testcluster.Start(t, 3, testcluster.Witness, testcluster.QueueServers), "in", "out")
+	s := newSite(t, testcluster.Start(t, 3, testcluster.Adapters(t, "file", "queue"), testcluster.Witness, testcluster.QueueServers), "in", "out")
 	s.awaitRedundancy()
 	token := strings.TrimSpace(s.run("token make shop --queues orders:put,invoices:get"))
 	if out := s.deploy(fmt.Sprintf(bridge, "erp", "invoices")); strings.Contains(out, "no reader") {

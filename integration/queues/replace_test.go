@@ -39,7 +39,7 @@ send_ports:
 
 func TestReplacingEachNodeDeliversOnce(t *testing.T) {
 	t.Parallel()
-	s := newSite(t, testcluster.Start(t, 3, testcluster.Failover, testcluster.Witness, testcluster.QueueServers), "in", "once", "out")
+	s := newSite(t, testcluster.Start(t, 3, testcluster.Adapters(t, "file", "queue"), testcluster.Failover, testcluster.Witness, testcluster.QueueServers), "in", "once", "out")
 	s.awaitRedundancy()
 	s.deploy(fmt.Sprintf(twoQueues, false))
 	stopTraffic := s.startTraffic()

@@ -60,7 +60,7 @@ func TestRandomDeploymentsDeliverOnce(t *testing.T) {
 	t.Logf("FAIRLEAD_SEED=%d repeats this run's choices", seed)
 	random := func(stream uint64) *rand.Rand { return rand.New(rand.NewPCG(seed, stream)) }
 	w := newWorld(t)
-	c := testcluster.Start(t, 3, testcluster.Failover)
+	c := testcluster.Start(t, 3, testcluster.Adapters(t, "file", "ftp"), testcluster.Failover)
 	o := &operator{t: t, c: c, w: w, rng: random(1), gaveUp: map[string][]bool{}, reasons: map[string]int{}}
 	r := &run{t: t, c: c, w: w, o: o, rng: random(2)}
 	r.deploy(firstPlan(), "the first")
