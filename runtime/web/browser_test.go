@@ -198,13 +198,13 @@ func TestEveryCommandInBrowser(t *testing.T) {
 		{"/hosts", "", `button[data-post="/v1/hosts/intake/move"]`, "host intake move ", "Move host intake"},
 		{"/locations/orders", "", `button[data-post="/v1/locations/orders/poll"]`, "location orders poll", ""},
 		{"/messages", "document.querySelector('[data-choose]').click()", `#chosen [data-post$=resume]`, "resume 200 ", ""},
-		{"/messages", "document.querySelectorAll('[name=chosen]')[3].click(); elsewhere.value = 'archive'", `#chosen [data-port]`, "resume 1 archive", ""},
+		{"/messages", "document.querySelectorAll('[name=chosen]')[3].click(); elsewhere.value = 'archive'", `#elsewhere + button`, "resume 1 archive", "Redirect the selected messages to port archive"},
 		{"/messages", "document.querySelector('[data-choose]').click()", `#chosen [data-post$=discard]`, "discard 200", "Discard the selected messages"},
 		{"/messages/" + c.messages[7].ID, "", `[data-post$=resume]`, "resume 1 ", ""},
-		{"/messages/" + c.messages[7].ID, "elsewhere.value = 'archive'", `[data-port]`, "resume 1 archive", ""},
+		{"/messages/" + c.messages[7].ID, "elsewhere.value = 'archive'", `#elsewhere + button`, "resume 1 archive", "Redirect this message to port archive"},
 		{"/messages/" + c.messages[7].ID, "", `[data-post$=discard]`, "discard 1", "Discard this message"},
-		{"/messages/" + c.messages[9000].ID, "", `[data-post$=resend] button`, "resend ", "Send this message again"},
-		{"/messages/" + c.messages[9000].ID, "document.querySelector('[name=port]').value = 'archive'", `[data-post$=resend] button`, "resend archive", "Send this message again"},
+		{"/messages/" + c.messages[9000].ID, "", `[data-post$=resend] button`, "resend ", "Send this message again to its ports"},
+		{"/messages/" + c.messages[9000].ID, "document.querySelector('[name=port]').value = 'archive'", `[data-post$=resend] button`, "resend archive", "Send this message again to archive"},
 		{"/deployments", "", `[data-post="/v1/deployments/1/restore"]`, "restore 1", "Roll back to version 1"},
 	} {
 		b.Open(node + step.page)

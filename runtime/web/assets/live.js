@@ -4,18 +4,19 @@ import { report } from "./api.js";
 const debounce = 1000; // delay between an event and the refresh, in milliseconds
 const interval = 5000; // refresh interval when there are no events
 const timeout = 15000;
+const preserved = "select[data-target]"; // a command's target keeps its value across updates
 
 const main = document.querySelector("main");
 const pause = document.querySelector("#live");
 let due = null;
 let unreachable = false;
-let edited = false;
+const edited = new Set(); // forms with unsent input
 
 // busy reports whether replacing the page would take something away from the user.
 function busy() {
   const focus = document.activeElement;
   return (
-    document.hidden || edited || pause.ariaPressed === "true" || !getSelection().isCollapsed ||
+    document.hidden || edited.size > 0 || pause.ariaPressed === "true" || !getSelection().isCollapsed ||
     (main.contains(focus) && focus.matches("input, select, textarea, :focus-visible")) ||
     main.querySelector("[data-static], button:disabled, input[name=chosen]:checked, output:not(:empty)") !== null
   );
@@ -24,7 +25,14 @@ function busy() {
 function replace(page) {
   const scrolled = [...main.querySelectorAll(".scroll")].map((e) => [e.scrollLeft, e.scrollTop]);
   for (const was of main.querySelectorAll("details[id]")) page.getElementById(was.id)?.toggleAttribute("open", was.open);
+  const choices = new Map([...main.querySelectorAll(preserved)].map((select) => [select.id, select.value]));
   main.replaceChildren(...page.querySelector("main").childNodes);
+  for (const select of main.querySelectorAll(preserved)) {
+    const choice = choices.get(select.id) ?? "";
+    // If the target is gone, the command must fail instead of falling back to another target.
+    if (![...select.options].some((option) => option.value === choice)) select.add(new Option(choice + " (unavailable)", choice));
+    select.value = choice;
+  }
   main.querySelectorAll(".scroll").forEach((e, i) => e.scrollTo(...(scrolled[i] ?? [0, 0])));
   const alerts = "#navigation a[href='/alerts']";
   document.querySelector(alerts).replaceChildren(...page.querySelector(alerts).childNodes);
@@ -60,8 +68,10 @@ export function soon() {
   schedule(debounce);
 }
 
-main.addEventListener("input", (event) => (edited ||= event.target.name !== "chosen" && event.target.form !== null));
-main.addEventListener("reset", () => (edited = false));
+main.addEventListener("input", ({ target }) => {
+  if (target.form && target.name !== "chosen" && !target.matches(preserved)) edited.add(target.form);
+});
+main.addEventListener("reset", (event) => edited.delete(event.target));
 pause.addEventListener("click", () => {
   pause.ariaPressed = String(pause.ariaPressed !== "true");
   pause.textContent = pause.ariaPressed === "true" ? "Updates paused" : "Pause updates";

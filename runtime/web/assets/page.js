@@ -4,7 +4,8 @@
 //   data-post      the route; {NAME} stands for the form's field NAME
 //   data-body      JSON that the fields are added to
 //   data-template  JSON with {NAME} in its strings, instead of data-body
-//   data-ask       a question to confirm first
+//   data-ask       a question to confirm first; {target} stands for the choice in the form's select that has
+//                  an ID and data-target, or for that attribute's value if the choice is empty
 //   data-result    text to show in the form's output; {NAME} stands for the reply's field NAME
 //   data-download  the name under which to save the reply
 import { call, report } from "./api.js";
@@ -30,7 +31,6 @@ function requestOf({ dataset, elements = [] }) {
   const body = JSON.parse(dataset.body ?? "{}");
   for (const [name, value] of Object.entries(values)) if (!dataset.post.includes(`{${name}}`)) body[name] = value;
   if ("chosen" in dataset) body.ids = chosen().map((box) => box.value);
-  if (dataset.port) body.port = document.getElementById(dataset.port).value;
   return [path, body];
 }
 
@@ -53,7 +53,9 @@ async function download(response, name) {
 async function send(source, button) {
   const [path, body] = requestOf(source);
   if (body.ids?.length === 0) return report("Select at least one message.", true);
-  if (source.dataset.ask && !confirm(source.dataset.ask)) return;
+  const target = source.querySelector("select[data-target]");
+  const question = target ? fill(source.dataset.ask, { target: target.value || target.dataset.target }) : source.dataset.ask;
+  if (question && !confirm(question)) return;
   button.disabled = true;
   try {
     const response = await call(path, body);
