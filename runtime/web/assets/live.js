@@ -1,14 +1,16 @@
 // Keeps the page up to date. A page with an element marked data-static is never replaced.
 import { report } from "./api.js";
 
-const debounce = 1000; // delay between an event and the refresh, in milliseconds
+const eventDelay = 1000; // maximum delay between an event and the refresh, in milliseconds
 const interval = 5000; // refresh interval when there are no events
 const timeout = 15000;
 const preserved = "select[data-target]"; // a command's target keeps its value across updates
 
 const main = document.querySelector("main");
 const pause = document.querySelector("#live");
-let due = null;
+let timer = null;
+let due = Infinity; // when the timer fires
+let refreshing = false;
 let unreachable = false;
 const edited = new Set(); // forms with unsent input
 
@@ -40,7 +42,9 @@ function replace(page) {
 }
 
 async function refresh() {
-  schedule(timeout + interval); // after this attempt at the latest
+  due = Infinity;
+  if (refreshing) return soon(); // one request at a time, so that an old page cannot replace a newer one
+  refreshing = true;
   try {
     if (busy()) return;
     const response = await fetch(location.href, { signal: AbortSignal.timeout(timeout) });
@@ -54,18 +58,23 @@ async function refresh() {
     unreachable = true;
     report("This node is not responding. Last attempt: " + new Date().toLocaleTimeString(), true);
   } finally {
+    refreshing = false;
     schedule(interval);
   }
 }
 
+// schedule never postpones a refresh, or a steady stream of events would prevent all updates.
 function schedule(delay) {
-  clearTimeout(due);
-  due = setTimeout(refresh, delay);
+  const at = performance.now() + delay;
+  if (at >= due) return;
+  due = at;
+  clearTimeout(timer);
+  timer = setTimeout(refresh, delay);
 }
 
 // soon refreshes the page after something has changed.
 export function soon() {
-  schedule(debounce);
+  schedule(eventDelay);
 }
 
 main.addEventListener("input", ({ target }) => {
