@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/fairlead-io/fairlead/internal/credential"
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
@@ -111,11 +112,11 @@ func (c *comparison) entry(of, section string, was, is map[string]any) {
 			c.steps(of+": ", was[key], is[key])
 			continue
 		}
-		show := shown
-		if key == "endpoint" && !reflect.DeepEqual(was[key], is[key]) {
-			show = c.showOf(section, was, is)
+		show, old, current := shown, was[key], is[key]
+		if key == "endpoint" && !reflect.DeepEqual(old, current) {
+			show, old, current = c.showOf(section, was, is), c.concealEndpoint(section, was), c.concealEndpoint(section, is)
 		}
-		c.compare(of+": ", key, was[key], is[key], show)
+		c.compare(of+": ", key, old, current, show)
 	}
 }
 
@@ -189,7 +190,7 @@ func shown(string) bool { return true }
 
 // compare descends to the innermost values that differ.
 func (c *comparison) compare(of, path string, was, is any, show func(path string) bool) {
-	if reflect.DeepEqual(was, is) {
+	if reflect.DeepEqual(revealed(was), revealed(is)) {
 		return
 	}
 	old, wasSection := was.(map[string]any)
@@ -222,6 +223,9 @@ func (c *comparison) compare(of, path string, was, is any, show func(path string
 
 // brief formats a value for a diff, truncating long ones.
 func brief(v any) string {
+	if c, ok := v.(concealed); ok {
+		v = c.shown
+	}
 	text, ok := v.(string)
 	if !ok {
 		var b strings.Builder
@@ -235,7 +239,7 @@ func brief(v any) string {
 	if text == "" {
 		return "empty"
 	}
-	text = redactURLs(text)
+	text = credential.HideURLs(text)
 	if runes := []rune(text); len(runes) > longestValue {
 		return string(runes[:longestValue-1]) + "…"
 	}

@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/fairlead-io/fairlead/internal/credential"
 )
 
 // document holds a file during validation: its tree, its value and the findings.
@@ -232,12 +234,9 @@ func (d *document) result() (Findings, error) {
 // failed reports whether an error was found so far.
 func (d *document) failed() bool { return d.errors > 0 }
 
-// login matches the part of a URL that may contain a password.
-var login = regexp.MustCompile(`://[^/\s]*@`)
-
-// quoted returns text for a message: in quotes, escaped, shortened, and without the login of a URL.
+// quoted returns text for a message: in quotes, escaped, shortened, and without a URL's credentials.
 func quoted(s string) string {
-	s = login.ReplaceAllString(s, "://***@")
+	s = credential.HideURLs(s)
 	const most = 60
 	if r := []rune(s); len(r) > most {
 		s = string(r[:most]) + "..."

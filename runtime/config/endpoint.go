@@ -165,16 +165,6 @@ func (e *endpointCheck) schemaOf(section, name, adapter string) *schema {
 	return s
 }
 
-// literalSecrets warns of secrets in plain text.
-func (e *endpointCheck) literalSecrets(root map[string]any, values map[string]any, p keyPath) {
-	eachText(root, root, values, p, func(s map[string]any, text string, at keyPath) {
-		refs, err := references(text)
-		if s["writeOnly"] == true && text != "" && err == nil && len(refs) == 0 {
-			e.warnf(at, "use ${secret:NAME}, ${file:/path} or ${env:NAME}", "is a secret stored in plain text")
-		}
-	})
-}
-
 // eachText calls do with every string in v and its subschema. p is v's path.
 func eachText(root, s map[string]any, v any, p keyPath, do func(s map[string]any, text string, at keyPath)) {
 	s = resolveRef(root, s)

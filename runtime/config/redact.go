@@ -3,19 +3,19 @@ package config
 import (
 	"fmt"
 	"maps"
-	"regexp"
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/fairlead-io/fairlead/internal/credential"
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
 // hidden replaces a value that may be secret.
-const hidden = "***"
+const hidden = credential.Mask
 
 // Redacted returns a deployment file without comments or possible secrets. It hides values that
-// an adapter's schema marks as secret, logins and queries in URLs, arguments of commands, and all
-// strings of unknown adapters and steps. References are kept, because they contain no values.
+// an adapter's schema marks as secret, header values, credentials in URLs, arguments of commands,
+// and all strings of unknown adapters and steps. References are kept, because they contain no values.
 func Redacted(name string, data []byte, adapters map[string]AdapterFacts) ([]byte, error) {
 	d := &document{file: name, minimal: "a deployment"}
 	d.parse(data)
@@ -54,7 +54,7 @@ func (d *Deployment) WithoutSecrets(adapters map[string]AdapterFacts) *Deploymen
 	out.ReceiveLocations, out.SendPorts = maps.Clone(d.ReceiveLocations), maps.Clone(d.SendPorts)
 	for name, l := range out.ReceiveLocations {
 		l.Endpoint, _ = c.redactEndpoint("receive_locations", l.Adapter, l.Endpoint).(map[string]any)
-		l.Source, l.Steps = redactURLs(l.Source), c.redactSteps(l.Steps)
+		l.Source, l.Steps = credential.HideURLs(l.Source), c.redactSteps(l.Steps)
 		out.ReceiveLocations[name] = l
 	}
 	for name, p := range out.SendPorts {
@@ -88,7 +88,9 @@ func redact(v any, about, root map[string]any) any {
 					sub = object(about, "additionalProperties")
 				}
 			}
-			out[key] = redact(item, sub, root)
+			if out[key] = redact(item, sub, root); len(about) > 0 {
+				out[key] = redactByName(key, out[key], object(about, "properties")[key] != nil)
+			}
 		}
 		return out
 	case []any:
@@ -109,7 +111,7 @@ func redact(v any, about, root map[string]any) any {
 		if !whole && (about == nil || secret) {
 			return hidden
 		}
-		return redactURLs(v)
+		return credential.HideURLs(v)
 	default:
 		if secret {
 			return hidden
@@ -129,12 +131,4 @@ func isSecret(about, root map[string]any) bool {
 		}
 	}
 	return about["writeOnly"] == true
-}
-
-// urlQuery matches a URL with a query, which can hold an API key or a signature.
-var urlQuery = regexp.MustCompile(`(://[^?\s]*\?)[^\s"']+`)
-
-// redactURLs hides the login and the query of each URL in text.
-func redactURLs(text string) string {
-	return urlQuery.ReplaceAllString(login.ReplaceAllString(text, "://"+hidden+"@"), "${1}"+hidden)
 }

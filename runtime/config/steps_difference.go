@@ -23,7 +23,7 @@ func (c *comparison) steps(of string, was, is any) {
 		label := of + "step " + strconv.Itoa(i+1) + " (" + name + "): "
 		for _, key := range unionKeys(earlier, step) {
 			if key == "with" {
-				c.compare(label, key, object(earlier, key), object(step, key), showUnlessSecret(c.stepSchema(name)))
+				c.compare(label, key, c.concealSettings(earlier), c.concealSettings(step), showUnlessSecret(c.stepSchema(name)))
 			} else {
 				c.compare(label, key, earlier[key], step[key], shown)
 			}

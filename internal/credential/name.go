@@ -1,0 +1,66 @@
+// Package credential recognizes credentials by their name or their place in a URL, so that the
+// history, the API, the console, diffs and the support bundle hide the same values. Package mask
+// handles the opposite case, in which the value is known.
+//
+// The results are for display only. They must never be deployed or delivered.
+package credential
+
+import (
+	"bytes"
+	"slices"
+)
+
+// Mask replaces a hidden value.
+const Mask = "***"
+
+var (
+	// words indicate a credential anywhere in any name.
+	words = []string{
+		"password", "passwd", "passphrase", "secret", "token", "authorization", "credential", "cookie",
+		"apikey", "accesskey", "authkey", "privatekey", "subscriptionkey",
+	}
+
+	// The following apply only to headers and query parameters. Elsewhere, a key or a code is
+	// usually business data that operators search for.
+	parameterWords    = []string{"signature", "hmac", "jwt"}
+	parameterSuffixes = []string{"key", "auth", "authentication", "sig", "pwd", "assertion", "sessionid"}
+	parameterNames    = []string{"code", "pass", "session"}
+	publicKeys        = []string{"idempotencykey", "partitionkey", "routingkey"}
+)
+
+// typicalName is the length up to which a name is checked without allocating. The history checks
+// every property of every message.
+const typicalName = 64
+
+// IsName reports whether the name of a property or an option suggests a credential.
+func IsName(name string) bool {
+	return containsAny(fold(make([]byte, 0, typicalName), name), words)
+}
+
+// IsParameter reports whether the name of a header or a query parameter suggests a credential.
+func IsParameter(name string) bool {
+	n := fold(make([]byte, 0, typicalName), name)
+	return containsAny(n, words) || containsAny(n, parameterWords) || slices.Contains(parameterNames, string(n)) ||
+		endsInAny(n, parameterSuffixes) && !endsInAny(n, publicKeys)
+}
+
+// fold appends a form of name in which API-Key, api_key, apiKey and api_key[] are equal.
+func fold(to []byte, name string) []byte {
+	for _, c := range []byte(name) {
+		switch {
+		case 'A' <= c && c <= 'Z':
+			to = append(to, c-'A'+'a')
+		case c != '-' && c != '_' && c != '[' && c != ']':
+			to = append(to, c)
+		}
+	}
+	return to
+}
+
+func containsAny(name []byte, parts []string) bool {
+	return slices.ContainsFunc(parts, func(part string) bool { return bytes.Contains(name, []byte(part)) })
+}
+
+func endsInAny(name []byte, suffixes []string) bool {
+	return slices.ContainsFunc(suffixes, func(suffix string) bool { return bytes.HasSuffix(name, []byte(suffix)) })
+}
