@@ -129,6 +129,11 @@ secrets:
 #   # Prevent editing, deploying and rolling back in the web console. Default: false
 #   read_only: true
 
+# Prefer to set this once for all nodes: see docs/how-to/settings.md.
+# masking:
+#   # More headers, query parameters and properties to hide in the message history. Default: none
+#   names: [X-Partner-Pin, custom.iban]
+
 # Notifications when an alert starts or ends, by email, webhook or both. Default: none.
 # Prefer to set this once for all nodes: see docs/how-to/settings.md.
 # notify:

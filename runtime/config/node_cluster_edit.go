@@ -118,7 +118,7 @@ func (d *document) checkClusterKey(p keyPath, allowSection bool) bool {
 	if slices.Contains(keys, key) || allowSection && slices.Contains(clusterSections, key) {
 		return true
 	}
-	remedy := "use listen.http_access or a key of console, history, notify, queue_server or sign_in"
+	remedy := "use listen.http_access or a key of console, history, masking, notify, queue_server or sign_in"
 	if siblings := slices.DeleteFunc(keys, func(k string) bool { return !strings.HasPrefix(k, p[0]+".") }); len(siblings) > 0 {
 		remedy = "use " + strings.Join(siblings, ", ")
 	}

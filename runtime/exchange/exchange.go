@@ -138,6 +138,8 @@ type Config struct {
 	// such content.
 	Kept, KeptShared ContentStore
 	Node             string
+	// HideCredentials, if not nil, returns message properties in the form that may be recorded.
+	HideCredentials func(properties map[string]string) map[string]string
 	// NewID returns a new UUIDv7.
 	NewID func() string
 	// Tell receives message history events. It must not block, and may be nil.

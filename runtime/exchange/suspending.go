@@ -147,7 +147,11 @@ func (d *delivery) suspend(ctx context.Context, s *pb.Suspend) error {
 	if d.r.loc.KeepSuspended && !d.r.loc.Keep {
 		d.archiveContent(ctx, d.m)
 	}
-	s.Name, s.Context, s.Attempts = d.name(), boundedContext(d.r.properties(d.item), cmp.Or(d.steps.m, d.m).GetContext()), d.sends.failedAttempts()
+	item, message := d.r.properties(d.item), cmp.Or(d.steps.m, d.m).GetContext()
+	if hide := d.r.e.cfg.HideCredentials; hide != nil {
+		item, message = hide(item), hide(message)
+	}
+	s.Name, s.Context, s.Attempts = d.name(), boundedContext(item, message), d.sends.failedAttempts()
 	s.Outstanding = d.staysOutstanding()
 	if err := d.commitSuspension(ctx, s); err != nil {
 		return err

@@ -135,7 +135,7 @@ func TestSecretsAreNotKept(t *testing.T) {
 	w.Note(st)
 	got := w.query(Query{Message: st.Message})[0].Context
 	for _, name := range hidden {
-		if got[name] != notKept {
+		if got[name] != "(not kept)" {
 			t.Errorf("%s: %q", name, got[name])
 		}
 	}

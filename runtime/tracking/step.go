@@ -3,10 +3,10 @@ package tracking
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 	"unicode/utf8"
 
+	"github.com/fairlead-io/fairlead/internal/credential"
 	"github.com/fairlead-io/fairlead/internal/mask"
 )
 
@@ -63,7 +63,7 @@ type Step struct {
 	// Context holds the message's properties and is stored only with received steps. Each value
 	// is limited to 2 KiB, and the total to 8 KiB. Properties are added in key order, and the
 	// property "(cut)" counts those that did not fit. If a property's name suggests a secret,
-	// its value is replaced by "(not kept)".
+	// its value is replaced by "(not kept)". Credentials in URLs and query strings are masked.
 	Context map[string]string `json:"context,omitempty"`
 }
 
@@ -79,7 +79,6 @@ const (
 const (
 	cutMark           = "… (cut)"
 	cutKey            = "(cut)"
-	notKept           = "(not kept)"
 	typicalProperties = 24 // enough for the properties of most messages
 	cutSpare          = 64 // bytes reserved for the "(cut)" property
 	lengths           = 4  // bytes for the lengths of a property's key and value
@@ -104,30 +103,6 @@ func truncate(s string, limit int) string {
 	return kept + mark
 }
 
-// secretWords are parts of the names of properties that contain secrets.
-var secretWords = []string{"password", "passwd", "secret", "token", "authorization", "credential", "cookie"}
-
-// maybeSecret reports whether a property with that name may contain a secret.
-func maybeSecret(name string) bool {
-	for _, t := range secretWords {
-		if containsFold(name, t) {
-			return true
-		}
-	}
-	return false
-}
-
-// containsFold reports whether s contains the lowercase ASCII word, ignoring case. Unlike
-// strings.Contains with lower-cased strings, it does not allocate.
-func containsFold(s, word string) bool {
-	for i := 0; i+len(word) <= len(s); i++ {
-		if s[i]|0x20 == word[0] && strings.EqualFold(s[i:i+len(word)], word) {
-			return true
-		}
-	}
-	return false
-}
-
 // eachStoredProperty calls add for each property that fits, in key order, with its value
 // truncated and redacted.
 func eachStoredProperty(context map[string]string, add func(key, value, mark string)) {
@@ -139,10 +114,7 @@ func eachStoredProperty(context map[string]string, add func(key, value, mark str
 	slices.Sort(keys)
 	left, missing := maxContext-cutSpare, 0
 	for _, k := range keys {
-		value, mark := cut(mask.Data(context[k]), maxValue)
-		if maybeSecret(k) {
-			value, mark = notKept, ""
-		}
+		value, mark := cut(credential.Names(nil).Property(k, mask.Data(context[k])), maxValue)
 		need := lengths + len(k) + len(value) + len(mark)
 		if need > left {
 			missing++

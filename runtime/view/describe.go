@@ -52,11 +52,20 @@ func (v *View) describe(ctx context.Context, messages []api.Message) error {
 		}
 		for i := range page.Records {
 			if m, r := byID[page.Records[i].Message], &page.Records[i]; m != nil {
-				m.Name, m.Size, m.Context = cmp.Or(r.Name, m.Name), cmp.Or(r.Size, m.Size), r.Context
+				m.Name, m.Size, m.Context = cmp.Or(r.Name, m.Name), cmp.Or(r.Size, m.Size), v.hideCredentials(r.Context)
 			}
 		}
 	}
 	return nil
+}
+
+// hideCredentials covers properties that an earlier version recorded, or that were recorded before
+// their name was listed. It runs before filters, so that a search cannot reveal a value.
+func (v *View) hideCredentials(properties map[string]string) map[string]string {
+	if v.cfg.HideCredentials == nil {
+		return properties
+	}
+	return v.cfg.HideCredentials(properties)
 }
 
 // describeHere returns a single-step record for each message that this node knows.

@@ -139,7 +139,7 @@ func (x *items) messagesOf(f *api.MessageFilter, records []tracking.Record) []ap
 		if item, ok := known[all[i].ID]; ok && !x.skips(f, item) {
 			all[i] = x.message(item)
 		}
-		enrich(&all[i], &records[i])
+		x.enrich(&all[i], &records[i])
 	}
 	x.describeParts(all, records)
 	return all
@@ -164,10 +164,10 @@ func (x *items) fromHistory(r *tracking.Record) api.Message {
 }
 
 // enrich adds the details from a message's history.
-func enrich(m *api.Message, r *tracking.Record) {
+func (x *items) enrich(m *api.Message, r *tracking.Record) {
 	m.Name, m.Size = cmp.Or(r.Name, m.Name, m.Key), cmp.Or(r.Size, m.Size)
 	if len(r.Context) > 0 {
-		m.Context = r.Context
+		m.Context = x.v.hideCredentials(r.Context)
 	}
 	noted := len(m.Attempts) == 0
 	for _, st := range r.Steps {
@@ -218,7 +218,7 @@ func (v *View) Message(ctx context.Context, id string) (*api.Message, error) {
 	}
 	one := []api.Message{m}
 	if len(records) > 0 {
-		enrich(&one[0], &records[0])
+		x.enrich(&one[0], &records[0])
 		x.describeParts(one, records[:1])
 	}
 	if err := v.describe(ctx, one); err != nil {

@@ -43,6 +43,8 @@ type Config struct {
 	SuspendedAt func(l config.ReceiveLocation, key string) string
 	// InFlight returns the name, size and properties of an item that this node is delivering.
 	InFlight func(location, key string) (api.Message, bool)
+	// HideCredentials, if not nil, returns message properties in the form that may be shown.
+	HideCredentials func(properties map[string]string) map[string]string
 	// Findings returns the errors that this version's validation finds in a running deployment.
 	Findings func(deployment uint64) []string
 	// Lifetime is canceled when the node stops.

@@ -57,6 +57,8 @@ type Config struct {
 	Kept        *kept.Store
 	KeptServers *kept.Servers
 	History     *tracking.Store
+	// HideCredentials, if not nil, returns message properties in the form that may be recorded.
+	HideCredentials func(properties map[string]string) map[string]string
 	// TellBurdened gossips whether the node is overloaded.
 	TellBurdened func(burdened bool) error
 	// Traffic counts messages. It may be nil.

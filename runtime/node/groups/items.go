@@ -26,6 +26,7 @@ func (g *group) newExchange() *exchange.Exchange {
 		Arrived: func(location, name string, _ map[string]string) { g.cfg.Arrivals.Note(location, name) },
 		Steps:   g.cfg.Steps, Log: g.log, LedgerVersion: g.cfg.Peers.Version, EarlierSteps: g.earlierSteps,
 		IgnoresDeliveryID: g.ignoresDeliveryID,
+		HideCredentials:   g.cfg.HideCredentials,
 		Deliverer:         g.cfg.Sender, //nolint:staticcheck // both are deprecated
 	}
 	if g.tenure.Group == ownership.Local {
@@ -51,6 +52,9 @@ func (gs *Groups) Fate(record, key string) (f *pb.Fate) {
 
 // recordStep adds an event to the message's history on this node.
 func (gs *Groups) recordStep(h exchange.Event) {
+	if gs.cfg.HideCredentials != nil {
+		h.Context = gs.cfg.HideCredentials(h.Context)
+	}
 	gs.cfg.History.Note(tracking.Step{
 		At: h.At, Message: h.Message, Location: h.Location, Key: h.Key, Kind: h.Kind, Node: gs.cfg.Node, Port: h.Port,
 		Attempt: h.Attempt, Size: h.Size, Text: h.Text, Name: h.Name, Context: h.Context,

@@ -8,6 +8,7 @@ import (
 	"os"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/durable"
@@ -37,11 +38,11 @@ type shared struct {
 
 	mu        sync.Mutex
 	known     cached
-	effective *Effective
-	caughtUp  bool // the replica has everything that was committed before the node started
-	lagging   bool // a request has timed out waiting for that
-	unknown   bool // known may be incomplete, so require a token until caughtUp
-	unsaved   bool // the cache file differs from known
+	effective atomic.Pointer[Effective] // may be read without mu
+	caughtUp  bool                      // the replica has everything that was committed before the node started
+	lagging   bool                      // a request has timed out waiting for that
+	unknown   bool                      // known may be incomplete, so require a token until caughtUp
+	unsaved   bool                      // the cache file differs from known
 }
 
 // Config has what the cluster-wide values need from the rest of the node.

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/credential"
 	"github.com/fairlead-io/fairlead/internal/durable"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -70,14 +71,14 @@ func (s *Settings) applyLocked() {
 	if err != nil {
 		s.log.Error("a cluster setting cannot be applied on this node", "error", err)
 	}
-	s.effective = &Effective{Node: node, Values: s.known.Values, Err: err}
+	s.effective.Store(&Effective{Node: node, Values: s.known.Values, Err: err})
 }
 
 // Current returns the configuration in effect. It reads the replica, so that no request sees a
 // state of the ledger together with older settings.
 func (s *Settings) Current() *Effective {
 	if s.ledger == nil { // the node is still starting
-		return s.effective
+		return s.effective.Load()
 	}
 	incarnation := s.cfg.Incarnation()
 	s.mu.Lock()
@@ -97,7 +98,13 @@ func (s *Settings) Current() *Effective {
 		s.saveLocked()
 		s.log.Info("cluster settings applied", "revision", s.known.Revision)
 	}
-	return s.effective
+	return s.effective.Load()
+}
+
+// HideCredentials returns message properties without credentials, including those in
+// masking.names. It runs for every message, so it takes no lock.
+func (s *Settings) HideCredentials(properties map[string]string) map[string]string {
+	return credential.Names(s.effective.Load().Masking.Names).Properties(properties)
 }
 
 func (s *Settings) saveLocked() {

@@ -1,0 +1,95 @@
+package credential
+
+import (
+	"maps"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// NotKept replaces the value of a message property that is a credential.
+const NotKept = "(not kept)"
+
+// maxNesting limits how often a parameter's value is decoded in search of another URL.
+const maxNesting = 3
+
+// queryInText matches the query or the fragment of a URL, which may be relative.
+var queryInText = regexp.MustCompile(`[?#][^\s#<>]+`)
+
+// Names lists the headers, query parameters and properties that the user has declared to be
+// credentials. The built-in names always apply.
+type Names []string
+
+// Properties returns a message's properties without credentials. It never modifies the map, and
+// returns it if there is nothing to hide.
+func (n Names) Properties(all map[string]string) map[string]string {
+	out, copied := all, false
+	for name, value := range all {
+		if shown := n.Property(name, value); shown != value {
+			if !copied {
+				out, copied = maps.Clone(all), true
+			}
+			out[name] = shown
+		}
+	}
+	return out
+}
+
+// Property returns a property's value without credentials. By convention, ADAPTER.query is a query
+// string, ADAPTER.query.NAME is one of its parameters, and ADAPTER.header.NAME is a header.
+func (n Names) Property(name, value string) string {
+	namespace, rest, _ := strings.Cut(name, ".")
+	kind, parameter, _ := strings.Cut(rest, ".")
+	switch {
+	case IsName(name), (kind == "header" || kind == "query") && n.isParameter(parameter):
+		return NotKept
+	case namespace != "fairlead" && n.has(name): // the runtime reads its own properties from the history
+		return NotKept
+	case rest == "query":
+		return n.hideQuery(value, maxNesting)
+	}
+	return n.hideText(value, maxNesting)
+}
+
+func (n Names) has(name string) bool {
+	return slices.ContainsFunc(n, func(listed string) bool { return strings.EqualFold(listed, name) })
+}
+
+// isParameter also accepts a parameter that is listed as its property, such as http.query.pin, or
+// its value would remain in the query string.
+func (n Names) isParameter(name string) bool {
+	return IsParameter(name) || name != "" && slices.ContainsFunc(n, func(listed string) bool {
+		_, parameter, _ := strings.Cut(listed, ".query.")
+		return strings.EqualFold(listed, name) || strings.EqualFold(parameter, name)
+	})
+}
+
+// hideText keeps paths and ordinary parameters, unlike [HideURLs], because operators search for them.
+func (n Names) hideText(text string, depth int) string {
+	if strings.Contains(text, "://") {
+		text = hideLogins(text)
+	}
+	if !strings.Contains(text, "=") {
+		return text
+	}
+	return queryInText.ReplaceAllStringFunc(text, func(s string) string { return s[:1] + n.hideQuery(s[1:], depth) })
+}
+
+func (n Names) hideQuery(text string, depth int) string {
+	pairs := strings.Split(text, "&")
+	for i, pair := range pairs {
+		name, value, _ := strings.Cut(pair, "=")
+		if value = unescape(value); value != "" && (depth == 0 || n.isParameter(unescape(name)) || n.hideText(value, depth-1) != value) {
+			pairs[i] = name + "=" + Mask
+		}
+	}
+	return strings.Join(pairs, "&")
+}
+
+func unescape(text string) string {
+	if decoded, err := url.QueryUnescape(text); err == nil {
+		return decoded
+	}
+	return text
+}

@@ -1,0 +1,34 @@
+package credential
+
+import "testing"
+
+func TestPropertiesHideOnlyCredentials(t *testing.T) {
+	names := Names{"X-Partner", "http.query.pin", "custom.iban", "fairlead.id"}
+	for _, c := range []struct{ name, value, want string }{
+		{"http.query", "token=a&order=7&API%5FKey=b&code=c&sig=%zz&pin=1&zip_code=9&flag", "token=***&order=7&API%5FKey=***&code=***&sig=***&pin=***&zip_code=9&flag"},
+		{"http.query", "next=%2Fa%3Ftoken%3Db&back=%2Fa%3Fpage%3D2", "next=***&back=%2Fa%3Fpage%3D2"},
+		{"http.query.next", "/a?token=b", "/a?token=***"},
+		{"http.query.code", "a", NotKept},
+		{"http.query.pin", "a", NotKept},
+		{"http.header.x-functions-key", "a", NotKept},
+		{"http.header.x-auth-key", "a", NotKept},
+		{"http.header.x-partner", "a", NotKept},
+		{"http.header.referer", "https://u:p@a.example/b?page=2#id_token=c", "https://***@a.example/b?page=2#id_token=***"},
+		{"queue.header.apiKey", "a", NotKept},
+		{"custom.iban", "a", NotKept},
+		{"http.header.idempotency-key", "a", "a"},
+		{"custom.code", "a", "a"},
+		{"queue.key", "a", "a"},
+		{"mail.subject", "Late? code=7", "Late? code=7"},
+		{"fairlead.id", "a", "a"},
+	} {
+		original := map[string]string{c.name: c.value}
+		once := names.Properties(original)
+		if twice := names.Properties(once); once[c.name] != c.want || twice[c.name] != c.want {
+			t.Errorf("%s: got %q and then %q, want %q", c.name, once[c.name], twice[c.name], c.want)
+		}
+		if original[c.name] != c.value {
+			t.Errorf("%s: the message was changed to %q", c.name, original[c.name])
+		}
+	}
+}
