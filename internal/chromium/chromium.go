@@ -4,20 +4,36 @@ package chromium
 import (
 	"bufio"
 	"bytes"
-	"context"
 	"encoding/json"
 	"fmt"
 	"io"
 	"os"
 	"os/exec"
+	"slices"
 	"testing"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/await"
 )
+
+// timeout limits each command and wait. It only has to detect a hang.
+const timeout = 2 * time.Minute
+
+var flags = []string{
+	"--headless", "--remote-debugging-pipe", "--no-sandbox", "--no-first-run", "--hide-scrollbars", "--disable-dev-shm-usage",
+	// Stay on loopback.
+	"--disable-quic", "--disable-sync", "--disable-background-networking", "--disable-component-update", "--no-proxy-server",
+	"--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost",
+	// Save CPU: reuse one renderer for all pages, and do not render the browser's own interface.
+	"--disable-gpu", "--disable-software-rasterizer", "--disable-extensions",
+	"--disable-features=BackForwardCache,RenderDocument,SpareRendererForSitePerProcess,InitialWebUI,WebUIReloadButton,WebUIOmniboxPopup,WebUIOmniboxAimPopup,PreloadTopChromeWebUI,Translate,OptimizationHints",
+}
 
 // Browser is a headless Chromium, controlled through the DevTools protocol over two pipes.
 type Browser struct {
 	t       *testing.T
 	to      io.Writer
+	pipe    *os.File // read through from
 	from    *bufio.Reader
 	session string
 	calls   int
@@ -37,10 +53,7 @@ func Start(t *testing.T) *Browser {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
-	t.Cleanup(cancel)
-	cmd := exec.CommandContext(ctx, path, "--headless", "--no-sandbox", "--hide-scrollbars", "--disable-gpu", "--disable-quic", "--disable-sync", "--disable-dev-shm-usage", "--no-first-run",
-		"--disable-background-networking", "--disable-component-update", "--no-proxy-server", "--user-data-dir="+profile, "--remote-debugging-pipe", "about:blank")
+	cmd := exec.CommandContext(t.Context(), path, slices.Concat(flags, []string{"--user-data-dir=" + profile, "about:blank"})...)
 	commands, to, err := os.Pipe()
 	if err != nil {
 		t.Fatal(err)
@@ -55,12 +68,9 @@ func Start(t *testing.T) *Browser {
 	}
 	commands.Close()
 	answers.Close()
-	b := &Browser{t: t, to: to, from: bufio.NewReaderSize(from, 1<<20)}
+	b := &Browser{t: t, to: to, pipe: from, from: bufio.NewReaderSize(from, 1<<20)}
 	t.Cleanup(func() {
-		b.session = ""
-		_, _ = to.Write([]byte(`{"id":0,"method":"Browser.close"}` + "\x00"))
-		_, _ = io.Copy(io.Discard, b.from)
-		_ = cmd.Wait()
+		_ = cmd.Wait() // the end of the test's context has killed it
 		to.Close()
 		from.Close()
 		// Its child processes outlive it briefly and keep writing.
@@ -105,10 +115,11 @@ func (b *Browser) try(method string, params, result any) (refusal string) {
 	if _, err := b.to.Write(append(data, 0)); err != nil {
 		b.t.Fatalf("%s: %v", method, err)
 	}
+	_ = b.pipe.SetReadDeadline(time.Now().Add(timeout)) // not supported on every platform
 	for {
 		line, err := b.from.ReadBytes(0)
 		if err != nil {
-			b.t.Fatalf("%s: the browser has ended: %v", method, err)
+			b.t.Fatalf("%s: no response from the browser: %v", method, err)
 		}
 		var answer struct {
 			ID     int
@@ -161,12 +172,8 @@ func (b *Browser) Open(address string) {
 // Await waits until a condition is true in the page.
 func (b *Browser) Await(condition string) {
 	b.t.Helper()
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	for end := time.Now().Add(time.Minute); !b.holds(condition); <-tick.C {
-		if time.Now().After(end) {
-			b.t.Fatalf("timed out after a minute waiting for: %s; the page says: %v", condition, b.Run("document.body.innerText.slice(0, 2000)"))
-		}
+	if !await.Every(b.t.Context(), 50*time.Millisecond, timeout, func() bool { return b.holds(condition) }) {
+		b.t.Fatalf("timed out after %v waiting for: %s; the page says: %v", timeout, condition, b.Run("document.body.innerText.slice(0, 2000)"))
 	}
 }
 

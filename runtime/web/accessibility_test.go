@@ -20,6 +20,7 @@ func TestPagesAreReadableOnEveryScreen(t *testing.T) {
 	}
 	for _, address := range addresses {
 		b.Open(address)
+		b.Run("document.querySelector('main > *').dataset.static = ''") // an update would close the details again
 		b.Run("document.querySelectorAll('details').forEach((d) => (d.open = true))")
 		if faults := b.Run(chromium.MarkupFaults); faults != "" {
 			t.Errorf("%s: %v", address, faults)

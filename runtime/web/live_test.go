@@ -26,6 +26,7 @@ func (r *recovering) Status(context.Context) (*api.Status, error) {
 }
 
 func TestPageUpdatesItself(t *testing.T) {
+	t.Parallel() // mostly waits for updates
 	b, r := chromium.Start(t), &recovering{estate: newEstate(0)}
 	b.Open(serveBackend(t, r) + "/locations/payments")
 	b.Run("document.querySelector('#settings').open = true")
@@ -53,6 +54,7 @@ func (eventful) FollowEvents(ctx context.Context, after uint64, emit func(api.Ev
 }
 
 func TestPageUpdatesWhileEventsKeepArriving(t *testing.T) {
+	t.Parallel() // mostly waits for updates
 	b, e := chromium.Start(t), eventful{&recovering{estate: newEstate(0)}}
 	b.Open(serveBackend(t, e) + "/alerts")
 	e.recovered.Store(true)

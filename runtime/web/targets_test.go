@@ -15,6 +15,7 @@ func awaitUpdate(b *chromium.Browser) {
 }
 
 func TestCommandTargetIsChosenPreservedAndConfirmed(t *testing.T) {
+	t.Parallel() // mostly waits for updates
 	b, e := chromium.Start(t), newEstate(0)
 	node := serveBackend(t, e)
 	for _, c := range []struct{ page, field, target, prepare string }{
