@@ -142,10 +142,14 @@ func TestRecordsInDoubtStayUnbatched(t *testing.T) {
 	keys = wantTexts(t, h, "1=b", "2=c")
 	k.putTexts(t, 0, "d", "e")
 	settleAll(t, h, keys)
-	waitFor(t, "the other records", func() bool {
-		texts, _ := textsOf(t, h, h.Items("in"))
-		return strings.Join(texts, "") == "3-4=d\ne\n" || strings.Join(texts, "") == "3-3=d\n4-4=e\n"
+	// An item can be read only once, so the wait must not read any.
+	waitFor(t, "a batch with the last record", func() bool {
+		return slices.ContainsFunc(h.Items("in"), func(it adaptertest.Item) bool { return it.Context["queue.last_offset"] == "4" })
 	})
+	texts, _ := textsOf(t, h, h.Items("in"))
+	if got := strings.Join(texts, ""); got != "3-4=d\ne\n" && got != "3-3=d\n4-4=e\n" {
+		t.Errorf("got %q, want the new records in one or two batches", texts)
+	}
 }
 
 // A record that contains the separator cannot be batched. When resumed, it is delivered on its own.
@@ -228,9 +232,14 @@ func TestBatchesSurviveRebalances(t *testing.T) {
 		return k.inBatches(t, batch, map[string]any{"partitions": nil, "timeout": "1s"})
 	}
 	one, other := start(), start()
+	producer := k.client(t, kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	defer producer.Close()
 	for round := range 8 {
 		for range records / 8 {
-			k.putTexts(t, int32(random.IntN(partitions)), "x")
+			record := &kgo.Record{Topic: "orders", Partition: int32(random.IntN(partitions)), Value: []byte("x")}
+			if err := producer.ProduceSync(t.Context(), record).FirstErr(); err != nil {
+				t.Fatal(err)
+			}
 		}
 		note(one, 8)
 		note(other, 8)
