@@ -11,13 +11,13 @@ import (
 	"testing"
 
 	"github.com/fairlead-io/fairlead/internal/released"
-	"github.com/fairlead-io/fairlead/internal/testcluster"
 )
 
 // Scripts written for the released version must keep working.
 func TestReleasedCommandsAndFlagsExist(t *testing.T) {
 	t.Parallel()
-	before, current := commandTree(t, buildOf(t, released.First).Binary), testcluster.Current(t).Binary
+	old, now := builds(t, released.First)
+	before, current := commandTree(t, old.Binary), now.Binary
 	if len(before) < 40 {
 		t.Fatalf("found only %d commands of the released version", len(before))
 	}

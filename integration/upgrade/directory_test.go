@@ -18,7 +18,7 @@ import (
 // in-flight message and a location stopped by an operator. The current version must preserve all
 // of them.
 func TestReleasedDataDirectoryOpensIntact(t *testing.T) {
-	eachReleaseSince(t, released.First, testReleasedDataDirectoryOpensIntact)
+	eachReleaseSince(t, released.First, []string{"file"}, testReleasedDataDirectoryOpensIntact)
 }
 
 func testReleasedDataDirectoryOpensIntact(t *testing.T, before, now testcluster.Build) {
@@ -54,10 +54,7 @@ func testReleasedDataDirectoryOpensIntact(t *testing.T, before, now testcluster.
 	if err := n.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	f.SetBuild(t, n, now)
-	if err := n.Start(); err != nil {
-		t.Fatal(err)
-	}
+	f.replace(t, n, now)
 	wantMessages(t, n, api.MessageFilter{State: api.MessageSuspended}, 2)
 	wantMessages(t, n, api.MessageFilter{State: api.MessageSettled}, 20) // from its history
 	for _, file := range clashing {

@@ -3,6 +3,7 @@ package upgrade
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -13,14 +14,16 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 )
 
-// buildOf returns the programs of a release.
-func buildOf(t *testing.T, r released.Release) testcluster.Build {
+// builds returns the programs of a release and of this checkout, with only the named adapters.
+func builds(t *testing.T, r released.Release, adapters ...string) (before, now testcluster.Build) {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("builds the released version")
 	}
-	binary, adapters := r.Programs(t)
-	return testcluster.Build{Binary: binary, Adapters: adapters}
+	before.Binary, before.Adapters = r.Programs(t)
+	before, err := before.Filter(t.TempDir(), func(name string) bool { return slices.Contains(adapters, name) })
+	must(t, err)
+	return before, testcluster.Build{Binary: testcluster.Current(t).Binary, Adapters: testcluster.AdapterDir(t, adapters...)}
 }
 
 // withAdapters returns the node program of one build with the adapters of another.
@@ -29,7 +32,7 @@ func withAdapters(node, adapters testcluster.Build) testcluster.Build {
 }
 
 // eachReleaseSince runs a parallel subtest for oldest and for every later release.
-func eachReleaseSince(t *testing.T, oldest released.Release, test func(t *testing.T, before, now testcluster.Build)) {
+func eachReleaseSince(t *testing.T, oldest released.Release, adapters []string, test func(t *testing.T, before, now testcluster.Build)) {
 	t.Helper()
 	t.Parallel()
 	reached := false
@@ -37,7 +40,8 @@ func eachReleaseSince(t *testing.T, oldest released.Release, test func(t *testin
 		if reached = reached || r.Commit == oldest.Commit; reached {
 			t.Run(r.Commit, func(t *testing.T) {
 				t.Parallel()
-				test(t, buildOf(t, r), testcluster.Current(t))
+				before, now := builds(t, r, adapters...)
+				test(t, before, now)
 			})
 		}
 	}

@@ -170,7 +170,7 @@ func (f *queuedFleet) wantStoredMessages(t *testing.T) {
 }
 
 func TestRollingUpgradeWithSecretsTokensAndQueues(t *testing.T) {
-	eachReleaseSince(t, released.Second, testRollingUpgradeWithSecretsTokensAndQueues)
+	eachReleaseSince(t, released.Second, []string{"file", "queue"}, testRollingUpgradeWithSecretsTokensAndQueues)
 }
 
 func testRollingUpgradeWithSecretsTokensAndQueues(t *testing.T, before, now testcluster.Build) {
@@ -196,7 +196,7 @@ func testRollingUpgradeWithSecretsTokensAndQueues(t *testing.T, before, now test
 }
 
 func TestReleasedDataAndBackupOpenIntact(t *testing.T) {
-	eachReleaseSince(t, released.Second, testReleasedDataAndBackupOpenIntact)
+	eachReleaseSince(t, released.Second, []string{"file", "queue"}, testReleasedDataAndBackupOpenIntact)
 }
 
 func testReleasedDataAndBackupOpenIntact(t *testing.T, before, now testcluster.Build) {
@@ -235,9 +235,7 @@ func testReleasedDataAndBackupOpenIntact(t *testing.T, before, now testcluster.B
 	cli := f.CLI(t, n)
 	cli.Env = []string{"FAIRLEAD_PASSPHRASE=" + passphrase}
 	cli.Run("restore", f.path("backup.age"), "-c", filepath.Join(n.Dir, "node.yaml"))
-	if err := n.Start(); err != nil {
-		t.Fatal(err)
-	}
+	f.Restart(t, n)
 	f.wantTokenAccepted(t, n)
 	for _, location := range []string{"orders", "from-orders"} {
 		await.Success(t, await.Limit, func() error {

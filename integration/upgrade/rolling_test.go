@@ -44,7 +44,7 @@ send_ports:
 // is killed, and deployments happen in between.
 func TestRollingUpgradeUnderTraffic(t *testing.T) {
 	t.Parallel()
-	before, now := buildOf(t, released.First), testcluster.Current(t)
+	before, now := builds(t, released.First, "file")
 	in, out, kept, copies := t.TempDir(), t.TempDir(), t.TempDir(), t.TempDir()
 	app := func(more string) string { return application(in, out, kept, copies, more) }
 	f := startFleet(t, 3, before)
@@ -93,10 +93,7 @@ func TestRollingUpgradeUnderTraffic(t *testing.T) {
 		t.Fatal(err)
 	}
 	f.AwaitOwner(t, "edi", "")
-	f.SetBuild(t, b, withAdapters(before, now)) // downgrade, using data written by the new version
-	if err := b.Start(); err != nil {
-		t.Fatal(err)
-	}
+	f.replace(t, b, withAdapters(before, now)) // downgrade, using data written by the new version
 	act(b.Name)
 	if text, err := ledgerVersion(t, a); err != nil || !strings.Contains(text, "version 2") {
 		t.Errorf("with two nodes of the released version: %q, %v, want the ledger at version 2", text, err)

@@ -57,6 +57,8 @@ send_ports:
   shipping: {host: edi, adapter: http, endpoint: {url: "PARTNER/shipping", idempotent: true}, retry: {attempts: 1000, interval: 2s}}
 `
 
+var workloadAdapters = []string{"file", "ftp", "http", "sql", "steps"}
+
 // workload sends files, split parts, SQL rows and keyed requests, and can hold them in flight.
 type workload struct {
 	*fleet
