@@ -136,7 +136,11 @@ func TestCloseTimesOutOnHungDisk(t *testing.T) {
 		if d := time.Since(began); d > 5*time.Second {
 			t.Errorf("Close took %v", d)
 		}
-		heal() // all goroutines must now exit, which goleak checks
+		synctest.Wait()
+		if !l.pending.none() {
+			t.Error("a proposal still waits for raft, which may never respond after its shutdown")
+		}
+		heal() // all goroutines must now exit, which synctest checks
 	})
 }
 
