@@ -165,3 +165,11 @@ func (d *driver) waitIdle(limit time.Duration) bool {
 		}
 	}
 }
+
+// WrapPassiveListener implements [ftpserver.MainDriverExtensionPassiveWrapper].
+func (d *driver) WrapPassiveListener(l net.Listener) (net.Listener, error) {
+	if d.cfg.WrapData == nil {
+		return l, nil
+	}
+	return d.cfg.WrapData(l)
+}

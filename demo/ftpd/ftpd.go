@@ -52,6 +52,8 @@ type Config struct {
 	DisableMLSD bool
 	// Log is called for every event on the session's goroutine, and must return quickly.
 	Log func(Event)
+	// WrapData, if set, wraps the listener of each passive data connection.
+	WrapData func(net.Listener) (net.Listener, error)
 }
 
 // Server is a running server.
@@ -86,7 +88,7 @@ func Start(cfg Config) (*Server, error) {
 		return nil, fmt.Errorf("ftpd: listen on %s: %w", cfg.Addr, err)
 	}
 	s := &Server{driver: d, pem: d.pem, ftp: ftpserver.NewFtpServer(d)}
-	s.control = &trackedListener{Listener: listener, open: map[*trackedConn]struct{}{}}
+	s.control = &trackedListener{Listener: listener, plain: cfg.TLS == Plain, open: map[*trackedConn]struct{}{}}
 	d.listen = s.control
 	if cfg.TLS == Implicit {
 		d.listen = tls.NewListener(s.control, d.tls)
