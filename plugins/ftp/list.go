@@ -24,7 +24,7 @@ func (l *link) List(ctx context.Context, dir string) ([]fs.FileInfo, error) {
 	gone := false
 	err := l.c.run(ctx, func() (err error) {
 		at := l.c.absolute(dir)
-		entries, below, err = l.c.listBoth(at)
+		entries, below, err = l.listDirectory(dir)
 		links = l.c.links
 		root := l.c.absolute(l.server.directory)
 		if name, ok := strings.CutPrefix(at, strings.TrimSuffix(root, "/")+"/"); ok && name != "" && isMissing(err) {

@@ -46,6 +46,7 @@ type mtimeCache struct {
 	round int                   // counts listings
 	known map[string]knownTime  // by name
 	taken map[string]openedFile // files being read or settled, which are checked again anyway
+	tail  []string              // last names of the previous listing; nil before the first
 }
 
 // openedFile holds the attributes of a file at the time it was opened.

@@ -237,7 +237,7 @@ func (s *session) statLIST(dir, name string) (fileStat, error) {
 
 func (s *session) statInDirectory(dir, name string) (fileStat, error) {
 	dir, name = path.Split(join(dir, name))
-	entries, err := s.list(path.Clean(dir)) // a truncated listing can still prove that the file exists
+	entries, _, err := s.listExpecting(path.Clean(dir), []string{name}) // a truncated listing can still prove that the file exists
 	for _, e := range entries {
 		if e.name == name {
 			return fileStat{exists: true, size: e.size, modified: e.modified}, nil
