@@ -14,7 +14,7 @@ import (
 // The package's example adapter must pass the conformance checks.
 func TestExampleSource(t *testing.T) {
 	adaptertest.Source(t, adaptertest.SourceCase{
-		Adapter:      outbox,
+		Adapter: outbox, Local: true,
 		NameProperty: "file.name",
 		New: func(t testing.TB) adaptertest.SourceFixture {
 			dir := t.TempDir()
@@ -36,7 +36,7 @@ func TestExampleSource(t *testing.T) {
 
 func TestExampleSink(t *testing.T) {
 	adaptertest.Sink(t, adaptertest.SinkCase{
-		Adapter: outbox, Deduplicates: true, Probes: true,
+		Adapter: outbox, Deduplicates: true, Probes: true, Local: true, UniqueNames: true,
 		New: func(t testing.TB) adaptertest.SinkFixture {
 			dir := t.TempDir()
 			away := dir + "-away"

@@ -41,6 +41,9 @@
 // Set Down, Up and Proxy in the fixtures: the checks that call each method during an outage and
 // over breaking connections find the most serious bugs.
 //
+// A skip message starts with "not applicable: " if the check does not apply to the adapter, and
+// with "not tested: " if the fixture lacks something that the check needs.
+//
 // All in-process handlers share one process, so keys or names that depend on the process ID or on
 // package variables pass here. `fairlead adapter test` finds them. The kit does not cover
 // adapter-specific behavior, such as file naming or the handling of slow peers.
@@ -108,6 +111,10 @@ type SourceCase struct {
 	// Concurrent runs several checks at a time, which is faster because most of them wait.
 	// Set it if the fixtures that New returns share nothing, including what Down stops.
 	Concurrent bool
+	// Local declares that the adapter uses no network, so the fixture needs no Proxy, Down or Up.
+	Local bool
+	// Immutable declares that an item never changes, like an email, so the fixture needs no Replace.
+	Immutable bool
 }
 
 // SourceFixture gives the checks control of a real source. Properties, Put and Remaining are
@@ -172,6 +179,11 @@ type SinkCase struct {
 	Goroutines []string
 	// Concurrent is the same as in [SourceCase].
 	Concurrent bool
+	// Local is the same as in [SourceCase].
+	Local bool
+	// UniqueNames declares that messages have no names or always have unique ones, so the fixture
+	// needs no SameName.
+	UniqueNames bool
 }
 
 // SinkFixture gives the checks control of a real destination. Properties and Received are
@@ -193,8 +205,8 @@ type SinkFixture struct {
 	CleanUp func(t testing.TB)
 	// Proxy is the same as in [SourceFixture].
 	Proxy *Proxy
-	// SameName holds endpoint properties that give every message the same name. Leave it nil if
-	// messages have no names or always have unique ones.
+	// SameName holds endpoint properties that give every message the same name. If there are
+	// none, set UniqueNames in the case.
 	SameName any
 	// Down makes the destination unreachable. Up restores it.
 	Down, Up func(t testing.TB)

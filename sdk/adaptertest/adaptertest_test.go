@@ -295,22 +295,22 @@ func sourceFixture(more map[string]any) func(testing.TB) adaptertest.SourceFixtu
 
 func TestPolledSource(t *testing.T) {
 	adaptertest.Source(t, adaptertest.SourceCase{
-		Concurrent: true,
-		Adapter:    memory, New: sourceFixture(nil), NameProperty: "custom.name",
+		Concurrent: true, Local: true,
+		Adapter: memory, New: sourceFixture(nil), NameProperty: "custom.name",
 	})
 }
 
 func TestSourceThatKeepsItems(t *testing.T) {
 	adaptertest.Source(t, adaptertest.SourceCase{
-		Concurrent: true,
-		Adapter:    memory, New: sourceFixture(map[string]any{"keep": true}), Kept: true,
+		Concurrent: true, Local: true,
+		Adapter: memory, New: sourceFixture(map[string]any{"keep": true}), Kept: true,
 	})
 }
 
 func TestBatcher(t *testing.T) {
 	adaptertest.Source(t, adaptertest.SourceCase{
-		Concurrent: true,
-		Adapter:    memory, New: sourceFixture(map[string]any{"batch": true}),
+		Concurrent: true, Local: true,
+		Adapter: memory, New: sourceFixture(map[string]any{"batch": true}),
 	})
 }
 
@@ -318,7 +318,7 @@ func TestSink(t *testing.T) { adaptertest.Sink(t, sinkCase("")) }
 
 func sinkCase(broken string) adaptertest.SinkCase {
 	return adaptertest.SinkCase{
-		Concurrent: true, Adapter: memory, Deduplicates: true, Probes: true,
+		Concurrent: true, Adapter: memory, Deduplicates: true, Probes: true, Local: true,
 		New: func(t testing.TB) adaptertest.SinkFixture {
 			s := newStore(t)
 			return adaptertest.SinkFixture{

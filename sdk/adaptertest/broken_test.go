@@ -16,7 +16,7 @@ const brokenEnv = "FAIRLEAD_TEST_BROKEN"
 func TestBroken(t *testing.T) {
 	side, what, ok := strings.Cut(os.Getenv(brokenEnv), ":")
 	if !ok {
-		t.Skip("helper process: runs only when another test starts it")
+		return // runs only as a subprocess of TestKitFindsBrokenAdapters
 	}
 	if side == "sink" {
 		c := sinkCase(what)

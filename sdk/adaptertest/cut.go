@@ -11,16 +11,17 @@ import (
 // A cut breaks one connection at a given point of a call. Unlike [Proxy.CutAfter], setting it up
 // leaves open connections alone, so it reaches a call that runs over a pooled connection.
 type cut struct {
-	// turn counts the changes of direction since the cut was set up: 1 is the call's first
-	// request, 2 its reply, and so on. offset is the number of bytes of that turn that get through.
+	// turn counts the changes of direction or connection since the cut was set up: 1 is the
+	// call's first request, 2 its reply, and so on. offset is the number of bytes of that turn
+	// that get through.
 	turn, offset int
 	hitCh        chan struct{} // closed when the connection is broken
 
-	mu       sync.Mutex
-	turns    int  // turns so far
-	toServer bool // direction of the current turn
-	passed   int  // bytes of the current turn so far
-	hit      bool
+	mu      sync.Mutex
+	turns   int       // turns so far
+	current cutWriter // connection and direction of the current turn
+	passed  int       // bytes of the current turn so far
+	hit     bool
 }
 
 // maxTurns limits the number of turns at which one call is cut.
@@ -35,14 +36,14 @@ var (
 var errCut = errors.New("the connection was cut")
 
 // admit returns how many of n bytes get through, and whether the connection breaks after them.
-func (c *cut) admit(toServer bool, n int) (allowed int, broken bool) {
+func (c *cut) admit(w cutWriter, n int) (allowed int, broken bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.hit {
 		return n, false
 	}
-	if c.turns == 0 || c.toServer != toServer {
-		c.turns, c.toServer, c.passed = c.turns+1, toServer, 0
+	if c.current != w {
+		c.turns, c.current, c.passed = c.turns+1, w, 0
 	}
 	if c.turns != c.turn || c.passed+n <= c.offset {
 		c.passed += n
@@ -65,7 +66,7 @@ func (w cutWriter) Write(b []byte) (int, error) {
 	if c == nil {
 		return w.w.Write(b)
 	}
-	allowed, broken := c.admit(w.toServer, len(b))
+	allowed, broken := c.admit(w, len(b))
 	n, err := w.w.Write(b[:allowed])
 	if broken {
 		err = errCut
@@ -112,12 +113,12 @@ func (p *Proxy) try(c *cut, t trial) bool {
 	}
 	p.cut.Store(nil)
 	c.mu.Lock()
-	hit, toServer := c.hit, c.toServer
+	hit, toServer := c.hit, c.current.toServer
 	c.mu.Unlock()
 	fault := "over an intact connection"
 	if hit {
 		what := map[bool]string{true: "request", false: "reply"}[toServer]
-		fault = fmt.Sprintf("when its connection broke after %d bytes of %s %d", c.offset, what, (c.turn+1)/2)
+		fault = fmt.Sprintf("when its connection broke after %d bytes of a %s (transmission %d of the call)", c.offset, what, c.turn)
 	}
 	t.verify(fault)
 	return hit

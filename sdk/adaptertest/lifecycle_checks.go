@@ -31,18 +31,24 @@ func without(known map[string]Item, all []Item) []Item {
 // quiet verifies that no new item appears within quietTime.
 func (c *sourceCheck) quiet(h *Handler, known map[string]Item, when string) {
 	c.t.Helper()
+	if h.offersMore(known) {
+		c.t.Errorf("an item was listed or offered %s", when)
+	}
+}
+
+// offersMore reports whether a new item appears within quietTime.
+func (h *Handler) offersMore(known map[string]Item) bool {
+	h.t.Helper()
 	h.Ping()
 	// The callback runs with the handler's lock held, so it cannot call Items.
-	if h.within(quietTime, func() bool {
+	return h.within(quietTime, func() bool {
 		for key := range h.items[location] {
 			if len(without(known, []Item{{Key: key}})) > 0 {
 				return true
 			}
 		}
 		return false
-	}) {
-		c.t.Errorf("an item was listed or offered %s", when)
-	}
+	})
 }
 
 func (c *sourceCheck) pauses() {
@@ -51,10 +57,19 @@ func (c *sourceCheck) pauses() {
 	items := c.take(h, len(c.put))
 	h.Pause(location, true)
 	h.awaitPause(location)
-	c.add("late.txt", 50)
-	c.quiet(h, items, "during the pause")
+	late := "late.txt"
+	c.add(late, 50)
+	if !h.polls(location) {
+		c.quiet(h, items, "during the pause")
+	} else if h.offersMore(items) {
+		// A slow listing may have begun before the pause. It has now ended, and none may follow.
+		items = c.take(h, len(c.put))
+		late = "later.txt"
+		c.add(late, 51)
+		c.quiet(h, items, "during the pause")
+	}
 	c.settle(h, items) // items taken before the pause can still be settled
-	c.remainsAfterSettle("late.txt")
+	c.remainsAfterSettle(late)
 	if h.polls(location) {
 		h.Poll(location) // an explicit poll works during a pause
 		h.wait("the late item", func() bool { return len(h.items[location]) > 0 })

@@ -16,7 +16,7 @@ func (c *sourceCheck) listsEverything() {
 	c.add("listed-0000.txt", 20)
 	h := c.startOnDemand()
 	if h.WaitItems(location, 1); !h.polls(location) {
-		c.t.Skip("not applicable: a pushed source has no listing")
+		c.t.Skip(notApplicable + "a pushed source has no listing")
 	}
 	n := orDefault(c.ListingSize, defaultListingSize)
 	for i := 1; i < n; i++ {

@@ -28,7 +28,7 @@ func (c *sinkCheck) sendHalf(h *Handler, m Message) *slowSend {
 	n := h.number()
 	file, err := newSlowFile(filepath.Join(h.spool, fmt.Sprintf("slow-%d", n)), m.Parts[0].Content)
 	if errors.Is(err, errors.ErrUnsupported) {
-		c.t.Skip("not applicable: this system has no named pipes")
+		c.t.Skip(notApplicable + "this system has no named pipes")
 	}
 	if err != nil {
 		c.t.Fatalf("spool: %v", err)
@@ -83,7 +83,7 @@ func (c *sinkCheck) showsNothingPartial() {
 	m := c.newMessage(slowSize)
 	s := c.sendHalf(h, m)
 	if s == nil {
-		c.t.Skip("not applicable: the adapter does not read content from a pipe")
+		c.t.Skip(notApplicable + "the adapter does not read content from a pipe")
 	}
 	for end := time.Now().Add(quietTime); time.Now().Before(end); h.sleep(watchEvery) {
 		for _, r := range c.f.Received(c.t) {
@@ -93,7 +93,7 @@ func (c *sinkCheck) showsNothingPartial() {
 		}
 	}
 	if err := s.finish(); err != nil {
-		c.t.Skipf("the adapter does not read content from a pipe: %v", err)
+		c.t.Skipf("not tested: the send failed when its content came from a pipe: %v", err)
 	}
 	c.arrived(m)
 }
@@ -106,7 +106,7 @@ func (c *sinkCheck) stopsHalfway() {
 	c.send(h, first) // a pooled connection outlives the canceled context, so only its guard stops the send
 	s := c.sendHalf(h, c.newMessage(slowSize))
 	if s == nil {
-		c.t.Skip("not applicable: the adapter does not read content from a pipe")
+		c.t.Skip(notApplicable + "the adapter does not read content from a pipe")
 	}
 	h.Lease(time.Millisecond)
 	if code := h.WaitExit(); code != protocol.ExitLeaseEnded {
@@ -130,7 +130,7 @@ func (c *sinkCheck) survivesKills() {
 		default:
 			s := c.sendHalf(h, m)
 			if s == nil {
-				c.t.Skip("not applicable: the adapter does not read content from a pipe")
+				c.t.Skip(notApplicable + "the adapter does not read content from a pipe")
 			}
 			if step == "at the end of the content" {
 				s.file.resumeCh <- struct{}{}

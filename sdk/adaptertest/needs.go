@@ -5,6 +5,10 @@ import (
 	"testing"
 )
 
+// notApplicable starts the skip message of a check that does not apply to the adapter. Any other
+// skip is a gap in the fixture.
+const notApplicable = "not applicable: "
+
 // A need is a precondition of a check. It returns the reason to skip the check, or "".
 type need[F any] func(fixture F) string
 
@@ -14,14 +18,29 @@ func needs[F any](reason string, ok func(F) bool) need[F] {
 		if ok(f) {
 			return ""
 		}
-		return "not applicable: " + reason
+		return reason
 	}
 }
 
-// declared returns a need that depends only on the case.
+// declared returns a need that depends only on the case. List it before the needs of the fixture.
 func declared[F any](reason string, ok bool) need[F] {
-	return needs(reason, func(F) bool { return ok })
+	return needs(notApplicable+reason, func(F) bool { return ok })
 }
+
+// excusedIf reports an unmet need as not applicable if the case declares that no fixture can meet it.
+func (n need[F]) excusedIf(excused bool, reason string) need[F] {
+	if !excused {
+		return n
+	}
+	return needs(notApplicable+reason, func(f F) bool { return n(f) == "" })
+}
+
+// The reasons for excusedIf.
+const (
+	noNetwork      = "the adapter uses no network"
+	immutableItems = "items cannot change"
+	uniqueNames    = "messages cannot share a name"
+)
 
 // fixtures creates the fixtures of one case. Creating one may start a server, so an earlier
 // fixture decides whether a check applies.
@@ -51,13 +70,13 @@ func (fs *fixtures[F]) get(t testing.TB, all []need[F]) F {
 
 // The needs of source and sink checks.
 var (
-	sourceProxy   = needs("the fixture has no Proxy", func(f SourceFixture) bool { return f.Proxy != nil })
-	sourceOutage  = needs("the fixture has no Down and Up", func(f SourceFixture) bool { return f.Down != nil && f.Up != nil })
-	sourceReplace = needs("the fixture has no Replace", func(f SourceFixture) bool { return f.Replace != nil })
-	sourceRewrite = needs("the fixture has no Replace", func(f SourceFixture) bool { return f.Replace != nil || f.Rewrite != nil })
+	sourceProxy   = needs("not tested: the fixture has no Proxy", func(f SourceFixture) bool { return f.Proxy != nil })
+	sourceOutage  = needs("not tested: the fixture has no Down and Up", func(f SourceFixture) bool { return f.Down != nil && f.Up != nil })
+	sourceReplace = needs("not tested: the fixture has no Replace", func(f SourceFixture) bool { return f.Replace != nil })
+	sourceRewrite = needs("not tested: the fixture has no Replace", func(f SourceFixture) bool { return f.Replace != nil || f.Rewrite != nil })
 
-	sinkProxy    = needs("the fixture has no Proxy", func(f SinkFixture) bool { return f.Proxy != nil })
-	sinkOutage   = needs("the fixture has no Down and Up", func(f SinkFixture) bool { return f.Down != nil && f.Up != nil })
-	sinkSameName = needs("the fixture has no SameName", func(f SinkFixture) bool { return f.SameName != nil })
-	sinkFaults   = needs("the fixture has no Proxy, and no Down and Up", func(f SinkFixture) bool { return sinkProxy(f) == "" || sinkOutage(f) == "" })
+	sinkProxy    = needs("not tested: the fixture has no Proxy", func(f SinkFixture) bool { return f.Proxy != nil })
+	sinkOutage   = needs("not tested: the fixture has no Down and Up", func(f SinkFixture) bool { return f.Down != nil && f.Up != nil })
+	sinkSameName = needs("not tested: the fixture has no SameName", func(f SinkFixture) bool { return f.SameName != nil })
+	sinkFaults   = needs("not tested: the fixture has no Proxy, and no Down and Up", func(f SinkFixture) bool { return sinkProxy(f) == "" || sinkOutage(f) == "" })
 )

@@ -1,11 +1,15 @@
 package adaptertest
 
 import (
+	"errors"
 	"io"
 	"net"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"testing"
+
+	"github.com/fairlead-io/fairlead/internal/freeport"
 )
 
 // Proxy is a TCP proxy that cuts connections between an adapter and its server, for testing how
@@ -24,22 +28,28 @@ type Proxy struct {
 	// limit rather than when it reaches it.
 	to, from int64
 	beyond   bool
-	open     map[net.Conn]bool
-	listener net.Listener // nil while the proxy is down
+	open     map[net.Conn]net.Conn // from the adapter's connection to the server's
+	listener net.Listener          // nil while the proxy is down
 }
 
 // NewProxy starts a proxy for the server at backend. The proxy and its connections are closed
 // when the test ends.
 func NewProxy(t testing.TB, backend string) *Proxy {
 	t.Helper()
-	return NewProxyAt(t, "127.0.0.1:0", backend)
+	// Reserve the port, or another socket could take it while the proxy is down.
+	port, release, err := freeport.Take(1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(release)
+	return NewProxyAt(t, "127.0.0.1:"+strconv.Itoa(port), backend)
 }
 
 // NewProxyAt is like NewProxy, but listens on the given address. The address stays the same
 // across Down and Up.
 func NewProxyAt(t testing.TB, address, backend string) *Proxy {
 	t.Helper()
-	p := &Proxy{Addr: address, backend: backend, to: -1, from: -1, open: map[net.Conn]bool{}}
+	p := &Proxy{Addr: address, backend: backend, to: -1, from: -1, open: map[net.Conn]net.Conn{}}
 	p.Up(t)
 	t.Cleanup(func() {
 		p.Down(t)
@@ -75,7 +85,7 @@ func (p *Proxy) Up(t testing.TB) {
 			if err != nil {
 				return
 			}
-			p.serving.Go(func() { p.serve(conn) })
+			p.serving.Go(func() { p.serve(conn, p.backend, false) })
 		}
 	})
 }
@@ -100,8 +110,9 @@ func (p *Proxy) cutAfter(to, from int64, beyond bool) {
 func (p *Proxy) Cut() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for conn := range p.open {
+	for conn, server := range p.open {
 		_ = conn.Close()
+		_ = server.Close()
 	}
 }
 
@@ -112,24 +123,34 @@ func (p *Proxy) Open() int {
 	return len(p.open)
 }
 
-func (p *Proxy) serve(conn net.Conn) {
+// serve relays one connection. With halfClose, the server can still reply after the adapter has
+// finished writing.
+func (p *Proxy) serve(conn net.Conn, backend string, halfClose bool) {
+	defer conn.Close()
+	server, err := net.DialTimeout("tcp", backend, defaultTimeout)
+	if err != nil {
+		return
+	}
+	defer server.Close()
 	p.mu.Lock()
-	to, from, beyond := p.to, p.from, p.beyond
-	p.open[conn] = true
+	to, from, beyond, down := p.to, p.from, p.beyond, p.listener == nil
+	p.open[conn] = server
 	p.mu.Unlock()
 	defer func() {
-		_ = conn.Close()
 		p.mu.Lock()
 		delete(p.open, conn)
 		p.mu.Unlock()
 	}()
-	server, err := net.Dial("tcp", p.backend)
-	if err != nil {
+	if down { // accepted just before Down
 		return
 	}
 	var toServer sync.WaitGroup
 	toServer.Go(func() {
-		pass(cutWriter{p, server, true}, conn, to, beyond)
+		eof := pass(cutWriter{p, server, true}, conn, to, beyond)
+		if tcp, ok := server.(*net.TCPConn); ok && eof && halfClose {
+			_ = tcp.CloseWrite()
+			return
+		}
 		_ = server.Close() // the adapter disconnected or was cut off
 	})
 	pass(cutWriter{p, conn, false}, server, from, beyond)
@@ -139,13 +160,15 @@ func (p *Proxy) serve(conn net.Conn) {
 }
 
 // pass copies the given number of bytes, or everything if it is negative. If beyond is set, it
-// then waits for one more byte and discards it.
-func pass(to io.Writer, from io.Reader, bytes int64, beyond bool) {
+// then waits for one more byte and discards it. It reports whether it reached the end of the input.
+func pass(to io.Writer, from io.Reader, bytes int64, beyond bool) (eof bool) {
 	if bytes < 0 {
-		_, _ = io.Copy(to, from)
-		return
+		_, err := io.Copy(to, from)
+		return err == nil
 	}
-	if _, err := io.CopyN(to, from, bytes); err == nil && beyond {
-		_, _ = io.CopyN(io.Discard, from, 1)
+	_, err := io.CopyN(to, from, bytes)
+	if err == nil && beyond {
+		_, err = io.CopyN(io.Discard, from, 1)
 	}
+	return errors.Is(err, io.EOF)
 }

@@ -36,6 +36,8 @@ func SinkChecks(c SinkCase) []Check {
 	plain := new(atomic.Bool)
 	all := &fixtures[SinkFixture]{create: c.New}
 	probes := declared[SinkFixture]("the case does not set Probes", c.Probes)
+	proxy, outage := sinkProxy.excusedIf(c.Local, noNetwork), sinkOutage.excusedIf(c.Local, noNetwork)
+	faults, sameName := sinkFaults.excusedIf(c.Local, noNetwork), sinkSameName.excusedIf(c.UniqueNames, uniqueNames)
 	add := func(name, duty string, check func(*sinkCheck), needs ...need[SinkFixture]) {
 		checks = append(checks, Check{Name: name, Duty: duty, run: func(t testing.TB) {
 			t.Helper()
@@ -52,15 +54,15 @@ func SinkChecks(c SinkCase) []Check {
 	add("probe tells what has arrived", "A wrong `arrived` loses a message, and a wrong `absent` duplicates one. "+
 		"Return `unknown` unless you have proof.", (*sinkCheck).probes, probes)
 	add("probe reports network errors", "A probe that cannot reach the destination has no proof. Return the error, never `arrived` or `absent`.",
-		(*sinkCheck).probesDuringFaults, probes, sinkFaults)
+		(*sinkCheck).probesDuringFaults, probes, faults)
 	add("sends what is still being read whole or not at all", "Read streamed content to the end before you make the message visible. "+
 		"If the source fails first, leave nothing behind.", (*sinkCheck).follows)
 	add("shows nothing partial", "Consumers pick up any message they can see. "+
 		"Make it appear atomically, for example by writing to a temporary name and renaming it.", (*sinkCheck).showsNothingPartial)
 	add("tells messages of one name apart", "A matching name does not prove arrival: it may belong to a different or partial message. "+
-		"Compare the size and content, or store the message ID at the destination.", (*sinkCheck).distinguishesSameName, probes, sinkSameName)
+		"Compare the size and content, or store the message ID at the destination.", (*sinkCheck).distinguishesSameName, probes, sameName)
 	add("sends once over connections that break", "Once any bytes are sent, the message may have arrived even if the response is lost. "+
-		"Return `disconnected` only when the message cannot have arrived.", (*sinkCheck).survivesCuts, sinkProxy)
+		"Return `disconnected` only when the message cannot have arrived.", (*sinkCheck).survivesCuts, proxy)
 	add("does nothing without a lease", "Do not send before the first lease arrives, because another node may be sending the same messages.",
 		(*sinkCheck).idleWithoutLease)
 	add("stops when the lease ends", "When the lease expires, another node may take over. Exit immediately with status 75 and send nothing more.",
@@ -70,17 +72,20 @@ func SinkChecks(c SinkCase) []Check {
 	add("drain takes up nothing new", "After a drain begins, reject new sends as `disconnected` so that the process can be replaced.",
 		(*sinkCheck).drains)
 	add("says that it is disconnected, and recovers", "Return `disconnected` while the destination is unreachable, and reconnect when it is back. "+
-		"The port then backs off without using up attempts; a plain error would mean that the message may have arrived.", (*sinkCheck).disconnects, sinkOutage)
+		"The port then backs off without using up attempts; a plain error would mean that the message may have arrived.", (*sinkCheck).disconnects, outage)
 	for _, s := range stagingChecks {
 		checks = append(checks, Check{Name: s.name, Duty: s.duty, run: func(t testing.TB) {
 			t.Helper()
 			if plain.Load() { // skip creating the fixture, which may start a server
 				t.Skip(notStaging)
 			}
-			check := &sinkCheck{SinkCase: c, t: t, f: all.get(t, s.needs), plain: plain}
+			check := &sinkCheck{SinkCase: c, t: t, f: all.get(t, nil), plain: plain}
 			h := check.start()
 			if !h.Stages(port) {
 				t.Skip(notStaging)
+			}
+			if reason := faults(check.f); s.needsFaults && reason != "" {
+				t.Skip(reason)
 			}
 			s.check(check, h)
 		}})

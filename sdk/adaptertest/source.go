@@ -33,6 +33,8 @@ func SourceChecks(c SourceCase) []Check {
 	var checks []Check
 	all := &fixtures[SourceFixture]{create: c.New}
 	settles := declared[SourceFixture]("the source keeps its items", !c.Kept)
+	proxy, outage := sourceProxy.excusedIf(c.Local, noNetwork), sourceOutage.excusedIf(c.Local, noNetwork)
+	replace, rewrite := sourceReplace.excusedIf(c.Immutable, immutableItems), sourceRewrite.excusedIf(c.Immutable, immutableItems)
 	add := func(name, duty string, check func(*sourceCheck), needs ...need[SourceFixture]) {
 		checks = append(checks, Check{Name: name, Duty: duty, run: func(t testing.TB) {
 			t.Helper()
@@ -51,10 +53,10 @@ func SourceChecks(c SourceCase) []Check {
 	add("keys outlive a restart", "An item must have the same key in every process and on every node. "+
 		"If its key changes, it is delivered again.", (*sourceCheck).keysStable)
 	add("keys change with the content", "A key identifies one version of an item, so include its modification time or version. "+
-		"Name and size are not enough.", (*sourceCheck).noticesRewrite, sourceRewrite)
+		"Name and size are not enough.", (*sourceCheck).noticesRewrite, rewrite)
 	add("lists every item", "A listing must be complete, so fetch every page. The runtime treats a missing item as removed.", (*sourceCheck).listsEverything)
 	add("reports errors during an outage", "While the source is unreachable, return an error from every method. "+
-		"An empty listing, `gone` or a successful settle makes the runtime forget items that still exist.", (*sourceCheck).survivesOutage, sourceOutage)
+		"An empty listing, `gone` or a successful settle makes the runtime forget items that still exist.", (*sourceCheck).survivesOutage, outage)
 	add("offers again what died before its settle", "Do not remove an item until it is settled. After a crash, an item that was only read must be offered again.",
 		(*sourceCheck).redelivers)
 	add("settles what an earlier owner delivered", "After a failover, the runtime may settle an item that this process never read. Settle must not depend on Open.",
@@ -63,13 +65,13 @@ func SourceChecks(c SourceCase) []Check {
 	add("does not list settled items", "Settle must remove its item from all later listings, and leave every other item in place, "+
 		"including those that are not listed yet.", (*sourceCheck).forgetsSettled, settles)
 	add("settle spares an item that changed", "Check that the item is unchanged before you delete it. "+
-		"A new item may have replaced it under the same name, and would be lost.", (*sourceCheck).sparesChanged, sourceReplace, settles)
+		"A new item may have replaced it under the same name, and would be lost.", (*sourceCheck).sparesChanged, settles, replace)
 	add("delivers no other version than was listed", "Read only the version that was listed under the key. "+
-		"If the item has changed since, return Gone.", (*sourceCheck).refusesOtherVersion, sourceReplace)
+		"If the item has changed since, return Gone.", (*sourceCheck).refusesOtherVersion, replace)
 	add("takes no half for a whole", "If the connection breaks during a listing or read, return an error rather than a partial result. "+
-		"The runtime treats an item that is missing from a listing as removed.", (*sourceCheck).survivesCuts, sourceProxy)
+		"The runtime treats an item that is missing from a listing as removed.", (*sourceCheck).survivesCuts, proxy)
 	add("settles over connections that break", "Report a settle as successful only after the source has confirmed it, "+
-		"and return `gone` only if the source says so.", (*sourceCheck).settlesOverCuts, sourceProxy, settles)
+		"and return `gone` only if the source says so.", (*sourceCheck).settlesOverCuts, settles, proxy)
 	add("does nothing without a lease", "Do not access the source before the first lease arrives, because another node may be reading it.",
 		(*sourceCheck).idleWithoutLease)
 	add("stops when the lease ends", "When the lease expires, another node may take over. Exit immediately with status 75 and do not touch the source.",
@@ -86,7 +88,7 @@ func SourceChecks(c SourceCase) []Check {
 	add("drain takes up nothing new", "After a drain begins, do not list or offer new items, so that the process can be replaced.",
 		(*sourceCheck).drains)
 	add("backs off while unreachable", "While the source is unreachable, report the error and retry with backoff. Never report it as empty.",
-		(*sourceCheck).backsOff, sourceOutage)
+		(*sourceCheck).backsOff, outage)
 	if c.Launch != nil {
 		add("is killed at each step and loses nothing", "After a crash, the next process reads and settles again. "+
 			"Every unsettled item must still be intact and have the same key.", (*sourceCheck).survivesKills)

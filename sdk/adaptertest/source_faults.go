@@ -19,12 +19,12 @@ func (c *sourceCheck) survivesCuts() {
 	c.add(large, 300_000)
 	h := c.startOnDemand()
 	if h.WaitItems(location, 1); !h.polls(location) {
-		c.t.Skip("not applicable: the broker handles broken connections of a pushed source")
+		c.t.Skip(notApplicable + "the broker handles broken connections of a pushed source")
 	}
 	for i := range 20 {
 		c.add(fmt.Sprintf("small-%02d.txt", i), 100+i)
 	}
-	h.Poll(location)
+	c.relist(h) // before any read, during which a source may repeat its previous listing
 	known := c.take(h, len(c.put))
 	c.f.Proxy.cutEverywhere(insideTurns, func() trial {
 		c.relist(h)

@@ -4,24 +4,24 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-const notStaging = "not applicable: the port does not stage messages"
+const notStaging = notApplicable + "the port does not stage messages"
 
 // stagingChecks run for every sink that stages.
 var stagingChecks = []struct {
-	name, duty string
-	check      func(*sinkCheck, *Handler)
-	needs      []need[SinkFixture]
+	name, duty  string
+	check       func(*sinkCheck, *Handler)
+	needsFaults bool
 }{
 	{"stages invisibly and publishes once", "A staged message must be invisible to consumers. Any process must be able to publish it " +
-		"from the receipt alone, even during a drain, and publishing must be idempotent.", (*sinkCheck).publishesOnce, nil},
+		"from the receipt alone, even during a drain, and publishing must be idempotent.", (*sinkCheck).publishesOnce, false},
 	{"remembers a publication after a consumer removes the message", "Keep evidence of each publication until Release, so that the next owner can return " +
-		"`arrived` without resending. A probe must not mistake that evidence for an unfinished attempt.", (*sinkCheck).remembersPublishing, nil},
+		"`arrived` without resending. A probe must not mistake that evidence for an unfinished attempt.", (*sinkCheck).remembersPublishing, false},
 	{"never reports a deleted staged message as published", "A staged message can also disappear because of Abort or a cleanup job. " +
-		"Returning `arrived` in those cases loses the message.", (*sinkCheck).neverGuessesArrival, nil},
+		"Returning `arrived` in those cases loses the message.", (*sinkCheck).neverGuessesArrival, false},
 	{"stages again without leftovers", "If the message is marked as attempted, remove anything staged by earlier attempts. " +
-		"Publishing their receipts must not deliver a second copy.", (*sinkCheck).restages, nil},
+		"Publishing their receipts must not deliver a second copy.", (*sinkCheck).restages, false},
 	{"staging reports network errors", "If Stage, Publish, Abort or Release cannot reach the destination, return a retryable error. " +
-		"Any other answer loses or duplicates the message, or leaves files behind.", (*sinkCheck).stagesDuringFaults, []need[SinkFixture]{sinkFaults}},
+		"Any other answer loses or duplicates the message, or leaves files behind.", (*sinkCheck).stagesDuringFaults, true},
 }
 
 func (c *sinkCheck) stage(h *Handler, m Message) string {

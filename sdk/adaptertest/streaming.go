@@ -57,7 +57,7 @@ func (h *Handler) sendGrowing(port string, m Message, broken string, stage bool)
 func (c *sinkCheck) follows() {
 	h := c.start()
 	if !h.Follows(port) {
-		c.t.Skip("not applicable: the port does not stream content that is still being read")
+		c.t.Skip(notApplicable + "the port does not stream content that is still being read")
 	}
 	half := c.newMessage(3 << 20)
 	err := h.SendGrowing(port, half, "simulated source failure")

@@ -210,7 +210,7 @@ func (c client) Close() error { return nil }
 
 func tcpSource(broken string) adaptertest.SourceCase {
 	return adaptertest.SourceCase{
-		Concurrent: broken == "", Adapter: tcpAdapter, Names: []string{},
+		Concurrent: broken == "", Adapter: tcpAdapter, Names: []string{}, Immutable: true,
 		New: func(t testing.TB) adaptertest.SourceFixture {
 			s, proxy := newTCPServer(t)
 			return adaptertest.SourceFixture{

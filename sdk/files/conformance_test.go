@@ -101,7 +101,7 @@ func TestSourceConformance(t *testing.T) {
 		for manner, m := range map[string]renameStyle{"replaces": replaces, "refuses": refuses} {
 			t.Run(name+"/"+manner, func(t *testing.T) {
 				adaptertest.Source(t, adaptertest.SourceCase{
-					Concurrent:   true,
+					Concurrent: true, Local: true,
 					Adapter:      adapterWith(m),
 					New:          func(t testing.TB) adaptertest.SourceFixture { return newDisk(t).source(properties) },
 					NameProperty: "file.name",
@@ -121,12 +121,14 @@ func TestSinkConformance(t *testing.T) {
 		for manner, m := range map[string]renameStyle{"replaces": replaces, "refuses": refuses, "both": both} {
 			t.Run(name+"/"+manner, func(t *testing.T) {
 				adaptertest.Sink(t, adaptertest.SinkCase{
-					Concurrent: true,
-					Adapter:    adapterWith(m),
+					Concurrent: true, Local: true,
+					Adapter: adapterWith(m),
 					New: func(t testing.TB) adaptertest.SinkFixture {
 						d := newDisk(t)
+						sameName := d.with(properties)
+						sameName["name"] = "orders.edi"
 						return adaptertest.SinkFixture{
-							Properties: d.with(properties), Received: d.received, Take: d.take, Down: d.away(true), Up: d.away(false),
+							Properties: d.with(properties), SameName: sameName, Received: d.received, Take: d.take, Down: d.away(true), Up: d.away(false),
 						}.WithFolder(d.dir)
 					},
 					Deduplicates: true,
