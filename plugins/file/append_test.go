@@ -83,7 +83,7 @@ func TestPropertiesThatConflictWithAppendAreRejected(t *testing.T) {
 
 func TestSinkConformanceWhenAppending(t *testing.T) {
 	adaptertest.Sink(t, adaptertest.SinkCase{
-		Adapter: adapter(),
+		Adapter: adapter(), Local: true, Concurrent: true,
 		New: func(t testing.TB) adaptertest.SinkFixture {
 			p := newPlace(t)
 			return adaptertest.SinkFixture{

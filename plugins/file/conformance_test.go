@@ -62,7 +62,7 @@ func (p *place) source(properties map[string]any) adaptertest.SourceFixture {
 		},
 		Down: p.rename("", ".away"),
 		Up:   p.rename(".away", ""),
-	}
+	}.WithFolder(p.dir)
 }
 
 func TestSourceConformance(t *testing.T) {
@@ -83,7 +83,7 @@ func TestSourceConformance(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			adaptertest.Source(t, adaptertest.SourceCase{
-				Concurrent:   true,
+				Concurrent: true, Local: true,
 				Adapter:      adapter(),
 				New:          func(t testing.TB) adaptertest.SourceFixture { return newPlace(t).source(c.properties) },
 				NameProperty: "file.name",
@@ -101,14 +101,17 @@ func TestSinkConformance(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			adaptertest.Sink(t, adaptertest.SinkCase{
-				Concurrent: true,
-				Adapter:    adapter(),
+				Concurrent: true, Local: true,
+				Adapter: adapter(),
 				New: func(t testing.TB) adaptertest.SinkFixture {
 					p := newPlace(t)
 					properties := maps.Clone(properties)
 					properties["directory"] = p.dir
+					sameName := maps.Clone(properties)
+					sameName["name"] = "orders.edi"
 					return adaptertest.SinkFixture{
 						Properties: properties,
+						SameName:   sameName,
 						Received:   p.received,
 						Take:       p.take,
 						Down:       p.rename("", ".away"),

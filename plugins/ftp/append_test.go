@@ -138,13 +138,7 @@ func TestPropertiesThatConflictWithAppendAreRejected(t *testing.T) {
 
 func TestSinkConformanceWhenAppending(t *testing.T) {
 	adaptertest.Sink(t, adaptertest.SinkCase{
-		Adapter: adapter(),
-		New: func(t testing.TB) adaptertest.SinkFixture {
-			r := newRestartable(t, ftpd.Config{})
-			return adaptertest.SinkFixture{
-				Properties: with(r.props, "name", "{{fairlead.id}}", "if_exists", "append"),
-				Received:   r.received, Down: r.down, Up: r.up,
-			}
-		},
+		Adapter: adapter(), Concurrent: true,
+		New: sinkFixture(ftpd.Config{}, "name", "{{fairlead.id}}", "if_exists", "append"),
 	})
 }

@@ -1,85 +1,39 @@
 package main
 
 import (
-	"fmt"
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/fairlead-io/fairlead/demo/ftpd"
-	"github.com/fairlead-io/fairlead/internal/freeport"
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
-// restartable is a server that can be stopped and restarted.
-type restartable struct {
-	*testServer
-	cfg ftpd.Config
-}
-
-func newRestartable(t testing.TB, cfg ftpd.Config) *restartable {
-	t.Helper()
-	cert := selfSigned(t)
-	// Reserve the port, or another test could take it while the server is down.
-	port, release, err := freeport.Take(1)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(release)
-	cfg.Addr = fmt.Sprintf("127.0.0.1:%d", port)
-	r := &restartable{cfg: cfg}
-	if cfg.TLS != ftpd.Plain {
-		r.cfg.Certificate = &cert.Certificate
-	}
-	r.testServer = startServer(t, r.cfg)
-	if cfg.TLS != ftpd.Plain {
-		r.props["ca_file"] = cert.file
-	}
-	return r
-}
-
-func (r *restartable) down(t testing.TB) {
-	t.Helper()
-	if err := r.Stop(); err != nil {
-		t.Errorf("stop ftpd: %v", err)
-	}
-}
-
-func (r *restartable) up(t testing.TB) {
-	t.Helper()
-	cfg := r.cfg
-	cfg.Addr, cfg.Root, cfg.User, cfg.Password = r.Addr(), r.Dir, testUser, testPassword
-	server, err := ftpd.Start(cfg)
-	if err != nil {
-		t.Fatalf("start ftpd again: %v", err)
-	}
-	t.Cleanup(func() { server.Stop() })
-	r.Server = server
-}
-
 // put creates a file atomically.
-func (r *restartable) put(t testing.TB, name string, content []byte) {
+func (s *testServer) put(t testing.TB, name string, content []byte) {
 	t.Helper()
-	temporary := filepath.Join(r.Dir, temporaryName("put"))
+	temporary := filepath.Join(s.Dir, temporaryName("put"))
 	if err := os.WriteFile(temporary, content, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.Rename(temporary, filepath.Join(r.Dir, name)); err != nil {
+	if err := os.Rename(temporary, filepath.Join(s.Dir, name)); err != nil {
 		t.Fatal(err)
 	}
 }
 
-func (r *restartable) received(t testing.TB) []adaptertest.Received {
+func (s *testServer) received(t testing.TB) []adaptertest.Received {
 	t.Helper()
 	var out []adaptertest.Received
-	for _, name := range r.names(t) {
+	for _, name := range s.names(t) {
 		if files.IsTemporary(name) {
 			continue
 		}
-		content, err := os.ReadFile(filepath.Join(r.Dir, name))
+		content, err := os.ReadFile(filepath.Join(s.Dir, name))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -89,14 +43,37 @@ func (r *restartable) received(t testing.TB) []adaptertest.Received {
 }
 
 // remaining returns the files on the server, with claimed files under their original names.
-func (r *restartable) remaining(t testing.TB) []string {
-	all := slices.DeleteFunc(r.names(t), func(name string) bool { return name == "done" })
+func (s *testServer) remaining(t testing.TB) []string {
+	all := slices.DeleteFunc(s.names(t), func(name string) bool { return name == "done" })
 	for i, name := range all {
 		if strings.HasPrefix(name, "fairlead-claim-") {
 			all[i] = strings.TrimSuffix(strings.SplitN(name, "-", 6)[5], ".claim")
 		}
 	}
 	return all
+}
+
+// startProxied starts a server whose control and data connections pass through a proxy.
+func startProxied(t testing.TB, cfg ftpd.Config) (*testServer, *adaptertest.Proxy) {
+	t.Helper()
+	var proxy atomic.Pointer[adaptertest.Proxy]
+	cfg.WrapData = func(l net.Listener) (net.Listener, error) { return proxy.Load().Intercept(l) }
+	s := startServer(t, cfg)
+	p := adaptertest.NewProxy(t, s.Addr())
+	proxy.Store(p)
+	s.props["address"] = p.Addr
+	return s, p
+}
+
+func sinkFixture(cfg ftpd.Config, properties ...any) func(testing.TB) adaptertest.SinkFixture {
+	return func(t testing.TB) adaptertest.SinkFixture {
+		s, p := startProxied(t, cfg)
+		props := with(s.props, properties...)
+		return adaptertest.SinkFixture{
+			Properties: props, SameName: with(props, "name", "orders.edi"), Received: s.received,
+			Proxy: p, Down: p.Down, Up: p.Up,
+		}.WithFolder(s.Dir)
+	}
 }
 
 // The conformance tests are not parallel, because the kit checks the process for leaked goroutines.
@@ -123,11 +100,11 @@ func TestConformance(t *testing.T) {
 						Concurrent: true,
 						Adapter:    adapter(), NameProperty: "ftp.name", Kept: after == files.AfterKeep,
 						New: func(t testing.TB) adaptertest.SourceFixture {
-							r := newRestartable(t, cfg)
+							s, p := startProxied(t, cfg)
 							return adaptertest.SourceFixture{
-								Properties: with(with(r.props, "stable_for", "0s"), properties...),
-								Put:        r.put, Replace: r.put, Remaining: r.remaining, Down: r.down, Up: r.up,
-							}.WithFolder(r.Dir)
+								Properties: with(with(s.props, "stable_for", "0s"), properties...),
+								Put:        s.put, Replace: s.put, Remaining: s.remaining, Proxy: p, Down: p.Down, Up: p.Up,
+							}.WithFolder(s.Dir)
 						},
 					})
 				})
@@ -136,13 +113,7 @@ func TestConformance(t *testing.T) {
 				adaptertest.Sink(t, adaptertest.SinkCase{
 					Concurrent: true,
 					Adapter:    adapter(), Deduplicates: true, Probes: true,
-					New: func(t testing.TB) adaptertest.SinkFixture {
-						r := newRestartable(t, cfg)
-						return adaptertest.SinkFixture{
-							Properties: with(r.props, "name", "{{fairlead.id}}.bin"),
-							Received:   r.received, Down: r.down, Up: r.up,
-						}.WithFolder(r.Dir)
-					},
+					New: sinkFixture(cfg, "name", "{{fairlead.id}}.bin"),
 				})
 			})
 		})
@@ -158,12 +129,7 @@ func TestSinkConformanceWithOtherPlacements(t *testing.T) {
 			adaptertest.Sink(t, adaptertest.SinkCase{
 				Concurrent: true,
 				Adapter:    adapter(), Deduplicates: true, Probes: true,
-				New: func(t testing.TB) adaptertest.SinkFixture {
-					r := newRestartable(t, ftpd.Config{})
-					return adaptertest.SinkFixture{
-						Properties: with(r.props, properties...), Received: r.received, Down: r.down, Up: r.up,
-					}.WithFolder(r.Dir)
-				},
+				New: sinkFixture(ftpd.Config{}, properties...),
 			})
 		})
 	}

@@ -16,12 +16,13 @@ func TestConformance(t *testing.T) {
 	} {
 		t.Run(c.content+" "+c.split+" "+c.after, func(t *testing.T) {
 			adaptertest.Source(t, adaptertest.SourceCase{
-				Concurrent: true,
-				Adapter:    adapter(),
+				Concurrent: true, Immutable: true,
+				Adapter: adapter(),
 				New: func(t testing.TB) adaptertest.SourceFixture {
 					server := startServer(t, imap.CapUIDPlus, imap.CapSASLIR)
+					p := adaptertest.NewProxy(t, server.Addr())
 					return adaptertest.SourceFixture{
-						Properties: mailtest.With(server.props, "content", c.content, "split", c.split, "after_delivery", c.after),
+						Properties: mailtest.With(server.props, "address", p.Addr, "content", c.content, "split", c.split, "after_delivery", c.after),
 						Put: func(t testing.TB, name string, content []byte) {
 							server.deliver(t, mailtest.Compose(name, content))
 						},
@@ -34,12 +35,7 @@ func TestConformance(t *testing.T) {
 							}
 							return names
 						},
-						Down: func(testing.TB) { server.Down() },
-						Up: func(t testing.TB) {
-							if err := server.Up(); err != nil {
-								t.Fatal(err)
-							}
-						},
+						Proxy: p, Down: p.Down, Up: p.Up,
 					}
 				},
 				NameProperty: "mail.subject",

@@ -14,7 +14,7 @@ import (
 
 func TestSourceConformance(t *testing.T) {
 	adaptertest.Source(t, adaptertest.SourceCase{
-		Concurrent:   true,
+		Concurrent: true, Immutable: true,
 		Adapter:      adapter(),
 		New:          newSourceFixture,
 		NameProperty: "file.name",
@@ -37,9 +37,11 @@ func newSourceFixture(t testing.TB) adaptertest.SourceFixture {
 		t.Fatal(err)
 	}
 	const header = headerContext + "file.name"
+	p := adaptertest.NewProxy(t, b.s.Addr())
 	f := adaptertest.SourceFixture{
+		Proxy: p,
 		Properties: map[string]any{
-			"broker": b.s.URL(), "stream": "ORDERS", "consumer": "fairlead", "dead_letter_subject": "dead",
+			"broker": "nats://" + p.Addr, "stream": "ORDERS", "consumer": "fairlead", "dead_letter_subject": "dead",
 			"retry_delay": "50ms", "timeout": "5s",
 		},
 		MakeOrdered: func(t testing.TB) {
@@ -86,9 +88,11 @@ func TestSinkConformance(t *testing.T) {
 			t.Helper()
 			b := newBroker(t, natsd.Config{MaxPayload: 8 << 20})
 			b.stream(t, jetstream.StreamConfig{Storage: jetstream.FileStorage})
+			p := adaptertest.NewProxy(t, b.s.Addr())
 			return adaptertest.SinkFixture{
+				Proxy: p,
 				Properties: map[string]any{
-					"broker": b.s.URL(), "stream": "ORDERS", "subject": "orders.in", "timeout": "5s",
+					"broker": "nats://" + p.Addr, "stream": "ORDERS", "subject": "orders.in", "timeout": "5s",
 				},
 				Received: func(t testing.TB) []adaptertest.Received {
 					t.Helper()

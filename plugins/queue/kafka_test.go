@@ -38,13 +38,41 @@ func newKafka(t testing.TB, partitions int32, topics ...string) *kafkaBroker {
 // newKafkaOf starts a cluster of several brokers.
 func newKafkaOf(t testing.TB, brokers int, partitions int32, topics ...string) *kafkaBroker {
 	t.Helper()
+	return startKafka(t, net.Listen, brokers, partitions, topics...)
+}
+
+// newProxiedKafka starts a broker that advertises the address of a proxy.
+func newProxiedKafka(t testing.TB, partitions int32) (k *kafkaBroker, p *adaptertest.Proxy) {
+	t.Helper()
+	k = startKafka(t, func(network, address string) (net.Listener, error) {
+		l, err := net.Listen(network, address)
+		if err != nil {
+			return nil, err
+		}
+		p = adaptertest.NewProxy(t, l.Addr().String())
+		addr, err := net.ResolveTCPAddr(network, p.Addr)
+		return advertisedListener{l, addr}, err
+	}, 1, partitions, "orders")
+	return k, p
+}
+
+// advertisedListener reports an address other than its own.
+type advertisedListener struct {
+	net.Listener
+	addr net.Addr
+}
+
+func (l advertisedListener) Addr() net.Addr { return l.addr }
+
+func startKafka(t testing.TB, listen func(network, address string) (net.Listener, error), brokers int, partitions int32, topics ...string) *kafkaBroker {
+	t.Helper()
 	k := &kafkaBroker{}
 	var err error
 	k.Cluster, err = kfake.NewCluster(kfake.NumBrokers(brokers),
 		kfake.BrokerConfigs(map[string]string{"message.max.bytes": "8388608"}),
 		kfake.GroupMinSessionTimeout(time.Second),
 		kfake.ListenFn(func(network, address string) (net.Listener, error) {
-			l, err := net.Listen(network, address)
+			l, err := listen(network, address)
 			return &gatedListener{l, k}, err
 		}))
 	if err != nil {
@@ -185,11 +213,11 @@ func nameOf(r *kgo.Record) string {
 
 func TestKafkaSourceConformance(t *testing.T) {
 	adaptertest.Source(t, adaptertest.SourceCase{
-		Concurrent: true,
-		Adapter:    adapter(), NameProperty: "file.name", Recalls: true, Stored: true, Ordered: true, Timeout: 30 * time.Second, MaxInFlight: 32,
+		Concurrent: true, Immutable: true,
+		Adapter: adapter(), NameProperty: "file.name", Recalls: true, Stored: true, Ordered: true, Timeout: 30 * time.Second, MaxInFlight: 32,
 		New: func(t testing.TB) adaptertest.SourceFixture {
 			// Use one partition per item, because a group stores only one offset per partition.
-			k := newKafka(t, 64, "orders")
+			k, p := newProxiedKafka(t, 64)
 			next := int32(-1)
 			return adaptertest.SourceFixture{
 				Properties:  k.properties(map[string]any{"consumer": "fairlead", "retry_delay": "50ms"}),
@@ -210,7 +238,7 @@ func TestKafkaSourceConformance(t *testing.T) {
 					}
 					return left
 				},
-				Down: k.down, Up: k.up,
+				Proxy: p, Down: k.down, Up: k.up,
 			}
 		},
 	})
@@ -221,7 +249,7 @@ func TestKafkaSinkConformance(t *testing.T) {
 		Concurrent: true,
 		Adapter:    adapter(), Context: map[string]string{"ftp.name": "Zoë\r\n.txt"},
 		New: func(t testing.TB) adaptertest.SinkFixture {
-			k := newKafka(t, 3, "orders")
+			k, p := newProxiedKafka(t, 3)
 			return adaptertest.SinkFixture{
 				Properties: k.properties(nil),
 				Received: func(t testing.TB) []adaptertest.Received {
@@ -232,7 +260,7 @@ func TestKafkaSinkConformance(t *testing.T) {
 					}
 					return all
 				},
-				Down: k.down, Up: k.up,
+				Proxy: p, Down: k.down, Up: k.up,
 			}
 		},
 	})

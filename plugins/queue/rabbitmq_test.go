@@ -281,9 +281,10 @@ func (r *rabbit) properties(p *proxy, scheme string, more map[string]any) map[st
 
 func (r *rabbit) receives(t *testing.T, scheme string) {
 	adaptertest.Source(t, adaptertest.SourceCase{
-		Adapter: adapter(), NameProperty: "file.name", Recalls: true, Concurrent: true, Ordered: scheme == "amqp",
+		Adapter: adapter(), NameProperty: "file.name", Recalls: true, Concurrent: true, Ordered: scheme == "amqp", Immutable: true,
 		New: func(t testing.TB) adaptertest.SourceFixture {
-			p := newProxy(t, r.s.Address(0))
+			cuts := adaptertest.NewProxy(t, r.s.Address(0))
+			p := newProxy(t, cuts.Addr)
 			queue, dead := r.queue(t, nil), r.queue(t, nil)
 			names := map[string]string{} // by message ID
 			return adaptertest.SourceFixture{
@@ -307,8 +308,9 @@ func (r *rabbit) receives(t *testing.T, scheme string) {
 					}
 					return left
 				},
-				Down: func(testing.TB) { p.refuse.Store(true); p.cut() },
-				Up:   func(testing.TB) { p.refuse.Store(false) },
+				Proxy: cuts,
+				Down:  func(testing.TB) { p.refuse.Store(true); p.cut() },
+				Up:    func(testing.TB) { p.refuse.Store(false) },
 			}
 		},
 	})
@@ -331,7 +333,8 @@ func (r *rabbit) sends(t *testing.T, scheme string) {
 	adaptertest.Sink(t, adaptertest.SinkCase{
 		Adapter: adapter(), Concurrent: true, Context: map[string]string{"ftp.name": "Zoë\r\n.txt"},
 		New: func(t testing.TB) adaptertest.SinkFixture {
-			p := newProxy(t, r.s.Address(0))
+			cuts := adaptertest.NewProxy(t, r.s.Address(0))
+			p := newProxy(t, cuts.Addr)
 			queue := r.queue(t, nil)
 			return adaptertest.SinkFixture{
 				Properties: r.properties(p, scheme, map[string]any{"queue": queue}),
@@ -343,8 +346,9 @@ func (r *rabbit) sends(t *testing.T, scheme string) {
 					}
 					return all
 				},
-				Down: func(testing.TB) { p.refuse.Store(true); p.cut() },
-				Up:   func(testing.TB) { p.refuse.Store(false) },
+				Proxy: cuts,
+				Down:  func(testing.TB) { p.refuse.Store(true); p.cut() },
+				Up:    func(testing.TB) { p.refuse.Store(false) },
 			}
 		},
 	})

@@ -113,13 +113,7 @@ func TestPropertiesThatConflictWithAppendAreRejected(t *testing.T) {
 
 func TestSinkConformanceWhenAppending(t *testing.T) {
 	adaptertest.Sink(t, adaptertest.SinkCase{
-		Adapter: adapter(),
-		New: func(t testing.TB) adaptertest.SinkFixture {
-			s := startServer(t)
-			return adaptertest.SinkFixture{
-				Properties: with(s.props, "name", "{{fairlead.id}}", "if_exists", "append"),
-				Received:   s.received, Down: s.down, Up: s.up,
-			}
-		},
+		Adapter: adapter(), Concurrent: true,
+		New: sinkFixture("name", "{{fairlead.id}}", "if_exists", "append"),
 	})
 }

@@ -36,7 +36,7 @@ func TestSourceConformance(t *testing.T) {
 				Concurrent: true,
 				Adapter:    adapter(),
 				New: func(t testing.TB) adaptertest.SourceFixture {
-					s := startServer(t)
+					s, p := startProxied(t)
 					return adaptertest.SourceFixture{
 						Properties: with(s.props, c.properties...),
 						Put:        s.write,
@@ -50,8 +50,7 @@ func TestSourceConformance(t *testing.T) {
 							}
 							return all
 						},
-						Down: s.down,
-						Up:   s.up,
+						Proxy: p, Down: p.Down, Up: p.Up,
 					}.WithFolder(s.Dir)
 				},
 				NameProperty: "sftp.name",
@@ -70,22 +69,33 @@ func TestSinkConformance(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			adaptertest.Sink(t, adaptertest.SinkCase{
-				Concurrent: true,
-				Adapter:    adapter(),
-				New: func(t testing.TB) adaptertest.SinkFixture {
-					s := startServer(t)
-					return adaptertest.SinkFixture{
-						Properties: with(s.props, properties...),
-						Received:   s.received,
-						Take:       s.take,
-						Down:       s.down,
-						Up:         s.up,
-					}.WithFolder(s.Dir)
-				},
+				Concurrent:   true,
+				Adapter:      adapter(),
+				New:          sinkFixture(properties...),
 				Deduplicates: true,
 				Probes:       true,
 			})
 		})
+	}
+}
+
+// startProxied starts a server that the adapter reaches through a proxy.
+func startProxied(t testing.TB) (*testServer, *adaptertest.Proxy) {
+	t.Helper()
+	s := startServer(t)
+	p := adaptertest.NewProxy(t, s.addr)
+	s.props["address"] = p.Addr
+	return s, p
+}
+
+func sinkFixture(properties ...any) func(testing.TB) adaptertest.SinkFixture {
+	return func(t testing.TB) adaptertest.SinkFixture {
+		s, p := startProxied(t)
+		props := with(s.props, properties...)
+		return adaptertest.SinkFixture{
+			Properties: props, SameName: with(props, "name", "orders.edi"), Received: s.received, Take: s.take,
+			Proxy: p, Down: p.Down, Up: p.Up,
+		}.WithFolder(s.Dir)
 	}
 }
 

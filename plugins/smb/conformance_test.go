@@ -50,7 +50,7 @@ func (s samba) with(properties map[string]any) map[string]any {
 // put creates a file atomically.
 func (s samba) put(t testing.TB, name string, content []byte) {
 	t.Helper()
-	temp := filepath.Join(s.Dir, "staged")
+	temp := filepath.Join(s.Dir, "staged-"+filepath.Base(s.folder))
 	err := errors.Join(os.WriteFile(temp, content, 0o600), os.Chown(temp, servers.SessionUID, servers.SessionUID),
 		os.Rename(temp, s.path(name)))
 	if err != nil {
@@ -71,9 +71,19 @@ func (s samba) names(t testing.TB) []string {
 	return names
 }
 
-func (s samba) source(properties map[string]any) adaptertest.SourceFixture {
+// proxied returns the properties of an endpoint that connects through a new proxy.
+func (s samba) proxied(t testing.TB, properties map[string]any) (map[string]any, *adaptertest.Proxy) {
+	t.Helper()
+	p := adaptertest.NewProxy(t, s.Address(0))
+	all := s.with(properties)
+	all["address"] = p.Addr
+	return all, p
+}
+
+func (s samba) source(t testing.TB, properties map[string]any) adaptertest.SourceFixture {
+	properties, p := s.proxied(t, properties)
 	return adaptertest.SourceFixture{
-		Properties: s.with(properties), Put: s.put, Replace: s.put, Down: s.Stop, Up: s.Restart,
+		Properties: properties, Put: s.put, Replace: s.put, Proxy: p, Down: p.Down, Up: p.Up,
 		Remaining: func(t testing.TB) []string {
 			t.Helper()
 			all := []string{}
@@ -87,7 +97,7 @@ func (s samba) source(properties map[string]any) adaptertest.SourceFixture {
 			}
 			return all
 		},
-	}
+	}.WithFolder(s.path(""))
 }
 
 func TestSourceConformance(t *testing.T) {
@@ -100,8 +110,8 @@ func TestSourceConformance(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			server := startSamba(t)
 			adaptertest.Source(t, adaptertest.SourceCase{
-				Adapter:      adapter(),
-				New:          func(t testing.TB) adaptertest.SourceFixture { return server.another(t).source(properties) },
+				Adapter: adapter(), Concurrent: true,
+				New:          func(t testing.TB) adaptertest.SourceFixture { return server.another(t).source(t, properties) },
 				NameProperty: "smb.name",
 				// Windows does not allow quotes in names, so Samba lists such files under
 				// mangled names.
@@ -121,11 +131,15 @@ func TestSinkConformance(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			server := startSamba(t)
 			adaptertest.Sink(t, adaptertest.SinkCase{
-				Adapter: adapter(),
+				Adapter: adapter(), Concurrent: true,
 				New: func(t testing.TB) adaptertest.SinkFixture {
 					s := server.another(t)
+					properties, p := s.proxied(t, properties)
+					sameName := maps.Clone(properties)
+					sameName["name"] = "orders.edi"
 					return adaptertest.SinkFixture{
-						Properties: s.with(properties), Received: s.received, Take: s.take, Down: s.Stop, Up: s.Restart,
+						Properties: properties, SameName: sameName, Received: s.received, Take: s.take,
+						Proxy: p, Down: p.Down, Up: p.Up,
 					}.WithFolder(s.path(""))
 				},
 				Deduplicates: true,

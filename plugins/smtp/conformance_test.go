@@ -8,9 +8,11 @@ import (
 
 func TestConformance(t *testing.T) {
 	adaptertest.Sink(t, adaptertest.SinkCase{
-		Adapter: adapter(),
+		Adapter: adapter(), Concurrent: true,
 		New: func(t testing.TB) adaptertest.SinkFixture {
 			server := startServer(t)
+			p := adaptertest.NewProxy(t, server.addr)
+			server.props["address"] = p.Addr
 			return adaptertest.SinkFixture{
 				Properties: server.props,
 				Received: func(t testing.TB) (all []adaptertest.Received) {
@@ -20,8 +22,7 @@ func TestConformance(t *testing.T) {
 					}
 					return all
 				},
-				Down: func(testing.TB) { server.down() },
-				Up:   func(t testing.TB) { server.up(t, server.addr) },
+				Proxy: p, Down: p.Down, Up: p.Up,
 			}
 		},
 		Timeout: testWait,
