@@ -78,6 +78,7 @@ func TestSymptomPartialFileDeliveredDuringWrite(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: waits for a file that is written slowly")
 	}
+	t.Parallel()
 	t.Run("with stable_for", func(t *testing.T) {
 		t.Parallel()
 		for seed := range uint64(4) {

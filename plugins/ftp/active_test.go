@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/freeport"
+	"github.com/fairlead-io/fairlead/plugins/internal/nettest"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -197,10 +198,13 @@ func TestRefusedActiveModeIsExplained(t *testing.T) {
 // Simulate a firewall: the server accepts the command, but its connection never arrives.
 func TestActiveModeTimesOutIfServerNeverConnects(t *testing.T) {
 	s := activeServer(t, true, func(string) (net.Conn, error) { return nil, errors.New("filtered") }, nil)
-	src := newSource(t, s.props("data_mode", "active", "timeout", "1s"))
+	src := newSource(t, s.props("data_mode", "active", "timeout", nettest.StallTimeout))
+	k, m := newSink(t, s.props("data_mode", "active", "timeout", nettest.StallTimeout)), newMessage(t, nil)
+	sent := make(chan error, 1)
+	go func() { sent <- k.Send(testContext(t), m) }()
 	_, err := src.List(testContext(t))
-	mustContain(t, err, "did not connect", "1s", "active_address", "passive")
-	err = newSink(t, s.props("data_mode", "active", "timeout", "1s")).Send(testContext(t), newMessage(t, nil))
+	mustContain(t, err, "did not connect", nettest.StallTimeout, "active_address", "passive")
+	err = within(t, testWait, func() error { return <-sent })
 	mustContain(t, err, "did not connect")
 	ctx, cancel := context.WithCancel(testContext(t))
 	patient := newSource(t, s.props("data_mode", "active", "timeout", "10m"))

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/demo/ftpd"
+	"github.com/fairlead-io/fairlead/plugins/internal/nettest"
 )
 
 // deafPort returns a port that never answers a connection attempt, because its backlog is full.
@@ -40,17 +41,13 @@ func deafPort(t *testing.T) int {
 	}
 }
 
-func timedOut(err error) bool {
-	var e net.Error
-	return errors.As(err, &e) && e.Timeout()
-}
-
 // Simulate a firewall that silently drops data connections.
 func TestDataConnectionDialTimesOut(t *testing.T) {
+	t.Parallel()
 	port := deafPort(t)
 	handlers := map[string]handler{"EPSV": says(fmt.Sprintf("229 ok (|||%d|)", port))}
 	s := startScripted(t, "MLST", handlers)
-	src := newSource(t, s.props("timeout", "200ms"))
+	src := newSource(t, s.props("timeout", nettest.StallTimeout))
 	err := within(t, testWait, func() error { _, err := src.List(testContext(t)); return err })
 	if !timedOut(err) {
 		t.Errorf("error %v, want a timeout", err)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/demo/ftpd"
+	"github.com/fairlead-io/fairlead/plugins/internal/nettest"
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -98,7 +99,7 @@ func TestExamineReportsProblems(t *testing.T) {
 		want    string
 	}{
 		"wrong password":        {true, with(s.props, "password", "nope"), "530"},
-		"closed port":           {true, with(s.props, "address", "127.0.0.1:1"), "connection refused"},
+		"closed port":           {true, with(s.props, "address", nettest.ReservedAddress(t)), "connection refused"},
 		"no directory":          {true, with(s.props, "directory", "/missing"), "550"},
 		"no directory to write": {false, with(s.props, "directory", "/missing/{{now:2006}}"), "set create_directories"},
 		"no temporary one":      {false, with(s.props, "temporary_directory", "/missing"), "set create_directories"},

@@ -30,7 +30,7 @@ const (
 )
 
 // parallelTests is the default of -parallel. Most tests wait for a server rather than compute. Tests
-// that inspect the whole process, or need a short timeout not to expire, are not parallel.
+// that inspect the whole process are not parallel.
 const parallelTests = "8"
 
 func TestMain(m *testing.M) {

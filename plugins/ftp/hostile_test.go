@@ -42,13 +42,15 @@ func everyFault(t *testing.T, test func(t *testing.T, m *faultProxy, s *testServ
 					m := newFaultProxy(t, s.Addr(), at, f)
 					m.patience = patience.String()
 					where := func() string { return fmt.Sprintf("reply %d, to %q", at, m.victim()) }
+					began := time.Now()
 					err := within(t, testWait, func() error { return test(t, m, s, where) })
+					slow := time.Since(began) >= patience
 					waitFor(t, "the client's connections to end", func() bool { return m.connections() == 0 })
 					if n := m.taken(); n > floodMax {
 						t.Errorf("%s: %d bytes of an endless reply were read", where(), n)
 					}
-					if m.victim() == "" && err != nil && patience < testWait/4 {
-						// On a busy machine, even an uncorrupted exchange can time out.
+					if m.victim() == "" && err != nil && slow && patience < testWait/4 {
+						// On a busy machine, the exchange can time out before it reaches the fault.
 						patience *= 2
 						at--
 						continue

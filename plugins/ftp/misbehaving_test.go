@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fairlead-io/fairlead/plugins/internal/nettest"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -34,7 +35,15 @@ func within(t *testing.T, limit time.Duration, f func() error) error {
 	}
 }
 
+func timedOut(err error) bool {
+	var e net.Error
+	return errors.As(err, &e) && e.Timeout()
+}
+
 func TestSilentServerTimesOut(t *testing.T) {
+	t.Parallel()
+	var subtests nettest.Subtests
+	defer subtests.Wait()
 	hang := func(c *scriptedConn, _ string) { c.hang() }
 	hangData := func(c *scriptedConn, _ string) { c.transfer(func(net.Conn) { c.hang() }) }
 	mlsd := sends(mlsdOne)
@@ -64,14 +73,13 @@ func TestSilentServerTimesOut(t *testing.T) {
 		"no data connection is accepted": {handlers: map[string]handler{"MLSD": func(c *scriptedConn, _ string) { c.say("150 ok"); c.hang() }}},
 	}
 	for name, test := range tests {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
+		subtests.Run(t, name, func(t *testing.T) {
 			s := startScripted(t, "MLST MDTM SIZE EPSV", test.handlers)
 			err := within(t, testWait/2, func() error {
 				if test.send > 0 {
-					return newSink(t, s.props("timeout", "1s")).Send(testContext(t), newMessage(t, make([]byte, test.send)))
+					return newSink(t, s.props("timeout", nettest.StallTimeout)).Send(testContext(t), newMessage(t, make([]byte, test.send)))
 				}
-				src := newSource(t, s.props("timeout", "1s"))
+				src := newSource(t, s.props("timeout", nettest.StallTimeout))
 				items, err := src.List(testContext(t))
 				if err != nil || len(items) == 0 {
 					return err
@@ -90,13 +98,14 @@ func TestSilentServerTimesOut(t *testing.T) {
 }
 
 func TestSlowTransferDoesNotTimeOut(t *testing.T) {
-	// Each chunk arrives within the timeout, but the whole transfer takes several timeouts.
+	t.Parallel()
+	// Each chunk arrives within the timeout, but the whole transfer takes longer.
 	s := startScripted(t, "MLST", map[string]handler{
 		"MLSD": sends(mlsdOne),
 		"RETR": func(c *scriptedConn, _ string) {
 			c.transfer(func(data net.Conn) {
 				for _, b := range "12345" {
-					tick := time.NewTimer(250 * time.Millisecond)
+					tick := time.NewTimer(1500 * time.Millisecond)
 					select {
 					case <-tick.C:
 					case <-c.stop:
@@ -108,7 +117,7 @@ func TestSlowTransferDoesNotTimeOut(t *testing.T) {
 			})
 		},
 	})
-	src := newSource(t, s.props("timeout", "800ms"))
+	src := newSource(t, s.props("timeout", nettest.StallTimeout))
 	got, err := read(t, src, list(t, src)["a"])
 	if err != nil || string(got) != "12345" {
 		t.Errorf("read %q, %v", got, err)
@@ -128,7 +137,7 @@ func TestContextEndsEveryWait(t *testing.T) {
 			src := newSource(t, s.props("timeout", "10m"))
 			ctx, cancel := context.WithTimeout(testContext(t), 100*time.Millisecond)
 			defer cancel()
-			err := within(t, 5*time.Second, func() error { _, err := src.List(ctx); return err })
+			err := within(t, testWait, func() error { _, err := src.List(ctx); return err })
 			if !errors.Is(err, context.DeadlineExceeded) {
 				t.Errorf("error %v, want the context's", err)
 			}

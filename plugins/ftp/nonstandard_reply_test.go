@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fairlead-io/fairlead/plugins/internal/nettest"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -227,7 +228,7 @@ func TestServerThatHangsUpAfterItsConfirmationLosesNothing(t *testing.T) {
 // test ends.
 func dripping(c *scriptedConn, to io.Writer, text string) {
 	for _, b := range []byte(text) {
-		tick := time.NewTimer(1200 * time.Millisecond / time.Duration(len(text)))
+		tick := time.NewTimer(6 * time.Second / time.Duration(len(text)))
 		select {
 		case <-tick.C:
 		case <-c.stop:
@@ -242,6 +243,7 @@ func dripping(c *scriptedConn, to io.Writer, text string) {
 
 // Slow progress in a reply, a listing or an upload must not time out.
 func TestSlowProgressDoesNotTimeOut(t *testing.T) {
+	t.Parallel()
 	drips := func(reply string) handler {
 		return func(c *scriptedConn, _ string) { dripping(c, c.Conn, reply+"\r\n") }
 	}
@@ -253,10 +255,14 @@ func TestSlowProgressDoesNotTimeOut(t *testing.T) {
 		},
 	})
 	// Each of them takes longer than this.
-	props := s.props("timeout", "1s")
-	if got := list(t, newSource(t, props)); len(got) != 1 {
-		t.Errorf("listed are %d files, want 1", len(got))
-	}
+	props := s.props("timeout", nettest.StallTimeout)
+	var subtests nettest.Subtests
+	defer subtests.Wait()
+	subtests.Run(t, "listing", func(t *testing.T) {
+		if got := list(t, newSource(t, props)); len(got) != 1 {
+			t.Errorf("listed are %d files, want 1", len(got))
+		}
+	})
 	err := newSink(t, with(props, "name", "a", "if_exists", "replace")).Send(testContext(t), newMessage(t, []byte("five!")))
 	if err != nil {
 		t.Errorf("send: %v", err)

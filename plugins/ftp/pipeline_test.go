@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/fairlead-io/fairlead/demo/ftpd"
+	"github.com/fairlead-io/fairlead/plugins/internal/nettest"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -100,7 +101,7 @@ func TestCanceledSettleIsWithdrawn(t *testing.T) {
 	go func() { begun.Add(1); settled <- src.Settle(testContext(t), items["file-002"]) }()
 	waitFor(t, "the second to begin", func() bool { return begun.Load() == 2 })
 	cancel()
-	if err := <-ended; err == nil {
+	if err := within(t, testWait, func() error { return <-ended }); err == nil {
 		t.Error("a canceled settle reported success")
 	}
 	holder.Close()
@@ -131,7 +132,7 @@ func TestServerWithoutPipeliningIsDetected(t *testing.T) {
 		fmt.Fprintf(&listing, "-rw-r--r-- 1 1 1 3 Jan 05 10:33 file-%d\r\n", i)
 	}
 	s := startForgetful(t, listing.String())
-	src := newSource(t, s.props("timeout", "1s", "connections", 1))
+	src := newSource(t, s.props("timeout", nettest.StallTimeout, "connections", 1))
 	items := list(t, src)
 	if len(items) != 5 {
 		t.Fatalf("%d files are listed, want 5", len(items))

@@ -5,9 +5,12 @@ import (
 	"net"
 	"slices"
 	"testing"
+
+	"github.com/fairlead-io/fairlead/plugins/internal/nettest"
 )
 
 func TestSizeCheckIsPipelinedWithRename(t *testing.T) {
+	t.Parallel()
 	s := startScripted(t, "SIZE", map[string]handler{"SIZE": says("213 5")})
 	k := newSink(t, s.props())
 	if err := k.Send(testContext(t), newMessage(t, []byte("five!"))); err != nil {
@@ -25,7 +28,7 @@ func TestSizeCheckIsPipelinedWithRename(t *testing.T) {
 		},
 		"SIZE": says("213 5"),
 	})
-	k = newSink(t, s.props("timeout", "1s"))
+	k = newSink(t, s.props("timeout", nettest.StallTimeout))
 	for range 2 {
 		if err := k.Send(testContext(t), newMessage(t, []byte("five!"))); err != nil {
 			t.Error(err)

@@ -107,13 +107,14 @@ func (f *folder) handlers() map[string]handler {
 // an owner sends last, the old content survives until the new file has the name, and the next
 // owner leaves only the new file.
 func TestReplaceWhenRenameCannotOverwrite(t *testing.T) {
+	t.Parallel()
 	for _, checksum := range []string{files.SumNone, files.SumMD5} {
 		for _, reaches := range []bool{false, true} {
 			for commands := 0; ; commands++ {
 				f := newFolder(renameRules{}, map[string]string{"a": "old", "a.md5": "old sum"})
 				s := startScripted(t, "SIZE", f.handlers())
 				b := newCrashProxy(t, s.addr, commands, reaches)
-				props := s.props("name", "{{ftp.name}}", "checksum", checksum, "timeout", "2s")
+				props := s.props("name", "{{ftp.name}}", "checksum", checksum)
 				m := newMessage(t, []byte("new"), "ftp.name", "a")
 				died := newSink(t, with(props, "address", b.addr)).Send(testContext(t), m) != nil
 				b.die()

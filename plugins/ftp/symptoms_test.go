@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fairlead-io/fairlead/plugins/internal/nettest"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
@@ -188,6 +189,8 @@ func join2(client net.Conn, to string) {
 // The timeout ends both.
 func TestSymptomUnansweredHandshakeHangs(t *testing.T) {
 	t.Parallel()
+	var subtests nettest.Subtests
+	defer subtests.Wait()
 	hang := func(c *scriptedConn, _ string) { c.hang() }
 	accepted := func(reply string) handler {
 		return func(c *scriptedConn, _ string) {
@@ -209,18 +212,20 @@ func TestSymptomUnansweredHandshakeHangs(t *testing.T) {
 		"explicit, no answer": startScripted(t, "", map[string]handler{"AUTH": hang}),
 	}
 	for name, s := range control {
-		t.Run("control, "+name, func(t *testing.T) {
+		subtests.Run(t, "control, "+name, func(t *testing.T) {
 			mode, _, _ := strings.Cut(name, ",")
-			src := newSource(t, s.props("tls", mode, "insecure_skip_verify", true, "timeout", "300ms"))
+			src := newSource(t, s.props("tls", mode, "insecure_skip_verify", true, "timeout", nettest.StallTimeout))
 			err := within(t, testWait/2, func() error { _, err := src.List(testContext(t)); return err })
 			mustContain(t, err, "connect to", s.addr, "timeout")
+			if !timedOut(err) {
+				t.Errorf("got %v, want a timeout", err)
+			}
 		})
 	}
 	for name, reply := range map[string]string{"silence": "", "refused": "522 TLS session of data connection not resumed", "421": "421 bye"} {
-		t.Run("data, "+name, func(t *testing.T) {
-			t.Parallel()
+		subtests.Run(t, "data, "+name, func(t *testing.T) {
 			s := startBehindTLS(t, map[string]handler{"MLSD": accepted(reply), "STOR": accepted(reply)})
-			props := s.props("tls", "implicit", "insecure_skip_verify", true, "timeout", "1s")
+			props := s.props("tls", "implicit", "insecure_skip_verify", true, "timeout", nettest.StallTimeout)
 			src, k := newSource(t, props), newSink(t, with(props, "name", "a"))
 			err := within(t, testWait/2, func() error { _, err := src.List(testContext(t)); return err })
 			mustContain(t, err, "list /in", s.addr)
@@ -238,6 +243,9 @@ func TestSymptomUnansweredHandshakeHangs(t *testing.T) {
 // silent server's greeting, for LIST, and for the final reply to a transfer, because the dial
 // timeout covers only the dial. Here every wait has a timeout.
 func TestSymptomSilentServerHangsClient(t *testing.T) {
+	t.Parallel()
+	var subtests nettest.Subtests
+	defer subtests.Wait()
 	hang := func(c *scriptedConn, _ string) { c.hang() }
 	begun := func(text string) handler { // sends everything except the final reply
 		return func(c *scriptedConn, _ string) {
@@ -273,10 +281,9 @@ func TestSymptomSilentServerHangsClient(t *testing.T) {
 		"an upload has no end":  {"MLSD": sends(""), "STOR": begun("")},
 		"no reply to an upload": {"MLSD": sends(""), "STOR": hang},
 	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
+		subtests.Run(t, name, func(t *testing.T) {
 			s := startScripted(t, "MLST type*;size*;modify*;", handlers)
-			props := s.props("timeout", "1s")
+			props := s.props("timeout", nettest.StallTimeout)
 			src := newSource(t, props)
 			err := within(t, testWait/2, func() error {
 				items, err := src.List(testContext(t))
@@ -290,6 +297,9 @@ func TestSymptomSilentServerHangsClient(t *testing.T) {
 				err = within(t, testWait/2, func() error { return newSink(t, props).Send(testContext(t), newMessage(t, []byte("five!"))) })
 			}
 			mustContain(t, err, s.addr, "timeout")
+			if !timedOut(err) {
+				t.Errorf("got %v, want a timeout", err)
+			}
 		})
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/fairlead-io/fairlead/demo/ftpd"
+	"github.com/fairlead-io/fairlead/plugins/internal/nettest"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
@@ -60,7 +61,7 @@ func TestUploadIsVerifiedByTheServersChecksum(t *testing.T) {
 			s := startScripted(t, "", handlers)
 			props := s.props("verify", c.verify)
 			if strings.Contains(name, "silent") {
-				props["timeout"] = "1s"
+				props["timeout"] = nettest.StallTimeout
 			}
 			k := newSink(t, props)
 			m := newMessage(t, []byte(body))

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -33,9 +34,9 @@ func TestIdleYieldsToConcurrentRequest(t *testing.T) {
 		listed <- err
 	}()
 	mailtest.WaitFor(t, "a request for the connection", func() bool { return len(s.watch.wantCh) > 0 })
-	rested := make(chan struct{})
+	var ended atomic.Bool
 	go func() {
-		defer close(rested)
+		defer ended.Store(true)
 		s.idle()
 		<-s.busyCh
 	}()
@@ -43,7 +44,7 @@ func TestIdleYieldsToConcurrentRequest(t *testing.T) {
 		t.Error(err)
 	}
 	notify(s.watch.wantCh) // in case IDLE is still running
-	<-rested
+	mailtest.WaitFor(t, "IDLE to end", ended.Load)
 }
 
 // Regression: after the connection dropped during IDLE, new emails waited for the next poll,
@@ -53,14 +54,14 @@ func TestLostIdleConnectionTriggersListing(t *testing.T) {
 	s := newWatched(t, server)
 	told := make(chan struct{}, 10)
 	s.onNewMail = func() { told <- struct{}{} }
-	rested := make(chan struct{})
+	var ended atomic.Bool
 	go func() {
-		defer close(rested)
+		defer ended.Store(true)
 		s.idle()
 	}()
 	mailtest.WaitFor(t, "the IDLE command", func() bool { return server.Commands("IDLE") == 1 })
 	server.DropSessions()
-	<-rested
+	mailtest.WaitFor(t, "IDLE to end", ended.Load)
 	select {
 	case <-told:
 	default:

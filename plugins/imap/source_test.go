@@ -12,6 +12,7 @@ import (
 	"github.com/emersion/go-imap/v2"
 
 	"github.com/fairlead-io/fairlead/plugins/internal/mail/mailtest"
+	"github.com/fairlead-io/fairlead/plugins/internal/nettest"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -163,7 +164,7 @@ func TestTimeoutAppliesOncePerCommand(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.Close()
-	const timeout = 2 * time.Second
+	const timeout = 5 * time.Second
 	s := newTestSource(t, map[string]any{"address": l.Addr().String(), "user": "u", "password": "p", "timeout": timeout.String()})
 	began := time.Now()
 	if _, err := s.List(testContext(t)); !sdk.IsDisconnected(err) {
@@ -176,13 +177,15 @@ func TestTimeoutAppliesOncePerCommand(t *testing.T) {
 
 // Regression: the client library waits forever for an unresponsive server.
 func TestUnresponsiveServerTimesOut(t *testing.T) {
+	t.Parallel()
+	var subtests nettest.Subtests
+	defer subtests.Wait()
 	for _, at := range []string{"GREETING", "AUTHENTICATE", "SELECT", "NOOP", "UID SEARCH", "RFC822.SIZE"} {
-		t.Run(at, func(t *testing.T) {
-			t.Parallel()
+		subtests.Run(t, at, func(t *testing.T) {
 			server := startServer(t, imap.CapSASLIR)
 			server.deliver(t, plainMail(1))
 			server.SilentAt(at)
-			s := newTestSource(t, mailtest.With(server.props, "timeout", "1s"))
+			s := newTestSource(t, mailtest.With(server.props, "timeout", nettest.StallTimeout))
 			if _, err := s.List(testContext(t)); err == nil {
 				t.Error("no error from a silent server")
 			}
@@ -192,15 +195,21 @@ func TestUnresponsiveServerTimesOut(t *testing.T) {
 }
 
 func TestUnresponsiveReusedConnectionIsReplaced(t *testing.T) {
+	t.Parallel()
 	server := startServer(t)
 	server.deliver(t, plainMail(1))
-	s := newTestSource(t, mailtest.With(server.props, "timeout", "1s"))
+	s := newTestSource(t, mailtest.With(server.props, "idle", false))
+	// Only the stalled connection gets the short timeout, not its replacement.
+	stall := func(command string) {
+		server.SilentAt(command)
+		s.session.conn.SetTimeout(time.Second)
+	}
 	item := mustList(t, s, 1)[0]
-	server.SilentAt("BODY.PEEK")
+	stall("BODY.PEEK")
 	if got := mustRead(t, s, item); got != string(plainMail(1)) {
 		t.Errorf("content %q", got)
 	}
-	server.SilentAt("STORE")
+	stall("STORE")
 	if err := s.Settle(testContext(t), item); err != nil {
 		t.Errorf("settle: %v", err)
 	}
@@ -220,6 +229,7 @@ func TestCancellationInterruptsRead(t *testing.T) {
 	}()
 	mailtest.WaitFor(t, "the mail to be asked for", func() bool { return server.Commands("BODY.PEEK") > 0 })
 	cancel(errors.New("lease over"))
+	mailtest.WaitFor(t, "the read to end", func() bool { return len(done) > 0 })
 	mailtest.Contains(t, <-done, "lease over")
 	mustList(t, s, 1)
 }

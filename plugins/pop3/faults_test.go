@@ -9,6 +9,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/demo/popd"
 	"github.com/fairlead-io/fairlead/plugins/internal/mail/mailtest"
+	"github.com/fairlead-io/fairlead/plugins/internal/nettest"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -27,6 +28,9 @@ func TestTruncatedTransferIsAnError(t *testing.T) {
 }
 
 func TestUnresponsiveServerTimesOut(t *testing.T) {
+	t.Parallel()
+	var subtests nettest.Subtests
+	defer subtests.Wait()
 	for _, c := range []struct {
 		command string
 		fault   popd.Fault
@@ -36,12 +40,11 @@ func TestUnresponsiveServerTimesOut(t *testing.T) {
 		{"AUTH", popd.Silent, popd.Plain}, {"LIST", popd.HalfSilent, popd.Plain}, {"UIDL", popd.Silent, popd.Plain},
 		{"UIDL", popd.HalfSilent, popd.Implicit},
 	} {
-		t.Run(c.command, func(t *testing.T) {
-			t.Parallel()
+		subtests.Run(t, c.command, func(t *testing.T) {
 			server := startServer(t, popd.Config{TLS: c.tls})
 			server.Deliver(plainMail(1))
 			server.faultOnce(c.command, c.fault)
-			s := newTestSource(t, mailtest.With(server.props, "timeout", "1s"))
+			s := newTestSource(t, mailtest.With(server.props, "timeout", nettest.StallTimeout))
 			_, err := s.List(testContext(t))
 			if !sdk.IsDisconnected(err) {
 				t.Errorf("list: %v, want it marked as disconnected", err)
@@ -51,11 +54,10 @@ func TestUnresponsiveServerTimesOut(t *testing.T) {
 		})
 	}
 	for _, command := range []string{"RETR", "DELE", "QUIT"} {
-		t.Run(command, func(t *testing.T) {
-			t.Parallel()
+		subtests.Run(t, command, func(t *testing.T) {
 			server := startServer(t, popd.Config{})
 			server.Deliver(plainMail(1))
-			s := newTestSource(t, mailtest.With(server.props, "timeout", "1s"))
+			s := newTestSource(t, mailtest.With(server.props, "timeout", nettest.StallTimeout))
 			item := mustList(t, s, 1)[0]
 			server.faultOnce(command, popd.HalfSilent)
 			_, _, _, errRead := read(t, s, item)

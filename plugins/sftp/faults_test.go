@@ -81,20 +81,21 @@ func TestServerThatHangsOrBreaksAnywhere(t *testing.T) {
 					return f
 				}
 			})
-			s.write(t, "a.edi", bytes.Repeat([]byte("x"), 100_000))
-			props := with(s.props, "stable_for", "0s", "timeout", "150ms")
-			done := false
-			// Past the file's size there is no fault, but a busy machine may still need several attempts.
-			for n := 0; n < 10_000_000 && !done; n += max(40, n/3) {
+			defer s.down(t)
+			defer close(release)
+			const size = 100_000
+			s.write(t, "a.edi", bytes.Repeat([]byte("x"), size))
+			receive := func(n int, props map[string]any) error {
 				say.Store(int64(n))
-				src := newSource(t, props)
+				src := newSource(t, with(props, "stable_for", "0s"))
+				defer src.Close()
 				items, err := src.List(testContext(t))
 				if err == nil && len(items) != 1 {
 					t.Fatalf("after %d bytes: a listing of %d items and no error", n, len(items))
 				}
 				if err == nil {
 					var data []byte
-					if data, err = read(t, src, items[0]); err == nil && len(data) != 100_000 {
+					if data, err = read(t, src, items[0]); err == nil && len(data) != size {
 						t.Fatalf("after %d bytes: %d bytes and no error", n, len(data))
 					}
 				}
@@ -104,14 +105,21 @@ func TestServerThatHangsOrBreaksAnywhere(t *testing.T) {
 				if sdk.IsGone(err) || sdk.IsPermanent(err) {
 					t.Fatalf("after %d bytes: %v, which gives the item up", n, err)
 				}
-				done = err == nil
-				src.Close()
+				return err
 			}
-			if !done {
-				t.Error("the file was never received")
+			// The short timeout applies only to attempts that cannot succeed.
+			failing := s.props
+			if hangs {
+				failing = with(s.props, "timeout", "150ms")
 			}
-			close(release)
-			s.down(t)
+			for n := 0; n < size; n += max(40, n/3) {
+				if receive(n, failing) == nil {
+					t.Fatalf("after %d bytes: no error", n)
+				}
+			}
+			if err := receive(2*size, s.props); err != nil {
+				t.Errorf("without a fault: %v", err)
+			}
 		})
 	}
 }

@@ -29,7 +29,7 @@ const (
 	testUser     = "tester"
 	testPassword = "secret, and long"
 	// testWait is the timeout for every wait in the tests.
-	testWait = 20 * time.Second
+	testWait = time.Minute
 )
 
 // testServer is an in-process SSH and SFTP server that serves a directory.
@@ -100,7 +100,7 @@ func startServer(t testing.TB, change ...func(s *testServer)) *testServer {
 	}
 	s.up(t)
 	s.props = map[string]any{
-		"address": s.addr, "user": testUser, "password": testPassword, "directory": s.Dir, "timeout": "5s",
+		"address": s.addr, "user": testUser, "password": testPassword, "directory": s.Dir, "timeout": "15s",
 		"host_keys": []string{ssh.FingerprintSHA256(host.PublicKey())},
 	}
 	t.Cleanup(func() { s.down(t) })

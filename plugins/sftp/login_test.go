@@ -16,6 +16,7 @@ import (
 	"golang.org/x/crypto/ssh/agent"
 	"golang.org/x/crypto/ssh/knownhosts"
 
+	"github.com/fairlead-io/fairlead/plugins/internal/nettest"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -144,12 +145,14 @@ func TestLoginMethods(t *testing.T) {
 
 // In each case nothing is transferred, the location waits, and the error names the remedy.
 func TestLoginErrorsIncludeRemedy(t *testing.T) {
+	t.Parallel()
 	other, key := newSigner(t)
 	silent, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer silent.Close()
+	closed := nettest.ReservedAddress(t)
 	for name, c := range map[string]struct {
 		change     func(s *testServer)
 		properties func(s *testServer) []any
@@ -181,11 +184,11 @@ func TestLoginErrorsIncludeRemedy(t *testing.T) {
 			want:       []string{"does not offer SFTP"},
 		},
 		"closed port": {
-			properties: func(*testServer) []any { return []any{"address", "127.0.0.1:1"} },
-			want:       []string{"connect to 127.0.0.1:1", "refused"},
+			properties: func(*testServer) []any { return []any{"address", closed} },
+			want:       []string{"connect to " + closed, "refused"},
 		},
 		"silent server": {
-			properties: func(*testServer) []any { return []any{"address", silent.Addr().String(), "timeout", "200ms"} },
+			properties: func(*testServer) []any { return []any{"address", silent.Addr().String(), "timeout", "2s"} },
 			want:       []string{"log in to " + silent.Addr().String()},
 		},
 		"no directory": {
@@ -213,7 +216,7 @@ func TestLoginErrorsIncludeRemedy(t *testing.T) {
 			if strings.Contains(err.Error(), "guessed wrongly") || strings.Contains(err.Error(), testPassword) {
 				t.Errorf("the password is in the error: %v", err)
 			}
-			if took := time.Since(began); took > testWait/2 {
+			if took := time.Since(began); took > 10*time.Second {
 				t.Errorf("took %v", took)
 			}
 		})

@@ -2,18 +2,21 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
 	"net"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"golang.org/x/crypto/ssh"
 
+	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/plugins/internal/nettest"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -89,7 +92,7 @@ func TestOperationsShareAConnection(t *testing.T) {
 		}
 	})
 	t.Cleanup(answer) // otherwise the server never exits
-	k := newSink(t, with(s.props, "connections", 1, "timeout", "2s"))
+	k := newSink(t, with(s.props, "connections", 1))
 	var sends sync.WaitGroup
 	for range operations {
 		sends.Go(func() {
@@ -119,7 +122,7 @@ func TestSlowDiskDoesNotBlockOtherSends(t *testing.T) {
 		return true
 	}))
 	t.Cleanup(done) // otherwise the server never exits
-	k := newSink(t, with(s.props, "connections", 1, "timeout", "2s"))
+	k := newSink(t, with(s.props, "connections", 1))
 	var sends sync.WaitGroup
 	sends.Go(func() { send(t, k, slow) })
 	sends.Go(func() {
@@ -134,6 +137,7 @@ func TestSlowDiskDoesNotBlockOtherSends(t *testing.T) {
 
 // However a server rejects a second channel, it is asked at most once.
 func TestSingleChannelServers(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		second      func(net.Conn, ssh.NewChannel)
 		connections int
@@ -144,7 +148,7 @@ func TestSingleChannelServers(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := startServer(t, func(s *testServer) { s.second = c.second })
-			k := newSink(t, with(s.props, "connections", 1, "timeout", "500ms"))
+			k := newSink(t, with(s.props, "connections", 1, "timeout", nettest.StallTimeout))
 			for range 3 {
 				var sends sync.WaitGroup
 				for range operations {
@@ -170,22 +174,26 @@ func TestSingleChannelServers(t *testing.T) {
 
 // A request that the server never answers times out even while other requests succeed.
 func TestLostRequestClosesConnection(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, hearing(func(kind byte, request []byte) bool {
 		return kind != typeRemove || !bytes.Contains(request, []byte("forgotten"))
 	}))
 	s.write(t, "forgotten", []byte("x"))
-	src := newSource(t, with(s.props, "connections", 1, "timeout", "1s"))
+	src := newSource(t, with(s.props, "connections", 1, "timeout", nettest.StallTimeout))
 	item := list(t, src)["forgotten"]
 	settled := make(chan error)
-	go func() { settled <- src.Settle(testContext(t), item) }()
+	ctx := testContext(t)
+	go func() { settled <- src.Settle(ctx, item) }()
+	tick := time.NewTicker(20 * time.Millisecond)
+	defer tick.Stop()
 	for {
 		select {
 		case err := <-settled:
-			if err == nil || errors.Is(err, testContext(t).Err()) || strings.Contains(err.Error(), "deadline") {
+			if err == nil || errors.Is(err, context.DeadlineExceeded) || ctx.Err() != nil {
 				t.Errorf("%v, want the connection to be closed", err)
 			}
 			return
-		default:
+		case <-tick.C:
 			_, _ = src.List(testContext(t)) // fails with the connection
 		}
 	}
@@ -194,15 +202,13 @@ func TestLostRequestClosesConnection(t *testing.T) {
 // A connection breaks during two sends. Only the one that requested its rename is in doubt.
 func TestBrokenConnectionLeavesOnlyRenamingSendInDoubt(t *testing.T) {
 	renaming, opening := newMessage(t, "renaming"), newMessage(t, "opening")
-	var both sync.WaitGroup
-	both.Add(2)
-	var once [2]sync.Once
+	var sawRename, sawOpen atomic.Bool
 	s := startServer(t, hearing(func(kind byte, request []byte) bool {
 		switch {
 		case kind == typeExtended && bytes.Contains(request, []byte(renaming.ID)):
-			once[0].Do(both.Done)
+			sawRename.Store(true)
 		case kind == typeOpen && bytes.Contains(request, []byte(opening.ID)):
-			once[1].Do(both.Done)
+			sawOpen.Store(true)
 		default:
 			return true
 		}
@@ -213,7 +219,7 @@ func TestBrokenConnectionLeavesOnlyRenamingSendInDoubt(t *testing.T) {
 	for m, err := range errs {
 		go func() { err <- k.Send(testContext(t), m) }()
 	}
-	both.Wait()
+	await.Until(t, "the server has both requests", func() bool { return sawRename.Load() && sawOpen.Load() })
 	if _, accepted := s.connections(); accepted != 1 {
 		t.Errorf("%d connections, want 1", accepted)
 	}

@@ -21,6 +21,7 @@ import (
 	"github.com/emersion/go-smtp"
 	"go.uber.org/goleak"
 
+	"github.com/fairlead-io/fairlead/plugins/internal/nettest"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -50,8 +51,8 @@ type testServer struct {
 func startServer(t testing.TB) *testServer {
 	t.Helper()
 	s := &testServer{}
-	s.up(t, "127.0.0.1:0")
-	s.props = map[string]any{"address": s.addr, "from": "Orders <orders@example.com>", "to": "edi@partner.example", "timeout": "5s"}
+	s.up(t, nettest.ReservedAddress(t))
+	s.props = map[string]any{"address": s.addr, "from": "Orders <orders@example.com>", "to": "edi@partner.example", "timeout": "10s"}
 	t.Cleanup(s.down)
 	return s
 }
@@ -262,4 +263,4 @@ func unpack(t testing.TB, data []byte) (netmail.Header, []piece) {
 	}
 }
 
-const testWait = 10 * time.Second
+const testWait = 30 * time.Second
