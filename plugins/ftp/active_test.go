@@ -177,7 +177,7 @@ func TestActiveModeFallsBackToPORT(t *testing.T) {
 			t.Fatalf("read %q, %v", got, err)
 		}
 	}
-	if eprt, port := s.count("EPRT"), s.count("PORT"); eprt != 1 || port != 6 {
+	if eprt, port := s.count("EPRT"), s.count("PORT"); eprt != 1 || port != 7 { // the first listing is repeated
 		t.Errorf("%d EPRT and %d PORT, want one attempt and one PORT for each transfer", eprt, port)
 	}
 }

@@ -345,8 +345,8 @@ func TestDirectoryThatListsItselfIsNotEntered(t *testing.T) {
 	if got := list(t, newSource(t, s.props("max_depth", 3))); len(got) != 1 {
 		t.Errorf("listed are %q, want one file", itemNames(got))
 	}
-	if n := s.count("MLSD"); n != 1 {
-		t.Errorf("%d directories were listed, want one", n)
+	if n := s.count("MLSD"); n != 2 {
+		t.Errorf("%d listings, want the first and its repetition", n)
 	}
 }
 

@@ -58,7 +58,7 @@ func TestASCIIAppliesOnlyToTransfers(t *testing.T) {
 	if err := src.Settle(testContext(t), item); err != nil {
 		t.Error(err)
 	}
-	if got, want := s.from("LIST"), []string{"LIST", "MDTM", "TYPE", "EPSV", "RETR", "TYPE", "SIZE", "MDTM", "DELE"}; !slices.Equal(got, want) {
+	if got, want := s.from("LIST"), []string{"LIST", "CWD", "EPSV", "LIST", "MDTM", "TYPE", "EPSV", "RETR", "TYPE", "SIZE", "MDTM", "DELE"}; !slices.Equal(got, want) {
 		t.Errorf("the server got %q, want %q", got, want)
 	}
 }
