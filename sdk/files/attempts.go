@@ -194,6 +194,9 @@ func (k *sink) removeAll(ctx context.Context, at place, id string, temps []attem
 			return fmt.Errorf("clean up after an earlier attempt: %w", err)
 		}
 	}
+	if err := k.removeLeftovers(ctx, k.ownLocks(at)...); err != nil {
+		return err
+	}
 	return k.restoreOriginals(ctx, at, id)
 }
 

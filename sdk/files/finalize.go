@@ -107,7 +107,9 @@ func (k *sink) tryRename(ctx context.Context, s *staged, name string, m *sdk.Mes
 	if k.Placement.IfExists == ExistsReplace {
 		return k.outcome(ctx, s, k.replace(ctx, s.path, target, s.id))
 	}
-	return k.outcome(ctx, s, renameFree(ctx, k.server, s.path, target))
+	var err error
+	s.lockLeft, err = renameFree(ctx, k.server, s.path, target)
+	return k.outcome(ctx, s, err)
 }
 
 // outcome classifies the error of a rename. The message is in doubt if the file may have its final

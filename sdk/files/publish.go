@@ -35,6 +35,7 @@ func (k *sink) Publish(ctx context.Context, m *sdk.Message, receipt string, repe
 		k.setLeftovers(s.id, err != nil)
 		return err
 	})
+	k.retryUnlock(ctx, s)
 	return result, err
 }
 
@@ -236,12 +237,9 @@ func (k *sink) cleanUpPublish(ctx context.Context, s *staged, published bool) er
 	if !s.hasReceipt() {
 		return nil
 	}
-	leftovers := []string{s.scratch()}
+	leftovers := append([]string{s.scratch()}, k.ownLocks(s.place)...)
 	for _, name := range s.Names() {
 		target := path.Join(s.Directory, name)
-		if k.Placement.IfExists != ExistsReplace && (k.Name.Unique() || name == s.Second) {
-			leftovers = append(leftovers, lockName(target)) // no other message locks this name
-		}
 		if published && k.Placement.IfExists == ExistsReplace {
 			leftovers = append(leftovers, asideName(target, s.id))
 		}

@@ -32,6 +32,8 @@ type staged struct {
 	sum      []byte
 	// markerErr is why the server refused the marker. It is not part of the receipt.
 	markerErr error
+	// lockLeft means that the file has its final name, but the lock of that name may remain.
+	lockLeft bool
 }
 
 // Values of staged.state.

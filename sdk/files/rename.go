@@ -15,10 +15,11 @@ import (
 
 // renameFree renames a file without overwriting, and returns fs.ErrExist if the target exists.
 // If the protocol always overwrites, a lock file prevents collisions between Fairlead processes.
-func renameFree(ctx context.Context, server FileSystem, from, to string) error {
-	err := server.Rename(ctx, from, to, false)
+// lockLeft reports that the file was renamed, but the lock could not be removed.
+func renameFree(ctx context.Context, server FileSystem, from, to string) (lockLeft bool, err error) {
+	err = server.Rename(ctx, from, to, false)
 	if !errors.Is(err, errors.ErrUnsupported) {
-		return err
+		return false, err
 	}
 	return underLock(ctx, server, to, func() error { return server.Rename(ctx, from, to, true) })
 }
@@ -30,20 +31,20 @@ const lockMax = 5 * time.Minute
 // underLock calls place if name does not exist and no other Fairlead process is creating it.
 // Otherwise it returns fs.ErrExist. The lock is an exclusively created file. Other programs can
 // still create name between the check and place.
-func underLock(ctx context.Context, server FileSystem, name string, place func() error) error {
+func underLock(ctx context.Context, server FileSystem, name string, place func() error) (lockLeft bool, err error) {
 	lock := lockName(name)
-	err := createEmpty(ctx, server, lock)
+	err = createEmpty(ctx, server, lock)
 	if errors.Is(err, fs.ErrExist) && removeStaleLock(ctx, server, lock) {
 		err = createEmpty(ctx, server, lock)
 	}
 	if err != nil {
-		return err
+		return false, err
 	}
-	defer func() { _ = server.Remove(ctx, lock) }() // a leftover lock is eventually removed as stale
-	if err := isFree(ctx, server, name); err != nil {
-		return err
+	if err = isFree(ctx, server, name); err == nil {
+		err = place()
 	}
-	return place()
+	removeErr := server.Remove(ctx, lock) // a leftover lock is eventually removed as stale
+	return err == nil && removeErr != nil, err
 }
 
 // lockName returns the lock file for name. The lock's base name ignores case, as some servers

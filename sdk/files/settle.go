@@ -169,7 +169,7 @@ func (s *source) move(ctx context.Context, l listed, from string, item sdk.Item)
 		return Refused(fmt.Errorf("move %q: move_to resolves to the directory that already contains the file", Text(l.name)))
 	}
 	for _, name := range []string{base, Marked(base, item.Key)} {
-		err := renameFree(ctx, s.server, from, path.Join(to, name))
+		_, err := renameFree(ctx, s.server, from, path.Join(to, name))
 		if err == nil {
 			return nil
 		}

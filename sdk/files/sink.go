@@ -133,17 +133,23 @@ func (k *sink) placeOf(m *sdk.Message) (place, error) {
 // before the rename is requested, so an earlier server failure makes the port wait and does not
 // use up an attempt.
 func (k *sink) Send(ctx context.Context, m *sdk.Message) error {
-	return k.attempt(ctx, m, func(k *sink, at place) (err error) {
+	var s *staged
+	err := k.attempt(ctx, m, func(k *sink, at place) (err error) {
 		if k.Placement.IfExists == ExistsAppend {
 			err = k.appendTo(ctx, m, path.Join(at.Directory, at.Name))
 		} else {
-			err = k.put(ctx, m, at)
+			s = k.newStaged(m, at, false)
+			err = k.put(ctx, m, s)
 		}
 		if err == nil {
 			finish(ctx, k.server)
 		}
 		return err
 	})
+	if s != nil {
+		k.retryUnlock(ctx, s)
+	}
+	return err
 }
 
 // attempt calls do on one connection, once the message's directories exist.
@@ -197,8 +203,7 @@ func (k *sink) makeDirectories(ctx context.Context, at place) error {
 	return nil
 }
 
-func (k *sink) put(ctx context.Context, m *sdk.Message, at place) error {
-	s := k.newStaged(m, at, false)
+func (k *sink) put(ctx context.Context, m *sdk.Message, s *staged) error {
 	if s.names == NamesShort {
 		// Two messages may have the same short name.
 		done, err := k.newest.locks.Lock(ctx, Short(s.path))
