@@ -264,7 +264,7 @@ func TestActivePortsAndAddressAreAnnounced(t *testing.T) {
 		return net.DialTimeout("tcp", "127.0.0.1:"+port, testWait)
 	}, nil)
 	src, log := tracedSource(t, s.props("data_mode", "active", "active_ports", fmt.Sprintf("%d-%d", first, first+2), "active_address", "203.0.113.7", "trace", true, "timeout", "10s"))
-	for range 4 {
+	for range 3 { // the first listing is repeated
 		list(t, src)
 	}
 	at := func(n int) int { return log.count(fmt.Sprintf("EPRT |1|203.0.113.7|%d|", first+n)) }

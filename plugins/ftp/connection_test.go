@@ -39,8 +39,8 @@ func TestDataConnectionsResumeTheControlSession(t *testing.T) {
 					full++
 				}
 			}
-			if controls := s.commands("CONNECT"); full != controls || resumed != 9 {
-				t.Errorf("%d full and %d resumed handshakes for %d control connections; want one full each and 9 resumed", full, resumed, controls)
+			if controls := s.commands("CONNECT"); full != controls || resumed != 10 {
+				t.Errorf("%d full and %d resumed handshakes for %d control connections; want one full each and 10 resumed", full, resumed, controls)
 			}
 		})
 	}

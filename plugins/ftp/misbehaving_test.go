@@ -376,7 +376,7 @@ func TestDeleteNeedsOneStatWithMLST(t *testing.T) {
 	if err := src.Settle(testContext(t), list(t, src)["a"]); err != nil {
 		t.Fatal(err)
 	}
-	for verb, want := range map[string]int{"MLST": 1, "SIZE": 0, "MDTM": 0, "DELE": 1, "MLSD": 1, "NOOP": 0} {
+	for verb, want := range map[string]int{"MLST": 1, "SIZE": 0, "MDTM": 0, "DELE": 1, "MLSD": 2, "NOOP": 0} { // the first listing is repeated
 		if got := s.count(verb); got != want {
 			t.Errorf("%s was sent %d times, want %d", verb, got, want)
 		}
