@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"sync"
 	"testing"
 	"time"
@@ -16,6 +17,9 @@ const (
 	everyItem = 40 * time.Millisecond
 	// One file in bigEvery has bigSize, which is large enough to be spooled.
 	bigEvery, bigSize = 400, 5 << 20
+	// maxBacklog pauses the traffic. A busy machine delivers more slowly than files are added, and
+	// would never catch up.
+	maxBacklog = 150
 )
 
 // traffic keeps adding files to the source until it is stopped.
@@ -54,12 +58,20 @@ func (f *traffic) feed(ctx context.Context, rng *rand.Rand) {
 			f.mu.Unlock()
 			return
 		}
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return
+		for full := true; full; full = f.backlog() >= maxBacklog {
+			select {
+			case <-tick.C:
+			case <-ctx.Done():
+				return
+			}
 		}
 	}
+}
+
+// backlog returns the number of files at the source.
+func (f *traffic) backlog() int {
+	files, _ := os.ReadDir(f.server.folder("out")) // put reports a missing directory
+	return len(files)
 }
 
 // newItem generates a file with unique content.
