@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/pause"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -80,15 +81,24 @@ func (k *sink) removeSharedStaging(ctx context.Context, at place, id string, alw
 	return k.removeLeftovers(ctx, names...)
 }
 
+// inUseDelay is the delay between attempts to remove a leftover file that is in use.
+const inUseDelay = 100 * time.Millisecond
+
 // removeLeftovers removes files in order. It ignores refusals, because none of these files can
 // be published.
 func (k *sink) removeLeftovers(ctx context.Context, names ...string) error {
-	for _, name := range names {
+	deadline := time.Now().Add(disconnectLag)
+	for len(names) > 0 {
 		if err := sdk.CheckLease(ctx); err != nil {
 			return err
 		}
-		if err := k.server.Remove(ctx, name); err != nil && !isRefusal(err) {
+		err := k.server.Remove(ctx, names[0])
+		if err != nil && !isRefusal(err) {
 			return fmt.Errorf("clean up after an earlier attempt: %w", err)
+		}
+		// A file stays open until the server notices that its connection has broken.
+		if !sdk.IsBusy(err) || time.Now().After(deadline) || !pause.For(ctx, inUseDelay) {
+			names = names[1:]
 		}
 	}
 	return nil

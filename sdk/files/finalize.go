@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"path"
+	"slices"
 	"strings"
 
 	"github.com/fairlead-io/fairlead/sdk"
@@ -109,6 +110,12 @@ func (k *sink) tryRename(ctx context.Context, s *staged, name string, m *sdk.Mes
 	}
 	var err error
 	s.lockLeft, err = renameFree(ctx, k.server, s.path, target)
+	if errors.Is(err, errLocked) && slices.Contains(k.ownLocks(s.place), lockName(target)) {
+		// This message created the lock itself, but the reply was lost.
+		if err = k.removeLeftovers(ctx, lockName(target)); err == nil {
+			s.lockLeft, err = renameFree(ctx, k.server, s.path, target)
+		}
+	}
 	return k.outcome(ctx, s, err)
 }
 

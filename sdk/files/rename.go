@@ -24,6 +24,9 @@ func renameFree(ctx context.Context, server FileSystem, from, to string) (lockLe
 	return underLock(ctx, server, to, func() error { return server.Rename(ctx, from, to, true) })
 }
 
+// errLocked accompanies fs.ErrExist if the lock of a name exists.
+var errLocked = errors.New("the name is locked")
+
 // lockMax is the age at which a lock is stale. A lock is held only for a stat and a rename, and
 // a process frozen for longer than this is killed before it can continue.
 const lockMax = 5 * time.Minute
@@ -36,6 +39,9 @@ func underLock(ctx context.Context, server FileSystem, name string, place func()
 	err = createEmpty(ctx, server, lock)
 	if errors.Is(err, fs.ErrExist) && removeStaleLock(ctx, server, lock) {
 		err = createEmpty(ctx, server, lock)
+	}
+	if errors.Is(err, fs.ErrExist) {
+		return false, fmt.Errorf("%w: %w", errLocked, err)
 	}
 	if err != nil {
 		return false, err
