@@ -176,7 +176,7 @@ func TestRollingUpgradeWithSecretsTokensAndQueues(t *testing.T) {
 func testRollingUpgradeWithSecretsTokensAndQueues(t *testing.T, before, now testcluster.Build) {
 	f := startQueuedFleet(t, 3, before)
 	a, b, c := f.Nodes[0], f.Nodes[1], f.Nodes[2]
-	orders := startStream(t, f.path("orders"))
+	orders := startStream(t, f.path("orders"), f.path("partner"))
 	for _, step := range []struct {
 		node *cluster.Node
 		to   testcluster.Build

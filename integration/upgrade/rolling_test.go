@@ -54,7 +54,7 @@ func TestRollingUpgradeUnderTraffic(t *testing.T) {
 	}
 	known := putAll(t, kept, 20)
 	arrived(t, copies, known)
-	orders := startStream(t, in)
+	orders := startStream(t, in, out)
 	act := func(node string) {
 		t.Helper()
 		f.deliverThrough(t, node, out)

@@ -50,19 +50,26 @@ type stream struct {
 	err  error
 }
 
-// startStream writes files at short intervals.
-func startStream(t *testing.T, dir string) *stream {
+// startStream writes files to dir at short intervals. It stays at most maxBacklog files ahead of
+// their destination, out, so that a busy machine can catch up at the end.
+func startStream(t *testing.T, dir, out string) *stream {
 	t.Helper()
+	const maxBacklog = 100
 	ctx, cancel := context.WithCancel(t.Context())
 	s := &stream{dir: dir, end: cancel, done: make(chan struct{})}
 	go func() {
 		defer close(s.done)
 		tick := time.NewTicker(25 * time.Millisecond)
 		defer tick.Stop()
-		for n := 0; s.err == nil; n++ {
-			item := order(n)
-			s.err = put(dir, item)
-			s.in = append(s.in, item)
+		var delivered []os.DirEntry
+		for s.err == nil {
+			if len(s.in) < len(delivered)+maxBacklog {
+				item := order(len(s.in))
+				s.err = put(dir, item)
+				s.in = append(s.in, item)
+			} else {
+				delivered, s.err = os.ReadDir(out)
+			}
 			select {
 			case <-ctx.Done():
 				return
