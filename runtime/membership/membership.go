@@ -218,7 +218,11 @@ func (m *Membership) Stop(ctx context.Context) error {
 }
 
 func (m *Membership) stop(ctx context.Context) error {
-	err := errors.Join(m.Leave(ctx), m.list.Shutdown())
+	// The announcement only saves the other nodes a probe, so the shutdown is clean without it.
+	if err := m.Leave(ctx); err != nil {
+		m.log.Info("other nodes may have missed this node's shutdown announcement", "error", err)
+	}
+	err := m.list.Shutdown()
 	// Wait last: a join attempt in progress cannot be canceled, and the other nodes must not
 	// have to wait for it to learn that this node has left.
 	ended := make(chan struct{})
