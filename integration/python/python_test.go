@@ -38,12 +38,17 @@ func sdk(t *testing.T) string {
 // python runs a module in the package's folder.
 func python(t *testing.T, dir string, args ...string) {
 	t.Helper()
+	run(t, dir, interpreter, args...)
+}
+
+func run(t *testing.T, dir, program string, args ...string) {
+	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, interpreter, args...)
+	cmd := exec.CommandContext(ctx, program, args...)
 	cmd.Dir, cmd.Env = dir, append(os.Environ(), "PYTHONPATH="+dir, "PYTHONDONTWRITEBYTECODE=1")
 	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("python3 %s: %v\n%s", strings.Join(args, " "), err, out)
+		t.Fatalf("%s %s: %v\n%s", program, strings.Join(args, " "), err, out)
 	}
 }
 
@@ -56,10 +61,10 @@ func TestUnits(t *testing.T) {
 func TestTypes(t *testing.T) {
 	t.Parallel()
 	dir := sdk(t)
-	if exec.Command(interpreter, "-c", "import mypy").Run() != nil {
-		t.Skip("mypy is missing (Debian: mypy)")
+	if _, err := exec.LookPath("mypy"); err != nil {
+		t.Skip("mypy is not in PATH")
 	}
-	python(t, dir, "-m", "mypy", "--cache-dir", t.TempDir())
+	run(t, dir, "mypy", "--cache-dir", t.TempDir())
 }
 
 // Files are received and sent through the example while its process is repeatedly killed. Each

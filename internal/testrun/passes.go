@@ -9,11 +9,18 @@ import (
 )
 
 // slowest lists the packages to start first, so that none of them runs by itself at the end.
-var slowest = []string{"integration/netns", "integration/crash", "integration/combinations", "integration"}
+var slowest = []string{
+	"integration/netns", "integration/crash", "runtime/simulation", "plugins/queue", "integration", "plugins/ftp",
+	"integration/combinations", "runtime/ownership", "runtime/ledger", "runtime/exchange", "runtime/handler", "sdk/files",
+}
 
 // exclusive lists, by package, the tests that need the machine to themselves: they saturate it on
 // purpose, or check a bound in real time.
-var exclusive = map[string][]string{}
+var exclusive = map[string][]string{
+	"integration":       {"TestNoOwnershipIsLostUnderFullLoad", "TestProfileChangeUnderTraffic", "TestFrozenRuntimesPluginsExitBeforeTakeover"},
+	"integration/many":  {"TestManyHostsCauseNoLeaseLoss"},
+	"integration/netns": {"TestSlowLinkDelaysWithoutCorruption"},
+}
 
 // shortPass runs the short tests, the compatibility checks and one failover of real processes.
 func shortPass(r *runner, all packages, race bool) error {
@@ -27,7 +34,7 @@ func shortPass(r *runner, all packages, race bool) error {
 // longPass runs, without -short, the tests that no earlier pass has completed.
 func longPass(r *runner, selected packages) error {
 	shared := job{name: "long", filters: map[string]string{}}
-	alone := job{name: "exclusive", filters: map[string]string{}, flags: []string{"-p=1"}}
+	alone := job{name: "exclusive", filters: map[string]string{}, flags: []string{"-p=1", "-parallel=1"}}
 	for _, dir := range selected.dirs() {
 		done, all := r.results.completed(dir)
 		// The short pass runs only a part of integration/.
