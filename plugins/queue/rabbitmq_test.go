@@ -144,6 +144,8 @@ func TestRabbitMQ4(t *testing.T) { testRabbitMQ(t, 4) }
 func testRabbitMQ(t *testing.T, version int) {
 	r := &rabbit{s: servers.Start(t, "rabbitmq", "START_TIMEOUT=300", fmt.Sprint("RABBITMQ=", version)), version: version}
 	t.Cleanup(func() { r.s.Kill(t) }) // faster than a shutdown
+	// The port opens during startup, when deleting a queue does not yet cancel its consumers.
+	r.eval(t, `ok = rabbit:await_startup().`)
 	r.connect(t)
 	t.Cleanup(func() { r.conn.CloseDeadline(time.Now().Add(waitTimeout)) })
 	// Most calls of the test's AMQP clients take no deadline, but they end with their connection.
