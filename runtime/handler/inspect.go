@@ -2,7 +2,6 @@ package handler
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"path/filepath"
@@ -21,14 +20,7 @@ func Inspect(ctx context.Context, path string, log *slog.Logger) Binary {
 	if !ok || name == "" {
 		return Binary{Path: abs, Err: fmt.Errorf("%s: an adapter's file must be named %sNAME", path, Prefix)}
 	}
-	b := probe(ctx, name, abs, orDiscard(log))
-	for range 2 { // retry, as a node would: an interpreter can be slow to start on a busy machine
-		if !errors.Is(b.Err, ErrStartTimeout) {
-			break
-		}
-		b = probe(ctx, name, abs, orDiscard(log))
-	}
-	return b
+	return probe(ctx, name, abs, orDiscard(log))
 }
 
 // Adapter returns a client for the process, for callers that act as the runtime themselves. Do

@@ -43,7 +43,8 @@ var probed = struct {
 // reported in its Err, and an unreadable directory is logged. The result is sorted by name.
 // Successful probes are cached by path, size and modification time.
 //
-// An unresponsive binary takes up to twice StartTimeout. Scan returns early if ctx is done.
+// An unresponsive binary gets three attempts of up to twice StartTimeout each.
+// Scan returns early if ctx is done.
 func Scan(ctx context.Context, dirs []string, log *slog.Logger) []Binary {
 	log = orDiscard(log)
 	found := list(dirs, log)
@@ -99,6 +100,10 @@ func adapterName(e fs.DirEntry) (string, bool) {
 	return name, ok && name != "" && !e.IsDir()
 }
 
+// probeAttempts is how often a binary may time out. A node scans only once, often while the machine
+// is still busy booting.
+const probeAttempts = 3
+
 // probe returns the binary with its description.
 func probe(ctx context.Context, name, path string, log *slog.Logger) Binary {
 	b := Binary{Name: name, Path: path}
@@ -122,7 +127,12 @@ func probe(ctx context.Context, name, path string, log *slog.Logger) Binary {
 	if b.SHA256, b.Err = checksum(f); b.Err != nil {
 		return b
 	}
-	if b.Err = b.fill(ctx, log); b.Err != nil {
+	for range probeAttempts {
+		if b.Err = b.fill(ctx, log); !errors.Is(b.Err, ErrStartTimeout) {
+			break
+		}
+	}
+	if b.Err != nil {
 		return b
 	}
 	probed.Lock()

@@ -48,6 +48,20 @@ func TestScanFindsAdaptersAndReportsBrokenOnes(t *testing.T) {
 	}
 }
 
+func TestScanRetriesAnAdapterThatIsSlowToStart(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: waits for StartTimeout")
+	}
+	dir := t.TempDir()
+	script := "#!/bin/sh\nmkdir " + dir + "/started 2>/dev/null && exec sleep 600\nexec " + binary(t, "good").Path + "\n"
+	if err := os.WriteFile(filepath.Join(dir, Prefix+"good"), []byte(script), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	if found := Scan(t.Context(), []string{dir}, nil); found[0].Err != nil || found[0].Version != "1.2.3" {
+		t.Errorf("got %+v, want a usable adapter", found[0])
+	}
+}
+
 func TestScannedBinaryStarts(t *testing.T) {
 	s, _, _ := spec(t, "good")
 	found := Scan(t.Context(), []string{filepath.Dir(s.Binary.Path)}, nil)
