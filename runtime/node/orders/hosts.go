@@ -159,7 +159,7 @@ func (o *Orders) destination(group, from, to string) (node string, err error) {
 		case to == from:
 			err = api.Conflict("node %s already owns group %s", to, group)
 		case g >= 0 && placement.Refusal(c.Nodes[i], c.Groups[g]) != "":
-			err = api.Conflict("node %s cannot own group %s: it %s", to, group, placement.Refusal(c.Nodes[i], c.Groups[g]))
+			err = api.Conflict("node %s cannot own group %s: %s", to, group, placement.Refusal(c.Nodes[i], c.Groups[g]))
 		}
 		node = to
 	})
