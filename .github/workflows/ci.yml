@@ -15,7 +15,7 @@ concurrency:
 jobs:
   ci:
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 90 # with a cold build cache
     # Steps run as root on Debian, whose packages provide the test servers. The tests need
     # privileges to create namespaces, and an init process to reap the processes they kill.
     container:

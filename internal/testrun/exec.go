@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 )
@@ -69,6 +70,7 @@ func runTestBinary(planFile string, command []string) error {
 	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
 	// Only the race detector needs cgo. Programs that tests build share make's compiled packages.
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
+	cmd.Env = slices.DeleteFunc(cmd.Env, func(v string) bool { return v == toolchainGC })
 	start := time.Now()
 	if err := cmd.Start(); err != nil {
 		return err

@@ -12,12 +12,16 @@ import (
 var slowest = []string{
 	"integration/netns", "integration/crash", "runtime/simulation", "plugins/queue", "integration", "plugins/ftp",
 	"integration/combinations", "runtime/ownership", "runtime/ledger", "runtime/exchange", "runtime/handler", "sdk/files",
+	"cmd/fairlead", "runtime/node", "runtime/web", "plugins/smb", "plugins/sftp", "runtime/membership",
 }
 
 // exclusive lists, by package, the tests that need the machine to themselves: they saturate it on
 // purpose, or check a bound in real time.
 var exclusive = map[string][]string{
-	"integration":       {"TestNoOwnershipIsLostUnderFullLoad", "TestProfileChangeUnderTraffic", "TestFrozenRuntimesPluginsExitBeforeTakeover"},
+	"integration": {
+		"TestNoOwnershipIsLostUnderFullLoad", "TestProfileChangeUnderTraffic",
+		"TestFrozenRuntimesPluginsExitBeforeTakeover", "TestReadmeFailoverExample",
+	},
 	"integration/many":  {"TestManyHostsCauseNoLeaseLoss"},
 	"integration/netns": {"TestSlowLinkDelaysWithoutCorruption"},
 }

@@ -12,6 +12,9 @@ import (
 	"slices"
 )
 
+// toolchainGC lets the compiler and linker trade memory for time. Tests do not inherit it.
+const toolchainGC = "GOGC=400"
+
 // job is one run of go test.
 type job struct {
 	name             string
@@ -65,7 +68,7 @@ func (r *runner) run(j job) error {
 		"--format=pkgname", "--format-icons=text", "--format-hide-empty-pkg", "--hide-summary=skipped", "--jsonfile=" + events, "--raw-command", "--",
 		goTool(), "test", "-json", "-vet=off", "-count=1", "-timeout=20m", wrapper, fmt.Sprint("-p=", width), "-parallel=4",
 	}
-	env := slices.Concat(os.Environ(), j.env)
+	env := slices.Concat(os.Environ(), j.env, []string{toolchainGC})
 	if j.race {
 		args = append(args, "-race")
 		// By default, every process built with -race sleeps for a second when it exits.

@@ -206,7 +206,7 @@ func TestChangesAffectTheirImporters(t *testing.T) {
 		"low/p_test.go":      "[low] [low]",
 		"low/testdata/x":     "[low] [low]",
 		"mid/removed.go":     "[] [top]",
-		"docs/page.md":       "[integration/manual] [integration/manual]",
+		"README.md":          "[integration/manual] [integration/manual]",
 		"go.mod":             "[] [integration/manual low top]",
 		"LICENSE":            "[] []",
 	} {

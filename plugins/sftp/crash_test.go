@@ -13,6 +13,9 @@ import (
 // No matter where an owner crashes, the next one produces exactly one complete file and
 // overwrites nothing.
 func TestCrashAnywhereEndsInOneWholeFile(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: opens hundreds of SSH connections")
+	}
 	for name, c := range map[string]struct {
 		properties []any
 		taken      bool // another file has the usual name

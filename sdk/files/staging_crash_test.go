@@ -159,6 +159,9 @@ func forEachCase(t *testing.T, test func(*testing.T, stagingCase)) {
 }
 
 func TestStagedSendSurvivesTwoCrashesAtAnyCall(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: tries every pair of crashes")
+	}
 	forEachCase(t, func(t *testing.T, c stagingCase) {
 		for _, eager := range []bool{true, false} {
 			for first, more := 0, true; more; first++ {
