@@ -12,12 +12,16 @@ import (
 // variablePattern matches a reference or a placeholder. Neither contains a value.
 const variablePattern = `\$\{(?:secret|env|file|command):[^}]*\}|\{\{[^}]*\}\}`
 
+// queryPattern extends to the last parameter on the line, because values such as OData filters
+// contain quotes and spaces. It ends at a space or at the closing quote of a JSON string.
+const queryPattern = `(?:.*&[^\s&=]+=)?(?:` + variablePattern + `|"[^\s,\]}]|[^\s"])+`
+
 var (
 	variable = regexp.MustCompile(variablePattern)
 	login    = regexp.MustCompile(`://[^/\s]*@`)
 	password = regexp.MustCompile(`://[^/\s:]*:[^/\s]+@`)
-	query    = regexp.MustCompile(`(://[^?\s]*\?)([^\s"']+)`)
-	webURL   = regexp.MustCompile(`(?i)(https?://(?:` + variablePattern + `|[^/?\s"'])*)((?:` + variablePattern + `|[^?\s"'])*)`)
+	query    = regexp.MustCompile(`(://[^?\s]*\?)(` + queryPattern + `)`)
+	webURL   = regexp.MustCompile(`(?i)(https?://(?:` + variablePattern + `|[^/?\s"'])*)((?:` + variablePattern + `|'*[^?\s"'])*)`)
 	segment  = regexp.MustCompile(variablePattern + `|[^/${]+`)
 	longRun  = regexp.MustCompile(`[A-Za-z0-9]{20,}`)
 
@@ -53,8 +57,9 @@ func InURL(text string) bool {
 	}
 	text = variable.ReplaceAllString(text, "")
 	for _, m := range query.FindAllStringSubmatch(text, -1) {
-		for pair := range strings.SplitSeq(m[2], "&") {
-			if name, value, _ := strings.Cut(pair, "="); value != "" && IsParameter(name) {
+		for pair := range strings.FieldsFuncSeq(m[2], func(r rune) bool { return r == '&' || r == '?' }) {
+			name, value, _ := strings.Cut(pair, "=")
+			if value, _, _ = strings.Cut(value, " "); strings.Trim(value, `"'`) != "" && IsParameter(unescape(name)) {
 				return true
 			}
 		}

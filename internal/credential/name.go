@@ -8,6 +8,7 @@ package credential
 import (
 	"bytes"
 	"slices"
+	"strings"
 )
 
 // Mask replaces a hidden value.
@@ -38,7 +39,17 @@ func IsName(name string) bool {
 }
 
 // IsParameter reports whether the name of a header or a query parameter suggests a credential.
+// Each level of a nested name counts, as in user[pass] or user.pass.
 func IsParameter(name string) bool {
+	for level := range strings.FieldsFuncSeq(name, func(r rune) bool { return r == '[' || r == ']' || r == '.' }) {
+		if level != name && !strings.EqualFold(level, "code") && isFlatParameter(level) { // country[code] is business data
+			return true
+		}
+	}
+	return isFlatParameter(name)
+}
+
+func isFlatParameter(name string) bool {
 	n := fold(make([]byte, 0, typicalName), name)
 	return containsAny(n, words) || containsAny(n, parameterWords) || slices.Contains(parameterNames, string(n)) ||
 		endsInAny(n, parameterSuffixes) && !endsInAny(n, publicKeys)

@@ -8,6 +8,8 @@ func TestPropertiesHideOnlyCredentials(t *testing.T) {
 		{"http.query", "token=a&order=7&API%5FKey=b&code=c&sig=%zz&pin=1&zip_code=9&flag", "token=***&order=7&API%5FKey=***&code=***&sig=***&pin=***&zip_code=9&flag"},
 		{"http.query", "next=%2Fa%3Ftoken%3Db&back=%2Fa%3Fpage%3D2", "next=***&back=%2Fa%3Fpage%3D2"},
 		{"http.query.next", "/a?token=b", "/a?token=***"},
+		{"http.query", "user[pass]=a&u%5Bpwd%5D[0]=b&user.pass=c&country[code]=DE", "user[pass]=***&u%5Bpwd%5D[0]=***&user.pass=***&country[code]=DE"},
+		{"http.query.user[pass]", "a", NotKept},
 		{"http.query.code", "a", NotKept},
 		{"http.query.pin", "a", NotKept},
 		{"http.header.x-functions-key", "a", NotKept},
