@@ -2,9 +2,14 @@ package send
 
 import (
 	"cmp"
+	"encoding/json"
+	"html"
 	"net/url"
 	"slices"
 	"strings"
+
+	"github.com/fairlead-io/fairlead/internal/credential"
+	"github.com/fairlead-io/fairlead/sdk"
 )
 
 const (
@@ -37,9 +42,67 @@ func secretsOf(p properties, b *builder) []string {
 			secrets = append(secrets, longWords(piece.literal)...)
 		}
 	}
-	for _, secret := range slices.Clone(secrets) {
-		decoded, _ := url.PathUnescape(secret) // "" if it is not percent-encoded
-		secrets = append(secrets, decoded, url.QueryEscape(secret))
+	return secrets
+}
+
+// secretsIn returns the credentials in a request, whatever their length. A value counts if its
+// header, its query parameter or the property that it came from is named like a credential.
+func (b *builder) secretsIn(r *request, m *sdk.Message) []string {
+	secrets := append(querySecrets(r.url.RawQuery), propertySecrets(b.target.rest, m)...)
+	for name, t := range b.headers {
+		secrets = append(secrets, propertySecrets(t, m)...)
+		if credential.IsParameter(name) {
+			secrets = append(secrets, credentialParts(r.header.Get(name))...)
+		}
+	}
+	return secrets
+}
+
+func querySecrets(query string) (secrets []string) {
+	for pair := range strings.SplitSeq(query, "&") {
+		name, value, _ := strings.Cut(pair, "=")
+		if name, _ = url.QueryUnescape(name); credential.IsParameter(name) {
+			secrets = append(secrets, value)
+		}
+	}
+	return secrets
+}
+
+func propertySecrets(t template, m *sdk.Message) (secrets []string) {
+	for _, piece := range t {
+		for _, name := range piece.placeholder.Properties() {
+			if value := m.Context[name]; credential.Names(nil).Property(name, value) != value {
+				secrets = slices.Concat(secrets, credentialParts(value), querySecrets(value))
+			}
+		}
+	}
+	return secrets
+}
+
+// credentialParts returns a value and the keys inside it, as in "Bearer KEY" or "a=KEY; b=KEY".
+func credentialParts(value string) []string {
+	parts := []string{strings.TrimSpace(value)}
+	for field := range strings.FieldsFuncSeq(value, func(r rune) bool { return r == ';' || r == ',' }) {
+		for _, separator := range []string{" ", "="} {
+			_, key, _ := strings.Cut(strings.TrimSpace(field), separator)
+			parts = append(parts, strings.Trim(key, `"= `))
+		}
+	}
+	return parts
+}
+
+// spellings returns the forms in which a server may echo the values, longest first.
+func spellings(values []string) (secrets []string) {
+	for _, value := range values {
+		asPath, _ := url.PathUnescape(value) // "" if the percent-encoding is invalid
+		asQuery, _ := url.QueryUnescape(value)
+		for _, s := range slices.Compact([]string{value, asPath, asQuery}) {
+			quoted, _ := json.Marshal(s) // cannot fail for a string
+			inJSON, inURL := string(quoted[1:len(quoted)-1]), url.QueryEscape(s)
+			secrets = append(secrets, slices.Compact([]string{
+				s, inURL, strings.ReplaceAll(inURL, "+", "%20"), inJSON, strings.ReplaceAll(inJSON, "/", `\/`), html.EscapeString(s),
+			})...)
+		}
 	}
 	secrets = slices.DeleteFunc(secrets, func(s string) bool { return s == "" })
 	slices.SortFunc(secrets, func(a, b string) int { return cmp.Compare(len(b), len(a)) }) // one may contain another
@@ -59,19 +122,18 @@ func longWords(text string) (words []string) {
 	return words
 }
 
-func (s *sink) redact(text string) string {
-	if token := s.props.LatestToken(); token != "" {
-		text = strings.ReplaceAll(text, token, "***")
+// redact hides the port's secrets and those that were sent with one request.
+func (s *sink) redact(text string, sent []string) string {
+	var pairs []string
+	for _, secret := range spellings(slices.Concat(s.secrets, sent, []string{s.props.LatestToken()})) {
+		pairs = append(pairs, secret, credential.Mask)
 	}
-	for _, secret := range s.secrets {
-		text = strings.ReplaceAll(text, secret, "***")
-	}
-	return text
+	return strings.NewReplacer(pairs...).Replace(text) // one pass, because a secret may match the mask
 }
 
 // excerpt returns the start of a server's text as one line without secrets.
-func (s *sink) excerpt(text string) string {
-	text = strings.Join(strings.Fields(s.redact(text)), " ")
+func (s *sink) excerpt(text string, sent []string) string {
+	text = strings.Join(strings.Fields(s.redact(text, sent)), " ")
 	if len(text) > excerptBytes {
 		text = text[:excerptBytes] + "..."
 	}
@@ -89,6 +151,6 @@ func (e *redactedError) Unwrap() error { return e.err }
 
 // describe names the server in an error and removes secrets, which net/http may quote from a
 // malformed response.
-func (s *sink) describe(err error) error {
-	return &redactedError{s.builder.target.origin() + ": " + s.redact(err.Error()), err}
+func (s *sink) describe(err error, sent ...string) error {
+	return &redactedError{s.builder.target.origin() + ": " + s.redact(err.Error(), sent), err}
 }

@@ -27,6 +27,8 @@ type request struct {
 	body   *sdk.MessagePart // nil if the method has no body
 	// limit is the number of bytes to read of the response's body.
 	limit int64
+	// secrets are the credentials in url and header.
+	secrets []string
 }
 
 // open returns the request for one round trip, which closes its body.
@@ -140,7 +142,7 @@ func (b *builder) build(m *sdk.Message, now time.Time) (*request, error) {
 		return nil, fmt.Errorf("url: %w", err)
 	}
 	r := &request{method: b.method, url: u, header: http.Header{"User-Agent": {"Fairlead"}}, limit: inspectBytes}
-	if m.WantsResponse() {
+	if m.WantsResponse() || b.soap != "" { // a fault can follow a long SOAP header
 		r.limit = sdk.MaxResponseBytes
 	}
 	if b.method != http.MethodGet && b.method != http.MethodDelete {
@@ -166,6 +168,7 @@ func (b *builder) build(m *sdk.Message, now time.Time) (*request, error) {
 	if b.soap != "" {
 		err = b.addSOAPHeaders(r.header, m, now)
 	}
+	r.secrets = b.secretsIn(r, m)
 	return r, err
 }
 

@@ -21,7 +21,7 @@ import (
 
 const (
 	maxRedirects = 5
-	// inspectBytes is how much of a response is searched for an explanation or a SOAP fault.
+	// inspectBytes is how much of a response is searched for an explanation.
 	inspectBytes = 64 << 10
 
 	statusProperty = "http.status"
@@ -76,7 +76,7 @@ func (s *sink) Send(ctx context.Context, m *sdk.Message) error {
 	}
 	resp, err := s.follow(ctx, r)
 	if err != nil {
-		return s.describe(err)
+		return s.describe(err, r.secrets...)
 	}
 	var f *fault
 	if s.props.SOAP != "" {
@@ -85,10 +85,10 @@ func (s *sink) Send(ctx context.Context, m *sdk.Message) error {
 		resp.notSOAP = !valid
 	}
 	if m.WantsResponse() {
-		m.Respond(s.responseOf(resp))
+		m.Respond(s.responseOf(r, resp))
 	}
 	if o := s.classify(m, resp, f); o != delivered {
-		return s.failure(o, resp, f)
+		return s.failure(o, r, resp, f)
 	}
 	return nil
 }
@@ -188,9 +188,9 @@ var privateHeaders = []string{
 	"Connection", "Keep-Alive",
 }
 
-func (s *sink) responseOf(resp *response) sdk.Response {
+func (s *sink) responseOf(r *request, resp *response) sdk.Response {
 	if resp.incomplete != "" {
-		return sdk.Response{Lost: fmt.Sprintf("%s returned %d, but %s", s.builder.target.origin(), resp.status, s.redact(resp.incomplete))}
+		return sdk.Response{Lost: fmt.Sprintf("%s returned %d, but %s", s.builder.target.origin(), resp.status, s.redact(resp.incomplete, r.secrets))}
 	}
 	properties := map[string]string{statusProperty: strconv.Itoa(resp.status)}
 	for name, values := range resp.header {

@@ -121,8 +121,8 @@ func (f *fault) blamesSender() bool {
 	return slices.Contains([]string{"Client", "Sender", "VersionMismatch", "MustUnderstand", "DataEncodingUnknown", "ActionNotSupported"}, class)
 }
 
-// parseSOAP returns the fault in a response, or nil. valid reports whether the response is an
-// envelope, or the empty response of a one-way operation. The body may be truncated.
+// parseSOAP returns the fault in a response, or nil. valid reports whether the response has a
+// readable Body, or is the empty response of a one-way operation. The body may be truncated.
 func parseSOAP(resp *response) (f *fault, valid bool) {
 	if len(bytes.TrimSpace(resp.body)) == 0 {
 		return nil, resp.incomplete == ""
@@ -135,24 +135,24 @@ func parseSOAP(resp *response) (f *fault, valid bool) {
 		}
 		r = unzipped
 	}
-	r = io.LimitReader(r, inspectBytes)
-	cutOff := resp.incomplete != "" && len(resp.body) < inspectBytes
+	r = io.LimitReader(r, sdk.MaxResponseBytes)
 	media, params, _ := mime.ParseMediaType(resp.header.Get("Content-Type"))
 	if media != "multipart/related" {
-		return parseEnvelope(r, cutOff)
+		return parseEnvelope(r, params["charset"])
 	}
 	for parts := multipart.NewReader(r, params["boundary"]); !valid; { // the root need not be first
 		part, err := parts.NextPart()
 		if err != nil {
 			break
 		}
-		f, valid = parseEnvelope(part, cutOff)
+		_, partParams, _ := mime.ParseMediaType(part.Header.Get("Content-Type"))
+		f, valid = parseEnvelope(part, partParams["charset"])
 	}
 	return f, valid
 }
 
-func parseEnvelope(r io.Reader, cutOff bool) (f *fault, valid bool) {
-	d := newXMLDecoder(r)
+func parseEnvelope(r io.Reader, charset string) (f *fault, valid bool) {
+	d := newXMLDecoder(r, charset)
 	if !isSOAPElement(nextElement(d), "Envelope") {
 		return nil, false
 	}
@@ -161,21 +161,44 @@ func parseEnvelope(r io.Reader, cutOff bool) (f *fault, valid bool) {
 		start = nextElement(d)
 	}
 	if !isSOAPElement(start, "Body") {
-		return nil, !cutOff // the header may be longer than inspectBytes
+		return nil, false
 	}
-	if start = nextElement(d); !isSOAPElement(start, "Fault") {
-		return nil, !cutOff || start.Name.Local != ""
+	return parseBody(d)
+}
+
+// parseBody checks every child of Body, because SOAP 1.1 allows other entries before a fault.
+func parseBody(d *xml.Decoder) (f *fault, valid bool) {
+	for hasResult := false; ; {
+		offset := d.InputOffset()
+		token, err := d.Token()
+		if err != nil {
+			return nil, hasResult && d.InputOffset() == offset // a partial tag may be a fault
+		}
+		switch t := token.(type) {
+		case xml.EndElement:
+			return nil, true
+		case xml.StartElement:
+			if isSOAPElement(t, "Fault") {
+				f = new(fault)
+				_ = d.DecodeElement(f, &t) // the code comes first, so a damaged detail does not matter
+				return f, true
+			}
+			if hasResult = true; d.Skip() != nil {
+				return nil, true // a result can exceed the size limit
+			}
+		}
 	}
-	f = new(fault)
-	_ = d.DecodeElement(f, &start) // the code comes first, so a damaged detail does not matter
-	return f, true
 }
 
 func isSOAPElement(e xml.StartElement, name string) bool {
 	return e.Name.Local == name && (e.Name.Space == envelope11 || e.Name.Space == envelope12)
 }
 
-func newXMLDecoder(r io.Reader) *xml.Decoder {
+var xmlDeclaration = regexp.MustCompile(`^\s*<\?xml\s[^>]*>`)
+
+// newXMLDecoder uses charset unless the document declares an encoding. It replaces invalid bytes,
+// so that mislabeled text cannot hide the elements after it.
+func newXMLDecoder(r io.Reader, charset string) *xml.Decoder {
 	buffered := bufio.NewReader(r)
 	var withoutBOM transform.Transformer = transform.Nop
 	switch start, _ := buffered.Peek(2); string(start) {
@@ -184,14 +207,20 @@ func newXMLDecoder(r io.Reader) *xml.Decoder {
 	case "\x00<":
 		withoutBOM = unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM).NewDecoder()
 	}
-	d := xml.NewDecoder(transform.NewReader(buffered, unicode.BOMOverride(withoutBOM)))
-	d.CharsetReader = func(label string, r io.Reader) (io.Reader, error) {
-		if e, err := htmlindex.Get(label); err == nil && !strings.HasPrefix(strings.ToLower(label), "utf-16") {
-			return e.NewDecoder().Reader(r), nil
-		}
-		return r, nil // UTF-16 is already decoded
+	text := bufio.NewReader(transform.NewReader(buffered, unicode.BOMOverride(withoutBOM)))
+	start, _ := text.Peek(text.Size())
+	declaration := xmlDeclaration.Find(start)
+	if found := xmlEncoding.FindSubmatch(bytes.TrimSpace(declaration)); found != nil {
+		charset = string(found[1])
 	}
-	return d
+	_, _ = text.Discard(len(declaration)) // encoding/xml rejects version 1.1
+	encoding := unicode.UTF8
+	if e, err := htmlindex.Get(charset); err == nil {
+		if name, _ := htmlindex.Name(e); !strings.HasPrefix(name, "utf-16") { // UTF-16 is already decoded
+			encoding = e
+		}
+	}
+	return xml.NewDecoder(encoding.NewDecoder().Reader(text))
 }
 
 // nextElement returns the next child element, or the zero value if there is none.

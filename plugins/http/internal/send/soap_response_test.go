@@ -8,6 +8,32 @@ import (
 	"testing"
 )
 
+func TestSOAPDeliveryNeedsABodyWithoutAFault(t *testing.T) {
+	server := serve(t, func(w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		w.Header().Set("Content-Type", "text/xml; charset="+r.URL.Path[1:])
+		w.Write(body)
+	})
+	ok, refused := envelope(envelope11, "<Accepted/>"), fault11("s:Client")
+	for name, c := range map[string]struct{ charset, from, to string }{
+		"Latin-1":      {"iso-8859-1", "<s:Fault/>", "<\xe9>\xe9</\xe9>"},
+		"mislabeled":   {"utf-8", "<s:Fault/>", "<a>\xe9</a>"},
+		"long header":  {"utf-8", "<s:Fault/>", strings.Repeat("x", 70000)},
+		"XML 1.1":      {"utf-8", "", `<?xml version="1.1"?>`},
+		"second entry": {"utf-8", "<s:Body>", "<s:Body><a/>"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newSink(t, server.URL+"/"+c.charset, "soap", "1.1")
+			expect(t, s, message(strings.Replace(ok, c.from, c.to, 1)), delivered)
+			expect(t, s, message(strings.Replace(refused, c.from, c.to, 1)), permanent)
+		})
+	}
+	head, _, _ := strings.Cut(ok, "<s:Body>")
+	for _, end := range []string{"", "</s:Envelope>", "<s:Bo", "<s:Body>", "<s:Body><s:Fau", "<s:Body><a/><s:Fau"} {
+		expect(t, newSink(t, server.URL+"/utf-8", "soap", "1.1"), message(head+end), inDoubt)
+	}
+}
+
 func TestSOAPDeliveryNeedsAnEnvelope(t *testing.T) {
 	ok := envelope(envelope11, "<Accepted/>")
 	var zipped strings.Builder

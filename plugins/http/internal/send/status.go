@@ -105,16 +105,16 @@ func (s *sink) defaultOutcome(m *sdk.Message, status int) outcome {
 }
 
 // failure returns the error for a response that is not a delivery.
-func (s *sink) failure(o outcome, resp *response, f *fault) error {
+func (s *sink) failure(o outcome, r *request, resp *response, f *fault) error {
 	text := strings.TrimSpace(fmt.Sprintf("%s returned %d %s", s.builder.target.origin(), resp.status, http.StatusText(resp.status)))
 	detail := string(resp.body[:min(len(resp.body), inspectBytes)])
 	if f != nil {
 		detail = f.String()
 	}
-	if detail = s.excerpt(detail); detail != "" {
+	if detail = s.excerpt(detail, r.secrets); detail != "" {
 		text += fmt.Sprintf(": %q", detail)
 	}
-	err := errors.New(text + s.remedy(resp))
+	err := errors.New(text + s.remedy(r, resp))
 	switch {
 	case o == retry:
 		return sdk.Busy(err)
@@ -128,7 +128,7 @@ func (s *sink) failure(o outcome, resp *response, f *fault) error {
 	return fmt.Errorf("%w; the server may have processed the message", err)
 }
 
-func (s *sink) remedy(resp *response) string {
+func (s *sink) remedy(r *request, resp *response) string {
 	switch {
 	case resp.status == http.StatusUnauthorized && s.props.Auth == authNone:
 		return "; set auth and the credentials"
@@ -140,7 +140,7 @@ func (s *sink) remedy(resp *response) string {
 		return "; the response is not a complete SOAP envelope, so check url and that the service is running"
 	case resp.status/100 == 3:
 		if to, err := s.builder.target.base().Parse(resp.header.Get("Location")); err == nil {
-			return fmt.Sprintf("; the redirect to a page on %q was not followed, so check url and the credentials", s.excerpt(to.Scheme+"://"+to.Host))
+			return fmt.Sprintf("; the redirect to a page on %q was not followed, so check url and the credentials", s.excerpt(to.Scheme+"://"+to.Host, r.secrets))
 		}
 	}
 	return ""
