@@ -30,7 +30,7 @@ type settings struct {
 	Size           int               `json:"size" jsonschema:"minimum=1,default=1" jsonschema_description:"For CSV and lines: maximum number of records in each part."`
 	RepeatHeader   bool              `json:"repeat_header" jsonschema:"default=true" jsonschema_description:"For CSV: whether each part starts with the header. If false, the header is not forwarded."`
 	OnEmpty        string            `json:"on_empty" jsonschema:"enum=fail,enum=drop,default=fail" jsonschema_description:"Whether a message without records fails, or is dropped with a reason in its history."`
-	IgnoreElements []string          `json:"ignore_elements,omitempty" jsonschema_description:"For XML: elements that a document without records may have at the last level of path, such as Header. Any other element there fails such a document, regardless of on_empty."`
+	IgnoreElements []string          `json:"ignore_elements,omitempty" jsonschema_description:"For XML: elements outside path that are not records, such as Header. An unlisted element that may be a missed record fails the message, regardless of on_empty."`
 	csvSettings
 	archiveSettings
 }

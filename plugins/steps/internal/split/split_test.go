@@ -80,7 +80,7 @@ func TestXML(t *testing.T) {
 			parts: []string{`<p:a xmlns="d" xmlns:q="a&amp;&quot;" xmlns:p="new"/>`, `<b xmlns:p="new" xmlns="" xmlns:q="own"/>`, `<c xmlns:p="old" xmlns:q="a&amp;&quot;"/>`}},
 		"any namespace": {with: with{"path": "/All/List/O"}, input: mixed, parts: []string{"<O" + e + ">1</O>", "<e:O" + e + ">2</e:O>", "<O" + e + ">3</O>"}},
 		"prefix":        {with: with{"path": "/x:All/*/x:*", "namespaces": with{"x": "urn:e"}}, input: mixed, parts: []string{"<e:O" + e + ">2</e:O>"}},
-		"BizTalk": {with: with{"path": `/*[local-name()='All' and namespace-uri()='urn:e']/*[local-name() = "List"]/*[local-name()='O'][namespace-uri()='']`},
+		"BizTalk": {with: with{"path": `/*[local-name()='All' and namespace-uri()='urn:e']/*[local-name() = "List"]/*[local-name()='O'][namespace-uri()='']`, "ignore_elements": []string{"O"}},
 			input: mixed, parts: []string{"<O" + e + ">1</O>", "<O" + e + ">3</O>"}},
 		"UTF-16":          {input: utf16LE(`<?xml version="1.0" encoding="UTF-16"?><r><a>€</a></r>`), parts: []string{"<a>€</a>"}},
 		"windows-1252":    {input: "<?xml version='1.0' encoding='windows-1252'?><r><a>\x80</a></r>", parts: []string{"<a>€</a>"}},

@@ -30,6 +30,14 @@ type xmlSplitter struct {
 	hasText    bool
 	ignored    []xmlscan.NameTest
 	inherited  []xmlscan.Binding
+	// similar is like matched, but disregards the namespaces of named levels.
+	similar int
+	// ignoredDepth is the level of the open ignored element, or 0.
+	ignoredDepth int
+	// misplaced reports the first element outside path that is named like a record.
+	misplaced error
+	// wrongNamespace reports the first element that path misses only because of a namespace.
+	wrongNamespace error
 }
 
 func (p *step) splitXML(in *sdk.StepInput, w *parts) error {
@@ -48,7 +56,7 @@ func (p *step) splitXML(in *sdk.StepInput, w *parts) error {
 	case !errors.Is(err, io.EOF):
 		return err
 	case w.count > 0:
-		return nil
+		return x.wrongNamespace
 	}
 	reason := fmt.Sprintf("the document has no %s element at level %d", x.path[x.deepest], x.deepest+1)
 	if x.hasText {
@@ -63,6 +71,9 @@ func (p *step) splitXML(in *sdk.StepInput, w *parts) error {
 	if x.deepest < len(x.path)-1 || x.hasText {
 		return errors.New(reason + "; check path")
 	}
+	if x.misplaced != nil {
+		return x.misplaced
+	}
 	return noRecords(reason)
 }
 
@@ -73,9 +84,15 @@ func (x *xmlSplitter) handle(t *xmlscan.Token) error {
 	} else if x.w.count == 0 && x.matched == len(x.path)-1 {
 		x.noteUnmatched(t)
 	}
+	if !inPart && t.Kind == xmlscan.Start && x.ignoredDepth == 0 {
+		x.noteMissedRecord(t.Name)
+	}
 	switch {
 	case t.Kind == xmlscan.End:
-		x.matched = min(x.matched, x.Depth())
+		x.matched, x.similar = min(x.matched, x.Depth()), min(x.similar, x.Depth())
+		if x.Depth() < x.ignoredDepth {
+			x.ignoredDepth = 0
+		}
 	case inPart || t.Kind != xmlscan.Start || x.Depth() != x.matched+1:
 	case x.path[x.matched].Matches(t.Name):
 		if x.matched++; x.matched > x.deepest {
@@ -98,9 +115,33 @@ func (x *xmlSplitter) noteUnmatched(t *xmlscan.Token) {
 	case t.Kind == xmlscan.Text && x.Depth() == x.matched:
 		x.hasText = x.hasText || !isBlank(t.AppendText(nil))
 	case t.Kind != xmlscan.Start || x.Depth() != x.matched+1 || x.unexpected != "":
-	case !slices.ContainsFunc(x.ignored, func(test xmlscan.NameTest) bool { return test.Matches(t.Name) }):
+	case !x.isIgnored(t.Name):
 		x.unexpected = t.Name.MessageType()
 	}
+}
+
+// noteMissedRecord checks whether an element outside the parts looks like a record.
+func (x *xmlSplitter) noteMissedRecord(name xmlscan.Name) {
+	const remedy = "check path, or add the element to ignore_elements if it is not a record"
+	depth := x.Depth()
+	if depth == x.similar+1 && depth <= len(x.path) && (x.path[depth-1].Matches(name) || x.path[depth-1].HasLocalName(name)) {
+		x.similar++
+	}
+	switch {
+	case depth == x.matched+1 && x.path[x.matched].Matches(name):
+	case x.isIgnored(name):
+		x.ignoredDepth = depth
+	case x.similar == len(x.path) && x.wrongNamespace == nil:
+		x.wrongNamespace = sdk.At(x.Position(), fmt.Errorf("element %s would be discarded because of a namespace mismatch: path expects %s at level %d; %s",
+			name.MessageType(), x.path[x.matched], x.matched+1, remedy))
+		x.misplaced = x.wrongNamespace
+	case x.misplaced == nil && x.path[len(x.path)-1].HasLocalName(name):
+		x.misplaced = sdk.At(x.Position(), fmt.Errorf("path selects nothing, but the document has %s at level %d; %s", name.MessageType(), depth, remedy))
+	}
+}
+
+func (x *xmlSplitter) isIgnored(name xmlscan.Name) bool {
+	return slices.ContainsFunc(x.ignored, func(test xmlscan.NameTest) bool { return test.Matches(name) })
 }
 
 var attributeEscaper = strings.NewReplacer("&", "&amp;", "<", "&lt;", `"`, "&quot;", "\t", "&#9;", "\n", "&#10;", "\r", "&#13;")

@@ -18,6 +18,13 @@ func TestXMLWithUnmatchedRecordsIsNotEmpty(t *testing.T) {
 		"white space":       {with: drop("/r/a"), input: "<r>\n <!-- none -->\n</r>", parts: dropped},
 		"header only": {with: drop("/r/a", "h"), input: "<r><h>x<count>0</count></h></r>",
 			parts: []string{dropped[0] + ", but has h there"}},
+		"mixed namespaces":  {with: drop("/r/n:a"), input: `<r><a xmlns="urn:n"/><a/></r>`, err: "namespace mismatch"},
+		"mixed parents":     {with: drop("/r/n:l/a"), input: `<r><l><a/></l><l xmlns="urn:n"><a/></l></r>`, err: "urn:n#l at level 2"},
+		"wrong level":       {with: drop("/r/l/a"), input: "<r><l/><a/></r>", err: "has a at level 2"},
+		"other parent":      {with: drop("/r/l/a", "h"), input: "<r><h/><m><a/></m><l/></r>", err: "has a at level 3"},
+		"header and record": {with: drop("/r/a"), input: "<r><h><a>0</a></h><a/><t/></r>", parts: []string{"<a/>"}},
+		"outer headers": {with: drop("/r/l/a", "h"), input: "<r><h><a/></h><l/><t/></r>",
+			parts: []string{"DROPPED the document has no a element at level 3"}},
 		"not a name": {with: drop("/r/a", "h/i"), err: "not an element name"},
 	})
 }

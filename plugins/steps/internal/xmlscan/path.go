@@ -22,6 +22,9 @@ func (t NameTest) Matches(n Name) bool {
 	return (t.local == "" || t.local == string(n.Local)) && (!t.hasSpace || t.space == n.Space)
 }
 
+// HasLocalName reports whether the test names the element, regardless of namespace. A wildcard does not.
+func (t NameTest) HasLocalName(n Name) bool { return t.local == string(n.Local) }
+
 // String returns the test in the form of a message type.
 func (t NameTest) String() string {
 	name := t.local
