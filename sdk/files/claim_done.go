@@ -28,6 +28,8 @@ type doneGroup struct {
 	done        listed
 	provisional []listed
 	unclaimed   []listed
+	// others identifies the released files that this location does not select; see [handoverLocation].
+	others []string
 }
 
 // tag identifies the version of the done file.
@@ -44,7 +46,7 @@ func (g *doneGroup) releases(l listed) bool {
 		}
 	}
 	// Writers can set any time, so times are compared only after an unfinished claim.
-	return len(g.provisional) == 0 || !l.modified.After(g.done.modified)
+	return g.covers(l) && (len(g.provisional) == 0 || !l.modified.After(g.done.modified))
 }
 
 // groupByDoneFile assigns the selected files of a directory to their groups, and omits those that
@@ -81,29 +83,90 @@ func (s *source) doneGroups(ctx context.Context, dir string, entries []fs.FileIn
 	for i, e := range entries {
 		names[i] = e.Name()
 	}
-	index, dataFiles := s.filter.done.among(names), map[string][]string{}
+	index := s.filter.done.among(names)
+	wanted, mine := map[string]bool{}, map[string]bool{}
 	for _, l := range selected {
+		mine[l.at] = true
 		if done, ok := index.by(path.Base(l.name)); ok {
-			dataFiles[done] = append(dataFiles[done], l.name)
+			wanted[done] = true
 		}
 	}
-	entries = slices.DeleteFunc(entries, func(e fs.FileInfo) bool { return dataFiles[e.Name()] == nil })
+	var doneNames []string
+	sharing := map[string][]string{}
+	for _, base := range names {
+		made, handover := parseHandover(base)
+		if wanted[base] || handover && made.process == s.filter.done.tag() {
+			doneNames = append(doneNames, base)
+		}
+		for _, done := range index.usedBy(base) {
+			sharing[done] = append(sharing[done], base)
+		}
+	}
+	for _, done := range doneNames {
+		wanted[done] = true
+		for _, base := range sharing[done] {
+			wanted[base] = !mine[path.Join(dir, base)]
+		}
+	}
+	known, err := s.statEntries(ctx, dir, slices.DeleteFunc(entries, func(e fs.FileInfo) bool { return !wanted[e.Name()] }))
+	if err != nil {
+		return nil, err
+	}
+	for _, l := range selected {
+		known[path.Base(l.at)] = l
+	}
+	groups := map[string]*doneGroup{}
+	for _, base := range doneNames {
+		done, ok := known[base]
+		if !ok {
+			continue
+		}
+		_, handover := parseHandover(base)
+		g := &doneGroup{done: done}
+		covered := g.covered(sharing[base], known)
+		if handover && len(covered) == 0 {
+			s.removeHandover(ctx, done.name)
+		}
+		g.addOthers(covered, mine)
+		for _, l := range covered {
+			if !handover || groups[l.name] == nil {
+				groups[l.name] = g
+			}
+		}
+	}
+	return groups, nil
+}
+
+// covered returns the named files that still exist and that the done file applies to.
+func (g *doneGroup) covered(names []string, known map[string]listed) (covered []listed) {
+	for _, base := range names {
+		if l, ok := known[base]; ok && g.covers(l) {
+			covered = append(covered, l)
+		}
+	}
+	return covered
+}
+
+// statEntries returns the entries that still exist, by their names in the listing.
+func (s *source) statEntries(ctx context.Context, dir string, entries []fs.FileInfo) (map[string]listed, error) {
 	infos, err := statListed(ctx, s.server, s.join(dir), slices.Clone(entries))
 	if err != nil {
 		return nil, err
 	}
-	groups := map[string]*doneGroup{}
+	known := map[string]listed{}
 	for i, info := range infos {
 		if info == nil {
 			continue
 		}
 		base := entries[i].Name()
-		g := &doneGroup{done: listed{name: path.Join(dir, base), size: info.Size(), modified: info.ModTime(), coarse: isCoarse(info)}}
-		for _, name := range dataFiles[base] {
-			groups[name] = g
+		at := path.Join(dir, base)
+		l := listed{name: at, at: at, size: info.Size(), modified: info.ModTime(), coarse: isCoarse(info)}
+		if made, ok := parseClaim(base); ok && made.location != handoverLocation {
+			l.name = path.Join(dir, made.name)
 		}
+		known[base] = l
 	}
-	return groups, nil
+	return known, nil
 }
 
 // claimGroup claims l and the other files of its group, and deletes their done file.
@@ -135,7 +198,7 @@ func (s *source) claimGroup(ctx context.Context, l listed) error {
 			return err
 		}
 	}
-	if err := s.consumeDoneFile(ctx, g.done, claimed); err != nil {
+	if err := s.consumeDoneFile(ctx, g, claimed); err != nil {
 		return err
 	}
 	for _, member := range claimed {
@@ -187,7 +250,8 @@ func (s *source) claimProvisionally(ctx context.Context, l listed, doneTag strin
 }
 
 // consumeDoneFile deletes the done file of claimed files, unless the next upload has rewritten it.
-func (s *source) consumeDoneFile(ctx context.Context, done listed, claimed []listed) error {
+func (s *source) consumeDoneFile(ctx context.Context, g *doneGroup, claimed []listed) error {
+	done := g.done
 	info, err := s.server.Stat(ctx, s.join(done.name))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -204,7 +268,7 @@ func (s *source) consumeDoneFile(ctx context.Context, done listed, claimed []lis
 			}
 		}
 	}
-	switch err := removeIfThere(ctx, s.server, s.join(done.name)); {
+	switch err := s.retireDoneFile(ctx, g); {
 	case isRefusal(err) && !sdk.IsBusy(err): // after_delivery: move works without permission to delete
 		s.warnDoneFileLeft(done.name, err)
 	case err != nil:

@@ -70,12 +70,18 @@ type doneIndex struct {
 	// omitting those that already match a file exactly. It is nil unless ignore_case is set.
 	names  map[string]bool
 	folded map[string]string
+	// handovers lists the handovers by the lowercase name of their done file.
+	handovers map[string][]string
 }
 
 func (d *doneFiles) among(names []string) doneIndex {
-	r := doneIndex{done: d, names: make(map[string]bool, len(names))}
+	r := doneIndex{done: d, names: make(map[string]bool, len(names)), handovers: map[string][]string{}}
 	for _, base := range names {
 		r.names[base] = true
+		if made, ok := parseHandover(base); ok {
+			done := strings.ToLower(made.name)
+			r.handovers[done] = append(r.handovers[done], base)
+		}
 	}
 	if !d.ignoreCase {
 		return r
@@ -102,6 +108,21 @@ func (r doneIndex) by(base string) (string, bool) {
 	}
 	other, ok := r.folded[strings.ToLower(exact)]
 	return other, ok
+}
+
+// usedBy returns the done file and handovers that may apply to a directory entry.
+func (r doneIndex) usedBy(base string) (names []string) {
+	made, claimed := parseClaim(base)
+	if claimed {
+		base = made.name
+	}
+	if made.final || r.done.is(base) {
+		return nil
+	}
+	if done, ok := r.by(base); ok {
+		names = append(names, done)
+	}
+	return append(names, r.handovers[strings.ToLower(r.done.of(base))]...)
 }
 
 // remember records the spelling of a directory's done files so that they can be deleted after

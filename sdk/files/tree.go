@@ -43,7 +43,11 @@ func (f *Filter) Sift(dir string, names []string, claims *Claims) []Name {
 		}
 		// A claimed file had its done file when it was claimed.
 		if n.Rejected == "" && f.done != nil && original == base {
-			if _, ok := released.by(base); !ok {
+			_, ok := released.by(base)
+			if !ok && claims != nil && claims.consumesDone {
+				ok = len(released.usedBy(base)) > 0 // the source checks the file's version
+			}
+			if !ok {
 				n.Rejected = f.done.missing(base)
 			}
 		}

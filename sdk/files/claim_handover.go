@@ -1,0 +1,95 @@
+package files
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+// A done file may also release files that this location does not select. It is then renamed to a
+// handover instead of being deleted:
+//
+//	fairlead-claim-done-0-VERSIONS-NAME.claim
+//
+// A handover is the done file of only those file versions, so it cannot release a later upload.
+// Released versions ignore it as another location's claim.
+const (
+	handoverLocation  = "done"
+	handoverSeparator = "x"
+)
+
+func parseHandover(base string) (claim, bool) {
+	made, ok := parseClaim(base)
+	return made, ok && made.location == handoverLocation
+}
+
+func handoverTag(l listed) string {
+	return versionOf(versionText(path.Base(l.name), l.size, l.modified))
+}
+
+// tag identifies the done_file setting in a handover. A location with another setting cannot tell
+// which files still need it.
+func (d *doneFiles) tag() string { return versionOf(strings.ToLower(d.text)) }
+
+// covers reports whether the done file applies to this version of a file.
+func (g *doneGroup) covers(l listed) bool {
+	made, ok := parseHandover(path.Base(g.done.name))
+	return !ok || strings.Contains(made.version, handoverTag(l))
+}
+
+// addOthers records the files that the group releases for other locations. sharing has all files
+// that use the done file, and selected has the current paths of this location's files.
+func (g *doneGroup) addOthers(sharing []listed, selected map[string]bool) {
+	all := doneGroup{done: g.done}
+	all.provisional = slices.DeleteFunc(slices.Clone(sharing), func(l listed) bool { return l.at == l.name })
+	for _, l := range sharing {
+		if l.at == l.name && !selected[l.at] && all.releases(l) {
+			g.others = append(g.others, handoverTag(l))
+		}
+	}
+	slices.Sort(g.others)
+}
+
+// retireDoneFile renames the done file to a handover if other files need it, or else deletes it.
+func (s *source) retireDoneFile(ctx context.Context, g *doneGroup) error {
+	from := s.join(g.done.name)
+	if len(g.others) == 0 {
+		return removeIfThere(ctx, s.server, from)
+	}
+	dir, base := path.Split(g.done.name)
+	if made, ok := parseHandover(base); ok {
+		base = made.name
+	}
+	base = claim{location: handoverLocation, version: strings.Join(g.others, handoverSeparator), process: s.filter.done.tag(), name: base}.String()
+	err := sdk.Permanent(errors.New("its new name is too long"))
+	if len(base) <= nameMax {
+		if err = isFree(ctx, s.server, s.join(dir+base)); err == nil {
+			err = renameAside(ctx, s.server, from, s.join(dir+base))
+		}
+	}
+	switch {
+	case err == nil, sdk.IsBusy(err):
+		return err
+	case errors.Is(err, fs.ErrExist), errors.Is(err, fs.ErrNotExist):
+	case sdk.IsPermanent(err), isRefusal(err):
+		s.env.Log.Warn("cannot keep a done file for other receive locations; create it again if they need it", "done_file", Text(g.done.name), "error", err)
+	default:
+		return err
+	}
+	return removeIfThere(ctx, s.server, from)
+}
+
+// removeHandover deletes a handover whose files are gone. The next poll retries a failure.
+func (s *source) removeHandover(ctx context.Context, name string) {
+	if s.truncation != nil || sdk.CheckLease(ctx) != nil {
+		return
+	}
+	if err := removeIfThere(ctx, s.server, s.join(name)); err != nil {
+		s.env.Log.Debug("cannot delete an unused done file", "done_file", Text(name), "error", err)
+	}
+}

@@ -1,0 +1,57 @@
+package files_test
+
+import (
+	"testing"
+
+	"github.com/fairlead-io/fairlead/sdk"
+	"github.com/fairlead-io/fairlead/sdk/files"
+)
+
+// location returns a new owner of the location that reads one extension.
+func (d doneFolder) location(extension string) sdk.PolledSource {
+	d.t.Helper()
+	l := files.Location{Protocol: "file", Directory: ".", Taking: files.Taking{Claim: true, AfterDelivery: files.AfterDelete}}
+	l.Selection = files.Selection{Pattern: "*." + extension, DoneFile: "{{stem}}.ok", Sort: files.SortModified}
+	e := env(d.t)
+	e.Endpoint, e.Epoch = extension, 1
+	src, err := files.NewSource(l, folder{d.dir}, e)
+	if err != nil {
+		d.t.Fatal(err)
+	}
+	return src
+}
+
+func (d doneFolder) deliver(src sdk.PolledSource) {
+	d.t.Helper()
+	item := d.list(src, 1)[0]
+	d.open(src, item)
+	if err := src.Settle(d.t.Context(), item); err != nil {
+		d.t.Fatal(err)
+	}
+}
+
+func TestDoneFileSharedByLocations(t *testing.T) {
+	d := doneFolder{newDisk(t), t}
+	d.upload(1, "a.csv", "a.pdf", "a.xml", "a.ok")
+	xml, pdf := d.location("xml"), d.location("pdf")
+	d.open(xml, d.list(xml, 1)[0])
+	d.deliver(pdf)
+	d.upload(1, "a.pdf", "a.xml") // same size and time, but no done file
+	d.list(pdf, 0)
+	d.deliver(xml)
+	d.drain(d.location("csv"), 1, "a.pdf", "a.xml")
+}
+
+func TestDoneFileSharedWithUnreadFile(t *testing.T) {
+	d := doneFolder{newDisk(t), t}
+	xml := d.location("xml")
+	d.upload(1, "a.pdf")
+	for minute := range 3 {
+		d.upload(minute, "a.xml")
+		d.list(xml, 0)
+		d.upload(5, "a.ok")
+		d.deliver(xml)
+	}
+	d.upload(2, "a.pdf") // rewritten, although older than the done file
+	d.drain(d.location("pdf"), 0, "a.pdf")
+}
