@@ -12,7 +12,7 @@ import (
 var slowest = []string{
 	"integration/netns", "integration/crash", "runtime/simulation", "plugins/queue", "integration", "plugins/ftp",
 	"integration/combinations", "runtime/ownership", "runtime/ledger", "runtime/exchange", "runtime/handler", "sdk/files",
-	"cmd/fairlead", "runtime/node", "runtime/web", "plugins/smb", "plugins/sftp", "runtime/membership",
+	"cmd/fairlead", "integration/windows", "runtime/node", "runtime/web", "plugins/smb", "plugins/sftp", "runtime/membership",
 }
 
 // exclusive lists, by package, the tests that need the machine to themselves: they saturate it on
