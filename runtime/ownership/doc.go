@@ -49,6 +49,13 @@
 //     delay the release. If the lease expires in the meantime, another node takes over the
 //     group under (4), and that system call is the one late effect described under "Limits".
 //
+// # One run per epoch
+//
+// Work starts from the fates in its replica, so they must be complete and final. The entry that
+// starts an epoch ensures both: it follows every earlier commit, and fences those still under way.
+// Work that was killed because a renewal came late therefore never continues under its epoch. Once
+// the lease is back, the node releases the group to itself.
+//
 // # Changing the TTL
 //
 // The TTL comes from the cluster's profile, which is a setting in the ledger and can change

@@ -59,6 +59,8 @@ type Handover struct {
 const (
 	Nowhere  = "-"
 	Anywhere = "*"
+	// sameOwner only starts a new epoch.
+	sameOwner = "="
 )
 
 // LeaseHolderConfig configures a LeaseHolder.
@@ -262,10 +264,9 @@ func (t *LeaseHolder) runIncarnation(ctx context.Context, id string, lease *Leas
 			if lease.Left() > t.margin() {
 				break
 			}
-			if len(ts.running) > 0 {
+			if ts.killAll("the lease could not be renewed") {
 				t.count(func(c *Counts) { c.Lost++ })
 			}
-			ts.killAll("the lease could not be renewed")
 			if ts.leaving { // other nodes are only waiting for the lease to expire
 				log.Warn("shutting down without updating the ledger, because the lease has expired")
 				return

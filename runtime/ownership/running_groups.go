@@ -21,7 +21,8 @@ type runningGroups struct {
 	// ctx is canceled when the incarnation ends. group waits for the incarnation's goroutines.
 	ctx   context.Context
 	group sync.WaitGroup
-	// running includes groups that are being released, until the replica shows their next owner.
+	// running includes groups that have lapsed or are being released, until the replica shows their
+	// next epoch.
 	running map[string]*runningGroup
 	// ended receives a signal after a release.
 	ended chan struct{}
@@ -39,6 +40,8 @@ type runningGroup struct {
 	work   Work // nil if the group had to be released before its work started
 	// unwatch stops watching the work for failure.
 	unwatch context.CancelFunc
+	// lapsed means that the work was killed because the lease was about to expire.
+	lapsed bool
 	// cancelRelease aborts the release. It is nil if none is in progress.
 	cancelRelease context.CancelFunc
 }
@@ -77,11 +80,14 @@ func (ts *runningGroups) reconcile() {
 		return
 	}
 	for group, tenure := range owned {
-		if ts.running[group] == nil {
+		switch run := ts.running[group]; {
+		case run == nil:
 			if group != Local {
 				ts.log.Info("took ownership of group", "group", group, "epoch", tenure.Epoch)
 			}
 			ts.begin(tenure)
+		case run.lapsed:
+			ts.handOver(tenure, Handover{group, sameOwner, "lease", "restarted because its node's lease was renewed too late"})
 		}
 	}
 }
@@ -157,6 +163,9 @@ func (ts *runningGroups) handOver(tenure Tenure, h Handover) {
 	ctx, cancel := context.WithCancel(ts.ctx)
 	run.cancelRelease = cancel
 	work := run.work
+	if run.lapsed {
+		work = nil
+	}
 	ts.group.Go(func() {
 		defer cancel()
 		if work != nil && !ts.drain(ctx, tenure.Group, work) {
@@ -193,7 +202,12 @@ func (ts *runningGroups) release(ctx context.Context, tenure Tenure, h Handover)
 	for {
 		var next *pb.Placement
 		var failedUntil int64
-		if h.To != Nowhere {
+		switch h.To {
+		case Nowhere:
+		case sameOwner:
+			next = &pb.Placement{Group: h.Group, Incarnation: ts.id, Reason: h.Reason}
+			ts.t.cfg.Replica.View(func(s *pb.State) { next.Node = s.GetSessions()[ts.id].GetNode() })
+		default:
 			next, failedUntil = ts.t.cfg.Successor(h)
 		}
 		attempt, cancel := context.WithTimeout(ctx, ts.t.TTL())
@@ -239,22 +253,26 @@ func (ts *runningGroups) kill(run *runningGroup) {
 	}
 }
 
-// killAll stops the work of all groups concurrently.
-func (ts *runningGroups) killAll(why string) {
-	if len(ts.running) == 0 {
-		return
-	}
-	ts.log.Warn("stopping all groups immediately", "reason", why, "groups", len(ts.running))
-	var wg sync.WaitGroup
+// killAll stops the work of all groups concurrently, and reports whether there was any.
+func (ts *runningGroups) killAll(why string) (killed bool) {
+	var active []*runningGroup
 	for _, run := range ts.running {
+		if !run.lapsed {
+			active = append(active, run)
+		}
+	}
+	if len(active) == 0 {
+		return false
+	}
+	ts.log.Warn("stopping all groups immediately", "reason", why, "groups", len(active))
+	var wg sync.WaitGroup
+	for _, run := range active {
+		run.lapsed = true
 		wg.Go(func() { ts.kill(run) })
 	}
 	wg.Wait()
-	for group, run := range ts.running {
-		// Keep a group that is being released. Its work has stopped, but the release continues
-		// until the ledger responds.
-		if run.cancelRelease == nil {
-			delete(ts.running, group)
-		}
-	}
+	// The other groups stay until the replica shows their next epoch. Local has none: item locks
+	// fence its commits.
+	delete(ts.running, Local)
+	return true
 }

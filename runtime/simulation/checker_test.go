@@ -222,7 +222,7 @@ func (c *checker) begins(k *work) {
 			c.w.failLocked("%s acts for %s under epoch %d, of which its replica knows nothing", k.tenure.Incarnation, k.tenure.Group, k.tenure.Epoch)
 		}
 		for item, f := range c.fates {
-			if !belongs(item, k.tenure.Group) || f.index > s.GetIndex() && c.termAt(k.tenure.Group, f.index).epoch >= k.tenure.Epoch {
+			if !belongs(item, k.tenure.Group) || f.index > s.GetIndex() && c.termAt(k.tenure.Group, f.index).epoch > k.tenure.Epoch {
 				continue
 			}
 			if got := s.GetLocations()[location(k.tenure.Group)].GetFates()[item]; got.GetState() < f.state {

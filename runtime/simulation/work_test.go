@@ -193,12 +193,7 @@ func (k *work) deliver(item string) bool {
 	if id == "" {
 		id = k.w.newID(k.tenure)
 		intent := &pb.FateChange{Change: &pb.FateChange_Intend{Intend: &pb.Intend{MessageId: id, Ports: []string{"sink"}}}}
-		switch err := k.commit(change(item, intent)); {
-		case errors.Is(err, ledger.ErrIllegal):
-			// The item already has a message ID: this owner created it before the work was
-			// stopped and continued under the same epoch. The replica will show the ID.
-			return true
-		case err != nil:
+		if k.commit(change(item, intent)) != nil {
 			return false
 		}
 	}
