@@ -60,7 +60,9 @@ func newWine(t *testing.T) *wine {
 		w.command(t, "wineserver", "-w").Run()
 	})
 	run(t, w.command(t, "wineserver", "-p"))
-	boot := w.command(t, "wine", "wineboot", "-i")
+	// The first program boots the prefix. "wineboot -i" would then start a second service manager,
+	// and services would connect to the wrong one.
+	boot := w.command(t, "wine", "winecfg", "-v", "win10")
 	must(t, boot.Start())
 	for _, build := range [][]string{
 		{"build", "-o", programs, "../../cmd/fairlead", "../../plugins/file"},
@@ -76,7 +78,6 @@ func newWine(t *testing.T) *wine {
 	shim, err := filepath.Abs("testdata/shim.c")
 	must(t, err)
 	run(t, w.command(t, mingw, "-shared", "-o", "windows/system32/bcryptprimitives.dll", shim, "-ladvapi32", "-lws2_32", "-lntdll"))
-	run(t, w.command(t, "wine", "winecfg", "-v", "win10"))
 	shares := filepath.Join(w.prefix, "dosdevices", "unc", "localhost")
 	must(t, os.MkdirAll(shares, 0o755))
 	must(t, os.Symlink(w.drive, filepath.Join(shares, "C$")))
