@@ -60,6 +60,8 @@ type Claims struct {
 	process string
 	// consumesDone means that claiming a file deletes its done file; see [doneGroup].
 	consumesDone bool
+	// readsHandovers means that the source checks files against handovers; see [handoverLocation].
+	readsHandovers bool
 
 	mu sync.Mutex
 	// made holds this process's unsettled claims. A caller with an older listing still knows

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"path"
 	"slices"
+	"time"
 
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -30,6 +31,8 @@ type doneGroup struct {
 	unclaimed   []listed
 	// others identifies the released files that this location does not select; see [handoverLocation].
 	others []string
+	// unstable names the files that may still be written; see [siblingAges].
+	unstable []string
 }
 
 // tag identifies the version of the done file.
@@ -51,8 +54,8 @@ func (g *doneGroup) releases(l listed) bool {
 
 // groupByDoneFile assigns the selected files of a directory to their groups, and omits those that
 // still wait for a done file. entries is the directory's listing.
-func (s *source) groupByDoneFile(ctx context.Context, dir string, entries []fs.FileInfo, selected []listed) ([]listed, error) {
-	groups, err := s.doneGroups(ctx, dir, entries, selected)
+func (s *source) groupByDoneFile(ctx context.Context, dir string, entries []fs.FileInfo, selected []listed, now time.Time) ([]listed, error) {
+	groups, err := s.doneGroups(ctx, dir, entries, selected, now)
 	if err != nil {
 		return nil, unreachable(fmt.Errorf("list %s: %w", Text(s.join(dir)), err))
 	}
@@ -77,7 +80,7 @@ func (s *source) groupByDoneFile(ctx context.Context, dir string, entries []fs.F
 }
 
 // doneGroups returns an empty group for each done file, by the paths of its data files.
-func (s *source) doneGroups(ctx context.Context, dir string, entries []fs.FileInfo, selected []listed) (map[string]*doneGroup, error) {
+func (s *source) doneGroups(ctx context.Context, dir string, entries []fs.FileInfo, selected []listed, now time.Time) (map[string]*doneGroup, error) {
 	entries = slices.DeleteFunc(slices.Clone(entries), func(e fs.FileInfo) bool { return !e.Mode().IsRegular() })
 	names := make([]string, len(entries))
 	for i, e := range entries {
@@ -128,6 +131,7 @@ func (s *source) doneGroups(ctx context.Context, dir string, entries []fs.FileIn
 			s.removeHandover(ctx, done.name)
 		}
 		g.addOthers(covered, mine)
+		g.unstable = s.unstable(covered, now)
 		for _, l := range covered {
 			if !handover || groups[l.name] == nil {
 				groups[l.name] = g
@@ -179,6 +183,9 @@ func (s *source) claimGroup(ctx context.Context, l listed) error {
 	defer unlock()
 	if isFinalClaim(s.path(l)) {
 		return nil
+	}
+	if err := g.checkStable(l); err != nil {
+		return err
 	}
 	if err := s.checkDoneFile(ctx, g); err != nil {
 		return err

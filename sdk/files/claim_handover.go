@@ -37,8 +37,10 @@ func handoverTag(l listed) string {
 func (d *doneFiles) tag() string { return versionOf(strings.ToLower(d.text)) }
 
 // covers reports whether the done file applies to this version of a file.
-func (g *doneGroup) covers(l listed) bool {
-	made, ok := parseHandover(path.Base(g.done.name))
+func (g *doneGroup) covers(l listed) bool { return doneCovers(path.Base(g.done.name), l) }
+
+func doneCovers(done string, l listed) bool {
+	made, ok := parseHandover(done)
 	return !ok || strings.Contains(made.version, handoverTag(l))
 }
 
@@ -92,4 +94,29 @@ func (s *source) removeHandover(ctx context.Context, name string) {
 	if err := removeIfThere(ctx, s.server, s.join(name)); err != nil {
 		s.env.Log.Debug("cannot delete an unused done file", "done_file", Text(name), "error", err)
 	}
+}
+
+// checkHandovers is for a location that does not claim. It omits the selected files that have only
+// handovers for other versions.
+func (s *source) checkHandovers(entries []fs.FileInfo, selected []listed) []listed {
+	var names []string
+	for _, e := range entries {
+		if e.Mode().IsRegular() {
+			names = append(names, e.Name())
+		}
+	}
+	index := s.filter.done.among(names)
+	released := selected[:0]
+	for _, l := range selected {
+		base := path.Base(l.name)
+		if _, ok := index.by(base); !ok && l.at == l.name {
+			l.handedOver = slices.ContainsFunc(index.usedBy(base), func(done string) bool { return doneCovers(done, l) })
+			if !l.handedOver {
+				s.filter.Skip(l.name, s.filter.done.missing(base))
+				continue
+			}
+		}
+		released = append(released, l)
+	}
+	return released
 }

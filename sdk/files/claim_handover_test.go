@@ -2,16 +2,21 @@ package files_test
 
 import (
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
 // location returns a new owner of the location that reads one extension.
-func (d doneFolder) location(extension string) sdk.PolledSource {
+func (d doneFolder) location(extension string, edits ...func(*files.Location)) sdk.PolledSource {
 	d.t.Helper()
 	l := files.Location{Protocol: "file", Directory: ".", Taking: files.Taking{Claim: true, AfterDelivery: files.AfterDelete}}
 	l.Selection = files.Selection{Pattern: "*." + extension, DoneFile: "{{stem}}.ok", Sort: files.SortModified}
+	for _, edit := range edits {
+		edit(&l)
+	}
 	e := env(d.t)
 	e.Endpoint, e.Epoch = extension, 1
 	src, err := files.NewSource(l, folder{d.dir}, e)
@@ -54,4 +59,40 @@ func TestDoneFileSharedWithUnreadFile(t *testing.T) {
 	}
 	d.upload(2, "a.pdf") // rewritten, although older than the done file
 	d.drain(d.location("pdf"), 0, "a.pdf")
+}
+
+func TestDoneFileSharedWithLocationThatDoesNotClaim(t *testing.T) {
+	d := doneFolder{newDisk(t), t}
+	xml, pdf := d.location("xml"), d.location("pdf", func(l *files.Location) { l.Taking.Claim = false })
+	d.upload(1, "a.pdf", "a.xml", "a.ok")
+	d.deliver(xml)
+	item := d.list(pdf, 1)[0]
+	d.upload(2, "a.xml", "a.ok")
+	if err := pdf.Settle(t.Context(), item); err != nil {
+		t.Fatal(err)
+	}
+	d.drain(xml, 1)
+
+	d.upload(3, "a.pdf", "a.xml", "a.ok")
+	d.deliver(xml)
+	d.upload(4, "a.pdf")
+	d.list(pdf, 0)
+}
+
+func TestClaimWaitsForEveryFileOfTheDoneFile(t *testing.T) {
+	for extension, selected := range map[string]int{"*": 2, "xml": 1} {
+		synctest.Test(t, func(t *testing.T) {
+			d := doneFolder{newDisk(t), t}
+			src := d.location(extension, func(l *files.Location) { l.Taking.StableFor = sdk.Duration(time.Second) })
+			d.upload(1, "a.xml", "a.ok")
+			for minute := 2; minute < 5; minute++ {
+				d.upload(minute, "a.pdf")
+				if _, err := src.Open(t.Context(), d.list(src, selected)[0]); !sdk.IsBusy(err) {
+					t.Fatalf("*.%s: opening a.xml while a.pdf changes returned %v, want a busy error", extension, err)
+				}
+				time.Sleep(time.Second)
+			}
+			d.open(src, d.list(src, selected)[0])
+		})
+	}
 }

@@ -138,7 +138,7 @@ func (s *source) moveAll(ctx context.Context, paths []string, work []*settlement
 // without its done file is not listed and would be considered missing. A leftover done file is
 // never picked up as an item. at is the path that the file was removed from.
 func (s *source) removeDone(ctx context.Context, l listed, at string) {
-	if isFinalClaim(at) || s.claims.consumesDone && l.at != l.name {
+	if l.handedOver || isFinalClaim(at) || s.claims.consumesDone && l.at != l.name {
 		return // any done file belongs to the next upload
 	}
 	done := s.filter.DoneFile(l.name)

@@ -107,6 +107,7 @@ type location struct {
 	archive DirCache
 	// doneLocks serializes the claims of files that share a done file.
 	doneLocks KeyedMutex
+	siblings  siblingAges
 }
 
 var (
@@ -129,7 +130,8 @@ func NewSource(l Location, server FileSystem, env sdk.Env) (sdk.PolledSource, er
 		l.Keys.Version = versionText
 	}
 	s := &source{location: &location{Location: l, env: env, filter: filter, claims: NewClaims(env), reads: newReadCache()}, server: server}
-	s.claims.consumesDone = l.Taking.Claim && filter.done != nil && filter.done.own
+	s.claims.readsHandovers = filter.done != nil && filter.done.own
+	s.claims.consumesDone = l.Taking.Claim && s.claims.readsHandovers
 	if _, ok := server.(Sessions); ok {
 		s.settling = newSettleQueue()
 	}
@@ -152,6 +154,8 @@ type listed struct {
 	stamp    uint64    // see [Stamped]; 0 if unknown
 	// group is set if claiming the file must delete a done file.
 	group *doneGroup
+	// handedOver means that a handover releases the file to a location that does not claim.
+	handedOver bool
 }
 
 // file converts l for the filter.
@@ -245,6 +249,7 @@ func (s *source) cachedItem(l listed, now time.Time) sdk.Item {
 
 // walk returns the files in the directory and its subdirectories that pass the filter.
 func (s *source) walk(ctx context.Context, now time.Time) (taken []listed, err error) {
+	s.siblings.startListing()
 	err = s.filter.Walk(ctx, func(ctx context.Context, dir string) ([]string, error) {
 		if archive, err := s.isArchive(ctx, dir); archive || err != nil {
 			return nil, err
@@ -255,7 +260,9 @@ func (s *source) walk(ctx context.Context, now time.Time) (taken []listed, err e
 		}
 		found, below, err := s.sift(ctx, dir, entries, now)
 		if err == nil && s.claims.consumesDone {
-			found, err = s.groupByDoneFile(ctx, dir, entries, found)
+			found, err = s.groupByDoneFile(ctx, dir, entries, found, now)
+		} else if err == nil && s.claims.readsHandovers {
+			found = s.checkHandovers(entries, found)
 		}
 		for _, l := range found {
 			if s.filter.Rejects(l.file(), now) == "" {

@@ -44,7 +44,7 @@ func (f *Filter) Sift(dir string, names []string, claims *Claims) []Name {
 		// A claimed file had its done file when it was claimed.
 		if n.Rejected == "" && f.done != nil && original == base {
 			_, ok := released.by(base)
-			if !ok && claims != nil && claims.consumesDone {
+			if !ok && claims != nil && claims.readsHandovers {
 				ok = len(released.usedBy(base)) > 0 // the source checks the file's version
 			}
 			if !ok {
