@@ -68,6 +68,10 @@ func fold(to []byte, name string) []byte {
 	return to
 }
 
+func sameName(a, b string) bool {
+	return bytes.EqualFold(fold(make([]byte, 0, typicalName), a), fold(make([]byte, 0, typicalName), b))
+}
+
 func containsAny(name []byte, parts []string) bool {
 	return slices.ContainsFunc(parts, func(part string) bool { return bytes.Contains(name, []byte(part)) })
 }

@@ -17,6 +17,9 @@ const maxNesting = 3
 // queryInText matches the query or the fragment of a URL, which may be relative.
 var queryInText = regexp.MustCompile(`[?#][^\s#<>]+`)
 
+// pathParameter matches a parameter that follows a semicolon, as in /cart;jsessionid=1.
+var pathParameter = regexp.MustCompile(`;[\w.-]+=[^\s;/?#&<>"]+`)
+
 // Names lists the headers, query parameters and properties that the user has declared to be
 // credentials. The built-in names always apply.
 type Names []string
@@ -53,7 +56,7 @@ func (n Names) Property(name, value string) string {
 }
 
 func (n Names) has(name string) bool {
-	return slices.ContainsFunc(n, func(listed string) bool { return strings.EqualFold(listed, name) })
+	return slices.ContainsFunc(n, func(listed string) bool { return sameName(listed, name) })
 }
 
 // isParameter also accepts a parameter that is listed as its property, such as http.query.pin, or
@@ -61,7 +64,7 @@ func (n Names) has(name string) bool {
 func (n Names) isParameter(name string) bool {
 	return IsParameter(name) || name != "" && slices.ContainsFunc(n, func(listed string) bool {
 		_, parameter, _ := strings.Cut(listed, ".query.")
-		return strings.EqualFold(listed, name) || strings.EqualFold(parameter, name)
+		return sameName(listed, name) || sameName(parameter, name)
 	})
 }
 
@@ -72,6 +75,9 @@ func (n Names) hideText(text string, depth int) string {
 	}
 	if !strings.Contains(text, "=") {
 		return text
+	}
+	if strings.HasPrefix(text, "/") || strings.Contains(text, "://") {
+		text = pathParameter.ReplaceAllStringFunc(text, func(s string) string { return ";" + n.hideQuery(s[1:], depth) })
 	}
 	return queryInText.ReplaceAllStringFunc(text, func(s string) string { return s[:1] + n.hideQuery(s[1:], depth) })
 }

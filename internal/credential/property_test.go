@@ -16,6 +16,8 @@ func TestPropertiesHideOnlyCredentials(t *testing.T) {
 		{"http.header.x-auth-key", "a", NotKept},
 		{"http.header.x-partner", "a", NotKept},
 		{"http.header.referer", "https://u:p@a.example/b?page=2#id_token=c", "https://***@a.example/b?page=2#id_token=***"},
+		{"http.query", "x_partner=a&xPartner=b", "x_partner=***&xPartner=***"},
+		{"http.path", "/cart;jsessionid=a;page=2/b", "/cart;jsessionid=***;page=2/b"},
 		{"queue.header.apiKey", "a", NotKept},
 		{"custom.iban", "a", NotKept},
 		{"http.header.idempotency-key", "a", "a"},

@@ -238,5 +238,5 @@ func (f *fanOut) call(ctx context.Context, r Request) (Reply, error) {
 		f.answered.note(r.Port, reply.Destination)
 		f.recordDropped(r.Port, reply.Dropped)
 	}
-	return reply, err
+	return reply, hideEchoed(err, r.Message.GetContext(), f.r.e.cfg.HideCredentials)
 }

@@ -1,9 +1,6 @@
 package send
 
 import (
-	"cmp"
-	"encoding/json"
-	"html"
 	"net/url"
 	"slices"
 	"strings"
@@ -91,24 +88,6 @@ func credentialParts(value string) []string {
 	return parts
 }
 
-// spellings returns the forms in which a server may echo the values, longest first.
-func spellings(values []string) (secrets []string) {
-	for _, value := range values {
-		asPath, _ := url.PathUnescape(value) // "" if the percent-encoding is invalid
-		asQuery, _ := url.QueryUnescape(value)
-		for _, s := range slices.Compact([]string{value, asPath, asQuery}) {
-			quoted, _ := json.Marshal(s) // cannot fail for a string
-			inJSON, inURL := string(quoted[1:len(quoted)-1]), url.QueryEscape(s)
-			secrets = append(secrets, slices.Compact([]string{
-				s, inURL, strings.ReplaceAll(inURL, "+", "%20"), inJSON, strings.ReplaceAll(inJSON, "/", `\/`), html.EscapeString(s),
-			})...)
-		}
-	}
-	secrets = slices.DeleteFunc(secrets, func(s string) bool { return s == "" })
-	slices.SortFunc(secrets, func(a, b string) int { return cmp.Compare(len(b), len(a)) }) // one may contain another
-	return secrets
-}
-
 // longWords returns the words of text that may be keys. A key may contain slashes, so it splits
 // both with and without them.
 func longWords(text string) (words []string) {
@@ -125,7 +104,7 @@ func longWords(text string) (words []string) {
 // redact hides the port's secrets and those that were sent with one request.
 func (s *sink) redact(text string, sent []string) string {
 	var pairs []string
-	for _, secret := range spellings(slices.Concat(s.secrets, sent, []string{s.props.LatestToken()})) {
+	for _, secret := range credential.Spellings(slices.Concat(s.secrets, sent, []string{s.props.LatestToken()})) {
 		pairs = append(pairs, secret, credential.Mask)
 	}
 	return strings.NewReplacer(pairs...).Replace(text) // one pass, because a secret may match the mask
