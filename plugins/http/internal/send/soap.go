@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"bytes"
 	"cmp"
-	"compress/gzip"
 	"encoding/xml"
 	"errors"
 	"fmt"
@@ -122,21 +121,15 @@ func (f *fault) blamesSender() bool {
 }
 
 // parseSOAP returns the fault in a response, or nil. valid reports whether the response has a
-// readable Body, or is the empty response of a one-way operation. The body may be truncated.
+// readable Body, or confirms a one-way operation by being empty or a 202 without markup. The body
+// may be truncated.
 func parseSOAP(resp *response) (f *fault, valid bool) {
-	if len(bytes.TrimSpace(resp.body)) == 0 {
-		return nil, resp.incomplete == ""
+	content, complete := decompress(resp)
+	if len(bytes.TrimSpace(content)) == 0 || resp.status == http.StatusAccepted && !bytes.ContainsRune(content, '<') {
+		return nil, complete
 	}
-	var r io.Reader = bytes.NewReader(resp.body)
-	if strings.EqualFold(resp.header.Get("Content-Encoding"), "gzip") { // headers can ask for it
-		unzipped, err := gzip.NewReader(r)
-		if err != nil {
-			return nil, false
-		}
-		r = unzipped
-	}
-	r = io.LimitReader(r, sdk.MaxResponseBytes)
-	media, params, _ := mime.ParseMediaType(resp.header.Get("Content-Type"))
+	r := bytes.NewReader(content)
+	media, params := parseContentType(resp.header.Get("Content-Type"))
 	if media != "multipart/related" {
 		return parseEnvelope(r, params["charset"])
 	}
@@ -145,7 +138,7 @@ func parseSOAP(resp *response) (f *fault, valid bool) {
 		if err != nil {
 			break
 		}
-		_, partParams, _ := mime.ParseMediaType(part.Header.Get("Content-Type"))
+		_, partParams := parseContentType(part.Header.Get("Content-Type"))
 		f, valid = parseEnvelope(part, partParams["charset"])
 	}
 	return f, valid
@@ -178,10 +171,15 @@ func parseBody(d *xml.Decoder) (f *fault, valid bool) {
 		case xml.EndElement:
 			return nil, true
 		case xml.StartElement:
-			if isSOAPElement(t, "Fault") {
+			if t.Name.Local == "Fault" {
 				f = new(fault)
 				_ = d.DecodeElement(f, &t) // the code comes first, so a damaged detail does not matter
-				return f, true
+				// Some servers omit the namespace, but a result may be named Fault too.
+				if isSOAPElement(t, "Fault") || t.Name.Space == "" && *f != (fault{}) {
+					return f, true
+				}
+				hasResult = true
+				continue
 			}
 			if hasResult = true; d.Skip() != nil {
 				return nil, true // a result can exceed the size limit

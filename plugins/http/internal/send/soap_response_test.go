@@ -1,7 +1,9 @@
 package send
 
 import (
+	"compress/flate"
 	"compress/gzip"
+	"compress/zlib"
 	"io"
 	"net/http"
 	"strings"
@@ -36,26 +38,30 @@ func TestSOAPDeliveryNeedsABodyWithoutAFault(t *testing.T) {
 
 func TestSOAPDeliveryNeedsAnEnvelope(t *testing.T) {
 	ok := envelope(envelope11, "<Accepted/>")
-	var zipped strings.Builder
-	z := gzip.NewWriter(&zipped)
-	io.WriteString(z, ok)
-	z.Close()
+	deflate := func(w io.Writer) *flate.Writer { z, _ := flate.NewWriter(w, 1); return z }
 	for name, c := range map[string]struct {
 		body, header string
 		want         outcome
 	}{
-		"HTML":              {"<html><body>Maintenance</body></html>", "", inDoubt},
-		"JSON":              {`{"error":"login"}`, "Content-Type: text/xml", inDoubt},
-		"other namespace":   {envelope("urn:app", ""), "", inDoubt},
-		"cut off at start":  {"", "Content-Length: 999", inDoubt},
-		"cut off in header": {ok[:strings.Index(ok, "</s:Header>")], "Content-Length: 999", inDoubt},
-		"cut off in result": {ok[:strings.Index(ok, "</s:Body>")], "Content-Length: 999", delivered},
-		"one-way":           {"", "Content-Type: text/html", delivered},
-		"empty Body":        {envelope(envelope12, ""), "", delivered},
-		"mislabeled":        {ok, "Content-Type: text/html", delivered},
-		"large header":      {strings.Replace(ok, "<s:Fault/>", strings.Repeat("<a/>", inspectBytes), 1), "", delivered},
-		"gzip":              {zipped.String(), "Content-Encoding: gzip", delivered},
-		"UTF-16, no BOM":    {strings.Join(strings.Split(ok, ""), "\x00") + "\x00", "", delivered},
+		"HTML":               {"<html><body>Maintenance</body></html>", "", inDoubt},
+		"JSON":               {`{"error":"login"}`, "Content-Type: text/xml", inDoubt},
+		"other namespace":    {envelope("urn:app", ""), "", inDoubt},
+		"cut off at start":   {"", "Content-Length: 999", inDoubt},
+		"cut off in header":  {ok[:strings.Index(ok, "</s:Header>")], "Content-Length: 999", inDoubt},
+		"cut off in result":  {ok[:strings.Index(ok, "</s:Body>")], "Content-Length: 999", delivered},
+		"one-way":            {"", "Content-Type: text/html", delivered},
+		"empty Body":         {envelope(envelope12, ""), "", delivered},
+		"mislabeled":         {ok, "Content-Type: text/html", delivered},
+		"large header":       {strings.Replace(ok, "<s:Fault/>", strings.Repeat("<a/>", inspectBytes), 1), "", delivered},
+		"gzip":               {compress(gzip.NewWriter, ok), "Content-Encoding: gzip", delivered},
+		"gzip, one-way":      {compress(gzip.NewWriter, ""), "Content-Encoding: gzip", delivered},
+		"gzip, cut off":      {compress(gzip.NewWriter, ok)[:11], "Content-Encoding: gzip", inDoubt},
+		"deflate":            {compress(zlib.NewWriter, ok), "Content-Encoding: deflate", delivered},
+		"raw deflate":        {compress(deflate, ok), "Content-Encoding: deflate", delivered},
+		"unqualified fault":  {envelope(envelope11, "<Fault><faultcode>Server</faultcode></Fault>"), "", inDoubt},
+		"result named Fault": {envelope(envelope11, "<Fault><ticket>7</ticket></Fault>"), "", delivered},
+		"MTOM, no quotes":    {"--b:1\r\n\r\n" + ok + "\r\n--b:1--", "Content-Type: multipart/related; type=application/xop+xml; boundary=b:1", delivered},
+		"UTF-16, no BOM":     {strings.Join(strings.Split(ok, ""), "\x00") + "\x00", "", delivered},
 		"MTOM, root last": {"--b\r\nContent-ID: <a>\r\n\r\nx\r\n--b\r\nContent-ID: <r>\r\n\r\n" + ok + "\r\n--b--",
 			`Content-Type: multipart/related; boundary=b; start="<r>"`, delivered},
 	} {
@@ -70,5 +76,23 @@ func TestSOAPDeliveryNeedsAnEnvelope(t *testing.T) {
 			expect(t, newSink(t, server.URL, "soap", "1.1", "on_status", object{"delivered": []int{200}}), message(ok), delivered)
 			expect(t, newSink(t, server.URL), message(ok), delivered)
 		})
+	}
+}
+
+func compress[W io.WriteCloser](newWriter func(io.Writer) W, text string) string {
+	var out strings.Builder
+	w := newWriter(&out)
+	io.WriteString(w, text)
+	w.Close()
+	return out.String()
+}
+
+func TestSOAPAcceptedNeedsNoEnvelope(t *testing.T) {
+	for body, want := range map[string]outcome{"Accepted": delivered, "<html>Checking your browser</html>": inDoubt} {
+		server := serve(t, func(w http.ResponseWriter, _ *http.Request) {
+			w.WriteHeader(http.StatusAccepted)
+			io.WriteString(w, body)
+		})
+		expect(t, newSink(t, server.URL, "soap", "1.1"), message(envelope(envelope11, "")), want)
 	}
 }
