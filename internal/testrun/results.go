@@ -30,6 +30,8 @@ type result struct {
 	outcome outcome
 	reason  string // the last line that the test logged
 	seconds float64
+	// tail has the last lines that come from test files, without the logs of nodes and servers.
+	tail []string
 }
 
 // results combines the outcomes of several jobs.
@@ -44,6 +46,8 @@ type results struct {
 func newResults(module string, allowed skipRules) *results {
 	return &results{module: module, allowed: allowed, tests: map[test]result{}}
 }
+
+const tailLines = 4
 
 var logLine = regexp.MustCompile(`^\s+\S+\.go:\d+: (.*)`)
 
@@ -77,9 +81,12 @@ func (rs *results) read(file string) (started int, err error) {
 			if m := logLine.FindStringSubmatch(e.Output); m != nil {
 				r.reason = m[1]
 			}
+			if strings.Contains(e.Output, "_test.go:") {
+				r.tail = append(r.tail[max(0, len(r.tail)+1-tailLines):], e.Output)
+			}
 		default:
 			if o, ended := map[string]outcome{"pass": r.outcome, "skip": skipped, "fail": failed}[e.Action]; ended {
-				rs.add(t, result{o, r.reason, e.Elapsed})
+				rs.add(t, result{o, r.reason, e.Elapsed, r.tail})
 				delete(running, t)
 			}
 		}

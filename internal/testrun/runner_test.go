@@ -98,6 +98,9 @@ func TestEveryEndingIsReported(t *testing.T) {
 					t.Errorf("output lacks %q:\n%s", want, &out)
 				}
 			}
+			if got := read(t, resultsDir+"/failed.txt"); c.name == "panic" && !strings.Contains(got, "p_test.go:9") || c.ok && got != "" {
+				t.Errorf("failed.txt:\n%s", got)
+			}
 			if strings.Contains(out.String(), "quiet log") {
 				t.Errorf("output has the log of a test that did not fail:\n%s", &out)
 			}

@@ -17,7 +17,7 @@ var errFailed = errors.New("tests failed")
 // maxListed keeps the summary within ten lines.
 const maxListed = 5
 
-// summarize writes the reasons for skips and the slowest tests to files, and prints a summary.
+// summarize writes the reasons for failures and skips, and the slowest tests to files, and prints a summary.
 func summarize(out io.Writer, rs *results, strict bool, took time.Duration) error {
 	failures := rs.failures()
 	var skips strings.Builder
@@ -35,11 +35,12 @@ func summarize(out io.Writer, rs *results, strict bool, took time.Duration) erro
 	err := errors.Join(
 		os.WriteFile(resultsDir+"/skipped.txt", []byte(skips.String()), 0o644),
 		os.WriteFile(resultsDir+"/slowest.txt", slowestTests(rs), 0o644),
+		os.WriteFile(resultsDir+"/failed.txt", failedTests(rs), 0o644),
 	)
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(out, "\nFinished in %v. Details are in %s: skipped.txt, slowest.txt and times.txt.\n", took.Round(time.Second), resultsDir)
+	fmt.Fprintf(out, "\nFinished in %v. Details are in %s: failed.txt, skipped.txt, slowest.txt and times.txt.\n", took.Round(time.Second), resultsDir)
 	for i, name := range failures {
 		if i == maxListed {
 			fmt.Fprintf(out, "  and %d more\n", len(failures)-i)
@@ -61,6 +62,16 @@ func slowestTests(rs *results) []byte {
 	var text []byte
 	for _, t := range tests[:min(len(tests), 200)] {
 		text = fmt.Appendf(text, "%6.1fs  %s\n", rs.tests[t].seconds, t)
+	}
+	return text
+}
+
+func failedTests(rs *results) (text []byte) {
+	for _, t := range rs.with(failed) {
+		text = fmt.Appendln(text, t)
+		for _, line := range rs.tests[t].tail {
+			text = fmt.Appendf(text, "    %.300s\n", strings.TrimSpace(line))
+		}
 	}
 	return text
 }
