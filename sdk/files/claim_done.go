@@ -32,7 +32,7 @@ type doneGroup struct {
 	// others identifies the released files that this location does not select; see [handoverLocation].
 	others []string
 	// unstable names the files that may still be written; see [siblingAges].
-	unstable []string
+	unstable map[string]bool
 }
 
 // tag identifies the version of the done file.
@@ -130,8 +130,8 @@ func (s *source) doneGroups(ctx context.Context, dir string, entries []fs.FileIn
 		if handover && len(covered) == 0 {
 			s.removeHandover(ctx, done.name)
 		}
-		g.addOthers(covered, mine)
 		g.unstable = s.unstable(covered, now)
+		g.addOthers(covered, mine)
 		for _, l := range covered {
 			if !handover || groups[l.name] == nil {
 				groups[l.name] = g

@@ -17,7 +17,8 @@ import (
 //	fairlead-claim-done-0-VERSIONS-NAME.claim
 //
 // A handover is the done file of only those file versions, so it cannot release a later upload.
-// Released versions ignore it as another location's claim.
+// A file that is still being written has no version yet, and is identified by its name until its
+// location claims it. Released versions ignore it as another location's claim.
 const (
 	handoverLocation  = "done"
 	handoverSeparator = "x"
@@ -32,16 +33,21 @@ func handoverTag(l listed) string {
 	return versionOf(versionText(path.Base(l.name), l.size, l.modified))
 }
 
+func growingTag(l listed) string { return versionOf(path.Base(l.name)) }
+
 // tag identifies the done_file setting in a handover. A location with another setting cannot tell
 // which files still need it.
 func (d *doneFiles) tag() string { return versionOf(strings.ToLower(d.text)) }
 
 // covers reports whether the done file applies to this version of a file.
-func (g *doneGroup) covers(l listed) bool { return doneCovers(path.Base(g.done.name), l) }
+func (g *doneGroup) covers(l listed) bool {
+	done := path.Base(g.done.name)
+	return doneCovers(done, handoverTag(l)) || doneCovers(done, growingTag(l))
+}
 
-func doneCovers(done string, l listed) bool {
+func doneCovers(done, tag string) bool {
 	made, ok := parseHandover(done)
-	return !ok || strings.Contains(made.version, handoverTag(l))
+	return !ok || strings.Contains(made.version, tag)
 }
 
 // addOthers records the files that the group releases for other locations. sharing has all files
@@ -50,7 +56,11 @@ func (g *doneGroup) addOthers(sharing []listed, selected map[string]bool) {
 	all := doneGroup{done: g.done}
 	all.provisional = slices.DeleteFunc(slices.Clone(sharing), func(l listed) bool { return l.at == l.name })
 	for _, l := range sharing {
-		if l.at == l.name && !selected[l.at] && all.releases(l) {
+		switch {
+		case l.at != l.name || selected[l.at] || !all.releases(l):
+		case g.unstable[l.name]:
+			g.others = append(g.others, growingTag(l))
+		default:
 			g.others = append(g.others, handoverTag(l))
 		}
 	}
@@ -97,7 +107,7 @@ func (s *source) removeHandover(ctx context.Context, name string) {
 }
 
 // checkHandovers is for a location that does not claim. It omits the selected files that have only
-// handovers for other versions.
+// handovers for other versions. A growingTag does not count, because only a claim removes it in time.
 func (s *source) checkHandovers(entries []fs.FileInfo, selected []listed) []listed {
 	var names []string
 	for _, e := range entries {
@@ -110,7 +120,7 @@ func (s *source) checkHandovers(entries []fs.FileInfo, selected []listed) []list
 	for _, l := range selected {
 		base := path.Base(l.name)
 		if _, ok := index.by(base); !ok && l.at == l.name {
-			l.handedOver = slices.ContainsFunc(index.usedBy(base), func(done string) bool { return doneCovers(done, l) })
+			l.handedOver = slices.ContainsFunc(index.usedBy(base), func(done string) bool { return doneCovers(done, handoverTag(l)) })
 			if !l.handedOver {
 				s.filter.Skip(l.name, s.filter.done.missing(base))
 				continue

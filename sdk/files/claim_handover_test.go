@@ -2,9 +2,9 @@ package files_test
 
 import (
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/race"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
@@ -79,20 +79,32 @@ func TestDoneFileSharedWithLocationThatDoesNotClaim(t *testing.T) {
 	d.list(pdf, 0)
 }
 
-func TestClaimWaitsForEveryFileOfTheDoneFile(t *testing.T) {
-	for extension, selected := range map[string]int{"*": 2, "xml": 1} {
-		synctest.Test(t, func(t *testing.T) {
-			d := doneFolder{newDisk(t), t}
-			src := d.location(extension, func(l *files.Location) { l.Taking.StableFor = sdk.Duration(time.Second) })
-			d.upload(1, "a.xml", "a.ok")
-			for minute := 2; minute < 5; minute++ {
-				d.upload(minute, "a.pdf")
-				if _, err := src.Open(t.Context(), d.list(src, selected)[0]); !sdk.IsBusy(err) {
-					t.Fatalf("*.%s: opening a.xml while a.pdf changes returned %v, want a busy error", extension, err)
-				}
-				time.Sleep(time.Second)
+func stableForASecond(l *files.Location) { l.Taking.StableFor = sdk.Duration(time.Second) }
+
+func TestClaimWaitsForEverySelectedFileOfTheDoneFile(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
+		d := doneFolder{newDisk(t), t}
+		src := d.location("*", stableForASecond)
+		d.upload(1, "a.xml", "a.ok")
+		for minute := 2; minute < 5; minute++ {
+			d.upload(minute, "a.pdf")
+			if _, err := src.Open(t.Context(), d.list(src, 2)[0]); !sdk.IsBusy(err) {
+				t.Fatalf("opening a.xml while a.pdf changes returned %v, want a busy error", err)
 			}
-			d.open(src, d.list(src, selected)[0])
-		})
-	}
+			time.Sleep(time.Second)
+		}
+		d.drain(src, 2)
+	})
+}
+
+func TestDoneFileIsHandedOverForAGrowingFile(t *testing.T) {
+	d := doneFolder{newDisk(t), t}
+	xml, pdf := d.location("xml", stableForASecond), d.location("pdf")
+	d.upload(1, "a.pdf", "a.xml", "a.ok")
+	d.deliver(xml)
+	d.upload(2, "a.pdf", "a.xml")
+	d.list(xml, 0)
+	d.open(pdf, d.list(pdf, 1)[0])
+	d.upload(3, "a.pdf")
+	d.drain(pdf, 1, "a.pdf", "a.xml")
 }

@@ -27,24 +27,25 @@ func (a *siblingAges) observe(version string, now time.Time) time.Duration {
 }
 
 // unstable returns the unclaimed files that have not passed stable_for and min_age yet.
-func (s *source) unstable(sharing []listed, now time.Time) (names []string) {
+func (s *source) unstable(sharing []listed, now time.Time) map[string]bool {
 	if len(sharing) < 2 {
 		return nil
 	}
+	names := map[string]bool{}
 	minAge := s.Selection.MinAge.D()
 	for _, l := range sharing {
 		young := minAge > 0 && now.Sub(l.modified) < minAge
 		if l.at == l.name && (s.siblings.observe(s.versioned(l), now) < s.stableFor(l) || young) {
-			names = append(names, l.name)
+			names[l.name] = true
 		}
 	}
 	return names
 }
 
-// checkStable returns an error while another file of l's group may still be written.
+// checkStable returns an error while a file that would be claimed with l may still be written.
 func (g *doneGroup) checkStable(l listed) error {
-	for _, name := range g.unstable {
-		if name != l.name {
+	for _, member := range g.unclaimed {
+		if name := member.name; name != l.name && g.unstable[name] {
 			return sdk.Busy(fmt.Errorf("waiting for %q to stop changing, because it shares the done file %q", Text(name), Text(g.done.name)))
 		}
 	}
