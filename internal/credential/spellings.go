@@ -9,6 +9,9 @@ import (
 	"strings"
 )
 
+// MinEchoedBytes keeps very short values from masking parts of status codes and addresses.
+const MinEchoedBytes = 4
+
 // Spellings returns the forms in which a server may echo the values, longest first.
 func Spellings(values []string) (secrets []string) {
 	for _, value := range values {

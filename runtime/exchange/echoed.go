@@ -6,9 +6,6 @@ import (
 	"github.com/fairlead-io/fairlead/internal/credential"
 )
 
-// minEchoedBytes keeps very short values from masking parts of status codes and addresses.
-const minEchoedBytes = 4
-
 // maskedError replaces the text of an error and keeps its kind.
 type maskedError struct {
 	text string
@@ -26,7 +23,7 @@ func hideEchoed(err error, properties map[string]string, hide func(map[string]st
 	}
 	var values, pairs []string
 	for name, shown := range hide(properties) {
-		if shown == credential.NotKept && len(properties[name]) >= minEchoedBytes {
+		if shown == credential.NotKept && len(properties[name]) >= credential.MinEchoedBytes {
 			values = append(values, properties[name])
 		}
 	}

@@ -29,14 +29,22 @@ func secretsOf(p properties, b *builder) []string {
 		if _, query, ok := strings.Cut(text, "?"); ok {
 			secrets = append(append(secrets, query), strings.Split(query, "&")...)
 			secrets = append(secrets, longWords(query)...)
+			for pair := range strings.SplitSeq(query, "&") {
+				if _, value, _ := strings.Cut(pair, "="); len(value) >= credential.MinEchoedBytes {
+					secrets = append(secrets, value)
+				}
+			}
 		}
 	}
 	for _, piece := range b.target.rest {
 		secrets = append(secrets, longWords(piece.literal)...)
 	}
-	for _, value := range b.headers {
+	for name, value := range b.headers {
 		for _, piece := range value {
 			secrets = append(secrets, longWords(piece.literal)...)
+			if len(piece.literal) >= credential.MinEchoedBytes && !credential.IsPublicHeader(name) { // as in the displayed configuration
+				secrets = append(secrets, piece.literal)
+			}
 		}
 	}
 	return secrets

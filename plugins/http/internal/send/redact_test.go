@@ -25,3 +25,12 @@ func TestEchoedRequestCredentialsAreHidden(t *testing.T) {
 		}
 	}
 }
+
+func TestEchoedLiteralsAreHiddenWhateverTheirName(t *testing.T) {
+	server := serve(t, func(w http.ResponseWriter, r *http.Request) {
+		w.WriteHeader(http.StatusBadRequest)
+		fmt.Fprintln(w, r.URL.Query().Get("pin"), r.Header.Get("X-Pin"), r.Header.Get("Accept"))
+	})
+	s := newSink(t, server.URL+"/?pin=zq71", "headers", object{"X-Pin": "zq72", "Accept": "text/xml"})
+	expect(t, s, message("x"), permanent, "*** *** text/xml")
+}

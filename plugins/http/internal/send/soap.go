@@ -121,11 +121,11 @@ func (f *fault) blamesSender() bool {
 }
 
 // parseSOAP returns the fault in a response, or nil. valid reports whether the response has a
-// readable Body, or confirms a one-way operation by being empty or a 202 without markup. The body
+// readable Body, or confirms a one-way operation by being empty or a 202 in plain text. The body
 // may be truncated.
 func parseSOAP(resp *response) (f *fault, valid bool) {
 	content, complete := decompress(resp)
-	if len(bytes.TrimSpace(content)) == 0 || resp.status == http.StatusAccepted && !bytes.ContainsRune(content, '<') {
+	if len(bytes.TrimSpace(content)) == 0 || resp.status == http.StatusAccepted && !bytes.ContainsAny(content, "<{") {
 		return nil, complete
 	}
 	r := bytes.NewReader(content)

@@ -88,7 +88,7 @@ func compress[W io.WriteCloser](newWriter func(io.Writer) W, text string) string
 }
 
 func TestSOAPAcceptedNeedsNoEnvelope(t *testing.T) {
-	for body, want := range map[string]outcome{"Accepted": delivered, "<html>Checking your browser</html>": inDoubt} {
+	for body, want := range map[string]outcome{"Accepted": delivered, `{"error":1}`: inDoubt, "<html>Checking your browser</html>": inDoubt} {
 		server := serve(t, func(w http.ResponseWriter, _ *http.Request) {
 			w.WriteHeader(http.StatusAccepted)
 			io.WriteString(w, body)
