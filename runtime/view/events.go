@@ -32,11 +32,18 @@ func eventOf(e *pb.Event) api.Event {
 		Group: e.GetGroup(), Host: e.GetHost(), From: e.GetFrom(), To: e.GetTo(), Epoch: e.GetEpoch(),
 		Cause: e.GetCause(), Text: e.GetText(), By: e.GetBy(),
 	}
-	if e.GetKind() == "group-owned" && e.GetGapMs() >= 0 {
+	if e.GetKind() == "group-owned" && hasGap(e) {
 		gap := e.GetGapMs()
 		out.GapMS = &gap
 	}
 	return out
+}
+
+// hasGap reports whether the ledger knows how long the group was not running. It records 0 for a
+// restart after a late lease renewal, although the work had stopped earlier.
+func hasGap(e *pb.Event) bool {
+	restart := e.GetCause() == "lease" && e.GetFrom() == e.GetTo()
+	return e.GetGapMs() > 0 || e.GetGapMs() == 0 && !restart
 }
 
 // Events implements api.Backend.

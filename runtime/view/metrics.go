@@ -61,7 +61,7 @@ func (t *ownerChanges) add(es []*pb.Event, self string) {
 			t.changes[e.GetGroup()] = map[string]uint64{}
 		}
 		t.changes[e.GetGroup()][e.GetCause()]++
-		if e.GetTo() == self && e.GetGapMs() >= 0 {
+		if e.GetTo() == self && hasGap(e) {
 			t.takeover[e.GetGroup()] = float64(e.GetGapMs()) / 1000
 		}
 	}
