@@ -40,6 +40,9 @@ func overtakeAfterEveryStep(t *testing.T, ahead bool) {
 					t.Errorf("cut at %d: %s has %v, %d temporary files left", at, port, got, f.leftovers())
 				}
 			}
+			if a, b := f.contents("a"), f.contents("b"); !slices.Equal(a, b) {
+				t.Errorf("cut at %d: the ports have different orders: %v and %v", at, a, b)
+			}
 		})
 	}
 }

@@ -83,7 +83,7 @@ func (m *Machine) addHeld(l *adapterpb.Listing) {
 // waitsForHeld reports whether a new item must wait for one that is held back, and shows
 // that in the status.
 func (m *Machine) waitsForHeld(item *adapterpb.Item, a items.Action) bool {
-	if !m.cfg.Ordered {
+	if !m.cfg.Ordered || m.isInterrupted(item) {
 		return false
 	}
 	// A follower has an intent before its turn.

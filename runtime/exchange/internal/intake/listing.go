@@ -141,6 +141,9 @@ func (m *Machine) queueListing() {
 	}
 	m.clearQueue()
 	m.enqueueAllStored() // first, because these items are older than the listed ones
+	if m.cfg.Ordered {
+		m.interruptedFirst(s.candidates)
+	}
 	for _, c := range s.candidates {
 		if c.Item.GetMutable() && m.isTaken(c.Key()) {
 			continue

@@ -26,6 +26,8 @@ type lookahead struct {
 	head      string // the item that has the turn, if others may follow it
 	followers []string
 	parking   bool // the followers have been told to park
+
+	inheritedHead string // see interrupted.go
 }
 
 func (a *lookahead) has(key string) bool { return slices.Contains(a.followers, key) }

@@ -116,6 +116,7 @@ func New(cfg Config, from Inherited) *Machine {
 		fates:    fateTable{byKey: make(map[string]*knownItem, len(from.Fates)), vanished: map[uint64]*vanishedFile{}},
 		waiting:  newLanes(cfg.Ordered),
 		flights:  flights{byKey: map[string]*flight{}, reoffered: map[string]items.Candidate{}, storing: map[string]bool{}, reserved: map[string]bool{}},
+		ahead:    lookahead{inheritedHead: inheritedHead(from.Fates)},
 		parking:  newParking(),
 		reads:    readFailures{},
 		stored:   storedItems{queued: map[string]bool{}, unsent: map[string]bool{}},

@@ -1,0 +1,59 @@
+package intake
+
+import (
+	"slices"
+
+	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
+)
+
+// An ordered location finishes an interrupted item before it starts a new one, even if the new one sorts
+// first. Otherwise two ports would see different orders, or the parts of two items would interleave.
+
+// inheritedHead returns the key of the only staged item that the previous owner may have published. Those
+// with higher IDs were followers, and stay behind a corrected version of it.
+func inheritedHead(fates map[string]*pb.Fate) (head string) {
+	for key, f := range fates {
+		if items.IsMovable(f) && items.HasReceipts(f) && (head == "" || f.GetMessageId() < fates[head].GetMessageId()) {
+			head = key
+		}
+	}
+	return head
+}
+
+// isInterrupted reports whether an unfinished item may be visible at a destination. A mutable item's fate
+// may belong to an earlier version.
+func (m *Machine) isInterrupted(item *adapterpb.Item) bool {
+	f := m.fates.of(item.GetKey())
+	if f.GetState() != pb.Fate_INTENDED || item.GetMutable() || !items.IsPartlySent(f) {
+		return false
+	}
+	if !m.cfg.ReadsAhead || !mayBeFollower(f) {
+		return true
+	}
+	// With one port, the order is right whether or not the item was published.
+	return item.GetKey() == m.ahead.inheritedHead && len(f.GetPending()) > 1
+}
+
+func mayBeFollower(f *pb.Fate) bool {
+	return len(f.GetDelivered()) == 0 && !f.GetParts().IsSplit() &&
+		!slices.ContainsFunc(f.GetPending(), func(port string) bool { return f.ProgressAt(port).GetState() == pb.Progress_NONE })
+}
+
+// interruptedFirst moves new items behind the interrupted ones. The others keep their order.
+func (m *Machine) interruptedFirst(candidates []items.Candidate) {
+	end := len(candidates)
+	for end > 0 && !m.isInterrupted(candidates[end-1].Item) {
+		end--
+	}
+	var started, fresh []items.Candidate
+	for _, c := range candidates[:end] {
+		if m.fates.of(c.Key()) != nil {
+			started = append(started, c)
+		} else {
+			fresh = append(fresh, c)
+		}
+	}
+	copy(candidates, append(started, fresh...))
+}
