@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/workers"
 	"github.com/fairlead-io/fairlead/sdk/bootclock"
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
@@ -70,7 +71,7 @@ func Serve(a Adapter) {
 // environment take precedence.
 func tuneScheduler() {
 	if os.Getenv("GOMAXPROCS") == "" {
-		runtime.GOMAXPROCS(max(1, runtime.GOMAXPROCS(0)/2))
+		runtime.GOMAXPROCS(workers.AdapterProcs(runtime.GOMAXPROCS(0)))
 	}
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(200)

@@ -19,6 +19,7 @@ func versionText(path string, size int64, modified time.Time) string {
 // identifies delivered files by keys that contain it.
 func escapePath(p string) string {
 	var b strings.Builder
+	b.Grow(len(p))
 	for i := 0; i < len(p); {
 		r, n := utf8.DecodeRuneInString(p[i:])
 		switch {

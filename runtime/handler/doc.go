@@ -38,7 +38,7 @@
 //
 // A plugin inherits PATH, HOME, TMPDIR, TZ, LANG, LC_ALL, SSL_CERT_FILE, SSL_CERT_DIR,
 // SystemRoot, TEMP, TMP, GOMAXPROCS, GOGC and GOMEMLIMIT if the runtime has them. GOMAXPROCS
-// defaults to half the CPUs and GOGC to 200. It also gets its log level, the handshake
+// defaults to [workers.AdapterProcs] and GOGC to 200. It also gets its log level, the handshake
 // variables, and FAIRLEAD_HANDLER, which identifies its descendants. It inherits nothing else.
 //
 // # Termination

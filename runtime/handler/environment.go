@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/go-plugin"
 
 	"github.com/fairlead-io/fairlead/internal/plugincert"
+	"github.com/fairlead-io/fairlead/internal/workers"
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
@@ -37,7 +38,7 @@ func reducedEnv() []string {
 	// An adapter mostly waits on other systems and is one of many processes. The SDK would set
 	// the same limits itself, but changing them after startup is more expensive.
 	if os.Getenv("GOMAXPROCS") == "" {
-		env = append(env, fmt.Sprintf("GOMAXPROCS=%d", max(1, runtime.GOMAXPROCS(0)/2)))
+		env = append(env, fmt.Sprintf("GOMAXPROCS=%d", workers.AdapterProcs(runtime.GOMAXPROCS(0))))
 	}
 	if os.Getenv("GOGC") == "" {
 		env = append(env, "GOGC=200")
