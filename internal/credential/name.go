@@ -16,14 +16,14 @@ const Mask = "***"
 
 var (
 	// words indicate a credential anywhere in any name.
-	words = []string{
+	words = newWordSet(
 		"password", "passwd", "passphrase", "secret", "token", "authorization", "credential", "cookie",
 		"apikey", "accesskey", "authkey", "privatekey", "subscriptionkey",
-	}
+	)
 
 	// The following apply only to headers and query parameters. Elsewhere, a key or a code is
 	// usually business data that operators search for.
-	parameterWords    = []string{"signature", "hmac", "jwt", "passcode", "authcode"}
+	parameterWords    = newWordSet("signature", "hmac", "jwt", "passcode", "authcode")
 	parameterSuffixes = []string{"key", "auth", "authentication", "authenticate", "authenticationinfo", "sig", "pwd", "pass", "assertion", "sessionid"}
 	parameterNames    = []string{"code", "session", "pw"}
 	publicKeys        = []string{"idempotencykey", "partitionkey", "routingkey", "bypass"}
@@ -35,7 +35,7 @@ const typicalName = 64
 
 // IsName reports whether the name of a property or an option suggests a credential.
 func IsName(name string) bool {
-	return containsAny(fold(make([]byte, 0, typicalName), name), words)
+	return words.occursIn(fold(make([]byte, 0, typicalName), name))
 }
 
 // IsParameter reports whether the name of a header or a query parameter suggests a credential.
@@ -59,7 +59,7 @@ func MayBeParameter(name string) bool {
 
 func isFlatParameter(name string) bool {
 	n := fold(make([]byte, 0, typicalName), name)
-	return containsAny(n, words) || containsAny(n, parameterWords) || slices.Contains(parameterNames, string(n)) ||
+	return words.occursIn(n) || parameterWords.occursIn(n) || slices.Contains(parameterNames, string(n)) ||
 		endsInAny(bytes.TrimRight(n, "0123456789"), parameterSuffixes) && !endsInAny(n, publicKeys)
 }
 
@@ -78,6 +78,28 @@ func fold(to []byte, name string) []byte {
 
 func sameName(a, b string) bool {
 	return bytes.EqualFold(fold(make([]byte, 0, typicalName), a), fold(make([]byte, 0, typicalName), b))
+}
+
+// wordSet indexes words by their first byte, so that a name is scanned once for all of them.
+type wordSet [256][]string
+
+func newWordSet(words ...string) *wordSet {
+	var s wordSet
+	for _, w := range words {
+		s[w[0]] = append(s[w[0]], w)
+	}
+	return &s
+}
+
+func (s *wordSet) occursIn(name []byte) bool {
+	for i, c := range name {
+		for _, w := range s[c] {
+			if bytes.HasPrefix(name[i:], []byte(w)) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 func containsAny(name []byte, parts []string) bool {
