@@ -16,7 +16,7 @@ import (
 // connection holds the properties common to receive locations and send ports.
 type connection struct {
 	Broker          string       `json:"broker" reach:"4222" jsonschema:"required,minLength=1" jsonschema_description:"Comma-separated server URLs of one broker, without credentials. The scheme selects the protocol: nats://host:4222 or tls://host:4222 (NATS JetStream), amqp://host:5672 or amqps://host:5671 (AMQP 0-9-1, RabbitMQ), amqp1://host:5672 or amqps1://host:5671 (AMQP 1.0), kafka://host:9092 or kafkas://host:9093 (Kafka, without and with TLS). The value embedded: selects the node's built-in queue server."`
-	Stream          string       `json:"stream,omitempty" in_flight:"256" destination:"true" source:"true" jsonschema:"minLength=1" jsonschema_description:"Name of the JetStream stream that stores the messages. Required for JetStream."`
+	Stream          string       `json:"stream,omitempty" in_flight:"384" destination:"true" source:"true" jsonschema:"minLength=1" jsonschema_description:"Name of the JetStream stream that stores the messages. Required for JetStream."`
 	Queue           string       `json:"queue,omitempty" destination:"true" source:"true" jsonschema:"minLength=1" jsonschema_description:"Queue to receive from or send to. Required for AMQP (unless a send port sets exchange) and for embedded:. An AMQP queue must already exist, and AMQP 1.0 also accepts a broker-specific address. An embedded queue is created on first use."`
 	Topic           string       `json:"topic,omitempty" destination:"true" source:"true" jsonschema:"minLength=1" jsonschema_description:"Kafka topic to receive from or send to. Required for Kafka. The topic must already exist."`
 	VirtualHost     string       `json:"virtual_host,omitempty" destination:"true" source:"true" jsonschema_description:"RabbitMQ virtual host. Default: /."`
@@ -65,7 +65,7 @@ type receiveProperties struct {
 	Create            bool         `json:"create" jsonschema:"default=true" jsonschema_description:"Start at the oldest message if the JetStream consumer does not exist or the Kafka group has no offsets. If false, the location waits until you create the consumer or set the offsets, so that a deleted consumer never causes old messages to be delivered again."`
 	Subject           string       `json:"subject,omitempty" jsonschema_description:"Receive only messages published to this subject. The wildcards * and > are allowed. JetStream only. Default: the whole stream."`
 	AckWait           sdk.Duration `json:"ack_wait" jsonschema:"default=60s" jsonschema_description:"How long the broker waits for a heartbeat before it redelivers a message. This is how long a failed node's in-flight messages take to reach another node. Applies only when the consumer is created. JetStream only."`
-	Prefetch          int          `json:"prefetch" jsonschema:"default=0,minimum=0,maximum=1024" jsonschema_description:"Maximum number of messages held in memory. 0 means 1.5 times the location's max_in_flight, clamped to between 16 and 1024; JetStream and embedded queues add the messages that wait for a port or a retry. A JetStream consumer created with prefetch: 1 allows only one message in flight across all nodes."`
+	Prefetch          int          `json:"prefetch" jsonschema:"default=0,minimum=0,maximum=1024" jsonschema_description:"Maximum number of messages held in memory. 0 means 1.5 times the location's max_in_flight, clamped to between 16 and 1024. JetStream does not go beyond 384 or max_in_flight, whichever is larger. JetStream and embedded queues add the messages that wait for a port or a retry. A JetStream consumer created with prefetch: 1 allows only one message in flight across all nodes."`
 	RetryDelay        sdk.Duration `json:"retry_delay" jsonschema:"default=5s" jsonschema_description:"Delay before a message that could not be delivered is retried."`
 	DeadLetterSubject string       `json:"dead_letter_subject,omitempty" jsonschema_description:"Subject to which a suspended message is published before it is acknowledged. It must belong to a stream. If unset, a suspended message stays in its stream and is not redelivered, which requires a stream with limits retention. JetStream only."`
 	DeadLetterQueue   string       `json:"dead_letter_queue,omitempty" jsonschema_description:"Queue (AMQP) or topic (Kafka) that receives a copy of each suspended message, with the reason. Required for AMQP unless allow_loss is true; without it, a suspended message is rejected, and is lost unless the broker dead-letters it. Optional for Kafka."`
@@ -94,7 +94,11 @@ func (p *receiveProperties) maxHeld(env sdk.Env) int {
 	if p.Prefetch > 0 {
 		return p.Prefetch
 	}
-	return min(max(minPrefetch, env.MaxInFlight+env.MaxInFlight/2), maxPrefetch)
+	n := env.MaxInFlight + env.MaxInFlight/2
+	if p.Stream != "" {
+		n = max(env.MaxInFlight, min(n, streamWindow))
+	}
+	return min(max(minPrefetch, n), maxPrefetch)
 }
 
 var (
@@ -105,6 +109,9 @@ var (
 const (
 	// minPrefetch and maxPrefetch clamp the default prefetch.
 	minPrefetch, maxPrefetch = 16, 1024
+	// streamWindow is JetStream's default max_in_flight, which needs no reserve of messages. With one, every
+	// message of a backlog waits for a slot, and that doubles the adapter's CPU time.
+	streamWindow = 384
 	// minAckWait leaves time for three heartbeats.
 	minAckWait = time.Second
 )

@@ -34,11 +34,14 @@ func TestPrefetchFollowsMaxInFlight(t *testing.T) {
 	}{
 		{0, sdk.Env{}, 16},
 		{0, sdk.Env{MaxInFlight: 256}, 384},
+		{0, sdk.Env{MaxInFlight: 384}, 384},
+		{0, sdk.Env{MaxInFlight: 512}, 512},
 		{0, sdk.Env{MaxInFlight: 4096}, 1024},
 		{0, sdk.Env{MaxInFlight: 256, Ordered: true}, 1},
 		{40, sdk.Env{MaxInFlight: 256}, 40},
 	} {
 		p, b := receiveProperties{Prefetch: c.property}, &limitRecorder{}
+		p.Stream = "ORDERS"
 		_ = mq.NewSource(b, p.streamSourceConfig(c.env), c.env).Run(t.Context(), nil)
 		if got := b.limit; got != c.want {
 			t.Errorf("prefetch %d with %+v holds %d, want %d", c.property, c.env, got, c.want)
