@@ -10,7 +10,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"time"
 
 	"github.com/fairlead-io/fairlead/internal/steptrial"
 	"github.com/fairlead-io/fairlead/internal/stylesheet"
@@ -19,8 +18,6 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/handler"
 )
-
-const compileTimeout = 2 * time.Minute
 
 // Convert converts an export and validates the result with the given adapters, if there are any.
 //
@@ -88,8 +85,6 @@ func (c compiler) compile(ctx context.Context, s config.Step, files map[string][
 	}
 	key := fmt.Sprint(s.With, s.Files)
 	if _, done := c.results[key]; !done {
-		ctx, cancel := context.WithTimeout(ctx, compileTimeout)
-		defer cancel()
 		err := c.prober.Probe(ctx, s, files)
 		if err != nil { // the probe numbers every step 1
 			err = errors.New(strings.TrimPrefix(err.Error(), "step 1 ("+s.Step+"): "))

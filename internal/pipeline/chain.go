@@ -8,8 +8,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"google.golang.org/grpc/status"
-
 	"github.com/fairlead-io/fairlead/internal/mask"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -17,8 +15,7 @@ import (
 const (
 	// DefaultTimeout is how long a step may work on one message, unless Step.Timeout is set.
 	DefaultTimeout = 10 * time.Minute
-	// openTimeout limits opening a step, and closeTimeout closing it.
-	openTimeout  = 30 * time.Second
+	// closeTimeout limits closing a step.
 	closeTimeout = 2 * time.Second
 )
 
@@ -49,8 +46,9 @@ type openStep struct {
 	title string // see label
 	id    string
 
-	lock    chan struct{} // guards process; held while the step is being opened
-	process Process       // nil if the step is not open
+	lock     chan struct{} // guards the fields below; held while the step is being opened
+	process  Process       // nil if the step is not open
+	timeouts int           // attempts to open the step that ran out of time
 }
 
 // Chain returns a chain of steps. They are opened when they are first needed. Call Close when done.
@@ -79,55 +77,6 @@ func (c *Chain) Warnings(ctx context.Context) (warnings []string, err error) {
 		}
 	}
 	return warnings, errors.Join(errs...)
-}
-
-// open returns the process in which a step is open. It returns warnings only if it has asked the
-// process, which refresh forces.
-func (c *Chain) open(ctx context.Context, s *openStep, refresh bool) (p Process, warnings []string, err error) {
-	if err := acquire(ctx, s.lock); err != nil {
-		return nil, nil, err
-	}
-	defer func() {
-		if release(s.lock); c.closed.Load() { // Close skips a step that is being opened
-			closeSteps(s)
-		}
-	}()
-	if c.closed.Load() {
-		return nil, nil, errClosed
-	}
-	isOpen := s.process != nil && !exited(s.process)
-	if isOpen && !refresh {
-		return s.process, nil, nil
-	}
-	ctx, cancel := context.WithTimeout(ctx, openTimeout)
-	defer cancel()
-	config := &adapterpb.StepConfig{Id: s.id, Step: s.Name}
-	if p = s.process; !isOpen {
-		if p, err = c.configure(ctx, s, config); err != nil {
-			return nil, nil, fmt.Errorf("%s: %w", s.label(), err)
-		}
-	}
-	state, err := p.Steps().OpenStep(ctx, config)
-	if err != nil {
-		return nil, nil, fmt.Errorf("%s: open: %s", s.label(), mask.Text(status.Convert(err).Message()))
-	}
-	if state.GetError() != nil {
-		return nil, nil, fmt.Errorf("%s: %s", s.label(), mask.Text(state.GetError().GetText()))
-	}
-	s.process = p
-	return p, state.GetWarnings(), nil
-}
-
-// configure completes a step's configuration and returns the process to send it to.
-func (c *Chain) configure(ctx context.Context, s *openStep, config *adapterpb.StepConfig) (_ Process, err error) {
-	config.Properties, config.Files = []byte("{}"), s.Files
-	config.Endpoint, config.CommandDir = c.endpoint, c.runner.cfg.CommandDir
-	if s.Properties != nil {
-		if config.Properties, err = s.Properties(ctx); err != nil {
-			return nil, err
-		}
-	}
-	return c.runner.process(ctx, s.Name)
 }
 
 // Close releases the steps. Calls of Run that are in progress may fail, but never with a Failure

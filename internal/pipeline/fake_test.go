@@ -11,10 +11,12 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"go.uber.org/goleak"
 	"google.golang.org/grpc"
 
+	"github.com/fairlead-io/fairlead/internal/pause"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -109,7 +111,10 @@ type fakePlugin struct {
 	open    sync.Map // stepFunc by ID
 }
 
-func (p *fakePlugin) OpenStep(_ context.Context, c *adapterpb.StepConfig) (*adapterpb.StepState, error) {
+func (p *fakePlugin) OpenStep(ctx context.Context, c *adapterpb.StepConfig) (*adapterpb.StepState, error) {
+	if d, err := time.ParseDuration(strings.Trim(string(c.GetProperties()), `"`)); err == nil && !pause.For(ctx, d) {
+		return nil, errors.New("stream terminated")
+	}
 	if string(c.GetProperties()) == `"invalid"` {
 		return &adapterpb.StepState{Error: &adapterpb.Error{Text: "no such key"}}, nil
 	}

@@ -7,10 +7,12 @@
 package pipeline
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -32,6 +34,9 @@ type Config struct {
 	Launch func(ctx context.Context, plugin string) (Process, error)
 	// CommandDir is the only directory from which steps may run programs.
 	CommandDir string
+	// OpenTimeout limits the first attempt to open a step; the default is 30 seconds. Callers that
+	// make only one attempt should set MaxOpenTimeout.
+	OpenTimeout time.Duration
 }
 
 // Runner starts one process per plugin when it is first needed, and again after it has exited.
@@ -52,6 +57,7 @@ var errClosed = errors.New("the steps have been stopped")
 
 // NewRunner returns a Runner without processes. Call Close when done.
 func NewRunner(cfg Config) *Runner {
+	cfg.OpenTimeout = cmp.Or(cfg.OpenTimeout, defaultOpenTimeout)
 	return &Runner{cfg: cfg, launching: make(chan struct{}, 1), isolating: make(chan struct{}, 1), processes: map[string]Process{}}
 }
 
@@ -127,7 +133,9 @@ func (r *Runner) isolate(ctx context.Context, run func(*Runner) error) error {
 		return err
 	}
 	defer release(r.isolating)
-	own := NewRunner(r.cfg)
+	cfg := r.cfg
+	cfg.OpenTimeout = MaxOpenTimeout
+	own := NewRunner(cfg)
 	defer own.Close()
 	r.mu.Lock()
 	closed := r.closed

@@ -92,7 +92,9 @@ func (t *Trial) Close() error {
 }
 
 func (t *Trial) newRunner() *pipeline.Runner {
-	return pipeline.NewRunner(pipeline.Config{PluginOf: t.pluginOf, Launch: t.launch, CommandDir: t.cfg.Resolver.CommandDir})
+	return pipeline.NewRunner(pipeline.Config{
+		PluginOf: t.pluginOf, Launch: t.launch, CommandDir: t.cfg.Resolver.CommandDir, OpenTimeout: pipeline.MaxOpenTimeout,
+	})
 }
 
 func (t *Trial) pluginOf(step string) (string, error) {

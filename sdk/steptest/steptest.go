@@ -103,9 +103,10 @@ func Open(t testing.TB, step sdk.StepType, c Config) (*Step, error) {
 
 func newChain(step string, c Config, launch func() pipeline.Process) (*pipeline.Runner, *pipeline.Chain) {
 	runner := pipeline.NewRunner(pipeline.Config{
-		PluginOf:   func(string) (string, error) { return "test", nil },
-		Launch:     func(context.Context, string) (pipeline.Process, error) { return launch(), nil },
-		CommandDir: c.CommandDir,
+		OpenTimeout: pipeline.MaxOpenTimeout,
+		PluginOf:    func(string) (string, error) { return "test", nil },
+		Launch:      func(context.Context, string) (pipeline.Process, error) { return launch(), nil },
+		CommandDir:  c.CommandDir,
 	})
 	return runner, runner.Chain("test", []pipeline.Step{{
 		Name: step, Files: c.Files, Properties: func(context.Context) ([]byte, error) { return c.settings() },
