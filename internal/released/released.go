@@ -15,20 +15,32 @@ import (
 	"testing"
 )
 
-// Release is a commit whose programs, API and stored data must keep working.
+// Release is a version whose programs, API and stored data must keep working.
 type Release struct {
-	Commit string
+	Version string
+	Commit  string
 	// adapters are the packages that tests need in the release's adapter directory.
 	adapters []string
 }
 
 // The releases, oldest first.
 var (
-	First  = Release{"5b3f638", []string{"plugins/file"}}
-	Second = Release{"1be2c5d", []string{"plugins/file", "plugins/queue", "cmd/fairlead-queue-server"}}
-	Third  = Release{"bbff9ea", []string{"plugins/file", "plugins/queue", "cmd/fairlead-queue-server", "plugins/ftp", "plugins/http", "plugins/sql", "plugins/steps"}}
+	First = Release{Version: "0.1.0", Commit: "5b3f638", adapters: []string{"plugins/file"}}
 
-	All = []Release{First, Second, Third}
+	Second = Release{Version: "0.2.0", Commit: "1be2c5d", adapters: []string{
+		"plugins/file", "plugins/queue", "cmd/fairlead-queue-server",
+	}}
+
+	Third = Release{Version: "0.3.0", Commit: "bbff9ea", adapters: []string{
+		"plugins/file", "plugins/queue", "cmd/fairlead-queue-server", "plugins/ftp", "plugins/http", "plugins/sql", "plugins/steps",
+	}}
+
+	Fourth = Release{Version: "0.4.0", Commit: "6ce38ab", adapters: []string{
+		"plugins/file", "plugins/queue", "cmd/fairlead-queue-server", "plugins/ftp", "plugins/http", "plugins/sql", "plugins/steps",
+		"plugins/fairlead-batch",
+	}}
+
+	All = []Release{First, Second, Third, Fourth}
 )
 
 // Programs returns the release's fairlead binary and its adapter directory. Callers must not modify
