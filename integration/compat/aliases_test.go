@@ -22,7 +22,7 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// Code written for 5b3f638 still compiles, although its types have moved.
+// Code written for 0.1.0 still compiles, although its types have moved.
 var (
 	_ = node.Profile{Lease: 1, Raft: ledger.Timing{}}
 	_ = exchange.Config{Tenure: exchange.Tenure{Group: "g", Incarnation: "i", Epoch: 1}, Delivery: (*node.Node)(nil)}
@@ -37,7 +37,7 @@ var (
 	_ func(context.Context, peerpb.PeerClient, exchange.Tenure, string, *exchange.Message, *exchange.Growth, bool) (adapterpb.Arrival, error) = exchange.SendRemote
 )
 
-// The same for types that were renamed after 1be2c5d.
+// The same for types that were renamed after 0.2.0.
 var (
 	_ = groups.Config{Succession: &succession.Succession{}}
 	_ = orders.Config{Succession: &succession.Succession{}}

@@ -10,5 +10,5 @@
 // Both tests check every release in internal/released. After adding one there, record its surface
 // and commit the new file:
 //
-//	go test ./integration/compat -run TestSurface -record COMMIT
+//	go test ./integration/compat -run TestSurface -record VERSION
 package compat

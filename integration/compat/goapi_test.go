@@ -17,20 +17,23 @@ func TestGoAPI(t *testing.T) {
 	}
 	t.Parallel()
 	apicheck, allowed := buildAPICheck(t), allowedFindings(t)
-	var found []string
 	for _, release := range released.All {
-		for line := range strings.Lines(released.Run(t, checkout, apicheck, release.Source(t), ".")) {
-			finding := release.Commit + " " + strings.TrimSpace(line)
-			found = append(found, finding)
-			if !slices.Contains(allowed, finding) {
-				t.Errorf("incompatible change; restore the API in deprecated.go, or add this line with a reason to %s:\n%s", allowedFile, finding)
+		t.Run(release.Version, func(t *testing.T) {
+			prefix := release.Version + " "
+			var found []string
+			for line := range strings.Lines(released.Run(t, checkout, apicheck, release.Source(t), ".")) {
+				finding := prefix + strings.TrimSpace(line)
+				found = append(found, finding)
+				if !slices.Contains(allowed, finding) {
+					t.Errorf("incompatible change; restore the API in deprecated.go, or add this line with a reason to %s:\n%s", allowedFile, finding)
+				}
 			}
-		}
-	}
-	for _, finding := range allowed {
-		if !slices.Contains(found, finding) {
-			t.Errorf("apidiff no longer reports this; remove it from %s:\n%s", allowedFile, finding)
-		}
+			for _, finding := range allowed {
+				if strings.HasPrefix(finding, prefix) && !slices.Contains(found, finding) {
+					t.Errorf("apidiff no longer reports this; remove it from %s:\n%s", allowedFile, finding)
+				}
+			}
+		})
 	}
 }
 

@@ -11,7 +11,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/released"
 )
 
-var record = flag.String("record", "", "record the surface of this released `commit` instead of checking the current one")
+var record = flag.String("record", "", "record the surface of this released `version` instead of checking the current one")
 
 func TestSurface(t *testing.T) {
 	t.Parallel()
@@ -21,11 +21,13 @@ func TestSurface(t *testing.T) {
 	}
 	current := surfaceOf(t, checkout)
 	for _, release := range released.All {
-		for line := range strings.Lines(readFile(t, surfaceFile(release))) {
-			if line = strings.TrimSpace(line); !strings.HasPrefix(line, "#") && !offers(current, line) {
-				t.Errorf("release %s offers this, but the current tree does not: %s", release.Commit, line)
+		t.Run(release.Version, func(t *testing.T) {
+			for line := range strings.Lines(readFile(t, surfaceFile(release))) {
+				if line = strings.TrimSpace(line); !strings.HasPrefix(line, "#") && !offers(current, line) {
+					t.Errorf("the release offers this, but the current tree does not: %s", line)
+				}
 			}
-		}
+		})
 	}
 }
 
@@ -44,17 +46,17 @@ func offers(surface []string, line string) bool {
 }
 
 func surfaceFile(r released.Release) string {
-	return filepath.Join("testdata/surface", r.Commit+".txt")
+	return filepath.Join("testdata/surface", r.Version+".txt")
 }
 
-func recordSurface(t *testing.T, commit string) {
+func recordSurface(t *testing.T, version string) {
 	t.Helper()
-	i := slices.IndexFunc(released.All, func(r released.Release) bool { return r.Commit == commit })
+	i := slices.IndexFunc(released.All, func(r released.Release) bool { return r.Version == version })
 	if i < 0 {
-		t.Fatalf("%s is not a release; add it to internal/released first", commit)
+		t.Fatalf("%s is not a release; add it to internal/released first", version)
 	}
 	lines := surfaceOf(t, released.All[i].Source(t))
-	text := "# Recorded from release " + commit + " with -record. Do not edit.\n" + strings.Join(lines, "\n") + "\n"
+	text := "# Recorded from release " + version + " with -record. Do not edit.\n" + strings.Join(lines, "\n") + "\n"
 	if err := os.WriteFile(surfaceFile(released.All[i]), []byte(text), 0o644); err != nil {
 		t.Fatal(err)
 	}
