@@ -145,7 +145,8 @@ func BenchmarkPort(b *testing.B) {
 		Size: benchSize, Content: &adapterpb.Part_Inline{Inline: bytes.Repeat([]byte{'x'}, benchSize)}}}}
 	b.ReportAllocs()
 	call := uint64(0)
-	for b.Loop() {
+	b.ResetTimer()
+	for range b.N { // b.Loop would stop the timer before the last replies arrive
 		slots <- struct{}{}
 		call++
 		st.toCh <- &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Send{Send: &adapterpb.Send{Call: call, Port: "out", Message: m}}}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"sync"
 	"sync/atomic"
 	"testing"
 
@@ -21,8 +20,9 @@ import (
 type benchWorld struct {
 	e       *Exchange
 	content []byte
-	settled sync.WaitGroup
-	entries atomic.Int64
+	// inFlight holds one token for each message that is offered and not yet settled.
+	inFlight chan struct{}
+	entries  atomic.Int64
 }
 
 func (w *benchWorld) propose(context.Context, *pb.Command) error {
@@ -49,7 +49,7 @@ func (w *benchWorld) Done() <-chan struct{} { return nil }
 func (w *benchWorld) Send(_ context.Context, m *adapterpb.ToAdapter) error {
 	if s := m.GetSettle(); s != nil {
 		w.e.Handle(w, &adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Settled{Settled: &adapterpb.Settled{Location: "in", Key: s.GetKey()}}})
-		w.settled.Done()
+		<-w.inFlight
 	}
 	return nil
 }
@@ -57,15 +57,16 @@ func (w *benchWorld) Send(_ context.Context, m *adapterpb.ToAdapter) error {
 // BenchmarkMessages sends 1 KiB messages through the whole exchange, 256 at a time, with a no-op
 // ledger, source and destination.
 func BenchmarkMessages(b *testing.B) {
+	const window = 256
 	for _, atLeastOnce := range []bool{false, true} {
 		b.Run(fmt.Sprintf("at-least-once=%v", atLeastOnce), func(b *testing.B) {
-			w := &benchWorld{content: make([]byte, 1024)}
+			w := &benchWorld{content: make([]byte, 1024), inFlight: make(chan struct{}, window)}
 			spool, err := OpenSpool(b.TempDir(), 1<<30)
 			if err != nil {
 				b.Fatal(err)
 			}
 			w.e = New(Config{
-				Tenure: ownership.Tenure{Group: "g", Incarnation: "i", Epoch: 1}, Locations: []Location{{Name: "in", Ports: []string{"out"}, MaxInFlight: 256, AtLeastOnce: atLeastOnce}},
+				Tenure: ownership.Tenure{Group: "g", Incarnation: "i", Epoch: 1}, Locations: []Location{{Name: "in", Ports: []string{"out"}, MaxInFlight: window, AtLeastOnce: atLeastOnce}},
 				Ports: map[string]PortPolicy{"out": {}}, Propose: w.propose, Deliverer: w, Spool: spool,
 				Fate:  func(string, string) *pb.Fate { return nil },
 				NewID: func() string { return uuid.Must(uuid.NewV7()).String() },
@@ -74,19 +75,21 @@ func BenchmarkMessages(b *testing.B) {
 			defer w.e.Close()
 			w.e.Attach(w, []string{"in"})
 			b.ReportAllocs()
-			n := 0
-			for b.Loop() {
-				n++
-				w.settled.Add(1)
+			b.ResetTimer()
+			for n := range b.N { // b.Loop would stop the timer before the last deliveries finish
+				w.inFlight <- struct{}{}
 				key := fmt.Sprint(n)
 				w.e.Handle(w, &adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Offer{Offer: &adapterpb.Offer{
 					Location: "in", Item: &adapterpb.Item{Key: key, Size: 1024, Context: map[string]string{"queue.message_id": key}},
 					Content: &adapterpb.Content{Parts: []*adapterpb.Part{{Size: 1024, Content: &adapterpb.Part_Inline{Inline: w.content}}}},
 				}}})
 			}
-			w.settled.Wait()
-			b.ReportMetric(float64(n)/b.Elapsed().Seconds(), "msgs/s")
-			b.ReportMetric(float64(w.entries.Load())/float64(n), "entries/msg")
+			for range window {
+				w.inFlight <- struct{}{}
+			}
+			b.StopTimer()
+			b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "msgs/s")
+			b.ReportMetric(float64(w.entries.Load())/float64(b.N), "entries/msg")
 		})
 	}
 }

@@ -40,7 +40,8 @@ func flow(b *testing.B, role string, window int, content func() *adapterpb.Part)
 		inFlight--
 	}
 	before := processorTime(os.Getpid()) + processorTime(h.PID())
-	for b.Loop() {
+	b.ResetTimer()
+	for range b.N { // b.Loop would stop the timer before the last answers arrive
 		m := sendMessage(1)
 		m.GetSend().GetMessage().Parts[0] = content()
 		if err := h.Send(ctx, m); err != nil {
@@ -53,6 +54,7 @@ func flow(b *testing.B, role string, window int, content func() *adapterpb.Part)
 	for inFlight > 0 {
 		take()
 	}
+	b.StopTimer()
 	b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "messages/s")
 	if used := processorTime(os.Getpid()) + processorTime(h.PID()) - before; used > 0 {
 		b.ReportMetric(float64(used.Nanoseconds())/float64(b.N), "processor-ns/message")
