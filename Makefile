@@ -1,8 +1,8 @@
 # Build, test and check Fairlead. `make` alone builds everything into bin/.
 
 GO       ?= go
-# A semantic version: the newest tag v1.2.3, else a development version.
-VERSION  ?= $(or $(patsubst v%,%,$(shell git describe --tags --match 'v*' --dirty 2>/dev/null)),0.1.0-dev)
+SOURCE_VERSION := $(shell sed -n 's/^const Version = "\(.*\)".*/\1/p' internal/product/product.go)
+VERSION  ?= $(SOURCE_VERSION)
 COMMIT   ?= $(shell git rev-parse --short=12 HEAD 2>/dev/null)
 ADAPTERS := $(notdir $(patsubst %/main.go,%,$(wildcard plugins/*/main.go)))
 TOOLS    := $(CURDIR)/bin/tools
@@ -26,7 +26,7 @@ NFPM               := v2.48.0
 GOVULNCHECK        := v1.11.0
 
 # Static binaries without the build machine's paths or gRPC's trace pages (a third of each adapter).
-# The version comes from here and not from Go's VCS stamp, which fails in a checkout that another
+# The commit comes from here and not from Go's VCS stamp, which fails in a checkout that another
 # user owns. The flags are exported so that binaries, tests and the builds that tests start all
 # share one compilation.
 BUILD_FLAGS := -buildvcs=false -trimpath -tags=grpcnotrace

@@ -21,6 +21,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/product"
 	"github.com/fairlead-io/fairlead/runtime/datadir"
 	"github.com/fairlead-io/fairlead/runtime/queueserver"
 )
@@ -64,6 +65,7 @@ func run(in io.Reader, out io.Writer, log *slog.Logger) error {
 		return err
 	}
 	defer s.close()
+	log.Info("queue server " + product.Version + " started") // the node relays only the message
 	changes := make(chan queueserver.Settings)
 	go func() { // exits when standard input is closed, which also ends the process
 		defer close(changes)

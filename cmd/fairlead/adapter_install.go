@@ -101,7 +101,7 @@ func installAdapters(ctx context.Context, install installer, source, dir string)
 		return nil, fmt.Errorf("%w; choose another directory with --dir", err)
 	}
 	defer func() { _ = os.RemoveAll(staging) }()
-	args := []string{"-trimpath", "-buildvcs=false", "-tags=grpcnotrace", linkerFlags(buildVersion().Version)}
+	args := []string{"-trimpath", "-buildvcs=false", "-tags=grpcnotrace", "-ldflags=-s -w -X main.version=" + buildVersion().Version}
 	for _, pkg := range installPackages {
 		if source == "" {
 			pkg += "@" + moduleVersion()
@@ -130,15 +130,6 @@ func installAdapters(ctx context.Context, install installer, source, dir string)
 		names = append(names, name)
 	}
 	return names, nil
-}
-
-// linkerFlags gives the adapters this binary's version. An adapter refuses to start without a
-// semantic version, so a development build leaves their default in place.
-func linkerFlags(version string) string {
-	if version == develVersion {
-		return "-ldflags=-s -w"
-	}
-	return "-ldflags=-s -w -X main.version=" + version
 }
 
 func goInstall(ctx context.Context, source, bin string, args []string) error {

@@ -45,14 +45,6 @@ func TestAdapterInstallPutsAdaptersWhereNodesLook(t *testing.T) {
 	}
 }
 
-func TestAdapterInstallSetsOnlySemanticVersions(t *testing.T) {
-	for version, want := range map[string]bool{"1.2.0": true, develVersion: false} {
-		if got := linkerFlags(version); strings.Contains(got, "main.version="+version) != want {
-			t.Errorf("version %s: got %q", version, got)
-		}
-	}
-}
-
 func TestAdapterInstallKeepsACustomAdapter(t *testing.T) {
 	custom := filepath.Join(t.TempDir(), "fairlead-adapter-s3")
 	must(os.WriteFile(custom, []byte("custom"), 0o700))

@@ -15,6 +15,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/product"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -336,7 +337,7 @@ func TestWatchRetriesUnreachableNode(t *testing.T) {
 func TestVersionNamesBuildAndPlatform(t *testing.T) {
 	r := fairlead(t, "version", "-o", "json")
 	var v api.Version
-	if err := json.Unmarshal([]byte(r.out), &v); err != nil || v.Version == "" || v.Go == "" || v.Platform == "" {
+	if err := json.Unmarshal([]byte(r.out), &v); err != nil || v.Version != product.Version || v.Go == "" || v.Platform == "" {
 		t.Errorf("got %q: %v", r.out, err)
 	}
 	if r := fairlead(t, "--version"); r.code != exitOK || !strings.Contains(r.out, v.Version) {

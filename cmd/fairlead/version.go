@@ -1,21 +1,21 @@
 package main
 
 import (
+	"cmp"
 	"runtime"
 	"runtime/debug"
-	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/fairlead-io/fairlead/internal/product"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// version and commit are set by the linker. Builds without the Makefile use the module's build
-// info.
-var version, commit string
+// version is a variable so that a build can override it with -X main.version.
+var version = product.Version
 
-// develVersion is the version of a build that has no version information.
-const develVersion = "devel"
+// commit is set by the Makefile. Other builds use Go's build info.
+var commit string
 
 func newVersionCommand(c *cli) *cobra.Command {
 	return &cobra.Command{
@@ -37,14 +37,8 @@ func newVersionCommand(c *cli) *cobra.Command {
 }
 
 func buildVersion() api.Version {
-	v := api.Version{Version: version, Commit: commit, Go: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH}
+	v := api.Version{Version: cmp.Or(version, product.Version), Commit: commit, Go: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH}
 	info, ok := debug.ReadBuildInfo()
-	if ok && v.Version == "" && info.Main.Version != "(devel)" {
-		v.Version = strings.TrimPrefix(info.Main.Version, "v") // as the Makefile does
-	}
-	if v.Version == "" {
-		v.Version = develVersion
-	}
 	if !ok || v.Commit != "" {
 		return v
 	}

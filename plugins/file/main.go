@@ -14,12 +14,13 @@ import (
 	"path"
 
 	"github.com/fairlead-io/fairlead/internal/localpath"
+	"github.com/fairlead-io/fairlead/internal/product"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
-// version is set by the build.
-var version = "0.1.0"
+// version is a variable so that a build can override it with -X main.version.
+var version = product.Version
 
 // adapter returns the definition used by main and the conformance tests.
 func adapter() sdk.Adapter {

@@ -9,10 +9,13 @@
 // SDK is responsible for concurrency, backoff and the lease.
 package main
 
-import "github.com/fairlead-io/fairlead/sdk"
+import (
+	"github.com/fairlead-io/fairlead/internal/product"
+	"github.com/fairlead-io/fairlead/sdk"
+)
 
-// version is set by the build.
-var version = "0.1.0"
+// version is a variable so that a build can override it with -X main.version.
+var version = product.Version
 
 // adapter returns the adapter definition used by main and the conformance tests.
 func adapter() sdk.Adapter {

@@ -5,13 +5,14 @@ package main
 import (
 	"context"
 
+	"github.com/fairlead-io/fairlead/internal/product"
 	"github.com/fairlead-io/fairlead/plugins/internal/objects"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
-// version is set at build time.
-var version = "0.1.0"
+// version is a variable so that a build can override it with -X main.version.
+var version = product.Version
 
 var service = objects.Service{Name: "s3", ContentETags: true, CreatesBuckets: true}
 

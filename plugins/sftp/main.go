@@ -10,12 +10,13 @@ import (
 	"context"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/product"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
-// version is set at build time.
-var version = "0.1.0"
+// version is a variable so that a build can override it with -X main.version.
+var version = product.Version
 
 const (
 	// operations is the usual number of operations that share a connection. It is enough to keep

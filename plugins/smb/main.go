@@ -9,12 +9,13 @@ import (
 	"context"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/product"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
-// version is set at build time.
-var version = "0.1.0"
+// version is a variable so that a build can override it with -X main.version.
+var version = product.Version
 
 // operations is the number of operations that share a connection. SMB matches replies to
 // requests by ID.

@@ -2,13 +2,14 @@
 package main
 
 import (
+	"github.com/fairlead-io/fairlead/internal/product"
 	"github.com/fairlead-io/fairlead/plugins/sql/internal/receive"
 	"github.com/fairlead-io/fairlead/plugins/sql/internal/send"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// version of the adapter, set at build time.
-var version = "0.1.0"
+// version is a variable so that a build can override it with -X main.version.
+var version = product.Version
 
 var adapter = sdk.Adapter{
 	Name:    "sql",

@@ -2,6 +2,7 @@
 package main
 
 import (
+	"github.com/fairlead-io/fairlead/internal/product"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/charset"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/command"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/compress"
@@ -21,8 +22,8 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// version of the plugin, set at build time.
-var version = "0.1.0"
+// version is a variable so that a build can override it with -X main.version.
+var version = product.Version
 
 func adapter() sdk.Adapter {
 	return sdk.Adapter{

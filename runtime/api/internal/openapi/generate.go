@@ -11,6 +11,7 @@ import (
 	"github.com/invopop/jsonschema"
 	orderedmap "github.com/pb33f/ordered-map/v2"
 
+	"github.com/fairlead-io/fairlead/internal/product"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/api/internal/routes"
 )
@@ -64,7 +65,7 @@ func Generate(typesDir string, isPublic func(path string) bool) (*Document, erro
 	types := &schemas{comments: comments, named: jsonschema.Definitions{}, inResponse: map[string]bool{}}
 	d := &Document{
 		OpenAPI:    "3.1.0",
-		Info:       info{Title: "Fairlead API", Version: "1", Description: introduction},
+		Info:       info{Title: "Fairlead API", Version: product.Version, Description: introduction},
 		Servers:    []server{{URL: "/", Description: "The node that served this document."}},
 		Paths:      orderedmap.New[string, map[string]*operation](),
 		Components: sharedComponents(types),
