@@ -40,6 +40,7 @@ TESTRUN := GO=$(GO) $(GO) run ./internal/testrun $(TESTFLAGS)
 
 .DEFAULT_GOAL := all
 .PHONY: all packages demo bench bench-report vuln generate fuzz chaos soak clean servers bin/fairlead
+.PHONY: image check-tag publish
 .PHONY: check test test-short test-all test-long test-protocol1 test-race lint lint-go lint-python lint-workflows
 
 # all: bin/fairlead, and in bin/adapters one fairlead-adapter-NAME per folder in plugins/, the queue
@@ -183,12 +184,13 @@ soak: all servers
 	FAIRLEAD_SOAK=$(SOAK) $(GO) test -count=1 -timeout 60m -v -run TestRowsArriveOnceAcrossDatabaseRestarts ./integration/crash
 
 # packages: .deb and .rpm for Linux and archives for SYSTEMS (linux darwin windows), each for
-# ARCHES (amd64 arm64), in bin/packages
+# ARCHES (amd64 arm64), in bin/packages, with their checksums in SHA256SUMS
 ARCHES  ?= amd64 arm64
 SYSTEMS ?= linux darwin windows
 packages: all $(TOOLS)/nfpm-$(NFPM)
 	rm -rf bin/packages
 	$(foreach os,$(SYSTEMS),$(foreach arch,$(ARCHES),$(MAKE) --no-print-directory bin/packages/$(os)-$(arch) &&)) true
+	cd bin/packages && sha256sum fairlead[-_]* >SHA256SUMS
 
 # SHARED copies the files common to all packages; programs builds the binaries for one system.
 SHARED = mkdir -p $@/adapters $@/man $@/completion $@/examples $@/schema && \
@@ -218,6 +220,30 @@ bin/packages/linux-%:
 	$(call programs,linux,)
 	tar -C $@ --transform 's,^\.,fairlead-$(VERSION),' -czf bin/packages/fairlead-$(VERSION)-linux-$*.tar.gz .
 	for kind in deb rpm; do ARCH=$* VERSION=$(VERSION) DIST=$@ $(TOOLS)/nfpm-$(NFPM) package -f packaging/nfpm.yaml -p $$kind -t bin/packages/ || exit 1; done
+
+# image: the container image IMAGE (fairlead), tagged with the version, for this machine's architecture
+DOCKER ?= docker
+IMAGE  ?= fairlead
+image:
+	$(DOCKER) build -f packaging/Containerfile -t $(IMAGE):$(SOURCE_VERSION) \
+		--label org.opencontainers.image.version=$(SOURCE_VERSION) --label org.opencontainers.image.revision=$(COMMIT) .
+
+# check-tag: fail unless TAG is vX.Y.Z, and X.Y.Z is the version in the source
+check-tag:
+	@printf '%s\n' "$$TAG" | grep -Eqx 'v[0-9]+\.[0-9]+\.[0-9]+' || \
+		{ echo "cannot release tag '$$TAG': a release tag has the form vX.Y.Z" >&2; exit 1; }
+	@[ "$$TAG" = "v$(SOURCE_VERSION)" ] || \
+		{ echo "cannot release tag $$TAG: internal/product/product.go has version $(SOURCE_VERSION); tag a commit with the same version" >&2; exit 1; }
+
+# publish: push the image, and create the GitHub release of TAG from bin/packages. The release comes
+# last, because it is the step that cannot be repeated.
+GH ?= gh
+publish: check-tag
+	cd bin/packages && sha256sum --check --quiet SHA256SUMS
+	$(DOCKER) push $(IMAGE):$(SOURCE_VERSION)
+	$(GH) release create "$$TAG" --verify-tag --title "Fairlead $(SOURCE_VERSION)" \
+		--notes "Read CHANGELOG.md and docs/how-to/upgrade.md before you upgrade. The container image is $(IMAGE):$(SOURCE_VERSION)." \
+		bin/packages/SHA256SUMS bin/packages/fairlead[-_]$(SOURCE_VERSION)[-_]*
 
 # clean: remove what was built, tools included
 clean:
