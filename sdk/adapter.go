@@ -114,6 +114,10 @@ type Env struct {
 	// PollEvery is a receive location's poll interval, or 0 if it is polled at fixed times. The SDK
 	// polls a [PolledSource] itself.
 	PollEvery time.Duration
+	// GrantedDirectories has the directories on the node that the endpoint must not leave through a
+	// link. It is empty if grants do not confine the endpoint. The SDK checks the paths in the
+	// properties before each operation; an adapter that works below them must check what it finds there.
+	GrantedDirectories []string
 	// Log writes to the node's log and adds the endpoint's name. Do not log secrets.
 	Log *slog.Logger
 

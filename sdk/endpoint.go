@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
+	"github.com/fairlead-io/fairlead/internal/confine"
 	"github.com/fairlead-io/fairlead/internal/pause"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -43,6 +44,9 @@ type endpoint struct {
 	// slots enforces the max_in_flight limit promised to adapters. The runtime has its own
 	// limit, but does not count deliveries that are waiting for a retry, so it may request more.
 	slots *semaphore.Weighted
+
+	// Links must not take confinedPaths out of grantedDirectories.
+	grantedDirectories, confinedPaths []string
 
 	// pausing is used by locations only; ports are never paused.
 	pausing *pauseState
@@ -80,6 +84,8 @@ func newEndpoint(s *scope, log *slog.Logger, c *adapterpb.Endpoint) *endpoint {
 		slots:   semaphore.NewWeighted(int64(max(1, c.GetMaxInFlight()))),
 		pausing: newPausing(c.GetReceive() && c.GetPaused()),
 		state:   adapterpb.EndpointState_IDLE, ownState: adapterpb.EndpointState_IDLE,
+
+		grantedDirectories: c.GetGrantedDirectories(), confinedPaths: c.GetConfinedPaths(),
 
 		loggedDrops: map[string]bool{},
 	}
@@ -192,6 +198,9 @@ func acquire(ctx context.Context, slots *semaphore.Weighted) (release func(), er
 // call runs an adapter method with a timeout, provided the lease is valid. A panic becomes a
 // plain error, which means that the method may or may not have taken effect.
 func (e *endpoint) call(ctx context.Context, what string, limit time.Duration, f func(context.Context) error) error {
+	if err := e.checkLinks(); err != nil {
+		return err
+	}
 	if err := e.s.lease.check(); err != nil {
 		return err
 	}
@@ -200,6 +209,16 @@ func (e *endpoint) call(ctx context.Context, what string, limit time.Duration, f
 	err := e.guard(what, func() error { return withCause(ctx, f(ctx)) })
 	e.throttle.note(err)
 	return err
+}
+
+// checkLinks returns an error if a link has taken one of the endpoint's paths out of its grants.
+func (e *endpoint) checkLinks() error {
+	for _, path := range e.confinedPaths {
+		if err := confine.Check(e.grantedDirectories, path); err != nil {
+			return Disconnected(err)
+		}
+	}
+	return nil
 }
 
 // callUnlessThrottled is call for methods that start new work. Work that has begun, such as a

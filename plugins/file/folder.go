@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/confine"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
@@ -27,6 +28,7 @@ const (
 type folder struct {
 	directory string
 	stableFor time.Duration
+	granted   []string // see sdk.Env.GrantedDirectories
 	log       *slog.Logger
 	// cacheWarned limits the warning about a long attribute cache to one.
 	cacheWarned sync.Once
@@ -42,8 +44,22 @@ var (
 	_ files.PermissionChecker = (*folder)(nil)
 )
 
-func newFolder(directory string, stableFor time.Duration, log *slog.Logger) *folder {
-	return &folder{directory: directory, stableFor: stableFor, log: log, mount: newMount(directory).remember(), removals: newGroupCommit(syncPaths)}
+func newFolder(directory string, stableFor time.Duration, env sdk.Env) *folder {
+	return &folder{
+		directory: directory, stableFor: stableFor, granted: env.GrantedDirectories, log: env.Log,
+		mount: newMount(directory).remember(), removals: newGroupCommit(syncPaths),
+	}
+}
+
+// checkLinks returns an error if a link takes one of the paths out of the granted directories. A
+// listing skips links, but one can replace a listed file or subdirectory, or lie below move_to.
+func (f *folder) checkLinks(paths ...string) error {
+	for _, path := range paths {
+		if err := confine.Check(f.granted, path); err != nil {
+			return sdk.Disconnected(err)
+		}
+	}
+	return nil
 }
 
 // classify marks err as a refusal. If another program has the file open or the share is
@@ -68,6 +84,9 @@ func (f *folder) Close() error { return nil }
 
 // List implements [files.FileSystem]. It returns names and types.
 func (f *folder) List(ctx context.Context, dir string) ([]fs.FileInfo, error) {
+	if err := f.checkLinks(dir); err != nil {
+		return nil, err
+	}
 	if dir = native(dir); dir == f.directory {
 		if err := f.mount.check(); err != nil {
 			return nil, err
@@ -140,6 +159,9 @@ func (f *folder) Stat(ctx context.Context, path string) (fs.FileInfo, error) {
 
 // Open implements [files.FileSystem].
 func (f *folder) Open(ctx context.Context, path string, offset int64) (io.ReadCloser, error) {
+	if err := f.checkLinks(path); err != nil {
+		return nil, err
+	}
 	path = native(path)
 	file, err := openReceived(path)
 	if err == nil && offset > 0 {
@@ -206,6 +228,9 @@ func (r *reader) Close() error {
 
 // Create implements [files.FileSystem]. A receive location creates only lock files.
 func (f *folder) Create(_ context.Context, path string) (io.WriteCloser, error) {
+	if err := f.checkLinks(path); err != nil {
+		return nil, err
+	}
 	file, err := os.OpenFile(native(path), os.O_WRONLY|os.O_CREATE|os.O_EXCL, fileMode)
 	if err != nil {
 		return nil, f.classify(err)
@@ -216,6 +241,9 @@ func (f *folder) Create(_ context.Context, path string) (io.WriteCloser, error) 
 // Rename implements [files.FileSystem]. A rename within a directory is a claim, which does not
 // need to survive a crash of this machine and is not synced.
 func (f *folder) Rename(_ context.Context, from, to string, replace bool) error {
+	if err := f.checkLinks(filepath.Dir(from), filepath.Dir(to)); err != nil {
+		return err
+	}
 	from, to = native(from), native(to)
 	rename := moveNoReplace
 	if replace {
@@ -237,6 +265,9 @@ func (f *folder) Rename(_ context.Context, from, to string, replace bool) error 
 
 // Remove implements [files.FileSystem].
 func (f *folder) Remove(_ context.Context, path string) error {
+	if err := f.checkLinks(filepath.Dir(path)); err != nil {
+		return err
+	}
 	path = native(path)
 	if err := withoutWriters(path, func() error { return os.Remove(path) }); err != nil {
 		return f.classify(err)
@@ -247,6 +278,9 @@ func (f *folder) Remove(_ context.Context, path string) error {
 // Mkdir implements [files.FileSystem].
 func (f *folder) Mkdir(_ context.Context, dir string) error {
 	if err := f.mount.check(); err != nil {
+		return err
+	}
+	if err := f.checkLinks(dir); err != nil {
 		return err
 	}
 	return f.classify(os.Mkdir(native(dir), 0o755))

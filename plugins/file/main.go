@@ -44,7 +44,7 @@ func openSource(_ context.Context, p receiveProperties, env sdk.Env) (sdk.Polled
 		Protocol: "file", Directory: directory, Selection: p.Selection, Taking: p.PickupOptions, Marker: p.Marker,
 		SizeIs: sdk.Exact, Near: true, IgnoresCase: onWindows, NativePath: localpath.Native,
 		Keys: files.Keys{Path: keyPath(directory), Version: versionText},
-	}, newFolder(native(directory), p.StableFor.D(), env.Log), env)
+	}, newFolder(native(directory), p.StableFor.D(), env), env)
 }
 
 func openSink(_ context.Context, p sendProperties, env sdk.Env) (sdk.Sink, error) {
@@ -52,10 +52,12 @@ func openSink(_ context.Context, p sendProperties, env sdk.Env) (sdk.Sink, error
 		return nil, err
 	}
 	p = p.slashed()
+	target := newTarget(native(files.Fixed(p.Directory)), env.Log)
+	target.granted = env.GrantedDirectories
 	return files.NewSink(files.Port{
 		Directory: p.Directory, Name: p.Name, Placement: p.Placement, Marker: p.Marker, Near: true,
 		SizeIs: sdk.Exact, StagesAhead: true,
-	}, newTarget(native(files.Fixed(p.Directory)), env.Log), env), nil
+	}, target, env), nil
 }
 
 func main() { sdk.Serve(adapter()) }

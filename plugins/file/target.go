@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/confine"
 	"github.com/fairlead-io/fairlead/internal/localpath"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/files"
@@ -22,8 +24,9 @@ import (
 // directory, even through symbolic links.
 type target struct {
 	// base is the part of the directory that is the same for all messages.
-	base  string
-	mount *mount
+	base    string
+	mount   *mount
+	granted []string // see sdk.Env.GrantedDirectories
 	// shared keeps base open while sends use it.
 	shared sharedDirectory
 	// contents and names are the two stages of the group commit.
@@ -83,7 +86,8 @@ func (t *target) open(dir string) (*openDir, error) {
 	defer base.Close()
 	root, err := base.OpenRoot(below)
 	if err != nil {
-		return nil, refused(err)
+		// The error of os.Root names neither the link nor a remedy.
+		return nil, refused(cmp.Or(confine.Check(t.granted, dir), err))
 	}
 	return &openDir{Root: root}, nil
 }

@@ -13,6 +13,8 @@ type DraftEndpoint struct {
 	Receive    bool           `json:"receive"`
 	Adapter    string         `json:"adapter"`
 	Properties map[string]any `json:"properties"`
+	// Application is empty if the file names none.
+	Application string `json:"application,omitempty"`
 	// Host and PossibleOwners are empty if the file does not have them yet.
 	Host           string   `json:"host"`
 	PossibleOwners []string `json:"possible_owners"`
@@ -53,6 +55,7 @@ func ParseDraftEndpoint(file string, data []byte, facts Facts, name string, rece
 	if own.Failed() {
 		return nil, own.listed()
 	}
+	e.Application, _ = c.value["application"].(string)
 	e.Properties = c.endpoint(section, name)
 	owners, _ := c.lookup(keyPath{"hosts", e.Host, "possible_owners"}).([]any)
 	for _, owner := range owners {

@@ -116,6 +116,9 @@ type Handler struct {
 	// Resolve builds the description of an endpoint for a process that is already running. If it
 	// is nil, the handler's endpoints cannot be updated.
 	Resolve func(ctx context.Context, e Endpoint) (*adapterpb.Endpoint, error)
+	// Admit, if not nil, returns an error if an endpoint must not open yet. A process starts without
+	// such endpoints, and they are retried through Resolve, which must apply the same check.
+	Admit func(ctx context.Context, e Endpoint) error
 	// Predecessor, if not nil, returns an error while an earlier process for the same endpoints
 	// still exists. No process is started until it returns nil. It is called often and must not
 	// block.

@@ -201,6 +201,7 @@ func (r *runner) runProcess(begun func()) error {
 	r.mu.Lock()
 	endpoints := r.endpoints
 	r.mu.Unlock()
+	endpoints, deferred, refusal := r.admit(launch, endpoints)
 	var open *openEndpoints
 	p, err := r.spec.Start(launch, endpoints, func(m *adapterpb.FromAdapter) {
 		select { // only one of these channels is ever closed
@@ -227,12 +228,37 @@ func (r *runner) runProcess(begun func()) error {
 	open = attachEndpoints(r, p, endpoints)
 	close(attached)
 	begun()
-	r.setOpen(open)
 	defer open.detach()
+	if refusal != nil && !open.reconfigurable { // only a new process can open the endpoints
+		return cmp.Or(r.kill(p), refusal)
+	}
+	for _, e := range deferred {
+		open.open(e)
+	}
+	r.setOpen(open)
 	defer r.setOpen(nil)
 	r.set("running", nil, p.PID())
 	r.log.Info("handler started", "pid", p.PID())
 	return r.supervise(p)
+}
+
+// admit separates the endpoints that a process can start with from those that must wait, so that one
+// endpoint does not keep the others from running. refusal is the error for the first that must wait.
+func (r *runner) admit(ctx context.Context, all []Endpoint) (admitted, deferred []Endpoint, refusal error) {
+	if r.spec.Admit == nil {
+		return all, nil, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, r.h.startTimeout()/2) // leave time for the launch
+	defer cancel()
+	for _, e := range all {
+		if err := r.spec.Admit(ctx, e); err != nil {
+			deferred = append(deferred, e)
+			refusal = cmp.Or(refusal, fmt.Errorf("endpoint %s: %w", e.Name, err))
+			continue
+		}
+		admitted = append(admitted, e)
+	}
+	return admitted, deferred, refusal
 }
 
 func (r *runner) setOpen(open *openEndpoints) {

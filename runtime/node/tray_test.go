@@ -29,6 +29,9 @@ type tray struct {
 	Name  string `json:"name"`
 	Tag   string `json:"tag"`
 	Hangs bool   `json:"hangs"` // in Close
+
+	// Directory makes grants apply to the tray.
+	Directory string `json:"directory" local:"true"`
 }
 
 func appendLine(file, line string) error {

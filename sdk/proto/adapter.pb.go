@@ -2714,7 +2714,13 @@ type Endpoint struct {
 	// Previous names of this location, oldest first. Anything the adapter marked at the source
 	// under one of them belongs to this location. For a port: the removed ports with the same
 	// destination, under whose names an earlier attempt may have been made.
-	FormerNames   []string `protobuf:"bytes,9,rep,name=former_names,json=formerNames,proto3" json:"former_names,omitempty"`
+	FormerNames []string `protobuf:"bytes,9,rep,name=former_names,json=formerNames,proto3" json:"former_names,omitempty"`
+	// The directories on the node that the endpoint's application is granted. A path in one of them
+	// must not lead out of them through a link. Empty if grants do not confine the endpoint.
+	GrantedDirectories []string `protobuf:"bytes,10,rep,name=granted_directories,json=grantedDirectories,proto3" json:"granted_directories,omitempty"`
+	// The paths in the properties that lie in granted_directories, up to their first placeholder.
+	// The runtime has checked them, but a link can appear while the endpoint is open.
+	ConfinedPaths []string `protobuf:"bytes,11,rep,name=confined_paths,json=confinedPaths,proto3" json:"confined_paths,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2808,6 +2814,20 @@ func (x *Endpoint) GetOrdered() bool {
 func (x *Endpoint) GetFormerNames() []string {
 	if x != nil {
 		return x.FormerNames
+	}
+	return nil
+}
+
+func (x *Endpoint) GetGrantedDirectories() []string {
+	if x != nil {
+		return x.GrantedDirectories
+	}
+	return nil
+}
+
+func (x *Endpoint) GetConfinedPaths() []string {
+	if x != nil {
+		return x.ConfinedPaths
 	}
 	return nil
 }
@@ -6942,7 +6962,7 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\bdeployed\x18\x01 \x03(\v2\x1d.fairlead.adapter.v1.ListenerR\bdeployed\"6\n" +
 	"\bListener\x12\x16\n" +
 	"\x06listen\x18\x01 \x01(\tR\x06listen\x12\x12\n" +
-	"\x04path\x18\x02 \x01(\tR\x04path\"\x9f\x02\n" +
+	"\x04path\x18\x02 \x01(\tR\x04path\"\xf7\x02\n" +
 	"\bEndpoint\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\areceive\x18\x02 \x01(\bR\areceive\x12\x1e\n" +
@@ -6954,7 +6974,10 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\x10offer_inline_max\x18\x06 \x01(\x03R\x0eofferInlineMax\x12\x16\n" +
 	"\x06paused\x18\a \x01(\bR\x06paused\x12\x18\n" +
 	"\aordered\x18\b \x01(\bR\aordered\x12!\n" +
-	"\fformer_names\x18\t \x03(\tR\vformerNames\"\xf1\x01\n" +
+	"\fformer_names\x18\t \x03(\tR\vformerNames\x12/\n" +
+	"\x13granted_directories\x18\n" +
+	" \x03(\tR\x12grantedDirectories\x12%\n" +
+	"\x0econfined_paths\x18\v \x03(\tR\rconfinedPaths\"\xf1\x01\n" +
 	"\x05Ready\x12>\n" +
 	"\brejected\x18\x01 \x03(\v2\".fairlead.adapter.v1.EndpointStateR\brejected\x12\x1c\n" +
 	"\tfollowers\x18\x02 \x03(\tR\tfollowers\x12\x18\n" +

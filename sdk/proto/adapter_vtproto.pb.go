@@ -2740,6 +2740,24 @@ func (m *Endpoint) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if len(m.ConfinedPaths) > 0 {
+		for iNdEx := len(m.ConfinedPaths) - 1; iNdEx >= 0; iNdEx-- {
+			i -= len(m.ConfinedPaths[iNdEx])
+			copy(dAtA[i:], m.ConfinedPaths[iNdEx])
+			i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.ConfinedPaths[iNdEx])))
+			i--
+			dAtA[i] = 0x5a
+		}
+	}
+	if len(m.GrantedDirectories) > 0 {
+		for iNdEx := len(m.GrantedDirectories) - 1; iNdEx >= 0; iNdEx-- {
+			i -= len(m.GrantedDirectories[iNdEx])
+			copy(dAtA[i:], m.GrantedDirectories[iNdEx])
+			i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.GrantedDirectories[iNdEx])))
+			i--
+			dAtA[i] = 0x52
+		}
+	}
 	if len(m.FormerNames) > 0 {
 		for iNdEx := len(m.FormerNames) - 1; iNdEx >= 0; iNdEx-- {
 			i -= len(m.FormerNames[iNdEx])
@@ -7430,6 +7448,18 @@ func (m *Endpoint) SizeVT() (n int) {
 	}
 	if len(m.FormerNames) > 0 {
 		for _, s := range m.FormerNames {
+			l = len(s)
+			n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+		}
+	}
+	if len(m.GrantedDirectories) > 0 {
+		for _, s := range m.GrantedDirectories {
+			l = len(s)
+			n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+		}
+	}
+	if len(m.ConfinedPaths) > 0 {
+		for _, s := range m.ConfinedPaths {
 			l = len(s)
 			n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 		}
@@ -14829,6 +14859,70 @@ func (m *Endpoint) UnmarshalVT(dAtA []byte) error {
 				return io.ErrUnexpectedEOF
 			}
 			m.FormerNames = append(m.FormerNames, string(dAtA[iNdEx:postIndex]))
+			iNdEx = postIndex
+		case 10:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field GrantedDirectories", wireType)
+			}
+			var stringLen uint64
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				stringLen |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			intStringLen := int(stringLen)
+			if intStringLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + intStringLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.GrantedDirectories = append(m.GrantedDirectories, string(dAtA[iNdEx:postIndex]))
+			iNdEx = postIndex
+		case 11:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field ConfinedPaths", wireType)
+			}
+			var stringLen uint64
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				stringLen |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			intStringLen := int(stringLen)
+			if intStringLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + intStringLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.ConfinedPaths = append(m.ConfinedPaths, string(dAtA[iNdEx:postIndex]))
 			iNdEx = postIndex
 		default:
 			iNdEx = preIndex

@@ -97,6 +97,7 @@ func (g *group) launchable(id handlerID, p *plan, feed *listenerFeed) host.Handl
 			}
 			return g.cfg.Launcher.Resolve(ctx, h, e)
 		},
+		Admit:       func(ctx context.Context, e host.Endpoint) error { return g.cfg.Launcher.CheckLinks(ctx, id.adapter, e) },
 		Predecessor: func() error { return g.survivors.At(survivors.EndpointsOf(p.Group, spec, id.adapter)) },
 	}
 }

@@ -2,13 +2,18 @@ package groups
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
+	"fmt"
 	"runtime"
+	"strings"
 
 	"github.com/fairlead-io/fairlead/internal/pause"
+	"github.com/fairlead-io/fairlead/internal/sorted"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
+	"github.com/fairlead-io/fairlead/runtime/host"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/node/internal/renewal"
@@ -82,6 +87,7 @@ func (gs *Groups) planFor(group string) *plan {
 	if err != nil { // the plan is empty in that case
 		gs.cfg.Log.Error("the deployment's routes need a newer version of Fairlead on this node", "deployment", p.Version, "error", err)
 	}
+	gs.reopenOnNewGrants(p)
 	next := newPlan(p, rebuilt)
 	next.renewed = renewed
 	next.addresses, next.nodeDraining, next.leaving = named.Addresses, draining, node.Leaving
@@ -90,6 +96,26 @@ func (gs *Groups) planFor(group string) *plan {
 		next.listenPaths = listenPathsOf(newest.Deployment, gs.mayListen)
 	}
 	return next
+}
+
+// reopenOnNewGrants makes the fingerprint of each confined endpoint depend on its granted
+// directories, because its adapter gets them only when it opens.
+func (gs *Groups) reopenOnNewGrants(p *planning.Group) {
+	for _, h := range p.Hosts {
+		for _, adapter := range sorted.Keys(h.Endpoints) {
+			for i, e := range h.Endpoints[adapter] {
+				if granted := gs.cfg.Launcher.Confinement(adapter, e).Directories; len(granted) > 0 {
+					extendFingerprint(p, &h.Endpoints[adapter][i], strings.Join(granted, "\x00"))
+				}
+			}
+		}
+	}
+}
+
+// extendFingerprint makes an endpoint of a plan reopen when the text changes.
+func extendFingerprint(p *planning.Group, e *host.Endpoint, text string) {
+	e.Fingerprint = fmt.Sprintf("%x", sha256.Sum256([]byte(e.Fingerprint+text)))
+	p.Fingerprint = fmt.Sprintf("%x", sha256.Sum256([]byte(p.Fingerprint+e.Fingerprint)))
 }
 
 // isDeployed reports whether the replica's deployment has an endpoint.

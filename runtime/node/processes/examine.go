@@ -5,14 +5,17 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/appname"
 	"github.com/fairlead-io/fairlead/internal/sorted"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
 	"github.com/fairlead-io/fairlead/runtime/handler"
+	"github.com/fairlead-io/fairlead/runtime/host"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/planning"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
@@ -79,7 +82,9 @@ func (l *Launcher) ExamineDraft(ctx context.Context, e *config.DraftEndpoint) (p
 		return "", nil, ctx.Err()
 	}
 	defer func() { <-l.examining }()
-	problem, warnings = l.examine(ctx, examination{name: e.Name, adapter: e.Adapter, receive: e.Receive, properties: e.Properties})
+	// The name selects the grants. It is not validated, and a dot would select those of another application.
+	name := appname.Qualify(e.Application, strings.ReplaceAll(e.Name, ".", "-"))
+	problem, warnings = l.examine(ctx, examination{name: name, adapter: e.Adapter, receive: e.Receive, properties: e.Properties})
 	return problem, warnings, ctx.Err()
 }
 
@@ -123,6 +128,9 @@ func (l *Launcher) examine(ctx context.Context, e examination) (problem string, 
 		if runs, state := l.cfg.QueueServer(); !runs {
 			return state, nil
 		}
+	}
+	if err := l.CheckLinks(ctx, e.adapter, host.Endpoint{Name: e.name, Receive: e.receive, Properties: e.properties}); err != nil {
+		return err.Error(), nil
 	}
 	properties, err := l.properties(ctx, e.adapter, e.name, e.receive, e.properties)
 	if err != nil {

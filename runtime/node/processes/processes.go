@@ -120,6 +120,10 @@ func (l *Launcher) prepared(h planning.Host, binary handler.Binary) *handler.Pre
 
 // Resolve describes an endpoint to its adapter, with resolved references.
 func (l *Launcher) Resolve(ctx context.Context, h Handler, e host.Endpoint) (*adapterpb.Endpoint, error) {
+	confined, err := l.Confinement(h.Adapter, e).Check(ctx, l.cfg.Resolver)
+	if err != nil {
+		return nil, err
+	}
 	properties, err := l.properties(ctx, h.Adapter, e.Name, e.Receive, e.Properties)
 	if err != nil {
 		return nil, fmt.Errorf("endpoint of %s: %w", e.Name, err)
@@ -127,6 +131,7 @@ func (l *Launcher) Resolve(ctx context.Context, h Handler, e host.Endpoint) (*ad
 	out := &adapterpb.Endpoint{
 		Name: e.Name, Receive: e.Receive, Properties: properties,
 		PollEveryMs: e.PollEvery.Milliseconds(), MaxInFlight: int32(e.MaxInFlight), Ordered: e.Ordered,
+		GrantedDirectories: confined.Directories, ConfinedPaths: confined.Paths,
 	}
 	if !e.Receive {
 		l.cfg.Ledger.View(func(s *pb.State) { out.FormerNames = planning.FormerPortNames(s, e.Name) })

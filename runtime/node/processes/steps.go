@@ -59,7 +59,11 @@ func (l *Launcher) BuildSteps(s *planning.Steps) ([]pipeline.Step, error) {
 	} else {
 		env.AdapterOf = func(location string) string { return l.deployment().ReceiveLocations[location].Adapter }
 	}
-	return stepconfig.Build(s.List, env)
+	built, err := stepconfig.Build(s.List, env)
+	for i := range built {
+		l.confineStep(s.Endpoint, s.List[i], &built[i])
+	}
+	return built, err
 }
 
 // deployment returns the newest deployment, which is empty if there is none.

@@ -196,8 +196,10 @@ class Dropped(_message.Message):
     def __init__(self, name: _Optional[str] = ..., reason: _Optional[str] = ...) -> None: ...
 
 class Endpoint(_message.Message):
-    __slots__ = ["former_names", "max_in_flight", "name", "offer_inline_max", "ordered", "paused", "poll_every_ms", "properties", "receive"]
+    __slots__ = ["confined_paths", "former_names", "granted_directories", "max_in_flight", "name", "offer_inline_max", "ordered", "paused", "poll_every_ms", "properties", "receive"]
+    CONFINED_PATHS_FIELD_NUMBER: _ClassVar[int]
     FORMER_NAMES_FIELD_NUMBER: _ClassVar[int]
+    GRANTED_DIRECTORIES_FIELD_NUMBER: _ClassVar[int]
     MAX_IN_FLIGHT_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
     OFFER_INLINE_MAX_FIELD_NUMBER: _ClassVar[int]
@@ -206,7 +208,9 @@ class Endpoint(_message.Message):
     POLL_EVERY_MS_FIELD_NUMBER: _ClassVar[int]
     PROPERTIES_FIELD_NUMBER: _ClassVar[int]
     RECEIVE_FIELD_NUMBER: _ClassVar[int]
+    confined_paths: _containers.RepeatedScalarFieldContainer[str]
     former_names: _containers.RepeatedScalarFieldContainer[str]
+    granted_directories: _containers.RepeatedScalarFieldContainer[str]
     max_in_flight: int
     name: str
     offer_inline_max: int
@@ -215,7 +219,7 @@ class Endpoint(_message.Message):
     poll_every_ms: int
     properties: bytes
     receive: bool
-    def __init__(self, name: _Optional[str] = ..., receive: bool = ..., properties: _Optional[bytes] = ..., poll_every_ms: _Optional[int] = ..., max_in_flight: _Optional[int] = ..., offer_inline_max: _Optional[int] = ..., paused: bool = ..., ordered: bool = ..., former_names: _Optional[_Iterable[str]] = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., receive: bool = ..., properties: _Optional[bytes] = ..., poll_every_ms: _Optional[int] = ..., max_in_flight: _Optional[int] = ..., offer_inline_max: _Optional[int] = ..., paused: bool = ..., ordered: bool = ..., former_names: _Optional[_Iterable[str]] = ..., granted_directories: _Optional[_Iterable[str]] = ..., confined_paths: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class EndpointState(_message.Message):
     __slots__ = ["endpoint", "error", "receive", "state"]

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/fairlead-io/fairlead/internal/confine"
 	"github.com/fairlead-io/fairlead/internal/localpath"
 )
 
@@ -113,7 +114,7 @@ func covers(kind, pattern, value string) bool {
 	case isOpaque(value) || isOpaque(pattern):
 		return false
 	case kind == Directory:
-		return localpath.SystemOf(value) != "" && strings.HasPrefix(canonicalDir(value), canonicalDir(pattern))
+		return confine.Contains(pattern, value)
 	case kind == Server:
 		return coversServer(pattern, value)
 	case kind == Queue:
@@ -122,10 +123,6 @@ func covers(kind, pattern, value string) bool {
 		return coversName(name, queue) && (only == "" || only == direction)
 	}
 	return coversName(pattern, value)
-}
-
-func canonicalDir(dir string) string {
-	return strings.TrimSuffix(localpath.Fold(localpath.Clean(dir)), "/") + "/"
 }
 
 func coversName(pattern, name string) bool {

@@ -25,6 +25,8 @@ type collector struct {
 	adapters map[string]config.AdapterFacts
 	schemas  map[string]map[string]any // by their JSON
 	uses     []use
+	// archives are the targets of move_to that need no grant, because they lie below their directory.
+	archives []string
 }
 
 func usesOf(d *config.Deployment, adapters map[string]config.AdapterFacts) []use {
@@ -191,12 +193,20 @@ func (w walker) property(parent, name string, about, values map[string]any) {
 			w.add(key, File, text)
 		case Directory:
 			w.add(key, Directory, fixedDir(text))
-			w.add(parent+".move_to", Directory, moveTarget(text, textOf(values["move_to"])))
+			w.archive(parent+".move_to", text, textOf(values["move_to"]))
 		case Listen:
 			w.add(key, Listen, listenPort(text))
 		case Server:
 			w.server(parent, name, text, textOf(values["queue"]))
 		}
+	}
+}
+
+func (w walker) archive(key, dir, moveTo string) {
+	target := moveTarget(dir, moveTo)
+	w.add(key, Directory, target)
+	if target == "" && moveTo != "" {
+		w.archives = append(w.archives, dir+"/"+moveTo)
 	}
 }
 
