@@ -40,8 +40,9 @@ func sendSchema[P any](onePart bool) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if onePart {
-		s.Extras = map[string]any{protocol.OnePartKeyword: true}
+	schema, err := json.Marshal(s)
+	if err != nil {
+		return nil, err
 	}
-	return json.Marshal(s)
+	return withFlag(schema, protocol.OnePartKeyword, onePart), nil
 }

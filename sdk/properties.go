@@ -77,7 +77,8 @@ import (
 // an error when one of the listed properties is set. List only newly added properties, so that
 // existing deployments stay valid.
 //
-// A receive location's properties can declare which items it reads; see [Reads].
+// A receive location's properties can declare which items it reads, and a send port's where it
+// writes; see [Reads] and [Writes].
 //
 // For rules that a schema cannot express, add a method to the struct:
 //
@@ -143,7 +144,7 @@ func reflectSchema(t reflect.Type) (*jsonschema.Schema, error) {
 		RequiredFromJSONSchemaTags: true,
 	}
 	s := r.ReflectFromType(t)
-	return s, errors.Join(markReach(s, t), markIdentities(s, t), markMultipart(s, t), markReads(s, t), markInFlight(s, t))
+	return s, errors.Join(markReach(s, t), markIdentities(s, t), markMultipart(s, t), markReads(s, t), markWrites(s, t), markInFlight(s, t))
 }
 
 // DecodeProperties decodes an endpoint's properties from JSON and applies the defaults of P. It

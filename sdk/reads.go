@@ -28,6 +28,10 @@ type Reads struct {
 	// it case-insensitive.
 	Pattern    string `json:"pattern,omitempty"`
 	IgnoreCase string `json:"ignore_case,omitempty"`
+	// Files is true if the properties embed Selection and PickupOptions of package files, and the
+	// items have the properties of [FileContext]. The runtime can then tell exactly which of a
+	// port's files the location picks up; see [Writes].
+	Files bool `json:"files,omitempty"`
 	// Members name the parts of the source to read, such as mailboxes or partitions. Each may be
 	// a single value or a list. All is the literal value that means every part. Member is the
 	// noun for one part, used in Problem.

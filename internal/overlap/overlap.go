@@ -1,5 +1,6 @@
-// Package overlap detects receive locations that read the same items, using the [sdk.Reads] that
-// their adapter declares. It assumes that the locations have the same source.
+// Package overlap detects receive locations that read the same items, and flows that read their
+// own output. It uses the [sdk.Reads] and [sdk.Writes] that adapters declare. The comparisons of
+// two locations assume that they have the same source.
 package overlap
 
 import (
@@ -20,16 +21,17 @@ import (
 // Rules is an adapter's declaration, with the defaults of its properties.
 type Rules struct {
 	sdk.Reads
+	writes   *sdk.Writes
 	defaults map[string]any
 }
 
-// Of returns the rules in the schema of an adapter's receive locations.
-func Of(receiveSchema []byte) Rules {
+// Of returns the rules in the schema of an adapter's receive locations or send ports.
+func Of(endpointSchema []byte) Rules {
 	var s schema
-	dec := json.NewDecoder(bytes.NewReader(receiveSchema))
+	dec := json.NewDecoder(bytes.NewReader(endpointSchema))
 	dec.UseNumber()    // as in endpoints
 	_ = dec.Decode(&s) // a broken schema is reported where it is compiled
-	r := Rules{Reads: s.conventional(), defaults: map[string]any{}}
+	r := Rules{Reads: s.conventional(), writes: s.Writes, defaults: map[string]any{}}
 	if s.Reads != nil {
 		r.Reads = *s.Reads
 		r.Problem = cmp.Or(r.Problem, "reads the same items as {{other}}")
@@ -44,11 +46,15 @@ func Of(receiveSchema []byte) Rules {
 
 type schema struct {
 	Reads      *sdk.Reads     `json:"x-fairlead-reads"`
+	Writes     *sdk.Writes    `json:"x-fairlead-writes"`
 	Context    []string       `json:"x-fairlead-context"`
 	Properties map[string]any `json:"properties"`
 }
 
-// Endpoint has the properties of a receive location.
+// DeclaresOutput reports whether the rules tell where a send port writes.
+func (r Rules) DeclaresOutput() bool { return r.writes != nil }
+
+// Endpoint has the properties of a receive location or send port.
 type Endpoint = map[string]any
 
 // Conflict reports whether two locations pick up the same items in a way that the adapter
@@ -77,9 +83,11 @@ func (r Rules) Compete(a, b Endpoint) bool {
 
 // Path returns the directory that a location reads. Two locations can only intersect if one's path
 // is a prefix of the other's.
-func (r Rules) Path(e Endpoint) string {
+func (r Rules) Path(e Endpoint) string { return r.pathIn(e, r.Directory) }
+
+func (r Rules) pathIn(e Endpoint, property string) string {
 	// A relative path starts at the login directory, which may be the root.
-	return path.Clean("/" + localpath.Fold(r.text(e, r.Directory)))
+	return path.Clean("/" + localpath.Fold(r.text(e, property)))
 }
 
 // Broadcast reports whether some items go to both locations, because each has its own cursor.

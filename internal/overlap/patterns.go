@@ -2,6 +2,7 @@ package overlap
 
 import (
 	"path"
+	"slices"
 	"strings"
 	"unicode/utf8"
 )
@@ -76,4 +77,53 @@ func haveCharacterInCommon(a, b string) bool {
 func matchesOne(part, character string) bool {
 	ok, err := path.Match(part, character)
 	return ok && err == nil
+}
+
+// matchesAll reports whether a pattern matches every name that another one matches. It can miss
+// cases in which the two spell a range differently.
+func matchesAll(pattern, names string) bool {
+	x, y := patternParts(pattern), patternParts(names)
+	// Working backward, all[j] records whether the rest of x matches everything that y[j:] does.
+	all := make([]bool, len(y)+1)
+	all[len(y)] = true
+	for _, part := range slices.Backward(x) {
+		rest := all
+		all = make([]bool, len(y)+1)
+		for j := len(y); j >= 0; j-- {
+			if part == "*" {
+				all[j] = rest[j] || j < len(y) && all[j+1]
+			} else if j < len(y) && y[j] != "*" {
+				character, fixed := literal(y[j])
+				all[j] = rest[j+1] && (part == "?" || part == y[j] || fixed && matchesOne(part, character))
+			}
+		}
+	}
+	return all[0]
+}
+
+// escape returns a pattern that matches only the text.
+var escape = strings.NewReplacer(`\`, `\\`, `*`, `\*`, `?`, `\?`, `[`, `\[`).Replace
+
+// literal returns the only name that a pattern matches, if there is just one.
+func literal(pattern string) (name string, ok bool) {
+	for _, part := range patternParts(pattern) {
+		if strings.ContainsAny(part[:1], "*?[") {
+			return "", false
+		}
+		name += strings.TrimPrefix(part, `\`)
+	}
+	return name, true
+}
+
+// example returns a name that a pattern matches, with letters or digits for its wildcards if possible.
+func example(pattern string) (name string) {
+	for _, part := range patternParts(pattern) {
+		character, fixed := literal(part)
+		for r := '0'; !fixed && r <= lastTried; r++ {
+			character = string(r)
+			fixed = matchesOne(part, character)
+		}
+		name += character
+	}
+	return name
 }

@@ -29,6 +29,9 @@ type sendProperties struct {
 	Marker    string       `json:"marker,omitempty" jsonschema_description:"Name of a file that must exist in directory, or in the part of directory before its first placeholder. If it is missing, the endpoint waits. Use it to guard against an unmounted file system, whose mount point looks like an empty directory."`
 }
 
+// Writes declares where a port writes its files.
+func (sendProperties) Writes() sdk.Writes { return files.Writes() }
+
 var (
 	_ sdk.Properties = receiveProperties{}
 	_ sdk.Properties = sendProperties{}

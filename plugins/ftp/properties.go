@@ -67,6 +67,9 @@ type sendProperties struct {
 	Resume bool   `json:"resume" jsonschema:"default=false" jsonschema_description:"Resume an interrupted upload (REST and STOR) if more than 1 MiB has been written. The result is verified by checksum if the server supports one. Otherwise the existing data is trusted, so do not use this with servers that can lose written data in a crash."`
 }
 
+// Writes declares where a port writes its files.
+func (sendProperties) Writes() sdk.Writes { return files.Writes() }
+
 var (
 	_ sdk.Properties = receiveProperties{}
 	_ sdk.Properties = sendProperties{}

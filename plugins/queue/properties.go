@@ -58,6 +58,9 @@ type sendProperties struct {
 	Headers         *[]string    `json:"headers,omitempty" jsonschema_description:"Context properties to send as headers, given by name (mail.subject) or by prefix (ftp.*). An empty list sends none. Default: all."`
 }
 
+// Writes declares where a port writes its messages.
+func (sendProperties) Writes() sdk.Writes { return sdk.Writes{Topic: "subject"} }
+
 // receiveProperties are the endpoint properties of a receive location.
 type receiveProperties struct {
 	connection

@@ -57,6 +57,9 @@ type sendProperties struct {
 	Resume             bool         `json:"resume" jsonschema:"default=false" jsonschema_description:"Resume an interrupted upload if more than 1 MiB has been written. The existing data is not verified, so do not use this with servers that can lose written data in a crash."`
 }
 
+// Writes declares where a port writes its files.
+func (sendProperties) Writes() sdk.Writes { return files.Writes() }
+
 var (
 	_ sdk.Properties = receiveProperties{}
 	_ sdk.Properties = sendProperties{}

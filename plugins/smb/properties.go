@@ -47,6 +47,9 @@ type sendProperties struct {
 	TemporaryDirectory string       `json:"temporary_directory,omitempty" jsonschema_description:"Directory for uploads in progress, relative to the root of the share and written with forward slashes. Defaults to directory."`
 }
 
+// Writes declares where a port writes its files.
+func (sendProperties) Writes() sdk.Writes { return files.Writes() }
+
 var (
 	_ sdk.Properties = receiveProperties{}
 	_ sdk.Properties = sendProperties{}

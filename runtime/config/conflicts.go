@@ -12,7 +12,7 @@ import (
 )
 
 // ConflictFinder finds the sources, listening ports and floating addresses that applications would
-// compete for. It caches what it derives from each deployment. Not safe for concurrent use.
+// compete for, and the loops that they would form. It caches what it derives from each deployment. Not safe for concurrent use.
 type ConflictFinder struct {
 	adapters map[string]AdapterFacts
 	rules    map[string]*receiveRules
@@ -64,6 +64,12 @@ func (f *ConflictFinder) Find(d *Deployment, others []*Deployment) (found []stri
 			if host := addresses[ip]; host != "" {
 				found = append(found, fmt.Sprintf("hosts.%s.address: %s is also used by application %s; use another address", appname.Local(host), ip, other.ApplicationName()))
 			}
+		}
+	}
+	flows := Union(append(slices.Clip(others), d)).Flows(f.adapters)
+	for _, loop := range flows.Loops(sortedKeys(d.ReceiveLocations)) {
+		if loop.Certain {
+			found = append(found, fmt.Sprintf("receive_locations.%s.endpoint: %s; %s", appname.Local(loop.Locations[0]), loop.Problem(), overlap.LoopRemedy))
 		}
 	}
 	slices.Sort(found)

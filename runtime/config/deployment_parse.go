@@ -111,6 +111,7 @@ func ParseDeployment(name string, data []byte, facts Facts) (*Deployment, error)
 	}
 	out.Files, out.BaseDirectory = c.files, ""
 	c.unsetProperties(out)
+	c.loops(out)
 	size, err := out.stored(data)
 	if err != nil {
 		return nil, err

@@ -25,6 +25,9 @@ func TestMain(m *testing.M) {
 	case handler.Prefix + "tray":
 		sdk.Serve(trayAdapter)
 		return
+	case handler.Prefix + "ring":
+		sdk.Serve(ringAdapter)
+		return
 	case handler.Prefix + "stamps":
 		sdk.Serve(stampsAdapter)
 		return

@@ -34,6 +34,18 @@ type tray struct {
 	Directory string `json:"directory" local:"true"`
 }
 
+// ringAdapter is like trayAdapter, but declares that a location reads the port with the same name.
+var ringAdapter = sdk.Adapter{
+	Name: "ring", Version: "1.0.0", Summary: trayAdapter.Summary,
+	Receive: sdk.Polled(func(_ context.Context, p ring, _ sdk.Env) (sdk.PolledSource, error) { return p, nil }),
+	Send:    sdk.Sends(func(_ context.Context, p ring, _ sdk.Env) (sdk.Sink, error) { return p, nil }),
+}
+
+type ring struct{ tray }
+
+func (ring) Reads() sdk.Reads   { return sdk.Reads{Topic: "name"} }
+func (ring) Writes() sdk.Writes { return sdk.Writes{Topic: "name"} }
+
 func appendLine(file, line string) error {
 	f, err := os.OpenFile(file, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
 	if err != nil {

@@ -80,6 +80,9 @@ const (
 	// ReadsKeyword, at the top level of a receive schema, holds an sdk.Reads object that names
 	// the properties that select which items the location reads.
 	ReadsKeyword = "x-fairlead-reads"
+	// WritesKeyword, at the top level of a send schema, holds an sdk.Writes object that names the
+	// properties that determine where the port writes.
+	WritesKeyword = "x-fairlead-writes"
 	// SeveralPartsKeyword lists the values of a receive property that can produce multipart
 	// messages. OnePartKeyword is true in the schema of a sending side that accepts only
 	// single-part messages.

@@ -77,6 +77,9 @@ type Port struct {
 	Metadata    map[string]sdk.Template `json:"metadata,omitempty" jsonschema_description:"User metadata of each object, by lowercase name. Values may contain placeholders. A value that is not printable ASCII is encoded as in RFC 2047."`
 }
 
+// Writes declares where a port writes its objects.
+func (Port) Writes() sdk.Writes { return files.Writes() }
+
 // Problems returns the validation errors. metadataName matches the names that the service allows.
 func (p Port) Problems(metadataName *regexp.Regexp) []error {
 	errs := []error{files.DirectoryProblem("directory", p.Directory), prefixProblem(p.Directory.String())}

@@ -90,6 +90,7 @@ type Groups struct {
 	cfg       Config
 	survivors survivors.StuckProcesses
 	renewals  *renewal.Watcher
+	flowCache flowCache
 	// leaving is closed by StopSharing.
 	leaving     chan struct{}
 	leavingOnce sync.Once

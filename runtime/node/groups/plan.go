@@ -88,6 +88,7 @@ func (gs *Groups) planFor(group string) *plan {
 		gs.cfg.Log.Error("the deployment's routes need a newer version of Fairlead on this node", "deployment", p.Version, "error", err)
 	}
 	gs.reopenOnNewGrants(p)
+	gs.guardLoops(p)
 	next := newPlan(p, rebuilt)
 	next.renewed = renewed
 	next.addresses, next.nodeDraining, next.leaving = named.Addresses, draining, node.Leaving
@@ -101,21 +102,24 @@ func (gs *Groups) planFor(group string) *plan {
 // reopenOnNewGrants makes the fingerprint of each confined endpoint depend on its granted
 // directories, because its adapter gets them only when it opens.
 func (gs *Groups) reopenOnNewGrants(p *planning.Group) {
+	extendFingerprints(p, func(adapter string, e host.Endpoint) string {
+		return strings.Join(gs.cfg.Launcher.Confinement(adapter, e).Directories, "\x00")
+	})
+}
+
+// extendFingerprints makes each endpoint of a plan reopen when the result of setting changes.
+func extendFingerprints(p *planning.Group, setting func(adapter string, e host.Endpoint) string) {
 	for _, h := range p.Hosts {
 		for _, adapter := range sorted.Keys(h.Endpoints) {
-			for i, e := range h.Endpoints[adapter] {
-				if granted := gs.cfg.Launcher.Confinement(adapter, e).Directories; len(granted) > 0 {
-					extendFingerprint(p, &h.Endpoints[adapter][i], strings.Join(granted, "\x00"))
+			for i := range h.Endpoints[adapter] {
+				e := &h.Endpoints[adapter][i]
+				if text := setting(adapter, *e); text != "" {
+					e.Fingerprint = fmt.Sprintf("%x", sha256.Sum256([]byte(e.Fingerprint+text)))
+					p.Fingerprint = fmt.Sprintf("%x", sha256.Sum256([]byte(p.Fingerprint+e.Fingerprint)))
 				}
 			}
 		}
 	}
-}
-
-// extendFingerprint makes an endpoint of a plan reopen when the text changes.
-func extendFingerprint(p *planning.Group, e *host.Endpoint, text string) {
-	e.Fingerprint = fmt.Sprintf("%x", sha256.Sum256([]byte(e.Fingerprint+text)))
-	p.Fingerprint = fmt.Sprintf("%x", sha256.Sum256([]byte(p.Fingerprint+e.Fingerprint)))
 }
 
 // isDeployed reports whether the replica's deployment has an endpoint.

@@ -19,6 +19,7 @@ func (gs *Groups) Report(to *view.Report) {
 	for _, g := range gs.list() {
 		if p := g.appliedPlan(); p != nil {
 			running = append(running, g.report(to, p)...)
+			gs.reportLoops(to, p)
 		}
 	}
 	for e, text := range gs.renewals.Warnings() {

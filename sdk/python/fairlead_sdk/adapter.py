@@ -167,6 +167,8 @@ class Adapter:
     def send_schema(self) -> bytes:
         assert self.send is not None
         schema = props.schema(self.send.properties)
+        if writes := getattr(self.send.properties, "WRITES", None):  # see x-fairlead-writes in docs/protocol.md
+            schema["x-fairlead-writes"] = dict(writes)
         if self.send.one_part:
             schema["x-fairlead-one-part"] = True
         return json.dumps(schema).encode()
