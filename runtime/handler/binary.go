@@ -20,6 +20,9 @@ const Prefix = "fairlead-adapter-"
 type Binary struct {
 	// Path is the location of the file.
 	Path string
+	// Copy is the path of a copy of the file, or empty. It runs instead if the file at Path is missing
+	// or has changed.
+	Copy string
 	// SHA256 is the file's checksum in lowercase hex. Start refuses to run a file that does not
 	// match.
 	SHA256 string
@@ -91,6 +94,31 @@ func (b *Binary) pin() error {
 	}
 	b.Path = abs
 	return nil
+}
+
+// openVerified opens the first file with the wanted checksum: the one at path, or else its copy,
+// if any. If neither matches, the error is about the file at path. The caller closes the result.
+func openVerified(name, path, copyPath, want string) (*os.File, error) {
+	f, err := openMatching(name, path, want)
+	if err == nil || copyPath == "" {
+		return f, err
+	}
+	if f, copyErr := openMatching(name, copyPath, want); copyErr == nil {
+		return f, nil
+	}
+	return nil, err
+}
+
+func openMatching(name, path, want string) (*os.File, error) {
+	f, _, err := openBinary(name, path)
+	if err != nil {
+		return nil, err
+	}
+	if err := verify(name, f, want); err != nil {
+		f.Close()
+		return nil, err
+	}
+	return f, nil
 }
 
 // openBinary opens the file for reading and executing. The caller closes it.

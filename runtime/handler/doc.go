@@ -32,7 +32,8 @@
 //
 // The file is opened once, verified, and executed through the same descriptor, so on Linux,
 // replacing the file after the check has no effect. No check can rule out an in-place write, so
-// a binary must be writable only by its owner.
+// a binary must be writable only by its owner. If the file has changed since the scan,
+// [Binary.Copy] is verified and executed instead.
 //
 // # Environment
 //

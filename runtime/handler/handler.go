@@ -173,7 +173,8 @@ func Start(ctx context.Context, s Spec) (*Handler, error) {
 func (s *Spec) launch(ctx context.Context) (*instance, error) {
 	b := s.Binary
 	inst, err := launch(ctx, launchSpec{
-		name: b.Name, path: b.Path, sha256: b.SHA256, base: s.RuntimeDir, inherit: s.Inherit, env: b.withIdentityEnv(s.Env),
+		name: b.Name, path: b.Path, copyPath: b.Copy, sha256: b.SHA256,
+		base: s.RuntimeDir, inherit: s.Inherit, env: b.withIdentityEnv(s.Env),
 		log: s.Log, timeout: s.times.start, kill: s.KillWithin, killFuncs: s.killFuncs, described: s.described,
 	})
 	if err != nil {

@@ -36,6 +36,7 @@ const (
 // launchSpec describes the file to run and how to run it.
 type launchSpec struct {
 	name, path, sha256 string
+	copyPath           string
 	base               string
 	inherit            []*os.File
 	env                []string

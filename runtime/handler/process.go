@@ -21,6 +21,7 @@ const pipesGrace = 200 * time.Millisecond
 // process is one plugin process with its group and pipes. It is started at most once.
 type process struct {
 	name, path, sha256 string
+	copyPath           string
 	env                []string
 	dir                string
 	inherit            []*os.File
@@ -52,7 +53,7 @@ type process struct {
 
 func newProcess(s launchSpec, dir string) *process {
 	p := &process{
-		name: s.name, path: s.path, sha256: s.sha256,
+		name: s.name, path: s.path, copyPath: s.copyPath, sha256: s.sha256,
 		dir: dir, inherit: s.inherit, log: s.log, killFuncs: s.killFuncs,
 		handshakeCh: make(chan struct{}),
 		last:        &tail{},
@@ -103,14 +104,11 @@ func closeAll(files ...*os.File) {
 // start verifies the file and starts the process on a dedicated thread, because the kernel ties
 // the process's lifetime to the thread that started it, not to the runtime.
 func (p *process) start() error {
-	file, _, err := openBinary(p.name, p.path)
+	file, err := openVerified(p.name, p.path, p.copyPath, p.sha256)
 	if err != nil {
 		return err
 	}
 	defer file.Close()
-	if err := verify(p.name, file, p.sha256); err != nil {
-		return err
-	}
 	pp, err := newPipes()
 	if err != nil {
 		return fmt.Errorf("adapter %s: create pipes: %w", p.name, err)

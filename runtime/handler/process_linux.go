@@ -30,7 +30,7 @@ func execPath(path, dir string, file *os.File, files []*os.File) (string, []*os.
 	fd := fmt.Sprintf("/proc/self/fd/%d", len(files))
 	link := filepath.Join(dir, filepath.Base(path))
 	if _, err := os.Stat("/proc/self/fd/0"); err != nil {
-		return path, files // without /proc, the file is run by its path after the check, as on other systems
+		return file.Name(), files // without /proc, the file is run by its path after the check, as on other systems
 	}
 	if err := os.Symlink(fd, link); err != nil {
 		return fd, append(files, file)

@@ -5,8 +5,8 @@ package handler
 import "os"
 
 // execPath returns the file's own path, because this platform cannot execute an open descriptor.
-func execPath(path, _ string, _ *os.File, files []*os.File) (string, []*os.File) {
-	return path, files
+func execPath(_, _ string, file *os.File, files []*os.File) (string, []*os.File) {
+	return file.Name(), files
 }
 
 // awaitExit reaps the process. Other systems cannot wait without reaping, so the PID may be

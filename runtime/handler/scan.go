@@ -138,7 +138,7 @@ func probe(ctx context.Context, name, path string, log *slog.Logger) Binary {
 		log.Warn("adapter binary is writable by other users; run chmod go-w on it",
 			"adapter", name, "path", path, "mode", info.Mode().Perm().String())
 	}
-	if b.SHA256, b.Err = checksum(f); b.Err != nil {
+	if b.SHA256, b.Err = checksumOnce(f); b.Err != nil {
 		return b
 	}
 	for range probeAttempts {
@@ -177,7 +177,7 @@ func (b *Binary) fill(ctx context.Context, log *slog.Logger) error {
 
 func (b *Binary) launchSpec(log *slog.Logger) launchSpec {
 	return launchSpec{
-		name: b.Name, path: b.Path, sha256: b.SHA256,
+		name: b.Name, path: b.Path, copyPath: b.Copy, sha256: b.SHA256,
 		log: log.With("adapter", b.Name), timeout: StartTimeout, kill: KillWithin,
 	}
 }

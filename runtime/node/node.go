@@ -18,6 +18,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/deployed"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 	"github.com/fairlead-io/fairlead/runtime/host"
+	"github.com/fairlead-io/fairlead/runtime/internal/bincopy"
 	"github.com/fairlead-io/fairlead/runtime/internal/replicas"
 	"github.com/fairlead-io/fairlead/runtime/internal/selfcheck"
 	"github.com/fairlead-io/fairlead/runtime/internal/tracing"
@@ -105,6 +106,7 @@ type Node struct {
 
 	// Running hosts.
 	adapters    *adapters.Binaries
+	copies      *bincopy.Store // nil with node.take_rebuilt
 	queues      *queues.Queues
 	launcher    *processes.Launcher
 	selfCheck   *selfcheck.Checker

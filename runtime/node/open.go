@@ -17,6 +17,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 	"github.com/fairlead-io/fairlead/runtime/handler"
 	"github.com/fairlead-io/fairlead/runtime/host"
+	"github.com/fairlead-io/fairlead/runtime/internal/bincopy"
 	"github.com/fairlead-io/fairlead/runtime/internal/selfcheck"
 	"github.com/fairlead-io/fairlead/runtime/kept"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
@@ -75,6 +76,12 @@ func (n *Node) openStores(ctx context.Context) (err error) {
 		return err
 	}
 	n.adapters = adapters.Open(ctx, n.cfg.File.Node.AdapterDirs, n.log)
+	// With take_rebuilt the node follows the installed files, so it needs no copies.
+	if !n.cfg.File.Node.TakeRebuilt {
+		n.copies = bincopy.New(filepath.Join(dir, "adapter-copies"), n.log)
+		n.onStop(func(context.Context) error { n.copies.Close(); return nil })
+		n.adapters.SaveCopies(n.copies)
+	}
 	return nil
 }
 
@@ -236,7 +243,7 @@ func (n *Node) resolver() config.Resolver {
 func (n *Node) openGroups() {
 	n.queues = queues.New(queues.Config{
 		File: n.settings.Current().Node, Disk: n.queueDisk, LedgerDisk: n.disk, Peers: n.peers,
-		Ledger: n.ledger, Deployed: n.deployed, Membership: n.membership, Adapters: n.adapters, Log: n.log,
+		Ledger: n.ledger, Deployed: n.deployed, Membership: n.membership, Adapters: n.adapters, Copies: n.copies, Log: n.log,
 	})
 	n.onStop(n.queues.Start())
 	n.keptServers = kept.NewServers(kept.ServersConfig{Access: n.queues.Access, Problem: n.queues.Problem, Log: n.log})

@@ -18,11 +18,9 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/pause"
+	"github.com/fairlead-io/fairlead/runtime/internal/bincopy"
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
-
-// Program is the file name of the queue server executable, which is installed with the adapters.
-const Program = "fairlead-queue-server"
 
 const (
 	// refreshInterval is how often the peer addresses are refreshed.
@@ -43,6 +41,8 @@ type Config struct {
 	Node, Disk, Cluster string
 	// Dirs are the directories to search for the program.
 	Dirs []string
+	// Copies, if not nil, saves a copy of the program, so that a restart runs the same version.
+	Copies *bincopy.Store
 	// Dir is the directory of the queues.
 	Dir string
 	// Listen is the address for other servers. Servers is the cluster size, or 0 for as many as
@@ -84,6 +84,8 @@ type Status struct {
 type Server struct {
 	cfg    Config
 	resets *resetDetector // used only by Run
+	// program is the program's first version that has started and reported. Used only by Run.
+	program *bincopy.Program
 
 	mu     sync.Mutex
 	status Status
@@ -168,7 +170,7 @@ type notReadyError struct{ error }
 
 // runOnce runs the program and returns the reason why it exited.
 func (s *Server) runOnce(ctx context.Context) error {
-	path, err := find(s.cfg.Dirs)
+	path, err := s.programPath()
 	if err != nil {
 		return err
 	}
@@ -208,6 +210,9 @@ func (s *Server) supervise(ctx context.Context, p *process, settings Settings) e
 				return p.exitError()
 			}
 			heard = time.Now()
+			if s.program == nil {
+				s.saveProgram(p.cmd.Path)
+			}
 			// The count never falls: a queue created while a server is down needs all replicas, too.
 			if want := s.replicasFor(r); r.Address != address || want > settings.Replicas {
 				settings.Replicas = max(settings.Replicas, want)
@@ -319,21 +324,4 @@ func (s *Server) writeAccess(address string, settings Settings) error {
 		return err
 	}
 	return os.Rename(whole, s.AccessFile())
-}
-
-// find returns the program's path.
-func find(dirs []string) (string, error) {
-	for _, dir := range dirs {
-		path := filepath.Join(dir, Program+programSuffix)
-		if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() {
-			return path, nil
-		}
-	}
-	return "", fmt.Errorf("%s not found in node.adapter_dirs (%s); install it next to the adapters", Program, dirs)
-}
-
-// Installed returns an error if the program is not in any of dirs.
-func Installed(dirs []string) error {
-	_, err := find(dirs)
-	return err
 }

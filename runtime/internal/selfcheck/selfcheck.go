@@ -1,12 +1,13 @@
 // Package selfcheck finds the reasons why this node could not run a group if it had to take over:
-// a missing queue server, a secret, variable, file or command that it cannot resolve, or settings
-// that its operating system does not support.
+// a missing queue server, an adapter that no longer starts, a secret, variable, file or command that
+// it cannot resolve, or settings that its operating system does not support.
 //
 // The check runs in the background, so that a status request never waits for a disk. It connects to
 // nothing and runs no ${command:} program.
 package selfcheck
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"runtime"
@@ -15,6 +16,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/builtin"
 	"github.com/fairlead-io/fairlead/internal/localpath"
 	"github.com/fairlead-io/fairlead/internal/pause"
 	"github.com/fairlead-io/fairlead/internal/sorted"
@@ -119,6 +121,7 @@ type needs struct {
 	mixed       bool
 	queueServer groups
 	engines     engineNeeds
+	adapters    map[string]groups // by name, including the plugins that provide steps
 	references  map[string]groups // by reference, such as ${env:HOME}
 	unsupported map[string]groups // by the key that this operating system rejects
 	addresses   []groupAddress
@@ -156,7 +159,10 @@ func endpointsOf(d *config.Deployment) (all []endpoint) {
 // needsOf collects the requirements. Adapters check the endpoints only if operating systems are
 // mixed: otherwise the check at deployment time holds for this node, too.
 func (c *Checker) needsOf(ctx context.Context, d *config.Deployment, mixed bool) *needs {
-	n := &needs{mixed: mixed, queueServer: groups{}, references: map[string]groups{}, unsupported: map[string]groups{}}
+	n := &needs{
+		mixed: mixed, queueServer: groups{},
+		adapters: map[string]groups{}, references: map[string]groups{}, unsupported: map[string]groups{},
+	}
 	facts, end := c.cfg.Adapters.Facts()
 	defer end()
 	for _, e := range endpointsOf(d) {
@@ -168,6 +174,7 @@ func (c *Checker) needsOf(ctx context.Context, d *config.Deployment, mixed bool)
 		if err != nil {
 			continue // placement already accounts for a missing adapter
 		}
+		add(n.adapters, e.adapter, group)
 		if binary.UsesQueueServer(e.receive, e.properties) {
 			n.queueServer[group] = true
 		}
@@ -187,6 +194,9 @@ func (c *Checker) needsOf(ctx context.Context, d *config.Deployment, mixed bool)
 	for name, l := range d.ReceiveLocations {
 		if l.Keep == config.KeepCluster {
 			n.queueServer[d.GroupOf(l.Host)] = true
+		}
+		for _, step := range stepsOf(name) {
+			add(n.adapters, cmp.Or(d.StepAdapters[step.Step], builtin.StepsPlugin), d.GroupOf(l.Host))
 		}
 		for _, reference := range config.ReferencesInSteps(stepsOf(name)) {
 			add(n.references, reference, d.GroupOf(l.Host))
@@ -235,6 +245,14 @@ func (c *Checker) check(ctx context.Context, n *needs) (found []readiness.Obstac
 			Groups: sorted.Keys(n.queueServer), Problem: "has no queue server",
 			Remedy: "run `fairlead cluster set queue_server.enabled=true`" + exclude,
 		})
+	}
+	for _, adapter := range sorted.Keys(n.adapters) {
+		if err := c.cfg.Adapters.CheckChanged(ctx, adapter); err != nil {
+			found = append(found, readiness.Obstacle{
+				Groups: sorted.Keys(n.adapters[adapter]), Problem: err.Error(),
+				Remedy: "restart that node to load the new file, or restore the old one",
+			})
+		}
 	}
 	engines := n.engines.check(c.cfg.Resolver.CommandDir)
 	c.engines.Store(&engines)

@@ -1,5 +1,5 @@
 // Package adapters manages a node's adapter binaries: it finds them, reads what they declare
-// about themselves and their endpoints, and reloads those that are rebuilt.
+// about themselves and their endpoints, saves copies of them, and reloads those that are rebuilt.
 package adapters
 
 import (
@@ -17,6 +17,8 @@ type Binaries struct {
 
 	mu    sync.Mutex
 	found []handler.Binary
+	// saved has the adapters that SaveCopies has handled, by name.
+	saved map[string]*savedAdapter
 	// changes counts the reloads since startup. The next reload closes changedCh, which is
 	// created lazily.
 	changes   uint64

@@ -17,6 +17,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/authority"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
+	"github.com/fairlead-io/fairlead/runtime/internal/bincopy"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/membership"
@@ -38,7 +39,9 @@ type Config struct {
 	Peers      *peers.Peers
 	Membership *membership.Membership
 	Adapters   *adapters.Binaries
-	Log        *slog.Logger
+	// Copies, if not nil, saves a copy of the queue server's program.
+	Copies *bincopy.Store
+	Log    *slog.Logger
 }
 
 // Queues manages one node's queue server and its view of the others. Safe for concurrent use.
@@ -63,7 +66,7 @@ func (q *Queues) newServer(f *config.Node, disk string) *queueserver.Server {
 		return nil
 	}
 	return queueserver.New(queueserver.Config{
-		Node: f.Node.Name, Disk: disk, Cluster: f.Cluster.Name, Dirs: f.Node.AdapterDirs,
+		Node: f.Node.Name, Disk: disk, Cluster: f.Cluster.Name, Dirs: f.Node.AdapterDirs, Copies: q.cfg.Copies,
 		Dir: dirOf(f), Listen: f.QueueServer.Listen, Servers: f.QueueServer.Servers,
 		MaxBytes: f.QueueServer.MaxBytes, Secret: serversSecret(f), FastElections: f.KnownProfile() != "wan",
 		CAFile: f.TLS.CA, CertFile: f.TLS.Cert, KeyFile: f.TLS.Key,

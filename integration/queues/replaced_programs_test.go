@@ -1,0 +1,73 @@
+package queues
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/testcluster"
+)
+
+const foldersThroughQueue = `
+hosts: {h: {clustered: true}}
+receive_locations:
+  in: {host: h, adapter: file, endpoint: {directory: DIR/in, stable_for: 0s}, schedule: {every: 100ms}, to: [queue]}
+  queue: {host: h, adapter: queue, endpoint: {broker: "embedded:", queue: orders}, to: [out]}
+send_ports:
+  queue: {host: h, adapter: queue, endpoint: {broker: "embedded:", queue: orders}}
+  out: {host: h, adapter: file, endpoint: {directory: DIR/out}}
+`
+
+// pass sends one file through foldersThroughQueue.
+func (s *site) pass(content string) {
+	s.t.Helper()
+	s.write("in/"+content, content)
+	await.Until(s.t, content+" arrives", func() bool { return slices.Contains(s.contents("out"), content) })
+}
+
+func TestNodesRunTheLoadedProgramsAfterTheirFilesChange(t *testing.T) {
+	t.Parallel()
+	if testing.Short() {
+		t.Skip("slow: starts real nodes")
+	}
+	installed := testcluster.AdapterDir(t, "file", "queue")
+	build := testcluster.Build{Binary: testcluster.Current(t).Binary, Adapters: installed}
+	s := newSite(t, testcluster.Start(t, 3, testcluster.WithBuild(build), testcluster.QueueServers, testcluster.Failover), "in", "out")
+	s.deploy(foldersThroughQueue)
+	s.pass("before")
+	s.awaitRedundancy("orders")
+
+	if err := os.RemoveAll(installed); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.Mkdir(installed, 0o755); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(filepath.Join(installed, "fairlead-adapter-file"), []byte("half of a new version"), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	// Every adapter and queue server has to start again, including the warm standbys.
+	for _, n := range s.Nodes {
+		if _, err := n.SignalParts(syscall.SIGKILL, cluster.Plugin, cluster.QueueServer); err != nil {
+			t.Fatal(err)
+		}
+	}
+	s.pass("after the crash")
+	s.awaitRedundancy("orders")
+
+	// Without the copies, the status has to say that a takeover would fail.
+	for _, n := range s.Nodes {
+		if err := os.RemoveAll(filepath.Join(n.Dir, "data", "adapter-copies")); err != nil {
+			t.Fatal(err)
+		}
+	}
+	await.Until(t, "the alert names the adapter", func() bool {
+		status, _ := s.CLI(t, s.via).Try("status")
+		return strings.Contains(strings.Join(strings.Fields(status), " "), "can no longer start adapter file")
+	})
+}
