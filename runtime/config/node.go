@@ -63,7 +63,7 @@ const HTTPToken = "token"
 type ClusterSection struct {
 	Name            string   `json:"name" jsonschema:"default=fairlead" jsonschema_description:"Name of the cluster. Nodes with a different cluster name are rejected."`
 	BootstrapExpect int      `json:"bootstrap_expect" jsonschema:"minimum=0,maximum=15,default=1" jsonschema_description:"Number of nodes that bootstrap the cluster; set the same value on each. With 1, this node forms a cluster alone. With 0, it only joins an existing cluster."`
-	Join            []string `json:"join,omitempty" jsonschema_description:"Gossip addresses (host:port) of nodes to contact. The list may include this node."`
+	Join            []string `json:"join,omitempty" jsonschema_description:"Gossip addresses (host:port) of nodes to contact. The list may include this node. Once a node has joined, it also contacts the members that are not listed."`
 	Profile         string   `json:"profile" jsonschema:"enum=local,enum=lan,enum=wan,enum=fast,default=lan" jsonschema_description:"Timeouts of a new cluster's gossip, ledger and leases: local for one machine, lan for one site, wan for several sites, fast for quicker failover on dedicated machines. To change them later, use fairlead cluster set."`
 	Standalone      bool     `json:"standalone,omitempty" jsonschema_description:"Close the gossip and cluster ports of a single node, also to users of this machine. Has no effect with a tls section. Packages set it. Default: false."`
 	// GossipKey is the raw key, of 16, 24 or 32 bytes, or empty.

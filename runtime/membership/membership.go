@@ -74,6 +74,8 @@ type Membership struct {
 
 	mu   sync.Mutex
 	meta Meta
+	// discovered are seeds in addition to cfg.Join.
+	discovered []string
 }
 
 // Start starts gossiping and looks for the other nodes in the background.

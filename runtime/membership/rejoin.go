@@ -25,7 +25,20 @@ const (
 	maxConcurrentJoins = 8
 )
 
-// rejoin periodically contacts the configured seeds and lost members.
+// SetDiscovered sets the gossip addresses to contact in addition to those in Config.Join.
+func (m *Membership) SetDiscovered(addresses []string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.discovered = slices.Clone(addresses)
+}
+
+func (m *Membership) seeds() []string {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return slices.Concat(m.cfg.Join, m.discovered)
+}
+
+// rejoin periodically contacts the seeds and lost members.
 func (m *Membership) rejoin() {
 	began, found, logged := time.Now(), false, ""
 	for {
@@ -108,7 +121,7 @@ func (m *Membership) joinTargets(force bool) []string {
 		lost = append(lost, left...)
 	}
 	var addresses []string
-	for _, seed := range m.cfg.Join {
+	for _, seed := range m.seeds() {
 		found := m.resolve(seed)
 		if slices.Contains(found, self) {
 			continue

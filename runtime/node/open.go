@@ -178,7 +178,7 @@ func (n *Node) openMembership(context.Context) error {
 			default:
 			}
 		},
-		Peers: n.cfg.Peers, GiveUp: n.fail, Lifetime: n.ctx, Log: n.log,
+		Peers: n.cfg.Peers, GossipAddress: n.askGossipAddress, GiveUp: n.fail, Lifetime: n.ctx, Log: n.log,
 	})
 	return nil
 }

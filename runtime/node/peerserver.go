@@ -12,6 +12,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/runtime/node/peers"
 	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
+	"github.com/fairlead-io/fairlead/runtime/view"
 )
 
 // peerServer handles requests from other nodes. The embedded Server handles those for the
@@ -51,6 +52,21 @@ func (s *peerServer) Status(context.Context, *peerpb.StatusRequest) (*peerpb.Sta
 		return nil, status.Error(codes.Internal, err.Error())
 	}
 	return &peerpb.StatusReply{Json: data}, nil
+}
+
+// askGossipAddress returns the gossip address from the status of the node at a cluster address.
+func (n *Node) askGossipAddress(ctx context.Context, clusterAddress string) (string, error) {
+	conn, err := n.transport.Conn(clusterAddress)
+	if err != nil {
+		return "", err
+	}
+	reply, err := peerpb.NewPeerClient(conn).Status(ctx, &peerpb.StatusRequest{})
+	if err != nil {
+		return "", err
+	}
+	var report view.Report
+	err = json.Unmarshal(reply.GetJson(), &report)
+	return report.GossipAddress, err
 }
 
 // Poll implements peerpb.PeerServer.

@@ -44,6 +44,8 @@ type Report struct {
 	DataDir *api.DataDir `json:",omitempty"`
 	// Obstacles are the reasons why the node could not run a group that it took over.
 	Obstacles []readiness.Obstacle `json:",omitempty"`
+	// GossipAddress lets a node that knows only the cluster address contact this one in gossip.
+	GossipAddress string `json:",omitempty"`
 	// Clones are the duplicate node names that the node has seen.
 	Clones []api.Clone `json:",omitempty"`
 	// DeployFileError is the reason why the node's deploy file was not applied.

@@ -36,6 +36,8 @@ type Config struct {
 	// Peers, if not nil, receives the other nodes' cluster addresses after each change, the
 	// leader's first. It must not block.
 	Peers func(addresses []string)
+	// GossipAddress, if not nil, asks the node at a cluster address for its gossip address.
+	GossipAddress func(ctx context.Context, clusterAddress string) (string, error)
 	// GiveUp stops the node because its cluster was abandoned and recovered elsewhere.
 	GiveUp func(error)
 	// Lifetime is canceled when the node stops.
@@ -59,6 +61,7 @@ func (c *Cluster) Run(ctx context.Context) {
 	var tasks sync.WaitGroup
 	tasks.Go(func() { c.cfg.Ledger.KeepVoters(ctx, c.others) })
 	tasks.Go(func() { c.bootstrap(ctx) })
+	tasks.Go(func() { c.discover(ctx) })
 	tasks.Go(func() { c.followLeader(ctx) })
 	tasks.Go(func() { c.followSuccessor(ctx) })
 	tasks.Wait()
