@@ -118,7 +118,7 @@ func (k *janitor) run(ctx context.Context) {
 	}
 }
 
-// sweep records the positions of the queues. On the leader it also adds replicas, deletes settled
+// sweep records the positions of the queues. On the leader it also adjusts replicas, deletes settled
 // messages and removes former servers.
 func (k *janitor) sweep(ctx context.Context) error {
 	var found []queueserver.Queue
@@ -130,6 +130,7 @@ func (k *janitor) sweep(ctx context.Context) error {
 		k.queues, k.positions, k.deleted = found, positions, deleted
 	}()
 	leads, online := len(k.settings.Routes) == 0 || k.ns.JetStreamIsLeader(), onlineServers(k.ns)
+	total := len(otherServers(k.ns)) + 1
 	limit := sweepTimeout
 	if !leads {
 		limit = followerTimeout
@@ -156,8 +157,8 @@ func (k *janitor) sweep(ctx context.Context) error {
 		if !leads {
 			continue
 		}
-		if err := replicate(ctx, k.js, info.Config, online); err != nil {
-			k.log.Warn("cannot add replicas to queue " + info.Config.Name + ": " + err.Error())
+		if err := replicate(ctx, k.js, info.Config, online, total); err != nil {
+			k.log.Warn("cannot change the replicas of queue " + info.Config.Name + ": " + err.Error())
 		}
 		if internal {
 			continue

@@ -45,13 +45,34 @@ func onlineServers(ns *server.Server) int {
 	return online
 }
 
-// replicate raises the replica count of a stream that was created while there were fewer servers.
-// Its consumers inherit the count.
-func replicate(ctx context.Context, js jetstream.JetStream, cfg jetstream.StreamConfig, online int) error {
-	if cfg.Replicas >= queueserver.FullReplicas || online < queueserver.FullReplicas {
+// maxReplicas is the replica count in a cluster of five or more servers. Such a cluster keeps its
+// ledger when any two nodes fail, so it must keep its queues too.
+const maxReplicas = 5
+
+// wantedReplicas returns the replica count for a stream that has current replicas, in a cluster of
+// total servers. The count changes only while the new number of servers is online, and a server
+// that is merely offline never lowers it.
+func wantedReplicas(current, online, total int) int {
+	switch {
+	case online >= maxReplicas:
+		return maxReplicas
+	case online < queueserver.FullReplicas:
+		return current
+	case current < queueserver.FullReplicas:
+		return queueserver.FullReplicas
+	case total < maxReplicas && online == total:
+		return queueserver.FullReplicas // the cluster may have shrunk
+	}
+	return current
+}
+
+// replicate adapts a stream's replica count to the number of servers. Its consumers inherit the count.
+func replicate(ctx context.Context, js jetstream.JetStream, cfg jetstream.StreamConfig, online, total int) error {
+	want := wantedReplicas(cfg.Replicas, online, total)
+	if want == cfg.Replicas {
 		return nil
 	}
-	cfg.Replicas = queueserver.FullReplicas
+	cfg.Replicas = want
 	_, err := js.UpdateStream(ctx, cfg)
 	return err
 }

@@ -145,7 +145,7 @@ type NotifySection struct {
 type QueueServerSection struct {
 	Enabled bool   `json:"enabled,omitempty" jsonschema_description:"Run a queue server on this node. Default: false."`
 	Listen  string `json:"listen,omitempty" jsonschema_description:"host:port for connections from other nodes' queue servers. Default: port 7949 on the host of listen.cluster."`
-	Servers int    `json:"servers,omitempty" jsonschema:"minimum=1,maximum=15" jsonschema_description:"Number of nodes that run a queue server, the same on each node: 1, or at least 3 to keep three replicas of each queue. Once queues exist, it cannot change from or to 1. The default is cluster.bootstrap_expect; if that is 0, as after cluster init and join, it follows the number of servers that join."`
+	Servers int    `json:"servers,omitempty" jsonschema:"minimum=1,maximum=15" jsonschema_description:"Number of nodes that run a queue server, the same on each node: 1, or at least 3 to replicate each queue. Once queues exist, it cannot change from or to 1. The default is cluster.bootstrap_expect; if that is 0, as after cluster init and join, it follows the number of servers that join."`
 	// MaxBytes is 0 if it is not set; see MaxQueueBytes.
 	MaxBytes int64 `json:"max_bytes,omitempty" jsonschema:"minimum=67108864" jsonschema_description:"Maximum disk space for queues on this node, in bytes. When it is full, send ports wait. Default: 10 GiB."`
 	// ClientListen is empty if it is not set.

@@ -18,6 +18,7 @@ type Peer struct {
 }
 
 // FullReplicas is the number of replicas that every queue gets once there are that many servers.
+// In a cluster of five or more, the queue server adds two more.
 const FullReplicas = 3
 
 // replicas returns the number of replicas of each queue for a number of servers.
