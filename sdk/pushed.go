@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
+	"github.com/fairlead-io/fairlead/internal/oncekey"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -287,8 +288,10 @@ func (l *pushed) deliverOne(ctx, accepting context.Context, item Delivery) (Verd
 			l.reportSenderLeft(key, item.request)
 			left = nil
 		case <-withdrawn:
+			l.reportReclaimed(key)
 			return 0, context.Cause(accepting)
 		case <-ctx.Done():
+			l.reportReclaimed(key)
 			return 0, context.Cause(ctx)
 		case <-l.s.ctx.Done():
 			return 0, context.Cause(l.s.ctx)
@@ -296,12 +299,21 @@ func (l *pushed) deliverOne(ctx, accepting context.Context, item Delivery) (Verd
 	}
 }
 
+// reportReclaimed tells the runtime that an offer has ended without a verdict, if the item will come back
+// under another key. The runtime would otherwise deliver both.
+func (l *pushed) reportReclaimed(key string) {
+	if oncekey.Is(key) {
+		left := &adapterpb.SenderLeft{Location: l.name, Key: key}
+		l.emit(&adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_SenderLeft{SenderLeft: left}})
+	}
+}
+
 // buildOffer returns the offer for a delivery, with the content if that is small.
 func (l *pushed) buildOffer(ctx context.Context, key string, d *delivery) *adapterpb.Offer {
 	item := &d.item
-	offer := &adapterpb.Offer{Location: l.name, Item: wireItem(key, item.Item), Widens: l.widener != nil}
+	offer := &adapterpb.Offer{Location: l.name, Item: wireItem(key, item.Item), Widens: l.widener != nil, Fresh: item.Fresh}
 	if item.FormerKey != "" {
-		offer.FormerKey, offer.Fresh = wireKey(item.FormerKey), item.Fresh
+		offer.FormerKey = wireKey(item.FormerKey)
 	}
 	if l.fitsInline(item.Item.Size) {
 		offer.Content = l.readInline(ctx, key, d)

@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/oncekey"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -249,6 +250,33 @@ func TestSuspendReasonAndNoteArePassedThrough(t *testing.T) {
 		last := states[len(states)-1]
 		if last.GetState() != adapterpb.EndpointState_IDLE || last.GetError().GetText() != "no message IDs" {
 			t.Errorf("the endpoint is %v, want it idle with the note", last)
+		}
+		r.end()
+	})
+}
+
+func TestReclaimIsReportedOnlyForAnItemWithoutID(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		anonymous := oncekey.New("digest")
+		connected, disconnect := context.WithCancel(t.Context())
+		source := &fakePushed{run: func(ctx context.Context, deliver Deliver) error {
+			for _, key := range []string{"stable", anonymous} {
+				d := deliveryOf(key)
+				d.Fresh = true
+				go func() { _, _ = deliver(connected, d) }()
+			}
+			<-ctx.Done()
+			return ctx.Err()
+		}}
+		r := newSide(t, source.adapter(), 2, "in")
+		r.lease(time.Hour)
+		disconnect()
+		synctest.Wait()
+		if offers := all(r, (*adapterpb.FromAdapter).GetOffer); len(offers) != 2 || !offers[0].GetFresh() {
+			t.Errorf("offers %v, want two fresh ones", offers)
+		}
+		if left := all(r, (*adapterpb.FromAdapter).GetSenderLeft); len(left) != 1 || left[0].GetKey() != anonymous {
+			t.Errorf("reported %v, want only %s", left, anonymous)
 		}
 		r.end()
 	})

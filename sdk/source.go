@@ -13,6 +13,10 @@ type Item struct {
 	// every node and across restarts. The source must be able to derive the key without reading
 	// the content, for example from a file's path, size and time, or from an email's UIDL. The
 	// SDK replaces a key longer than 1,024 bytes of UTF-8 with its hash.
+	//
+	// If a broker's message has nothing that identifies it, use "once:UUID#FINGERPRINT", with a
+	// new UUIDv7 for each delivery by the broker and a hash of the content, and set [Delivery].Fresh.
+	// The runtime then reports a redelivery that may be a duplicate.
 	Key string
 	// Context becomes the message's properties, such as "ftp.name".
 	Context map[string]string
@@ -222,8 +226,8 @@ type Delivery struct {
 	// FormerKey is the key that earlier versions of the adapter gave the item, if it differs. It
 	// keeps an item that is in flight during an upgrade from being duplicated; see [UseFormerKey].
 	FormerKey string
-	// Fresh means that the source has never handed out this item before, so any delivery state
-	// under FormerKey belongs to another item.
+	// Fresh means that the source has never handed out this item before, so it is not a
+	// redelivery, and any delivery state under FormerKey belongs to another item.
 	Fresh bool
 
 	request *request // set by Intake.Submit

@@ -55,7 +55,8 @@ func (t *idleItems) apply(change *pb.FateChange) {
 	m.ApplyCommitted(change)
 	t.intake.unlock()
 	ended := change.GetSettled() != nil || change.GetForget() != nil
-	if ended && (was.GetState() == pb.Fate_DISCARDED && items.HasReceipts(was) || items.IsEarly(was)) {
+	abandoned := items.IsEarly(was) || items.IsOrphan(key, was)
+	if ended && (was.GetState() == pb.Fate_DISCARDED && items.HasReceipts(was) || abandoned) {
 		t.removeOrphans(key, was)
 	}
 	switch {
@@ -65,6 +66,8 @@ func (t *idleItems) apply(change *pb.FateChange) {
 		t.addEvent(key, was, "settled", "no longer at the source")
 	case change.GetForget() != nil && items.IsEarly(was):
 		t.addEvent(key, was, "settled", "not sent: the item was changed or removed at the source before its turn")
+	case change.GetForget() != nil && items.IsOrphan(key, was):
+		t.addEvent(key, was, "settled", "returned to the broker; it has no message ID, so its redelivery is a new message")
 	}
 }
 

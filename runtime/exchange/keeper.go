@@ -5,9 +5,11 @@ import (
 	"context"
 	"iter"
 	"maps"
+	"strings"
 	"sync"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/oncekey"
 	"github.com/fairlead-io/fairlead/internal/pause"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/commit"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/intake"
@@ -59,10 +61,33 @@ func (k *keeper) lock(ctx context.Context, c items.Candidate, sameHandler func()
 		token = 0
 	case c.Kind == items.Awaited && v.Fate.GetRequest().GetFingerprint() == c.Item.GetRequest().GetFingerprint() && items.AwaitsContent(v.Fate):
 		k.idle.resume(ctx, key, v.Fate, reasonRepeated)
+	case c.MayRepeat && c.Lookalikes == nil: // under the lock, the replica has every earlier change
+		lookalikes := k.lookalikes(key)
+		k.intake.do(func(m *intake.Machine) { m.SetLookalikes(key, lookalikes) })
 	}
 	if !ask(k.intake, func(m *intake.Machine) bool { return m.Locked(key, token, sameHandler()) }) {
 		k.locks.Unlock(ctx, k.record, key, token)
 	}
+}
+
+// lookalikes returns the keys of all fates that have the fingerprint of a key.
+func (k *keeper) lookalikes(key string) (keys []string) {
+	fingerprint, _ := oncekey.Parse(key)
+	for other := range k.allFates(k.record) {
+		if strings.HasSuffix(other, fingerprint) && oncekey.Is(other) {
+			keys = append(keys, other)
+		}
+	}
+	return keys
+}
+
+// take makes this node the keeper of an item, unless another node is working on it.
+func (k *keeper) take(ctx context.Context, key string) {
+	token := k.locks.NewToken()
+	// If the commit fails, the fate stays with its keeper until it expires.
+	_ = k.locks.Committer.Commit(ctx, commit.LockChange(k.record, key, pb.Locking_LOCK, token))
+	k.locks.Unlock(ctx, k.record, key, token)
+	k.intake.do(func(m *intake.Machine) { m.RefreshIdle(key) })
 }
 
 // maintain brings the fate table up to date, and inherits the fates of ended sessions. It returns false

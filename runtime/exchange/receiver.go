@@ -90,6 +90,10 @@ func (r *receiver) perform(effect intake.Effect) {
 		r.reportAmbiguous(e)
 	case intake.SenderLeft:
 		r.running[e.Key].SenderLeft()
+	case intake.Reclaim:
+		r.running[e.Key].Reclaim()
+	case intake.Inherit:
+		r.tasks.start(func(ctx context.Context) { r.keeper.take(ctx, e.Key) })
 	case intake.ResumeRequest:
 		r.tasks.start(func(ctx context.Context) {
 			r.idle.resume(ctx, e.Key(), e.Fate, reasonRepeated)

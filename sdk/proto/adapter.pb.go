@@ -3609,6 +3609,7 @@ func (x *Request) GetAmbiguous() bool {
 
 // SenderLeft reports that the sender of an offered request has disconnected. The runtime drops the
 // request if it is only waiting, and answers it in any case. Older runtimes ignore it.
+// For an item with a "once:" key, it reports that the broker has taken the item back.
 type SenderLeft struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Location      string                 `protobuf:"bytes,1,opt,name=location,proto3" json:"location,omitempty"`
@@ -4192,8 +4193,8 @@ type Offer struct {
 	// The key that earlier versions of the adapter gave the item, if it differs. The runtime may
 	// answer with VERDICT_FORMER_KEY.
 	FormerKey string `protobuf:"bytes,4,opt,name=former_key,json=formerKey,proto3" json:"former_key,omitempty"`
-	// With former_key: the source has never handed out this item before, so any delivery state
-	// under former_key belongs to another item.
+	// The source has never handed out this item before, so it is not a redelivery, and any delivery
+	// state under former_key belongs to another item.
 	Fresh bool `protobuf:"varint,5,opt,name=fresh,proto3" json:"fresh,omitempty"`
 	// With Item.request: how long the sender waits for its answer.
 	TimeoutMs int64 `protobuf:"varint,6,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`

@@ -25,7 +25,7 @@ func received(d *amqp.Delivery) *mq.Message {
 		ID: d.MessageId, CorrelationID: d.CorrelationId, ReplyTo: d.ReplyTo, ContentType: d.ContentType,
 		ContentEncoding: d.ContentEncoding, Type: d.Type, AppID: d.AppId, UserID: d.UserId, Timestamp: d.Timestamp,
 		Destination: d.RoutingKey, Headers: mq.UnescapeRouting(fromTable(d.Headers)), Body: d.Body,
-		Raw: raw{d.DeliveryTag},
+		Raw: raw{d.DeliveryTag}, Fresh: !d.Redelivered,
 	}
 	if !utf8.ValidString(d.CorrelationId) {
 		m.CorrelationID, m.CorrelationType = mq.Text([]byte(d.CorrelationId)), binaryID

@@ -24,6 +24,8 @@ func fromAMQP(m *amqp.Message, queue string) *mq.Message {
 	readAnnotations(out, m.Annotations)
 	if h := m.Header; h != nil {
 		out.TimeToLive, out.Deliveries = h.TTL, int64(h.DeliveryCount)
+		// A count of 0 proves nothing by itself, because only failed deliveries count.
+		out.Fresh = h.FirstAcquirer && h.DeliveryCount == 0
 		if m.Annotations[annotationDeaths] != nil {
 			out.TimeToLive = 0 // RabbitMQ voids it when it dead-letters a message, but still sends it
 		}

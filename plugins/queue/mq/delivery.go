@@ -12,6 +12,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/fairlead-io/fairlead/internal/oncekey"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -34,8 +35,8 @@ type delivery struct {
 
 func (ses *session) delivery(m *Message) *delivery {
 	key, formerKey := ses.s.key(m)
-	if strings.HasPrefix(key, keyNone) {
-		ses.s.env.Note("messages have no message ID, so redeliveries after a failure become duplicates; have the sender set message-id, or set message_id_header to a header that identifies each message")
+	if oncekey.Is(key) {
+		ses.s.env.Note("messages have no message ID, so a redelivery after a failure can be a duplicate; have the sender set message-id, or set message_id_header to a header that identifies each message")
 	}
 	up := ses.up
 	if m.Held != nil {

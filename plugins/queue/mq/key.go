@@ -8,14 +8,13 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/google/uuid"
+	"github.com/fairlead-io/fairlead/internal/oncekey"
 )
 
-// Prefixes of item keys: the key contains a message ID, a place, or a random ID.
+// Prefixes of item keys: the key contains a message ID or a place.
 const (
 	keyID    = "id:"
 	keyPlace = "at:"
-	keyNone  = "once:" // random, so a redelivery counts as a new message
 )
 
 // key returns the item key, and the key that earlier versions used if it differs. Senders reuse
@@ -32,11 +31,11 @@ func (s *Source) key(m *Message) (key, former string) {
 	if s.cfg.IDHeader != "" {
 		id = Text(m.Headers[s.cfg.IDHeader])
 	}
+	sum := digestOf(m)
 	if id == "" {
-		return keyNone + uuid.Must(uuid.NewV7()).String(), ""
+		return oncekey.New(hex.EncodeToString(sum[:])), ""
 	}
 	former = keyID + validUTF8(id)
-	sum := digestOf(m)
 	return former + "#" + hex.EncodeToString(sum[:]), former
 }
 

@@ -4,9 +4,11 @@ import (
 	"context"
 	"log/slog"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/oncekey"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -33,6 +35,17 @@ func TestKeyDistinguishesMessagesWithSameID(t *testing.T) {
 		if got, _ := s.key(c.m); (got == key) != c.same {
 			t.Errorf("%s: key is %q, the original's is %q", name, got, key)
 		}
+	}
+}
+
+func TestKeysWithoutIDAreUniqueAndShareAFingerprint(t *testing.T) {
+	s := &Source{}
+	first, _ := s.key(&Message{Body: []byte("a")})
+	again, _ := s.key(&Message{Body: []byte("a"), Headers: map[string]any{"x-delivery-count": int64(1)}})
+	other, _ := s.key(&Message{Body: []byte("b")})
+	fingerprint, _ := oncekey.Parse(first)
+	if first == again || fingerprint == "" || !strings.HasSuffix(again, fingerprint) || strings.HasSuffix(other, fingerprint) {
+		t.Errorf("keys are %q, %q for its redelivery, and %q for another message", first, again, other)
 	}
 }
 

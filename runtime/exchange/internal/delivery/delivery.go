@@ -80,7 +80,7 @@ func newDelivery(cfg *Config, job items.Job, h *halt, a *activity) *Delivery {
 	d.responses = responses{journal: j, fate: fate, ports: &cfg.Ports, store: &cfg.Store, spool: cfg.Spool}
 	d.sends = fanOut{
 		journal: j, fate: fate, halt: h, ports: &cfg.Ports, activity: a,
-		runner: &d.runner, caller: &d.caller, responses: &d.responses,
+		runner: &d.runner, caller: &d.caller, responses: &d.responses, originals: job.Originals,
 	}
 	return d
 }
@@ -122,7 +122,7 @@ func (d *Delivery) Run(ctx context.Context) items.Outcome {
 	d.responses.free()
 	d.fate.unlock(ctx)
 	smooth := err == nil && d.reader.stayed && !d.retried && !d.halt.waited.Load()
-	return items.Outcome{Delivered: d.fate.isDelivered(), Attempts: d.activity.attempts, Smooth: smooth}
+	return items.Outcome{Delivered: d.fate.isDelivered(), Attempts: d.activity.attempts, Smooth: smooth, Confirmed: err == nil}
 }
 
 // performInLane performs the job's action. After an error, the item is retried on the next listing or
@@ -165,6 +165,9 @@ func isFailure(ctx context.Context, err error) bool {
 // retriesInLane reports whether this item must be retried before the next item in its lane may
 // start.
 func (d *Delivery) retriesInLane(err error) bool {
+	if d.halt.reclaimed.Load() {
+		return false
+	}
 	state := d.currentFate().GetState()
 	return (d.cfg.Ordered || d.job.Lane != "") && state != pb.Fate_DELIVERED && state != pb.Fate_DISCARDED &&
 		!errors.Is(err, errGone) && !errors.Is(err, ports.ErrInterrupted)

@@ -26,6 +26,9 @@ type doubt struct {
 	reported bool
 	// redelivered means that the message is being resent although it may have arrived.
 	redelivered bool
+	// repeat means that the port may have the message from an earlier delivery by its broker, which no
+	// probe can find. repeatReported means that this has been reported.
+	repeat, repeatReported bool
 }
 
 // raise records another attempt with an unknown outcome.

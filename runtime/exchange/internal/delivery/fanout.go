@@ -27,6 +27,8 @@ type fanOut struct {
 
 	// source is the item's own content, if the location's steps have changed it.
 	source *Message
+	// originals are the fates of the earlier items that the message may repeat; see redelivery.go.
+	originals []*pb.Fate
 	// first means that no earlier delivery has sent any part of the message.
 	first bool
 	// keptPlace means that the message was interrupted in an ordered flow and never left it. Whatever went
@@ -213,7 +215,7 @@ func (f *fanOut) newSend(port string, m *Message, stream *stream, inDoubt bool) 
 	if p != nil {
 		inDoubt = s.state != pb.Progress_UNSENT
 	}
-	s.doubt = doubt{open: inDoubt, inherited: inDoubt, permitted: s.state == pb.Progress_RESUMED}
+	s.doubt = doubt{open: inDoubt, inherited: inDoubt, permitted: s.state == pb.Progress_RESUMED, repeat: f.repeatsOriginal(port)}
 	s.tried = s.tried || inDoubt
 	s.output.recorded = cmp.Or(p.GetOutput(), fate.GetOutput())
 	s.output.lost = inDoubt && s.receipt == "" && p.GetOutput() == nil && f.fate.gap() != pb.FateDetails_NONE

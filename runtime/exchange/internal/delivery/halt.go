@@ -14,6 +14,8 @@ type halt struct {
 	cause  error // items.ErrDraining or a *suspension; set before closed is closed
 	// waited means that the delivery has had to wait for a port, a step or a retry.
 	waited atomic.Bool
+	// reclaimed is set by Delivery.Reclaim.
+	reclaimed atomic.Bool
 }
 
 // signal halts the delivery. The first cause wins.

@@ -67,7 +67,7 @@ func (d *Delivery) sendParts(ctx context.Context) error {
 	d.reportArrival()
 	committed := d.currentFate().GetParts()
 	s := &partSender{
-		cfg: d.cfg, item: &d.journal, halt: d.halt,
+		cfg: d.cfg, item: &d.journal, halt: d.halt, originals: d.job.Originals,
 		log: newPartLog(&d.fate, d.steps.parts, d.steps.id, committed), next: committed.GetNext(),
 		open: map[uint32]*pb.Fate{}, window: partsInFlight{activity: d.activity, finished: make(chan int64, PartWindow)}, ports: d.currentFate().GetPending(),
 		catchingUp: committed.GetCatchingUp() && d.cfg.Router.HasRoutes(),
@@ -160,6 +160,8 @@ type partSender struct {
 	item *journal
 	halt *halt
 	log  *partLog
+	// originals are those of the whole item.
+	originals []*pb.Fate
 	// next and open are the committed state from before this pass.
 	next uint32
 	open map[uint32]*pb.Fate
@@ -227,6 +229,7 @@ func (s *partSender) newPart(o pipeline.Outcome, index uint32, fate *pb.Fate) *D
 	item := &adapterpb.Item{Key: fmt.Sprintf("%s#%d", s.item.key(), index+1), Context: o.Message.GetContext()}
 	d := newDelivery(s.cfg, items.Job{Candidate: items.Candidate{Item: item}, Fate: fate, InDoubt: fate != nil, Backlog: !s.cfg.Ordered}, s.halt, s.window.activity)
 	d.journal.id, d.journal.partOf, d.journal.sourceItem, d.journal.pickedUp = o.Message.GetId(), s.item.id, s.item.item, s.item.pickedUp
+	d.sends.originals = items.OriginalsOfPart(s.originals, index)
 	d.fate.part = &partEntry{log: s.log, index: index}
 	d.origin = &part{journal: &d.journal, entry: d.fate.part, m: o.Message}
 	d.m, d.chosen, d.steps = o.Message, s.ports, processing{m: o.Message, output: outputOf(o.Message)}

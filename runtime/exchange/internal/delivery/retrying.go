@@ -39,6 +39,9 @@ func (s *portSend) attempt(ctx context.Context, attempts *ports.Attempts) (again
 		return errors.Is(err, ports.ErrRemoved), err
 	}
 	defer port.Breaker.Cancel(attempts) // unless it is reported
+	if s.isUnwanted(port) {
+		return false, errReclaimed
+	}
 	if s.processed && s.receipt == "" && s.steps != port.Policy().Steps {
 		return false, errStepsChanged
 	}
@@ -63,7 +66,7 @@ func (s *portSend) attempt(ctx context.Context, attempts *ports.Attempts) (again
 	switch {
 	case ctx.Err() != nil, errors.Is(err, errUnread), commit.Refused(err):
 		return false, err
-	case errors.As(err, new(*suspension)):
+	case errors.As(err, new(*suspension)), errors.Is(err, errReclaimed):
 		port.Breaker.Answered()
 		return false, err
 	case errors.Is(err, ports.ErrWithdrawn):

@@ -66,7 +66,10 @@ func (s *portSend) sendWithRetries(ctx context.Context) error {
 	if err := s.stageAhead(ctx); err != nil {
 		return err
 	}
-	err := s.retry(ctx)
+	err := s.suspendRepeat()
+	if err == nil {
+		err = s.retry(ctx)
+	}
 	if s.endWait != nil {
 		s.endWait()
 		s.endWait = nil
@@ -79,7 +82,7 @@ func (s *portSend) sendWithRetries(ctx context.Context) error {
 			}
 		}
 	}
-	if err == nil {
+	if err == nil || errors.Is(err, errReclaimed) && s.abort(ctx) {
 		return s.reportArrival(ctx)
 	}
 	if given := (*suspension)(nil); ctx.Err() == nil && (!errors.As(err, &given) || !given.tooLarge) {
@@ -98,6 +101,9 @@ func (s *portSend) try(ctx context.Context) error {
 	s.last.Response = nil // it belongs to a failed attempt
 	if err := s.failedAhead; err != nil {
 		s.failedAhead = nil
+		return err
+	}
+	if err := s.reportRepeat(ctx); err != nil {
 		return err
 	}
 	if arrived, err := s.leaveFormerDestination(ctx); arrived || err != nil {
@@ -119,6 +125,9 @@ func (s *portSend) try(ctx context.Context) error {
 		if can.Stages {
 			if err := s.stage(ctx); err != nil {
 				return err
+			}
+			if s.halt.reclaimed.Load() {
+				return errReclaimed
 			}
 			return s.publish(ctx)
 		}
@@ -178,11 +187,12 @@ func (s *portSend) write(ctx context.Context, op ports.Op, staging *adapterpb.St
 
 // outgoing returns the message, flagged with what the port needs to know about earlier attempts.
 func (s *portSend) outgoing() *Message {
-	if !s.tried {
+	if !s.tried && !s.doubt.repeat {
 		return s.m
 	}
 	m := proto.CloneOf(s.m) // other ports share the original
-	m.Attempted, m.Redelivered = true, s.doubt.redelivered
+	m.Attempted = s.tried
+	m.Redelivered = s.doubt.redelivered || s.doubt.repeat
 	if m.Redelivered {
 		m.Context["fairlead.redelivered"] = "true"
 	}

@@ -73,6 +73,11 @@ func (m *Machine) Absent(now time.Time) []*pb.FateChange {
 			if what := m.abandoned(key, k, age); what != keepFate {
 				due[key] = what
 			}
+		case items.IsOrphan(key, k.fate):
+			if m.isObsolete(key, k.fate, now) {
+				due[key] = forgetFate
+				m.expiries.forgetting[key] = true
+			}
 		case k.absent > 0 && m.mayBeLeftOut(k.fate):
 		case k.absent > 0 && state == pb.Fate_INTENDED && m.cfg.Store.Has(key):
 		case state == pb.Fate_SUSPENDED && k.fate.GetKeptOn() != "": // the content is on a node's disk, so the source is irrelevant

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"strings"
 
+	"github.com/fairlead-io/fairlead/internal/oncekey"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/kept"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -20,6 +21,7 @@ type flights struct {
 
 type flight struct {
 	items.Candidate
+	originals []string // nil once the item has replaced one of them
 	// These are set once the delivery has been idle; see parking.go.
 	waits                   []items.Wait
 	large, sending, parking bool
@@ -137,12 +139,20 @@ func (m *Machine) begin(c items.Candidate) bool {
 		m.waiting.done(c.Lane)
 		return false
 	}
+	originals := m.originalsOf(c)
+	if m.deferRedelivery(c, originals) {
+		m.waiting.done(c.Lane)
+		return false
+	}
+	for _, original := range originals {
+		job.Originals = append(job.Originals, m.anyFate(original))
+	}
 	if job.Action == items.DeliverNew && c.Kind == items.Listed && !m.reads.has(key) && !m.schedule.limit.take(c.Item.GetSize()) {
 		m.schedule.limit.closed = m.cfg.Ordered
 		m.waiting.done(c.Lane) // the next listing will have the item again
 		return false
 	}
-	m.flights.byKey[key] = &flight{Candidate: c}
+	m.flights.byKey[key] = &flight{Candidate: c, originals: originals}
 	delete(m.stored.unsent, key)
 	job.Attempts = m.unpark(key)
 	if job.Sequenced = m.isSequenced(job); job.Sequenced {
@@ -188,6 +198,9 @@ func (m *Machine) Finished(key string, o items.Outcome) {
 		m.schedule.poll.failed = true
 	}
 	m.endWaiting(f, o)
+	if oncekey.Is(key) {
+		m.finishedWithoutID(f, o)
+	}
 	if (o.Delivered || isDecided(k)) && !m.holds.stopped {
 		if c, ok := m.listing.versions.next(key); ok {
 			m.Enqueue(c)

@@ -28,6 +28,10 @@ type (
 	}
 	// SenderLeft ends the waits of a request's delivery.
 	SenderLeft struct{ Key string }
+	// Reclaim tells a delivery that its broker has taken back a message without an ID.
+	Reclaim struct{ Key string }
+	// Inherit makes this node the keeper of an idle item's fate at a shared location.
+	Inherit struct{ Key string }
 	// EndRecall commits the result of a failed recall. Machine.RecallEnded must follow.
 	EndRecall struct {
 		Key     string
@@ -60,6 +64,8 @@ func (ResumeRequest) effect()   {}
 func (RepeatRefusal) effect()   {}
 func (ReportAmbiguous) effect() {}
 func (SenderLeft) effect()      {}
+func (Reclaim) effect()         {}
+func (Inherit) effect()         {}
 func (EndRecall) effect()       {}
 func (Send) effect()            {}
 func (Proceed) effect()         {}

@@ -86,6 +86,7 @@ func (m *Machine) Tick(othersStalled bool) {
 	m.tickParking()
 	m.fates.forgetVanished(now)
 	m.observeRedeliveries(othersStalled)
+	m.pruneReplaced()
 	m.refuseWaiting("earlier messages are still being delivered", func(c items.Candidate) bool {
 		return c.Deadline.Before(now.Add(TickInterval)) && now.Sub(c.Offered) > time.Second
 	})

@@ -87,8 +87,10 @@ func (m *Machine) Keys(match func(pb.Fate_State) bool) (keys []string) {
 
 // SetFate records an item's committed fate; nil removes it.
 func (m *Machine) SetFate(key string, f *pb.Fate, inDoubt bool) {
-	m.holdLane(key, m.fates.of(key), false)
+	was := m.fates.of(key)
+	m.holdLane(key, was, false)
 	k := m.fates.set(key, f, inDoubt, m.cfg.Now())
+	m.trackRedelivery(key, f, was == nil)
 	m.holdLane(key, f, true)
 	if isDecided(k) {
 		m.backlog.remove(key)

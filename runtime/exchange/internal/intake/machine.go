@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/oncekey"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
@@ -92,6 +93,8 @@ type Machine struct {
 	removals removals
 	backlog  backlog
 	status   status
+
+	redeliveries redeliveries
 }
 
 // sourceState is what the machine knows about its source.
@@ -126,6 +129,8 @@ func New(cfg Config, from Inherited) *Machine {
 		removals: removals{byKey: map[string]*removal{}},
 		backlog:  newBacklog(from.Waiting, cfg.Now),
 		status:   status{endpointState: "idle"},
+
+		redeliveries: redeliveries{expected: map[string]map[string]bool{}, replaced: map[string]bool{}},
 	}
 	for key, f := range from.Fates {
 		m.SetFate(key, f, f.GetState() == pb.Fate_INTENDED)
@@ -164,6 +169,7 @@ func (m *Machine) Attached() {
 	m.parkFollowers()
 	m.listing.end()
 	m.clearQueue()
+	m.reclaimAll()
 	clear(m.flights.reoffered)
 	clear(m.sharing.blocked)
 	m.backlog.reported = nil
@@ -182,7 +188,11 @@ func (m *Machine) Handle(msg *adapterpb.FromAdapter) {
 	case *adapterpb.FromAdapter_Offer:
 		m.offered(k.Offer)
 	case *adapterpb.FromAdapter_SenderLeft:
-		m.senderLeft(k.SenderLeft)
+		if key := k.SenderLeft.GetKey(); oncekey.Is(key) {
+			m.reclaimed(key)
+		} else {
+			m.senderLeft(k.SenderLeft)
+		}
 	case *adapterpb.FromAdapter_SourceFull:
 		m.window.full = k.SourceFull.GetFull()
 	case *adapterpb.FromAdapter_Recalled:

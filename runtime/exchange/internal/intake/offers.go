@@ -3,6 +3,7 @@ package intake
 import (
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/oncekey"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
@@ -19,7 +20,11 @@ func (m *Machine) offered(o *adapterpb.Offer) {
 	case m.needsFormerKey(o):
 		m.emit(Send{items.Verdict(m.cfg.Name, key, adapterpb.Verdict_VERDICT_FORMER_KEY, "", nil)})
 	default:
-		m.Enqueue(items.Candidate{Item: item, Content: o.GetContent(), Kind: items.Pushed, Recalled: m.fates.byKey[key].isRecalled()})
+		c := items.Candidate{Item: item, Content: o.GetContent(), Kind: items.Pushed, Recalled: m.fates.byKey[key].isRecalled()}
+		if fingerprint, _ := oncekey.Parse(key); fingerprint != "" && !o.GetFresh() {
+			c.MayRepeat = m.anyFate(key).GetSuspensions() == 0 // otherwise an operator has decided
+		}
+		m.Enqueue(c)
 	}
 }
 

@@ -131,8 +131,9 @@ func (m *Machine) RetryBlocked() {
 		switch {
 		case c.Kind == items.Awaited && !m.cfg.Now().Before(c.Deadline):
 			m.refuse(c, "another node may still be delivering a request with this key")
-		case m.cfg.View(key).Unavailable || !m.isOpen():
+		case m.cfg.View(key).Unavailable || !m.isOpen(), m.isAnyLocked(m.originalsOf(c)):
 			continue
+		case c.Reclaimed:
 		default:
 			m.waiting.add(c)
 		}

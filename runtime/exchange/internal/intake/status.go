@@ -35,6 +35,9 @@ func (m *Machine) stateChanged(s *adapterpb.EndpointState) {
 	case adapterpb.EndpointState_STOPPED, adapterpb.EndpointState_REJECTED:
 		state, connected = "stopped", time.Time{}
 	}
+	if m.source.pushed && connected.IsZero() {
+		m.expectRedeliveries()
+	}
 	m.status.endpointState, m.status.lastError, m.source.connected = state, s.GetError().GetText(), connected
 	if m.cfg.Timetable.Next != nil && m.status.lastError != "" && !m.schedule.pollFailed {
 		m.schedule.pollFailed = true

@@ -33,6 +33,11 @@ type Candidate struct {
 	Lane    string // the value of order_by, or the feed of a stored request
 	// Recalled means that the offer follows a recall, so it may be a copy such as a dead letter.
 	Recalled bool
+	// These are for an offer without an ID. MayRepeat means that its broker may have delivered it before,
+	// and Reclaimed that the broker has taken it back. Lookalikes are the keys with its fingerprint in the
+	// replica of a shared location.
+	MayRepeat, Reclaimed bool
+	Lookalikes           []string
 	// For a request: when it came, and when its sender stops waiting.
 	Offered, Deadline time.Time
 	// Seen is when the source last showed the item, and Token identifies this node's lock on it. Both
@@ -72,6 +77,8 @@ type Job struct {
 	Fate     *pb.Fate
 	InDoubt  bool
 	Attempts AttemptsBySend
+	// Originals are the fates of the earlier items that a message without an ID may repeat.
+	Originals []*pb.Fate
 	// Backlog means that other items are waiting or in flight.
 	Backlog bool
 	// Sequenced means that the job may overlap with others in its lane. If it starts before its turn,
@@ -87,6 +94,8 @@ type Outcome struct {
 	Attempts  AttemptsBySend
 	// Smooth means that nothing failed or waited, and that the source had the item until it was settled.
 	Smooth bool
+	// Confirmed means that the job ran to its end, so a broker has confirmed the verdict.
+	Confirmed bool
 }
 
 // ErrDraining ends the waits of a location that is stopping.
