@@ -207,7 +207,7 @@ send_ports:
   stream:
     host: outbound
     adapter: queue
-    endpoint: {broker: %q, stream: %s, subject: demo.in}
+    endpoint: {broker: %q, stream: %s, subject: demo.in, allow_loss: true} # the demo limits the size of the stream
     retry: {attempts: 3, interval: 1s}
 `, host, group, group, host, s.ftp.Addr(), user, password, s.pop.Addr(), user, password, s.nats.URL(), stream)
 }

@@ -133,3 +133,22 @@ func TestLossyKafkaTopicsAreRejected(t *testing.T) {
 		}
 	}
 }
+
+func TestExamineWarnsOfAStreamThatDiscardsMessages(t *testing.T) {
+	t.Parallel()
+	b := newBroker(t, natsd.Config{})
+	b.stream(t, jetstream.StreamConfig{MaxMsgs: 10})
+	for _, allowed := range []bool{false, true} {
+		for _, receive := range []bool{false, true} {
+			properties := map[string]any{"broker": b.s.URL(), "stream": "ORDERS", "subject": "orders.in", "allow_loss": allowed}
+			if receive {
+				properties["consumer"] = "fairlead"
+			}
+			found := adaptertest.Examine(t, adapter(), receive, properties)
+			warned := strings.Contains(strings.Join(found.GetWarnings(), "\n"), "can discard messages because of max_msgs=10")
+			if warned == allowed || problemOf(found) != "" {
+				t.Errorf("allow_loss %t, receive %t: got %v", allowed, receive, found)
+			}
+		}
+	}
+}

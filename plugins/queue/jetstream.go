@@ -17,7 +17,9 @@ var _ driver = jetStream{}
 
 // openSource implements driver.
 func (jetStream) openSource(ctx context.Context, p receiveProperties, env sdk.Env) (sdk.PushedSource, error) {
-	broker := natsjs.New(ctx, p.streamConfig(), env)
+	cfg := p.streamConfig()
+	cfg.Warn = env.Warn
+	broker := natsjs.New(ctx, cfg, env)
 	source := mq.NewSource(broker, p.streamSourceConfig(env), env)
 	if p.Prefetch > 0 {
 		return source, nil
@@ -61,6 +63,7 @@ func (c connection) streamConfig() natsjs.Config {
 func (jetStream) openSink(ctx context.Context, p sendProperties, env sdk.Env) (sdk.Sink, error) {
 	cfg := p.streamConfig()
 	cfg.Subject, cfg.Create, cfg.DuplicateWindow = p.Subject, p.Create, p.DuplicateWindow.D()
+	cfg.Warn = env.Warn
 	b := natsjs.New(ctx, cfg, env)
 	sink := mq.SinkConfig{To: mq.Target{Queue: p.Subject}, Takes: p.selected().includes, Timeout: p.Timeout.D()}
 	return &streamSink{mq.NewSink(b, sink), b}, nil

@@ -36,6 +36,8 @@ type Config struct {
 	Stream, Subject   string
 	Create, AllowLoss bool
 	Timeout           time.Duration
+	// Warn sets the endpoint's alert about streams that can lose messages. It may be nil.
+	Warn func(text string)
 
 	// DuplicateWindow applies to send ports.
 	DuplicateWindow time.Duration
@@ -73,6 +75,7 @@ type Broker struct {
 	until   time.Time
 
 	searches searches
+	losses   lossMonitor
 
 	extra  atomic.Int64           // see Widen
 	puller atomic.Pointer[puller] // of the latest receiver
@@ -93,6 +96,7 @@ func New(ctx context.Context, cfg Config, env sdk.Env) *Broker {
 
 // Close closes the connection.
 func (b *Broker) Close() error {
+	b.losses.stop()
 	b.link.close()
 	return nil
 }

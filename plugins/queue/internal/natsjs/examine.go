@@ -26,6 +26,7 @@ func (b *Broker) ExamineSource(ctx context.Context, x *sdk.Examination) error {
 	if err := errors.Join(checkDurability(stream.CachedInfo().Config, b.cfg.AllowLoss), b.checkSuspension(ctx, stream.CachedInfo())); err != nil {
 		return err
 	}
+	defer b.examineLosses(ctx, c, x)
 	consumer, err := stream.Consumer(ctx, b.cfg.Consumer)
 	switch {
 	case errors.Is(err, jetstream.ErrConsumerNotFound) && !b.cfg.Create:
@@ -69,6 +70,7 @@ func (b *Broker) ExamineSink(ctx context.Context, x *sdk.Examination) error {
 		return err
 	}
 	x.Step("subject", fmt.Sprintf("%q is accepted; maximum message size is %d bytes", b.cfg.Subject, c.nc.MaxPayload()))
+	b.examineLosses(ctx, c, x)
 	return nil
 }
 

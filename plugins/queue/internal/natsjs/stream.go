@@ -51,14 +51,10 @@ func (b *Broker) checkStream(ctx context.Context, c *conn) error {
 	if err := checkStreamSubject(cfg, b.cfg.Subject); err != nil {
 		return err
 	}
-	if err := checkDurability(cfg, b.cfg.AllowLoss); err != nil {
-		if cfg.NoAck {
-			return err
-		}
-		// Earlier versions accepted such streams, so only warn to keep existing deployments
-		// working.
-		b.env.Log.Warn("stream can lose messages", "reason", err)
+	if err := checkDurability(cfg, true); err != nil { // the monitor reports what allow_loss accepts
+		return err
 	}
+	b.monitorLosses(c, lossCheckInterval)
 	if err := checkInterest(ctx, stream, b.cfg.Subject); err != nil {
 		return err
 	}
