@@ -18,7 +18,7 @@ import (
 // in-flight message and a location stopped by an operator. The current version must preserve all
 // of them.
 func TestReleasedDataDirectoryOpensIntact(t *testing.T) {
-	eachReleaseSince(t, released.First, []string{"file"}, testReleasedDataDirectoryOpensIntact)
+	eachRelease(t, released.All, []string{"file"}, testReleasedDataDirectoryOpensIntact)
 }
 
 func testReleasedDataDirectoryOpensIntact(t *testing.T, before, now testcluster.Build) {
@@ -42,7 +42,7 @@ func testReleasedDataDirectoryOpensIntact(t *testing.T, before, now testcluster.
 	f := startFleet(t, 1, before)
 	n := f.Nodes[0]
 	f.MustDeploy(t, app, "edi")
-	setLocation(t, n, api.LocationStop)
+	setLocation(t, n, "stopped", api.LocationStop)
 	known, clashing := putAll(t, in("kept"), 20), putAll(t, in("taken"), 2)
 	putAll(t, in("clash"), 2)
 	under, later := putAll(t, in("broken"), 1), putAll(t, in("stopped"), 1)
@@ -76,18 +76,18 @@ func testReleasedDataDirectoryOpensIntact(t *testing.T, before, now testcluster.
 	if have := files(t, in("later")); len(have) != 0 {
 		t.Errorf("the stopped location has delivered %v", have)
 	}
-	setLocation(t, n, api.LocationStart)
+	setLocation(t, n, "stopped", api.LocationStart)
 	arrived(t, in("later"), later)
 }
 
-// setLocation sends a location command. It retries, because the released version rejects
+// setLocation sends a location command. It retries, because 0.1.0 rejects
 // commands during a cluster's first second, until the ledger is upgraded to a version that
 // supports them.
-func setLocation(t *testing.T, n *cluster.Node, order string) {
+func setLocation(t *testing.T, n *cluster.Node, location, command string) {
 	t.Helper()
 	await.Success(t, await.Limit, func() error {
 		_, err := ask(t, n, func(ctx context.Context, c *api.Client) (*api.LocationStatus, error) {
-			return c.SetLocation(ctx, "stopped", order)
+			return c.SetLocation(ctx, location, command)
 		})
 		return err
 	})

@@ -31,23 +31,28 @@ func withAdapters(node, adapters testcluster.Build) testcluster.Build {
 	return testcluster.Build{Binary: node.Binary, Adapters: adapters.Adapters}
 }
 
-// eachReleaseSince runs a parallel subtest for oldest and for every later release.
-func eachReleaseSince(t *testing.T, oldest released.Release, adapters []string, test func(t *testing.T, before, now testcluster.Build)) {
+// eachRelease runs a parallel subtest for each of the releases.
+func eachRelease(t *testing.T, releases []released.Release, adapters []string, test func(t *testing.T, before, now testcluster.Build)) {
 	t.Helper()
 	t.Parallel()
-	reached := false
-	for _, r := range released.All {
-		if reached = reached || r.Commit == oldest.Commit; reached {
-			t.Run(r.Commit, func(t *testing.T) {
-				t.Parallel()
-				before, now := builds(t, r, adapters...)
-				test(t, before, now)
-			})
-		}
+	for _, r := range releases {
+		t.Run(r.Version, func(t *testing.T) {
+			t.Parallel()
+			before, now := builds(t, r, adapters...)
+			test(t, before, now)
+		})
 	}
 }
 
-// fleet is a cluster that is being upgraded. Its deployments have one host, edi.
+// since returns oldest and every later release.
+func since(oldest released.Release) []released.Release {
+	return released.All[slices.IndexFunc(released.All, func(r released.Release) bool { return r.Version == oldest.Version }):]
+}
+
+// only returns the given releases, for a test that proves nothing new for the others.
+func only(releases ...released.Release) []released.Release { return releases }
+
+// fleet is a cluster that is being upgraded. Its default application has one host, edi.
 type fleet struct{ *testcluster.Cluster }
 
 // startFleet starts nodes that all run one build.
@@ -67,13 +72,18 @@ func (f *fleet) replace(t *testing.T, n *cluster.Node, b testcluster.Build) {
 // moveTo moves host edi to a node and waits until it runs there.
 func (f *fleet) moveTo(t *testing.T, node string) {
 	t.Helper()
+	f.moveHost(t, "edi", node)
+}
+
+func (f *fleet) moveHost(t *testing.T, host, node string) {
+	t.Helper()
 	await.Success(t, await.Limit, func() error {
-		owner := f.AwaitOwner(t, "edi", "")
+		owner := f.AwaitOwner(t, host, "")
 		if owner == node {
 			return nil
 		}
-		_, err := f.Move(t.Context(), "edi", node)
-		return errors.Join(fmt.Errorf("edi is on %s, want %s", owner, node), err)
+		_, err := f.Move(t.Context(), host, node)
+		return errors.Join(fmt.Errorf("%s is on %s, want %s", host, owner, node), err)
 	})
 }
 

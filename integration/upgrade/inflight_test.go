@@ -9,9 +9,9 @@ import (
 )
 
 // Unfinished deliveries pass from the release to the current version, back again, and through the
-// end of the upgrade.
+// end of the upgrade. For later releases, see TestRollingUpgradeWithApplicationsAndBatches.
 func TestRollingUpgradeWithMessagesInFlight(t *testing.T) {
-	eachReleaseSince(t, released.Third, workloadAdapters, func(t *testing.T, before, now testcluster.Build) {
+	eachRelease(t, only(released.Third), workloadAdapters, func(t *testing.T, before, now testcluster.Build) {
 		f := startFleet(t, 3, before)
 		a, b, c := f.Nodes[0], f.Nodes[1], f.Nodes[2]
 		w := startWorkload(t, f)
@@ -35,7 +35,7 @@ func TestRollingUpgradeWithMessagesInFlight(t *testing.T) {
 
 // A single node crashes and starts with the current version. Its adapters follow later.
 func TestReleasedMessagesInFlightOpenIntact(t *testing.T) {
-	eachReleaseSince(t, released.Third, workloadAdapters, func(t *testing.T, before, now testcluster.Build) {
+	eachRelease(t, only(released.Third), workloadAdapters, func(t *testing.T, before, now testcluster.Build) {
 		f := startFleet(t, 1, before)
 		n, w := f.Nodes[0], startWorkload(t, f)
 		w.inFlightDuring(t, "node", func() {

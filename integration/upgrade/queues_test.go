@@ -132,28 +132,31 @@ func (f *queuedFleet) awaitQueueServers(t *testing.T) {
 // wantTokenAccepted relies on a node refusing a token that it does not know.
 func (f *queuedFleet) wantTokenAccepted(t *testing.T, n *cluster.Node) {
 	t.Helper()
+	awaitStatusCode(t, n, f.token, "/v1/version", http.StatusOK)
+	awaitStatusCode(t, n, f.token+"x", "/v1/version", http.StatusUnauthorized)
+}
+
+// awaitStatusCode repeats a GET request with a token until the node answers with the wanted status.
+func awaitStatusCode(t *testing.T, n *cluster.Node, token, path string, want int) {
+	t.Helper()
 	file, err := config.LoadNode(filepath.Join(n.Dir, "node.yaml"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	for token, want := range map[string]int{f.token: http.StatusOK, f.token + "x": http.StatusUnauthorized} {
-		await.Success(t, await.Limit, func() error {
-			req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+file.Listen.HTTP+"/v1/version", nil)
-			if err != nil {
-				return err
-			}
-			req.Header.Set("Authorization", "Bearer "+token)
-			resp, err := (&http.Client{Timeout: await.Limit}).Do(req)
-			if err != nil {
-				return err
-			}
-			defer resp.Body.Close()
-			if resp.StatusCode != want {
-				return fmt.Errorf("token check on %s: got status %d, want %d", n.Name, resp.StatusCode, want)
-			}
-			return nil
-		})
-	}
+	must(t, err)
+	await.Success(t, await.Limit, func() error {
+		req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+file.Listen.HTTP+path, nil)
+		if err != nil {
+			return err
+		}
+		req.Header.Set("Authorization", "Bearer "+token)
+		resp, err := (&http.Client{Timeout: await.Limit}).Do(req)
+		if err != nil {
+			return err
+		}
+		defer resp.Body.Close()
+		if resp.StatusCode != want {
+			return fmt.Errorf("GET %s on %s: got status %d, want %d", path, n.Name, resp.StatusCode, want)
+		}
+		return nil
+	})
 }
 
 // wantStoredMessages delivers the messages that the release has stored, and checks them.
@@ -169,8 +172,9 @@ func (f *queuedFleet) wantStoredMessages(t *testing.T) {
 	f.awaitQueueServers(t)
 }
 
+// For later releases, TestRollingUpgradeWithApplicationsAndBatches mixes the queue servers.
 func TestRollingUpgradeWithSecretsTokensAndQueues(t *testing.T) {
-	eachReleaseSince(t, released.Second, []string{"file", "queue"}, testRollingUpgradeWithSecretsTokensAndQueues)
+	eachRelease(t, only(released.Second, released.Third), []string{"file", "queue"}, testRollingUpgradeWithSecretsTokensAndQueues)
 }
 
 func testRollingUpgradeWithSecretsTokensAndQueues(t *testing.T, before, now testcluster.Build) {
@@ -201,7 +205,7 @@ func testRollingUpgradeWithSecretsTokensAndQueues(t *testing.T, before, now test
 }
 
 func TestReleasedDataAndBackupOpenIntact(t *testing.T) {
-	eachReleaseSince(t, released.Second, []string{"file", "queue"}, testReleasedDataAndBackupOpenIntact)
+	eachRelease(t, since(released.Second), []string{"file", "queue"}, testReleasedDataAndBackupOpenIntact)
 }
 
 func testReleasedDataAndBackupOpenIntact(t *testing.T, before, now testcluster.Build) {

@@ -213,7 +213,7 @@ func (w *workload) post(t *testing.T, key string, status int) (id string) {
 func (w *workload) inFlightDuring(t *testing.T, name string, change func()) {
 	t.Helper()
 	t.Logf("holding messages in flight: %s", name)
-	since := time.Now()
+	start := time.Now()
 	w.gate.closed.Store(true)
 	w.partner.failing.Store(true)
 	w.submit(t, name, http.StatusGatewayTimeout)
@@ -221,7 +221,7 @@ func (w *workload) inFlightDuring(t *testing.T, name string, change func()) {
 	staged := map[filePort]os.FileInfo{}
 	for _, p := range w.ports {
 		if p.gated {
-			staged[p] = w.awaitStaged(t, p, since)
+			staged[p] = w.awaitStaged(t, p, start)
 		} else {
 			arrived(t, p.dir, w.sent[p.location])
 		}
@@ -233,10 +233,7 @@ func (w *workload) inFlightDuring(t *testing.T, name string, change func()) {
 	w.partner.failing.Store(false)
 	w.wantAllDeliveredOnce(t)
 	for p, before := range staged {
-		if !slices.ContainsFunc(files(t, p.dir), func(file string) bool {
-			published, err := os.Stat(filepath.Join(p.dir, file))
-			return err == nil && os.SameFile(before, published) && before.ModTime().Equal(published.ModTime())
-		}) {
+		if !isPublished(t, p.dir, before) {
 			t.Errorf("%s: port %s did not publish the file that was staged before the change", name, p.name)
 		}
 	}
@@ -244,24 +241,39 @@ func (w *workload) inFlightDuring(t *testing.T, name string, change func()) {
 
 // awaitStaged returns a staged file that the port has failed to publish since the given time. The
 // ledger has its receipt by then.
-func (w *workload) awaitStaged(t *testing.T, p filePort, since time.Time) os.FileInfo {
+func (w *workload) awaitStaged(t *testing.T, p filePort, start time.Time) os.FileInfo {
 	t.Helper()
 	var name string
 	await.Success(t, await.Limit, func() error {
 		for _, e := range w.ftp.Events() {
-			if e.Command == "RNTO" && e.Err != nil && e.Time.After(since) && strings.Contains(e.To, "gated/"+p.name) {
+			if e.Command == "RNTO" && e.Err != nil && e.Time.After(start) && strings.Contains(e.To, "gated/"+p.name) {
 				name = e.Path
 				return nil
 			}
 		}
 		return fmt.Errorf("port %s has not tried to publish a file", p.name)
 	})
-	f, err := os.Open(w.path(name))
+	return holdFile(t, w.path(name))
+}
+
+// holdFile keeps a file open until the test ends, so that no later file can reuse its inode.
+func holdFile(t *testing.T, path string) os.FileInfo {
+	t.Helper()
+	f, err := os.Open(path)
 	must(t, err)
-	t.Cleanup(func() { f.Close() }) // while it is open, no later file can reuse its inode
+	t.Cleanup(func() { f.Close() })
 	info, err := f.Stat()
 	must(t, err)
 	return info
+}
+
+// isPublished reports whether a staged file has been moved to dir without being written again.
+func isPublished(t *testing.T, dir string, staged os.FileInfo) bool {
+	t.Helper()
+	return slices.ContainsFunc(files(t, dir), func(file string) bool {
+		published, err := os.Stat(filepath.Join(dir, file))
+		return err == nil && os.SameFile(staged, published) && staged.ModTime().Equal(published.ModTime())
+	})
 }
 
 // wantAllDeliveredOnce repeats every request, waits until no work is left, and checks all ports.
