@@ -51,7 +51,7 @@ func TestTwoNodesSendOneNameToAShareWithoutNoReplace(t *testing.T) {
 				for content, err := range map[string]error{"first": first, "second": second()} {
 					if err == nil {
 						want = append(want, content)
-					} else if exists == "rename" {
+					} else if exists == "rename" && !sdk.IsBusy(err) { // busy while the other node has the lock
 						t.Errorf("send %s: %v", content, err)
 					}
 				}
@@ -82,7 +82,12 @@ func TestTwoNodesMoveOneNameOnAShareWithoutNoReplace(t *testing.T) {
 				t.Fatal(err)
 			}
 			second := here.beforeNameErr("a.txt", func() error { return settle(there, "second") })
-			if err := errors.Join(settle(here, "first"), second()); err != nil {
+			firstErr := settle(here, "first")
+			secondErr := second()
+			if sdk.IsBusy(secondErr) { // the first node had the lock
+				secondErr = settle(there, "second")
+			}
+			if err := errors.Join(firstErr, secondErr); err != nil {
 				t.Error(err)
 			}
 			if got := contents(t, filepath.Join(here.server, "done")); !slices.Equal(got, []string{"first", "second"}) {

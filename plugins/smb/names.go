@@ -74,7 +74,7 @@ func (s *share) explainVeto(ctx context.Context, name string, err error) error {
 		return files.Refused(fmt.Errorf("%w, or set temporary_names: visible", vetoed))
 	case strings.HasPrefix(base, files.Visible(files.TemporaryPrefix)):
 		return files.Refused(fmt.Errorf("%w, or set temporary_names: short", vetoed))
-	case strings.HasPrefix(base, "FL") && strings.HasSuffix(base, ".TMP"): // temporary_names: short
+	case isShortName(base):
 		return files.Refused(vetoed)
 	}
 	return files.Counted(files.Refused(vetoed)) // other names may be allowed

@@ -86,18 +86,21 @@ func (s *share) open(ctx context.Context, name string, flag int, begin func(*smb
 	return &file{f, flag != os.O_RDONLY}, nil
 }
 
-// Rename implements [files.FileSystem]. The library's rename always overwrites.
+// Rename implements [files.FileSystem].
 func (s *share) Rename(ctx context.Context, from, to string, replace bool) error {
-	if !replace {
-		return errors.ErrUnsupported
+	var err error
+	if replace {
+		err = s.WithContext(ctx).Rename(inShare(from), inShare(to))
+	} else {
+		err = renameIfFree(ctx, s.WithContext(ctx), inShare(from), inShare(to))
 	}
-	err := classify(s.WithContext(ctx).Rename(inShare(from), inShare(to)))
+	err = classify(err)
 	if errors.Is(err, fs.ErrNotExist) {
 		if _, statErr := s.Stat(ctx, from); statErr == nil {
 			return s.explainVeto(ctx, to, err)
 		}
 	}
-	if errors.Is(err, fs.ErrPermission) {
+	if replace && errors.Is(err, fs.ErrPermission) {
 		// Windows gives the same reply when another program has the old file open.
 		if f, openErr := s.WithContext(ctx).OpenFile(inShare(to), os.O_RDWR, 0); openErr != nil {
 			if openErr = classify(openErr); isInUse(openErr) {

@@ -235,6 +235,37 @@ func TestStaleLockIsRemoved(t *testing.T) {
 	}
 }
 
+// The second crash happens while the first one's lock is being checked, and leaves another lock.
+func TestLocksOfCrashedProcessesDoNotChangeAName(t *testing.T) {
+	disk := newMemory()
+	send := func(crashes bool) error {
+		p := &process{memory: disk, renameStyle: replaces}
+		locked := false
+		p.intercept = func(call, name string, do func() error) error {
+			if crashes && locked {
+				return errCrashed
+			}
+			err := do()
+			locked = call == "create" && strings.Contains(name, "lock") && err == nil
+			return err
+		}
+		k := p.open(t, files.Port{Placement: files.Placement{IfExists: files.ExistsRename}})
+		return k.Send(t.Context(), newMessage(t, "order"))
+	}
+	for range 2 {
+		if err := send(true); err == nil {
+			t.Fatal("the process did not crash")
+		}
+	}
+	if err := send(false); !sdk.IsBusy(err) {
+		t.Fatalf("got %v and the files %q, want the message to wait", err, disk.names())
+	}
+	disk.ticks += time.Hour
+	if err := send(false); err != nil || disk.files["out/order.xml"] == nil {
+		t.Errorf("got %v and the files %q, want out/order.xml", err, disk.names())
+	}
+}
+
 // stuck never removes files, like a process that has crashed.
 type stuck struct{ faulty }
 

@@ -24,24 +24,29 @@ func renameFree(ctx context.Context, server FileSystem, from, to string) (lockLe
 	return underLock(ctx, server, to, func() error { return server.Rename(ctx, from, to, true) })
 }
 
-// errLocked accompanies fs.ErrExist if the lock of a name exists.
+// errLocked reports that the lock of a name exists.
 var errLocked = errors.New("the name is locked")
 
 // lockMax is the age at which a lock is stale. A lock is held only for a stat and a rename, and
 // a process frozen for longer than this is killed before it can continue.
 const lockMax = 5 * time.Minute
 
-// underLock calls place if name does not exist and no other Fairlead process is creating it.
-// Otherwise it returns fs.ErrExist. The lock is an exclusively created file. Other programs can
-// still create name between the check and place.
+// maxLockDepth limits the chain of locks that guard each other's removal. Each link takes another
+// crash.
+const maxLockDepth = 8
+
+// underLock calls place if name does not exist, and otherwise returns fs.ErrExist. The lock is an
+// exclusively created file. A lock does not show that the name is taken, because its process may
+// have crashed, so the caller is told to try again later. Other programs can still create name
+// between the check and place.
 func underLock(ctx context.Context, server FileSystem, name string, place func() error) (lockLeft bool, err error) {
 	lock := lockName(name)
-	err = createEmpty(ctx, server, lock)
-	if errors.Is(err, fs.ErrExist) && removeStaleLock(ctx, server, lock) {
-		err = createEmpty(ctx, server, lock)
-	}
+	err = createLock(ctx, server, lock, maxLockDepth)
 	if errors.Is(err, fs.ErrExist) {
-		return false, fmt.Errorf("%w: %w", errLocked, err)
+		if err := isFree(ctx, server, name); err != nil {
+			return false, fmt.Errorf("%w: %w", errLocked, err)
+		}
+		return false, InUse(fmt.Errorf("%w by %s; retrying automatically, and a lock left by a crash expires after %v", errLocked, path.Base(lock), lockMax))
 	}
 	if err != nil {
 		return false, err
@@ -69,12 +74,21 @@ func createEmpty(ctx context.Context, server FileSystem, name string) error {
 	return file.Close()
 }
 
+// createLock creates a lock, or replaces a stale one. It returns fs.ErrExist if the lock is held.
+func createLock(ctx context.Context, server FileSystem, lock string, depth int) error {
+	err := createEmpty(ctx, server, lock)
+	if errors.Is(err, fs.ErrExist) && depth > 0 && removeStaleLock(ctx, server, lock, depth-1) {
+		return createEmpty(ctx, server, lock)
+	}
+	return err
+}
+
 // removeStaleLock removes a dead process's lock and reports whether it did. A second lock guards
 // the removal, because a concurrent remover could otherwise delete the lock that the first has
 // just recreated.
-func removeStaleLock(ctx context.Context, server FileSystem, lock string) bool {
+func removeStaleLock(ctx context.Context, server FileSystem, lock string, depth int) bool {
 	removing := lockName(lock)
-	if createEmpty(ctx, server, removing) != nil {
+	if createLock(ctx, server, removing, depth) != nil {
 		return false
 	}
 	defer func() { _ = server.Remove(ctx, removing) }()

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/files"
@@ -85,8 +86,18 @@ func newRun(t *testing.T, c stagingCase) *run {
 
 func (r *run) process() *process { return &process{memory: r.disk, renameStyle: r.renameStyle} }
 
-// own does one owner's work, starting from the ledger's record.
+// own does one owner's work. It waits for the lock of a crashed owner to expire.
 func (r *run) own(p *process) error {
+	err := r.attempt(p)
+	if sdk.IsBusy(err) {
+		r.disk.ticks += time.Hour
+		err = r.attempt(p)
+	}
+	return err
+}
+
+// attempt tries to complete the delivery, starting from the ledger's record.
+func (r *run) attempt(p *process) error {
 	k, ctx, m := p.open(r.t, r.port), r.t.Context(), *r.m
 	repeated, batches := r.receipt != "", k.(sdk.BatchStager)
 	inBatch := r.marker != "" && batches.SharesMarkers()
