@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"path"
 	"path/filepath"
 	"strings"
 
 	"github.com/fairlead-io/fairlead/internal/credential"
+	"github.com/fairlead-io/fairlead/internal/filename"
 	"github.com/fairlead-io/fairlead/internal/itemcontext"
 	"github.com/fairlead-io/fairlead/internal/mask"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
@@ -224,6 +224,6 @@ func failurePosition(e *entry, position string) string {
 // numbered returns the default name of a part, such as orders-000001.csv.
 func numbered(name, id string, number int) string {
 	name = cmp.Or(name, id)
-	extension := path.Ext(name)
+	extension := filename.Ext(name)
 	return fmt.Sprintf("%s-%06d%s", strings.TrimSuffix(name, extension), number, extension)
 }

@@ -119,6 +119,35 @@ func TestMoveInterruptedAfterLinkIsCompleted(t *testing.T) {
 	}
 }
 
+func TestMoveKeepsTheExtensionUnlessAnEarlierReleaseStartedIt(t *testing.T) {
+	for _, started := range []bool{false, true} {
+		dir := t.TempDir()
+		done := filepath.Join(dir, "done")
+		if err := os.Mkdir(done, 0o700); err != nil {
+			t.Fatal(err)
+		}
+		write(t, dir, "a.tar.gz", "new")
+		write(t, done, "a.tar.gz", "old")
+		s := newSource(t, dir, map[string]any{"after_delivery": "move", "move_to": "done"})
+		item := one(t, s)
+		suffix := strings.TrimPrefix(files.Marked("x", item.Key), "x")
+		want := "a" + suffix + ".tar.gz"
+		if started {
+			want = "a.tar.gz" + suffix
+			if err := os.Link(filepath.Join(dir, "a.tar.gz"), filepath.Join(done, want)); err != nil {
+				t.Fatal(err)
+			}
+			item = one(t, s)
+		}
+		if err := s.Settle(t.Context(), item); err != nil {
+			t.Fatal(err)
+		}
+		if got := names(t, done); len(got) != 2 || !slices.Contains(got, want) {
+			t.Errorf("got %q, want a.tar.gz and %s", got, want)
+		}
+	}
+}
+
 // The consumer may have taken the final name and left the temporary one.
 func TestLinkingFileDoesNotProveAbsence(t *testing.T) {
 	dir := t.TempDir()

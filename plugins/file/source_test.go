@@ -317,7 +317,7 @@ func TestMoveNeverOverwritesAndCanBeRepeated(t *testing.T) {
 	}
 	var got []string
 	for _, name := range names(t, filepath.Join(dir, "done")) {
-		if !strings.HasPrefix(name, "a.txt") {
+		if !strings.HasPrefix(name, "a.") || !strings.HasSuffix(name, ".txt") {
 			t.Errorf("moved to the name %q", name)
 		}
 		got = append(got, read(t, filepath.Join(dir, "done", name)))

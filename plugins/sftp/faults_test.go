@@ -213,7 +213,7 @@ func TestMoveNeverOverwrites(t *testing.T) {
 		}
 	}
 	entries, err := os.ReadDir(filepath.Join(s.Dir, "done", "today"))
-	if err != nil || len(entries) != 2 || entries[0].Name() != "a.edi" || !strings.HasPrefix(entries[1].Name(), "a.edi.") {
+	if err != nil || len(entries) != 2 || !strings.HasSuffix(entries[0].Name(), ".edi") || !strings.HasSuffix(entries[1].Name(), ".edi") {
 		t.Errorf("%v, %v", entries, err)
 	}
 	if first, _ := os.ReadFile(filepath.Join(s.Dir, "done", "today", "a.edi")); string(first) != "content 0" {

@@ -28,6 +28,15 @@ func (k *sink) renameToFinal(ctx context.Context, s *staged, m *sdk.Message, rep
 		return err
 	}
 	for _, name := range s.Names() {
+		if name == s.former {
+			break // only for finding earlier attempts
+		}
+		if name == s.Second && repeated && s.former != "" {
+			// An earlier release may have linked the file to that name, and failed to unlink it.
+			if done, err := k.isOwnFile(ctx, s, s.former, m); done || err != nil {
+				return err
+			}
+		}
 		if name == s.Second && m.Redelivered && !s.hasReceipt() {
 			// An earlier attempt's rename may have been executed since the last check.
 			there, err := k.hasContent(ctx, path.Join(s.Directory, s.Name), k.Name.Unique(), m)
@@ -89,7 +98,7 @@ func (k *sink) isOwnFile(ctx context.Context, s *staged, name string, m *sdk.Mes
 		return false, beforeArrival(err)
 	case !there:
 		return false, k.takenAway(ctx, s.path)
-	case !k.Name.Unique() && name != s.Second:
+	case !k.Name.Unique() && name == s.Name:
 		return false, nil
 	}
 	own, err := k.hasContent(ctx, path.Join(s.Directory, name), true, m)

@@ -20,7 +20,7 @@ func TestMarkedNameFitsLengthLimit(t *testing.T) {
 			t.Errorf("%q is cut within a character", one)
 		}
 	}
-	if got := Marked("a.edi", "key"); !strings.HasPrefix(got, "a.edi.") {
-		t.Errorf("%q does not begin with the whole name", got)
+	if got := Marked("a.edi", "key"); got != "a."+markOf("key")+".edi" {
+		t.Errorf("a.edi became %q", got)
 	}
 }

@@ -9,7 +9,7 @@ import (
 // before they are stale.
 func (k *sink) ownLocks(at place) (locks []string) {
 	for _, name := range at.Names() {
-		if k.Placement.IfExists != ExistsReplace && (k.Name.Unique() || name == at.Second) {
+		if k.Placement.IfExists != ExistsReplace && (k.Name.Unique() || name != at.Name) {
 			locks = append(locks, lockName(path.Join(at.Directory, name)))
 		}
 	}

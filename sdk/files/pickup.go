@@ -1,15 +1,13 @@
 package files
 
 import (
-	"crypto/sha256"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"path"
 	"strings"
 	"time"
-	"unicode/utf8"
 
+	"github.com/fairlead-io/fairlead/internal/filename"
 	"github.com/fairlead-io/fairlead/internal/localpath"
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -155,17 +153,14 @@ func usable(r rune) rune {
 }
 
 // Marked returns the fallback name for a file whose name already exists in move_to. The suffix
-// is derived from the key, so it is the same on every attempt. A very long name is truncated to
-// fit.
+// is derived from the key, so it is the same on every attempt. For example, orders.csv becomes
+// orders.3f0a9c1b72de.csv. A very long name is truncated to fit.
 func Marked(base, key string) string {
-	sum := sha256.Sum256([]byte(key))
-	mark := "." + hex.EncodeToString(sum[:6])
-	for len(base)+len(mark) > nameMax {
-		_, last := utf8.DecodeLastRuneInString(base)
-		base = base[:len(base)-last]
-	}
-	return base + mark
+	return insertMark(base, "."+markOf(key), filename.Ext(base), nameMax)
 }
+
+// formerMarked is [Marked] as it was up to release 0.4.0.
+func formerMarked(base, key string) string { return insertMark(base, "."+markOf(key), "", nameMax) }
 
 // ErrTaken reports that both a name and its [Marked] form exist.
 var ErrTaken = errors.New("both the name and its suffixed fallback already exist; remove one of them")

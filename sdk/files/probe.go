@@ -99,7 +99,7 @@ func (k *sink) probe(ctx context.Context, at place, m *sdk.Message) (sdk.Arrival
 // use are checked only if shared is set.
 func (k *sink) arrived(ctx context.Context, at place, m *sdk.Message, shared bool) (bool, error) {
 	for _, name := range at.Names() {
-		unique := k.Name.Unique() || name == at.Second
+		unique := k.Name.Unique() || name != at.Name
 		if !unique && !shared {
 			continue
 		}

@@ -113,7 +113,7 @@ func (k *sink) parseReceipt(receipt string) (*staged, error) {
 	s.temporary = cmp.Or(s.temporary, s.Directory)
 	s.path = s.stagedPath()
 	if k.Placement.IfExists == ExistsRename {
-		s.Second = MarkedName(s.Name, s.id)
+		s.addFallback(s.id)
 	}
 	return s, nil
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/fairlead-io/fairlead/internal/filename"
 	"github.com/fairlead-io/fairlead/internal/itemcontext"
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -114,6 +115,16 @@ type Target struct {
 	// Second is the fallback name if Name exists. It is unique to the message, and empty unless
 	// if_exists is rename.
 	Second string
+	// former is the fallback name that releases up to 0.4.0 used, if it differs from Second.
+	former string
+}
+
+// addFallback sets the fallback names for a delivery.
+func (t *Target) addFallback(id string) {
+	t.Second = MarkedName(t.Name, id)
+	if former := insertMark(t.Name, "-"+markOf(id), path.Ext(t.Name), nameMax-sidecarMax); former != t.Second {
+		t.former = former
+	}
 }
 
 // Target expands the templates. It rejects a multipart message, because a file would hold only
@@ -131,7 +142,7 @@ func (p Placement) Target(directory, name sdk.Template, m *sdk.Message) (Target,
 		return Target{}, err
 	}
 	if p.IfExists == ExistsRename {
-		t.Second = MarkedName(t.Name, m.DeliveryID())
+		t.addFallback(m.DeliveryID())
 	}
 	if name := p.SidecarName(t.Name); name != "" {
 		if err := CheckName(name); err != nil {
@@ -141,26 +152,37 @@ func (p Placement) Target(directory, name sdk.Template, m *sdk.Message) (Target,
 	return t, nil
 }
 
-// Names returns the possible names of the file, the preferred name first.
+// Names returns the possible names of the file, the preferred name first. The last one may be a
+// name that only earlier releases gave to files, so that a probe finds what they wrote.
 func (t Target) Names() []string {
-	if t.Second == "" {
+	switch {
+	case t.Second == "":
 		return []string{t.Name}
+	case t.former == "":
+		return []string{t.Name, t.Second}
 	}
-	return []string{t.Name, t.Second}
+	return []string{t.Name, t.Second, t.former}
 }
 
 // MarkedName returns the fallback name for a message whose usual name exists. It inserts a
 // suffix derived from the delivery ID, so the result is unique to the delivery and the same on
-// every attempt. For example, orders.csv becomes orders-3f0a9c1b72de.csv.
+// every attempt. For example, orders.csv.gz becomes orders-3f0a9c1b72de.csv.gz.
 func MarkedName(name, id string) string {
+	return insertMark(name, "-"+markOf(id), filename.Ext(name), nameMax-sidecarMax)
+}
+
+func markOf(id string) string {
 	sum := sha256.Sum256([]byte(id))
-	mark := "-" + hex.EncodeToString(sum[:6])
-	extension := path.Ext(name)
+	return hex.EncodeToString(sum[:6])
+}
+
+// insertMark inserts mark before the name's extension, and truncates the rest to fit limit.
+func insertMark(name, mark, extension string, limit int) string {
 	if extension == name || len(extension) > nameMax/2 {
 		extension = "" // a hidden file, or one with a dot near the beginning
 	}
 	stem := strings.TrimSuffix(name, extension)
-	for len(stem)+len(mark)+len(extension) > nameMax-sidecarMax {
+	for len(stem)+len(mark)+len(extension) > limit {
 		_, last := utf8.DecodeLastRuneInString(stem)
 		stem = stem[:len(stem)-last]
 	}

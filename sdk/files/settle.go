@@ -152,17 +152,34 @@ func (s *source) move(ctx context.Context, l listed, from string, item sdk.Item)
 	} else if same {
 		return Refused(fmt.Errorf("move %q: move_to resolves to the directory that already contains the file", Text(l.name)))
 	}
-	for _, name := range []string{base, Marked(base, item.Key)} {
-		_, err := renameFree(ctx, s.ifMatch(l.tag), from, path.Join(to, name))
-		if err == nil {
-			return nil
-		}
-		if !errors.Is(err, fs.ErrExist) {
-			s.archive.Forget(to)
-			return fmt.Errorf("move %s to %s: %w%s", Text(from), Text(path.Join(to, name)), err, permissionHint(err))
-		}
+	target := path.Join(to, base)
+	_, err := renameFree(ctx, s.ifMatch(l.tag), from, target)
+	if errors.Is(err, fs.ErrExist) {
+		target, err = s.moveToFallback(ctx, l, from, target, item.Key)
 	}
-	return Refused(fmt.Errorf("move %s to %s: %w", Text(s.join(l.name)), Text(to), ErrTaken))
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, fs.ErrExist):
+		return Refused(fmt.Errorf("move %s to %s: %w", Text(s.join(l.name)), Text(to), ErrTaken))
+	}
+	s.archive.Forget(to)
+	return fmt.Errorf("move %s to %s: %w%s", Text(from), Text(target), err, permissionHint(err))
+}
+
+// moveToFallback moves a file whose usual target is taken, and returns the path that it tried.
+func (s *source) moveToFallback(ctx context.Context, l listed, from, taken, key string) (target string, err error) {
+	dir, base := path.Split(taken)
+	// A move by link or copy that an earlier release started must end under the same name.
+	target = dir + formerMarked(base, key)
+	switch err := isFree(ctx, s.server, target); {
+	case err == nil:
+		target = dir + Marked(base, key)
+	case !errors.Is(err, fs.ErrExist):
+		return target, err
+	}
+	_, err = renameFree(ctx, s.ifMatch(l.tag), from, target)
+	return target, err
 }
 
 func permissionHint(err error) string {

@@ -6,6 +6,7 @@ import (
 	"path"
 	"strings"
 
+	"github.com/fairlead-io/fairlead/internal/filename"
 	"github.com/fairlead-io/fairlead/plugins/internal/mail/parts"
 )
 
@@ -68,7 +69,7 @@ func uniqueName(l *leaf, taken map[string]bool) string {
 	if name[0] == '.' {
 		name = "_" + name[1:] // avoid hidden files, which are easily overlooked
 	}
-	ending := path.Ext(name)
+	ending := filename.Ext(name)
 	if len(ending) > 20 {
 		ending = ""
 	}

@@ -5,11 +5,11 @@ import (
 	"bufio"
 	"fmt"
 	"io"
-	"path"
 	"strings"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/batchstore"
+	"github.com/fairlead-io/fairlead/internal/filename"
 )
 
 // File writes a batch of at least one member. The same members always give the same bytes.
@@ -54,7 +54,7 @@ type zipFile struct {
 
 // Next numbers repeated names, so that extracting the archive overwrites nothing.
 func (f *zipFile) Next(name string) (io.Writer, error) {
-	unique, wanted, extension := name, strings.ToLower(name), path.Ext(name)
+	unique, wanted, extension := name, strings.ToLower(name), filename.Ext(name)
 	for f.uses[strings.ToLower(unique)] > 0 {
 		f.uses[wanted]++
 		unique = fmt.Sprintf("%s-%d%s", strings.TrimSuffix(name, extension), f.uses[wanted], extension)

@@ -9,6 +9,8 @@ import (
 	"unicode/utf8"
 
 	"golang.org/x/text/encoding/charmap"
+
+	"github.com/fairlead-io/fairlead/internal/filename"
 )
 
 var nameEncodings = map[string]*charmap.Charmap{
@@ -58,7 +60,7 @@ func makeNamesUnique(files []File) {
 	}
 	last := make(map[string]int, len(files))
 	for i, f := range files {
-		key, ext := strings.ToLower(f.Name), path.Ext(f.Name)
+		key, ext := strings.ToLower(f.Name), filename.Ext(f.Name)
 		if last[key] == 0 {
 			last[key] = 1
 			continue
