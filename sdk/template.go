@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/itemcontext"
+	"github.com/fairlead-io/fairlead/internal/timelayout"
 
 	"github.com/invopop/jsonschema"
 )
@@ -18,8 +19,9 @@ import (
 //
 //	{{ftp.name}}   {{fairlead.id}}   {{now:20060102T150405Z}}
 //
-// `now` takes a layout from Go's time package and uses UTC. A property that no adapter sets is
-// reported when the deployment is validated, so it never ends up in a name.
+// `now` takes a layout from Go's time package, or a pattern such as yyyyMMdd, and uses UTC. A
+// property that no adapter sets is reported when the deployment is validated, so it never ends up
+// in a name.
 //
 // {{filename}} is the item's file name, whichever adapter received it: the name that a step gave
 // it, or else mail.attachment, ADAPTER.name (such as sftp.name) or the name of the first part. For an item without a
@@ -32,9 +34,9 @@ type Template struct {
 
 type templatePart struct {
 	literal  string
-	source   string // the placeholder as written, or ""
-	property string // the name of a context property, or ""
-	layout   string // the layout of `now`, or ""
+	source   string            // the placeholder as written, or ""
+	property string            // the name of a context property, or ""
+	layout   timelayout.Layout // the layout of `now`, or nil
 }
 
 // knownProperties lists the context properties set by the runtime and the built-in adapters. A
@@ -111,7 +113,7 @@ func parseTemplate(text string, secret bool) (Template, error) {
 
 func parsePlaceholder(name string) (templatePart, error) {
 	if layout, ok := strings.CutPrefix(name, "now:"); ok && layout != "" {
-		return templatePart{layout: layout}, nil
+		return templatePart{layout: timelayout.Parse(layout)}, nil
 	}
 	if name == fileNamePlaceholder {
 		return templatePart{property: name}, nil
@@ -215,8 +217,8 @@ func (t Template) ExpandFunc(m *Message, now time.Time, encode func(before, prop
 // value returns the part's text for a message, or false if the message lacks the property.
 func (p templatePart) value(m *Message, now time.Time) (string, bool) {
 	switch {
-	case p.layout != "":
-		return now.UTC().Format(p.layout), true
+	case p.layout != nil:
+		return p.layout.Format(now.UTC()), true
 	case p.property == "fairlead.id":
 		return m.ID, true
 	case p.property == fileNamePlaceholder:
@@ -244,7 +246,7 @@ func (t Template) Literals() []string {
 
 // Varies reports whether the template has placeholders, so that names may differ between messages.
 func (t Template) Varies() bool {
-	return slices.ContainsFunc(t.parts, func(p templatePart) bool { return p.layout != "" || p.property != "" })
+	return slices.ContainsFunc(t.parts, func(p templatePart) bool { return p.layout != nil || p.property != "" })
 }
 
 // Unique reports whether every message has a different name.

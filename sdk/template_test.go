@@ -18,6 +18,8 @@ func TestTemplatesExpand(t *testing.T) {
 		{"{{fairlead.id}}.xml", "0190.xml", true},
 		{"{{ ftp.name }}", "a b.txt", false},
 		{"{{mail.header.X-Id}}-{{now:20060102T150405Z}}", "7-20260102T020405Z", false},
+		{"{{now:yyyyMMdd-HHmm}}-{{ftp.name}}", "20260102-0204-a b.txt", false},
+		{"{{now:no date}}", "no date", false}, // a stored deployment may have it
 		{"}}{", "}}{", false},
 	} {
 		tpl, err := ParseTemplate(c.text)

@@ -15,6 +15,7 @@ import (
 func (e *endpointCheck) placeholders(section, name string, s *schema, values map[string]any) {
 	p := keyPath{section, name, "endpoint"}
 	e.macros(section, name, s.raw, values, p)
+	e.literalPlaceholders(s.raw, values, p)
 	e.undeclaredPlaceholders(s.raw, values, p)
 	for _, property := range properties(s.raw) {
 		rule, ok := subschema(s.raw, property)[protocol.LatestOnlyKeyword].(string)

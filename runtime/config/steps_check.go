@@ -68,6 +68,7 @@ func (e *endpointCheck) step(step writtenStep) error {
 		return err
 	}
 	e.literalSecrets(s.raw, values, p)
+	e.literalPlaceholders(s.raw, values, p)
 	e.undeclaredPlaceholders(s.raw, values, p)
 	files, complete := e.filesOfStep(step)
 	if check := e.facts.Adapters[adapter].CheckStep; check != nil && complete {
