@@ -74,11 +74,11 @@ records:
                         fields:
                           - {name: transaction_code, width: 2, values: [21, 22, 23, 24, 26, 27, 28, 29, 31, 32, 33, 34, 36, 37, 38, 39, 41, 42, 43, 44, 46, 47, 48, 49, 51, 52, 53, 54, 55, 56]}
                           - {name: receiving_bank, width: 8, pad: "0"}
-                          - {name: check_digit, width: 1}
+                          - {name: check_digit, width: 1, not_blank: true}
                       - {name: addenda_count, type: integer, width: 4, pad: "0"}
                       - {width: 13}
                       - {name: amount, type: number, unsigned: true, width: 10, pad: "0", decimals: 2}
-                      - {name: account, width: 35}
+                      - {name: account, width: 35, not_blank: true}
                       - {width: 2}
                       - {name: gateway_screening, width: 1, default: ""}
                       - {name: secondary_screening, width: 1, default: ""}
@@ -95,7 +95,7 @@ records:
                 tag: "6"
                 fields:
                   - *entry_start
-                  - {name: account, width: 17}
+                  - {name: account, width: 17, not_blank: true}
                   - {name: amount, type: number, unsigned: true, width: 10, pad: "0", decimals: 2}
                   - {name: identification, width: 15, default: ""}
                   - {name: name, width: 22}

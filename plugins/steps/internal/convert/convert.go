@@ -15,6 +15,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/messagetypes"
 	"github.com/fairlead-io/fairlead/plugins/internal/text"
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/flatfile"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/formats"
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -22,7 +23,7 @@ import (
 // Step returns the convert step.
 func Step() sdk.StepType {
 	info := sdk.StepInfo{Name: "convert", Summary: "Converts CSV, fixed-width and structured flat files to and from JSON and XML, and between JSON and XML."}
-	info.Context = []string{messagetypes.SourceEncoding}
+	info.Context = []string{messagetypes.SourceEncoding, flatfile.BlanksProperty}
 	return sdk.NewStep(info, func(_ context.Context, s settings, env sdk.StepEnv) (sdk.Step, error) {
 		if s.uses("flat") {
 			return s.newFlatStep(env.Files)
@@ -81,7 +82,9 @@ func (s settings) process(_ context.Context, in *sdk.StepInput, out *sdk.StepOut
 		out.Rename(withExtension(in.Name, extension))
 	}
 	target := &lazyWriter{open: func() io.Writer { return out.Replace(contentType) }}
+	s.blanks = s.blanksOf(in)
 	result, err := s.convert(target, in.Content, charset)
+	s.blanks.Save(in, out)
 	if out.Count(result.counts); errors.Is(err, errDropped) {
 		out.Drop(err.Error())
 		return nil
@@ -95,6 +98,14 @@ func (s settings) process(_ context.Context, in *sdk.StepInput, out *sdk.StepOut
 	out.SetFormat(format)
 	_, err = target.Write(nil) // empty output also replaces the content
 	return err
+}
+
+// blanksOf returns the blank fields that an earlier step found. Reading another file starts over.
+func (s settings) blanksOf(in *sdk.StepInput) flatfile.Blanks {
+	if s.From == "flat" || s.From == "fixed" {
+		return flatfile.Blanks{}
+	}
+	return flatfile.BlanksOf(in)
 }
 
 func (s settings) convert(target io.Writer, content *io.SectionReader, charset *text.Charset) (result summary, _ error) {

@@ -83,8 +83,8 @@ func TestConversions(t *testing.T) {
 
 		{"fixed input", "from: fixed, to: csv, " + payments, "00042xMüller001250\r\n\r\n00043 A     -00005\r\n00044             \r\n\x1a",
 			"account,payee,amount\n00042,Müller,12.50\n00043,A,-0.05\n00044,,\n"},
-		{"fixed output", "from: json, to: fixed, " + payments, `[{"amount":12.5,"payee":"Müller","account":42},{"account":"43","payee":"A","amount":"-0.050"},{"account":44,"payee":null,"amount":null}]`,
-			"00042 Müller001250\n00043 A     -00005\n00044             \n"},
+		{"fixed output", "from: json, to: fixed, " + payments, `[{"amount":12.5,"payee":"Müller","account":42},{"account":"43","payee":"A","amount":"-0.050"}]`,
+			"00042 Müller001250\n00043 A     -00005\n"},
 		{"short lines", "from: fixed, to: csv, header: false, pad_short_lines: true, skip_lines: 1, fields: [{name: a, width: 3, align: right, pad: '*'}, {name: b, width: 3}]",
 			"A long title\n**1x\n*22\n", "1,x\n22,\n"},
 		{"EBCDIC with a packed field", "from: fixed, to: csv, encoding: ibm273, unterminated: true, fields: [{name: a, width: 2}, {width: 2}]",

@@ -88,7 +88,9 @@ func (f *flatStep) Process(_ context.Context, in *sdk.StepInput, out *sdk.StepOu
 		return err
 	}
 	out.SetFormat(format)
+	input.Blanks = f.blanksOf(in)
 	counts, err := f.convertWith(layout, out.Replace(contentType), input)
+	input.Blanks.Save(in, out)
 	out.Count(counts)
 	return err
 }

@@ -75,16 +75,37 @@ func (s settings) project(values []value, columns []column, record []value) erro
 		if v.kind == kindAbsent && !c.Optional && c.Name != "" {
 			return fmt.Errorf("the record has no field %q; check the spelling in fields, and mark the field as optional only if some records lack it", c.source())
 		}
+		null := v.kind == kindNull
 		if c.Type != "" && v.kind > kindNull {
 			var err error
 			if v, err = s.typed(v, c.field); err != nil {
 				return fmt.Errorf("field %q %w", c.Name, err)
 			}
 		}
+		if v.kind == kindNull {
+			if err := s.checkBlank(c.field, null); err != nil {
+				return err
+			}
+		}
 		values[i] = v
 	}
 	if s.OtherFields == "drop" && !slices.ContainsFunc(values, func(v value) bool { return v.kind != kindAbsent }) {
 		return errors.New("the record has none of the listed fields; check the spelling in fields")
+	}
+	return nil
+}
+
+// checkBlank keeps a null, or an empty number, from becoming spaces in a fixed-width file. A field
+// may stay blank if the message was read from such a file.
+func (s settings) checkBlank(f field, null bool) error {
+	if s.From == "fixed" {
+		s.blanks.Add(f.Name)
+		return nil
+	}
+	required := s.To == "fixed" && f.Name != "" && !f.Optional
+	missing := null || f.cell().Numeric()
+	if required && missing && !s.blanks.Has(f.Name) {
+		return fmt.Errorf("field %q is null or empty; add its value to the record, or mark the field as optional to write spaces", f.Name)
 	}
 	return nil
 }

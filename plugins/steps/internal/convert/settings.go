@@ -11,6 +11,7 @@ import (
 	"github.com/fairlead-io/fairlead/plugins/internal/xmlscan"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/csvfile"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/fixedfile"
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/flatfile"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/formats"
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -35,6 +36,8 @@ type settings struct {
 	WidthUnit string `json:"width_unit,omitempty" jsonschema:"enum=characters,enum=bytes" jsonschema_description:"Whether the widths of fields count characters, or bytes in encoding and output_encoding. Default: characters."`
 	// widthCharset is the configured encoding, whose bytes count even if the input is now UTF-8.
 	widthCharset *text.Charset
+	// blanks belongs to the current message.
+	blanks flatfile.Blanks
 
 	Layout string `json:"layout,omitempty" jsonschema_description:"Layout of a flat file with several record types. It must be listed under the step's files."`
 

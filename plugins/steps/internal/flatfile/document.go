@@ -14,6 +14,8 @@ const (
 // item is one occurrence of a named node in a JSON or XML document.
 type item struct {
 	text string
+	// null is set for a JSON null or an element with xsi:nil.
+	null bool
 	// members is indexed by node.index.
 	members []list
 }
@@ -49,7 +51,7 @@ func (p *progress) hold(n *node, text string) (item, error) {
 	if p.held += len(text) + itemBytes*(1+len(n.members)); p.held > maxDocumentBytes {
 		return item{}, fmt.Errorf("the values around %s exceed the limit of %d MiB; send smaller records", n, maxDocumentBytes>>20)
 	}
-	return item{text, make([]list, len(n.members))}, nil
+	return item{text: text, members: make([]list, len(n.members))}, nil
 }
 
 func single(it item) list { return list{seen: true, count: 1, items: []item{it}} }

@@ -73,8 +73,12 @@ func TestLayoutsConvertInBothDirections(t *testing.T) {
 	for _, e := range examples {
 		t.Run(e.name, func(t *testing.T) {
 			e.layout.convert(t, "flat", "json").gives(e.file, e.json+"\n")
-			e.layout.convert(t, "json", "flat").gives(e.json, e.file)
-			e.layout.convert(t, "xml", "flat").gives(e.layout.convert(t, "flat", "xml").text(e.file), e.file)
+			for _, format := range []string{"json", "xml"} {
+				document := e.layout.convert(t, "flat", format).outputs(e.file)[0]
+				if got := string(e.layout.convert(t, format, "flat").after(document)[0].Content); got != e.file {
+					t.Errorf("through %s: got %q, want %q", format, got, e.file)
+				}
+			}
 		})
 	}
 }

@@ -12,7 +12,7 @@ import (
 
 // FromJSON converts a JSON object to a flat file.
 func (l *Layout) FromJSON(out Output, in Input) (sdk.RecordCounts, error) {
-	return l.write(out, func() (decoder, error) {
+	return l.write(out, in.Blanks, func() (decoder, error) {
 		s, err := jsonscan.New(in.open(), in.charset)
 		return &jsonDecoder{scanner: s}, err
 	})
@@ -65,7 +65,9 @@ func (d *jsonDecoder) value(n *node) (item, error) {
 	case first == '{' || first == '[':
 		return item{}, d.at(fmt.Errorf("%s is %s, but the layout needs a single value; reshape the document with a transform step", n, d.token.TypeName()))
 	case first == 'n':
-		return d.state.hold(n, "")
+		it, err := d.state.hold(n, "")
+		it.null = true
+		return it, err
 	case first != '"':
 		return d.state.hold(n, string(d.token.Raw))
 	}

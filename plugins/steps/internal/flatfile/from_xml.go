@@ -15,9 +15,9 @@ const schemaInstance = "http://www.w3.org/2001/XMLSchema-instance"
 
 // FromXML converts an XML document to a flat file.
 func (l *Layout) FromXML(out Output, in Input) (sdk.RecordCounts, error) {
-	return l.write(out, func() (decoder, error) {
+	return l.write(out, in.Blanks, func() (decoder, error) {
 		s, err := xmlscan.NewWithCharset(in.open(), in.charset)
-		return &xmlDecoder{scanner: s}, err
+		return &xmlDecoder{scanner: s, nilIsEmpty: l.bizTalk()}, err
 	})
 }
 
@@ -28,6 +28,8 @@ type xmlDecoder struct {
 	token *xmlscan.Token
 	text  []byte
 	state progress
+	// nilIsEmpty makes an element with xsi:nil an empty value instead of a missing one.
+	nilIsEmpty bool
 }
 
 func (d *xmlDecoder) progress() *progress { return &d.state }
@@ -102,10 +104,12 @@ func (d *xmlDecoder) element(n *node) (item, error) {
 	if err != nil {
 		return it, err
 	}
+	null := !d.nilIsEmpty && slices.ContainsFunc(d.token.Attrs, isNil)
 	if n.kind != field {
 		err = d.skipToTag()
 	} else if err = d.skip(); err == nil {
 		it, err = d.state.hold(n, string(d.text))
+		it.null = null && len(bytes.TrimSpace(d.text)) == 0
 	}
 	for from := 0; err == nil && d.token.Kind == xmlscan.Start; {
 		var m *node
@@ -118,6 +122,14 @@ func (d *xmlDecoder) element(n *node) (item, error) {
 		return it, err
 	}
 	return it, d.skipToTag()
+}
+
+func isNil(a xmlscan.Attr) bool {
+	if a.Name.Space != schemaInstance || string(a.Name.Local) != "nil" {
+		return false
+	}
+	value := string(bytes.TrimSpace(a.AppendValue(nil)))
+	return value == "true" || value == "1"
 }
 
 // member returns the member for the current tag. Of two with one name, the next in order wins.

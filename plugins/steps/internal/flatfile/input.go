@@ -18,6 +18,8 @@ type Input struct {
 	// charset is nil if the content determines it. Widths count the bytes of the declared character
 	// set, if there is one, even after an editor or an earlier step has converted the content.
 	charset, declared *text.Charset
+	// Blanks may be nil.
+	Blanks Blanks
 }
 
 // NewInput returns a step's input, given its encoding setting.
@@ -27,7 +29,7 @@ func NewInput(in *sdk.StepInput, encoding string) (Input, error) {
 		return Input{}, err
 	}
 	charset, err := formats.Charset(formats.Encoding(in, encoding))
-	return Input{in.Content, charset, declared}, err
+	return Input{Content: in.Content, charset: charset, declared: declared}, err
 }
 
 func (in Input) open() io.Reader { return io.NewSectionReader(in.Content, 0, in.Content.Size()) }

@@ -28,6 +28,11 @@ func TestNACHARecipe(t *testing.T) {
 	file := readFile(t, nachaDir+"payroll.ach")
 	stepOf(convert.Step(), "payroll", 0).gives(readFile(t, nachaDir+"payroll.json"), file)
 	stepOf(convert.Step(), "payroll", 0).fails(strings.Replace(readFile(t, nachaDir+"payroll.json"), "2450.10", "-5", 1), "must not be negative")
+	for _, value := range []string{"2450.10", `"00471100"`} {
+		for _, missing := range []string{"null", `""`} {
+			stepOf(convert.Step(), "payroll", 0).fails(strings.Replace(readFile(t, nachaDir+"payroll.json"), value, missing, 1), "is null or empty")
+		}
+	}
 
 	entries, toJSON := stepOf(split.Step(), "from-bank", 0), stepOf(convert.Step(), "from-bank", 1)
 	lines := strings.SplitAfter(file, "\n")

@@ -65,6 +65,8 @@ type node struct {
 	terms  []term
 	// watched is set for a field whose value a total needs.
 	watched bool
+	// summed is set for a field that is added to a sum or hash.
+	summed bool
 }
 
 func (n *node) String() string {

@@ -245,10 +245,13 @@ func TestMutatedFilesKeepTheirValues(t *testing.T) {
 				file = file[:at] + g.Pick("", "\n", " ", e.file[from:from+1], e.file[from:]) + file[min(len(file), at+g.IntN(3)):]
 			}
 			var first, written, second strings.Builder
-			if _, err := l.ToJSON(&first, input(file)); err != nil {
+			in := input(file)
+			in.Blanks = flatfile.Blanks{}
+			if _, err := l.ToJSON(&first, in); err != nil {
 				continue
 			}
-			if _, err := l.FromJSON(flatfile.Output{Target: &written, Charset: text.UTF8}, input(first.String())); err != nil {
+			in.Content = input(first.String()).Content
+			if _, err := l.FromJSON(flatfile.Output{Target: &written, Charset: text.UTF8}, in); err != nil {
 				continue
 			}
 			var a, b any // totals may differ in trailing zeros

@@ -61,6 +61,7 @@ type valueSpec struct {
 	MinWidth    int        `yaml:"min_width"`
 	AlwaysQuote bool       `yaml:"always_quote"`
 	Unsigned    bool       `yaml:"unsigned"`
+	NotBlank    bool       `yaml:"not_blank"`
 	Format      string     `yaml:"format"`
 	Values      []string   `yaml:"values"`
 	Default     *string    `yaml:"default"`

@@ -16,12 +16,13 @@ func (l *Layout) ToJSON(target io.Writer, in Input) (sdk.RecordCounts, error) {
 	if err != nil {
 		return sdk.RecordCounts{}, err
 	}
-	return r.read((&jsonWriter{Layout: l, target: target, listed: make([]bool, len(l.nodes))}).handle)
+	return r.read((&jsonWriter{Layout: l, target: target, blanks: in.Blanks, listed: make([]bool, len(l.nodes))}).handle)
 }
 
 type jsonWriter struct {
 	*Layout
 	target     io.Writer
+	blanks     Blanks
 	buffer     []byte
 	needsComma bool
 	// listed is set, by ID, for the lists that the open objects have.
@@ -80,11 +81,13 @@ func (w *jsonWriter) addEmptyLists(n *node) {
 
 func (w *jsonWriter) field(n *node, text string) error {
 	value, err := w.decode(n, text)
+	null := value == "" && !n.isText()
+	w.noteBlank(w.blanks, n, item{text: value, null: null})
 	if err != nil || w.omits(n, value) {
 		return err
 	}
 	switch w.start(n, !n.repeats()); {
-	case value == "" && !n.isText():
+	case null:
 		w.buffer = append(w.buffer, "null"...)
 	case n.Numeric() || n.Type == "boolean":
 		w.buffer = append(w.buffer, value...)

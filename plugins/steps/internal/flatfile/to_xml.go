@@ -18,12 +18,13 @@ func (l *Layout) ToXML(target io.Writer, in Input) (sdk.RecordCounts, error) {
 	if err != nil {
 		return sdk.RecordCounts{}, err
 	}
-	return r.read((&xmlWriter{Layout: l, target: target}).handle)
+	return r.read((&xmlWriter{Layout: l, target: target, blanks: in.Blanks}).handle)
 }
 
 type xmlWriter struct {
 	*Layout
 	target io.Writer
+	blanks Blanks
 	buffer []byte
 	open   []openElement
 	// filled is the number of open elements that will stay. The others are removed if they end empty.
@@ -93,6 +94,7 @@ func (w *xmlWriter) end(n *node) {
 
 func (w *xmlWriter) field(n *node, text string) error {
 	value, err := w.decode(n, text)
+	w.noteBlank(w.blanks, n, item{text: value})
 	if err != nil || w.omits(n, value) {
 		return err
 	}

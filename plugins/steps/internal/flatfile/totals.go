@@ -69,6 +69,9 @@ func (c *compiler) compileTerm(t *total, source *node) {
 		report(source.kind != field || source.Control != nil, "control:", source.String()+" must be a field without a control of its own")
 		source.watched = true
 	}
+	if len(t.Sum)+len(t.Hash) > 0 {
+		source.summed = true
+	}
 	added, at := term{t, source, map[*node][]string{}}, source
 	if len(t.Where) > 0 && source.kind == field {
 		at = source.owner // the condition's field may come later in the record

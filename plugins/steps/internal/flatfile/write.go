@@ -28,6 +28,7 @@ type writer struct {
 	crlf     bool
 	document document
 	tally    *tally
+	blanks   Blanks
 
 	// early holds the totals that precede their sources, for each occurrence of their scope. A
 	// first pass without output collects them.
@@ -55,7 +56,7 @@ type slots struct {
 	vacant *node
 }
 
-func (l *Layout) write(out Output, open func() (decoder, error)) (counts sdk.RecordCounts, _ error) {
+func (l *Layout) write(out Output, blanks Blanks, open func() (decoder, error)) (counts sdk.RecordCounts, _ error) {
 	ruler, err := fixedfile.NewRuler(l.file.WidthUnit, out.Charset)
 	if err != nil {
 		return counts, err
@@ -68,7 +69,7 @@ func (l *Layout) write(out Output, open func() (decoder, error)) (counts sdk.Rec
 	if err != nil {
 		return counts, err
 	}
-	w := &writer{syntax: syntax{Layout: l, ruler: ruler}, crlf: out.CRLF, document: document{open: open}, early: map[*total][]string{}}
+	w := &writer{syntax: syntax{Layout: l, ruler: ruler}, crlf: out.CRLF, blanks: blanks, document: document{open: open}, early: map[*total][]string{}}
 	if w.collecting = slices.ContainsFunc(l.nodes, func(n *node) bool { return n.total != nil && n.total.early }); w.collecting {
 		if _, err := w.pass(io.Discard, root); err != nil {
 			return counts, err
@@ -250,7 +251,7 @@ func (w *writer) occurrence(n *node, it item, s *slots) error {
 func (w *writer) content(n *node, it item, s *slots) (err error) {
 	switch w.tally.begin(n); n.kind {
 	case field:
-		return w.field(n, it.text)
+		return w.field(n, it)
 	case record:
 		err = w.record(n, it)
 	case group:

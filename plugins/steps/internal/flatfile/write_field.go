@@ -8,7 +8,11 @@ import (
 	"unicode/utf8"
 )
 
-func (w *writer) field(n *node, value string) error {
+func (w *writer) field(n *node, it item) error {
+	value, err := w.valueOf(n, it)
+	if err != nil {
+		return err
+	}
 	switch t := n.total; {
 	case !w.tally.covers(t):
 	case !t.early:

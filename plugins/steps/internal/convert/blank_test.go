@@ -1,0 +1,31 @@
+package convert
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/fairlead-io/fairlead/sdk/steptest"
+)
+
+func TestMissingValuesDoNotBecomeSpaces(t *testing.T) {
+	const fields = "fields: [{name: account, width: 2}, {name: amount, type: number, width: 2}, {name: fee, type: number, width: 2, pad: '0', optional: true}]"
+	for _, record := range []string{`{"account":null,"amount":1}`, `{"account":"a","amount":null}`, `{"account":"a","amount":""}`} {
+		_, err := run(t, "from: json, to: fixed, "+fields, steptest.Input{Content: []byte("[" + record + "]")})
+		if err == nil || !strings.Contains(err.Error(), "is null or empty") {
+			t.Errorf("%s: got %v, want an error about the missing value", record, err)
+		}
+	}
+	out, err := run(t, "from: json, to: fixed, "+fields, steptest.Input{Content: []byte(`[{"account":"","amount":1,"fee":null}]`)})
+	if string(out.Content) != "   1  \n" {
+		t.Errorf("empty text and an optional number: got %q, %v", out.Content, err)
+	}
+
+	const file = "a   01\n"
+	out, err = run(t, "from: fixed, to: json, "+fields, steptest.Input{Content: []byte(file)})
+	if err == nil {
+		out, err = run(t, "from: json, to: fixed, "+fields, steptest.Input{Content: out.Content, Context: out.Context})
+	}
+	if string(out.Content) != file {
+		t.Errorf("round trip: got %q, %v, want %q", out.Content, err, file)
+	}
+}

@@ -1,0 +1,87 @@
+package flatfile_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/fairlead-io/fairlead/sdk/steptest"
+)
+
+func TestMissingValues(t *testing.T) {
+	const fails = "fails"
+	for _, c := range []struct{ top, keys, null, empty string }{
+		{"", "", fails, "[  ]"},
+		{"", "not_blank: true", fails, fails},
+		{"", "type: number", fails, fails},
+		{"", "type: date, format: dd", fails, "[  ]"},
+		{"", "type: number, default: 7", "[ 7]", "[ 7]"},
+		{"", "type: number, default: ''", "[  ]", "[  ]"},
+		{"", "type: number, occurs: 0..1", "[  ]", "[  ]"},
+		{"", "default: x", "[x ]", "[  ]"},
+		{"", "values: [x, '']", fails, "[  ]"},
+		{"omit_empty: true", "type: number", "[  ]", "[  ]"},
+		{"omit_empty: true", "not_blank: true", fails, fails},
+	} {
+		t.Run(c.top+" "+c.keys, func(t *testing.T) {
+			l := layout(fmt.Sprintf("%s\ntag: '['\nfields: [{name: a, width: 2, %s}, {width: 1, values: [']']}]", c.top, c.keys))
+			check := func(from, document, want string) {
+				t.Helper()
+				if want == fails {
+					l.convert(t, from, "flat").fails(document, "a is null or empty")
+				} else {
+					l.convert(t, from, "flat").gives(document, want)
+				}
+			}
+			check("json", `{"a":null}`, c.null)
+			check("xml", nilElement, c.null)
+			check("json", `{"a":""}`, c.empty)
+			check("json", `{"a":" "}`, c.empty)
+			check("xml", `<file><a/></file>`, c.empty)
+		})
+	}
+}
+
+const nilElement = `<file xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"><a xsi:nil="true"/></file>`
+
+func TestNilIsEmptyInTheBizTalkDialect(t *testing.T) {
+	l := layout("dialect: biztalk\nfields: [{name: a, width: 2}]")
+	l.convert(t, "xml", "flat").gives(nilElement, "  ")
+	l.convert(t, "json", "flat").fails(`{"a":null}`, "a is null or empty")
+}
+
+const payments = layout(`
+records:
+  - name: rows
+    tag: R
+    occurs: 0..*
+    fields:
+      - {name: bank, width: 2}
+      - {name: amount, type: number, width: 2}
+      - {name: due, type: date, format: yyMMdd, width: 6}
+      - {name: count, type: integer, width: 1, default: 1}
+  - {name: end, tag: T, fields: [{name: hash, type: integer, width: 2, control: {hash: [bank]}}]}
+`)
+
+func TestTotalsDoNotCountMissingTextAsZero(t *testing.T) {
+	payments.convert(t, "json", "flat").fails(`{"rows":[{"bank":"","amount":1,"due":""}]}`, "rows.bank is null or empty")
+}
+
+func TestBlankFieldsSurviveARoundTrip(t *testing.T) {
+	const file = "R12 52601022\nR           \nT12\n"
+	for _, format := range []string{"json", "xml"} {
+		document := payments.convert(t, "flat", format).outputs(file)[0]
+		if got := string(payments.convert(t, format, "flat").after(document)[0].Content); got != file {
+			t.Errorf("%s: got %q, want %q", format, got, file)
+		}
+	}
+}
+
+func TestBlankFieldDoesNotExcuseAnother(t *testing.T) {
+	document := payments.convert(t, "flat", "json").outputs("R12 5      2\nT12\n")[0]
+	content := strings.Replace(string(document.Content), `"amount":5`, `"amount":null`, 1)
+	_, err := payments.convert(t, "json", "flat").Run(t.Context(), steptest.Input{Content: []byte(content), Context: document.Context})
+	if err == nil || !strings.Contains(err.Error(), "rows.amount is null or empty") {
+		t.Errorf("%s: got %v, want an error about the amount", content, err)
+	}
+}
