@@ -78,8 +78,13 @@ func (q qualifier) host(h Host) Host {
 }
 
 func (q qualifier) location(l ReceiveLocation) ReceiveLocation {
-	for _, name := range []*string{&l.Host, &l.Was, &l.Claims, &l.FailedTo, &l.ReplyFrom} {
+	for _, name := range []*string{&l.Host, &l.Claims, &l.FailedTo, &l.ReplyFrom} {
 		*name = q.name(*name)
+	}
+	if application, name, ok := strings.Cut(l.Was, "."); ok {
+		l.Was = appname.Qualify(application, name)
+	} else {
+		l.Was = q.name(l.Was)
 	}
 	l.Endpoint = q.batchStore(l.Adapter, l.Endpoint)
 	l.To, l.Steps = mapItems(l.To, q.name), mapItems(l.Steps, q.step)

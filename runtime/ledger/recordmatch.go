@@ -17,7 +17,8 @@ import (
 // Items belong to their folder, so a location inherits the record of the folder that it reads,
 // even if the location was renamed. If several locations read the same folder, they are matched
 // by settings first, then by name. The locations belong to one application, and inherit from
-// another only the records that it no longer uses.
+// another only the records that it no longer uses. The proposer chooses the identities so that
+// this happens only where it is allowed.
 func RecordsFor(s *pb.State, sources map[string]*pb.Source, was map[string]string) map[string]string {
 	f := &recordMatcher{s: s, sources: sources, identities: map[string]string{}, inherited: map[string]string{}, taken: map[string]bool{}}
 	application, newest := "", newestVersion(s)

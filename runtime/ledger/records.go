@@ -190,44 +190,55 @@ func (m *Machine) confirmSource(c *pb.ConfirmSource) error {
 	return nil
 }
 
-// inheritResolved is called when a source has just been resolved. It gives the location an
-// existing record for the same source under another identity, such as a literal address instead
-// of a reference. It prefers one of the location's own records, and otherwise uses that of a
-// removed location if there is exactly one.
-func (m *Machine) inheritResolved(key string) {
-	r := m.s.Records[key]
-	if len(m.s.Locations[key].GetFates()) > 0 {
-		return
+// RecordResolvingTo returns the key of the record that replaces an empty one when its source is
+// confirmed with the given hash, or "". That is a record for the same source under another identity,
+// such as a literal address instead of a reference. It prefers one of the location's own records,
+// and otherwise uses that of a removed location if there is exactly one.
+func RecordResolvingTo(s *pb.State, key string, resolved []byte) string {
+	r := s.Records[key]
+	if len(s.Locations[key].GetFates()) > 0 {
+		return ""
 	}
-	var own, gone []string
-	for _, other := range sortedKeys(m.s.Records) {
-		was := m.s.Records[other]
-		_, deployed := m.current().GetLocations()[was.Location]
+	var locations map[string]string
+	if n := len(s.Deployments); n > 0 {
+		locations = s.Deployments[n-1].GetLocations()
+	}
+	var gone []string
+	for _, other := range sortedKeys(s.Records) {
+		was := s.Records[other]
+		_, deployed := locations[was.Location]
 		switch {
-		case other == key || was.Folder != r.Folder || !slices.Equal(was.Resolved, r.Resolved) && !slices.Equal(Resolved(was.Source), r.Resolved):
+		case other == key || was.Folder != r.Folder || !slices.Equal(was.Resolved, resolved) && !slices.Equal(Resolved(was.Source), resolved):
 		case was.Location == r.Location:
-			own = append(own, other)
-		case !deployed, r.Folder != "" && was.Deployment != newestVersion(m.s):
+			return other
+		case !deployed, r.Folder != "" && was.Deployment != newestVersion(s):
 			gone = append(gone, other)
 		}
 	}
-	if len(own) == 0 && len(gone) == 1 {
-		own = gone
+	if len(gone) != 1 {
+		return ""
 	}
-	if len(own) == 0 {
+	return gone[0]
+}
+
+// inheritResolved gives a location whose source has just been resolved its earlier record, if any.
+func (m *Machine) inheritResolved(key string) {
+	r := m.s.Records[key]
+	earlier := RecordResolvingTo(m.s, key, r.Resolved)
+	if earlier == "" {
 		return
 	}
-	was := m.s.Records[own[0]]
+	was := m.s.Records[earlier]
 	m.event(&pb.Event{Kind: "location-moved", GapMs: -1, Text: fmt.Sprintf(
-		"location %s took over the source of location %s, with %s", r.Location, was.Location, countOf(len(m.s.Locations[own[0]].GetFates()), "known item"))})
+		"location %s took over the source of location %s, with %s", r.Location, was.Location, countOf(len(m.s.Locations[earlier].GetFates()), "known item"))})
 	if was.Location != r.Location {
 		if at := m.s.StoppedLocations[was.Location]; at != 0 && m.s.Version >= versionOfRenames {
 			m.s.StoppedLocations[r.Location] = at
 		}
-		m.nameRecord(own[0], r.Location)
+		m.nameRecord(earlier, r.Location)
 	}
 	was.Source, was.Resolved = r.Source, r.Resolved
-	m.markDeployed(own[0], &pb.Source{Settings: r.Settings, Folder: r.Folder}, r.Deployment, m.at)
+	m.markDeployed(earlier, &pb.Source{Settings: r.Settings, Folder: r.Folder}, r.Deployment, m.at)
 	delete(m.s.Records, key)
 }
 

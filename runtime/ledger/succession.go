@@ -189,12 +189,18 @@ type Predecessor struct {
 }
 
 // PredecessorsOf returns a record's predecessors, and the wall time, in ms, until which they may
-// have picked up its items.
+// have picked up its items. A record of another application counts only for the same folder, where
+// an equal key is certain to be the same item.
 func PredecessorsOf(s *pb.State, key string) (all []Predecessor, untilMs int64) {
 	r := s.GetRecords()[key]
 	for _, other := range r.GetPredecessors() {
-		if was := s.Records[other]; was != nil {
-			all = append(all, Predecessor{Record: other, Location: was.Location, SameFolder: was.Folder == r.Folder})
+		was := s.Records[other]
+		if was == nil {
+			continue
+		}
+		sameFolder := was.Folder == r.Folder
+		if appname.Of(was.Location) == appname.Of(r.Location) || sameFolder && r.Folder != "" {
+			all = append(all, Predecessor{Record: other, Location: was.Location, SameFolder: sameFolder})
 		}
 	}
 	return all, r.GetSucceededAtMs() + handoverMs

@@ -37,13 +37,14 @@ func RecordOf(s *pb.State, location string) Record {
 // FormerNames returns the names of the removed locations that a location has replaced, and then its
 // own earlier names, the newest last.
 func FormerNames(s *pb.State, location string) (names []string) {
-	own := s.GetRecords()[ledger.RecordOf(s, location)]
-	for _, key := range own.GetPredecessors() {
-		if name, removed := ledger.LocationOf(s, key); removed && name != location {
-			names = append(append(names, s.GetRecords()[key].GetNames()...), name)
+	own := ledger.RecordOf(s, location)
+	predecessors, _ := ledger.PredecessorsOf(s, own)
+	for _, p := range predecessors {
+		if name, removed := ledger.LocationOf(s, p.Record); removed && name != location {
+			names = append(append(names, s.GetRecords()[p.Record].GetNames()...), name)
 		}
 	}
-	return append(names, own.GetNames()...)
+	return append(names, s.GetRecords()[own].GetNames()...)
 }
 
 // FormerPortNames returns the removed send ports whose messages a port has taken over.

@@ -2,20 +2,25 @@ package deployments
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"iter"
+	"slices"
 	"strings"
 
+	"github.com/fairlead-io/fairlead/internal/appname"
 	"github.com/fairlead-io/fairlead/internal/sorted"
+	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+	"github.com/fairlead-io/fairlead/runtime/node/internal/inheritance"
 )
 
 // addSources adds the locations' sources to a deployment, and describes how the change affects
 // known items.
-func (dp *Deployer) addSources(c *pb.Deploy, d *config.Deployment) (effects []string, err error) {
+func (dp *Deployer) addSources(ctx context.Context, c *pb.Deploy, d *config.Deployment) (effects []string, err error) {
 	if c.Sources, err = dp.cfg.Adapters.Sources(d); err != nil {
 		return nil, err
 	}
@@ -38,6 +43,10 @@ func (dp *Deployer) addSources(c *pb.Deploy, d *config.Deployment) (effects []st
 	}
 	dp.cfg.Adapters.KeepIdentities(c.Sources, d, before, known)
 	c.Renamed = earlierNames(d, before)
+	notes, err := dp.limitInheritance(ctx, c, d)
+	if err != nil {
+		return nil, err
+	}
 	if version >= ledger.VersionOfDestinations {
 		c.PreviousItemKeys = dp.cfg.Adapters.ItemKeys(before)
 		for name, keys := range dp.cfg.Adapters.ItemKeys(d) {
@@ -52,7 +61,20 @@ func (dp *Deployer) addSources(c *pb.Deploy, d *config.Deployment) (effects []st
 	e := redeployment{to: d, command: c, records: records, destinations: ports.DestinationsOf(d.ApplicationName()), undecided: dp.cfg.Ledger.Undecided()}
 	e.count(dp.cfg.Ledger.Fates)
 	dp.cfg.Ledger.View(func(s *pb.State) { effects = append(e.effects(s), e.successions(s)...) })
-	return append(effects, e.changedSteps(before)...), nil
+	return slices.Concat(effects, notes, e.changedSteps(before)), nil
+}
+
+// limitInheritance keeps a deployment from the records of other applications that it may not have.
+func (dp *Deployer) limitInheritance(ctx context.Context, c *pb.Deploy, d *config.Deployment) (notes []string, err error) {
+	var records *inheritance.Records
+	dp.cfg.Ledger.View(func(s *pb.State) { records = inheritance.RecordsOf(s) })
+	decision := inheritance.Decide(records, inheritance.Request{
+		Deployment: d, Command: c, MayDeploy: api.ApplicationsWith(ctx, appname.Deploy).Has, Adapter: dp.cfg.Adapters.Lookup,
+	})
+	if len(decision.Refusals) > 0 {
+		return nil, api.Invalid(decision.Refusals...)
+	}
+	return decision.Notes, nil
 }
 
 // redeployment holds a new deployment and what the ledger knows about the items it affects.

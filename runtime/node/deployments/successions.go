@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fairlead-io/fairlead/internal/appname"
 	"github.com/fairlead-io/fairlead/internal/sorted"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -28,7 +29,7 @@ func (e *redeployment) successions(s *pb.State) (effects []string) {
 			// Other records rarely share items with this one, and would be reported at every
 			// change.
 			r := s.GetRecords()[key]
-			if len(s.GetLocations()[key].GetFates()) == 0 {
+			if len(s.GetLocations()[key].GetFates()) == 0 || r.GetFolder() == "" && appname.Of(r.GetLocation()) != appname.Of(name) {
 				continue
 			}
 			_, stays := e.to.ReceiveLocations[r.GetLocation()]

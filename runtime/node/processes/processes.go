@@ -4,7 +4,6 @@ package processes
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"os"
@@ -143,7 +142,7 @@ func (l *Launcher) Resolve(ctx context.Context, h Handler, e host.Endpoint) (*ad
 	})
 	out.OfferInlineMax, out.Paused = exchange.OfferInlineMax, stopped || e.Paused(time.Now())
 	held := ""
-	if err := l.confirmSource(ctx, h, e, properties); errors.Is(err, errOtherSource) {
+	if err := l.confirmSource(ctx, h, e, properties); holdsLocation(err) {
 		held, out.Paused = err.Error(), true
 	} else if err != nil {
 		return nil, fmt.Errorf("source of %s: %w", e.Name, err)
