@@ -2,7 +2,9 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -10,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/fairlead-io/fairlead/internal/appname"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
@@ -45,6 +48,54 @@ func (s *applicationScope) wrap(cmd *cobra.Command) *cobra.Command {
 	return cmd
 }
 
+// deployedApplications returns the names of the applications that the user can see.
+func deployedApplications(ctx context.Context, n *api.Client) (names []string, err error) {
+	all, err := n.Applications(ctx)
+	if p := (*api.Problem)(nil); errors.As(err, &p) && p.Status == http.StatusNotFound {
+		return nil, nil // the node is from before applications
+	}
+	for _, a := range all {
+		names = append(names, a.Name)
+	}
+	return names, err
+}
+
+// impliedApplication returns the application that a command without a name reads: the only one, or
+// else default. It returns "" for default. ok is false if there are several, and default is not among them.
+func (c *cli) impliedApplication(names []string) (name string, ok bool) {
+	switch hasDefault := slices.Contains(names, appname.Default); {
+	case len(names) == 1 && !hasDefault:
+		return names[0], true
+	case len(names) > 1 && hasDefault:
+		c.warnf("note: showing application default; for the others, see `fairlead application list`")
+	case len(names) > 1:
+		return "", false
+	}
+	return "", true
+}
+
+func severalApplications(names []string, command string) error {
+	return api.Conflict("there are several applications (%s); name one: `fairlead application %s`", strings.Join(names, ", "), command)
+}
+
+// rollbackVersion returns the version to restore. Without a name there must be only one application,
+// even with a version: the numbers are shared, so a mistyped one would roll back another application.
+func (s *applicationScope) rollbackVersion(ctx context.Context, n *api.Client, version uint64) (uint64, error) {
+	if s.name != "" {
+		return s.version(ctx, n, version, 1)
+	}
+	names, err := deployedApplications(ctx, n)
+	switch {
+	case err != nil:
+		return 0, err
+	case len(names) > 1:
+		return 0, severalApplications(names, "rollback NAME [VERSION]")
+	case len(names) == 0 || version == 0: // the node also considers applications that were just removed
+		return version, nil
+	}
+	return (&applicationScope{name: names[0]}).version(ctx, n, version, 1)
+}
+
 // version checks that a version belongs to the application. For version 0, it counts back from the
 // newest by back.
 func (s *applicationScope) version(ctx context.Context, n *api.Client, version uint64, back int) (uint64, error) {
@@ -65,7 +116,18 @@ func (s *applicationScope) version(ctx context.Context, n *api.Client, version u
 	return version, nil
 }
 
-func (s *applicationScope) file(ctx context.Context, n *api.Client, version uint64) (*api.DeploymentFile, error) {
+func (s *applicationScope) file(ctx context.Context, c *cli, n *api.Client, version uint64) (*api.DeploymentFile, error) {
+	if s.name == "" && version == 0 {
+		names, err := deployedApplications(ctx, n)
+		if err != nil {
+			return nil, err
+		}
+		name, ok := c.impliedApplication(names)
+		if !ok {
+			return nil, severalApplications(names, "show NAME")
+		}
+		s = &applicationScope{name: name}
+	}
 	version, err := s.version(ctx, n, version, 0)
 	if err != nil {
 		return nil, err

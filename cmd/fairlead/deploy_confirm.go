@@ -14,7 +14,7 @@ import (
 )
 
 // deployChange runs a deployment, a rollback or a removal.
-type deployChange struct{ dry, yes bool }
+type deployChange struct{ dry, yes, rollback bool }
 
 // deployCall sends a change to a node. reviewed is the version against which the user has seen the
 // change, or nil.
@@ -47,6 +47,9 @@ func (o *deployChange) run(c *cli, cmd *cobra.Command, call deployCall) error {
 		func(p *page, r *api.DeployReply) {
 			if asked { // the question listed them
 				r.Differences, r.Effects = nil, nil
+			}
+			if o.rollback {
+				p.linef(plain, "Rollback of application %s", cmp.Or(r.Application, appname.Default))
 			}
 			c.renderDeploy(p, r, o.dry)
 		})

@@ -22,6 +22,10 @@ func TestRemovalsAreShownAndConfirmedOnATerminal(t *testing.T) {
 	applied := make(chan api.DeployRequest, 10)
 	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
+		if r.URL.Path == "/v1/applications" {
+			fmt.Fprint(w, `[{"name": "billing"}]`)
+			return
+		}
 		if r.Method == http.MethodGet {
 			fmt.Fprint(w, `[{"version": 7}, {"version": 6}]`)
 			return

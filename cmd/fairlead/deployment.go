@@ -14,8 +14,10 @@ import (
 
 func newDeploymentCommand(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
-		Use:     "deployment",
-		Short:   "List, compare, draw and roll back deployments",
+		Use:   "deployment",
+		Short: "List, compare, draw and roll back deployments",
+		Long: `List, compare, draw and roll back the deployments of a cluster with one application.
+If there are several, name one with the 'fairlead application' commands.`,
 		Example: "  fairlead deployment rollback --dry-run",
 	}
 	groupOnly(cmd)
@@ -27,22 +29,28 @@ func newDeploymentCommand(c *cli) *cobra.Command {
 func deploymentList(c *cli) *cobra.Command {
 	return &cobra.Command{
 		Use:     "list",
-		Short:   "List the default application's deployments, newest first",
+		Short:   "List the deployments of the only application (or of default), newest first",
 		Example: "  fairlead deployment list -o json",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			var onlyNamed bool
+			var application string
+			var implied bool
 			return callNode(c, cmd, readTimeout, func(ctx context.Context, n *api.Client) ([]api.Deployment, error) {
-				all, err := n.Deployments(ctx)
-				if err == nil && len(all) == 0 {
-					named, listErr := n.Applications(ctx) // older nodes lack this route
-					onlyNamed = listErr == nil && len(named) > 0
+				names, err := deployedApplications(ctx, n)
+				if err != nil {
+					return nil, err
 				}
-				return all, err
+				if application, implied = c.impliedApplication(names); application != "" {
+					return n.ApplicationHistory(ctx, application)
+				}
+				return n.Deployments(ctx)
 			}, func(p *page, all []api.Deployment) {
-				if onlyNamed {
-					p.linef(plain, "No deployments to show for the default application. For the others, run `fairlead application list` or `fairlead application history NAME`.")
+				if !implied {
+					p.linef(plain, "There are several applications. Run `fairlead application list` or `fairlead application history NAME`.")
 					return
+				}
+				if application != "" {
+					p.linef(plain, "Application %s", application)
 				}
 				renderHistory(p, all)
 			})
@@ -84,7 +92,7 @@ func deploymentShow(c *cli, scope *applicationScope) *cobra.Command {
 			}
 			if dir != "" {
 				return callNode(c, cmd, readTimeout, func(ctx context.Context, n *api.Client) (*savedDeployment, error) {
-					d, err := scope.file(ctx, n, version)
+					d, err := scope.file(ctx, c, n, version)
 					if err != nil {
 						return nil, err
 					}
@@ -93,7 +101,7 @@ func deploymentShow(c *cli, scope *applicationScope) *cobra.Command {
 			}
 			return callNode(c, cmd, readTimeout,
 				func(ctx context.Context, n *api.Client) (*api.DeploymentFile, error) {
-					return scope.file(ctx, n, version)
+					return scope.file(ctx, c, n, version)
 				},
 				func(p *page, d *api.DeploymentFile) {
 					p.WriteString(d.Source)
@@ -196,13 +204,16 @@ func (c *cli) diffFiles(scope *applicationScope, files []string, over overlays) 
 }
 
 func deploymentRollback(c *cli, scope *applicationScope) *cobra.Command {
-	var change deployChange
+	change := deployChange{rollback: true}
 	cmd := &cobra.Command{
 		Use:   "rollback [VERSION]",
-		Short: "Redeploy an earlier version (default: the previous one)",
+		Short: "Redeploy an earlier version of an application (default: the previous one)",
 		Long: `Deploy the file of an earlier deployment again. VERSION defaults to the one before the current
 deployment. The rollback is validated like any other deployment and gets a new version number.
-The delivery state of items carries over.`,
+The delivery state of items carries over.
+
+'deployment rollback' rolls back the only application, whatever its name. If there are several,
+it changes nothing: use 'application rollback NAME'.`,
 		Example: "  fairlead deployment rollback --dry-run\n  fairlead deployment rollback 7",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -211,7 +222,7 @@ The delivery state of items carries over.`,
 				return err
 			}
 			return change.run(c, cmd, func(ctx context.Context, n *api.Client, dry bool, reviewed *uint64) (*api.DeployReply, error) {
-				if version, err = scope.version(ctx, n, version, 1); err != nil {
+				if version, err = scope.rollbackVersion(ctx, n, version); err != nil {
 					return nil, err
 				}
 				return n.Restore(api.WithRestoreBase(ctx, reviewed), version, dry)

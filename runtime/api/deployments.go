@@ -8,7 +8,7 @@ import (
 )
 
 // DeploymentStore is a [Backend] that stores recent deployments. A version number may belong to any
-// application. Without one, the methods refer to the default application.
+// application. Without one, the methods that only read refer to the default application.
 type DeploymentStore interface {
 	// Deployments returns the stored deployments, newest first.
 	Deployments(ctx context.Context) ([]Deployment, error)
@@ -17,7 +17,8 @@ type DeploymentStore interface {
 	// Compare returns the differences between two deployments, one per line. Version 0 is the
 	// newest.
 	Compare(ctx context.Context, before, after uint64) ([]string, error)
-	// Restore redeploys the file of an earlier deployment. Version 0 is the previous deployment.
+	// Restore redeploys the file of an earlier deployment. Version 0 is the previous deployment
+	// of the only application, and is refused if the caller has several.
 	Restore(ctx context.Context, version uint64, dryRun bool) (*DeployReply, error)
 }
 

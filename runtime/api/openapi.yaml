@@ -2016,7 +2016,7 @@ paths:
       operationId: restoreDeployment
       tags: [Deployments]
       summary: Roll back to a version.
-      description: Here `newest` means the previous version.
+      description: Here `newest` means the previous version of your only application; with several, it is refused. A number rolls back the application that it belongs to.
       x-required-role: admin
       security:
         - token: [admin]

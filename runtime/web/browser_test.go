@@ -205,7 +205,7 @@ func TestEveryCommandInBrowser(t *testing.T) {
 		{"/messages/" + c.messages[7].ID, "", `[data-post$=discard]`, "discard 1", "Discard this message"},
 		{"/messages/" + c.messages[9000].ID, "", `[data-post$=resend] button`, "resend ", "Send this message again to its ports"},
 		{"/messages/" + c.messages[9000].ID, "document.querySelector('[name=port]').value = 'archive'", `[data-post$=resend] button`, "resend archive", "Send this message again to archive"},
-		{"/deployments", "", `[data-post="/v1/deployments/1/restore"]`, "restore 1", "Roll back to version 1"},
+		{"/deployments", "", `[data-post="/v1/deployments/1/restore"]`, "restore 1", "Roll back application default to version 1"},
 	} {
 		b.Open(node + step.page)
 		before := len(c.given())

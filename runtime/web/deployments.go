@@ -54,8 +54,8 @@ func deploymentsPage(r *request) (string, any, error) {
 		if c.Compared && err == nil {
 			c.Differences, err = r.backend.Compare(r.Context(), all[i+1].Version, d.Version)
 		}
-		if i > 0 && !d.Removed && r.mayDeploy(cmp.Or(d.Application, appname.Default)) {
-			c.Actions = []action{command("Roll back", "deployment", version, "restore").asking("Roll back to version %s?", version)}
+		if application := cmp.Or(d.Application, appname.Default); i > 0 && !d.Removed && r.mayDeploy(application) {
+			c.Actions = []action{command("Roll back", "deployment", version, "restore").asking("Roll back application %s to version %s?", application, version)}
 		}
 	}
 	return "Deployments", deploymentsView{Changes: changes}, err

@@ -38,18 +38,16 @@ func described(d *pb.Deployment) api.Deployment {
 	}
 }
 
-// storedDeployment returns the deployment with the given version. For version 0, it counts back
-// from the default application's newest by before. Deployments in the ledger are immutable.
-func (dp *Deployer) storedDeployment(version uint64, before int) (*pb.Deployment, error) {
-	var all []*pb.Deployment
-	dp.cfg.Ledger.View(func(s *pb.State) { all = slices.Clone(s.GetDeployments()) })
+// storedDeployment returns the deployment with the given version. Version 0 is the default
+// application's newest. Deployments in the ledger are immutable.
+func (dp *Deployer) storedDeployment(version uint64) (*pb.Deployment, error) {
 	if version == 0 {
-		all = slices.DeleteFunc(all, func(d *pb.Deployment) bool { return d.GetApplication() != "" })
-		if len(all) <= before {
-			return nil, api.NotFound("no such deployment: the history has %d", len(all))
+		if d, _ := dp.current(appname.Default); d != nil {
+			return d, nil
 		}
-		return all[len(all)-1-before], nil
+		return nil, api.NotFound("application default has no deployment; see `fairlead application list`")
 	}
+	all := dp.retained()
 	at := slices.IndexFunc(all, func(d *pb.Deployment) bool { return d.GetVersion() == version })
 	if at < 0 {
 		return nil, api.NotFound("deployment %d is not in the history; see `fairlead deployment list`", version)
@@ -57,9 +55,15 @@ func (dp *Deployer) storedDeployment(version uint64, before int) (*pb.Deployment
 	return all[at], nil
 }
 
+// retained returns the deployments of all applications, oldest first.
+func (dp *Deployer) retained() (all []*pb.Deployment) {
+	dp.cfg.Ledger.View(func(s *pb.State) { all = slices.Clone(s.GetDeployments()) })
+	return all
+}
+
 // DeploymentFile implements api.DeploymentStore.
 func (dp *Deployer) DeploymentFile(_ context.Context, version uint64) (*api.DeploymentFile, error) {
-	d, err := dp.storedDeployment(version, 0)
+	d, err := dp.storedDeployment(version)
 	if err != nil {
 		return nil, err
 	}
@@ -72,16 +76,16 @@ func (dp *Deployer) DeploymentFile(_ context.Context, version uint64) (*api.Depl
 
 // Compare implements api.DeploymentStore.
 func (dp *Deployer) Compare(_ context.Context, before, after uint64) ([]string, error) {
-	named, err := dp.storedDeployment(cmp.Or(before, after), 0)
+	named, err := dp.storedDeployment(cmp.Or(before, after))
 	if err != nil {
 		return nil, err
 	}
 	current, _ := dp.current(ledger.ApplicationOf(named))
-	from, err := dp.storedDeployment(cmp.Or(before, current.GetVersion()), 0)
+	from, err := dp.storedDeployment(cmp.Or(before, current.GetVersion()))
 	if err != nil {
 		return nil, err
 	}
-	to, err := dp.storedDeployment(cmp.Or(after, current.GetVersion()), 0)
+	to, err := dp.storedDeployment(cmp.Or(after, current.GetVersion()))
 	if err != nil {
 		return nil, err
 	}
@@ -108,16 +112,4 @@ func (dp *Deployer) differences(before []byte, after *config.Deployment) ([]stri
 	facts, end := dp.cfg.Adapters.Facts()
 	defer end()
 	return config.Difference(was, after, facts.Adapters)
-}
-
-// Restore implements api.DeploymentStore.
-func (dp *Deployer) Restore(ctx context.Context, version uint64, dryRun bool) (*api.DeployReply, error) {
-	base := api.RestoreBase(ctx)
-	dp.awaitBase(ctx, base)
-	d, err := dp.storedDeployment(version, 1)
-	if err != nil {
-		return nil, err
-	}
-	r := api.DeployRequest{Application: ledger.ApplicationOf(d), Name: d.GetName(), Source: string(d.GetSource()), Commit: d.GetCommit(), DryRun: dryRun, Base: base}
-	return dp.deploy(ctx, r, origin{rollbackTo: d.GetVersion(), removes: d.GetRemoved(), files: storedFiles(d)})
 }

@@ -363,7 +363,7 @@ var Sections = []Section{
 		{
 			Pattern: "POST /v1/deployments/{version}/restore", ID: "restoreDeployment", Role: admin,
 			Summary: "Roll back to a version.",
-			Details: "Here `newest` means the previous version.",
+			Details: "Here `newest` means the previous version of your only application; with several, it is refused. A number rolls back the application that it belongs to.",
 			Body:    apitypes.RestoreRequest{}, Reply: apitypes.DeployReply{},
 		},
 		{

@@ -68,10 +68,13 @@ func (f *Filter) Compare(ctx context.Context, before, after uint64) ([]string, e
 	return f.source.Compare(ctx, before, after)
 }
 
-// Restore implements api.DeploymentStore.
+// Restore implements api.DeploymentStore. For version 0, the source chooses among the caller's
+// applications. Like every deployment, it passes grants.Store.Authorize.
 func (f *Filter) Restore(ctx context.Context, version uint64, dryRun bool) (*api.DeployReply, error) {
-	if err := f.requireVersion(ctx, appname.Deploy, version); err != nil {
-		return nil, err
+	if version != 0 {
+		if err := f.requireVersion(ctx, appname.Deploy, version); err != nil {
+			return nil, err
+		}
 	}
 	return f.source.Restore(ctx, version, dryRun)
 }

@@ -1,0 +1,59 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/fairlead-io/fairlead/runtime/api"
+)
+
+func TestDeploymentCommandsWithoutAName(t *testing.T) {
+	for _, test := range []struct {
+		applications, command, want string
+		restores                    bool
+	}{
+		{"default", "rollback", "Rollback of application default", true},
+		{"orders", "rollback", "Rollback of application orders", true},
+		{"orders", "rollback 6", "Rollback of application orders", true},
+		{"orders", "rollback 5", "application orders has no deployment 5", false},
+		{"default orders", "rollback", "several applications (default, orders)", false},
+		{"default orders", "rollback 6", "several applications (default, orders)", false},
+		{"orders", "list", "orders.yaml", false},
+		{"default orders", "list", "showing application default", false},
+		{"orders", "show", "the file of orders", false},
+		{"hr orders", "show", "several applications (hr, orders)", false},
+	} {
+		var applications []api.Application
+		for name := range strings.FieldsSeq(test.applications) {
+			applications = append(applications, api.Application{Name: name})
+		}
+		var restored atomic.Bool
+		node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			w.Header().Set("Content-Type", "application/json")
+			switch r.URL.Path {
+			case "/v1/applications":
+				must(json.NewEncoder(w).Encode(applications))
+			case "/v1/applications/orders/deployments":
+				fmt.Fprint(w, `[{"version": 7, "name": "orders.yaml"}, {"version": 6}]`)
+			case "/v1/deployments":
+				fmt.Fprint(w, `[{"version": 5}]`)
+			case "/v1/deployments/7":
+				fmt.Fprint(w, `{"source": "the file of orders"}`)
+			default:
+				restored.Store(true)
+				fmt.Fprintf(w, `{"version": 8, "changed": true, "application": %q}`, strings.TrimPrefix(test.applications, "default"))
+			}
+		}))
+		env := environment{in: strings.NewReader(""), getenv: func(name string) string { return map[string]string{addressEnv: node.URL}[name] }}
+		r := fairleadContext(t.Context(), env, strings.Fields("deployment "+test.command)...)
+		node.Close()
+		if !strings.Contains(r.out+r.err, test.want) || restored.Load() != test.restores {
+			t.Errorf("%s with %s: restored %t, result %+v; want %q", test.command, test.applications, restored.Load(), r, test.want)
+		}
+	}
+}
