@@ -45,9 +45,6 @@ func (q qualifier) batchStore(adapter string, endpoint map[string]any) map[strin
 	return endpoint
 }
 
-// gatheringInFlight is high because concurrent messages share their writes.
-const gatheringInFlight = 256
-
 // relocation maps the path of a generated value to its path in the file.
 type relocation struct{ generated, written keyPath }
 
@@ -109,8 +106,6 @@ func (d *document) expandBatch(name string) {
 	location.set("to", &tree{kind: listKind, at: batch.where(), items: []*tree{scalar(senderName)}})
 	if ordered := port.child("ordered"); ordered != nil && ordered.value == true {
 		location.set("on_failure", scalar(FailureHolds))
-	} else {
-		gatherer.set("max_in_flight", scalar(int64(gatheringInFlight)))
 	}
 	if port.child("response_to") != nil {
 		location.set("keep", scalar(KeepCluster))

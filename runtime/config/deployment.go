@@ -84,6 +84,8 @@ type ReceiveLocation struct {
 	OnBadPart   string         `json:"on_bad_part,omitempty" jsonschema:"enum=fail_item,enum=fail_part" jsonschema_description:"What happens when a step fails on one part of an item that was split. With fail_item, no part is sent. With fail_part, the other parts are delivered. Default: fail_item."`
 	FailedTo    string         `json:"failed_to,omitempty" jsonschema_description:"Send port that gets a message, with the error as properties, when a step or routing fails on it. Default: the message is suspended."`
 	ReplyFrom   string         `json:"reply_from,omitempty" jsonschema_description:"Send port whose response goes back to the sender of each request. Only for adapters that listen, such as http."`
+
+	defaultInFlight bool // the file sets no max_in_flight; see [Deployment.WithAdapterDefaults]
 }
 
 // Schedule defines when a source is polled.
@@ -122,6 +124,8 @@ type SendPort struct {
 	FailedTo    string         `json:"failed_to,omitempty" jsonschema_description:"Send port that gets a message, with the error as properties, when a step of this port fails on it, or when this port gives up and has no backup. Default: the message is suspended."`
 	ResponseTo  []string       `json:"response_to,omitempty" jsonschema_description:"Send ports that get each response of this port as a new message. Only for adapters that return responses."`
 	Batch       Batch          `json:"batch,omitzero" jsonschema_description:"Gathers messages on the queue servers and sends them as one file. The port's host must be clustered. Default: each message is sent on its own."`
+
+	defaultInFlight bool // the file sets no max_in_flight; see [Deployment.WithAdapterDefaults]
 }
 
 // ClaimCheck configures how a send port handles large messages.
@@ -293,12 +297,14 @@ func commonOwners(a, b []string) ([]string, bool) {
 }
 
 // Encode returns the deployment and its files as deterministic JSON.
-func (d *Deployment) Encode() ([]byte, error) {
+func (d *Deployment) Encode() ([]byte, error) { return d.encode(nil) }
+
+func (d *Deployment) encode(unset *unsetInFlight) ([]byte, error) {
 	packed, err := packFiles(d.Files)
 	if err != nil {
 		return nil, fmt.Errorf("encode deployment: %w", err)
 	}
-	data, err := json.Marshal(storedDeployment{d, packed})
+	data, err := json.Marshal(storedDeployment{d, packed, unset})
 	if err != nil {
 		return nil, fmt.Errorf("encode deployment: %w", err)
 	}
@@ -314,6 +320,9 @@ func DecodeDeployment(data []byte) (*Deployment, error) {
 	stored := storedDeployment{Deployment: &d}
 	if err := decodeExactly(data, &stored); err != nil {
 		return nil, fmt.Errorf("decode deployment: %w", err)
+	}
+	if stored.UnsetInFlight != nil {
+		d.resetInFlight(*stored.UnsetInFlight)
 	}
 	d.Files = stored.Packed
 	if err := unpackFiles(d.Files); err != nil {

@@ -137,7 +137,7 @@ const MaxStored = 4<<20 - 64<<10
 // stored returns the deployment's size in the ledger: the file, the parsed deployment with all
 // defaults, and the names of groups and locations.
 func (d *Deployment) stored(source []byte) (int, error) {
-	encoded, err := d.Encode()
+	encoded, err := d.encodeFor(versionOfUnknownKeys)
 	if err != nil {
 		return 0, err
 	}
@@ -244,7 +244,7 @@ func (c *deploymentCheck) typed() (*Deployment, error) {
 	if len(stepAdapters) > 0 {
 		d.StepAdapters = stepAdapters
 	}
-	c.raiseInFlight(&d)
+	d.resetInFlight(c.unsetInFlight())
 	return &d, nil
 }
 

@@ -1,41 +1,66 @@
 package config
 
 import (
+	"bytes"
 	"fmt"
+	"maps"
+	"slices"
 
+	"github.com/fairlead-io/fairlead/internal/batchconfig"
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
-// maxInFlightLimit is the schema's maximum for max_in_flight.
-const maxInFlightLimit = 4096
+// The default of max_in_flight depends on the adapters, which change with upgrades. A parsed
+// deployment therefore has the general default and remembers where the file sets no value.
 
-// raiseInFlight applies the adapters' defaults for max_in_flight. Only messages that are in flight
-// together share a ledger commit, so the general default starves a fast broker.
-func (c *deploymentCheck) raiseInFlight(d *Deployment) {
+const (
+	// generalInFlight and maxInFlightLimit are the schema's default and maximum for max_in_flight.
+	generalInFlight  = 16
+	maxInFlightLimit = 4096
+	// gatheringInFlight is high because the concurrent messages of a batch share their writes.
+	gatheringInFlight = 256
+)
+
+// WithAdapterDefaults returns the deployment with the adapters' defaults for max_in_flight where the
+// file sets none. Only messages that are in flight together share a ledger commit, so the general
+// default starves a fast broker. The result shares values with d, which may be nil.
+func (d *Deployment) WithAdapterDefaults(adapters map[string]AdapterFacts) *Deployment {
+	if d == nil {
+		return nil
+	}
+	out := *d
+	out.SendPorts = maps.Clone(d.SendPorts)
+	out.ReceiveLocations = maps.Clone(d.ReceiveLocations)
+	sends, receives := inFlightSchemas{}, inFlightSchemas{}
 	capacity := map[string]int{} // 0 for a port at which more messages would only wait
 	for name, p := range d.SendPorts {
-		n := c.adapterInFlight(p.Adapter+" send", p.Endpoint)
-		if n == 0 || p.Ordered || p.Rate != "" || len(p.Steps) > 0 {
+		n := sends.declared(p.Adapter, adapters[p.Adapter].SendSchema, p.Endpoint)
+		switch {
+		case p.Ordered:
 			continue
+		case p.Adapter == batchconfig.Adapter && p.defaultInFlight:
+			p.MaxInFlight = gatheringInFlight
+		case n > 0 && p.Rate == "" && len(p.Steps) == 0:
+			if p.defaultInFlight {
+				p.MaxInFlight = max(generalInFlight, n)
+			}
+			capacity[name] = p.MaxInFlight
 		}
-		if !c.setsInFlight("send_ports", name) {
-			p.MaxInFlight = max(p.MaxInFlight, n)
-			d.SendPorts[name] = p
-		}
-		capacity[name] = p.MaxInFlight
+		out.SendPorts[name] = p
 	}
 	reach := d.Reach()
 	for name, l := range d.ReceiveLocations {
-		n := c.adapterInFlight(l.Adapter+" receive", l.Endpoint)
-		if n == 0 || c.setsInFlight("receive_locations", name) || !d.mayRaiseInFlight(l) {
+		if !l.defaultInFlight || !d.mayRaiseInFlight(l) {
 			continue
 		}
+		n := receives.declared(l.Adapter, adapters[l.Adapter].ReceiveSchema, l.Endpoint)
 		for _, port := range reach(name) { // a message that waits for a slot is in doubt after a crash
 			n = min(n, capacity[port])
 		}
-		l.MaxInFlight = max(l.MaxInFlight, n)
-		d.ReceiveLocations[name] = l
+		l.MaxInFlight = max(generalInFlight, n)
+		out.ReceiveLocations[name] = l
 	}
+	return &out
 }
 
 // mayRaiseInFlight reports whether more messages in flight are harmless. They would multiply the
@@ -45,42 +70,89 @@ func (d *Deployment) mayRaiseInFlight(l ReceiveLocation) bool {
 	return d.Hosts[l.Host].Clustered && len(l.To) > 0 && len(l.Steps) == 0 && !l.Ordered && l.Delivery != AtLeastOnce
 }
 
-func (c *deploymentCheck) setsInFlight(section, name string) bool {
-	return c.root.child(section).child(name).child("max_in_flight") != nil
-}
+// inFlightSchemas caches the decoded schemas of one direction, by adapter. A schema that declares no
+// default is nil.
+type inFlightSchemas map[string]map[string]any
 
-// adapterInFlight returns the default that an adapter declares for an endpoint, or 0. side is a key
-// of c.schemas.
-func (c *deploymentCheck) adapterInFlight(side string, endpoint map[string]any) (n int) {
-	s := c.schemas[side]
+// declared returns the default that an adapter declares for an endpoint, or 0.
+func (cache inFlightSchemas) declared(adapter string, schema []byte, endpoint map[string]any) (n int) {
+	s, ok := cache[adapter]
+	if !ok {
+		if bytes.Contains(schema, []byte(protocol.InFlightKeyword)) {
+			_ = decodeExactly(schema, &s) // validation reports an invalid schema
+		}
+		cache[adapter] = s
+	}
 	if s == nil {
 		return 0
 	}
 	for property, value := range endpoint {
-		if unless, ok := subschema(s.raw, property)[protocol.InFlightKeyword+"-unless"]; ok && fmt.Sprint(unless) == fmt.Sprint(value) {
+		if unless, ok := subschema(s, property)[protocol.InFlightKeyword+"-unless"]; ok && fmt.Sprint(unless) == fmt.Sprint(value) {
 			return 0
 		}
-		if declared, ok := number64(subschema(s.raw, property)[protocol.InFlightKeyword]); ok && value != "" {
+		if declared, ok := number64(subschema(s, property)[protocol.InFlightKeyword]); ok && value != "" {
 			n = max(n, int(min(declared, maxInFlightLimit)))
 		}
 	}
 	return n
 }
 
-// IsExceptInFlight is like [Deployment.Is], but ignores max_in_flight. If both deployments come from
-// the same file, only its default can differ.
-func (d *Deployment) IsExceptInFlight(encoded []byte) bool {
+// unsetInFlight lists the endpoints whose file sets no max_in_flight, sorted by name. The ledger stores
+// it beside their values, which only nodes that do not know this list use.
+type unsetInFlight struct {
+	Locations []string `json:"receive_locations,omitempty"`
+	Ports     []string `json:"send_ports,omitempty"`
+}
+
+func (u unsetInFlight) isEmpty() bool { return len(u.Locations)+len(u.Ports) == 0 }
+
+func (c *deploymentCheck) unsetInFlight() unsetInFlight {
+	in := func(section string) []string {
+		return slices.DeleteFunc(slices.Sorted(slices.Values(c.names(section))), func(name string) bool {
+			return c.root.child(section).child(name).child("max_in_flight") != nil
+		})
+	}
+	return unsetInFlight{Locations: in("receive_locations"), Ports: in("send_ports")}
+}
+
+func (d *Deployment) unsetInFlight() unsetInFlight {
+	return unsetInFlight{
+		Locations: slices.DeleteFunc(sortedKeys(d.ReceiveLocations), func(name string) bool { return !d.ReceiveLocations[name].defaultInFlight }),
+		Ports:     slices.DeleteFunc(sortedKeys(d.SendPorts), func(name string) bool { return !d.SendPorts[name].defaultInFlight }),
+	}
+}
+
+// resetInFlight gives the listed endpoints the general default, and marks it as a default.
+func (d *Deployment) resetInFlight(u unsetInFlight) {
+	for _, name := range u.Locations {
+		if l, ok := d.ReceiveLocations[name]; ok {
+			l.MaxInFlight = generalInFlight
+			l.defaultInFlight = true
+			d.ReceiveLocations[name] = l
+		}
+	}
+	for _, name := range u.Ports {
+		if p, ok := d.SendPorts[name]; ok {
+			p.MaxInFlight = generalInFlight
+			p.defaultInFlight = true
+			d.SendPorts[name] = p
+		}
+	}
+}
+
+// IsAsWritten reports whether a stored deployment has the same settings as this parsed one, whichever
+// defaults applied when it was stored. name and source are the stored deployment's file.
+func (d *Deployment) IsAsWritten(encoded []byte, name string, source []byte) bool {
 	stored, err := DecodeDeployment(encoded)
 	if err != nil {
 		return false
 	}
-	for name, l := range stored.ReceiveLocations {
-		l.MaxInFlight = d.ReceiveLocations[name].MaxInFlight
-		stored.ReceiveLocations[name] = l
+	// Releases up to 0.4.0 stored defaults like values from the file, so only the file tells them apart.
+	if s, err := deploymentSchema(); err == nil && stored.unsetInFlight().isEmpty() {
+		if c := readDeployment(name, source, Facts{}, s); c.root != nil {
+			stored.resetInFlight(c.unsetInFlight())
+		}
 	}
-	for name, p := range stored.SendPorts {
-		p.MaxInFlight = d.SendPorts[name].MaxInFlight
-		stored.SendPorts[name] = p
-	}
-	return d.equals(stored)
+	was, is := stored.unsetInFlight(), d.unsetInFlight()
+	return slices.Equal(was.Locations, is.Locations) && slices.Equal(was.Ports, is.Ports) && d.equals(stored)
 }

@@ -1,7 +1,9 @@
 package config
 
 import (
+	"bytes"
 	"fmt"
+	"strings"
 	"testing"
 )
 
@@ -37,6 +39,7 @@ routes: [{to: [out]}]
 			if err != nil {
 				t.Fatal(err)
 			}
+			d = d.WithAdapterDefaults(facts.Adapters)
 			if got := [2]int{d.ReceiveLocations["in"].MaxInFlight, d.SendPorts["out"].MaxInFlight}; got != c.want {
 				t.Errorf("max_in_flight of the location and the port = %v, want %v", got, c.want)
 			}
@@ -44,27 +47,63 @@ routes: [{to: [out]}]
 	}
 }
 
-func TestComparisonCanIgnoreANewDefaultInFlight(t *testing.T) {
-	parse := func(inFlight int, stream string) *Deployment {
-		schema := fmt.Appendf(nil, `{"type": "object", "properties": {"stream": {"x-fairlead-in-flight": %d}}}`, inFlight)
-		d, err := ParseDeployment("app.yaml", fmt.Appendf(nil, `
-hosts: {h: {clustered: true}}
-receive_locations: {in: {host: h, adapter: q, endpoint: {stream: in}, to: [out]}}
-send_ports: {out: {host: h, adapter: q, endpoint: {stream: %s}}}
-`, stream), Facts{Adapters: map[string]AdapterFacts{"q": {ReceiveSchema: schema, SendSchema: schema}}})
+func TestUneditedFileIsUnchangedAfterAnUpgrade(t *testing.T) {
+	const file = `
+receive_locations: {in: {adapter: q, endpoint: {stream: in}, to: [out]}}
+send_ports:
+  out: {adapter: q, endpoint: {stream: out}}
+  narrow: {adapter: q, endpoint: {stream: narrow}, max_in_flight: 16}
+  daily: {adapter: q, endpoint: {stream: daily}, batch: {format: lines, max_messages: 10}}
+`
+	declaring := func(inFlight int) map[string]AdapterFacts {
+		schema := fmt.Appendf(nil, `{"properties": {"stream": {"x-fairlead-in-flight": %d}}}`, inFlight)
+		return map[string]AdapterFacts{"q": {ReceiveSchema: schema, SendSchema: schema}}
+	}
+	parse := func(source string) *Deployment {
+		d, err := ParseDeployment("app.yaml", []byte(source), Facts{})
 		if err != nil {
 			t.Fatal(err)
 		}
 		return d
 	}
-	stored, err := parse(0, "a").Encode()
+	before := parse(file).WithAdapterDefaults(declaring(64))
+	if got := before.SendPorts["daily"].MaxInFlight; got != gatheringInFlight {
+		t.Errorf("max_in_flight of a port with batches = %d", got)
+	}
+	baked, err := before.Encode() // as 0.4.0 stored it
 	if err != nil {
 		t.Fatal(err)
 	}
-	if d := parse(256, "a"); d.Is(stored) || !d.IsExceptInFlight(stored) {
-		t.Error("want a difference in max_in_flight only")
+	current, err := before.EncodeFor(versionOfShorthands)
+	if err != nil {
+		t.Fatal(err)
 	}
-	if parse(256, "b").IsExceptInFlight(stored) {
-		t.Error("a changed endpoint was ignored")
+	if !bytes.Contains(current, []byte(`"max_in_flight":64`)) {
+		t.Errorf("earlier releases lose the adapter's default: %s", current)
+	}
+	for _, test := range []struct {
+		name   string
+		stored []byte
+		runs   int
+	}{{"earlier release", baked, 64}, {"this release", current, 128}} {
+		for source, want := range map[string]bool{
+			file:                   true,
+			file + "# a comment\n": true,
+			strings.Replace(file, ", max_in_flight: 16", "", 1):                   false,
+			strings.Replace(file, "to: [out]", "to: [out], max_in_flight: 16", 1): false,
+			strings.Replace(file, "stream: out", "stream: other", 1):              false,
+		} {
+			if got := parse(source).IsAsWritten(test.stored, "app.yaml", []byte(file)); got != want {
+				t.Errorf("%s: unchanged = %t for %s", test.name, got, source)
+			}
+		}
+		d, err := DecodeDeployment(test.stored)
+		if err != nil {
+			t.Fatal(err)
+		}
+		d = d.WithAdapterDefaults(declaring(128))
+		if got := [2]int{d.ReceiveLocations["in"].MaxInFlight, d.SendPorts["narrow"].MaxInFlight}; got != [2]int{test.runs, 16} {
+			t.Errorf("%s: runs with %v, want %d and 16", test.name, got, test.runs)
+		}
 	}
 }

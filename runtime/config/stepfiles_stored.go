@@ -13,7 +13,8 @@ import (
 type storedDeployment struct {
 	*Deployment
 
-	Packed map[string][]byte `json:"step_files,omitempty"`
+	Packed        map[string][]byte `json:"step_files,omitempty"`
+	UnsetInFlight *unsetInFlight    `json:"unset_in_flight,omitempty"`
 }
 
 func packFiles(files map[string][]byte) (map[string][]byte, error) {

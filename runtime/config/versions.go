@@ -96,7 +96,7 @@ func (d *Deployment) EncodeFor(version uint32) ([]byte, error) {
 	if name := d.firstSharedLocation(); name != "" && version < versionOfSharing {
 		return nil, &NeedsVersionError{Key: "receive_locations." + name + " on a host that is not clustered", Version: versionOfSharing}
 	}
-	whole, err := d.Encode()
+	whole, err := d.encodeFor(version)
 	if err != nil {
 		return nil, err
 	}
@@ -122,6 +122,17 @@ func (d *Deployment) EncodeFor(version uint32) ([]byte, error) {
 		}
 	}
 	return rest, nil
+}
+
+// versionOfUnknownKeys is the first version whose nodes ignore unknown keys.
+const versionOfUnknownKeys = 3
+
+// encodeFor is like Encode, and adds which values are defaults unless nodes would reject that.
+func (d *Deployment) encodeFor(version uint32) ([]byte, error) {
+	if unset := d.unsetInFlight(); version >= versionOfUnknownKeys && !unset.isEmpty() {
+		return d.encode(&unset)
+	}
+	return d.Encode()
 }
 
 // versionOfShorthands introduced syntax that leaves no trace in the encoded deployment.

@@ -38,7 +38,7 @@ func (b *backend) Configuration(context.Context) (*api.Configuration, error) {
 	}
 	facts, end := n.adapters.Facts()
 	defer end()
-	data, err := now.Deployment.WithoutSecrets(facts.Adapters).Encode()
+	data, err := now.Deployment.WithAdapterDefaults(facts.Adapters).WithoutSecrets(facts.Adapters).Encode()
 	if err != nil {
 		return nil, err
 	}

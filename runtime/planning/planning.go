@@ -61,6 +61,8 @@ type Node struct {
 	OS string
 	// Adapter returns the checksum of an adapter's binary, and whether the node has one.
 	Adapter func(name string) (sha256 string, ok bool)
+	// Schemas has the schemas of the node's adapters, which may declare defaults.
+	Schemas map[string]config.AdapterFacts
 	// Stopped reports whether an operator has stopped an endpoint. Ports keep calling it for as
 	// long as the plan is in use.
 	Stopped func(name string, receive bool) bool
@@ -120,7 +122,7 @@ func Of(group string, f Facts, v *deployed.Version, n Node) (*Group, error) {
 		return g, nil
 	}
 	g.Version = v.Number
-	d, hosts := v.Deployment, v.Local()
+	d, hosts := v.Deployment.WithAdapterDefaults(n.Schemas), v.Local()
 	if group != ownership.Local {
 		named, _ := v.Group(group)
 		hosts = named.Hosts

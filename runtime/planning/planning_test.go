@@ -7,6 +7,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
+	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/ownership"
 )
@@ -27,6 +28,7 @@ type place struct {
 	witness bool
 	file    string // the checksum of adapter file
 	ftp     bool   // the node has adapter ftp
+	schemas map[string]config.AdapterFacts
 }
 
 func (p place) View(look func(*pb.State)) { look(p.state) }
@@ -37,7 +39,7 @@ func (p place) plan(t *testing.T, group string) *Group {
 	if err != nil {
 		t.Fatal(err)
 	}
-	parsed, err := d.Encode()
+	parsed, err := d.EncodeFor(ledger.MachineVersion)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -47,6 +49,7 @@ func (p place) plan(t *testing.T, group string) *Group {
 	c.View(func(s *pb.State) {
 		g, err = Of(group, FactsOf(s, group), c.Now(s), Node{
 			Witness: p.witness,
+			Schemas: p.schemas,
 			Adapter: func(name string) (string, bool) { return p.file, name == "file" || p.ftp },
 			Stopped: func(string, bool) bool { return false },
 		})
@@ -119,6 +122,19 @@ func TestFingerprintChangesOnlyWhenRestartIsNeeded(t *testing.T) {
 	} {
 		if anew := print(test.change) != before; anew != test.anew {
 			t.Errorf("%s: restart = %v, want %v", name, anew, test.anew)
+		}
+	}
+}
+
+func TestPlanUsesTheDefaultsOfTheNodesAdapters(t *testing.T) {
+	schema := []byte(`{"properties": {"directory": {"x-fairlead-in-flight": 128}}}`)
+	g := place{
+		source: source, state: &pb.State{Holders: map[string]string{"in": "edi"}},
+		schemas: map[string]config.AdapterFacts{"file": {ReceiveSchema: schema, SendSchema: schema}},
+	}.plan(t, "edi")
+	for _, h := range g.Hosts {
+		if e := h.Endpoints["file"][0]; e.MaxInFlight != 128 {
+			t.Errorf("max_in_flight of %s = %d, want 128", e.Name, e.MaxInFlight)
 		}
 	}
 }

@@ -186,6 +186,9 @@ func (dp *Deployer) warnings(d *config.Deployment) (all []string) {
 
 // encode encodes a deployment in a format that every node in the cluster understands.
 func (dp *Deployer) encode(ctx context.Context, d *config.Deployment) ([]byte, error) {
+	facts, end := dp.cfg.Adapters.Facts()
+	end()
+	d = d.WithAdapterDefaults(facts.Adapters) // for nodes of earlier releases, which do not resolve them
 	for {
 		data, err := d.EncodeFor(dp.cfg.Peers.Version())
 		var needs *config.NeedsVersionError

@@ -111,5 +111,5 @@ func (dp *Deployer) differences(before []byte, after *config.Deployment) ([]stri
 	}
 	facts, end := dp.cfg.Adapters.Facts()
 	defer end()
-	return config.Difference(was, after, facts.Adapters)
+	return config.Difference(was.WithAdapterDefaults(facts.Adapters), after.WithAdapterDefaults(facts.Adapters), facts.Adapters)
 }

@@ -83,6 +83,9 @@ func (gs *Groups) planFor(group string) *plan {
 	})
 	newest = scopeOf(newest, group)
 	node.Renewals = gs.renewals.Renewals
+	adapters, end := gs.cfg.Adapters.Facts()
+	end() // planning does not run the adapters
+	node.Schemas = adapters.Adapters
 	p, err := planning.Of(group, facts, newest, node)
 	if err != nil { // the plan is empty in that case
 		gs.cfg.Log.Error("the deployment's routes need a newer version of Fairlead on this node", "deployment", p.Version, "error", err)
