@@ -26,7 +26,7 @@ type connection struct {
 	CredentialsFile string       `json:"credentials_file,omitempty" local:"true" jsonschema_description:"Path to a NATS credentials file (.creds) with a user JWT and its seed, as an alternative to user and password or token. JetStream only."`
 	TLS             string       `json:"tls,omitempty" jsonschema:"enum=auto,enum=required" jsonschema_description:"Encryption: required, or auto (TLS if the scheme in broker asks for it, or if ca_file or another TLS property is set). Default: auto."`
 	Timeout         sdk.Duration `json:"timeout" jsonschema:"default=10s" jsonschema_description:"Timeout for connecting, publishing and acknowledging."`
-	AllowLoss       bool         `json:"allow_loss,omitempty" jsonschema_description:"Accept broker configurations that can lose messages silently, such as a non-durable queue, an in-memory stream or a compacted topic. They are rejected by default."`
+	AllowLoss       bool         `json:"allow_loss,omitempty" jsonschema_description:"Accept broker configurations that can lose messages silently, such as a non-durable queue, an in-memory stream or a compacted topic. Without it, they are rejected or raise an alert."`
 	netconf.Client
 	kafkaLogin
 }
