@@ -1,12 +1,14 @@
 // Package released lists Fairlead's releases, and builds them from the repository's history for the
-// compatibility and upgrade tests.
+// compatibility, upgrade and regression tests.
 //
 // Builds are cached by commit and Go version in fairlead/released under [os.UserCacheDir].
 // Concurrent processes may share the cache, and it is safe to delete between test runs.
 package released
 
 import (
+	"archive/zip"
 	"bytes"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path"
@@ -25,19 +27,22 @@ type Release struct {
 
 // The releases, oldest first.
 var (
-	First = Release{Version: "0.1.0", Commit: "5b3f638", adapters: []string{"plugins/file"}}
+	First = Release{Version: "0.1.0", Commit: "5b3f638", adapters: []string{
+		"plugins/file", "plugins/queue", "plugins/ftp", "plugins/pop3",
+	}}
 
 	Second = Release{Version: "0.2.0", Commit: "1be2c5d", adapters: []string{
-		"plugins/file", "plugins/queue", "cmd/fairlead-queue-server",
+		"plugins/file", "plugins/queue", "cmd/fairlead-queue-server", "plugins/ftp", "plugins/pop3",
 	}}
 
 	Third = Release{Version: "0.3.0", Commit: "bbff9ea", adapters: []string{
 		"plugins/file", "plugins/queue", "cmd/fairlead-queue-server", "plugins/ftp", "plugins/http", "plugins/sql", "plugins/steps",
+		"plugins/pop3", "plugins/imap", "plugins/sftp",
 	}}
 
 	Fourth = Release{Version: "0.4.0", Commit: "6ce38ab", adapters: []string{
 		"plugins/file", "plugins/queue", "cmd/fairlead-queue-server", "plugins/ftp", "plugins/http", "plugins/sql", "plugins/steps",
-		"plugins/fairlead-batch",
+		"plugins/pop3", "plugins/imap", "plugins/sftp", "plugins/http-poll", "plugins/fairlead-batch",
 	}}
 
 	All = []Release{First, Second, Third, Fourth}
@@ -81,6 +86,24 @@ func (r Release) File(t testing.TB, name string) []byte {
 	t.Helper()
 	r.requireHistory(t)
 	return []byte(Run(t, "", "git", "show", r.Commit+":"+name))
+}
+
+// Files returns the release's source files below the given directories. It leaves out directories
+// that the release does not have.
+func (r Release) Files(t testing.TB, dirs ...string) fs.FS {
+	t.Helper()
+	r.requireHistory(t)
+	checkout := strings.TrimSpace(Run(t, "", "git", "rev-parse", "--show-toplevel"))
+	present := strings.Fields(Run(t, checkout, "git", append([]string{"ls-tree", "--name-only", r.Commit}, dirs...)...))
+	if len(present) == 0 {
+		t.Fatalf("release %s has none of the directories %v", r.Version, dirs)
+	}
+	archive := Run(t, checkout, "git", append([]string{"archive", "--format=zip", "-0", r.Commit}, present...)...)
+	files, err := zip.NewReader(strings.NewReader(archive), int64(len(archive)))
+	if err != nil {
+		t.Fatalf("read the files of release %s: %v", r.Version, err)
+	}
+	return files
 }
 
 // requireHistory skips the test if the checkout lacks the release, or fails it if
