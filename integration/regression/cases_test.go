@@ -1,0 +1,144 @@
+//go:build linux
+
+package regression
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/fairlead-io/fairlead/internal/released"
+)
+
+// testCase is a configuration and its input, as a file in testdata describes them. The package
+// comment explains the keys.
+type testCase struct {
+	About string `yaml:"about"`
+	Since string `yaml:"since"`
+	Until string `yaml:"until"`
+
+	Location    object            `yaml:"location"`
+	Port        object            `yaml:"port"`
+	Deployment  object            `yaml:"deployment"`
+	Example     string            `yaml:"example"`
+	Command     []string          `yaml:"command"`
+	ConfigFiles map[string]string `yaml:"config_files"`
+
+	Files    inputs              `yaml:"files"`
+	Stays    []string            `yaml:"stays"`
+	SQL      string              `yaml:"sql"`
+	Service  map[string]response `yaml:"service"`
+	Requests []request           `yaml:"requests"`
+
+	Mask   []string `yaml:"mask"`
+	Needs  []string `yaml:"needs"`
+	NotRun string   `yaml:"not_run"`
+
+	Name string `yaml:"-"`
+}
+
+// input is a file, email or queue message that exists before the case starts.
+type input struct{ Endpoint, Name, Content string }
+
+// inputs keep the order of their YAML mapping, oldest first.
+type inputs []input
+
+func (in *inputs) UnmarshalYAML(mapping *yaml.Node) error {
+	for pair := range slices.Chunk(mapping.Content, 2) {
+		endpoint, name, ok := strings.Cut(pair[0].Value, "/")
+		if !ok || mapping.Kind != yaml.MappingNode {
+			return fmt.Errorf("line %d: write each file as ENDPOINT/NAME: CONTENT", pair[0].Line)
+		}
+		file := input{Endpoint: endpoint, Name: name}
+		if err := pair[1].Decode(&file.Content); err != nil {
+			return err
+		}
+		*in = append(*in, file)
+	}
+	return nil
+}
+
+// folderFlow is the deployment of a case that has none of its own.
+const folderFlow = `
+hosts: {main: {clustered: true}}
+receive_locations:
+  in: {host: main, adapter: file, endpoint: {directory: /in}, to: [out]}
+send_ports:
+  out: {host: main, adapter: file, endpoint: {directory: /out, name: "%s"}}
+`
+
+// ordinaryCases returns the cases in testdata/cases that a release can run.
+func ordinaryCases(t *testing.T, r released.Release, examples fs.FS) (cases []testCase) {
+	t.Helper()
+	files, err := filepath.Glob("testdata/cases/*.yaml")
+	must(t, err)
+	for _, file := range files {
+		c := testCase{Name: strings.TrimSuffix(filepath.Base(file), ".yaml")}
+		readYAML(t, file, &c)
+		if c.About == "" {
+			t.Fatalf("%s: describe the case under about", file)
+		}
+		tooOld := releaseIndex(t, r.Version) < releaseIndex(t, c.Since)
+		tooNew := c.Until != "" && releaseIndex(t, r.Version) > releaseIndex(t, c.Until)
+		if !tooOld && !tooNew {
+			cases = append(cases, c.complete(t, examples))
+		}
+	}
+	return cases
+}
+
+// complete returns the case with its whole deployment, unless a command prints that.
+func (c testCase) complete(t *testing.T, examples fs.FS) testCase {
+	t.Helper()
+	switch {
+	case c.Example != "":
+		c.baseOn(t, readExample(t, examples, c.Example))
+	case c.Deployment == nil && c.Command == nil:
+		name := "{{filename}}"
+		if releaseIndex(t, c.Since) < releaseIndex(t, released.Third.Version) {
+			name = "{{file.name}}"
+		}
+		c.Deployment = parse(t, fmt.Sprintf(folderFlow, name))
+		merge(child(c.Deployment, "receive_locations", "in"), c.Location)
+		merge(child(c.Deployment, "send_ports", "out"), c.Port)
+	}
+	return c
+}
+
+// releaseIndex returns a version's position among the releases. No version means the first.
+func releaseIndex(t *testing.T, version string) int {
+	t.Helper()
+	version = cmp.Or(version, released.First.Version)
+	i := slices.IndexFunc(released.All, func(r released.Release) bool { return r.Version == version })
+	if i < 0 {
+		t.Fatalf("%q is not a release in internal/released", version)
+	}
+	return i
+}
+
+// readYAML rejects unknown keys, so that a typo cannot weaken a case.
+func readYAML(t *testing.T, file string, into any) {
+	t.Helper()
+	data, err := os.ReadFile(file)
+	must(t, err)
+	decoder := yaml.NewDecoder(bytes.NewReader(data))
+	decoder.KnownFields(true)
+	if err := decoder.Decode(into); err != nil {
+		t.Fatalf("%s: %v", file, err)
+	}
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}

@@ -1,0 +1,116 @@
+//go:build linux
+
+package regression
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+)
+
+const differencesFile = "testdata/differences.yaml"
+
+// difference is an entry in differencesFile.
+type difference struct {
+	Case     string   `yaml:"case"`
+	Releases []string `yaml:"releases"`
+	// Exactly one of Corrects and OpenRegression explains the entry.
+	Corrects       string `yaml:"corrects"`
+	OpenRegression string `yaml:"open_regression"`
+	Diff           string `yaml:"diff"`
+}
+
+// caseOnRelease identifies a comparison.
+type caseOnRelease struct{ name, version string }
+
+func readDifferences(t *testing.T) map[caseOnRelease]string {
+	t.Helper()
+	var entries []difference
+	readYAML(t, differencesFile, &entries)
+	listed := map[caseOnRelease]string{}
+	for _, d := range entries {
+		explainedOnce := (d.Corrects == "") != (d.OpenRegression == "")
+		if !explainedOnce || d.Diff == "" || len(d.Releases) == 0 {
+			t.Fatalf("%s: %s needs releases, diff, and either corrects or open_regression", differencesFile, d.Case)
+		}
+		for _, version := range d.Releases {
+			key := caseOnRelease{d.Case, version}
+			if listed[key] != "" {
+				t.Fatalf("%s: %s is listed twice for %s", differencesFile, d.Case, version)
+			}
+			listed[key] = d.Diff
+		}
+	}
+	return listed
+}
+
+var (
+	errNothingArrived = errors.New("nothing arrives on the release, so the case proves nothing")
+	errUnlisted       = errors.New("main behaves differently; repair it, or list the difference in " + differencesFile)
+	errNotAsListed    = errors.New("the difference is not the one in " + differencesFile)
+	errGone           = errors.New("the difference no longer occurs; remove it from " + differencesFile)
+)
+
+// judge returns nil if the outcomes differ exactly as listed.
+func judge(release, main outcome, listed string) error {
+	got := diff(release.lines, main.lines)
+	switch {
+	case release.arrived == 0:
+		return fmt.Errorf("%w:\n%s", errNothingArrived, strings.Join(release.lines, "\n"))
+	case got == listed:
+		return nil
+	case listed == "":
+		return fmt.Errorf("%w:\n%s", errUnlisted, got)
+	case got == "":
+		return errGone
+	}
+	return fmt.Errorf("%w:\n%slisted:\n%s", errNotAsListed, got, listed)
+}
+
+// diff returns the lines that only the release has after "-", then those that only main has after "+".
+func diff(release, main []string) string {
+	var b strings.Builder
+	for _, line := range subtract(release, main) {
+		b.WriteString("- " + line + "\n")
+	}
+	for _, line := range subtract(main, release) {
+		b.WriteString("+ " + line + "\n")
+	}
+	return b.String()
+}
+
+// subtract removes one line from a for each in b, and sorts the rest.
+func subtract(a, b []string) []string {
+	rest := slices.Sorted(slices.Values(a))
+	for _, line := range b {
+		if i := slices.Index(rest, line); i >= 0 {
+			rest = slices.Delete(rest, i, i+1)
+		}
+	}
+	return rest
+}
+
+func TestOnlyTheListedDifferencePasses(t *testing.T) {
+	arrived := func(lines ...string) outcome { return outcome{lines: lines, arrived: len(lines)} }
+	stuck := outcome{lines: []string{"in/a: untouched"}}
+	for name, tt := range map[string]struct {
+		release, main outcome
+		listed        string
+		want          error
+	}{
+		"equal":                    {arrived("a", "b"), arrived("b", "a"), "", nil},
+		"listed":                   {arrived("a", "b"), arrived("a", "c"), "- b\n+ c\n", nil},
+		"lost":                     {arrived("a", "b"), arrived("a"), "", errUnlisted},
+		"duplicated":               {arrived("a"), arrived("a", "a"), "", errUnlisted},
+		"more than listed":         {arrived("a", "b"), arrived("c"), "- b\n+ c\n", errNotAsListed},
+		"less than listed":         {arrived("a", "b"), arrived("a"), "- b\n+ c\n", errNotAsListed},
+		"no longer occurs":         {arrived("a"), arrived("a"), "+ c\n", errGone},
+		"nothing arrives anywhere": {stuck, stuck, "", errNothingArrived},
+	} {
+		if err := judge(tt.release, tt.main, tt.listed); !errors.Is(err, tt.want) {
+			t.Errorf("%s: got %v, want %v", name, err, tt.want)
+		}
+	}
+}

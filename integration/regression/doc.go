@@ -1,0 +1,57 @@
+// Package regression runs the same configurations on each release and on main, and compares the
+// results: the names, content and number of the deliveries, their order if a location is ordered, and
+// what is left at the source. The configurations are each release's own examples and recipes, and the
+// cases in testdata/cases. A difference fails the test unless testdata/differences.yaml lists it.
+//
+// # Add a case
+//
+// Write testdata/cases/NAME.yaml. It states no expected result, because the releases supply that:
+//
+//	about: CSV with semicolons becomes JSON.
+//	since: 0.3.0
+//	location:
+//	  steps: [{step: convert, with: {from: csv, to: json}}]
+//	files:
+//	  in/orders.csv: "id;qty\n17;2\n"
+//
+// Run it after make, and check that the release delivers what you meant to test:
+//
+//	go test -v -run MainDelivers ./integration/regression -cases NAME -patience 10s
+//
+// Something must arrive on each release. To test a bad file, add a good one too.
+//
+//	about         what the case covers
+//	since         the first release that can run it; default: all releases
+//	until         the last release on which it delivers anything; default: the latest
+//	location      changes to the location "in", which reads /in and sends to "out"
+//	port          changes to the port "out", which writes to /out under the original name
+//	deployment    a whole deployment instead, or changes to example; null removes a key
+//	example       the release's example to start from, such as recipe-nacha
+//	command       arguments of a fairlead command that prints the deployment
+//	config_files  the files that steps or command read, by name
+//	files         the input as ENDPOINT/NAME: CONTENT, oldest first; !!binary works. A queue gets
+//	              the content as a message, and a mailbox gets it as an attachment
+//	stays         the input files that may remain at the source without being suspended
+//	sql           statements that fill the SQLite database
+//	service       the HTTP service's responses by path: body, content_type, run and until
+//	requests      POSTs to the case's HTTP listener: path, headers and body
+//	mask          regular expressions for text that varies; IDs and today's date are always masked
+//	needs         programs that must be installed
+//
+// Directories, addresses and accounts are replaced with local stand-ins, every location polls once
+// a second, and windows are removed. Order is compared for each destination as a whole, so with
+// order_by, give all input the same value.
+//
+// # Examples and recipes
+//
+// Examples are read from each release's commit, and a recipe gets the sample input of fairlead init.
+// If an example needs more, testdata/examples/NAME.yaml has the same keys as a case. If it cannot
+// be run, not_run in that file gives the reason, and main only has to validate it.
+//
+// # When a case fails
+//
+// The test prints the lines that only the release has (-) and those that only main has (+), and keeps
+// the nodes' files and logs. Repair main. If the release's result was wrong, copy the lines to
+// testdata/differences.yaml instead, and describe that result. The entry must match exactly, so it
+// fails again when the difference changes or disappears.
+package regression

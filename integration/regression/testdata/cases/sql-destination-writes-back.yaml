@@ -1,0 +1,19 @@
+about: The receiving service stores its own number in the source row.
+since: 0.3.0
+location:
+  adapter: sql
+  endpoint:
+    directory: null
+    driver: sqlite
+    key: [id]
+    query: SELECT * FROM orders WHERE status = 'new'
+    after: UPDATE orders SET status = 'sent' WHERE id = :id
+port:
+  adapter: http
+  endpoint: {url: "http://erp.example/orders", directory: null, name: null}
+sql: |
+  CREATE TABLE orders (id INTEGER PRIMARY KEY, status TEXT, erp_number INTEGER);
+  INSERT INTO orders VALUES (1, 'new', NULL);
+service:
+  /orders:
+    run: UPDATE orders SET erp_number = coalesce(erp_number + 1, 5000)

@@ -1,0 +1,7 @@
+about: XML with a namespace and a header element is split into its records.
+since: 0.3.0
+location:
+  steps:
+    - {step: split, with: {format: xml, path: /Orders/Order}}
+files:
+  in/orders.xml: <Orders xmlns="urn:acme"><Header>7</Header><Order id="1"/><Order id="2">a &amp; b</Order></Orders>

@@ -1,0 +1,9 @@
+about: Well-formed XML passes and truncated XML fails. One document has an internal DOCTYPE subset.
+since: 0.3.0
+location:
+  steps:
+    - {step: validate, with: {format: xml}}
+files:
+  in/good.xml: <a>1</a>
+  in/truncated.xml: <a>1
+  in/doctype.xml: <!DOCTYPE a [<!ELEMENT a (#PCDATA)>]><a>1</a>

@@ -1,0 +1,239 @@
+# Every known difference between a release and main.
+#
+# In a diff, "-" marks what only the release does, and "+" what only main does. "#2" is the position
+# of a delivery in an ordered flow, and "untouched" is an input file that is still in place.
+
+# Open regressions: main is wrong. Remove each entry with its repair.
+
+- case: ordered-with-stray-file
+  releases: [0.1.0, 0.2.0, 0.3.0]
+  open_regression: >-
+    A file that never gets a done file blocks every file behind it. No alert is raised until attention_after
+    has passed.
+  diff: |
+    - out/1.txt #1: "order 1"
+    - out/2.txt #2: "order 2"
+    + in/1.txt.done: untouched
+    + in/1.txt: untouched
+    + in/2.txt.done: untouched
+    + in/2.txt: untouched
+
+- case: import-xml-pipelines
+  releases: [0.2.0, 0.3.0]
+  open_regression: >-
+    The import disables flows with XML pipelines unless it gets --plain-xml. The import and the deployment
+    both succeed, and nothing is delivered.
+  diff: |
+    - c/erp/{id}.xml: "<Order/>"
+    + c/orders/1.xml: untouched
+    + location orders: disabled, or its steps cannot start
+
+- case: sql-unordered-aggregate
+  releases: [0.3.0]
+  open_regression: A row that nobody edited is delivered again if the database returns its aggregate in another order.
+  diff: |
+    + POST /orders (application/json): "{"id":1,"skus":"bolt,nut"}"
+
+- case: sql-two-export-flags
+  releases: [0.3.0]
+  open_regression: >-
+    One location's after statement counts as an edit for the other location, which delivers the row again.
+  diff: |
+    + POST /crm (application/json): "{"id":1,"revision":2}"
+
+- case: sql-destination-writes-back
+  releases: [0.3.0]
+  open_regression: A row that its destination updates is delivered twice, is never marked as sent, and is suspended.
+  diff: |
+    - table orders: 1, sent, 5000
+    + POST /orders (application/json): "{"id":1,"status":"new","erp_number":5000}"
+    + location in: 1 suspended
+    + table orders: 1, new, 5001
+
+# Corrections: the release was wrong.
+
+- case: files-office-leftovers
+  releases: [0.1.0, 0.2.0]
+  corrects: Lock files and thumbnail caches were delivered as documents, and deleted.
+  diff: |
+    - out/Thumbs.db: "thumbnails"
+    - out/~$prices.xlsx: "lock"
+    + in/Thumbs.db: untouched
+    + in/~$prices.xlsx: untouched
+
+- case: done-file-older-than-data
+  releases: [0.1.0, 0.2.0, 0.3.0]
+  corrects: An old done file released a file that was still being overwritten.
+  diff: |
+    - out/a.csv: "being overwritten"
+    + in/a.csv.done: untouched
+    + in/a.csv: untouched
+
+- case: parts-through-a-queue
+  releases: [0.3.0]
+  corrects: After a queue, all parts had the name of their file, so they could overwrite each other.
+  diff: |
+    - out/orders-{suffix}.txt: "same\n"
+    - out/orders.txt: "same\n"
+    + out/orders-000001.txt: "same\n"
+    + out/orders-000002.txt: "same\n"
+
+- case: http-compressed-request
+  releases: [0.3.0]
+  corrects: The content was passed on compressed, without the header that said so.
+  diff: |
+    - out/{id}: gzip of "order 17"
+    + out/{id}: "order 17"
+
+- case: csv-blank-rows
+  releases: [0.3.0]
+  corrects: A blank row became a record of empty values.
+  diff: |
+    - out/orders.json: "[\n{"id":"17","qty":"2","note":""},\n{"id":"","qty":"","note":""},\n{"id":"18","qty":"1","note":"rush"}\n]\n"
+    + out/orders.json: "[\n{"id":"17","qty":"2","note":""},\n{"id":"18","qty":"1","note":"rush"}\n]\n"
+
+- case: csv-encoding
+  releases: [0.3.0]
+  corrects: UTF-8 text was decoded as Windows-1252, which garbled it.
+  diff: |
+    - out/utf8.json: "[\n{"id":"1","name":"MÃ¼ller"}\n]\n"
+    + out/utf8.json: "[\n{"id":"1","name":"Müller"}\n]\n"
+
+- case: csv-loose-quotes
+  releases: [0.3.0]
+  corrects: A quotation mark that was never closed merged the following records into one value.
+  diff: |
+    - out/unclosed.json: "[\n{"id":"17","size":"large\\n18,small\\n"}\n]\n"
+    + in/unclosed.csv: untouched
+    + location in: 1 suspended
+
+- case: csv-skip-lines
+  releases: [0.3.0]
+  corrects: The header was skipped, so the first record was lost and its values became the column names.
+  diff: |
+    - out/no-title.json: "[\n{"17":"18","2":"1"}\n]\n"
+    + in/no-title.csv: untouched
+    + location in: 1 suspended
+
+- case: csv-without-records
+  releases: [0.3.0]
+  corrects: An error text, or a single line that may be a record, was delivered as an empty list.
+  diff: |
+    - out/error.json: "[]\n"
+    - out/header.json: "[]\n"
+    + in/error.csv: untouched
+    + in/header.csv: untouched
+    + location in: 2 suspended
+
+- case: json-array-item-source
+  releases: [0.3.0]
+  corrects: The column was empty although the item exists.
+  diff: |
+    - out/order.csv: "id,sku\n1,\n"
+    + out/order.csv: "id,sku\n1,A\n"
+
+- case: json-drop-other-fields
+  releases: [0.3.0]
+  corrects: A record with none of the listed fields was delivered as an empty row.
+  diff: |
+    - out/other.csv: "id,qty\n,\n"
+    + in/other.json: untouched
+    + location in: 1 suspended
+
+- case: json-split
+  releases: [0.3.0]
+  corrects: The records in the other array were discarded silently.
+  diff: |
+    - out/returns-000001.json: "{"id": 3}"
+    + in/returns.json: untouched
+    + location in: 1 suspended
+
+- case: json-to-csv-without-header
+  releases: [0.3.0]
+  corrects: The order of the columns followed each message, so the account and the amount could swap places.
+  diff: |
+    - out/a.csv: "42,7\n"
+    - out/b.csv: "7,42\n"
+    + the deployment is refused
+
+- case: xml-extract
+  releases: [0.3.0]
+  corrects: not() of the number 0 was false.
+  diff: |
+    - out/17-2-false.xml: "<Order id="17"><Line/><Line/></Order>"
+    + out/17-2-true.xml: "<Order id="17"><Line/><Line/></Order>"
+
+- case: xml-split-empty
+  releases: [0.3.0]
+  corrects: A document with misnamed records was dropped as empty.
+  diff: |
+    + in/misnamed.xml: untouched
+    + location in: 1 suspended
+
+- case: xml-split-other-records
+  releases: [0.3.0]
+  corrects: The other repeated elements were discarded silently.
+  diff: |
+    - out/orders-000001.xml: "<?xml version="1.0" encoding="UTF-8"?>\n<Order id="1"/>"
+    + in/orders.xml: untouched
+    + location in: 1 suspended
+
+- case: xml-validate
+  releases: [0.3.0]
+  corrects: Well-formed XML with an internal DOCTYPE subset was suspended.
+  diff: |
+    - in/doctype.xml: untouched
+    - location in: 2 suspended
+    + location in: 1 suspended
+    + out/doctype.xml: "<!DOCTYPE a [<!ELEMENT a (#PCDATA)>]><a>1</a>"
+
+- case: http-answer-in-html
+  releases: [0.3.0]
+  corrects: A sign-in page counted as a confirmation, so the file was deleted.
+  diff: |
+    + in/order.json: untouched
+    + location in: 1 suspended
+
+- case: rename-compound-extension
+  releases: [0.1.0, 0.2.0, 0.3.0, 0.4.0]
+  corrects: The suffix split the extension, so a consumer of *.json.gz never saw the file.
+  diff: |
+    - out/backup.tar-{suffix}.gz: "new"
+    - out/orders.json-{suffix}.gz: "new"
+    + out/backup-{suffix}.tar.gz: "new"
+    + out/orders-{suffix}.json.gz: "new"
+
+- case: date-dotnet-layout
+  releases: [0.1.0, 0.2.0, 0.3.0, 0.4.0]
+  corrects: The name had the layout's letters instead of a date.
+  diff: |
+    - out/yyyyMMdd-order.csv: "a"
+    + out/{yyyymmdd}-order.csv: "a"
+
+- case: port-output-read-again
+  releases: [0.1.0, 0.2.0, 0.3.0, 0.4.0]
+  corrects: Each archived copy was delivered again as a new file.
+  diff: |
+    - erp/{id}: "a"
+    - erp/{id}: "a"
+    - in/archive/order.csv.bak.bak.bak: "a"
+    + in/archive/order.csv.bak: "a"
+    + location in: 1 suspended
+
+- case: json-to-fixed-null
+  releases: [0.3.0, 0.4.0]
+  corrects: A missing amount was written as spaces.
+  diff: |
+    - out/null.txt: "43         rent\n"
+    + in/null.json: untouched
+    + location in: 1 suspended
+
+- case: flat-null-in-required-field
+  releases: [0.4.0]
+  corrects: A missing account or amount was written as spaces.
+  diff: |
+    - out/no-account.txt: "P     001250rent\n"
+    - out/no-amount.txt: "P42         rent\n"
+    + in/no-account.json: untouched
+    + in/no-amount.json: untouched
+    + location in: 2 suspended

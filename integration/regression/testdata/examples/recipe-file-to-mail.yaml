@@ -1,0 +1,1 @@
+not_run: It needs an SMB server.

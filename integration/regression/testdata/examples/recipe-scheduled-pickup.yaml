@@ -1,0 +1,1 @@
+stays: [statements/camt053-17.xml]
