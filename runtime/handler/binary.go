@@ -1,16 +1,15 @@
 package handler
 
 import (
-	"crypto/sha256"
-	"encoding/hex"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
 	"sync"
+
+	"github.com/fairlead-io/fairlead/runtime/internal/filesum"
 )
 
 // Prefix is the file name prefix of every adapter binary. The adapter's name follows it.
@@ -149,18 +148,9 @@ func openBinary(name, path string) (*os.File, fs.FileInfo, error) {
 	return f, info, nil
 }
 
-// checksum returns the SHA-256 of the whole file, regardless of its current offset.
-func checksum(f *os.File) (string, error) {
-	h := sha256.New()
-	if _, err := io.Copy(h, io.NewSectionReader(f, 0, 1<<62)); err != nil {
-		return "", fmt.Errorf("read %s: %w", f.Name(), err)
-	}
-	return hex.EncodeToString(h.Sum(nil)), nil
-}
-
 // verify compares the checksum of f with the pinned one.
 func verify(name string, f *os.File, want string) error {
-	got, err := checksumOnce(f)
+	got, err := filesum.Of(f)
 	if err != nil {
 		return fmt.Errorf("adapter %s: %w", name, err)
 	}

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	waiting "github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/runtime/internal/filesum"
 	"github.com/fairlead-io/fairlead/sdk/bootclock"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -57,7 +58,7 @@ func binary(t testing.TB, role string) Binary {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	sum, err := checksumOnce(f)
+	sum, err := filesum.Of(f)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -19,6 +19,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/fairlead-io/fairlead/internal/builtin"
+	"github.com/fairlead-io/fairlead/runtime/internal/filesum"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -138,7 +139,7 @@ func probe(ctx context.Context, name, path string, log *slog.Logger) Binary {
 		log.Warn("adapter binary is writable by other users; run chmod go-w on it",
 			"adapter", name, "path", path, "mode", info.Mode().Perm().String())
 	}
-	if b.SHA256, b.Err = checksumOnce(f); b.Err != nil {
+	if b.SHA256, b.Err = filesum.Of(f); b.Err != nil {
 		return b
 	}
 	for range probeAttempts {

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fairlead-io/fairlead/runtime/internal/filesum"
 	"github.com/fairlead-io/fairlead/sdk/bootclock"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -114,7 +115,7 @@ func replace(t *testing.T, s *Spec, content string) {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	if s.Binary.SHA256, err = checksum(f); err != nil {
+	if s.Binary.SHA256, err = filesum.Of(f); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -6,8 +6,7 @@
 package bincopy
 
 import (
-	"crypto/sha256"
-	"encoding/hex"
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -19,10 +18,13 @@ import (
 	"sync"
 
 	"github.com/fairlead-io/fairlead/runtime/datadir"
+	"github.com/fairlead-io/fairlead/runtime/internal/filesum"
 )
 
 // reserve is the disk space that copies leave free for the ledger and for messages.
 const reserve = 2 << 30
+
+var errChanged = errors.New("the file has changed since it was verified")
 
 // Store holds copies as DIR/SHA256/NAME. Safe for concurrent use. A nil Store saves nothing.
 type Store struct {
@@ -59,22 +61,41 @@ func (s *Store) Save(path, sum string) Program {
 	p.saved, _ = original.Stat() // without it, the program counts as changed
 
 	target := filepath.Join(s.dir, sum, filepath.Base(path))
-	if err := s.write(target, original, sum); err != nil {
-		_ = os.Remove(target)
-		s.log.Warn("cannot copy a program to the data directory; do not overwrite it while the node runs", "path", path, "error", err)
-		p.Copy = s.holdLocked(path, sum)
+	err = s.write(target, original, sum)
+	if err == nil {
+		p.Copy = target
 		return p
 	}
-	p.Copy = target
+	_ = os.Remove(target)
+	s.log.Warn("cannot copy a program to the data directory; do not overwrite it while the node runs", "path", path, "error", err)
+	if errors.Is(err, errChanged) {
+		p.saved = nil
+		return p
+	}
+	p.Copy = s.holdLocked(path, sum)
 	return p
 }
 
-// write ensures that target is a usable copy. It does not sync the file: the next start verifies
-// the copy, and replaces one that a power failure has damaged.
+// write ensures that target is a usable copy. It does not sync the file: the next start compares
+// the copy with the original, and replaces one that a power failure has damaged.
 func (s *Store) write(target string, original *os.File, sum string) error {
-	if got, err := Checksum(target); err == nil && got == sum {
-		return checkExecutable(target)
+	if !hasContent(target, original) {
+		if err := s.copy(target, original); err != nil {
+			return err
+		}
 	}
+	// The original's checksum is cached, which makes this much faster than hashing the copy.
+	got, err := filesum.Of(original)
+	if err != nil {
+		return err
+	}
+	if got != sum {
+		return errChanged
+	}
+	return checkExecutable(target)
+}
+
+func (s *Store) copy(target string, original *os.File) error {
 	if err := os.MkdirAll(filepath.Dir(target), 0o700); err != nil {
 		return err
 	}
@@ -85,18 +106,33 @@ func (s *Store) write(target string, original *os.File, sum string) error {
 	if err != nil {
 		return err
 	}
-	err = checkExecutable(target)
+	err = checkExecutable(target) // before writing a copy that could not run
 	if err == nil {
 		_, err = io.Copy(out, original)
 	}
-	if err = errors.Join(err, out.Close()); err != nil {
-		return err
+	return errors.Join(err, out.Close())
+}
+
+// hasContent reports whether the file at path exists and equals original.
+func hasContent(path string, original *os.File) bool {
+	f, err := os.Open(path)
+	if err != nil {
+		return false
 	}
-	got, err := Checksum(target)
-	if err == nil && got != sum {
-		return errors.New("the file changed while the node was starting")
+	defer f.Close()
+	const chunk = 256 << 10
+	got := make([]byte, chunk)
+	want := make([]byte, chunk)
+	for offset := int64(0); ; offset += chunk {
+		gotSize, gotErr := f.ReadAt(got, offset)
+		wantSize, wantErr := original.ReadAt(want, offset)
+		if !bytes.Equal(got[:gotSize], want[:wantSize]) {
+			return false
+		}
+		if gotErr != nil || wantErr != nil {
+			return errors.Is(gotErr, io.EOF) && errors.Is(wantErr, io.EOF)
+		}
 	}
-	return err
 }
 
 func (s *Store) checkSpace(original *os.File) error {
@@ -187,9 +223,5 @@ func Checksum(path string) (string, error) {
 		return "", err
 	}
 	defer f.Close()
-	h := sha256.New()
-	if _, err := io.Copy(h, f); err != nil {
-		return "", err
-	}
-	return hex.EncodeToString(h.Sum(nil)), nil
+	return filesum.Of(f)
 }

@@ -83,7 +83,9 @@ func TestFileThatChangedBeforeSaveIsNotCopied(t *testing.T) {
 	dir := t.TempDir()
 	path, sum := install(t, "one")
 	must(t, replace(path))
-	newStore(t, dir, 2*reserve).Save(path, sum)
+	if p := newStore(t, dir, 2*reserve).Save(path, sum); !p.Changed() {
+		t.Error("the program does not count as changed")
+	}
 	if copies, _ := filepath.Glob(filepath.Join(dir, "*", "*")); len(copies) > 0 {
 		t.Errorf("got %v under the checksum of other content", copies)
 	}

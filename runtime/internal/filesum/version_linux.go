@@ -1,4 +1,4 @@
-package handler
+package filesum
 
 import (
 	"io/fs"

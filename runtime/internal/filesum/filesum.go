@@ -1,6 +1,11 @@
-package handler
+// Package filesum computes the checksums of programs, and remembers them while a file is unchanged.
+package filesum
 
 import (
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"sync"
@@ -29,8 +34,8 @@ var verified = struct {
 	sums map[fileVersion]string
 }{sums: map[fileVersion]string{}}
 
-// checksumOnce returns the file's checksum, cached by file version.
-func checksumOnce(f *os.File) (string, error) {
+// Of returns the file's SHA-256 in lowercase hex, cached by file version.
+func Of(f *os.File) (string, error) {
 	info, err := f.Stat()
 	if err != nil {
 		return "", err
@@ -60,4 +65,13 @@ func checksumOnce(f *os.File) (string, error) {
 func sameVersion(info fs.FileInfo, v fileVersion) bool {
 	now, ok := fileVersionOf(info)
 	return ok && now == v
+}
+
+// checksum returns the SHA-256 of the whole file, regardless of its current offset.
+func checksum(f *os.File) (string, error) {
+	h := sha256.New()
+	if _, err := io.Copy(h, io.NewSectionReader(f, 0, 1<<62)); err != nil {
+		return "", fmt.Errorf("read %s: %w", f.Name(), err)
+	}
+	return hex.EncodeToString(h.Sum(nil)), nil
 }
