@@ -101,6 +101,12 @@ func (r *reader) picks(p *Port, out output) certainty {
 // picksMessages is picks for a source without files.
 func (r *reader) picksMessages(p *Port) certainty {
 	rules := r.Rules
+	// A queue's source identity omits its broker, so that records survive a change of address.
+	for _, address := range rules.addresses {
+		if rules.text(r.Endpoint, address) != p.Rules.text(p.Endpoint, address) {
+			return never
+		}
+	}
 	isSet := func(property string) bool { return r.Endpoint[property] != nil }
 	c := always
 	selectsPart := rules.Directory != "" || rules.Pattern != "" || rules.members(r.Endpoint) != nil

@@ -16,6 +16,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/localpath"
 	"github.com/fairlead-io/fairlead/sdk"
+	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
 // Rules is an adapter's declaration, with the defaults of its properties.
@@ -23,6 +24,8 @@ type Rules struct {
 	sdk.Reads
 	writes   *sdk.Writes
 	defaults map[string]any
+	// addresses are the properties that hold network addresses.
+	addresses []string
 }
 
 // Of returns the rules in the schema of an adapter's receive locations or send ports.
@@ -39,6 +42,9 @@ func Of(endpointSchema []byte) Rules {
 	for name, property := range s.Properties {
 		if keywords, ok := property.(map[string]any); ok {
 			r.defaults[name] = keywords["default"]
+			if keywords[protocol.ReachKeyword] == true {
+				r.addresses = append(r.addresses, name)
+			}
 		}
 	}
 	return r

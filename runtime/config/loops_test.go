@@ -46,7 +46,7 @@ func loopFacts(t *testing.T) Facts {
 		"file": {Source: source, ReceiveSchema: receive, SendSchema: send, Steps: []StepFacts{{Name: "map", Schema: []byte(`{}`)}}},
 		"bus": {
 			Source:        source,
-			ReceiveSchema: []byte(`{"x-fairlead-reads": {"topic": "about", "wildcards": "#"}}`),
+			ReceiveSchema: []byte(`{"x-fairlead-reads": {"topic": "about", "wildcards": "#"}, "properties": {"broker": {"x-fairlead-reach": true}}}`),
 			SendSchema:    []byte(`{"x-fairlead-writes": {"topic": "about"}}`),
 		},
 		batchconfig.Adapter: {ReceiveSchema: []byte(`{}`), SendSchema: []byte(`{}`)},
@@ -137,6 +137,8 @@ func TestLoopsFollowTheFlow(t *testing.T) {
 		"steps":             {`a: {@a}, to: [p]}`, `p: {@a}, steps: [{step: map}]}`, "", "warned"},
 		"batch":             {`a: {@a}, to: [p]}`, `p: {@a}, batch: {max_messages: 2}}`, "", "warned"},
 		"queue":             {`a: {` + bus + `x}, to: [p]}`, `p: {` + bus + `x}}`, "", "refused"},
+		"same broker":       {`a: {` + bus + `x, broker: one}, to: [p]}`, `p: {` + bus + `x, broker: one}}`, "", "refused"},
+		"other broker":      {`a: {` + bus + `x, broker: one}, to: [p]}`, `p: {` + bus + `x, broker: two}}`, "", "accepted"},
 		"other topic":       {`a: {` + bus + `"in.#"}, to: [p]}`, `p: {` + bus + `out.x}}`, "", "accepted"},
 		"wildcard":          {`a: {` + bus + `"in.#"}, to: [p]}`, `p: {` + bus + `in.x}}`, "", "warned"},
 		"folder and queue":  {`a: {@a}, to: [p]}, b: {` + bus + `x}, to: [q]}`, `p: {` + bus + `x}}, q: {@a}}`, "", "refused"},
