@@ -2,7 +2,7 @@
 version: "2"
 
 run:
-  timeout: 10m
+  timeout: 30m # with a cold cache, it first compiles every package and test
 
 linters:
   default: none
