@@ -14,6 +14,8 @@ type Location struct {
 	Endpoint Endpoint
 	// Steps means that steps may rename, change or drop the messages.
 	Steps bool
+	// Batches means that a port sends batches, which have names of their own.
+	Batches bool
 	// Owners are the nodes that may run the endpoint; empty means all.
 	Owners []string
 }
@@ -38,7 +40,6 @@ const (
 type hop struct {
 	from, to *reader
 	port     *Port
-	trigger  Trigger
 	// certain means that every item of from becomes an item of to.
 	certain bool
 }
@@ -173,14 +174,14 @@ func (f *Flows) connect(from *reader, port *Port, trigger Trigger, candidates []
 			certain = false // a message that lacks the property is not sent
 			return "*"
 		}
-		if hasSteps || !from.Rules.Files {
+		if hasSteps || port.Batches || !from.Rules.Files {
 			return "*"
 		}
 		return from.options.Pattern
 	})
 	for _, to := range candidates {
 		if c := to.picks(port, out); c != never {
-			f.hops[from.Name] = append(f.hops[from.Name], hop{from, to, port, trigger, certain && c == always && to.acceptsSizesOf(from)})
+			f.hops[from.Name] = append(f.hops[from.Name], hop{from, to, port, certain && c == always && to.acceptsSizesOf(from)})
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"path"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -112,6 +113,12 @@ func (r *reader) picksMessages(p *Port) certainty {
 	selectsPart := rules.Directory != "" || rules.Pattern != "" || rules.members(r.Endpoint) != nil
 	if selectsPart || slices.ContainsFunc(slices.Concat(rules.Filters, rules.Equal), isSet) {
 		c = maybe
+	}
+	// Other credentials may select another account on the same broker.
+	for property, value := range p.Endpoint {
+		if property != p.Rules.writes.Topic && isSet(property) && !reflect.DeepEqual(value, r.Endpoint[property]) {
+			c = maybe
+		}
 	}
 	read, written := rules.text(r.Endpoint, rules.Topic), p.Rules.text(p.Endpoint, p.Rules.writes.Topic)
 	switch wildcard := strings.IndexAny(read, rules.Wildcards); {

@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"strings"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/timelayout"
 )
 
 // Placeholders of sdk.Template.
@@ -40,6 +42,6 @@ var (
 // timePattern returns a pattern for the times in a layout.
 func timePattern(layout string) string {
 	reference := time.Date(2006, time.January, 2, 15, 4, 5, 0, time.UTC)
-	pattern := digit.ReplaceAllString(escape(reference.Format(layout)), "[0-9]")
+	pattern := digit.ReplaceAllString(escape(timelayout.Parse(layout).Format(reference)), "[0-9]")
 	return timeWords.ReplaceAllString(pattern, "?*")
 }

@@ -59,7 +59,8 @@ func (d *Deployment) Flows(adapters map[string]AdapterFacts) *overlap.Flows {
 		if r := rulesOf(side{p.Adapter, false}, adapter.SendSchema); r.DeclaresOutput() {
 			ports = append(ports, overlap.Port{
 				Name: name, Adapter: p.Adapter, Source: p.Adapter + " " + adapter.Source(p.Endpoint), Endpoint: p.Endpoint,
-				Rules: r, Steps: len(p.Steps) > 0 || writer != name, Owners: d.Hosts[p.Host].PossibleOwners,
+				Rules: r, Steps: len(p.Steps)+len(d.SendPorts[name].Steps) > 0, Batches: writer != name,
+				Owners: d.Hosts[p.Host].PossibleOwners,
 			})
 		}
 	}

@@ -1,14 +1,13 @@
 package config
 
 import (
-	"cmp"
 	"fmt"
 	"path"
 	"strings"
 	"testing"
 
 	"github.com/fairlead-io/fairlead/internal/batchconfig"
-	"github.com/fairlead-io/fairlead/runtime/route"
+	"github.com/fairlead-io/fairlead/internal/overlap"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
@@ -135,9 +134,10 @@ func TestLoopsFollowTheFlow(t *testing.T) {
 		"backup":            {`a: {@a}, to: [p]}`, `p: {@b}, backup: q}, q: {@a}}`, "", "warned"},
 		"failed_to":         {`a: {@a}, to: [p], failed_to: q}`, `p: {@b}}, q: {@a}}`, "", "warned"},
 		"steps":             {`a: {@a}, to: [p]}`, `p: {@a}, steps: [{step: map}]}`, "", "warned"},
-		"batch":             {`a: {@a}, to: [p]}`, `p: {@a}, batch: {max_messages: 2}}`, "", "warned"},
+		"batch":             {`a: {@a}, to: [p]}`, `p: {@a}, batch: {max_messages: 2}}`, "", "refused"},
 		"queue":             {`a: {` + bus + `x}, to: [p]}`, `p: {` + bus + `x}}`, "", "refused"},
 		"same broker":       {`a: {` + bus + `x, broker: one}, to: [p]}`, `p: {` + bus + `x, broker: one}}`, "", "refused"},
+		"other account":     {`a: {` + bus + `x, user: one}, to: [p]}`, `p: {` + bus + `x, user: two}}`, "", "warned"},
 		"other broker":      {`a: {` + bus + `x, broker: one}, to: [p]}`, `p: {` + bus + `x, broker: two}}`, "", "accepted"},
 		"other topic":       {`a: {` + bus + `"in.#"}, to: [p]}`, `p: {` + bus + `out.x}}`, "", "accepted"},
 		"wildcard":          {`a: {` + bus + `"in.#"}, to: [p]}`, `p: {` + bus + `in.x}}`, "", "warned"},
@@ -172,50 +172,47 @@ func TestLoopsAcrossApplications(t *testing.T) {
 	}
 }
 
-func TestOnlyCirculatingMessagesAreStopped(t *testing.T) {
-	const (
-		id      = "0198f2c4-7e1a-7000-8000-000000000001"
-		byType  = `routes: [{when: 'context["file.name"].endsWith(".csv")', to: [p]}, {to: [q]}]`
-		keeping = `, name: "{{filename}}"}`
-	)
-	adapters := loopFacts(t).Adapters
-	for name, c := range map[string]struct{ locations, ports, more, passes, stops string }{
-		"archive":          {`a: {@a, max_depth: 1}, to: [p]}`, `p: {@a/old}}`, "", "x.csv", "old/" + id},
-		"same directory":   {`a: {@a}, to: [p]}`, `p: {@a}}`, "", "x.csv", id},
-		"regexp":           {`a: {@a, regexp: ".*csv"}, to: [p]}`, `p: {@a, name: "{{fairlead.id}}.csv"}}`, "", "x.csv", id + ".csv"},
-		"steps":            {`a: {@a, max_depth: 1}, to: [p]}`, `p: {@a/old` + keeping + `, steps: [{step: map}]}`, "", "x", "old/x"},
-		"batch":            {`a: {@a}, to: [p]}`, `p: {@a}, batch: {max_messages: 2}}`, "", "x", id},
-		"route":            {`a: {@a}}`, `p: {@a` + keeping + `}, q: {@c}}`, byType, "x.txt", "x.csv"},
-		"two locations":    {`a: {@a}, to: [p]}, b: {@b, pattern: "*.csv"}, to: [q]}`, `p: {@b` + keeping + `}, q: {@a` + keeping + `}`, "", "x.txt", "x.csv"},
-		"route ends it":    {`a: {@a}}`, `p: {@a, name: "{{filename}}.out"}}, q: {@c}}`, byType, "x.csv", ""},
-		"steps may rename": {`a: {@a, pattern: "*.csv"}, to: [p]}`, `p: {@a` + keeping + `, steps: [{step: map}]}`, "", "x.csv", ""},
-		"backup":           {`a: {@a}, to: [p]}`, `p: {@b}, backup: q}, q: {@a}}`, "", id, ""},
+func TestOnlyFilesThatCameBackTwiceAreStopped(t *testing.T) {
+	facts := loopFacts(t)
+	const steps = `steps: [{step: map}]`
+	d, err := ParseDeployment("app.yaml", []byte(flowSource(
+		`a: {@a, max_depth: 1}, to: [p]}, b: {@b}, to: [q]}`, `p: {@a/old}, `+steps+`, backup: r}, q: {@a}, `+steps+`}, r: {@b}}`, "")), facts)
+	if err != nil {
+		t.Fatal(err)
+	}
+	flows := d.Flows(facts.Adapters)
+	// A visit is one version of a file at a location, and the copy that a port makes of it.
+	type visit struct{ location, file, modified, port, copy string }
+	for name, c := range map[string]struct {
+		visits  []visit
+		stopped bool
+	}{
+		"unpacked in place": {[]visit{{"a", "x.gz", "1", "p", "old/x"}, {"a", "old/x", "2", "", ""}}, false},
+		"archived twice": {[]visit{
+			{"a", "x", "1", "p", "old/x"}, {"a", "old/x", "2", "p", "old/x-2"}, {"a", "old/x-2", "3", "", ""},
+		}, true},
+		"overwritten twice": {[]visit{
+			{"a", "x", "1", "p", "old/x"}, {"a", "old/x", "2", "p", "old/x"}, {"a", "old/x", "3", "", ""},
+		}, true},
+		"through two locations": {[]visit{
+			{"a", "x", "1", "r", "x"}, {"b", "x", "2", "q", "x"}, {"a", "x", "3", "r", "x"}, {"b", "x", "4", "", ""},
+		}, true},
+		"a new file with the name of a copy": {[]visit{
+			{"a", "x", "1", "r", "x"}, {"b", "x", "2", "q", "x"}, {"a", "x", "3", "", ""},
+			{"a", "x", "4", "r", "x"}, {"b", "x", "5", "", ""},
+		}, false},
 	} {
-		// Without adapters, validation accepts loops as earlier versions did.
-		d, err := ParseDeployment("app.yaml", []byte(flowSource(c.locations, c.ports, c.more)), Facts{})
-		if err != nil {
-			t.Fatal(err)
-		}
-		table, err := d.RouteTable()
-		if err != nil {
-			t.Fatal(err)
-		}
-		router := func(location string, properties map[string]string) ([]string, error) {
-			if to := d.ReceiveLocations[location].To; len(to) > 0 {
-				return to, nil
+		var trails overlap.Trails
+		for i, v := range c.visits {
+			properties := map[string]string{"file.path": v.file, "file.modified": v.modified}
+			want := c.stopped && i == len(c.visits)-1
+			if err := trails.Check(flows, v.location, properties); (err != nil) != want {
+				t.Errorf("%s: %+v: got %v, want stopped = %t", name, v, err, want)
 			}
-			return table.Route(route.Message{Location: location, Adapter: "file", Context: properties})
-		}
-		check := func(file string) error {
-			properties := map[string]string{"file.path": file, "file.name": path.Base(file)}
-			ports, err := router("a", properties)
-			return cmp.Or(err, d.Flows(adapters).Check("a", properties, ports, router))
-		}
-		if err := check(c.passes); err != nil {
-			t.Errorf("%s: %s was stopped: %v", name, c.passes, err)
-		}
-		if c.stops != "" && check(c.stops) == nil {
-			t.Errorf("%s: %s was not stopped", name, c.stops)
+			if v.port != "" {
+				directory, _ := d.SendPorts[v.port].Endpoint["directory"].(string)
+				trails.Wrote(flows, v.location, properties, v.port, path.Join(directory, path.Base(v.copy)))
+			}
 		}
 	}
 }

@@ -106,6 +106,9 @@ type Location struct {
 	// properties, each port once, or none if no route matches. An error suspends the item.
 	Ports []string
 	Route func(properties map[string]string) ([]string, error)
+	// Wrote, if not nil, is called when a port reports the path at which it has stored a message.
+	// properties are those of the item at the source.
+	Wrote func(properties map[string]string, port, path string) `json:"-"`
 	// Steps, if not nil, process every item between reading and routing. StepsID identifies them
 	// across nodes, names and deployments; see Config.EarlierSteps. It is 0 only without steps.
 	Steps   Pipeline `json:"-"`

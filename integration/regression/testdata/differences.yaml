@@ -215,9 +215,8 @@
   corrects: Each archived copy was delivered again as a new file.
   diff: |
     - erp/{id}: "a"
-    - erp/{id}: "a"
     - in/archive/order.csv.bak.bak.bak: "a"
-    + in/archive/order.csv.bak: "a"
+    + in/archive/order.csv.bak.bak: "a"
     + location in: 1 suspended
 
 - case: json-to-fixed-null

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/overlap"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 	"github.com/fairlead-io/fairlead/runtime/host"
@@ -91,6 +92,7 @@ type Groups struct {
 	survivors survivors.StuckProcesses
 	renewals  *renewal.Watcher
 	flowCache flowCache
+	trails    overlap.Trails
 	// leaving is closed by StopSharing.
 	leaving     chan struct{}
 	leavingOnce sync.Once

@@ -8,7 +8,6 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 	"github.com/fairlead-io/fairlead/runtime/host"
 	"github.com/fairlead-io/fairlead/runtime/planning"
-	"github.com/fairlead-io/fairlead/runtime/route"
 	"github.com/fairlead-io/fairlead/runtime/view"
 )
 
@@ -20,9 +19,9 @@ type flowCache struct {
 	flows   *overlap.Flows
 }
 
-// flows returns the newest deployment and its flows, or nil if there is none. They are not part of
+// flows returns the flows of the newest deployment, or nil if there is none. They are not part of
 // a plan, because a loop can pass through other applications, whose deployments leave the plan as it is.
-func (gs *Groups) flows() (*deployed.Version, *overlap.Flows) {
+func (gs *Groups) flows() *overlap.Flows {
 	c := &gs.flowCache
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -35,59 +34,52 @@ func (gs *Groups) flows() (*deployed.Version, *overlap.Flows) {
 		c.rebuilt = rebuilt
 		c.flows = newest.Deployment.Flows(facts.Adapters)
 	}
-	return c.version, c.flows
+	return c.flows
 }
 
 // guardLoops makes routing fail for circulating messages at the plan's locations that are in a loop.
 func (gs *Groups) guardLoops(p *planning.Group) {
-	_, flows := gs.flows()
+	flows := gs.flows()
 	if flows == nil {
 		return
 	}
-	gainsRoute := map[string]bool{}
+	guarded := map[string]bool{}
 	for i := range p.Locations {
 		l := &p.Locations[i]
 		if _, inLoop := flows.LoopOf(l.Name); inLoop {
-			gainsRoute[l.Name] = l.Route == nil
-			l.Route = gs.guardedRoute(*l)
+			guarded[l.Name] = true
+			gs.guard(l)
 		}
 	}
-	// A running location cannot switch between fixed ports and a route.
+	// A running location cannot gain or lose the guard.
 	extendFingerprints(p, func(_ string, e host.Endpoint) string {
-		if e.Receive && gainsRoute[e.Name] {
+		if e.Receive && guarded[e.Name] {
 			return "loop"
 		}
 		return ""
 	})
 }
 
-func (gs *Groups) guardedRoute(l exchange.Location) func(map[string]string) ([]string, error) {
-	return func(properties map[string]string) (ports []string, err error) {
-		ports = l.Ports
-		if l.Route != nil {
-			if ports, err = l.Route(properties); err != nil {
-				return nil, err
-			}
-		}
-		v, flows := gs.flows()
-		err = flows.Check(l.Name, properties, ports, func(location string, properties map[string]string) ([]string, error) {
-			routes, err := v.Routes()
-			if err != nil {
-				return nil, err
-			}
-			return routes.Route(route.Message{Location: location, Adapter: v.Deployment.ReceiveLocations[location].Adapter, Context: properties})
-		})
-		if err != nil {
+func (gs *Groups) guard(l *exchange.Location) {
+	unguarded := *l
+	l.Route = func(properties map[string]string) ([]string, error) {
+		if err := gs.trails.Check(gs.flows(), unguarded.Name, properties); err != nil {
 			return nil, err
 		}
-		return ports, nil
+		if unguarded.Route == nil {
+			return unguarded.Ports, nil
+		}
+		return unguarded.Route(properties)
+	}
+	l.Wrote = func(properties map[string]string, port, path string) {
+		gs.trails.Wrote(gs.flows(), unguarded.Name, properties, port, path)
 	}
 }
 
 // reportLoops warns of the plan's locations that are in a certain loop, which only a deployment
 // from an earlier version can have.
 func (gs *Groups) reportLoops(to *view.Report, p *plan) {
-	_, flows := gs.flows()
+	flows := gs.flows()
 	if flows == nil {
 		return
 	}

@@ -23,6 +23,9 @@ func (c *portCaller) call(ctx context.Context, r ports.Request) (ports.Reply, er
 		c.answered.note(r.Port, reply.Destination)
 		c.journal.recordDropped(r.Port, reply.Dropped)
 	}
+	if wrote := c.journal.to.Wrote; wrote != nil && reply.Written != "" {
+		wrote(c.journal.sourceItem.GetContext(), r.Port, reply.Written)
+	}
 	if reply.Written != "" && c.journal.hasHistory() {
 		if mask := echoMask(r.Message.GetContext(), c.journal.to.HideCredentials); mask != nil {
 			reply.Written = mask.Replace(reply.Written)
