@@ -2,6 +2,7 @@ package timelayout
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 )
@@ -9,8 +10,26 @@ import (
 // sample differs from Go's reference time in every element.
 var sample = time.Date(1999, time.November, 28, 9, 39, 48, 123456789, time.UTC)
 
-// HasTime reports whether a layout yields any part of the date or time.
-func HasTime(text string) bool { return Parse(text).Format(sample) != text }
+var (
+	number = regexp.MustCompile(`[0-9]+`)
+	// goNumber matches the digits of one unpadded element of a Go layout, or of several padded ones.
+	goNumber = regexp.MustCompile(`^([1-5]|(2006|002|0[1-7]|15)+(0*|9*)|0+|9+)$`)
+)
+
+// StrayNumbers returns the numbers in a layout that are not elements, such as the 3339 of RFC3339.
+// Go replaces some of their digits anyway.
+func StrayNumbers(text string) []string {
+	return slices.DeleteFunc(number.FindAllString(text, -1), goNumber.MatchString)
+}
+
+// HasTime reports whether a layout yields any part of the date or time, other than by its stray numbers.
+func HasTime(text string) bool {
+	if strings.Contains(text, "2006") {
+		return true
+	}
+	text = number.ReplaceAllStringFunc(text, goNumber.FindString)
+	return Parse(text).Format(sample) != text
+}
 
 var (
 	word        = regexp.MustCompile(`[A-Za-z]+`)

@@ -35,6 +35,8 @@ func TestAmbiguousPatternsHaveNoTime(t *testing.T) {
 		"hh:mm:ss.SSS":   "HH:mm:ss.SSS",
 		"d":              "",
 		"yyyyddd":        "",
+		"RFC3339":        "",
+		"ISO8601":        "",
 		"date":           "",
 		"-":              "",
 		"'/srv/'yyyy":    "",
@@ -44,6 +46,17 @@ func TestAmbiguousPatternsHaveNoTime(t *testing.T) {
 		if HasTime(layout) || ok != (want != "") || ok && got != want {
 			t.Errorf("%s: has a time: %v; got the suggestion %q, %v, want %q", layout, HasTime(layout), got, ok, want)
 		}
+	}
+}
+
+func TestStrayNumbers(t *testing.T) {
+	for _, layout := range []string{time.RFC3339Nano, time.RFC1123Z, time.Kitchen, time.StampMilli, "20060102150405.000", "06002", "2006-1-2"} {
+		if stray := StrayNumbers(layout); len(stray) > 0 || !HasTime(layout) {
+			t.Errorf("%s: got the stray numbers %q; has a time: %v", layout, stray, HasTime(layout))
+		}
+	}
+	if stray := StrayNumbers("2024-01-31"); len(stray) != 2 {
+		t.Errorf("got %q, want 2024 and 31", stray)
 	}
 }
 

@@ -45,8 +45,12 @@ func (e *endpointCheck) timeLayout(at keyPath, layout string, declared bool) {
 		if pattern, ok := timelayout.Suggest(layout); ok {
 			remedy = "use {{now:" + pattern + "}}"
 		}
-		report(at, remedy, "{{now:%s}} is not a valid date or time layout and would be used literally", layout)
+		report(at, remedy, "{{now:%s}} is not a valid date or time layout", layout)
 		return
+	}
+	if stray := timelayout.StrayNumbers(layout); len(stray) > 0 {
+		e.warnf(at, "use a layout such as {{now:yyyy-MM-dd}} or {{now:2006-01-02}}, and put other text outside the braces",
+			"{{now:%s}} is read as a Go layout, in which %s is not a date or time", layout, stray[0])
 	}
 	ignored := timelayout.Ignored(layout)
 	if len(ignored) == 0 {

@@ -14,7 +14,7 @@ func TestLiteralPlaceholdersAreReported(t *testing.T) {
 		{endpoint: `name: "{{now:${env:LAYOUT}}}"`},
 		{endpoint: `name: "{draft}{a.b}{{filename}}"`},
 		{endpoint: `comment: "{filename}"`},
-		{endpoint: `name: "{{now:YYYYMMDD}}"`, wantError: "used literally; use {{now:yyyyMMdd}}"},
+		{endpoint: `name: "{{now:YYYYMMDD}}"`, wantError: "time layout; use {{now:yyyyMMdd}}"},
 		{endpoint: `subjects: ["{{ now:today }}"]`, wantError: "{{now:today}} is not a valid date or time layout"},
 		{endpoint: `name: "{{now:2006-MM-dd}}"`, wantError: "MM and dd would be used literally"},
 		{endpoint: `name: "{{now:yyyyMMdd_v2}}"`, wantError: "yyyyMMdd would be used literally"},
