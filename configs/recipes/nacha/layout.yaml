@@ -10,7 +10,7 @@ records:
     pad_short_lines: true    # this record often ends in spaces, which editors remove
     fields:
       - {name: priority, width: 2, default: "01"}
-      - {name: destination, width: 10, align: right}
+      - {name: destination, width: 10, align: right, not_blank: true}
       - {name: origin, width: 10, align: right}
       - {name: creation_date, width: 6}
       - {name: creation_time, width: 4, default: ""}
@@ -31,7 +31,7 @@ records:
               - {name: service_class, width: 3}
               - {name: company_name, width: 16}
               - {name: discretionary_data, width: 20, default: ""}
-              - {name: company_id, width: 10}
+              - {name: company_id, width: 10, not_blank: true}
               - name: entry_class
                 width: 3
                 values: [ACK, ARC, ATX, BOC, CCD, CIE, COR, CTX, DNE, ENR, MTE, POP, POS, PPD, RCK, SHR, TEL, TRC, TRX, WEB, XCK]
@@ -42,7 +42,7 @@ records:
                   - {name: effective_date, width: 6}
                   - {name: settlement_day, width: 3, default: ""}
                   - {name: originator_status, width: 1, default: "1"}
-                  - {name: originating_bank, width: 8, pad: "0"}
+                  - {name: originating_bank, width: 8, pad: "0", not_blank: true}
                   - {name: batch_number, type: integer, width: 7, pad: "0"}
           - name: iat_header
             tag: "5"
@@ -53,7 +53,7 @@ records:
               - {name: exchange_reference_indicator, width: 1}
               - {name: exchange_reference, width: 15, default: ""}
               - {name: destination_country, width: 2}
-              - {name: company_id, width: 10}
+              - {name: company_id, width: 10, not_blank: true}
               - {name: entry_class, width: 3, values: [IAT]}
               - {name: description, width: 10}
               - {name: originating_currency, width: 3}

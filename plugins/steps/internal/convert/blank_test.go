@@ -29,3 +29,23 @@ func TestMissingValuesDoNotBecomeSpaces(t *testing.T) {
 		t.Errorf("round trip: got %q, %v, want %q", out.Content, err, file)
 	}
 }
+
+func TestEmptyCellsOfAccountsAndAmountsFail(t *testing.T) {
+	const settings = "from: csv, to: fixed, fields: [{name: account, width: 2, not_blank: true}, {name: amount, width: 2, pad: '0'}]"
+	for _, row := range []string{",12", "a,"} {
+		_, err := run(t, settings, steptest.Input{Content: []byte("account,amount\nb,1\n" + row + "\n")})
+		if err == nil || !strings.Contains(err.Error(), "is null or empty") {
+			t.Errorf("%s: got %v, want an error about the missing value", row, err)
+		}
+	}
+}
+
+func TestBlankFieldMayBeRenamedOrComeFromALayout(t *testing.T) {
+	const settings = "from: json, to: fixed, fields: [{name: id, width: 1}, {name: sum, source: amount, type: number, width: 2}]"
+	for _, blank := range []string{"amount", "rows.amount"} {
+		in := steptest.Input{Content: []byte(`[{"id":"a","amount":null}]`), Context: map[string]string{"flat.blank_fields": blank}}
+		if out, err := run(t, settings, in); string(out.Content) != "a  \n" {
+			t.Errorf("%s: got %q, %v", blank, out.Content, err)
+		}
+	}
+}

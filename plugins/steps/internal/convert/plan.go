@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 )
 
 // Limits on the columns of a table.
@@ -82,8 +83,8 @@ func (s settings) project(values []value, columns []column, record []value) erro
 				return fmt.Errorf("field %q %w", c.Name, err)
 			}
 		}
-		if v.kind == kindNull {
-			if err := s.checkBlank(c.field, null); err != nil {
+		if v.isBlank() {
+			if err := s.checkBlank(c.field, v, null); err != nil {
 				return err
 			}
 		}
@@ -95,16 +96,27 @@ func (s settings) project(values []value, columns []column, record []value) erro
 	return nil
 }
 
+func (v value) isBlank() bool {
+	return v.kind == kindNull || v.kind == kindString && strings.TrimSpace(v.text) == ""
+}
+
 // checkBlank keeps a null, or an empty number, from becoming spaces in a fixed-width file. A field
-// may stay blank if the message was read from such a file.
-func (s settings) checkBlank(f field, null bool) error {
-	if s.From == "fixed" {
+// may stay blank if the message was read from such a file, unless it has not_blank. null means that
+// the input had a null, before v was converted to the field's type.
+func (s settings) checkBlank(f field, v value, null bool) error {
+	isNumber := f.cell().Numeric() || f.Pad == "0"
+	missing := null || isNumber
+	if s.From == "fixed" && (v.kind == kindNull || isNumber) {
 		s.blanks.Add(f.Name)
+	}
+	if s.To != "fixed" || f.Name == "" {
 		return nil
 	}
-	required := s.To == "fixed" && f.Name != "" && !f.Optional
-	missing := null || f.cell().Numeric()
-	if required && missing && !s.blanks.Has(f.Name) {
+	if f.NotBlank {
+		return fmt.Errorf("field %q is null or empty, but has not_blank; add its value to the record", f.Name)
+	}
+	wasBlank := s.blanks.HasName(f.Name) || s.blanks.HasName(f.source())
+	if missing && !f.Optional && !wasBlank {
 		return fmt.Errorf("field %q is null or empty; add its value to the record, or mark the field as optional to write spaces", f.Name)
 	}
 	return nil

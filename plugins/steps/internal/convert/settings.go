@@ -62,6 +62,7 @@ type field struct {
 	Source   string `json:"source,omitempty" jsonschema_description:"Name of the field in the input, such as address.city or lines[0].sku for a nested value. Default: name."`
 	Type     string `json:"type,omitempty" jsonschema:"enum=string,enum=number,enum=integer,enum=boolean" jsonschema_description:"Type that the value must have. By default, values are not changed."`
 	Optional bool   `json:"optional,omitempty" jsonschema_description:"The input may lack this field."`
+	NotBlank bool   `json:"not_blank,omitempty" jsonschema_description:"Fail the message instead of writing only spaces to this field of a fixed-width record. Use it for account numbers."`
 	Width    int    `json:"width,omitempty" jsonschema:"minimum=1" jsonschema_description:"Width in a fixed-width record; see width_unit."`
 	Align    string `json:"align,omitempty" jsonschema:"enum=left,enum=right" jsonschema_description:"Alignment in a fixed-width record. Default: right for numbers and with zero padding, otherwise left."`
 	Pad      string `json:"pad,omitempty" jsonschema_description:"Padding character in a fixed-width record, such as \"0\". Default: a space."`

@@ -38,6 +38,16 @@ func (b Blanks) Add(path string) {
 // Has reports whether a field may stay blank.
 func (b Blanks) Has(path string) bool { return b[path] || b[anyField] }
 
+// HasName is like Has for a field of that name in any record.
+func (b Blanks) HasName(name string) bool {
+	for path := range b {
+		if strings.HasSuffix(path, "."+name) {
+			return true
+		}
+	}
+	return b.Has(name)
+}
+
 // Save sets a message's [BlanksProperty], unless it is unchanged.
 func (b Blanks) Save(in *sdk.StepInput, out *sdk.StepOutput) {
 	list := strings.Join(slices.Sorted(maps.Keys(b)), ",")
@@ -83,7 +93,8 @@ func (l *Layout) noteBlank(blanks Blanks, n *node, it item) {
 
 // valueOf returns the value to write for a field.
 func (w *writer) valueOf(n *node, it item) (string, error) {
-	if !n.isMissing(it) || w.blanks.Has(n.path) {
+	mayStayBlank := w.blanks.Has(n.path) && !n.NotBlank
+	if !n.isMissing(it) || mayStayBlank {
 		return it.text, nil
 	}
 	value, ok := w.substitute(n)

@@ -85,3 +85,12 @@ func TestBlankFieldDoesNotExcuseAnother(t *testing.T) {
 		t.Errorf("%s: got %v, want an error about the amount", content, err)
 	}
 }
+
+func TestBlankInputDoesNotExcuseNotBlank(t *testing.T) {
+	accounts := strings.Replace(string(payments), "{name: amount,", "{not_blank: true, name: amount,", 1)
+	document := layout(accounts).convert(t, "flat", "json").outputs("R12  2601022\nT12\n")[0]
+	_, err := layout(accounts).convert(t, "json", "flat").Run(t.Context(), steptest.Input{Content: document.Content, Context: document.Context})
+	if err == nil || !strings.Contains(err.Error(), "rows.amount is null or empty") {
+		t.Errorf("got %v, want an error about the amount", err)
+	}
+}
