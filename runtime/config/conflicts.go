@@ -66,7 +66,7 @@ func (f *ConflictFinder) Find(d *Deployment, others []*Deployment) (found []stri
 			}
 		}
 	}
-	flows := Union(append(slices.Clip(others), d)).Flows(f.adapters)
+	flows := Union(append(slices.Clip(others), d)).LoopGraph(f.adapters)
 	for _, loop := range flows.Loops(sortedKeys(d.ReceiveLocations)) {
 		if loop.Certain {
 			found = append(found, fmt.Sprintf("receive_locations.%s.endpoint: %s; %s", appname.Local(loop.Locations[0]), loop.Problem(), overlap.LoopRemedy))

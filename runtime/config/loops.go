@@ -10,7 +10,7 @@ import (
 
 // loops rejects flows that certainly read their own output, and warns of those that may.
 func (c *deploymentCheck) loops(d *Deployment) {
-	for _, loop := range d.Flows(c.facts.Adapters).Loops(c.inFileOrder("receive_locations")) {
+	for _, loop := range d.LoopGraph(c.facts.Adapters).Loops(c.inFileOrder("receive_locations")) {
 		severity := Warning
 		if loop.Certain {
 			severity = Error
@@ -20,8 +20,8 @@ func (c *deploymentCheck) loops(d *Deployment) {
 	}
 }
 
-// Flows returns which of the deployment's locations read the output of its ports.
-func (d *Deployment) Flows(adapters map[string]AdapterFacts) *overlap.Flows {
+// LoopGraph returns which of the deployment's locations read the output of its ports.
+func (d *Deployment) LoopGraph(adapters map[string]AdapterFacts) *overlap.Flows {
 	type side struct {
 		adapter string
 		receive bool

@@ -180,7 +180,7 @@ func TestOnlyFilesThatCameBackTwiceAreStopped(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	flows := d.Flows(facts.Adapters)
+	flows := d.LoopGraph(facts.Adapters)
 	// A visit is one version of a file at a location, and the copy that a port makes of it.
 	type visit struct{ location, file, modified, port, copy string }
 	for name, c := range map[string]struct {

@@ -32,7 +32,7 @@ func (gs *Groups) flows() *overlap.Flows {
 		defer end()
 		c.version = newest
 		c.rebuilt = rebuilt
-		c.flows = newest.Deployment.Flows(facts.Adapters)
+		c.flows = newest.Deployment.LoopGraph(facts.Adapters)
 	}
 	return c.flows
 }
