@@ -373,7 +373,7 @@ func serverName(reported string, members []string) string {
 			return name
 		}
 	}
-	return "a former node"
+	return "an absent node"
 }
 
 // peerID computes JetStream's ID for a server name. JetStream reports no name for a server that

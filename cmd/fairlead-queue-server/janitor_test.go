@@ -141,7 +141,7 @@ func TestPeerIDMatchesJetStream(t *testing.T) {
 func TestServerNameResolvesOfflinePeers(t *testing.T) {
 	unnamed := func(name string) string { return "Server name unknown at this time (peerID: " + peerID(name) + ")" }
 	members := []string{"node-a_01", "node-b_02"}
-	for reported, want := range map[string]string{"node-a_01": "node-a_01", unnamed("node-b_02"): "node-b_02", unnamed("node-c_03"): "a former node"} {
+	for reported, want := range map[string]string{"node-a_01": "node-a_01", unnamed("node-b_02"): "node-b_02", unnamed("node-c_03"): "an absent node"} {
 		if got := serverName(reported, members); got != want {
 			t.Errorf("%s is called %q, want %q", reported, got, want)
 		}

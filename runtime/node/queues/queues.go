@@ -138,8 +138,7 @@ func serverOf(m membership.Member) string {
 	return queueserver.ServerName(m.Name, cmp.Or(m.QueueDisk, m.Disk))
 }
 
-// members returns the server names of the cluster's nodes, based on their current disks. It
-// returns nil while there is no leader.
+// members returns the server names of the cluster's nodes, or nil if they are not all known.
 func (q *Queues) members() []string {
 	if q.cfg.Ledger.Leader() == "" {
 		return nil
@@ -148,13 +147,19 @@ func (q *Queues) members() []string {
 	if err != nil {
 		return nil
 	}
+	return serverNames(servers, q.cfg.Membership.Member)
+}
+
+// serverNames returns nil if gossip has not seen one of the nodes, as after a power failure. Only
+// gossip knows a node's queue disk, and a server that is not in the list is removed from the queues.
+func serverNames(servers []ledger.Server, member func(node string) (membership.Member, bool)) []string {
 	var names []string
 	for _, s := range servers {
-		name := queueserver.ServerName(s.Node, s.Disk)
-		if m, known := q.cfg.Membership.Member(s.Node); known && m.QueueDisk != "" {
-			name = serverOf(m)
+		m, seen := member(s.Node)
+		if !seen {
+			return nil
 		}
-		names = append(names, name)
+		names = append(names, queueserver.ServerName(s.Node, cmp.Or(m.QueueDisk, s.Disk)))
 	}
 	slices.Sort(names)
 	return names

@@ -2,10 +2,13 @@ package queues
 
 import (
 	"bytes"
+	"slices"
 	"testing"
 
 	"github.com/fairlead-io/fairlead/runtime/authority"
 	"github.com/fairlead-io/fairlead/runtime/config"
+	"github.com/fairlead-io/fairlead/runtime/ledger"
+	"github.com/fairlead-io/fairlead/runtime/membership"
 )
 
 // Nodes read the gossip key when they start, and `fairlead cluster rotate-keys` changes it in between.
@@ -24,5 +27,21 @@ func TestQueueServerJoinsAfterKeyRotation(t *testing.T) {
 		if string(serversSecret(f)) != f.Cluster.GossipKey.Reveal() {
 			t.Errorf("with the CA %q, any certificate holder is admitted", f.TLS.CA)
 		}
+	}
+}
+
+func TestMembersAreUnknownUntilGossipHasSeenEveryNode(t *testing.T) {
+	servers := []ledger.Server{{Node: "a", Disk: "01"}, {Node: "b", Disk: "02"}}
+	seen := map[string]membership.Member{"a": {Meta: membership.Meta{QueueDisk: "0a"}}}
+	member := func(node string) (membership.Member, bool) {
+		m, ok := seen[node]
+		return m, ok
+	}
+	if got := serverNames(servers, member); got != nil {
+		t.Errorf("got %v, which would remove the server of b", got)
+	}
+	seen["b"] = membership.Member{State: membership.Dead, Meta: membership.Meta{QueueDisk: "0b"}}
+	if got, want := serverNames(servers, member), []string{"a_0a", "b_0b"}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }
