@@ -65,6 +65,7 @@ func (jetStream) openSink(ctx context.Context, p sendProperties, env sdk.Env) (s
 	cfg.Subject, cfg.Create, cfg.DuplicateWindow = p.Subject, p.Create, p.DuplicateWindow.D()
 	cfg.Warn = env.Warn
 	b := natsjs.New(ctx, cfg, env)
+	b.MonitorLosses()
 	sink := mq.SinkConfig{To: mq.Target{Queue: p.Subject}, Takes: p.selected().includes, Timeout: p.Timeout.D()}
 	return &streamSink{mq.NewSink(b, sink), b}, nil
 }

@@ -101,23 +101,23 @@ func (b *Broker) examineLosses(ctx context.Context, c *conn, x *sdk.Examination)
 // lossMonitor owns the goroutine that keeps an endpoint's alert up to date.
 type lossMonitor struct {
 	mu      sync.Mutex
-	conn    *conn              // the endpoint's latest connection
 	cancel  context.CancelFunc // nil until the goroutine has started
 	stopped bool
 
 	running sync.WaitGroup
 }
 
-// monitorLosses checks the endpoint's streams on c in the background, until the broker is closed. Later
-// calls only replace the connection.
-func (b *Broker) monitorLosses(c *conn, interval time.Duration) {
+// MonitorLosses checks the endpoint's streams in the background, until the broker is closed. It
+// connects by itself, because the messages in a stream can expire while a port is idle.
+func (b *Broker) MonitorLosses() { b.monitorLosses(lossCheckInterval) }
+
+func (b *Broker) monitorLosses(interval time.Duration) {
 	if !b.cfg.checksLosses() || b.cfg.Warn == nil {
 		return
 	}
 	m := &b.losses
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.conn = c
 	if m.cancel != nil || m.stopped {
 		return
 	}
@@ -129,7 +129,11 @@ func (b *Broker) monitorLosses(c *conn, interval time.Duration) {
 func (b *Broker) reportLosses(ctx context.Context, interval time.Duration) {
 	shown := ""
 	for ; ctx.Err() == nil; pause(ctx, interval) {
-		warnings, err := b.lossWarnings(ctx, b.losses.connection())
+		var warnings []string
+		c, err := b.link.connect(ctx)
+		if err == nil {
+			warnings, err = b.lossWarnings(ctx, c)
+		}
 		if err != nil {
 			b.env.Log.Debug("cannot check whether the broker discards messages", "error", err)
 		}
@@ -140,12 +144,6 @@ func (b *Broker) reportLosses(ctx context.Context, interval time.Duration) {
 			b.cfg.Warn(text)
 		}
 	}
-}
-
-func (m *lossMonitor) connection() *conn {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.conn
 }
 
 func (m *lossMonitor) stop() {

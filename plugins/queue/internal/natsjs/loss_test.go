@@ -91,11 +91,12 @@ func TestPortKeepsSendingToAStreamThatDiscardsAndRaisesAnAlert(t *testing.T) {
 	s.configure(t, jetstream.StreamConfig{MaxMsgs: 10})
 	b := s.broker(t)
 	alerts := alertsOf(b)
-	sink := mq.NewSink(b, mq.SinkConfig{To: mq.Target{Queue: "orders.in"}, Takes: all, Timeout: waitTimeout})
-	noError(t, sink.Send(t.Context(), message("1", "x")))
+	b.MonitorLosses()
 	if got := nextAlert(t, alerts); !strings.Contains(got, "max_msgs=10") {
 		t.Errorf("the alert is %q", got)
 	}
+	sink := mq.NewSink(b, mq.SinkConfig{To: mq.Target{Queue: "orders.in"}, Takes: all, Timeout: waitTimeout})
+	noError(t, sink.Send(t.Context(), message("1", "x")))
 }
 
 func TestLocationRaisesAnAlertForItsDeadLetterStream(t *testing.T) {
@@ -119,9 +120,7 @@ func TestAlertFollowsTheSettingsOfAnIdleStream(t *testing.T) {
 	s := newServer(t, jetstream.LimitsPolicy)
 	b := s.broker(t)
 	alerts := alertsOf(b)
-	c, err := b.link.connect(t.Context())
-	noError(t, err)
-	b.monitorLosses(c, 5*time.Millisecond)
+	b.monitorLosses(5 * time.Millisecond)
 	s.configure(t, jetstream.StreamConfig{MaxMsgs: 10})
 	if got := nextAlert(t, alerts); !strings.Contains(got, "max_msgs=10") {
 		t.Errorf("the alert is %q", got)

@@ -70,7 +70,7 @@ func (b *Broker) open(ctx context.Context, c *conn, prefetch int) (*session, err
 	if err != nil {
 		return nil, fmt.Errorf("consumer %q of stream %q: %w", b.cfg.Consumer, b.cfg.Stream, err)
 	}
-	b.monitorLosses(c, lossCheckInterval)
+	b.MonitorLosses()
 	b.streamSeen = stream.CachedInfo().Created
 	info := consumer.CachedInfo()
 	ses := &session{cfg: b.cfg, env: b.env, c: c, dedup: b.dedup, paused: &b.paused, created: info.Created, ackWait: info.Config.AckWait}

@@ -54,7 +54,6 @@ func (b *Broker) checkStream(ctx context.Context, c *conn) error {
 	if err := checkDurability(cfg, true); err != nil { // the monitor reports what allow_loss accepts
 		return err
 	}
-	b.monitorLosses(c, lossCheckInterval)
 	if err := checkInterest(ctx, stream, b.cfg.Subject); err != nil {
 		return err
 	}
