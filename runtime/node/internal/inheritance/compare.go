@@ -21,12 +21,6 @@ const (
 // compare applies what the adapter declares about its locations. was is nil if the earlier
 // endpoint is no longer known.
 func compare(adapter handler.Binary, is, was overlap.Endpoint, folder string) match {
-	if adapter.Listens() {
-		if sameAddress(is, was) {
-			return same
-		}
-		return different
-	}
 	overlaps := true
 	if was != nil && adapter.Receive != nil {
 		rules := overlap.Of(adapter.Receive.Schema)

@@ -130,9 +130,19 @@ func (p *plan) examineRecord(location, key string, declared bool) {
 	r := p.records.state.Records[key]
 	binary, _ := p.Adapter(l.Adapter) // validation has found it
 	// A record that has had the location's name is returning, as after a rollback.
-	declared = declared || l.Source != "" || slices.Contains(r.GetNames(), location)
+	returning := slices.Contains(r.GetNames(), location)
+	sameSettings := r.GetSettings() == p.Command.GetSources()[location].GetSettings()
 	match := same
-	if !declared && r.GetSettings() != p.Command.GetSources()[location].GetSettings() {
+	switch {
+	case declared:
+	case binary.Listens():
+		// Ports get reassigned, so an address alone does not make two listeners the same flow.
+		sameName := returning || appname.Local(r.GetLocation()) == appname.Local(location)
+		samePort := sameSettings || sameAddress(l.Endpoint, p.records.endpointOf(r))
+		if !sameName || !samePort {
+			match = different
+		}
+	case l.Source == "" && !returning && !sameSettings:
 		match = compare(binary, l.Endpoint, p.records.endpointOf(r), r.GetFolder())
 	}
 	switch {

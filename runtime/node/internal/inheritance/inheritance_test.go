@@ -103,11 +103,10 @@ func TestRecordsPassBetweenApplications(t *testing.T) {
 		{"a listener on another port", listener, `http {listen: ":8002"}`, team, "stays"},
 		{"an admin's listener on another port", listener, `http {listen: ":8002"}`, admin, "stays"},
 		{"a listener on a reassigned port", listener, listener, team, "stays"},
-		{"a moved listener", listener, listener, admin, "moves"},
-		{"a moved listener with other settings", listener, `http {listen: "0.0.0.0:8001", auth: none}`, admin, "moves"},
+		{"an admin's listener on a reassigned port", listener, listener, admin, "stays"},
 		{"a declared move", listener, `http {listen: ":8002"}, was: hr.old`, admin, "moves"},
 		{"a declared move without the right", listener, listener + ", was: hr.old", team, "refused"},
-		{"a declared source", listener, `http {listen: ":8002"}, source: "http://"`, admin, "moves"},
+		{"a listener with the same source", listener, `http {listen: ":8002"}, source: "http://"`, admin, "stays"},
 		{"a declared source without the right", rows, `sql {user: b}, source: "sql://a"`, team, "refused"},
 		{"a moved folder", files, files, admin, "moves"},
 		{"a moved folder with another password", files, strings.Replace(files, "}", ", password: x}", 1), admin, "moves"},
@@ -138,6 +137,17 @@ func TestRecordsPassBetweenApplications(t *testing.T) {
 			c.deploy("hr", team, "old: "+test.old)
 			c.want("hr.old", "salary")
 		})
+	}
+}
+
+func TestListenerMovesWithItsNameAndAddress(t *testing.T) {
+	for listen, want := range map[string]string{":8001": "salary", "0.0.0.0:8001": "salary", ":8002": ""} {
+		c := newCluster(t)
+		c.deploy("hr", false, `in: http {listen: ":8001"}`)
+		c.receive("hr.in", "salary")
+		c.deploy("hr", false)
+		c.deploy("billing", true, `in: http {listen: "`+listen+`"}`)
+		c.want("billing.in", want)
 	}
 }
 
