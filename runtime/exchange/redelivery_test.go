@@ -73,6 +73,12 @@ func (w *world) setDown(port string) {
 	}
 }
 
+func (w *world) setSettleFails(fails bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.settleFails = fails
+}
+
 func (w *world) possibleDuplicates(port string) int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -125,7 +131,7 @@ func TestReclaimedMessageWithoutIDIsNotDeliveredBesideItsRedelivery(t *testing.T
 				for _, content := range contents {
 					keys = append(keys, b.deliver(content))
 				}
-				w.settleFails = true
+				w.setSettleFails(true)
 				b.reconnect(keys...)
 				time.Sleep(time.Minute)
 				if got := ask(e.receivers.get("in").intake, (*intake.Machine).Status); !strings.Contains(got.LastError, "until send port out recovers") {
@@ -133,7 +139,7 @@ func TestReclaimedMessageWithoutIDIsNotDeliveredBesideItsRedelivery(t *testing.T
 				}
 				w.setDown("")
 				time.Sleep(time.Minute)
-				w.settleFails = false
+				w.setSettleFails(false)
 				b.redeliver(contents...)
 				w.wantNoFates()
 				w.wantAt("out", len(contents)+c.trials, c.trials)
@@ -277,7 +283,7 @@ func TestRedeliveryWithoutIDToAnotherNodeOfASharedLocation(t *testing.T) {
 		w := newSharedWorld(t)
 		first, second := w.join("a", retrying(3)), w.join("b", retrying(3))
 		w.setDown("out")
-		w.settleFails = true
+		w.setSettleFails(true)
 		a := anonymousBroker{first.source, first}
 		a.reconnect(a.deliver("x"))
 		key := anonymousBroker{second.source, second}.offer(oncekey.New("x"), "x", false)
@@ -290,7 +296,7 @@ func TestRedeliveryWithoutIDToAnotherNodeOfASharedLocation(t *testing.T) {
 			time.Sleep(time.Millisecond)
 		}
 		w.mu.Lock()
-		w.settleFails = false
+		w.setSettleFails(false)
 		w.mu.Unlock()
 		w.wantNoFates()
 		w.wantAt("out", 2, 1)
@@ -325,10 +331,10 @@ func TestRedeliveryAfterAnAdapterUpgradeIsReported(t *testing.T) {
 		w := newWorld(t)
 		e, s := w.owner(map[string]PortPolicy{"out": {}})
 		defer e.Close()
-		w.settleFails = true
+		w.setSettleFails(true)
 		brokerOf(s).offer("once:"+uuid.NewString(), "x", false)
 		waitIdle()
-		w.settleFails = false
+		w.setSettleFails(false)
 		brokerOf(s).redeliver("x", "other")
 		w.wantNoFates()
 		w.wantAt("out", 3, 1)
