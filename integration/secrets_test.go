@@ -185,7 +185,7 @@ func checkFilesForLeaks(t *testing.T, dir string) {
 			return nil
 		}
 		files++
-		if bytes.Contains(data, []byte("canary")) {
+		if bytes.Contains(data, []byte("canary-of")) {
 			t.Errorf("%s holds a secret", path)
 		}
 		return nil

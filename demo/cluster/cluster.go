@@ -212,6 +212,7 @@ func (n *Node) Start() error {
 		command = n.cfg.Wrap(n.number, command)
 	}
 	cmd := exec.Command(command[0], command[1:]...)
+	cmd.Env = append(os.Environ(), "FAIRLEAD_ADAPTER_COPIES=off") // these nodes are short-lived, and share a disk
 	cmd.Stdout, cmd.Stderr = log, log
 	if err := startTied(cmd); err != nil {
 		log.Close()

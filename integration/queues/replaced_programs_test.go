@@ -37,7 +37,12 @@ func TestNodesRunTheLoadedProgramsAfterTheirFilesChange(t *testing.T) {
 	}
 	installed := testcluster.AdapterDir(t, "file", "queue")
 	build := testcluster.Build{Binary: testcluster.Current(t).Binary, Adapters: installed}
-	s := newSite(t, testcluster.Start(t, 3, testcluster.WithBuild(build), testcluster.QueueServers, testcluster.Failover), "in", "out")
+	withCopies := func(cfg *cluster.Config) {
+		cfg.Wrap = func(_ int, command []string) []string {
+			return append([]string{"env", "FAIRLEAD_ADAPTER_COPIES=on"}, command...)
+		}
+	}
+	s := newSite(t, testcluster.Start(t, 3, testcluster.WithBuild(build), withCopies, testcluster.QueueServers), "in", "out")
 	s.deploy(foldersThroughQueue)
 	s.pass("before")
 	s.awaitRedundancy("orders")

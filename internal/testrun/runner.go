@@ -68,7 +68,8 @@ func (r *runner) run(j job) error {
 		"--format=pkgname", "--format-icons=text", "--format-hide-empty-pkg", "--hide-summary=skipped", "--jsonfile=" + events, "--raw-command", "--",
 		goTool(), "test", "-json", "-vet=off", "-count=1", "-timeout=20m", wrapper, fmt.Sprint("-p=", width), "-parallel=4",
 	}
-	env := slices.Concat(os.Environ(), j.env, []string{toolchainGC})
+	// Hundreds of nodes copying their adapters would stall the disk, and with it their leases.
+	env := slices.Concat(os.Environ(), j.env, []string{toolchainGC, "FAIRLEAD_ADAPTER_COPIES=off"})
 	if j.race {
 		args = append(args, "-race")
 		// By default, every process built with -race sleeps for a second when it exits.

@@ -24,11 +24,16 @@ import (
 // reserve is the disk space that copies leave free for the ledger and for messages.
 const reserve = 2 << 30
 
+// offVariable turns copies off if its value is "off". It is for nodes whose programs never change,
+// and for machines that start many short-lived nodes.
+const offVariable = "FAIRLEAD_ADAPTER_COPIES"
+
 var errChanged = errors.New("the file has changed since it was verified")
 
 // Store holds copies as DIR/SHA256/NAME. Safe for concurrent use. A nil Store saves nothing.
 type Store struct {
 	dir   string
+	off   bool // see offVariable
 	log   *slog.Logger
 	space func(dir string) (free, total uint64, ok bool)
 
@@ -39,7 +44,7 @@ type Store struct {
 
 // New returns the store in dir, which it creates when it saves the first copy.
 func New(dir string, log *slog.Logger) *Store {
-	return &Store{dir: dir, log: log, space: datadir.Space, held: map[string]*os.File{}}
+	return &Store{dir: dir, off: os.Getenv(offVariable) == "off", log: log, space: datadir.Space, held: map[string]*os.File{}}
 }
 
 // Save copies the program at path, whose checksum must be sum. If that is not possible, it logs the
@@ -60,6 +65,10 @@ func (s *Store) Save(path, sum string) Program {
 	defer original.Close()
 	p.saved, _ = original.Stat() // without it, the program counts as changed
 
+	if s.off {
+		p.Copy = s.holdLocked(path, sum)
+		return p
+	}
 	target := filepath.Join(s.dir, sum, filepath.Base(path))
 	err = s.write(target, original, sum)
 	if err == nil {
@@ -76,8 +85,7 @@ func (s *Store) Save(path, sum string) Program {
 	return p
 }
 
-// write ensures that target is a usable copy. It does not sync the file: the next start compares
-// the copy with the original, and replaces one that a power failure has damaged.
+// write ensures that target is a usable copy.
 func (s *Store) write(target string, original *os.File, sum string) error {
 	if !hasContent(target, original) {
 		if err := s.copy(target, original); err != nil {
@@ -109,6 +117,9 @@ func (s *Store) copy(target string, original *os.File) error {
 	err = checkExecutable(target) // before writing a copy that could not run
 	if err == nil {
 		_, err = io.Copy(out, original)
+	}
+	if err == nil {
+		err = out.Sync() // otherwise the kernel writes all copies later, which can stall the ledger
 	}
 	return errors.Join(err, out.Close())
 }

@@ -16,6 +16,7 @@ func must(t *testing.T, err error) {
 }
 
 func newStore(t *testing.T, dir string, free uint64) *Store {
+	t.Setenv(offVariable, "")
 	s := New(dir, slog.New(slog.DiscardHandler))
 	s.space = func(string) (uint64, uint64, bool) { return free, free, true }
 	t.Cleanup(s.Close)
@@ -101,5 +102,16 @@ func TestSmallDiskIsNotFilled(t *testing.T) {
 	if runtime.GOOS == "linux" {
 		must(t, replace(path))
 		wantContent(t, p.Path(), "one")
+	}
+}
+
+func TestCopiesCanBeTurnedOff(t *testing.T) {
+	t.Setenv(offVariable, "off")
+	dir := t.TempDir()
+	s := New(dir, slog.New(slog.DiscardHandler))
+	defer s.Close()
+	s.Save(install(t, "one"))
+	if copies, _ := filepath.Glob(filepath.Join(dir, "*")); len(copies) > 0 {
+		t.Errorf("got %v, want no copy", copies)
 	}
 }
