@@ -125,11 +125,11 @@ var ways = []stall{
 
 	{"a host whose secret is missing", func(p *site, f string) {
 		p.deploy(f, "clustered: true", restarted, `pattern: "*.edi"`, `pattern: "${file:`+p.path(f+"/pattern")+`}"`)
-		p.await("host h is failed")
+	}, "host h is failed", func(p *site, f string) {
 		if err := os.WriteFile(p.path(f+"/pattern"), []byte("*.edi"), 0o600); err != nil {
 			p.t.Fatal(err)
 		}
-	}, "host h is failed", nil},
+	}},
 
 	{"a node that is paused", func(p *site, f string) {
 		p.deploy(f)
@@ -156,12 +156,16 @@ func TestEveryStallRaisesAlertWithFix(t *testing.T) {
 			if len(words) == 0 && !strings.Contains(line, "change ") && !strings.Contains(line, "automatically") {
 				t.Errorf("the alert suggests no fix: %s", line)
 			}
+			fixFirst := w.fix != nil && strings.Contains(line, "fix the cause, then retry immediately")
+			if fixFirst {
+				w.fix(p, folder)
+			}
 			if len(words) > 0 {
 				if out, status := p.run(words...); status != 0 {
 					t.Errorf("%v: exit status %d\n%s", words, status, out)
 				}
 			}
-			if w.fix != nil {
+			if w.fix != nil && !fixFirst {
 				w.fix(p, folder)
 			}
 			p.await(nothing)
