@@ -295,9 +295,7 @@ func TestRedeliveryWithoutIDToAnotherNodeOfASharedLocation(t *testing.T) {
 		for len(w.arrivals("out")) == 0 {
 			time.Sleep(time.Millisecond)
 		}
-		w.mu.Lock()
 		w.setSettleFails(false)
-		w.mu.Unlock()
 		w.wantNoFates()
 		w.wantAt("out", 2, 1)
 	})
