@@ -84,7 +84,9 @@ func (s settings) process(_ context.Context, in *sdk.StepInput, out *sdk.StepOut
 	target := &lazyWriter{open: func() io.Writer { return out.Replace(contentType) }}
 	s.blanks = s.blanksOf(in)
 	result, err := s.convert(target, in.Content, charset)
-	s.blanks.Save(in, out)
+	if s.From == "fixed" {
+		s.blanks.Save(in, out)
+	}
 	if out.Count(result.counts); errors.Is(err, errDropped) {
 		out.Drop(err.Error())
 		return nil

@@ -115,9 +115,11 @@ func (s settings) checkBlank(f field, v value, null bool) error {
 	if f.NotBlank {
 		return fmt.Errorf("field %q is null or empty, but has not_blank; add its value to the record", f.Name)
 	}
-	wasBlank := s.blanks.HasName(f.Name) || s.blanks.HasName(f.source())
-	if missing && !f.Optional && !wasBlank {
-		return fmt.Errorf("field %q is null or empty; add its value to the record, or mark the field as optional to write spaces", f.Name)
+	if !missing || f.Optional {
+		return nil
 	}
-	return nil
+	if s.blanks.TakeNamed(f.Name) || s.blanks.TakeNamed(f.source()) {
+		return nil
+	}
+	return fmt.Errorf("field %q is null or empty; add its value to the record, or mark the field as optional to write spaces", f.Name)
 }

@@ -2,62 +2,8 @@ package flatfile
 
 import (
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
-
-	"github.com/fairlead-io/fairlead/sdk"
 )
-
-// BlanksProperty lists the required fields that were blank in the file that a message was read
-// from. In JSON and XML they look like missing values, but they may be written as they were.
-const BlanksProperty = "flat.blank_fields"
-
-// anyField replaces a list of fields that is too long for a property.
-const anyField = "*"
-
-// Blanks is a set of field paths. Reading a file adds to it, and writing one consults it.
-type Blanks map[string]bool
-
-// BlanksOf returns the fields in a message's [BlanksProperty].
-func BlanksOf(in *sdk.StepInput) Blanks {
-	b := Blanks{}
-	for path := range strings.FieldsFuncSeq(in.Context[BlanksProperty], func(r rune) bool { return r == ',' }) {
-		b[path] = true
-	}
-	return b
-}
-
-// Add adds a field, unless the set is nil.
-func (b Blanks) Add(path string) {
-	if b != nil {
-		b[path] = true
-	}
-}
-
-// Has reports whether a field may stay blank.
-func (b Blanks) Has(path string) bool { return b[path] || b[anyField] }
-
-// HasName is like Has for a field of that name in any record.
-func (b Blanks) HasName(name string) bool {
-	for path := range b {
-		if strings.HasSuffix(path, "."+name) {
-			return true
-		}
-	}
-	return b.Has(name)
-}
-
-// Save sets a message's [BlanksProperty], unless it is unchanged.
-func (b Blanks) Save(in *sdk.StepInput, out *sdk.StepOutput) {
-	list := strings.Join(slices.Sorted(maps.Keys(b)), ",")
-	if len(list) > sdk.MaxStepPropertyBytes {
-		list = anyField
-	}
-	if list != in.Context[BlanksProperty] {
-		out.Set(BlanksProperty, list)
-	}
-}
 
 // isMissing reports whether an item has no value for the field. Empty text is a value, but it is
 // not a number.
@@ -93,8 +39,10 @@ func (l *Layout) noteBlank(blanks Blanks, n *node, it item) {
 
 // valueOf returns the value to write for a field.
 func (w *writer) valueOf(n *node, it item) (string, error) {
-	mayStayBlank := w.blanks.Has(n.path) && !n.NotBlank
-	if !n.isMissing(it) || mayStayBlank {
+	if !n.isMissing(it) {
+		return it.text, nil
+	}
+	if !n.NotBlank && w.blanks.Take(n.path) {
 		return it.text, nil
 	}
 	value, ok := w.substitute(n)

@@ -78,11 +78,16 @@ func TestBlankFieldsSurviveARoundTrip(t *testing.T) {
 }
 
 func TestBlankFieldDoesNotExcuseAnother(t *testing.T) {
-	document := payments.convert(t, "flat", "json").outputs("R12 5      2\nT12\n")[0]
-	content := strings.Replace(string(document.Content), `"amount":5`, `"amount":null`, 1)
-	_, err := payments.convert(t, "json", "flat").Run(t.Context(), steptest.Input{Content: []byte(content), Context: document.Context})
-	if err == nil || !strings.Contains(err.Error(), "rows.amount is null or empty") {
-		t.Errorf("%s: got %v, want an error about the amount", content, err)
+	for name, file := range map[string]string{
+		"another field":  "R12 5      2\nT12\n",
+		"another record": "R12 52601022\nR12  2601022\nT24\n",
+	} {
+		document := payments.convert(t, "flat", "json").outputs(file)[0]
+		content := strings.Replace(string(document.Content), `"amount":5`, `"amount":null`, 1)
+		_, err := payments.convert(t, "json", "flat").Run(t.Context(), steptest.Input{Content: []byte(content), Context: document.Context})
+		if err == nil || !strings.Contains(err.Error(), "rows.amount is null or empty") {
+			t.Errorf("%s: got %v, want an error about the amount", name, err)
+		}
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 
@@ -69,9 +70,9 @@ func (l *Layout) write(out Output, blanks Blanks, open func() (decoder, error)) 
 	if err != nil {
 		return counts, err
 	}
-	w := &writer{syntax: syntax{Layout: l, ruler: ruler}, crlf: out.CRLF, blanks: blanks, document: document{open: open}, early: map[*total][]string{}}
+	w := &writer{syntax: syntax{Layout: l, ruler: ruler}, crlf: out.CRLF, document: document{open: open}, early: map[*total][]string{}}
 	if w.collecting = slices.ContainsFunc(l.nodes, func(n *node) bool { return n.total != nil && n.total.early }); w.collecting {
-		if _, err := w.pass(io.Discard, root); err != nil {
+		if _, err := w.pass(io.Discard, root, blanks); err != nil {
 			return counts, err
 		}
 		w.collecting = false
@@ -80,15 +81,16 @@ func (l *Layout) write(out Output, blanks Blanks, open func() (decoder, error)) 
 		out.Charset = out.Charset.StandardNewline() // CRLF in EBCDIC is 0x0D 0x25
 	}
 	target := text.NewWriter(out.Target, out.Charset, out.BOM)
-	if counts, err = w.pass(target, root); err != nil {
+	if counts, err = w.pass(target, root, blanks); err != nil {
 		return counts, err
 	}
 	return counts, target.Close()
 }
 
-func (w *writer) pass(target io.Writer, root item) (sdk.RecordCounts, error) {
+func (w *writer) pass(target io.Writer, root item, blanks Blanks) (sdk.RecordCounts, error) {
 	w.target, w.tally, w.document.decoders = target, newTally(w.Layout), map[*node]decoder{}
 	w.delimited = nil
+	w.blanks = maps.Clone(blanks)
 	top := w.top
 	if err := w.content(top, root, &slots{record: top.scope}); err != nil {
 		return sdk.RecordCounts{}, sdk.At(fmt.Sprintf("output record %d", max(w.tally.records, 1)), err)
