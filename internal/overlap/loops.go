@@ -3,6 +3,8 @@ package overlap
 import (
 	"slices"
 	"strings"
+
+	"github.com/fairlead-io/fairlead/internal/batchconfig"
 )
 
 // Location is an enabled receive location.
@@ -84,11 +86,13 @@ type Flows struct {
 	hops map[string][]hop // by the location where they start
 	// loops has the shortest loop from each location that is in one, preferring a certain loop.
 	loops map[string]Loop
+	// batches has the hops of loops through ports with batches, by the location that picks up the closed batches.
+	batches map[string]hop
 }
 
 // NewFlows connects the ports to the locations. sends returns the ports that a location sends to.
 func NewFlows(locations []Location, ports []Port, sends func(location string) map[string]Trigger) *Flows {
-	f := &Flows{hops: map[string][]hop{}, loops: map[string]Loop{}}
+	f := &Flows{hops: map[string][]hop{}, loops: map[string]Loop{}, batches: map[string]hop{}}
 	readers, readersOf := findReaders(locations, ports)
 	for _, from := range readers {
 		triggers := sends(from.Name)
@@ -104,6 +108,13 @@ func NewFlows(locations []Location, ports []Port, sends func(location string) ma
 			if loop, ok := f.shortestLoop(r, certain); ok {
 				f.loops[r.Name] = loop
 				break
+			}
+		}
+	}
+	for location := range f.loops {
+		for _, h := range f.hops[location] {
+			if h.port.Batches {
+				f.batches[h.port.Name+batchconfig.LocationSuffix] = h
 			}
 		}
 	}
@@ -233,6 +244,27 @@ func (f *Flows) shortestLoop(start *reader, certain bool) (Loop, bool) {
 func (f *Flows) LoopOf(location string) (Loop, bool) {
 	loop, ok := f.loops[location]
 	return loop, ok
+}
+
+// IsInLoop is like LoopOf, but includes the locations that pick up the batches of a loop.
+func (f *Flows) IsInLoop(location string) bool {
+	_, startsLoop := f.loops[location]
+	_, sendsBatches := f.batches[location]
+	return startsLoop || sendsBatches
+}
+
+// hopThrough returns a hop that a location's messages take through a port, if any location reads
+// that port's output.
+func (f *Flows) hopThrough(location, port string) (hop, bool) {
+	if h, ok := f.batches[location]; ok {
+		return h, port == h.port.Name+batchconfig.SenderSuffix
+	}
+	for _, h := range f.hops[location] {
+		if h.port.Name == port {
+			return h, true
+		}
+	}
+	return hop{}, false
 }
 
 // Loops returns enough loops to include each of the given locations that is in one.

@@ -6,41 +6,52 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/fairlead-io/fairlead/internal/batchconfig"
 	"github.com/fairlead-io/fairlead/internal/localpath"
 )
 
-// maxTrails limits the number of files that Trails remembers.
-const maxTrails = 100_000
+const (
+	// maxPasses is how often a message and its copies may go through one port of a loop. A flow may
+	// write for itself on purpose, as when it unpacks an archive that contains another.
+	maxPasses = 2
+	// maxTrails limits the number of copies that Trails remembers.
+	maxTrails = 100_000
+)
 
-// Trails stops the messages of flows that read their own output. Where the settings leave that open,
-// it follows the paths that ports report having written. The zero value is ready, and is safe for
-// concurrent use.
+// Trails stops the messages of flows that read their own output. It recognizes the copies that ports
+// make: a file by its path, and a queued message or a batch by its ID. The zero value is ready, and
+// is safe for concurrent use.
 type Trails struct {
 	mu     sync.Mutex
-	byFile map[file]trail
+	byCopy map[copyID]trail
 }
 
-// file identifies a path on a server or disk.
-type file struct{ source, path string }
-
-func fileAt(source, name string) file {
-	return file{source, path.Clean("/" + localpath.Fold(name))}
+// Item is what a location has read from its source.
+type Item struct {
+	Location   string
+	Properties map[string]string
 }
 
-// trail is the history of a file that a port wrote.
+// copyID identifies a port's output. source is set only for a file, because IDs are unique by themselves.
+type copyID struct{ source, name string }
+
+func fileAt(source, name string) copyID {
+	return copyID{source, path.Clean("/" + localpath.Fold(name))}
+}
+
+// trail is the history of a copy.
 type trail struct {
-	// ports wrote the file and its ancestors, the latest last.
+	// ports made the copy and its ancestors.
 	ports []string
-	// version is the size and time with which a location first read the file. Another version at
+	// version is the size and time with which a location first read a file. Another version at
 	// the same path was written by someone else.
 	version string
 }
 
-// Check returns an error if a message that a location has read must not be sent. That is every
-// message of a certain loop, and otherwise a file that has come through the same port twice. Once
-// is not enough, because a flow may write a file for itself, as when it unpacks an archive.
-func (t *Trails) Check(flows *Flows, location string, properties map[string]string) error {
-	loop, inLoop := flows.LoopOf(location)
+// Check returns an error if an item must not go to these ports, because its loop is certain or
+// because it has been through one of them maxPasses times.
+func (t *Trails) Check(flows *Flows, item Item, ports []string) error {
+	loop, inLoop := flows.LoopOf(item.Location)
 	if !inLoop {
 		return nil
 	}
@@ -49,53 +60,80 @@ func (t *Trails) Check(flows *Flows, location string, properties map[string]stri
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	ports := t.portsLocked(flows.hops[location][0].from, properties)
-	for i, port := range ports {
-		if slices.Contains(ports[:i], port) {
-			return fmt.Errorf("the flow reads its own output: this file has come back twice through port %s; %s", port, LoopRemedy)
+	passes := map[string]int{}
+	for _, port := range t.portsLocked(flows, item) {
+		passes[port]++
+	}
+	for _, port := range ports {
+		if passes[port] >= maxPasses {
+			return fmt.Errorf("the flow reads its own output: this message has come back %d times through port %s; %s", passes[port], port, LoopRemedy)
 		}
 	}
 	return nil
 }
 
-// Wrote records that a port has written one of a location's messages to a path.
-func (t *Trails) Wrote(flows *Flows, location string, properties map[string]string, port, written string) {
-	hops := flows.hops[location]
-	i := slices.IndexFunc(hops, func(h hop) bool { return h.port.Name == port })
-	if i < 0 {
-		return // no location reads this port's output
+// Sending records the delivery ID under which a port is about to send an item. A queue can deliver
+// the copy before the port replies.
+func (t *Trails) Sending(flows *Flows, item Item, port, deliveryID string) {
+	if h, ok := flows.hopThrough(item.Location, port); ok && !h.to.Rules.Files {
+		t.extend(flows, item, port, copyID{name: deliveryID})
 	}
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	ports := slices.Concat(t.portsLocked(hops[i].from, properties), []string{port})
-	if t.byFile == nil {
-		t.byFile = map[file]trail{}
-	}
-	// Evicting at random leaves some trails intact, however many files are circulating.
-	for other := range t.byFile {
-		if len(t.byFile) < maxTrails {
-			break
-		}
-		delete(t.byFile, other)
-	}
-	t.byFile[fileAt(hops[i].port.Source, written)] = trail{ports: ports}
 }
 
-// portsLocked returns the ports through which a location's item has come.
-func (t *Trails) portsLocked(from *reader, properties map[string]string) []string {
-	name := properties[from.Adapter+".path"]
-	if name == "" {
-		return nil
+// Wrote records where a port has stored an item.
+func (t *Trails) Wrote(flows *Flows, item Item, port, written string) {
+	h, ok := flows.hopThrough(item.Location, port)
+	if !ok {
+		return
 	}
-	key := fileAt(from.Source, from.directory()+"/"+name)
-	found, ok := t.byFile[key]
+	if h.port.Batches && port == h.port.Name {
+		t.extend(flows, item, port, copyID{name: written})
+		return
+	}
+	t.extend(flows, item, port, fileAt(h.port.Source, written))
+}
+
+// extend gives a copy the trail of its original, followed by the port that made it.
+func (t *Trails) extend(flows *Flows, original Item, port string, id copyID) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	ports := slices.Concat(t.portsLocked(flows, original), []string{port})
+	isFile := id.source != ""
+	if !isFile && len(t.byCopy[id].ports) >= len(ports) {
+		return // a batch has the longest trail of its members
+	}
+	if t.byCopy == nil {
+		t.byCopy = map[copyID]trail{}
+	}
+	// Evicting at random leaves some trails intact, however many messages are circulating.
+	for other := range t.byCopy {
+		if len(t.byCopy) < maxTrails {
+			break
+		}
+		delete(t.byCopy, other)
+	}
+	t.byCopy[id] = trail{ports: ports}
+}
+
+// portsLocked returns the ports through which an item has come.
+func (t *Trails) portsLocked(flows *Flows, item Item) []string {
+	if _, isBatch := flows.batches[item.Location]; isBatch {
+		return t.byCopy[copyID{name: batchconfig.WrittenPrefix + item.Properties["batch.id"]}].ports
+	}
+	from := flows.hops[item.Location][0].from
+	property := func(name string) string { return item.Properties[from.Adapter+"."+name] }
+	if !from.Rules.Files {
+		return t.byCopy[copyID{name: property("message_id")}].ports
+	}
+	id := fileAt(from.Source, from.directory()+"/"+property("path"))
+	found, ok := t.byCopy[id]
 	if !ok {
 		return nil
 	}
-	version := properties[from.Adapter+".size"] + " " + properties[from.Adapter+".modified"]
+	version := property("size") + " " + property("modified")
 	if found.version == "" {
 		found.version = version
-		t.byFile[key] = found
+		t.byCopy[id] = found
 	}
 	if found.version != version {
 		return nil

@@ -172,7 +172,7 @@ func TestLoopsAcrossApplications(t *testing.T) {
 	}
 }
 
-func TestOnlyFilesThatCameBackTwiceAreStopped(t *testing.T) {
+func TestAFileGoesThroughAPortTwiceAtMost(t *testing.T) {
 	facts := loopFacts(t)
 	const steps = `steps: [{step: map}]`
 	d, err := ParseDeployment("app.yaml", []byte(flowSource(
@@ -188,30 +188,34 @@ func TestOnlyFilesThatCameBackTwiceAreStopped(t *testing.T) {
 		stopped bool
 	}{
 		"unpacked in place": {[]visit{{"a", "x.gz", "1", "p", "old/x"}, {"a", "old/x", "2", "", ""}}, false},
+		"a nested archive": {[]visit{
+			{"a", "x.tar.gz", "1", "p", "old/x.tar"}, {"a", "old/x.tar", "2", "p", "old/x"}, {"a", "old/x", "3", "", ""},
+		}, false},
 		"archived twice": {[]visit{
-			{"a", "x", "1", "p", "old/x"}, {"a", "old/x", "2", "p", "old/x-2"}, {"a", "old/x-2", "3", "", ""},
+			{"a", "x", "1", "p", "old/x"}, {"a", "old/x", "2", "p", "old/x-2"}, {"a", "old/x-2", "3", "p", ""},
 		}, true},
 		"overwritten twice": {[]visit{
-			{"a", "x", "1", "p", "old/x"}, {"a", "old/x", "2", "p", "old/x"}, {"a", "old/x", "3", "", ""},
+			{"a", "x", "1", "p", "old/x"}, {"a", "old/x", "2", "p", "old/x"}, {"a", "old/x", "3", "p", ""},
 		}, true},
 		"through two locations": {[]visit{
-			{"a", "x", "1", "r", "x"}, {"b", "x", "2", "q", "x"}, {"a", "x", "3", "r", "x"}, {"b", "x", "4", "", ""},
+			{"a", "x", "1", "r", "x"}, {"b", "x", "2", "q", "x"}, {"a", "x", "3", "r", "x"}, {"b", "x", "4", "q", "x"},
+			{"a", "x", "5", "r", ""},
 		}, true},
 		"a new file with the name of a copy": {[]visit{
 			{"a", "x", "1", "r", "x"}, {"b", "x", "2", "q", "x"}, {"a", "x", "3", "", ""},
-			{"a", "x", "4", "r", "x"}, {"b", "x", "5", "", ""},
+			{"a", "x", "4", "r", "x"}, {"b", "x", "5", "q", "x"}, {"a", "x", "6", "r", "x"},
 		}, false},
 	} {
 		var trails overlap.Trails
 		for i, v := range c.visits {
-			properties := map[string]string{"file.path": v.file, "file.modified": v.modified}
+			item := overlap.Item{Location: v.location, Properties: map[string]string{"file.path": v.file, "file.modified": v.modified}}
 			want := c.stopped && i == len(c.visits)-1
-			if err := trails.Check(flows, v.location, properties); (err != nil) != want {
+			if err := trails.Check(flows, item, []string{v.port}); (err != nil) != want {
 				t.Errorf("%s: %+v: got %v, want stopped = %t", name, v, err, want)
 			}
-			if v.port != "" {
+			if v.copy != "" {
 				directory, _ := d.SendPorts[v.port].Endpoint["directory"].(string)
-				trails.Wrote(flows, v.location, properties, v.port, path.Join(directory, path.Base(v.copy)))
+				trails.Wrote(flows, item, v.port, path.Join(directory, path.Base(v.copy)))
 			}
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/commit"
+	"github.com/fairlead-io/fairlead/runtime/exchange/internal/delivery"
 	"github.com/fairlead-io/fairlead/runtime/internal/tracing"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/ownership"
@@ -15,6 +16,9 @@ import (
 
 // ProposeFunc proposes a command to the ledger's leader and returns the result.
 type ProposeFunc = commit.ProposeFunc
+
+// LoopGuard follows the messages of a location that may read its own output.
+type LoopGuard = delivery.LoopGuard
 
 // Config configures an Exchange.
 type Config struct {
@@ -106,9 +110,8 @@ type Location struct {
 	// properties, each port once, or none if no route matches. An error suspends the item.
 	Ports []string
 	Route func(properties map[string]string) ([]string, error)
-	// Wrote, if not nil, is called when a port reports the path at which it has stored a message.
-	// properties are those of the item at the source.
-	Wrote func(properties map[string]string, port, path string) `json:"-"`
+	// Loops is set if the location may read its own output.
+	Loops LoopGuard `json:"-"`
 	// Steps, if not nil, process every item between reading and routing. StepsID identifies them
 	// across nodes, names and deployments; see Config.EarlierSteps. It is 0 only without steps.
 	Steps   Pipeline `json:"-"`

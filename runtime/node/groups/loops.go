@@ -5,7 +5,6 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/overlap"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
-	"github.com/fairlead-io/fairlead/runtime/exchange"
 	"github.com/fairlead-io/fairlead/runtime/host"
 	"github.com/fairlead-io/fairlead/runtime/planning"
 	"github.com/fairlead-io/fairlead/runtime/view"
@@ -37,7 +36,7 @@ func (gs *Groups) flows() *overlap.Flows {
 	return c.flows
 }
 
-// guardLoops makes routing fail for circulating messages at the plan's locations that are in a loop.
+// guardLoops gives a guard to each of the plan's locations that is in a loop.
 func (gs *Groups) guardLoops(p *planning.Group) {
 	flows := gs.flows()
 	if flows == nil {
@@ -46,9 +45,9 @@ func (gs *Groups) guardLoops(p *planning.Group) {
 	guarded := map[string]bool{}
 	for i := range p.Locations {
 		l := &p.Locations[i]
-		if _, inLoop := flows.LoopOf(l.Name); inLoop {
+		if flows.IsInLoop(l.Name) {
 			guarded[l.Name] = true
-			gs.guard(l)
+			l.Loops = loopGuard{location: l.Name, flows: gs.flows, trails: &gs.trails}
 		}
 	}
 	// A running location cannot gain or lose the guard.
@@ -60,20 +59,27 @@ func (gs *Groups) guardLoops(p *planning.Group) {
 	})
 }
 
-func (gs *Groups) guard(l *exchange.Location) {
-	unguarded := *l
-	l.Route = func(properties map[string]string) ([]string, error) {
-		if err := gs.trails.Check(gs.flows(), unguarded.Name, properties); err != nil {
-			return nil, err
-		}
-		if unguarded.Route == nil {
-			return unguarded.Ports, nil
-		}
-		return unguarded.Route(properties)
-	}
-	l.Wrote = func(properties map[string]string, port, path string) {
-		gs.trails.Wrote(gs.flows(), unguarded.Name, properties, port, path)
-	}
+// loopGuard connects one location to the node's trails.
+type loopGuard struct {
+	location string
+	flows    func() *overlap.Flows
+	trails   *overlap.Trails
+}
+
+func (g loopGuard) item(properties map[string]string) overlap.Item {
+	return overlap.Item{Location: g.location, Properties: properties}
+}
+
+func (g loopGuard) Check(properties map[string]string, ports []string) error {
+	return g.trails.Check(g.flows(), g.item(properties), ports)
+}
+
+func (g loopGuard) Sending(properties map[string]string, port, deliveryID string) {
+	g.trails.Sending(g.flows(), g.item(properties), port, deliveryID)
+}
+
+func (g loopGuard) Wrote(properties map[string]string, port, written string) {
+	g.trails.Wrote(g.flows(), g.item(properties), port, written)
 }
 
 // reportLoops warns of the plan's locations that are in a certain loop, which only a deployment

@@ -18,13 +18,17 @@ type portCaller struct {
 func (c *portCaller) call(ctx context.Context, r ports.Request) (ports.Reply, error) {
 	r.Message = withDeliveryID(r.Message, c.fate.current(), r.Port)
 	r.Port = c.portFor(r)
+	loops := c.journal.to.Loops
+	if loops != nil && r.Op.NeedsContent() {
+		loops.Sending(c.journal.sourceItem.GetContext(), r.Port, cmp.Or(r.Message.GetDeliveryId(), r.Message.GetId()))
+	}
 	reply, err := c.tracedCall(ctx, r)
 	if err == nil && r.Op.NeedsContent() { // a staged message stays where it was staged, whoever publishes it
 		c.answered.note(r.Port, reply.Destination)
 		c.journal.recordDropped(r.Port, reply.Dropped)
 	}
-	if wrote := c.journal.to.Wrote; wrote != nil && reply.Written != "" {
-		wrote(c.journal.sourceItem.GetContext(), r.Port, reply.Written)
+	if loops != nil && reply.Written != "" {
+		loops.Wrote(c.journal.sourceItem.GetContext(), r.Port, reply.Written)
 	}
 	if reply.Written != "" && c.journal.hasHistory() {
 		if mask := echoMask(r.Message.GetContext(), c.journal.to.HideCredentials); mask != nil {

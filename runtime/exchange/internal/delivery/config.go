@@ -133,8 +133,8 @@ type Observers struct {
 	Keep             func(context.Context, *Message) error
 	HideCredentials  func(map[string]string) map[string]string
 	Failpoint        func(Failpoint)
-	// Wrote, if not nil, gets the path at which a port has stored a message, with the item's properties.
-	Wrote func(properties map[string]string, port, path string)
+	// Loops may be nil.
+	Loops LoopGuard
 }
 
 // Status is what operators see of a location.

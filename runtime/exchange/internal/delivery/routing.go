@@ -21,6 +21,9 @@ func (d *Delivery) route(ctx context.Context, m *Message) error {
 	if err != nil {
 		return err
 	}
+	if err := d.stopLoop(ctx, ports); err != nil {
+		return err
+	}
 	have, err := d.carryOver(ctx, ports)
 	if err != nil {
 		return err

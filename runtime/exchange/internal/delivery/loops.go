@@ -1,0 +1,36 @@
+package delivery
+
+import "context"
+
+// LoopGuard follows the messages of a location that may read its own output. In each method,
+// properties are those of the item at the source.
+type LoopGuard interface {
+	// Check returns an error if the item must not go to these ports.
+	Check(properties map[string]string, ports []string) error
+	// Sending is called before a port gets the item's content.
+	Sending(properties map[string]string, port, deliveryID string)
+	// Wrote is called when a port reports where it has stored the item.
+	Wrote(properties map[string]string, port, written string)
+}
+
+// stopLoop suspends a message that keeps coming back, and then returns an error. The message does not
+// go to a failed_to port, which may be part of the loop. Resuming it sends it once more.
+func (d *Delivery) stopLoop(ctx context.Context, ports []string) error {
+	guard := d.journal.to.Loops
+	if guard == nil || d.wasResumed() {
+		return nil
+	}
+	if err := guard.Check(d.journal.sourceItem.GetContext(), d.cfg.Ports.Reachable(ports)); err != nil {
+		return d.suspendFor(ctx, err.Error())
+	}
+	return nil
+}
+
+// wasResumed reports whether the item, or the item that this part belongs to, was suspended before.
+func (d *Delivery) wasResumed() bool {
+	fate := d.currentFate()
+	if d.fate.part != nil {
+		fate = d.fate.part.log.item.current()
+	}
+	return fate.GetSuspensions() > 0
+}
