@@ -26,6 +26,9 @@ func TestWantedReplicas(t *testing.T) {
 
 // currentServers returns the servers whose replicas are up to date, the leader first.
 func currentServers(c *jetstream.ClusterInfo) []string {
+	if c == nil || c.Leader == "" { // a server that is still creating its replica answers without these
+		return nil
+	}
 	names := []string{c.Leader}
 	for _, r := range c.Replicas {
 		if r.Current && !r.Offline {
@@ -97,8 +100,9 @@ func TestQueueSurvivesTwoOfFiveServersAndTheirRemoval(t *testing.T) {
 			if err != nil {
 				return err
 			}
-			if in := reader.CachedInfo(); in.Cluster.Leader == "" || in.NumPending != want {
-				return fmt.Errorf("the reader has leader %q and %d of %d messages", in.Cluster.Leader, in.NumPending, want)
+			info := reader.CachedInfo()
+			if on := currentServers(info.Cluster); len(on) == 0 || info.NumPending != want {
+				return fmt.Errorf("the reader is on %v, and has %d of %d messages", on, info.NumPending, want)
 			}
 			return nil
 		})
