@@ -65,8 +65,8 @@ with the deployment.`,
 
 const (
 	// nodeStartTimeout is how long deploy retries an unreachable node, because scripts often deploy
-	// right after starting one.
-	nodeStartTimeout = 5 * time.Second
+	// right after starting one. A node verifies and copies its adapters before it listens.
+	nodeStartTimeout = 30 * time.Second
 	// nodeStartRetry is the delay between retries.
 	nodeStartRetry = 100 * time.Millisecond
 )

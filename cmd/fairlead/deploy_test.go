@@ -19,6 +19,7 @@ func TestDeployWaitsForStartingNode(t *testing.T) {
 		want        error
 	}{
 		"starts after a second": {time.Second, nil, nil},
+		"starts slowly":         {20 * time.Second, nil, nil},
 		"running and refuses":   {0, refused, refused},
 		"never starts":          {time.Hour, nil, api.ErrUnreachable},
 	} {
