@@ -57,7 +57,7 @@ func (r *rabbit) startSteps(t *testing.T, scheme, user string, doubts bool) *ste
 	s.holding, s.answering = s.location(t, s.held), s.location(t, s.answered)
 	s.holding.WaitItems("in", perStep)
 	s.answering.WaitItems("in", perStep)
-	port, err := openSink(t.Context(), decode[sendProperties](t, s.properties(map[string]any{"queue": s.sent})), quiet)
+	port, err := openSink(t.Context(), decode[sendProperties](t, s.properties(map[string]any{"queue": s.sent, "timeout": "1s"})), quiet)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -67,7 +67,7 @@ func (r *rabbit) startSteps(t *testing.T, scheme, user string, doubts bool) *ste
 }
 
 func (s *steps) properties(more map[string]any) map[string]any {
-	all := map[string]any{"user": s.user, "password": "first", "timeout": "1s"}
+	all := map[string]any{"user": s.user, "password": "first"}
 	maps.Copy(all, more)
 	return s.r.properties(s.p, s.scheme, all)
 }
@@ -75,6 +75,7 @@ func (s *steps) properties(more map[string]any) map[string]any {
 func (s *steps) location(t *testing.T, queue string) *amqpLocation {
 	h := startAMQPLocation(t, adaptertest.Endpoint{Name: "in", Receive: true, MaxInFlight: perStep, Properties: s.properties(map[string]any{
 		"queue": queue, "dead_letter_queue": s.dead, "retry_delay": "50ms",
+		"timeout": "20s", // an acknowledgment that times out may still remove its message
 	})})
 	h.SetTimeout(waitTimeout * 3) // the broker restarts in some tests
 	return h
