@@ -27,7 +27,7 @@ type world struct {
 
 func newWorld(t testing.TB, nodes, hosts int) *world {
 	t.Helper()
-	w := &world{Cluster: testcluster.Start(t, nodes, testcluster.Failover), hosts: hosts}
+	w := &world{Cluster: testcluster.Start(t, nodes, testcluster.Adapters(t, "file"), testcluster.Failover), hosts: hosts}
 	for _, d := range append(w.sources(), w.out()) {
 		if err := os.MkdirAll(d, 0o700); err != nil {
 			t.Fatal(err)
