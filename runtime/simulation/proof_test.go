@@ -10,8 +10,10 @@ import (
 // off. The rarest detection occurs in about one schedule of a hundred.
 const switchedOff = 3000
 
-// firstSeed starts a long search at a seed that is known to end it.
-var firstSeed = map[sabotage]uint64{hurried: 584}
+// knownSeeds spare the long searches. A seed does not fix all timing, so each gets knownSeedTries runs.
+var knownSeeds = map[sabotage][]uint64{fromAnswer: {147}, hurried: {584, 1352}}
+
+const knownSeedTries = 10
 
 // TestCheckersDetectDisabledMechanisms disables one safety mechanism at a time. If that caused
 // no violation, the checkers would prove nothing.
@@ -21,14 +23,21 @@ func TestCheckersDetectDisabledMechanisms(t *testing.T) {
 	}
 	for _, s := range sabotages {
 		t.Run(strings.ReplaceAll(string(s), " ", "-"), func(t *testing.T) {
-			seen := false
-			simulate(t, job{From: firstSeed[s], To: firstSeed[s] + switchedOff, Sabotage: s, First: true}, func(o outcome) {
-				if len(o.Violations) > 0 && !seen {
-					seen = true
-					t.Logf("seed %d: %s", o.Seed, o.Violations[0])
+			detects := func(from, to uint64) (seen bool) {
+				simulate(t, job{From: from, To: to, Sabotage: s, First: true}, func(o outcome) {
+					if len(o.Violations) > 0 && !seen {
+						seen = true
+						t.Logf("seed %d: %s", o.Seed, o.Violations[0])
+					}
+				})
+				return seen
+			}
+			for _, seed := range slices.Repeat(knownSeeds[s], knownSeedTries) {
+				if detects(seed, seed+1) {
+					return
 				}
-			})
-			if !seen {
+			}
+			if !detects(0, switchedOff) {
 				t.Errorf("no violation in %d schedules", switchedOff)
 			}
 		})
@@ -43,8 +52,8 @@ func TestFailingSeedsReproduce(t *testing.T) {
 	}
 	const seeds, times = 6, 4
 	var failing []uint64
-	for from := uint64(0); len(failing) < seeds && from < switchedOff; from += 100 {
-		simulate(t, job{From: from, To: from + 100, Sabotage: blind}, func(o outcome) {
+	for from := uint64(0); len(failing) < seeds && from < switchedOff; from += 20 {
+		simulate(t, job{From: from, To: from + 20, Sabotage: blind}, func(o outcome) {
 			if len(o.Violations) > 0 {
 				failing = append(failing, o.Seed)
 			}
