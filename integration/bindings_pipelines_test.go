@@ -104,7 +104,7 @@ func acmeBindings() string {
 }
 
 func TestImportedPipelinesWriteWhatBizTalkWrote(t *testing.T) {
-	t.Parallel()
+	// Not parallel: Mono compiles maps at low priority, and would starve beside the clusters of other tests.
 	if testing.Short() || runtime.GOOS == "windows" {
 		t.Skip("needs the built programs, Mono and xmllint")
 	}

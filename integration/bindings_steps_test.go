@@ -88,7 +88,7 @@ func (d importDir) try(endpoint, message string, wantCode int, want string) {
 }
 
 func TestImportedStepsRouteByMessageType(t *testing.T) {
-	t.Parallel()
+	// Not parallel: Mono compiles maps at low priority, and would starve beside the clusters of other tests.
 	if testing.Short() || runtime.GOOS == "windows" {
 		t.Skip("needs the built programs and Mono")
 	}

@@ -16,9 +16,9 @@ import (
 )
 
 // A Python adapter has the same guarantees as a Go adapter. The test kills the node at every
-// step, and the adapter's processes at the steps that involve them.
+// step, and the adapter's processes at the steps that involve them. It does not run beside
+// the other tests, whose nodes would leave Python too little CPU to start in time.
 func TestPythonAdapterDeliversOnceAcrossCrashes(t *testing.T) {
-	t.Parallel()
 	const interpreter = "/usr/bin/python3"
 	if out, err := exec.Command(interpreter, "-c", "import grpc, google.protobuf").CombinedOutput(); err != nil {
 		t.Skipf("%s has no grpcio (Debian: python3-grpcio; `make servers` installs it): %v: %s", interpreter, err, out)

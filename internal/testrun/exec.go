@@ -72,10 +72,10 @@ func runTestBinary(planFile string, command []string) error {
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
 	cmd.Env = slices.DeleteFunc(cmd.Env, func(v string) bool { return v == toolchainGC })
 	start := time.Now()
-	if err := cmd.Start(); err != nil {
-		return err
+	exit := runInSession(cmd)
+	if cmd.ProcessState == nil {
+		return exit // it did not start
 	}
-	exit := cmd.Wait()
 	times, err := os.OpenFile(filepath.Join(filepath.Dir(planFile), "times.txt"), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644)
 	if err != nil {
 		return errors.Join(exit, err)

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"runtime"
 	"slices"
 	"strings"
 )
@@ -11,7 +12,8 @@ import (
 // slowest lists the packages to start first, so that none of them runs by itself at the end.
 var slowest = []string{
 	"integration/netns", "integration/crash", "runtime/simulation", "plugins/queue", "integration", "plugins/ftp",
-	"integration/combinations", "runtime/ownership", "runtime/ledger", "runtime/exchange", "runtime/handler", "sdk/files",
+	"integration/combinations", "integration/regression", "integration/upgrade",
+	"runtime/ownership", "runtime/ledger", "runtime/exchange", "runtime/handler", "sdk/files",
 	"cmd/fairlead", "integration/windows", "runtime/node", "runtime/web", "plugins/smb", "plugins/sftp", "runtime/membership",
 }
 
@@ -38,7 +40,9 @@ func shortPass(r *runner, all packages, race bool) error {
 
 // longPass runs, without -short, the tests that no earlier pass has completed.
 func longPass(r *runner, selected packages) error {
-	shared := job{name: "long", filters: map[string]string{}}
+	// These tests run whole clusters, so fewer packages fit on a core than in the short pass.
+	width := runtime.GOMAXPROCS(0) * 3 / 2
+	shared := job{name: "long", filters: map[string]string{}, flags: []string{fmt.Sprint("-p=", width), "-timeout=30m"}}
 	alone := job{name: "exclusive", filters: map[string]string{}, flags: []string{"-p=1", "-parallel=1"}}
 	for _, dir := range selected.dirs() {
 		done, all := r.results.completed(dir)
