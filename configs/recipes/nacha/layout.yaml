@@ -77,7 +77,7 @@ records:
                           - {name: check_digit, width: 1, not_blank: true}
                       - {name: addenda_count, type: integer, width: 4, pad: "0"}
                       - {width: 13}
-                      - {name: amount, type: number, unsigned: true, width: 10, pad: "0", decimals: 2}
+                      - {name: amount, type: number, unsigned: true, width: 10, pad: "0", decimals: 2, not_blank: true}
                       - {name: account, width: 35, not_blank: true}
                       - {width: 2}
                       - {name: gateway_screening, width: 1, default: ""}
@@ -96,7 +96,7 @@ records:
                 fields:
                   - *entry_start
                   - {name: account, width: 17, not_blank: true}
-                  - {name: amount, type: number, unsigned: true, width: 10, pad: "0", decimals: 2}
+                  - {name: amount, type: number, unsigned: true, width: 10, pad: "0", decimals: 2, not_blank: true}
                   - {name: identification, width: 15, default: ""}
                   - {name: name, width: 22}
                   - {name: discretionary_data, width: 2, default: ""}

@@ -40,9 +40,9 @@ func TestEmptyCellsOfAccountsAndAmountsFail(t *testing.T) {
 	}
 }
 
-func TestBlankFieldMayBeRenamedOrComeFromALayout(t *testing.T) {
+func TestBlankFieldMayBeRenamedButNotMultiplied(t *testing.T) {
 	const settings = "from: json, to: fixed, fields: [{name: id, width: 1}, {name: sum, source: amount, type: number, width: 2}]"
-	for _, blank := range []string{"amount=1", "rows.amount=1"} {
+	for _, blank := range []string{"amount=1", "due=2,sum=1"} {
 		in := steptest.Input{Content: []byte(`[{"id":"a","amount":null}]`), Context: map[string]string{"flat.blank_fields": blank}}
 		if out, err := run(t, settings, in); string(out.Content) != "a  \n" {
 			t.Errorf("%s: got %q, %v", blank, out.Content, err)

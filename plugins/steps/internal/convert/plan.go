@@ -118,7 +118,7 @@ func (s settings) checkBlank(f field, v value, null bool) error {
 	if !missing || f.Optional {
 		return nil
 	}
-	if s.blanks.TakeNamed(f.Name) || s.blanks.TakeNamed(f.source()) {
+	if s.blanks.Take(f.Name) || s.blanks.Take(f.source()) {
 		return nil
 	}
 	return fmt.Errorf("field %q is null or empty; add its value to the record, or mark the field as optional to write spaces", f.Name)

@@ -10,15 +10,15 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// BlanksProperty counts the required fields that were blank in the file that a message was read
-// from, as in "rows.amount=2,rows.due=1". In JSON and XML they look like missing values, but they
+// BlanksProperty counts the fields that were blank in the file that a message was read
+// from, as in "amount=2,due=1". In JSON and XML they look like missing values, but they
 // may be written as they were.
 const BlanksProperty = "flat.blank_fields"
 
 // anyField replaces a list of fields that is too long for a property.
 const anyField = "*"
 
-// Blanks counts blank values by field path. Reading a file adds them and writing one takes them, so
+// Blanks counts blank values by field name. Reading a file adds them and writing one takes them, so
 // a message cannot gain blanks on the way.
 type Blanks map[string]int
 
@@ -34,15 +34,15 @@ func BlanksOf(in *sdk.StepInput) Blanks {
 }
 
 // Add counts one blank value, unless b is nil.
-func (b Blanks) Add(path string) {
+func (b Blanks) Add(name string) {
 	if b != nil {
-		b[path]++
+		b[name]++
 	}
 }
 
 // Take uses up one blank value of a field. It returns false if none is left.
-func (b Blanks) Take(path string) bool {
-	for _, key := range []string{path, anyField} {
+func (b Blanks) Take(name string) bool {
+	for _, key := range []string{name, anyField} {
 		if b[key] > 0 {
 			b[key]--
 			return true
@@ -51,23 +51,16 @@ func (b Blanks) Take(path string) bool {
 	return false
 }
 
-// TakeNamed is like Take for a field of that name in any record.
-func (b Blanks) TakeNamed(name string) bool {
-	for path := range b {
-		if strings.HasSuffix(path, "."+name) && b.Take(path) {
-			return true
-		}
-	}
-	return b.Take(name)
-}
+// ClearBlanks keeps a message's counts from its parts, each of which could otherwise use all of them.
+func ClearBlanks(in *sdk.StepInput, out *sdk.StepOutput) { Blanks{}.Save(in, out) }
 
 // Save sets a message's [BlanksProperty], unless it is unchanged.
 func (b Blanks) Save(in *sdk.StepInput, out *sdk.StepOutput) {
 	var entries []string
 	total := 0
-	for _, path := range slices.Sorted(maps.Keys(b)) {
-		entries = append(entries, fmt.Sprintf("%s=%d", path, b[path]))
-		total += b[path]
+	for _, name := range slices.Sorted(maps.Keys(b)) {
+		entries = append(entries, fmt.Sprintf("%s=%d", name, b[name]))
+		total += b[name]
 	}
 	list := strings.Join(entries, ",")
 	if len(list) > sdk.MaxStepPropertyBytes {

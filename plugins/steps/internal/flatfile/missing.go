@@ -8,7 +8,9 @@ import (
 // isMissing reports whether an item has no value for the field. Empty text is a value, but it is
 // not a number.
 func (n *node) isMissing(it item) bool {
-	needsText := n.Numeric() || n.summed || n.NotBlank
+	zeroPadded := n.Pad == "0" && !n.plainPadding
+	isNumber := n.Numeric() || n.summed || zeroPadded
+	needsText := isNumber || n.NotBlank
 	return it.null || needsText && strings.TrimSpace(it.text) == ""
 }
 
@@ -27,13 +29,10 @@ func (l *Layout) substitute(n *node) (value string, ok bool) {
 	return "", l.file.OmitEmpty && !n.NotBlank
 }
 
-// noteBlank records a blank field of a file, if the writer would reject or replace its item.
-func (l *Layout) noteBlank(blanks Blanks, n *node, it item) {
-	if !n.isMissing(it) {
-		return
-	}
-	if value, ok := l.substitute(n); !ok || value != "" {
-		blanks.Add(n.path)
+// note counts a field of a file that is being read, if its value is missing.
+func (b Blanks) note(n *node, it item) {
+	if n.Name != "" && n.isMissing(it) {
+		b.Add(n.Name)
 	}
 }
 
@@ -42,10 +41,13 @@ func (w *writer) valueOf(n *node, it item) (string, error) {
 	if !n.isMissing(it) {
 		return it.text, nil
 	}
-	if !n.NotBlank && w.blanks.Take(n.path) {
+	if !n.NotBlank && w.blanks.Take(n.Name) {
 		return it.text, nil
 	}
 	value, ok := w.substitute(n)
+	if !ok && n.NotBlank {
+		return "", fmt.Errorf("%s is null or empty, but has not_blank; add its value to the document", n)
+	}
 	if !ok {
 		return "", fmt.Errorf(`%s is null or empty; add its value to the document, or give the field a default in the layout (default: "" writes a blank)`, n)
 	}

@@ -13,6 +13,7 @@ func TestMissingValues(t *testing.T) {
 	for _, c := range []struct{ top, keys, null, empty string }{
 		{"", "", fails, "[  ]"},
 		{"", "not_blank: true", fails, fails},
+		{"", "pad: '0'", fails, fails},
 		{"", "type: number", fails, fails},
 		{"", "type: date, format: dd", fails, "[  ]"},
 		{"", "type: number, default: 7", "[ 7]", "[ 7]"},
@@ -74,6 +75,15 @@ func TestBlankFieldsSurviveARoundTrip(t *testing.T) {
 		if got := string(payments.convert(t, format, "flat").after(document)[0].Content); got != file {
 			t.Errorf("%s: got %q, want %q", format, got, file)
 		}
+	}
+}
+
+func TestBlankFieldsPassToAnotherLayout(t *testing.T) {
+	from := layout("fields: [{name: id, width: 1}, {name: fee, type: number, width: 2, default: ''}]")
+	to := layout("fields: [{name: fee, type: number, width: 3}, {name: id, width: 1}]")
+	document := from.convert(t, "flat", "json").outputs("a  ")[0]
+	if got := string(to.convert(t, "json", "flat").after(document)[0].Content); got != "   a" {
+		t.Errorf("got %q", got)
 	}
 }
 

@@ -82,7 +82,7 @@ func (w *jsonWriter) addEmptyLists(n *node) {
 func (w *jsonWriter) field(n *node, text string) error {
 	value, err := w.decode(n, text)
 	null := value == "" && !n.isText()
-	w.noteBlank(w.blanks, n, item{text: value, null: null})
+	w.blanks.note(n, item{text: value, null: null})
 	if err != nil || w.omits(n, value) {
 		return err
 	}

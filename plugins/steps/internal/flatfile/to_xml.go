@@ -94,7 +94,7 @@ func (w *xmlWriter) end(n *node) {
 
 func (w *xmlWriter) field(n *node, text string) error {
 	value, err := w.decode(n, text)
-	w.noteBlank(w.blanks, n, item{text: value})
+	w.blanks.note(n, item{text: value})
 	if err != nil || w.omits(n, value) {
 		return err
 	}

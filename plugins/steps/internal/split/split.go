@@ -47,7 +47,7 @@ func Step() sdk.StepType {
 	return sdk.NewStep(sdk.StepInfo{
 		Name:    "split",
 		Summary: "Splits XML, JSON, CSV, lines, flat files, EDI interchanges, HL7 files or archives into one message per record.",
-		Context: slices.Concat([]string{"custom.", "xml.message_type", messagetypes.SourceEncoding, edi.AckProperty}, edi.X12.PropertyNames(), edi.EDIFACT.PropertyNames(), hl7file.PropertyNames(), archive.Properties),
+		Context: slices.Concat([]string{"custom.", "xml.message_type", messagetypes.SourceEncoding, edi.AckProperty, flatfile.BlanksProperty}, edi.X12.PropertyNames(), edi.EDIFACT.PropertyNames(), hl7file.PropertyNames(), archive.Properties),
 		Splits:  true,
 	}, func(_ context.Context, s settings, env sdk.StepEnv) (sdk.Step, error) {
 		p, err := newStep(s)
@@ -124,6 +124,7 @@ func (p *step) forInput(in *sdk.StepInput) (_ *step, err error) {
 }
 
 func (p *step) Process(_ context.Context, in *sdk.StepInput, out *sdk.StepOutput) error {
+	flatfile.ClearBlanks(in, out)
 	p, err := p.forInput(in)
 	if err != nil {
 		return err
