@@ -91,12 +91,19 @@ func (r *reader) picks(p *Port, out output) certainty {
 	}
 	o := r.options
 	mayWait := o.DoneFile != ""
-	mayKnowName := o.Retake == files.RetakeNever && !strings.Contains(out.name, idPattern)
+	skipsKnown := o.Retake == files.RetakeNever || r.mirrors(p)
+	mayKnowName := skipsKnown && !strings.Contains(out.name, idPattern)
 	mayBeRenamed := p.Rules.Meets(p.Endpoint, p.Rules.writes.Renames) && o.Pattern != "*"+path.Ext(o.Pattern)
 	if mayWait || mayKnowName || mayBeRenamed {
 		c = maybe
 	}
 	return min(c, reached, r.enters(below), r.picksName(out.name))
+}
+
+// mirrors reports whether the location keeps its files and the port keeps their times. A file that
+// comes back unchanged is then not read again, which ends a two-way sync.
+func (r *reader) mirrors(p *Port) bool {
+	return r.options.AfterDelivery == files.AfterKeep && p.Rules.Meets(p.Endpoint, "keep_time=true")
 }
 
 // picksMessages is picks for a source without files.

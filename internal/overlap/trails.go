@@ -43,9 +43,9 @@ func fileAt(source, name string) copyID {
 type trail struct {
 	// ports made the copy and its ancestors.
 	ports []string
-	// version is the size and time with which a location first read a file. Another version at
-	// the same path was written by someone else.
-	version string
+	// modified is a file's time: the one that its port gave it, or else the one with which it was
+	// first read. A file with another time at the same path was written by someone else.
+	modified string
 }
 
 // Check returns an error if an item must not go to these ports, because its loop is certain or
@@ -76,7 +76,7 @@ func (t *Trails) Check(flows *Flows, item Item, ports []string) error {
 // the copy before the port replies.
 func (t *Trails) Sending(flows *Flows, item Item, port, deliveryID string) {
 	if h, ok := flows.hopThrough(item.Location, port); ok && !h.to.Rules.Files {
-		t.extend(flows, item, port, copyID{name: deliveryID})
+		t.extend(flows, item, port, copyID{name: deliveryID}, "")
 	}
 }
 
@@ -87,14 +87,18 @@ func (t *Trails) Wrote(flows *Flows, item Item, port, written string) {
 		return
 	}
 	if h.port.Batches && port == h.port.Name {
-		t.extend(flows, item, port, copyID{name: written})
+		t.extend(flows, item, port, copyID{name: written}, "")
 		return
 	}
-	t.extend(flows, item, port, fileAt(h.port.Source, written))
+	modified := ""
+	if h.to.mirrors(h.port) { // the copy may never be read
+		modified = item.Properties[h.from.Adapter+".modified"]
+	}
+	t.extend(flows, item, port, fileAt(h.port.Source, written), modified)
 }
 
 // extend gives a copy the trail of its original, followed by the port that made it.
-func (t *Trails) extend(flows *Flows, original Item, port string, id copyID) {
+func (t *Trails) extend(flows *Flows, original Item, port string, id copyID, modified string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	ports := slices.Concat(t.portsLocked(flows, original), []string{port})
@@ -112,7 +116,7 @@ func (t *Trails) extend(flows *Flows, original Item, port string, id copyID) {
 		}
 		delete(t.byCopy, other)
 	}
-	t.byCopy[id] = trail{ports: ports}
+	t.byCopy[id] = trail{ports: ports, modified: modified}
 }
 
 // portsLocked returns the ports through which an item has come.
@@ -130,12 +134,11 @@ func (t *Trails) portsLocked(flows *Flows, item Item) []string {
 	if !ok {
 		return nil
 	}
-	version := property("size") + " " + property("modified")
-	if found.version == "" {
-		found.version = version
+	if found.modified == "" {
+		found.modified = property("modified")
 		t.byCopy[id] = found
 	}
-	if found.version != version {
+	if found.modified != property("modified") {
 		return nil
 	}
 	return found.ports

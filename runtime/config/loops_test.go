@@ -26,6 +26,7 @@ type folderWriter struct {
 	Directory string `json:"directory"`
 	Name      string `json:"name" jsonschema:"default={{fairlead.id}}"`
 	IfExists  string `json:"if_exists"`
+	KeepTime  bool   `json:"keep_time"`
 }
 
 func (folderWriter) Writes() sdk.Writes { return files.Writes() }
@@ -217,6 +218,27 @@ func TestAFileGoesThroughAPortTwiceAtMost(t *testing.T) {
 				directory, _ := d.SendPorts[v.port].Endpoint["directory"].(string)
 				trails.Wrote(flows, item, v.port, path.Join(directory, path.Base(v.copy)))
 			}
+		}
+	}
+}
+
+func TestATwoWaySyncIsNotStopped(t *testing.T) {
+	facts := loopFacts(t)
+	const mirror = `, name: "{{filename}}", if_exists: replace, keep_time: true}}`
+	source := flowSource(`a: {@a, after_delivery: keep}, to: [p]}, b: {@b, after_delivery: keep}, to: [q]}`, `p: {@b`+mirror+`, q: {@a`+mirror, "")
+	d, err := ParseDeployment("app.yaml", []byte(source), facts)
+	if err != nil {
+		t.Fatal(err)
+	}
+	flows := d.LoopGraph(facts.Adapters)
+	var trails overlap.Trails
+	for edit := range 5 {
+		for _, hop := range []struct{ location, port, copy string }{{"a", "p", "/b/x"}, {"b", "q", "/a/x"}} {
+			item := overlap.Item{Location: hop.location, Properties: map[string]string{"file.path": "x", "file.modified": fmt.Sprint(edit)}}
+			if err := trails.Check(flows, item, []string{hop.port}); err != nil {
+				t.Fatalf("edit %d: %v", edit, err)
+			}
+			trails.Wrote(flows, item, hop.port, hop.copy)
 		}
 	}
 }
