@@ -177,14 +177,18 @@ func (b *billing) awaitSharedMarker(t *testing.T) (staged []os.FileInfo) {
 	await.Until(t, "the invoices are staged", b.gate.isFull)
 	temporary, err := filepath.Glob(b.path("staging", "*"))
 	must(t, err)
+	shared := false
 	for _, file := range temporary {
-		if !strings.HasSuffix(file, ".marker.part") {
+		// A refused message creates a marker in its own name, to test whether any rename is allowed.
+		owner, isMarker := strings.CutSuffix(file, "-staged.marker.part")
+		if !isMarker {
 			staged = append(staged, holdFile(t, file))
+		} else if !slices.Contains(temporary, owner+".staged.part") {
+			shared = true
 		}
 	}
-	markers := len(temporary) - len(staged)
-	if len(staged) != heldInvoices || markers >= heldInvoices { // a message may use a marker of its own
-		t.Fatalf("temporary files: got %v, want %d staged files and fewer markers", temporary, heldInvoices)
+	if len(staged) != heldInvoices || !shared {
+		t.Fatalf("temporary files: got %v, want %d staged files and a shared marker", temporary, heldInvoices)
 	}
 	return staged
 }
