@@ -3,6 +3,7 @@ package handler
 import (
 	"context"
 	"errors"
+	"strings"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -167,7 +168,7 @@ func TestStopReportsEarlierCrash(t *testing.T) {
 }
 
 func TestQueuedAcknowledgmentsAreReceivedAfterExit(t *testing.T) {
-	s, _, _ := spec(t, "good")
+	s, _, log := spec(t, "good")
 	var h *Handler
 	running, sent := make(chan struct{}), atomic.Int32{}
 	s.Receive = func(m *adapterpb.FromAdapter) {
@@ -180,6 +181,7 @@ func TestQueuedAcknowledgmentsAreReceivedAfterExit(t *testing.T) {
 	close(running)
 	poll(t, h, "burst")
 	eventually(t, "the first acknowledgement is here", func() bool { return sent.Load() == 1 })
+	eventually(t, "the adapter has sent the others", func() bool { return strings.Contains(log.String(), "burst sent") })
 	for range 5 { // their answers follow after the acknowledgements
 		if _, err := h.inst.describe(t.Context()); err != nil {
 			t.Fatal(err)

@@ -346,6 +346,7 @@ func (r *run) command(c string) error {
 				return err
 			}
 		}
+		fmt.Fprintln(os.Stderr, "burst sent")
 		return nil
 	case "inherited":
 		b := make([]byte, 64)
