@@ -30,7 +30,7 @@ func (c *sourceCheck) fencesConnections() {
 	c.addSome()
 	h := c.startWithoutLease()
 	h.expireDuring(c.f.Proxy, "startup", func() { h.Lease(time.Hour) })
-	h = c.start()
+	h = c.startOnDemand() // the reply to a periodic listing would be taken for that of the settle
 	items := c.take(h, len(c.put))
 	h.expireDuring(c.f.Proxy, "a settle", func() {
 		for _, it := range items {
