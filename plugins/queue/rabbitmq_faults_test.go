@@ -330,33 +330,38 @@ func startStream(ctx context.Context, t *testing.T, s sdk.Sink, sure bool) *stre
 func (st *stream) send() {
 	for last := false; !last && st.ctx.Err() == nil; {
 		last = st.ending.Load()
-		id := newID(st.t)
-		err := st.s.Send(st.ctx, message(id, id))
-		if st.ctx.Err() != nil {
-			return
-		}
-		st.mu.Lock()
-		switch {
-		case err == nil:
-			st.confirmed = append(st.confirmed, id)
-		case sdk.IsDisconnected(err):
-			st.refused++
-			st.lastRefusal = err
-		default:
-			st.doubted++
-			// A known limit: go-amqp keeps sending if the session window closes during a transfer,
-			// until RabbitMQ 4 ends the session. The port must report those messages as in doubt.
-			if st.sure && !strings.Contains(err.Error(), "amqp:session:window-violation") {
-				st.t.Errorf("a message is in doubt: %v", err)
-			}
-		}
-		st.mu.Unlock()
-		last = last && err == nil
+		confirmed := st.sendOne()
+		last = last && confirmed
 		select { // throttle to hundreds of messages instead of many thousands
 		case <-time.After(10 * time.Millisecond):
 		case <-st.ctx.Done():
 		}
 	}
+}
+
+func (st *stream) sendOne() (confirmed bool) {
+	id := newID(st.t)
+	err := st.s.Send(st.ctx, message(id, id))
+	if st.ctx.Err() != nil {
+		return false
+	}
+	st.mu.Lock()
+	defer st.mu.Unlock()
+	switch {
+	case err == nil:
+		st.confirmed = append(st.confirmed, id)
+	case sdk.IsDisconnected(err):
+		st.refused++
+		st.lastRefusal = err
+	default:
+		st.doubted++
+		// A known limit: go-amqp keeps sending if the session window closes during a transfer,
+		// until RabbitMQ 4 ends the session. The port must report those messages as in doubt.
+		if st.sure && !strings.Contains(err.Error(), "amqp:session:window-violation") {
+			st.t.Errorf("a message is in doubt: %v", err)
+		}
+	}
+	return err == nil
 }
 
 // awaitRefusal waits until a message is refused. Messages that were in flight when the broker
@@ -369,7 +374,7 @@ func (st *stream) awaitRefusal() {
 		st.mu.Lock()
 		defer st.mu.Unlock()
 		if st.refused == before {
-			st.wg.Go(st.send)
+			st.wg.Go(func() { st.sendOne() })
 		}
 		return st.refused > before
 	})

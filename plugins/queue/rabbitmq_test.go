@@ -149,7 +149,7 @@ func TestRabbitMQ4(t *testing.T) { testRabbitMQ(t, 4) }
 
 // testRabbitMQ runs in three phases. The conformance checks look for leaked goroutines, so nothing
 // may run beside them. Then both versions continue side by side: first all tests that have their
-// own queues and users, concurrently, and last the faults that affect the whole broker.
+// own queues and users, concurrently, and last those that load or disrupt the whole broker.
 func testRabbitMQ(t *testing.T, version int) {
 	r := &rabbit{s: servers.Start(t, "rabbitmq", "START_TIMEOUT=300", fmt.Sprint("RABBITMQ=", version)), version: version}
 	t.Cleanup(func() { r.s.Kill(t) }) // faster than a shutdown
@@ -177,6 +177,7 @@ func testRabbitMQ(t *testing.T, version int) {
 		t.Run(scheme+" refuses messages above the limit", func(t *testing.T) { r.refusesLarge(t, scheme) })
 		t.Run(scheme+" nothing is in doubt while blocked", func(t *testing.T) { r.blocks(t, scheme) })
 	}
+	t.Run("without a login at every step", r.losesItsLoginAtEveryStep)
 	t.Run("closes while blocked", r.closesWhileBlocked)
 	t.Run("blocked at every step", r.isBlockedAtEveryStep)
 	// A restart takes longer with every queue.
@@ -220,14 +221,13 @@ func (r *rabbit) runIndependent(t *testing.T) {
 		"does not route by CC":                r.doesNotRouteByCC,                // it drops the header
 	}
 	tests := map[string]func(*testing.T){
-		"refuses unroutable messages":   r.refusesUnroutable,
-		"keeps order while it stops":    r.keepsOrderWhileStopping,
-		"has one active consumer":       r.hasOneActiveConsumer,
-		"handles x-death headers":       r.handlesDeathHeaders,
-		"refuses sessions":              r.refusesSessions,
-		"without a login at every step": r.losesItsLoginAtEveryStep,
-		"bridges AMQP 0-9-1":            r.bridges091,
-		"bridges between brokers":       r.bridgesBrokers,
+		"refuses unroutable messages": r.refusesUnroutable,
+		"keeps order while it stops":  r.keepsOrderWhileStopping,
+		"has one active consumer":     r.hasOneActiveConsumer,
+		"handles x-death headers":     r.handlesDeathHeaders,
+		"refuses sessions":            r.refusesSessions,
+		"bridges AMQP 0-9-1":          r.bridges091,
+		"bridges between brokers":     r.bridgesBrokers,
 	}
 	for _, scheme := range amqpSchemes {
 		for name, test := range both {
