@@ -69,8 +69,8 @@ func TestGeneratedGoStep(t *testing.T) {
 	stepCheck(t, 1, "do not match the schema", binary, file, "describes")
 }
 
+// Not parallel: beside the tests that compile projects, Python can miss the deadline for starting.
 func TestGeneratedPythonStep(t *testing.T) {
-	t.Parallel()
 	dir, binary := newStepProject(t, "python")
 	checkGeneratedStep(t, dir, binary)
 
