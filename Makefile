@@ -1,12 +1,12 @@
 # Build, test and check Fairlead. `make` alone builds everything into bin/.
 
 GO       ?= go
-SOURCE_VERSION := $(shell sed -n 's/^const Version = "\(.*\)".*/\1/p' internal/product/product.go)
+SOURCE_VERSION := $(shell sed -n 's/^const Version = "\(.*\)".*/\1/p' internal/contract/product/product.go)
 VERSION  ?= $(SOURCE_VERSION)
 COMMIT   ?= $(shell git rev-parse --short=12 HEAD 2>/dev/null)
 ADAPTERS := $(notdir $(patsubst %/main.go,%,$(wildcard plugins/*/main.go)))
 TOOLS    := $(CURDIR)/bin/tools
-PROTOS   := sdk/proto/adapter.proto runtime/ledger/ledgerpb/ledger.proto runtime/transport/peerpb/history.proto runtime/transport/peerpb/peer.proto runtime/transport/peerpb/witness.proto runtime/transport/peerpb/traffic.proto runtime/transport/peerpb/drafts.proto internal/profiling/profilingpb/profiling.proto
+PROTOS   := sdk/proto/adapter.proto runtime/ledger/ledgerpb/ledger.proto runtime/transport/peerpb/history.proto runtime/transport/peerpb/peer.proto runtime/transport/peerpb/witness.proto runtime/transport/peerpb/traffic.proto runtime/transport/peerpb/drafts.proto internal/contract/profiling/profilingpb/profiling.proto
 FUZZTIME ?= 20s
 CHAOS_ROUNDS ?= 20
 KILLS    ?= 200
@@ -34,9 +34,9 @@ export GOFLAGS := $(strip $(filter-out $(BUILD_FLAGS),$(shell $(GO) env GOFLAGS)
 export CGO_ENABLED := 0
 BUILD := $(GO) build -ldflags '-s -w -X main.version=$(VERSION) -X main.commit=$(COMMIT)'
 
-# internal/testrun chooses the tests, and gotestsum runs them. `make lint` runs vet.
+# internal/testkit/testrun chooses the tests, and gotestsum runs them. `make lint` runs vet.
 export GOTESTSUM := $(TOOLS)/gotestsum-$(GOTESTSUM_VERSION)
-TESTRUN := GO=$(GO) $(GO) run ./internal/testrun $(TESTFLAGS)
+TESTRUN := GO=$(GO) $(GO) run ./internal/testkit/testrun $(TESTFLAGS)
 
 .DEFAULT_GOAL := all
 .PHONY: all packages demo bench bench-report vuln generate fuzz chaos soak clean servers bin/fairlead
@@ -109,7 +109,7 @@ bench: all
 
 # bench-report: the main benchmarks as tables; ROWS selects some by a regular expression
 bench-report: $(if $(FAIRLEAD_BIN),,all) servers
-	@GO=$(GO) $(GO) run ./internal/benchreport -rows '$(ROWS)'
+	@GO=$(GO) $(GO) run ./internal/testkit/benchreport -rows '$(ROWS)'
 
 # lint: Go, Python and the GitHub workflows
 lint: lint-python lint-workflows lint-go
@@ -233,7 +233,7 @@ check-tag:
 	@printf '%s\n' "$$TAG" | grep -Eqx 'v[0-9]+\.[0-9]+\.[0-9]+' || \
 		{ echo "cannot release tag '$$TAG': a release tag has the form vX.Y.Z" >&2; exit 1; }
 	@[ "$$TAG" = "v$(SOURCE_VERSION)" ] || \
-		{ echo "cannot release tag $$TAG: internal/product/product.go has version $(SOURCE_VERSION); tag a commit with the same version" >&2; exit 1; }
+		{ echo "cannot release tag $$TAG: internal/contract/product/product.go has version $(SOURCE_VERSION); tag a commit with the same version" >&2; exit 1; }
 
 # publish: push the image, and create the GitHub release of TAG from bin/packages. The release comes
 # last, because it is the step that cannot be repeated.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
-	"github.com/fairlead-io/fairlead/internal/testcluster"
+	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
 )
 
 // baseline returns the option that starts a cluster from another build. FAIRLEAD_BASELINE names

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fairlead-io/fairlead/internal/testcluster"
+	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
 )
 
 // mappedBindings maps orders to invoices, routes by the resulting type, and sends invoices zipped.

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
-	"github.com/fairlead-io/fairlead/internal/delayproxy"
-	"github.com/fairlead-io/fairlead/internal/testcluster"
+	"github.com/fairlead-io/fairlead/internal/testkit/delayproxy"
+	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
 )
 
 // costs records the resources that each process uses for a benchmark's messages.

@@ -2,7 +2,7 @@
 // tests kill and freeze nodes, compare inputs with outputs, and use the servers' logs to
 // determine which node was active at each moment.
 //
-// All suites start nodes with internal/testcluster and wait with internal/await. Tests run in
+// All suites start nodes with internal/testkit/testcluster and wait with internal/testkit/await. Tests run in
 // parallel with each other and with other packages, so they use no fixed ports or paths outside
 // their own namespaces.
 //

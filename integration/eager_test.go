@@ -16,8 +16,8 @@ import (
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
 	"github.com/fairlead-io/fairlead/integration/servers"
-	"github.com/fairlead-io/fairlead/internal/await"
-	"github.com/fairlead-io/fairlead/internal/testcluster"
+	"github.com/fairlead-io/fairlead/internal/testkit/await"
+	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
 )
 
 // fileAdapters are the adapters that write files.

@@ -18,8 +18,8 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
-	"github.com/fairlead-io/fairlead/internal/delayproxy"
-	"github.com/fairlead-io/fairlead/internal/testcluster"
+	"github.com/fairlead-io/fairlead/internal/testkit/delayproxy"
+	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
 )
 
 const (

@@ -14,7 +14,7 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
-	"github.com/fairlead-io/fairlead/internal/testcluster"
+	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
 )
 
 // stepsBench is a node with a location that splits files.

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/delayproxy"
-	"github.com/fairlead-io/fairlead/internal/testcluster"
+	"github.com/fairlead-io/fairlead/internal/testkit/delayproxy"
+	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
 )
 
 // This file compares Fairlead with peers that move the same files. The contenders take turns in

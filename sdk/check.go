@@ -6,7 +6,7 @@ import (
 	"reflect"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/spelling"
+	"github.com/fairlead-io/fairlead/internal/lib/spelling"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 

@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/neterr"
+	"github.com/fairlead-io/fairlead/internal/lib/neterr"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 

@@ -3,7 +3,7 @@ package sdk
 import (
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/credential"
+	"github.com/fairlead-io/fairlead/internal/contract/credential"
 )
 
 // withoutMessageValues prepares an outage's error for the port's state and the log. The destination

@@ -16,9 +16,9 @@ import (
 	"github.com/hashicorp/go-plugin"
 	"google.golang.org/grpc"
 
-	"github.com/fairlead-io/fairlead/internal/logs"
-	"github.com/fairlead-io/fairlead/internal/plugincert"
-	"github.com/fairlead-io/fairlead/internal/profiling"
+	"github.com/fairlead-io/fairlead/internal/contract/plugincert"
+	"github.com/fairlead-io/fairlead/internal/contract/profiling"
+	"github.com/fairlead-io/fairlead/internal/lib/logs"
 	"github.com/fairlead-io/fairlead/sdk/wire"
 )
 

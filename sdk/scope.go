@@ -5,7 +5,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/fairlead-io/fairlead/internal/workers"
+	"github.com/fairlead-io/fairlead/internal/lib/workers"
 )
 
 // scope tracks goroutines and operations that end together. The session has the root scope. Each

@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/workers"
+	"github.com/fairlead-io/fairlead/internal/lib/workers"
 	"github.com/fairlead-io/fairlead/sdk/bootclock"
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )

@@ -15,8 +15,8 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/fairlead-io/fairlead/internal/itemcontext"
-	"github.com/fairlead-io/fairlead/internal/rmtree"
+	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
+	"github.com/fairlead-io/fairlead/internal/lib/rmtree"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 

@@ -9,7 +9,7 @@ import (
 	"os"
 	"sync"
 
-	"github.com/fairlead-io/fairlead/internal/growing"
+	"github.com/fairlead-io/fairlead/internal/contract/growing"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 

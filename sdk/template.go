@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/itemcontext"
-	"github.com/fairlead-io/fairlead/internal/timelayout"
+	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
+	"github.com/fairlead-io/fairlead/internal/contract/timelayout"
 
 	"github.com/invopop/jsonschema"
 )

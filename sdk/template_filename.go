@@ -1,6 +1,6 @@
 package sdk
 
-import "github.com/fairlead-io/fairlead/internal/itemcontext"
+import "github.com/fairlead-io/fairlead/internal/contract/itemcontext"
 
 // fileNamePlaceholder is the name of the placeholder {{filename}}. Its value is derived when a
 // template is expanded and is never stored, so it also works for messages that older versions

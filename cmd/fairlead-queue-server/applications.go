@@ -6,8 +6,8 @@ import (
 
 	"github.com/nats-io/nats-server/v2/server"
 
-	"github.com/fairlead-io/fairlead/internal/queuegateway"
-	"github.com/fairlead-io/fairlead/internal/queuestore"
+	"github.com/fairlead-io/fairlead/internal/queue/queuegateway"
+	"github.com/fairlead-io/fairlead/internal/queue/queuestore"
 	"github.com/fairlead-io/fairlead/runtime/queueserver"
 )
 

@@ -8,8 +8,8 @@ import (
 
 	"github.com/nats-io/nats-server/v2/server"
 
-	"github.com/fairlead-io/fairlead/internal/await"
-	"github.com/fairlead-io/fairlead/internal/queuestore"
+	"github.com/fairlead-io/fairlead/internal/queue/queuestore"
+	"github.com/fairlead-io/fairlead/internal/testkit/await"
 )
 
 func TestElectionTimingIsLinked(t *testing.T) {

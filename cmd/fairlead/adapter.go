@@ -8,8 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/fairlead-io/fairlead/internal/adapterinfo"
-	"github.com/fairlead-io/fairlead/internal/stepconfig"
+	"github.com/fairlead-io/fairlead/internal/control/adapterinfo"
+	"github.com/fairlead-io/fairlead/internal/control/stepconfig"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/handler"

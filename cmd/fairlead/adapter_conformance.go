@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/fairlead-io/fairlead/internal/adaptercase"
+	"github.com/fairlead-io/fairlead/internal/authoring/adaptercase"
 	"github.com/fairlead-io/fairlead/runtime/handler"
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )

@@ -13,7 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/fairlead-io/fairlead/internal/builtin"
+	"github.com/fairlead-io/fairlead/internal/contract/builtin"
 	"github.com/fairlead-io/fairlead/runtime/handler"
 )
 

@@ -7,8 +7,8 @@ import (
 	"net"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/neterr"
-	"github.com/fairlead-io/fairlead/internal/pause"
+	"github.com/fairlead-io/fairlead/internal/lib/neterr"
+	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
 

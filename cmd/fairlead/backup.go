@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/fairlead-io/fairlead/internal/durable"
+	"github.com/fairlead-io/fairlead/internal/lib/durable"
 )
 
 func newBackupCommand(c *cli) *cobra.Command {

@@ -5,16 +5,17 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 
 	"github.com/spf13/cobra"
 	"go.yaml.in/yaml/v3"
 
-	"github.com/fairlead-io/fairlead/internal/durable"
-	"github.com/fairlead-io/fairlead/internal/sorted"
+	"github.com/fairlead-io/fairlead/internal/lib/durable"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
@@ -230,7 +231,7 @@ func (s *savedContexts) check(name string) error {
 
 func (s *savedContexts) table(p *page) {
 	var rows [][]cell
-	for _, name := range sorted.Keys(s.Contexts) {
+	for _, name := range slices.Sorted(maps.Keys(s.Contexts)) {
 		to := s.Contexts[name]
 		rows = append(rows, []cell{{name, bold}, {yesNo(name == s.Current), bold}, {text: to.Address}, {text: cmp.Or(to.TokenFile, to.Cert)}})
 	}
@@ -242,5 +243,5 @@ func (c *cli) completeContexts(*cobra.Command, []string, string) ([]cobra.Comple
 	if err != nil {
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
-	return sorted.Keys(saved.Contexts), cobra.ShellCompDirectiveNoFileComp
+	return slices.Sorted(maps.Keys(saved.Contexts)), cobra.ShellCompDirectiveNoFileComp
 }

@@ -4,12 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path"
 	"slices"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/sorted"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -24,7 +24,7 @@ type savedDeployment struct {
 // saveDeployment writes a deployment's file and the files of its steps, ready to deploy again.
 func saveDeployment(d *api.DeploymentFile, dir string) (*savedDeployment, error) {
 	files := d.Files.Map()
-	saved := &savedDeployment{Version: d.Version, Dir: dir, Name: "deployment.yaml", Files: api.List(sorted.Keys(files))}
+	saved := &savedDeployment{Version: d.Version, Dir: dir, Name: "deployment.yaml", Files: api.List(slices.Sorted(maps.Keys(files)))}
 	if ext := strings.ToLower(path.Ext(d.Name)); ext == ".json" || ext == ".toml" {
 		saved.Name = "deployment" + ext
 	}

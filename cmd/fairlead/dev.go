@@ -10,8 +10,8 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/fairlead-io/fairlead/internal/devmode"
-	"github.com/fairlead-io/fairlead/internal/jobobject"
+	"github.com/fairlead-io/fairlead/internal/authoring/devmode"
+	"github.com/fairlead-io/fairlead/internal/lib/jobobject"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/telemetry"

@@ -12,8 +12,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/fairlead-io/fairlead/internal/flowtest"
-	"github.com/fairlead-io/fairlead/internal/steptrial"
+	"github.com/fairlead-io/fairlead/internal/authoring/flowtest"
+	"github.com/fairlead-io/fairlead/internal/authoring/steptrial"
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/fairlead-io/fairlead/internal/floating"
+	"github.com/fairlead-io/fairlead/internal/lib/floatingip"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/guardian"
 	"github.com/fairlead-io/fairlead/runtime/transport"
@@ -39,7 +39,7 @@ func (c *cli) guard(cmd *cobra.Command, f runFlags) error {
 	defer stop()
 	code, err := guardian.Run(cmd.Context(), guardian.Config{
 		Node: cfg.Node.Name, StopLimit: f.stopTimeout + stopReserve, Log: log,
-		Exited:  func(pid int) { floating.Sweep(cfg.Node.DataDir, pid, log) },
+		Exited:  func(pid int) { floatingip.Sweep(cfg.Node.DataDir, pid, log) },
 		Prepare: notifier.Prepare, Starting: func() { refreshTLS(notifier, cfg.TLS, log) },
 	})
 	if err != nil {

@@ -12,12 +12,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/fairlead-io/fairlead/internal/appname"
+	"github.com/fairlead-io/fairlead/internal/authoring/gendir"
+	"github.com/fairlead-io/fairlead/internal/authoring/migration"
+	"github.com/fairlead-io/fairlead/internal/authoring/scaffold"
 	"github.com/fairlead-io/fairlead/internal/biztalk"
-	"github.com/fairlead-io/fairlead/internal/gendir"
-	"github.com/fairlead-io/fairlead/internal/human"
-	"github.com/fairlead-io/fairlead/internal/migration"
-	"github.com/fairlead-io/fairlead/internal/scaffold"
+	"github.com/fairlead-io/fairlead/internal/contract/appname"
+	"github.com/fairlead-io/fairlead/internal/lib/humanize"
 	"github.com/fairlead-io/fairlead/runtime/bindings"
 	"github.com/fairlead-io/fairlead/runtime/node"
 )
@@ -142,7 +142,7 @@ func (i *biztalkImport) problems(app *biztalk.Application) []string {
 			return strings.HasPrefix(other.Origin, msi+"!") && strings.EqualFold(other.Environment, i.environment)
 		})
 		if b.Environment != "" && !chosen {
-			all = append(all, fmt.Sprintf("%s: not applied; to use it, add --environment %s", b.Origin, human.ShellWord(b.Environment)))
+			all = append(all, fmt.Sprintf("%s: not applied; to use it, add --environment %s", b.Origin, humanize.ShellWord(b.Environment)))
 		}
 	}
 	return all

@@ -10,8 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/fairlead-io/fairlead/internal/flowtest"
-	"github.com/fairlead-io/fairlead/internal/gendir"
+	"github.com/fairlead-io/fairlead/internal/authoring/flowtest"
+	"github.com/fairlead-io/fairlead/internal/authoring/gendir"
 )
 
 // captureImport holds the flags of `import tests`.

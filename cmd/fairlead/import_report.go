@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/human"
-	"github.com/fairlead-io/fairlead/internal/migration"
+	"github.com/fairlead-io/fairlead/internal/authoring/migration"
+	"github.com/fairlead-io/fairlead/internal/lib/humanize"
 	"github.com/fairlead-io/fairlead/runtime/bindings"
 )
 
@@ -32,9 +32,9 @@ func renderMigration(p *page, dir string, r *migration.Report) {
 		secrets = append(secrets, s.Name)
 	}
 	values := filepath.Join(dir, bindings.ValuesFile)
-	renderList(p, plain, "Try it with local folders:", []string{"fairlead dev " + human.ShellWord(dir) + strings.Join(secretFlags(secrets), "")})
+	renderList(p, plain, "Try it with local folders:", []string{"fairlead dev " + humanize.ShellWord(dir) + strings.Join(secretFlags(secrets), "")})
 	renderList(p, plain, "To switch, check "+values+", disable its enabled locations in BizTalk, and run:",
-		append(r.Setup(), "fairlead deploy "+human.ShellWord(dir)+" --values "+human.ShellWord(values)))
+		append(r.Setup(), "fairlead deploy "+humanize.ShellWord(dir)+" --values "+humanize.ShellWord(values)))
 }
 
 func renderFlows(p *page, flows []bindings.Flow) {

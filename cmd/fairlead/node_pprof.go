@@ -8,8 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/fairlead-io/fairlead/internal/durable"
-	"github.com/fairlead-io/fairlead/internal/profiling"
+	"github.com/fairlead-io/fairlead/internal/contract/profiling"
+	"github.com/fairlead-io/fairlead/internal/lib/durable"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 

@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"text/template"
 
-	"github.com/fairlead-io/fairlead/internal/acl"
+	"github.com/fairlead-io/fairlead/internal/lib/acl"
 	"github.com/fairlead-io/fairlead/runtime/authority"
 	"github.com/fairlead-io/fairlead/runtime/config"
 )

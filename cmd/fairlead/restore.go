@@ -14,7 +14,6 @@ import (
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/fairlead-io/fairlead/internal/sorted"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/authority"
 	"github.com/fairlead-io/fairlead/runtime/config"
@@ -165,7 +164,7 @@ func (b backup) batchNotes() (notes []string) {
 // validTokens returns the tokens that work after the restore.
 func (b backup) validTokens(revoked []string, now time.Time) []api.Token {
 	list := []api.Token{}
-	for _, name := range sorted.Keys(b.state.GetTokens()) {
+	for _, name := range slices.Sorted(maps.Keys(b.state.GetTokens())) {
 		t := b.state.GetTokens()[name]
 		expires := time.UnixMilli(t.GetExpiresAtMs()).UTC()
 		if t.GetRole() == ledger.RoleNode || slices.Contains(revoked, name) || t.GetExpiresAtMs() != 0 && expires.Before(now) {
@@ -225,7 +224,7 @@ func (r *restored) table(p *page) {
 func restore(ctx context.Context, p *nodeSetup, b backup, revoke []string) (*restored, error) {
 	for _, name := range revoke {
 		if b.state.GetTokens()[name] == nil {
-			return nil, &usageError{fmt.Errorf("the backup has no token %q; its tokens are: %s", name, strings.Join(sorted.Keys(b.state.GetTokens()), ", "))}
+			return nil, &usageError{fmt.Errorf("the backup has no token %q; its tokens are: %s", name, strings.Join(slices.Sorted(maps.Keys(b.state.GetTokens())), ", "))}
 		}
 	}
 	target, err := planTarget(p, b)
@@ -266,7 +265,7 @@ func restore(ctx context.Context, p *nodeSetup, b backup, revoke []string) (*res
 	}
 	done := &restored{
 		Node: cfg.Node.Name, Config: p.file, At: r.At.UTC(), Deployment: remains.Deployment, Cluster: remains.ClusterID,
-		TLS: cfg.TLS.Enabled(), HTTPAccess: "open", Settings: api.List(sorted.Keys(values)),
+		TLS: cfg.TLS.Enabled(), HTTPAccess: "open", Settings: api.List(slices.Sorted(maps.Keys(values))),
 		Tokens: b.validTokens(revoke, time.Now()), Notes: slices.Concat(target.notes, b.batchNotes()),
 	}
 	if cfg.RequiresAuthentication() || values.Overrides(config.KeyHTTPAccess) {

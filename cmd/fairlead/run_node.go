@@ -3,14 +3,14 @@ package main
 import (
 	"log/slog"
 
-	"github.com/fairlead-io/fairlead/internal/floating"
+	"github.com/fairlead-io/fairlead/internal/lib/floatingip"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/node"
 )
 
 // newNode creates the real node; tests substitute a fake.
 func newNode(file *config.Node, log *slog.Logger, a attachments) (daemon, error) {
-	if err := floating.WithholdCapabilities(); err != nil {
+	if err := floatingip.WithholdCapabilities(); err != nil {
 		log.Warn("adapters inherit CAP_NET_ADMIN and CAP_NET_RAW; use a build without cgo, and do not run as root", "error", err)
 	}
 	return node.New(node.Config{

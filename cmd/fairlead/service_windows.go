@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sys/windows/svc"
 
-	"github.com/fairlead-io/fairlead/internal/acl"
+	"github.com/fairlead-io/fairlead/internal/lib/acl"
 )
 
 // maxServiceLog is the size above which the log is rotated when the service starts.

@@ -3,7 +3,7 @@ package main
 import (
 	"github.com/spf13/cobra"
 
-	"github.com/fairlead-io/fairlead/internal/adaptercase"
+	"github.com/fairlead-io/fairlead/internal/authoring/adaptercase"
 	"github.com/fairlead-io/fairlead/runtime/handler"
 )
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,8 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/fairlead-io/fairlead/internal/sorted"
-	"github.com/fairlead-io/fairlead/internal/steptrial"
+	"github.com/fairlead-io/fairlead/internal/authoring/steptrial"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/handler"
@@ -198,9 +198,9 @@ func (t *stepTrial) deployment(c *cli, binaries []handler.Binary) (*config.Deplo
 	if err != nil {
 		return nil, source.mapPositions(err)
 	}
-	noun, name, names := portSide, t.port, sorted.Keys(d.SendPorts)
+	noun, name, names := portSide, t.port, slices.Sorted(maps.Keys(d.SendPorts))
 	if t.location != "" {
-		noun, name, names = locationSide, t.location, sorted.Keys(d.ReceiveLocations)
+		noun, name, names = locationSide, t.location, slices.Sorted(maps.Keys(d.ReceiveLocations))
 	}
 	if !slices.Contains(names, name) {
 		return nil, api.NotFound("%s has no %s %q; it has %s", source.name, noun, name, cmp.Or(strings.Join(names, ", "), "none"))

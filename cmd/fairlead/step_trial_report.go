@@ -6,17 +6,17 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"unicode/utf8"
 
-	"github.com/fairlead-io/fairlead/internal/human"
-	"github.com/fairlead-io/fairlead/internal/itemcontext"
-	"github.com/fairlead-io/fairlead/internal/pipeline"
-	"github.com/fairlead-io/fairlead/internal/sorted"
-	"github.com/fairlead-io/fairlead/internal/steptrial"
+	"github.com/fairlead-io/fairlead/internal/authoring/steptrial"
+	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
+	"github.com/fairlead-io/fairlead/internal/lib/humanize"
+	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -155,7 +155,7 @@ func (r *trialReport) renderSummary(p *page) {
 		s = bad
 	}
 	p.linef(s, "%s: %d ok, %d dropped, %d failed", plural(total, "output"), ok, dropped, failed)
-	for _, port := range sorted.Keys(r.Ports) {
+	for _, port := range slices.Sorted(maps.Keys(r.Ports)) {
 		p.linef(plain, "  %d to %s", r.Ports[port], port)
 	}
 	if r.Dir != "" {
@@ -170,7 +170,7 @@ func (o *shownOutput) render(p *page) {
 	if o.Parts > 0 {
 		title = fmt.Sprintf("part %d of %d", o.Part, o.Parts)
 	}
-	p.linef(bold, "%s: %s (%s)", title, o.Name, strings.TrimSuffix(human.Bytes(float64(o.Size))+", "+o.ContentType, ", "))
+	p.linef(bold, "%s: %s (%s)", title, o.Name, strings.TrimSuffix(humanize.Bytes(float64(o.Size))+", "+o.ContentType, ", "))
 	to := strings.Join(o.To, ", ")
 	switch {
 	case o.State == steptrial.Dropped:
@@ -194,7 +194,7 @@ func (o *shownOutput) render(p *page) {
 var routineProperties = []string{"fairlead.id", "fairlead.received_at", itemcontext.ParentID, itemcontext.Part, itemcontext.Parts, itemcontext.Filename}
 
 func (o *shownOutput) renderContext(p *page) {
-	for _, name := range sorted.Keys(o.Context) {
+	for _, name := range slices.Sorted(maps.Keys(o.Context)) {
 		if p.wide || !slices.Contains(routineProperties, name) {
 			p.linef(plain, "  %s = %s", name, p.fit(o.Context[name], 200))
 		}

@@ -10,9 +10,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/fairlead-io/fairlead/internal/chart"
-	"github.com/fairlead-io/fairlead/internal/health"
-	"github.com/fairlead-io/fairlead/internal/human"
+	"github.com/fairlead-io/fairlead/internal/control/chart"
+	"github.com/fairlead-io/fairlead/internal/control/health"
+	"github.com/fairlead-io/fairlead/internal/lib/humanize"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -113,8 +113,8 @@ func renderTraffic(p *page, t *api.Traffic) {
 		}
 		from := t.Start.Add(time.Duration(int64(i)*t.StepMS) * time.Millisecond)
 		rows = append(rows, []cell{
-			{text: from.Local().Format("2006-01-02 15:04")}, count(point.Messages, plain), {text: human.Bytes(float64(point.Bytes))},
-			{text: human.Milliseconds(point.LatencyMS)}, {text: human.Milliseconds(point.MaxLatencyMS)}, count(point.Failures, warn),
+			{text: from.Local().Format("2006-01-02 15:04")}, count(point.Messages, plain), {text: humanize.Bytes(float64(point.Bytes))},
+			{text: humanize.Milliseconds(point.LatencyMS)}, {text: humanize.Milliseconds(point.MaxLatencyMS)}, count(point.Failures, warn),
 		})
 	}
 	if len(rows) == 0 {

@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/fairlead-io/fairlead/internal/steptrial"
+	"github.com/fairlead-io/fairlead/internal/authoring/steptrial"
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
 

@@ -7,7 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/fairlead-io/fairlead/internal/certificates"
+	"github.com/fairlead-io/fairlead/internal/lib/certificates"
 )
 
 // issue writes ca.pem, cert.pem and key.pem to dir, for the node with the given name and address.

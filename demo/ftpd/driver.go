@@ -12,7 +12,7 @@ import (
 	ftpserver "github.com/fclairamb/ftpserverlib"
 	"github.com/spf13/afero"
 
-	"github.com/fairlead-io/fairlead/internal/certificates"
+	"github.com/fairlead-io/fairlead/internal/lib/certificates"
 )
 
 // driver provides accounts, settings and files to the FTP library.

@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
-	"github.com/fairlead-io/fairlead/internal/await"
-	"github.com/fairlead-io/fairlead/internal/testcluster"
+	"github.com/fairlead-io/fairlead/internal/testkit/await"
+	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 

@@ -19,7 +19,7 @@ import (
 	"github.com/fairlead-io/fairlead/demo/imapd"
 	"github.com/fairlead-io/fairlead/demo/natsd"
 	"github.com/fairlead-io/fairlead/demo/popd"
-	"github.com/fairlead-io/fairlead/internal/freeport"
+	"github.com/fairlead-io/fairlead/internal/lib/freeport"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )

@@ -10,9 +10,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fairlead-io/fairlead/internal/await"
-	"github.com/fairlead-io/fairlead/internal/openapitest"
-	"github.com/fairlead-io/fairlead/internal/testcluster"
+	"github.com/fairlead-io/fairlead/internal/testkit/await"
+	"github.com/fairlead-io/fairlead/internal/testkit/openapitest"
+	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 )
 

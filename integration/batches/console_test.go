@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fairlead-io/fairlead/internal/chromium"
+	"github.com/fairlead-io/fairlead/internal/testkit/chromium"
 )
 
 func TestConsoleClosesABatchAndLeadsToItsDelivery(t *testing.T) {

@@ -16,7 +16,7 @@ import (
 	"testing"
 
 	"github.com/fairlead-io/fairlead/integration/servers"
-	"github.com/fairlead-io/fairlead/internal/freeport"
+	"github.com/fairlead-io/fairlead/internal/lib/freeport"
 )
 
 func isBucket(adapter string) bool { return slices.Contains(servers.ObjectAdapters, adapter) }

@@ -22,7 +22,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/demo/imapd"
 	"github.com/fairlead-io/fairlead/demo/popd"
-	"github.com/fairlead-io/fairlead/internal/freeport"
+	"github.com/fairlead-io/fairlead/internal/lib/freeport"
 )
 
 // mailbox is an IMAP source. Its inputs are attachments, two to a mail.

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"sync"
 
-	"github.com/fairlead-io/fairlead/internal/freeport"
+	"github.com/fairlead-io/fairlead/internal/lib/freeport"
 )
 
 // tcpServer is a place on a loopback port. An outage closes the port and its connections.

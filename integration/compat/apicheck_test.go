@@ -6,7 +6,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"github.com/fairlead-io/fairlead/internal/released"
+	"github.com/fairlead-io/fairlead/internal/testkit/released"
 )
 
 func TestAPICheckFollowsAliases(t *testing.T) {

@@ -7,7 +7,7 @@
 // TestSurface compares commands, flags, configuration keys, HTTP routes, JSON fields, metrics and
 // exit codes with the files in testdata/surface, and needs no history.
 //
-// Both tests check every release in internal/released. After adding one there, record its surface
+// Both tests check every release in internal/testkit/released. After adding one there, record its surface
 // and commit the new file:
 //
 //	go test ./integration/compat -run TestSurface -record VERSION

@@ -14,7 +14,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fairlead-io/fairlead/internal/released"
+	"github.com/fairlead-io/fairlead/internal/testkit/released"
 )
 
 const checkout = "../.."

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fairlead-io/fairlead/internal/released"
+	"github.com/fairlead-io/fairlead/internal/testkit/released"
 )
 
 const allowedFile = "testdata/apidiff-allowed.txt"

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fairlead-io/fairlead/internal/released"
+	"github.com/fairlead-io/fairlead/internal/testkit/released"
 )
 
 var record = flag.String("record", "", "record the surface of this released `version` instead of checking the current one")
@@ -53,7 +53,7 @@ func recordSurface(t *testing.T, version string) {
 	t.Helper()
 	i := slices.IndexFunc(released.All, func(r released.Release) bool { return r.Version == version })
 	if i < 0 {
-		t.Fatalf("%s is not a release; add it to internal/released first", version)
+		t.Fatalf("%s is not a release; add it to internal/testkit/released first", version)
 	}
 	lines := surfaceOf(t, released.All[i].Source(t))
 	text := "# Recorded from release " + version + " with -record. Do not edit.\n" + strings.Join(lines, "\n") + "\n"

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fairlead-io/fairlead/internal/await"
-	"github.com/fairlead-io/fairlead/internal/chromium"
-	"github.com/fairlead-io/fairlead/internal/testcluster"
+	"github.com/fairlead-io/fairlead/internal/testkit/await"
+	"github.com/fairlead-io/fairlead/internal/testkit/chromium"
+	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
 )
 
 const salesFile = `application: sales

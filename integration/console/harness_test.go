@@ -10,9 +10,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fairlead-io/fairlead/internal/await"
-	"github.com/fairlead-io/fairlead/internal/chromium"
-	"github.com/fairlead-io/fairlead/internal/testcluster"
+	"github.com/fairlead-io/fairlead/internal/testkit/await"
+	"github.com/fairlead-io/fairlead/internal/testkit/chromium"
+	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
 )
 
 var screenshots = flag.String("screenshots", "", "write pictures of the editor, in both themes and at three widths, to this directory")

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fairlead-io/fairlead/internal/await"
-	"github.com/fairlead-io/fairlead/internal/freeport"
-	"github.com/fairlead-io/fairlead/internal/testcluster"
+	"github.com/fairlead-io/fairlead/internal/lib/freeport"
+	"github.com/fairlead-io/fairlead/internal/testkit/await"
+	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
@@ -66,7 +66,7 @@ type batchCampaign struct {
 
 func newBatchCampaign(t *testing.T) *batchCampaign {
 	if testing.Short() {
-		t.Skip("-short covers faults only in the tests of internal/batchstore")
+		t.Skip("-short covers faults only in the tests of internal/queue/batchstore")
 	}
 	t.Parallel()
 	c := &batchCampaign{from: t.TempDir(), to: t.TempDir(), victim: newVictim(t, "file", "fairlead-batch")}

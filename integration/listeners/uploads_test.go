@@ -15,7 +15,7 @@ import (
 	"testing"
 
 	"github.com/fairlead-io/fairlead/integration/servers"
-	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/testkit/await"
 )
 
 const uploads = `

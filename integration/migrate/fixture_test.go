@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/fairlead-io/fairlead/internal/biztalk/biztalktest"
-	"github.com/fairlead-io/fairlead/internal/testcluster"
+	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
 )
 
 func schema(content string) string {

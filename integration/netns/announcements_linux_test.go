@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"testing"
 
-	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/testkit/await"
 )
 
 // firstAnnouncements is the number of announcements that follow a takeover in quick succession: five

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
-	"github.com/fairlead-io/fairlead/internal/pause"
+	"github.com/fairlead-io/fairlead/internal/lib/pause"
 )
 
 // usualRounds is the number of random faults if CHAOS_ROUNDS is not set.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fairlead-io/fairlead/internal/adaptercase"
+	"github.com/fairlead-io/fairlead/internal/authoring/adaptercase"
 	"github.com/fairlead-io/fairlead/runtime/handler"
 )
 

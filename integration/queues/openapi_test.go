@@ -3,7 +3,7 @@ package queues
 import (
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/openapitest"
+	"github.com/fairlead-io/fairlead/internal/testkit/openapitest"
 )
 
 // checkQueueRoutes checks every queue route against the OpenAPI document. runtime/node checks the

@@ -15,7 +15,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/fairlead-io/fairlead/internal/released"
+	"github.com/fairlead-io/fairlead/internal/testkit/released"
 )
 
 // testCase is a configuration and its input, as a file in testdata describes them. The package
@@ -119,7 +119,7 @@ func releaseIndex(t *testing.T, version string) int {
 	version = cmp.Or(version, released.First.Version)
 	i := slices.IndexFunc(released.All, func(r released.Release) bool { return r.Version == version })
 	if i < 0 {
-		t.Fatalf("%q is not a release in internal/released", version)
+		t.Fatalf("%q is not a release in internal/testkit/released", version)
 	}
 	return i
 }

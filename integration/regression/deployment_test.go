@@ -5,12 +5,12 @@ package regression
 import (
 	"fmt"
 	"hash/crc32"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/fairlead-io/fairlead/internal/sorted"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -81,7 +81,7 @@ func prefixNames(d object, prefix string) {
 		d[section] = renamed
 	}
 	var ownLocations []string
-	for _, name := range sorted.Keys(child(d, "receive_locations")) {
+	for _, name := range slices.Sorted(maps.Keys(child(d, "receive_locations"))) {
 		ownLocations = append(ownLocations, fmt.Sprintf("location == %q", name))
 	}
 	for _, item := range list(d, "routes") {

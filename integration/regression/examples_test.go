@@ -5,6 +5,7 @@ package regression
 import (
 	"cmp"
 	"io/fs"
+	"maps"
 	"os"
 	"os/exec"
 	"path"
@@ -14,16 +15,19 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fairlead-io/fairlead/internal/released"
-	"github.com/fairlead-io/fairlead/internal/sorted"
-	"github.com/fairlead-io/fairlead/internal/testcluster"
+	"github.com/fairlead-io/fairlead/internal/testkit/released"
+	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
 )
 
-const samplesDir = "internal/scaffold/samples"
+// A release has the recipes' sample inputs in one of these directories.
+const (
+	samplesDir    = "internal/authoring/scaffold/samples"
+	samplesDir040 = "internal/scaffold/samples"
+)
 
 func examplesOf(t *testing.T, r released.Release) fs.FS {
 	t.Helper()
-	return r.Files(t, "configs", "docs/recipes", samplesDir)
+	return r.Files(t, "configs", "docs/recipes", samplesDir, samplesDir040)
 }
 
 // example is a deployment that a release ships.
@@ -117,11 +121,15 @@ func exampleCase(t *testing.T, e example, samples fs.FS) testCase {
 	if c.hasInput() || !isRecipe {
 		return c
 	}
-	files, err := fs.Glob(samples, path.Join(samplesDir, recipe, "*/input/*"))
+	dir := samplesDir
+	if _, err := fs.Stat(samples, dir); err != nil {
+		dir = samplesDir040
+	}
+	files, err := fs.Glob(samples, path.Join(dir, recipe, "*/input/*"))
 	must(t, err)
 	for _, file := range files {
 		settings, _ := fs.ReadFile(samples, path.Join(file, "../../test.yaml")) // it is optional
-		location := cmp.Or(text(parse(t, string(settings)), "location"), sorted.Keys(child(c.Deployment, "receive_locations"))[0])
+		location := cmp.Or(text(parse(t, string(settings)), "location"), slices.Sorted(maps.Keys(child(c.Deployment, "receive_locations")))[0])
 		c.Files = append(c.Files, input{Endpoint: location, Name: path.Base(file), Content: readFile(t, samples, file)})
 	}
 	return c

@@ -4,14 +4,14 @@ package regression
 
 import (
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/fairlead-io/fairlead/internal/sorted"
-	"github.com/fairlead-io/fairlead/internal/testcluster"
+	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -51,7 +51,7 @@ func (r *run) prepare(t *testing.T) {
 	}
 	given := 0
 	for _, section := range []string{"receive_locations", "send_ports"} {
-		for _, name := range sorted.Keys(child(r.deployment, section)) {
+		for _, name := range slices.Sorted(maps.Keys(child(r.deployment, section))) {
 			e := endpoint{settings: child(r.deployment, section, name), isPort: section == "send_ports"}
 			e.properties = child(e.settings, "endpoint")
 			e.inputs = slices.DeleteFunc(slices.Clone(r.Files), func(in input) bool { return in.Endpoint != name })

@@ -17,7 +17,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/freeport"
+	"github.com/fairlead-io/fairlead/internal/lib/freeport"
 )
 
 // SessionUID is the user ID of the servers' sessions when root starts them.

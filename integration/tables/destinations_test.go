@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/testkit/await"
 )
 
 // Each table has a port to each destination. Both can deliver a message exactly once.

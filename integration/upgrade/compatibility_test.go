@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/fairlead-io/fairlead/internal/released"
+	"github.com/fairlead-io/fairlead/internal/testkit/released"
 )
 
 // Node files and deployments written for the released version must stay valid: no key or allowed

@@ -3,7 +3,7 @@ package upgrade
 import (
 	"testing"
 
-	"github.com/fairlead-io/fairlead/internal/released"
+	"github.com/fairlead-io/fairlead/internal/testkit/released"
 )
 
 // The file adapter has had a higher default for max_in_flight since 0.4.0.

@@ -4,8 +4,8 @@ import (
 	"testing"
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
-	"github.com/fairlead-io/fairlead/internal/released"
-	"github.com/fairlead-io/fairlead/internal/testcluster"
+	"github.com/fairlead-io/fairlead/internal/testkit/released"
+	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
 )
 
 // Unfinished deliveries pass from the release to the current version, back again, and through the

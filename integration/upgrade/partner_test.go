@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
-	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/testkit/await"
 )
 
 // partner is an HTTP server that relies on Idempotency-Key, so a repeat with another key would be a

@@ -5,7 +5,7 @@ package main
 import (
 	"context"
 
-	"github.com/fairlead-io/fairlead/internal/product"
+	"github.com/fairlead-io/fairlead/internal/contract/product"
 	"github.com/fairlead-io/fairlead/plugins/internal/objects"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/files"

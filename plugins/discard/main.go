@@ -6,7 +6,7 @@ package main
 import (
 	"context"
 
-	"github.com/fairlead-io/fairlead/internal/product"
+	"github.com/fairlead-io/fairlead/internal/contract/product"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 

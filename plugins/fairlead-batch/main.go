@@ -2,12 +2,12 @@
 //
 // Its sink adds messages to batches on the embedded queue servers, and its source lists the closed
 // batches as items. So both a member and a batch go through the ordinary delivery sequence. See
-// internal/batchstore for the invariant.
+// internal/queue/batchstore for the invariant.
 package main
 
 import (
-	"github.com/fairlead-io/fairlead/internal/batchconfig"
-	"github.com/fairlead-io/fairlead/internal/product"
+	"github.com/fairlead-io/fairlead/internal/contract/product"
+	"github.com/fairlead-io/fairlead/internal/queue/batchconfig"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 

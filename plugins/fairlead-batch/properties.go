@@ -6,9 +6,9 @@ import (
 	"regexp"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/batchconfig"
-	"github.com/fairlead-io/fairlead/internal/batchstore"
-	"github.com/fairlead-io/fairlead/internal/schedule"
+	"github.com/fairlead-io/fairlead/internal/contract/schedule"
+	"github.com/fairlead-io/fairlead/internal/queue/batchconfig"
+	"github.com/fairlead-io/fairlead/internal/queue/batchstore"
 	"github.com/fairlead-io/fairlead/plugins/fairlead-batch/internal/layout"
 	"github.com/fairlead-io/fairlead/sdk"
 )

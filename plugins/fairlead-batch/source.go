@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/appname"
-	"github.com/fairlead-io/fairlead/internal/batchstore"
+	"github.com/fairlead-io/fairlead/internal/contract/appname"
+	"github.com/fairlead-io/fairlead/internal/queue/batchstore"
 	"github.com/fairlead-io/fairlead/plugins/fairlead-batch/internal/layout"
 	"github.com/fairlead-io/fairlead/sdk"
 )

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/fairlead-io/fairlead/internal/batchstore"
+	"github.com/fairlead-io/fairlead/internal/queue/batchstore"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )

@@ -13,8 +13,8 @@ import (
 	"context"
 	"path"
 
-	"github.com/fairlead-io/fairlead/internal/localpath"
-	"github.com/fairlead-io/fairlead/internal/product"
+	"github.com/fairlead-io/fairlead/internal/contract/product"
+	"github.com/fairlead-io/fairlead/internal/lib/localpath"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/files"
 )

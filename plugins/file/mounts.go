@@ -12,7 +12,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/fairlead-io/fairlead/internal/mounttable"
+	"github.com/fairlead-io/fairlead/internal/lib/mounttable"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 

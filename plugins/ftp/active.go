@@ -9,7 +9,7 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"github.com/fairlead-io/fairlead/internal/neterr"
+	"github.com/fairlead-io/fairlead/internal/lib/neterr"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 

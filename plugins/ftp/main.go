@@ -12,7 +12,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/product"
+	"github.com/fairlead-io/fairlead/internal/contract/product"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/files"
 )

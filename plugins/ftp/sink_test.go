@@ -18,7 +18,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/fairlead-io/fairlead/demo/ftpd"
-	"github.com/fairlead-io/fairlead/internal/freeport"
+	"github.com/fairlead-io/fairlead/internal/lib/freeport"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 	"github.com/fairlead-io/fairlead/sdk/files"

@@ -2,7 +2,7 @@
 package main
 
 import (
-	"github.com/fairlead-io/fairlead/internal/product"
+	"github.com/fairlead-io/fairlead/internal/contract/product"
 	"github.com/fairlead-io/fairlead/plugins/http/poller"
 	"github.com/fairlead-io/fairlead/sdk"
 )

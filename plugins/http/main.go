@@ -3,7 +3,7 @@
 package main
 
 import (
-	"github.com/fairlead-io/fairlead/internal/product"
+	"github.com/fairlead-io/fairlead/internal/contract/product"
 	"github.com/fairlead-io/fairlead/plugins/http/internal/listener"
 	"github.com/fairlead-io/fairlead/plugins/http/internal/send"
 	"github.com/fairlead-io/fairlead/sdk"

@@ -7,7 +7,7 @@
 package main
 
 import (
-	"github.com/fairlead-io/fairlead/internal/product"
+	"github.com/fairlead-io/fairlead/internal/contract/product"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 

@@ -17,7 +17,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/neterr"
+	"github.com/fairlead-io/fairlead/internal/lib/neterr"
 	"github.com/fairlead-io/fairlead/plugins/internal/mail"
 )
 

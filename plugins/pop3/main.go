@@ -8,7 +8,7 @@
 package main
 
 import (
-	"github.com/fairlead-io/fairlead/internal/product"
+	"github.com/fairlead-io/fairlead/internal/contract/product"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 

@@ -22,8 +22,8 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/fairlead-io/fairlead/demo/natsd"
-	"github.com/fairlead-io/fairlead/internal/await"
-	"github.com/fairlead-io/fairlead/internal/freeport"
+	"github.com/fairlead-io/fairlead/internal/lib/freeport"
+	"github.com/fairlead-io/fairlead/internal/testkit/await"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 

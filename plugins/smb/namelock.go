@@ -12,7 +12,7 @@ import (
 
 	"github.com/cloudsoda/go-smb2"
 
-	"github.com/fairlead-io/fairlead/internal/pause"
+	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 

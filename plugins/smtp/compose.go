@@ -21,7 +21,7 @@ import (
 	"github.com/emersion/go-message/textproto"
 	"github.com/google/uuid"
 
-	"github.com/fairlead-io/fairlead/internal/tracecontext"
+	"github.com/fairlead-io/fairlead/internal/contract/tracecontext"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/appname"
-	"github.com/fairlead-io/fairlead/internal/sessions"
+	"github.com/fairlead-io/fairlead/internal/contract/appname"
+	"github.com/fairlead-io/fairlead/runtime/internal/sessions"
 )
 
 // admit authenticates and authorizes a request, and returns it with the caller's identity.

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	waiting "github.com/fairlead-io/fairlead/internal/await"
+	waiting "github.com/fairlead-io/fairlead/internal/testkit/await"
 )
 
 func TestDialRejectsInvalidAddress(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/sessions"
+	"github.com/fairlead-io/fairlead/runtime/internal/sessions"
 )
 
 // DraftEditor is a [Backend] that supports editing a deployment file before it is deployed.

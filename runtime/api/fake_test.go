@@ -12,7 +12,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"github.com/fairlead-io/fairlead/internal/testlog"
+	"github.com/fairlead-io/fairlead/internal/testkit/testlog"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

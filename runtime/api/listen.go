@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/acl"
-	"github.com/fairlead-io/fairlead/internal/neterr"
+	"github.com/fairlead-io/fairlead/internal/lib/acl"
+	"github.com/fairlead-io/fairlead/internal/lib/neterr"
 )
 
 const (

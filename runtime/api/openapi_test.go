@@ -10,7 +10,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/fairlead-io/fairlead/internal/openapitest"
+	"github.com/fairlead-io/fairlead/internal/testkit/openapitest"
 )
 
 var loadSpec = sync.OnceValues(func() (*openapitest.Spec, error) { return openapitest.Load([]byte(openAPI)) })

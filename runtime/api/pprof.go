@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/profiling"
+	"github.com/fairlead-io/fairlead/internal/contract/profiling"
 )
 
 // Profiler is a [Backend] that can profile its node and the adapters on it.

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	waiting "github.com/fairlead-io/fairlead/internal/await"
+	waiting "github.com/fairlead-io/fairlead/internal/testkit/await"
 )
 
 // revocable is a backend whose tokens can be revoked, and whose node can be cut off.

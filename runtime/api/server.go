@@ -13,7 +13,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/sessions"
+	"github.com/fairlead-io/fairlead/runtime/internal/sessions"
 )
 
 const (

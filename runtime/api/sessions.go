@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/sessions"
+	"github.com/fairlead-io/fairlead/runtime/internal/sessions"
 )
 
 type serverKey struct{}

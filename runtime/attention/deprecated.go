@@ -1,12 +1,12 @@
 // Package attention derives alerts from a cluster's status.
 //
-// Deprecated: Read the alerts from [api.Status]. The implementation is now internal/alerts.
+// Deprecated: Read the alerts from [api.Status]. The implementation is now internal/control/alerts.
 package attention
 
 import (
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/alerts"
+	"github.com/fairlead-io/fairlead/internal/control/alerts"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/biztalk"
 	"github.com/fairlead-io/fairlead/internal/biztalk/flatschema"
-	"github.com/fairlead-io/fairlead/internal/messagetypes"
+	"github.com/fairlead-io/fairlead/internal/steps/messagetypes"
 )
 
 // flatSchemas are the schemas of a flat-file component. Each may be nil.

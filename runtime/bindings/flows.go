@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/human"
+	"github.com/fairlead-io/fairlead/internal/lib/humanize"
 )
 
 // Flow is a receive location with every send port that its messages can reach. It is ready only if
@@ -44,7 +44,7 @@ type Blocker struct {
 }
 
 func (b Blocker) String() string {
-	return fmt.Sprintf("%3d. %s: %s (%s)", b.Rank, b.Kind, b.Subject, human.Plural(b.Flows, "flow"))
+	return fmt.Sprintf("%3d. %s: %s (%s)", b.Rank, b.Kind, b.Subject, humanize.Plural(b.Flows, "flow"))
 }
 
 // FlowCount returns a text such as "3 of 4 flows ready".
@@ -55,7 +55,7 @@ func (r *Result) FlowCount() string {
 			ready++
 		}
 	}
-	return fmt.Sprintf("%d of %s ready", ready, human.Plural(len(r.Flows), "flow"))
+	return fmt.Sprintf("%d of %s ready", ready, humanize.Plural(len(r.Flows), "flow"))
 }
 
 // publishedTypes returns nil unless a location's steps are certain to let only known types through.

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/fairlead-io/fairlead/internal/biztalk"
-	"github.com/fairlead-io/fairlead/internal/stylesheet"
+	"github.com/fairlead-io/fairlead/internal/steps/stylesheet"
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
 

@@ -13,7 +13,7 @@ import (
 	"strings"
 
 	"github.com/fairlead-io/fairlead/internal/biztalk"
-	"github.com/fairlead-io/fairlead/internal/stylesheet"
+	"github.com/fairlead-io/fairlead/internal/steps/stylesheet"
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
 

@@ -6,7 +6,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/credential"
+	"github.com/fairlead-io/fairlead/internal/contract/credential"
 )
 
 // BizTalk masks only its password fields in an export. These patterns find passwords elsewhere.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/fairlead-io/fairlead/internal/itemcontext"
+	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
 )
 
 // responseLeg holds the pipeline and maps that a two-way endpoint applied to responses.

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/fairlead-io/fairlead/internal/biztalk"
-	"github.com/fairlead-io/fairlead/internal/messagetypes"
+	"github.com/fairlead-io/fairlead/internal/steps/messagetypes"
 )
 
 // shape is an element or attribute that a schema declares. The shapes of a recursive schema form cycles.

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/fairlead-io/fairlead/internal/biztalk"
-	"github.com/fairlead-io/fairlead/internal/messagetypes"
+	"github.com/fairlead-io/fairlead/internal/steps/messagetypes"
 )
 
 // promotedVariable returns the property for a variable in a WCF-WebHttp port's URI template, or "" if

@@ -3,12 +3,12 @@ package bindings
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/sorted"
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
 
@@ -170,7 +170,7 @@ func stepText(s *section) string {
 
 func (c *converter) blockRejectedEndpoints() {
 	all := c.x.paths()
-	for _, path := range sorted.Keys(all) {
+	for _, path := range slices.Sorted(maps.Keys(all)) {
 		if e, problem := all[path], c.rejections[rejected{endpoint: path}]; problem != "" {
 			e.skipFor(causeInvalid.of(e.of), "correct it in the bindings, or add it by hand, because it fails validation: "+problem)
 		}
@@ -187,7 +187,7 @@ func (c *converter) blockRejectedSteps() {
 		return
 	}
 	all := c.x.paths()
-	for _, path := range sorted.Keys(all) {
+	for _, path := range slices.Sorted(maps.Keys(all)) {
 		e := all[path]
 		c.blockStepsOf(path, e)
 		for _, archive := range e.archives {

@@ -4,7 +4,7 @@ import (
 	"path"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/localpath"
+	"github.com/fairlead-io/fairlead/internal/lib/localpath"
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/batchconfig"
+	"github.com/fairlead-io/fairlead/internal/queue/batchconfig"
 )
 
 // A port with a batch section is expanded into three ordinary endpoints before validation:

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/commanddir"
+	"github.com/fairlead-io/fairlead/internal/steps/commanddir"
 )
 
 // commandTimeout limits the run time of a program that prints a secret.

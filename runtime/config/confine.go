@@ -7,7 +7,7 @@ import (
 	"os"
 	"slices"
 
-	"github.com/fairlead-io/fairlead/internal/commanddir"
+	"github.com/fairlead-io/fairlead/internal/steps/commanddir"
 )
 
 // Confine applies the node's rules to the properties of an endpoint that name a program with its

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/appname"
-	"github.com/fairlead-io/fairlead/internal/overlap"
+	"github.com/fairlead-io/fairlead/internal/contract/appname"
+	"github.com/fairlead-io/fairlead/internal/control/overlap"
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 

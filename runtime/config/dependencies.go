@@ -9,8 +9,8 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/commanddir"
-	"github.com/fairlead-io/fairlead/internal/localpath"
+	"github.com/fairlead-io/fairlead/internal/lib/localpath"
+	"github.com/fairlead-io/fairlead/internal/steps/commanddir"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/overlap"
+	"github.com/fairlead-io/fairlead/internal/control/overlap"
 )
 
 // minPollInterval prevents busy polling.

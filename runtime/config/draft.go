@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/batchconfig"
+	"github.com/fairlead-io/fairlead/internal/queue/batchconfig"
 )
 
 // DraftEndpoint is one location or port of a deployment file that may be incomplete.

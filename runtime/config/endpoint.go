@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/checkwarning"
-	"github.com/fairlead-io/fairlead/internal/localpath"
+	"github.com/fairlead-io/fairlead/internal/lib/localpath"
+	"github.com/fairlead-io/fairlead/internal/steps/checkwarning"
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 

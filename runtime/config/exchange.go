@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/appname"
+	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/runtime/route"
 	"github.com/fairlead-io/fairlead/runtime/schedule"
 )

@@ -3,9 +3,9 @@ package config
 import (
 	"regexp"
 
-	"github.com/fairlead-io/fairlead/internal/appname"
-	"github.com/fairlead-io/fairlead/internal/batchconfig"
-	"github.com/fairlead-io/fairlead/internal/overlap"
+	"github.com/fairlead-io/fairlead/internal/contract/appname"
+	"github.com/fairlead-io/fairlead/internal/control/overlap"
+	"github.com/fairlead-io/fairlead/internal/queue/batchconfig"
 )
 
 // loops rejects flows that certainly read their own output, and warns of those that may.

@@ -4,7 +4,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/timelayout"
+	"github.com/fairlead-io/fairlead/internal/contract/timelayout"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 

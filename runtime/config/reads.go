@@ -3,7 +3,7 @@ package config
 import (
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/overlap"
+	"github.com/fairlead-io/fairlead/internal/control/overlap"
 )
 
 // reader is a receive location whose source identity is known.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/commanddir"
+	"github.com/fairlead-io/fairlead/internal/steps/commanddir"
 )
 
 // ReferencesIn returns the distinct references in an endpoint's properties, such as ${env:HOME}.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/appname"
+	"github.com/fairlead-io/fairlead/internal/contract/appname"
 )
 
 // accessRoles must match the roles in runtime/api.

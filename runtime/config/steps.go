@@ -3,7 +3,7 @@ package config
 import (
 	"slices"
 
-	"github.com/fairlead-io/fairlead/internal/builtin"
+	"github.com/fairlead-io/fairlead/internal/contract/builtin"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 

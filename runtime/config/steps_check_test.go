@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fairlead-io/fairlead/internal/checkwarning"
+	"github.com/fairlead-io/fairlead/internal/steps/checkwarning"
 )
 
 const testCipher = `{

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/spelling"
+	"github.com/fairlead-io/fairlead/internal/lib/spelling"
 )
 
 // maxSuggestions limits the number of findings that get a spelling suggestion. Suggestions are

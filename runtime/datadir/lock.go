@@ -11,8 +11,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/acl"
-	"github.com/fairlead-io/fairlead/internal/pause"
+	"github.com/fairlead-io/fairlead/internal/lib/acl"
+	"github.com/fairlead-io/fairlead/internal/lib/pause"
 )
 
 // fileName is the name of the lock file in the data directory. The file is never deleted,

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fairlead-io/fairlead/internal/race"
+	"github.com/fairlead-io/fairlead/internal/testkit/race"
 )
 
 // Two machines that share a directory can each get the lock; see [Open].

@@ -6,8 +6,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/fairlead-io/fairlead/internal/appname"
-	"github.com/fairlead-io/fairlead/internal/sorted"
+	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/route"
@@ -18,7 +17,7 @@ func union(number uint64, applications map[string]*Version) *Version {
 	u := &Version{Number: number, applications: applications, Paths: make(map[string][]config.PathProperty, len(applications))}
 	parts := make([]*config.Deployment, 0, len(applications))
 	u.Groups = make([]config.Group, 0, len(applications))
-	for _, name := range sorted.Keys(applications) {
+	for _, name := range slices.Sorted(maps.Keys(applications)) {
 		v := applications[name]
 		parts, u.Groups = append(parts, v.Deployment), append(u.Groups, v.Groups...)
 		maps.Copy(u.Paths, v.Paths)
@@ -64,7 +63,7 @@ func (v *Version) Others(application string) (all []*config.Deployment) {
 	if v == nil {
 		return nil
 	}
-	for _, name := range sorted.Keys(v.applications) {
+	for _, name := range slices.Sorted(maps.Keys(v.applications)) {
 		if name != application {
 			all = append(all, v.applications[name].Deployment)
 		}

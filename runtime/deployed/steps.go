@@ -4,8 +4,8 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/fairlead-io/fairlead/internal/appname"
-	"github.com/fairlead-io/fairlead/internal/stepconfig"
+	"github.com/fairlead-io/fairlead/internal/contract/appname"
+	"github.com/fairlead-io/fairlead/internal/control/stepconfig"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/fairlead-io/fairlead/internal/credential"
+	"github.com/fairlead-io/fairlead/internal/contract/credential"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 

@@ -4,7 +4,7 @@ import (
 	"context"
 	"sync"
 
-	"github.com/fairlead-io/fairlead/internal/workers"
+	"github.com/fairlead-io/fairlead/internal/lib/workers"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/commit"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/intake"

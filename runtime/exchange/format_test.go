@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/fairlead-io/fairlead/internal/pipeline"
+	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 

@@ -3,7 +3,7 @@ package exchange
 import (
 	"testing"
 
-	"github.com/fairlead-io/fairlead/internal/race"
+	"github.com/fairlead-io/fairlead/internal/testkit/race"
 )
 
 func TestMain(m *testing.M) {

@@ -18,7 +18,7 @@ import (
 	"github.com/google/uuid"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/fairlead-io/fairlead/internal/growing"
+	"github.com/fairlead-io/fairlead/internal/contract/growing"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/commit"
 	"github.com/fairlead-io/fairlead/runtime/internal/tracing"
 	"github.com/fairlead-io/fairlead/runtime/kept"

@@ -13,8 +13,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/fairlead-io/fairlead/internal/await"
-	"github.com/fairlead-io/fairlead/internal/procscan"
+	"github.com/fairlead-io/fairlead/internal/lib/procscan"
+	"github.com/fairlead-io/fairlead/internal/testkit/await"
 )
 
 // certified fails unless the notice contains the valid proof for the runtime that printed

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/await"
-	"github.com/fairlead-io/fairlead/internal/certificates"
+	"github.com/fairlead-io/fairlead/internal/lib/certificates"
+	"github.com/fairlead-io/fairlead/internal/testkit/await"
 	"github.com/fairlead-io/fairlead/runtime/transport"
 	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
 )

@@ -12,8 +12,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/fairlead-io/fairlead/internal/pause"
-	"github.com/fairlead-io/fairlead/internal/procscan"
+	"github.com/fairlead-io/fairlead/internal/lib/pause"
+	"github.com/fairlead-io/fairlead/internal/lib/procscan"
 )
 
 const (

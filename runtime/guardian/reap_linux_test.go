@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/fairlead-io/fairlead/internal/procscan"
+	"github.com/fairlead-io/fairlead/internal/lib/procscan"
 )
 
 func TestChildrenAreFoundByBothMethods(t *testing.T) {

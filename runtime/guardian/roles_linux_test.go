@@ -19,7 +19,7 @@ import (
 	"go.uber.org/goleak"
 	"golang.org/x/sys/unix"
 
-	"github.com/fairlead-io/fairlead/internal/procscan"
+	"github.com/fairlead-io/fairlead/internal/lib/procscan"
 	"github.com/fairlead-io/fairlead/runtime/datadir"
 )
 

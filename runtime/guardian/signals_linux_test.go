@@ -14,8 +14,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/fairlead-io/fairlead/internal/await"
-	"github.com/fairlead-io/fairlead/internal/procscan"
+	"github.com/fairlead-io/fairlead/internal/lib/procscan"
+	"github.com/fairlead-io/fairlead/internal/testkit/await"
 )
 
 // needsHangups skips the test if SIGHUP is ignored, as under nohup, because child processes

@@ -3,7 +3,7 @@ package handler
 import (
 	"context"
 
-	"github.com/fairlead-io/fairlead/internal/checkwarning"
+	"github.com/fairlead-io/fairlead/internal/steps/checkwarning"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 

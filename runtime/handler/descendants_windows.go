@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/jobobject"
+	"github.com/fairlead-io/fairlead/internal/lib/jobobject"
 )
 
 // jobPollInterval is how often a killed job is checked for remaining processes.

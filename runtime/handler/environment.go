@@ -11,8 +11,8 @@ import (
 
 	"github.com/hashicorp/go-plugin"
 
-	"github.com/fairlead-io/fairlead/internal/plugincert"
-	"github.com/fairlead-io/fairlead/internal/workers"
+	"github.com/fairlead-io/fairlead/internal/contract/plugincert"
+	"github.com/fairlead-io/fairlead/internal/lib/workers"
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/fairlead-io/fairlead/internal/logs"
+	"github.com/fairlead-io/fairlead/internal/lib/logs"
 )
 
 // pluginLogger writes go-plugin's log to the node's log at debug level, because this package

@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	waiting "github.com/fairlead-io/fairlead/internal/await"
+	waiting "github.com/fairlead-io/fairlead/internal/testkit/await"
 	"github.com/fairlead-io/fairlead/runtime/internal/filesum"
 	"github.com/fairlead-io/fairlead/sdk/bootclock"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"

@@ -3,7 +3,7 @@ package handler
 import (
 	"google.golang.org/grpc/status"
 
-	"github.com/fairlead-io/fairlead/internal/mask"
+	"github.com/fairlead-io/fairlead/internal/contract/mask"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 

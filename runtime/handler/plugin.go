@@ -15,7 +15,7 @@ import (
 	"github.com/hashicorp/go-plugin/runner"
 	"google.golang.org/grpc"
 
-	"github.com/fairlead-io/fairlead/internal/plugincert"
+	"github.com/fairlead-io/fairlead/internal/contract/plugincert"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 	"github.com/fairlead-io/fairlead/sdk/wire"

@@ -16,7 +16,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fairlead-io/fairlead/internal/plugincert"
+	"github.com/fairlead-io/fairlead/internal/contract/plugincert"
 	"github.com/fairlead-io/fairlead/sdk"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 	"github.com/fairlead-io/fairlead/sdk/protocol"

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/race"
+	"github.com/fairlead-io/fairlead/internal/testkit/race"
 )
 
 func startPool(t *testing.T, s Spec, most int) *Pool {

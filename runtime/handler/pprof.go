@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/profiling"
+	"github.com/fairlead-io/fairlead/internal/contract/profiling"
 )
 
 // Pprof returns a profile of the process.

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/plugincert"
+	"github.com/fairlead-io/fairlead/internal/contract/plugincert"
 )
 
 // pipesGrace is how long the pipes of an exited process stay open for its remaining output. A

@@ -21,7 +21,7 @@ import (
 	"github.com/hashicorp/go-plugin"
 	"go.uber.org/goleak"
 
-	"github.com/fairlead-io/fairlead/internal/plugincert"
+	"github.com/fairlead-io/fairlead/internal/contract/plugincert"
 	"github.com/fairlead-io/fairlead/sdk"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 	"github.com/fairlead-io/fairlead/sdk/protocol"

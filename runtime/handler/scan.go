@@ -18,7 +18,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/fairlead-io/fairlead/internal/builtin"
+	"github.com/fairlead-io/fairlead/internal/contract/builtin"
 	"github.com/fairlead-io/fairlead/runtime/internal/filesum"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/fairlead-io/fairlead/internal/rmtree"
+	"github.com/fairlead-io/fairlead/internal/lib/rmtree"
 )
 
 const (

@@ -14,8 +14,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/credential"
-	"github.com/fairlead-io/fairlead/internal/mask"
+	"github.com/fairlead-io/fairlead/internal/contract/credential"
+	"github.com/fairlead-io/fairlead/internal/contract/mask"
 )
 
 const (

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/builtin"
+	"github.com/fairlead-io/fairlead/internal/contract/builtin"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/pause"
+	"github.com/fairlead-io/fairlead/internal/lib/pause"
 )
 
 // releaseDelay is how long a handler stays down after its host has failed on this node, so that

@@ -6,7 +6,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/pause"
+	"github.com/fairlead-io/fairlead/internal/lib/pause"
 )
 
 // preconditionInterval is how often a failing precondition is checked again.

@@ -19,7 +19,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 	"google.golang.org/protobuf/proto"
 
-	waiting "github.com/fairlead-io/fairlead/internal/await"
+	waiting "github.com/fairlead-io/fairlead/internal/testkit/await"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )

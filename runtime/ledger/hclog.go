@@ -7,7 +7,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/fairlead-io/fairlead/internal/logs"
+	"github.com/fairlead-io/fairlead/internal/lib/logs"
 )
 
 // peerErrorPrefixes match raft's errors about peers. Raft logs an unreachable peer several times

@@ -18,7 +18,7 @@ import (
 	"github.com/hashicorp/raft"
 	"go.etcd.io/bbolt"
 
-	"github.com/fairlead-io/fairlead/internal/durable"
+	"github.com/fairlead-io/fairlead/internal/lib/durable"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 

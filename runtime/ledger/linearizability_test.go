@@ -13,8 +13,8 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
-	"github.com/fairlead-io/fairlead/internal/race"
-	"github.com/fairlead-io/fairlead/internal/testsize"
+	"github.com/fairlead-io/fairlead/internal/testkit/race"
+	"github.com/fairlead-io/fairlead/internal/testkit/testsize"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 

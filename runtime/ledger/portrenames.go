@@ -3,7 +3,7 @@ package ledger
 import (
 	"slices"
 
-	"github.com/fairlead-io/fairlead/internal/appname"
+	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 

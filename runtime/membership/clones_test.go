@@ -3,7 +3,7 @@ package membership
 import (
 	"testing"
 
-	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/testkit/await"
 )
 
 func TestCloneIsReportedWhileItRuns(t *testing.T) {

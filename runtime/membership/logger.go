@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/logs"
+	"github.com/fairlead-io/fairlead/internal/lib/logs"
 )
 
 // newLogger returns a logger that forwards memberlist's level-prefixed lines to the node's log.

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/logs"
+	"github.com/fairlead-io/fairlead/internal/lib/logs"
 )
 
 // State is a node's state according to gossip.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/fairlead-io/fairlead/internal/credential"
+	"github.com/fairlead-io/fairlead/internal/contract/credential"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"

@@ -5,7 +5,7 @@ import (
 	"reflect"
 	"sync"
 
-	"github.com/fairlead-io/fairlead/internal/appname"
+	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/signin"

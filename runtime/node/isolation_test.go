@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"regexp"
 	"slices"
@@ -12,9 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/appname"
-	"github.com/fairlead-io/fairlead/internal/freeport"
-	"github.com/fairlead-io/fairlead/internal/sorted"
+	"github.com/fairlead-io/fairlead/internal/contract/appname"
+	"github.com/fairlead-io/fairlead/internal/lib/freeport"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/config"
@@ -143,7 +143,7 @@ func (c *teams) expect(token, request, body string, status int, text string) {
 func (c *teams) patterns() []string {
 	pages, err := (&console{node: c.node}).routes()
 	c.must(pages, err)
-	return slices.DeleteFunc(append(sorted.Keys(api.Rights()), sorted.Keys(pages)...), func(p string) bool {
+	return slices.DeleteFunc(append(slices.Sorted(maps.Keys(api.Rights())), slices.Sorted(maps.Keys(pages))...), func(p string) bool {
 		return strings.Contains(p, api.SignInPath) || strings.Contains(p, api.AssetsPath) || strings.Contains(p, "/readyz/hosts/")
 	})
 }

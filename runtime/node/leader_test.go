@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/freeport"
-	"github.com/fairlead-io/fairlead/internal/testlog"
+	"github.com/fairlead-io/fairlead/internal/lib/freeport"
+	"github.com/fairlead-io/fairlead/internal/testkit/testlog"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 )

@@ -3,8 +3,8 @@ package node
 import (
 	"context"
 
-	"github.com/fairlead-io/fairlead/internal/credential"
-	"github.com/fairlead-io/fairlead/internal/mask"
+	"github.com/fairlead-io/fairlead/internal/contract/credential"
+	"github.com/fairlead-io/fairlead/internal/contract/mask"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 

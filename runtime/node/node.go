@@ -11,8 +11,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/floating"
-	"github.com/fairlead-io/fairlead/internal/mask"
+	"github.com/fairlead-io/fairlead/internal/contract/mask"
+	"github.com/fairlead-io/fairlead/internal/lib/floatingip"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/datadir"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
@@ -112,7 +112,7 @@ type Node struct {
 	selfCheck   *selfcheck.Checker
 	groups      *groups.Groups
 	addresses   *addresses.Manager
-	journal     *floating.Journal
+	journal     *floatingip.Journal
 	ports       *exchange.Ports
 	sender      *delivery.Sender
 	spool       *exchange.Spool

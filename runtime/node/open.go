@@ -11,7 +11,7 @@ import (
 
 	"github.com/google/uuid"
 
-	"github.com/fairlead-io/fairlead/internal/floating"
+	"github.com/fairlead-io/fairlead/internal/lib/floatingip"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
@@ -57,7 +57,7 @@ func (n *Node) openStores(ctx context.Context) (err error) {
 		return fmt.Errorf("node.data_dir: %w", err)
 	}
 	// This must precede registration, which tells the cluster that the previous process has no address.
-	if n.journal, err = floating.OpenJournal(dir, n.log); err != nil {
+	if n.journal, err = floatingip.OpenJournal(dir, n.log); err != nil {
 		return fmt.Errorf("node.data_dir: %w", err)
 	}
 	if n.spool, err = exchange.OpenSpool(filepath.Join(dir, "spool"), spoolBudget); err != nil {
@@ -291,7 +291,7 @@ func (n *Node) session(incarnation string) *pb.Session {
 		Incarnation: incarnation, Node: n.name, Role: n.cfg.File.Node.Role, Version: n.cfg.Version,
 		Certifier: n.cfg.Certifier, Lock: n.cfg.LockID, Machine: ledger.MachineVersion,
 		Recipient: n.identity.Recipient(), Profile: n.settings.Start().Name, FileProfile: n.cfg.File.Cluster.Profile,
-		FileSettings: n.settings.FileSettings(), AddressRefusal: floating.Refusal(),
+		FileSettings: n.settings.FileSettings(), AddressRefusal: floatingip.Refusal(),
 	}
 	for _, a := range n.adapters.List() {
 		if a.Err == nil {

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/localpath"
+	"github.com/fairlead-io/fairlead/internal/lib/localpath"
 )
 
 // Refusal returns why the node cannot get the group, or "". The text continues a sentence

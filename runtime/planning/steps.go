@@ -1,7 +1,9 @@
 package planning
 
 import (
-	"github.com/fairlead-io/fairlead/internal/sorted"
+	"maps"
+	"slices"
+
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
 )
@@ -91,7 +93,7 @@ func (g *Group) addSteps(v *deployed.Version, secrets map[string]uint64, n Node)
 // StepsWithID returns the steps of a deployment's receive location that have the given
 // exchange.Location.StepsID, or nil if there is no such location.
 func StepsWithID(id uint64, f Facts, v *deployed.Version, n Node) *Steps {
-	for _, name := range sorted.Keys(v.Deployment.ReceiveLocations) {
+	for _, name := range slices.Sorted(maps.Keys(v.Deployment.ReceiveLocations)) {
 		if id != 0 && v.StepsID(name, true) == id {
 			return newStepPlanner(v, f.secrets, n).location(name)
 		}

@@ -10,7 +10,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/durable"
+	"github.com/fairlead-io/fairlead/internal/lib/durable"
 )
 
 // resetReportedFor is how long a queue that has lost its messages is reported.

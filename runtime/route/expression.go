@@ -3,8 +3,8 @@ package route
 import (
 	"errors"
 
-	"github.com/fairlead-io/fairlead/internal/appname"
-	"github.com/fairlead-io/fairlead/internal/expression"
+	"github.com/fairlead-io/fairlead/internal/contract/appname"
+	"github.com/fairlead-io/fairlead/internal/steps/expression"
 )
 
 // MaxExpression is the maximum length of an expression, in bytes.

@@ -6,7 +6,7 @@ package schedule
 import (
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/schedule"
+	"github.com/fairlead-io/fairlead/internal/contract/schedule"
 )
 
 type (

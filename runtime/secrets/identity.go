@@ -11,7 +11,7 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/fairlead-io/fairlead/internal/durable"
+	"github.com/fairlead-io/fairlead/internal/lib/durable"
 )
 
 const (

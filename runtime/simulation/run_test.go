@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/testsize"
+	"github.com/fairlead-io/fairlead/internal/testkit/testsize"
 )
 
 // Schedules run in workers, which are single-threaded processes of this test binary. Otherwise a

@@ -20,7 +20,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/keepalive"
 
-	"github.com/fairlead-io/fairlead/internal/logs"
+	"github.com/fairlead-io/fairlead/internal/lib/logs"
 )
 
 // Protocols of a connection: the ALPN name, and the first byte without TLS.

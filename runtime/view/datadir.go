@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/alerts"
+	"github.com/fairlead-io/fairlead/internal/control/alerts"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )

@@ -1,10 +1,10 @@
 package view
 
 import (
+	"maps"
 	"slices"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/sorted"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/config"
@@ -26,7 +26,7 @@ func addDependencies(st *api.HostStatus, dependencies []config.HostDependency, s
 	}
 	sessions := planning.NewestSessions(state)
 	for _, d := range dependencies {
-		for _, node := range sorted.Keys(sessions) {
+		for _, node := range slices.Sorted(maps.Keys(sessions)) {
 			if sessions[node].GetRole() != "witness" && (len(possible) == 0 || slices.Contains(possible, node)) {
 				st.Dependencies = append(st.Dependencies, dependencyStatus(d.Name, node, sessions[node].GetDependencies()[d.ID]))
 			}

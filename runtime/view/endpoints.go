@@ -5,9 +5,9 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"slices"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/sorted"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
@@ -48,7 +48,7 @@ func (v *View) Port(ctx context.Context, name string) (*api.PortStatus, error) {
 
 func locationStatuses(state *pb.State, plan *deployed.Version, reports map[string]Report, u ledger.Undecided, kept map[string]map[string]int) []api.LocationStatus {
 	list, now, d := []api.LocationStatus{}, time.Now(), plan.Deployment
-	for _, name := range sorted.Keys(d.ReceiveLocations) {
+	for _, name := range slices.Sorted(maps.Keys(d.ReceiveLocations)) {
 		l, record := d.ReceiveLocations[name], ledger.RecordOf(state, name)
 		owner := state.GetGroups()[d.GroupOf(l.Host)].GetOwner()
 		st, runs := reports[owner].Locations[name]
@@ -81,7 +81,7 @@ func locationStatuses(state *pb.State, plan *deployed.Version, reports map[strin
 // location reads. No node processes these items.
 func formerSources(state *pb.State, u ledger.Undecided) []api.FormerSource {
 	list := []api.FormerSource{}
-	for _, record := range sorted.Keys(state.GetRecords()) {
+	for _, record := range slices.Sorted(maps.Keys(state.GetRecords())) {
 		location, former := ledger.LocationOf(state, record)
 		if !former {
 			continue
@@ -111,10 +111,10 @@ func portState(st *api.PortStatus, p config.SendPort, runs bool, now time.Time) 
 
 func (v *View) portStatuses(state *pb.State, d *config.Deployment, reports map[string]Report) []api.PortStatus {
 	list := []api.PortStatus{}
-	for _, name := range sorted.Keys(d.SendPorts) {
+	for _, name := range slices.Sorted(maps.Keys(d.SendPorts)) {
 		p := d.SendPorts[name]
 		st := api.PortStatus{Name: name, Host: p.Host, Adapter: p.Adapter}
-		for _, node := range sorted.Keys(reports) {
+		for _, node := range slices.Sorted(maps.Keys(reports)) {
 			st = addPort(st, reports[node].Ports[name])
 		}
 		st.Stopped, st.Rate = planning.EndpointStopped(state, name, false), p.Rate
@@ -122,7 +122,7 @@ func (v *View) portStatuses(state *pb.State, d *config.Deployment, reports map[s
 			st.Window = windowText(w, time.Now())
 		}
 		runs := false
-		for _, node := range sorted.Keys(reports) {
+		for _, node := range slices.Sorted(maps.Keys(reports)) {
 			st.LastError = cmp.Or(st.LastError, reports[node].PortNotes[name])
 			h, ok := reports[node].Hosts[p.Host]
 			runs = runs || ok && handlersState(h.Handlers) == "running"

@@ -2,11 +2,11 @@ package view
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/sorted"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -33,7 +33,7 @@ func (v *View) Host(ctx context.Context, name string) (*api.HostStatus, error) {
 func hostStatuses(state *pb.State, d *config.Deployment, c placement.Cluster, reports map[string]Report) []api.HostStatus {
 	next := placement.Standbys(c)
 	list := []api.HostStatus{}
-	for _, name := range sorted.Keys(d.Hosts) {
+	for _, name := range slices.Sorted(maps.Keys(d.Hosts)) {
 		h := d.Hosts[name]
 		st := api.HostStatus{Name: name, Clustered: h.Clustered}
 		if h.Clustered {
@@ -138,7 +138,7 @@ func handlersState(hs []api.HandlerStatus) string {
 // localState returns the worst state that an unclustered host has on any member.
 func localState(name string, reports map[string]Report, st *api.HostStatus) string {
 	worst, runs := "running", 0
-	for _, node := range sorted.Keys(reports) {
+	for _, node := range slices.Sorted(maps.Keys(reports)) {
 		h, ok := reports[node].Hosts[name]
 		if !ok {
 			continue

@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"fmt"
 	"iter"
+	"maps"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/sorted"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
@@ -60,7 +60,7 @@ func (x *items) record(key string) *recordFacts {
 // all iterates over the items of every record, in no particular order.
 func (x *items) all() iter.Seq[ledger.Item] {
 	var records []string
-	x.v.cfg.Ledger.View(func(s *pb.State) { records = sorted.Keys(s.GetLocations()) })
+	x.v.cfg.Ledger.View(func(s *pb.State) { records = slices.Sorted(maps.Keys(s.GetLocations())) })
 	return func(yield func(ledger.Item) bool) {
 		for _, record := range records {
 			for key, f := range x.v.cfg.Ledger.Fates(record) {

@@ -3,10 +3,10 @@ package view
 import (
 	"context"
 	"maps"
+	"slices"
 	"sync"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/sorted"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
@@ -153,7 +153,7 @@ func (v *View) AddTo(snap *telemetry.Snapshot, acting map[string]bool) {
 				snap.Nodes[m.Name], _ = aliveState(sessions[m.Name], s.GetNodes()[m.Name], true, now)
 			}
 		}
-		for _, name := range sorted.Keys(s.GetGroups()) {
+		for _, name := range slices.Sorted(maps.Keys(s.GetGroups())) {
 			snap.Groups = append(snap.Groups, v.groupSample(s, name, acting[name], now))
 		}
 		snap.Concerns = alertSamples(s)
@@ -167,13 +167,13 @@ func (v *View) AddTo(snap *telemetry.Snapshot, acting map[string]bool) {
 			}
 		}
 	})
-	for _, name := range sorted.Keys(own.Locations) {
+	for _, name := range slices.Sorted(maps.Keys(own.Locations)) {
 		l := own.Locations[name]
 		l.Name = name
 		countUndelivered(&l)
 		snap.Locations = append(snap.Locations, l)
 	}
-	for _, name := range sorted.Keys(own.Ports) {
+	for _, name := range slices.Sorted(maps.Keys(own.Ports)) {
 		p := own.Ports[name]
 		p.Name = name
 		snap.Ports = append(snap.Ports, p)

@@ -2,8 +2,9 @@ package view
 
 import (
 	"cmp"
+	"maps"
+	"slices"
 
-	"github.com/fairlead-io/fairlead/internal/sorted"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -13,7 +14,7 @@ import (
 // state of the node that is worst off, so that one failing node raises an alert.
 func sharedStatus(name string, reports map[string]Report, tally ledger.Tally) (st api.LocationStatus, runs bool) {
 	var all []api.LocationStatus
-	for _, node := range sorted.Keys(reports) {
+	for _, node := range slices.Sorted(maps.Keys(reports)) {
 		if one, ok := reports[node].Locations[name]; ok {
 			if all = append(all, one); len(all) == 1 || severity(&one) > severity(&st) {
 				st = one

@@ -3,11 +3,11 @@ package view
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/alerts"
-	"github.com/fairlead-io/fairlead/internal/sorted"
+	"github.com/fairlead-io/fairlead/internal/control/alerts"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/membership"
@@ -106,7 +106,7 @@ func withoutQuorum(s *api.Status) {
 func (v *View) nodeStatuses(state *pb.State, reports map[string]Report, voters []string) []api.NodeStatus {
 	sessions := planning.NewestSessions(state)
 	owns := map[string][]string{}
-	for _, name := range sorted.Keys(state.GetGroups()) {
+	for _, name := range slices.Sorted(maps.Keys(state.GetGroups())) {
 		owner := state.GetGroups()[name].GetOwner()
 		owns[owner] = append(owns[owner], name)
 	}

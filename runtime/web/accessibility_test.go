@@ -3,7 +3,7 @@ package web
 import (
 	"testing"
 
-	"github.com/fairlead-io/fairlead/internal/chromium"
+	"github.com/fairlead-io/fairlead/internal/testkit/chromium"
 )
 
 // Both themes have enough contrast, and no page is wider than the screen.

@@ -4,8 +4,8 @@ import (
 	"context"
 	"html/template"
 
-	"github.com/fairlead-io/fairlead/internal/flowgraph"
-	"github.com/fairlead-io/fairlead/internal/health"
+	"github.com/fairlead-io/fairlead/internal/control/flowgraph"
+	"github.com/fairlead-io/fairlead/internal/control/health"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 )

@@ -5,8 +5,8 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/flowgraph"
-	"github.com/fairlead-io/fairlead/internal/health"
+	"github.com/fairlead-io/fairlead/internal/control/flowgraph"
+	"github.com/fairlead-io/fairlead/internal/control/health"
 )
 
 const (

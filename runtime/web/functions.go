@@ -10,14 +10,14 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/fairlead-io/fairlead/internal/health"
-	"github.com/fairlead-io/fairlead/internal/human"
+	"github.com/fairlead-io/fairlead/internal/control/health"
+	"github.com/fairlead-io/fairlead/internal/lib/humanize"
 )
 
 // functions are the template functions.
 var functions = template.FuncMap{
 	"ago": ago, "clock": clock, "join": strings.Join, "ids": ids, "path": pathOf, "capitalize": capitalize,
-	"state": health.OfState, "rate": human.Rate, "plural": human.Plural, "number": number, "size": size,
+	"state": health.OfState, "rate": humanize.Rate, "plural": humanize.Plural, "number": number, "size": size,
 	"text":        func(data []byte) string { return strings.ToValidUTF8(string(data), "\uFFFD") },
 	"batchSearch": batchSearch,
 	"next":        func(i int) int { return i + 1 },
@@ -47,7 +47,7 @@ func size(n any) string {
 	if bytes <= 0 {
 		return ""
 	}
-	return human.Bytes(bytes)
+	return humanize.Bytes(bytes)
 }
 
 // ago formats a time relative to now.

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/health"
+	"github.com/fairlead-io/fairlead/internal/control/health"
 )
 
 // shownRows is the maximum number of objects per page.

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/chromium"
+	"github.com/fairlead-io/fairlead/internal/testkit/chromium"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 

@@ -3,7 +3,7 @@ package web
 import (
 	"slices"
 
-	"github.com/fairlead-io/fairlead/internal/health"
+	"github.com/fairlead-io/fairlead/internal/control/health"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 

@@ -2,10 +2,10 @@ package web
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/sorted"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -42,7 +42,7 @@ func (r *request) nodeView(n *api.NodeStatus) nodeView {
 			successors[next] = append(successors[next], h.Name)
 		}
 	}
-	for _, next := range sorted.Keys(successors) {
+	for _, next := range slices.Sorted(maps.Keys(successors)) {
 		v.Moves = append(v.Moves, move{next, successors[next]})
 	}
 	return v

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fairlead-io/fairlead/internal/alerts"
-	"github.com/fairlead-io/fairlead/internal/chromium"
+	"github.com/fairlead-io/fairlead/internal/control/alerts"
+	"github.com/fairlead-io/fairlead/internal/testkit/chromium"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 

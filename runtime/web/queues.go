@@ -5,8 +5,8 @@ import (
 	"html/template"
 	"slices"
 
-	"github.com/fairlead-io/fairlead/internal/flowgraph"
-	"github.com/fairlead-io/fairlead/internal/health"
+	"github.com/fairlead-io/fairlead/internal/control/flowgraph"
+	"github.com/fairlead-io/fairlead/internal/control/health"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fairlead-io/fairlead/internal/chromium"
+	"github.com/fairlead-io/fairlead/internal/testkit/chromium"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 

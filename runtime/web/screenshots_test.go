@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fairlead-io/fairlead/internal/chromium"
+	"github.com/fairlead-io/fairlead/internal/testkit/chromium"
 )
 
 var (

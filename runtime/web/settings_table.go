@@ -4,10 +4,9 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
-
-	"github.com/fairlead-io/fairlead/internal/sorted"
 )
 
 // setting is a configuration key, such as retry.attempts, with its value.
@@ -30,7 +29,7 @@ func flatten(key string, v any) (all []setting) {
 	switch v := v.(type) {
 	case nil:
 	case map[string]any:
-		for _, name := range sorted.Keys(v) {
+		for _, name := range slices.Sorted(maps.Keys(v)) {
 			all = append(all, flatten(strings.TrimPrefix(key+"."+name, "."), v[name])...)
 		}
 	case []any:

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fairlead-io/fairlead/internal/chromium"
+	"github.com/fairlead-io/fairlead/internal/testkit/chromium"
 )
 
 // awaitUpdate requests an update and waits until it has replaced the page's content.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/chart"
+	"github.com/fairlead-io/fairlead/internal/control/chart"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 

@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/fairlead-io/fairlead/internal/freeport"
+	"github.com/fairlead-io/fairlead/internal/lib/freeport"
 )
 
 // Proxy is a TCP proxy that cuts connections between an adapter and its server, for testing how

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/race"
+	"github.com/fairlead-io/fairlead/internal/testkit/race"
 )
 
 func TestFollowUpDoesNotWaitForTheBacklog(t *testing.T) {

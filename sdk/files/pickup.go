@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/filename"
-	"github.com/fairlead-io/fairlead/internal/localpath"
+	"github.com/fairlead-io/fairlead/internal/lib/filename"
+	"github.com/fairlead-io/fairlead/internal/lib/localpath"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 

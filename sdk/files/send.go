@@ -13,8 +13,8 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/fairlead-io/fairlead/internal/filename"
-	"github.com/fairlead-io/fairlead/internal/itemcontext"
+	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
+	"github.com/fairlead-io/fairlead/internal/lib/filename"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 

@@ -8,7 +8,7 @@ import (
 	"os"
 	"sync"
 
-	"github.com/fairlead-io/fairlead/internal/pemtext"
+	"github.com/fairlead-io/fairlead/internal/lib/certificates"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -49,7 +49,7 @@ func readBundle(property, path string) (*bundle, error) {
 // parseBundle skips everything that is not a valid certificate.
 func parseBundle(text []byte) *bundle {
 	b := &bundle{text: text, pool: x509.NewCertPool()}
-	text = pemtext.Bytes(string(text))
+	text = certificates.CleanPEM(string(text))
 	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
 		if block.Type != "CERTIFICATE" {
 			continue

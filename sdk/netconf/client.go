@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/pemtext"
+	"github.com/fairlead-io/fairlead/internal/lib/certificates"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -69,7 +69,7 @@ func (c ClientTLS) certificate() (*tls.Certificate, error) {
 	case strings.Contains(key, "BEGIN ENCRYPTED"), strings.Contains(key, "DEK-Info:"):
 		return nil, sdk.PropertyErrorf("client_key", "is encrypted; decrypt it with openssl pkey -in KEY -out PLAIN")
 	}
-	pair, err := tls.X509KeyPair(pemtext.Bytes(chain), pemtext.Bytes(key))
+	pair, err := tls.X509KeyPair(certificates.CleanPEM(chain), certificates.CleanPEM(key))
 	if err != nil {
 		return nil, sdk.PropertyErrorf("client_key", "cannot be used with client_certificate: %v", err)
 	}

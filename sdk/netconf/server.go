@@ -6,7 +6,7 @@ import (
 	"crypto/x509"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/pemtext"
+	"github.com/fairlead-io/fairlead/internal/lib/certificates"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -24,7 +24,7 @@ type KeyPair struct {
 }
 
 func (k KeyPair) parse() (tls.Certificate, error) {
-	pair, err := tls.X509KeyPair(pemtext.Bytes(k.Certificate), pemtext.Bytes(k.Key.Reveal()))
+	pair, err := tls.X509KeyPair(certificates.CleanPEM(k.Certificate), certificates.CleanPEM(k.Key.Reveal()))
 	if err != nil {
 		err = sdk.PropertyErrorf("tls", "certificate and key must be a matching pair in PEM format, not paths; use ${file:/path} to read a file (%v)", err)
 	}

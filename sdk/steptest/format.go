@@ -1,7 +1,7 @@
 package steptest
 
 import (
-	"github.com/fairlead-io/fairlead/internal/pipeline"
+	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	"github.com/fairlead-io/fairlead/sdk"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )

@@ -24,7 +24,7 @@ import (
 	"os"
 	"testing"
 
-	"github.com/fairlead-io/fairlead/internal/pipeline"
+	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 

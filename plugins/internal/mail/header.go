@@ -11,7 +11,7 @@ import (
 
 	"github.com/emersion/go-message/charset"
 
-	"github.com/fairlead-io/fairlead/internal/tracecontext"
+	"github.com/fairlead-io/fairlead/internal/contract/tracecontext"
 	"github.com/fairlead-io/fairlead/plugins/internal/mail/parts"
 )
 

@@ -6,7 +6,7 @@ import (
 	"path"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/filename"
+	"github.com/fairlead-io/fairlead/internal/lib/filename"
 	"github.com/fairlead-io/fairlead/plugins/internal/mail/parts"
 )
 

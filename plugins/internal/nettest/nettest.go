@@ -6,7 +6,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/fairlead-io/fairlead/internal/freeport"
+	"github.com/fairlead-io/fairlead/internal/lib/freeport"
 )
 
 // StallTimeout is the endpoint timeout for a test in which one reply times out and the others must

@@ -1,6 +1,7 @@
 package objects
 
 import (
+	"maps"
 	"net/url"
 	"regexp"
 	"slices"
@@ -8,7 +9,6 @@ import (
 
 	"github.com/invopop/jsonschema"
 
-	"github.com/fairlead-io/fairlead/internal/sorted"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/files"
 	"github.com/fairlead-io/fairlead/sdk/netconf"
@@ -86,7 +86,7 @@ func (p Port) Problems(metadataName *regexp.Regexp) []error {
 	if strings.ContainsAny(p.Name.String(), "/\\\x00") {
 		errs = append(errs, sdk.PropertyErrorf("name", "%q contains a slash, a backslash or a NUL; put the prefix in the directory property", p.Name))
 	}
-	for _, name := range sorted.Keys(p.Metadata) {
+	for _, name := range slices.Sorted(maps.Keys(p.Metadata)) {
 		if !metadataName.MatchString(name) || name == deliveryKey || name == CopyKey {
 			errs = append(errs, sdk.PropertyErrorf("metadata", "the name %q must match %s, and cannot be %s or %s", name, metadataName, deliveryKey, CopyKey))
 		}

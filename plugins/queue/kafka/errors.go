@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/fairlead-io/fairlead/internal/neterr"
+	"github.com/fairlead-io/fairlead/internal/lib/neterr"
 )
 
 // remedies holds the fix for each broker error that an operator must resolve.

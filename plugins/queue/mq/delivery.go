@@ -12,7 +12,7 @@ import (
 
 	"github.com/google/uuid"
 
-	"github.com/fairlead-io/fairlead/internal/oncekey"
+	"github.com/fairlead-io/fairlead/internal/contract/oncekey"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 

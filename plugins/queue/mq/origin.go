@@ -3,7 +3,7 @@ package mq
 import (
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/itemcontext"
+	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
 )
 
 // The runtime trusts fairlead.* properties, but a header does not prove who wrote it. The properties

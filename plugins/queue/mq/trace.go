@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/tracecontext"
+	"github.com/fairlead-io/fairlead/internal/contract/tracecontext"
 )
 
 // Trace context travels in the headers traceparent and tracestate. A received header also stays in

@@ -3,7 +3,7 @@ package apitypes
 import (
 	"strconv"
 
-	"github.com/fairlead-io/fairlead/internal/itemcontext"
+	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
 )
 
 // SizeIn returns the size in a message's context, and whether there is one.

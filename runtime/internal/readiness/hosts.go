@@ -2,10 +2,10 @@ package readiness
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/sorted"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/placement"
 )
@@ -71,7 +71,7 @@ func (a *assessment) noSuccessor(g placement.Group, failed string) cause {
 		return onlyNode
 	}
 	var lacking, occupied []cause
-	for _, name := range sorted.Keys(a.nodes) {
+	for _, name := range slices.Sorted(maps.Keys(a.nodes)) {
 		if name == failed || a.nodes[name].Role == "witness" || len(g.Possible) > 0 && !slices.Contains(g.Possible, name) {
 			continue
 		}

@@ -6,9 +6,9 @@ package readiness
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 
-	"github.com/fairlead-io/fairlead/internal/sorted"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/placement"
 )
@@ -140,7 +140,7 @@ func (a *assessment) tooFewVoters() cause {
 			remedy: "add a member or a witness: run `fairlead cluster token`, then the printed command on a third machine, with --witness for a witness",
 		}
 	}
-	for _, node := range sorted.Keys(a.nodes) {
+	for _, node := range slices.Sorted(maps.Keys(a.nodes)) {
 		if !a.healthy(node) {
 			return a.unavailable(node)
 		}

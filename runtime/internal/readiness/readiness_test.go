@@ -2,12 +2,12 @@ package readiness
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/fairlead-io/fairlead/internal/alerts"
-	"github.com/fairlead-io/fairlead/internal/sorted"
+	"github.com/fairlead-io/fairlead/internal/control/alerts"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/placement"
 )
@@ -58,7 +58,7 @@ func (c *cluster) assess() (risks string, raised []api.Attention) {
 		c.Status.Nodes[i].Readiness = all[c.Status.Nodes[i].Name]
 	}
 	var list []string
-	for _, node := range sorted.Keys(all) {
+	for _, node := range slices.Sorted(maps.Keys(all)) {
 		for _, r := range all[node].Risks {
 			list = append(list, node+":"+r.Kind)
 		}

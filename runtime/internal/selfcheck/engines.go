@@ -5,10 +5,9 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/fairlead-io/fairlead/internal/builtin"
-	"github.com/fairlead-io/fairlead/internal/sorted"
-	"github.com/fairlead-io/fairlead/internal/stepconfig"
-	"github.com/fairlead-io/fairlead/internal/xmlengine"
+	"github.com/fairlead-io/fairlead/internal/contract/builtin"
+	"github.com/fairlead-io/fairlead/internal/control/stepconfig"
+	"github.com/fairlead-io/fairlead/internal/steps/xmlengine"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/internal/readiness"
 )
@@ -40,7 +39,7 @@ func (n engineNeeds) check(commandDir string) (found []readiness.Obstacle) {
 	for _, need := range slices.Sorted(maps.Keys(n)) {
 		if missing := need.Check(commandDir); missing != nil {
 			found = append(found, readiness.Obstacle{
-				Groups: sorted.Keys(n[need]), Problem: missing.Problem, Remedy: missing.Remedy + ", or leave the node out of possible_owners",
+				Groups: slices.Sorted(maps.Keys(n[need])), Problem: missing.Problem, Remedy: missing.Remedy + ", or leave the node out of possible_owners",
 			})
 		}
 	}

@@ -10,16 +10,16 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"runtime"
 	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/builtin"
-	"github.com/fairlead-io/fairlead/internal/localpath"
-	"github.com/fairlead-io/fairlead/internal/pause"
-	"github.com/fairlead-io/fairlead/internal/sorted"
+	"github.com/fairlead-io/fairlead/internal/contract/builtin"
+	"github.com/fairlead-io/fairlead/internal/lib/localpath"
+	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
 	"github.com/fairlead-io/fairlead/runtime/internal/readiness"
@@ -242,14 +242,14 @@ func (c *Checker) check(ctx context.Context, n *needs) (found []readiness.Obstac
 	const exclude = ", or leave the node out of possible_owners"
 	if len(n.queueServer) > 0 && !c.cfg.HasQueueServer() {
 		found = append(found, readiness.Obstacle{
-			Groups: sorted.Keys(n.queueServer), Problem: "has no queue server",
+			Groups: slices.Sorted(maps.Keys(n.queueServer)), Problem: "has no queue server",
 			Remedy: "run `fairlead cluster set queue_server.enabled=true`" + exclude,
 		})
 	}
-	for _, adapter := range sorted.Keys(n.adapters) {
+	for _, adapter := range slices.Sorted(maps.Keys(n.adapters)) {
 		if err := c.cfg.Adapters.CheckChanged(ctx, adapter); err != nil {
 			found = append(found, readiness.Obstacle{
-				Groups: sorted.Keys(n.adapters[adapter]), Problem: err.Error(),
+				Groups: slices.Sorted(maps.Keys(n.adapters[adapter])), Problem: err.Error(),
 				Remedy: "restart that node to load the new file, or restore the old one",
 			})
 		}
@@ -265,14 +265,14 @@ func (c *Checker) check(ctx context.Context, n *needs) (found []readiness.Obstac
 			}
 		}
 	}
-	for _, why := range sorted.Keys(unresolved) {
+	for _, why := range slices.Sorted(maps.Keys(unresolved)) {
 		found = append(found, readiness.Obstacle{
-			Groups: sorted.Keys(unresolved[why]), Problem: "cannot resolve a reference (" + why + ")", Remedy: "fix it on that node" + exclude,
+			Groups: slices.Sorted(maps.Keys(unresolved[why])), Problem: "cannot resolve a reference (" + why + ")", Remedy: "fix it on that node" + exclude,
 		})
 	}
-	for _, key := range sorted.Keys(n.unsupported) {
+	for _, key := range slices.Sorted(maps.Keys(n.unsupported)) {
 		found = append(found, readiness.Obstacle{
-			Groups: sorted.Keys(n.unsupported[key]), Problem: fmt.Sprintf("runs %s, where %s is not valid", c.os, key),
+			Groups: slices.Sorted(maps.Keys(n.unsupported[key])), Problem: fmt.Sprintf("runs %s, where %s is not valid", c.os, key),
 			Remedy: "change that setting" + exclude,
 		})
 	}
@@ -287,9 +287,9 @@ func (c *Checker) checkAddresses(addresses []groupAddress) (found []readiness.Ob
 			add(failing, fmt.Sprintf("cannot add address %s (%v)", a.IP, err), a.group)
 		}
 	}
-	for _, problem := range sorted.Keys(failing) {
+	for _, problem := range slices.Sorted(maps.Keys(failing)) {
 		found = append(found, readiness.Obstacle{
-			Groups: sorted.Keys(failing[problem]), Problem: problem, Remedy: "fix that, or leave the node out of possible_owners",
+			Groups: slices.Sorted(maps.Keys(failing[problem])), Problem: problem, Remedy: "fix that, or leave the node out of possible_owners",
 		})
 	}
 	return found

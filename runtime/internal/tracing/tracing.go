@@ -19,7 +19,7 @@ import (
 	sdktrace "go.opentelemetry.io/otel/sdk/trace"
 	"go.opentelemetry.io/otel/trace"
 
-	"github.com/fairlead-io/fairlead/internal/tracecontext"
+	"github.com/fairlead-io/fairlead/internal/contract/tracecontext"
 )
 
 // Tracer records spans. It is safe for concurrent use, and only Close blocks.

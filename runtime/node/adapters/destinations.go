@@ -7,8 +7,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"slices"
 
-	"github.com/fairlead-io/fairlead/internal/sorted"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
@@ -63,7 +63,7 @@ func hashDestination(adapter string, identity map[string]any) (uint64, error) {
 // Destinations for the new deployment and the one before it, and known is State.ports.
 func KeepDestinations(next, previous map[string]*pb.Destination, known map[string]*pb.Port) {
 	byWritten := map[uint64]*pb.Destination{}
-	for _, name := range sorted.Keys(previous) {
+	for _, name := range slices.Sorted(maps.Keys(previous)) {
 		if was := known[name].GetLatest(); was != nil {
 			byWritten[previous[name].GetWritten()] = was
 		}

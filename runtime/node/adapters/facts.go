@@ -3,8 +3,8 @@ package adapters
 import (
 	"context"
 
-	"github.com/fairlead-io/fairlead/internal/adapterinfo"
-	"github.com/fairlead-io/fairlead/internal/stepconfig"
+	"github.com/fairlead-io/fairlead/internal/control/adapterinfo"
+	"github.com/fairlead-io/fairlead/internal/control/stepconfig"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/handler"

@@ -10,10 +10,10 @@ import (
 	"crypto/x509"
 	"errors"
 	"log/slog"
+	"maps"
 	"slices"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/sorted"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/authority"
 	"github.com/fairlead-io/fairlead/runtime/config"
@@ -53,7 +53,7 @@ const tokenPrefix = "fairlead_"
 func (a *Admission) Tokens(context.Context) ([]api.Token, error) {
 	list := []api.Token{}
 	a.cfg.Ledger.View(func(s *pb.State) {
-		for _, name := range sorted.Keys(s.GetTokens()) {
+		for _, name := range slices.Sorted(maps.Keys(s.GetTokens())) {
 			list = append(list, *tokenOf(name, s.GetTokens()[name]))
 		}
 	})
@@ -160,9 +160,9 @@ func (a *Admission) checkScope(r api.TokenRequest) error {
 		kind         string
 		named, known []string
 	}{
-		{"host", r.Hosts, sorted.Keys(d.Hosts)},
-		{"group", r.Groups, sorted.Keys(groups)},
-		{"location", r.Locations, sorted.Keys(d.ReceiveLocations)},
+		{"host", r.Hosts, slices.Sorted(maps.Keys(d.Hosts))},
+		{"group", r.Groups, slices.Sorted(maps.Keys(groups))},
+		{"location", r.Locations, slices.Sorted(maps.Keys(d.ReceiveLocations))},
 	} {
 		for _, name := range part.named {
 			if !slices.Contains(part.known, name) {

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/pause"
+	"github.com/fairlead-io/fairlead/internal/lib/pause"
 )
 
 // discoverEvery is the interval between searches for missing nodes, and the timeout for each request.

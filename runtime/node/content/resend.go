@@ -7,14 +7,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/fairlead-io/fairlead/internal/appname"
-	"github.com/fairlead-io/fairlead/internal/pipeline"
-	"github.com/fairlead-io/fairlead/internal/sorted"
+	"github.com/fairlead-io/fairlead/internal/contract/appname"
+	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
@@ -88,7 +88,7 @@ func (f *Finder) checkResend(ctx context.Context, m *api.Message, port string) (
 			return "", err
 		}
 	} else if port != "" {
-		return "", api.NotFound("no send port %q in the deployment; its ports are %s", port, strings.Join(sorted.Keys(d.SendPorts), ", "))
+		return "", api.NotFound("no send port %q in the deployment; its ports are %s", port, strings.Join(slices.Sorted(maps.Keys(d.SendPorts)), ", "))
 	}
 	location, deployed := d.ReceiveLocations[m.Location]
 	switch parent, _ := pipeline.ParentOf(m.ID, m.Context); {

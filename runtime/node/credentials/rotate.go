@@ -13,8 +13,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/durable"
-	"github.com/fairlead-io/fairlead/internal/pause"
+	"github.com/fairlead-io/fairlead/internal/lib/durable"
+	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/authority"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"

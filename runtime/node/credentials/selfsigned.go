@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/certificates"
+	"github.com/fairlead-io/fairlead/internal/lib/certificates"
 )
 
 // selfSignedDays is below the 825 days that Apple's systems accept.

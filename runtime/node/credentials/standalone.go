@@ -8,7 +8,7 @@ import (
 	"net"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/certificates"
+	"github.com/fairlead-io/fairlead/internal/lib/certificates"
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
 

@@ -4,12 +4,12 @@ package delivery
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/sorted"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
@@ -169,7 +169,7 @@ func (s *Sender) findNode(port string) (where string, err error) {
 func (s *Sender) nodeWithAdapter(state *pb.State, port, adapter string, paths []config.PathProperty, dependencies []config.HostDependency) (string, error) {
 	sessions := planning.NewestSessions(state)
 	var blocked error
-	for _, name := range append([]string{s.Node}, sorted.Keys(sessions)...) {
+	for _, name := range append([]string{s.Node}, slices.Sorted(maps.Keys(sessions))...) {
 		offers := slices.ContainsFunc(sessions[name].GetAdapters(), func(a *pb.AdapterInfo) bool {
 			return a.GetName() == adapter && planning.PathsFit(state, a.GetOs(), paths)
 		})

@@ -3,8 +3,9 @@ package deployments
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 
-	"github.com/fairlead-io/fairlead/internal/sorted"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -17,7 +18,7 @@ func (dp *Deployer) Applications(context.Context) ([]api.Application, error) {
 	list := []api.Application{}
 	dp.cfg.Deployed.View(func(s *pb.State) {
 		stored, now := ledger.Applications(s), dp.cfg.Deployed.Now(s)
-		for _, name := range sorted.Keys(stored) {
+		for _, name := range slices.Sorted(maps.Keys(stored)) {
 			last, d := described(stored[name]), now.Application(name).Deployment
 			list = append(list, api.Application{
 				Name: name, Version: last.Version, At: last.At, By: last.By, Commit: last.Commit, Note: last.Note,

@@ -2,9 +2,10 @@ package deployments
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 
-	"github.com/fairlead-io/fairlead/internal/commanddir"
-	"github.com/fairlead-io/fairlead/internal/sorted"
+	"github.com/fairlead-io/fairlead/internal/steps/commanddir"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
@@ -26,10 +27,10 @@ func (dp *Deployer) checkCommands(d *config.Deployment) (warnings []string, err 
 			warnings = append(warnings, fmt.Sprintf("%s.endpoint.%s", key, text))
 		}
 	}
-	for _, name := range sorted.Keys(d.ReceiveLocations) {
+	for _, name := range slices.Sorted(maps.Keys(d.ReceiveLocations)) {
 		check("receive_locations."+name, d.ReceiveLocations[name].Adapter, true, d.ReceiveLocations[name].Endpoint)
 	}
-	for _, name := range sorted.Keys(d.SendPorts) {
+	for _, name := range slices.Sorted(maps.Keys(d.SendPorts)) {
 		check("send_ports."+name, d.SendPorts[name].Adapter, false, d.SendPorts[name].Endpoint)
 	}
 	if len(refused) > 0 {
@@ -40,7 +41,7 @@ func (dp *Deployer) checkCommands(d *config.Deployment) (warnings []string, err 
 
 // missingCheckPrograms only warns, because this node may not be one that runs the hosts.
 func (dp *Deployer) missingCheckPrograms(d *config.Deployment) (warnings []string) {
-	for _, name := range sorted.Keys(d.Hosts) {
+	for _, name := range slices.Sorted(maps.Keys(d.Hosts)) {
 		for i, dependency := range d.Hosts[name].DependsOn {
 			if len(dependency.Command) == 0 {
 				continue

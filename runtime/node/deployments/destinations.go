@@ -4,10 +4,10 @@ import (
 	"context"
 	"fmt"
 	"iter"
+	"maps"
 	"slices"
 
-	"github.com/fairlead-io/fairlead/internal/appname"
-	"github.com/fairlead-io/fairlead/internal/sorted"
+	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -43,7 +43,7 @@ func (dp *Deployer) addDestinations(ctx context.Context, c *pb.Deploy, d *config
 		adapters.KeepDestinations(c.Destinations, previous, known)
 		return nil, nil
 	}
-	for _, name := range sorted.Keys(previous) {
+	for _, name := range slices.Sorted(maps.Keys(previous)) {
 		if is := c.Destinations[name]; is != nil && is.GetWritten() != previous[name].GetWritten() {
 			warnings = append(warnings, fmt.Sprintf("send port %s gets a new destination while some nodes run an older version: "+
 				"items that it delivered before still count as delivered and can be removed from their source; rename the port to prevent that", name))

@@ -10,9 +10,9 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/fairlead-io/fairlead/internal/yamledit"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
+	"github.com/fairlead-io/fairlead/runtime/internal/yamledit"
 )
 
 // entryFile is the file name in findings about the YAML of a single entry.

@@ -5,11 +5,11 @@ import (
 	"context"
 	"fmt"
 	"iter"
+	"maps"
 	"slices"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/appname"
-	"github.com/fairlead-io/fairlead/internal/sorted"
+	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
@@ -108,7 +108,7 @@ func (e *redeployment) effects(s *pb.State) (effects []string) {
 		becomes[record] = name
 	}
 	known := func(record string) map[string]*pb.Fate { return s.GetLocations()[record].GetFates() }
-	for _, name := range sorted.Keys(before) {
+	for _, name := range slices.Sorted(maps.Keys(before)) {
 		record := ledger.RecordOf(s, name)
 		fates, reads, had := known(record), c.Sources[name].GetIdentity(), before[name].GetIdentity()
 		if reads == had {
@@ -128,7 +128,7 @@ func (e *redeployment) effects(s *pb.State) (effects []string) {
 				name, reads, noneOr(len(known(records[name]))), itemsStay(len(fates)), had, waiting(u.Of(record), name))
 		}
 	}
-	for _, name := range sorted.Keys(records) {
+	for _, name := range slices.Sorted(maps.Keys(records)) {
 		fates, to := known(records[name]), d.ReceiveLocations[name].To
 		if _, former := ledger.LocationOf(s, records[name]); former && before[name] == nil && len(fates) > 0 {
 			add("location %s reads %s again, from which %s known", name, c.Sources[name].GetIdentity(), itemsAre(len(fates)))

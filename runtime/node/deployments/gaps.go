@@ -2,11 +2,11 @@ package deployments
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/localpath"
-	"github.com/fairlead-io/fairlead/internal/sorted"
+	"github.com/fairlead-io/fairlead/internal/lib/localpath"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/planning"
@@ -34,7 +34,7 @@ func gapsOf(d *config.Deployment, members map[string]map[string]*pb.AdapterInfo)
 	lacking, used := map[string][]string{}, map[string]map[string]bool{} // hosts by gap, nodes by adapter
 	for _, g := range d.Groups() {
 		for _, adapter := range g.Adapters {
-			for _, node := range sorted.Keys(members) {
+			for _, node := range slices.Sorted(maps.Keys(members)) {
 				if len(g.PossibleOwners) > 0 && !slices.Contains(g.PossibleOwners, node) {
 					continue
 				}
@@ -56,11 +56,11 @@ func gapsOf(d *config.Deployment, members map[string]map[string]*pb.AdapterInfo)
 			}
 		}
 	}
-	for _, gap := range sorted.Keys(lacking) {
+	for _, gap := range slices.Sorted(maps.Keys(lacking)) {
 		gaps = append(gaps, gap+", which cannot run "+someOf(lacking[gap]))
 	}
-	for _, adapter := range sorted.Keys(used) {
-		if text := differing(adapter, sorted.Keys(used[adapter]), members); text != "" {
+	for _, adapter := range slices.Sorted(maps.Keys(used)) {
+		if text := differing(adapter, slices.Sorted(maps.Keys(used[adapter])), members); text != "" {
 			gaps = append(gaps, text)
 		}
 	}
@@ -80,7 +80,7 @@ func differing(adapter string, nodes []string, members map[string]map[string]*pb
 		return ""
 	}
 	var parts []string
-	for _, build := range sorted.Keys(builds) {
+	for _, build := range slices.Sorted(maps.Keys(builds)) {
 		version, sum, _ := strings.Cut(build, " ")
 		if len(versions) < len(builds) { // different builds share a version
 			version += " (SHA-256 " + sum[:min(len(sum), 12)] + ")"

@@ -2,10 +2,10 @@ package deployments
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"sync"
 
-	"github.com/fairlead-io/fairlead/internal/sorted"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
@@ -25,7 +25,7 @@ func (r *review) of(version uint64) (all []string) {
 	if r.version != version {
 		return nil
 	}
-	for _, application := range sorted.Keys(r.findings) {
+	for _, application := range slices.Sorted(maps.Keys(r.findings)) {
 		all = append(all, r.findings[application]...)
 	}
 	return all

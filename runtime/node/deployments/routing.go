@@ -3,9 +3,10 @@ package deployments
 import (
 	"cmp"
 	"context"
+	"maps"
+	"slices"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/sorted"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -23,7 +24,7 @@ func (dp *Deployer) TestRoute(_ context.Context, r api.RouteRequest) (*api.Route
 	}
 	l, ok := d.ReceiveLocations[r.Location]
 	if !ok {
-		return nil, api.NotFound("no receive location %q in the deployment; its locations are %s", r.Location, strings.Join(sorted.Keys(d.ReceiveLocations), ", "))
+		return nil, api.NotFound("no receive location %q in the deployment; its locations are %s", r.Location, strings.Join(slices.Sorted(maps.Keys(d.ReceiveLocations)), ", "))
 	}
 	if len(l.To) > 0 {
 		return &api.RouteReply{To: l.To, Reason: "the location's own `to`"}, nil

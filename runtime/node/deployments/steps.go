@@ -2,15 +2,16 @@ package deployments
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 
-	"github.com/fairlead-io/fairlead/internal/sorted"
-	"github.com/fairlead-io/fairlead/internal/stepconfig"
+	"github.com/fairlead-io/fairlead/internal/control/stepconfig"
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
 
 // changedSteps describes what happens to the undelivered items of locations whose steps change.
 func (e *redeployment) changedSteps(before *config.Deployment) (effects []string) {
-	for _, name := range sorted.Keys(e.records) {
+	for _, name := range slices.Sorted(maps.Keys(e.records)) {
 		left := e.undecided.Of(e.records[name])
 		was, existed := before.ReceiveLocations[name]
 		if !existed {

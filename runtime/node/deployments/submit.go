@@ -3,8 +3,9 @@ package deployments
 import (
 	"context"
 	"errors"
+	"maps"
+	"slices"
 
-	"github.com/fairlead-io/fairlead/internal/sorted"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
@@ -117,12 +118,12 @@ func (ch *change) command(version uint64) *pb.Deploy {
 
 // removals lists the endpoints that a deployment removes.
 func removals(before, after *config.Deployment) (all []string) {
-	for _, name := range sorted.Keys(before.ReceiveLocations) {
+	for _, name := range slices.Sorted(maps.Keys(before.ReceiveLocations)) {
 		if _, stays := after.ReceiveLocations[name]; !stays {
 			all = append(all, "receive location "+name)
 		}
 	}
-	for _, name := range sorted.Keys(before.SendPorts) {
+	for _, name := range slices.Sorted(maps.Keys(before.SendPorts)) {
 		if _, stays := after.SendPorts[name]; !stays {
 			all = append(all, "send port "+name)
 		}

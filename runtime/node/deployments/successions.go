@@ -3,11 +3,11 @@ package deployments
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/appname"
-	"github.com/fairlead-io/fairlead/internal/sorted"
+	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
@@ -16,7 +16,7 @@ import (
 // because their items get different keys.
 func (e *redeployment) successions(s *pb.State) (effects []string) {
 	all := ledger.Successions(s, e.command, e.records)
-	for _, name := range sorted.Keys(all) {
+	for _, name := range slices.Sorted(maps.Keys(all)) {
 		is, source := all[name], e.command.GetSources()[name]
 		if is.Held {
 			effects = append(effects, fmt.Sprintf("location %s is held: its items are identified differently (%s, was %s), so it would send the delivered ones again; "+

@@ -1,8 +1,10 @@
 package groups
 
 import (
-	"github.com/fairlead-io/fairlead/internal/appname"
-	"github.com/fairlead-io/fairlead/internal/sorted"
+	"maps"
+	"slices"
+
+	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -41,5 +43,5 @@ func applicationsOf(s *pb.State, group string) []string {
 			}
 		}
 	}
-	return sorted.Keys(all)
+	return slices.Sorted(maps.Keys(all))
 }

@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/appname"
-	"github.com/fairlead-io/fairlead/internal/pause"
-	"github.com/fairlead-io/fairlead/internal/sorted"
+	"github.com/fairlead-io/fairlead/internal/contract/appname"
+	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/ownership"
@@ -45,7 +45,7 @@ func (gs *Groups) pending(deployment uint64) (missing []string, waits bool) {
 		if i := slices.IndexFunc(ds, func(d *pb.Deployment) bool { return d.GetVersion() == deployment }); i >= 0 {
 			application = ledger.ApplicationOf(ds[i])
 		}
-		for _, name := range sorted.Keys(s.GetGroups()) {
+		for _, name := range slices.Sorted(maps.Keys(s.GetGroups())) {
 			if s.GetGroups()[name].GetOwner() == gs.cfg.Node && appname.Of(name) == application {
 				owned = append(owned, name)
 			}
@@ -135,7 +135,7 @@ func (g *group) unready(application string, say func(string, ...any)) (starting 
 // still being checked.
 func (g *group) unmetDependencies(application string, say func(string, ...any)) (checking bool) {
 	p := g.appliedPlan()
-	for _, name := range sorted.Keys(p.Blocked) {
+	for _, name := range slices.Sorted(maps.Keys(p.Blocked)) {
 		if appname.Of(name) == application {
 			say("%s", p.Blocked[name])
 		}

@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/fairlead-io/fairlead/internal/pause"
+	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	"github.com/fairlead-io/fairlead/runtime/ownership"
 )
 

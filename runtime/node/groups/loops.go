@@ -3,7 +3,7 @@ package groups
 import (
 	"sync"
 
-	"github.com/fairlead-io/fairlead/internal/overlap"
+	"github.com/fairlead-io/fairlead/internal/control/overlap"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
 	"github.com/fairlead-io/fairlead/runtime/host"
 	"github.com/fairlead-io/fairlead/runtime/planning"

@@ -5,11 +5,12 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"maps"
 	"runtime"
+	"slices"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/pause"
-	"github.com/fairlead-io/fairlead/internal/sorted"
+	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
@@ -113,7 +114,7 @@ func (gs *Groups) reopenOnNewGrants(p *planning.Group) {
 // extendFingerprints makes each endpoint of a plan reopen when the result of setting changes.
 func extendFingerprints(p *planning.Group, setting func(adapter string, e host.Endpoint) string) {
 	for _, h := range p.Hosts {
-		for _, adapter := range sorted.Keys(h.Endpoints) {
+		for _, adapter := range slices.Sorted(maps.Keys(h.Endpoints)) {
 			for i := range h.Endpoints[adapter] {
 				e := &h.Endpoints[adapter][i]
 				if text := setting(adapter, *e); text != "" {

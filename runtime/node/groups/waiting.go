@@ -2,11 +2,11 @@ package groups
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/pause"
-	"github.com/fairlead-io/fairlead/internal/sorted"
+	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
@@ -58,7 +58,7 @@ func (gs *Groups) waiting() (news []*pb.Waiting) {
 		if s.GetVersion() < ledger.VersionOfAttention {
 			return
 		}
-		for _, record := range sorted.Keys(found) {
+		for _, record := range slices.Sorted(maps.Keys(found)) {
 			r := s.GetRecords()[record]
 			same := slices.EqualFunc(r.GetWaiting(), found[record], func(a, b *pb.WaitingItem) bool {
 				return a.GetKey() == b.GetKey() && a.GetSinceMs() == b.GetSinceMs()

@@ -2,10 +2,11 @@ package peers
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/sorted"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -75,7 +76,7 @@ func (p *Peers) behind(version uint32) (older, away []string, err error) {
 			}
 		}
 	})
-	for _, name := range sorted.Keys(machines) {
+	for _, name := range slices.Sorted(maps.Keys(machines)) {
 		if machines[name] < version {
 			older = append(older, name)
 		}

@@ -4,13 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/appname"
-	"github.com/fairlead-io/fairlead/internal/sorted"
+	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
@@ -104,12 +104,12 @@ func (l *Launcher) awaitDeployment(ctx context.Context, number uint64) (*config.
 
 func examinationsOf(d *config.Deployment, hosts []string) (all []examination) {
 	reach := d.Reach()
-	for _, name := range sorted.Keys(d.ReceiveLocations) {
+	for _, name := range slices.Sorted(maps.Keys(d.ReceiveLocations)) {
 		if l := d.ReceiveLocations[name]; l.Enabled && slices.Contains(hosts, l.Host) {
 			all = append(all, examination{name, l.Adapter, true, l.Endpoint, l.Keep == config.KeepCluster, stepsRunFor(d, name, reach(name))})
 		}
 	}
-	for _, name := range sorted.Keys(d.SendPorts) {
+	for _, name := range slices.Sorted(maps.Keys(d.SendPorts)) {
 		if p := d.SendPorts[name]; slices.Contains(hosts, p.Host) {
 			all = append(all, examination{name, p.Adapter, false, p.Endpoint, false, nil})
 		}

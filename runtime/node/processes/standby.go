@@ -2,9 +2,10 @@ package processes
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/sorted"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/handler"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
@@ -77,7 +78,7 @@ func (l *Launcher) standbyFor() []handler.Wanted {
 		}
 	})
 	var wanted []handler.Wanted
-	for _, adapter := range sorted.Keys(count) {
+	for _, adapter := range slices.Sorted(maps.Keys(count)) {
 		if b, err := l.cfg.Adapters.Lookup(adapter); err == nil {
 			wanted = append(wanted, handler.Wanted{Binary: b, Count: count[adapter]})
 		}
@@ -98,5 +99,5 @@ func hostAdapters(d *config.Deployment, host string) []string {
 			set[p.Adapter] = true
 		}
 	}
-	return sorted.Keys(set)
+	return slices.Sorted(maps.Keys(set))
 }

@@ -5,8 +5,8 @@ import (
 	"log/slog"
 	"slices"
 
-	"github.com/fairlead-io/fairlead/internal/pipeline"
-	"github.com/fairlead-io/fairlead/internal/stepconfig"
+	"github.com/fairlead-io/fairlead/internal/control/stepconfig"
+	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/handler"
 	"github.com/fairlead-io/fairlead/runtime/planning"

@@ -1,11 +1,12 @@
 package queues
 
 import (
+	"maps"
 	"net"
+	"slices"
 	"strconv"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/sorted"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -32,7 +33,7 @@ func clientAddress(s config.QueueServerSection) string {
 func (q *Queues) validTokens() (valid []queueserver.Token) {
 	now := time.Now().UnixMilli()
 	q.cfg.Ledger.View(func(s *pb.State) {
-		for _, name := range sorted.Keys(s.GetTokens()) {
+		for _, name := range slices.Sorted(maps.Keys(s.GetTokens())) {
 			t := s.GetTokens()[name]
 			if t.GetRole() == api.RoleApplication && (t.GetExpiresAtMs() == 0 || now < t.GetExpiresAtMs()) {
 				valid = append(valid, queueserver.Token{Name: name, SHA256: t.GetSha256(), Queues: t.GetQueues()})

@@ -8,10 +8,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/fairlead-io/fairlead/internal/appname"
-	"github.com/fairlead-io/fairlead/internal/batchstore"
-	"github.com/fairlead-io/fairlead/internal/mask"
-	"github.com/fairlead-io/fairlead/internal/sorted"
+	"github.com/fairlead-io/fairlead/internal/contract/appname"
+	"github.com/fairlead-io/fairlead/internal/contract/mask"
+	"github.com/fairlead-io/fairlead/internal/queue/batchstore"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/config"
@@ -61,7 +60,7 @@ func (m *Manager) BatchesIn(ctx context.Context, applications api.ApplicationSet
 		return list, nil
 	}
 	return manage(ctx, m, func(ctx context.Context, c connection) (*apitypes.BatchList, error) {
-		for _, store := range sorted.Keys(ports) {
+		for _, store := range slices.Sorted(maps.Keys(ports)) {
 			view, ids, err := batchstore.Inspect(ctx, c.js, store)
 			if err == nil {
 				err = addBatches(ctx, list, ports[store], view, ids, false)
@@ -134,7 +133,7 @@ func (m *Manager) CloseBatches(ctx context.Context, port string, r apitypes.Batc
 // open after the check, and a node without a queue server cannot check. An alert covers both cases.
 func (q *Queues) checkBatches(next *config.Deployment) error {
 	before, after := batchPorts(q.deployment()), batchPorts(next.Qualified())
-	for _, store := range sorted.Keys(before) {
+	for _, store := range slices.Sorted(maps.Keys(before)) {
 		if after[store] != "" || appname.Of(store) != next.ApplicationName() || q.server.Load() == nil {
 			continue
 		}

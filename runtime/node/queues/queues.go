@@ -6,13 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/sorted"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/authority"
 	"github.com/fairlead-io/fairlead/runtime/config"
@@ -183,7 +183,7 @@ func (q *Queues) Status() *api.QueueServer {
 	st := server.Status()
 	out := &api.QueueServer{State: st.State, Reason: st.Reason, Messages: st.Messages, Bytes: st.Bytes, MaxBytes: st.MaxBytes}
 	out.Queues, out.ClientAddress, out.ClientProblem = describeQueues(st.Queues, q.usage, time.Now()), st.ClientAddress, st.ClientProblem
-	for _, name := range sorted.Keys(st.Resets) {
+	for _, name := range slices.Sorted(maps.Keys(st.Resets)) {
 		out.Resets = append(out.Resets, api.QueueReset{Queue: name, Detected: st.Resets[name]})
 	}
 	return out
@@ -225,7 +225,7 @@ func (q *Queues) User(d *config.Deployment) string {
 	if len(needs) == 0 {
 		return ""
 	}
-	return needs[sorted.Keys(needs)[0]]
+	return needs[slices.Sorted(maps.Keys(needs))[0]]
 }
 
 // needs returns, for each host that needs a queue server, one endpoint and the setting that
@@ -258,7 +258,7 @@ func (q *Queues) needs(d *config.Deployment) map[string]string {
 func (q *Queues) Check(d *config.Deployment) error {
 	needs := q.needs(d)
 	var problems []string
-	for _, host := range sorted.Keys(needs) {
+	for _, host := range slices.Sorted(maps.Keys(needs)) {
 		if lacking := q.lacking(d.Hosts[host].PossibleOwners); len(lacking) > 0 {
 			problems = append(problems, fmt.Sprintf("%s needs a queue server on every node that may run host %s, and there is none on %s: run `fairlead cluster set queue_server.enabled=true`, or leave the node out of possible_owners",
 				needs[host], host, strings.Join(lacking, ", ")))

@@ -7,8 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/queuestore"
-	"github.com/fairlead-io/fairlead/internal/sorted"
+	"github.com/fairlead-io/fairlead/internal/queue/queuestore"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
@@ -52,7 +51,7 @@ type usage struct {
 func Uses(d *config.Deployment, lookup func(adapter string) (handler.Binary, error)) []api.QueueUse {
 	queues := usageOf(d, nil, lookup).queues
 	all := make([]api.QueueUse, 0, len(queues))
-	for _, name := range sorted.Keys(queues) {
+	for _, name := range slices.Sorted(maps.Keys(queues)) {
 		all = append(all, api.QueueUse{Name: name, Ports: api.List(queues[name].ports), Locations: api.List(queues[name].locations)})
 	}
 	return all
@@ -68,13 +67,13 @@ func usageOf(d *config.Deployment, tokens []queueserver.Token, lookup lookupFunc
 		}
 	}
 	d = cmp.Or(d, &config.Deployment{})
-	for _, name := range sorted.Keys(d.SendPorts) {
+	for _, name := range slices.Sorted(maps.Keys(d.SendPorts)) {
 		p := d.SendPorts[name]
 		if b, err := lookup(p.Adapter); err == nil && b.UsesQueueServer(false, p.Endpoint) {
 			add(b.EmbeddedQueue(false, p.Endpoint), "", func(to users) users { to.ports = append(to.ports, name); return to })
 		}
 	}
-	for _, name := range sorted.Keys(d.ReceiveLocations) {
+	for _, name := range slices.Sorted(maps.Keys(d.ReceiveLocations)) {
 		l := d.ReceiveLocations[name]
 		b, err := lookup(l.Adapter)
 		if err != nil || !b.UsesQueueServer(true, l.Endpoint) {
@@ -142,7 +141,7 @@ func (q *Queues) Warnings(d *config.Deployment) []string {
 }
 
 func unreadQueues(u usage) (warnings []string) {
-	for _, queue := range sorted.Keys(u.queues) {
+	for _, queue := range slices.Sorted(maps.Keys(u.queues)) {
 		ports := u.queues[queue].ports
 		if len(ports) > 0 && !u.read[queue] && !u.incomplete && queuestore.CheckName(queue) == nil {
 			warnings = append(warnings, fmt.Sprintf("warning: queue %s has no reader, so messages from %s will pile up there: "+
@@ -189,7 +188,7 @@ func renamedReaders(before, after *config.Deployment, lookup lookupFunc) (warnin
 // positionsOf returns the first location that uses each position.
 func positionsOf(d *config.Deployment, lookup lookupFunc) map[position]string {
 	all := map[position]string{}
-	for _, name := range sorted.Keys(d.ReceiveLocations) {
+	for _, name := range slices.Sorted(maps.Keys(d.ReceiveLocations)) {
 		l := d.ReceiveLocations[name]
 		b, err := lookup(l.Adapter)
 		if err != nil {

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/sorted"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
@@ -85,7 +84,7 @@ func invalid(err error) error {
 // checkEdit rejects valid values that would break the running cluster.
 func (s *Settings) checkEdit(ctx context.Context, before storedSettings, after config.ClusterValues) error {
 	users := after.Secrets()
-	for _, name := range sorted.Keys(users) {
+	for _, name := range slices.Sorted(maps.Keys(users)) {
 		exists := func() (ok bool) {
 			s.ledger.View(func(state *pb.State) { ok = state.GetVault().GetSecrets()[name] != nil })
 			return ok
@@ -160,5 +159,5 @@ func (s *Settings) stored() storedSettings {
 }
 
 func (st storedSettings) nodesWhere(match func(file map[string]string) bool) []string {
-	return slices.DeleteFunc(sorted.Keys(st.files), func(node string) bool { return !match(st.files[node]) })
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(st.files)), func(node string) bool { return !match(st.files[node]) })
 }

@@ -5,15 +5,16 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"maps"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/durable"
-	"github.com/fairlead-io/fairlead/internal/pause"
-	"github.com/fairlead-io/fairlead/internal/sorted"
+	"github.com/fairlead-io/fairlead/internal/lib/durable"
+	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
@@ -147,7 +148,7 @@ func (s *Settings) ClusterSettings(context.Context) (*api.ClusterSettings, error
 			}
 		}
 		newest := planning.NewestSessions(state)
-		for _, name := range sorted.Keys(newest) {
+		for _, name := range slices.Sorted(maps.Keys(newest)) {
 			session := newest[name]
 			settings.Nodes = append(settings.Nodes, api.NodeSettings{
 				Node: name, Profile: session.GetProfile(), FileProfile: session.GetFileProfile(),

@@ -1,9 +1,9 @@
 package settings
 
 import (
+	"maps"
 	"slices"
 
-	"github.com/fairlead-io/fairlead/internal/sorted"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
@@ -25,7 +25,7 @@ func listValues(cluster config.ClusterValues, files map[string]map[string]string
 		if value, ok := shown[key]; ok {
 			list = append(list, api.Setting{Key: key, Value: value, Source: api.SourceCluster})
 		}
-		for _, node := range sorted.Keys(files) {
+		for _, node := range slices.Sorted(maps.Keys(files)) {
 			value, ok := files[node][key]
 			if !ok {
 				continue

@@ -3,8 +3,9 @@ package vault
 import (
 	"context"
 	"encoding/json"
+	"maps"
+	"slices"
 
-	"github.com/fairlead-io/fairlead/internal/sorted"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -17,7 +18,7 @@ var _ api.SecretExporter = (*Vault)(nil)
 func (v *Vault) ExportSecrets(ctx context.Context, passphrase string) ([]byte, error) {
 	values := map[string]string{}
 	var names []string
-	v.cfg.Ledger.View(func(s *pb.State) { names = sorted.Keys(s.GetVault().GetSecrets()) })
+	v.cfg.Ledger.View(func(s *pb.State) { names = slices.Sorted(maps.Keys(s.GetVault().GetSecrets())) })
 	for _, name := range names {
 		if secrets.Own(name) {
 			continue

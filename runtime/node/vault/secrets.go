@@ -3,12 +3,12 @@ package vault
 import (
 	"context"
 	"errors"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/sorted"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
@@ -23,7 +23,7 @@ func (v *Vault) Secrets(context.Context) ([]api.Secret, error) {
 	list := []api.Secret{}
 	v.cfg.Deployed.View(func(s *pb.State) {
 		users := v.secretUsers(s)
-		for _, name := range sorted.Keys(s.GetVault().GetSecrets()) {
+		for _, name := range slices.Sorted(maps.Keys(s.GetVault().GetSecrets())) {
 			if secrets.Own(name) {
 				continue
 			}
@@ -58,10 +58,10 @@ func (v *Vault) secretUsers(s *pb.State) map[string][]string {
 			users[secret] = append(users[secret], endpoint)
 		}
 	}
-	for _, name := range sorted.Keys(d.ReceiveLocations) {
+	for _, name := range slices.Sorted(maps.Keys(d.ReceiveLocations)) {
 		add(name, d.ReceiveLocations[name].Endpoint, d.ReceiveLocations[name].Steps)
 	}
-	for _, name := range sorted.Keys(d.SendPorts) {
+	for _, name := range slices.Sorted(maps.Keys(d.SendPorts)) {
 		add(name, d.SendPorts[name].Endpoint, d.SendPorts[name].Steps)
 	}
 	return users
@@ -86,7 +86,7 @@ func (v *Vault) Await(ctx context.Context, source string) {
 // Names returns the names of the cluster's secrets.
 func (v *Vault) Names() []string {
 	names := []string{}
-	v.cfg.Ledger.View(func(s *pb.State) { names = append(names, sorted.Keys(s.GetVault().GetSecrets())...) })
+	v.cfg.Ledger.View(func(s *pb.State) { names = append(names, slices.Sorted(maps.Keys(s.GetVault().GetSecrets()))...) })
 	return slices.DeleteFunc(names, secrets.Own)
 }
 

@@ -8,14 +8,14 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"slices"
 	"sync"
 	"time"
 
 	"google.golang.org/grpc"
 
-	"github.com/fairlead-io/fairlead/internal/pause"
-	"github.com/fairlead-io/fairlead/internal/sorted"
+	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
@@ -157,7 +157,7 @@ func (v *Vault) Run(ctx context.Context) {
 				return
 			}
 			if err := v.shareWith(ctx, missing); err != nil && ctx.Err() == nil {
-				v.cfg.Log.Debug("cannot share the cluster's key yet; retrying", "with", sorted.Keys(missing), "error", err)
+				v.cfg.Log.Debug("cannot share the cluster's key yet; retrying", "with", slices.Sorted(maps.Keys(missing)), "error", err)
 				if !pause.For(ctx, sharePause) {
 					return
 				}

@@ -10,8 +10,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/batchconfig"
-	"github.com/fairlead-io/fairlead/internal/batchstore"
+	"github.com/fairlead-io/fairlead/internal/queue/batchconfig"
+	"github.com/fairlead-io/fairlead/internal/queue/batchstore"
 )
 
 const (

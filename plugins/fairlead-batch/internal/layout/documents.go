@@ -8,8 +8,8 @@ import (
 	"html"
 	"io"
 
-	"github.com/fairlead-io/fairlead/internal/batchconfig"
-	"github.com/fairlead-io/fairlead/internal/batchstore"
+	"github.com/fairlead-io/fairlead/internal/queue/batchconfig"
+	"github.com/fairlead-io/fairlead/internal/queue/batchstore"
 	"github.com/fairlead-io/fairlead/plugins/internal/jsonscan"
 	"github.com/fairlead-io/fairlead/plugins/internal/xmlscan"
 )

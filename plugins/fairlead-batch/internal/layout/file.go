@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/batchstore"
-	"github.com/fairlead-io/fairlead/internal/filename"
+	"github.com/fairlead-io/fairlead/internal/lib/filename"
+	"github.com/fairlead-io/fairlead/internal/queue/batchstore"
 )
 
 // File writes a batch of at least one member. The same members always give the same bytes.

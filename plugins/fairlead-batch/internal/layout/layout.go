@@ -9,8 +9,8 @@ import (
 	"io"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/batchconfig"
-	"github.com/fairlead-io/fairlead/internal/batchstore"
+	"github.com/fairlead-io/fairlead/internal/queue/batchconfig"
+	"github.com/fairlead-io/fairlead/internal/queue/batchstore"
 	"github.com/fairlead-io/fairlead/plugins/internal/text"
 	"github.com/fairlead-io/fairlead/plugins/internal/xmlscan"
 	"github.com/fairlead-io/fairlead/sdk"

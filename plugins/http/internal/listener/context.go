@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	sensitive "github.com/fairlead-io/fairlead/internal/credential"
-	"github.com/fairlead-io/fairlead/internal/tracecontext"
+	sensitive "github.com/fairlead-io/fairlead/internal/contract/credential"
+	"github.com/fairlead-io/fairlead/internal/contract/tracecontext"
 )
 
 // Context lists the properties of a request's message, for [sdk.Adapter].

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/itemcontext"
+	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
 	"github.com/fairlead-io/fairlead/plugins/http/internal/inspect"
 	"github.com/fairlead-io/fairlead/sdk"
 )

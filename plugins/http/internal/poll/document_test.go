@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/integration/servers"
-	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/testkit/await"
 )
 
 func TestDocumentIsDeliveredOncePerChange(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"net/url"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/pause"
+	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	"github.com/fairlead-io/fairlead/plugins/http/internal/send"
 	"github.com/fairlead-io/fairlead/sdk"
 )

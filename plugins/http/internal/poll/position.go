@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/credential"
+	"github.com/fairlead-io/fairlead/internal/contract/credential"
 )
 
 // position is a feed's stored state. Every record up to the end of Page is either delivered or listed

@@ -14,7 +14,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 	mssql "github.com/microsoft/go-mssqldb"
 
-	"github.com/fairlead-io/fairlead/internal/neterr"
+	"github.com/fairlead-io/fairlead/internal/lib/neterr"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/netconf"
 )

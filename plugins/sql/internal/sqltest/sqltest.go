@@ -24,7 +24,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/integration/servers"
-	"github.com/fairlead-io/fairlead/internal/await"
+	"github.com/fairlead-io/fairlead/internal/testkit/await"
 	"github.com/fairlead-io/fairlead/plugins/sql/internal/database"
 	"github.com/fairlead-io/fairlead/sdk"
 )

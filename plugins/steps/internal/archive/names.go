@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/text/encoding/charmap"
 
-	"github.com/fairlead-io/fairlead/internal/filename"
+	"github.com/fairlead-io/fairlead/internal/lib/filename"
 )
 
 var nameEncodings = map[string]*charmap.Charmap{

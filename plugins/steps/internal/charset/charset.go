@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/text/transform"
 
-	"github.com/fairlead-io/fairlead/internal/messagetypes"
+	"github.com/fairlead-io/fairlead/internal/steps/messagetypes"
 	"github.com/fairlead-io/fairlead/plugins/internal/text"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/formats"
 	"github.com/fairlead-io/fairlead/sdk"

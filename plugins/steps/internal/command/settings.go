@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/commanddir"
+	"github.com/fairlead-io/fairlead/internal/steps/commanddir"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 

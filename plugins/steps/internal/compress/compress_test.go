@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fairlead-io/fairlead/internal/race"
+	"github.com/fairlead-io/fairlead/internal/testkit/race"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/decompress"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/tooltest"
 	"github.com/fairlead-io/fairlead/sdk"

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/pemtext"
+	"github.com/fairlead-io/fairlead/internal/lib/certificates"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -22,12 +22,12 @@ type keys struct {
 func isSet(s sdk.Secret) bool { return s.Reveal() != "" && strings.TrimSpace(s.Reveal()) != "none" }
 
 func (s settings) loadKeys() (k keys, err error) {
-	if text := pemtext.Bytes(s.Identity.Reveal()); isSet(s.Identity) {
+	if text := certificates.CleanPEM(s.Identity.Reveal()); isSet(s.Identity) {
 		if k.own, err = tls.X509KeyPair(text, text); err != nil {
 			return k, sdk.PropertyErrorf("identity", "must be a certificate and its unencrypted private key in PEM: %v", err)
 		}
 	}
-	for block, rest := pem.Decode(pemtext.Bytes(s.Partners.Reveal())); block != nil; block, rest = pem.Decode(rest) {
+	for block, rest := pem.Decode(certificates.CleanPEM(s.Partners.Reveal())); block != nil; block, rest = pem.Decode(rest) {
 		c, err := x509.ParseCertificate(block.Bytes)
 		if err != nil {
 			return k, sdk.PropertyErrorf("partner_certificates", "certificate %d: %v", len(k.partners)+1, err)

@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/fairlead-io/fairlead/internal/procscan"
+	"github.com/fairlead-io/fairlead/internal/lib/procscan"
 )
 
 // tree is a program and its descendants, in a process group of their own.

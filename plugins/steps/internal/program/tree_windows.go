@@ -7,7 +7,7 @@ import (
 
 	"golang.org/x/sys/windows"
 
-	"github.com/fairlead-io/fairlead/internal/jobobject"
+	"github.com/fairlead-io/fairlead/internal/lib/jobobject"
 )
 
 // tree is a program and its descendants, in a job that is nested in the plugin's job. Windows

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"sync"
 
-	"github.com/fairlead-io/fairlead/internal/rmtree"
+	"github.com/fairlead-io/fairlead/internal/lib/rmtree"
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fairlead-io/fairlead/internal/testsize"
+	"github.com/fairlead-io/fairlead/internal/testkit/testsize"
 	"github.com/fairlead-io/fairlead/sdk/steptest"
 )
 

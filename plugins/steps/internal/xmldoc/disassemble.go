@@ -6,7 +6,7 @@ import (
 	"errors"
 	"io"
 
-	"github.com/fairlead-io/fairlead/internal/messagetypes"
+	"github.com/fairlead-io/fairlead/internal/steps/messagetypes"
 	"github.com/fairlead-io/fairlead/plugins/internal/text"
 	"github.com/fairlead-io/fairlead/plugins/internal/xmlscan"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/formats"

@@ -7,14 +7,15 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"math"
+	"slices"
 	"strconv"
 	"sync/atomic"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/sorted"
-	"github.com/fairlead-io/fairlead/internal/stylesheet"
-	"github.com/fairlead-io/fairlead/internal/xmlengine"
+	"github.com/fairlead-io/fairlead/internal/steps/stylesheet"
+	"github.com/fairlead-io/fairlead/internal/steps/xmlengine"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/program"
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -49,7 +50,7 @@ func newDotNet(s xsltSettings, sheet *stylesheet.Sheet, objects []extensionObjec
 	for _, o := range objects {
 		d.bind = appendStrings(d.bind, "extension", o.Namespace, o.AssemblyName, o.ClassName)
 	}
-	for _, name := range sorted.Keys(s.Parameters) {
+	for _, name := range slices.Sorted(maps.Keys(s.Parameters)) {
 		d.bind = appendStrings(d.bind, "parameter", name, s.Parameters[name])
 	}
 	return d

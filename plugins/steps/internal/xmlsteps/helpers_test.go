@@ -12,8 +12,8 @@ import (
 
 	"golang.org/x/text/encoding/unicode"
 
-	"github.com/fairlead-io/fairlead/internal/stylesheet"
-	"github.com/fairlead-io/fairlead/internal/xmlengine"
+	"github.com/fairlead-io/fairlead/internal/steps/stylesheet"
+	"github.com/fairlead-io/fairlead/internal/steps/xmlengine"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/steptest"
 )

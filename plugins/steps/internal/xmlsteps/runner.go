@@ -13,8 +13,8 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/fairlead-io/fairlead/internal/rmtree"
-	"github.com/fairlead-io/fairlead/internal/xmlengine"
+	"github.com/fairlead-io/fairlead/internal/lib/rmtree"
+	"github.com/fairlead-io/fairlead/internal/steps/xmlengine"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/program"
 )
 

@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/stylesheet"
+	"github.com/fairlead-io/fairlead/internal/steps/stylesheet"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/program"
 	"github.com/fairlead-io/fairlead/sdk"
 )

@@ -10,8 +10,8 @@ import (
 	"path"
 	"regexp"
 
-	"github.com/fairlead-io/fairlead/internal/stylesheet"
-	"github.com/fairlead-io/fairlead/internal/xmlengine"
+	"github.com/fairlead-io/fairlead/internal/steps/stylesheet"
+	"github.com/fairlead-io/fairlead/internal/steps/xmlengine"
 	"github.com/fairlead-io/fairlead/plugins/internal/text"
 	"github.com/fairlead-io/fairlead/plugins/steps/internal/program"
 	"github.com/fairlead-io/fairlead/sdk"

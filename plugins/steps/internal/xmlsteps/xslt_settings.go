@@ -4,14 +4,14 @@ import (
 	"context"
 	"encoding/xml"
 	"fmt"
+	"maps"
 	"path"
 	"runtime"
 	"slices"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/sorted"
-	"github.com/fairlead-io/fairlead/internal/stylesheet"
-	"github.com/fairlead-io/fairlead/internal/xmlengine"
+	"github.com/fairlead-io/fairlead/internal/steps/stylesheet"
+	"github.com/fairlead-io/fairlead/internal/steps/xmlengine"
 	"github.com/fairlead-io/fairlead/plugins/internal/xmlscan"
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -61,7 +61,7 @@ func (s xsltSettings) checkAgainst(sheet *stylesheet.Sheet, engine xmlengine.Nee
 	case sheet.DependsOnCulture && s.Culture == "":
 		return sdk.PropertyErrorf("culture", "%s parses or formats dates or numbers in the server's culture; set culture to that of the original server, such as en-GB, or to invariant", s.Stylesheet)
 	}
-	for _, name := range sorted.Keys(s.Parameters) {
+	for _, name := range slices.Sorted(maps.Keys(s.Parameters)) {
 		if !slices.Contains(sheet.Parameters, name) || !xmlscan.IsName(name) {
 			return sdk.PropertyErrorf("parameters."+name, "must be the name of a top-level xsl:param in %s, without a prefix", s.Stylesheet)
 		}

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/await"
-	"github.com/fairlead-io/fairlead/internal/checkwarning"
+	"github.com/fairlead-io/fairlead/internal/steps/checkwarning"
+	"github.com/fairlead-io/fairlead/internal/testkit/await"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/steptest"
 )

@@ -4,10 +4,11 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"maps"
+	"slices"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/sorted"
-	"github.com/fairlead-io/fairlead/internal/stylesheet"
+	"github.com/fairlead-io/fairlead/internal/steps/stylesheet"
 	"github.com/fairlead-io/fairlead/plugins/internal/text"
 	"github.com/fairlead-io/fairlead/plugins/internal/xmlscan"
 	"github.com/fairlead-io/fairlead/sdk"
@@ -32,7 +33,7 @@ func newXsltproc(s xsltSettings, sheet *stylesheet.Sheet) (engine, error) {
 	}
 	t := newTool(files, s.MaxMemory, "xsltproc", "--nonet", "--nowrite", "--nomkdir")
 	t.brokenCodes, t.messageCodes, t.failure = []int{4, 5, 7}, []int{3, 6, 9, 10, 11}, s.Stylesheet+" failed"
-	for _, name := range sorted.Keys(s.Parameters) {
+	for _, name := range slices.Sorted(maps.Keys(s.Parameters)) {
 		// XPath has no escapes in strings.
 		value, err := xmlscan.AppendEscaped(nil, "concat('', '"+strings.ReplaceAll(s.Parameters[name], "'", `', "'", '`)+"')")
 		if err != nil {

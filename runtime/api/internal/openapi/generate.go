@@ -11,7 +11,7 @@ import (
 	"github.com/invopop/jsonschema"
 	orderedmap "github.com/pb33f/ordered-map/v2"
 
-	"github.com/fairlead-io/fairlead/internal/product"
+	"github.com/fairlead-io/fairlead/internal/contract/product"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/api/internal/routes"
 )

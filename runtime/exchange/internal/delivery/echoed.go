@@ -3,7 +3,7 @@ package delivery
 import (
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/credential"
+	"github.com/fairlead-io/fairlead/internal/contract/credential"
 )
 
 // maskedError replaces the text of an error and keeps its kind.

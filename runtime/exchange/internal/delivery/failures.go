@@ -4,8 +4,8 @@ import (
 	"context"
 	"maps"
 
-	"github.com/fairlead-io/fairlead/internal/itemcontext"
-	"github.com/fairlead-io/fairlead/internal/pipeline"
+	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
+	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 

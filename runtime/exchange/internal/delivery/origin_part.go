@@ -3,7 +3,7 @@ package delivery
 import (
 	"context"
 
-	"github.com/fairlead-io/fairlead/internal/growing"
+	"github.com/fairlead-io/fairlead/internal/contract/growing"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"

@@ -3,7 +3,7 @@ package intake
 import (
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/oncekey"
+	"github.com/fairlead-io/fairlead/internal/contract/oncekey"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"

@@ -3,7 +3,7 @@ package intake
 import (
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/pause"
+	"github.com/fairlead-io/fairlead/internal/lib/pause"
 )
 
 // Timetable controls when a location polls for items. With the zero value, the location is

@@ -3,7 +3,7 @@ package items
 import (
 	"slices"
 
-	"github.com/fairlead-io/fairlead/internal/oncekey"
+	"github.com/fairlead-io/fairlead/internal/contract/oncekey"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 

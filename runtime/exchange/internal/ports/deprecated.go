@@ -3,7 +3,7 @@ package ports
 import (
 	"context"
 
-	"github.com/fairlead-io/fairlead/internal/growing"
+	"github.com/fairlead-io/fairlead/internal/contract/growing"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 

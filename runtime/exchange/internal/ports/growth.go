@@ -7,7 +7,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/growing"
+	"github.com/fairlead-io/fairlead/internal/contract/growing"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 

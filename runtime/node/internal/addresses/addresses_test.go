@@ -11,8 +11,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/floating"
-	"github.com/fairlead-io/fairlead/internal/race"
+	"github.com/fairlead-io/fairlead/internal/lib/floatingip"
+	"github.com/fairlead-io/fairlead/internal/testkit/race"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -58,14 +58,14 @@ func (w *world) newNode(name string) *node {
 	session := &pb.Session{Node: name, Incarnation: name, Machine: ledger.MachineVersion, Certifier: ledger.Certifier([]byte(name))}
 	w.must(&pb.Command{Kind: &pb.Command_Register{Register: &pb.Register{Session: session, Seen: math.MaxUint64}}})
 	log := slog.New(slog.DiscardHandler)
-	journal, err := floating.OpenJournal(w.t.TempDir(), log)
+	journal, err := floatingip.OpenJournal(w.t.TempDir(), log)
 	if err != nil {
 		w.t.Fatal(err)
 	}
 	n := &node{world: w, name: name, ttl: 1500 * time.Millisecond}
 	n.manager = New(Config{Replica: w, Propose: n.propose, Incarnation: func() string { return name }, Journal: journal, Log: log})
-	n.manager.locate = func(ip netip.Addr, _ string) (floating.Address, error) { return floating.Address{IP: ip}, nil }
-	n.manager.open = func(floating.Address) device { return n }
+	n.manager.locate = func(ip netip.Addr, _ string) (floatingip.Address, error) { return floatingip.Address{IP: ip}, nil }
+	n.manager.open = func(floatingip.Address) device { return n }
 	go n.manager.Run(w.t.Context())
 	w.t.Cleanup(func() { time.Sleep(time.Minute) }) // failed removals are waited out
 	return n
@@ -131,7 +131,7 @@ func (n *node) Renew(lifetime time.Duration) error {
 	n.with(func() { stall, n.stall = n.stall, 0 })
 	time.Sleep(stall)
 	n.with(func() {
-		n.has = time.Now().Add(lifetime + floating.ExpiryDelay)
+		n.has = time.Now().Add(lifetime + floatingip.ExpiryDelay)
 		if lifetime < time.Second {
 			n.t.Errorf("lifetime %v would be rounded down to forever", lifetime)
 		}
@@ -228,7 +228,7 @@ func TestSuccessorWaitsOutAnExpiredNode(t *testing.T) {
 	forEachLease(t, func(w *world) {
 		w.a.expire()
 		w.b.want()
-		w.b.wantHas(floating.ExpiryDelay, true)
+		w.b.wantHas(floatingip.ExpiryDelay, true)
 	})
 }
 
@@ -237,7 +237,7 @@ func TestLifetimeEndsBetweenTheListenersAndTheLease(t *testing.T) {
 	forEachLease(t, func(w *world) {
 		w.a.expire()
 		w.with(func() {
-			if early := w.a.leaseEnd.Sub(w.a.has.Add(-floating.ExpiryDelay)); early < 0 || early > w.a.ttl/8 {
+			if early := w.a.leaseEnd.Sub(w.a.has.Add(-floatingip.ExpiryDelay)); early < 0 || early > w.a.ttl/8 {
 				t.Errorf("the lifetime ends %v before a lease of %v", early, w.a.ttl)
 			}
 		})
@@ -249,7 +249,7 @@ func TestLapsedAddressIsAnnouncedAgain(t *testing.T) {
 		w.a.want()
 		time.Sleep(time.Minute)
 		w.with(func() { w.a.leaseEnd = time.Now() })
-		w.a.wantHas(floating.MaxLifetime, false)
+		w.a.wantHas(floatingip.MaxLifetime, false)
 		w.with(func() { w.a.leaseEnd, w.a.announcements = time.Time{}, 0 })
 		w.a.wantHas(time.Second, true)
 		w.with(func() {
@@ -287,7 +287,7 @@ func TestFailedRemovalIsWaitedOut(t *testing.T) {
 			if leaves {
 				w.must(&pb.Command{Kind: &pb.Command_Leave{Leave: &pb.Leave{Incarnation: "a"}}})
 			}
-			w.b.wantHas(floating.MaxLifetime+floating.ExpiryDelay, true)
+			w.b.wantHas(floatingip.MaxLifetime+floatingip.ExpiryDelay, true)
 		})
 	}
 }

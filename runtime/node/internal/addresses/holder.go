@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/floating"
-	"github.com/fairlead-io/fairlead/internal/pause"
+	"github.com/fairlead-io/fairlead/internal/lib/floatingip"
+	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
@@ -125,7 +125,7 @@ func (r *renewal) renew() error {
 		return err
 	}
 	lapsed := time.Now().After(r.expires)
-	lifetime := min(r.set.lease.Left(), floating.MaxLifetime).Truncate(time.Second)
+	lifetime := min(r.set.lease.Left(), floatingip.MaxLifetime).Truncate(time.Second)
 	if r.skipped = lifetime < time.Second; r.skipped {
 		if lapsed {
 			r.setStatus(stateWaiting, r.name, "the node's lease renewal is late")
@@ -188,7 +188,7 @@ func (r *renewal) remove() {
 	}
 	if err := r.device.Remove(); err != nil {
 		r.log.Warn("cannot remove the floating address; waiting for it to expire", "error", err)
-		time.Sleep(time.Until(r.expires) + floating.ExpiryDelay)
+		time.Sleep(time.Until(r.expires) + floatingip.ExpiryDelay)
 	}
 	r.expires = time.Time{}
 }

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/floating"
+	"github.com/fairlead-io/fairlead/internal/lib/floatingip"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -33,11 +33,11 @@ type Config struct {
 	Propose func(ctx context.Context, c *pb.Command) error
 	// Incarnation returns this node's current incarnation.
 	Incarnation func() string
-	Journal     *floating.Journal
+	Journal     *floatingip.Journal
 	Log         *slog.Logger
 }
 
-// device is an address on an interface; see [floating.Address].
+// device is an address on an interface; see [floatingip.Address].
 type device interface {
 	Renew(lifetime time.Duration) error
 	Remove() error
@@ -49,8 +49,8 @@ type device interface {
 type Manager struct {
 	cfg Config
 	// locate and open access the machine's interfaces. Tests replace them.
-	locate func(ip netip.Addr, name string) (floating.Address, error)
-	open   func(floating.Address) device
+	locate func(ip netip.Addr, name string) (floatingip.Address, error)
+	open   func(floatingip.Address) device
 	// ended signals that a holder has ended.
 	ended chan struct{}
 
@@ -62,7 +62,7 @@ type Manager struct {
 // New returns a manager. Call Run to start it.
 func New(cfg Config) *Manager {
 	return &Manager{
-		cfg: cfg, locate: floating.Locate, open: func(a floating.Address) device { return a },
+		cfg: cfg, locate: floatingip.Locate, open: func(a floatingip.Address) device { return a },
 		ended: make(chan struct{}, 1), holders: map[netip.Addr]*holder{},
 	}
 }
@@ -101,7 +101,7 @@ func (m *Manager) Check(a config.Address) error {
 	if err == nil {
 		return m.open(located).CheckLink()
 	}
-	if _, present := errors.AsType[*floating.PresentError](err); present && m.inUse(ip) {
+	if _, present := errors.AsType[*floatingip.PresentError](err); present && m.inUse(ip) {
 		return nil // this node has just taken over
 	}
 	return err
@@ -166,14 +166,14 @@ func (e *expiry) observe(session *pb.Session) {
 	switch {
 	case !e.at.IsZero():
 	case session == nil || session.GetLeft(): // its lease may still be valid
-		e.at = now.Add(floating.MaxLifetime + floating.ExpiryDelay)
+		e.at = now.Add(floatingip.MaxLifetime + floatingip.ExpiryDelay)
 	case session.GetExpired():
 		// A new leader expires a lease later than necessary, because it counts from its election.
 		leaseEnd := e.seen.Add(ledger.ExpiryWait(ledger.LongestLease(session)))
 		if session.GetLeaseMs() == 0 || now.Before(leaseEnd) {
 			leaseEnd = now
 		}
-		e.at = leaseEnd.Add(floating.ExpiryDelay)
+		e.at = leaseEnd.Add(floatingip.ExpiryDelay)
 	}
 }
 

@@ -3,14 +3,14 @@ package alertlog
 import (
 	"cmp"
 	"context"
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/alerts"
-	"github.com/fairlead-io/fairlead/internal/pause"
-	"github.com/fairlead-io/fairlead/internal/sorted"
+	"github.com/fairlead-io/fairlead/internal/control/alerts"
+	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/membership"
@@ -129,7 +129,7 @@ func (w *Watch) turn() time.Duration {
 // due returns the alerts that this node should report now.
 func (c *channel) due(known map[string]*pb.Concern, turn time.Duration, now time.Time) (begun, over []*pb.Concern) {
 	seen := map[string]time.Time{}
-	for _, key := range sorted.Keys(known) {
+	for _, key := range slices.Sorted(maps.Keys(known)) {
 		concern, phase := known[key], "begun "
 		reported := concern.GetTold()[c.name].GetBegun()
 		if reported == (concern.GetEndedMs() == 0) { // the start is already reported, or the alert ended before it was reported

@@ -8,9 +8,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/appname"
-	"github.com/fairlead-io/fairlead/internal/pause"
-	"github.com/fairlead-io/fairlead/internal/sorted"
+	"github.com/fairlead-io/fairlead/internal/contract/appname"
+	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
@@ -40,7 +39,7 @@ func (rn *Runner) RunDrills(ctx context.Context) {
 		maps.DeleteFunc(attempted, func(_ string, at time.Time) bool { return now.Sub(at) > maxDrillDelay })
 		var due map[string]config.Drill
 		rn.cfg.Deployed.View(func(s *pb.State) { due = dueDrills(s, rn.cfg.Deployed.Of(s), attempted, now) })
-		for _, host := range sorted.Keys(due) {
+		for _, host := range slices.Sorted(maps.Keys(due)) {
 			if ctx.Err() != nil || !rn.cfg.Ledger.Leading() {
 				return
 			}

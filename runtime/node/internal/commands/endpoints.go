@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/batchconfig"
+	"github.com/fairlead-io/fairlead/internal/queue/batchconfig"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"

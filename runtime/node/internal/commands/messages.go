@@ -3,11 +3,11 @@ package commands
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/appname"
-	"github.com/fairlead-io/fairlead/internal/sorted"
+	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -23,7 +23,7 @@ func (rn *Runner) ResumeMessages(ctx context.Context, command api.MessageCommand
 		}
 		port, ok := d.SendPorts[command.Port]
 		if !ok {
-			return nil, api.NotFound("no send port %q in the deployment; its ports are %s", command.Port, strings.Join(sorted.Keys(d.SendPorts), ", "))
+			return nil, api.NotFound("no send port %q in the deployment; its ports are %s", command.Port, strings.Join(slices.Sorted(maps.Keys(d.SendPorts)), ", "))
 		}
 		if err := rn.authorizePort(ctx, port.Host, command.Port); err != nil {
 			return nil, err

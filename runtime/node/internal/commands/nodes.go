@@ -3,10 +3,10 @@ package commands
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/sorted"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -63,7 +63,7 @@ func (rn *Runner) SetNode(ctx context.Context, name, command string) (*api.NodeR
 // ownedBy returns the groups that a node currently owns.
 func (rn *Runner) ownedBy(name string) (groups []string) {
 	rn.cfg.Ledger.View(func(s *pb.State) {
-		for _, g := range sorted.Keys(s.GetGroups()) {
+		for _, g := range slices.Sorted(maps.Keys(s.GetGroups())) {
 			if s.GetGroups()[g].GetOwner() == name {
 				groups = append(groups, g)
 			}

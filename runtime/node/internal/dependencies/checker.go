@@ -13,7 +13,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/commanddir"
+	"github.com/fairlead-io/fairlead/internal/steps/commanddir"
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
 

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fairlead-io/fairlead/internal/await"
-	"github.com/fairlead-io/fairlead/internal/procscan"
+	"github.com/fairlead-io/fairlead/internal/lib/procscan"
+	"github.com/fairlead-io/fairlead/internal/testkit/await"
 )
 
 func TestCommand(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/pause"
+	"github.com/fairlead-io/fairlead/internal/lib/pause"
 )
 
 // runTree runs a program and then kills the rest of its process group. It waits for a child that is

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"syscall"
 
-	"github.com/fairlead-io/fairlead/internal/mounttable"
-	"github.com/fairlead-io/fairlead/internal/procscan"
+	"github.com/fairlead-io/fairlead/internal/lib/mounttable"
+	"github.com/fairlead-io/fairlead/internal/lib/procscan"
 )
 
 // isMounted reports whether path is a mount point. It blocks if the file system hangs.

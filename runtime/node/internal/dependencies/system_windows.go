@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/sys/windows"
 
-	"github.com/fairlead-io/fairlead/internal/jobobject"
+	"github.com/fairlead-io/fairlead/internal/lib/jobobject"
 )
 
 // isMounted reports whether path is a drive, a share or a volume's mount folder. It blocks if the

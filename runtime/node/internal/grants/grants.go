@@ -10,8 +10,8 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/fairlead-io/fairlead/internal/confine"
-	"github.com/fairlead-io/fairlead/internal/localpath"
+	"github.com/fairlead-io/fairlead/internal/lib/confine"
+	"github.com/fairlead-io/fairlead/internal/lib/localpath"
 )
 
 // The kinds of resources.

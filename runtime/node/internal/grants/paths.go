@@ -10,8 +10,8 @@ import (
 
 	"golang.org/x/sync/singleflight"
 
-	"github.com/fairlead-io/fairlead/internal/confine"
-	"github.com/fairlead-io/fairlead/internal/mask"
+	"github.com/fairlead-io/fairlead/internal/contract/mask"
+	"github.com/fairlead-io/fairlead/internal/lib/confine"
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
 

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/appname"
-	"github.com/fairlead-io/fairlead/internal/credential"
-	"github.com/fairlead-io/fairlead/internal/human"
+	"github.com/fairlead-io/fairlead/internal/contract/appname"
+	"github.com/fairlead-io/fairlead/internal/contract/credential"
+	"github.com/fairlead-io/fairlead/internal/lib/humanize"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/config"
@@ -49,7 +49,7 @@ func (st *Store) Authorize(ctx context.Context, application string, d *config.De
 	}
 	var findings []string
 	for _, u := range st.missing(d, granted) {
-		remedy := fmt.Sprintf("ask an admin to run: fairlead grant add %s %s", application, human.ShellWord(u.resource()))
+		remedy := fmt.Sprintf("ask an admin to run: fairlead grant add %s %s", application, humanize.ShellWord(u.resource()))
 		if u.kind == Node {
 			remedy = "list only the nodes in `fairlead grant list " + application + "`"
 		}

@@ -3,14 +3,14 @@ package grants
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/builtin"
-	"github.com/fairlead-io/fairlead/internal/sorted"
-	"github.com/fairlead-io/fairlead/internal/stepconfig"
-	"github.com/fairlead-io/fairlead/internal/stylesheet"
-	"github.com/fairlead-io/fairlead/internal/xmlengine"
+	"github.com/fairlead-io/fairlead/internal/contract/builtin"
+	"github.com/fairlead-io/fairlead/internal/control/stepconfig"
+	"github.com/fairlead-io/fairlead/internal/steps/stylesheet"
+	"github.com/fairlead-io/fairlead/internal/steps/xmlengine"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
@@ -31,10 +31,10 @@ type collector struct {
 
 func usesOf(d *config.Deployment, adapters map[string]config.AdapterFacts) []use {
 	c := &collector{adapters: adapters, schemas: map[string]map[string]any{}}
-	for _, name := range sorted.Keys(d.Hosts) {
+	for _, name := range slices.Sorted(maps.Keys(d.Hosts)) {
 		c.host("hosts."+name, d.Hosts[name])
 	}
-	for _, name := range sorted.Keys(d.ReceiveLocations) {
+	for _, name := range slices.Sorted(maps.Keys(d.ReceiveLocations)) {
 		l, key := d.ReceiveLocations[name], "receive_locations."+name
 		c.endpoint(key+".endpoint", adapters[l.Adapter].ReceiveSchema, l.Endpoint, "get")
 		c.steps(key, l.Steps, d.Files)
@@ -42,7 +42,7 @@ func usesOf(d *config.Deployment, adapters map[string]config.AdapterFacts) []use
 			c.add(key+".source", Feature, featureSource)
 		}
 	}
-	for _, name := range sorted.Keys(d.SendPorts) {
+	for _, name := range slices.Sorted(maps.Keys(d.SendPorts)) {
 		p, key := d.SendPorts[name], "send_ports."+name
 		c.endpoint(key+".endpoint", adapters[p.Adapter].SendSchema, p.Endpoint, "put")
 		c.steps(key, p.Steps, d.Files)
@@ -77,7 +77,7 @@ func (c *collector) host(key string, h config.Host) {
 func (c *collector) steps(key string, steps []config.Step, files map[string][]byte) {
 	for i, s := range steps {
 		var schema []byte
-		for _, adapter := range sorted.Keys(c.adapters) {
+		for _, adapter := range slices.Sorted(maps.Keys(c.adapters)) {
 			for _, provided := range c.adapters[adapter].Steps {
 				if provided.Name == s.Step && (schema == nil || !builtin.StepYields(adapter, s.Step)) {
 					schema = provided.Schema
@@ -107,7 +107,7 @@ func (c *collector) endpoint(key string, schema []byte, values map[string]any, d
 }
 
 func (c *collector) settings(key string, schema []byte, values map[string]any, direction string) {
-	for _, name := range sorted.Keys(values) {
+	for _, name := range slices.Sorted(maps.Keys(values)) {
 		for _, reference := range config.ReferencesIn(values[name]) {
 			kind, argument, _ := strings.Cut(reference[len("${"):len(reference)-1], ":")
 			c.add(key+"."+name, kind, argument)
@@ -138,7 +138,7 @@ func (w walker) resolve(schema any) map[string]any {
 
 func (w walker) object(key string, schema any, values map[string]any) {
 	declared := objectOf(w.resolve(schema)["properties"])
-	for _, name := range sorted.Keys(values) {
+	for _, name := range slices.Sorted(maps.Keys(values)) {
 		about := objectOf(declared[name])
 		if about == nil { // such as the name of a header
 			continue

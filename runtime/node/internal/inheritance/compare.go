@@ -5,7 +5,7 @@ import (
 	"reflect"
 	"slices"
 
-	"github.com/fairlead-io/fairlead/internal/overlap"
+	"github.com/fairlead-io/fairlead/internal/control/overlap"
 	"github.com/fairlead-io/fairlead/runtime/handler"
 )
 

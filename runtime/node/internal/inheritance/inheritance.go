@@ -11,8 +11,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/fairlead-io/fairlead/internal/appname"
-	"github.com/fairlead-io/fairlead/internal/sorted"
+	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/handler"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
@@ -47,14 +46,14 @@ func Decide(records *Records, r Request) Decision {
 		_, source.Identity = splitScope(source.GetIdentity())
 	}
 	own := p.match()
-	for _, location := range sorted.Keys(r.Command.GetSources()) {
+	for _, location := range slices.Sorted(maps.Keys(r.Command.GetSources())) {
 		p.examine(location, records.state.Records[own[location]])
 	}
 	if len(p.Refusals) > 0 {
 		return p.Decision
 	}
 	wanted := p.match()
-	for _, location := range sorted.Keys(r.Command.GetRenamed()) {
+	for _, location := range slices.Sorted(maps.Keys(r.Command.GetRenamed())) {
 		record := records.state.Records[wanted[location]]
 		if was := p.declaredMove(location, record); was != "" && record.GetLocation() != was {
 			p.note("location %s does not get the records of %s: was applies only to a new location, and to a removed one with the same source and folder", location, was)

@@ -1,11 +1,11 @@
 package inheritance
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/appname"
-	"github.com/fairlead-io/fairlead/internal/sorted"
+	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -28,7 +28,7 @@ func RecordsOf(s *pb.State) *Records {
 		hasItems: map[string]bool{},
 		decoded:  map[uint64]*config.Deployment{},
 	}
-	for _, key := range sorted.Keys(s.GetRecords()) {
+	for _, key := range slices.Sorted(maps.Keys(s.GetRecords())) {
 		r := s.GetRecords()[key]
 		all.state.Records[key] = withSource(r, r.GetSource())
 		if _, unused := ledger.LocationOf(s, key); unused {

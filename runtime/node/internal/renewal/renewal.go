@@ -19,8 +19,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/mask"
-	"github.com/fairlead-io/fairlead/internal/pemtext"
+	"github.com/fairlead-io/fairlead/internal/contract/mask"
+	"github.com/fairlead-io/fairlead/internal/lib/certificates"
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
 
@@ -240,8 +240,8 @@ func checkCertificates(properties map[string]any) error {
 		case string:
 			prefix, isCertificate := strings.CutSuffix(name, "certificate")
 			if key, ok := properties[prefix+"key"].(string); ok && isCertificate {
-				_, err = tls.X509KeyPair(pemtext.Bytes(value), pemtext.Bytes(key))
-			} else if name == "client_ca" && !x509.NewCertPool().AppendCertsFromPEM(pemtext.Bytes(value)) {
+				_, err = tls.X509KeyPair(certificates.CleanPEM(value), certificates.CleanPEM(key))
+			} else if name == "client_ca" && !x509.NewCertPool().AppendCertsFromPEM(certificates.CleanPEM(value)) {
 				err = errors.New("client_ca has no certificate in PEM format")
 			}
 		}

@@ -1,0 +1,161 @@
+package devmode
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/fairlead-io/fairlead/internal/contract/appname"
+	"github.com/fairlead-io/fairlead/internal/lib/humanize"
+	"github.com/fairlead-io/fairlead/runtime/api"
+)
+
+const (
+	// overlap covers the delay until a message appears in the history.
+	overlap = 10 * time.Second
+	// maxListed is the API's limit.
+	maxListed = 10000
+)
+
+// feed prints changes of messages and alerts. After an error, the next round catches up.
+type feed struct {
+	client *api.Client
+	print  Printer
+	// started excludes the messages that earlier runs have finished.
+	started, listed time.Time
+	// messages has the recent and the unfinished messages, by ID.
+	messages  map[string]progress
+	truncated bool
+	// alerts has the titles of the current alerts, by key.
+	alerts map[string]string
+}
+
+// progress is what was last reported about a message.
+type progress struct{ kind, reason string }
+
+func newFeed(client *api.Client, p Printer) *feed {
+	return &feed{client: client, print: p, started: time.Now(), messages: map[string]progress{}}
+}
+
+func (f *feed) reportMessages(ctx context.Context) {
+	start, now, truncated := time.Now(), map[string]progress{}, false
+	since := f.listed.Add(-overlap)
+	if since.Before(f.started) {
+		since = f.started
+	}
+	for _, filter := range []api.MessageFilter{{Limit: maxListed}, {Limit: maxListed, History: true, Since: since}} {
+		list, err := f.client.Messages(ctx, filter)
+		if err != nil {
+			return
+		}
+		for _, m := range list.Messages {
+			now[m.ID] = progressOf(&m)
+		}
+		truncated = truncated || list.Truncated
+	}
+	delete(now, "") // held items that were not read yet
+	if truncated && !f.truncated {
+		f.print.printf(Warning, "Too many messages to show each one; see the console.")
+	}
+	f.listed, f.truncated = start, truncated
+	for id, was := range f.messages {
+		if _, listed := now[id]; listed {
+			continue
+		}
+		if was.kind == Delivered || truncated {
+			delete(f.messages, id)
+		} else { // it has finished, and is too old for the list
+			now[id] = progress{kind: Delivered}
+		}
+	}
+	for _, id := range slices.Sorted(maps.Keys(now)) {
+		was := f.messages[id]
+		if f.messages[id] = was; was != now[id] && was.kind != Delivered {
+			f.report(ctx, id, was)
+		}
+	}
+}
+
+func progressOf(m *api.Message) progress {
+	switch {
+	case m.State == api.MessageSettled:
+		return progress{kind: Delivered}
+	case m.State == api.MessageSuspended:
+		return progress{Suspended, m.Reason}
+	case len(m.Attempts) > 0 && len(m.Pending) > 0:
+		last := m.Attempts[len(m.Attempts)-1]
+		return progress{Retrying, appname.Local(last.Port) + ": " + last.Error}
+	}
+	return progress{}
+}
+
+func (f *feed) report(ctx context.Context, id string, was progress) {
+	m, err := f.client.Message(ctx, id)
+	if err != nil {
+		if p, ok := errors.AsType[*api.Problem](err); ok && p.Status == http.StatusNotFound {
+			delete(f.messages, id)
+		}
+		return
+	}
+	p, name := progressOf(m), appname.Local(m.Location)+"/"+cmp.Or(m.Name, m.ID)
+	switch f.messages[id] = p; {
+	case p == was || p.kind == "":
+	case p.kind == Delivered:
+		kind, text := outcome(m)
+		f.print.printf(kind, "%s%s", name, text)
+	default:
+		f.print.printf(p.kind, "%s: %s", name, p.reason)
+	}
+}
+
+// outcome describes where a finished message went.
+func outcome(m *api.Message) (kind, text string) {
+	var sent, notes []string
+	kind = Dropped
+	for _, s := range m.History {
+		switch s.Kind {
+		case api.StepSent:
+			file := s.Written[strings.LastIndexAny(s.Written, `/\`)+1:]
+			kind, sent = Delivered, append(sent, strings.TrimSuffix(appname.Local(s.Port)+"/"+file, "/"))
+		case api.StepSplit:
+			kind, notes = Split, append(notes, s.Text)
+		case api.StepResumed:
+			notes = nil
+		case api.StepDropped, api.StepFailed, api.StepDiscarded:
+			notes = append(notes, cmp.Or(s.Text, s.Kind))
+		}
+	}
+	if len(sent) > 0 {
+		slices.Sort(sent)
+		text = " → " + strings.Join(slices.Compact(sent), ", ")
+	}
+	text += " (" + humanize.Bytes(float64(m.Size)) + ")"
+	if len(notes) > 0 {
+		text += ": " + strings.Join(slices.Compact(notes), "; ")
+	}
+	return kind, text
+}
+
+func (f *feed) reportAlerts(ctx context.Context) {
+	status, err := f.client.Status(ctx)
+	if err != nil {
+		return
+	}
+	now := map[string]string{}
+	for _, a := range status.Attention {
+		if now[a.Key] = a.Title; f.alerts[a.Key] == "" {
+			f.print.printf(Warning, "%s", a.Text)
+		}
+	}
+	for _, key := range slices.Sorted(maps.Keys(f.alerts)) {
+		if now[key] == "" {
+			f.print.printf(Resolved, "%s", f.alerts[key])
+		}
+	}
+	f.alerts = now
+}

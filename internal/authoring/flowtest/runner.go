@@ -1,0 +1,200 @@
+package flowtest
+
+import (
+	"cmp"
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/google/uuid"
+
+	"github.com/fairlead-io/fairlead/internal/authoring/steptrial"
+	"github.com/fairlead-io/fairlead/internal/contract/appname"
+	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
+)
+
+// receivedAt is when every input arrives, so that names with IDs and times are repeatable.
+var receivedAt = time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
+
+// messageID returns the UUIDv7 of a test's nth input.
+func messageID(n int) (id uuid.UUID) {
+	binary.BigEndian.PutUint64(id[:], uint64(receivedAt.UnixMilli())<<16|0x7000)
+	binary.BigEndian.PutUint64(id[8:], 1<<63|uint64(n))
+	return id
+}
+
+// States of a [Result].
+const (
+	Passed  = "passed"
+	Failed  = "failed"
+	Updated = "updated"
+	// Broken means that the test could not run.
+	Broken = "error"
+)
+
+// Result is the result of one test.
+type Result struct {
+	Name  string `json:"name"`
+	State string `json:"state"`
+	// Outputs has paths such as PORT/NAME.
+	Outputs []string `json:"outputs,omitempty"`
+	// Problems has the differences, or the reason why the test could not run.
+	Problems []string `json:"problems,omitempty"`
+	Seconds  float64  `json:"seconds"`
+}
+
+// Runner runs tests one at a time, and keeps the steps open between them.
+type Runner struct {
+	cfg    steptrial.Config
+	trials map[[2]string]*steptrial.Trial // by location and port
+}
+
+// NewRunner returns a runner for cfg.Deployment. Call Close when done.
+func NewRunner(cfg steptrial.Config) *Runner {
+	return &Runner{cfg: cfg, trials: map[[2]string]*steptrial.Trial{}}
+}
+
+// Close stops the plugins.
+func (r *Runner) Close() (err error) {
+	for _, t := range r.trials {
+		err = errors.Join(err, t.Close())
+	}
+	return err
+}
+
+// Run runs the test in a directory. With update, it replaces the expected files if the test fails.
+func (r *Runner) Run(ctx context.Context, dir string, update bool) Result {
+	start, result := time.Now(), Result{Name: filepath.Base(dir)}
+	if err := r.run(ctx, dir, update, &result); err != nil {
+		result.State, result.Problems = Broken, []string{err.Error()}
+	}
+	result.Seconds = time.Since(start).Seconds()
+	return result
+}
+
+func (r *Runner) run(ctx context.Context, dir string, update bool, result *Result) error {
+	c, err := loadCase(dir)
+	if err != nil {
+		return err
+	}
+	locations := r.locations()
+	if c.Location == "" && len(locations) == 1 {
+		c.Location = locations[0]
+	}
+	if !slices.Contains(locations, c.Location) {
+		return fmt.Errorf("set location in %s to a receive location: %s", filepath.Join(dir, SettingsFile), cmp.Or(strings.Join(locations, ", "), "there is none"))
+	}
+	got := newOutputs()
+	for i, input := range c.inputs {
+		if err := r.receive(ctx, c, input, messageID(i+1), got); err != nil {
+			return err
+		}
+	}
+	want, err := readOutputs(filepath.Join(dir, ExpectedDir))
+	if err != nil {
+		return err
+	}
+	switch result.Outputs, result.Problems = slices.Sorted(maps.Keys(got.files)), c.compare(want, got); {
+	case len(result.Problems) == 0:
+		result.State = Passed
+	case update && c.Captured:
+		result.State = Failed
+		result.Problems = append(result.Problems, "not updated: the expected files were captured from another system; to replace them, remove captured from "+SettingsFile)
+	case update:
+		result.State = Updated
+		return got.replace(dir)
+	default:
+		result.State = Failed
+	}
+	return nil
+}
+
+func (r *Runner) locations() []string {
+	d := r.cfg.Deployment
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(d.ReceiveLocations)), func(name string) bool { return d.BatchPortOf(name, true) != "" })
+}
+
+func (r *Runner) trial(ctx context.Context, location, port string) (*steptrial.Trial, error) {
+	key := [2]string{location, port}
+	if r.trials[key] == nil {
+		cfg := r.cfg
+		cfg.Location, cfg.Port = location, port
+		t, err := steptrial.Open(ctx, cfg)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", location+port, err)
+		}
+		r.trials[key] = t
+	}
+	return r.trials[key], nil
+}
+
+func (r *Runner) receive(ctx context.Context, c testCase, input string, id uuid.UUID, got *outputs) error {
+	t, err := r.trial(ctx, c.Location, "")
+	if err != nil {
+		return err
+	}
+	f, err := openRegular(input)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	in := steptrial.Input{ID: id, Name: filepath.Base(input), Modified: receivedAt, Content: f, Context: c.Properties}
+	return t.Run(ctx, in, func(o *steptrial.Output) error { return r.dispatch(ctx, o, got) })
+}
+
+// dispatch sends an output to its ports, or records why it has none.
+func (r *Runner) dispatch(ctx context.Context, o *steptrial.Output, got *outputs) error {
+	if len(o.To) == 0 {
+		dir := suspendedDir
+		if o.State == steptrial.Dropped {
+			dir = droppedDir
+		}
+		return got.add(dir+"/"+ownName(o), strings.NewReader(o.Reason+"\n"))
+	}
+	for _, port := range o.To {
+		t, err := r.trial(ctx, "", port)
+		if err != nil {
+			return err
+		}
+		if err := t.Forward(ctx, o, func(processed *steptrial.Output) error { return r.send(ctx, port, o, processed, got) }); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// send records the result of a port's steps for the message original.
+func (r *Runner) send(ctx context.Context, port string, original, o *steptrial.Output, got *outputs) error {
+	if o.State != steptrial.OK {
+		return r.dispatch(ctx, o, got)
+	}
+	name, err := r.nameAt(port, o)
+	if err != nil {
+		return r.dispatch(ctx, r.refused(port, *original, err), got)
+	}
+	content, err := o.Open()
+	if err != nil {
+		return err
+	}
+	defer content.Close()
+	return got.add(port+"/"+name, content)
+}
+
+// refused addresses a message that a port cannot send to that port's fallback, if it has one.
+func (r *Runner) refused(port string, o steptrial.Output, why error) *steptrial.Output {
+	o.State, o.Reason, o.To = steptrial.Failed, "send port "+port+": "+why.Error(), nil
+	if p := r.cfg.Deployment.SendPorts[port]; p.Backup != "" {
+		o.To = []string{p.Backup}
+	} else if p.FailedTo != "" {
+		o.To, o.Context = []string{p.FailedTo}, maps.Clone(o.Context)
+		o.Context[itemcontext.ErrorReason], o.Context[itemcontext.ErrorPort] = why.Error(), appname.Qualify(r.cfg.Deployment.Application, port)
+		o.Context[itemcontext.ErrorStep], o.Context[itemcontext.ErrorPosition] = "", ""
+	}
+	return &o
+}

@@ -1,0 +1,95 @@
+package migration
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/fairlead-io/fairlead/internal/authoring/steptrial"
+	"github.com/fairlead-io/fairlead/internal/steps/stylesheet"
+	"github.com/fairlead-io/fairlead/internal/steps/xmlengine"
+	"github.com/fairlead-io/fairlead/runtime/bindings"
+	"github.com/fairlead-io/fairlead/runtime/config"
+	"github.com/fairlead-io/fairlead/runtime/handler"
+)
+
+// Convert converts an export and validates the result with the given adapters, if there are any.
+//
+// Ordinary validation accepts a map or schema when its engine is missing or slow. That is not enough
+// to call a flow ready, so Convert opens those steps instead. It passes them no message, so no script runs.
+func Convert(ctx context.Context, export *bindings.Export, o bindings.Options, adapters map[string]config.AdapterFacts, binaries []handler.Binary) (_ *bindings.Result, err error) {
+	if len(adapters) == 0 {
+		return export.ValidatedDeployment(o, bindings.Checks{})
+	}
+	commandDir, err := os.MkdirTemp("", "fairlead-import-")
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(commandDir)) }()
+	if err := os.Mkdir(filepath.Join(commandDir, stylesheet.Permission), 0o700); err != nil {
+		return nil, err
+	}
+	prober := steptrial.NewProber(steptrial.Config{Binaries: binaries, Resolver: config.Resolver{CommandDir: commandDir}})
+	defer func() { err = errors.Join(err, prober.Close()) }()
+	c := compiler{prober, commandDir, map[string]error{}}
+	result, err := export.ValidatedDeployment(o, bindings.Checks{
+		Adapters: withoutCompilation(adapters),
+		Step:     func(s config.Step, files map[string][]byte) error { return c.compile(ctx, s, files) },
+	})
+	return result, cmp.Or(ctx.Err(), err)
+}
+
+// isProbed excludes maps with extension objects, because opening them would load their assemblies.
+func isProbed(step string, with map[string]any) bool {
+	return step == "xslt" && with["extensions"] == nil || step == "xsd"
+}
+
+// withoutCompilation keeps each file from being compiled twice.
+func withoutCompilation(adapters map[string]config.AdapterFacts) map[string]config.AdapterFacts {
+	changed := maps.Clone(adapters)
+	for name, a := range adapters {
+		if check := a.CheckStep; check != nil {
+			a.CheckStep = func(ctx context.Context, step string, properties []byte, files map[string][]byte) ([]config.Problem, error) {
+				var with map[string]any
+				if json.Unmarshal(properties, &with) == nil && isProbed(step, with) {
+					return nil, nil
+				}
+				return check(ctx, step, properties, files)
+			}
+			changed[name] = a
+		}
+	}
+	return changed
+}
+
+type compiler struct {
+	prober     *steptrial.Prober
+	commandDir string
+	results    map[string]error
+}
+
+func (c compiler) compile(ctx context.Context, s config.Step, files map[string][]byte) error {
+	for _, need := range xmlengine.ForStep(s.Step, s.With, files) {
+		if missing := need.Check(c.commandDir); missing != nil {
+			return fmt.Errorf("%w, then import again", missing)
+		}
+	}
+	if !isProbed(s.Step, s.With) {
+		return nil
+	}
+	key := fmt.Sprint(s.With, s.Files)
+	if _, done := c.results[key]; !done {
+		err := c.prober.Probe(ctx, s, files)
+		if err != nil { // the probe numbers every step 1
+			err = errors.New(strings.TrimPrefix(err.Error(), "step 1 ("+s.Step+"): "))
+		}
+		c.results[key] = err
+	}
+	return c.results[key]
+}

@@ -1,0 +1,53 @@
+package alerts
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
+)
+
+// dependencyRemedies has the remedy for each kind of dependency.
+var dependencyRemedies = map[string]string{
+	"mount":   "mount the file system or restore its server",
+	"port":    "start the service or fix the network path to it",
+	"command": "run the command as the service user to see its output, and fix the cause",
+}
+
+// dependencies adds an alert for each failed dependency of a host. It reports whether they explain
+// why the host is not running.
+func (l *list) dependencies(h *api.HostStatus) (blocked bool) {
+	if stoppedByOperator(h) {
+		return false
+	}
+	failed := map[string][]apitypes.DependencyStatus{}
+	for _, d := range h.Dependencies {
+		if d.State == "failed" {
+			failed[d.Name] = append(failed[d.Name], d)
+		}
+	}
+	blocked = len(failed) > 0 && (h.State == "stopped" || h.State == "unowned")
+	for _, name := range slices.Sorted(maps.Keys(failed)) {
+		var nodes, causes []string
+		for _, d := range failed[name] {
+			if nodes = append(nodes, d.Node); !slices.Contains(causes, d.Error) {
+				causes = append(causes, d.Error)
+			}
+		}
+		kind, _, _ := strings.Cut(name, " ")
+		where := strings.Join(nodes, ", ")
+		a := alert{
+			typ: typeDependencyFailed, id: "dependency " + name, since: failed[name][0].Since,
+			title:  "host " + h.Name + " cannot run on " + where,
+			cause:  "dependency " + name + " failed (" + strings.Join(causes, "; ") + ")",
+			action: dependencyRemedies[kind] + "; recovery is automatic; for details", command: "fairlead host show " + h.Name,
+		}
+		if blocked { // another key, so that the outage gets its own notification
+			a.typ, a.id, a.title, a.cause = typeHostBlocked, "blocked by "+name, "host "+h.Name+" is not running", a.cause+" on "+where
+		}
+		l.add(subject{"host", h.Name}, a)
+	}
+	return blocked
+}

@@ -1,0 +1,125 @@
+package alerts
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/fairlead-io/fairlead/internal/contract/appname"
+	"github.com/fairlead-io/fairlead/internal/queue/batchstore"
+	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/queueserver"
+)
+
+// queueServer adds the alerts about a node's queue server.
+func (l *list) queueServer(n *api.NodeStatus) {
+	q := n.QueueServer
+	if q == nil {
+		return
+	}
+	of, server := subject{"node", n.Name}, "the queue server of node "+n.Name
+	l.queueResets(q.Resets)
+	if q.State != "running" {
+		l.add(of, alert{
+			typ: typeQueueServerDown, id: "queue server", title: server + " is " + q.State, cause: q.Reason,
+			action: "if this persists, check the node's log",
+		})
+		return
+	}
+	if q.Bytes > q.MaxBytes/5*4 {
+		title, effect := server+" is almost full", ""
+		if q.Bytes >= q.MaxBytes {
+			title, effect = server+" is full", ", and writers are waiting"
+		}
+		l.add(of, alert{
+			typ: typeQueueStorageLow, id: "queue server's disk", title: title,
+			cause:  fmt.Sprintf("it has used %d of %d MiB%s%s", q.Bytes>>20, q.MaxBytes>>20, longest(l.s.Nodes), effect),
+			action: "make sure that the queues are being read, or raise queue_server.max_bytes; to see the backlogs", command: "fairlead queue list",
+		})
+	}
+	if q.ClientProblem != "" {
+		l.add(of, alert{
+			typ: typeQueuePortClosed, id: "queue port for applications",
+			title: "applications cannot connect to the queues on node " + n.Name, cause: q.ClientProblem,
+			action: "check the node's queue_server settings and its log",
+		})
+	}
+	for _, queue := range q.Queues {
+		l.queueReaders(queue)
+		l.queueReplicas(of, queue)
+	}
+}
+
+// queueReplicas adds the alert about a queue with too few working replicas.
+func (l *list) queueReplicas(of subject, q api.Queue) {
+	if len(q.Missing) > 0 {
+		l.add(of, alert{
+			typ: typeQueueReplicaMissing, id: "queue " + q.Name,
+			title: "queue " + q.Name + " is missing its replica on " + strings.Join(q.Missing, ", "), cause: "the queue server there is offline or lagging",
+			action: "make sure that it is running; if the node is permanently lost, replace it and the new node takes over the replica",
+		})
+	} else if q.Replicas > 0 && q.Replicas < queueserver.FullReplicas && len(l.s.Nodes) > 1 {
+		l.add(of, alert{
+			typ: typeQueueUnderReplicated, id: "replicas of queue " + q.Name,
+			title: fmt.Sprintf("queue %s has %d of %d replicas", q.Name, q.Replicas, queueserver.FullReplicas), cause: "it would not survive the loss of a node",
+			action: "run queue servers on three nodes, none with queue_server.servers: 1; replicas are then added automatically",
+		})
+	}
+}
+
+// queueReaders adds the alerts about messages that no reader is going to consume.
+func (l *list) queueReaders(q api.Queue) {
+	if store, ok := batchstore.StoreOf(q.Name); ok && q.Unread {
+		l.add(l.clusterSubject(), alert{
+			typ: typeBatchesAbandoned, id: "batches of " + store,
+			title: "the batches of " + store + " have no send port", cause: fmt.Sprintf("the port was removed or renamed, with %d undelivered", q.Waiting),
+			action: "give application " + appname.Of(store) + " a send port whose batch section has store: " + appname.Local(store),
+		})
+	} else if q.Unread {
+		l.add(l.clusterSubject(), alert{
+			typ: typeQueueUnread, id: "readers of queue " + q.Name,
+			title: "queue " + q.Name + " has no reader", cause: fmt.Sprintf("its backlog is %d", q.Waiting),
+			action: "check its name in the deployment, or start the application that reads it; for details", command: "fairlead queue show " + q.Name,
+		})
+	}
+	for _, r := range q.Abandoned {
+		l.addNeedingQuorum(l.clusterSubject(), alert{
+			typ: typeQueueReaderAbandoned, id: "reader " + r.Name + " of queue " + q.Name,
+			title: fmt.Sprintf("queue %s keeps a backlog of %d for reader %s", q.Name, r.Waiting, r.Name), cause: "no receive location or token uses that reader",
+			action: "use the reader again, or delete it with its backlog", command: "fairlead queue delete " + q.Name + " --reader " + r.Name,
+		}, "use the reader again, or delete it after quorum is restored")
+	}
+}
+
+// queueResets adds one alert per queue, however many nodes have seen it come back empty.
+func (l *list) queueResets(resets []api.QueueReset) {
+	for _, r := range resets {
+		of, id := l.clusterSubject(), "reset of queue "+r.Queue
+		if !slices.ContainsFunc(l.alerts, func(a api.Attention) bool { return a.Key == of.key(id) }) {
+			l.add(of, alert{
+				typ: typeQueueReset, id: id, since: &r.Detected,
+				title: "queue " + r.Queue + " came back empty", cause: "its storage was lost, along with any messages that were still waiting",
+				action: "ask the senders to resend those messages; this alert clears after 24 hours",
+			})
+		}
+	}
+}
+
+// longest returns a clause that names the queue with the largest backlog.
+func longest(nodes []api.NodeStatus) string {
+	var largest api.Queue
+	for _, n := range nodes {
+		if n.QueueServer == nil {
+			continue
+		}
+		for _, q := range n.QueueServer.Queues {
+			if q.Waiting > largest.Waiting {
+				largest = q
+			}
+		}
+	}
+	if largest.Name == "" {
+		return ""
+	}
+	return ", with the largest backlog in queue " + largest.Name
+}

@@ -1,0 +1,285 @@
+// Package flowgraph draws what feeds what in a deployment, with health, rates and backlogs. The
+// web console and the command line share it, so both show the same picture.
+//
+// [Build] makes a [Graph], its methods narrow it, and [Graph.Flows] lays it out. The layout is our
+// own, because the only maintained Go alternative runs Graphviz in WebAssembly, which takes seconds
+// to start and writes inline styles that the console's content security policy forbids.
+package flowgraph
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+
+	"github.com/fairlead-io/fairlead/internal/contract/appname"
+	"github.com/fairlead-io/fairlead/internal/control/health"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
+	"github.com/fairlead-io/fairlead/runtime/config"
+)
+
+// Kinds of [Node].
+const (
+	Location = "location"
+	Port     = "port"
+	Queue    = "queue"
+	Route    = "route"
+	// Router stands between many locations and many routes, in place of an edge for every pair.
+	Router = "router"
+	// Locations and Ports stand for all such endpoints of one host.
+	Locations = "locations"
+	Ports     = "ports"
+)
+
+// Node is a box in the diagram.
+type Node struct {
+	Kind string
+	// Name identifies the node among those of its kind. A route's name is its index.
+	Name string
+	// Title and Detail are the first two lines of the box.
+	Title, Detail string
+	// Host is empty for routes and queues. Owner is the cluster node that runs the host.
+	Host, Owner string
+	Health      health.Health
+	// Steps describes each processing step of a location or port.
+	Steps []string
+}
+
+// ID identifies the node in its graph, such as "port/erp".
+func (n *Node) ID() string { return n.Kind + "/" + n.Name }
+
+// Edge is a path that messages can take.
+type Edge struct {
+	From, To *Node
+	// Label is set for paths that only some messages take: "backup", "claim" or "failed".
+	Label     string
+	PerMinute float64
+	// Waiting is the number of messages that wait to take this path.
+	Waiting int
+}
+
+// Graph is a deployment, or a part of one.
+type Graph struct {
+	Nodes []*Node
+	Edges []*Edge
+}
+
+// Input is what a graph is built from. Traffic may be nil.
+type Input struct {
+	Deployment *config.Deployment
+	Queues     []apitypes.QueueUse
+	Status     *apitypes.Status
+	Traffic    *apitypes.TrafficSummary
+}
+
+// maxRouteEdges is the number of edges from locations to routes above which a Router replaces them.
+const maxRouteEdges = 12
+
+type builder struct {
+	Input
+	Graph
+	byID      map[string]*Node
+	locations map[string]*apitypes.LocationStatus
+	ports     map[string]*apitypes.PortStatus
+	rates     map[[2]string]float64 // by location and port
+	routed    map[string]float64    // by port, from all locations that use routes
+}
+
+// Build returns the graph of the whole deployment.
+func Build(in Input) *Graph {
+	in.Traffic = cmp.Or(in.Traffic, &apitypes.TrafficSummary{})
+	b := &builder{
+		Input: in, byID: map[string]*Node{}, locations: map[string]*apitypes.LocationStatus{}, ports: map[string]*apitypes.PortStatus{},
+		rates: map[[2]string]float64{}, routed: map[string]float64{},
+	}
+	for _, l := range in.Traffic.Links {
+		b.rates[[2]string{l.Location, l.Port}] = l.PerMinute
+		if len(in.Deployment.ReceiveLocations[l.Location].To) == 0 {
+			b.routed[l.Port] += l.PerMinute
+		}
+	}
+	b.addEndpoints()
+	b.addDirectEdges()
+	b.addRoutes()
+	b.addQueues()
+	b.addBatches()
+	return &b.Graph
+}
+
+func (b *builder) add(n *Node) *Node {
+	b.Nodes, b.byID[n.ID()] = append(b.Nodes, n), n
+	return n
+}
+
+func (b *builder) node(kind, name string) *Node { return b.byID[kind+"/"+name] }
+
+// connect ignores missing nodes, because the status and the deployment are read at different times.
+func (b *builder) connect(from, to *Node, e Edge) {
+	if e.From, e.To = from, to; from != nil && to != nil {
+		b.Edges = append(b.Edges, &e)
+	}
+}
+
+func (b *builder) addEndpoints() {
+	x := health.NewIndex(b.Status)
+	add := func(kind, name, adapter, host string, h health.Health, steps []config.Step) {
+		b.add(&Node{Kind: kind, Name: name, Title: name, Detail: adapter + " " + kind, Host: host, Owner: x.Owner(host), Health: h, Steps: describeSteps(steps)})
+	}
+	for i := range b.Status.ReceiveLocations {
+		l := &b.Status.ReceiveLocations[i]
+		b.locations[l.Name] = l
+		add(Location, l.Name, l.Adapter, l.Host, x.Location(l), b.Deployment.ReceiveLocations[l.Name].Steps)
+	}
+	for i := range b.Status.SendPorts {
+		p := &b.Status.SendPorts[i]
+		b.ports[p.Name] = p
+		add(Port, p.Name, p.Adapter, p.Host, x.Port(p), b.Deployment.SendPorts[p.Name].Steps)
+	}
+}
+
+func (b *builder) undelivered(location string) int {
+	if l := b.locations[location]; l != nil {
+		return l.Undelivered
+	}
+	return 0
+}
+
+func (b *builder) retrying(port string) int {
+	if p := b.ports[port]; p != nil {
+		return p.Retrying
+	}
+	return 0
+}
+
+func (b *builder) addDirectEdges() {
+	for _, name := range slices.Sorted(maps.Keys(b.Deployment.ReceiveLocations)) {
+		l := b.Deployment.ReceiveLocations[name]
+		for _, port := range l.To {
+			e := Edge{PerMinute: b.rates[[2]string{name, port}]}
+			if len(l.To) == 1 || b.retrying(port) > 0 { // otherwise the items may wait for another port
+				e.Waiting = b.undelivered(name)
+			}
+			b.connect(b.node(Location, name), b.node(Port, port), e)
+		}
+		b.connect(b.node(Location, l.Claims), b.node(Location, name), Edge{Label: "claim"})
+		failed := Edge{Label: "failed"}
+		if !slices.Contains(l.To, l.FailedTo) { // otherwise the rate includes valid messages
+			failed.PerMinute = b.rates[[2]string{name, l.FailedTo}]
+		}
+		b.connect(b.node(Location, name), b.node(Port, l.FailedTo), failed)
+	}
+	for _, name := range slices.Sorted(maps.Keys(b.Deployment.SendPorts)) {
+		p := b.Deployment.SendPorts[name]
+		b.connect(b.node(Port, name), b.node(Port, p.Backup), Edge{Label: "backup"})
+		b.connect(b.node(Port, name), b.node(Port, p.ClaimCheck.Port), Edge{Label: "claim"})
+		b.connect(b.node(Port, name), b.node(Port, p.FailedTo), Edge{Label: "failed"})
+		for _, to := range p.ResponseTo {
+			b.connect(b.node(Port, name), b.node(Port, to), Edge{Label: "response"})
+		}
+	}
+}
+
+// routedLocations returns the locations that use routes.
+func (b *builder) routedLocations() (names []string) {
+	holdsClaims := map[string]bool{}
+	for _, l := range b.Deployment.ReceiveLocations {
+		holdsClaims[l.Claims] = true
+	}
+	for _, name := range slices.Sorted(maps.Keys(b.Deployment.ReceiveLocations)) {
+		if len(b.Deployment.ReceiveLocations[name].To) == 0 && !holdsClaims[name] {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// addRoutes adds the routes. Traffic is counted by location and port, so two routes between the same
+// pair both show the pair's rate.
+func (b *builder) addRoutes() {
+	open := map[string][]int{} // by application, the routes that any of its locations can match
+	for i, r := range b.Deployment.Routes {
+		only := r.OnlyLocation()
+		n := b.add(&Node{Kind: Route, Name: strconv.Itoa(i), Title: cmp.Or(r.Name, fmt.Sprintf("route %d", i+1)), Detail: cmp.Or(r.When, "every message")})
+		for _, port := range r.To {
+			b.connect(n, b.node(Port, port), Edge{PerMinute: b.rate(only, port), Waiting: b.retrying(port)})
+		}
+		if only == "" {
+			open[r.Application()] = append(open[r.Application()], i)
+		} else if len(b.Deployment.ReceiveLocations[only].To) == 0 {
+			b.connect(b.node(Location, only), n, Edge{PerMinute: b.rate(only, r.To...)})
+		}
+	}
+	locations := map[string][]string{}
+	for _, name := range b.routedLocations() {
+		locations[appname.Of(name)] = append(locations[appname.Of(name)], name)
+	}
+	for _, application := range slices.Sorted(maps.Keys(open)) {
+		b.connectOpenRoutes(application, open[application], locations[application])
+	}
+}
+
+// connectOpenRoutes connects each of an application's locations to each of the routes.
+func (b *builder) connectOpenRoutes(application string, open []int, locations []string) {
+	if application == appname.Default {
+		application = ""
+	}
+	var router *Node
+	if len(open) > 1 && len(locations) > 1 && len(open)*len(locations) > maxRouteEdges {
+		router = b.add(&Node{Kind: Router, Name: application, Title: "routes", Detail: "all that match"})
+		for _, name := range locations {
+			b.connect(b.node(Location, name), router, Edge{PerMinute: b.Traffic.Locations[name].PerMinute, Waiting: b.undelivered(name)})
+		}
+	}
+	for _, i := range open {
+		n, to := b.node(Route, strconv.Itoa(i)), b.Deployment.Routes[i].To
+		if router != nil {
+			b.connect(router, n, Edge{PerMinute: b.rate("", to...)})
+			continue
+		}
+		for _, name := range locations {
+			b.connect(b.node(Location, name), n, Edge{PerMinute: b.rate(name, to...)})
+		}
+	}
+}
+
+// rate returns the rate of the messages that go from a location to all of the ports. An empty
+// location stands for all that use routes.
+func (b *builder) rate(location string, ports ...string) (least float64) {
+	for i, port := range ports {
+		rate := b.rates[[2]string{location, port}]
+		if location == "" {
+			rate = b.routed[port]
+		}
+		if i == 0 || rate < least {
+			least = rate
+		}
+	}
+	return least
+}
+
+func (b *builder) addBatches() {
+	for _, l := range b.Status.ReceiveLocations {
+		if port := b.Deployment.BatchPortOf(l.Name, true); port != "" {
+			b.connect(b.node(Port, port), b.node(Location, l.Name), Edge{Label: "batches", PerMinute: b.Traffic.Locations[l.Name].PerMinute})
+		}
+	}
+}
+
+func (b *builder) addQueues() {
+	states := health.Queues(b.Status)
+	for _, use := range b.Queues {
+		state := states[use.Name]
+		n := b.add(&Node{Kind: Queue, Name: use.Name, Title: use.Name, Detail: "embedded queue", Health: health.Queue(state)})
+		for _, port := range use.Ports {
+			b.connect(b.node(Port, port), n, Edge{PerMinute: b.Traffic.Ports[port].PerMinute})
+		}
+		for _, location := range use.Locations {
+			e := Edge{PerMinute: b.Traffic.Locations[location].PerMinute}
+			if state != nil {
+				e.Waiting = int(state.Waiting)
+			}
+			b.connect(n, b.node(Location, location), e)
+		}
+	}
+}
