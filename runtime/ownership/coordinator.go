@@ -137,7 +137,10 @@ func (c *Coordinator) lead(ctx context.Context) (again bool) {
 			watched <- leading
 		}
 	}()
-	defer func() { cancel(); again = <-watched }()
+	defer func() {
+		cancel()
+		again = <-watched
+	}()
 
 	// Until the barrier completes, the replica may lack grants that an earlier leader committed.
 	// A failed leadership transfer makes the barrier fail briefly.
@@ -217,7 +220,8 @@ func (l *leadership) grant(ctx context.Context, first renewal) {
 	if len(batch) == 0 {
 		return
 	}
-	// Commit even a batch of only rechecks, because the grant may need to request new digests.
+	// A recheck asks for no lease, only for another comparison of a rejected replica. Commit even a
+	// batch of only rechecks, because the grant may need to request new digests.
 	g := &pb.Grant{Incarnations: make([]string, 0, len(batch))}
 	for _, r := range batch {
 		if r.Recheck == "" {
@@ -230,7 +234,9 @@ func (l *leadership) grant(ctx context.Context, first renewal) {
 		if s.GetVersion() >= ledger.VersionOfLeases || leaderDecides(s) {
 			g.LeaseMs = milliseconds(lease)
 		}
-		g.Count = s.GetVersion() >= ledger.VersionOfLeases && l.cfg.Digest != nil && l.replicas.due(l.cfg.Now(), lease)
+		// Count makes every replica compute its digest at this entry.
+		canCompare := s.GetVersion() >= ledger.VersionOfLeases && l.cfg.Digest != nil
+		g.Count = canCompare && l.replicas.due(l.cfg.Now(), lease)
 		if s.GetVersion() >= ledger.VersionOfSettings {
 			g.Ended = l.longer.ended(s, l.cfg.Now())
 		}
@@ -261,7 +267,8 @@ func (l *leadership) grant(ctx context.Context, first renewal) {
 
 // collect drains the pending renewals and rejects those that must not be granted.
 func (l *leadership) collect(first renewal) (batch []renewal) {
-	for r, more := first, true; more; {
+	r := first
+	for {
 		var err error
 		l.cfg.Log.View(func(s *pb.State) {
 			if r.Recheck != "" {
@@ -280,11 +287,11 @@ func (l *leadership) collect(first renewal) (batch []renewal) {
 		} else {
 			batch = append(batch, r)
 		}
-		if more = len(batch) < maxGrant && len(l.renewals) > 0; more {
-			r = <-l.renewals
+		if len(batch) >= maxGrant || len(l.renewals) == 0 {
+			return batch
 		}
+		r = <-l.renewals
 	}
-	return batch
 }
 
 // milliseconds converts d to milliseconds, rounding up.
@@ -296,8 +303,9 @@ func (l *leadership) observe() {
 		now := l.cfg.Now() // must be read after the state
 		l.updateTTL(s)
 		for id, session := range s.GetSessions() {
-			if was, ok := l.observed[id]; !ok || was.granted != session.Granted {
-				l.observed[id] = observedGrant{session.Granted, now, ok, l.lastTTL(session)}
+			previous, seenBefore := l.observed[id]
+			if !seenBefore || previous.granted != session.Granted {
+				l.observed[id] = observedGrant{granted: session.Granted, at: now, renewed: seenBefore, ttl: l.lastTTL(session)}
 			}
 		}
 		for id := range l.observed {
@@ -310,7 +318,9 @@ func (l *leadership) observe() {
 
 func (l *leadership) propose(ctx context.Context, what string, c *pb.Command) error {
 	_, err := l.cfg.Log.Apply(ctx, stamp(c))
-	if err != nil && !errors.Is(err, ledger.ErrStale) && ctx.Err() == nil {
+	// A command is stale if the state has changed since it was planned, which is normal.
+	failed := err != nil && !errors.Is(err, ledger.ErrStale)
+	if failed && ctx.Err() == nil {
 		l.cfg.Logger.Warn("coordinator command failed", "command", what, "error", err)
 	}
 	return err
@@ -329,7 +339,7 @@ func (l *leadership) expire(ctx context.Context) {
 // leases are certain to have run out.
 func (l *leadership) due() []*pb.Expire {
 	now := l.cfg.Now()
-	return l.ended(func(s *pb.Session) *pb.Expire {
+	return l.expiries(func(s *pb.Session) *pb.Expire {
 		seen := l.observed[s.Incarnation]
 		waited := now.Sub(seen.at).Truncate(time.Millisecond)
 		if waited < ledger.ExpiryWait(l.longest(s)) {
@@ -343,12 +353,13 @@ func (l *leadership) due() []*pb.Expire {
 func (l *leadership) certify(ctx context.Context, d certification) {
 	l.observe()
 	var done certifyResult
-	for _, e := range l.ended(func(s *pb.Session) *pb.Expire {
+	proven := l.expiries(func(s *pb.Session) *pb.Expire {
 		if !ledger.Certifies(s, d.proof) {
 			return nil
 		}
 		return &pb.Expire{Proof: d.proof, Reason: s.Node + ": " + d.reason}
-	}) {
+	})
+	for _, e := range proven {
 		err := l.propose(ctx, "expire", &pb.Command{Kind: &pb.Command_Expire{Expire: e}})
 		if err != nil && !errors.Is(err, ledger.ErrStale) {
 			done.err = errors.Join(done.err, err)
@@ -359,9 +370,9 @@ func (l *leadership) certify(ctx context.Context, d certification) {
 	d.answer <- done
 }
 
-// ended calls verdict for every live session and returns the resulting Expire commands, with the
+// expiries calls verdict for every live session and returns the resulting Expire commands, with the
 // groups' next owners filled in.
-func (l *leadership) ended(verdict func(*pb.Session) *pb.Expire) (es []*pb.Expire) {
+func (l *leadership) expiries(verdict func(*pb.Session) *pb.Expire) (es []*pb.Expire) {
 	l.cfg.Log.View(func(s *pb.State) {
 		for _, id := range slices.Sorted(maps.Keys(s.GetSessions())) {
 			session := s.GetSessions()[id]

@@ -52,7 +52,7 @@
 // # One run per epoch
 //
 // Work starts from the fates in its replica, so they must be complete and final. The entry that
-// starts an epoch ensures both: it follows every earlier commit, and fences those still under way.
+// starts an epoch ensures both: it follows every earlier commit, and fences those still in flight.
 // Work that was killed because a renewal came late therefore never continues under its epoch. Once
 // the lease is back, the node releases the group to itself.
 //

@@ -25,14 +25,20 @@ func (t *LeaseHolder) setUnfit(err error) {
 	was := t.unfit
 	t.unfit = err
 	t.mu.Unlock()
-	if differs := errors.Is(err, ErrDiverged); differs != errors.Is(was, ErrDiverged) && t.cfg.Fit != nil {
-		t.cfg.Fit(!differs)
+	diverged := errors.Is(err, ErrDiverged)
+	wasDiverged := errors.Is(was, ErrDiverged)
+	if diverged != wasDiverged && t.cfg.Fit != nil {
+		t.cfg.Fit(!diverged)
 	}
-	switch {
-	case err != nil && (was == nil || was.Error() != err.Error()):
+	if err == nil {
+		if was != nil {
+			t.cfg.Logger.Info("this node can own groups again")
+		}
+		return
+	}
+	alreadyLogged := was != nil && was.Error() == err.Error()
+	if !alreadyLogged {
 		t.cfg.Logger.Error("this node will lose its groups when its lease expires and will not take new ones", "reason", err)
-	case err == nil && was != nil:
-		t.cfg.Logger.Info("this node can own groups again")
 	}
 }
 
@@ -105,9 +111,9 @@ func (t *LeaseHolder) recheck(ctx context.Context, id string) bool {
 var errNoTTL = errors.New("the leader granted a lease without a TTL")
 
 // grantsRequireTTL reports whether every grant must include a TTL.
-func (t *LeaseHolder) grantsRequireTTL() (named bool) {
-	t.cfg.Replica.View(func(s *pb.State) { named = s.GetVersion() >= ledger.VersionOfSettings })
-	return named
+func (t *LeaseHolder) grantsRequireTTL() (required bool) {
+	t.cfg.Replica.View(func(s *pb.State) { required = s.GetVersion() >= ledger.VersionOfSettings })
+	return required
 }
 
 func (t *LeaseHolder) applied() (index uint64) {
@@ -130,7 +136,8 @@ func (t *LeaseHolder) behind() error {
 	applied := t.applied()
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	late, tolerated := t.cfg.Now().Sub(t.missing.since), maxBehind*t.ttlLocked()
+	late := t.cfg.Now().Sub(t.missing.since)
+	tolerated := maxBehind * t.ttlLocked()
 	if t.missing.index <= applied || late <= tolerated {
 		return nil
 	}

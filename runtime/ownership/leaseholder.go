@@ -59,7 +59,7 @@ type Handover struct {
 const (
 	Nowhere  = "-"
 	Anywhere = "*"
-	// sameOwner only starts a new epoch.
+	// sameOwner releases the group to its current owner, which starts a new epoch.
 	sameOwner = "="
 )
 
@@ -213,9 +213,10 @@ func (t *LeaseHolder) Run(ctx context.Context, leave time.Duration) {
 			return
 		}
 		id = t.cfg.NewIncarnation()
+		lease := newLease(t.cfg.Now)
 		t.mu.Lock()
-		t.incarnation, t.lease = id, newLease(t.cfg.Now)
-		lease := t.lease
+		t.incarnation = id
+		t.lease = lease
 		t.mu.Unlock()
 		t.cfg.Announce(id)
 		t.runIncarnation(ctx, id, lease, leave)
@@ -238,7 +239,11 @@ func (t *LeaseHolder) runIncarnation(ctx context.Context, id string, lease *Leas
 		ended: make(chan struct{}, 1), failed: make(chan failure), known: known,
 	}
 	ts.group.Go(func() { t.renew(living, id, lease, log) })
-	defer func() { end(); ts.killAll("the incarnation is ending"); ts.group.Wait() }()
+	defer func() {
+		end()
+		ts.killAll("the incarnation is ending")
+		ts.group.Wait()
+	}()
 
 	changes, stop := t.cfg.Replica.Changes()
 	defer stop()
@@ -249,7 +254,8 @@ func (t *LeaseHolder) runIncarnation(ctx context.Context, id string, lease *Leas
 		guard := time.NewTimer(lease.Left() - t.margin())
 		select {
 		case <-leave:
-			leave, ts.leaving = nil, true
+			leave = nil
+			ts.leaving = true
 			overdue = time.After(limit)
 		case <-overdue:
 			ts.killAll("shutdown took longer than " + limit.String())
@@ -275,7 +281,8 @@ func (t *LeaseHolder) runIncarnation(ctx context.Context, id string, lease *Leas
 			// incarnation has expired.
 			select {
 			case <-leave:
-				leave, ts.leaving = nil, true
+				leave = nil
+				ts.leaving = true
 				overdue = time.After(limit)
 			case <-overdue:
 				return
@@ -293,7 +300,8 @@ func (t *LeaseHolder) runIncarnation(ctx context.Context, id string, lease *Leas
 			return
 		}
 		ts.reconcile()
-		if ts.leaving && len(ts.running) == 0 && t.leave(living, id, log) {
+		readyToLeave := ts.leaving && len(ts.running) == 0
+		if readyToLeave && t.leave(living, id, log) {
 			return
 		}
 	}
@@ -375,12 +383,15 @@ func (r *renewer) renewOnce(ctx context.Context) {
 	switch {
 	case err == nil:
 		t.count(func(c *Counts) { c.Renewals++ })
-		first, left := r.lease.Deadline() == 0, r.lease.Left()
+		first := r.lease.Deadline() == 0
+		left := r.lease.Left()
 		r.lease.extend(sent.Add(grant.TTL))
 		if t.cfg.Renewed != nil && !first {
 			t.cfg.Renewed(left)
 		}
-		if t.setTTL(grant.TTL) { // only after extending the lease, or the previous, longer lease would get the shorter margin
+		// The margin for killing work derives from the TTL. Set the TTL after extending the lease, so
+		// that a shorter margin never applies to the previous lease.
+		if t.setTTL(grant.TTL) {
 			signal(r.shorter)
 		}
 		if r.failing.Swap(false) {

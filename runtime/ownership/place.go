@@ -77,8 +77,14 @@ func (l *leadership) fresh(incarnation, _ string) bool {
 // still depends on its lease.
 func (l *leadership) available(incarnation, node string) bool {
 	led := l.cfg.Now().Sub(l.since)
-	young := !l.observed[incarnation].renewed && led < l.ttl/2
-	return l.fresh(incarnation, node) || young && l.cfg.Heard != nil && l.cfg.Heard(node, led)
+	if l.fresh(incarnation, node) {
+		return true
+	}
+	awaitingFirstRenewal := !l.observed[incarnation].renewed && led < l.ttl/2
+	if !awaitingFirstRenewal {
+		return false
+	}
+	return l.cfg.Heard != nil && l.cfg.Heard(node, led)
 }
 
 // unowned returns owners for the groups without one. A new leader first waits until every
@@ -86,7 +92,11 @@ func (l *leadership) available(incarnation, node string) bool {
 // because another node renewed earlier.
 func (l *leadership) unowned() (ps []*pb.Placement) {
 	l.cfg.Log.View(func(s *pb.State) {
-		if !anyUnowned(s) || l.cfg.Now().Sub(l.since) < l.ttl/2 && !l.allRenewed(s) {
+		if !anyUnowned(s) {
+			return
+		}
+		justElected := l.cfg.Now().Sub(l.since) < l.ttl/2
+		if justElected && !l.allRenewed(s) {
 			return
 		}
 		if !l.unownedReview.due(l.cfg.Now(), ledger.LastEvent(s), l.freshNodes(s)) {
@@ -111,7 +121,8 @@ type review struct {
 }
 
 func (r *review) due(now bootclock.Time, event uint64, nodes int) bool {
-	if event == r.event && nodes == r.nodes && now.Sub(r.at) < reviewEvery {
+	unchanged := event == r.event && nodes == r.nodes
+	if unchanged && now.Sub(r.at) < reviewEvery {
 		return false
 	}
 	*r = review{now, event, nodes}

@@ -41,17 +41,27 @@ func (c *replicaCheck) begin(now bootclock.Time, own ledger.Digest) {
 	}
 }
 
+// isCurrent reports whether a digest belongs to the comparison in progress. Digests of different
+// entries cannot be compared.
+func (c *replicaCheck) isCurrent(d ledger.Digest) bool {
+	if c.sums == nil { // no comparison has begun
+		return false
+	}
+	return d.Index != 0 && d.Index == c.own.Index
+}
+
 // verdict records a replica's digest and returns an error if the node must not act on this
 // replica. If more than half of the replicas agree, they are considered correct. Without such a
 // majority the leader's replica wins, because the leader decides which nodes are rejected. It
 // stops winning once it has rejected too many nodes.
 func (c *replicaCheck) verdict(s *pb.State, r LeaseRequest) error {
-	if c.sums == nil || r.Digest.Index == 0 || r.Digest.Index != c.own.Index {
+	if !c.isCurrent(r.Digest) {
 		return nil
 	}
 	c.sums[r.Incarnation] = r.Digest.Sum
 	err := c.compare(s, r)
-	if r.Digest.Sum == c.own.Sum { // a node that is accepted over an outvoted leader still differs from it
+	// A node counts against the leader's replica until it matches it, even if compare accepts the node.
+	if r.Digest.Sum == c.own.Sum {
 		delete(c.refused, s.GetSessions()[r.Incarnation].GetNode())
 	}
 	return err
@@ -60,13 +70,14 @@ func (c *replicaCheck) verdict(s *pb.State, r LeaseRequest) error {
 // recheck records the digest of a rejected node and reports whether a majority agrees with it.
 // At least two replicas must agree, because the other nodes may just be restarting.
 func (c *replicaCheck) recheck(s *pb.State, r LeaseRequest) bool {
-	if c.sums == nil || r.Digest.Index == 0 || r.Digest.Index != c.own.Index || s.GetNodes()[r.Recheck] == nil {
+	if !c.isCurrent(r.Digest) || s.GetNodes()[r.Recheck] == nil {
 		return false
 	}
 	c.rechecks[r.Recheck] = r.Digest.Sum
 	t := c.tally(s)
 	agree := t.votes[r.Digest.Sum]
-	if agree < 2 || 2*agree <= t.voters {
+	isMajority := 2*agree > t.voters
+	if agree < 2 || !isMajority {
 		return false
 	}
 	delete(c.refused, r.Recheck)
@@ -119,9 +130,13 @@ func (c *replicaCheck) compare(s *pb.State, r LeaseRequest) error {
 	if t.heard < t.voters {
 		return nil
 	}
-	all, against := t.voters+t.away, t.voters-t.votes[c.own.Sum]+t.away
+	// Every voter has answered, and no digest has a majority. The leader's replica wins, unless most
+	// nodes differ from it once those that it rejected earlier are counted.
+	all := t.voters + t.away
+	against := t.voters - t.votes[c.own.Sum] + t.away
 	outvoted := t.away > 0 && 2*against > all
-	switch agrees := r.Digest.Sum == c.own.Sum; {
+	agrees := r.Digest.Sum == c.own.Sum
+	switch {
 	case agrees && outvoted:
 		return divergedError(fmt.Sprintf("%d of %d nodes reported a different state", against, all))
 	case !agrees && !outvoted:

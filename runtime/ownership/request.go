@@ -91,7 +91,8 @@ func (c *Coordinator) Grant(ctx context.Context, request LeaseRequest) (LeaseGra
 	}
 }
 
-// refusal returns why the requesting node must not get a lease, or nil. See leaderDecides.
+// refusal rejects a node whose configured TTL differs from the leader's. It applies while the ledger
+// is too old to store the TTL, when the leader could otherwise expire a lease that is still in use.
 func (c *Coordinator) refusal(r LeaseRequest) error {
 	if r.TTL == 0 || r.TTL == c.cfg.TTL {
 		return nil

@@ -57,7 +57,8 @@ func (ts *runningGroups) expired() bool {
 	over := false
 	ts.t.cfg.Replica.View(func(s *pb.State) {
 		session := s.GetSessions()[ts.id]
-		over = session.GetExpired() || session == nil && ts.known
+		removed := session == nil && ts.known
+		over = session.GetExpired() || removed
 		ts.known = ts.known || session != nil
 	})
 	return over
@@ -76,7 +77,8 @@ func (ts *runningGroups) reconcile() {
 	for _, h := range handovers {
 		ts.handOver(owned[h.Group], h)
 	}
-	if ts.lease.Left() <= ts.t.margin() || ts.t.Unfit() != nil {
+	leaseEnding := ts.lease.Left() <= ts.t.margin()
+	if leaseEnding || ts.t.Unfit() != nil {
 		return
 	}
 	for group, tenure := range owned {
@@ -172,10 +174,7 @@ func (ts *runningGroups) handOver(tenure Tenure, h Handover) {
 			return
 		}
 		ts.release(ctx, tenure, h)
-		select {
-		case ts.ended <- struct{}{}:
-		default:
-		}
+		signal(ts.ended)
 	})
 }
 
@@ -198,7 +197,8 @@ func (ts *runningGroups) drain(ctx context.Context, group string, work Work) boo
 
 // release proposes the group's release, retrying until the ledger responds.
 func (ts *runningGroups) release(ctx context.Context, tenure Tenure, h Handover) {
-	log, logged := ts.log.With("group", tenure.Group, "epoch", tenure.Epoch), false
+	log := ts.log.With("group", tenure.Group, "epoch", tenure.Epoch)
+	logged := false
 	for {
 		var next *pb.Placement
 		var failedUntil int64
@@ -271,8 +271,9 @@ func (ts *runningGroups) killAll(why string) (killed bool) {
 		wg.Go(func() { ts.kill(run) })
 	}
 	wg.Wait()
-	// The other groups stay until the replica shows their next epoch. Local has none: item locks
-	// fence its commits.
+	// A killed group stays in running until the replica shows its next epoch, so that it cannot
+	// restart under the old one. Local has no epoch and may restart with the next lease, because it
+	// locks each item in the ledger instead.
 	delete(ts.running, Local)
 	return true
 }

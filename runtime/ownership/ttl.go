@@ -9,8 +9,9 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/bootclock"
 )
 
-// This file implements the leader's side of changing the TTL. The package comment explains why
-// that is safe.
+// An operator can change the lease duration (TTL) of a running cluster. A lease retains the TTL that
+// it was granted with, so after a decrease a node may still hold an older, longer lease. The leader
+// must wait for that one too before it expires the node.
 
 // lease returns the lease duration for the given ledger state.
 func (c *Coordinator) lease(s *pb.State) time.Duration {
@@ -23,15 +24,16 @@ func (c *Coordinator) lease(s *pb.State) time.Duration {
 }
 
 // leaderDecides reports whether the leader's TTL applies regardless of a node's configuration.
-// That includes a new cluster: no node acts for a group before the first deployment, and a node
-// without a lease would block the ledger's version upgrade.
+// It does once the ledger's version can store the TTL. It also does before the first deployment: no
+// node has work yet, and a node that was denied a lease would block the upgrade to that version.
 func leaderDecides(s *pb.State) bool {
 	return s.GetVersion() >= ledger.VersionOfSettings || len(s.GetDeployments()) == 0
 }
 
 // updateTTL caches the current lease duration.
 func (l *leadership) updateTTL(s *pb.State) {
-	l.ttl, l.grantsCarryTTL = l.lease(s), s.GetVersion() >= ledger.VersionOfSettings
+	l.ttl = l.lease(s)
+	l.grantsCarryTTL = s.GetVersion() >= ledger.VersionOfSettings
 }
 
 // checkInterval returns how often the leader checks for expired leases.
@@ -57,9 +59,12 @@ func (l *leadership) longest(s *pb.Session) time.Duration {
 // recordProfile stores the leader's profile in a ledger that has none yet. Until then, all nodes
 // have used the leader's profile.
 func (l *leadership) recordProfile(ctx context.Context) {
+	if l.cfg.Profile == "" {
+		return
+	}
 	missing := false
 	l.cfg.Log.View(func(s *pb.State) {
-		missing = l.cfg.Profile != "" && s.GetVersion() >= ledger.VersionOfSettings && s.GetSettings().GetProfile() == ""
+		missing = s.GetVersion() >= ledger.VersionOfSettings && s.GetSettings().GetProfile() == ""
 	})
 	if missing { // propose logs the error, and the next check retries
 		_ = l.propose(ctx, "profile", &pb.Command{Kind: &pb.Command_SetCluster{SetCluster: &pb.SetCluster{Profile: l.cfg.Profile, First: true}}})
@@ -67,31 +72,42 @@ func (l *leadership) recordProfile(ctx context.Context) {
 }
 
 // longerLeases determines when the longer leases from before a TTL change have expired.
+// It notes the ledger's current index, and waits until every lease granted up to there has run out.
 type longerLeases struct {
-	// over is the latest entry up to which all leases have expired, or 0 if unknown.
-	over uint64
-	// Leases granted up to index expire no later than at + wait. If index is 0, there is nothing
-	// to wait for.
-	index uint64
-	at    bootclock.Time
-	wait  time.Duration
+	// expiredUpTo is the latest ledger index up to which all leases have expired, or 0 if unknown.
+	expiredUpTo uint64
+	// Leases granted up to waitingFor expire no later than since + wait. If waitingFor is 0, no
+	// wait is in progress.
+	waitingFor uint64
+	since      bootclock.Time
+	wait       time.Duration
 }
 
-// ended returns the latest entry up to which all leases are certain to have expired. It only
-// advances while some incarnation's bound depends on it.
+// ended returns the latest ledger index up to which all leases are certain to have expired. It
+// starts a wait only if the ledger shows that an incarnation may still hold a longer lease.
 func (w *longerLeases) ended(s *pb.State, now bootclock.Time) uint64 {
+	if w.waitingFor > 0 {
+		if now.Sub(w.since) >= w.wait {
+			w.expiredUpTo = w.waitingFor
+			w.waitingFor = 0
+		}
+		return w.expiredUpTo
+	}
 	var longest time.Duration
-	longer := false
+	mustWait := false
 	for _, session := range s.GetSessions() {
-		if !session.GetExpired() {
-			longest = max(longest, ledger.LongestLease(session))
-			longer = longer || session.GetLongerGranted() > w.over
+		if session.GetExpired() {
+			continue
+		}
+		longest = max(longest, ledger.LongestLease(session))
+		if session.GetLongerGranted() > w.expiredUpTo {
+			mustWait = true
 		}
 	}
-	if w.index > 0 && now.Sub(w.at) >= w.wait {
-		w.over, w.index = w.index, 0
-	} else if w.index == 0 && longer {
-		w.index, w.at, w.wait = s.GetIndex(), now, ledger.ExpiryWait(longest)
+	if mustWait {
+		w.waitingFor = s.GetIndex()
+		w.since = now
+		w.wait = ledger.ExpiryWait(longest)
 	}
-	return w.over
+	return w.expiredUpTo
 }
