@@ -24,13 +24,223 @@ linters:
   settings:
     depguard:
       rules:
-        runtime-below-cmd:
-          files: ["**/runtime/**/*.go"]
+        # What each folder may import from this module; docs/architecture.md has the map. Everything
+        # that an adapter may import has a list without the runtime, so no chain of imports reaches it.
+        lib:
+          files:
+            - "${base-path}/internal/lib/**"
+            - "${base-path}/*.go"
+          list-mode: lax
+          allow:
+            - github.com/fairlead-io/fairlead/internal/lib
+            - github.com/fairlead-io/fairlead/internal/testkit
           deny:
-            - pkg: github.com/fairlead-io/fairlead/cmd
-              desc: "imports point down: cmd -> runtime -> sdk"
+            - pkg: github.com/fairlead-io/fairlead/
+              desc: "internal/lib and the root package know nothing else of Fairlead"
+        biztalk:
+          files:
+            - "${base-path}/internal/biztalk/**"
+          list-mode: lax
+          allow:
+            - github.com/fairlead-io/fairlead/internal/lib
+            - github.com/fairlead-io/fairlead/internal/testkit
+            - github.com/fairlead-io/fairlead/internal/biztalk
+          deny:
+            - pkg: github.com/fairlead-io/fairlead/
+              desc: "internal/biztalk only reads artifacts; runtime/bindings converts them"
+        contract:
+          files:
+            - "${base-path}/internal/contract/**"
+          list-mode: lax
+          allow:
+            - github.com/fairlead-io/fairlead/internal/lib
+            - github.com/fairlead-io/fairlead/internal/testkit
+            - github.com/fairlead-io/fairlead/internal/contract
+          deny:
+            - pkg: github.com/fairlead-io/fairlead/
+              desc: "the sdk imports internal/contract, which may use only internal/lib"
+        sdk:
+          files:
+            - "${base-path}/sdk/**"
+          list-mode: lax
+          allow:
+            - github.com/fairlead-io/fairlead/internal/lib
+            - github.com/fairlead-io/fairlead/internal/testkit
+            - github.com/fairlead-io/fairlead/internal/contract
+            - github.com/fairlead-io/fairlead/sdk
+            - github.com/fairlead-io/fairlead/internal/steps/pipeline
+          deny:
+            - pkg: github.com/fairlead-io/fairlead/
+              desc: "an adapter's author gets the sdk and nothing of the runtime"
+        steps:
+          files:
+            - "${base-path}/internal/steps/**"
+          list-mode: lax
+          allow:
+            - github.com/fairlead-io/fairlead/internal/lib
+            - github.com/fairlead-io/fairlead/internal/testkit
+            - github.com/fairlead-io/fairlead/internal/contract
+            - github.com/fairlead-io/fairlead/sdk
+            - github.com/fairlead-io/fairlead/internal/steps
+          deny:
+            - pkg: github.com/fairlead-io/fairlead/
+              desc: "plugins import internal/steps, so it must not reach the runtime"
+        queue:
+          files:
+            - "${base-path}/internal/queue/**"
+          list-mode: lax
+          allow:
+            - github.com/fairlead-io/fairlead/internal/lib
+            - github.com/fairlead-io/fairlead/internal/testkit
+            - github.com/fairlead-io/fairlead/internal/contract
+            - github.com/fairlead-io/fairlead/sdk
+            - github.com/fairlead-io/fairlead/internal/queue
+          deny:
+            - pkg: github.com/fairlead-io/fairlead/
+              desc: "plugins import internal/queue, so it must not reach the runtime"
+        plugins:
+          files:
+            - "${base-path}/plugins/**"
+          list-mode: lax
+          allow:
+            - github.com/fairlead-io/fairlead/internal/lib
+            - github.com/fairlead-io/fairlead/internal/testkit
+            - github.com/fairlead-io/fairlead/internal/contract
+            - github.com/fairlead-io/fairlead/sdk
+            - github.com/fairlead-io/fairlead/internal/steps
+            - github.com/fairlead-io/fairlead/internal/queue
+            - github.com/fairlead-io/fairlead/internal/biztalk
+            - github.com/fairlead-io/fairlead/plugins
+            - github.com/fairlead-io/fairlead/demo/ftpd
+            - github.com/fairlead-io/fairlead/demo/imapd
+            - github.com/fairlead-io/fairlead/demo/natsd
+            - github.com/fairlead-io/fairlead/demo/popd
+            - github.com/fairlead-io/fairlead/integration/servers
+          deny:
+            - pkg: github.com/fairlead-io/fairlead/
+              desc: "an adapter must not reach the runtime: add what it lacks to the sdk"
+        test-tools:
+          files:
+            - "${base-path}/internal/testkit/**"
+            - "!${base-path}/internal/testkit/testcluster/**"
+            - "${base-path}/demo/{ftpd,imapd,natsd,popd}/**"
+            - "${base-path}/integration/servers/**"
+          list-mode: lax
+          allow:
+            - github.com/fairlead-io/fairlead/internal/lib
+            - github.com/fairlead-io/fairlead/internal/testkit
+            - github.com/fairlead-io/fairlead/demo/ftpd
+            - github.com/fairlead-io/fairlead/demo/imapd
+            - github.com/fairlead-io/fairlead/demo/natsd
+            - github.com/fairlead-io/fairlead/demo/popd
+            - github.com/fairlead-io/fairlead/integration/servers
+          deny:
+            - pkg: github.com/fairlead-io/fairlead/
+              desc: "adapters' tests import these packages, so they must not reach the runtime"
+        runtime-and-control:
+          files:
+            - "${base-path}/runtime/**"
+            - "${base-path}/internal/control/**"
+            - "!$test"
+          list-mode: lax
+          allow:
+            - github.com/fairlead-io/fairlead/internal/lib
+            - github.com/fairlead-io/fairlead/internal/testkit
+            - github.com/fairlead-io/fairlead/internal/contract
+            - github.com/fairlead-io/fairlead/sdk
+            - github.com/fairlead-io/fairlead/internal/steps
+            - github.com/fairlead-io/fairlead/internal/queue
+            - github.com/fairlead-io/fairlead/internal/biztalk
+            - github.com/fairlead-io/fairlead/internal/control
+            - github.com/fairlead-io/fairlead/runtime
+          deny:
+            - pkg: github.com/fairlead-io/fairlead/
+              desc: "the node knows adapters only as processes, and contains no authoring tools"
+        runtime-tests:
+          files:
+            - "${base-path}/runtime/**"
+            - "${base-path}/internal/control/**"
+          deny:
             - pkg: github.com/fairlead-io/fairlead/plugins
               desc: "the runtime knows adapters only as processes"
+            - pkg: github.com/fairlead-io/fairlead/cmd
+              desc: "imports point down: cmd -> runtime -> sdk"
+        authoring:
+          files:
+            - "${base-path}/internal/authoring/**"
+          list-mode: lax
+          allow:
+            - github.com/fairlead-io/fairlead/internal/lib
+            - github.com/fairlead-io/fairlead/internal/testkit
+            - github.com/fairlead-io/fairlead/internal/contract
+            - github.com/fairlead-io/fairlead/sdk
+            - github.com/fairlead-io/fairlead/internal/steps
+            - github.com/fairlead-io/fairlead/internal/queue
+            - github.com/fairlead-io/fairlead/internal/biztalk
+            - github.com/fairlead-io/fairlead/internal/control
+            - github.com/fairlead-io/fairlead/runtime
+            - github.com/fairlead-io/fairlead/internal/authoring
+          deny:
+            - pkg: github.com/fairlead-io/fairlead/
+              desc: "authoring tools are below cmd, and know adapters only as processes"
+        # Who may import a folder.
+        authoring-users:
+          files:
+            - "${base-path}/**"
+            - "!$test"
+            - "!${base-path}/cmd/fairlead/**"
+            - "!${base-path}/internal/authoring/**"
+          deny:
+            - pkg: github.com/fairlead-io/fairlead/internal/authoring
+              desc: "only the CLI and tests import internal/authoring"
+        testkit-users:
+          files:
+            - "${base-path}/**"
+            - "!$test"
+            - "!${base-path}/internal/testkit/**"
+            - "!${base-path}/integration/**"
+            - "!${base-path}/plugins/**test/*.go"
+          deny:
+            - pkg: github.com/fairlead-io/fairlead/internal/testkit
+              desc: "only tests import internal/testkit"
+            - pkg: github.com/fairlead-io/fairlead/integration
+              desc: "only tests import integration/servers"
+        testcluster-users:
+          files:
+            - "${base-path}/**"
+            - "!${base-path}/integration/**"
+            - "!${base-path}/cmd/**"
+            - "!${base-path}/internal/testkit/testcluster/**"
+          deny:
+            - pkg: github.com/fairlead-io/fairlead/internal/testkit/testcluster
+              desc: "a test that starts nodes as processes belongs in integration/"
+        servers-without-cluster:
+          files:
+            - "${base-path}/integration/servers/**"
+          deny:
+            - pkg: github.com/fairlead-io/fairlead/internal/testkit/testcluster
+              desc: "adapters' tests import integration/servers, so it must not reach the runtime"
+        suites:
+          files:
+            - "${base-path}/integration/**"
+          list-mode: lax
+          allow:
+            - github.com/fairlead-io/fairlead/integration/servers
+          deny:
+            - pkg: github.com/fairlead-io/fairlead/integration
+              desc: "a suite never imports another: share code through internal/testkit"
+        # Inside the runtime.
+        raftfix:
+          files:
+            - "${base-path}/runtime/ledger/internal/raftfix/**"
+          list-mode: lax
+          allow:
+            - github.com/fairlead-io/fairlead/internal/lib
+            - github.com/fairlead-io/fairlead/internal/testkit
+            - github.com/fairlead-io/fairlead/runtime/ledger/internal/raftfix
+          deny:
+            - pkg: github.com/fairlead-io/fairlead/
+              desc: "raftfix repairs hashicorp/raft, and knows nothing of the ledger"
         exchange-without-server:
           files: ["**/runtime/exchange/*.go", "**/runtime/exchange/**/*.go"]
           deny:
@@ -49,22 +259,6 @@ linters:
             - {pkg: github.com/fairlead-io/fairlead/runtime/exchange/internal/commit, desc: "intake only decides: return an effect"}
             - {pkg: github.com/fairlead-io/fairlead/runtime/exchange/internal/delivery, desc: "intake only decides: return an effect"}
             - {pkg: github.com/fairlead-io/fairlead/runtime/exchange/internal/sources, desc: "intake only decides: return an effect"}
-        sdk-alone:
-          files: ["**/sdk/**/*.go"]
-          deny:
-            - pkg: github.com/fairlead-io/fairlead/runtime
-              desc: "an adapter's author gets the sdk and nothing of the runtime"
-            - pkg: github.com/fairlead-io/fairlead/plugins
-              desc: "imports point down: plugins -> sdk"
-            - pkg: github.com/fairlead-io/fairlead/cmd
-              desc: "imports point down: cmd -> runtime -> sdk"
-        plugins-on-sdk:
-          files: ["**/plugins/**/*.go"]
-          deny:
-            - pkg: github.com/fairlead-io/fairlead/runtime
-              desc: "each plugin could be a repository of its own: what it misses goes into sdk"
-            - pkg: github.com/fairlead-io/fairlead/cmd
-              desc: "each plugin could be a repository of its own"
     errorlint:
       # Wrapping only one of two errors is often intentional: that one is for errors.Is.
       errorf: false

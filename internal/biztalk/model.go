@@ -1,6 +1,3 @@
-// Package biztalk reads the artifacts of a BizTalk Server application into one model. The input is
-// any mix of exported MSIs, assemblies, project folders and single files. Nothing that it reads is
-// executed.
 package biztalk
 
 // An Application holds the artifacts that Load found, sorted by name.
