@@ -16,8 +16,8 @@ import (
 // deduplication covers little more than a takeover.
 const duplicateWindow = time.Minute
 
-// keptStreamBytes limits the stream once the demo has checked its contents.
-const keptStreamBytes = 32 << 20
+// lingerStreamBytes limits the stream once the demo has checked its contents.
+const lingerStreamBytes = 32 << 20
 
 // collector reads everything that reaches the stream.
 type collector struct {
@@ -118,7 +118,7 @@ func (c *collector) discard(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
 	defer cancel()
 	limited := c.stream.CachedInfo().Config
-	limited.MaxBytes = keptStreamBytes
+	limited.MaxBytes = lingerStreamBytes
 	if _, err := c.js.UpdateStream(ctx, limited); err != nil {
 		return fmt.Errorf("limit the size of the stream: %w", err)
 	}

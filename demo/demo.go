@@ -85,7 +85,7 @@ func Run(ctx context.Context, o Options) error {
 		return err
 	}
 	if o.Keep {
-		if err := s.keep(ctx); err != nil {
+		if err := s.linger(ctx); err != nil {
 			return err
 		}
 	}

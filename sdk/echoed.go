@@ -17,7 +17,7 @@ func withoutMessageValues(err error, m *Message) error {
 	for name, value := range m.Context {
 		shown[name] = credential.Names(nil).Property(name, value)
 		if shown[name] == value && (strings.HasPrefix(name, "custom.") || strings.Contains(name, ".header.") || strings.Contains(name, ".query.")) {
-			shown[name] = credential.NotKept
+			shown[name] = credential.Withheld
 		}
 	}
 	if text := credential.Hide(err.Error(), credential.Echoable(m.Context, shown)...); text != err.Error() {

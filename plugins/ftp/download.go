@@ -157,7 +157,7 @@ func (d *download) Close() error {
 	switch {
 	case err != nil || !d.ended:
 		server.times.forget(d.name)
-	case server.keeps:
+	case server.filesStay:
 		server.times.untake(d.name)
 	case d.at == d.size && !server.end.props.ascii():
 		server.times.readWhole(d.name)

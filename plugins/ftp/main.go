@@ -45,7 +45,7 @@ func (p receiveProperties) server(ctx context.Context, env sdk.Env) (*server, er
 	if err != nil {
 		return nil, err
 	}
-	s.directory, s.keeps, s.times.stableFor = p.Directory, p.AfterDelivery == files.AfterKeep, p.StableFor.D()
+	s.directory, s.filesStay, s.times.stableFor = p.Directory, p.AfterDelivery == files.AfterKeep, p.StableFor.D()
 	return s, nil
 }
 

@@ -20,9 +20,9 @@ type server struct {
 	pool *files.Connections
 	// directory is the receive location's directory, or "" for a send port.
 	directory string
-	// keeps means that files stay on the server after delivery.
-	keeps bool
-	times mtimeCaches
+	// filesStay means that files stay on the server after delivery.
+	filesStay bool
+	times     mtimeCaches
 	// refused records when the server first refused each file, by path.
 	refused refusals
 	// features are requested on first use.

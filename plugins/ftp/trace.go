@@ -53,7 +53,7 @@ func (t *trace) wrap(conn net.Conn) net.Conn {
 	if t == nil {
 		return conn
 	}
-	return &tracedConn{Conn: conn, out: traceLines{tell: t.sent}, in: traceLines{tell: t.received}}
+	return &tracedConn{Conn: conn, out: traceLines{report: t.sent}, in: traceLines{report: t.received}}
 }
 
 // data logs a summary of a closed data connection.
@@ -94,8 +94,8 @@ func (c *tracedConn) Write(p []byte) (int, error) {
 
 // traceLines splits a byte stream into lines.
 type traceLines struct {
-	tell func(line string)
-	line []byte
+	report func(line string)
+	line   []byte
 	// skipped counts the discarded bytes of an overlong line. No part of such a line is logged,
 	// because a secret cut off at its end would escape redaction.
 	skipped int
@@ -113,9 +113,9 @@ func (l *traceLines) add(p []byte) {
 			return
 		}
 		if l.skipped > 0 {
-			l.tell(fmt.Sprintf("(a line of %d bytes)", l.skipped))
+			l.report(fmt.Sprintf("(a line of %d bytes)", l.skipped))
 		} else {
-			l.tell(strings.TrimSuffix(string(l.line), "\r"))
+			l.report(strings.TrimSuffix(string(l.line), "\r"))
 		}
 		l.line, l.skipped, p = l.line[:0], 0, rest
 	}

@@ -44,8 +44,8 @@ func parseAccess(answers []byte) access {
 	return a
 }
 
-// keeps reports whether a flag persists across sessions.
-func (a access) keeps(flag imap.Flag) bool {
+// persists reports whether a flag persists across sessions.
+func (a access) persists(flag imap.Flag) bool {
 	if !a.announced {
 		return !a.readOnly
 	}
@@ -58,9 +58,9 @@ func (a access) keeps(flag imap.Flag) bool {
 func (a access) allows(afterDelivery string) bool {
 	switch afterDelivery {
 	case afterMark:
-		return a.keeps(imap.FlagSeen)
+		return a.persists(imap.FlagSeen)
 	case afterDelete, afterMove:
-		return !a.readOnly && a.keeps(imap.FlagDeleted)
+		return !a.readOnly && a.persists(imap.FlagDeleted)
 	}
 	return true
 }

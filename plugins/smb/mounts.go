@@ -37,8 +37,8 @@ func lookUp[T any](m *mounts, in map[string]*T, key string) *T {
 	return in[key]
 }
 
-// keep stores a new connection, or closes it if Close was called in the meantime.
-func keep[T any](m *mounts, in map[string]*T, key string, value *T, conn io.Closer) error {
+// register stores a new connection, or closes it if Close was called in the meantime.
+func register[T any](m *mounts, in map[string]*T, key string, value *T, conn io.Closer) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.closed {
@@ -74,7 +74,7 @@ func (m *mounts) mount(ctx context.Context, p dfs.Path) (*share, error) {
 		if on, err = m.logIn(ctx, p.Server()); err != nil {
 			return nil, err
 		}
-		if err := keep(m, m.sessions, server, on, on.tcp); err != nil {
+		if err := register(m, m.sessions, server, on, on.tcp); err != nil {
 			return nil, err
 		}
 	}
@@ -83,7 +83,7 @@ func (m *mounts) mount(ctx context.Context, p dfs.Path) (*share, error) {
 		return nil, fmt.Errorf("open share %s on %s: %w", p.Share(), on.address, explain(err))
 	}
 	s := &share{mounted, on.tcp, fmt.Sprintf("%s as %s, share %s", on.address, m.user(), p.Share())}
-	return s, keep(m, m.shares, key, s, s)
+	return s, register(m, m.shares, key, s, s)
 }
 
 // referral asks the server of p for a referral.
@@ -108,7 +108,7 @@ func (m *mounts) referral(ctx context.Context, p dfs.Path) (dfs.Referral, error)
 	}
 	client, err := dfs.Connect(ctx, d.Conn, d.host, d.login)
 	if err == nil {
-		err = keep(m, m.referrers, server, client, d.Conn)
+		err = register(m, m.referrers, server, client, d.Conn)
 	}
 	if err != nil {
 		return dfs.Referral{}, err

@@ -11,8 +11,8 @@ type archive struct {
 	steps  []*section // those that precede the component
 }
 
-// keepBoth is a CopyMode for archive ports. BizTalk has no such mode.
-const keepBoth = "rename"
+// renameOnConflict is a CopyMode for archive ports. BizTalk has no such mode.
+const renameOnConflict = "rename"
 
 // addArchives adds a send port for each archiving component.
 func (c *converter) addArchives() {
@@ -39,7 +39,7 @@ func (c *converter) addArchive(from *endpoint, a archive) *port {
 	p := c.addPort(from, from.name+"-archive", "FILE")
 	p.of = "archive of " + from.of
 	p.address = strings.TrimRight(a.folder, `\/`) + `\%SourceFileName%`
-	p.props.values["copymode"] = keepBoth
+	p.props.values["copymode"] = renameOnConflict
 	p.note("replaces an archiving pipeline component; copies keep the message's file name, and are renamed if it is taken")
 	from.archives = append(from.archives, p)
 	return p

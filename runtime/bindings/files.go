@@ -150,7 +150,7 @@ func (e *entry) copyMode(mode string) string {
 		return "append"
 	case "2":
 		return ""
-	case keepBoth:
+	case renameOnConflict:
 		return "rename"
 	case "1", "": // create new, BizTalk's default
 	default:

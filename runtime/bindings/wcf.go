@@ -173,8 +173,8 @@ func (e *endpoint) bodyIs(setting, place string) bool {
 	return strings.EqualFold(cmp.Or(e.props.text(setting), "UseBodyElement"), place)
 }
 
-// keepsSOAPBody reports whether a WCF-BasicHttp endpoint handled whole SOAP bodies without changing them.
-func (e *endpoint) keepsSOAPBody() bool {
+// passesSOAPBody reports whether a WCF-BasicHttp endpoint handled whole SOAP bodies without changing them.
+func (e *endpoint) passesSOAPBody() bool {
 	return !e.skipped && e.uses(basicHTTP) && !e.changesContent && len(e.archives) == 0 &&
 		e.bodyIs("InboundBodyLocation", "UseBodyElement") && e.bodyIs("OutboundBodyLocation", "UseBodyElement")
 }
@@ -183,10 +183,10 @@ func (e *endpoint) keepsSOAPBody() bool {
 // when it receives and adds one when it sends, while Fairlead passes it through. The result is the
 // same only if a message goes unchanged from one SOAP endpoint to another.
 func (c *converter) checkEnvelopes() {
-	needBody := c.subscribers(func(s *subscription, p *port) bool { return len(s.conditions) > 0 || !p.keepsSOAPBody() })
+	needBody := c.subscribers(func(s *subscription, p *port) bool { return len(s.conditions) > 0 || !p.passesSOAPBody() })
 	routed, relays := c.routedPorts(), map[*location]bool{}
 	for _, l := range c.locations {
-		relays[l] = l.keepsSOAPBody() && len(routed(l)) > 0 && len(needBody(l)) == 0
+		relays[l] = l.passesSOAPBody() && len(routed(l)) > 0 && len(needBody(l)) == 0
 		switch {
 		case !l.uses(basicHTTP, wsHTTP):
 		case relays[l]:
@@ -208,7 +208,7 @@ func (c *converter) checkEnvelopes() {
 		switch {
 		case p.uses(basicHTTP, wsHTTP) && (getsBodies[p] || p.getsFailures || p.getsResponses || !p.subscribed):
 			p.lacks("BizTalk wrapped each message in a SOAP envelope, but Fairlead sends it as is; add a command step that wraps it")
-		case backup != nil && (p.uses(basicHTTP, wsHTTP) || backup.uses(basicHTTP, wsHTTP)) && !(p.keepsSOAPBody() && backup.keepsSOAPBody()):
+		case backup != nil && (p.uses(basicHTTP, wsHTTP) || backup.uses(basicHTTP, wsHTTP)) && !(p.passesSOAPBody() && backup.passesSOAPBody()):
 			p.lacks("only one of its transports needs a SOAP envelope; add a command step to the backup that adds or removes it")
 		}
 		if p.uses(basicHTTP, wsHTTP) && len(p.responseTo) > 0 {

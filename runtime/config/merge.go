@@ -171,7 +171,7 @@ func (m *merger) set(root *tree, text string) *Finding {
 	v := &tree{value: value, written: value}
 	if value != "" {
 		var doc yaml.Node
-		if err := yaml.Unmarshal([]byte(value), &doc); err == nil && len(doc.Content) == 1 && !keepsText(root, path, doc.Content[0]) {
+		if err := yaml.Unmarshal([]byte(value), &doc); err == nil && len(doc.Content) == 1 && !isLiteralText(root, path, doc.Content[0]) {
 			r := yamlReader{d: d, open: map[*yaml.Node]bool{}}
 			v = r.read(doc.Content[0], 0)
 		}
@@ -197,9 +197,9 @@ func (m *merger) set(root *tree, text string) *Finding {
 	return nil
 }
 
-// keepsText reports whether an override is taken as typed. For a variable whose default is a string,
+// isLiteralText reports whether an override is taken as typed. For a variable whose default is a string,
 // YAML would turn 0010 into a number and cut off "order #7". Quoted values are still YAML.
-func keepsText(root *tree, path []string, value *yaml.Node) bool {
+func isLiteralText(root *tree, path []string, value *yaml.Node) bool {
 	if len(path) != 2 || path[0] != variablesKey || value.Kind != yaml.ScalarNode || value.Style != 0 || !slices.Contains(variablesOf(root), path[1]) {
 		return false
 	}

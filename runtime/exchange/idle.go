@@ -22,7 +22,7 @@ type idleItems struct {
 	intake           *guardedIntake
 	committer        *commit.Committer
 	propose          ProposeFunc
-	tell             func(Event) // nil without a history
+	addHistory       func(Event) // nil without a history
 	removeOrphans    func(key string, was *pb.Fate)
 	log              *slog.Logger
 }
@@ -85,7 +85,7 @@ func (t *idleItems) resume(ctx context.Context, key string, f *pb.Fate, reason s
 }
 
 func (t *idleItems) addEvent(key string, f *pb.Fate, kind, text string) {
-	if t.tell != nil && f.GetMessageId() != "" {
-		t.tell(Event{At: time.Now(), Message: f.GetMessageId(), Location: t.location, Key: key, Name: f.GetName(), Kind: kind, Text: text})
+	if t.addHistory != nil && f.GetMessageId() != "" {
+		t.addHistory(Event{At: time.Now(), Message: f.GetMessageId(), Location: t.location, Key: key, Name: f.GetName(), Kind: kind, Text: text})
 	}
 }

@@ -19,16 +19,16 @@ type janitor struct {
 	kept      *keptItems
 	recaller  *recaller
 	scheduler *scheduler
-	keeper    *keeper // may be nil
+	locker    *locker // may be nil
 }
 
 func (j *janitor) run(ctx context.Context) {
 	pause.Every(ctx, intake.TickInterval, func() {
-		if j.keeper != nil && !j.keeper.maintain(ctx) {
+		if j.locker != nil && !j.locker.maintain(ctx) {
 			return
 		}
 		now := time.Now()
-		othersStalled := j.keeper != nil && j.keeper.isAnotherNodeStalled(now)
+		othersStalled := j.locker != nil && j.locker.isAnotherNodeStalled(now)
 		j.intake.do(func(m *intake.Machine) { m.Tick(othersStalled) })
 		j.recaller.applyCommands()
 		j.recaller.request(ctx)

@@ -27,7 +27,7 @@ func (e *Exchange) Add(l Location, fates map[string]*pb.Fate) {
 	r.tasks.start(r.janitor.run)
 	r.tasks.start(r.scheduler.run)
 	if l.Shared {
-		r.tasks.start(r.keeper.run)
+		r.tasks.start(r.locker.run)
 	}
 	if l.KeepShared {
 		r.tasks.start(func(ctx context.Context) { r.kept.watch(ctx, r.scheduler.nudge) })

@@ -28,7 +28,7 @@ type receiver struct {
 	kept       *keptItems
 	releaser   *releaser
 	checkpoint *checkpointStore
-	keeper     *keeper             // nil unless the location is shared
+	locker     *locker             // nil unless the location is shared
 	files      *sources.ClaimFiles // nil unless the location holds claim content
 }
 
@@ -71,7 +71,7 @@ func (r *receiver) perform(effect intake.Effect) {
 		r.start(e.Job)
 	case intake.Lock:
 		link := r.handler.Link()
-		r.delivery.Go(func() { r.keeper.lock(r.tasks.ctx, e.Candidate, func() bool { return r.handler.Link() == link }) })
+		r.delivery.Go(func() { r.locker.lock(r.tasks.ctx, e.Candidate, func() bool { return r.handler.Link() == link }) })
 	case intake.StoreRequest:
 		session := r.handler.Open(e.Key())
 		r.tasks.start(func(ctx context.Context) {
@@ -93,7 +93,7 @@ func (r *receiver) perform(effect intake.Effect) {
 	case intake.Reclaim:
 		r.running[e.Key].Reclaim()
 	case intake.Inherit:
-		r.tasks.start(func(ctx context.Context) { r.keeper.take(ctx, e.Key) })
+		r.tasks.start(func(ctx context.Context) { r.locker.take(ctx, e.Key) })
 	case intake.ResumeRequest:
 		r.tasks.start(func(ctx context.Context) {
 			r.idle.resume(ctx, e.Key(), e.Fate, reasonRepeated)

@@ -107,11 +107,11 @@ func (r *releaser) preview(ctx context.Context, location string) (*apitypes.Rele
 	digest := sha256.New()
 	for _, item := range listed {
 		fmt.Fprintf(digest, "%q", item.Key)
-		if preview.Count++; !item.Kept {
+		if preview.Count++; !item.StaysAtSource {
 			preview.Removed++
 		}
 		if len(preview.Items) < apitypes.MaxReleaseItems {
-			preview.Items = append(preview.Items, apitypes.ReleaseItem{Name: item.Name, Size: item.Size, Kept: item.Kept})
+			preview.Items = append(preview.Items, apitypes.ReleaseItem{Name: item.Name, Size: item.Size, Kept: item.StaysAtSource})
 		}
 	}
 	preview.Digest = hex.EncodeToString(digest.Sum(nil))

@@ -34,7 +34,7 @@ func (e *Exchange) newReceiver(l *Location, fates map[string]*pb.Fate) *receiver
 		r.tasks.start(func(ctx context.Context) { delivery.RemoveOrphans(ctx, r.delivery, key, was) })
 	}
 	if !l.Quiet {
-		r.idle.tell = cfg.Tell
+		r.idle.addHistory = cfg.Tell
 	}
 	r.kept = &keptItems{ctx: e.ctx, store: store, node: cfg.Node, hasReplies: l.ReplyFrom != "", intake: in, idle: r.idle, log: log}
 	r.recaller = &recaller{location: l.Name, record: record, suspended: cfg.Suspended, intake: in, handler: r.handler}
@@ -62,14 +62,14 @@ func (e *Exchange) newReceiver(l *Location, fates map[string]*pb.Fate) *receiver
 		settings.Replaces = e.sendPorts.Replaces
 	}
 	if l.Shared {
-		r.keeper = &keeper{record: record, incarnation: cfg.Tenure.Incarnation, locks: &e.locks, allFates: cfg.AllFates, intake: in, idle: r.idle}
-		settings.View, fates = r.keeper.view, nil // the keeper loads this node's fates
+		r.locker = &locker{record: record, incarnation: cfg.Tenure.Incarnation, locks: &e.locks, allFates: cfg.AllFates, intake: in, idle: r.idle}
+		settings.View, fates = r.locker.view, nil // the locker loads this node's fates
 		r.recaller.suspended = nil                // the count would include other nodes' items
 	}
 	in.machine = intake.New(settings, intake.Inherited{
 		Fates: fates, Poll: l.Poll, Waiting: l.Waiting, LookingSince: l.LookingSince, Stopped: l.Stopped, Restored: l.Restored,
 	})
-	r.janitor = &janitor{intake: in, idle: r.idle, kept: r.kept, recaller: r.recaller, scheduler: r.scheduler, keeper: r.keeper}
+	r.janitor = &janitor{intake: in, idle: r.idle, kept: r.kept, recaller: r.recaller, scheduler: r.scheduler, locker: r.locker}
 	r.delivery = e.deliveryConfig(l, in, r.kept, log)
 	r.delivery.Ports.Slow = slow
 	if l.Ordered {
@@ -86,7 +86,7 @@ func (e *Exchange) deliveryConfig(l *Location, in *guardedIntake, kept *keptItem
 	return &delivery.Config{
 		Settings: delivery.Settings{
 			Steps: l.Steps, StepsID: l.StepsID, SkipBadParts: l.SkipBadParts, FailedTo: l.FailedTo, ReplyFrom: l.ReplyFrom,
-			Ordered: l.Ordered, Hold: l.Hold, Keep: l.Keep, KeepSuspended: l.KeepSuspended, StoresFirst: l.storesFirst(),
+			Ordered: l.Ordered, Hold: l.Hold, ArchiveAll: l.Keep, ArchiveSuspended: l.KeepSuspended, StoresFirst: l.storesFirst(),
 			Shared: l.Shared, AtLeastOnce: l.AtLeastOnce && !l.Shared, // other nodes need the fates
 		},
 		Router: delivery.NewRouter(l.Ports, l.Route),
@@ -99,7 +99,7 @@ func (e *Exchange) deliveryConfig(l *Location, in *guardedIntake, kept *keptItem
 		Claims: delivery.Claims{Location: l.Claims, Files: func() *sources.ClaimFiles { return others.claimFiles(l.Claims) }},
 		Observers: delivery.Observers{
 			Location: l.Name, Record: l.record(), Quiet: l.Quiet, Log: log, Status: in, Traffic: cfg.Traffic, Tracer: cfg.Tracer,
-			NewID: cfg.NewID, Tell: cfg.Tell, Arrived: cfg.Arrived, Keep: cfg.Keep, HideCredentials: cfg.HideCredentials, Failpoint: cfg.Steps,
+			NewID: cfg.NewID, AddHistory: cfg.Tell, Arrived: cfg.Arrived, Archive: cfg.Keep, HideCredentials: cfg.HideCredentials, Failpoint: cfg.Steps,
 			Loops: l.Loops,
 		},
 		Spool: cfg.Spool, Scheduler: in, Source: in, EarlierSteps: cfg.EarlierSteps, Go: e.work, Succession: l.Succession,

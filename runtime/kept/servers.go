@@ -75,10 +75,10 @@ func (s *Servers) Close() {
 }
 
 func (s *Servers) start() {
-	s.begin.Do(func() { s.task.Go(s.keepConnected) })
+	s.begin.Do(func() { s.task.Go(s.maintainConnection) })
 }
 
-func (s *Servers) keepConnected() {
+func (s *Servers) maintainConnection() {
 	for {
 		s.refresh()
 		if !pause.For(s.ctx, connectEvery) {

@@ -25,8 +25,8 @@ const maxFile = 256 << 20
 // A Merge returns the new content of a file that the user has edited.
 type Merge func(edited, generated []byte) ([]byte, error)
 
-// Keep is the Merge that leaves an edited file as it is.
-func Keep(edited, _ []byte) ([]byte, error) { return edited, nil }
+// PreserveEdits is the Merge that leaves an edited file as it is.
+func PreserveEdits(edited, _ []byte) ([]byte, error) { return edited, nil }
 
 // Set is the output of one generator. Paths are relative and use slashes.
 type Set struct {
@@ -38,14 +38,14 @@ type Set struct {
 
 // plan is the changes to a directory.
 type plan struct {
-	write                   map[string][]byte
-	remove, kept, conflicts []string
+	write                        map[string][]byte
+	remove, preserved, conflicts []string
 }
 
 // Write updates dir and returns the files whose edits it kept. It removes the files that are no longer
 // generated. If both the user and the generator have changed a file, it changes nothing and returns
 // ErrEdited, because the files depend on each other.
-func (s Set) Write(dir string) (kept []string, err error) {
+func (s Set) Write(dir string) (preserved []string, err error) {
 	sums, err := s.checksums()
 	if err != nil {
 		return nil, err
@@ -80,7 +80,7 @@ func (s Set) Write(dir string) (kept []string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	return p.kept, replace(root, s.Manifest, append(manifest, '\n'))
+	return p.preserved, replace(root, s.Manifest, append(manifest, '\n'))
 }
 
 func (s Set) checksums() (map[string]string, error) {
@@ -124,12 +124,12 @@ func (s Set) plan(root *os.Root, sums map[string]string) (*plan, error) {
 		case current == previous[name]:
 		case previous[name] == sums[name]:
 			delete(p.write, name)
-			p.kept = append(p.kept, name)
+			p.preserved = append(p.preserved, name)
 		case s.Merges[name] != nil:
 			if p.write[name], err = s.Merges[name](data, s.Files[name]); err != nil {
 				return nil, fmt.Errorf("update %s: %w", name, err)
 			}
-			p.kept = append(p.kept, name)
+			p.preserved = append(p.preserved, name)
 		default:
 			p.conflicts = append(p.conflicts, name)
 		}

@@ -22,8 +22,8 @@ func TestEditsSurvive(t *testing.T) {
 	if err := errors.Join(err, os.WriteFile(filepath.Join(dir, "a"), []byte("mine"), 0o600), os.WriteFile(filepath.Join(dir, "own"), nil, 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	if kept, err := generate(dir, "a", "1", "b", "2"); err != nil || !slices.Equal(kept, []string{"a"}) {
-		t.Fatal(kept, err)
+	if preserved, err := generate(dir, "a", "1", "b", "2"); err != nil || !slices.Equal(preserved, []string{"a"}) {
+		t.Fatal(preserved, err)
 	}
 	for _, files := range [][]string{{"a", "2", "b", "3"}, {"b", "3"}, {"a", "1", "b", "3", "own", "1"}} {
 		if _, err := generate(dir, files...); !errors.Is(err, ErrEdited) {

@@ -22,7 +22,7 @@ const (
 )
 
 // Write creates or updates the application's directory, as [gendir.Set.Write] does.
-func (r *Report) Write(dir string) (kept []string, err error) {
+func (r *Report) Write(dir string) (preserved []string, err error) {
 	html, err := r.HTML()
 	if err != nil {
 		return nil, err
@@ -38,7 +38,7 @@ func (r *Report) Write(dir string) (kept []string, err error) {
 		files[scaffold.CommandDir+"/"+stylesheet.Permission+"/README"] = []byte("This directory lets fairlead dev and fairlead test run the scripts in maps.\n")
 	}
 	maps.Copy(files, r.Files)
-	merges := map[string]gendir.Merge{bindings.ValuesFile: addVariables, ".gitignore": gendir.Keep, ".gitattributes": gendir.Keep}
+	merges := map[string]gendir.Merge{bindings.ValuesFile: addVariables, ".gitignore": gendir.PreserveEdits, ".gitattributes": gendir.PreserveEdits}
 	return gendir.Set{Manifest: Manifest, Files: files, Merges: merges}.Write(dir)
 }
 

@@ -33,7 +33,7 @@ func Hidden(value, shown string) (hidden []string) {
 	switch shown {
 	case value:
 		return nil
-	case NotKept:
+	case Withheld:
 		return Parts(value)
 	}
 	visible := strings.Split(shown, Mask)

@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// NotKept replaces the value of a message property that is a credential.
-const NotKept = "(not kept)"
+// Withheld replaces the value of a message property that is a credential.
+const Withheld = "(not kept)"
 
 // maxNesting limits how often a parameter's value is decoded in search of another URL.
 const maxNesting = 3
@@ -47,11 +47,11 @@ func (n Names) Property(name, value string) string {
 	kind, parameter, _ := strings.Cut(rest, ".")
 	switch {
 	case IsName(name), (kind == "header" || kind == "query" || kind == "form") && n.isParameter(parameter):
-		return NotKept
+		return Withheld
 	case namespace != "fairlead" && n.has(name): // the runtime reads its own properties from the history
-		return NotKept
+		return Withheld
 	case kind == "header" && strings.HasPrefix(value, "Bearer "): // gateways forward it under other names
-		return NotKept
+		return Withheld
 	case rest == "query":
 		return n.hideQuery(value, maxNesting)
 	case namespace == "fairlead":

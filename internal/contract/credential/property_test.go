@@ -9,17 +9,17 @@ func TestPropertiesHideOnlyCredentials(t *testing.T) {
 		{"http.query", "next=%2Fa%3Ftoken%3Db&back=%2Fa%3Fpage%3D2", "next=***&back=%2Fa%3Fpage%3D2"},
 		{"http.query.next", "/a?token=b", "/a?token=***"},
 		{"http.query", "user[pass]=a&u%5Bpwd%5D[0]=b&user.pass=c&country[code]=DE", "user[pass]=***&u%5Bpwd%5D[0]=***&user.pass=***&country[code]=DE"},
-		{"http.query.user[pass]", "a", NotKept},
-		{"http.query.code", "a", NotKept},
-		{"http.query.pin", "a", NotKept},
-		{"http.header.x-functions-key", "a", NotKept},
-		{"http.header.x-auth-key", "a", NotKept},
-		{"http.header.x-partner", "a", NotKept},
+		{"http.query.user[pass]", "a", Withheld},
+		{"http.query.code", "a", Withheld},
+		{"http.query.pin", "a", Withheld},
+		{"http.header.x-functions-key", "a", Withheld},
+		{"http.header.x-auth-key", "a", Withheld},
+		{"http.header.x-partner", "a", Withheld},
 		{"http.header.referer", "https://u:p@a.example/b?page=2#id_token=c", "https://***@a.example/b?page=2#id_token=***"},
 		{"http.query", "x_partner=a&xPartner=b", "x_partner=***&xPartner=***"},
 		{"http.path", "/cart;jsessionid=a;page=2/b", "/cart;jsessionid=***;page=2/b"},
-		{"queue.header.apiKey", "a", NotKept},
-		{"custom.iban", "a", NotKept},
+		{"queue.header.apiKey", "a", Withheld},
+		{"custom.iban", "a", Withheld},
 		{"http.header.idempotency-key", "a", "a"},
 		{"custom.code", "a", "a"},
 		{"queue.key", "a", "a"},
@@ -38,7 +38,7 @@ func TestPropertiesHideOnlyCredentials(t *testing.T) {
 }
 
 func TestBearerTokenInAnyHeaderIsHidden(t *testing.T) {
-	if got := Names(nil).Property("http.header.x-upstream", "Bearer canary"); got != NotKept {
+	if got := Names(nil).Property("http.header.x-upstream", "Bearer canary"); got != Withheld {
 		t.Errorf("got %q", got)
 	}
 }

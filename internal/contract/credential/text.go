@@ -46,7 +46,7 @@ func (n Names) hideNamedValues(text string) string {
 			continue
 		}
 		start := i + 1 + skip
-		if i = start + length - 1; !strings.HasPrefix(text[start:], "${") && !strings.HasPrefix(text[start:], "{{") && !strings.HasPrefix(text[start:], NotKept) {
+		if i = start + length - 1; !strings.HasPrefix(text[start:], "${") && !strings.HasPrefix(text[start:], "{{") && !strings.HasPrefix(text[start:], Withheld) {
 			out.WriteString(text[copied:start] + Mask)
 			copied = start + length
 		}

@@ -26,7 +26,7 @@ func (s source) Examine(ctx context.Context, x *sdk.Examination) error {
 			x.Warn("%s cannot be read: %v", key, err)
 		}
 	}
-	if !x.WriteTest() || s.tree.keeps { // Open compares the ETag itself, so only deletes rely on the server
+	if !x.WriteTest() || s.tree.objectsStay { // Open compares the ETag itself, so only deletes rely on the server
 		return nil
 	}
 	return s.writeTest(ctx, x)

@@ -35,7 +35,7 @@ func (s Service) NewSource(ctx context.Context, l Location, store Store, env sdk
 	if s.ContentETags {
 		location.TimePrecision = time.Second
 	}
-	t := tree{store: store, keeps: l.AfterDelivery == files.AfterKeep, copies: &singleflight.Group{}}
+	t := tree{store: store, objectsStay: l.AfterDelivery == files.AfterKeep, copies: &singleflight.Group{}}
 	t.open, t.stop = context.WithCancel(context.WithoutCancel(ctx))
 	t.targets, _ = lru.New[string, string](maxRemembered) // fails only for a size below 1
 	inner, err := files.NewSource(location, t, env)
@@ -59,9 +59,9 @@ type source struct {
 
 // tree presents a store as a [files.FileSystem] for receiving.
 type tree struct {
-	store Store
-	keeps bool
-	etag  string // see IfMatch
+	store       Store
+	objectsStay bool
+	etag        string // see IfMatch
 
 	// targets has the target of each unfinished move, by the value of CopyKey.
 	targets *lru.Cache[string, string]
@@ -103,7 +103,7 @@ func (t tree) List(ctx context.Context, dir string) (entries []fs.FileInfo, err 
 			entries = append(entries, files.Info{Base: name, Type: kind})
 		case o.Incomplete:
 			entries = append(entries, files.Unreadable{FileInfo: files.Info{Base: name, Type: kind}, Reason: reasonCopying})
-		case o.Archived && !t.keeps: // omitting a kept object would erase the record of its delivery
+		case o.Archived && !t.objectsStay: // omitting a kept object would erase the record of its delivery
 			entries = append(entries, files.Unreadable{FileInfo: files.Info{Base: name, Type: kind}, Reason: reasonArchived})
 		default:
 			entries = append(entries, infoOf(name, o))

@@ -13,9 +13,9 @@ const lockedUntil = "com.microsoft:locked-until-utc"
 
 const ticksToUnix = 621355968000000000
 
-// keepLock renews a session's lock while it is held, since a delivery can outlast the lock. If
+// renewLockWhileHeld renews a session's lock while it is held, since a delivery can outlast the lock. If
 // the broker refuses a renewal, it also detaches the link.
-func (s *sessions) keepLock(held context.Context, link *amqp.Receiver, id string) {
+func (s *sessions) renewLockWhileHeld(held context.Context, link *amqp.Receiver, id string) {
 	ticks, ok := link.Properties()[lockedUntil].(int64)
 	if !ok {
 		return // the lock does not expire

@@ -155,7 +155,7 @@ func (s *sessions) next() error {
 func (s *sessions) serve(link *amqp.Receiver, id string) {
 	held, lose := context.WithCancel(context.Background())
 	defer lose()
-	s.wg.Go(func() { s.keepLock(held, link, id) })
+	s.wg.Go(func() { s.renewLockWhileHeld(held, link, id) })
 	for s.taking.Err() == nil {
 		m := s.receive(link)
 		if m == nil {

@@ -71,7 +71,7 @@ func (s *series) merge(k key, in *peerpb.TrafficSeries, sequence uint64, now tim
 	known := resolutionsOf(k)
 	for v := in.GetBuckets(); len(v) >= bucketWidth; v = v[bucketWidth:] {
 		i := slices.IndexFunc(known, func(r resolution) bool { return r.seconds == v[0] })
-		if i < 0 || !known[i].keeps(v[1], now) {
+		if i < 0 || !known[i].retains(v[1], now) {
 			continue
 		}
 		if b := s.bucket(i, v[1]); b.merge(counts{v[2], v[3], v[4], v[5], v[6], v[7]}) {

@@ -47,8 +47,8 @@ func (r resolution) slot(t time.Time) uint64 { return unsigned(t.Unix()) / r.sec
 // first returns the oldest slot of the period that ends now.
 func (r resolution) first(now time.Time) uint64 { return max(r.slot(now)+1, r.steps) - r.steps }
 
-// keeps reports whether a slot is worth storing. It allows for a writer whose clock is ahead.
-func (r resolution) keeps(slot uint64, now time.Time) bool {
+// retains reports whether a slot is worth storing. It allows for a writer whose clock is ahead.
+func (r resolution) retains(slot uint64, now time.Time) bool {
 	return slot >= r.first(now) && slot <= r.slot(now)+r.steps
 }
 
@@ -115,7 +115,7 @@ func (s *series) each(k key, resolution int, now time.Time, visit func(step uint
 // expire drops old buckets, and reports whether any are left.
 func (s *series) expire(k key, now time.Time) (left bool) {
 	for i, r := range resolutionsOf(k) {
-		s.buckets[i] = slices.DeleteFunc(s.buckets[i], func(b bucket) bool { return !r.keeps(b.slot, now) })
+		s.buckets[i] = slices.DeleteFunc(s.buckets[i], func(b bucket) bool { return !r.retains(b.slot, now) })
 		if len(s.buckets[i]) == 0 {
 			s.buckets[i] = nil
 		} else {

@@ -24,7 +24,7 @@ func hideCredentials(headers map[string][]string) map[string][]string {
 				decoded = unescape(value)
 			}
 			if hidden := credential.Declared().Property(unescape(property), decoded); hidden != decoded {
-				value = strings.ReplaceAll(hidden, credential.NotKept, credential.Mask) // the queue does keep it
+				value = strings.ReplaceAll(hidden, credential.Withheld, credential.Mask) // the queue does keep it
 			}
 			shown[name] = append(shown[name], value)
 		}

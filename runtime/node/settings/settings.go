@@ -102,7 +102,7 @@ func (s *Settings) Run(ctx context.Context) {
 		}
 		if name := s.inLedger(); name != "" && name != known {
 			known = name
-			s.keep(name)
+			s.saveProfile(name)
 		}
 		select {
 		case <-ctx.Done():
@@ -112,7 +112,7 @@ func (s *Settings) Run(ctx context.Context) {
 	}
 }
 
-func (s *Settings) keep(name string) {
+func (s *Settings) saveProfile(name string) {
 	if s.file.Cluster.Profile != name {
 		s.log.Warn("cluster.profile in the node file has no effect: the cluster uses a different profile", "file", s.file.Cluster.Profile, "cluster", name)
 	}

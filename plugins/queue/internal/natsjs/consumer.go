@@ -26,7 +26,7 @@ func (b *Broker) openConsumer(ctx context.Context, c *conn, stream jetstream.Str
 	if err := b.checkConsumer(consumer.CachedInfo().Config); err != nil {
 		return nil, err
 	}
-	return b.keepConsumer(ctx, stream, consumer)
+	return b.makeConsumerDurable(ctx, stream, consumer)
 }
 
 // createConsumer creates the consumer, starting at the stream's first message. It does not
@@ -64,10 +64,10 @@ func memoryConsumerError(info *jetstream.ConsumerInfo) error {
 	return fmt.Errorf("uses memory storage (mem_storage), so all messages would be redelivered after a broker restart; recreate it with file storage, starting at message %d", info.AckFloor.Stream+1)
 }
 
-// keepConsumer makes sure that the consumer survives a stopped host or a broker restart, because
+// makeConsumerDurable makes sure that the consumer survives a stopped host or a broker restart, because
 // a new consumer would redeliver everything. Work queues are exempt, since they delete
 // acknowledged messages.
-func (b *Broker) keepConsumer(ctx context.Context, stream jetstream.Stream, consumer jetstream.Consumer) (jetstream.Consumer, error) {
+func (b *Broker) makeConsumerDurable(ctx context.Context, stream jetstream.Stream, consumer jetstream.Consumer) (jetstream.Consumer, error) {
 	b.streamSeen = stream.CachedInfo().Created // even a consumer that we reject may have delivered messages
 	in, info := stream.CachedInfo().Config, consumer.CachedInfo()
 	cfg := info.Config

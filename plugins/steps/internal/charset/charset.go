@@ -91,7 +91,7 @@ func (s *step) Process(_ context.Context, in *sdk.StepInput, out *sdk.StepOutput
 		}
 		s = s.writing(to)
 	}
-	from, keepsBytes := s.From, formats.KeepsBytes(in, s.From, s.to)
+	from, keepsBytes := s.From, formats.PreservesBytes(in, s.From, s.to)
 	if !keepsBytes {
 		from = formats.Encoding(in, from)
 	}

@@ -67,7 +67,7 @@ func (s settings) process(_ context.Context, in *sdk.StepInput, out *sdk.StepOut
 	if s.LineEndings == "crlf" {
 		charset = charset.StandardNewline() // CRLF in EBCDIC is 0x0D 0x25
 	}
-	keepsBytes := formats.KeepsBytes(in, s.Encoding, charset)
+	keepsBytes := formats.PreservesBytes(in, s.Encoding, charset)
 	if !keepsBytes {
 		s.Encoding = formats.Encoding(in, s.Encoding)
 	}

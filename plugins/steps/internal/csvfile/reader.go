@@ -281,20 +281,20 @@ func (r *Reader) explain(err error) error {
 
 // recorder keeps the bytes of the record that is being parsed, and limits their number.
 type recorder struct {
-	source io.Reader
-	kept   bytes.Buffer
-	offset int64 // of kept in the source
-	err    error // other than io.EOF
+	source   io.Reader
+	recorded bytes.Buffer
+	offset   int64 // of recorded in the source
+	err      error // other than io.EOF
 }
 
 func (r *recorder) Read(p []byte) (int, error) {
 	// encoding/csv reads only when it needs more for the current record.
-	if r.kept.Len() > MaxRecordBytes {
+	if r.recorded.Len() > MaxRecordBytes {
 		r.err = errTooLong
 		return 0, r.err
 	}
 	n, err := r.source.Read(p)
-	r.kept.Write(p[:n])
+	r.recorded.Write(p[:n])
 	if err != nil && !errors.Is(err, io.EOF) {
 		r.err = err
 	}
@@ -305,5 +305,5 @@ func (r *recorder) Read(p []byte) (int, error) {
 func (r *recorder) take(offset int64) []byte {
 	n := int(offset - r.offset)
 	r.offset = offset
-	return r.kept.Next(n)[:n:n]
+	return r.recorded.Next(n)[:n:n]
 }

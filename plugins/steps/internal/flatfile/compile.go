@@ -183,10 +183,10 @@ func (c *compiler) link(n *node, follow []*node) {
 			after = slices.Concat(first, follow)
 		}
 		c.link(child, after)
-		if child.min != child.max && !child.keepsSlot || child.min > 0 && child.mayBeAbsent() {
+		if child.min != child.max && !child.leavesSlot || child.min > 0 && child.mayBeAbsent() {
 			addRivals(first, follow)
 			addRivals(follow, first)
-		} else if child.keepsSlot {
+		} else if child.leavesSlot {
 			addRivals(first, follow)
 		}
 		switch {
@@ -217,9 +217,9 @@ func (c *compiler) checkSlot(n *node, follow []*node) {
 	beforeUntagged := slices.ContainsFunc(follow, func(m *node) bool { return m.Tag == "" })
 	optional := n.min == 0 && !n.repeats() && n.Tag == "" && n.takesSlot()
 	if n.scope.hasLines() {
-		n.keepsSlot = optional && n.kind == field && beforeUntagged
+		n.leavesSlot = optional && n.kind == field && beforeUntagged
 	} else {
-		n.keepsSlot = optional && (n.kind == field || n.scope.Delimiter != "")
+		n.leavesSlot = optional && (n.kind == field || n.scope.Delimiter != "")
 	}
 	switch {
 	case n.kind != field:

@@ -134,7 +134,7 @@ func (m *matcher) execute(in instruction, next int) (_ int, ok bool) {
 		}
 		// Fields never give a value back, because that would shift columns silently.
 		if s.count >= n.min && n.kind != field {
-			m.keep(in.target)
+			m.pushAlternative(in.target)
 		}
 	case opNext:
 		m.set(n, state{count: s.count + 1, start: m.offset})
@@ -161,7 +161,7 @@ func (m *matcher) execute(in instruction, next int) (_ int, ok bool) {
 	case opClose:
 		return next, m.close(n)
 	case opTry:
-		m.keep(in.target)
+		m.pushAlternative(in.target)
 	case opJump:
 		return in.target, true
 	case opFinish:
@@ -183,7 +183,7 @@ func (m *matcher) set(n *node, s state) {
 	m.states[n.id] = s
 }
 
-func (m *matcher) keep(pc int) {
+func (m *matcher) pushAlternative(pc int) {
 	if len(m.alternatives) == maxAlternatives {
 		m.alternatives = m.alternatives[1:]
 	}

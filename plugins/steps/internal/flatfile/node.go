@@ -45,8 +45,8 @@ type node struct {
 	rivals []*node
 	// counted is set for the nodes that users call records, which are usually lines.
 	counted bool
-	// keepsSlot is set if the node leaves an empty slot when it is absent.
-	keepsSlot bool
+	// leavesSlot is set if the node leaves an empty slot when it is absent.
+	leavesSlot bool
 
 	// owner is the nearest named ancestor, and index the node's place among its members.
 	owner   *node

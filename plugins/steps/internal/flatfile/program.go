@@ -48,7 +48,7 @@ func (a *assembler) land(jumps ...int) {
 
 func (a *assembler) occurrences(n *node) {
 	var exits []int
-	if n.keepsSlot && n.kind == record {
+	if n.leavesSlot && n.kind == record {
 		exits = append(exits, a.add(opEmptySlot, n))
 	}
 	loop := -1

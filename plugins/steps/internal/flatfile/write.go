@@ -195,9 +195,9 @@ func (w *writer) absent(n *node, owner item, s *slots) error {
 	case w.dropsDelimiter(n):
 		s.vacant = n
 		return nil
-	case n.kind == field && (n.keepsSlot || w.tally.covers(n.total)):
+	case n.kind == field && (n.leavesSlot || w.tally.covers(n.total)):
 		return w.occurrence(n, item{}, s)
-	case n.keepsSlot:
+	case n.leavesSlot:
 		w.open(s)
 		w.close(s)
 		return nil
@@ -240,7 +240,7 @@ func (w *writer) occurrence(n *node, it item, s *slots) error {
 			return fmt.Errorf("%s would be read as the block's filler; correct its values", n)
 		}
 	}
-	needed := len(w.buffer) > start || !n.keepsSlot && !w.bizTalk()
+	needed := len(w.buffer) > start || !n.leavesSlot && !w.bizTalk()
 	if w.close(s); needed {
 		s.needed = len(w.buffer)
 	}

@@ -33,9 +33,9 @@ func isUTF8(name string) bool {
 	return c == text.UTF8
 }
 
-// KeepsBytes reports whether a step reads and writes the same legacy character set. That is a way
+// PreservesBytes reports whether a step reads and writes the same legacy character set. That is a way
 // to pass on bytes in any encoding, so the step must not second-guess its setting.
-func KeepsBytes(in *sdk.StepInput, from string, to *text.Charset) bool {
+func PreservesBytes(in *sdk.StepInput, from string, to *text.Charset) bool {
 	c, err := text.Lookup(from)
 	return err == nil && !to.IsUnicode() && c.Name() == to.Name() && in.Format.Encoding == ""
 }

@@ -33,8 +33,8 @@ func (o *keyOrder) startRecord() {
 	o.shapes = o.shapes[:0]
 }
 
-// keepRecord keeps the current record's order for all later ones.
-func (o *keyOrder) keepRecord() {
+// pinRecordOrder keeps the current record's order for all later ones.
+func (o *keyOrder) pinRecordOrder() {
 	maps.Copy(o.objects, o.tables)
 	o.tables, o.objects = o.objects, nil
 }

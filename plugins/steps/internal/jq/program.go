@@ -72,7 +72,7 @@ func (p *Program) AddTable(name string, content []byte) error {
 	if p.tables[name], err = p.Read(s, t); err != nil {
 		return err
 	}
-	p.order.keepRecord()
+	p.order.pinRecordOrder()
 	return ExpectEnd(s)
 }
 

@@ -35,7 +35,7 @@ func (p *step) splitEDI(in *sdk.StepInput, w *parts, d *edi.Dialect) error {
 			w.out.Set(name, "")
 		}
 	}
-	keepEncoding(in, w, p.Format)
+	passEncoding(in, w, p.Format)
 	s := &ediSplitter{w: w, dialect: d, reader: r, content: bufio.NewReader(decoded)}
 	if p.Acknowledge {
 		err = s.splitAndAcknowledge(in, ackOptions(in, p.ControlNumbers))
@@ -51,8 +51,8 @@ func (p *step) splitEDI(in *sdk.StepInput, w *parts, d *edi.Dialect) error {
 	return nil
 }
 
-// keepEncoding passes on the input's encoding for parts that keep its bytes.
-func keepEncoding(in *sdk.StepInput, w *parts, format string) {
+// passEncoding passes on the input's encoding for parts that keep its bytes.
+func passEncoding(in *sdk.StepInput, w *parts, format string) {
 	if in.Format.Encoding == "" {
 		return
 	}

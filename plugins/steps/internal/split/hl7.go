@@ -14,7 +14,7 @@ func splitHL7(in *sdk.StepInput, w *parts) error {
 	if err != nil {
 		return err
 	}
-	keepEncoding(in, w, "hl7")
+	passEncoding(in, w, "hl7")
 	for w.err() == nil {
 		m, err := r.Next()
 		switch {

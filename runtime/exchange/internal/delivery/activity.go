@@ -91,7 +91,7 @@ func (a *activity) takeAttempts(s items.Send) *ports.Attempts {
 	return attempts
 }
 
-func (a *activity) keepAttempts(s items.Send, attempts *ports.Attempts) {
+func (a *activity) saveAttempts(s items.Send, attempts *ports.Attempts) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.attempts == nil {

@@ -80,7 +80,7 @@ func (f *fanOut) commitRefusal(ctx context.Context, s *portSend) error {
 	f.journal.countFailed()
 	f.journal.addEvent(Event{Kind: "discarded", Port: s.port, Text: "the sender was told that the request failed: " + s.refusal.Error()})
 	f.responses.reply.Store(s.last.Response)
-	f.responses.tryKeepReply(ctx, s.port, s.last.Response)
+	f.responses.tryStoreReply(ctx, s.port, s.last.Response)
 	f.responses.relayRefusal(ctx)
 	return nil
 }

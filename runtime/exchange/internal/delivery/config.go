@@ -52,13 +52,13 @@ type Config struct {
 
 // Settings are the fields of exchange.Location that affect a single delivery.
 type Settings struct {
-	Steps               ports.Pipeline
-	StepsID             uint64
-	SkipBadParts        bool
-	FailedTo, ReplyFrom string
-	Ordered, Hold       bool
-	AtLeastOnce, Shared bool
-	Keep, KeepSuspended bool
+	Steps                        ports.Pipeline
+	StepsID                      uint64
+	SkipBadParts                 bool
+	FailedTo, ReplyFrom          string
+	Ordered, Hold                bool
+	AtLeastOnce, Shared          bool
+	ArchiveAll, ArchiveSuspended bool
 	// StoresFirst means that requests are answered as soon as they are stored.
 	StoresFirst bool
 }
@@ -128,9 +128,9 @@ type Observers struct {
 	Traffic          TrafficRecorder
 	Tracer           *tracing.Tracer
 	NewID            func() string
-	Tell             func(Event)
+	AddHistory       func(Event)
 	Arrived          func(location, name string, properties map[string]string)
-	Keep             func(context.Context, *Message) error
+	Archive          func(context.Context, *Message) error
 	HideCredentials  func(map[string]string) map[string]string
 	Failpoint        func(Failpoint)
 	// Loops may be nil.

@@ -62,7 +62,7 @@ func New(cfg *Config, job items.Job, session *sources.Session) *Delivery {
 	d := newDelivery(cfg, job, &halt{closed: make(chan struct{})}, &activity{key: job.Key(), scheduler: cfg.Scheduler, working: 1, attempts: job.Attempts})
 	d.journal.fresh, d.journal.uncounted = job.Fate == nil, job.Fate == nil
 	d.fate.transient = cfg.AtLeastOnce && job.Fate == nil && !job.Item.GetKept()
-	d.sends.keptPlace = cfg.Ordered && job.Fate != nil && job.Fate.GetSuspensions() == 0
+	d.sends.stayedInOrder = cfg.Ordered && job.Fate != nil && job.Fate.GetSuspensions() == 0
 	d.reader = reader{journal: &d.journal, session: session, spool: cfg.Spool, claims: cfg.Claims}
 	d.copy = keptCopy{journal: &d.journal, fate: &d.fate, store: &cfg.Store, ports: &cfg.Ports}
 	d.setOrigin(job.Candidate, session)

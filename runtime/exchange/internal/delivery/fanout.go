@@ -31,9 +31,9 @@ type fanOut struct {
 	originals []*pb.Fate
 	// first means that no earlier delivery has sent any part of the message.
 	first bool
-	// keptPlace means that the message was interrupted in an ordered flow and never left it. Whatever went
+	// stayedInOrder means that the message was interrupted in an ordered flow and never left it. Whatever went
 	// before it belongs before it, even with a newer ID.
-	keptPlace bool
+	stayedInOrder bool
 	// redirects serializes redirect, because two ports may have the same backup port.
 	redirects sync.Mutex
 
@@ -116,7 +116,7 @@ func (f *fanOut) deliver(ctx context.Context, port string, m *Message, stream *s
 		}
 		sends, err := f.redirect(ctx, s, next, given)
 		if err == nil && next.GetFailure() != nil {
-			f.responses.tryKeepReply(ctx, port, s.last.Response)
+			f.responses.tryStoreReply(ctx, port, s.last.Response)
 		}
 		if err != nil || !sends {
 			return err
@@ -145,7 +145,7 @@ func (f *fanOut) fallback(port string, given *suspension) *pb.Redirect {
 
 func (f *fanOut) commitDelivered(ctx context.Context, s *portSend) error {
 	if !s.dropped && !s.responded && f.responses.wantsResponse(s.port) {
-		if err := f.responses.keepResponse(ctx, s.port, s.m, s.last.Response); err != nil {
+		if err := f.responses.handleResponse(ctx, s.port, s.m, s.last.Response); err != nil {
 			return err
 		}
 	}
@@ -209,7 +209,7 @@ func (f *fanOut) newSend(port string, m *Message, stream *stream, inDoubt bool) 
 	s := &portSend{
 		journal: f.journal, fate: f.fate, halt: f.halt, ports: f.ports, activity: f.activity, caller: f.caller, responses: f.responses,
 		port: port, m: m, stream: stream, state: p.GetState(), receipt: p.GetReceipt(), stagedAt: p.GetDestination(), tried: inDoubt,
-		turn: f.turn, keptPlace: f.keptPlace, marker: p.GetMarker(), marked: p.GetMarker() != "" && p.GetState() == pb.Progress_STAGED,
+		turn: f.turn, stayedInOrder: f.stayedInOrder, marker: p.GetMarker(), marked: p.GetMarker() != "" && p.GetState() == pb.Progress_STAGED,
 	}
 	s.tracked = slices.Contains(fate.GetPending(), port) && f.fate.hasProgress()
 	if p != nil {

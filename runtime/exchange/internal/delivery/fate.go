@@ -170,8 +170,8 @@ func (f *itemFate) progress(port string, state pb.Progress_State, receipt string
 // location keeps no history or delivers at least once.
 func (f *itemFate) report(ctx context.Context, kind, port, text string) error {
 	f.journal.log().Warn(text, "event", kind, "port", port)
-	if tell := f.journal.to.Tell; tell != nil {
-		tell(f.journal.event(Event{Kind: kind, Port: port, Text: text}))
+	if add := f.journal.to.AddHistory; add != nil {
+		add(f.journal.event(Event{Kind: kind, Port: port, Text: text}))
 	}
 	if !f.hasProgress() {
 		return nil

@@ -69,7 +69,7 @@ func (j *journal) noteUndelivered(why string) { j.to.Status.NoteUndelivered(j.so
 
 // hasHistory reports whether events are recorded for this message.
 func (j *journal) hasHistory() bool {
-	return j.to.Tell != nil && j.id != "" && !j.to.Quiet
+	return j.to.AddHistory != nil && j.id != "" && !j.to.Quiet
 }
 
 // addEvent adds an event to the message's history.
@@ -79,7 +79,7 @@ func (j *journal) addEvent(h Event) {
 	case j.postponing:
 		j.postponed = append(j.postponed, j.event(h))
 	default:
-		j.to.Tell(j.event(h))
+		j.to.AddHistory(j.event(h))
 	}
 }
 
@@ -89,7 +89,7 @@ func (j *journal) catchUp() {
 		return
 	}
 	for _, e := range j.postponed {
-		j.to.Tell(e)
+		j.to.AddHistory(e)
 	}
 	j.postponing, j.postponed = false, nil
 }
@@ -144,10 +144,10 @@ func (j *journal) recordDropped(port string, all []*adapterpb.Dropped) {
 
 // archiveContent stores a copy of the content for operators. Delivery continues even if that fails.
 func (j *journal) archiveContent(ctx context.Context, m *Message) {
-	if m == nil || j.to.Keep == nil {
+	if m == nil || j.to.Archive == nil {
 		return
 	}
-	if err := j.to.Keep(ctx, m); err != nil && ctx.Err() == nil {
+	if err := j.to.Archive(ctx, m); err != nil && ctx.Err() == nil {
 		j.log().Warn("cannot archive message content", "error", err)
 	}
 }
@@ -161,7 +161,7 @@ func (j *journal) noteAttempt(port string, failed int, err error, wait time.Dura
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.attempts = append(j.attempts, &pb.Attempt{AtMs: time.Now().UnixMilli(), Port: port, Error: err.Error()})
-	if extra := len(j.attempts) - maxKeptAttempts; extra > 0 {
+	if extra := len(j.attempts) - maxSuspendedAttempts; extra > 0 {
 		j.attempts = j.attempts[extra:]
 	}
 }

@@ -46,7 +46,7 @@ type rejection struct {
 func (d *Delivery) setOrigin(c items.Candidate, session *sources.Session) {
 	base := wholeItem{
 		journal: &d.journal, fate: &d.fate, reader: &d.reader, copy: &d.copy, session: session,
-		content: c.Content, lane: c.Lane, archives: d.cfg.KeepSuspended && !d.cfg.Keep,
+		content: c.Content, lane: c.Lane, archives: d.cfg.ArchiveSuspended && !d.cfg.ArchiveAll,
 	}
 	switch c.Kind {
 	case items.Listed:

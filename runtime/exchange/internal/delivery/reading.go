@@ -80,7 +80,7 @@ func (d *Delivery) accept(ctx context.Context, content *adapterpb.Content) error
 		d.journal.addEvent(Event{Kind: "received", Size: ports.SizeOf(d.m), Context: d.m.GetContext(), Text: d.journal.waited()})
 		d.journal.recordDropped("", content.GetDropped())
 	}
-	if d.cfg.Keep {
+	if d.cfg.ArchiveAll {
 		d.journal.archiveContent(ctx, d.m)
 	}
 	d.journal.at(AtTaken)

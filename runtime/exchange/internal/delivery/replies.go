@@ -61,11 +61,11 @@ func (p *responses) replyCopy(port string, r *adapterpb.Response) (kept.Copy, bo
 	return kept.Copy{Record: p.store.Record, Message: p.journal.id, Item: item, Content: contentOfResponse(r)}, true
 }
 
-// keepReply stores a positive reply.
-func (p *responses) keepReply(ctx context.Context, port string, r *adapterpb.Response) error {
+// storeReply stores a positive reply.
+func (p *responses) storeReply(ctx context.Context, port string, r *adapterpb.Response) error {
 	if r.GetSpooled() != nil {
 		if p.canRecord() { // an older node could not pass it to its listener
-			p.tryKeepReply(ctx, port, r)
+			p.tryStoreReply(ctx, port, r)
 		}
 	} else if c, ok := p.replyCopy(port, r); ok {
 		return p.storeResponse(ctx, c)
@@ -73,9 +73,9 @@ func (p *responses) keepReply(ctx context.Context, port string, r *adapterpb.Res
 	return nil
 }
 
-// tryKeepReply stores a reply without making its sender wait for space. A negative one must be
+// tryStoreReply stores a reply without making its sender wait for space. A negative one must be
 // committed first, because the next owner takes a stored reply for proof of delivery.
-func (p *responses) tryKeepReply(ctx context.Context, port string, r *adapterpb.Response) {
+func (p *responses) tryStoreReply(ctx context.Context, port string, r *adapterpb.Response) {
 	if c, ok := p.replyCopy(port, r); ok && p.store.Contents != nil {
 		if err := p.store.Add(ctx, c); err != nil {
 			p.journal.log().Warn("cannot store the response; a repeat of the request gets only its outcome", "error", err)

@@ -82,9 +82,9 @@ func (p *responses) hasResponse(port string) bool {
 	return replies && p.store.Has(items.ReplyKeyPrefix+p.journal.key())
 }
 
-// keepResponse stores the response of a port that has the message. r is nil if the adapter gave
+// handleResponse stores the response of a port that has the message. r is nil if the adapter gave
 // none.
-func (p *responses) keepResponse(ctx context.Context, port string, m *Message, r *adapterpb.Response) error {
+func (p *responses) handleResponse(ctx context.Context, port string, m *Message, r *adapterpb.Response) error {
 	if r == nil {
 		r = &adapterpb.Response{Lost: "an earlier attempt arrived without being answered, or the adapter gave no response"}
 	}
@@ -94,7 +94,7 @@ func (p *responses) keepResponse(ctx context.Context, port string, m *Message, r
 	if r.GetLost() != "" {
 		return p.fate.report(ctx, "response-lost", port, "the message has arrived, but its response is lost: "+r.GetLost())
 	}
-	if err := p.keepReply(ctx, port, r); err != nil {
+	if err := p.storeReply(ctx, port, r); err != nil {
 		return err
 	}
 	to := p.ports.Policy(port).ResponseTo

@@ -21,7 +21,7 @@ func (s *portSend) retry(ctx context.Context) (err error) {
 		again, err = s.attempt(ctx, attempts)
 	}
 	if errors.Is(err, ports.ErrHalted) && attempts.HasFailed() {
-		s.activity.keepAttempts(send, attempts)
+		s.activity.saveAttempts(send, attempts)
 	}
 	return err
 }

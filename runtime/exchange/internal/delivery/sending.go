@@ -15,15 +15,15 @@ import (
 
 // portSend sends one message through one port, with retries. See try for the steps of an attempt.
 type portSend struct {
-	journal   *journal
-	fate      *itemFate
-	halt      *halt
-	ports     *Ports
-	activity  *activity
-	caller    *portCaller
-	responses *responses
-	turn      *turn
-	keptPlace bool
+	journal       *journal
+	fate          *itemFate
+	halt          *halt
+	ports         *Ports
+	activity      *activity
+	caller        *portCaller
+	responses     *responses
+	turn          *turn
+	stayedInOrder bool
 
 	port   string
 	m      *Message

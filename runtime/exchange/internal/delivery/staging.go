@@ -84,8 +84,8 @@ func (s *portSend) stage(ctx context.Context) error {
 // publish makes the staged message visible.
 func (s *portSend) publish(ctx context.Context) error {
 	m := ports.WithoutContent(s.output.asRecorded(s.outgoing()))
-	if marker := s.evidence(); marker != "" || s.keptPlace {
-		m.Staging = &adapterpb.Staging{Marker: marker, InSequence: s.keptPlace}
+	if marker := s.evidence(); marker != "" || s.stayedInOrder {
+		m.Staging = &adapterpb.Staging{Marker: marker, InSequence: s.stayedInOrder}
 	}
 	reply, err := s.caller.call(ctx, ports.Request{Op: ports.OpPublish, Port: s.port, Message: m, Receipt: s.receipt, Repeated: s.doubt.open})
 	switch {

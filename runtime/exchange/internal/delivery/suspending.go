@@ -18,9 +18,9 @@ import (
 const (
 	// Limits on the data stored with a suspended item: the total size of its properties in
 	// bytes, the size of one value, and the number of failed attempts.
-	maxKeptContext  = 4 << 10
-	maxKeptValue    = 512
-	maxKeptAttempts = 10
+	maxSuspendedContext  = 4 << 10
+	maxSuspendedValue    = 512
+	maxSuspendedAttempts = 10
 )
 
 // suspension is the error returned when a port gives up on a message. final means that the
@@ -144,7 +144,7 @@ func boundedContext(item, message map[string]string) map[string]string {
 	}
 	for _, name := range slices.SortedFunc(maps.Keys(all), byImportance) {
 		value := shortened(mask.Data(all[name]))
-		if size += len(name) + len(value); size > maxKeptContext {
+		if size += len(name) + len(value); size > maxSuspendedContext {
 			break
 		}
 		kept[name] = value
@@ -154,8 +154,8 @@ func boundedContext(item, message map[string]string) map[string]string {
 
 // shortened truncates external text to the length that the ledger stores.
 func shortened(value string) string {
-	if len(value) > maxKeptValue {
-		return strings.ToValidUTF8(value[:maxKeptValue], "") + "..."
+	if len(value) > maxSuspendedValue {
+		return strings.ToValidUTF8(value[:maxSuspendedValue], "") + "..."
 	}
 	return value
 }

@@ -7,14 +7,14 @@ import (
 
 func TestKeptContextIsBounded(t *testing.T) {
 	got := boundedContext(map[string]string{"a": strings.Repeat("ü", 1000)}, map[string]string{"b": "x", "c": strings.Repeat("y", 5000)})
-	if len(got["a"]) > maxKeptValue+3 || got["b"] != "x" || !strings.HasSuffix(got["c"], "...") {
+	if len(got["a"]) > maxSuspendedValue+3 || got["b"] != "x" || !strings.HasSuffix(got["c"], "...") {
 		t.Errorf("got %v", got)
 	}
 	many := map[string]string{}
 	for i := range 100 {
 		many[strings.Repeat("k", i+1)] = strings.Repeat("v", 100)
 	}
-	if got := boundedContext(many, nil); len(got) > maxKeptContext/100 {
+	if got := boundedContext(many, nil); len(got) > maxSuspendedContext/100 {
 		t.Errorf("%d properties are kept", len(got))
 	}
 	mail := map[string]string{"mail.subject": "Order 7"}

@@ -13,7 +13,7 @@ import (
 type absence int
 
 const (
-	keepFate absence = iota
+	leaveFate absence = iota
 	// settleFate: an earlier owner has settled the item.
 	settleFate
 	// forgetFate: the item is gone, and every port has the message.
@@ -43,18 +43,18 @@ func absent(f *pb.Fate, removes bool, listings int, since, grace time.Duration) 
 		if listings >= 2 {
 			return suspendFate
 		}
-		return keepFate
+		return leaveFate
 	case pb.Fate_SUSPENDED:
 		// An operator has to decide, even if the partner removes the file meanwhile.
 		if listings >= 2 && since >= grace && !strings.HasSuffix(f.GetReason(), items.ReasonSuffixGone) && f.GetReason() != items.ReasonGone && f.GetReason() != items.ReasonLeftOut {
 			return noteGone
 		}
-		return keepFate
+		return leaveFate
 	}
 	if listings >= 2 && since >= grace {
 		return forgetFate
 	}
-	return keepFate
+	return leaveFate
 }
 
 // Absent returns the fate changes for items that have left their source and for suspended
@@ -70,7 +70,7 @@ func (m *Machine) Absent(now time.Time) []*pb.FateChange {
 		age := now.Sub(k.since)
 		switch {
 		case state != pb.Fate_SUSPENDED && k.fate.GetRequest() != nil:
-			if what := m.abandoned(key, k, age); what != keepFate {
+			if what := m.abandoned(key, k, age); what != leaveFate {
 				due[key] = what
 			}
 		case items.IsOrphan(key, k.fate):
@@ -82,7 +82,7 @@ func (m *Machine) Absent(now time.Time) []*pb.FateChange {
 		case k.absent > 0 && state == pb.Fate_INTENDED && m.cfg.Store.Has(key):
 		case state == pb.Fate_SUSPENDED && k.fate.GetKeptOn() != "": // the content is on a node's disk, so the source is irrelevant
 		case k.absent > 0:
-			if what := absent(k.fate, m.listing.removes, k.absent, age, AbsentGrace); what != keepFate {
+			if what := absent(k.fate, m.listing.removes, k.absent, age, AbsentGrace); what != leaveFate {
 				due[key] = what
 			}
 		case k.listed && state == pb.Fate_SUSPENDED && strings.HasSuffix(k.fate.GetReason(), items.ReasonSuffixGone):

@@ -211,7 +211,7 @@ func (m *Machine) Finished(key string, o items.Outcome) {
 	}
 	if !m.resumeOffer(key) && f.Kind == items.Awaited && m.cfg.Store.Has(key) {
 		m.enqueueStored(kept.Item{Item: f.Item}) // its sender has left, so it continues from the store
-		m.waiting.keepPlace(f.Lane, key)
+		m.waiting.moveToFront(f.Lane, key)
 	}
 	if m.holds.draining && len(m.flights.byKey) == 0 {
 		m.emit(Drained{})

@@ -96,7 +96,7 @@ func (l *backlog) remove(key string) {
 	}
 }
 
-func (l *backlog) keepOnly(there func(key string) bool) {
+func (l *backlog) dropMissing(there func(key string) bool) {
 	for key := range l.items {
 		if !there(key) {
 			l.remove(key)

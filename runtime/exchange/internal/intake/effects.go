@@ -30,7 +30,7 @@ type (
 	SenderLeft struct{ Key string }
 	// Reclaim tells a delivery that its broker has taken back a message without an ID.
 	Reclaim struct{ Key string }
-	// Inherit makes this node the keeper of an idle item's fate at a shared location.
+	// Inherit makes this node the lock holder of an idle item's fate at a shared location.
 	Inherit struct{ Key string }
 	// EndRecall commits the result of a failed recall. Machine.RecallEnded must follow.
 	EndRecall struct {

@@ -94,9 +94,9 @@ func (m *Machine) Tick(othersStalled bool) {
 		return
 	}
 	// Drop the failed offers that the broker has dropped, or that another node or consumer has received.
-	m.backlog.keepOnly(func(key string) bool {
+	m.backlog.dropMissing(func(key string) bool {
 		if m.isShared() {
-			if v := m.cfg.View(key); v.Fate != nil && !v.Kept {
+			if v := m.cfg.View(key); v.Fate != nil && !v.Ours {
 				return false
 			}
 		}

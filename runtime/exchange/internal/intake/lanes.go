@@ -50,8 +50,8 @@ func (q *lanes) add(c items.Candidate) {
 	q.enqueue(l)
 }
 
-// keepPlace moves a lane's last candidate to its front, if it is the given item.
-func (q *lanes) keepPlace(lane, key string) {
+// moveToFront moves a lane's last candidate to its front, if it is the given item.
+func (q *lanes) moveToFront(lane, key string) {
 	if l := q.lanes[lane]; l != nil {
 		if last := len(l.waiting) - 1; last > 0 && l.waiting[last].Key() == key {
 			l.waiting = slices.Concat(l.waiting[last:], l.waiting[:last])

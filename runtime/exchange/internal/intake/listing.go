@@ -16,7 +16,7 @@ type listing struct {
 	candidates []items.Candidate
 	released   map[string]bool // mutable items that were settled after an earlier chunk had listed them
 	surveyed   []SourceItem
-	keeps      bool // it has items that the source keeps after they are settled
+	itemsStay  bool // it has items that the source keeps after they are settled
 
 	// removes means that settling removes items from this source. It is false until an item has
 	// been listed, so that a missing item is not prematurely treated as settled.
@@ -99,7 +99,7 @@ func (m *Machine) listed(l *adapterpb.Listing) {
 func (m *Machine) listedItem(item *adapterpb.Item) {
 	s, key, c := &m.listing, item.GetKey(), items.Candidate{Item: item}
 	if item.GetKept() {
-		s.keys[key], s.keeps = items.MetadataHash(item), true
+		s.keys[key], s.itemsStay = items.MetadataHash(item), true
 	}
 	k := m.fates.byKey[key]
 	if k != nil {
@@ -130,11 +130,11 @@ func (m *Machine) listedItem(item *adapterpb.Item) {
 func (m *Machine) queueListing() {
 	s := &m.listing
 	s.replaced = nil
-	if s.keeps { // only kept items can replace others, and scanning a busy location's fates is expensive
+	if s.itemsStay { // only kept items can replace others, and scanning a busy location's fates is expensive
 		s.findReplaced(&m.fates)
 	}
 	if len(s.keys) > 0 {
-		s.removes, s.keeps = !s.keeps, false
+		s.removes, s.itemsStay = !s.itemsStay, false
 	}
 	if m.schedule.listed(); m.cfg.Timetable.Next != nil {
 		m.emit(Reschedule{}) // to record the poll
@@ -184,6 +184,6 @@ func (m *Machine) noteMissing(has func(key string) bool) {
 }
 
 func (m *Machine) trimBacklog() {
-	m.backlog.keepOnly(func(key string) bool { return m.listing.hasKey(key) || m.flights.has(key) })
+	m.backlog.dropMissing(func(key string) bool { return m.listing.hasKey(key) || m.flights.has(key) })
 	m.backlog.forgetEarlier()
 }

@@ -139,5 +139,5 @@ func (m *Machine) abandoned(key string, k *knownItem, age time.Duration) absence
 	case age >= RepeatWithin || request.GetRememberMs() == 0:
 		return suspendFate
 	}
-	return keepFate
+	return leaveFate
 }

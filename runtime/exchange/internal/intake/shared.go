@@ -14,8 +14,9 @@ import (
 // there on it is the same as at any other location. The replica is otherwise only a hint that saves
 // commits.
 //
-// The fate table holds the fates that this node keeps. Another node can take an idle item at any time,
-// so the table may be out of date. That is safe, because the ledger then rejects this node's changes.
+// The fate table holds the fates of the items that this node locked last. Another node can take an idle
+// item at any time, so the table may be out of date. That is safe, because the ledger then rejects
+// this node's changes.
 
 // StaleAfter is how long a listing or offer proves that an item without a fate is new. After
 // SettledGrace, another node may have delivered and forgotten it.
@@ -42,11 +43,11 @@ type ItemView struct {
 	Token uint64
 	// Unavailable means that another node has the lock, or that the location is not shared right now.
 	Unavailable bool
-	// Kept means that this node is the fate's keeper.
-	Kept bool
+	// Ours means that this node was the last to lock the item.
+	Ours bool
 }
 
-// anyFate returns an item's fate, whichever node keeps it, or nil.
+// anyFate returns an item's fate, whichever node locked it last, or nil.
 func (m *Machine) anyFate(key string) *pb.Fate {
 	if m.isShared() {
 		return m.cfg.View(key).Fate
@@ -55,9 +56,9 @@ func (m *Machine) anyFate(key string) *pb.Fate {
 }
 
 // isWanted reports whether a candidate seems to need this node, so that it is worth locking. Only its
-// keeper checks a settled item that is listed again.
+// lock holder checks a settled item that is listed again.
 func (m *Machine) isWanted(c items.Candidate, v ItemView) bool {
-	if v.Fate != nil && !v.Kept {
+	if v.Fate != nil && !v.Ours {
 		return items.ActionFor(v.Fate, c.Item.GetKept(), c.IsOffer()) != items.NoAction
 	}
 	return m.NextAction(c, v.Fate) != items.NoAction
@@ -147,7 +148,7 @@ func (m *Machine) RetryBlocked() {
 
 func (m *Machine) isOutdated(key string) bool {
 	v, f := m.cfg.View(key), m.fates.of(key)
-	return !v.Kept || f.GetMessageId() != v.Fate.GetMessageId() || f.GetState() != v.Fate.GetState()
+	return !v.Ours || f.GetMessageId() != v.Fate.GetMessageId() || f.GetState() != v.Fate.GetState()
 }
 
 // RefreshIdle rereads an item's fate from the replica, unless this node is working on it.
@@ -164,18 +165,18 @@ func (m *Machine) Refused(key string) {
 }
 
 // refresh replaces an item's fate in the table with the replica's, and returns it. It removes
-// the item, and returns nil, unless this node is its keeper.
+// the item, and returns nil, unless this node is its lock holder.
 func (m *Machine) refresh(key string) *pb.Fate {
 	v, k := m.cfg.View(key), m.fates.byKey[key]
 	state := v.Fate.GetState()
-	if k != nil && (!v.Kept || k.fate.GetMessageId() != v.Fate.GetMessageId() || k.fate.GetSuspensions() != v.Fate.GetSuspensions()) {
+	if k != nil && (!v.Ours || k.fate.GetMessageId() != v.Fate.GetMessageId() || k.fate.GetSuspensions() != v.Fate.GetSuspensions()) {
 		m.SetFate(key, nil, false) // this node's observations no longer apply
 		delete(m.removals.byKey, key)
 		m.resumeOffer(key)
 		k = nil
 	}
 	switch {
-	case !v.Kept:
+	case !v.Ours:
 		return nil
 	case k != nil && k.fate.GetState() == state:
 		k.fate, k.inDoubt = v.Fate, state == pb.Fate_INTENDED

@@ -21,7 +21,7 @@ type SourceItem struct {
 	Size         int64
 	MetadataHash uint64
 	// HeldBack is true if the item is not yet stable, and Unopened if its parts are not yet known.
-	Kept, HeldBack, Unopened bool
+	StaysAtSource, HeldBack, Unopened bool
 	// InFlight means that the item was in flight when the backup was taken. Undecided sets it.
 	InFlight bool
 }
@@ -30,9 +30,9 @@ func appendSurvey(all []SourceItem, l *adapterpb.Listing) []SourceItem {
 	for i, item := range slices.Concat(l.GetItems(), l.GetHeldBack()) {
 		s := SourceItem{
 			Key: item.GetKey(), Name: items.Name(item), Size: item.GetSize(),
-			Kept: item.GetKept(), HeldBack: i >= len(l.GetItems()), Unopened: item.GetUnopened(),
+			StaysAtSource: item.GetKept(), HeldBack: i >= len(l.GetItems()), Unopened: item.GetUnopened(),
 		}
-		if s.Kept {
+		if s.StaysAtSource {
 			s.MetadataHash = items.MetadataHash(item)
 		}
 		all = append(all, s)

@@ -23,14 +23,14 @@ const (
 )
 
 // ActionFor chooses an item's next step from its fate.
-func ActionFor(f *pb.Fate, kept, pushed bool) Action {
+func ActionFor(f *pb.Fate, staysAtSource, pushed bool) Action {
 	switch f.GetState() {
 	case pb.Fate_UNKNOWN:
 		return DeliverNew
 	case pb.Fate_INTENDED:
 		return DeliverRest
 	case pb.Fate_DELIVERED, pb.Fate_DISCARDED:
-		if kept && !HasReceipts(f) {
+		if staysAtSource && !HasReceipts(f) {
 			return NoAction
 		}
 		return SettleItem

@@ -184,7 +184,7 @@ func (s *Set) openLocked(steps *planning.Steps) *chain {
 		c.Chain = r.Chain(steps.Endpoint, built)
 	}
 	s.chains[steps.Fingerprint] = c
-	s.tasks.Go(func() { s.keepChecking(ctx, c) })
+	s.tasks.Go(func() { s.monitor(ctx, c) })
 	return c
 }
 

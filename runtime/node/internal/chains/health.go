@@ -43,8 +43,8 @@ func (s *Set) Health() (all []Health) {
 	return all
 }
 
-// keepChecking opens a chain's steps and collects their warnings until ctx is done.
-func (s *Set) keepChecking(ctx context.Context, c *chain) {
+// monitor opens a chain's steps and collects their warnings until ctx is done.
+func (s *Set) monitor(ctx context.Context, c *chain) {
 	for failures := 0; ; {
 		var warnings []string
 		err := c.invalid

@@ -13,14 +13,14 @@ import (
 const (
 	// Limits of the traffic after the demo: files per second, the size of a file, and the items
 	// that may wait at a source, for example while an operator has stopped a location.
-	keepRate, keepSize, keepBacklog = 5, 64 << 10, 200
-	keepLogBytes                    = 16 << 20
-	// keepWave is the time from one peak of the rate to the next.
-	keepWave = 10 * time.Minute
+	lingerRate, lingerSize, lingerBacklog = 5, 64 << 10, 200
+	lingerLogBytes                        = 16 << 20
+	// lingerWave is the time from one peak of the rate to the next.
+	lingerWave = 10 * time.Minute
 )
 
-// keep generates traffic until ctx is canceled.
-func (s *stage) keep(ctx context.Context) error {
+// linger generates traffic until ctx is canceled.
+func (s *stage) linger(ctx context.Context) error {
 	if err := s.out.discard(ctx); err != nil {
 		return err
 	}
@@ -31,8 +31,8 @@ func (s *stage) keep(ctx context.Context) error {
 	defer tick.Stop()
 	for round, start := uint64(1), time.Now(); ; round++ {
 		// A varying rate gives the console's charts a shape.
-		wave := 0.6 + 0.4*math.Cos(2*math.Pi*time.Since(start).Seconds()/keepWave.Seconds())
-		if err := s.addRound(round, int(math.Ceil(wave*float64(min(s.o.Rate, keepRate))))); err != nil {
+		wave := 0.6 + 0.4*math.Cos(2*math.Pi*time.Since(start).Seconds()/lingerWave.Seconds())
+		if err := s.addRound(round, int(math.Ceil(wave*float64(min(s.o.Rate, lingerRate))))); err != nil {
 			return fmt.Errorf("generate traffic: %w", err)
 		}
 		s.trimLogs()
@@ -47,7 +47,7 @@ func (s *stage) keep(ctx context.Context) error {
 // trimLogs empties the nodes' logs when they get large. The nodes open them for appending.
 func (s *stage) trimLogs() {
 	for _, n := range s.cluster.Nodes {
-		if info, err := os.Stat(n.LogFile()); err == nil && info.Size() > keepLogBytes {
+		if info, err := os.Stat(n.LogFile()); err == nil && info.Size() > lingerLogBytes {
 			_ = os.Truncate(n.LogFile(), 0) // retried in the next round
 		}
 	}
@@ -55,14 +55,14 @@ func (s *stage) trimLogs() {
 
 // addRound adds files and one email, unless their source is full.
 func (s *stage) addRound(round uint64, files int) error {
-	if s.pop.Count() < keepBacklog {
+	if s.pop.Count() < lingerBacklog {
 		s.pop.Deliver(cluster.Mails(seed+round, 1)[0].Content)
 	}
 	waiting, err := os.ReadDir(s.outbox())
-	if err != nil || len(waiting) >= keepBacklog {
+	if err != nil || len(waiting) >= lingerBacklog {
 		return err
 	}
-	for i, f := range cluster.Files(seed+round, files+1, min(s.o.Size, keepSize))[1:] { // the first is always empty
+	for i, f := range cluster.Files(seed+round, files+1, min(s.o.Size, lingerSize))[1:] { // the first is always empty
 		f.Name = fmt.Sprintf("order-%d-%d.edi", round, i+1)
 		if err := s.addFile(f); err != nil {
 			return err

@@ -24,12 +24,12 @@ const blockedInterval = 100 * time.Millisecond
 // fullScanInterval is how often all fates of a record are scanned although no node has left.
 const fullScanInterval = time.Minute
 
-// maxTakenOver is the maximum number of resumed items that one scan takes from live keepers.
+// maxTakenOver is the maximum number of resumed items that one scan takes from live lock holders.
 const maxTakenOver = 1000
 
-// keeper takes the locks of a shared location, and inherits the fates of nodes that have left.
+// locker takes the locks of a shared location, and inherits the fates of nodes that have left.
 // internal/intake/shared.go explains the scheme.
-type keeper struct {
+type locker struct {
 	record, incarnation string
 	locks               *commit.Locks
 	allFates            func(record string) iter.Seq2[string, *pb.Fate]
@@ -37,20 +37,20 @@ type keeper struct {
 	idle                *idleItems
 
 	mu      sync.Mutex        // held during maintain
-	live    map[uint64]string // the keepers at the last scan
+	live    map[uint64]string // the lock holders at the last scan
 	scanned time.Time
 	// resumed has the time at which a scan first saw each resumed item that another node keeps.
 	resumed map[string]time.Time
 }
 
 // run loads this node's fates, and then retries the blocked offers until ctx is done.
-func (k *keeper) run(ctx context.Context) {
+func (k *locker) run(ctx context.Context) {
 	k.maintain(ctx)
 	pause.Every(ctx, blockedInterval, func() { k.intake.do((*intake.Machine).RetryBlocked) })
 }
 
 // lock requests a candidate's lock, and releases it again unless a delivery starts.
-func (k *keeper) lock(ctx context.Context, c items.Candidate, sameHandler func() bool) {
+func (k *locker) lock(ctx context.Context, c items.Candidate, sameHandler func() bool) {
 	key, token, committer := c.Key(), k.locks.NewToken(), k.locks.Committer
 	committer.CountActive(1)
 	err := committer.Commit(ctx, commit.LockChange(k.record, key, pb.Locking_LOCK, token))
@@ -71,7 +71,7 @@ func (k *keeper) lock(ctx context.Context, c items.Candidate, sameHandler func()
 }
 
 // lookalikes returns the keys of all fates that have the fingerprint of a key.
-func (k *keeper) lookalikes(key string) (keys []string) {
+func (k *locker) lookalikes(key string) (keys []string) {
 	fingerprint, _ := oncekey.Parse(key)
 	for other := range k.allFates(k.record) {
 		if strings.HasSuffix(other, fingerprint) && oncekey.Is(other) {
@@ -81,10 +81,10 @@ func (k *keeper) lookalikes(key string) (keys []string) {
 	return keys
 }
 
-// take makes this node the keeper of an item, unless another node is working on it.
-func (k *keeper) take(ctx context.Context, key string) {
+// take makes this node the lock holder of an item, unless another node is working on it.
+func (k *locker) take(ctx context.Context, key string) {
 	token := k.locks.NewToken()
-	// If the commit fails, the fate stays with its keeper until it expires.
+	// If the commit fails, the fate stays with its lock holder until it expires.
 	_ = k.locks.Committer.Commit(ctx, commit.LockChange(k.record, key, pb.Locking_LOCK, token))
 	k.locks.Unlock(ctx, k.record, key, token)
 	k.intake.do(func(m *intake.Machine) { m.RefreshIdle(key) })
@@ -92,7 +92,7 @@ func (k *keeper) take(ctx context.Context, key string) {
 
 // maintain brings the fate table up to date, and inherits the fates of ended sessions. It returns false
 // if the replica does not have this node's session yet, and so may lack the node's earlier commits.
-func (k *keeper) maintain(ctx context.Context) bool {
+func (k *locker) maintain(ctx context.Context) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	var self uint64
@@ -114,10 +114,10 @@ func (k *keeper) maintain(ctx context.Context) bool {
 	return ctx.Err() == nil
 }
 
-// inherit asks for the fates without a live keeper. The first node to ask gets them. It also asks for
-// resumed items that have waited since an earlier scan, because their keeper's handler may be down. It
+// inherit asks for the fates without a live lock holder. The first node to ask gets them. It also asks for
+// resumed items that have waited since an earlier scan, because their lock holder's handler may be down. It
 // returns the keys of all fates that this node may keep now.
-func (k *keeper) inherit(ctx context.Context, self uint64, live map[uint64]string) (keys []string) {
+func (k *locker) inherit(ctx context.Context, self uint64, live map[uint64]string) (keys []string) {
 	var changes []*pb.FateChange
 	running, taken := ask(k.intake, (*intake.Machine).IsReceiving), 0
 	before := k.resumed
@@ -143,18 +143,18 @@ func (k *keeper) inherit(ctx context.Context, self uint64, live map[uint64]strin
 }
 
 // awaitsRecall reports whether an operator has resumed an item that its source has to offer again. A
-// discarded item stays with its keeper: if that node has already recalled it, another node would find
+// discarded item stays with its lock holder: if that node has already recalled it, another node would find
 // it missing and forget it, and the pending offer would then be delivered as new. An outstanding
 // item stays too, because its broker offers it to a working node anyway.
 func awaitsRecall(f *pb.Fate) bool {
 	return f.GetRecall() && f.GetState() == pb.Fate_INTENDED && f.GetRequest() == nil && !f.IsOutstanding()
 }
 
-func (k *keeper) view(key string) (v intake.ItemView) {
+func (k *locker) view(key string) (v intake.ItemView) {
 	record, self := k.record, k.incarnation
 	k.locks.View(func(state *pb.State) {
 		v.Fate = state.GetLocations()[record].GetFates()[key]
-		v.Kept = v.Fate != nil && v.Fate.GetEpoch() == ledger.KeeperID(state, self)
+		v.Ours = v.Fate != nil && v.Fate.GetEpoch() == ledger.KeeperID(state, self)
 		if lock := ledger.LockOf(state, record, key); lock.GetIncarnation() == self {
 			v.Token = lock.GetToken()
 		} else {
@@ -167,7 +167,7 @@ func (k *keeper) view(key string) (v intake.ItemView) {
 
 // isAnotherNodeStalled reports whether another node is working on an old message. That node may be
 // too busy to start the messages that it has prefetched.
-func (k *keeper) isAnotherNodeStalled(now time.Time) (stalled bool) {
+func (k *locker) isAnotherNodeStalled(now time.Time) (stalled bool) {
 	record := k.record
 	k.locks.View(func(state *pb.State) {
 		for key, lock := range state.GetLocks()[record].GetByKey() {
