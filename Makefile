@@ -162,9 +162,9 @@ fuzz:
 # from each range of seeds
 chaos: all servers
 	FAIRLEAD_SEEDS=$(SEEDS) $(GO) test -count=1 -timeout 600m -run TestSchedules ./runtime/simulation
-	CHAOS_ROUNDS=$(CHAOS_ROUNDS) $(GO) test -count=1 -timeout 120m -run 'ThroughTheDeath|NeverVisible' -v ./integration
+	CHAOS_ROUNDS=$(CHAOS_ROUNDS) $(GO) test -count=1 -timeout 120m -p 1 -run 'ThroughTheDeath|NeverVisible' -v ./integration/adapters ./integration/cluster
 	CHAOS_ROUNDS=$(CHAOS_ROUNDS) $(GO) test -count=1 -timeout 240m -v ./integration/netns
-	FAIRLEAD_KILLS=$(KILLS) $(GO) test -count=1 -timeout 60m -parallel 4 -run EagerConsumer -v ./integration
+	FAIRLEAD_KILLS=$(KILLS) $(GO) test -count=1 -timeout 60m -parallel 4 -run EagerConsumer -v ./integration/adapters
 	FAIRLEAD_DEPLOYMENTS=$(DEPLOYMENTS) $(GO) test -count=1 -timeout 60m -v ./integration/redeploy
 	FAIRLEAD_SEEDS=$(SCENARIOS) $(GO) test -count=1 -timeout 240m ./integration/combinations
 	FAIRLEAD_FROM=1000 FAIRLEAD_SEEDS=$(SCENARIOS) $(GO) test -count=1 -timeout 240m -run TestSeeds ./integration/combinations
@@ -178,8 +178,8 @@ chaos: all servers
 # soak: traffic between all adapters for SOAK (30m), with faults, checking for resource growth
 soak: all servers
 	FAIRLEAD_SOAK=$(SOAK) $(GO) test -count=1 -timeout 600m -v ./integration/soak
-	FAIRLEAD_LOAD=30m $(GO) test -count=1 -timeout 40m -v -run TestFastProfile ./integration
-	FAIRLEAD_SOAK=$(SOAK) $(GO) test -count=1 -timeout 120m -v -run 'TestTheEmbeddedQueue|TestMessagesOfAQueue' ./integration
+	FAIRLEAD_LOAD=30m $(GO) test -count=1 -timeout 40m -v -run TestFastProfile ./integration/cluster
+	FAIRLEAD_SOAK=$(SOAK) $(GO) test -count=1 -timeout 120m -p 1 -v -run 'TestTheEmbeddedQueue|TestMessagesOfAQueue' ./integration/queues ./integration/adapters
 	FAIRLEAD_SOAK=$(SOAK) $(GO) test -count=1 -timeout 30m -v -run TestRabbitMQ ./plugins/queue
 	FAIRLEAD_SOAK=$(SOAK) $(GO) test -count=1 -timeout 60m -v -run TestRowsArriveOnceAcrossDatabaseRestarts ./integration/crash
 

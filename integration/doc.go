@@ -1,10 +1,45 @@
-// Package integration tests real node processes against real FTP, POP3 and queue servers. The
-// tests kill and freeze nodes, compare inputs with outputs, and use the servers' logs to
-// determine which node was active at each moment.
+// Package integration holds the test suites that check Fairlead from outside, mostly by running the
+// built programs. Run `make` to build those, and `make servers` to install the servers.
 //
-// All suites start nodes with internal/testkit/testcluster and wait with internal/testkit/await. Tests run in
-// parallel with each other and with other packages, so they use no fixed ports or paths outside
-// their own namespaces.
+// This folder contains only suites, one per directory, and nothing imports a suite. The exception
+// is servers, which starts real servers for any test. Other shared code belongs in internal/testkit:
+// suites start nodes with testcluster and wait with await.
 //
-// Run `make` to build the binaries and `make servers` to install the servers first.
+// Tests run in parallel with each other and with other packages, so they use no fixed ports or paths
+// outside their own namespaces.
+//
+// Add a test to the suite for its subject:
+//
+//	access        credentials, rights and the protection of secrets
+//	applications  named applications
+//	attention     alerts and the fixes that they suggest
+//	batches       send ports that gather messages into batches
+//	combinations  generated combinations of features and faults
+//	compat        the released Go API, commands, keys, routes and metrics
+//	connections   shared connection properties and certificate renewal
+//	console       the web console in a browser
+//	container     the container image
+//	crash         a crash at every step of a delivery
+//	develop       fairlead init, dev and test
+//	listeners     HTTP locations with curl and nginx
+//	manual        the documentation
+//	many          clusters with many hosts
+//	migrate       imports from BizTalk
+//	msmq          the MSMQ relay
+//	netns         process, disk and network faults in network namespaces
+//	operations    operator procedures
+//	python        adapters in Python and Ruby
+//	queues        embedded queues
+//	redeploy      random deployment changes under traffic
+//	regression    the output of each release, compared with the current code's
+//	soak          resource growth during long runs
+//	tables        the sql adapter on changing tables
+//	upgrade       rolling upgrades and downgrades
+//	windows       the Windows build
+//
+// If none of those fits, use a general suite:
+//
+//	adapters      tests that need a real server
+//	cluster       tests that need only the built programs
+//	bench         benchmarks
 package integration

@@ -8,7 +8,7 @@
 //
 // The tests fail if a crash at any step loses or duplicates an item, for every pair of adapters
 // that can probe or deduplicate. They do not cover machine crashes, which lose unsynced writes.
-// For more multi-node tests, see the packages integration and integration/netns.
+// For more multi-node tests, see integration/adapters, integration/cluster and integration/netns.
 //
 // Run `make` first to build the adapters.
 package crash

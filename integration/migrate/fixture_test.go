@@ -1,4 +1,3 @@
-// Package migrate tests a migration from BizTalk as a user performs it.
 package migrate
 
 import (

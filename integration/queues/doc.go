@@ -1,3 +1,3 @@
-// Package queues tests embedded queues with the built programs, in clusters that are set up as the
-// documentation describes.
+// Package queues tests embedded queues, and the content that `keep: cluster` stores in them, with the
+// built programs. Tests against external brokers are in integration/adapters.
 package queues

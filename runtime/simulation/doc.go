@@ -8,6 +8,6 @@
 // running again, and that every item was delivered exactly once.
 //
 // A failing schedule indicates a bug in the code or in this package's model of the world.
-// Package integration tests real processes, networks and disks, and package ledger tests the
+// The integration suites test real processes, networks and disks, and package ledger tests the
 // ledger's linearizability.
 package simulation

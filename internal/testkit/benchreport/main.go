@@ -72,7 +72,7 @@ type runner struct {
 
 // run runs a benchmark in its own process, so that a failure affects only its row.
 func (r runner) run(row row) (metrics, error) {
-	dir := filepath.Join("integration", row.pkg)
+	dir := filepath.Join("integration", cmp.Or(row.pkg, "bench"))
 	program, err := r.build(dir)
 	if err != nil {
 		return nil, err

@@ -5,7 +5,7 @@ import "strings"
 // row is one line of the report, from one benchmark.
 type row struct {
 	title string
-	// benchmark is the full name without "Benchmark". pkg is its directory below integration/.
+	// benchmark is the full name without "Benchmark". pkg is its suite in integration/; default: bench.
 	benchmark, pkg string
 	// peer is the prefix of the peer's metrics, and unit the unit of both rates.
 	peer, unit string

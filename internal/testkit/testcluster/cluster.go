@@ -176,6 +176,20 @@ func (c *Cluster) AwaitOwner(t testing.TB, host, except string) string {
 	return cluster.Owner(c.AwaitStatus(t, fmt.Sprintf("%s runs on a node other than %q", host, except), cluster.OwnedBy(host, except)), host)
 }
 
+// AwaitQueueServers waits until the queue server on every node accepts messages.
+func (c *Cluster) AwaitQueueServers(t testing.TB) {
+	t.Helper()
+	c.AwaitStatus(t, "every queue server runs", func(s *api.Status) bool {
+		running := 0
+		for _, n := range s.Nodes {
+			if n.QueueServer != nil && n.QueueServer.State == "running" {
+				running++
+			}
+		}
+		return running == len(c.Nodes)
+	})
+}
+
 // MustDeploy deploys a file and waits until the given hosts run.
 func (c *Cluster) MustDeploy(t testing.TB, source string, hosts ...string) {
 	t.Helper()

@@ -1,6 +1,11 @@
 package testcluster
 
-import "github.com/fairlead-io/fairlead/demo/cluster"
+import (
+	"os"
+	"testing"
+
+	"github.com/fairlead-io/fairlead/demo/cluster"
+)
 
 // LongLeaseProfile is the default profile. Its 8 s lease and its Raft timeouts outlast the stalls
 // of a busy machine. In return, each election takes 1.5 to 3 s, even on a single node.
@@ -35,3 +40,14 @@ func WithBuild(b Build) Option {
 
 // InDir uses a directory that the test has prepared, usually one from [TempDir].
 func InDir(dir string) Option { return func(cfg *cluster.Config) { cfg.Dir = dir } }
+
+// Baseline returns the option that starts a cluster from another build. FAIRLEAD_BASELINE names
+// that build's bin directory.
+func Baseline(b *testing.B) Option {
+	b.Helper()
+	bin := os.Getenv("FAIRLEAD_BASELINE")
+	if bin == "" {
+		b.Skip("set FAIRLEAD_BASELINE to the bin directory of the build to compare with")
+	}
+	return WithBuild(BuildIn(bin))
+}

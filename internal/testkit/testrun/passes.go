@@ -11,8 +11,8 @@ import (
 
 // slowest lists the packages to start first, so that none of them runs by itself at the end.
 var slowest = []string{
-	"integration/netns", "integration/crash", "runtime/simulation", "plugins/queue", "integration", "plugins/ftp",
-	"integration/combinations", "integration/regression", "integration/upgrade",
+	"integration/netns", "integration/crash", "runtime/simulation", "plugins/queue", "integration/adapters", "plugins/ftp",
+	"integration/combinations", "integration/regression", "integration/upgrade", "integration/cluster", "integration/queues",
 	"runtime/ownership", "runtime/ledger", "runtime/exchange", "runtime/handler", "sdk/files",
 	"cmd/fairlead", "integration/windows", "runtime/node", "runtime/web", "plugins/smb", "plugins/sftp", "runtime/membership",
 }
@@ -20,9 +20,10 @@ var slowest = []string{
 // exclusive lists, by package, the tests that need the machine to themselves: they saturate it on
 // purpose, or check a bound in real time.
 var exclusive = map[string][]string{
-	"integration": {
+	"integration/adapters": {"TestFrozenRuntimesPluginsExitBeforeTakeover"},
+	"integration/cluster": {
 		"TestNoOwnershipIsLostUnderFullLoad", "TestProfileChangeUnderTraffic", "TestFastProfileCausesNoFalseFailover",
-		"TestFrozenRuntimesPluginsExitBeforeTakeover", "TestReadmeFailoverExample",
+		"TestReadmeFailoverExample",
 	},
 	"integration/queues": {"TestOrderedFlowResumesSoonAfterNodeFails"},
 	"integration/many":   {"TestManyHostsCauseNoLeaseLoss"},

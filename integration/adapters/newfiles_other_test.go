@@ -1,0 +1,7 @@
+//go:build !linux
+
+package adapters
+
+import "testing"
+
+func watchNewFiles(t testing.TB, _ string, _ func(string)) { t.Skip("needs inotify") }

@@ -1,0 +1,89 @@
+package cluster
+
+import (
+	"context"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
+)
+
+// TestReadmeFailoverExample runs the README's failover example as written. Its nodes have fixed
+// ports, so it runs in its own network namespace. A PID namespace cleans up its processes.
+func TestReadmeFailoverExample(t *testing.T) {
+	t.Parallel()
+	if testing.Short() {
+		t.Skip("runs real nodes")
+	}
+	if os.Getuid() != 0 || exec.Command("unshare", "--net", "--pid", "--fork", "--mount-proc", "true").Run() != nil {
+		if os.Getenv("FAIRLEAD_REQUIRE_NETNS") != "" {
+			t.Fatal("this machine does not permit network namespaces")
+		}
+		t.Skip("needs root and network namespaces")
+	}
+	dir, folders := t.TempDir(), t.TempDir()
+	if err := os.CopyFS(filepath.Join(dir, "configs"), os.DirFS(filepath.Join(testcluster.Root(t), "configs"))); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.Symlink(testcluster.BinDir(t), filepath.Join(dir, "bin")); err != nil {
+		t.Fatal(err)
+	}
+	deployment := filepath.Join(dir, "configs", "folder-to-folder.yaml")
+	replaceIn(t, deployment, "/tmp/fairlead", folders)
+
+	typed, last, _ := strings.Cut(failoverExample(t), "bin/fairlead events")
+	typed = strings.ReplaceAll(strings.TrimPrefix(typed, "make\n"), "/tmp/fairlead", folders)
+	script := "set -m; ip link set lo up\n" + typed +
+		"for i in $(seq 600); do [ -e " + folders + "/out/order-2.txt ] && break; sleep 0.1; done\n" +
+		"bin/fairlead events" + last + "wait"
+	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, "unshare", "--net", "--pid", "--fork", "--mount-proc", "--kill-child", "bash", "-c", script)
+	cmd.Dir, cmd.WaitDelay = dir, 10*time.Second
+	out, err := cmd.CombinedOutput()
+	t.Logf("%s", out)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, want := range map[string]string{"order-1.txt": "10 pencils\n", "order-2.txt": "20 pencils\n"} {
+		if have, err := os.ReadFile(filepath.Join(folders, "out", name)); err != nil || string(have) != want {
+			t.Errorf("%s contains %q (%v), want %q", name, have, err, want)
+		}
+	}
+	for _, want := range []string{"deployment 1 accepted", "group mover, node-a → node-"} {
+		if !strings.Contains(string(out), want) {
+			t.Errorf("the commands do not print %q", want)
+		}
+	}
+}
+
+// failoverExample returns the commands in the README's section "Try a failover".
+func failoverExample(t *testing.T) string {
+	t.Helper()
+	readme, err := os.ReadFile(filepath.Join(testcluster.Root(t), "README.md"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, section, _ := strings.Cut(string(readme), "## Try a failover")
+	_, rest, found := strings.Cut(section, "```sh\n")
+	example, _, ends := strings.Cut(rest, "```")
+	if !found || !ends {
+		t.Fatal("the README has no failover example")
+	}
+	return example
+}
+
+func replaceIn(t *testing.T, file, old, replacement string) {
+	t.Helper()
+	data, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(file, []byte(strings.ReplaceAll(string(data), old, replacement)), 0o600); err != nil {
+		t.Fatal(err)
+	}
+}

@@ -1,7 +1,0 @@
-//go:build !linux
-
-package integration
-
-import "testing"
-
-func watchNewFiles(t testing.TB, _ string, _ func(string)) { t.Skip("needs inotify") }
