@@ -159,20 +159,20 @@ fuzz:
 # chaos: SEEDS (100000) simulated schedules, CHAOS_ROUNDS (20) owner faults under load,
 # KILLS (200) kills under a backlog for each file adapter,
 # DEPLOYMENTS (100) successive deployments, and SCENARIOS (500) generated feature combinations
-# from each range of seeds
+# from each range of seeds in integration/combinations/ranges_test.go
 chaos: all servers
 	FAIRLEAD_SEEDS=$(SEEDS) $(GO) test -count=1 -timeout 600m -run TestSchedules ./runtime/simulation
 	CHAOS_ROUNDS=$(CHAOS_ROUNDS) $(GO) test -count=1 -timeout 120m -p 1 -run 'ThroughTheDeath|NeverVisible' -v ./integration/adapters ./integration/cluster
 	CHAOS_ROUNDS=$(CHAOS_ROUNDS) $(GO) test -count=1 -timeout 240m -v ./integration/netns
 	FAIRLEAD_KILLS=$(KILLS) $(GO) test -count=1 -timeout 60m -parallel 4 -run EagerConsumer -v ./integration/adapters
 	FAIRLEAD_DEPLOYMENTS=$(DEPLOYMENTS) $(GO) test -count=1 -timeout 60m -v ./integration/redeploy
-	FAIRLEAD_SEEDS=$(SCENARIOS) $(GO) test -count=1 -timeout 240m ./integration/combinations
-	FAIRLEAD_FROM=1000 FAIRLEAD_SEEDS=$(SCENARIOS) $(GO) test -count=1 -timeout 240m -run TestSeeds ./integration/combinations
-	FAIRLEAD_FROM=12000 FAIRLEAD_SEEDS=$(SCENARIOS) $(GO) test -count=1 -timeout 240m -parallel 12 -run TestSeeds ./integration/combinations
-	FAIRLEAD_FROM=14000 FAIRLEAD_SEEDS=$(SCENARIOS) $(GO) test -count=1 -timeout 240m -parallel 6 -run TestSeeds ./integration/combinations
-	FAIRLEAD_FROM=15000 FAIRLEAD_SEEDS=$(SCENARIOS) $(GO) test -count=1 -timeout 240m -parallel 6 -run TestSeeds ./integration/combinations
-	FAIRLEAD_FROM=16000 FAIRLEAD_SEEDS=$(SCENARIOS) $(GO) test -count=1 -timeout 240m -run TestSeeds ./integration/combinations
-	FAIRLEAD_FROM=18000 FAIRLEAD_SEEDS=$(SCENARIOS) $(GO) test -count=1 -timeout 240m -run TestSeeds ./integration/combinations
+	FAIRLEAD_RANGE=basic FAIRLEAD_SEEDS=$(SCENARIOS) $(GO) test -count=1 -timeout 240m ./integration/combinations
+	FAIRLEAD_RANGE=network FAIRLEAD_SEEDS=$(SCENARIOS) $(GO) test -count=1 -timeout 240m -run TestSeeds ./integration/combinations
+	FAIRLEAD_RANGE=partners FAIRLEAD_SEEDS=$(SCENARIOS) $(GO) test -count=1 -timeout 240m -parallel 12 -run TestSeeds ./integration/combinations
+	FAIRLEAD_RANGE=calls FAIRLEAD_SEEDS=$(SCENARIOS) $(GO) test -count=1 -timeout 240m -parallel 6 -run TestSeeds ./integration/combinations
+	FAIRLEAD_RANGE=batches FAIRLEAD_SEEDS=$(SCENARIOS) $(GO) test -count=1 -timeout 240m -parallel 6 -run TestSeeds ./integration/combinations
+	FAIRLEAD_RANGE=applications FAIRLEAD_SEEDS=$(SCENARIOS) $(GO) test -count=1 -timeout 240m -run TestSeeds ./integration/combinations
+	FAIRLEAD_RANGE=objects FAIRLEAD_SEEDS=$(SCENARIOS) $(GO) test -count=1 -timeout 240m -run TestSeeds ./integration/combinations
 	FAIRLEAD_SEEDS=20 $(GO) test -count=1 -timeout 120m -v ./integration/tables
 
 # soak: traffic between all adapters for SOAK (30m), with faults, checking for resource growth

@@ -19,13 +19,20 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// From applicationSeeds on, a scenario of another range runs as a named application, next to one
-// that is deployed repeatedly. Some move to another application.
-const applicationSeeds = 16000
-
+// generateApplications runs a scenario of another range as a named application, next to one that
+// is deployed repeatedly. Some scenarios move to a third application.
 func generateApplications(seed uint64) scenario {
 	g, n := &generator{rng: rand.New(rand.NewPCG(seed, 0))}, seed-applicationSeeds
-	s := generate([]uint64{0, networkSeeds, partnerSeeds}[n%3] + n/3%1000)
+	offset := n / 3 % (networkSeeds - basicSeeds) // stays within the shortest of the three ranges
+	var s scenario
+	switch n % 3 {
+	case 0:
+		s = generateFlows(basicSeeds + offset)
+	case 1:
+		s = generateFlows(networkSeeds + offset)
+	default:
+		s = generatePartners(partnerSeeds + offset)
+	}
 	s.Deployment["application"] = pick(g, "billing", "billing", "billing", appname.Default)
 	insert := func(e event) { s.Events = slices.Insert(s.Events, g.rng.IntN(len(s.Events)+1), e) }
 	for range 2 {

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -90,32 +89,37 @@ func check(t *testing.T, s scenario, o options) {
 		result.dir, file, result.violations[0].kind)
 }
 
-// sharedHTTPSeed has an http location on a host that is not clustered, three nodes, and a kill.
-const sharedHTTPSeed = 1011
+// seedsFromEnv returns FAIRLEAD_SEEDS consecutive seeds, starting FAIRLEAD_FROM seeds into the range
+// FAIRLEAD_RANGE. If none of these is set, it returns a sample of each range.
+func seedsFromEnv(t *testing.T) []uint64 {
+	t.Helper()
+	var seeds []uint64
+	name := os.Getenv("FAIRLEAD_RANGE")
+	if name+os.Getenv("FAIRLEAD_FROM")+os.Getenv("FAIRLEAD_SEEDS") == "" {
+		for _, r := range seedRanges {
+			seeds = append(seeds, r.sampleSeeds()...)
+		}
+		return seeds
+	}
+	r, err := rangeNamed(cmp.Or(name, "basic"))
+	if err != nil {
+		t.Fatalf("FAIRLEAD_RANGE: %v", err)
+	}
+	from := r.first + number(t, "FAIRLEAD_FROM", 0)
+	for i := range number(t, "FAIRLEAD_SEEDS", defaultSeeds) {
+		seeds = append(seeds, from+i)
+	}
+	return seeds
+}
 
-// partnerSample are seeds that have every trait between them.
-var partnerSample = []uint64{12000, 12007, 12020, 12021, 12022, 12062, 12095}
-
-// callSample has HTTP calls, HL7 calls and a polled API.
-var callSample = []uint64{14000, 14001, 14002}
-
-// TestSeeds runs FAIRLEAD_SEEDS generated scenarios, starting with the seed FAIRLEAD_FROM. If
-// neither is set, it also runs a sample of each later range.
+// TestSeeds runs generated scenarios.
 func TestSeeds(t *testing.T) {
 	t.Parallel()
 	o := optionsFromEnv(t)
 	if _, ok := chosen(t); ok {
 		t.Skip("one scenario is selected, so only TestReplay runs")
 	}
-	var seeds []uint64
-	if os.Getenv("FAIRLEAD_FROM")+os.Getenv("FAIRLEAD_SEEDS") == "" {
-		seeds = slices.Concat([]uint64{sharedHTTPSeed, batchSeeds, applicationSeeds, objectSeeds, objectSeeds + 1}, partnerSample, callSample)
-	}
-	from := number(t, "FAIRLEAD_FROM", 0)
-	for i := range number(t, "FAIRLEAD_SEEDS", defaultSeeds) {
-		seeds = append(seeds, from+i)
-	}
-	for _, seed := range seeds {
+	for _, seed := range seedsFromEnv(t) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			check(t, generate(seed), o)

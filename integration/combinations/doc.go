@@ -7,7 +7,8 @@
 // docs/guarantees.md. A failing scenario shrinks to a small file, and every file in testdata
 // is a named test.
 //
-// Later seeds also check names and encodings, and that no input waits for an unrelated one.
+// Seeds are divided into named ranges, which ranges_test.go describes.
+// Some ranges also check names and encodings, and that no input waits for an unrelated one.
 // The sender of a request must get a final answer that matches what the destinations did.
 //
 // The tests run on Linux and need `make` to have built the binaries. CONTRIBUTING.md describes

@@ -12,9 +12,6 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 )
 
-// From batchSeeds on, several locations feed one port that gathers their lines into batches.
-const batchSeeds = 15000
-
 type batchGenerator struct {
 	*generator
 	port    string

@@ -4,9 +4,6 @@ package combinations
 
 import "math/rand/v2"
 
-// From callSeeds on, one HTTP or HL7 source feeds several ports on three nodes, and the owner fails.
-const callSeeds = 14000
-
 // callKinds are the flows that consecutive seeds cycle through.
 var callKinds = []struct {
 	source string

@@ -5,9 +5,10 @@ package combinations
 import "slices"
 
 const (
-	// From networkSeeds on, at least one seed in networkEvery uses http and mllp, and one in
+	// In the network range, at least one seed in networkEvery uses http and mllp, and one in
 	// sharedEvery has locations that run on every node.
-	networkSeeds, networkEvery, sharedEvery = 1000, 2, 3
+	networkEvery = 2
+	sharedEvery  = 3
 	// sharedHost is not clustered.
 	sharedHost = "everywhere"
 )
@@ -15,7 +16,7 @@ const (
 // hasListener reports whether an adapter receives by listening. Those adapters also return responses.
 func hasListener(adapter string) bool { return adapter == "http" || adapter == "mllp" }
 
-// adaptFlow gives a new flow the features of the later seeds.
+// adaptFlow gives a new flow the features of the network range.
 func (g *generator) adaptFlow(f *flow) {
 	if g.shared && len(g.flows) == 0 {
 		f.keeps, f.ordered = false, false

@@ -8,10 +8,6 @@ import (
 	"github.com/fairlead-io/fairlead/integration/servers"
 )
 
-// From objectSeeds on, a flow reads from object storage, writes to it, or both. Even seeds use s3,
-// and odd seeds azureblob.
-const objectSeeds = 18000
-
 func generateObjects(seed uint64) scenario {
 	g := &generator{rng: rand.New(rand.NewPCG(seed, 0)), d: tree{}, s: scenario{LowCPU: true}, hosts: []string{mainHost, "second"}}
 	adapter := servers.ObjectAdapters[seed%2]

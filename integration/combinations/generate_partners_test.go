@@ -7,11 +7,8 @@ import (
 	"slices"
 )
 
-// From partnerSeeds on, ports share destinations and partners misbehave.
-const partnerSeeds = 12000
-
-// trait is something that those seeds test. Consecutive seeds cycle through the traits, and each
-// adds others at random.
+// trait is something that the partners range tests. Consecutive seeds cycle through the traits, and
+// each adds others at random.
 type trait int
 
 const (

@@ -42,22 +42,8 @@ type flow struct {
 	splits, doneFiles bool
 }
 
-func generate(seed uint64) scenario {
-	if seed >= objectSeeds {
-		return generateObjects(seed)
-	}
-	if seed >= applicationSeeds {
-		return generateApplications(seed)
-	}
-	if seed >= batchSeeds {
-		return generateBatches(seed)
-	}
-	if seed >= callSeeds {
-		return generateCalls(seed)
-	}
-	if seed >= partnerSeeds {
-		return generatePartners(seed)
-	}
+// generateFlows generates the basic and network ranges.
+func generateFlows(seed uint64) scenario {
 	g := &generator{rng: rand.New(rand.NewPCG(seed, 0)), d: tree{}, steps: seed%stepsEvery == stepsEvery-1}
 	g.tables = seed%tablesEvery == tablesEvery-1
 	if seed >= networkSeeds {

@@ -42,7 +42,7 @@ func wantViolation(t *testing.T, name string, found []violation, want string) {
 
 func TestPartnerSampleHasEveryTrait(t *testing.T) {
 	for want := range traitCount {
-		if !slices.ContainsFunc(partnerSample, func(seed uint64) bool { return newPartnerGenerator(seed).has(want) }) {
+		if !slices.ContainsFunc(rangeOf(partnerSeeds).sampleSeeds(), func(seed uint64) bool { return newPartnerGenerator(seed).has(want) }) {
 			t.Errorf("no seed has trait %d", want)
 		}
 	}

@@ -1,0 +1,137 @@
+//go:build linux
+
+package combinations
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+// The first seed of each range. A range ends where the next one starts.
+const (
+	basicSeeds       = 0
+	networkSeeds     = 1000
+	partnerSeeds     = 12000
+	callSeeds        = 14000
+	batchSeeds       = 15000
+	applicationSeeds = 16000
+	objectSeeds      = 18000
+)
+
+// seedRange is a run of consecutive seeds that generate one kind of scenario.
+type seedRange struct {
+	// name is the value of FAIRLEAD_RANGE that selects the range.
+	name     string
+	about    string
+	first    uint64
+	generate func(seed uint64) scenario
+	// sample lists the seeds that run by default, as offsets from first.
+	sample []uint64
+}
+
+// seedRanges is sorted by first seed. A new range also needs a line in the Makefile's chaos target.
+var seedRanges = []seedRange{
+	{
+		name:     "basic",
+		about:    "files, mail, queues and tables; every fourth seed has processing steps",
+		first:    basicSeeds,
+		generate: generateFlows,
+		sample:   []uint64{0, 1, 2, 3, 4, 5},
+	},
+	{
+		name:     "network",
+		about:    "like basic, but more than half use http and mllp, and every third has locations on every node",
+		first:    networkSeeds,
+		generate: generateFlows,
+		sample:   []uint64{11}, // an http location on a host that is not clustered, three nodes, and a kill
+	},
+	{
+		name:     "partners",
+		about:    "SFTP, POP3, shared destinations and misbehaving partners; also checks names, encodings and progress",
+		first:    partnerSeeds,
+		generate: generatePartners,
+		sample:   []uint64{0, 7, 20, 21, 22, 62, 95}, // together, these have every trait
+	},
+	{
+		name:     "calls",
+		about:    "HTTP requests, HL7 messages or a polled API feed several ports during failovers; also checks each answer",
+		first:    callSeeds,
+		generate: generateCalls,
+		sample:   []uint64{0, 1, 2}, // one of each source
+	},
+	{
+		name:     "batches",
+		about:    "a port gathers files, requests, parts and queued messages into batches, on one or three nodes",
+		first:    batchSeeds,
+		generate: generateBatches,
+		sample:   []uint64{0},
+	},
+	{
+		name:     "applications",
+		about:    "a basic, network or partners scenario runs as a named application while another is deployed and removed",
+		first:    applicationSeeds,
+		generate: generateApplications,
+		sample:   []uint64{0},
+	},
+	{
+		name:     "objects",
+		about:    "s3 (even seeds) or azureblob (odd), with a kill between a request and its response; needs make servers",
+		first:    objectSeeds,
+		generate: generateObjects,
+		sample:   []uint64{0, 1},
+	},
+}
+
+// generate returns the scenario of a seed.
+func generate(seed uint64) scenario { return rangeOf(seed).generate(seed) }
+
+func rangeOf(seed uint64) seedRange {
+	var found seedRange
+	for _, r := range seedRanges {
+		if seed >= r.first {
+			found = r
+		}
+	}
+	return found
+}
+
+// rangeNamed returns a range, or an error that lists the valid names.
+func rangeNamed(name string) (seedRange, error) {
+	var valid strings.Builder
+	for _, r := range seedRanges {
+		if r.name == name {
+			return r, nil
+		}
+		fmt.Fprintf(&valid, "\n%-13s %s", r.name, r.about)
+	}
+	return seedRange{}, fmt.Errorf("unknown range %q; use one of:%s", name, valid.String())
+}
+
+// sampleSeeds returns the range's seeds that run by default.
+func (r seedRange) sampleSeeds() []uint64 {
+	var seeds []uint64
+	for _, offset := range r.sample {
+		seeds = append(seeds, r.first+offset)
+	}
+	return seeds
+}
+
+func TestRangesAreSelectedByName(t *testing.T) {
+	_, err := rangeNamed("misspelled")
+	if err == nil {
+		t.Fatal("an unknown range was accepted")
+	}
+	t.Setenv("FAIRLEAD_FROM", "")
+	t.Setenv("FAIRLEAD_SEEDS", "")
+	for _, r := range seedRanges {
+		if !strings.Contains(err.Error(), "\n"+r.name) {
+			t.Errorf("the error does not list %s: %v", r.name, err)
+		}
+		t.Setenv("FAIRLEAD_RANGE", r.name)
+		seed := seedsFromEnv(t)[0]
+		if got := rangeOf(seed).name; got != r.name {
+			t.Errorf("FAIRLEAD_RANGE=%s starts at seed %d, which is in the range %s", r.name, seed, got)
+		}
+	}
+}
