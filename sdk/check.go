@@ -20,7 +20,8 @@ func problems(properties []byte, err error) []*adapterpb.CheckResponse_Problem {
 		p := &adapterpb.CheckResponse_Problem{Problem: errorText(err)}
 		var of *PropertyError
 		if errors.As(err, &of) {
-			p.Property, p.Problem = of.Property, of.Problem
+			p.Property = of.Property
+			p.Problem = of.Problem
 		}
 		top, _, _ := strings.Cut(p.GetProperty(), ".")
 		if !strings.Contains(string(raw[top]), "${") {
@@ -49,10 +50,12 @@ func flatten(err error) []error {
 
 // nearest returns the candidate most similar to a misspelled name, or "" if none is close.
 func nearest(name string, candidates []string) string {
-	best, bestDistance := "", 1+max(1, len(name)/3)
+	best := ""
+	bestDistance := 1 + max(1, len(name)/3)
 	for _, c := range candidates {
 		if d := spelling.Distance(strings.ToLower(name), strings.ToLower(c)); d < bestDistance {
-			best, bestDistance = c, d
+			best = c
+			bestDistance = d
 		}
 	}
 	return best

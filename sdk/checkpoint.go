@@ -79,8 +79,10 @@ func (c *checkpointCalls) answer(m *adapterpb.Checkpointed) {
 }
 
 func (e *endpoint) askCheckpoint(ctx context.Context, m *adapterpb.Checkpoint) (*adapterpb.Checkpointed, error) {
-	calls, answerCh := &e.s.root.checkpoints, make(chan *adapterpb.Checkpointed, 1)
-	m.Location, m.Id = e.name, calls.lastID.Add(1)
+	calls := &e.s.root.checkpoints
+	answerCh := make(chan *adapterpb.Checkpointed, 1)
+	m.Location = e.name
+	m.Id = calls.lastID.Add(1)
 	calls.waiting.Store(m.GetId(), answerCh)
 	defer calls.waiting.Delete(m.GetId())
 	e.emit(&adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Checkpoint{Checkpoint: m}})

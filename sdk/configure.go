@@ -133,7 +133,9 @@ func (s *session) open(o *opening) {
 	o.location, o.port, o.err = s.callOpen(o)
 	if o.err == nil && !s.register(o) {
 		s.closeEndpoint(o.config.GetName(), o.location, o.port)
-		o.location, o.port, o.err = nil, nil, errClosed
+		o.location = nil
+		o.port = nil
+		o.err = errClosed
 	}
 	if o.err != nil {
 		s.log.Error("endpoint rejected", "endpoint", o.config.GetName(), "error", errorText(o.err))
@@ -144,7 +146,8 @@ func (s *session) callOpen(o *opening) (l location, p *port, err error) {
 	if o.scope == nil {
 		return nil, nil, errors.New("duplicate endpoint name")
 	}
-	c, ec := s.config, o.config
+	c := s.config
+	ec := o.config
 	e := newEndpoint(o.scope, s.log, ec)
 	o.endpoint = e
 	env := Env{Endpoint: ec.GetName(), Host: c.GetHost(), Node: c.GetNode(), Log: e.log,
@@ -246,7 +249,8 @@ func (s *session) openLocation(ctx context.Context, e *endpoint, ec *adapterpb.E
 	}
 	k := s.adapter.Receive.receiver()
 	env.listeners = &s.listeners
-	env.checkpoints, env.PollEvery = e, time.Duration(max(0, ec.GetPollEveryMs()))*time.Millisecond
+	env.checkpoints = e
+	env.PollEvery = time.Duration(max(0, ec.GetPollEveryMs())) * time.Millisecond
 	err = e.guard("open", func() error {
 		if k.isPushed(ec.GetProperties()) {
 			src, err := k.openPushed(ctx, ec.GetProperties(), env)
@@ -257,7 +261,9 @@ func (s *session) openLocation(ctx context.Context, e *endpoint, ec *adapterpb.E
 		env.changed = func() { notify(changedCh) }
 		src, err := k.openPolled(ctx, ec.GetProperties(), env)
 		polled := newPolled(e, src, ec)
-		polled.changedCh, polled.mayTruncate, polled.inOrder = changedCh, s.config.GetTruncatedListings(), env.Ordered
+		polled.changedCh = changedCh
+		polled.mayTruncate = s.config.GetTruncatedListings()
+		polled.inOrder = env.Ordered
 		l = polled
 		return checkOpened(err, src == nil)
 	})
@@ -284,7 +290,9 @@ func (s *session) openPort(ctx context.Context, e *endpoint, ec *adapterpb.Endpo
 		if stager, ok := sink.(StagingSink); ok && stager.Stages() {
 			batches, shares := sink.(BatchStager)
 			ahead, overlaps := sink.(AheadStager)
-			p.stager, p.sharesMarkers, p.stagesAhead = stager, shares && batches.SharesMarkers(), overlaps && ahead.StagesAhead()
+			p.stager = stager
+			p.sharesMarkers = shares && batches.SharesMarkers()
+			p.stagesAhead = overlaps && ahead.StagesAhead()
 		}
 		if p.stagesAhead && ec.GetOrdered() {
 			e.slots = semaphore.NewWeighted(int64(env.MaxInFlight) + protocol.AheadSlots)

@@ -92,7 +92,9 @@ func wireError(err error) *adapterpb.Error {
 	e := &adapterpb.Error{Text: errorText(err)}
 	var marked *kindError
 	if errors.As(err, &marked) {
-		e.Largest, e.Unreached, e.Throttled = marked.largest, marked.unreached, marked.throttled
+		e.Largest = marked.largest
+		e.Unreached = marked.unreached
+		e.Throttled = marked.throttled
 	}
 	if checked, ok := errors.AsType[*checkedError](err); ok {
 		e.Check = checked.result
@@ -107,7 +109,8 @@ func wireError(err error) *adapterpb.Error {
 	case kindBusy:
 		e.Kind = adapterpb.Error_BUSY
 	case kindRetryable:
-		e.Kind, e.Unanswered = adapterpb.Error_RETRYABLE, IsUnanswered(err)
+		e.Kind = adapterpb.Error_RETRYABLE
+		e.Unanswered = IsUnanswered(err)
 	}
 	return e
 }

@@ -14,7 +14,8 @@ type Digest uint64
 // NewDigest returns the digest of data. scheme describes what data consists of, such as a list of
 // columns, so that a change of the location's settings is not mistaken for a change of the item.
 func NewDigest(scheme string, data []byte) Digest {
-	how, what := sha256.Sum256([]byte(scheme)), sha256.Sum256(data)
+	how := sha256.Sum256([]byte(scheme))
+	what := sha256.Sum256(data)
 	return Digest(max(1, binary.BigEndian.Uint64(how[:])&protocol.DigestScheme|binary.BigEndian.Uint64(what[:])&^protocol.DigestScheme))
 }
 

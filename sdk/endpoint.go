@@ -111,7 +111,8 @@ func (e *endpoint) setNotice(notice *string, text string) {
 	if *notice == text {
 		return
 	}
-	if *notice = text; text != "" {
+	*notice = text
+	if text != "" {
 		e.log.Warn(text)
 	}
 	if e.state == adapterpb.EndpointState_IDLE {
@@ -130,9 +131,11 @@ func (e *endpoint) reportError(err error) {
 }
 
 func (e *endpoint) reportLocked(state adapterpb.EndpointState_State, err error) {
-	e.ownState, e.ownErr = state, err
+	e.ownState = state
+	e.ownErr = err
 	if e.background != nil && (state == adapterpb.EndpointState_IDLE || state == adapterpb.EndpointState_POLLING) {
-		state, err = adapterpb.EndpointState_BACKING_OFF, e.background
+		state = adapterpb.EndpointState_BACKING_OFF
+		err = e.background
 	}
 	if err == nil && state == adapterpb.EndpointState_IDLE && (e.warned != "" || e.watched != "") {
 		err = Permanent(errors.New(joinWarnings(e.warned, e.watched)))
@@ -151,7 +154,8 @@ func (e *endpoint) reportLocked(state adapterpb.EndpointState_State, err error) 
 		return
 	}
 	was := e.state
-	e.state, e.text = state, text
+	e.state = state
+	e.text = text
 
 	switch {
 	case state == adapterpb.EndpointState_BACKING_OFF:

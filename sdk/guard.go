@@ -124,7 +124,8 @@ func (g *guarded) ReadFrom(r io.Reader) (sent int64, err error) {
 			return sent, err
 		}
 		n, err := to.ReadFrom(&io.LimitedReader{R: part.R, N: min(part.N, writeChunkBytes)})
-		sent, part.N = sent+n, part.N-n
+		sent += n
+		part.N -= n
 		if err != nil || n == 0 {
 			return sent, err
 		}

@@ -167,14 +167,17 @@ func (i *Intake) Submit(ctx context.Context, r Request) Answer {
 		r.Timeout = defaultRequestTimeout
 	}
 	state := &request{wire: &adapterpb.Request{Serial: rand.Uint64() | 1}, deadline: time.Now().Add(r.Timeout), sender: r.Sender}
-	state.wire.LargeResponse, state.wire.Feed = r.LargeResponse, escapeInvalid(r.Feed)
+	state.wire.LargeResponse = r.LargeResponse
+	state.wire.Feed = escapeInvalid(r.Feed)
 	var key string
 	if r.Key == "" {
 		key = "request:" + uuid.NewString()
 	} else {
-		key, state.wire.Ambiguous = "key:"+r.Key, r.Ambiguous
+		key = "key:" + r.Key
+		state.wire.Ambiguous = r.Ambiguous
 		sum := sha256.Sum256(r.Fingerprint)
-		state.wire.Fingerprint, state.wire.RememberMs = binary.BigEndian.Uint64(sum[:]), max(r.Remember.Milliseconds(), 1)
+		state.wire.Fingerprint = binary.BigEndian.Uint64(sum[:])
+		state.wire.RememberMs = max(r.Remember.Milliseconds(), 1)
 	}
 	ctx, cancel := context.WithDeadline(ctx, state.deadline.Add(answerGrace))
 	defer cancel()
@@ -233,7 +236,8 @@ func (l *pushed) passAnswer(m *adapterpb.Settle, response *Response) {
 		response.close()
 		return
 	}
-	d.item.request.response, d.item.request.answered = response, true
+	d.item.request.response = response
+	d.item.request.answered = true
 	d.answerCh <- m
 }
 

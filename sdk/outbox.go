@@ -92,7 +92,8 @@ func (o *outbox) takeUrgent() []*adapterpb.FromAdapter {
 	if o.pong != nil {
 		all = append(all, o.pong)
 	}
-	o.urgent, o.pong = nil, nil
+	o.urgent = nil
+	o.pong = nil
 	return all
 }
 

@@ -77,8 +77,12 @@ func announceCertificate() (*tls.Config, error) {
 // plugin.Serve redirects both into a gRPC stream, which loses what an adapter prints just before
 // it exits.
 func keepStandardStreams() grpc.ServerOption {
-	stdout, stderr := os.Stdout, os.Stderr
-	restore := sync.OnceFunc(func() { os.Stdout, os.Stderr = stdout, stderr })
+	stdout := os.Stdout
+	stderr := os.Stderr
+	restore := sync.OnceFunc(func() {
+		os.Stdout = stdout
+		os.Stderr = stderr
+	})
 	return grpc.ChainUnaryInterceptor(func(ctx context.Context, req any, _ *grpc.UnaryServerInfo, next grpc.UnaryHandler) (any, error) {
 		restore()
 		return next(ctx, req)

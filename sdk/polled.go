@@ -197,7 +197,8 @@ type pollTimer struct {
 
 // setPaused begins or ends a pause.
 func (r *pollTimer) setPaused(paused bool) {
-	r.paused, r.onDemand = paused, false
+	r.paused = paused
+	r.onDemand = false
 	r.timer.Stop()
 	if !paused {
 		r.retry.reset()
@@ -259,7 +260,8 @@ func (l *polled) listOnce() pollResult {
 	})
 	var truncation error
 	if l.usableThoughTruncated(items, err) {
-		truncation, err = err, nil
+		truncation = err
+		err = nil
 	}
 	for i := range items {
 		if err == nil && items[i].Key == "" {
@@ -393,7 +395,8 @@ func (l *polled) mergeLocked(items []Item, started time.Time, truncated bool) me
 			// it from a complete listing would report it as gone.
 			e.since = now
 		}
-		e.item, e.listed = it, true
+		e.item = it
+		e.listed = true
 		e.held = it.StableFor > 0 && started.Sub(e.since) < it.StableFor
 		if it.Unopened {
 			m.wake = minPollDelay
@@ -415,7 +418,8 @@ func (l *polled) mergeLocked(items []Item, started time.Time, truncated bool) me
 	m.offer = append(m.offer, l.sweepUnlistedLocked(started, now)...)
 	maps.DeleteFunc(l.removed, func(key, _ string) bool { return !l.settled[key] })
 	l.latest = l.rounds
-	if l.truncated = truncated; !truncated {
+	l.truncated = truncated
+	if !truncated {
 		l.merged = l.rounds
 	}
 	l.complete = m.complete || l.complete && !truncated
@@ -428,7 +432,8 @@ func (l *polled) mergeLocked(items []Item, started time.Time, truncated bool) me
 // nothing waits, because a new item may have a fate.
 func (l *polled) firstOvertakingLocked(items []Item) int {
 	for i := 1; l.inOrder && l.complete && i < len(items) && items[i-1].Mutable; i++ {
-		before, key := wireKey(items[i-1].Key), wireKey(items[i].Key)
+		before := wireKey(items[i-1].Key)
+		key := wireKey(items[i].Key)
 		if e := l.items[before]; (l.settled[before] || e != nil && e.settling) && l.items[key] == nil && !l.settled[key] {
 			return i
 		}

@@ -24,7 +24,8 @@ func (l *polled) setListErr(err error) {
 // listed records the result of a listing.
 func (l *polled) listed(err error) {
 	l.mu.Lock()
-	l.polling, l.listErr = false, err
+	l.polling = false
+	l.listErr = err
 	l.mu.Unlock()
 	l.refresh()
 }
@@ -54,7 +55,8 @@ func (l *polled) refresh() {
 	l.reportMu.Lock()
 	defer l.reportMu.Unlock()
 	l.mu.Lock()
-	state, err := adapterpb.EndpointState_IDLE, l.listErr
+	state := adapterpb.EndpointState_IDLE
+	err := l.listErr
 	if err == nil {
 		for _, err = range l.settleErrs {
 			break

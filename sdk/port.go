@@ -39,8 +39,10 @@ func (p *port) sentMessage(call uint64, m *Message, receipt string, err error) *
 		answer.GetSent().Response = m.wireResponse()
 	}
 	if err == nil {
-		answer.GetSent().Receipt, answer.GetSent().Replaced = receipt, escapeInvalid(m.replaced)
-		answer.GetSent().Dropped, answer.GetSent().Written = p.wireDropped(m.dropped), escapeInvalid(m.written)
+		answer.GetSent().Receipt = receipt
+		answer.GetSent().Replaced = escapeInvalid(m.replaced)
+		answer.GetSent().Dropped = p.wireDropped(m.dropped)
+		answer.GetSent().Written = escapeInvalid(m.written)
 	}
 	return answer
 }
@@ -88,7 +90,8 @@ func (p *port) send(m *adapterpb.Send) {
 					err = p.sink.Send(ctx, msg)
 				}
 				if err = g.outcome(err); msg.isForSender(err) {
-					forSender, err = err, nil
+					forSender = err
+					err = nil
 				}
 				return err
 			})
@@ -104,7 +107,8 @@ func (p *port) send(m *adapterpb.Send) {
 
 func (p *port) probe(m *adapterpb.Probe) {
 	p.s.op(func() {
-		answer, written := Unknown, ""
+		answer := Unknown
+		written := ""
 		err := p.inSlot(p.s.accepting, func() error {
 			prober, ok := p.sink.(Prober)
 			if !ok {

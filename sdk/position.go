@@ -67,6 +67,8 @@ func (l *polled) forgetItems() error {
 		}
 	}
 	clear(l.items)
-	l.complete, l.merged = false, 0 // the next listing is like a new handler's first
+	// Treat the next listing like the first one after startup.
+	l.complete = false
+	l.merged = 0
 	return nil
 }

@@ -65,7 +65,8 @@ func newPushed(e *endpoint, src PushedSource, c *adapterpb.Endpoint) *pushed {
 		recallSlots: semaphore.NewWeighted(int64(max(1, c.GetMaxInFlight()))),
 	}
 	l.inlineMax.Store(min(c.GetOfferInlineMax(), inlineCap))
-	if l.ordered = c.GetOrdered(); l.ordered {
+	l.ordered = c.GetOrdered()
+	if l.ordered {
 		l.window = newOfferWindow(1) // keeps the order even if the source delivers concurrently
 	} else {
 		l.window = newOfferWindow(int(max(1, c.GetMaxInFlight())))
@@ -85,7 +86,8 @@ func (l *pushed) pause(on bool) {
 
 // reportPause reports the beginning or end of a pause.
 func (l *pushed) reportPause() {
-	state, err := adapterpb.EndpointState_IDLE, l.throttle.check()
+	state := adapterpb.EndpointState_IDLE
+	err := l.throttle.check()
 	if err != nil {
 		state = adapterpb.EndpointState_BACKING_OFF
 	}
@@ -319,7 +321,8 @@ func (l *pushed) buildOffer(ctx context.Context, key string, d *delivery) *adapt
 		offer.Content = l.readInline(ctx, key, d)
 	}
 	if r := item.request; r != nil {
-		offer.Item.Request, offer.TimeoutMs = r.wire, max(time.Until(r.deadline).Milliseconds(), 1)
+		offer.Item.Request = r.wire
+		offer.TimeoutMs = max(time.Until(r.deadline).Milliseconds(), 1)
 	}
 	return offer
 }

@@ -80,7 +80,8 @@ type pushRun struct {
 func (r *pushRun) finish() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.over, r.retry = true, nil
+	r.over = true
+	r.retry = nil
 }
 
 // begin registers a delivery.

@@ -27,7 +27,8 @@ func markReach(s *jsonschema.Schema, t reflect.Type) error {
 		if !ok {
 			return fmt.Errorf("reach tag on %s.%s: no such property %q", t, f.Name, name)
 		}
-		ports, instead := map[string]string{"": first}, false
+		ports := map[string]string{"": first}
+		instead := false
 		if more {
 			for one := range strings.SplitSeq(rest, ",") {
 				if one == "instead" {

@@ -97,8 +97,10 @@ func responseTooLarge(limit int64) error {
 }
 
 func (m *Message) expectResponse(s *adapterpb.Send) {
-	m.wantsResponse, m.senderWaits = s.GetWantsResponse(), s.GetSenderWaits()
-	m.responseDir, m.responseMax = s.GetResponseDir(), s.GetResponseMax()
+	m.wantsResponse = s.GetWantsResponse()
+	m.senderWaits = s.GetSenderWaits()
+	m.responseDir = s.GetResponseDir()
+	m.responseMax = s.GetResponseMax()
 }
 
 // isForSender reports whether err is the destination's answer to a waiting sender. Such an error
@@ -134,7 +136,8 @@ func (r *Response) wire() *adapterpb.Response {
 		Summary: wireContext(r.Summary), Lost: escapeInvalid(r.Lost),
 	}
 	if r.Spooled != nil {
-		wire.Body, wire.Spooled = nil, r.Spooled.part
+		wire.Body = nil
+		wire.Spooled = r.Spooled.part
 	}
 	return wire
 }
@@ -151,7 +154,8 @@ func sdkResponse(r *adapterpb.Response) *Response {
 		if err != nil {
 			return &Response{ContentType: out.ContentType, Summary: out.Summary, Lost: "cannot open the spooled response: " + err.Error()}
 		}
-		out.Spooled, out.Lost = &SpooledBody{part: part, file: f}, ""
+		out.Spooled = &SpooledBody{part: part, file: f}
+		out.Lost = ""
 	}
 	return out
 }

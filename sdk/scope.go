@@ -46,7 +46,8 @@ func (s *scope) child() *scope {
 	c := &scope{root: s, lease: s.lease, out: s.out, growths: s.growths, workers: s.workers, idleCh: make(chan struct{}, 1)}
 	ctx, cancel := context.WithCancelCause(s.ctx)
 	c.accepting, c.stopAccepting = context.WithCancelCause(s.accepting)
-	c.ctx, c.cancel = ctx, func(cause error) {
+	c.ctx = ctx
+	c.cancel = func(cause error) {
 		c.stopAccepting(cause)
 		cancel(cause)
 	}

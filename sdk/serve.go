@@ -37,7 +37,8 @@ const (
 func Serve(a Adapter) {
 	log := newLogger(os.Stderr, os.Getenv(protocol.LogLevelEnv))
 	slog.SetDefault(log)
-	check, described := validate, os.Getenv(protocol.DescribedEnv) != ""
+	check := validate
+	described := os.Getenv(protocol.DescribedEnv) != ""
 	if described { // the schemas were validated when the runtime first described this binary
 		check = validateNames
 	}

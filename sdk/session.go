@@ -257,7 +257,11 @@ func (s *session) drainAndEnd(limit time.Duration) {
 	ctx, cancel := context.WithTimeout(s.ctx, limit)
 	defer cancel()
 	done := make(chan struct{})
-	if s.spawn(func() { defer close(done); _ = s.awaitIdle(s.ctx) }) {
+	started := s.spawn(func() {
+		defer close(done)
+		_ = s.awaitIdle(s.ctx)
+	})
+	if started {
 		select {
 		case <-done:
 		case <-ctx.Done():
@@ -289,7 +293,8 @@ func (s *session) cleanup() {
 
 func (s *session) closeEndpoints() {
 	s.mu.Lock()
-	locations, ports := maps.Clone(s.locations), maps.Clone(s.ports)
+	locations := maps.Clone(s.locations)
+	ports := maps.Clone(s.ports)
 	s.mu.Unlock()
 	var wg sync.WaitGroup
 	for name, l := range locations {

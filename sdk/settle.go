@@ -115,7 +115,8 @@ func (l *polled) endReading(key string, digest Digest, err error) {
 	if e := l.items[key]; e != nil {
 		e.reading = false
 		if err == nil {
-			e.taken, e.digest = time.Now(), digest
+			e.taken = time.Now()
+			e.digest = digest
 		}
 	}
 	l.mu.Unlock()
@@ -183,7 +184,8 @@ func (l *polled) answerSettle(key string, err error) {
 	l.mu.Lock()
 	ambiguous := false
 	if e := l.items[key]; e != nil {
-		e.settling, ambiguous = false, e.unanswered && err == nil
+		e.settling = false
+		ambiguous = e.unanswered && err == nil
 		done := err == nil || IsGone(err)
 		if done && !e.item.Kept {
 			delete(l.items, key)
@@ -197,7 +199,8 @@ func (l *polled) answerSettle(key string, err error) {
 	}
 	l.mu.Unlock()
 	answer := settled(l.name, key, err)
-	answer.GetSettled().StillListed, answer.GetSettled().Ambiguous = stillListed, ambiguous
+	answer.GetSettled().StillListed = stillListed
+	answer.GetSettled().Ambiguous = ambiguous
 	l.emit(answer)
 }
 
@@ -305,7 +308,8 @@ func (l *polled) awaitListing(key string) error {
 	}()
 	for {
 		l.mu.Lock()
-		seen, next := l.merged > after || l.latest > after && l.items[key].listed, l.listedCh
+		seen := l.merged > after || l.latest > after && l.items[key].listed
+		next := l.listedCh
 		l.mu.Unlock()
 		if seen {
 			return nil

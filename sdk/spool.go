@@ -63,14 +63,16 @@ func (e *endpoint) read(ctx context.Context, request readRequest, open func(cont
 		if c == nil || c.Parts == nil {
 			return errors.New("the adapter returned no content and no error")
 		}
-		out.Context, out.Digest = wireContext(c.Context), uint64(c.Digest)
+		out.Context = wireContext(c.Context)
+		out.Digest = uint64(c.Digest)
 		if c.single && request.size >= 0 && request.sizeIs != Estimated {
 			sp.announce = func(path string, available int64) { e.emit(e.readingOf(out, path, request.size, available)) }
 		}
 		if out.Parts, err = sp.parts(c); err != nil {
 			return withCause(ctx, err)
 		}
-		out.Gone, out.Dropped = sp.givenOnce, e.wireDropped(slices.Concat(request.dropped, c.Dropped))
+		out.Gone = sp.givenOnce
+		out.Dropped = e.wireDropped(slices.Concat(request.dropped, c.Dropped))
 		return request.compare(out.Parts) // last, because an error from Close is more informative
 	})
 	if err != nil {
@@ -141,10 +143,12 @@ func (s *spooler) parts(c *Content) (parts []*adapterpb.Part, err error) {
 		}
 		closeErr := c.Close()
 		if errors.Is(closeErr, ErrGivenOnce) {
-			s.givenOnce, closeErr = true, nil
+			s.givenOnce = true
+			closeErr = nil
 		}
 		if err == nil && closeErr != nil {
-			parts, err = nil, fmt.Errorf("end of content: %w", closeErr)
+			parts = nil
+			err = fmt.Errorf("end of content: %w", closeErr)
 		}
 	}()
 	for p, err := range c.Parts {
@@ -180,7 +184,9 @@ func (s *spooler) part(p Part, n int) (*adapterpb.Part, error) {
 	if size <= s.inlineLeft {
 		s.inlineLeft -= size
 		sum := sha256.Sum256(head.Bytes())
-		out.Size, out.Sha256, out.Content = size, sum[:], &adapterpb.Part_Inline{Inline: head.Bytes()}
+		out.Size = size
+		out.Sha256 = sum[:]
+		out.Content = &adapterpb.Part_Inline{Inline: head.Bytes()}
 		return out, nil
 	}
 	hash := newHasher()
@@ -189,7 +195,8 @@ func (s *spooler) part(p Part, n int) (*adapterpb.Part, error) {
 	if err != nil {
 		return nil, err
 	}
-	out.Size, out.Content = size, &adapterpb.Part_Spooled{Spooled: path}
+	out.Size = size
+	out.Content = &adapterpb.Part_Spooled{Spooled: path}
 	return out, nil
 }
 

@@ -47,8 +47,10 @@ func (s *session) publish(m *adapterpb.Publish) {
 		result, err := sink.Publish(ctx, msg, m.GetReceipt(), m.GetRepeated())
 		answer.Arrival = adapterpb.Arrival_ARRIVAL_UNKNOWN
 		if result.Arrival == Arrived {
-			answer.Arrival, answer.Inferred = adapterpb.Arrival_ARRIVAL_ARRIVED, result.Inferred
-			answer.Replaced, answer.Written = escapeInvalid(msg.replaced), escapeInvalid(msg.written)
+			answer.Arrival = adapterpb.Arrival_ARRIVAL_ARRIVED
+			answer.Inferred = result.Inferred
+			answer.Replaced = escapeInvalid(msg.replaced)
+			answer.Written = escapeInvalid(msg.written)
 		}
 		return err
 	})
@@ -77,7 +79,8 @@ type receiptCall interface {
 // resolve runs f in a slot of the call's port and sends the answer that f has filled in. Unlike a
 // send, it also runs during a drain, because it completes work that has already begun.
 func (s *session) resolve(m receiptCall, what string, limit time.Duration, f func(context.Context, StagingSink, *adapterpb.Resolved) error) {
-	p, sc := s.port(m.GetPort()), s.scope
+	p := s.port(m.GetPort())
+	sc := s.scope
 	if p != nil {
 		sc = p.s
 	}

@@ -63,12 +63,14 @@ func (o *writeOrder) of(id string) *orderedWrite {
 	if o.byID == nil {
 		o.byID = map[string]*orderedWrite{}
 	}
-	if o.recent = append(o.recent, id); len(o.recent) > maxWrites {
+	o.recent = append(o.recent, id)
+	if len(o.recent) > maxWrites {
 		delete(o.byID, o.recent[0])
 		o.recent = o.recent[1:]
 	}
 	w := &orderedWrite{begun: make(chan struct{}), stored: make(chan struct{})}
-	w.begin, w.store = sync.OnceFunc(func() { close(w.begun) }), sync.OnceFunc(func() { close(w.stored) })
+	w.begin = sync.OnceFunc(func() { close(w.begun) })
+	w.store = sync.OnceFunc(func() { close(w.stored) })
 	o.byID[id] = w
 	return w
 }

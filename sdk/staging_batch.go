@@ -47,7 +47,8 @@ func (s *session) mark(m *adapterpb.Mark) {
 			return batches.Unmark(ctx, m.GetMarker(), m.GetReceipt())
 		}
 		published, err := batches.Published(ctx, m.GetMarker(), m.GetReceipt())
-		if answer.Arrival = adapterpb.Arrival_ARRIVAL_UNKNOWN; published {
+		answer.Arrival = adapterpb.Arrival_ARRIVAL_UNKNOWN
+		if published {
 			answer.Arrival = adapterpb.Arrival_ARRIVAL_ARRIVED
 		}
 		return err

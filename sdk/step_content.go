@@ -71,16 +71,19 @@ func (w *contentWriter) spool(b []byte) (err error) {
 
 // complete adds the content, its size and its checksum to part.
 func (w *contentWriter) complete(part *adapterpb.Part) {
-	w.closed, part.Size = true, w.size
+	w.closed = true
+	part.Size = w.size
 	if w.file == nil {
 		sum := sha256.Sum256(w.inline)
-		part.Sha256, part.Content = sum[:], &adapterpb.Part_Inline{Inline: w.inline}
+		part.Sha256 = sum[:]
+		part.Content = &adapterpb.Part_Inline{Inline: w.inline}
 		return
 	}
 	if err := errors.Join(w.buffered.Flush(), w.file.Close()); err != nil {
 		w.out.fail(Busy(fmt.Errorf("write to the spool: %w", err)))
 	}
-	part.Sha256, part.Content = w.sum.Sum(nil), &adapterpb.Part_Spooled{Spooled: w.file.Name()}
+	part.Sha256 = w.sum.Sum(nil)
+	part.Content = &adapterpb.Part_Spooled{Spooled: w.file.Name()}
 }
 
 // discard removes unfinished content. w may be nil.
@@ -89,7 +92,8 @@ func (w *contentWriter) discard() {
 		return
 	}
 	w.out.call.written -= w.size
-	w.closed, w.size = true, 0
+	w.closed = true
+	w.size = 0
 	if w.file != nil {
 		w.file.Close()
 		_ = os.Remove(w.file.Name()) // the runtime removes the whole directory later

@@ -90,7 +90,8 @@ func (o *StepOutput) Drop(reason string) {
 	if o.end != adapterpb.StepResult_KIND_UNSPECIFIED {
 		o.fail(errConflictingResults)
 	}
-	o.end, o.reason = adapterpb.StepResult_DROPPED, errorText(errors.New(reason))
+	o.end = adapterpb.StepResult_DROPPED
+	o.reason = errorText(errors.New(reason))
 }
 
 // TempDir returns a directory in the node's spool for this message's temporary files. It is removed
@@ -156,13 +157,16 @@ func (o *StepOutput) describe(r *adapterpb.StepResult, name string, context map[
 	if n := max(len(name), len(r.GetPosition())); n > MaxStepPropertyBytes {
 		o.fail(fmt.Errorf("a file name or position has %d bytes; the limit is %d", n, MaxStepPropertyBytes))
 	}
-	r.Name, r.Context, r.Format = escapeInvalid(name), wireContext(context), o.format
+	r.Name = escapeInvalid(name)
+	r.Context = wireContext(context)
+	r.Format = o.format
 }
 
 func (o *StepOutput) begin(r *adapterpb.StepResult, contentType string) io.Writer {
 	o.content.discard() // only after a conflict
 	r.Content = &adapterpb.Part{ContentType: escapeInvalid(contentType)}
-	o.writing, o.content = r, &contentWriter{out: o}
+	o.writing = r
+	o.content = &contentWriter{out: o}
 	return o.content
 }
 
@@ -171,17 +175,20 @@ func (o *StepOutput) sendWritten() {
 	if o.writing == nil {
 		return
 	}
-	if o.content.complete(o.writing.GetContent()); o.err == nil {
+	o.content.complete(o.writing.GetContent())
+	if o.err == nil {
 		o.fail(o.call.send(o.writing))
 	} else {
 		o.content.discard()
 	}
-	o.writing, o.content = nil, nil
+	o.writing = nil
+	o.content = nil
 }
 
 // finish sends the input's final result, unless the input has failed.
 func (o *StepOutput) finish(err error) error {
-	if o.fail(err); o.err != nil {
+	o.fail(err)
+	if o.err != nil {
 		o.content.discard()
 		return o.err
 	}

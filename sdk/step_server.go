@@ -241,7 +241,8 @@ func (c *stepCall) charge(n int) error {
 
 func (c *stepCall) send(r *adapterpb.StepResult) error {
 	c.results = append(c.results, r)
-	if c.bytes += r.SizeVT(); c.bytes < responseBytes {
+	c.bytes += r.SizeVT()
+	if c.bytes < responseBytes {
 		return nil
 	}
 	return c.flush()
@@ -252,6 +253,8 @@ func (c *stepCall) flush() error {
 		return nil
 	}
 	response := &adapterpb.ProcessResponse{Results: c.results}
-	c.results, c.bytes, c.sentAt = nil, 0, time.Now()
+	c.results = nil
+	c.bytes = 0
+	c.sentAt = time.Now()
 	return c.stream.Send(response)
 }

@@ -145,7 +145,8 @@ func (r *growingReader) await() (left int64, err error) {
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.ended, r.part.SHA256 = true, now.SHA256
+	g.ended = true
+	r.part.SHA256 = now.SHA256
 	return 0, nil
 }
 
@@ -176,7 +177,8 @@ func (r *growingReader) WriteTo(w io.Writer) (written int64, err error) {
 			return written, err
 		}
 		n, err := io.Copy(w, &io.LimitedReader{R: r.file, N: left})
-		r.read, written = r.read+n, written+n
+		r.read += n
+		written += n
 		if err == nil && n < left {
 			err = errShortSpool
 		}

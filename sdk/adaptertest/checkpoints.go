@@ -17,7 +17,8 @@ type checkpointKey struct {
 
 // noteCheckpoint loads or saves a checkpoint.
 func (h *Handler) noteCheckpoint(m *adapterpb.Checkpoint) {
-	key, answer := checkpointKey{h.t, m.GetLocation()}, &adapterpb.Checkpointed{Location: m.GetLocation(), Id: m.GetId(), Upgraded: true}
+	key := checkpointKey{h.t, m.GetLocation()}
+	answer := &adapterpb.Checkpointed{Location: m.GetLocation(), Id: m.GetId(), Upgraded: true}
 	if m.GetSave() {
 		checkpoints.Store(key, m)
 	} else if saved, ok := checkpoints.Load(key); ok {

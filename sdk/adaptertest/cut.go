@@ -43,7 +43,9 @@ func (c *cut) admit(w cutWriter, n int) (allowed int, broken bool) {
 		return n, false
 	}
 	if c.current != w {
-		c.turns, c.current, c.passed = c.turns+1, w, 0
+		c.turns++
+		c.current = w
+		c.passed = 0
 	}
 	if c.turns != c.turn || c.passed+n <= c.offset {
 		c.passed += n
@@ -116,7 +118,8 @@ func (p *Proxy) try(c *cut, t trial) bool {
 	}
 	p.cut.Store(nil)
 	c.mu.Lock()
-	hit, toServer := c.hit, c.current.toServer
+	hit := c.hit
+	toServer := c.current.toServer
 	c.mu.Unlock()
 	fault := "over an intact connection"
 	if hit {

@@ -10,12 +10,14 @@ func (c *sinkCheck) separatesDeliveries() {
 	second := c.start()
 	a, b := c.twoDeliveries()
 	if first.Stages(port) && second.Stages(port) {
-		receiptA, receiptB := c.stage(first, a), c.stage(second, b)
+		receiptA := c.stage(first, a)
+		receiptB := c.stage(second, b)
 		c.publish(first, a, receiptA, false)
 		c.release(first, receiptA)
 		c.publish(second, b, receiptB, false)
 		c.release(second, receiptB)
-		if c.arrived(a, b); c.f.Take == nil {
+		c.arrived(a, b)
+		if c.f.Take == nil {
 			return
 		}
 		c.f.Take(c.t) // frees the name
@@ -33,8 +35,16 @@ func (c *sinkCheck) separatesDeliveries() {
 // twoDeliveries returns two deliveries of a new message. The second is marked as attempted, so that
 // the adapter looks for leftovers to remove.
 func (c *sinkCheck) twoDeliveries() (a, b Message) {
-	m, a, b := c.newMessage(0), c.newMessage(1000), c.newMessage(1001)
-	a.ID, a.DeliveryID, a.Context = m.ID, a.ID, m.Context
-	b.ID, b.DeliveryID, b.Context, b.Attempted = m.ID, b.ID, m.Context, true
+	m := c.newMessage(0)
+	newDelivery := func(size int) Message {
+		d := c.newMessage(size)
+		d.DeliveryID = d.ID
+		d.ID = m.ID
+		d.Context = m.Context
+		return d
+	}
+	a = newDelivery(1000)
+	b = newDelivery(1001)
+	b.Attempted = true
 	return a, b
 }

@@ -35,7 +35,10 @@ func examine(t testing.TB, a sdk.Adapter, r *adapterpb.ExamineRequest, propertie
 	if err != nil {
 		t.Fatalf("invalid adapter declaration: %v", err)
 	}
-	r.Endpoint.Name, r.Endpoint.Properties, r.Endpoint.MaxInFlight, r.Most = "examined", data, 1, examineMaxItems
+	r.Endpoint.Name = "examined"
+	r.Endpoint.Properties = data
+	r.Endpoint.MaxInFlight = 1
+	r.Most = examineMaxItems
 	found, err := srv.Examine(t.Context(), r)
 	if err != nil {
 		t.Fatalf("examine: %v", err)

@@ -20,7 +20,10 @@ func (c *sinkCheck) fencesConnections() {
 		h.allowReply("send", "", fmt.Sprint(n))
 		h.send(sendMessage(n, h.message(c.newMessage(500))))
 	}
-	h.expireDuring(c.f.Proxy, "its first send", func() { h.Lease(time.Hour); send() })
+	h.expireDuring(c.f.Proxy, "its first send", func() {
+		h.Lease(time.Hour)
+		send()
+	})
 	h = c.start()
 	c.send(h, c.newMessage(500))
 	h.expireDuring(c.f.Proxy, "a later send", send)

@@ -160,7 +160,9 @@ func (f *Forward) socks(conn net.Conn, in *bufio.Reader) {
 		}
 		_, _ = conn.Write([]byte{5, 2})
 		read(1)
-		if user, password := text(), text(); user != f.user || password != f.password {
+		user := text()
+		password := text()
+		if user != f.user || password != f.password {
 			_, _ = conn.Write([]byte{1, 1})
 			return
 		}

@@ -205,7 +205,8 @@ func (h *Handler) within(d time.Duration, cond func() bool) bool {
 	defer t.Stop()
 	for {
 		h.mu.Lock()
-		ok, changed := cond(), h.changedCh
+		ok := cond()
+		changed := h.changedCh
 		h.mu.Unlock()
 		if ok {
 			return true

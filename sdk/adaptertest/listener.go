@@ -28,7 +28,8 @@ func (h *Handler) NextRequest(location string) Request {
 	var o *adapterpb.Offer
 	h.wait("a request at "+location, func() bool {
 		if waiting := h.requests[location]; len(waiting) > 0 {
-			o, h.requests[location] = waiting[0], waiting[1:]
+			o = waiting[0]
+			h.requests[location] = waiting[1:]
 		}
 		return o != nil
 	})
@@ -54,7 +55,8 @@ func (h *Handler) Answer(r Request, a sdk.Answer) {
 	case sdk.Undecided:
 		s.Verdict = adapterpb.Verdict_VERDICT_SUSPENDED
 	case sdk.Conflict:
-		s.Verdict, s.Answer.Fingerprint = adapterpb.Verdict_VERDICT_DELIVERED, r.Fingerprint+1
+		s.Verdict = adapterpb.Verdict_VERDICT_DELIVERED
+		s.Answer.Fingerprint = r.Fingerprint + 1
 	default:
 		h.t.Fatalf("the runtime cannot answer with outcome %d", a.Outcome)
 	}

@@ -15,7 +15,8 @@ const defaultListingSize = 110
 func (c *sourceCheck) listsEverything() {
 	c.add("listed-0000.txt", 20)
 	h := c.startOnDemand()
-	if h.WaitItems(location, 1); !h.polls(location) {
+	h.WaitItems(location, 1)
+	if !h.polls(location) {
 		c.t.Skip(notApplicable + "a pushed source has no listing")
 	}
 	n := orDefault(c.ListingSize, defaultListingSize)
@@ -39,7 +40,8 @@ func (c *sourceCheck) forgetsSettled() {
 	items := c.take(h, len(c.put))
 	c.add(late, 102)
 	c.settle(h, map[string]Item{name: items[name]})
-	if c.remains(similar, late); c.t.Failed() {
+	c.remains(similar, late)
+	if c.t.Failed() {
 		return
 	}
 	if h.polls(location) {
@@ -72,7 +74,8 @@ func (c *sourceCheck) noticesRewrite() {
 	} else {
 		// Repeat until a clock with a resolution of two seconds has advanced.
 		for _, wait := range []time.Duration{quietTime, time.Second, time.Second, 0} {
-			if c.f.Replace(c.t, name, c.put[name]); h.within(wait, newKey) {
+			c.f.Replace(c.t, name, c.put[name])
+			if h.within(wait, newKey) {
 				break
 			}
 		}

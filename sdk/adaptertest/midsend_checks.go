@@ -149,7 +149,8 @@ func (c *sinkCheck) survivesKills() {
 func (c *sinkCheck) distinguishesSameName() {
 	c.f.Properties = c.f.SameName
 	h := c.start()
-	first, second := c.newMessage(1000), c.newMessage(1000)
+	first := c.newMessage(1000)
+	second := c.newMessage(1000)
 	c.send(h, first)
 	c.probe(h, "for a different message with the same name", second, false)
 }

@@ -126,13 +126,24 @@ func connect(t testing.TB, a subject) *Handler {
 	if a.launch == nil {
 		s := serve(t, a.adapter, h.exited)
 		h.client = s.client()
-		h.stop = sync.OnceFunc(func() { h.hangUp(); s.stop() })
+		h.stop = sync.OnceFunc(func() {
+			h.hangUp()
+			s.stop()
+		})
 	} else {
 		p := a.launch(t)
-		h.client, h.process = p.Client(), p
+		h.client = p.Client()
+		h.process = p
 		var watch sync.WaitGroup
-		watch.Go(func() { <-p.Done(); h.exited(p.Code()) })
-		h.stop = sync.OnceFunc(func() { p.Kill(); h.hangUp(); watch.Wait() })
+		watch.Go(func() {
+			<-p.Done()
+			h.exited(p.Code())
+		})
+		h.stop = sync.OnceFunc(func() {
+			p.Kill()
+			h.hangUp()
+			watch.Wait()
+		})
 	}
 	t.Cleanup(h.Kill)
 	return h

@@ -79,7 +79,8 @@ func (p *Proxy) Up(t testing.TB) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p.Addr, p.listener = listener.Addr().String(), listener
+	p.Addr = listener.Addr().String()
+	p.listener = listener
 	p.serving.Go(func() {
 		for {
 			conn, err := listener.Accept()
@@ -102,7 +103,9 @@ func (p *Proxy) CutBeyond(to, from int64) { p.cutAfter(to, from, true) }
 
 func (p *Proxy) cutAfter(to, from int64, beyond bool) {
 	p.mu.Lock()
-	p.to, p.from, p.beyond = to, from, beyond
+	p.to = to
+	p.from = from
+	p.beyond = beyond
 	p.mu.Unlock()
 	p.Cut()
 }
@@ -134,7 +137,10 @@ func (p *Proxy) serve(conn net.Conn, backend string, halfClose bool) {
 	}
 	defer server.Close()
 	p.mu.Lock()
-	to, from, beyond, down := p.to, p.from, p.beyond, p.listener == nil
+	to := p.to
+	from := p.from
+	beyond := p.beyond
+	down := p.listener == nil
 	p.open[conn] = server
 	p.mu.Unlock()
 	defer func() {

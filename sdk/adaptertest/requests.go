@@ -88,7 +88,8 @@ func (h *Handler) note(m *adapterpb.FromAdapter) {
 }
 
 func (h *Handler) noteOffer(o *adapterpb.Offer) {
-	location, key := o.GetLocation(), o.GetItem().GetKey()
+	location := o.GetLocation()
+	key := o.GetItem().GetKey()
 	h.known(h.items, location)[key] = o.GetItem()
 	h.order[location] = append(h.order[location], key)
 	if o.GetItem().GetRequest() != nil {

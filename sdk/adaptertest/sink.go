@@ -37,8 +37,10 @@ func SinkChecks(c SinkCase) []Check {
 	plain := new(atomic.Bool)
 	all := &fixtures[SinkFixture]{create: c.New}
 	probes := declared[SinkFixture]("the case does not set Probes", c.Probes)
-	proxy, outage := sinkProxy.excusedIf(c.Local, noNetwork), sinkOutage.excusedIf(c.Local, noNetwork)
-	faults, sameName := sinkFaults.excusedIf(c.Local, noNetwork), sinkSameName.excusedIf(c.UniqueNames, uniqueNames)
+	proxy := sinkProxy.excusedIf(c.Local, noNetwork)
+	outage := sinkOutage.excusedIf(c.Local, noNetwork)
+	faults := sinkFaults.excusedIf(c.Local, noNetwork)
+	sameName := sinkSameName.excusedIf(c.UniqueNames, uniqueNames)
 	add := func(name, duty string, check func(*sinkCheck), needs ...need[SinkFixture]) {
 		checks = append(checks, Check{Name: name, Duty: duty, run: func(t testing.TB) {
 			t.Helper()
@@ -234,7 +236,8 @@ func (c *sinkCheck) deduplicates() {
 
 func (c *sinkCheck) probes() {
 	h := c.start()
-	m, other := c.newMessage(1000), c.newMessage(1000)
+	m := c.newMessage(1000)
+	other := c.newMessage(1000)
 	c.probe(h, "before the send", m, false)
 	c.send(h, m)
 	c.probe(h, "after the send", m, true)

@@ -136,7 +136,10 @@ func (s *sinkTrials) staging() trial {
 		s.retryable("stage", err, fault)
 		if err != nil {
 			m.Attempted = true
-			s.retry("stage", func() (err error) { receipt, err = s.h.Stage(port, m); return err })
+			s.retry("stage", func() (err error) {
+				receipt, err = s.h.Stage(port, m)
+				return err
+			})
 		}
 		s.finish(m, receipt, "stage "+fault)
 	}}
@@ -176,7 +179,10 @@ func (s *sinkTrials) abortingStaged() trial {
 				s.t.Fatalf("abort returned Absent %s, but the message could still be published; return the error instead", fault)
 			}
 		default:
-			s.retry("abort", func() error { _, err := s.h.Abort(port, receipt); return err })
+			s.retry("abort", func() error {
+				_, err := s.h.Abort(port, receipt)
+				return err
+			})
 		}
 	}}
 }
@@ -215,7 +221,10 @@ func (s *sinkTrials) published() string {
 
 // finish publishes and releases a staged message, as the runtime does after a fault.
 func (s *sinkTrials) finish(m Message, receipt, after string) {
-	s.retry("publish", func() error { _, err := s.h.Publish(port, m, receipt, true); return err })
+	s.retry("publish", func() error {
+		_, err := s.h.Publish(port, m, receipt, true)
+		return err
+	})
 	s.retry("release", func() error { return s.h.Release(port, receipt) })
 	if n := s.copies(m); n != 1 {
 		s.t.Fatalf("a message arrived %d times, want 1, after a call to %s", n, after)

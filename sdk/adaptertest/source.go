@@ -33,8 +33,10 @@ func SourceChecks(c SourceCase) []Check {
 	var checks []Check
 	all := &fixtures[SourceFixture]{create: c.New}
 	settles := declared[SourceFixture]("the source keeps its items", !c.Kept)
-	proxy, outage := sourceProxy.excusedIf(c.Local, noNetwork), sourceOutage.excusedIf(c.Local, noNetwork)
-	replace, rewrite := sourceReplace.excusedIf(c.Immutable, immutableItems), sourceRewrite.excusedIf(c.Immutable, immutableItems)
+	proxy := sourceProxy.excusedIf(c.Local, noNetwork)
+	outage := sourceOutage.excusedIf(c.Local, noNetwork)
+	replace := sourceReplace.excusedIf(c.Immutable, immutableItems)
+	rewrite := sourceRewrite.excusedIf(c.Immutable, immutableItems)
 	add := func(name, duty string, check func(*sourceCheck), needs ...need[SourceFixture]) {
 		checks = append(checks, Check{Name: name, Duty: duty, run: func(t testing.TB) {
 			t.Helper()

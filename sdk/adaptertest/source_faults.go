@@ -18,7 +18,8 @@ func (c *sourceCheck) survivesCuts() {
 	const large = "large.bin"
 	c.add(large, 300_000)
 	h := c.startOnDemand()
-	if h.WaitItems(location, 1); !h.polls(location) {
+	h.WaitItems(location, 1)
+	if !h.polls(location) {
 		c.t.Skip(notApplicable + "the broker handles broken connections of a pushed source")
 	}
 	for i := range 20 {
@@ -131,7 +132,10 @@ func (c *sourceCheck) listing(h *Handler, known []Item) trial {
 	missing := 0
 	call := func() {
 		var listings, states int
-		h.change(func() { listings, states = h.listings[location], len(h.states[location]) })
+		h.change(func() {
+			listings = h.listings[location]
+			states = len(h.states[location])
+		})
 		h.Poll(location)
 		h.within(h.timeout, func() bool {
 			if h.listings[location] == listings {

@@ -27,7 +27,8 @@ func (h *Handler) Stage(port string, m Message) (receipt string, err error) {
 // Publish publishes a staged message. Like the runtime, it sends the message without its content.
 func (h *Handler) Publish(port string, m Message, receipt string, repeated bool) (sdk.Publication, error) {
 	h.t.Helper()
-	n, message := h.number(), h.message(m)
+	n := h.number()
+	message := h.message(m)
 	for _, p := range message.GetParts() {
 		p.Content = nil
 	}

@@ -74,7 +74,8 @@ func (c *sinkCheck) publishesOnce(h *Handler) {
 	var receipts []string
 	for _, size := range c.Sizes {
 		m := c.newMessage(size)
-		all, receipts = append(all, m), append(receipts, c.stage(h, m))
+		all = append(all, m)
+		receipts = append(receipts, c.stage(h, m))
 	}
 	if h.Follows(port) {
 		m := c.newMessage(1<<20 + 1)
@@ -82,7 +83,8 @@ func (c *sinkCheck) publishesOnce(h *Handler) {
 		if err := wireErr(sent.GetError()); err != nil {
 			c.t.Fatalf("stage streamed content: %v", err)
 		}
-		all, receipts = append(all, m), append(receipts, sent.GetReceipt())
+		all = append(all, m)
+		receipts = append(receipts, sent.GetReceipt())
 	}
 	c.arrived()
 	h = c.failOver(h)
@@ -99,8 +101,10 @@ func (c *sinkCheck) publishesOnce(h *Handler) {
 }
 
 func (c *sinkCheck) remembersPublishing(h *Handler) {
-	m, aborted := c.newMessage(1000), c.newMessage(1001)
-	receipt, abortedReceipt := c.stage(h, m), c.stage(h, aborted)
+	m := c.newMessage(1000)
+	aborted := c.newMessage(1001)
+	receipt := c.stage(h, m)
+	abortedReceipt := c.stage(h, aborted)
 	c.publish(h, m, receipt, false)
 	c.publish(h, aborted, abortedReceipt, false)
 	want := []Message{m, aborted}

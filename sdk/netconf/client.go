@@ -56,7 +56,8 @@ func (c ClientTLS) Problems() (errs []error) {
 
 // certificate returns the client certificate, or nil if none is configured.
 func (c ClientTLS) certificate() (*tls.Certificate, error) {
-	chain, key := c.ClientCertificate, c.ClientKey.Reveal()
+	chain := c.ClientCertificate
+	key := c.ClientKey.Reveal()
 	switch {
 	case chain == "" && key == "":
 		return nil, nil

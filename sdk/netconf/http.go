@@ -117,7 +117,8 @@ func (t Tokens) tokenClient(ctx context.Context) (*http.Client, error) {
 	}
 	client := &http.Client{Transport: lenientTokens{transport}, CheckRedirect: refuseRedirect}
 	if !t.likeServer {
-		client.CheckRedirect, transport.TLSClientConfig.GetClientCertificate = nil, nil
+		client.CheckRedirect = nil
+		transport.TLSClientConfig.GetClientCertificate = nil
 		if !d.client.Used() {
 			transport.Proxy = http.ProxyFromEnvironment
 		}

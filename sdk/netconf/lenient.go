@@ -34,6 +34,7 @@ func (l lenientTokens) RoundTrip(request *http.Request) (*http.Response, error) 
 			body, _ = json.Marshal(fields)
 		}
 	}
-	response.Body, response.ContentLength = io.NopCloser(bytes.NewReader(body)), int64(len(body))
+	response.Body = io.NopCloser(bytes.NewReader(body))
+	response.ContentLength = int64(len(body))
 	return response, nil
 }

@@ -141,7 +141,8 @@ func SharedConfig(servers ...*Server) *tls.Config {
 			cfg.ClientCAs.AddCert(c)
 		}
 		// A resumed session may be from a time with other CAs, or with none.
-		cfg.ClientAuth, cfg.SessionTicketsDisabled = tls.RequestClientCert, true
+		cfg.ClientAuth = tls.RequestClientCert
+		cfg.SessionTicketsDisabled = true
 	}
 	return cfg
 }

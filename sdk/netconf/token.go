@@ -69,7 +69,10 @@ func (t Tokens) UsesToken() bool {
 // UseDialer enables token caching, and makes token requests use the dialer's proxy and CAs, and its
 // client certificate if the token endpoint accepts the issuer. Without a proxy, HTTPS_PROXY
 // applies. Call it once, before t is copied.
-func (t *Tokens) UseDialer(d *Dialer) { t.cache, t.dialer = &tokenCache{}, d }
+func (t *Tokens) UseDialer(d *Dialer) {
+	t.cache = &tokenCache{}
+	t.dialer = d
+}
 
 // UseHTTPDialer is UseDialer for an endpoint whose own protocol is HTTP. Token requests then follow
 // the rules of [Dialer.HTTPClient]: they ignore HTTPS_PROXY and redirects, and always offer the
@@ -139,7 +142,8 @@ func (t Tokens) AccessToken(ctx context.Context) (string, error) {
 	}
 	value, until, err := t.get(ctx)
 	if err == nil {
-		t.cache.value, t.cache.until = value, until
+		t.cache.value = value
+		t.cache.until = until
 		t.cache.latest.Store(value)
 	}
 	return value, err

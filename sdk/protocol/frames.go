@@ -56,7 +56,8 @@ func SizeHint(m proto.Message) int {
 	case *adapterpb.FromAdapter:
 		switch k := m.GetKind().(type) {
 		case *adapterpb.FromAdapter_Offer:
-			item, content := k.Offer.GetItem(), k.Offer.GetContent()
+			item := k.Offer.GetItem()
+			content := k.Offer.GetContent()
 			return fields + 2*len(item.GetKey()) + contextHint(item.GetContext()) + contextHint(content.GetContext()) + partsHint(content.GetParts())
 		case *adapterpb.FromAdapter_Content:
 			return fields + len(k.Content.GetLocation()) + len(k.Content.GetKey()) + contextHint(k.Content.GetContext()) + partsHint(k.Content.GetParts())

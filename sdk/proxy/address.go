@@ -15,9 +15,11 @@ func HostPort(address, protocolPort string) (string, error) {
 	switch {
 	case err == nil:
 	case strings.HasPrefix(address, "[") && strings.HasSuffix(address, "]"):
-		host, port = address[1:len(address)-1], protocolPort
+		host = address[1 : len(address)-1]
+		port = protocolPort
 	case net.ParseIP(address) != nil || !strings.Contains(address, ":"):
-		host, port = address, protocolPort
+		host = address
+		port = protocolPort
 	default:
 		return "", fmt.Errorf("%q is not an address", address)
 	}

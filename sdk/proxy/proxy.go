@@ -44,7 +44,8 @@ func (p Proxy) Problems() []error {
 	add := func(property, format string, args ...any) {
 		errs = append(errs, sdk.PropertyErrorf(property, format, args...))
 	}
-	user, password := p.ProxyUser, p.ProxyPassword.Reveal()
+	user := p.ProxyUser
+	password := p.ProxyPassword.Reveal()
 	if !p.Used() {
 		if user != "" {
 			add("proxy_user", "has no effect without proxy; set proxy or remove proxy_user")

@@ -51,7 +51,8 @@ func Conformance(t *testing.T, c Case) {
 
 // Checks returns the checks that [Conformance] runs. Each starts its own process.
 func Checks(c Case) (all []adaptertest.Check) {
-	c.Name, c.Timeout = cmp.Or(c.Name, c.Step.Info().Name), cmp.Or(c.Timeout, defaultTimeout)
+	c.Name = cmp.Or(c.Name, c.Step.Info().Name)
+	c.Timeout = cmp.Or(c.Timeout, defaultTimeout)
 	c.Config.MaxBytes = cmp.Or(c.Config.MaxBytes, defaultMaxBytes)
 	for _, check := range checks {
 		all = append(all, adaptertest.NewCheck(check.name, check.duty, func(t testing.TB) {

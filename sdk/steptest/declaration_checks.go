@@ -48,7 +48,8 @@ func judgesInputs(d *driver) {
 	}
 	for _, in := range d.invalid() {
 		r := d.run(in)
-		if d.checkHandled(in, r); r.problem() == nil {
+		d.checkHandled(in, r)
+		if r.problem() == nil {
 			d.Errorf("%s was accepted", in.label)
 		}
 	}
@@ -103,7 +104,9 @@ func setsDeclaredProperties(d *driver) {
 
 func declaresSplitting(d *driver) {
 	for _, in := range d.samples() {
-		switch kind, declared := d.run(in).kind(), d.description.GetSplits(); {
+		kind := d.run(in).kind()
+		declared := d.description.GetSplits()
+		switch {
 		case kind == adapterpb.StepResult_PASSED && declared:
 			d.Errorf("%s was not split, but the step declares that it always splits", in.label)
 		case kind == adapterpb.StepResult_SPLIT && !declared && !d.SometimesSplits:

@@ -233,8 +233,10 @@ func (d *driver) call(ctx context.Context, r *adapterpb.ProcessRequest) (all []r
 			if err := verifyContent(r, next.GetContent()); err != nil {
 				return nil, err
 			}
-			if current = append(current, next); !isPart(next) {
-				all, current = append(all, current), nil
+			current = append(current, next)
+			if !isPart(next) {
+				all = append(all, current)
+				current = nil
 			}
 		}
 	}

@@ -14,8 +14,10 @@ func stopsAtTimeout(d *driver) {
 	in := d.samples()[0]
 	want := d.run(in)
 	r := d.request(in)
-	r.TimeoutMs = 0                                                                                   // over before the step starts, however fast the machine is
-	if got := d.send(in.label+" after its timeout", r)[0]; got.kind() != adapterpb.StepResult_RETRY { // it may have been waiting for its turn
+	r.TimeoutMs = 0 // expires before the step starts, however fast the machine is
+	got := d.send(in.label+" after its timeout", r)[0]
+	// A retry is acceptable, because the call may have timed out while it was queued.
+	if got.kind() != adapterpb.StepResult_RETRY {
 		d.checkFailed(in.label+" after its timeout", got)
 	}
 	if d.Slow != nil {
@@ -26,7 +28,8 @@ func stopsAtTimeout(d *driver) {
 
 func (d *driver) timeOutSlowInput() {
 	for timeout := slowWork; ; timeout *= 5 {
-		r, what := d.request(d.slow()), "the slow input with a timeout of "+timeout.String()
+		r := d.request(d.slow())
+		what := "the slow input with a timeout of " + timeout.String()
 		r.TimeoutMs = timeout.Milliseconds()
 		// On a busy machine, a short timeout can end before the step has started to work.
 		if got := d.send(what, r)[0]; got.kind() != adapterpb.StepResult_RETRY || timeout > time.Second {

@@ -34,7 +34,8 @@ func repeatsInNewProcess(d *driver) {
 
 func ignoresSpooling(d *driver) {
 	for _, in := range d.inputs() {
-		want, r := d.run(in), d.request(in)
+		want := d.run(in)
+		r := d.request(in)
 		d.spool(r.GetInputs()[0])
 		r.InlineMax = 0
 		d.compare(in, "with spooled content", d.send(in.label, r)[0], want)
@@ -104,7 +105,8 @@ func survivesMalformedInput(d *driver) {
 }
 
 func truncated(in labeled, size int) labeled {
-	in.Content, in.label = in.Content[:size], fmt.Sprintf("%s cut to %d bytes", in.label, size)
+	in.Content = in.Content[:size]
+	in.label = fmt.Sprintf("%s cut to %d bytes", in.label, size)
 	return in
 }
 

@@ -72,7 +72,8 @@ func (r result) lines(varies bool) (lines []string) {
 // compare reports the first difference between two results for the same input.
 func (d *driver) compare(in labeled, when string, got, want result) {
 	d.Helper()
-	g, w := got.lines(d.Varies), want.lines(d.Varies)
+	g := got.lines(d.Varies)
+	w := want.lines(d.Varies)
 	for i := range min(len(g), len(w)) { // final results differ from parts, so unequal lengths show too
 		if g[i] != w[i] {
 			d.Errorf("%s: result %d differs %s: got %s; the first run had %s", in.label, i+1, when, g[i], w[i])

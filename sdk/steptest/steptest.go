@@ -139,7 +139,8 @@ func outputs(result *pipeline.Result) (all []Output, _ error) {
 		}
 		body := o.Message.GetParts()[0]
 		out := Output{Name: body.GetName(), ContentType: body.GetContentType(), Context: o.Message.GetContext(), Content: body.GetInline(), Dropped: o.Dropped}
-		out.Format, out.Records = formatFromWire(body.GetFormat()), recordsOf(result)
+		out.Format = formatFromWire(body.GetFormat())
+		out.Records = recordsOf(result)
 		if o.Failure != nil {
 			out.Failure = &Failure{o.Failure.Position, o.Failure.Reason}
 		}
