@@ -268,7 +268,10 @@ type receiverKind struct {
 
 // isPushed reports whether the endpoint with these properties has a PushedSource.
 func (k *receiverKind) isPushed(properties []byte) bool {
-	return k.openPushed != nil && (k.pushes == nil || k.pushes(properties))
+	if k.openPushed == nil {
+		return false
+	}
+	return k.pushes == nil || k.pushes(properties)
 }
 
 type senderKind struct {

@@ -24,13 +24,27 @@ type AsyncSink interface {
 
 // start sends a message without a goroutine, if the sink supports that and nothing would block.
 func (p *port) start(m *adapterpb.Send) (started bool) {
-	if p.async == nil || m.GetStage() || m.GetSenderWaits() || p.s.accepting.Err() != nil || !isInMemory(m.GetMessage()) || !p.slots.TryAcquire(1) {
+	if p.async == nil {
 		return false
 	}
+	plainSend := !m.GetStage() && !m.GetSenderWaits()
+	if !plainSend || !isInMemory(m.GetMessage()) {
+		return false
+	}
+	draining := p.s.accepting.Err() != nil
+	if draining || !p.slots.TryAcquire(1) {
+		return false
+	}
+	// If a check below fails, the regular path repeats it and reports the error.
 	msg, err := sdkMessage(m.GetMessage(), nil)
-	if err != nil || p.s.lease.check() != nil || p.throttle.check() != nil || p.connection.failing.Load() {
+	if err != nil || p.s.lease.check() != nil {
 		p.slots.Release(1)
-		return false // the regular path reports the error
+		return false
+	}
+	throttled := p.throttle.check() != nil
+	if throttled || p.connection.failing.Load() {
+		p.slots.Release(1)
+		return false
 	}
 	msg.expectResponse(m)
 	p.s.begin()
@@ -99,10 +113,20 @@ func StartDelivery(ctx context.Context, d Delivery, done func(Verdict, error)) (
 
 func (r *pushRun) start(item Delivery, done func(Verdict, error)) (started bool) {
 	l := r.l
-	if item.Body == nil || item.Acknowledge == nil || item.Settle == nil || item.Item.Key == "" || !l.fitsInline(item.Body.Size) {
+	if item.Settle == nil || item.Item.Key == "" {
+		return false // the regular path reports the invalid Delivery
+	}
+	supportsAsync := item.Body != nil && item.Acknowledge != nil
+	if !supportsAsync || !l.fitsInline(item.Body.Size) {
 		return false
 	}
-	if l.ordered || item.FormerKey != "" || r.accepting.Err() != nil || r.begin() != nil {
+	if l.ordered || item.FormerKey != "" {
+		return false // only the regular path supports these
+	}
+	if r.accepting.Err() != nil {
+		return false // paused or draining
+	}
+	if err := r.begin(); err != nil {
 		return false
 	}
 	if !l.window.tryAcquire() {

@@ -22,9 +22,10 @@ const (
 // wireKey converts an item's key to valid UTF-8 of at most maxKeyBytes for the protocol and the
 // ledger. The mapping is deterministic and keeps distinct keys distinct.
 func wireKey(key string) string {
-	plain := utf8.ValidString(key) && !strings.HasPrefix(key, hashedKey) && !strings.HasPrefix(key, escapedKey)
+	// A key that looks converted is escaped too, or it could collide with another item's key.
+	reservedPrefix := strings.HasPrefix(key, hashedKey) || strings.HasPrefix(key, escapedKey)
 	wire := key
-	if !plain {
+	if reservedPrefix || !utf8.ValidString(key) {
 		wire = escapedKey + escapeInvalid(strings.ReplaceAll(key, "%", "%25"))
 	}
 	if len(wire) > maxKeyBytes {

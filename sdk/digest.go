@@ -14,9 +14,11 @@ type Digest uint64
 // NewDigest returns the digest of data. scheme describes what data consists of, such as a list of
 // columns, so that a change of the location's settings is not mistaken for a change of the item.
 func NewDigest(scheme string, data []byte) Digest {
-	how := sha256.Sum256([]byte(scheme))
-	what := sha256.Sum256(data)
-	return Digest(max(1, binary.BigEndian.Uint64(how[:])&protocol.DigestScheme|binary.BigEndian.Uint64(what[:])&^protocol.DigestScheme))
+	schemeSum := sha256.Sum256([]byte(scheme))
+	dataSum := sha256.Sum256(data)
+	schemeBits := binary.BigEndian.Uint64(schemeSum[:]) & protocol.DigestScheme
+	dataBits := binary.BigEndian.Uint64(dataSum[:]) &^ protocol.DigestScheme
+	return Digest(max(1, schemeBits|dataBits)) // 0 would mean unknown
 }
 
 // Differs reports whether both digests are known, have the same scheme, and identify different versions.

@@ -16,7 +16,11 @@ func withoutMessageValues(err error, m *Message) error {
 	shown := make(map[string]string, len(m.Context))
 	for name, value := range m.Context {
 		shown[name] = credential.Names(nil).Property(name, value)
-		if shown[name] == value && (strings.HasPrefix(name, "custom.") || strings.Contains(name, ".header.") || strings.Contains(name, ".query.")) {
+		if shown[name] != value {
+			continue // already masked
+		}
+		headerOrParameter := strings.Contains(name, ".header.") || strings.Contains(name, ".query.")
+		if headerOrParameter || strings.HasPrefix(name, "custom.") {
 			shown[name] = credential.Withheld
 		}
 	}

@@ -133,15 +133,20 @@ func (e *endpoint) reportError(err error) {
 func (e *endpoint) reportLocked(state adapterpb.EndpointState_State, err error) {
 	e.ownState = state
 	e.ownErr = err
-	if e.background != nil && (state == adapterpb.EndpointState_IDLE || state == adapterpb.EndpointState_POLLING) {
+	healthy := state == adapterpb.EndpointState_IDLE || state == adapterpb.EndpointState_POLLING
+	if healthy && e.background != nil {
 		state = adapterpb.EndpointState_BACKING_OFF
 		err = e.background
 	}
-	if err == nil && state == adapterpb.EndpointState_IDLE && (e.warned != "" || e.watched != "") {
-		err = Permanent(errors.New(joinWarnings(e.warned, e.watched)))
-	}
-	if err == nil && state == adapterpb.EndpointState_IDLE && e.noted != "" {
-		err = errors.New(e.noted)
+	if err == nil && state == adapterpb.EndpointState_IDLE {
+		// The protocol carries warnings and notes as the error of an idle endpoint. The kind
+		// Permanent distinguishes a warning, which raises an alert.
+		switch {
+		case e.warned != "" || e.watched != "":
+			err = Permanent(errors.New(joinWarnings(e.warned, e.watched)))
+		case e.noted != "":
+			err = errors.New(e.noted)
+		}
 	}
 	text := ""
 	if err != nil {
@@ -246,7 +251,10 @@ func (o *timeoutError) Error() string { return fmt.Sprintf("%s timed out after %
 // withCause appends the context's cause to a bare cancellation error. The result does not
 // inherit the cause's kind, because the outcome of an interrupted send is unknown.
 func withCause(ctx context.Context, err error) error {
-	if err == nil || ctx.Err() == nil || !errors.Is(err, ctx.Err()) {
+	if err == nil {
+		return nil
+	}
+	if ctx.Err() == nil || !errors.Is(err, ctx.Err()) {
 		return err
 	}
 	return fmt.Errorf("%w (%v)", err, context.Cause(ctx))

@@ -137,7 +137,8 @@ func (g *guarded) ReadFrom(r io.Reader) (sent int64, err error) {
 func (g *guarded) renew() error {
 	now := int64(time.Since(processStart))
 	last := g.renewed.Load()
-	if g.deadline.Load() || last != 0 && now-last < int64(renewEvery) {
+	renewedRecently := last != 0 && now-last < int64(renewEvery)
+	if g.deadline.Load() || renewedRecently {
 		return nil
 	}
 	g.renewed.Store(now)

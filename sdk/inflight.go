@@ -21,7 +21,8 @@ func markInFlight(s *jsonschema.Schema, t reflect.Type) error {
 		name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
 		at, ok := s.Properties.Get(name)
 		n, err := strconv.Atoi(tag)
-		if !ok || err != nil || n < 1 {
+		positive := err == nil && n > 0
+		if !ok || !positive {
 			return fmt.Errorf("`in_flight` tag on %s.%s: want a positive number on a property, got %q", t, f.Name, tag)
 		}
 		if at.Extras == nil {

@@ -232,7 +232,12 @@ func (l *pushed) passAnswer(m *adapterpb.Settle, response *Response) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	d := l.held[m.GetKey()]
-	if d == nil || d.item.request == nil || d.item.request.answered || !d.isOffer(m.GetAnswer().GetSerial()) {
+	if d == nil || d.item.request == nil {
+		response.close() // no sender is waiting
+		return
+	}
+	if d.item.request.answered || !d.isOffer(m.GetAnswer().GetSerial()) {
+		// The answer is a duplicate, or belongs to an earlier request with the same key.
 		response.close()
 		return
 	}
@@ -249,5 +254,8 @@ func (l *pushed) reportSenderLeft(key string, r *request) {
 // isOffer reports whether a message from the runtime with this serial is meant for the delivery,
 // and not for an earlier request with its key.
 func (d *delivery) isOffer(serial uint64) bool {
-	return serial == 0 || d.item.request != nil && d.item.request.wire.GetSerial() == serial
+	if serial == 0 {
+		return true // without a serial, the key alone identifies the delivery
+	}
+	return d.item.request != nil && d.item.request.wire.GetSerial() == serial
 }

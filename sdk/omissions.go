@@ -82,7 +82,8 @@ func (o *omissions) next(location string, left []Omission, now time.Time) *adapt
 		}
 	}
 	o.since = since
-	if proto.Equal(m, o.reported) || o.reported == nil && len(m.Groups) == 0 {
+	neverOmitted := o.reported == nil && len(m.Groups) == 0
+	if neverOmitted || proto.Equal(m, o.reported) {
 		return nil
 	}
 	o.reported = m

@@ -175,7 +175,8 @@ func (l *polled) run() {
 			l.emit(positionSet(m, l.setPosition(m.GetPosition())))
 			continue
 		case <-l.changedCh:
-			if paused || l.every == 0 || l.failing() {
+			pollsPeriodically := !paused && l.every != 0
+			if !pollsPeriodically || l.failing() {
 				continue
 			}
 		case <-l.pollCh:
@@ -210,8 +211,11 @@ func (r *pollTimer) setPaused(paused bool) {
 // listing is retried even during a pause.
 func (r *pollTimer) schedule(done pollResult, awaited bool) {
 	wait := done.next
+	// A listing that was requested during a pause is repeated until its items are stable.
+	followUp := r.onDemand && done.err == nil
+	neededDuringPause := awaited || followUp
 	switch {
-	case r.paused && !awaited && (done.err != nil || !r.onDemand):
+	case r.paused && !neededDuringPause:
 		wait = never
 	case done.err != nil:
 		wait = max(r.retry.next(), done.throttled)
@@ -325,10 +329,14 @@ func (l *polled) untilNext(started time.Time, wake time.Duration) time.Duration 
 			next = max(next, min(9*took, maxBusyPollDelay))
 		}
 	}
-	if wake != never && (next == never || wake < next) {
-		next = wake
+	switch {
+	case wake == never:
+		return next
+	case next == never:
+		return wake
+	default:
+		return min(next, wake)
 	}
-	return next
 }
 
 // maxBusyPollDelay caps the extra delay between listings while items are in flight.
@@ -422,7 +430,8 @@ func (l *polled) mergeLocked(items []Item, started time.Time, truncated bool) me
 	if !truncated {
 		l.merged = l.rounds
 	}
-	l.complete = m.complete || l.complete && !truncated
+	stillComplete := l.complete && !truncated
+	l.complete = m.complete || stillComplete
 	return m
 }
 
@@ -431,10 +440,22 @@ func (l *polled) mergeLocked(items []Item, started time.Time, truncated bool) me
 // new item, as in an emptied table, and that item is offered only next time. After an incomplete listing
 // nothing waits, because a new item may have a fate.
 func (l *polled) firstOvertakingLocked(items []Item) int {
-	for i := 1; l.inOrder && l.complete && i < len(items) && items[i-1].Mutable; i++ {
-		before := wireKey(items[i-1].Key)
+	if !l.inOrder {
+		return len(items)
+	}
+	if !l.complete {
+		// An item that is new to this process may have a fate, which omitting it would erase.
+		return len(items)
+	}
+	for i := 1; i < len(items) && items[i-1].Mutable; i++ {
+		previousKey := wireKey(items[i-1].Key)
+		previous := l.items[previousKey]
+		previousSettling := previous != nil && previous.settling
+		previousMayBeReused := previousSettling || l.settled[previousKey]
+
 		key := wireKey(items[i].Key)
-		if e := l.items[before]; (l.settled[before] || e != nil && e.settling) && l.items[key] == nil && !l.settled[key] {
+		isNew := l.items[key] == nil && !l.settled[key]
+		if previousMayBeReused && isNew {
 			return i
 		}
 	}
@@ -445,9 +466,13 @@ func (l *polled) firstOvertakingLocked(items []Item) int {
 // offered.
 func (l *polled) sweepUnlistedLocked(started, now time.Time) (offer []*entry) {
 	for key, e := range l.items {
+		if e.listed {
+			continue
+		}
+		inFlight := e.reading || e.settling
+		takenDuringListing := !e.taken.Before(started)
 		switch {
-		case e.listed:
-		case e.reading || e.settling || !e.taken.Before(started):
+		case inFlight || takenDuringListing:
 			// The item was in flight during the listing and may have had a temporary name. The
 			// result of the operation, or the next listing, shows whether it still exists.
 			e.held = false
@@ -485,7 +510,8 @@ func (l *polled) publish(m mergeResult) {
 // nextChunk returns the length of the next chunk, and the number of held entries at its start. A
 // held entry after those starts another chunk, which is how the runtime learns its position.
 func nextChunk(entries []*entry) (held, n int) {
-	for size := 0; n < len(entries) && n < chunkItems && size < chunkBytes; n++ {
+	limit := min(len(entries), chunkItems)
+	for size := 0; n < limit && size < chunkBytes; n++ {
 		if entries[n].held {
 			if held < n {
 				break

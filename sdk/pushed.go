@@ -357,7 +357,11 @@ func (l *pushed) answerLate(key string, d *delivery) {
 }
 
 func (l *pushed) fitsInline(size int64) bool {
-	return size >= 0 && size <= l.inlineMax.Load() && l.inlineMax.Load() > 0
+	if size < 0 {
+		return false // the size is unknown
+	}
+	limit := l.inlineMax.Load()
+	return limit > 0 && size <= limit
 }
 
 // readInline reads the content to send with the offer. If the read fails, the item is offered

@@ -117,10 +117,12 @@ func (r *pushRun) noteSettleFailure(err error) {
 	r.mu.Lock()
 	over := r.over
 	r.mu.Unlock()
-	if !over && r.accepting.Err() == nil && !IsGone(err) {
-		r.settleFailed.Store(true)
-		r.l.report(adapterpb.EndpointState_BACKING_OFF, fmt.Errorf("settle: %w", err))
+	stopping := over || r.accepting.Err() != nil
+	if stopping || IsGone(err) {
+		return
 	}
+	r.settleFailed.Store(true)
+	r.l.report(adapterpb.EndpointState_BACKING_OFF, fmt.Errorf("settle: %w", err))
 }
 
 // deliver is the Deliver function passed to the adapter's Run.
@@ -159,7 +161,9 @@ func (r *pushRun) deliver(ctx context.Context, d Delivery) (Verdict, error) {
 // when the sender of the request, which may be nil, disconnects.
 func (r *pushRun) slot(ctx context.Context, of *request) (release func(), err error) {
 	if r.l.window.tryAcquire() {
-		if ctx.Err() == nil && r.accepting.Err() == nil && (of == nil || time.Until(of.deadline) > 0) {
+		canceled := ctx.Err() != nil || r.accepting.Err() != nil
+		expired := of != nil && time.Until(of.deadline) <= 0
+		if !canceled && !expired {
 			return r.l.window.release, nil
 		}
 		r.l.window.release()

@@ -36,7 +36,8 @@ func markReach(s *jsonschema.Schema, t reflect.Type) error {
 					continue
 				}
 				condition, port, _ := strings.Cut(one, ":")
-				if other, value, ok := strings.Cut(condition, "="); !ok || other == "" || value == "" {
+				property, value, _ := strings.Cut(condition, "=")
+				if property == "" || value == "" {
 					return fmt.Errorf("reach tag on %s.%s: %q is not PROPERTY=VALUE:PORT", t, f.Name, one)
 				}
 				ports[condition] = port

@@ -106,12 +106,18 @@ func (m *Message) expectResponse(s *adapterpb.Send) {
 // isForSender reports whether err is the destination's answer to a waiting sender. Such an error
 // must not affect the port's other messages.
 func (m *Message) isForSender(err error) bool {
-	return err != nil && m.senderWaits && m.response != nil && !IsUnanswered(err)
+	if err == nil || !m.senderWaits {
+		return false
+	}
+	return m.response != nil && !IsUnanswered(err)
 }
 
 // wireResponse returns the response for the runtime, or nil.
 func (m *Message) wireResponse() *adapterpb.Response {
-	if m == nil || !m.wantsResponse || m.response == nil {
+	if m == nil {
+		return nil // the send failed before the message was decoded
+	}
+	if !m.wantsResponse || m.response == nil {
 		return nil
 	}
 	r := *m.response

@@ -198,7 +198,8 @@ func validateNames(a Adapter) error {
 	if strings.TrimSpace(a.Summary) == "" {
 		errs = append(errs, errors.New("Summary is empty; describe the adapter in one sentence"))
 	}
-	if a.Receive == nil && a.Send == nil && len(a.Steps) == 0 {
+	hasEndpoints := a.Receive != nil || a.Send != nil
+	if !hasEndpoints && len(a.Steps) == 0 {
 		errs = append(errs, errors.New("neither Receive nor Send is set, and Steps is empty"))
 	}
 	return errors.Join(append(errs, validateSteps(a.Steps))...)

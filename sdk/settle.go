@@ -50,13 +50,25 @@ func (l *polled) take(t *adapterpb.Take) {
 // have changed, and the items behind it must not overtake its new version. A mutable item that is gone
 // has left its place, and waiting would let a frequently edited one change again before every read.
 func (l *polled) keepPlace(key string, err error) error {
-	if paused, _ := l.pausing.get(); paused || !l.inOrder || !IsGone(err) {
+	if !l.inOrder || !IsGone(err) {
+		return err
+	}
+	if l.pausing.isPaused() {
 		return err
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	e := l.items[key]
-	if e == nil || e.item.Mutable || e.goneIn != 0 && l.latest > e.goneIn {
+	if e == nil {
+		return err
+	}
+	if e.item.Mutable {
+		// A mutable item loses its position. If it waited for a listing, a frequently edited item
+		// could change again before every read.
+		return err
+	}
+	relisted := e.goneIn != 0 && l.latest > e.goneIn
+	if relisted {
 		return err
 	}
 	if e.goneIn == 0 {
@@ -225,8 +237,15 @@ func (l *polled) settleItem(m *adapterpb.Settle) error {
 		if flushed != nil {
 			err = l.awaitFlush(flushed)
 		}
-		if err == nil || IsGone(err) || IsBusy(err) || errors.Is(err, ErrStillListed) || l.s.ctx.Err() != nil {
-			return err
+		switch {
+		case err == nil, errors.Is(err, ErrStillListed):
+			return err // the source has confirmed the settle
+		case IsGone(err):
+			return err // the delivered version no longer exists
+		case IsBusy(err):
+			return err // the runtime retries after the next listing
+		case l.s.ctx.Err() != nil:
+			return err // the location is closing
 		}
 		l.log.Warn("settle failed", "key", key, "error", errorText(err))
 		l.noteSettle(key, err)
@@ -308,10 +327,13 @@ func (l *polled) awaitListing(key string) error {
 	}()
 	for {
 		l.mu.Lock()
-		seen := l.merged > after || l.latest > after && l.items[key].listed
+		relisted := l.merged > after
+		if !relisted && l.latest > after { // only truncated listings since the call
+			relisted = l.items[key].listed
+		}
 		next := l.listedCh
 		l.mu.Unlock()
-		if seen {
+		if relisted {
 			return nil
 		}
 		if !l.failing() {

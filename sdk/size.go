@@ -31,12 +31,19 @@ func (r readRequest) compare(parts []*adapterpb.Part) error {
 	for _, p := range parts {
 		got += p.GetSize()
 	}
-	switch {
-	case r.size < 0 || got == r.size || r.sizeIs == Estimated:
+	sizeKnown := r.size >= 0 && r.sizeIs != Estimated
+	if !sizeKnown || got == r.size {
 		return nil
-	case r.sizeIs == Exact:
-	case r.size == 0 || len(parts) > 1 || r.pushed && got > r.size:
-		return nil
+	}
+	if r.sizeIs != Exact {
+		switch {
+		case r.size == 0:
+			return nil // the adapter may not have set Size
+		case len(parts) > 1:
+			return nil // decoded parts need not add up to the item's size
+		case r.pushed && got > r.size:
+			return nil // a pushed item's Size is only a minimum
+		}
 	}
 	return fmt.Errorf("read %d bytes, but the source listed %d: the transfer was truncated or the item changed", got, r.size)
 }

@@ -65,7 +65,9 @@ func (e *endpoint) read(ctx context.Context, request readRequest, open func(cont
 		}
 		out.Context = wireContext(c.Context)
 		out.Digest = uint64(c.Digest)
-		if c.single && request.size >= 0 && request.sizeIs != Estimated {
+		// A sink is told the size before the content, so only content of known size is streamed.
+		sizeKnown := request.size >= 0 && request.sizeIs != Estimated
+		if c.single && sizeKnown {
 			sp.announce = func(path string, available int64) { e.emit(e.readingOf(out, path, request.size, available)) }
 		}
 		if out.Parts, err = sp.parts(c); err != nil {
@@ -174,7 +176,8 @@ func (s *spooler) part(p Part, n int) (*adapterpb.Part, error) {
 	out := &adapterpb.Part{Name: escapeInvalid(p.Name), ContentType: escapeInvalid(p.ContentType)}
 	r := &sourceReader{r: p.Reader, s: s}
 	var head bytes.Buffer
-	if n == 0 && s.expected >= 0 && s.expected <= s.inlineLeft {
+	expectInline := s.expected >= 0 && s.expected <= s.inlineLeft
+	if n == 0 && expectInline {
 		head.Grow(int(s.expected) + bytes.MinRead) // avoids growing in steps
 	}
 	size, err := head.ReadFrom(io.LimitReader(r, s.inlineLeft+1))

@@ -25,8 +25,12 @@ func (p *port) stage(ctx context.Context, m *Message) (string, error) {
 		return "", errNoStaging(p.name)
 	}
 	receipt, err := p.stager.Stage(ctx, m)
-	if err != nil || receipt != "" && len(receipt) <= MaxReceiptBytes && utf8.ValidString(receipt) {
+	if err != nil {
 		return receipt, err
+	}
+	validLength := receipt != "" && len(receipt) <= MaxReceiptBytes
+	if validLength && utf8.ValidString(receipt) {
+		return receipt, nil
 	}
 	if receipt != "" {
 		_, err = p.stager.Abort(ctx, receipt) // the runtime never sees this receipt, so it cannot abort it

@@ -119,8 +119,12 @@ func parsePlaceholder(name string) (templatePart, error) {
 		return templatePart{property: name}, nil
 	}
 	for _, known := range knownProperties {
-		family := strings.HasSuffix(known, ".")
-		if name == known && !family || family && strings.HasPrefix(name, known) && name != known {
+		matches := name == known
+		if strings.HasSuffix(known, ".") {
+			// A prefix, such as "custom.", is not itself a property.
+			matches = strings.HasPrefix(name, known) && name != known
+		}
+		if matches {
 			return templatePart{property: name}, nil
 		}
 	}

@@ -35,7 +35,8 @@ func (t Template) withMail(m *Message, now time.Time) *Message {
 			continue
 		}
 		value, ok := m.Context[property]
-		if ok || optionalMailProperties[property] || strings.HasPrefix(property, "mail.header.") {
+		optional := optionalMailProperties[property] || strings.HasPrefix(property, "mail.header.")
+		if ok || optional {
 			context[property] = mailElement(value)
 		}
 	}
@@ -49,14 +50,19 @@ func (t Template) withMail(m *Message, now time.Time) *Message {
 	for {
 		name, err := t.ExpandText(&named, now)
 		excess := len(path.Base(name)) - nameMax
+		if err != nil || excess <= 0 {
+			return &named
+		}
 		longest := ""
 		for property, value := range context {
-			if len(value) > len(context[longest]) || len(value) == len(context[longest]) && property < longest {
+			// Break ties by name, so that every attempt produces the same file name.
+			winsTie := len(value) == len(context[longest]) && property < longest
+			if len(value) > len(context[longest]) || winsTie {
 				longest = property
 			}
 		}
 		left := len(context[longest]) - excess
-		if err != nil || excess <= 0 || len(context[longest]) <= shortestValue {
+		if len(context[longest]) <= shortestValue {
 			return &named
 		}
 		context[longest] = shorten(context[longest], max(left, shortestValue))
@@ -67,7 +73,9 @@ func (t Template) withMail(m *Message, now time.Time) *Message {
 // mailElement replaces the characters in a mail property that are invalid in file names.
 func mailElement(value string) string {
 	value = strings.Map(func(r rune) rune {
-		if r < ' ' || r == 0x7f || r == '/' || r == '\\' {
+		control := r < ' ' || r == 0x7f
+		separator := r == '/' || r == '\\'
+		if control || separator {
 			return '_'
 		}
 		return r

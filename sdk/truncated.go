@@ -17,10 +17,16 @@ var ErrTruncated = errors.New("the listing is incomplete")
 var ErrTruncatedInOrder = fmt.Errorf("%w", ErrTruncated)
 
 // usableThoughTruncated reports whether the result of List is a truncated listing whose items can
-// be picked up. Kept items would never make room, and without a complete listing the runtime
-// cannot recognize a restored source.
+// be picked up.
 func (l *polled) usableThoughTruncated(items []Item, err error) bool {
-	return l.mayTruncate && errors.Is(err, ErrTruncated) && len(items) > 0 &&
-		(!l.inOrder || errors.Is(err, ErrTruncatedInOrder)) &&
-		!slices.ContainsFunc(items, func(it Item) bool { return it.Kept })
+	if !l.mayTruncate || !errors.Is(err, ErrTruncated) {
+		return false
+	}
+	if l.inOrder && !errors.Is(err, ErrTruncatedInOrder) {
+		return false // a listed item could overtake an omitted one
+	}
+	// Items that stay at the source would never make room for the omitted ones. The runtime also
+	// needs a complete listing of them to detect a source that was restored from a backup.
+	stayAtSource := slices.ContainsFunc(items, func(it Item) bool { return it.Kept })
+	return len(items) > 0 && !stayAtSource
 }

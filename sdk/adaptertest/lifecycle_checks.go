@@ -121,7 +121,8 @@ func (c *sourceCheck) offersContent() {
 	items := c.take(h, len(c.put)) // inline or not
 	for name, it := range items {
 		inline := h.cameWithOffer(location, it.Key)
-		want := !h.polls(location) && it.Size >= 0 && it.Size <= offerInlineMax
+		fitsInline := it.Size >= 0 && it.Size <= offerInlineMax
+		want := !h.polls(location) && fitsInline
 		if inline != want {
 			c.t.Errorf("%s declares %d bytes; content sent with the offer: %v, want %v (check that its parts do not exceed the declared size)", name, it.Size, inline, want)
 		}
@@ -185,7 +186,8 @@ func (c *sourceCheck) recallOne(h *Handler, name, key string, v sdk.Verdict) {
 // verdicts are not sent to an external process. The Go SDK accepts them.
 func (c *sourceCheck) applyVerdict(h *Handler, key string, v sdk.Verdict) error {
 	c.t.Helper()
-	if h.process != nil && v != sdk.Delivered && h.polls(location) {
+	neverSentByRuntime := v != sdk.Delivered && h.polls(location)
+	if h.process != nil && neverSentByRuntime {
 		return nil
 	}
 	return h.Settle(location, key, v)

@@ -154,7 +154,8 @@ func (p *Proxy) serve(conn net.Conn, backend string, halfClose bool) {
 	var toServer sync.WaitGroup
 	toServer.Go(func() {
 		eof := pass(cutWriter{p, server, true}, conn, to, beyond)
-		if tcp, ok := server.(*net.TCPConn); ok && eof && halfClose {
+		awaitReply := eof && halfClose
+		if tcp, ok := server.(*net.TCPConn); ok && awaitReply {
 			_ = tcp.CloseWrite()
 			return
 		}

@@ -22,7 +22,8 @@ const port = "conformance-port"
 // its own fixture.
 func Sink(t *testing.T, c SinkCase) {
 	t.Helper()
-	if c.Launch == nil && c.Adapter.Send == nil || c.New == nil {
+	hasAdapter := c.Launch != nil || c.Adapter.Send != nil
+	if !hasAdapter || c.New == nil {
 		t.Fatal("adaptertest: SinkCase needs New and either Launch or an Adapter with Send")
 	}
 	runAll(t, SinkChecks(c), c.Concurrent)

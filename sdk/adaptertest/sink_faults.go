@@ -275,7 +275,8 @@ func (c *sinkCheck) sendAgain(h *Handler, m Message, after string, absent bool) 
 			m.Redelivered = arrival != sdk.Absent
 		}
 		if err == nil {
-			if m.Redelivered && !c.Deduplicates && c.has(m) {
+			mayDuplicate := m.Redelivered && !c.Deduplicates
+			if mayDuplicate && c.has(m) {
 				return // in doubt: the runtime reports this duplicate, so it is not the adapter's fault
 			}
 			if err = h.Send(port, m); err == nil {

@@ -16,7 +16,8 @@ const location = "conformance-location"
 // with its own fixture.
 func Source(t *testing.T, c SourceCase) {
 	t.Helper()
-	if c.Launch == nil && c.Adapter.Receive == nil || c.New == nil {
+	hasAdapter := c.Launch != nil || c.Adapter.Receive != nil
+	if !hasAdapter || c.New == nil {
 		t.Fatal("adaptertest: SourceCase needs New and either Launch or an Adapter with Receive")
 	}
 	runAll(t, SourceChecks(c), c.Concurrent)
@@ -227,8 +228,12 @@ func (c *sourceCheck) checkItem(it Item, content *Content, name string) {
 	if it.Kept != c.Kept {
 		c.t.Errorf("item %s: Kept is %v, want %v", it.Key, it.Kept, c.Kept)
 	}
-	if c.Content == nil && !c.EstimatedSizes && len(content.Parts) == 1 && it.Size >= 0 && it.Size != int64(len(c.put[name])) {
-		c.t.Errorf("item %s declares %d bytes, want %d (or -1 if the size is unknown)", it.Key, it.Size, len(c.put[name]))
+	verbatim := c.Content == nil && len(content.Parts) == 1
+	sizeKnown := !c.EstimatedSizes && it.Size >= 0
+	if verbatim && sizeKnown {
+		if want := int64(len(c.put[name])); it.Size != want {
+			c.t.Errorf("item %s declares %d bytes, want %d (or -1 if the size is unknown)", it.Key, it.Size, want)
+		}
 	}
 	for _, p := range content.Parts {
 		if p.Spooled != (len(p.Content) > inlineMax) && len(content.Parts) == 1 {

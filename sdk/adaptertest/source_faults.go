@@ -93,7 +93,8 @@ func (c *sourceCheck) survivesOutage() {
 		wait /= reconnectShare
 	}
 	trials = append(trials, c.reading(h, items[1].Key, wait))
-	if c.Recalls && !c.Kept && !h.polls(location) {
+	usesRecaller := c.Recalls && !h.polls(location)
+	if usesRecaller && !c.Kept {
 		c.suspend(h, items[2].Key)
 		trials = append(trials, c.recalling(h, items[2].Key, wait))
 	}
@@ -198,8 +199,12 @@ func (c *sourceCheck) settling(h *Handler, name, key string, wait time.Duration)
 		reply = h.askWithin(wait, "settle", key, settleMessage(key))
 	}
 	return trial{call, func(fault string) {
+		if reply == nil {
+			return // an adapter may wait for the fault to end
+		}
 		err := wireErr(reply.GetSettled().GetError())
-		if reply == nil || err != nil && !sdk.IsGone(err) || !slices.Contains(c.f.Remaining(c.t), name) {
+		reportedRemoved := err == nil || sdk.IsGone(err)
+		if !reportedRemoved || !slices.Contains(c.f.Remaining(c.t), name) {
 			return
 		}
 		answer := "success"

@@ -118,7 +118,9 @@ func (c *sinkCheck) remembersPublishing(h *Handler) {
 		c.t.Errorf("abort of a published message returned Arrival %d, error %v; want Arrived or Unknown", got, err)
 	}
 	m.Redelivered = true
-	if got, err := h.Probe(port, m); c.f.Take != nil && err == nil && got == sdk.Absent {
+	got, err := h.Probe(port, m)
+	reportedAbsent := err == nil && got == sdk.Absent
+	if c.f.Take != nil && reportedAbsent {
 		c.t.Error("probe returned Absent for a published message, so the runtime would send a duplicate")
 	}
 	c.release(h, receipt)

@@ -47,10 +47,11 @@ func Now() Time { return machine.now() }
 func (c *clock) now() Time {
 	wall, monotonic := c.others()
 	if s := c.last.Load(); s != nil {
-		ran := monotonic - s.monotonic
-		apart := time.Duration(wall-s.wall) - ran
-		if ran >= 0 && ran < sampleAge && apart.Abs() < accuracy {
-			return s.boot.Add(ran)
+		elapsed := monotonic - s.monotonic
+		drift := time.Duration(wall-s.wall) - elapsed
+		fresh := elapsed >= 0 && elapsed < sampleAge
+		if fresh && drift.Abs() < accuracy {
+			return s.boot.Add(elapsed)
 		}
 	}
 	boot := c.boot()

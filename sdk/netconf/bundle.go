@@ -28,8 +28,10 @@ type bundle struct {
 var bundles sync.Map
 
 func readBundle(property, path string) (*bundle, error) {
-	if info, err := os.Stat(path); err == nil && (!info.Mode().IsRegular() || info.Size() > maxBundleBytes) {
-		return nil, sdk.PropertyErrorf(property, "%s is not a regular file of at most %d MiB", path, maxBundleBytes>>20)
+	if info, err := os.Stat(path); err == nil { // otherwise ReadFile reports the error
+		if !info.Mode().IsRegular() || info.Size() > maxBundleBytes {
+			return nil, sdk.PropertyErrorf(property, "%s is not a regular file of at most %d MiB", path, maxBundleBytes>>20)
+		}
 	}
 	text, err := os.ReadFile(path)
 	if err != nil {

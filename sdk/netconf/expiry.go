@@ -70,10 +70,16 @@ func (b *bundle) relevant() (used []*x509.Certificate) {
 func expiring(property string, all []*x509.Certificate, now time.Time) []string {
 	var first *x509.Certificate
 	for _, c := range all {
-		renews := func(other *x509.Certificate) bool {
-			return c.IsCA && bytes.Equal(other.RawSubject, c.RawSubject) && other.NotAfter.After(c.NotAfter)
+		if !ExpiresSoon(c, now) {
+			continue
 		}
-		if ExpiresSoon(c, now) && !slices.ContainsFunc(all, renews) && (first == nil || c.NotAfter.Before(first.NotAfter)) {
+		renews := func(other *x509.Certificate) bool {
+			return bytes.Equal(other.RawSubject, c.RawSubject) && other.NotAfter.After(c.NotAfter)
+		}
+		if c.IsCA && slices.ContainsFunc(all, renews) {
+			continue
+		}
+		if first == nil || c.NotAfter.Before(first.NotAfter) {
 			first = c
 		}
 	}

@@ -117,16 +117,30 @@ func (t Tokens) Problems() []error {
 	if t.ClientID == "" || t.ClientSecret == "" {
 		errs = append(errs, sdk.PropertyErrorf("client_id", "client_id and client_secret are required with token_url"))
 	}
-	at, err := url.Parse(t.TokenURL)
-	if err != nil || at.Host == "" || at.Scheme != "https" && !(at.Scheme == "http" && isLoopback(at.Hostname())) {
+	if !isSecureURL(t.TokenURL) {
 		errs = append(errs, sdk.PropertyErrorf("token_url", "must be an https:// URL"))
 	}
 	return errs
 }
 
+// isSecureURL reports whether the client secret may be sent to a URL. Plain HTTP is allowed only
+// within this machine.
+func isSecureURL(text string) bool {
+	u, err := url.Parse(text)
+	if err != nil || u.Host == "" {
+		return false
+	}
+	if u.Scheme == "http" {
+		return isLoopback(u.Hostname())
+	}
+	return u.Scheme == "https"
+}
+
 func isLoopback(host string) bool {
-	ip := net.ParseIP(host)
-	return host == "localhost" || ip != nil && ip.IsLoopback()
+	if ip := net.ParseIP(host); ip != nil {
+		return ip.IsLoopback()
+	}
+	return host == "localhost"
 }
 
 // AccessToken returns an access token.

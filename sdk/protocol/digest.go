@@ -5,5 +5,9 @@ const DigestScheme uint64 = 0xFFFF << 48
 
 // DigestsDiffer reports whether two digests prove that an item has changed.
 func DigestsDiffer(a, b uint64) bool {
-	return a != 0 && b != 0 && a != b && a&DigestScheme == b&DigestScheme
+	if a == 0 || b == 0 {
+		return false // an unknown digest proves nothing
+	}
+	sameScheme := a&DigestScheme == b&DigestScheme
+	return sameScheme && a != b
 }

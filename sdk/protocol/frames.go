@@ -103,7 +103,8 @@ func Collect[M proto.Message](first M, urgent bool, queues ...<-chan M) []M {
 				room = frame.Add(<-queue)
 			}
 		}
-		if !room || urgent || turn == maxYields {
+		mayYield := !urgent && turn < maxYields
+		if !room || !mayYield {
 			return frame.Messages
 		}
 		runtime.Gosched()

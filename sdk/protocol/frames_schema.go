@@ -77,12 +77,17 @@ func (f *schemaField) consume(wireType protowire.Type, data []byte) int {
 			return n
 		}
 	case protoreflect.BytesKind, protoreflect.StringKind, protoreflect.MessageKind:
-		value, n := protowire.ConsumeBytes(data)
-		if wireType == protowire.BytesType &&
-			(f.kind != protoreflect.StringKind || utf8.Valid(value)) &&
-			(f.kind != protoreflect.MessageKind || f.nested.matches(value)) {
-			return n
+		if wireType != protowire.BytesType {
+			return -1
 		}
+		value, n := protowire.ConsumeBytes(data)
+		if f.kind == protoreflect.StringKind && !utf8.Valid(value) {
+			return -1
+		}
+		if f.kind == protoreflect.MessageKind && !f.nested.matches(value) {
+			return -1
+		}
+		return n
 	}
 	return -1
 }

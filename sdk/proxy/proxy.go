@@ -55,6 +55,7 @@ func (p Proxy) Problems() []error {
 		}
 		return errs
 	}
+	userWithoutPassword := user != "" && password == ""
 	kind, _, err := p.parse()
 	if err != nil {
 		add("proxy", "%v", err)
@@ -62,7 +63,7 @@ func (p Proxy) Problems() []error {
 	switch {
 	case password != "" && user == "":
 		add("proxy_password", "has no effect without proxy_user; set proxy_user")
-	case kind == socks5 && user != "" && password == "":
+	case kind == socks5 && userWithoutPassword:
 		add("proxy_password", "is missing; socks5 requires a password when proxy_user is set")
 	case len(password) > credentialMax:
 		add("proxy_password", "is %d bytes long; the limit is %d", len(password), credentialMax)

@@ -92,9 +92,13 @@ func setsDeclaredProperties(d *driver) {
 				}
 				seen[name] = true
 				d.checkPropertyName(name)
-				if !slices.ContainsFunc(d.description.GetContext(), func(declared string) bool {
-					return name == declared || strings.HasSuffix(declared, ".") && strings.HasPrefix(name, declared)
-				}) {
+				covers := func(declared string) bool {
+					if strings.HasSuffix(declared, ".") {
+						return strings.HasPrefix(name, declared)
+					}
+					return name == declared
+				}
+				if !slices.ContainsFunc(d.description.GetContext(), covers) {
 					d.Errorf("%s: the step set the property %s, which it does not declare", in.label, name)
 				}
 			}
@@ -106,10 +110,11 @@ func declaresSplitting(d *driver) {
 	for _, in := range d.samples() {
 		kind := d.run(in).kind()
 		declared := d.description.GetSplits()
+		maySplit := declared || d.SometimesSplits
 		switch {
 		case kind == adapterpb.StepResult_PASSED && declared:
 			d.Errorf("%s was not split, but the step declares that it always splits", in.label)
-		case kind == adapterpb.StepResult_SPLIT && !declared && !d.SometimesSplits:
+		case kind == adapterpb.StepResult_SPLIT && !maySplit:
 			d.Errorf("%s was split, but the step does not declare that it splits; if it only sometimes does, say so in the case", in.label)
 		}
 	}
