@@ -114,9 +114,9 @@ type Env struct {
 	// PollEvery is a receive location's poll interval, or 0 if it is polled at fixed times. The SDK
 	// polls a [PolledSource] itself.
 	PollEvery time.Duration
-	// GrantedDirectories has the directories on the node that the endpoint must not leave through a
-	// link. It is empty if grants do not confine the endpoint. The SDK checks the paths in the
-	// properties before each operation; an adapter that works below them must check what it finds there.
+	// GrantedDirectories lists the directories on the node that the endpoint may access. It must
+	// not follow a link out of them. If the list is empty, access is not restricted. The SDK checks
+	// the paths in the properties before each operation; the adapter must check paths below those.
 	GrantedDirectories []string
 	// Log writes to the node's log and adds the endpoint's name. Do not log secrets.
 	Log *slog.Logger
@@ -263,7 +263,7 @@ type receiverKind struct {
 	check      func(properties []byte) error
 	openPolled func(context.Context, []byte, Env) (PolledSource, error)
 	openPushed func(context.Context, []byte, Env) (PushedSource, error)
-	pushes     func(properties []byte) bool // nil unless both are set
+	pushes     func(properties []byte) bool // nil unless openPolled and openPushed are both set
 }
 
 // isPushed reports whether the endpoint with these properties has a PushedSource.

@@ -48,7 +48,7 @@ func (p *port) start(m *adapterpb.Send) (started bool) {
 	}
 	msg.expectResponse(m)
 	p.s.begin()
-	var over atomic.Bool
+	var finished atomic.Bool
 	answer := func(err error) {
 		p.slots.Release(1)
 		p.throttle.note(err)
@@ -58,14 +58,14 @@ func (p *port) start(m *adapterpb.Send) (started bool) {
 	}
 	done := func(err error) {
 		switch {
-		case over.Swap(true):
+		case finished.Swap(true):
 		case needsCheck(err):
 			p.s.op(func() { answer(p.withCheck(err)) }) // done must not block
 		default:
 			answer(err)
 		}
 	}
-	err = p.guard("send", func() error {
+	err = p.recoverPanic("send", func() error {
 		started = p.async.Start(p.s.ctx, msg, done)
 		return nil
 	})
@@ -111,6 +111,7 @@ func StartDelivery(ctx context.Context, d Delivery, done func(Verdict, error)) (
 	return ok && r.start(d, done)
 }
 
+// start implements StartDelivery.
 func (r *pushRun) start(item Delivery, done func(Verdict, error)) (started bool) {
 	l := r.l
 	if item.Settle == nil || item.Item.Key == "" {
@@ -137,7 +138,8 @@ func (r *pushRun) start(item Delivery, done func(Verdict, error)) (started bool)
 	d := &delivery{item: item, async: &asyncDelivery{run: r, done: done}}
 	if l.s.lease.check() == nil && l.hold(key, d) == nil {
 		if l.s.out.tryPut(l.offerOf(key, item)) {
-			if l.s.ctx.Err() != nil { // finishAllAsync may already have run
+			// If the session has ended, finishAllAsync may have run before this delivery was held.
+			if l.s.ctx.Err() != nil {
 				l.finishAsync(key, d, 0, context.Cause(l.s.ctx), false)
 			}
 			return true
@@ -167,14 +169,15 @@ type asyncDelivery struct {
 	run      *pushRun
 	done     func(Verdict, error)
 	settling bool // the verdict has arrived; guarded by the location's lock
-	over     atomic.Bool
+	finished atomic.Bool
 	answered atomic.Bool // Settled has been sent
 }
 
 // errReadOnce is the error for content that the runtime requests after it was sent with the offer.
 var errReadOnce = Disconnected(errors.New("the item can be read only once per offer; settle it with RETRY for redelivery"))
 
-// settleAsync applies a verdict to an async delivery. The caller must have begun an operation.
+// settleAsync applies a verdict to an async delivery. The caller must have called scope.begin;
+// finishAsync calls scope.end.
 func (l *pushed) settleAsync(key string, d *delivery, v decision) {
 	settledWith := func(err error) {
 		if err != nil {
@@ -185,7 +188,7 @@ func (l *pushed) settleAsync(key string, d *delivery, v decision) {
 	}
 	if v.verdict == Delivered && l.s.lease.check() == nil {
 		started := false
-		err := l.guard("settle", func() error {
+		err := l.recoverPanic("settle", func() error {
 			started = d.item.Acknowledge(settledWith)
 			return nil
 		})
@@ -202,13 +205,14 @@ func (l *pushed) settleAsync(key string, d *delivery, v decision) {
 	})
 }
 
-// finishAsync completes an async delivery exactly once. If answer is set, the runtime is waiting
-// for Settled.
+// finishAsync completes an async delivery exactly once. If answer is set, it also replies to the
+// runtime's Settle message.
 func (l *pushed) finishAsync(key string, d *delivery, v Verdict, err error, answer bool) {
-	first := !d.async.over.Swap(true)
+	first := !d.async.finished.Swap(true)
 	// Drop the delivery before replying, because the same key may be offered again immediately.
 	l.drop(key, d)
-	if answer && !d.async.answered.Swap(true) { // even after finishAllAsync, because Close waits for the operation
+	// Reply even if finishAllAsync came first, because closing the endpoint waits for this settle.
+	if answer && !d.async.answered.Swap(true) {
 		l.s.emitAsync(settled(l.name, key, err))
 		l.s.end()
 	}

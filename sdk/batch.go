@@ -14,7 +14,7 @@ const (
 	flushAfter = 2 * time.Second
 	flushItems = 64
 
-	// gateWidth is the weight of Flush in the gate. All other methods have weight 1.
+	// gateWidth is the size of batch.gate. Flush acquires all of it, and other methods acquire 1.
 	gateWidth = 1 << 30
 )
 

@@ -18,10 +18,10 @@ func problems(properties []byte, err error) []*adapterpb.CheckResponse_Problem {
 	var out []*adapterpb.CheckResponse_Problem
 	for _, err := range flatten(err) {
 		p := &adapterpb.CheckResponse_Problem{Problem: errorText(err)}
-		var of *PropertyError
-		if errors.As(err, &of) {
-			p.Property = of.Property
-			p.Problem = of.Problem
+		var propertyErr *PropertyError
+		if errors.As(err, &propertyErr) {
+			p.Property = propertyErr.Property
+			p.Problem = propertyErr.Problem
 		}
 		top, _, _ := strings.Cut(p.GetProperty(), ".")
 		if !strings.Contains(string(raw[top]), "${") {

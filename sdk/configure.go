@@ -36,7 +36,7 @@ type opening struct {
 
 func (o *opening) id() endpointID { return endpointID{o.config.GetName(), o.config.GetReceive()} }
 
-// configure opens the endpoints in the background and then sends Ready.
+// configure opens the endpoints in the background and then sends the runtime a Ready message.
 func (s *session) configure(c *adapterpb.Configure) error {
 	if s.config != nil {
 		return errors.New("protocol violation: Configure received twice")
@@ -80,8 +80,8 @@ func (s *session) openOne(ec *adapterpb.Endpoint) error {
 	return nil
 }
 
-// reserve claims the endpoint's name. It runs in the main loop so that a subsequent Close finds
-// the endpoint.
+// reserve claims the endpoint's name. It runs before the runtime's next message is handled, so
+// that a subsequent Close message finds the endpoint.
 func (s *session) reserve(ec *adapterpb.Endpoint) *opening {
 	o := &opening{config: ec}
 	s.mu.Lock()
@@ -103,6 +103,7 @@ func (o *opening) run() {
 	}
 }
 
+// readyOf tells the runtime which endpoints were rejected, and what each send port supports.
 func readyOf(all ...*opening) *adapterpb.Ready {
 	r := &adapterpb.Ready{Reconfigurable: true}
 	for _, o := range all {
@@ -251,7 +252,7 @@ func (s *session) openLocation(ctx context.Context, e *endpoint, ec *adapterpb.E
 	env.listeners = &s.listeners
 	env.checkpoints = e
 	env.PollEvery = time.Duration(max(0, ec.GetPollEveryMs())) * time.Millisecond
-	err = e.guard("open", func() error {
+	err = e.recoverPanic("open", func() error {
 		if k.isPushed(ec.GetProperties()) {
 			src, err := k.openPushed(ctx, ec.GetProperties(), env)
 			l = newPushed(e, src, ec)
@@ -275,7 +276,7 @@ func (s *session) openPort(ctx context.Context, e *endpoint, ec *adapterpb.Endpo
 		return nil, fmt.Errorf("adapter %s cannot send", s.adapter.Name)
 	}
 	k := s.adapter.Send.sender()
-	err = e.guard("open", func() error {
+	err = e.recoverPanic("open", func() error {
 		sink, err := k.open(ctx, ec.GetProperties(), env)
 		if err := checkOpened(err, sink == nil); err != nil {
 			return err
@@ -295,6 +296,7 @@ func (s *session) openPort(ctx context.Context, e *endpoint, ec *adapterpb.Endpo
 			p.stagesAhead = overlaps && ahead.StagesAhead()
 		}
 		if p.stagesAhead && ec.GetOrdered() {
+			// Messages that are staged before their turn need slots beyond max_in_flight.
 			e.slots = semaphore.NewWeighted(int64(env.MaxInFlight) + protocol.AheadSlots)
 		}
 		return nil

@@ -19,7 +19,7 @@ import (
 const connectionCheckTimeout = 30 * time.Second
 
 // ConnectionChecker is a Sink that can test its destination without sending a message. The runtime
-// uses the result to tell an outage, which costs a message nothing, from a bad message.
+// uses the result to distinguish a bad message from an outage, which uses up no retry attempts.
 type ConnectionChecker interface {
 	Sink
 	// CheckConnection makes a round trip to the destination and tests what every message needs, such
@@ -98,7 +98,8 @@ func (p *port) checkConnection() error {
 	})
 }
 
-// requireConnection repeats a check that has failed. Sending instead would put a message in doubt.
+// requireConnection repeats the connection check if the last one failed. Testing the destination
+// with a real message instead could leave that message in doubt.
 func (p *port) requireConnection() error {
 	if !p.connection.failing.Load() {
 		return nil
@@ -115,7 +116,7 @@ func (p *port) requireConnection() error {
 	return &checkedError{err, adapterpb.Error_CHECK_FAILED}
 }
 
-// needsCheck reports whether a send error leaves open if the destination or the message is at fault.
+// needsCheck reports whether a send error could be caused by either the destination or the message.
 func needsCheck(err error) bool { return err != nil && kindOf(err) == kindRetryable }
 
 // withCheck adds the result of a connection check to a send error, if it needs one.

@@ -6,9 +6,10 @@ import (
 	"github.com/fairlead-io/fairlead/internal/contract/credential"
 )
 
-// withoutMessageValues prepares an outage's error for the port's state and the log. The destination
-// may have echoed a credential, and only the runtime knows the names that the user has declared.
-// An outage does not depend on the message, so every header, parameter and custom value is hidden.
+// withoutMessageValues redacts a Disconnected error before it is logged and shown as the port's
+// state. The destination may have echoed a credential from the message's properties. Only the
+// runtime knows which properties the user has declared sensitive, so all headers, query parameters
+// and custom properties are hidden. They are not needed to diagnose an outage.
 func withoutMessageValues(err error, m *Message) error {
 	if err == nil || !IsDisconnected(err) {
 		return err

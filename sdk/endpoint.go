@@ -45,14 +45,15 @@ type endpoint struct {
 	// limit, but does not count deliveries that are waiting for a retry, so it may request more.
 	slots *semaphore.Weighted
 
-	// Links must not take confinedPaths out of grantedDirectories.
+	// confinedPaths must resolve to locations inside grantedDirectories; see Env.GrantedDirectories.
 	grantedDirectories, confinedPaths []string
 
 	// pausing is used by locations only; ports are never paused.
 	pausing *pauseState
 
 	throttle throttle
-	// widened means that the runtime has sent Widen, so it understands SourceFull.
+	// widened means that the runtime has sent a Widen message, so it is new enough to understand
+	// the reports of Env.ReportFull.
 	widened atomic.Bool
 
 	dropsMu     sync.Mutex
@@ -67,8 +68,8 @@ type endpoint struct {
 	watched  string                 // see Watch
 	full     bool                   // see Env.ReportFull
 	reported *adapterpb.FromAdapter // the last report, or nil
-	// background is the error given to Env.ReportError. It overrides a healthy state, so ownState
-	// and ownErr keep the state to return to.
+	// background is the error given to Env.ReportError. It overrides a healthy state. ownState and
+	// ownErr are reported again when it is cleared.
 	background, ownErr error
 	ownState           adapterpb.EndpointState_State
 }
@@ -82,7 +83,7 @@ func newEndpoint(s *scope, log *slog.Logger, c *adapterpb.Endpoint) *endpoint {
 		s: s, name: c.GetName(), receive: c.GetReceive(),
 		log:     log.With("endpoint", c.GetName(), "side", side),
 		slots:   semaphore.NewWeighted(int64(max(1, c.GetMaxInFlight()))),
-		pausing: newPausing(c.GetReceive() && c.GetPaused()),
+		pausing: newPauseState(c.GetReceive() && c.GetPaused()),
 		state:   adapterpb.EndpointState_IDLE, ownState: adapterpb.EndpointState_IDLE,
 
 		grantedDirectories: c.GetGrantedDirectories(), confinedPaths: c.GetConfinedPaths(),
@@ -175,7 +176,7 @@ func (e *endpoint) reportLocked(state adapterpb.EndpointState_State, err error) 
 }
 
 // repeatReport sends the last report again, if any. The runtime ignores reports about a location
-// until Opened.
+// until it has received that location's Opened message.
 func (e *endpoint) repeatReport() {
 	e.reportMu.Lock()
 	defer e.reportMu.Unlock()
@@ -215,12 +216,13 @@ func (e *endpoint) call(ctx context.Context, what string, limit time.Duration, f
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, &timeoutError{what, limit})
 	defer cancel()
-	err := e.guard(what, func() error { return withCause(ctx, f(ctx)) })
+	err := e.recoverPanic(what, func() error { return withCause(ctx, f(ctx)) })
 	e.throttle.note(err)
 	return err
 }
 
-// checkLinks returns an error if a link has taken one of the endpoint's paths out of its grants.
+// checkLinks returns an error if one of the endpoint's paths resolves to a location outside its
+// granted directories.
 func (e *endpoint) checkLinks() error {
 	for _, path := range e.confinedPaths {
 		if err := confine.Check(e.grantedDirectories, path); err != nil {
@@ -230,8 +232,8 @@ func (e *endpoint) checkLinks() error {
 	return nil
 }
 
-// callUnlessThrottled is call for methods that start new work. Work that has begun, such as a
-// settle or a publish, continues during a pause, because delaying it prolongs doubt.
+// callUnlessThrottled is like call, but fails while the server has asked the client to wait. Use
+// it for new work only: delaying a settle or a publish would leave a message in doubt for longer.
 func (e *endpoint) callUnlessThrottled(ctx context.Context, what string, limit time.Duration, f func(context.Context) error) error {
 	if err := e.throttle.check(); err != nil {
 		return err
@@ -260,7 +262,8 @@ func withCause(ctx context.Context, err error) error {
 	return fmt.Errorf("%w (%v)", err, context.Cause(ctx))
 }
 
-func (e *endpoint) guard(what string, f func() error) (err error) {
+// recoverPanic runs f, and logs and returns any panic as an error.
+func (e *endpoint) recoverPanic(what string, f func() error) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			e.log.Error("adapter panicked", "call", what, "panic", fmt.Sprint(p), "stack", string(debug.Stack()))

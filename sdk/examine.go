@@ -42,8 +42,8 @@ type Examination struct {
 // maxReasons limits the number of distinct rejection reasons and warnings.
 const maxReasons = 50
 
-func newExamination(most int) *Examination {
-	return &Examination{maxItems: max(most, 0), found: &adapterpb.Examination{}, rejected: map[string]*adapterpb.Examination_Rejected{}}
+func newExamination(maxItems int) *Examination {
+	return &Examination{maxItems: max(maxItems, 0), found: &adapterpb.Examination{}, rejected: map[string]*adapterpb.Examination_Rejected{}}
 }
 
 // WriteTest reports whether the operator allows a sink to write and then delete a test file. The

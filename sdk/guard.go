@@ -99,8 +99,8 @@ func (g *guarded) Write(b []byte) (written int, err error) {
 		if err := g.renew(); err != nil {
 			return written, err
 		}
-		piece := b[written:min(len(b), written+writeChunkBytes)]
-		n, err := g.Conn.Write(piece)
+		chunk := b[written:min(len(b), written+writeChunkBytes)]
+		n, err := g.Conn.Write(chunk)
 		written += n
 		if err != nil || written == len(b) {
 			return written, err

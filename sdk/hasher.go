@@ -29,9 +29,9 @@ func newHasher() *hasher {
 	h := &hasher{freeCh: make(chan []byte, hashedBuffers), fullCh: make(chan []byte, hashedBuffers), sumCh: make(chan []byte, 1)}
 	go func() {
 		hash := sha256.New()
-		for piece := range h.fullCh {
-			hash.Write(piece)
-			h.freeCh <- piece[:copyBuffer]
+		for chunk := range h.fullCh {
+			hash.Write(chunk)
+			h.freeCh <- chunk[:copyBuffer]
 		}
 		h.sumCh <- hash.Sum(nil)
 	}()
@@ -49,7 +49,7 @@ func (h *hasher) buffer() []byte {
 }
 
 // add hashes a prefix of a buffer. The caller may keep reading it until the next call on h.
-func (h *hasher) add(piece []byte) { h.fullCh <- piece }
+func (h *hasher) add(chunk []byte) { h.fullCh <- chunk }
 
 // sum returns the checksum of all chunks.
 func (h *hasher) sum() []byte {

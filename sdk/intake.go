@@ -69,8 +69,8 @@ type Request struct {
 	// Fingerprint is a hash of the request's content. A request with a known key and another
 	// fingerprint gets [Conflict].
 	Fingerprint []byte
-	// Ambiguous means that a request with a known key may be a new, identical message. It still counts
-	// as a repeat, and the earlier message gets a delivery-inferred notice.
+	// Ambiguous means that a request with a known key may be a new, identical message. It still
+	// counts as a repeat, and the runtime records a delivery-inferred notice for the earlier message.
 	Ambiguous bool
 	// Timeout is how long the sender waits for its answer. Default: one minute.
 	Timeout time.Duration
@@ -148,7 +148,8 @@ type request struct {
 	// taken means that the runtime may have the content.
 	taken  bool
 	answer *adapterpb.Settle
-	// response belongs to the answer. It is set under the location's lock while the request is held.
+	// response is the destination's response that came with the answer. It and answered are set
+	// under pushed.mu.
 	response *Response
 	answered bool
 }
@@ -192,11 +193,13 @@ func (i *Intake) Submit(ctx context.Context, r Request) Answer {
 	return a
 }
 
+// result returns the answer for the sender. err is the error from the Deliver function.
 func (r *request) result(err error) Answer {
 	switch {
 	case errors.Is(err, errInFlight):
 		return Answer{Outcome: InProgress, Reason: "a request with this key is still being processed"}
 	case r.answer == nil && r.taken:
+		// The runtime may still deliver the content, so the sender must not assume that it failed.
 		return Answer{Outcome: Undecided, Reason: "the message was not delivered to every port in time"}
 	case r.answer == nil:
 		return Answer{Outcome: Unavailable, Reason: "the receive location is busy or not accepting requests"}
@@ -236,7 +239,7 @@ func (l *pushed) passAnswer(m *adapterpb.Settle, response *Response) {
 		response.close() // no sender is waiting
 		return
 	}
-	if d.item.request.answered || !d.isOffer(m.GetAnswer().GetSerial()) {
+	if d.item.request.answered || !d.matchesSerial(m.GetAnswer().GetSerial()) {
 		// The answer is a duplicate, or belongs to an earlier request with the same key.
 		response.close()
 		return
@@ -251,9 +254,9 @@ func (l *pushed) reportSenderLeft(key string, r *request) {
 	l.emit(&adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_SenderLeft{SenderLeft: left}})
 }
 
-// isOffer reports whether a message from the runtime with this serial is meant for the delivery,
-// and not for an earlier request with its key.
-func (d *delivery) isOffer(serial uint64) bool {
+// matchesSerial reports whether a message from the runtime is meant for this delivery. Repeats of a
+// request share a key, so each has a random serial number that the runtime echoes.
+func (d *delivery) matchesSerial(serial uint64) bool {
 	if serial == 0 {
 		return true // without a serial, the key alone identifies the delivery
 	}

@@ -27,7 +27,7 @@ type lease struct {
 	mu       sync.Mutex
 	deadline bootclock.Time
 	timer    *time.Timer
-	over     bool
+	ended    bool
 
 	// granted is closed by the first renewal.
 	granted chan struct{}
@@ -41,7 +41,7 @@ func newLease(now func() bootclock.Time, onEnd func()) *lease {
 // the lease has ended.
 func (l *lease) renew(deadline bootclock.Time) {
 	l.mu.Lock()
-	if l.over {
+	if l.ended {
 		l.mu.Unlock()
 		return
 	}
@@ -67,7 +67,7 @@ func (l *lease) waitLocked() time.Duration {
 // watch checks the deadline. It runs in the timer's goroutine.
 func (l *lease) watch() {
 	l.mu.Lock()
-	if l.over {
+	if l.ended {
 		l.mu.Unlock()
 		return
 	}
@@ -81,7 +81,7 @@ func (l *lease) watch() {
 
 // endLocked ends the lease, releases the lock and calls onEnd.
 func (l *lease) endLocked() {
-	l.over = true
+	l.ended = true
 	l.mu.Unlock()
 	l.onEnd()
 }
@@ -89,7 +89,7 @@ func (l *lease) endLocked() {
 // check returns an error if the lease is not valid. Call it before every external side effect.
 func (l *lease) check() error {
 	l.mu.Lock()
-	if l.over || l.timer == nil {
+	if l.ended || l.timer == nil {
 		l.mu.Unlock()
 		return errNoLease
 	}
@@ -115,7 +115,7 @@ func (l *lease) wait(ctx context.Context) error {
 func (l *lease) stop() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.over = true
+	l.ended = true
 	if l.timer != nil {
 		l.timer.Stop()
 	}

@@ -51,11 +51,11 @@ type omissions struct {
 
 // next adds the omissions of one listing. It returns the report for the runtime, or nil if
 // nothing has changed.
-func (o *omissions) next(location string, left []Omission, now time.Time) *adapterpb.LeftOut {
-	since := make(map[string]time.Time, len(left))
+func (o *omissions) next(location string, omitted []Omission, now time.Time) *adapterpb.LeftOut {
+	since := make(map[string]time.Time, len(omitted))
 	groups := map[string]*adapterpb.LeftOut_Group{}
 	m := &adapterpb.LeftOut{Location: location}
-	for _, x := range left {
+	for _, x := range omitted {
 		if at, known := o.since[x.Name]; known {
 			since[x.Name] = at
 		} else {
@@ -63,10 +63,10 @@ func (o *omissions) next(location string, left []Omission, now time.Time) *adapt
 		}
 	}
 	// Sort oldest first, because only the first few names per reason are reported.
-	slices.SortStableFunc(left, func(a, b Omission) int {
+	slices.SortStableFunc(omitted, func(a, b Omission) int {
 		return cmp.Or(since[a.Name].Compare(since[b.Name]), strings.Compare(a.Name, b.Name))
 	})
-	for _, x := range left {
+	for _, x := range omitted {
 		g := groups[x.Reason]
 		if g == nil {
 			if len(groups) == maxOmittedGroups {
@@ -93,25 +93,25 @@ func (o *omissions) next(location string, left []Omission, now time.Time) *adapt
 // reportOmissions sends the runtime the entries missing from the latest listing: those that the
 // source skipped and those that are held back.
 func (l *polled) reportOmissions(held []Item) {
-	left := make([]Omission, 0, len(held))
+	omitted := make([]Omission, 0, len(held))
 	for _, it := range held[:min(len(held), maxOmissions)] {
 		// The runtime recognizes this reason by the prefix "not the same for ". Do not change it.
-		left = append(left, Omission{
+		omitted = append(omitted, Omission{
 			Name: commonName(it), Reason: fmt.Sprintf("not the same for the required %v yet: still being written, or its time or size changes on every poll", it.StableFor),
 		})
 	}
 	if src, ok := l.src.(Omitter); ok {
-		_ = l.guard("list skipped entries", func() error {
+		_ = l.recoverPanic("list skipped entries", func() error {
 			for x := range src.Omitted() {
-				if len(left) == maxOmissions {
+				if len(omitted) == maxOmissions {
 					break
 				}
-				left = append(left, x)
+				omitted = append(omitted, x)
 			}
 			return nil
 		})
 	}
-	if m := l.omissions.next(l.name, left, time.Now()); m != nil {
+	if m := l.omissions.next(l.name, omitted, time.Now()); m != nil {
 		l.emit(&adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_LeftOut{LeftOut: m}})
 	}
 }
@@ -119,9 +119,9 @@ func (l *polled) reportOmissions(held []Item) {
 // commonName returns the name that all versions of an item share: the path or name in its
 // context, or else its key.
 func commonName(it Item) string {
-	for _, ending := range []string{".path", ".name"} {
+	for _, suffix := range []string{".path", ".name"} {
 		for property, value := range it.Context {
-			if strings.HasSuffix(property, ending) && value != "" {
+			if strings.HasSuffix(property, suffix) && value != "" {
 				return value
 			}
 		}

@@ -22,8 +22,8 @@ type outbox struct {
 	stream messageSender
 	ch     chan *adapterpb.FromAdapter
 
-	// The main loop must never block, so its messages bypass the queue. There is at most one
-	// Ready, one Drained and one Pong (the newest).
+	// The loop that receives the runtime's messages must never block, so its replies bypass the
+	// queue. They cannot pile up: there is at most one Ready, one Drained and one Pong (the newest).
 	mu     sync.Mutex
 	urgent []*adapterpb.FromAdapter
 	pong   *adapterpb.FromAdapter

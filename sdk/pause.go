@@ -15,12 +15,12 @@ type pauseState struct {
 	mu        sync.Mutex
 	on        bool
 	changedCh chan struct{} // closed and replaced whenever on changes
-	// ends holds the cancel functions of the contexts returned by untilPause.
-	ends map[*context.CancelCauseFunc]bool
+	// cancels holds the cancel functions of the contexts returned by untilPause.
+	cancels map[*context.CancelCauseFunc]bool
 }
 
-func newPausing(on bool) *pauseState {
-	return &pauseState{on: on, changedCh: make(chan struct{}), ends: map[*context.CancelCauseFunc]bool{}}
+func newPauseState(on bool) *pauseState {
+	return &pauseState{on: on, changedCh: make(chan struct{}), cancels: map[*context.CancelCauseFunc]bool{}}
 }
 
 // set starts or ends a pause and reports whether the state changed. It cancels the contexts from
@@ -35,8 +35,8 @@ func (p *pauseState) set(on bool) bool {
 	close(p.changedCh)
 	p.changedCh = make(chan struct{})
 	if on {
-		for end := range p.ends {
-			(*end)(errPaused)
+		for cancel := range p.cancels {
+			(*cancel)(errPaused)
 		}
 	}
 	return true
@@ -60,10 +60,10 @@ func (p *pauseState) untilPause(ctx context.Context) (until context.Context, on 
 	ctx, cancel := context.WithCancelCause(ctx)
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.ends[&cancel] = true
+	p.cancels[&cancel] = true
 	return ctx, p.on, func() {
 		p.mu.Lock()
-		delete(p.ends, &cancel)
+		delete(p.cancels, &cancel)
 		p.mu.Unlock()
 		cancel(nil)
 	}

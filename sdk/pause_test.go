@@ -250,7 +250,7 @@ func TestPushedSourceStartsWhenPauseEnds(t *testing.T) {
 // Regression: the pause was reported to the runtime before receiving had stopped, so later items
 // were occasionally still offered.
 func TestPauseCancelsContextsSynchronously(t *testing.T) {
-	p := newPausing(false)
+	p := newPauseState(false)
 	for range 100 {
 		ctx, on, stop := p.untilPause(t.Context())
 		p.set(true)
@@ -260,7 +260,7 @@ func TestPauseCancelsContextsSynchronously(t *testing.T) {
 		stop()
 		p.set(false)
 	}
-	if len(p.ends) > 0 {
-		t.Errorf("%d contexts leaked", len(p.ends))
+	if len(p.cancels) > 0 {
+		t.Errorf("%d contexts leaked", len(p.cancels))
 	}
 }

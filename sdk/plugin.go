@@ -36,7 +36,7 @@ func servePlugin(srv *server, log *slog.Logger) (started bool) {
 		VersionedPlugins: wire.ServerPlugins(srv),
 		TLSProvider:      announceCertificate,
 		GRPCServer: func(opts []grpc.ServerOption) *grpc.Server {
-			s := wire.NewServer(append(opts, keepStandardStreams(), srv.streamWorkers()))
+			s := wire.NewServer(append(opts, restoreStandardStreams(), srv.streamWorkers()))
 			profiling.Register(s)
 			grpcServer.Store(s)
 			return s
@@ -73,10 +73,10 @@ func announceCertificate() (*tls.Config, error) {
 	}, nil
 }
 
-// keepStandardStreams restores os.Stdout and os.Stderr at the first call, which is Describe.
+// restoreStandardStreams restores os.Stdout and os.Stderr at the first call, which is Describe.
 // plugin.Serve redirects both into a gRPC stream, which loses what an adapter prints just before
 // it exits.
-func keepStandardStreams() grpc.ServerOption {
+func restoreStandardStreams() grpc.ServerOption {
 	stdout := os.Stdout
 	stderr := os.Stderr
 	restore := sync.OnceFunc(func() {

@@ -46,20 +46,23 @@ type polled struct {
 
 	mu    sync.Mutex
 	items map[string]*entry
-	// rounds counts the listings started. merged is the number of the latest successful one, or
-	// 0 if there is none. listedCh is closed by the next successful listing.
-	rounds, merged int
-	listedCh       chan struct{}
-	// truncated means that the latest listing was truncated. Such a listing does not count as merged.
+	// Listings are numbered from 1. listingsStarted is the number of the newest one.
+	// lastFullListing is that of the latest one that succeeded without truncation, or 0.
+	// listedCh is closed by the next successful listing.
+	listingsStarted, lastFullListing int
+	listedCh                         chan struct{}
+	// truncated means that the server returned only some items last time; see ErrTruncated.
 	truncated bool
-	// latest is the number of the latest successful listing, even if it was truncated.
-	latest int
-	// complete means that a complete listing has been sent.
+	// lastListing is the number of the latest successful listing, even if it was truncated.
+	lastListing int
+	// complete means that a complete listing has been sent, and no truncated one since. The
+	// runtime treats an item that is missing from a complete listing as removed.
 	complete bool
 	// settled holds the keys settled since the current listing began. It is nil between listings.
 	settled map[string]bool
 	// removed holds the versions of the items settled since the previous listing, by key. If the
-	// source still lists one, StableFor must not hide that from the runtime.
+	// source still lists one, it is offered without waiting for Item.StableFor, so that the runtime
+	// recognizes it instead of delivering it again.
 	removed map[string]string
 	// awaiting is the number of settles waiting for a new listing.
 	awaiting int
@@ -79,17 +82,21 @@ type entry struct {
 	item Item
 	// since is when the item was first listed under this key, or last changed.
 	since time.Time
-	// listed: the item is in the latest listing. held: StableFor is holding it back. first: it
-	// was in this handler's first listing.
-	listed, held, first bool
-	reading, settling   bool
+	// listed means that the item is in the latest listing.
+	listed bool
+	// held means that the item must not be read yet, usually because of Item.StableFor.
+	held bool
+	// mayHaveFate means that the item was found by this process's first listing, or after a
+	// truncated one, so the runtime may already know it.
+	mayHaveFate       bool
+	reading, settling bool
 	// unanswered means that a failed attempt to settle this mutable item may have taken effect.
 	unanswered bool
 	// taken is when the content was passed to the runtime, or zero.
 	taken time.Time
-	// digest is that of the content that was taken.
+	// digest identifies the version that was passed to the runtime.
 	digest Digest
-	// goneIn is the number of listings started when a read first found the item gone, or 0.
+	// goneIn is the value of listingsStarted when a read first found the item gone, or 0.
 	goneIn int
 }
 
@@ -136,7 +143,7 @@ func notify(ch chan struct{}) {
 	}
 }
 
-func (l *polled) close() error { return l.guard("close", l.src.Close) }
+func (l *polled) close() error { return l.recoverPanic("close", l.src.Close) }
 
 // run lists the source at startup, at each interval, on demand, and when a new item may have
 // become stable. After an error it retries with backoff. While paused, it lists only on demand,
@@ -236,7 +243,7 @@ type pollResult struct {
 	// next is the time until the next listing. wake is the time until a held-back item may be
 	// stable.
 	next, wake time.Duration
-	// throttled is the rest of the pause that the server has asked for.
+	// throttled is the remaining time that the server has asked the client to wait.
 	throttled time.Duration
 }
 
@@ -251,7 +258,7 @@ func (l *polled) listOnce() pollResult {
 	l.setPolling(true)
 	started := time.Now()
 	l.mu.Lock()
-	l.rounds++
+	l.listingsStarted++
 	l.settled = map[string]bool{}
 	l.mu.Unlock()
 
@@ -264,6 +271,7 @@ func (l *polled) listOnce() pollResult {
 	})
 	var truncation error
 	if l.usableThoughTruncated(items, err) {
+		// Use the items, but still report the error, so that it raises an alert.
 		truncation = err
 		err = nil
 	}
@@ -351,12 +359,12 @@ func (l *polled) isActive() bool {
 
 // mergeResult is the result of merging a listing into the known items.
 type mergeResult struct {
-	// offer is in source order. It includes the held entries.
+	// offer holds the entries for the runtime in source order, including those held back.
 	offer     []*entry
-	held      []Item // items that StableFor holds back
-	complete  bool
-	truncated bool
-	wake      time.Duration
+	held      []Item        // items that StableFor holds back
+	complete  bool          // the runtime may treat missing items as removed
+	truncated bool          // see ErrTruncated
+	wake      time.Duration // time until an extra listing is needed, or never
 }
 
 // mergeLocked merges a listing into the known items. A new item is not offered until StableFor
@@ -377,6 +385,7 @@ func (l *polled) mergeLocked(items []Item, started time.Time, truncated bool) me
 			continue // settled after this listing had begun
 		}
 		if i >= overtaking && l.items[key] == nil {
+			// Postpone the item to the next listing to preserve the order.
 			m.wake = minPollDelay
 			l.items[key] = &entry{key: key, item: it, since: now, listed: true, held: true}
 			continue
@@ -388,12 +397,12 @@ func (l *polled) mergeLocked(items []Item, started time.Time, truncated bool) me
 		e := l.items[key]
 		switch {
 		case e == nil:
-			e = &entry{key: key, since: now, first: l.merged == 0}
+			e = &entry{key: key, since: now}
+			e.mayHaveFate = l.lastFullListing == 0 || l.truncated
 			if version, ok := l.removed[key]; ok && version == it.Version {
-				e.since = time.Time{}
+				e.since = time.Time{} // just settled, so already stable; see polled.removed
 			}
 			l.items[key] = e
-			e.first = e.first || l.truncated
 		case e.listed:
 			l.log.Warn("duplicate key in listing; ignoring the second item", "key", key)
 			continue
@@ -419,26 +428,28 @@ func (l *polled) mergeLocked(items []Item, started time.Time, truncated bool) me
 		if m.wake == never || left < m.wake {
 			m.wake = left
 		}
-		if e.first && !l.complete {
+		if e.mayHaveFate && !l.complete {
 			m.complete = false
 		}
 	}
 	m.offer = append(m.offer, l.sweepUnlistedLocked(started, now)...)
 	maps.DeleteFunc(l.removed, func(key, _ string) bool { return !l.settled[key] })
-	l.latest = l.rounds
+	l.lastListing = l.listingsStarted
 	l.truncated = truncated
 	if !truncated {
-		l.merged = l.rounds
+		l.lastFullListing = l.listingsStarted
 	}
 	stillComplete := l.complete && !truncated
 	l.complete = m.complete || stillComplete
 	return m
 }
 
-// firstOvertakingLocked returns the index from which the new items of an ordered listing wait for the
-// next one, or len(items). A mutable key that was settled during the listing may already belong to a
-// new item, as in an emptied table, and that item is offered only next time. After an incomplete listing
-// nothing waits, because a new item may have a fate.
+// firstOvertakingLocked returns the index of the first new item that could be delivered out of
+// order, or len(items). New items from that index on must wait for the next listing.
+//
+// A mutable item's key can be reused once it is settled, like a row ID in an emptied table. If a
+// key was settled during the listing, the listed item may therefore be a new one. Only the next
+// listing can offer it, and the items behind it must not go first.
 func (l *polled) firstOvertakingLocked(items []Item) int {
 	if !l.inOrder {
 		return len(items)
@@ -462,8 +473,8 @@ func (l *polled) firstOvertakingLocked(items []Item) int {
 	return len(items)
 }
 
-// sweepUnlistedLocked forgets the items that a listing lacks, and returns those that must still be
-// offered.
+// sweepUnlistedLocked forgets the items that are missing from the latest listing. It returns the
+// missing items that were in flight, which must still be reported as present.
 func (l *polled) sweepUnlistedLocked(started, now time.Time) (offer []*entry) {
 	for key, e := range l.items {
 		if e.listed {
@@ -491,6 +502,7 @@ func (l *polled) publish(m mergeResult) {
 		if paused {
 			return e.item.Pending // an operator may mark the other held items as delivered
 		}
+		// In an ordered location, the runtime needs held items to block the items behind them.
 		return e.held && !l.inOrder
 	})
 	for first := true; first || len(rest) > 0; first = false {
@@ -507,8 +519,9 @@ func (l *polled) publish(m mergeResult) {
 	}
 }
 
-// nextChunk returns the length of the next chunk, and the number of held entries at its start. A
-// held entry after those starts another chunk, which is how the runtime learns its position.
+// nextChunk returns the number of held entries at the start of the next chunk, and the chunk's
+// length. The protocol lists a chunk's held items separately and treats them as coming first, so
+// a held entry that follows a ready one must start a new chunk.
 func nextChunk(entries []*entry) (held, n int) {
 	limit := min(len(entries), chunkItems)
 	for size := 0; n < limit && size < chunkBytes; n++ {

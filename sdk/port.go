@@ -56,7 +56,8 @@ func (p *port) send(m *adapterpb.Send) {
 	if p.start(m) {
 		return
 	}
-	g := p.s.growths.begin(m) // must be synchronous, because the next message may be a Growth
+	// Register streamed content now, because the runtime's next message may report its progress.
+	g := p.s.growths.begin(m)
 	stored := p.writes.begin(m.GetMessage())
 	p.s.op(func() {
 		defer p.s.growths.end(m)
@@ -89,7 +90,9 @@ func (p *port) send(m *adapterpb.Send) {
 				} else {
 					err = p.sink.Send(ctx, msg)
 				}
-				if err = g.outcome(err); msg.isForSender(err) {
+				err = g.outcome(err)
+				if msg.isForSender(err) {
+					// The error goes to the waiting sender, and must not make the port back off.
 					forSender = err
 					err = nil
 				}
@@ -128,7 +131,7 @@ func (p *port) probe(m *adapterpb.Probe) {
 			return err
 		})
 		if err != nil {
-			answer = Unknown
+			answer = Unknown // a failed probe proves nothing, whatever the adapter returned
 		}
 		reply := probed(m.GetCall(), answer, err)
 		reply.GetProbed().Written = sanitize(written)
@@ -161,4 +164,4 @@ func (p *port) reportResult(err error) {
 	}
 }
 
-func (p *port) close() error { return p.guard("close", p.sink.Close) }
+func (p *port) close() error { return p.recoverPanic("close", p.sink.Close) }

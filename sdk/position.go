@@ -57,7 +57,7 @@ func (l *polled) setPosition(position string) error {
 	})
 }
 
-// forgetItems keeps the items that were listed from the old position from being read or settled.
+// forgetItems discards the items listed from the old position, so that they cannot be read or settled.
 func (l *polled) forgetItems() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -69,6 +69,6 @@ func (l *polled) forgetItems() error {
 	clear(l.items)
 	// Treat the next listing like the first one after startup.
 	l.complete = false
-	l.merged = 0
+	l.lastFullListing = 0
 	return nil
 }

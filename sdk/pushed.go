@@ -24,7 +24,7 @@ type pushed struct {
 	ordered   bool
 	window    *offerWindow
 	widener   Widener // src, or nil if the window is fixed
-	// recallSlots are for recalled items only; see deliverRecalled.
+	// recallSlots limits the suspended items that are being fetched again; see Recaller.
 	recallSlots *semaphore.Weighted
 	// deliveries tracks deliveries across all calls to Run.
 	deliveries sync.WaitGroup
@@ -96,7 +96,7 @@ func (l *pushed) reportPause() {
 	}
 }
 
-func (l *pushed) close() error { return l.guard("close", l.src.Close) }
+func (l *pushed) close() error { return l.recoverPanic("close", l.src.Close) }
 
 // errNotHeld is the error for an item that its broker has reclaimed. The broker will redeliver
 // it, so the runtime must keep the item's fate.
@@ -104,12 +104,14 @@ func errNotHeld(key string) error {
 	return Disconnected(fmt.Errorf("item %q is not currently held; the source will redeliver it", key))
 }
 
+// take passes the runtime's read request to the item's delivery. A drain must wait for the reply,
+// so the request counts as an operation from scope.begin here until scope.end after the reply.
 func (l *pushed) take(t *adapterpb.Take) {
 	l.s.begin()
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	d := l.held[t.GetKey()]
-	if d == nil || !d.isOffer(t.GetSerial()) {
+	if d == nil || !d.matchesSerial(t.GetSerial()) {
 		l.s.op(func() { l.emit(readFailed(t, errNotHeld(t.GetKey()))) })
 		l.s.end()
 		return
@@ -126,6 +128,7 @@ func (l *pushed) take(t *adapterpb.Take) {
 	}
 }
 
+// settle passes the runtime's verdict to the item's delivery. Like take, it begins an operation.
 func (l *pushed) settle(m *adapterpb.Settle) {
 	if m.GetAnswer() != nil {
 		l.answer(m)
@@ -301,8 +304,9 @@ func (l *pushed) deliverOne(ctx, accepting context.Context, item Delivery) (Verd
 	}
 }
 
-// reportReclaimed tells the runtime that an offer has ended without a verdict, if the item will come back
-// under another key. The runtime would otherwise deliver both.
+// reportReclaimed tells the runtime that an offer has ended without a verdict. This matters only
+// for a "once:" key (see Item.Key): the broker's redelivery gets a new key, so the runtime would
+// otherwise deliver both copies.
 func (l *pushed) reportReclaimed(key string) {
 	if oncekey.Is(key) {
 		left := &adapterpb.SenderLeft{Location: l.name, Key: key}
@@ -383,6 +387,7 @@ func (l *pushed) readInline(ctx context.Context, key string, d *delivery) *adapt
 	return c
 }
 
+// readOffered answers the runtime's read request. A pushed item can be opened only once.
 func (l *pushed) readOffered(ctx context.Context, t *adapterpb.Take, d *delivery) {
 	defer l.s.end() // begun in take
 	switch {
@@ -396,7 +401,7 @@ func (l *pushed) readOffered(ctx context.Context, t *adapterpb.Take, d *delivery
 	d.opened = true
 	ctx, cancel := l.s.withSession(ctx)
 	defer cancel()
-	request := readingOf(t, d.item.Item)
+	request := newReadRequest(t, d.item.Item)
 	request.pushed = true
 	c, err := l.read(ctx, request, d.item.Open)
 	if err != nil {

@@ -38,7 +38,7 @@ func (l *pushed) receive(retry *backoff) error {
 			l.report(adapterpb.EndpointState_IDLE, nil)
 		}
 	})
-	err := l.guard("run", func() error { return l.src.Run(context.WithValue(ctx, runKey{}, r), r.deliver) })
+	err := l.recoverPanic("run", func() error { return l.src.Run(context.WithValue(ctx, runKey{}, r), r.deliver) })
 	l.throttle.note(err)
 	paused = errors.Is(context.Cause(ctx), errPaused)
 	stopReporting()
@@ -68,19 +68,20 @@ type pushRun struct {
 	// accepting is canceled when a pause or drain begins.
 	accepting context.Context
 	wg        sync.WaitGroup
-	// settleFailed means that Run's survival is no longer evidence of health.
+	// settleFailed means that a settle has failed. The location is then not reported as healthy
+	// merely because Run has not returned.
 	settleFailed atomic.Bool
 
-	mu    sync.Mutex
-	over  bool
-	retry *backoff // nil when Run has returned
+	mu       sync.Mutex
+	finished bool
+	retry    *backoff // nil when Run has returned
 }
 
 // finish refuses further deliveries.
 func (r *pushRun) finish() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.over = true
+	r.finished = true
 	r.retry = nil
 }
 
@@ -88,7 +89,7 @@ func (r *pushRun) finish() {
 func (r *pushRun) begin() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.over {
+	if r.finished {
 		return errors.New("deliver called after Run returned")
 	}
 	r.wg.Add(1)
@@ -112,12 +113,13 @@ func (r *pushRun) noteSuccess() {
 }
 
 // noteSettleFailure reports that the source did not accept a verdict. The next delivery that
-// succeeds clears the error. If Run has returned, its own error is the better one.
+// succeeds clears the error. Nothing is reported after Run has returned, because Run's own error
+// is more informative.
 func (r *pushRun) noteSettleFailure(err error) {
 	r.mu.Lock()
-	over := r.over
+	finished := r.finished
 	r.mu.Unlock()
-	stopping := over || r.accepting.Err() != nil
+	stopping := finished || r.accepting.Err() != nil
 	if stopping || IsGone(err) {
 		return
 	}
@@ -157,26 +159,27 @@ func (r *pushRun) deliver(ctx context.Context, d Delivery) (Verdict, error) {
 	return v, err
 }
 
-// slot waits for a slot. It fails if ctx is done or a pause or drain begins. The wait also ends
-// when the sender of the request, which may be nil, disconnects.
-func (r *pushRun) slot(ctx context.Context, of *request) (release func(), err error) {
+// slot waits until the location may offer another item. It fails if ctx is done or a pause or
+// drain begins. req is nil unless the item is a listener's request, which also stops waiting when
+// it times out or its sender disconnects.
+func (r *pushRun) slot(ctx context.Context, req *request) (release func(), err error) {
 	if r.l.window.tryAcquire() {
 		canceled := ctx.Err() != nil || r.accepting.Err() != nil
-		expired := of != nil && time.Until(of.deadline) <= 0
+		expired := req != nil && time.Until(req.deadline) <= 0
 		if !canceled && !expired {
 			return r.l.window.release, nil
 		}
 		r.l.window.release()
 	}
-	if of != nil {
+	if req != nil {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, min(maxSlotWait, time.Until(of.deadline)))
+		ctx, cancel = context.WithTimeout(ctx, min(maxSlotWait, time.Until(req.deadline)))
 		defer cancel()
 	}
 	ctx, cancel := withCancelFrom(ctx, r.accepting)
 	defer cancel()
-	if of != nil && of.sender != nil {
-		defer context.AfterFunc(of.sender, cancel)()
+	if req != nil && req.sender != nil {
+		defer context.AfterFunc(req.sender, cancel)()
 	}
 	return r.l.window.acquire(ctx)
 }

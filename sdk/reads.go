@@ -60,8 +60,8 @@ type Reads struct {
 	// that both meet it may even have identical endpoints.
 	Lock string `json:"lock,omitempty"`
 	// Competing is a condition under which several nodes may read one location at the same time,
-	// although the adapter is [Exclusive]. Solitary names properties that rule this out when they are
-	// set, although the adapter is not.
+	// although the adapter is [Exclusive]. Solitary is the opposite, for an adapter that is not
+	// Exclusive: a location that sets one of these properties must run on one node at a time.
 	Competing string   `json:"competing,omitempty"`
 	Solitary  []string `json:"solitary,omitempty"`
 	// Keys names the properties that affect item keys. When one changes, the location no longer

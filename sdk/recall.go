@@ -33,8 +33,8 @@ func (l *polled) recall(m *adapterpb.Recall) {
 // recall fetches a suspended item in the background, unless it is already held or being recalled.
 func (l *pushed) recall(m *adapterpb.Recall) {
 	key := m.GetKey()
-	again, err := l.beginRecall(key)
-	if again || err != nil {
+	inProgress, err := l.beginRecall(key)
+	if inProgress || err != nil {
 		l.s.op(func() { l.emit(recalled(l.name, key, err)) })
 		return
 	}
@@ -43,7 +43,7 @@ func (l *pushed) recall(m *adapterpb.Recall) {
 	}
 }
 
-func (l *pushed) beginRecall(key string) (again bool, err error) {
+func (l *pushed) beginRecall(key string) (inProgress bool, err error) {
 	if _, ok := l.src.(Recaller); !ok {
 		return false, Permanent(errors.New("this adapter cannot recall suspended items; discard the suspended message, then submit the item again"))
 	}

@@ -25,7 +25,7 @@ type Response struct {
 	Spooled *SpooledBody
 	// Context holds the response's properties, such as "http.status".
 	Context map[string]string
-	// Summary holds the few properties that tell the outcome. It is recorded with a request's key,
+	// Summary holds the few properties that describe the outcome. It is stored with a request's key,
 	// so it must not contain content or secrets. It is ignored if it exceeds 256 bytes.
 	Summary map[string]string
 	// Lost, if not empty, is the reason why there is no response although the message has arrived.

@@ -96,6 +96,8 @@ func (s *scope) op(f func()) {
 	}
 }
 
+// begin counts an operation, such as a read or a send, as in flight until the matching call to
+// end. A drain waits for all operations.
 func (s *scope) begin() {
 	s.active.Add(1)
 	if s.root != s {

@@ -27,8 +27,8 @@ func settled(location, key string, err error) *adapterpb.FromAdapter {
 // take reads an item in the background. If the item is already being read, that read answers
 // both requests.
 func (l *polled) take(t *adapterpb.Take) {
-	it, again, err := l.startReading(t.GetKey())
-	if again {
+	it, inProgress, err := l.startReading(t.GetKey())
+	if inProgress {
 		return
 	}
 	l.s.op(func() {
@@ -39,17 +39,16 @@ func (l *polled) take(t *adapterpb.Take) {
 		c, err := l.readItem(t, it)
 		l.endReading(t.GetKey(), Digest(c.GetDigest()), err)
 		if err != nil {
-			l.emit(readFailed(t, l.keepPlace(t.GetKey(), err)))
+			l.emit(readFailed(t, l.preserveOrder(t.GetKey(), err)))
 			return
 		}
 		l.emit(contentRead(c))
 	})
 }
 
-// keepPlace turns Gone into Busy until an ordered location has been listed again. The item may only
-// have changed, and the items behind it must not overtake its new version. A mutable item that is gone
-// has left its place, and waiting would let a frequently edited one change again before every read.
-func (l *polled) keepPlace(key string, err error) error {
+// preserveOrder turns a Gone error into Busy until an ordered location has been listed again. The
+// item may only have changed, and the items behind it must not overtake its new version.
+func (l *polled) preserveOrder(key string, err error) error {
 	if !l.inOrder || !IsGone(err) {
 		return err
 	}
@@ -67,18 +66,18 @@ func (l *polled) keepPlace(key string, err error) error {
 		// could change again before every read.
 		return err
 	}
-	relisted := e.goneIn != 0 && l.latest > e.goneIn
+	relisted := e.goneIn != 0 && l.lastListing > e.goneIn
 	if relisted {
 		return err
 	}
 	if e.goneIn == 0 {
-		e.goneIn = l.rounds
+		e.goneIn = l.listingsStarted
 		l.poll()
 	}
 	return Busy(err)
 }
 
-func (l *polled) startReading(key string) (it Item, again bool, err error) {
+func (l *polled) startReading(key string) (it Item, inProgress bool, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	e := l.items[key]
@@ -97,10 +96,10 @@ func (l *polled) startReading(key string) (it Item, again bool, err error) {
 	return e.item, false, nil
 }
 
-// unknownLocked returns the error for an unknown key: the item is gone, or the source was not
-// listed yet.
+// unknownLocked returns the error for an unknown key. Gone makes the runtime drop the item, so it
+// is returned only if a full listing has shown that the item is missing.
 func (l *polled) unknownLocked(key string) error {
-	if l.merged == 0 {
+	if l.lastFullListing == 0 {
 		return Disconnected(fmt.Errorf("item %q: the source has not been listed yet", key))
 	}
 	if l.truncated {
@@ -116,7 +115,7 @@ func (l *polled) readItem(t *adapterpb.Take, it Item) (c *adapterpb.Content, err
 	}
 	defer release()
 	err = l.inGate(l.s.ctx, func(ctx context.Context) (err error) {
-		c, err = l.read(ctx, readingOf(t, it), func(ctx context.Context) (*Content, error) { return l.src.Open(ctx, it) })
+		c, err = l.read(ctx, newReadRequest(t, it), func(ctx context.Context) (*Content, error) { return l.src.Open(ctx, it) })
 		return err
 	})
 	return c, err
@@ -154,8 +153,8 @@ func (l *polled) endActive() {
 // settle settles an item in the background. If the item is already being settled, that operation
 // answers both requests.
 func (l *polled) settle(m *adapterpb.Settle) {
-	again, err := l.startSettling(m.GetKey())
-	if again {
+	inProgress, err := l.startSettling(m.GetKey())
+	if inProgress {
 		return
 	}
 	l.s.op(func() {
@@ -170,7 +169,7 @@ func (l *polled) settle(m *adapterpb.Settle) {
 	})
 }
 
-func (l *polled) startSettling(key string) (again bool, err error) {
+func (l *polled) startSettling(key string) (inProgress bool, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	e := l.items[key]
@@ -197,6 +196,7 @@ func (l *polled) answerSettle(key string, err error) {
 	ambiguous := false
 	if e := l.items[key]; e != nil {
 		e.settling = false
+		// If an unanswered attempt took effect, the retry may have settled a new, identical item.
 		ambiguous = e.unanswered && err == nil
 		done := err == nil || IsGone(err)
 		if done && !e.item.Kept {
@@ -205,6 +205,7 @@ func (l *polled) answerSettle(key string, err error) {
 				l.removed[key] = e.item.Version
 			}
 			if l.settled != nil {
+				// The listing in progress may have seen the item, and must not offer it again.
 				l.settled[key] = true
 			}
 		}
@@ -227,7 +228,7 @@ func (l *polled) settleItem(m *adapterpb.Settle) error {
 	var retry backoff
 	for {
 		it, _ := l.current(key)
-		if it.Kept {
+		if it.Kept { // the user has chosen to leave delivered items at the source
 			l.endActive()
 			return nil
 		}
@@ -255,8 +256,8 @@ func (l *polled) settleItem(m *adapterpb.Settle) error {
 			l.mu.Unlock()
 		}
 		if flushed != nil {
-			// The failed session may have deleted the item anyway. If it did not, the retry
-			// needs a handle from a new listing.
+			// The failed Flush may have deleted the item anyway. If it did not, the retry needs
+			// an Item.Handle from a new listing.
 			if l.awaitListing(key) != nil {
 				return err
 			}
@@ -314,10 +315,11 @@ func (l *polled) awaitFlush(flushed <-chan error) error {
 }
 
 // awaitListing requests a listing, and waits for a successful one that began after this call. A
-// truncated listing counts if it has the item, because a complete one may depend on this settle.
+// truncated listing counts if it contains the item, because the server may truncate every listing
+// until this item has been removed.
 func (l *polled) awaitListing(key string) error {
 	l.mu.Lock()
-	after := l.rounds
+	after := l.listingsStarted
 	l.awaiting++
 	l.mu.Unlock()
 	defer func() {
@@ -327,8 +329,8 @@ func (l *polled) awaitListing(key string) error {
 	}()
 	for {
 		l.mu.Lock()
-		relisted := l.merged > after
-		if !relisted && l.latest > after { // only truncated listings since the call
+		relisted := l.lastFullListing > after
+		if !relisted && l.lastListing > after { // only truncated listings since the call
 			relisted = l.items[key].listed
 		}
 		next := l.listedCh

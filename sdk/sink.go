@@ -32,8 +32,8 @@ type Prober interface {
 	// missing file is not proof, because a consumer may have taken it; the leftovers of an
 	// unfinished attempt are. The timeout is one minute.
 	//
-	// Compare content by its size and checksum. If a step has produced other bytes since the attempt
-	// in question, those describe that attempt, and the content cannot be opened.
+	// Compare content by its size and checksum, which describe the attempt in doubt. If a step has
+	// produced different content since that attempt, the parts cannot be opened.
 	Probe(ctx context.Context, m *Message) (Arrival, error)
 }
 

@@ -75,9 +75,8 @@ type Item struct {
 type PolledSource interface {
 	// List returns all items at the source, including those listed before. It must return either
 	// a complete list or an error, because a missing item is treated as removed; see also
-	// [ErrTruncated]. List is called
-	// when the handler starts, on the location's schedule, on demand, and when a held-back item
-	// may be stable. The timeout is five minutes.
+	// [ErrTruncated]. List is called when the handler starts, on the location's schedule, on
+	// demand, and when a held-back item may be stable. The timeout is five minutes.
 	//
 	// After an error, the SDK reports it and backs off from one second up to one minute, or up
 	// to the poll interval if that is longer. Errors never disable the location. [Busy] does not
@@ -102,8 +101,9 @@ type PolledSource interface {
 	// delivered yet. It is retried after the next listing, and all of those items may disappear
 	// when the last one is settled. Other errors are retried with backoff until Settle succeeds
 	// or the handler drains. An item that is listed again after Settle, with the same key and
-	// content, is not delivered again and raises an alert. After a change of owner, Settle is called without Open for listed
-	// items that a previous owner delivered. The timeout is one minute.
+	// content, is not delivered again and raises an alert. After a change of owner, Settle is
+	// called without Open for listed items that a previous owner delivered. The timeout is one
+	// minute.
 	Settle(ctx context.Context, item Item) error
 
 	// Close releases the source's resources. It is called once, after all other methods. The

@@ -17,8 +17,8 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// inlineCap limits inline content regardless of what the runtime allows, because the content
-// must also fit into the Send message that goes the other way.
+// inlineCap limits content that is passed in memory, even if the runtime allows more. The content
+// must also fit into the gRPC message that carries it on to a send port.
 const inlineCap = 8 << 20
 
 // readRequest describes how to read an item.
@@ -38,7 +38,7 @@ type readRequest struct {
 	max int64
 }
 
-func readingOf(t *adapterpb.Take, it Item) readRequest {
+func newReadRequest(t *adapterpb.Take, it Item) readRequest {
 	return readRequest{
 		key: t.GetKey(), size: it.Size, sizeIs: it.SizeIs, dropped: it.Dropped, createsDir: it.Mutable,
 		dir: t.GetSpoolDir(), inlineMax: t.GetInlineMax(), max: t.GetMaxBytes(),
@@ -68,12 +68,12 @@ func (e *endpoint) read(ctx context.Context, request readRequest, open func(cont
 		// A sink is told the size before the content, so only content of known size is streamed.
 		sizeKnown := request.size >= 0 && request.sizeIs != Estimated
 		if c.single && sizeKnown {
-			sp.announce = func(path string, available int64) { e.emit(e.readingOf(out, path, request.size, available)) }
+			sp.announce = func(path string, available int64) { e.emit(e.readProgress(out, path, request.size, available)) }
 		}
 		if out.Parts, err = sp.parts(c); err != nil {
 			return withCause(ctx, err)
 		}
-		out.Gone = sp.givenOnce
+		out.Gone = sp.removedByRead
 		out.Dropped = e.wireDropped(slices.Concat(request.dropped, c.Dropped))
 		return request.compare(out.Parts) // last, because an error from Close is more informative
 	})
@@ -102,8 +102,8 @@ type spooler struct {
 	announce func(path string, available int64)
 	// announced means that the first report has been sent.
 	announced bool
-	// givenOnce means that the source no longer has the item.
-	givenOnce bool
+	// removedByRead means that the source no longer has the item.
+	removedByRead bool
 }
 
 // watch cancels the read if it stalls. It checks progress only when the timer fires, which is
@@ -145,7 +145,7 @@ func (s *spooler) parts(c *Content) (parts []*adapterpb.Part, err error) {
 		}
 		closeErr := c.Close()
 		if errors.Is(closeErr, ErrGivenOnce) {
-			s.givenOnce = true
+			s.removedByRead = true
 			closeErr = nil
 		}
 		if err == nil && closeErr != nil {
@@ -236,10 +236,10 @@ const (
 // fill copies into the file and reports the progress.
 func (s *spooler) fill(f *os.File, r io.Reader, hash *hasher) (size int64, err error) {
 	for {
-		piece := hash.buffer()
-		n, readErr := r.Read(piece[:min(copyBuffer, announceEvery-size%announceEvery)])
-		hash.add(piece[:n])
-		if _, err := f.Write(piece[:n]); err != nil {
+		chunk := hash.buffer()
+		n, readErr := r.Read(chunk[:min(copyBuffer, announceEvery-size%announceEvery)])
+		hash.add(chunk[:n])
+		if _, err := f.Write(chunk[:n]); err != nil {
 			return size, spoolFailed(err)
 		}
 		size += int64(n)

@@ -49,6 +49,7 @@ func (s *session) publish(m *adapterpb.Publish) {
 			msg.Parts[i].staged = true
 		}
 		result, err := sink.Publish(ctx, msg, m.GetReceipt(), m.GetRepeated())
+		// Publish cannot prove that a message is absent, so any result but Arrived leaves it in doubt.
 		answer.Arrival = adapterpb.Arrival_ARRIVAL_UNKNOWN
 		if result.Arrival == Arrived {
 			answer.Arrival = adapterpb.Arrival_ARRIVAL_ARRIVED
@@ -74,7 +75,7 @@ func (s *session) release(m *adapterpb.Release) {
 	})
 }
 
-// receiptCall is a Publish, Abort, Release or Mark.
+// receiptCall is a Publish, Abort, Release or Mark request from the runtime.
 type receiptCall interface {
 	GetCall() uint64
 	GetPort() string

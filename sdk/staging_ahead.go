@@ -19,8 +19,9 @@ type AheadStager interface {
 	StagesAhead() bool
 }
 
-// InSequence reports whether the message belongs to a flow that publishes one message at a time. In
-// Publish, it is set only if the message may follow one with a newer ID, and must then count as the later one.
+// InSequence reports whether the message belongs to a flow that publishes one message at a time.
+// In Publish, it is true only if the previous message may have a newer ID. The sink must then
+// treat this message as the later one, regardless of the IDs.
 func (m *Message) InSequence() bool { return m.inSequence }
 
 // SetInSequence is for tests that call a sink directly.
@@ -37,9 +38,9 @@ func (m *Message) ReportStored() {
 const (
 	// maxWrites is the number of recent writes that a port remembers.
 	maxWrites = 1024
-	// predecessorWithin limits the wait for a call that this one has overtaken. That call may need
-	// this one's slot.
-	predecessorWithin = 500 * time.Millisecond
+	// predecessorTimeout limits how long a message waits for the previous one to reach the port.
+	// Waiting forever could deadlock, because that message may need this one's max_in_flight slot.
+	predecessorTimeout = 500 * time.Millisecond
 )
 
 // writeOrder keeps the writes of ordered flows in sequence. The zero value is ready to use.
@@ -49,11 +50,14 @@ type writeOrder struct {
 	recent []string // oldest first
 }
 
+// orderedWrite tracks the staging of one message. begin closes begun when the message reaches the
+// port. store closes stored when the next message may be staged.
 type orderedWrite struct {
 	begun, stored chan struct{}
 	begin, store  func()
 }
 
+// of returns the write with this message ID, creating it if necessary.
 func (o *writeOrder) of(id string) *orderedWrite {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -75,7 +79,7 @@ func (o *writeOrder) of(id string) *orderedWrite {
 	return w
 }
 
-// begin registers a write, and returns the function that ends it. That is nil for an unordered message.
+// begin registers a write and returns the function that ends it, or nil for an unordered message.
 func (o *writeOrder) begin(m *adapterpb.Message) (stored func()) {
 	if !m.GetStaging().GetInSequence() {
 		return nil
@@ -94,7 +98,7 @@ func (o *writeOrder) await(ctx context.Context, m *adapterpb.Message) error {
 	w := o.of(after)
 	select {
 	case <-w.begun:
-	case <-time.After(predecessorWithin):
+	case <-time.After(predecessorTimeout):
 		return Busy(errors.New("the previous message has not reached the port"))
 	}
 	select {

@@ -19,13 +19,13 @@ type BatchStager interface {
 	// SharesMarkers reports whether this endpoint, as configured, supports the other methods. It is
 	// called once, after opening.
 	SharesMarkers() bool
-	// Mark creates a marker. It is called once, before any message is staged with the marker. Whatever
-	// removes abandoned staged messages from the destination must remove the marker too. After an
-	// error, the batch's messages are staged without it.
+	// Mark creates a marker. It is called once, before any message is staged with the marker. A
+	// cleanup that removes abandoned staged messages must remove the marker too, or they would
+	// appear to be published. After an error, the batch's messages are staged without a marker.
 	Mark(ctx context.Context, marker string) error
 	// Published reports whether the marker shows that a message was published. It never publishes.
 	Published(ctx context.Context, marker, receipt string) (bool, error)
-	// Unmark removes a marker, which may not exist. receipt is that of one of its messages, or "".
+	// Unmark removes a marker, which may not exist. receipt identifies a message of the batch, or is "".
 	Unmark(ctx context.Context, marker, receipt string) error
 }
 

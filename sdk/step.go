@@ -179,7 +179,7 @@ func openInput(ctx context.Context, body *adapterpb.Part) (*inputContent, error)
 	if err != nil {
 		return nil, Busy(fmt.Errorf("read the spool: %w", err))
 	}
-	// A step would take the end of a truncated file for the end of the message.
+	// A step would mistake the end of a truncated file for the end of the message.
 	if info, err := f.Stat(); err == nil && info.Size() < body.GetSize() {
 		f.Close()
 		return nil, Busy(fmt.Errorf("read the spool: %s has %d of %d bytes", f.Name(), info.Size(), body.GetSize()))

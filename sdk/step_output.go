@@ -163,7 +163,7 @@ func (o *StepOutput) describe(r *adapterpb.StepResult, name string, context map[
 }
 
 func (o *StepOutput) begin(r *adapterpb.StepResult, contentType string) io.Writer {
-	o.content.discard() // only after a conflict
+	o.content.discard() // unfinished content exists only after errConflictingResults
 	r.Content = &adapterpb.Part{ContentType: escapeInvalid(contentType)}
 	o.writing = r
 	o.content = &contentWriter{out: o}

@@ -22,7 +22,7 @@ import (
 
 const (
 	// A response is sent once it has responseBytes of results, or after an input if the previous
-	// response is older than responseEvery. The runtime takes silence for a hung step.
+	// response is older than responseEvery. Without responses, the runtime assumes that the step hangs.
 	responseBytes = 256 << 10
 	responseEvery = time.Second
 	// stepWorkers is the number of goroutines that are reused for calls. It does not limit
@@ -67,8 +67,8 @@ func (s *stepServer) opened(id string) Step {
 	return s.open[id]
 }
 
-// protect turns a panic into an error, so that one message cannot stop the others.
-func (s *stepServer) protect(f func() error) (err error) {
+// recoverPanic turns a panic into an error, so that one message cannot stop the others.
+func (s *stepServer) recoverPanic(f func() error) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			s.log.Error("step panicked", "panic", fmt.Sprint(p), "stack", string(debug.Stack()))
@@ -84,7 +84,7 @@ func (s *stepServer) CheckStep(_ context.Context, c *adapterpb.StepConfig) (*ada
 	if err != nil {
 		return nil, err
 	}
-	err = s.protect(func() error { return t.check(c.GetProperties(), c.GetFiles()) })
+	err = s.recoverPanic(func() error { return t.check(c.GetProperties(), c.GetFiles()) })
 	return &adapterpb.CheckResponse{Problems: problems(c.GetProperties(), err)}, nil
 }
 
@@ -95,7 +95,7 @@ func (s *stepServer) OpenStep(ctx context.Context, c *adapterpb.StepConfig) (*ad
 		return nil, err
 	}
 	state := &adapterpb.StepState{}
-	state.Error = wireError(s.protect(func() error {
+	state.Error = wireError(s.recoverPanic(func() error {
 		step, err := s.ensureOpen(ctx, t, c)
 		if w, ok := step.(StepWarner); ok {
 			for _, text := range w.Warnings(time.Now()) {
@@ -143,7 +143,7 @@ func (s *stepServer) CloseStep(_ context.Context, r *adapterpb.CloseStepRequest)
 
 func (s *stepServer) closeStep(step Step) {
 	if c, ok := step.(io.Closer); ok {
-		if err := s.protect(c.Close); err != nil {
+		if err := s.recoverPanic(c.Close); err != nil {
 			s.log.Warn("cannot close step", "error", err)
 		}
 	}
@@ -192,14 +192,15 @@ func (s *stepServer) processInput(step Step, call *stepCall, input *adapterpb.Me
 		Context: input.GetContext(), Format: formatFromWire(body.GetFormat()), Content: io.NewSectionReader(content, 0, body.GetSize()),
 	}
 	out := &StepOutput{call: call}
-	err = s.protect(func() error { return step.Process(ctx, in, out) })
+	err = s.recoverPanic(func() error { return step.Process(ctx, in, out) })
 	if out.tempDir != "" {
 		_ = rmtree.Remove(out.tempDir) // the runtime removes the whole directory later
 	}
 	if unread := content.close(); unread != nil {
 		out.err = unread
 	}
-	// Even a step that reports success fails: it may have taken a failed read for the end of the input.
+	// A timeout fails the message even if the step reports success, because the step may have
+	// mistaken a canceled read for the end of the input.
 	if ctx.Err() != nil && !IsBusy(cmp.Or(out.err, err)) {
 		out.err = fmt.Errorf("timed out after %v; raise the step's timeout if the message is just large", timeout)
 	}

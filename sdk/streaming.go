@@ -16,7 +16,8 @@ import (
 // Large items are streamed: the source's handler reports how much of the spool file it has
 // written, the runtime forwards these reports, and the sink reads up to the reported offset.
 
-func (e *endpoint) readingOf(c *adapterpb.Content, path string, size, available int64) *adapterpb.FromAdapter {
+// readProgress builds the report that the first available bytes of a spool file can be read.
+func (e *endpoint) readProgress(c *adapterpb.Content, path string, size, available int64) *adapterpb.FromAdapter {
 	return &adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Reading{Reading: &adapterpb.Reading{
 		Location: c.GetLocation(), Key: c.GetKey(), Context: c.GetContext(), Available: available,
 		Part: &adapterpb.Part{Size: size, Growing: true, Content: &adapterpb.Part_Spooled{Spooled: path}},

@@ -24,9 +24,9 @@ import (
 // in a name.
 //
 // {{filename}} is the item's file name, whichever adapter received it: the name that a step gave
-// it, or else mail.attachment, ADAPTER.name (such as sftp.name) or the name of the first part. For an item without a
-// name it is the message ID. Slashes, backslashes and control characters become underscores, and
-// so do the names "." and "..".
+// it, or else mail.attachment, ADAPTER.name (such as sftp.name) or the name of the first part.
+// For an item without a name it is the message ID. Slashes, backslashes and control characters
+// become underscores, and so do the names "." and "..".
 type Template struct {
 	text  string
 	parts []templatePart

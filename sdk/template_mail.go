@@ -22,8 +22,7 @@ var optionalMailProperties = map[string]bool{
 
 // withMail returns the message with the template's mail properties made safe for file names.
 // Subjects may contain slashes and whole sentences, which must not suspend an email. Invalid
-// characters and missing properties become "_", as with move_name. Long values are truncated
-// until the name fits.
+// characters and missing properties become "_". Long values are truncated until the name fits.
 func (t Template) withMail(m *Message, now time.Time) *Message {
 	context := map[string]string{}
 	for _, p := range t.parts {
@@ -88,13 +87,13 @@ func mailElement(value string) string {
 
 // shorten truncates a value to at most n bytes, preserving the file extension.
 func shorten(value string, n int) string {
-	ending := path.Ext(value)
-	if len(ending) > n/2 {
-		ending = ""
+	extension := path.Ext(value)
+	if len(extension) > n/2 {
+		extension = ""
 	}
-	stem := value[:max(0, min(n, len(value))-len(ending))]
+	stem := value[:max(0, min(n, len(value))-len(extension))]
 	for len(stem) > 0 && !utf8.ValidString(stem) {
 		stem = stem[:len(stem)-1]
 	}
-	return stem + ending
+	return stem + extension
 }

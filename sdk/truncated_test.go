@@ -28,17 +28,17 @@ func truncatingSide(t *testing.T, supported, ordered bool, items *shared[[]Item]
 
 func TestTruncatedListingIsUsedOnlyWhereItIsSafe(t *testing.T) {
 	for name, c := range map[string]struct {
-		supported, ordered, kept bool
-		want                     string
+		supported, ordered, stays bool
+		want                      string
 	}{
 		"usable":        {supported: true, want: "a"},
 		"older runtime": {want: "none"},
 		"ordered":       {supported: true, ordered: true, want: "none"},
-		"kept":          {supported: true, kept: true, want: "none"},
+		"kept":          {supported: true, stays: true, want: "none"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			var items shared[[]Item]
-			items.set([]Item{{Key: "a", Kept: c.kept}})
+			items.set([]Item{{Key: "a", Kept: c.stays}})
 			r := truncatingSide(t, c.supported, c.ordered, &items, &shared[bool]{})
 			defer r.end()
 			if got := r.lastKeys(); got != c.want {

@@ -75,7 +75,7 @@ func (e *endpoint) watch(w *watchList) {
 	}
 	e.s.spawn(func() {
 		for again := true; again; again = pause.For(e.s.accepting, watchInterval) {
-			if e.guard("watch", check) != nil {
+			if e.recoverPanic("watch", check) != nil {
 				return
 			}
 		}

@@ -48,7 +48,7 @@ func (s *session) widen(m *adapterpb.Widen) {
 	extra := min(max(int(m.GetExtra()), 0), maxExtraOffers)
 	l.widened.Store(true)
 	l.window.setExtra(extra)
-	_ = l.guard("widen", func() error { // guard logs a panic
+	_ = l.recoverPanic("widen", func() error { // a panic is logged
 		l.widener.Widen(extra)
 		return nil
 	})
@@ -59,7 +59,9 @@ const maxExtraOffers = 1000
 
 // offerWindow is a resizable semaphore that limits a location's outstanding offers.
 type offerWindow struct {
-	slots *semaphore.Weighted // the window itself holds the extra slots that are not granted
+	// A semaphore cannot be resized, so slots has the maximum size, and the window itself acquires
+	// the extra slots that the runtime has not granted.
+	slots *semaphore.Weighted
 
 	mu    sync.Mutex
 	extra int

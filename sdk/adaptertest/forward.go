@@ -123,22 +123,22 @@ func (f *Forward) connect(conn net.Conn, in *bufio.Reader) {
 	if err != nil {
 		return
 	}
-	say := func(status, header string) { _, _ = io.WriteString(conn, "HTTP/1.1 "+status+"\r\n"+header+"\r\n") }
+	respond := func(status, header string) { _, _ = io.WriteString(conn, "HTTP/1.1 "+status+"\r\n"+header+"\r\n") }
 	want := "Basic " + base64.StdEncoding.EncodeToString([]byte(f.user+":"+f.password))
 	switch {
 	case request.Method != http.MethodConnect:
-		say("405 Method Not Allowed", "Content-Length: 0\r\n")
+		respond("405 Method Not Allowed", "Content-Length: 0\r\n")
 		return
 	case f.user != "" && request.Header.Get("Proxy-Authorization") != want:
-		say("407 Proxy Authentication Required", "Proxy-Authenticate: Basic\r\nContent-Length: 0\r\n")
+		respond("407 Proxy Authentication Required", "Proxy-Authenticate: Basic\r\nContent-Length: 0\r\n")
 		return
 	}
 	server := f.dial(request.Host)
 	if server == nil {
-		say("403 Forbidden", "Content-Length: 0\r\n")
+		respond("403 Forbidden", "Content-Length: 0\r\n")
 		return
 	}
-	say("200 Connection established", "")
+	respond("200 Connection established", "")
 	f.relay(conn, in, server)
 }
 

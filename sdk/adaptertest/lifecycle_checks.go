@@ -193,8 +193,8 @@ func (c *sourceCheck) applyVerdict(h *Handler, key string, v sdk.Verdict) error 
 	return h.Settle(location, key, v)
 }
 
-// keepsOrder takes and settles items one at a time, as the runtime does for an ordered location.
-func (c *sourceCheck) keepsOrder() {
+// preservesOrder takes and settles items one at a time, as the runtime does for an ordered location.
+func (c *sourceCheck) preservesOrder() {
 	if c.f.MakeOrdered != nil {
 		c.f.MakeOrdered(c.t)
 	}

@@ -42,8 +42,8 @@ const (
 	uniqueNames    = "messages cannot share a name"
 )
 
-// fixtures creates the fixtures of one case. Creating one may start a server, so an earlier
-// fixture decides whether a check applies.
+// fixtures creates the fixtures of one case. Creating one may start a server, so a check's needs
+// are first tested against the previous fixture, in sample.
 type fixtures[F any] struct {
 	create func(testing.TB) F
 	sample atomic.Pointer[F]

@@ -46,13 +46,13 @@ func (f *slowFile) feed() {
 		return
 	}
 	defer pipe.Close()
-	poured := make(chan struct{})
-	defer close(poured)
+	written := make(chan struct{})
+	defer close(written)
 	go func() { // exits when feed returns
 		select {
 		case <-f.done:
 			_ = pipe.SetWriteDeadline(time.Unix(1, 0))
-		case <-poured:
+		case <-written:
 		}
 	}()
 	half := len(f.content) / 2

@@ -88,7 +88,7 @@ func SourceChecks(c SourceCase) []Check {
 	add("brings suspended items back", "Operators resume suspended items after fixing the cause, so the source must be able to find them again by key.",
 		(*sourceCheck).recalls, settles)
 	add("keeps the order when asked", "An ordered location must return items in order. A pushed source must offer the next item only after the previous one is settled.",
-		(*sourceCheck).keepsOrder, declared[SourceFixture]("the case does not set Ordered", c.Ordered))
+		(*sourceCheck).preservesOrder, declared[SourceFixture]("the case does not set Ordered", c.Ordered))
 	add("drain takes up nothing new", "After a drain begins, do not list or offer new items, so that the process can be replaced.",
 		(*sourceCheck).drains)
 	add("backs off while unreachable", "While the source is unreachable, report the error and retry with backoff. Never report it as empty.",

@@ -72,8 +72,8 @@ func (c *sourceCheck) settlesOverCuts() {
 	})
 }
 
-// reconnectShare divides the timeout for the replies of an in-process pushed source during an
-// outage. Broker clients usually hold a call until they have reconnected, so waiting is futile.
+// reconnectShare is the factor by which the reply timeout is shortened for an in-process pushed
+// source during an outage. Broker clients usually block until they reconnect, so no reply is expected.
 const reconnectShare = 50
 
 // survivesOutage takes the source down after it was listed, and then calls every method.
@@ -189,7 +189,8 @@ func (c *sourceCheck) stillThere(method string, err error, fault string) {
 	}
 }
 
-// settling drains a polled source first, so that it replies with its error instead of retrying.
+// settling returns a trial that settles an item. It drains a polled source first, so that the
+// source replies with its error instead of retrying.
 func (c *sourceCheck) settling(h *Handler, name, key string, wait time.Duration) trial {
 	var reply *adapterpb.FromAdapter
 	call := func() {

@@ -12,8 +12,8 @@ import (
 const (
 	// maxNotice is how long before its expiry a long-lived certificate raises an alert.
 	maxNotice = 30 * 24 * time.Hour
-	// maxHandPicked is the size above which a CA file is taken for a vendor's bundle, in which some
-	// unused CA is always about to expire.
+	// maxHandPicked is the number of certificates above which a CA file is treated as a vendor's
+	// bundle. Such a bundle always has some CA about to expire, so only CAs in use raise alerts.
 	maxHandPicked = 10
 )
 

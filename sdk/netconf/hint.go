@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// Hint returns the remedy for a TLS error, starting with a semicolon, or "". It goes by the text,
-// because some drivers do not wrap errors.
+// Hint returns the remedy for a TLS error, starting with a semicolon, or "". It matches the error's
+// text, because some drivers do not wrap errors.
 func Hint(err error) string {
 	switch text := err.Error(); {
 	case strings.Contains(text, "x509: certificate signed by unknown authority"):

@@ -104,8 +104,8 @@ func (d *Dialer) loginTransport() (*http.Transport, error) {
 	return &http.Transport{DialContext: d.DialContext, TLSClientConfig: cfg, DisableKeepAlives: true}, props.TrustSystemCAs(cfg)
 }
 
-// tokenClient returns a client for one token request. The properties that identify the endpoint's
-// own server do not apply to it.
+// tokenClient returns a client for one OAuth 2.0 token request. It ignores server_name, tls_pins
+// and insecure_skip_verify, which apply only to the endpoint's own server.
 func (t Tokens) tokenClient(ctx context.Context) (*http.Client, error) {
 	d := t.dialer
 	if d == nil {
@@ -116,7 +116,7 @@ func (t Tokens) tokenClient(ctx context.Context) (*http.Client, error) {
 		return nil, err
 	}
 	client := &http.Client{Transport: lenientTokens{transport}, CheckRedirect: refuseRedirect}
-	if !t.likeServer {
+	if !t.httpEndpoint {
 		client.CheckRedirect = nil
 		transport.TLSClientConfig.GetClientCertificate = nil
 		if !d.client.Used() {

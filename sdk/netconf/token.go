@@ -47,9 +47,9 @@ type Tokens struct {
 	TokenParameters map[string]string `json:"token_parameters,omitempty" jsonschema_description:"Additional form fields of the token request, such as audience or resource. Requires token_url."`
 	ClientAuth      string            `json:"client_auth,omitempty" jsonschema:"enum=basic,enum=body" jsonschema_description:"How client_id and client_secret are sent to token_url: basic (in the Authorization header) or body (as form fields). Default: body."`
 
-	cache      *tokenCache
-	dialer     *Dialer
-	likeServer bool // see UseHTTPDialer
+	cache        *tokenCache
+	dialer       *Dialer
+	httpEndpoint bool // see UseHTTPDialer
 }
 
 // tokenCache holds the latest token until it expires.
@@ -79,7 +79,7 @@ func (t *Tokens) UseDialer(d *Dialer) {
 // client certificate.
 func (t *Tokens) UseHTTPDialer(d *Dialer) {
 	t.UseDialer(d)
-	t.likeServer = true
+	t.httpEndpoint = true
 }
 
 // reservedParameters are the form fields that have their own property.
@@ -88,13 +88,13 @@ var reservedParameters = []string{"client_id", "client_secret", "scope"}
 // Problems returns the errors that the schema cannot express.
 func (t Tokens) Problems() []error {
 	var errs []error
-	ways := 0
+	sources := 0
 	for _, set := range []bool{t.TokenFile != "", len(t.TokenCommand) > 0, t.TokenURL != ""} {
 		if set {
-			ways++
+			sources++
 		}
 	}
-	if ways > 1 {
+	if sources > 1 {
 		errs = append(errs, sdk.PropertyErrorf("token_file", "only one of token_file, token_command and token_url can be used"))
 	}
 	if len(t.TokenCommand) > 0 && t.TokenCommand[0] == "" {

@@ -86,7 +86,7 @@ var checks = []struct {
 		"Small content is passed inline and large content in a file. The result must be the same."},
 	{"handles concurrent calls", handlesConcurrentCalls,
 		"One step processes many messages at the same time. Shared buffers mix up their content."},
-	{"keeps no state between messages", keepsNoState,
+	{"keeps no state between messages", isStateless,
 		"A message's result must not depend on earlier messages, because another node would not have seen them."},
 	{"survives empty, truncated and random input", survivesMalformedInput,
 		"Partners send anything. The step must accept or fail such input without crashing, hanging or asking for a retry."},
@@ -100,7 +100,7 @@ var checks = []struct {
 		"Other ports read the same file, and a failed message is suspended with its original content."},
 	{"reopens and closes", reopensAndCloses,
 		"The runtime repeats OpenStep without settings to refresh the warnings, and may close a step that is not open."},
-	{"keeps secrets out of errors, logs and properties", keepsSecrets,
+	{"keeps secrets out of errors, logs and properties", hidesSecrets,
 		"Errors, logs and properties are visible to users who may not read secrets."},
 }
 

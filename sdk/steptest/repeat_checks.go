@@ -84,7 +84,7 @@ func handlesConcurrentCalls(d *driver) {
 	}
 }
 
-func keepsNoState(d *driver) {
+func isStateless(d *driver) {
 	inputs := d.samples()
 	want := d.runEach(inputs)
 	// The other process sees the samples in the opposite order, each after another message.

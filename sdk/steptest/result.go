@@ -50,8 +50,8 @@ func (r result) size() (n int64) {
 	return n
 }
 
-// lines describes what must be the same in every run. Of a failure, that is only the fact: the
-// runtime ignores the parts before it, and its reason may mention a temporary file.
+// lines describes the parts of a result that must be the same in every run. All failures count as
+// equal: the runtime ignores the parts before a failure, and its reason may name a temporary file.
 func (r result) lines(varies bool) (lines []string) {
 	if r.kind() == adapterpb.StepResult_FAILED {
 		return []string{"a failure"}

@@ -72,7 +72,7 @@ func needles(secrets []string) (all []string) {
 	return all
 }
 
-func keepsSecrets(d *driver) {
+func hidesSecrets(d *driver) {
 	var settings any
 	if err := json.Unmarshal(d.settings(), &settings); err != nil {
 		d.Fatal(err)
