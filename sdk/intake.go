@@ -30,6 +30,8 @@ type Intake struct {
 // Listens declares that a pushed source is a listener; see [Intake] and [Listen]. Name the property
 // with its address "listen". Locations can share an address if they have different values of a
 // property "path", and if all or none of them set "tls". Deployments are validated against that.
+// To use other names, tag the properties with their role (address, path or tls), as in
+// jsonschema_extras:"x-fairlead-listener=address".
 func Listens() Option { return func(o *options) { o.listens = true } }
 
 // Run accepts requests until ctx is done. It is called again after a pause.

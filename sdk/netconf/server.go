@@ -12,7 +12,7 @@ import (
 
 // ServerTLS holds the TLS properties of a listener.
 type ServerTLS struct {
-	TLS          *KeyPair `json:"tls,omitempty" jsonschema_description:"Server certificate and key. Setting it enables TLS. All or none of the locations on an address must set it."`
+	TLS          *KeyPair `json:"tls,omitempty" jsonschema_extras:"x-fairlead-listener=tls" jsonschema_description:"Server certificate and key. Setting it enables TLS. All or none of the locations on an address must set it."`
 	ClientCA     string   `json:"client_ca,omitempty" jsonschema_description:"CA certificates in PEM format. Every client then needs a certificate from one of them. This is the text itself, not a path; use a reference such as ${secret:NAME}."`
 	ClientCAFile string   `json:"client_ca_file,omitempty" local:"true" jsonschema_description:"Path to a PEM file, as an alternative to client_ca. It is reread for every connection."`
 }

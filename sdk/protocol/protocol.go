@@ -96,6 +96,15 @@ const (
 	// RespondsKeyword in that of a sending side that can return responses.
 	ListensKeyword  = "x-fairlead-listens"
 	RespondsKeyword = "x-fairlead-responds"
+	// ListenerKeyword gives the role of a listener's top-level property: it holds the host:port,
+	// distinguishes locations that share an address, or is set if the location uses TLS.
+	ListenerKeyword = "x-fairlead-listener"
+	ListenerAddress = "address"
+	ListenerPath    = "path"
+	ListenerTLS     = "tls"
+	// ReplacesKeyword, on a top-level send property, holds the string or boolean value with which
+	// a deployment asks the port to overwrite existing files.
+	ReplacesKeyword = "x-fairlead-replaces"
 	// InFlightKeyword is a number on a top-level property. It raises the default max_in_flight of
 	// endpoints that set the property. More messages in flight must need no more connections.
 	InFlightKeyword = "x-fairlead-in-flight"
