@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/fairlead-io/fairlead/internal/contract/propertyrole"
 	"github.com/fairlead-io/fairlead/runtime/internal/filesum"
 )
 
@@ -54,6 +55,7 @@ type Side struct {
 
 	once        sync.Once // guards the fields below
 	read        schemaProperties
+	roles       propertyrole.Roles
 	suspendedAt []string // as in protocol.SuspendedAtKeyword
 	cursor      string   // as in sdk.Reads
 	listens     bool     // as in protocol.ListensKeyword

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fairlead-io/fairlead/internal/contract/propertyrole"
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
@@ -45,6 +46,15 @@ func (b Binary) Listens() bool {
 	return b.Receive.listens
 }
 
+// Roles returns the roles that the schema declares for its properties. A nil Side declares none.
+func (s *Side) Roles() propertyrole.Roles {
+	if s == nil {
+		return propertyrole.Roles{}
+	}
+	s.parse()
+	return s.roles
+}
+
 // parse parses the schema only once, because a deployment may have thousands of endpoints.
 // Unexpected parts of the schema are ignored.
 func (s *Side) parse() {
@@ -61,6 +71,7 @@ func (s *Side) parse() {
 		_ = json.Unmarshal(schema.SuspendedAt, &s.suspendedAt)
 		var reads struct{ Cursor string }
 		_ = json.Unmarshal(schema.Reads, &reads)
+		s.roles = propertyrole.Parse(s.Schema)
 		s.cursor = reads.Cursor
 		s.listens = string(schema.Listens) == "true"
 		for _, name := range slices.Sorted(maps.Keys(schema.Properties)) {

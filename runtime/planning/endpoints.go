@@ -3,6 +3,7 @@ package planning
 import (
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/propertyrole"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 	"github.com/fairlead-io/fairlead/runtime/host"
@@ -77,13 +78,24 @@ func concurrencyLimit(maxInFlight int, serial bool) int {
 	return maxInFlight
 }
 
+// sendRoles returns the property roles of the deployment's send ports, by adapter.
+func sendRoles(d *config.Deployment, schemas map[string]config.AdapterFacts) map[string]propertyrole.Roles {
+	roles := map[string]propertyrole.Roles{}
+	for _, p := range d.SendPorts {
+		if _, parsed := roles[p.Adapter]; !parsed {
+			roles[p.Adapter] = propertyrole.Parse(schemas[p.Adapter].SendSchema)
+		}
+	}
+	return roles
+}
+
 // portPolicy returns how the exchange handles a port's failures, and when it may send to the port.
-func portPolicy(name string, p config.SendPort, stopped func(name string, receive bool) bool) exchange.PortPolicy {
+func portPolicy(name string, p config.SendPort, roles propertyrole.Roles, stopped func(name string, receive bool) bool) exchange.PortPolicy {
 	hours, _ := p.Hours()
 	return exchange.PortPolicy{
 		Attempts: p.Retry.Attempts, Interval: time.Duration(p.Retry.Interval), Backoff: p.Retry.Backoff, Jitter: p.Retry.Jitter,
 		Backup: p.Backup, BackupAfter: time.Duration(p.BackupAfter), SuspendInDoubt: p.InDoubt == "suspend",
-		FailedTo: p.FailedTo, ResponseTo: p.ResponseTo, Replaces: p.Endpoint["if_exists"] == "replace", HasRate: p.Rate != "",
+		FailedTo: p.FailedTo, ResponseTo: p.ResponseTo, Replaces: roles.Replaces(p.Endpoint), HasRate: p.Rate != "",
 		Shut: func(now time.Time) (string, time.Time) {
 			if stopped(name, false) {
 				return "stopped by an operator", time.Time{}

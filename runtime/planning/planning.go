@@ -61,7 +61,7 @@ type Node struct {
 	OS string
 	// Adapter returns the checksum of an adapter's binary, and whether the node has one.
 	Adapter func(name string) (sha256 string, ok bool)
-	// Schemas has the schemas of the node's adapters, which may declare defaults.
+	// Schemas has the schemas of the node's adapters, which may declare defaults and property roles.
 	Schemas map[string]config.AdapterFacts
 	// Stopped reports whether an operator has stopped an endpoint. Ports keep calling it for as
 	// long as the plan is in use.
@@ -132,8 +132,9 @@ func Of(group string, f Facts, v *deployed.Version, n Node) (*Group, error) {
 		d, hosts = &config.Deployment{}, nil
 	}
 	destinations := f.ports.DestinationsWhere(func(port string) bool { _, ok := d.SendPorts[port]; return ok })
+	roles := sendRoles(d, n.Schemas)
 	for name, p := range d.SendPorts {
-		policy := portPolicy(name, p, n.Stopped)
+		policy := portPolicy(name, p, roles[p.Adapter], n.Stopped)
 		policy.Destination = destinations[name]
 		g.Ports[name] = policy
 	}

@@ -128,7 +128,7 @@ func (v *View) portStatuses(state *pb.State, d *config.Deployment, reports map[s
 			runs = runs || ok && handlersState(h.Handlers) == "running"
 		}
 		st.Warning = warningOf(reports, name, false)
-		addRecentNotices(&st, state, p, time.Now())
+		v.addRecentNotices(&st, state, p, time.Now())
 		st.State = portState(&st, p, runs, time.Now())
 		list = append(list, st)
 	}

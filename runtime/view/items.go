@@ -2,13 +2,13 @@ package view
 
 import (
 	"cmp"
-	"fmt"
 	"iter"
 	"maps"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/propertyrole"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
@@ -155,7 +155,11 @@ func (x *items) message(i ledger.Item) api.Message {
 	switch f.GetState() {
 	case pb.Fate_SUSPENDED:
 		m.State = api.MessageSuspended
-		m.Where = cmp.Or(missingFromSource(m.Reason), x.v.cfg.SuspendedAt(r.location, i.Key), inferStorage(r.location, m.Context, i.Key))
+		m.Where = cmp.Or(
+			missingFromSource(m.Reason),
+			x.v.cfg.SuspendedAt(r.location, i.Key),
+			propertyrole.UndeclaredSuspendedAt(r.location.Endpoint, m.Context, i.Key),
+		)
 	case pb.Fate_INTENDED: // in flight on this owner, or started by an earlier one
 		m.State = api.MessageInDoubt
 		if r.owner != "" && (r.epoch == f.GetEpoch() || f.IsUnsent() && !f.GetRecall()) {
@@ -196,25 +200,4 @@ func missingFromSource(reason string) string {
 		return "no longer at its source; `fairlead message content` shows any stored copy"
 	}
 	return ""
-}
-
-// inferStorage infers where a suspended item is stored from the location's properties and the
-// item's context. It is the fallback for an adapter that was built with an earlier SDK or is not
-// installed on this node.
-func inferStorage(l config.ReceiveLocation, context map[string]string, key string) string {
-	subject, _ := l.Endpoint["dead_letter_subject"].(string)
-	switch {
-	case l.Endpoint["directory"] != nil:
-		return "at its source, untouched: " + key
-	case subject != "":
-		return "in the dead-letter queue, under the subject " + subject
-	case l.Endpoint["stream"] != nil:
-		return fmt.Sprintf("in stream %v; it will not be redelivered", l.Endpoint["stream"])
-	}
-	for name := range context {
-		if strings.HasPrefix(name, "mail.") {
-			return "in the mailbox, untouched"
-		}
-	}
-	return "at its source"
 }

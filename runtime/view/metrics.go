@@ -162,7 +162,7 @@ func (v *View) AddTo(snap *telemetry.Snapshot, acting map[string]bool) {
 			snap.Missing = missing(newest, s, now)
 			for name, p := range newest.Deployment.SendPorts {
 				st := api.PortStatus{Name: name}
-				addRecentNotices(&st, s, p, now)
+				v.addRecentNotices(&st, s, p, now)
 				snap.Notices = append(snap.Notices, noticeSample(&st, own.Ports[name].Resent))
 			}
 		}

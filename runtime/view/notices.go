@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/propertyrole"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
@@ -17,13 +18,20 @@ import (
 const incidentAlertPeriod = 24 * time.Hour
 
 // addRecentNotices adds the notices that raise an alert to a port's status.
-func addRecentNotices(st *api.PortStatus, s *pb.State, p config.SendPort, now time.Time) {
+func (v *View) addRecentNotices(st *api.PortStatus, s *pb.State, p config.SendPort, now time.Time) {
 	st.PossibleDuplicates = recentNotices(ledger.NoticesOf(s, st.Name, api.NoticePossibleDuplicate), now)
 	st.LostResponses = recentNotices(ledger.NoticesOf(s, st.Name, api.NoticeResponseLost), now)
 	// A port that is configured to replace files, such as a price list, would alert forever.
-	if p.Endpoint["if_exists"] != "replace" {
+	if !v.replaces(p) {
 		st.ReplacedFiles = recentNotices(ledger.NoticesOf(s, st.Name, api.NoticeFileReplaced), now)
 	}
+}
+
+func (v *View) replaces(p config.SendPort) bool {
+	if v.cfg.Replaces == nil {
+		return propertyrole.Roles{}.Replaces(p.Endpoint)
+	}
+	return v.cfg.Replaces(p)
 }
 
 // recentNotices summarizes the unacknowledged notices within incidentAlertPeriod, or returns nil.

@@ -41,6 +41,9 @@ type Config struct {
 	// SuspendedAt returns where a location's suspended item is stored, as declared by its
 	// adapter, or "".
 	SuspendedAt func(l config.ReceiveLocation, key string) string
+	// Replaces reports whether a port is configured to overwrite files, as declared by its adapter.
+	// If it is nil, adapters are taken to declare nothing.
+	Replaces func(config.SendPort) bool
 	// InFlight returns the name, size and properties of an item that this node is delivering.
 	InFlight func(location, key string) (api.Message, bool)
 	// HideCredentials, if not nil, returns message properties in the form that may be shown.

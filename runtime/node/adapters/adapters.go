@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"sync"
 
+	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/handler"
 )
 
@@ -63,6 +64,11 @@ func (b *Binaries) known(adapter string) handler.Binary {
 // SuspendedAt describes where an endpoint keeps a suspended item, as declared by its adapter.
 func (b *Binaries) SuspendedAt(adapter string, endpoint map[string]any, key string) string {
 	return b.known(adapter).SuspendedAt(endpoint, key)
+}
+
+// Replaces reports whether a port is configured to overwrite files, as declared by its adapter.
+func (b *Binaries) Replaces(p config.SendPort) bool {
+	return b.known(p.Adapter).Send.Roles().Replaces(p.Endpoint)
 }
 
 func (b *Binaries) set(found []handler.Binary) {

@@ -17,13 +17,15 @@ import (
 const announceTimeout = 5 * time.Second
 
 // listenPathsOf returns the deployment's listeners by handler, whether or not they are enabled.
-func listenPathsOf(d *config.Deployment, mayListen func(adapter string) bool) map[handlerID][]processes.ListenPath {
+func (gs *Groups) listenPathsOf(d *config.Deployment) map[handlerID][]processes.ListenPath {
 	paths := map[handlerID][]processes.ListenPath{}
 	for _, name := range slices.Sorted(maps.Keys(d.ReceiveLocations)) {
 		l := d.ReceiveLocations[name]
-		if listen, ok := l.Endpoint["listen"].(string); ok && mayListen(l.Adapter) {
+		binary, _ := gs.cfg.Adapters.Lookup(l.Adapter) // a missing adapter declares no roles
+		roles := binary.Receive.Roles()
+		if listen, ok := l.Endpoint[roles.ListenAddress()].(string); ok && gs.mayListen(l.Adapter) {
 			id := handlerID{l.Host, l.Adapter}
-			path, _ := l.Endpoint["path"].(string)
+			path, _ := l.Endpoint[roles.ListenPath()].(string)
 			paths[id] = append(paths[id], processes.ListenPath{Location: name, Listen: listen, Path: path})
 		}
 	}

@@ -98,7 +98,7 @@ func (gs *Groups) planFor(group string) *plan {
 	next.addresses, next.nodeDraining, next.leaving = named.Addresses, draining, node.Leaving
 	if newest != nil {
 		next.listeners = listenersOf(newest.Deployment, gs.mayListen)
-		next.listenPaths = listenPathsOf(newest.Deployment, gs.mayListen)
+		next.listenPaths = gs.listenPathsOf(newest.Deployment)
 	}
 	return next
 }

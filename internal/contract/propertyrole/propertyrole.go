@@ -1,0 +1,75 @@
+// Package propertyrole finds endpoint properties by the role that the adapter's schema declares for
+// them, so that the runtime need not know their names. undeclared.go has the fallbacks for adapters
+// that declare nothing.
+package propertyrole
+
+import (
+	"cmp"
+	"encoding/json"
+	"maps"
+	"slices"
+
+	"github.com/fairlead-io/fairlead/sdk/protocol"
+)
+
+// Roles holds the declarations of one receive or send schema. The zero value describes an adapter
+// that declares nothing or is not installed.
+type Roles struct {
+	listenAddress string
+	listenPath    string
+	listenTLS     string
+
+	replaceProperty string
+	replaceValue    any // a string or a bool
+}
+
+// Parse reads the roles from a JSON Schema. An invalid schema declares nothing.
+func Parse(schema []byte) Roles {
+	var decoded map[string]any
+	if json.Unmarshal(schema, &decoded) != nil {
+		return Roles{}
+	}
+	return Of(decoded)
+}
+
+// Of reads the roles from a decoded JSON Schema, ignoring declarations that it does not understand.
+// If several properties declare one role, the last in alphabetical order gets it.
+func Of(schema map[string]any) Roles {
+	var r Roles
+	properties, _ := schema["properties"].(map[string]any)
+	for _, name := range slices.Sorted(maps.Keys(properties)) {
+		keywords, _ := properties[name].(map[string]any)
+		switch keywords[protocol.ListenerKeyword] {
+		case protocol.ListenerAddress:
+			r.listenAddress = name
+		case protocol.ListenerPath:
+			r.listenPath = name
+		case protocol.ListenerTLS:
+			r.listenTLS = name
+		}
+		switch value := keywords[protocol.ReplacesKeyword].(type) {
+		case string, bool:
+			r.replaceProperty = name
+			r.replaceValue = value
+		}
+	}
+	return r
+}
+
+// ListenAddress returns the name of the property that holds a listener's host:port.
+func (r Roles) ListenAddress() string { return cmp.Or(r.listenAddress, undeclared.listenAddress) }
+
+// ListenPath returns the name of the property that distinguishes listeners on one address.
+func (r Roles) ListenPath() string { return cmp.Or(r.listenPath, undeclared.listenPath) }
+
+// ListenTLS returns the name of the property that is set if a listener uses TLS.
+func (r Roles) ListenTLS() string { return cmp.Or(r.listenTLS, undeclared.listenTLS) }
+
+// Replaces reports whether a send port's endpoint asks to overwrite existing files. The property's
+// default does not count, because only an explicit setting shows that overwriting is intended.
+func (r Roles) Replaces(endpoint map[string]any) bool {
+	if r.replaceProperty == "" {
+		r = undeclared
+	}
+	return endpoint[r.replaceProperty] == r.replaceValue
+}
