@@ -92,6 +92,7 @@ func (n *Node) openBackend(context.Context) error {
 	b.View = view.New(view.Config{
 		Node: n.name, Cluster: n.cfg.File.Cluster.Name, Ledger: n.ledger, Deployed: n.deployed, History: n.history,
 		Members: n.membership.Members, Quorum: n.cluster.Quorum, Peer: n.peers.Client, Report: n.report, Placement: n.succession.Cluster, Findings: b.Findings,
+		Replaces: n.adapters.Replaces,
 		SuspendedAt: func(l config.ReceiveLocation, key string) string {
 			return n.adapters.SuspendedAt(l.Adapter, l.Endpoint, key)
 		},
