@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
+	"github.com/fairlead-io/fairlead/internal/contract/propertyrole"
 	"github.com/fairlead-io/fairlead/internal/control/overlap"
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
@@ -96,7 +97,7 @@ func (f *ConflictFinder) intakesOf(d *Deployment) (all []intake) {
 			in.source = l.Adapter + " " + adapter.Source(l.Endpoint)
 		}
 		if rules.schema != nil && rules.schema.raw[protocol.ListensKeyword] == true {
-			in.ip, in.port = listenAddress(l.Endpoint)
+			in.ip, in.port = listenAddress(propertyrole.Of(rules.schema.raw), l.Endpoint)
 		}
 		all = append(all, in)
 	}

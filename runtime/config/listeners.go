@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fairlead-io/fairlead/internal/contract/propertyrole"
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
@@ -14,14 +15,15 @@ type listener struct {
 	// ip is empty for all addresses, and path for an adapter without paths.
 	ip, port, path string
 	tls            bool
+	roles          propertyrole.Roles
 }
 
 // listeners reports locations that cannot listen at the same time. Addresses with references are
 // checked when the location opens.
 func (c *deploymentCheck) listeners() {
-	byPort, schemas := map[string][]listener{}, map[string]*schema{}
+	byPort := map[string][]listener{}
 	for _, name := range c.inFileOrder("receive_locations") {
-		l, ok := c.listener(name, schemas)
+		l, ok := c.listener(name)
 		if !ok {
 			continue
 		}
@@ -31,32 +33,32 @@ func (c *deploymentCheck) listeners() {
 	}
 }
 
-// listener returns a location if it is a listener. schemas caches the schemas of listening adapters.
-func (c *deploymentCheck) listener(name string, schemas map[string]*schema) (l listener, ok bool) {
+// listener returns a location if it is a listener.
+func (c *deploymentCheck) listener(name string) (l listener, ok bool) {
 	l = listener{name: name, host: c.text("receive_locations", name, "host"), adapter: c.text("receive_locations", name, "adapter")}
 	endpoint, _ := c.section("receive_locations", name)["endpoint"].(map[string]any)
-	if l.ip, l.port = listenAddress(endpoint); l.port == "" ||
-		!c.flag("receive_locations", name, "enabled", true) || c.isSuspect(keyPath{"receive_locations", name, "endpoint"}) {
+	if !c.flag("receive_locations", name, "enabled", true) || c.isSuspect(keyPath{"receive_locations", name, "endpoint"}) {
 		return l, false
 	}
-	if _, known := schemas[l.adapter]; !known {
-		schemas[l.adapter], _ = compileSchema(c.facts.Adapters[l.adapter].ReceiveSchema) // an invalid one has been reported
-	}
-	s := schemas[l.adapter]
+	s := c.schemas[l.adapter+" receive"] // compiled by the endpoint check
 	if s == nil || s.raw[protocol.ListensKeyword] != true {
 		return l, false
 	}
-	if l.path, _ = endpoint["path"].(string); l.path == "" {
-		l.path, _ = subschema(s.raw, "path")["default"].(string)
+	l.roles = propertyrole.Of(s.raw)
+	if l.ip, l.port = listenAddress(l.roles, endpoint); l.port == "" {
+		return l, false
 	}
-	l.tls = endpoint["tls"] != nil
+	if l.path, _ = endpoint[l.roles.ListenPath()].(string); l.path == "" {
+		l.path, _ = subschema(s.raw, l.roles.ListenPath())["default"].(string)
+	}
+	l.tls = endpoint[l.roles.ListenTLS()] != nil
 	return l, true
 }
 
 // listenAddress returns an endpoint's listen address. ip is empty for all addresses, and port is
 // empty if the address is missing or has references.
-func listenAddress(endpoint map[string]any) (ip, port string) {
-	address, _ := endpoint["listen"].(string)
+func listenAddress(roles propertyrole.Roles, endpoint map[string]any) (ip, port string) {
+	address, _ := endpoint[roles.ListenAddress()].(string)
 	ip, port, err := net.SplitHostPort(address)
 	if err != nil || strings.Contains(address, "${") {
 		return "", ""
@@ -71,7 +73,7 @@ func listenAddress(endpoint map[string]any) (ip, port string) {
 
 // reportClash reports why two locations with the same port cannot both listen, unless they can.
 func (c *deploymentCheck) reportClash(l, other listener) bool {
-	at, where := keyPath{"receive_locations", l.name, "endpoint", "listen"}, c.formatPosition(keyPath{"receive_locations", other.name})
+	at, where := keyPath{"receive_locations", l.name, "endpoint", l.roles.ListenAddress()}, c.formatPosition(keyPath{"receive_locations", other.name})
 	switch {
 	case l.ip != other.ip && l.ip != "" && other.ip != "", l.host != other.host && c.neverMeet(l.host, other.host):
 		return false
@@ -84,7 +86,7 @@ func (c *deploymentCheck) reportClash(l, other listener) bool {
 	case l.path == other.path:
 		c.errorf(at, "use another path or port", "path %s on this address is already served by %s", quoted(l.path), where)
 	case l.tls != other.tls:
-		c.errorf(at, "set tls on both, or use another port", "the address is shared with %s, but only one of the two uses TLS", where)
+		c.errorf(at, "set "+l.roles.ListenTLS()+" on both, or use another port", "the address is shared with %s, but only one of the two uses TLS", where)
 	default:
 		return false
 	}

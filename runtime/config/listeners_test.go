@@ -39,3 +39,28 @@ send_ports: {out: {host: h, adapter: web, endpoint: {}}}
 		}
 	}
 }
+
+func TestListenersWithDeclaredProperties(t *testing.T) {
+	t.Parallel()
+	const text = `hosts: {h: {clustered: true}}
+receive_locations:
+  one: {host: h, adapter: web, to: [out], endpoint: {bind: ":80"}}
+  two: {host: h, adapter: web, to: [out], endpoint: {bind: ":80", %s}}
+send_ports: {out: {host: h, adapter: web, endpoint: {}}}
+`
+	facts := stepFacts()
+	facts.Adapters["web"] = AdapterFacts{SendSchema: []byte(`{}`), ReceiveSchema: []byte(`{"x-fairlead-listens": true, "properties": {
+		"bind": {"x-fairlead-listener": "address"},
+		"route": {"x-fairlead-listener": "path", "default": "/"},
+		"cert": {"x-fairlead-listener": "tls"}}}`)}
+	for settings, want := range map[string]string{
+		"route: /b":          "",
+		"route: /, x: 1":     "endpoint.bind: path",
+		"route: /b, cert: c": "set cert on both",
+	} {
+		_, err := ParseDeployment("d.yaml", file(fmt.Sprintf(text, settings)), facts)
+		if (err == nil) != (want == "") || !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("%s: got %v, want %q", settings, err, want)
+		}
+	}
+}

@@ -12,7 +12,8 @@ import (
 
 var schema = []byte(`{"properties": {
 	"directory": {}, "address": {"x-fairlead-reach": true}, "broker": {"x-fairlead-reach": true}, "url": {}, "token_url": {}, "sts_url": {}, "proxy": {}, "listen": {}, "agent": {},
-	"tls": {"properties": {"key_file": {"x-fairlead-local-path": true}}}, "run": {"x-fairlead-command": true}, "headers": {}
+	"tls": {"properties": {"key_file": {"x-fairlead-local-path": true}}}, "run": {"x-fairlead-command": true}, "headers": {},
+	"bind": {"x-fairlead-listener": "address"}
 }}`)
 
 func missingIn(d *config.Deployment, granted Set) (missing []string) {
@@ -42,6 +43,8 @@ func TestEndpointsNeedGrants(t *testing.T) {
 		{`"directory": "/srv/b", "move_to": "{{now:2006/01}}"`, ""},
 		{`"directory": "/remote", "address": "SFTP.b.example:22"`, ""},
 		{`"directory": "/remote", "url": "https://s3.b.example", "platform_identity": false`, ""},
+		{`"bind": ":8443"`, ""},
+		{`"bind": ":8444"`, Listen},
 		{`"platform_identity": true`, Feature},
 		{`"platform_identity": "${secret:b-1}"`, Feature},
 		{`"sts_url": "https://sts.hr.example"`, Server},

@@ -161,6 +161,8 @@ var kindsByName = map[string]string{
 
 func kindOf(name string, about map[string]any) string {
 	switch {
+	case about[protocol.ListenerKeyword] == protocol.ListenerAddress:
+		return Listen
 	case kindsByName[name] != "":
 		return kindsByName[name]
 	case about[protocol.CommandKeyword] == true:

@@ -40,9 +40,10 @@ func compare(adapter handler.Binary, is, was overlap.Endpoint, folder string) ma
 }
 
 // sameAddress reports whether two listeners get the requests of the same senders.
-func sameAddress(a, b overlap.Endpoint) bool {
-	x, _ := a["listen"].(string)
-	y, _ := b["listen"].(string)
+func sameAddress(adapter handler.Binary, a, b overlap.Endpoint) bool {
+	property := adapter.Receive.Roles().ListenAddress()
+	x, _ := a[property].(string)
+	y, _ := b[property].(string)
 	hostX, portX, errX := net.SplitHostPort(x)
 	hostY, portY, errY := net.SplitHostPort(y)
 	if errX != nil || errY != nil {

@@ -137,7 +137,7 @@ func (p *plan) examineRecord(location, key string, declared bool) {
 	case binary.Listens():
 		// Ports get reassigned, so an address alone does not make two listeners the same flow.
 		sameName := returning || appname.Local(r.GetLocation()) == appname.Local(location)
-		samePort := sameSettings || sameAddress(l.Endpoint, p.records.endpointOf(r))
+		samePort := sameSettings || sameAddress(binary, l.Endpoint, p.records.endpointOf(r))
 		if !sameName || !samePort {
 			match = different
 		}
