@@ -21,7 +21,7 @@ const (
 )
 
 type receiveProperties struct {
-	Listen         string       `json:"listen" jsonschema:"required,example=0.0.0.0:2575" jsonschema_description:"Address to listen on, as host:port. Each location needs its own port."`
+	Listen         string       `json:"listen" jsonschema:"required,example=0.0.0.0:2575" jsonschema_extras:"x-fairlead-listener=address" jsonschema_description:"Address to listen on, as host:port. Each location needs its own port."`
 	Allow          []string     `json:"allow,omitempty" jsonschema_description:"IP addresses or networks that may connect, such as 10.1.2.3 or 10.1.0.0/16. Required unless client_ca_file or auth: none is set."`
 	Certificate    string       `json:"certificate,omitempty" jsonschema_description:"Another name for tls.certificate."`
 	Key            sdk.Secret   `json:"key,omitempty" jsonschema_description:"Another name for tls.key."`

@@ -18,8 +18,8 @@ import (
 
 // Properties are the settings of a receive location.
 type Properties struct {
-	Listen  string   `json:"listen" in_flight:"64" jsonschema:"required,minLength=2" jsonschema_description:"Address to listen on, as HOST:PORT, or :PORT for all addresses. Locations of one host can share it. On Linux it may be a floating address that is not on the node yet."`
-	Path    string   `json:"path" source:"true" jsonschema:"default=/" jsonschema_description:"URL path, such as /orders. With /* at the end, it also matches every path below. The longest match wins."`
+	Listen  string   `json:"listen" in_flight:"64" jsonschema:"required,minLength=2" jsonschema_extras:"x-fairlead-listener=address" jsonschema_description:"Address to listen on, as HOST:PORT, or :PORT for all addresses. Locations of one host can share it. On Linux it may be a floating address that is not on the node yet."`
+	Path    string   `json:"path" source:"true" jsonschema:"default=/" jsonschema_extras:"x-fairlead-listener=path" jsonschema_description:"URL path, such as /orders. With /* at the end, it also matches every path below. The longest match wins."`
 	Methods []string `json:"methods" jsonschema:"minItems=1,enum=POST,enum=PUT,enum=PATCH,enum=DELETE,enum=GET,default=POST" jsonschema_description:"Request methods to accept."`
 
 	netconf.ServerTLS
