@@ -15,8 +15,8 @@ import (
 // state. Raft calls its methods from one goroutine.
 type fsm struct {
 	applied func(index uint64, c *pb.Command, err error)
-	// announce notifies the followers of a commit (see announce.go). It may be nil.
-	announce func(committedEntry)
+	// announce notifies the followers that an entry is committed. It may be nil.
+	announce func(index, term uint64)
 
 	mu      sync.RWMutex
 	machine *Machine
@@ -70,11 +70,22 @@ func (f *fsm) applyOne(l *raft.Log) error {
 	err = f.machine.Apply(l.Index, c)
 	f.publishLocked()
 	f.mu.Unlock()
-	if f.announce != nil && err == nil && followersAwait(c) {
-		f.announce(committedEntry{l.Index, l.Term})
+	awaited := err == nil && followersAwait(c)
+	if awaited && f.announce != nil {
+		f.announce(l.Index, l.Term)
 	}
 	f.applied(l.Index, c, err)
 	return err
+}
+
+// followersAwait reports whether a follower may be waiting for the command. Only the proposer
+// waits for the high-frequency commands.
+func followersAwait(c *pb.Command) bool {
+	switch c.GetKind().(type) {
+	case *pb.Command_Fates, *pb.Command_Grant, *pb.Command_Piece, *pb.Command_Arrived, *pb.Command_Attend:
+		return false
+	}
+	return true
 }
 
 func (f *fsm) publishLocked() {

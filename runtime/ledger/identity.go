@@ -243,14 +243,14 @@ func (i *identity) get() string {
 }
 
 // refuse logs why this node rejects a peer's raft connection, once per peer and reason.
-func (i *identity) refuse(h handshake, why string) {
-	key := h.from + " " + why
+func (i *identity) refuse(peer raft.ServerID, why string) {
+	key := string(peer) + " " + why
 	i.mu.Lock()
 	logged := i.refused[key]
 	i.refused[key] = true
 	i.mu.Unlock()
 	if !logged {
-		from, _ := splitID(raft.ServerID(h.from))
+		from, _ := splitID(peer)
 		i.log.Error("rejecting raft connections from a node", "node", from, "reason", why)
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
+	"github.com/fairlead-io/fairlead/runtime/ledger/internal/raftfix"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
@@ -92,19 +93,18 @@ type Ledger struct {
 	raft            *raft.Raft
 	fsm             *fsm
 	logs            raft.LogStore
-	contacts        *contacts
-	requestFilter   *requestFilter
+	contacts        *raftfix.Contacts
+	transport       *raftfix.Transport
 	identity        *identity
 	closers         []func() error // run in reverse order after raft has stopped
 	leader          chan bool
 	pending         *pending
 	large           chan struct{} // semaphore, held while a command is proposed in pieces
-	progress        progress
+	stalls          raftfix.StallDetector
 	replicatedIndex uint64 // see replicationAdvances
 	applying        uint64 // see reviewReplica
 	fitness         fitness
 	nonVoter        nonVoterState
-	candidacy       *candidacy
 	done            chan struct{}
 	watch           sync.WaitGroup
 	once            sync.Once
@@ -143,34 +143,52 @@ func (l *Ledger) open() error {
 	if l.cfg.Transport == nil {
 		l.cfg.Transport = newNetworkTransport(l.cfg, l.cfg.Stream, l.identity, logger)
 	}
-	votes, ok := l.cfg.Transport.(raft.WithPreVote)
-	if !ok {
-		return fmt.Errorf("transport %T does not support pre-votes", l.cfg.Transport)
-	}
-	if n, ok := l.cfg.Transport.(*networkTransport); ok {
-		l.fsm.announce = n.pipelines.announce
+	if n, ok := l.cfg.Transport.(*raftfix.Network); ok {
+		l.fsm.announce = n.Announce
 	}
 	l.logs = l.cfg.Logs
-	l.requestFilter = newRequestFilter(l.cfg.Transport, l.fitness.mustNotLead)
-	l.candidacy = &candidacy{WithPreVote: votes}
-	l.contacts = newContacts(l.requestFilter, l.candidacy, contactGap(l.cfg.Timing))
-	l.closers = append(l.closers, l.contacts.Close)
+	l.contacts = raftfix.NewContacts(contactGap(l.cfg.Timing), time.Now)
+	transport, err := raftfix.Wrap(l.cfg.Transport, l.contacts, l.fitness.mustNotLead)
+	if err != nil {
+		return err
+	}
+	l.transport = transport
+	l.closers = append(l.closers, l.transport.Close)
 
 	notify := make(chan bool, 16)
 	rc := raftConfig(l.cfg, notify)
 	rc.Logger = logger
-	err := l.startRaft(func() (err error) {
-		l.raft, err = raft.NewRaft(rc, l.fsm, l.cfg.Logs, l.cfg.Votes, l.cfg.Snapshots, l.contacts)
+	err = l.startRaft(func() (err error) {
+		l.raft, err = raft.NewRaft(rc, l.fsm, l.cfg.Logs, l.cfg.Votes, l.cfg.Snapshots, l.transport)
 		return err
 	})
 	if err != nil {
 		return err
 	}
-	l.requestFilter.raft.Store(l.raft)
+	l.transport.Attach(l.raft)
 	l.persistClusterID()
 	l.watch.Go(func() { l.watchLeadership(notify) })
 	l.watch.Go(l.watchDisk)
 	return nil
+}
+
+func newNetworkTransport(cfg Config, stream raft.StreamLayer, identity *identity, logger hclog.Logger) *raftfix.Network {
+	return raftfix.NewNetwork(raftfix.NetworkConfig{
+		Stream:    stream,
+		Self:      identity.self,
+		ClusterID: identity.get,
+		OnRefused: identity.refuse,
+		Heartbeat: cfg.Timing.Heartbeat,
+		Timeout:   raftRPCTimeout,
+		Logger:    logger,
+		Address: func(id raft.ServerID) string {
+			if cfg.Address == nil {
+				return ""
+			}
+			node, _ := splitID(id)
+			return cfg.Address(node)
+		},
+	})
 }
 
 func (l *Ledger) openFiles(logger hclog.Logger) error {
@@ -350,7 +368,7 @@ func (l *Ledger) close(ctx context.Context) (err error) {
 	go func() { // outlives Close only if the disk hangs
 		shutdown := l.raft.Shutdown()
 		// Raft's shutdown waits for requests to peers; closing the transport aborts them.
-		err := l.contacts.Close()
+		err := l.transport.Close()
 		err = errors.Join(err, shutdown.Error())
 		ended <- errors.Join(err, l.undo())
 	}()

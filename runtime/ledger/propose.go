@@ -4,12 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"reflect"
 	"sync"
 	"time"
 
 	"github.com/hashicorp/raft"
 
+	"github.com/fairlead-io/fairlead/runtime/ledger/internal/raftfix"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
@@ -91,8 +91,8 @@ func (l *Ledger) propose(ctx context.Context, start func() raft.Future) error {
 	}
 	ended := make(chan error, 1)
 	go func() { // exits when raft responds or the ledger is closed
-		err := l.awaitFuture(start())
-		l.progress.record(err)
+		err := raftfix.Await(start(), l.done)
+		l.stalls.Record(err)
 		l.pending.end(p)
 		ended <- err
 	}()
@@ -108,19 +108,6 @@ func (l *Ledger) propose(ctx context.Context, start func() raft.Future) error {
 	case <-l.done:
 		return errRaftTimeout
 	}
-}
-
-// awaitFuture waits until raft responds or the ledger is closed. Raft never responds to an entry that
-// is queued for the state machine at shutdown. Its futures have a field that ends the wait, but raft
-// does not set it for entries, and their type is unexported. Only Error reads the field.
-func (l *Ledger) awaitFuture(f raft.Future) error {
-	if v := reflect.Indirect(reflect.ValueOf(f)); v.Kind() == reflect.Struct {
-		done := reflect.ValueOf(l.done)
-		if ch := v.FieldByName("ShutdownCh"); ch.CanSet() && ch.Type() == done.Type() && ch.IsNil() {
-			ch.Set(done)
-		}
-	}
-	return f.Error()
 }
 
 // stuckTicks is the number of consecutive checks with a hung disk after which a pending proposal

@@ -2,11 +2,10 @@ package ledger
 
 import (
 	"context"
-	"errors"
 	"sync/atomic"
 	"time"
 
-	"github.com/hashicorp/raft"
+	"github.com/fairlead-io/fairlead/runtime/ledger/internal/raftfix"
 )
 
 // A node whose replica cannot be trusted for acting must not lead either, as long as another
@@ -23,7 +22,7 @@ import (
 // fitness tracks whether this node may lead, and its attempts to resign otherwise.
 type fitness struct {
 	unfit          atomic.Bool // see SetFit
-	replicaStalled atomic.Bool // the replica is not applying entries; see progress
+	replicaStalled atomic.Bool // the replica is not applying entries; see reviewReplica
 	busy           atomic.Bool // a transfer is in progress
 	// attempts counts the attempts during this leadership, and pause the checks until the next
 	// one. Only one goroutine uses them.
@@ -48,7 +47,7 @@ func (l *Ledger) reviewFitness() {
 	default:
 		try := f.attempts
 		f.attempts++
-		f.pause = stalledChecks << min(try, 6)
+		f.pause = raftfix.StalledChecks << min(try, 6)
 		f.busy.Store(true)
 		l.watch.Go(func() {
 			defer f.busy.Store(false)
@@ -72,6 +71,11 @@ func (l *Ledger) resign(try int) {
 	}
 }
 
+// candidacyPause is the number of election timeouts for which a resigning leader stays out of
+// elections. Its unsent entries make its log the longest, so it would often be reelected
+// immediately.
+const candidacyPause = 4
+
 // electSuccessor asks another voter to start an election, a different one in each attempt,
 // and pauses this node's candidacy. If that voter declines or does not answer, the next one
 // is asked. It reports false if no other voter is reachable.
@@ -80,7 +84,7 @@ func (l *Ledger) electSuccessor(try int) bool {
 	if len(next) == 0 {
 		return false
 	}
-	l.candidacy.pause(candidacyPause * l.cfg.Timing.Election)
+	l.transport.PauseCandidacy(candidacyPause * l.cfg.Timing.Election)
 	l.watch.Go(func() {
 		limit := time.NewTimer(raftRPCTimeout)
 		defer limit.Stop()
@@ -98,20 +102,4 @@ func (l *Ledger) electSuccessor(try int) bool {
 		}
 	})
 	return true
-}
-
-var errUnfit = errors.New("the node's ledger replica is unfit to lead")
-
-// declined returns why this node refuses a peer's request to start an election, or nil.
-func (r *requestFilter) declined(request any) error {
-	stand, ok := request.(*raft.TimeoutNowRequest)
-	switch {
-	case !ok:
-		return nil
-	case r.outdated(stand):
-		return errNotMyLeader
-	case r.unfit():
-		return errUnfit
-	}
-	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/testkit/race"
+	"github.com/fairlead-io/fairlead/runtime/ledger/internal/raftfix"
 )
 
 func TestUnfitLeaderResigns(t *testing.T) {
@@ -26,8 +27,8 @@ func TestUnfitLeaderResigns(t *testing.T) {
 			}
 			next = m.leader(m.rest(odd)...)
 		}
-		if err := <-m.nodes[next].nominate(Server{Node: odd, Address: odd}); err == nil || !strings.Contains(err.Error(), errUnfit.Error()) {
-			t.Errorf("nominate = %v, want errUnfit", err)
+		if err := <-m.nodes[next].nominate(Server{Node: odd, Address: odd}); err == nil || !strings.Contains(err.Error(), raftfix.ErrUnfit.Error()) {
+			t.Errorf("nominate = %v, want raftfix.ErrUnfit", err)
 		}
 		if err := m.nodes[odd].Elect(); err != nil {
 			t.Error(err)
@@ -77,7 +78,7 @@ func TestResigningLeaderTriesEachSuccessor(t *testing.T) {
 		defer cancel()
 		go func() { _, _ = m.nodes[old].Apply(ctx, deploy(1, "g")) }()
 		waitFor(t, "another leader", func() bool { return m.nodes[m.rest(old)[0]].Leading() || m.nodes[m.rest(old)[1]].Leading() })
-		if took := time.Since(began); took > (stalledChecks+5)*brisk.Heartbeat {
+		if took := time.Since(began); took > (raftfix.StalledChecks+5)*brisk.Heartbeat {
 			t.Errorf("another node leads after %v", took)
 		}
 		if m.nodes[unfit].Leading() {
@@ -102,7 +103,7 @@ func TestLeaderWithStalledReplicaIsReplaced(t *testing.T) {
 			}
 			cancel()
 		}
-		if took := time.Since(began); took > (stalledChecks+5)*brisk.Heartbeat {
+		if took := time.Since(began); took > (raftfix.StalledChecks+5)*brisk.Heartbeat {
 			t.Errorf("it leads for %v", took)
 		}
 		m.leader(m.rest(old)...)

@@ -160,7 +160,7 @@ func since(memory map[string]time.Time, id string, now time.Time, holds bool) ti
 func (l *Ledger) live(servers []Server) map[string]bool {
 	live := map[string]bool{}
 	for _, s := range servers {
-		live[string(s.id())] = s.id() == l.self() || l.contacts.answers(s.id())
+		live[string(s.id())] = s.id() == l.self() || l.contacts.Reachable(s.id())
 	}
 	return live
 }
@@ -170,7 +170,7 @@ func (l *Ledger) ready(servers []Server) map[string]bool {
 	committed, steadyFor := l.raft.CommitIndex(), l.cfg.Voters.withDefaults().Steady
 	ready := map[string]bool{}
 	for _, s := range servers {
-		steady, last := l.contacts.steady(s.id())
+		steady, last := l.contacts.Steady(s.id())
 		ready[string(s.id())] = steady >= steadyFor && last+maxLag >= committed
 	}
 	return ready
@@ -272,11 +272,11 @@ func (l *Ledger) nextVoter() (next Server, ok bool) {
 	}
 	var best uint64
 	for _, s := range servers {
-		switch _, last := l.contacts.steady(s.id()); {
+		switch _, last := l.contacts.Steady(s.id()); {
 		case s.id() == l.self():
 		case s.Voter:
 			return Server{}, false
-		case l.contacts.answers(s.id()) && (!ok || last > best):
+		case l.contacts.Reachable(s.id()) && (!ok || last > best):
 			next, best, ok = s, last, true
 		}
 	}

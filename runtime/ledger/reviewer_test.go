@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/fairlead-io/fairlead/runtime/ledger/internal/raftfix"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
@@ -102,11 +103,12 @@ func watched(t *testing.T) (*reviewer, []Server, *time.Time) {
 	t.Helper()
 	l, _ := inMemory(t, time.Minute, nil)
 	l.identity.set("one")
-	// The running ledger reads its contacts' clock, so the reviewer gets contacts of its own.
-	l = &Ledger{cfg: l.cfg, log: l.log, raft: l.raft, fsm: l.fsm, identity: l.identity, contacts: newContacts(nil, nil, l.contacts.gap)}
 	now := time.Unix(1_000_000, 0)
-	r := newReviewer(l)
-	r.now, l.contacts.now = func() time.Time { return now }, func() time.Time { return now }
+	clock := func() time.Time { return now }
+	// The running ledger reads its contacts' clock, so the reviewer gets contacts of its own.
+	contacts := raftfix.NewContacts(contactGap(l.cfg.Timing), clock)
+	r := newReviewer(&Ledger{cfg: l.cfg, log: l.log, raft: l.raft, fsm: l.fsm, identity: l.identity, contacts: contacts})
+	r.now = clock
 	return r, serversOf("ABCd"), &now
 }
 
@@ -116,7 +118,7 @@ func (r *reviewer) simulateContact(now *time.Time, servers []Server, d time.Dura
 	for i := range int(d / reviewEvery) {
 		*now = now.Add(reviewEvery)
 		for _, n := range names {
-			r.contacts.record(Server{Node: string(n)}.id(), 1<<40)
+			r.contacts.Record(Server{Node: string(n)}.id(), 1<<40)
 		}
 		changes = append(changes, nextChanges(r.observe(servers, peers(i)))...)
 	}

@@ -184,7 +184,7 @@ func TestSlowLinkIsNotMistakenForHungDisk(t *testing.T) {
 		}
 		term := l.raft.CurrentTerm()
 		c.net.ports[others[0]].isolate(false)
-		waitFor(t, "its answer", func() bool { return l.contacts.within(raft.ServerID(others[0]), site.Heartbeat/3) })
+		waitFor(t, "its answer", func() bool { return l.contacts.Within(raft.ServerID(others[0]), site.Heartbeat/3) })
 		c.net.ports[others[1]].isolate(true)
 		began := time.Now()
 		for l.Barrier(within(t)) != nil {

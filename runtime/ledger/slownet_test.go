@@ -9,9 +9,11 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/fairlead-io/fairlead/runtime/ledger/internal/raftfix"
 )
 
-// slowNet is an in-memory network with simulated time. Each node sends at slowLinkRate, in write
+// slowNet is an in-memory network with simulated time. Each node sends at raftfix.SlowLinkRate, in write
 // order across all its connections.
 type slowNet struct {
 	mu    sync.Mutex
@@ -31,7 +33,7 @@ func (n *slowNet) send(from string, bytes int) time.Time {
 	if n.free[from].After(begin) {
 		begin = n.free[from]
 	}
-	n.free[from] = begin.Add(time.Duration(bytes) * time.Second / slowLinkRate)
+	n.free[from] = begin.Add(time.Duration(bytes) * time.Second / raftfix.SlowLinkRate)
 	return n.free[from].Add(time.Millisecond)
 }
 

@@ -1,11 +1,6 @@
 package ledger
 
-import (
-	"errors"
-	"time"
-
-	"github.com/hashicorp/raft"
-)
+import "time"
 
 // watchDisk calls Config.OnStuck when proposals stall because this leader's disk hangs. A slow
 // network or a lost quorum also delays proposals, but in those cases this node is healthy.
@@ -18,20 +13,13 @@ func (l *Ledger) watchDisk() {
 		case <-l.done:
 			return
 		case <-tick.C:
-			hangs := l.Leading() && !l.pending.none() && !l.raftAnswers(min(every, raftRPCTimeout))
+			waiting := l.Leading() && !l.pending.none()
+			hangs := waiting && !l.transport.RaftResponds(min(every, raftRPCTimeout))
 			if silent := l.pending.stuck(hangs); silent > 0 && l.cfg.OnStuck != nil {
 				l.cfg.OnStuck(silent)
 			}
 		}
 	}
-}
-
-// raftAnswers reports whether raft's main loop responds within the given duration. That loop
-// also writes the log, so it blocks while the disk hangs.
-func (l *Ledger) raftAnswers(within time.Duration) bool {
-	// Raft rejects a request from a past term without side effects.
-	_, err := l.requestFilter.do(&raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}}, within)
-	return !errors.Is(err, errRaftTimeout)
 }
 
 // reviewReplica checks whether the replica is still applying the same batch as at the previous
@@ -54,6 +42,6 @@ func (l *Ledger) replicationAdvances() bool {
 		return false
 	}
 	was := l.replicatedIndex
-	l.replicatedIndex = next[needed-1].last
+	l.replicatedIndex = next[needed-1].LastIndex
 	return l.replicatedIndex > was
 }

@@ -17,15 +17,10 @@ import (
 type disk struct {
 	*raft.InmemStore
 	hangs atomic.Pointer[chan struct{}]
-	waits chan struct{} // if not nil, receives a value when a write begins to hang
 }
 
 func (d *disk) StoreLogs(logs []*raft.Log) error {
 	if hang := d.hangs.Load(); hang != nil {
-		select {
-		case d.waits <- struct{}{}:
-		default:
-		}
 		<-*hang
 	}
 	return d.InmemStore.StoreLogs(logs)

@@ -9,14 +9,16 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/fairlead-io/fairlead/runtime/ledger/internal/raftfix"
 )
 
 // A leader either commits its proposals or gives another node the chance to lead:
 //
 //   - A leadership transfer finishes within transferLimit. By then either another node is the
 //     leader, or this one resumes accepting proposals.
-//   - A leader that commits nothing for stalledChecks heartbeats, for any reason, asks another
-//     voter to start an election (see progress).
+//   - A leader that commits nothing for several heartbeats, for any reason, asks another voter to
+//     start an election (see reviewProgress).
 //
 // Raft's own transfer is not used because it can hang forever (hashicorp/raft#696): it waits for
 // a replication that stopped when leadership was lost. The node then rejects every command, even
@@ -90,7 +92,7 @@ func (l *Ledger) transfer(ctx context.Context, node string) error {
 // successor is a voter that could lead instead of this node.
 type successor struct {
 	Server
-	contact
+	raftfix.Contact
 }
 
 // successors returns the other reachable voters, most up-to-date first. Ties go to the one that
@@ -102,15 +104,15 @@ func (l *Ledger) successors() (next []successor) {
 	}
 	mine := l.raft.LastIndex()
 	for _, s := range servers {
-		c, ok := l.contacts.known(s.id())
+		c, ok := l.contacts.Latest(s.id())
 		if !ok || !s.Voter || s.id() == l.self() {
 			continue
 		}
-		c.last = min(c.last, mine) // entries beyond this log are left over from a former leader
+		c.LastIndex = min(c.LastIndex, mine) // entries beyond this log are left over from a former leader
 		next = append(next, successor{s, c})
 	}
 	slices.SortStableFunc(next, func(a, b successor) int {
-		return cmp.Or(cmp.Compare(b.last, a.last), b.at.Compare(a.at))
+		return cmp.Or(cmp.Compare(b.LastIndex, a.LastIndex), b.At.Compare(a.At))
 	})
 	return next
 }
@@ -118,7 +120,11 @@ func (l *Ledger) successors() (next []successor) {
 // candidate returns the best successor that has all entries, or nil. A voter that has
 // declined is only asked again after all others have declined.
 func (l *Ledger) candidate(node string, declined map[raft.ServerID]bool) *successor {
-	next := slices.DeleteFunc(l.successors(), func(s successor) bool { return s.last < l.raft.LastIndex() || node != "" && s.Node != node })
+	next := slices.DeleteFunc(l.successors(), func(s successor) bool {
+		behind := s.LastIndex < l.raft.LastIndex()
+		wanted := node == "" || s.Node == node
+		return behind || !wanted
+	})
 	if len(next) == 0 {
 		return nil
 	}
@@ -135,7 +141,7 @@ func (l *Ledger) nominate(s Server) <-chan error {
 	at, request := raft.ServerAddress(s.Address), &raft.TimeoutNowRequest{RPCHeader: l.header()}
 	answer := make(chan error, 1)
 	go func() { // exits when the transport times out or is closed
-		answer <- l.contacts.TimeoutNow(s.id(), at, request, &raft.TimeoutNowResponse{})
+		answer <- l.transport.TimeoutNow(s.id(), at, request, &raft.TimeoutNowResponse{})
 	}()
 	return answer
 }
@@ -144,20 +150,6 @@ func (l *Ledger) nominate(s Server) <-chan error {
 func (l *Ledger) header() raft.RPCHeader {
 	return raft.RPCHeader{
 		ProtocolVersion: raft.ProtocolVersionMax,
-		ID:              []byte(l.self()), Addr: l.contacts.EncodePeer(l.self(), l.contacts.LocalAddr()),
+		ID:              []byte(l.self()), Addr: l.transport.EncodePeer(l.self(), l.transport.LocalAddr()),
 	}
-}
-
-var errNotMyLeader = errors.New("the request is from a former leader")
-
-// outdated reports whether a request to start an election comes from a former leader. The
-// request carries no term, so raft itself cannot tell, and a late request would end the
-// current leadership.
-func (r *requestFilter) outdated(stand *raft.TimeoutNowRequest) bool {
-	self := r.raft.Load()
-	if self == nil || len(stand.ID) == 0 {
-		return false
-	}
-	_, leader := self.LeaderWithID()
-	return leader != "" && leader != raft.ServerID(stand.ID)
 }

@@ -79,7 +79,7 @@ func (l *Ledger) reviewVote() {
 			return
 		}
 		l.log.Warn("starting an election as a non-voter, because the new voter has not yet learned of this node's demotion")
-		_, _ = l.requestFilter.do(&raft.TimeoutNowRequest{RPCHeader: l.header()}, raftRPCTimeout) // a failure is retried later
+		_ = l.transport.StartElection(l.header(), raftRPCTimeout) // a failure is retried later
 	})
 }
 
@@ -97,7 +97,7 @@ func (l *Ledger) wouldWin(voters []Server) bool {
 				RPCHeader: l.header(), Term: l.raft.CurrentTerm() + 1, LastLogIndex: last.Index, LastLogTerm: last.Term,
 			}
 			var answer raft.RequestPreVoteResponse
-			err := l.contacts.RequestPreVote(s.id(), raft.ServerAddress(s.Address), request, &answer)
+			err := l.transport.RequestPreVote(s.id(), raft.ServerAddress(s.Address), request, &answer)
 			if err == nil && answer.Granted {
 				votes.Add(1)
 			}

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	"github.com/fairlead-io/fairlead/runtime/ledger/internal/raftfix"
 )
 
 func TestFirstVoters(t *testing.T) {
@@ -203,30 +205,6 @@ func TestVoterChangesPreserveQuorum(t *testing.T) {
 	})
 }
 
-func TestFollowerIsReadyAfterSteadyPeriod(t *testing.T) {
-	now := time.Unix(1000, 0)
-	c := newContacts(nil, nil, time.Second)
-	c.now = func() time.Time { return now }
-	wantSteady := func(want time.Duration, last uint64) {
-		t.Helper()
-		if got, at := c.steady("b"); got != want || at != last {
-			t.Errorf("steady for %v at %d, want %v at %d", got, at, want, last)
-		}
-	}
-	wantSteady(0, 0)
-	for i := range uint64(10) {
-		c.record("b", i)
-		now = now.Add(500 * time.Millisecond)
-	}
-	wantSteady(5*time.Second, 9)
-	now = now.Add(501 * time.Millisecond) // the follower is silent
-	wantSteady(0, 0)
-	c.record("b", 20)
-	wantSteady(0, 20)
-	now = now.Add(time.Second)
-	wantSteady(time.Second, 20)
-}
-
 func TestNewNodesAreAddedAndPromoted(t *testing.T) {
 	t.Parallel() // a node must be steady for some time before it votes
 	c := bootstrapped(t, "a")
@@ -261,6 +239,7 @@ func TestLaggingFollowerIsNotReady(t *testing.T) {
 		}
 	}
 	committed := l.raft.CommitIndex()
+	l = &Ledger{cfg: l.cfg, raft: l.raft} // the running ledger's contacts must not be replaced
 	for _, c := range []struct {
 		name   string
 		last   uint64
@@ -273,7 +252,9 @@ func TestLaggingFollowerIsNotReady(t *testing.T) {
 		{"only just joined", committed, steadyFor / 2, false},
 	} {
 		now := time.Now()
-		l.contacts.seen["b"] = contact{last: c.last, at: now, since: now.Add(-c.steady)}
+		l.contacts = raftfix.NewContacts(time.Hour, func() time.Time { return now })
+		l.contacts.Record("b", c.last)
+		now = now.Add(c.steady)
 		if got := l.ready([]Server{{Node: "b"}})["b"]; got != c.want {
 			t.Errorf("%s: ready = %v", c.name, got)
 		}

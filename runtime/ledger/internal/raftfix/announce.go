@@ -1,30 +1,18 @@
-package ledger
+package raftfix
 
 import (
 	"sync"
 
 	"github.com/hashicorp/raft"
-
-	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
 // Followers learn about a commit from the leader's next request. When there are no new entries,
-// raft sends an empty request only every one to two Timing.Commit intervals, which would delay a
+// raft sends an empty request only every one to two CommitTimeout intervals, which would delay a
 // takeover by a follower. The leader therefore announces the commits that followers may be
 // waiting for.
 
 // committedEntry identifies a committed entry by its index and the term in which it was appended.
 type committedEntry struct{ index, term uint64 }
-
-// followersAwait reports whether a follower may be waiting for the command. Only the proposer
-// waits for the high-frequency commands.
-func followersAwait(c *pb.Command) bool {
-	switch c.GetKind().(type) {
-	case *pb.Command_Fates, *pb.Command_Grant, *pb.Command_Piece, *pb.Command_Arrived, *pb.Command_Attend:
-		return false
-	}
-	return true
-}
 
 // pipelines are a leader's open pipelines.
 type pipelines struct {
@@ -76,7 +64,12 @@ func sentBy(r *raft.AppendEntriesRequest) *sentRequest {
 // announcement returns the request that announces c. It returns nil if the follower already
 // knows about the commit, lacks the entry, or may have another leader's entry at the same index.
 func (s *sentRequest) announcement(c committedEntry) *raft.AppendEntriesRequest {
-	if s == nil || s.Term != c.term || c.index > s.PrevLogEntry || c.index <= s.LeaderCommitIndex {
+	if s == nil || s.Term != c.term {
+		return nil
+	}
+	entrySent := c.index <= s.PrevLogEntry
+	commitSent := c.index <= s.LeaderCommitIndex
+	if !entrySent || commitSent {
 		return nil
 	}
 	r := s.AppendEntriesRequest

@@ -1,4 +1,4 @@
-package ledger
+package raftfix
 
 import (
 	"testing"
@@ -6,6 +6,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
+
+	"github.com/fairlead-io/fairlead/internal/testkit/await"
 )
 
 // hashicorp/raft#612: a follower that could not write one entry got no further entries.
@@ -61,13 +63,13 @@ func TestPipelineClosesOnFirstFailure(t *testing.T) {
 		if f.Response().Success {
 			t.Error("the refusal arrived as success")
 		}
-	case <-time.After(longest):
+	case <-time.After(await.Limit):
 		t.Fatal("no reply")
 	}
 	// Like raft, the test reads no further replies.
 	select {
 	case <-failed:
-	case <-time.After(longest):
+	case <-time.After(await.Limit):
 		t.Fatal("the next request waits for ever")
 	}
 }

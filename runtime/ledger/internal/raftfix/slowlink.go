@@ -1,4 +1,4 @@
-package ledger
+package raftfix
 
 import (
 	"net"
@@ -15,16 +15,16 @@ import (
 //
 // Written bytes queue up in socket and router buffers, where they delay heartbeats on other
 // connections. Each connection therefore limits its bytes in flight to what a link of
-// slowLinkRate can carry in a fraction of the heartbeat timeout.
+// SlowLinkRate can carry in a fraction of the heartbeat timeout.
 
 const (
 	// maxRequest is the maximum total size of a request's entries, in bytes. A single entry may
 	// be larger.
 	maxRequest = 256 << 10
-	// slowLinkRate is the rate of a slow link, in bytes per second: 10 Mbit/s.
-	slowLinkRate = 10_000_000 / 8
+	// SlowLinkRate is the rate of a slow link, in bytes per second: 10 Mbit/s.
+	SlowLinkRate = 10_000_000 / 8
 	// minRate is the lowest rate at which a write does not time out.
-	minRate = slowLinkRate / 16
+	minRate = SlowLinkRate / 16
 	// idleLimit is how long a connection may be idle in the middle of a request. Raft's own
 	// timeout for a snapshot can be minutes.
 	idleLimit = 10 * time.Second
@@ -33,8 +33,8 @@ const (
 )
 
 // maxInTransit returns the maximum number of bytes in flight per connection.
-func maxInTransit(t Timing) int {
-	return max(int(t.Heartbeat/6*slowLinkRate/time.Second), writeChunkSize)
+func maxInTransit(heartbeat time.Duration) int {
+	return max(int(heartbeat/6*SlowLinkRate/time.Second), writeChunkSize)
 }
 
 // limitSize drops entries from the end of an oversized request. Raft checks which entries the
@@ -42,7 +42,8 @@ func maxInTransit(t Timing) int {
 func limitSize(r *raft.AppendEntriesRequest) {
 	size := 0
 	for i, e := range r.Entries {
-		if size += len(e.Data) + len(e.Extensions); size > maxRequest && i > 0 {
+		size += len(e.Data) + len(e.Extensions)
+		if size > maxRequest && i > 0 {
 			r.Entries = r.Entries[:i]
 			return
 		}

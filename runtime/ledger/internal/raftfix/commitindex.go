@@ -1,4 +1,4 @@
-package ledger
+package raftfix
 
 import "github.com/hashicorp/raft"
 

@@ -1,12 +1,15 @@
-package ledger
+package raftfix_test
 
 import (
 	"slices"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/hashicorp/raft"
 
+	"github.com/fairlead-io/fairlead/internal/testkit/await"
+	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
@@ -14,14 +17,14 @@ import (
 // sends an empty request that follows the shared entry, with a commit index that is one higher,
 // because the successor has committed its own entry in the meantime.
 func TestFollowerCommitsOnlyMatchedEntries(t *testing.T) {
-	_, follower := raft.NewInmemTransportWithTimeout("a", raftRPCTimeout)
-	_, leader := raft.NewInmemTransportWithTimeout("b", raftRPCTimeout)
+	_, follower := raft.NewInmemTransportWithTimeout("a", time.Second)
+	_, leader := raft.NewInmemTransportWithTimeout("b", time.Second)
 	leader.Connect("a", follower)
 	var mu sync.Mutex
 	var applied []string
 	store := raft.NewInmemStore()
-	l, err := Open(Config{
-		Node: "a", Timing: patient, Logs: store, Votes: store, Snapshots: raft.NewInmemSnapshotStore(), Transport: follower,
+	l, err := ledger.Open(ledger.Config{
+		Node: "a", Timing: timing(time.Minute), Logs: store, Votes: store, Snapshots: raft.NewInmemSnapshotStore(), Transport: follower,
 		OnApply: func(_ uint64, c *pb.Command, _ error) {
 			mu.Lock()
 			defer mu.Unlock()
@@ -38,7 +41,7 @@ func TestFollowerCommitsOnlyMatchedEntries(t *testing.T) {
 	})
 
 	entry := func(index, term uint64, text string) *raft.Log {
-		data, err := Encode(&pb.Command{Kind: &pb.Command_Deploy{Deploy: &pb.Deploy{Source: []byte(text)}}})
+		data, err := ledger.Encode(&pb.Command{Kind: &pb.Command_Deploy{Deploy: &pb.Deploy{Source: []byte(text)}}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -58,7 +61,7 @@ func TestFollowerCommitsOnlyMatchedEntries(t *testing.T) {
 	send(1, 0, 0, 0, entry(1, 1, "common"), entry(2, 1, "never committed"))
 	send(2, 1, 1, 2)
 	send(2, 1, 1, 2, entry(2, 2, "committed"))
-	waitFor(t, "both entries to be applied", func() bool {
+	await.Until(t, "both entries to be applied", func() bool {
 		mu.Lock()
 		defer mu.Unlock()
 		return len(applied) >= 2

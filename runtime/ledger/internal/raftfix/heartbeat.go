@@ -1,4 +1,4 @@
-package ledger
+package raftfix
 
 import "github.com/hashicorp/raft"
 
@@ -42,5 +42,8 @@ func (r *requestFilter) heartbeat(rpc raft.RPC) {
 // follows reports whether raft is a follower in the given term.
 func (r *requestFilter) follows(term uint64) bool {
 	self := r.raft.Load()
-	return self != nil && self.State() == raft.Follower && self.CurrentTerm() == term
+	if self == nil {
+		return false
+	}
+	return self.State() == raft.Follower && self.CurrentTerm() == term
 }

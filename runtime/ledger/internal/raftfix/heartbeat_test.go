@@ -1,4 +1,4 @@
-package ledger
+package raftfix_test
 
 import (
 	"testing"
@@ -7,6 +7,8 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
+	"github.com/fairlead-io/fairlead/runtime/ledger"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
 // fastPathTransport delivers heartbeats directly to the handler, like raft's TCP transport.
@@ -30,18 +32,18 @@ func (q *fastPathTransport) sendHeartbeat(t *testing.T, term uint64) *raft.Appen
 			t.Fatal(a.Error)
 		}
 		return a.Response.(*raft.AppendEntriesResponse)
-	case <-time.After(longest):
+	case <-time.After(await.Limit):
 		t.Fatal("no answer to the heartbeat")
 		return nil
 	}
 }
 
-func openQuick(t *testing.T) (*Ledger, *fastPathTransport, *disk) {
+func openQuick(t *testing.T) (*ledger.Ledger, *fastPathTransport, *disk) {
 	t.Helper()
-	_, inner := raft.NewInmemTransportWithTimeout("a", raftRPCTimeout)
+	_, inner := raft.NewInmemTransportWithTimeout("a", time.Second)
 	q := &fastPathTransport{InmemTransport: inner}
 	store := &disk{InmemStore: raft.NewInmemStore(), waits: make(chan struct{}, 1)}
-	l, err := Open(Config{Node: "a", Timing: brisk, Logs: store, Votes: store, Snapshots: raft.NewInmemSnapshotStore(), Transport: q})
+	l, err := ledger.Open(ledger.Config{Node: "a", Timing: timing(200 * time.Millisecond), Logs: store, Votes: store, Snapshots: raft.NewInmemSnapshotStore(), Transport: q})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -60,16 +62,20 @@ func TestDeposedLeaderDoesNotAppendInNewTerm(t *testing.T) {
 	t.Parallel()
 	for range 20 {
 		l, q, store := openQuick(t)
-		if err := l.Bootstrap([]Server{{Node: "a", Address: "a", Voter: true}}); err != nil {
+		if err := l.Bootstrap([]ledger.Server{{Node: "a", Address: "a", Voter: true}}); err != nil {
 			t.Fatal(err)
 		}
 		if err := l.Elect(); err != nil { // skips the heartbeat timeout
 			t.Fatal(err)
 		}
-		waitFor(t, "a to lead", func() bool { return l.Leading() && l.Barrier(within(t)) == nil })
-		later := l.raft.CurrentTerm() + 10
+		await.Until(t, "a to lead", func() bool { return l.Leading() && l.Barrier(within(t)) == nil })
+		term, err := store.GetUint64([]byte("CurrentTerm"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		later := term + 10
 		q.sendHeartbeat(t, later)
-		_, _ = l.Apply(within(t), deploy(1, "g")) // rejected, or committed after the next election
+		_, _ = l.Apply(within(t), &pb.Command{Kind: &pb.Command_Deploy{Deploy: &pb.Deploy{Version: 1}}}) // rejected, or committed after the next election
 		last, err := store.LastIndex()
 		if err != nil {
 			t.Fatal(err)
@@ -90,7 +96,7 @@ func TestDeposedLeaderDoesNotAppendInNewTerm(t *testing.T) {
 func TestFollowerWithHungDiskAnswersHeartbeats(t *testing.T) {
 	_, q, d := openQuick(t)
 	q.sendHeartbeat(t, 5)
-	_, leader := raft.NewInmemTransportWithTimeout("b", longest)
+	_, leader := raft.NewInmemTransportWithTimeout("b", await.Limit)
 	leader.Connect("a", q.InmemTransport)
 	heal := d.hang()
 	written := make(chan error, 1)

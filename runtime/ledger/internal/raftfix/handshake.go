@@ -1,4 +1,4 @@
-package ledger
+package raftfix
 
 import (
 	"encoding/binary"
@@ -10,7 +10,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 )
 
@@ -18,7 +17,7 @@ import (
 // entries from any sender with a higher term. Each raft connection therefore starts with a
 // handshake that identifies both. A node closes the connection if it is not the intended
 // recipient or belongs to another cluster. Without the handshake, a leader would mistake a node
-// that returns with a new disk for the old server, and nodes of a cluster that Recover has
+// that returns with a new disk for the old server, and nodes of a cluster that a recovery has
 // replaced could overwrite the recovered ledger.
 
 // handshake is the caller's first message. An ID that the caller does not know is empty.
@@ -55,86 +54,16 @@ func readHandshake(r io.Reader) (handshake, error) {
 	return handshake{part[0], part[1], part[2]}, nil
 }
 
-// networkTransport is raft's network transport. It addresses servers as address#ID, so that the
-// handshake can identify the recipient.
-type networkTransport struct {
-	*raft.NetworkTransport
-	// address returns a node's current address, or "".
-	address   func(node string) string
-	pipelines pipelines
-}
-
-func newNetworkTransport(cfg Config, stream raft.StreamLayer, identity *identity, logger hclog.Logger) *networkTransport {
-	return &networkTransport{address: cfg.Address, NetworkTransport: raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-		Stream: &handshakeLayer{stream, identity, maxInTransit(cfg.Timing)}, MaxPool: 3, Timeout: raftRPCTimeout, Logger: logger,
-	})}
-}
-
-var (
-	_ raft.Transport   = (*networkTransport)(nil)
-	_ raft.WithPreVote = (*networkTransport)(nil)
-	_ raft.WithClose   = (*networkTransport)(nil)
-)
-
-func (n *networkTransport) target(id raft.ServerID, at raft.ServerAddress) raft.ServerAddress {
-	if n.address != nil {
-		node, _ := splitID(id)
-		if now := n.address(node); now != "" {
-			at = raft.ServerAddress(now)
-		}
-	}
-	return at + "#" + raft.ServerAddress(id)
-}
-
-// AppendEntriesPipeline implements raft.Transport.
-func (n *networkTransport) AppendEntriesPipeline(id raft.ServerID, at raft.ServerAddress) (raft.AppendPipeline, error) {
-	inner, err := n.NetworkTransport.AppendEntriesPipeline(id, n.target(id, at))
-	if err != nil {
-		return nil, err
-	}
-	p := newPipeline(inner)
-	p.onClose = func() { n.pipelines.remove(p) }
-	n.pipelines.add(p)
-	return p, nil
-}
-
-// AppendEntries implements raft.Transport.
-func (n *networkTransport) AppendEntries(id raft.ServerID, at raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
-	limitSize(args)
-	return n.NetworkTransport.AppendEntries(id, n.target(id, at), args, resp)
-}
-
-// RequestVote implements raft.Transport.
-func (n *networkTransport) RequestVote(id raft.ServerID, at raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
-	return n.NetworkTransport.RequestVote(id, n.target(id, at), args, resp)
-}
-
-// RequestPreVote implements raft.WithPreVote.
-func (n *networkTransport) RequestPreVote(id raft.ServerID, at raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
-	return n.NetworkTransport.RequestPreVote(id, n.target(id, at), args, resp)
-}
-
-// InstallSnapshot implements raft.Transport.
-func (n *networkTransport) InstallSnapshot(id raft.ServerID, at raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
-	return n.NetworkTransport.InstallSnapshot(id, n.target(id, at), args, resp, data)
-}
-
-// TimeoutNow implements raft.Transport.
-func (n *networkTransport) TimeoutNow(id raft.ServerID, at raft.ServerAddress, args *raft.TimeoutNowRequest, resp *raft.TimeoutNowResponse) error {
-	return n.NetworkTransport.TimeoutNow(id, n.target(id, at), args, resp)
-}
-
 // handshakeLayer adds the handshake to the connections of raft's stream layer.
 type handshakeLayer struct {
 	raft.StreamLayer
-	identity *identity
-	buffer   int // maximum bytes in flight per connection
+	cfg *NetworkConfig
 }
 
 // Dial implements raft.StreamLayer.
 func (g *handshakeLayer) Dial(target raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	at, to, _ := strings.Cut(string(target), "#")
-	data, err := handshake{g.identity.get(), string(g.identity.self), to}.encode()
+	data, err := handshake{g.cfg.ClusterID(), string(g.cfg.Self), to}.encode()
 	if err != nil {
 		return nil, err
 	}
@@ -152,7 +81,7 @@ func (g *handshakeLayer) Dial(target raft.ServerAddress, timeout time.Duration) 
 	if err != nil {
 		return nil, errors.Join(err, conn.Close())
 	}
-	return newProgressConn(conn, g.buffer), nil
+	return newProgressConn(conn, maxInTransit(g.cfg.Heartbeat)), nil
 }
 
 // Accept implements raft.StreamLayer. The handshake is deferred to the first Read, which runs in
@@ -162,16 +91,16 @@ func (g *handshakeLayer) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &acceptedConn{Conn: conn, identity: g.identity}, nil
+	return &acceptedConn{Conn: conn, cfg: g.cfg}, nil
 }
 
 // acceptedConn is a connection from a peer.
 type acceptedConn struct {
 	net.Conn
-	identity *identity
-	once     sync.Once
-	caller   handshake
-	err      error
+	cfg    *NetworkConfig
+	once   sync.Once
+	caller handshake
+	err    error
 	// midRequest is set if bytes were read since the last response. Raft responds to each
 	// request before it reads the next one.
 	midRequest bool
@@ -192,7 +121,7 @@ func (c *acceptedConn) Read(b []byte) (int, error) {
 	}
 	// Check on every call: this node may have learned its cluster ID since the last Read.
 	if why := c.refusalReason(); why != "" {
-		c.identity.refuse(c.caller, why)
+		c.cfg.OnRefused(raft.ServerID(c.caller.from), why)
 		return 0, io.EOF
 	}
 	// Raft blocks while it receives a snapshot. A leader that stalls midway must not prevent
@@ -210,11 +139,12 @@ func (c *acceptedConn) Read(b []byte) (int, error) {
 }
 
 func (c *acceptedConn) refusalReason() string {
-	mine := c.identity.get()
+	mine := c.cfg.ClusterID()
+	bothKnown := c.caller.cluster != "" && mine != ""
 	switch {
-	case c.caller.to != string(c.identity.self):
+	case c.caller.to != string(c.cfg.Self):
 		return "the requests are addressed to a different disk ID: this node's disk was replaced, or two nodes have the same name"
-	case c.caller.cluster != "" && mine != "" && c.caller.cluster != mine:
+	case bothKnown && c.caller.cluster != mine:
 		return "it belongs to another cluster with the same name (" + c.caller.cluster + "; this cluster is " + mine + "): change cluster.name in one of the clusters, or reset that node's ledger (run `mv raft raft.lost` in its data directory) so that it joins this cluster"
 	}
 	return ""
