@@ -40,8 +40,8 @@ func (m *Machine) setAddresses(a *pb.SetAddresses) error {
 	return nil
 }
 
-// releaseAddressesOf ends the claims of an incarnation whose death is proved. The guardian and a
-// starting node remove its addresses before they present their proof.
+// releaseAddressesOf ends the claims of an incarnation whose death is proved. That is safe because
+// the guardian, or the restarted node, unbinds the addresses before it presents the proof.
 func (m *Machine) releaseAddressesOf(incarnation string) {
 	maps.DeleteFunc(m.s.Addresses, func(_ string, c *pb.AddressClaim) bool { return c.Incarnation == incarnation })
 }

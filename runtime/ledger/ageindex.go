@@ -84,7 +84,8 @@ func (x *ageIndex) add(i indexEntry) {
 		return
 	}
 	c, at, found := x.find(i)
-	if !found && at == chunkItems && c == len(x.chunks)-1 {
+	pastFullEnd := at == chunkItems && c == len(x.chunks)-1
+	if !found && pastFullEnd { // a split would leave the last chunk half empty forever
 		x.chunks = append(x.chunks, x.newChunk(i))
 		return
 	}
@@ -100,7 +101,8 @@ func (x *ageIndex) add(i indexEntry) {
 		k.items = k.items[:half]
 		x.chunks = slices.Insert(x.chunks, c+1, next)
 		if at > half {
-			k, at = next, at-half
+			k = next
+			at -= half
 		}
 	}
 	k.items = slices.Insert(k.items, at, i)
@@ -121,7 +123,10 @@ func (x *ageIndex) remove(i indexEntry) {
 		return
 	}
 	for _, c := range []int{c, c - 1} { // merge neighbors, so that nearly empty chunks do not accumulate
-		if c >= 0 && c+1 < len(x.chunks) && len(x.chunks[c].items)+len(x.chunks[c+1].items) <= chunkItems/2 {
+		if c < 0 || c+1 >= len(x.chunks) {
+			continue
+		}
+		if len(x.chunks[c].items)+len(x.chunks[c+1].items) <= chunkItems/2 {
 			k := x.own(c)
 			k.items = append(k.items, x.chunks[c+1].items...)
 			x.chunks = slices.Delete(x.chunks, c+1, c+2)

@@ -12,7 +12,7 @@ import (
 const (
 	// maxAlerts is the maximum number of alerts that the ledger stores.
 	maxAlerts = 1000
-	// resolvedAlertRetention is how long a resolved alert is kept while its notification is
+	// resolvedAlertRetention is how long a resolved alert is retained while its notification is
 	// pending.
 	resolvedAlertRetention = 24 * time.Hour
 	// maxWaiting is the maximum number of items per record whose waiting time is stored.
@@ -21,8 +21,8 @@ const (
 	notifyClaimTTL = 2 * time.Minute
 )
 
-// setExpectations stores the expectations of a new deployment's locations. An unchanged
-// expectation keeps its arrival count, even if the location was renamed. inherited maps
+// setExpectations stores the arrivals that a new deployment's locations expect. An unchanged
+// expectation retains its arrival count, even if the location was renamed. inherited maps
 // locations to their records.
 func (m *Machine) setExpectations(d *pb.Deploy, inherited map[string]string) {
 	if m.s.Version < VersionOfAttention {
@@ -42,7 +42,8 @@ func (m *Machine) setExpectations(d *pb.Deploy, inherited map[string]string) {
 		}
 		now := &pb.Expecting{ByText: map[string]*pb.Expected{}}
 		for _, text := range d.Expected[location].GetTexts() {
-			if now.ByText[text] = was.GetByText()[text]; now.ByText[text] == nil {
+			now.ByText[text] = was.GetByText()[text]
+			if now.ByText[text] == nil {
 				now.ByText[text] = &pb.Expected{SinceMs: m.at}
 			}
 		}
@@ -62,8 +63,10 @@ func (m *Machine) arrived(a *pb.Arrived) error {
 		switch {
 		case e == nil || x.GetPeriodMs() < e.PeriodMs: // no longer expected, or from an earlier period
 		case x.GetPeriodMs() > e.PeriodMs:
-			e.EarlierMs, e.EarlierCount = e.PeriodMs, e.Count
-			e.PeriodMs, e.Count = x.GetPeriodMs(), x.GetCount()
+			e.EarlierMs = e.PeriodMs
+			e.EarlierCount = e.Count
+			e.PeriodMs = x.GetPeriodMs()
+			e.Count = x.GetCount()
 		default:
 			e.Count = max(e.Count, x.GetCount())
 		}
@@ -130,12 +133,19 @@ func (m *Machine) pruneAlert(c *pb.Concern) {
 }
 
 // recordNotification records that a node has claimed or sent the notifications for some alerts.
+// t.Way is the notification channel; t.Begun and t.Over are the raised and the resolved alerts. A
+// node claims a notification before it sends it, so that two nodes do not both send it.
 func (m *Machine) recordNotification(t *pb.Telling) error {
 	keys := slices.Concat(t.GetBegun(), t.GetOver())
 	for _, key := range keys {
-		told := m.s.Concerns[key].GetTold()[t.GetWay()]
-		if teller := told.GetTeller(); !t.GetDone() && teller != "" && teller != t.GetNode() && m.at-told.GetTellerMs() < notifyClaimTTL.Milliseconds() {
-			return fmt.Errorf("notification for %s via %s is already claimed by %s: %w", key, t.GetWay(), teller, ErrStale)
+		notification := m.s.Concerns[key].GetTold()[t.GetWay()]
+		claimant := notification.GetTeller()
+		if t.GetDone() || claimant == t.GetNode() {
+			continue
+		}
+		claimExpired := m.at-notification.GetTellerMs() >= notifyClaimTTL.Milliseconds()
+		if claimant != "" && !claimExpired {
+			return fmt.Errorf("notification for %s via %s is already claimed by %s: %w", key, t.GetWay(), claimant, ErrStale)
 		}
 	}
 	for _, key := range keys {

@@ -45,14 +45,14 @@ func TestArrivalCountsSurviveDeploysAndRenames(t *testing.T) {
 }
 
 func TestAlertIsKeptUntilResolutionIsNotified(t *testing.T) {
-	attend := func(a *pb.Attend) *pb.Command {
+	update := func(a *pb.Attend) *pb.Command {
 		return &pb.Command{AtMs: 7, Kind: &pb.Command_Attend{Attend: a}}
 	}
 	key := []string{"port/erp"}
-	begin := attend(&pb.Attend{Begin: []*pb.Concern{{Key: key[0], Text: "port erp is down"}}})
-	end := attend(&pb.Attend{End: key})
-	told := attend(&pb.Attend{Telling: &pb.Telling{Way: "mail", Node: "a", Begun: key, Done: true}})
-	toldOver := attend(&pb.Attend{Telling: &pb.Telling{Way: "mail", Node: "a", Over: key, Done: true}})
+	begin := update(&pb.Attend{Begin: []*pb.Concern{{Key: key[0], Text: "port erp is down"}}})
+	end := update(&pb.Attend{End: key})
+	notified := update(&pb.Attend{Telling: &pb.Telling{Way: "mail", Node: "a", Begun: key, Done: true}})
+	resolutionNotified := update(&pb.Attend{Telling: &pb.Telling{Way: "mail", Node: "a", Over: key, Done: true}})
 	for name, c := range map[string]struct {
 		commands []*pb.Command
 		there    bool
@@ -60,10 +60,10 @@ func TestAlertIsKeptUntilResolutionIsNotified(t *testing.T) {
 	}{
 		"begun twice":             {[]*pb.Command{begin, begin}, true, 1},
 		"never notified":          {[]*pb.Command{begin, end}, false, 2},
-		"notified, then resolved": {[]*pb.Command{begin, told, end, end}, true, 2},
-		"resolution notified":     {[]*pb.Command{begin, told, end, toldOver}, false, 2},
-		"begun again":             {[]*pb.Command{begin, told, end, begin}, true, 3},
-		"over without one":        {[]*pb.Command{end, told}, false, 0},
+		"notified, then resolved": {[]*pb.Command{begin, notified, end, end}, true, 2},
+		"resolution notified":     {[]*pb.Command{begin, notified, end, resolutionNotified}, false, 2},
+		"begun again":             {[]*pb.Command{begin, notified, end, begin}, true, 3},
+		"over without one":        {[]*pb.Command{end, notified}, false, 0},
 	} {
 		m := NewMachine()
 		play(t, m, c.commands...)
@@ -74,14 +74,14 @@ func TestAlertIsKeptUntilResolutionIsNotified(t *testing.T) {
 }
 
 func TestNotificationClaimIsExclusiveUntilItExpires(t *testing.T) {
-	tell := func(node string, at time.Duration) *pb.Command {
+	claim := func(node string, at time.Duration) *pb.Command {
 		return &pb.Command{AtMs: at.Milliseconds(), Kind: &pb.Command_Attend{Attend: &pb.Attend{
 			Telling: &pb.Telling{Way: "mail", Node: node, Begun: []string{"x"}},
 		}}}
 	}
 	m := NewMachine()
-	play(t, m, &pb.Command{Kind: &pb.Command_Attend{Attend: &pb.Attend{Begin: []*pb.Concern{{Key: "x"}}}}}, tell("a", 0), tell("a", time.Second))
-	refuse(t, m, ErrStale, tell("b", 2*time.Second))
-	play(t, m, tell("b", time.Second+notifyClaimTTL))
-	refuse(t, m, ErrStale, tell("a", 2*time.Second+notifyClaimTTL))
+	play(t, m, &pb.Command{Kind: &pb.Command_Attend{Attend: &pb.Attend{Begin: []*pb.Concern{{Key: "x"}}}}}, claim("a", 0), claim("a", time.Second))
+	refuse(t, m, ErrStale, claim("b", 2*time.Second))
+	play(t, m, claim("b", time.Second+notifyClaimTTL))
+	refuse(t, m, ErrStale, claim("a", 2*time.Second+notifyClaimTTL))
 }

@@ -18,8 +18,8 @@ import (
 // VersionOfApplications is the first version with applications other than the default one.
 const VersionOfApplications = 6
 
-// keptRemovedApplications is how many removed applications keep their history and records.
-const keptRemovedApplications = 100
+// maxRemovedApplications is the number of removed applications whose history and records are retained.
+const maxRemovedApplications = 100
 
 // ApplicationOf returns the application of a deployment, its command or its event.
 func ApplicationOf(d interface{ GetApplication() string }) string {
@@ -89,7 +89,8 @@ func (m *Machine) appendDeployment(next *pb.Deployment) {
 	if previous := m.current(); previous != nil {
 		groups, locations := selectNames(previous, func(of string) bool { return of != application })
 		maps.Copy(locations, next.Locations)
-		next.Groups, next.Locations = append(groups, next.Groups...), locations
+		next.Groups = append(groups, next.Groups...)
+		next.Locations = locations
 		m.s.Deployments[len(m.s.Deployments)-1] = withoutOthers(previous)
 		for _, r := range m.s.Records {
 			if isReadByOther(r, application, previous.GetVersion()) {
@@ -98,7 +99,7 @@ func (m *Machine) appendDeployment(next *pb.Deployment) {
 		}
 	}
 	m.s.Deployments = append(m.s.Deployments, next)
-	if own := History(m.s, application); len(own) > keptDeployments {
+	if own := History(m.s, application); len(own) > retainedDeployments {
 		m.s.Deployments = slices.DeleteFunc(m.s.Deployments, func(d *pb.Deployment) bool { return d == own[0] })
 	}
 	if next.GetRemoved() {
@@ -133,8 +134,9 @@ func withoutOthers(d *pb.Deployment) *pb.Deployment {
 	if len(groups) == len(d.Groups) && len(locations) == len(d.Locations) {
 		return d
 	}
-	own := proto.CloneOf(d) // a frozen state may share the deployment: see freeze
-	own.Groups, own.Locations = groups, locations
+	own := proto.CloneOf(d) // a snapshot in progress may be reading the original
+	own.Groups = groups
+	own.Locations = locations
 	return own
 }
 
@@ -146,7 +148,7 @@ func (m *Machine) pruneRemovedApplications() {
 			removed = append(removed, ApplicationOf(d))
 		}
 	}
-	if len(removed) > keptRemovedApplications {
+	if len(removed) > maxRemovedApplications {
 		m.s.Deployments = slices.DeleteFunc(m.s.Deployments, func(d *pb.Deployment) bool { return ApplicationOf(d) == removed[0] })
 	}
 }

@@ -54,18 +54,18 @@ func TestDeploymentLeavesOtherApplicationsAlone(t *testing.T) {
 			t.Errorf("billing's deployments changed the %s of hr", what)
 		}
 	}
-	if own := History(m.s, "billing"); len(own) != keptDeployments || len(own[0].Locations) != 1 || !AffectedSince(m.s, "billing", LastEvent(before)) {
+	if own := History(m.s, "billing"); len(own) != retainedDeployments || len(own[0].Locations) != 1 || !AffectedSince(m.s, "billing", LastEvent(before)) {
 		t.Errorf("history of billing: %v", own)
 	}
 }
 
 func TestRemovedApplicationsAreKeptUpToALimit(t *testing.T) {
 	m := machineWithApplications()
-	for i := range keptRemovedApplications + 1 {
+	for i := range maxRemovedApplications + 1 {
 		name := fmt.Sprint("app", i)
 		deployApplication(t, m, name, "/"+name)
 		deployApplication(t, m, name, "")
-		if want := i < keptRemovedApplications; (m.s.Records["app0.in"] != nil) != want || (Current(m.s, "app0") != nil) != want {
+		if want := i < maxRemovedApplications; (m.s.Records["app0.in"] != nil) != want || (Current(m.s, "app0") != nil) != want {
 			t.Fatalf("after %d removals: want the first application kept: %t", i+1, want)
 		}
 	}

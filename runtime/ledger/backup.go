@@ -89,7 +89,8 @@ func Restore(r Restored) (state OfflineState, err error) {
 // restore turns the backup's state into the state of a new cluster.
 func (m *Machine) restore(r Restored) {
 	m.s.ClusterId = successorID(m.s.ClusterId)
-	m.index, m.at = m.s.Index, time.Now().UnixMilli() // wall time, for display only
+	m.index = m.s.Index
+	m.at = time.Now().UnixMilli() // wall time, for display only
 	for name, t := range m.s.Tokens {
 		if t.GetRole() == RoleNode || slices.Contains(r.RevokedTokens, name) { // a join token may have been used since
 			delete(m.s.Tokens, name)

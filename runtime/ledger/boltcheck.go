@@ -77,25 +77,38 @@ func (p *pageChecker) elements(bucket string, page, from, to []byte) error {
 	if len(page) < pageHeader {
 		return errPage
 	}
-	kind, count := binary.NativeEndian.Uint16(page[8:]), int(binary.NativeEndian.Uint16(page[10:]))
-	if kind != branchPage && kind != leafPage || pageHeader+count*elementSize > len(page) {
+	kind := binary.NativeEndian.Uint16(page[8:])
+	count := int(binary.NativeEndian.Uint16(page[10:]))
+	knownKind := kind == branchPage || kind == leafPage
+	if !knownKind || pageHeader+count*elementSize > len(page) {
 		return errPage
 	}
-	keys, values := make([][]byte, count), make([][]byte, count)
+	keys := make([][]byte, count)
+	values := make([][]byte, count)
 	for i := range count {
 		at := pageHeader + i*elementSize
 		e := page[at:]
-		pos, key, value := binary.NativeEndian.Uint32(e), binary.NativeEndian.Uint32(e[4:]), uint32(0)
+		pos := binary.NativeEndian.Uint32(e)
+		key := binary.NativeEndian.Uint32(e[4:])
+		value := uint32(0)
 		if kind == leafPage {
-			pos, key, value = binary.NativeEndian.Uint32(e[4:]), binary.NativeEndian.Uint32(e[8:]), binary.NativeEndian.Uint32(e[12:])
+			pos = binary.NativeEndian.Uint32(e[4:])
+			key = binary.NativeEndian.Uint32(e[8:])
+			value = binary.NativeEndian.Uint32(e[12:])
 		}
 		start := uint64(at) + uint64(pos)
 		end := start + uint64(key) + uint64(value)
 		if end > uint64(len(page)) {
 			return errPage
 		}
-		keys[i], values[i] = page[start:start+uint64(key)], page[start+uint64(key):end]
-		if i > 0 && bytes.Compare(keys[i-1], keys[i]) >= 0 || bytes.Compare(keys[i], from) < 0 || to != nil && bytes.Compare(keys[i], to) >= 0 {
+		keys[i] = page[start : start+uint64(key)]
+		values[i] = page[start+uint64(key) : end]
+		if i > 0 && bytes.Compare(keys[i-1], keys[i]) >= 0 {
+			return errPage
+		}
+		belowRange := bytes.Compare(keys[i], from) < 0
+		aboveRange := to != nil && bytes.Compare(keys[i], to) >= 0
+		if belowRange || aboveRange {
 			return errPage
 		}
 	}

@@ -6,6 +6,8 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
+// A checkpoint is an adapter's position in its source, from which the next owner continues.
+
 // VersionOfCheckpoints is the first version that stores Record.checkpoint.
 const VersionOfCheckpoints = 5
 
@@ -14,7 +16,10 @@ const VersionOfPositions = 6
 
 // checkCheckpoint rejects a checkpoint that would not be stored.
 func (m *Machine) checkCheckpoint(c *pb.FateChange) error {
-	if c.GetCheckpoint() != nil && (m.s.Version < VersionOfCheckpoints || m.s.Records[c.GetLocation()] == nil) {
+	if c.GetCheckpoint() == nil {
+		return nil
+	}
+	if m.s.Version < VersionOfCheckpoints || m.s.Records[c.GetLocation()] == nil {
 		return fmt.Errorf("checkpoint of %q: %w", c.GetLocation(), ErrUnknown)
 	}
 	return nil

@@ -135,7 +135,8 @@ func (m *Machine) decodeLocation(r *fieldReader) error {
 	if err != nil {
 		return err
 	}
-	record, l := "", &pb.Location{}
+	record := ""
+	l := &pb.Location{}
 	for r.at < end {
 		number, kind, err := r.tag()
 		switch {
@@ -196,7 +197,8 @@ func (m *Machine) decodeFates(r *fieldReader, l *pb.Location) error {
 
 // decodeFate decodes an entry of Location.fates.
 func (m *Machine) decodeFate(b []byte, l *pb.Location) error {
-	key, f := "", &pb.Fate{}
+	key := ""
+	f := &pb.Fate{}
 	for len(b) > 0 {
 		number, kind, tag := protowire.ConsumeTag(b)
 		if tag < 0 || kind != protowire.BytesType {

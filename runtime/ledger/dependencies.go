@@ -9,8 +9,8 @@ import (
 // versionOfDependencies is the first version in which nodes report on host dependencies.
 const versionOfDependencies = 6
 
-// setDependencies records a node's checks. Its events make the leader place groups again, and the
-// node plan its own again.
+// setDependencies records the results of a node's depends_on checks. Each change adds an event,
+// which makes the leader review the placement of groups, and the node review what it runs.
 func (m *Machine) setDependencies(c *pb.SetDependencies) error {
 	if m.s.Version < versionOfDependencies {
 		return fmt.Errorf("%w: host dependencies at version %d", ErrIllegal, m.s.Version)

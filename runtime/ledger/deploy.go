@@ -6,9 +6,9 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// keptDeployments is the number of versions of each application that are listed and available
+// retainedDeployments is the number of versions of each application that are listed and available
 // for rollback.
-const keptDeployments = 20
+const retainedDeployments = 20
 
 // versionOfAuthors is the first version in which a deployment records its author and whether it
 // was a rollback.
@@ -18,12 +18,14 @@ func (m *Machine) deploy(d *pb.Deploy) error {
 	if d.GetVersion() != m.version()+1 {
 		return fmt.Errorf("deploy version %d over %d: %w", d.GetVersion(), m.version(), ErrStale)
 	}
-	if m.s.Version >= VersionOfRecords && len(d.GetLocations()) > 0 && len(d.GetSources()) == 0 {
+	lacksSources := len(d.GetLocations()) > 0 && len(d.GetSources()) == 0
+	if lacksSources && m.s.Version >= VersionOfRecords {
 		// The command was encoded before the upgrade. Without sources, every known item
 		// would be forgotten.
 		return fmt.Errorf("deploy version %d: command has no sources: %w", d.GetVersion(), ErrStale)
 	}
-	if m.s.Version < VersionOfApplications && (d.GetApplication() != "" || d.GetRemoved()) {
+	usesApplications := d.GetApplication() != "" || d.GetRemoved()
+	if usesApplications && m.s.Version < VersionOfApplications {
 		return fmt.Errorf("deploy version %d: applications require ledger version %d: %w", d.GetVersion(), VersionOfApplications, ErrStale)
 	}
 	inherited := RecordsFor(m.s, d.GetSources(), d.GetRenamed()) // before the new deployment is appended
@@ -38,10 +40,12 @@ func (m *Machine) deploy(d *pb.Deploy) error {
 		m.current().Sources = nil // nodes of earlier versions do not store sources
 	}
 	if m.s.Version >= versionOfAuthors {
-		m.current().By, m.current().RollbackTo = m.by, d.GetRollbackTo()
+		m.current().By = m.by
+		m.current().RollbackTo = d.GetRollbackTo()
 	}
 	if m.s.Version >= VersionOfApplications {
-		m.current().Commit, m.current().Note = d.GetCommit(), d.GetNote()
+		m.current().Commit = d.GetCommit()
+		m.current().Note = d.GetNote()
 	}
 	m.event(&pb.Event{Kind: "deployed", Application: d.GetApplication(), Text: deployedText(d)})
 	// A removed group may have had the same name, and its delayed commands may still arrive. An
@@ -62,6 +66,7 @@ func (m *Machine) deploy(d *pb.Deploy) error {
 	m.assignRecords(d, inherited)
 	m.assignDestinations(d)
 	m.applySuccessions(d, successions)
+	// A location that another group still holds stays there until that group's owner yields it.
 	for location, group := range d.GetLocations() {
 		if m.s.Holders[location] == "" {
 			m.s.Holders[location] = group
@@ -92,7 +97,7 @@ func deployedText(d *pb.Deploy) string {
 // over the locations that the group has lost.
 func (m *Machine) yield(y *pb.Yield) error {
 	g := m.s.Groups[y.GetGroup()]
-	if g == nil || g.Owner == "" || g.Incarnation != y.GetIncarnation() || g.Epoch != y.GetEpoch() {
+	if g.GetOwner() == "" || !isCurrentTenure(g, y.GetIncarnation(), y.GetEpoch()) {
 		return fmt.Errorf("yield group %q at epoch %d: %w", y.GetGroup(), y.GetEpoch(), ErrFenced)
 	}
 	if y.GetVersion() != m.version() {
@@ -109,8 +114,8 @@ func (m *Machine) transferLocations(group string) {
 	for _, location := range sortedKeys(m.s.Holders) {
 		switch to := belongs[location]; {
 		case m.s.Holders[location] != group || to == group:
-		case group == Shared && m.hasLocks(location):
-		case to == "":
+		case group == Shared && m.hasLocks(location): // a node is still working on an item
+		case to == "": // no longer deployed
 			delete(m.s.Holders, location)
 		default:
 			m.s.Holders[location] = to

@@ -35,26 +35,37 @@ func (d Destination) Has(f *pb.Fate, port string) bool {
 	if d.ID == 0 {
 		return slices.Contains(f.GetDelivered(), port)
 	}
-	is := func(through string, id uint64) bool {
-		return (id == d.ID || id == 0 && slices.Contains(d.FirstOf, through)) && (through == port || !slices.Contains(d.SharedWith, through))
+	counts := func(through string, id uint64) bool {
+		if through != port && slices.Contains(d.SharedWith, through) {
+			return false // that port sent its own copy
+		}
+		if id == 0 { // stands for the port's first destination
+			return slices.Contains(d.FirstOf, through)
+		}
+		return id == d.ID
 	}
 	recorded := f.GetDeliveries()
-	return slices.ContainsFunc(recorded, func(r *pb.Delivery) bool { return is(r.Port, r.Destination) }) ||
-		slices.ContainsFunc(f.GetDelivered(), func(through string) bool {
-			return is(through, 0) && !slices.ContainsFunc(recorded, func(r *pb.Delivery) bool { return r.Port == through })
-		})
+	if slices.ContainsFunc(recorded, func(r *pb.Delivery) bool { return counts(r.Port, r.Destination) }) {
+		return true
+	}
+	// A delivered port without a recorded destination has delivered to its first one.
+	return slices.ContainsFunc(f.GetDelivered(), func(through string) bool {
+		return counts(through, 0) && !slices.ContainsFunc(recorded, func(r *pb.Delivery) bool { return r.Port == through })
+	})
 }
 
 // Satisfied reports whether a port no longer needs a message: its destination or that of a backup
 // has the message, or an operator has waived the port. lookup returns a port's destination and
 // backup.
 func Satisfied(f *pb.Fate, port string, lookup func(port string) (d Destination, backup string)) bool {
+	// The chain of backups ends at a port without one, or at a cycle.
 	for seen := []string{""}; !slices.Contains(seen, port); {
 		d, backup := lookup(port)
 		if d.Has(f, port) || slices.ContainsFunc(f.GetWaived(), func(name string) bool { return d.IsPort(name, port) }) {
 			return true
 		}
-		seen, port = append(seen, port), backup
+		seen = append(seen, port)
+		port = backup
 	}
 	return false
 }
@@ -101,7 +112,8 @@ func PortsAfter(s *pb.State, d *pb.Deploy) Ports {
 		return Ports{}
 	}
 	p := PortsOf(s)
-	p.byName, p.deployment = make(map[string]*pb.Port, len(s.GetPorts())), d.GetVersion()
+	p.byName = make(map[string]*pb.Port, len(s.GetPorts()))
+	p.deployment = d.GetVersion()
 	for name, to := range d.GetPreviousDestinations() {
 		p.byName[name] = &pb.Port{First: p.id(to), Latest: to, Deployment: d.GetVersion() - 1}
 	}
@@ -129,7 +141,8 @@ func (ports Ports) DestinationsOf(application string) map[string]Destination {
 
 // DestinationsWhere is like Destinations for the matching ports.
 func (ports Ports) DestinationsWhere(match func(port string) bool) map[string]Destination {
-	all, wanted := map[string]Destination{}, map[uint64]bool{}
+	all := map[string]Destination{}
+	wanted := map[uint64]bool{}
 	for name, p := range ports.byName {
 		if p.Deployment == ports.deployment && match(name) {
 			all[name] = Destination{ID: ports.id(p.Latest)}
@@ -157,9 +170,11 @@ func (ports Ports) DestinationsWhere(match func(port string) bool) map[string]De
 	return all
 }
 
-// namesOf returns the sorted port names that had each wanted destination first, and last.
+// namesOf returns, for each wanted destination, the sorted names of the ports whose first
+// destination it was, and of those whose latest it is.
 func (ports Ports) namesOf(wanted map[uint64]bool) (first, latest map[uint64][]string) {
-	first, latest = map[uint64][]string{}, map[uint64][]string{}
+	first = map[uint64][]string{}
+	latest = map[uint64][]string{}
 	for name, p := range ports.byName {
 		if wanted[p.First] {
 			first[p.First] = append(first[p.First], name)
@@ -190,8 +205,8 @@ func (ports Ports) relatives(application string, names []string) (shared, rename
 	return nil, renamed
 }
 
-// id never returns 0. The ledger cannot read secrets, so every new value of a secret
-// that is part of a destination makes it a different destination.
+// id returns a destination's ID, which is never 0. The ledger cannot read secrets, so every new
+// value of a secret that is part of a destination makes it a different destination.
 func (ports Ports) id(d *pb.Destination) uint64 {
 	numbers := []uint64{cmp.Or(d.GetResolved(), d.GetWritten())}
 	for _, name := range d.GetSecrets() {
@@ -210,7 +225,8 @@ func (m *Machine) assignDestinations(d *pb.Deploy) {
 		return
 	}
 	m.s.Ports = PortsAfter(m.s, d).byName
-	unused, retained := map[string]bool{}, retentionOf(m.s)
+	unused := map[string]bool{}
+	retained := retentionOf(m.s)
 	for name, p := range m.s.Ports {
 		if !retained.covers(name, p.Deployment) {
 			unused[name] = true
@@ -240,7 +256,7 @@ func (m *Machine) assignDestinations(d *pb.Deploy) {
 func atCurrentDestinations(now *pb.Fate, current map[string]Destination, named string) *pb.Fate {
 	next := clone(now)
 	if d, ok := current[named]; ok && !d.Has(next, named) { // it may have delivered to an earlier destination
-		keepDeliveries(next, []string{named})
+		rememberDeliveries(next, []string{named})
 		next.Delivered = without(next.Delivered, named)
 	}
 	for _, port := range now.Pending {
@@ -256,8 +272,11 @@ func atCurrentDestinations(now *pb.Fate, current map[string]Destination, named s
 	if next.GetParts().GetNext() > 0 { // a destination may have only some of the parts
 		return next
 	}
+	if now.Unclear { // its source is unknown, so the recorded deliveries may be another item's
+		return next
+	}
 	for _, port := range slices.Clone(next.Pending) {
-		if d, ok := current[port]; ok && !now.Unclear && d.Has(next, port) {
+		if d, ok := current[port]; ok && d.Has(next, port) {
 			next, _ = delivered(next, d.Delivered(port)) // fails only without a fate
 		}
 	}
@@ -267,13 +286,16 @@ func atCurrentDestinations(now *pb.Fate, current map[string]Destination, named s
 // renamePort gives a pending port its new name, together with the message's progress there.
 func renamePort(f *pb.Fate, from, to string) {
 	i := slices.Index(f.Pending, from)
-	if i < 0 || slices.Contains(f.Pending, to) || slices.Contains(f.Delivered, to) {
+	if i < 0 {
+		return
+	}
+	if slices.Contains(f.Pending, to) || slices.Contains(f.Delivered, to) {
 		return
 	}
 	f.Pending[i] = to
 	moveSeed(f, from, to)
 	p := f.ProgressAt(from)
-	keepProgress(f, func(other *pb.Progress) bool { return other.Port != from && other.Port != to })
+	dropProgress(f, func(other *pb.Progress) bool { return other.Port == from || other.Port == to })
 	if p != nil {
 		p.Port = to
 		setProgress(f, p)
@@ -292,9 +314,9 @@ func addDelivery(f *pb.Fate, port string, destination uint64) {
 	})
 }
 
-// keepDeliveries prepares delivered ports to become pending again. It records their deliveries
+// rememberDeliveries prepares delivered ports to become pending again. It records their deliveries
 // and drops their progress, which applied to the previous destination.
-func keepDeliveries(f *pb.Fate, ports []string) {
+func rememberDeliveries(f *pb.Fate, ports []string) {
 	for _, port := range ports {
 		if !slices.Contains(f.Delivered, port) {
 			continue

@@ -161,7 +161,7 @@ func TestRemovedPortsArePrunedUnlessReferenced(t *testing.T) {
 	}
 	w.deploy(many, nil)
 	w.deliver("erp")
-	for range keptDeployments {
+	for range retainedDeployments {
 		w.deploy(map[string]uint64{"renamed": testFolder}, nil)
 	}
 	if got := sortedKeys(w.m.s.Ports); !slices.Equal(got, []string{"erp", "renamed"}) {

@@ -17,14 +17,14 @@ type Digest struct {
 	Index, Sum uint64
 }
 
-// Digest returns the digest computed at the latest grant that had Count set.
+// Digest returns the latest digest. Replicas compute one when a grant requests it with Grant.Count.
 func (l *Ledger) Digest() Digest {
 	l.fsm.mu.RLock()
 	defer l.fsm.mu.RUnlock()
 	return l.fsm.machine.Digest()
 }
 
-// Digest returns the digest computed at the latest grant that had Count set.
+// Digest returns the latest digest. The machine computes one when a grant requests it with Grant.Count.
 func (m *Machine) Digest() Digest { return m.digest }
 
 // computeDigest returns the XOR of the hashes of all parts of the state. The fates' part is
@@ -106,7 +106,8 @@ func hashFate(location, key string, f *pb.Fate) uint64 {
 	if f == nil {
 		return 0
 	}
-	s, texts := f.Summary(), make([]string, 0, 16)
+	s := f.Summary()
+	texts := make([]string, 0, 16)
 	texts = append(texts, location, key, f.MessageId, s.OrderKey)
 	for _, ports := range [][]string{f.Pending, f.Delivered, s.Waived} {
 		texts = append(texts, ports...)

@@ -14,13 +14,14 @@ const VersionOfDrills = 5
 const (
 	// MaxDrillSummary is the maximum size of a drill's summary, in bytes.
 	MaxDrillSummary = 1024
-	// maxDrills is the maximum number of hosts whose latest drill is kept.
+	// maxDrills is the maximum number of hosts whose latest drill is retained.
 	maxDrills = 10000
 )
 
 // recordDrill stores the result of a host's drill in place of the previous one.
 func (m *Machine) recordDrill(r *pb.RecordDrill) error {
-	if m.s.Version < VersionOfDrills || r.GetHost() == "" || len(r.GetSummary()) > MaxDrillSummary {
+	valid := r.GetHost() != "" && len(r.GetSummary()) <= MaxDrillSummary
+	if !valid || m.s.Version < VersionOfDrills {
 		return fmt.Errorf("%w: drill of host %q with a summary of %d bytes at version %d", ErrIllegal, r.GetHost(), len(r.GetSummary()), m.s.Version)
 	}
 	if m.s.Drills == nil {

@@ -6,9 +6,9 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// keptEvents is the maximum length of each of the state's two event lists. Item events have
+// maxEvents is the maximum length of each of the state's two event lists. Item events have
 // their own list, so that they never evict the ownership history.
-const keptEvents = 1000
+const maxEvents = 1000
 
 // event adds an event for the current command. Events are part of the state, so every node shows
 // the same events with the same indexes.
@@ -16,13 +16,17 @@ const keptEvents = 1000
 // Text that the state machine generates is stored too. Do not reword it: nodes of different
 // versions apply the same log and should store the same bytes.
 func (m *Machine) event(e *pb.Event) {
-	e.Index, e.AtMs, e.By = m.index, m.at, m.by
-	m.s.Events = appendBounded(m.s.Events, e, keptEvents)
+	e.Index = m.index
+	e.AtMs = m.at
+	e.By = m.by
+	m.s.Events = appendBounded(m.s.Events, e, maxEvents)
 }
 
 func (m *Machine) itemEvent(e *pb.Event) {
-	e.Index, e.AtMs, e.By = m.index, m.at, m.by
-	m.s.ItemEvents = appendBounded(m.s.ItemEvents, e, keptEvents)
+	e.Index = m.index
+	e.AtMs = m.at
+	e.By = m.by
+	m.s.ItemEvents = appendBounded(m.s.ItemEvents, e, maxEvents)
 }
 
 func appendBounded[T any](list []T, v T, limit int) []T {

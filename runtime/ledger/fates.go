@@ -19,7 +19,7 @@ func (m *Machine) fates(b *pb.FateBatch) error {
 		return m.sharedFates(b)
 	}
 	g := m.s.Groups[b.GetGroup()]
-	if g == nil || g.Incarnation != b.GetIncarnation() || g.Epoch != b.GetEpoch() || m.live(b.GetIncarnation()) == nil {
+	if !isCurrentTenure(g, b.GetIncarnation(), b.GetEpoch()) || m.live(b.GetIncarnation()) == nil {
 		return fmt.Errorf("update fates of group %q at epoch %d: %w", b.GetGroup(), b.GetEpoch(), ErrFenced)
 	}
 	// Apply the changes to copies first, so that a rejected batch has no effect.
@@ -30,7 +30,9 @@ func (m *Machine) fates(b *pb.FateBatch) error {
 		itemID := id{c.GetLocation(), c.GetKey()}
 		// If another group holds the location, this group's owner has not applied the latest
 		// deployment yet.
-		if holder := m.s.Holders[m.locationOf(itemID.location)]; holder != "" && holder != g.Name && !m.readLast(g.Name, itemID.location) {
+		holder := m.s.Holders[m.locationOf(itemID.location)]
+		heldByOther := holder != "" && holder != g.Name
+		if heldByOther && !m.readLast(g.Name, itemID.location) {
 			return fmt.Errorf("location %q belongs to group %q, not %q: %w", m.locationOf(itemID.location), holder, g.Name, ErrFenced)
 		}
 		now, seen := changed[itemID]
@@ -38,7 +40,7 @@ func (m *Machine) fates(b *pb.FateBatch) error {
 			now = m.s.Locations[itemID.location].GetFates()[itemID.key]
 			order = append(order, itemID)
 		}
-		if m.s.Version < VersionOfProgress && (c.GetProgress() != nil || c.GetNotice() != nil || c.GetPoll() != nil || usesSteps(c) || usesOutstanding(c)) {
+		if m.s.Version < VersionOfProgress && needsVersionOfProgress(c) {
 			return fmt.Errorf("%w: change of kind %T", ErrUnknown, c.GetChange())
 		}
 		if err := m.checkCheckpoint(c); err != nil {
@@ -48,15 +50,17 @@ func (m *Machine) fates(b *pb.FateBatch) error {
 			if err := m.checkTakeOver(g.Name, itemID.key, t); err != nil {
 				return err
 			}
+			// The fate leaves its old record in the same batch, so two locations never both have it.
 			from := id{t.GetFrom(), itemID.key}
-			changed[from], order = nil, append(order, from)
+			changed[from] = nil
+			order = append(order, from)
 		}
 		next, err := NextFate(now, m.withoutNewFields(now, c), b.GetEpoch(), m.at)
 		if err != nil {
 			return fmt.Errorf("location %q, item %q: %w", m.locationOf(itemID.location), itemID.key, err)
 		}
 		if next != nil && m.s.Version < VersionOfRecords {
-			next.Suspensions = 0
+			next.Suspensions = 0 // nodes of earlier versions do not count them
 		}
 		changed[itemID] = next
 	}
@@ -67,8 +71,28 @@ func (m *Machine) fates(b *pb.FateBatch) error {
 	return nil
 }
 
-func usesOutstanding(c *pb.FateChange) bool {
-	return c.GetAcknowledged() != nil || c.GetSuspend().GetOutstanding()
+// needsVersionOfProgress reports whether a change has a kind or a field that replicas before
+// VersionOfProgress cannot apply, and that cannot simply be dropped.
+func needsVersionOfProgress(c *pb.FateChange) bool {
+	switch k := c.GetChange().(type) {
+	case *pb.FateChange_Progress:
+		return k.Progress != nil
+	case *pb.FateChange_Notice:
+		return k.Notice != nil
+	case *pb.FateChange_Poll:
+		return k.Poll != nil
+	case *pb.FateChange_Parts:
+		return k.Parts != nil
+	case *pb.FateChange_Acknowledged:
+		return k.Acknowledged != nil
+	case *pb.FateChange_Redirect:
+		return k.Redirect.GetFailure() != nil
+	case *pb.FateChange_Suspend:
+		return k.Suspend.GetOutstanding()
+	case *pb.FateChange_Intend:
+		return usesSteps(k.Intend) || k.Intend.GetRequest() != nil
+	}
+	return false
 }
 
 // recordEffects records the events, notices and polls of a group's applied changes.
@@ -120,7 +144,8 @@ func (m *Machine) readLast(group, key string) bool {
 // would diverge if only the nodes that know a field stored it.
 func (m *Machine) withoutNewFields(now *pb.Fate, c *pb.FateChange) *pb.FateChange {
 	c = m.withoutDestinations(c)
-	i, s := c.GetIntend(), c.GetSuspend()
+	i := c.GetIntend()
+	s := c.GetSuspend()
 	switch {
 	case m.s.Version >= VersionOfDeliveryIDs:
 	case m.s.Version >= VersionOfProgress:
@@ -177,30 +202,35 @@ func (m *Machine) setFate(location, key string, f *pb.Fate) {
 	l.Fates[key] = f
 }
 
-// orderItems resumes or discards suspended items on an operator's command. The command carries
+// resumeOrDiscard resumes or discards suspended items on an operator's command. The command carries
 // no epoch: it only changes suspended items, which no owner is working on, and the owner sees
 // the change in its replica.
-func (m *Machine) orderItems(o *pb.OrderItems) error {
-	kind, text := "items-resumed", "resumed by an operator"
+func (m *Machine) resumeOrDiscard(o *pb.OrderItems) error {
+	kind := "items-resumed"
+	text := "resumed by an operator"
 	switch o.GetOrder() {
 	case pb.OrderItems_RESUME:
 		if o.GetPort() != "" {
 			text = fmt.Sprintf("redirected to %s by an operator", o.GetPort())
 		}
 	case pb.OrderItems_DISCARD:
-		kind, text = "items-discarded", "discarded by an operator"
+		kind = "items-discarded"
+		text = "discarded by an operator"
 	default:
 		return fmt.Errorf("%w: item command %v", ErrUnknown, o.GetOrder())
 	}
 	text = cmp.Or(o.GetReason(), text)
-	perLocation, destinations := map[string][]string{}, map[string]map[string]Destination{}
+	perLocation := map[string][]string{}
+	destinations := map[string]map[string]Destination{}
+	byOperator := o.GetReason() == "" // only automatic commands give a reason
+	plainResume := byOperator && o.GetPort() == ""
 	for _, ref := range o.GetItems() {
 		now := m.s.Locations[ref.GetLocation()].GetFates()[ref.GetKey()]
 		if now.GetMessageId() != ref.GetMessageId() {
-			continue
+			continue // the item is gone, or its key now belongs to another message
 		}
 		if o.GetOrder() == pb.OrderItems_RESUME && now.GetState() == pb.Fate_SUSPENDED {
-			if m.s.Version >= versionOfOriginals && o.GetPort() == "" && o.GetReason() == "" {
+			if plainResume && m.s.Version >= versionOfOriginals {
 				now = withoutRedirect(now)
 			}
 			application := appname.Of(m.locationOf(ref.GetLocation()))
@@ -233,11 +263,15 @@ func (m *Machine) orderItems(o *pb.OrderItems) error {
 // only be discarded, because no owner reads that source. The record remembers discarded items
 // for as long as a rollback can bring the source back.
 func (m *Machine) fateAfterCommand(now *pb.Fate, o *pb.OrderItems, former bool) (next *pb.Fate, ok bool) {
-	open := now.GetState() == pb.Fate_SUSPENDED || former && now.GetState() == pb.Fate_INTENDED
-	switch discard := o.GetOrder() == pb.OrderItems_DISCARD; {
-	case !open, former && !discard:
+	discard := o.GetOrder() == pb.OrderItems_DISCARD
+	applies := now.GetState() == pb.Fate_SUSPENDED
+	if former {
+		applies = discard && isUnfinished(now)
+	}
+	if !applies {
 		return nil, false
-	case discard:
+	}
+	if discard {
 		return discarded(now), true
 	}
 	next = resumed(now, o.GetPort())
@@ -247,10 +281,12 @@ func (m *Machine) fateAfterCommand(now *pb.Fate, o *pb.OrderItems, former bool) 
 	if m.s.Version < VersionOfRecords {
 		changeDetails(next, func(d *pb.FateDetails) { d.Waived = nil })
 	}
-	if m.s.Version >= VersionOfProgress && o.GetReason() == "" { // only an operator overrides in_doubt
+	// Only an operator may risk a duplicate by resending a message that is in doubt.
+	byOperator := o.GetReason() == ""
+	if byOperator && m.s.Version >= VersionOfProgress {
 		permitResend(next, now)
 	}
-	if m.s.Version >= versionOfGaps && o.GetReason() == "" {
+	if byOperator && m.s.Version >= versionOfGaps {
 		permitGap(next)
 	}
 	return next, true

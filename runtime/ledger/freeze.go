@@ -11,7 +11,7 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// frozen is a point-in-time view of the state, kept while the machine continues to apply
+// frozen is a point-in-time view of the state that stays valid while the machine applies further
 // commands. Collecting a million fates in one pass would delay the next command, which may be a
 // lease renewal. The fates are therefore collected in small batches, and the machine saves the
 // old value of each fate that it changes in the meantime.
@@ -61,7 +61,7 @@ func withoutFates(s *pb.State) *pb.State {
 // freeze returns a point-in-time view of the current state. Only one can exist at a time.
 func (m *Machine) freeze() *frozen {
 	rest := withoutFates(m.s)
-	deployments := slices.Clone(rest.Deployments) // never modified in place either
+	deployments := slices.Clone(rest.Deployments) // like fates, deployments are never modified in place
 	rest.Deployments = nil
 	rest = proto.CloneOf(rest)
 	rest.Deployments = deployments
@@ -94,7 +94,8 @@ func (f *frozen) copyState(pause func()) (c *stateCopy, finish func()) {
 			if _, changed := f.before[item{record, key}]; !changed {
 				fates = append(fates, keyedFate{key, fate})
 			}
-			if collected++; collected%fatesPerBatch == 0 {
+			collected++
+			if collected%fatesPerBatch == 0 {
 				pause()
 			}
 		}

@@ -4,6 +4,9 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
+// A gap is the end of the log that a restore or a recovery has lost. Messages may have been sent
+// during the gap without the ledger knowing.
+
 // versionOfGaps is the first version in which a resume also covers sends that have no intent yet.
 const versionOfGaps = 6
 
@@ -12,7 +15,7 @@ const versionOfGaps = 6
 func (m *Machine) doubtUnfinished() {
 	for record, l := range m.s.Locations {
 		for key, f := range l.GetFates() {
-			if f.State != pb.Fate_INTENDED && f.State != pb.Fate_SUSPENDED {
+			if !isUnfinished(f) {
 				continue
 			}
 			next := clone(f)
@@ -28,6 +31,7 @@ func (m *Machine) doubtUnfinished() {
 	}
 }
 
+// doubtSends resets the progress at each port to NONE, which means that it may have the message.
 func doubtSends(d *pb.FateDetails) {
 	for _, p := range d.GetProgress() {
 		if p.State != pb.Progress_STAGED { // a receipt can be published only once
@@ -41,8 +45,8 @@ func doubtSends(d *pb.FateDetails) {
 	}
 }
 
-// permitGap is permitResend for the sends that have no intent yet. Without it, an ordered item would
-// need one resume for each part.
+// permitGap records that an operator's resume also permits the item's sends that have no intent
+// yet. Without it, an ordered item would need one resume for each part.
 func permitGap(f *pb.Fate) {
 	if f.GetGap() == pb.FateDetails_IN_DOUBT {
 		changeDetails(f, func(d *pb.FateDetails) { d.Gap = pb.FateDetails_RESUMED })

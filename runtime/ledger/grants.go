@@ -8,6 +8,8 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
+// In this file, a grant is an access right to an application, not a lease renewal.
+
 // VersionOfRights is the first version with grants, with tokens that are limited to applications,
 // and with events for reading content.
 const VersionOfRights = 6
@@ -17,7 +19,8 @@ const (
 	maxGrantedApplications = 10_000
 )
 
-// editGrants is idempotent, so it can be retried after an indeterminate result.
+// editGrants adds and removes grants. It is idempotent, so it can be retried after an
+// indeterminate result.
 func (m *Machine) editGrants(o *pb.EditGrants) error {
 	application := o.GetApplication()
 	before := m.s.Grants[application].GetEntries()
@@ -35,7 +38,8 @@ func (m *Machine) editGrants(o *pb.EditGrants) error {
 	if m.s.Grants == nil {
 		m.s.Grants = map[string]*pb.ApplicationGrants{}
 	}
-	if m.s.Grants[application] = (&pb.ApplicationGrants{Entries: after}); len(after) == 0 {
+	m.s.Grants[application] = &pb.ApplicationGrants{Entries: after}
+	if len(after) == 0 {
 		delete(m.s.Grants, application)
 	}
 	text := "application " + application

@@ -9,14 +9,23 @@ import (
 
 // Causes of a change of owner.
 const (
-	causeDeath   = "death"   // certified by the node's guardian or lock
+	causeDeath   = "death"   // proved by the node's guardian, or by a restart that got its data directory lock
 	causeLease   = "lease"   // the lease expired
 	causeFailure = "failure" // the group's hosts failed on their node
 	causeLeave   = "leave"   // the node is shutting down
 )
 
-// keptFailures is the maximum number of failures that a group's failover policy can count.
-const keptFailures = 64
+// maxFailures is the maximum number of failures that a group's failover policy can count.
+const maxFailures = 64
+
+// isCurrentTenure reports whether a command's incarnation and epoch are still those of the group,
+// which may be nil. This check fences former owners.
+func isCurrentTenure(g *pb.Group, incarnation string, epoch uint64) bool {
+	if g == nil {
+		return false
+	}
+	return g.Incarnation == incarnation && g.Epoch == epoch
+}
 
 // changeOwner assigns the group to its next owner under a new epoch, or leaves it unowned if
 // that owner's incarnation has ended in the meantime. until is the latest time at which the
@@ -24,24 +33,34 @@ const keptFailures = 64
 func (m *Machine) changeOwner(g *pb.Group, next *pb.Placement, cause string, until int64) {
 	from := g.Owner
 	if from != "" {
-		g.LastOwner, g.OwnedUntilMs = from, until
+		g.LastOwner = from
+		g.OwnedUntilMs = until
 	} else {
 		from = g.LastOwner
 	}
 	g.Epoch++
-	g.Since, g.SinceMs, g.LastCause = m.index, m.at, cause
-	g.MovingTo, g.MovingReason, g.MovingCause, g.MovingPin = "", "", "", false
+	g.Since = m.index
+	g.SinceMs = m.at
+	g.LastCause = cause
+	g.MovingTo = ""
+	g.MovingReason = ""
+	g.MovingCause = ""
+	g.MovingPin = false
 	g.Reason = next.GetReason()
 	e := &pb.Event{Group: g.Name, From: from, Epoch: g.Epoch, Cause: cause, GapMs: -1, Text: next.GetReason()}
 	s := m.live(next.GetIncarnation())
 	if s == nil || s.Node != next.GetNode() {
-		g.Owner, g.Incarnation = "", ""
+		g.Owner = ""
+		g.Incarnation = ""
 		e.Kind = "group-unowned"
 		m.event(e)
 		return
 	}
-	g.Owner, g.Incarnation, g.FailedUntilMs = s.Node, s.Incarnation, 0
-	e.Kind, e.To = "group-owned", s.Node
+	g.Owner = s.Node
+	g.Incarnation = s.Incarnation
+	g.FailedUntilMs = 0
+	e.Kind = "group-owned"
+	e.To = s.Node
 	if from != "" {
 		e.GapMs = max(0, m.at-g.OwnedUntilMs)
 	}
@@ -53,7 +72,8 @@ func (m *Machine) assign(a *pb.Assign) error {
 	done := 0
 	for _, p := range a.GetPlacements() {
 		g := m.s.Groups[p.GetGroup()]
-		if g == nil || g.Incarnation != "" || g.Epoch != p.GetEpoch() {
+		unowned := g != nil && g.Incarnation == ""
+		if !unowned || g.Epoch != p.GetEpoch() {
 			continue
 		}
 		if m.live(p.GetIncarnation()).GetNode() != p.GetNode() || p.GetNode() == "" {
@@ -80,7 +100,10 @@ func (m *Machine) move(v *pb.Move) error {
 	case g.Epoch != v.GetEpoch() || g.Owner == "":
 		return fmt.Errorf("move group %q: epoch %d: %w", g.Name, g.Epoch, ErrStale)
 	}
-	g.MovingTo, g.MovingReason, g.MovingCause, g.MovingPin = v.GetTo(), v.GetReason(), v.GetCause(), v.GetPin()
+	g.MovingTo = v.GetTo()
+	g.MovingReason = v.GetReason()
+	g.MovingCause = v.GetCause()
+	g.MovingPin = v.GetPin()
 	m.event(&pb.Event{Kind: "group-moving", Group: g.Name, From: g.Owner, To: v.GetTo(), Epoch: g.Epoch, Cause: v.GetCause(), Text: v.GetReason()})
 	return nil
 }
@@ -88,7 +111,7 @@ func (m *Machine) move(v *pb.Move) error {
 func (m *Machine) release(r *pb.Release) error {
 	g := m.s.Groups[r.GetGroup()]
 	// An empty incarnation must not match that of an unowned group.
-	if g == nil || g.Owner == "" || g.Incarnation != r.GetIncarnation() || g.Epoch != r.GetEpoch() {
+	if g.GetOwner() == "" || !isCurrentTenure(g, r.GetIncarnation(), r.GetEpoch()) {
 		return fmt.Errorf("release group %q at epoch %d: %w", r.GetGroup(), r.GetEpoch(), ErrFenced)
 	}
 	next := r.GetNext()
@@ -96,7 +119,7 @@ func (m *Machine) release(r *pb.Release) error {
 		next = &pb.Placement{Group: g.Name, Reason: r.GetReason()}
 	}
 	if r.GetCause() == causeFailure {
-		g.Failures = appendBounded(g.Failures, &pb.Failure{AtMs: m.at, Node: g.Owner, Reason: r.GetReason()}, keptFailures)
+		g.Failures = appendBounded(g.Failures, &pb.Failure{AtMs: m.at, Node: g.Owner, Reason: r.GetReason()}, maxFailures)
 	}
 	if s := m.s.Sessions[g.Incarnation]; s != nil && r.GetCause() == causeLeave {
 		s.Leaving = true

@@ -29,7 +29,12 @@ func (m *Machine) hold(record string, backupMs int64) {
 // is no such location.
 func (m *Machine) heldSince() int64 {
 	for record, h := range m.s.Held {
-		if r := m.s.Records[record]; r != nil && h.GetBackupMs() != 0 && r.Deployment+1 >= newestVersion(m.s) {
+		r := m.s.Records[record]
+		if r == nil || h.GetBackupMs() == 0 {
+			continue
+		}
+		// While a deployment is being applied, its records still have the previous version.
+		if r.Deployment+1 >= newestVersion(m.s) {
 			return h.GetBackupMs() // the same for all holds
 		}
 	}
@@ -46,7 +51,7 @@ func (m *Machine) holdAll(backupMs int64) {
 // releaseLocation ends a location's hold. If the items at its source are to be treated as
 // delivered, the hold lasts until the owner has recorded them.
 func (m *Machine) releaseLocation(o *pb.ReleaseLocation) error {
-	if o.GetRecord() != "" {
+	if o.GetRecord() != "" { // the owner reports that it has recorded the items
 		if h := m.s.Held[o.GetRecord()]; !h.GetDelivered() {
 			return fmt.Errorf("release %s: %w", o.GetRecord(), ErrStale)
 		}

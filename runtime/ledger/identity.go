@@ -44,17 +44,19 @@ const diskFile = "disk"
 // the same ID.
 func DiskID(dataDir string) (string, error) {
 	dir := filepath.Join(dataDir, "raft")
-	path, log := filepath.Join(dir, diskFile), filepath.Join(dir, logFile)
+	path := filepath.Join(dir, diskFile)
+	log := filepath.Join(dir, logFile)
 	id, readErr := readDiskID(path)
 	inLog, blank, err := logDisk(log)
+	inBoth := inLog != "" && id != ""
 	switch {
 	case err != nil:
 		return "", err
 	case readErr != nil && inLog == "":
 		return "", readErr
-	case inLog != "" && id != "" && inLog != id:
+	case inBoth && inLog != id:
 		return "", damaged(log, fmt.Errorf("the log belongs to disk %s, but %s contains disk ID %s", inLog, path, id))
-	case inLog != "" && id != "":
+	case inBoth:
 		return id, nil
 	case inLog != "":
 		id = inLog
@@ -180,7 +182,6 @@ func clusterReplacedError(id, successor string) error {
 // A cluster's ID is the UUID generated when it was created. A recovery appends a generation
 // number and a random tag, which distinguishes two recoveries of the same cluster:
 // UUID.1-0a1b2c3d.
-
 func successorID(id string) string {
 	base, generation := lineage(id)
 	if base == "" {
@@ -213,7 +214,8 @@ func WasRecovered(cluster string) bool {
 func Succeeds(cluster, other string) bool {
 	base, generation := lineage(cluster)
 	former, before := lineage(other)
-	return base != "" && base == former && generation > before
+	sameOrigin := base != "" && base == former
+	return sameOrigin && generation > before
 }
 
 // GiveUp records that successor has replaced this node's cluster, so that this disk is never

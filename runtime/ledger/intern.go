@@ -16,7 +16,8 @@ type interner map[string][]string // keyed by the joined port names, which canno
 
 // intern makes a new fate share memory with equal values in earlier fates.
 func (c interner) intern(f *pb.Fate) {
-	f.Pending, f.Delivered = c.list(f.Pending), c.list(f.Delivered)
+	f.Pending = c.list(f.Pending)
+	f.Delivered = c.list(f.Delivered)
 	if f.Reason != "" {
 		f.Reason = unique.Make(f.Reason).Value()
 	}

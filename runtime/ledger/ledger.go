@@ -79,7 +79,7 @@ type Config struct {
 
 const (
 	defaultStuckAfter = 10 * time.Second
-	snapshotsKept     = 2
+	retainedSnapshots = 2
 	// logFile holds raft's log and votes, in the subdirectory "raft".
 	logFile = "log.db"
 	// raftRPCTimeout is the timeout for a round trip to a raft peer.
@@ -101,8 +101,8 @@ type Ledger struct {
 	pending         *pending
 	large           chan struct{} // semaphore, held while a command is proposed in pieces
 	stalls          raftfix.StallDetector
-	replicatedIndex uint64 // see replicationAdvances
-	applying        uint64 // see reviewReplica
+	replicatedIndex uint64 // last index that a majority had stored at the previous check
+	applying        uint64 // fsm.batches at the previous check
 	fitness         fitness
 	nonVoter        nonVoterState
 	done            chan struct{}
@@ -202,11 +202,13 @@ func (l *Ledger) openFiles(logger hclog.Logger) error {
 	}
 	s.onDamaged = l.cfg.OnDamaged
 	l.closers = append(l.closers, s.close)
-	snapshots, err := raft.NewFileSnapshotStoreWithLogger(dir, snapshotsKept, logger)
+	snapshots, err := raft.NewFileSnapshotStoreWithLogger(dir, retainedSnapshots, logger)
 	if err != nil {
 		return err
 	}
-	l.cfg.Logs, l.cfg.Votes, l.cfg.Snapshots = s, s, snapshots
+	l.cfg.Logs = s
+	l.cfg.Votes = s
+	l.cfg.Snapshots = snapshots
 	return undoPartialBootstrap(s, snapshots)
 }
 
@@ -341,7 +343,10 @@ func (l *Ledger) LeaderChanges() (changes <-chan struct{}, stop func()) {
 	})
 	var once sync.Once
 	return signal, func() {
-		once.Do(func() { l.raft.DeregisterObserver(o); close(ended) })
+		once.Do(func() {
+			l.raft.DeregisterObserver(o)
+			close(ended)
+		})
 	}
 }
 

@@ -270,7 +270,7 @@ func TestNewNodeCatchesUpFromSnapshot(t *testing.T) {
 	c := bootstrapped(t, "a")
 	leader := c.leader()
 	own(t, leader.Ledger)
-	leader.keepOnly(t, 1)
+	leader.truncateLog(t, 1)
 	if _, err := leader.Apply(within(t), fates("g", "a1", 1, intended("k", "m", "p"))); err != nil {
 		t.Fatal(err)
 	}
@@ -289,8 +289,8 @@ func TestNewNodeCatchesUpFromSnapshot(t *testing.T) {
 	c.wantSame()
 }
 
-// keepOnly takes a snapshot and truncates the log to its last entries.
-func (n *node) keepOnly(t *testing.T, entries uint64) {
+// truncateLog takes a snapshot and truncates the log to its last entries.
+func (n *node) truncateLog(t *testing.T, entries uint64) {
 	t.Helper()
 	rc := n.raft.ReloadableConfig()
 	rc.TrailingLogs = entries

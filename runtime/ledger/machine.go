@@ -67,7 +67,9 @@ func (m *Machine) State() *pb.State { return m.s }
 // Apply executes the command that was committed at index. On error, the state is unchanged.
 func (m *Machine) Apply(index uint64, c *pb.Command) error {
 	m.s.Index = index
-	m.index, m.at, m.by = index, c.GetAtMs(), c.GetBy()
+	m.index = index
+	m.at = c.GetAtMs()
+	m.by = c.GetBy()
 	switch k := c.GetKind().(type) {
 	case *pb.Command_Register:
 		return m.register(k.Register)
@@ -96,7 +98,7 @@ func (m *Machine) Apply(index uint64, c *pb.Command) error {
 	case *pb.Command_SetGroup:
 		return m.setGroup(k.SetGroup)
 	case *pb.Command_OrderItems:
-		return m.orderItems(k.OrderItems)
+		return m.resumeOrDiscard(k.OrderItems)
 	case *pb.Command_SetEndpoint:
 		return m.setEndpoint(k.SetEndpoint)
 	case *pb.Command_ConfirmSource:
@@ -163,7 +165,8 @@ func (m *Machine) upgrade(u *pb.Upgrade) error {
 			return fmt.Errorf("upgrade to version %d: %s only supports version %d: %w", u.GetVersion(), s.Node, s.Machine, ErrStale)
 		}
 	}
-	if m.s.Version < VersionOfRecords && u.GetVersion() >= VersionOfRecords && len(m.s.Deployments) > 0 {
+	introducesRecords := m.s.Version < VersionOfRecords && u.GetVersion() >= VersionOfRecords
+	if introducesRecords && len(m.s.Deployments) > 0 {
 		if err := m.migrateToRecords(u.GetDeployments()); err != nil {
 			return fmt.Errorf("upgrade to version %d: %w", u.GetVersion(), err)
 		}
@@ -175,7 +178,9 @@ func (m *Machine) upgrade(u *pb.Upgrade) error {
 		m.forgetLeaseLengths()
 	}
 	m.s.Version = u.GetVersion()
-	m.fatesDigest, m.undecided = digestFates(m.s), UndecidedOf(m.s) // the migration may have replaced every fate
+	// The migration may have replaced every fate.
+	m.fatesDigest = digestFates(m.s)
+	m.undecided = UndecidedOf(m.s)
 	m.event(&pb.Event{Kind: "upgraded", Text: fmt.Sprintf("the ledger is at version %d", m.s.Version)})
 	return nil
 }

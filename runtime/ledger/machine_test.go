@@ -303,7 +303,7 @@ func TestDeploymentKeepsTwentyVersionsAndRetiresGroups(t *testing.T) {
 		do(t, m, deploy(v, "fresh"))
 	}
 	ds := m.State().Deployments
-	if len(ds) != keptDeployments || ds[0].Version != 11 || ds[len(ds)-1].Version != 30 {
+	if len(ds) != retainedDeployments || ds[0].Version != 11 || ds[len(ds)-1].Version != 30 {
 		t.Errorf("%d deployments from %d to %d", len(ds), ds[0].Version, ds[len(ds)-1].Version)
 	}
 }

@@ -8,6 +8,9 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
+// A notice reports something about a delivery that an operator should know, such as a possible
+// duplicate or a replaced file.
+
 // NoteAcknowledged is the kind of note by which an operator acknowledges a port's notices. Its text
 // is the port's name.
 const NoteAcknowledged = "port-acknowledged"
@@ -16,7 +19,7 @@ const (
 	// maxNotices limits the notices of one kind at one port. Each such list has its own limit, so
 	// that a port that replaces a file every second does not push out another port's duplicates.
 	maxNotices = 1000
-	// noticeRetention is how long a list is kept after its newest notice.
+	// noticeRetention is how long a list is retained after its newest notice.
 	noticeRetention = 30 * 24 * time.Hour
 )
 
@@ -27,7 +30,7 @@ func NoticesOf(s *pb.State, port, kind string) []*pb.RecordedNotice {
 
 func noticeKey(port, kind string) string { return port + "/" + kind }
 
-// recordNotice keeps a notice in searchable form. It outlives the message's fate.
+// recordNotice stores a notice in searchable form. It outlives the message's fate.
 func (m *Machine) recordNotice(c *pb.FateChange) {
 	maps.DeleteFunc(m.s.Notices, func(_ string, l *pb.Notices) bool {
 		return m.at-l.Recorded[len(l.Recorded)-1].AtMs > noticeRetention.Milliseconds()

@@ -7,8 +7,8 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/secrets"
 )
 
-// orderEvents maps each node command to its event kind.
-var orderEvents = map[pb.SetNode_Order]string{
+// nodeCommandEvents maps each node command to its event kind.
+var nodeCommandEvents = map[pb.SetNode_Order]string{
 	pb.SetNode_RESUME: "node-resumed", pb.SetNode_DRAIN: "node-drained",
 	pb.SetNode_PAUSE: "node-paused", pb.SetNode_REMOVE: "node-removed",
 }
@@ -16,7 +16,7 @@ var orderEvents = map[pb.SetNode_Order]string{
 // setNode records an operator's command for a node. The command outlives the node's
 // incarnations: a drained node stays drained after a restart.
 func (m *Machine) setNode(o *pb.SetNode) error {
-	kind, ok := orderEvents[o.GetOrder()]
+	kind, ok := nodeCommandEvents[o.GetOrder()]
 	switch {
 	case !ok:
 		return fmt.Errorf("node %q: command %v: %w", o.GetNode(), o.GetOrder(), ErrUnknown)
@@ -32,7 +32,8 @@ func (m *Machine) setNode(o *pb.SetNode) error {
 		m.revoke(o.GetNode())
 	}
 	n := m.node(o.GetNode())
-	n.Order, n.OrderAtMs = o.GetOrder(), m.at
+	n.Order = o.GetOrder()
+	n.OrderAtMs = m.at
 	if o.GetOrder() == pb.SetNode_RESUME {
 		n.ExpiredAtMs = nil
 	}
@@ -98,7 +99,8 @@ func (m *Machine) setGroup(o *pb.SetGroup) error {
 		return fmt.Errorf("group %q: %w", o.GetGroup(), ErrUnknown)
 	}
 	if o.GetReset_() {
-		g.Failures, g.FailedUntilMs = nil, 0
+		g.Failures = nil
+		g.FailedUntilMs = 0
 		m.event(&pb.Event{Kind: "group-reset", Group: g.Name, Epoch: g.Epoch, Text: "failures cleared by an operator"})
 	}
 	if o.GetResume() {
@@ -113,9 +115,11 @@ func (m *Machine) setEndpoint(o *pb.SetEndpoint) error {
 	if o.GetName() == "" {
 		return fmt.Errorf("%w: command has no endpoint name", ErrUnknown)
 	}
-	of, kind := m.s.StoppedPorts, "port"
+	of := m.s.StoppedPorts
+	kind := "port"
 	if o.GetReceive() {
-		of, kind = m.s.StoppedLocations, "location"
+		of = m.s.StoppedLocations
+		kind = "location"
 	}
 	if o.GetStopped() {
 		of[o.GetName()] = m.at

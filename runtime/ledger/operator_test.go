@@ -246,11 +246,11 @@ func TestClusterIDIsSetOnce(t *testing.T) {
 
 func TestEventsAreBounded(t *testing.T) {
 	m := running(t)
-	for range 2 * keptEvents {
+	for range 2 * maxEvents {
 		play(t, m, &pb.Command{Kind: &pb.Command_SetHost{SetHost: &pb.SetHost{Host: "h", Stopped: true}}})
 	}
 	es := m.State().GetEvents()
-	if len(es) != keptEvents || LastEvent(m.State()) != m.State().GetIndex() || es[0].GetIndex() >= es[1].GetIndex() {
+	if len(es) != maxEvents || LastEvent(m.State()) != m.State().GetIndex() || es[0].GetIndex() >= es[1].GetIndex() {
 		t.Errorf("%d events, the last at %d of %d", len(es), LastEvent(m.State()), m.State().GetIndex())
 	}
 	if !m.State().GetHosts()["h"].GetStopped() {

@@ -7,6 +7,9 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
+// A message's progress at a port records whether the port may have it, so that the next owner knows
+// whether sending it is safe. Progress_NONE, like no progress at all, means that the port may have it.
+
 // VersionOfMarkers is the first version in which every node knows batch markers and early intents.
 const VersionOfMarkers = 6
 
@@ -33,7 +36,7 @@ func progressed(now *pb.Fate, p *pb.Progress) (*pb.Fate, error) {
 	case slices.Contains(now.Pending, p.GetPort()):
 		setProgress(next, p)
 	case p.GetState() == pb.Progress_NONE: // the receipt is released
-		keepProgress(next, func(other *pb.Progress) bool { return other.Port != p.GetPort() })
+		dropProgress(next, func(other *pb.Progress) bool { return other.Port == p.GetPort() })
 	}
 	return next, nil
 }
@@ -46,7 +49,8 @@ func permitResend(next, suspended *pb.Fate) {
 			continue
 		}
 		state := pb.Progress_RESUMED
-		if was == nil && !slices.Contains(suspended.Pending, port) && !slices.Contains(suspended.GetWaived(), port) {
+		wasTarget := slices.Contains(suspended.Pending, port) || slices.Contains(suspended.GetWaived(), port)
+		if was == nil && !wasTarget {
 			state = pb.Progress_UNSENT // the operator has named another port
 		}
 		setProgress(next, &pb.Progress{Port: port, State: state, Serial: was.GetSerial() + 1, Output: was.GetOutput()})
@@ -59,8 +63,8 @@ func setProgress(f *pb.Fate, p *pb.Progress) {
 	})
 }
 
-func keepProgress(f *pb.Fate, keep func(*pb.Progress) bool) {
-	drop := func(p *pb.Progress) bool { return !keep(p) }
+// dropProgress removes the matching progress entries. It re-encodes the details only if there are any.
+func dropProgress(f *pb.Fate, drop func(*pb.Progress) bool) {
 	if slices.ContainsFunc(f.GetProgress(), drop) {
 		changeDetails(f, func(d *pb.FateDetails) { d.Progress = slices.DeleteFunc(d.Progress, drop) })
 	}

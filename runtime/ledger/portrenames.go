@@ -47,9 +47,13 @@ func (ports Ports) Renames() map[string]string {
 func (ports Ports) FormerNames(port string) []string {
 	own := ports.id(ports.byName[port].GetLatest())
 	for name, p := range ports.byName {
-		// Most ports have no predecessor, and need no hash of every deployed port.
-		other := appname.Of(name) != appname.Of(port) && p.Latest.GetWritten() == ports.byName[port].GetLatest().GetWritten()
-		if (p.Deployment != ports.deployment || other) && ports.id(p.Latest) == own {
+		// Most ports have no former name, so skip unrelated ports before hashing their destinations.
+		removed := p.Deployment != ports.deployment
+		sameInOtherApp := appname.Of(name) != appname.Of(port) && p.Latest.GetWritten() == ports.byName[port].GetLatest().GetWritten()
+		if !removed && !sameInOtherApp {
+			continue
+		}
+		if ports.id(p.Latest) == own {
 			return ports.DestinationsOf(appname.Of(port))[port].Renamed
 		}
 	}

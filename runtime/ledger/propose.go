@@ -203,7 +203,8 @@ func (ps *pending) stuck(hangs bool) (silent time.Duration) {
 			p.ticks = 0
 			continue
 		}
-		if p.ticks++; p.ticks >= stuckTicks {
+		p.ticks++
+		if p.ticks >= stuckTicks {
 			silent = max(silent, time.Since(p.began))
 		}
 	}

@@ -36,7 +36,13 @@ func (l *Ledger) Quorum(alive func(node string) bool) (Quorum, error) {
 			votes = votes || s.id() == l.self()
 		}
 	}
-	return quorum(voters, l.Leader(), func(node string) bool { return node == l.cfg.Node && votes || node != l.cfg.Node && alive(node) }), nil
+	reachable := func(node string) bool {
+		if node == l.cfg.Node {
+			return votes
+		}
+		return alive(node)
+	}
+	return quorum(voters, l.Leader(), reachable), nil
 }
 
 func quorum(voters []string, leader string, alive func(string) bool) Quorum {

@@ -17,21 +17,25 @@ import (
 // Items belong to their folder, so a location inherits the record of the folder that it reads,
 // even if the location was renamed. If several locations read the same folder, they are matched
 // by settings first, then by name. The locations belong to one application, and inherit from
-// another only the records that it no longer uses. The proposer chooses the identities so that
-// this happens only where it is allowed.
+// another only the records that it no longer uses. A source's identity is its server and account.
+// The proposer chooses the identities so that records change applications only where that is allowed.
 func RecordsFor(s *pb.State, sources map[string]*pb.Source, was map[string]string) map[string]string {
 	f := &recordMatcher{s: s, sources: sources, identities: map[string]string{}, inherited: map[string]string{}, taken: map[string]bool{}}
-	application, newest := "", newestVersion(s)
+	application := ""
+	newest := newestVersion(s)
 	for location, source := range sources {
 		application = appname.Of(location)
 		is := source.GetIdentity()
-		f.identities[is], f.identities[string(Resolved(is))] = is, is
+		f.identities[is] = is
+		f.identities[string(Resolved(is))] = is
 	}
 	f.keys = recordsWhere(s, func(_ string, r *pb.Record) bool { return !isReadByOther(r, application, newest) })
 	slices.SortFunc(f.keys, func(a, b string) int { // the newest first
 		return cmp.Or(cmp.Compare(s.Records[b].Deployment, s.Records[a].Deployment), cmp.Compare(a, b))
 	})
-	now, before, anyFolder := recordIndex{}, recordIndex{}, recordIndex{}
+	now := recordIndex{}
+	before := recordIndex{}
+	anyFolder := recordIndex{}
 	for _, key := range slices.Backward(f.keys) {
 		r := s.Records[key]
 		now.add(r.Location, r.Folder, key, r)
@@ -42,6 +46,7 @@ func RecordsFor(s *pb.State, sources map[string]*pb.Source, was map[string]strin
 			anyFolder.add(r.Location, "", key, r)
 		}
 	}
+	// The first match wins, so the rules run from the strongest evidence to the weakest.
 	f.matchBySettings()
 	f.matchByServer(func(name string, r *pb.Record) bool { return r.Deployment == newest && r.Location == was[name] })
 	f.matchByServer(func(name string, r *pb.Record) bool { return r.Deployment == newest && r.Location == name })
@@ -98,13 +103,15 @@ func (f *recordMatcher) endpoint(r *pb.Record) endpoint {
 // every location that reads the folder has exactly the settings of one earlier location. In
 // all other folders names are the better evidence.
 func (f *recordMatcher) matchBySettings() {
-	before, newest := map[endpoint][]string{}, newestVersion(f.s)
+	before := map[endpoint][]string{}
+	newest := newestVersion(f.s)
 	for _, key := range f.keys {
 		if r := f.s.Records[key]; r.Deployment == newest {
 			before[f.endpoint(r)] = append(before[f.endpoint(r)], key)
 		}
 	}
-	found, claimed := map[string]string{}, map[string]bool{}
+	found := map[string]string{}
+	claimed := map[string]bool{}
 	changed := map[endpoint]bool{} // folders
 	for _, location := range sortedKeys(f.sources) {
 		is := endpointOf(f.sources[location])
@@ -116,7 +123,8 @@ func (f *recordMatcher) matchBySettings() {
 			changed[folderOf(is)] = true
 			continue
 		}
-		found[location], claimed[like[0]] = like[0], true
+		found[location] = like[0]
+		claimed[like[0]] = true
 	}
 	for location, key := range found {
 		if !changed[folderOf(endpointOf(f.sources[location]))] {
@@ -134,21 +142,27 @@ func (f *recordMatcher) matchByName(keyOf func(location string, e endpoint) stri
 	}
 }
 
-// matchUnique pairs an unmatched location with an unclaimed record if each is the only one with
-// that mark. Records of the latest deployment take precedence over former ones.
-func (f *recordMatcher) matchUnique(mark func(endpoint) endpoint, may func(*pb.Record) bool) {
-	unmatched, free := map[endpoint][]string{}, map[endpoint][]string{}
+// matchUnique pairs an unmatched location with an unclaimed, eligible record if groupBy maps their
+// endpoints, and no others, to the same value. Records of the latest deployment take precedence
+// over former ones.
+func (f *recordMatcher) matchUnique(groupBy func(endpoint) endpoint, eligible func(*pb.Record) bool) {
+	unmatched := map[endpoint][]string{}
+	free := map[endpoint][]string{}
 	for _, location := range sortedKeys(f.sources) {
 		if f.inherited[location] == "" {
-			of := mark(endpointOf(f.sources[location]))
+			of := groupBy(endpointOf(f.sources[location]))
 			unmatched[of] = append(unmatched[of], location)
 		}
 	}
 	newest := newestVersion(f.s)
 	for _, key := range f.keys {
 		r := f.s.Records[key]
-		of := mark(f.endpoint(r))
-		if f.taken[key] || !may(r) || len(free[of]) > 0 && r.Deployment != newest && f.s.Records[free[of][0]].Deployment == newest {
+		if f.taken[key] || !eligible(r) {
+			continue
+		}
+		of := groupBy(f.endpoint(r))
+		hasDeployedRecord := len(free[of]) > 0 && f.s.Records[free[of][0]].Deployment == newest
+		if hasDeployedRecord && r.Deployment != newest {
 			continue
 		}
 		free[of] = append(free[of], key)
@@ -162,7 +176,8 @@ func (f *recordMatcher) matchUnique(mark func(endpoint) endpoint, may func(*pb.R
 
 func (f *recordMatcher) take(location, key string) {
 	if key != "" && !f.taken[key] {
-		f.inherited[location], f.taken[key] = key, true
+		f.inherited[location] = key
+		f.taken[key] = true
 	}
 }
 
@@ -198,8 +213,15 @@ func (m *Machine) rename(d *pb.Deploy, inherited map[string]string) {
 	for _, key := range sortedKeys(m.s.Records) {
 		r := m.s.Records[key]
 		next := to[r.Location]
-		if _, stays := m.current().GetLocations()[r.Location]; next == "" || stays || appname.Of(next) != appname.Of(r.Location) || has.find(next, r.Folder, r.Source) != "" {
+		_, stillDeployed := m.current().GetLocations()[r.Location]
+		if next == "" || stillDeployed {
 			continue
+		}
+		if appname.Of(next) != appname.Of(r.Location) {
+			continue // only an inherited record may change applications
+		}
+		if has.find(next, r.Folder, r.Source) != "" {
+			continue // the new name already has a record for this source
 		}
 		has.add(next, r.Folder, key, r)
 		m.nameRecord(key, next)
@@ -209,6 +231,6 @@ func (m *Machine) rename(d *pb.Deploy, inherited map[string]string) {
 func (m *Machine) nameRecord(key, location string) {
 	r := m.s.Records[key]
 	r.Names = slices.DeleteFunc(slices.Clone(r.Names), func(name string) bool { return name == r.Location || name == location })
-	r.Names = appendBounded(r.Names, r.Location, keptDeployments)
+	r.Names = appendBounded(r.Names, r.Location, retainedDeployments)
 	r.Location = location
 }

@@ -11,15 +11,20 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
+// A source's identity names its server and account, such as ftp://orders@ftp.example:21. It may
+// contain references like ${...}, which only the location's owner resolves. The ledger stores just
+// a hash of the resolved identity.
+
 // RecordOf returns the key in State.locations that holds the fates for a receive location's
 // current source. It returns the location's name if the location is not deployed.
 func RecordOf(s *pb.State, location string) string {
 	newest := newestVersion(s)
-	if r := s.GetRecords()[location]; r != nil && r.Location == location && r.Deployment == newest {
+	isCurrent := func(r *pb.Record) bool { return r.Location == location && r.Deployment == newest }
+	if r := s.GetRecords()[location]; r != nil && isCurrent(r) {
 		return location // the common case
 	}
 	for key, r := range s.GetRecords() {
-		if r.Location == location && r.Deployment == newest {
+		if isCurrent(r) {
 			return key
 		}
 	}
@@ -98,15 +103,17 @@ func (m *Machine) newRecord(location, source string) string {
 func (m *Machine) markDeployed(key string, source *pb.Source, version uint64, atMs int64) {
 	r := m.s.Records[key]
 	if r.Deployment != 0 && r.Settings != source.GetSettings() {
-		r.SettingsDeployment, r.SettingsAtMs = version, atMs
+		r.SettingsDeployment = version
+		r.SettingsAtMs = atMs
 		r.TakenMs = 0 // nothing has been picked up with the new settings yet
 	}
-	r.Settings, r.Folder = source.GetSettings(), source.GetFolder()
+	r.Settings = source.GetSettings()
+	r.Folder = source.GetFolder()
 	r.Deployment = version
 }
 
 // assignRecords gives each location of a new deployment its inherited record, or an empty one.
-// Records of former sources are kept, because commits to them may still be in flight.
+// Records of former sources are retained, because commits to them may still be in flight.
 func (m *Machine) assignRecords(d *pb.Deploy, inherited map[string]string) {
 	if m.s.Version < VersionOfRecords {
 		return
@@ -114,13 +121,15 @@ func (m *Machine) assignRecords(d *pb.Deploy, inherited map[string]string) {
 	held := m.heldSince() // as of the previous deployment
 	m.rename(d, inherited)
 	for _, location := range sortedKeys(d.GetLocations()) {
-		source, key := d.GetSources()[location], inherited[location]
+		source := d.GetSources()[location]
+		key := inherited[location]
 		if key == "" {
 			key = m.newRecord(location, source.GetIdentity())
 			m.hold(key, held)
 		}
 		if r := m.s.Records[key]; r.Source != source.GetIdentity() { // the same source, now without references or with other servers
-			r.Source, r.Resolved = source.GetIdentity(), nil
+			r.Source = source.GetIdentity()
+			r.Resolved = nil
 		}
 		m.markDeployed(key, source, d.GetVersion(), m.at)
 	}
@@ -134,16 +143,17 @@ func (m *Machine) pruneRecords() {
 	retained := retentionOf(m.s)
 	for _, key := range recordsWhere(m.s, func(_ string, r *pb.Record) bool { return !retained.covers(r.Location, r.Deployment) }) {
 		r := m.s.Records[key]
-		fates, ended := m.s.Locations[key].GetFates(), 0
+		fates := m.s.Locations[key].GetFates()
+		ended := 0
 		for _, item := range sortedKeys(fates) {
-			if state := fates[item].State; state != pb.Fate_INTENDED && state != pb.Fate_SUSPENDED {
+			if !isUnfinished(fates[item]) {
 				m.setFate(key, item, nil)
 				ended++
 			}
 		}
 		if ended > 0 {
 			m.event(&pb.Event{Kind: "fates-ended", GapMs: -1, Text: fmt.Sprintf(
-				"location %s: %s of %s forgotten: none of the last %d deployments reads that source", r.Location, countOf(ended, "item"), r.Source, keptDeployments)})
+				"location %s: %s of %s forgotten: none of the last %d deployments reads that source", r.Location, countOf(ended, "item"), r.Source, retainedDeployments)})
 		}
 		if len(m.s.Locations[key].GetFates()) == 0 {
 			delete(m.s.Records, key)
@@ -173,9 +183,10 @@ func countOf(n int, what string) string {
 // confirmSource records the hash of a source's identity once the owner has resolved its references.
 func (m *Machine) confirmSource(c *pb.ConfirmSource) error {
 	g := m.s.Groups[c.GetGroup()]
-	owns := g != nil && g.Incarnation == c.GetIncarnation() && g.Epoch == c.GetEpoch()
+	owns := isCurrentTenure(g, c.GetIncarnation(), c.GetEpoch())
 	shares := c.GetGroup() == "" && m.s.Version >= VersionOfSharing
-	if !owns && !shares || m.live(c.GetIncarnation()) == nil {
+	runsLocation := owns || shares
+	if !runsLocation || m.live(c.GetIncarnation()) == nil {
 		return fmt.Errorf("confirm source of %q at epoch %d: %w", c.GetRecord(), c.GetEpoch(), ErrFenced)
 	}
 	r := m.s.Records[c.GetRecord()]
@@ -206,12 +217,19 @@ func RecordResolvingTo(s *pb.State, key string, resolved []byte) string {
 	var gone []string
 	for _, other := range sortedKeys(s.Records) {
 		was := s.Records[other]
-		_, deployed := locations[was.Location]
-		switch {
-		case other == key || was.Folder != r.Folder || !slices.Equal(was.Resolved, resolved) && !slices.Equal(Resolved(was.Source), resolved):
-		case was.Location == r.Location:
+		if other == key || was.Folder != r.Folder {
+			continue
+		}
+		sameSource := slices.Equal(was.Resolved, resolved) || slices.Equal(Resolved(was.Source), resolved)
+		if !sameSource {
+			continue
+		}
+		if was.Location == r.Location {
 			return other
-		case !deployed, r.Folder != "" && was.Deployment != newestVersion(s):
+		}
+		_, deployed := locations[was.Location]
+		leftFolder := r.Folder != "" && was.Deployment != newestVersion(s)
+		if !deployed || leftFolder {
 			gone = append(gone, other)
 		}
 	}
@@ -237,7 +255,8 @@ func (m *Machine) inheritResolved(key string) {
 		}
 		m.nameRecord(earlier, r.Location)
 	}
-	was.Source, was.Resolved = r.Source, r.Resolved
+	was.Source = r.Source
+	was.Resolved = r.Resolved
 	m.markDeployed(earlier, &pb.Source{Settings: r.Settings, Folder: r.Folder}, r.Deployment, m.at)
 	delete(m.s.Records, key)
 }
@@ -248,9 +267,9 @@ const handoverMs = 60_000
 
 // migrateToRecords assigns each fate from before VersionOfRecords to the source that its
 // location had when the item was intended, as far as the retained deployments show.
-func (m *Machine) migrateToRecords(kept []*pb.DeploymentSources) error {
+func (m *Machine) migrateToRecords(retained []*pb.DeploymentSources) error {
 	sources := map[uint64]map[string]*pb.Source{}
-	for _, d := range kept {
+	for _, d := range retained {
 		sources[d.GetVersion()] = d.GetSources()
 	}
 	for _, d := range m.s.Deployments {
@@ -259,11 +278,12 @@ func (m *Machine) migrateToRecords(kept []*pb.DeploymentSources) error {
 		}
 	}
 	for i, d := range m.s.Deployments {
-		m.s.Deployments[i] = proto.CloneOf(d) // a frozen state may share the deployment: see freeze
+		m.s.Deployments[i] = proto.CloneOf(d) // a snapshot in progress may be reading the original
 		m.s.Deployments[i].Sources = sources[d.GetVersion()]
 	}
 	old := m.s.Locations
-	m.s.Locations, m.frozen = map[string]*pb.Location{}, nil // the old locations no longer change, so the frozen view needs no saved values
+	m.s.Locations = map[string]*pb.Location{}
+	m.frozen = nil // a snapshot in progress reads the old locations, which no longer change
 	index := recordIndex{}
 	recordFor := func(location, source string) string {
 		key := index.find(location, "", source)
@@ -288,7 +308,7 @@ func (m *Machine) migrateToRecords(kept []*pb.DeploymentSources) error {
 			f := clone(old[location].GetFates()[item])
 			source, clear := m.sourceAt(location, f.IntendedAtMs)
 			f.Unclear = !clear
-			m.setFate(recordFor(location, source), item, f) // a new record if no kept deployment has the location
+			m.setFate(recordFor(location, source), item, f) // a new record if no retained deployment has the location
 		}
 	}
 	return nil
@@ -308,10 +328,12 @@ func (m *Machine) sourceAt(location string, atMs int64) (source string, clear bo
 		if s == "" {
 			continue
 		}
+		certainlyApplied := !early && d.GetAtMs() <= atMs-handoverMs
+		mustAgree := early || d.GetAtMs() <= atMs
 		switch {
-		case then == "" || !early && d.GetAtMs() <= atMs-handoverMs:
+		case then == "" || certainlyApplied:
 			then = s
-		case s != then && (early || d.GetAtMs() <= atMs):
+		case s != then && mustAgree:
 			clear = false
 		}
 		newest = s
@@ -333,8 +355,8 @@ func LookingSince(s *pb.State, key string) (ms int64) {
 	return r.SettingsAtMs + handoverMs
 }
 
-// isRetainedAt reports whether the history of an application that has had a record reaches back to
-// a version.
+// isRetainedAt reports whether a deployment that was current at the given version is still
+// retained, for the record's application or for one that the record belonged to earlier.
 func isRetainedAt(s *pb.State, r *pb.Record, version uint64) bool {
 	reaches := func(name string) bool { return CurrentAt(s, appname.Of(name), version) != nil }
 	return reaches(r.Location) || slices.ContainsFunc(r.Names, reaches)

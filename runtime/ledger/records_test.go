@@ -261,7 +261,7 @@ func TestRecordIsPrunedWhenRollbackIsImpossible(t *testing.T) {
 	m := owned(t, 3, map[string]string{"in": "ftp://old 1"})
 	do(t, m, taken("in", "delivered"), fates("edi", "a.1", 1, ofRecord("in", intended("open", "m-open", "out"))))
 	version := uint64(1)
-	for range keptDeployments {
+	for range retainedDeployments {
 		version++
 		if _, known := m.s.Locations["in"].GetFates()["delivered"]; !known {
 			t.Fatalf("forgotten at deployment %d: a rollback to 1 would send it again", version)
@@ -298,7 +298,7 @@ func TestLookingSinceTracksSettingsChanges(t *testing.T) {
 		t.Errorf("since %d with the first settings, want 0: always", got)
 	}
 	do(t, m, reading(2, 5000, map[string]string{"in": "ftp://bank 2"}, nil))
-	for version := uint64(3); version <= keptDeployments+1; version++ {
+	for version := uint64(3); version <= retainedDeployments+1; version++ {
 		if got := LookingSince(m.s, "in"); got != 5000+handoverMs {
 			t.Fatalf("since %d at deployment %d", got, version-1)
 		}

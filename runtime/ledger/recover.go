@@ -53,7 +53,7 @@ func openDisk(node, dataDir string) (*offline, error) {
 	if err != nil {
 		return nil, err
 	}
-	snapshots, err := raft.NewFileSnapshotStoreWithLogger(dir, snapshotsKept, newHCLog(slog.New(slog.DiscardHandler)))
+	snapshots, err := raft.NewFileSnapshotStoreWithLogger(dir, retainedSnapshots, newHCLog(slog.New(slog.DiscardHandler)))
 	if err != nil {
 		return nil, errors.Join(err, s.close())
 	}
@@ -99,7 +99,8 @@ func (d *offline) inspect() (r OfflineState, err error) {
 		return r, err
 	}
 	state := m.State()
-	r.ClusterID, r.Index = state.GetClusterId(), state.GetIndex()
+	r.ClusterID = state.GetClusterId()
+	r.Index = state.GetIndex()
 	if es := state.GetEvents(); len(es) > 0 {
 		r.At = time.UnixMilli(es[len(es)-1].GetAtMs()).UTC()
 	}
@@ -182,7 +183,8 @@ func (f *recovering) Snapshot() (raft.FSMSnapshot, error) {
 	f.mu.Lock()
 	m := f.machine
 	m.s.ClusterId = f.cluster
-	m.index, m.at = m.s.Index, time.Now().UnixMilli() // wall time, for display only
+	m.index = m.s.Index
+	m.at = time.Now().UnixMilli() // wall time, for display only
 	m.doubtUnfinished()
 	m.event(&pb.Event{Kind: "cluster-recovered", Node: f.node, Text: "quorum was permanently lost; " + f.node + " continues alone as cluster " + f.cluster})
 	f.mu.Unlock()

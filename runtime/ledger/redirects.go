@@ -7,12 +7,14 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
+// In this file, a redirect is an operator's resume of a suspended item to a port of their choice.
+
 // versionOfOriginals is the first version in which a redirect sends the original of a message on
 // which a location's step has failed.
 const versionOfOriginals = 6
 
-// stepReason matches the reason for such a suspension. Earlier versions stored nothing else about
-// the failure.
+// stepReason matches the reason of an item that was suspended because a step failed. Earlier
+// versions stored nothing else about the failure.
 var stepReason = regexp.MustCompile(`(?s)^(step \d+ \(.*?\)): (.*)`)
 
 // applyRedirect completes next, the result of resuming a fate to a port. If a step had failed, the
@@ -46,13 +48,16 @@ func withoutRedirect(was *pb.Fate) *pb.Fate {
 	if !before.GetStepFailed() || was.State == pb.Fate_DELIVERED {
 		return was
 	}
-	if slices.ContainsFunc(was.Pending, func(port string) bool {
+	mayHaveMessage := func(port string) bool {
 		return was.FailureAt(port) != nil && was.ProgressAt(port).GetState() != pb.Progress_UNSENT
-	}) {
+	}
+	if slices.ContainsFunc(was.Pending, mayHaveMessage) {
 		return was
 	}
 	next := clone(was)
-	next.Pending, d.Waived, d.BeforeRedirect = without(before.Pending, was.Delivered...), before.Waived, nil
+	next.Pending = without(before.Pending, was.Delivered...)
+	d.Waived = before.Waived
+	d.BeforeRedirect = nil
 	d.Failures = slices.DeleteFunc(d.Failures, func(f *pb.MessageFailure) bool { return f.From == "" })
 	if d.Parts != nil {
 		d.Parts.CatchingUp = before.CatchingUp

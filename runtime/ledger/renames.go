@@ -8,7 +8,8 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// versionOfRenames is the first version in which stops and pins follow a rename.
+// versionOfRenames is the first version in which a stopped endpoint or host stays stopped after a
+// rename, and a group stays pinned to its node.
 const versionOfRenames = 6
 
 // formerNames maps a name to the names that it replaces. There are several after a merge.
@@ -20,9 +21,12 @@ func (m *Machine) followRenames(d *pb.Deploy, inherited map[string]string) {
 	if m.s.Version < versionOfRenames {
 		return
 	}
-	was, now := d.GetPreviousLayout(), d.GetLayout()
-	locations, ports := m.renamedLocations(d, inherited), m.renamedPorts(d)
-	hosts, groups := formerNames{}, formerNames{}
+	was := d.GetPreviousLayout()
+	now := d.GetLayout()
+	locations := m.renamedLocations(d, inherited)
+	ports := m.renamedPorts(d)
+	hosts := formerNames{}
+	groups := formerNames{}
 	isHostRenamed := func(from, to string) bool { return now.GetHostGroups()[from] == "" && was.GetHostGroups()[to] == "" }
 	hosts.addParents(was.GetLocationHosts(), now.GetLocationHosts(), locations, isHostRenamed)
 	hosts.addParents(was.GetPortHosts(), now.GetPortHosts(), ports, isHostRenamed)
@@ -36,7 +40,8 @@ func (m *Machine) followRenames(d *pb.Deploy, inherited map[string]string) {
 	copyStops(m.s.Hosts, hosts, was.GetHostGroups())
 	for name, former := range groups {
 		for _, old := range former {
-			if g, pin := m.s.Groups[name], m.s.Groups[old].GetPinned(); g != nil && pin != "" {
+			pin := m.s.Groups[old].GetPinned()
+			if g := m.s.Groups[name]; g != nil && pin != "" {
 				g.Pinned = pin
 			}
 		}
@@ -49,7 +54,8 @@ func (m *Machine) renamedLocations(d *pb.Deploy, inherited map[string]string) fo
 		if r := m.s.Records[inherited[name]]; r != nil && r.Location != name {
 			names[name] = []string{r.Location}
 		}
-		// A declared name also applies if the source has changed, but only once: it may stay in the file.
+		// A former name that the file declares counts even if the source has changed. The declaration
+		// may stay in the file, so it counts only in the deployment that introduces the new name.
 		before := d.GetPreviousLayout().GetLocationHosts()
 		if old := d.GetRenamed()[name]; before[old] != "" && before[name] == "" {
 			names[name] = append(names[name], old)
@@ -60,7 +66,8 @@ func (m *Machine) renamedLocations(d *pb.Deploy, inherited map[string]string) fo
 
 // renamedPorts pairs the ports that get a destination with the ports that give it up.
 func (m *Machine) renamedPorts(d *pb.Deploy) formerNames {
-	ports, before := PortsOf(m.s), map[string]uint64{}
+	ports := PortsOf(m.s)
+	before := map[string]uint64{}
 	for name, to := range d.GetPreviousDestinations() {
 		before[name] = ports.id(to)
 	}
@@ -89,7 +96,12 @@ func (m *Machine) renamedPorts(d *pb.Deploy) formerNames {
 func (n formerNames) addParents(was, now map[string]string, children formerNames, isRenamed func(from, to string) bool) {
 	for _, child := range sortedKeys(now) {
 		for _, old := range append([]string{child}, children[child]...) {
-			if from, to := was[old], now[child]; from != "" && from != to && !slices.Contains(n[to], from) && isRenamed(from, to) {
+			from := was[old]
+			to := now[child]
+			if from == "" || from == to {
+				continue
+			}
+			if !slices.Contains(n[to], from) && isRenamed(from, to) {
 				n[to] = append(n[to], from)
 			}
 		}
@@ -97,7 +109,8 @@ func (n formerNames) addParents(was, now map[string]string, children formerNames
 }
 
 // copyStops stops each name that replaces a stopped one. The names of the previous deployment stay
-// stopped, because owners may still be running it. Such a leftover ends when a rename reuses its name.
+// stopped, because owners may still be running it. Such a stop is cleared when a later rename reuses
+// the name.
 func copyStops[V any](stops map[string]V, names formerNames, previous map[string]string) {
 	before := maps.Clone(stops)
 	for name, former := range names {

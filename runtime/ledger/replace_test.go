@@ -48,16 +48,16 @@ func (c *cluster) seen() (peers []Peer) {
 	return peers
 }
 
-// keep runs KeepVoters on the given nodes until the test ends. Nodes that start later need
+// manageVoters runs KeepVoters on the given nodes until the test ends. Nodes that start later need
 // another call.
-func (c *cluster) keep(names ...string) {
+func (c *cluster) manageVoters(names ...string) {
 	ctx, cancel := context.WithCancel(context.Background())
-	var keeping sync.WaitGroup
+	var managers sync.WaitGroup
 	for _, name := range names {
 		n := c.nodes[name]
-		keeping.Go(func() { n.KeepVoters(ctx, c.seen) })
+		managers.Go(func() { n.KeepVoters(ctx, c.seen) })
 	}
-	c.t.Cleanup(func() { cancel(); keeping.Wait() })
+	c.t.Cleanup(func() { cancel(); managers.Wait() })
 }
 
 // voting returns the IDs of the servers that vote, as the leader knows them.
@@ -86,7 +86,7 @@ func idsOf(c *cluster, names ...string) (ids []string) {
 func TestNodeWithNewDiskRejoinsAsNewServer(t *testing.T) {
 	t.Parallel()
 	c := named3(t)
-	c.keep("a", "b", "c")
+	c.manageVoters("a", "b", "c")
 	leader := c.leader()
 	if _, err := leader.Apply(within(t), deploy(1, "g")); err != nil {
 		t.Fatal(err)
@@ -102,7 +102,7 @@ func TestNodeWithNewDiskRejoinsAsNewServer(t *testing.T) {
 	before := string(c.nodes[lost].self())
 	c.kill(lost)
 	c.start(lost, t.TempDir())
-	c.keep(lost)
+	c.manageVoters(lost)
 	if string(c.nodes[lost].self()) == before {
 		t.Fatal("the new disk has the old one's name")
 	}
@@ -149,7 +149,7 @@ func TestWipedDiskCannotVoteUnderOldID(t *testing.T) {
 func TestServerAddressChangeIsRecorded(t *testing.T) {
 	t.Parallel()
 	c := named3(t)
-	c.keep("a", "b", "c")
+	c.manageVoters("a", "b", "c")
 	moved := "a"
 	if c.leader().name == "a" {
 		moved = "b"
@@ -181,7 +181,7 @@ func TestSeparateClustersDoNotMerge(t *testing.T) {
 		}
 		waitFor(t, name+" to lead", n.Leading)
 	}
-	c.keep("a", "b") // each node sees the other in the gossip
+	c.manageVoters("a", "b") // each node sees the other in the gossip
 	waitFor(t, "both to complain", func() bool {
 		return strings.Count(log.String(), "belongs to another cluster with the same name") == 2
 	})
@@ -206,7 +206,7 @@ func TestFoundingIDSurvivesRecovery(t *testing.T) {
 	if founded, err := c.nodes["a"].Founded(soon); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("Founded without a cluster = %q, %v", founded, err)
 	}
-	c.keep("a", "b", "c")
+	c.manageVoters("a", "b", "c")
 	founded, err := c.nodes["c"].Founded(within(t))
 	if err != nil || founded == "" {
 		t.Fatal(founded, err)
@@ -228,7 +228,7 @@ func TestFoundingIDSurvivesRecovery(t *testing.T) {
 func TestAbandonedClusterCannotOverwriteRecovered(t *testing.T) {
 	t.Parallel()
 	c := named3(t)
-	c.keep("a", "b", "c")
+	c.manageVoters("a", "b", "c")
 	waitFor(t, "the cluster's ID everywhere", func() bool {
 		id := c.nodes["a"].ClusterID()
 		return id != "" && c.nodes["b"].ClusterID() == id && c.nodes["c"].ClusterID() == id
@@ -282,7 +282,7 @@ func TestReplacedClusterDiskCannotBeReopened(t *testing.T) {
 	if err := n.Bootstrap(c.servers("a")); err != nil {
 		t.Fatal(err)
 	}
-	c.keep("a")
+	c.manageVoters("a")
 	waitFor(t, "the cluster's ID", func() bool { return n.ClusterID() != "" })
 	id := n.ClusterID()
 	for _, other := range []string{"", id, "9e107d9d-372b-4d1c-8f3a-5a1d7f0f0c11", successorID("9e107d9d-372b-4d1c-8f3a-5a1d7f0f0c11")} {

@@ -8,7 +8,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/ledger/internal/raftfix"
 )
 
-// A node whose replica cannot be trusted for acting must not lead either, as long as another
+// A node whose replica has diverged or stalled is unfit. It must not lead, as long as another
 // voter can:
 //
 //   - The node becomes a candidate only through raft's own timeout, never at a peer's
@@ -40,7 +40,8 @@ func (l *Ledger) reviewFitness() {
 	f := &l.fitness
 	switch {
 	case !l.Leading() || !f.unfit.Load():
-		f.attempts, f.pause = 0, 0
+		f.attempts = 0
+		f.pause = 0
 	case f.busy.Load():
 	case f.pause > 0:
 		f.pause--
@@ -58,8 +59,8 @@ func (l *Ledger) reviewFitness() {
 
 // resign transfers the leadership to another voter, if there is one.
 func (l *Ledger) resign(try int) {
-	_, hands := l.nextVoter()
-	if !hands && len(l.successors()) == 0 {
+	_, canTransferVote := l.nextVoter()
+	if !canTransferVote && len(l.successors()) == 0 {
 		return
 	}
 	l.log.Warn("this node is unfit to lead the ledger; transferring leadership")

@@ -55,10 +55,12 @@ func (l *Ledger) KeepVoters(ctx context.Context, peers func() []Peer) {
 // leadership ends, so that a new leader measures durations from its own election.
 type reviewer struct {
 	*Ledger
-	now        func() time.Time
-	logged     map[string]string // last logged error by node
-	gone, left map[string]time.Time
-	even, last time.Time
+	now    func() time.Time
+	logged map[string]string    // last logged error by node
+	gone   map[string]time.Time // since when each server has been unreachable
+	left   map[string]time.Time // since when each server's node has been marked as left
+	even   time.Time            // since when the number of voters has been even
+	last   time.Time            // time of the previous review
 }
 
 func newReviewer(l *Ledger) *reviewer {
@@ -68,8 +70,10 @@ func newReviewer(l *Ledger) *reviewer {
 }
 
 func (r *reviewer) reset() {
-	r.gone, r.left = map[string]time.Time{}, map[string]time.Time{}
-	r.even, r.last = time.Time{}, time.Time{}
+	r.gone = map[string]time.Time{}
+	r.left = map[string]time.Time{}
+	r.even = time.Time{}
+	r.last = time.Time{}
 }
 
 // review observes the servers once and makes the resulting changes.
@@ -167,7 +171,8 @@ func (l *Ledger) live(servers []Server) map[string]bool {
 
 // ready reports, by server ID, whether each follower has been caught up for long enough to vote.
 func (l *Ledger) ready(servers []Server) map[string]bool {
-	committed, steadyFor := l.raft.CommitIndex(), l.cfg.Voters.withDefaults().Steady
+	committed := l.raft.CommitIndex()
+	steadyFor := l.cfg.Voters.withDefaults().Steady
 	ready := map[string]bool{}
 	for _, s := range servers {
 		steady, last := l.contacts.Steady(s.id())
@@ -222,7 +227,8 @@ func (r *reviewer) upgrade(ctx context.Context, servers []Server) {
 	var version uint32
 	var deployments []*pb.Deployment
 	r.View(func(s *pb.State) {
-		if version = nextVersion(s, servers); s.GetVersion() < VersionOfRecords && version >= VersionOfRecords {
+		version = nextVersion(s, servers)
+		if s.GetVersion() < VersionOfRecords && version >= VersionOfRecords {
 			deployments = slices.Clone(s.GetDeployments()) // deployments are never modified
 		}
 	})
@@ -272,12 +278,16 @@ func (l *Ledger) nextVoter() (next Server, ok bool) {
 	}
 	var best uint64
 	for _, s := range servers {
-		switch _, last := l.contacts.Steady(s.id()); {
+		_, last := l.contacts.Steady(s.id())
+		bestSoFar := !ok || last > best
+		switch {
 		case s.id() == l.self():
 		case s.Voter:
 			return Server{}, false
-		case l.contacts.Reachable(s.id()) && (!ok || last > best):
-			next, best, ok = s, last, true
+		case l.contacts.Reachable(s.id()) && bestSoFar:
+			next = s
+			best = last
+			ok = true
 		}
 	}
 	return next, ok

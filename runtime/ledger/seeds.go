@@ -14,18 +14,20 @@ func changeSeeds(f *pb.Fate, change func(*pb.DeliverySeeds)) {
 	}
 }
 
-// moveSeed keeps a delivery's ID when its port is renamed. The names swap seeds, so that a later
+// moveSeed preserves a delivery's ID when its port is renamed. The names swap seeds, so that a later
 // port with the old name gets a different ID.
 func moveSeed(f *pb.Fate, from, to string) {
 	changeSeeds(f, func(s *pb.DeliverySeeds) {
-		used, free := s.Of(from), s.Of(to)
+		used := s.Of(from)
+		free := s.Of(to)
 		s.Set(to, used)
 		s.Set(from, free)
 	})
 }
 
-// renewSeed gives a port a new delivery ID for a new destination, which may share its
-// deduplication with the old one. Port names cannot contain the suffix.
+// renewSeed gives a port a new delivery ID for a new destination. Under the old ID, a destination
+// that shares deduplication state with the old one would drop the message. The new seed is unique,
+// because port names cannot contain "+".
 func renewSeed(f *pb.Fate, port string) {
 	changeSeeds(f, func(s *pb.DeliverySeeds) { s.Set(port, s.Of(port)+"+") })
 }

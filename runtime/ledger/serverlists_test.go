@@ -11,7 +11,7 @@ func TestRecordFollowsAnOverlappingServerList(t *testing.T) {
 	for _, c := range []struct {
 		version     uint32
 		deployments string // location=identity for each
-		kept        bool
+		inherits    bool
 	}{
 		{versionOfServerLists, "in=sql://d@a:1 in=sql://d@a:1,b:1 in=sql://d@b:1,c:1 in=sql://d@c:1", true},
 		{versionOfServerLists, "in=sql://d@a:1 renamed=sql://d@a:1,b:1 in=sql://d@a:1", true},
@@ -34,8 +34,8 @@ func TestRecordFollowsAnOverlappingServerList(t *testing.T) {
 			}}})
 			record = RecordOf(m.s, name)
 		}
-		if (record == "in") != c.kept {
-			t.Errorf("version %d, %s: got record %s; want the first: %v", c.version, c.deployments, record, c.kept)
+		if (record == "in") != c.inherits {
+			t.Errorf("version %d, %s: got record %s; want the first: %v", c.version, c.deployments, record, c.inherits)
 		}
 	}
 }

@@ -10,9 +10,11 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// keptExpiries is the number of expiries stored per node. Placement uses them to detect a
+// A session is the ledger's entry for one incarnation of a node.
+
+// maxExpiries is the number of expiries stored per node. Placement uses them to detect a
 // flapping node.
-const keptExpiries = 16
+const maxExpiries = 16
 
 func (m *Machine) register(r *pb.Register) error {
 	in := r.GetSession()
@@ -57,28 +59,35 @@ func (m *Machine) retry(node, why string) {
 	}
 	for _, name := range sortedKeys(m.s.Groups) {
 		g := m.s.Groups[name]
-		if g.FailedUntilMs == 0 || node != "" && !slices.ContainsFunc(g.Failures, func(f *pb.Failure) bool { return f.GetNode() == node }) {
+		if g.FailedUntilMs == 0 {
+			continue
+		}
+		if node != "" && !slices.ContainsFunc(g.Failures, func(f *pb.Failure) bool { return f.GetNode() == node }) {
 			continue
 		}
 		if node == "" && appname.Of(name) != ApplicationOf(m.current()) {
 			continue
 		}
-		if g.FailedUntilMs = 0; node == "" {
+		g.FailedUntilMs = 0
+		if node == "" {
 			g.Failures = nil
 		}
 		m.event(&pb.Event{Kind: "group-reset", Group: name, Epoch: g.Epoch, Text: "retrying because " + why})
 	}
 }
 
-// supersede expires the node's earlier incarnations that held the same lock. Every process of an
-// incarnation inherits the lock, so a new holder proves that they have all exited.
+// supersede expires the node's earlier incarnations that held the same data directory lock. Every
+// process of an incarnation inherits the lock, so a new holder proves that they have all exited.
 func (m *Machine) supersede(in *pb.Session) {
 	if in.Lock == "" {
 		return
 	}
 	for _, id := range sortedKeys(m.s.Sessions) {
 		old := m.s.Sessions[id]
-		if id != in.Incarnation && !old.Expired && old.Node == in.Node && old.Lock == in.Lock {
+		if id == in.Incarnation || old.Expired {
+			continue
+		}
+		if old.Node == in.Node && old.Lock == in.Lock {
 			m.endSession(old, causeDeath, old.Node+" restarted, and all its earlier processes have exited", nil)
 		}
 	}
@@ -89,7 +98,10 @@ func (m *Machine) supersede(in *pb.Session) {
 // ones.
 func (m *Machine) forgetOldSessions(node string) {
 	for id, s := range m.s.Sessions {
-		if s.Node == node && s.Expired && !m.owns(id) {
+		if s.Node != node {
+			continue
+		}
+		if s.Expired && !m.owns(id) {
 			delete(m.s.Sessions, id)
 		}
 	}
@@ -119,7 +131,9 @@ func (m *Machine) grant(g *pb.Grant) error {
 	for _, id := range g.GetIncarnations() {
 		if s := m.live(id); s != nil {
 			m.trackLongestLease(s, g)
-			s.Granted, s.GrantedAtMs, s.LeaseMs = m.index, m.at, g.GetLeaseMs()
+			s.Granted = m.index
+			s.GrantedAtMs = m.at
+			s.LeaseMs = g.GetLeaseMs()
 		}
 	}
 	if g.GetCount() {
@@ -165,10 +179,11 @@ func Certifies(s *pb.Session, proof []byte) bool {
 // endSession expires the session and assigns its groups to their next owners. Groups without a
 // live next owner become unowned.
 func (m *Machine) endSession(s *pb.Session, cause, reason string, next []*pb.Placement) {
-	s.Expired, s.ExpiredReason = true, reason
+	s.Expired = true
+	s.ExpiredReason = reason
 	m.event(&pb.Event{Kind: "node-expired", Node: s.Node, Cause: cause, Text: reason})
 	n := m.node(s.Node)
-	n.ExpiredAtMs = appendBounded(n.ExpiredAtMs, m.at, keptExpiries)
+	n.ExpiredAtMs = appendBounded(n.ExpiredAtMs, m.at, maxExpiries)
 	if cause == causeDeath {
 		m.releaseAddressesOf(s.Incarnation)
 	}
@@ -210,7 +225,9 @@ func (m *Machine) leave(l *pb.Leave) error {
 	if m.owns(s.Incarnation) {
 		return fmt.Errorf("leave %s: it still owns groups: %w", s.Node, ErrStale)
 	}
-	s.Expired, s.Left, s.ExpiredReason = true, true, "left"
+	s.Expired = true
+	s.Left = true
+	s.ExpiredReason = "left"
 	m.event(&pb.Event{Kind: "node-left", Node: s.Node, Text: s.Node + " shut down cleanly"})
 	m.dropEndedLocks()
 	return nil

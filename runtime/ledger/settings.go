@@ -36,7 +36,7 @@ func (m *Machine) setSettings(o *pb.SetSettings) error {
 		}
 	}
 	for _, key := range sortedKeys(old.GetValues()) {
-		if _, kept := o.GetValues()[key]; !kept {
+		if _, stillSet := o.GetValues()[key]; !stillSet {
 			changes = append(changes, "unset "+key)
 		}
 	}
@@ -58,7 +58,9 @@ func (m *Machine) setCluster(o *pb.SetCluster) error {
 		return nil // a retry after an indeterminate result
 	}
 	for _, s := range m.s.Sessions {
-		if !s.Expired && s.Granted > 0 && s.LeaseMs == 0 {
+		// Without a lease's TTL, the leader could not tell how long to wait for it under a new profile.
+		unknownTTL := s.Granted > 0 && s.LeaseMs == 0
+		if !s.Expired && unknownTTL {
 			return fmt.Errorf("set the profile: %s holds a lease granted before ledger version %d: %w", s.Node, VersionOfLeases, ErrStale)
 		}
 	}
@@ -88,11 +90,15 @@ func (m *Machine) trackLongestLease(s *pb.Session, g *pb.Grant) {
 	if m.s.Version < VersionOfSettings {
 		return
 	}
+	// A shorter lease does not end the longer one that the node may still be relying on.
 	if s.LeaseMs > g.GetLeaseMs() {
-		s.LongerMs, s.LongerGranted = max(s.LongerMs, s.LeaseMs), s.Granted
+		s.LongerMs = max(s.LongerMs, s.LeaseMs)
+		s.LongerGranted = s.Granted
 	}
+	// The longer lease stops mattering once the new one outlasts it, or the leader has seen it end.
 	if s.LongerMs <= g.GetLeaseMs() || s.LongerGranted <= g.GetEnded() {
-		s.LongerMs, s.LongerGranted = 0, 0
+		s.LongerMs = 0
+		s.LongerGranted = 0
 	}
 }
 

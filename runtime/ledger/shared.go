@@ -15,15 +15,16 @@ import (
 //     one item at the same time, by the same argument as for a group (see package ownership).
 //  2. A change under a lock applies only while the lock with that token is held. A late or repeated
 //     proposal therefore cannot affect a later delivery, even on the same node.
-//  3. The node that last locked an item is its keeper, and expires or recalls its fate. A change
-//     without a lock applies only if the proposer is still the keeper and the item is not locked.
+//  3. An item's last lock holder expires its fate, and recalls the item (requests it from the source
+//     again) after an operator has resumed or discarded it. A change without a lock applies only if
+//     the proposer is still the last lock holder and the item is not locked.
 //  4. Items are locked only while the location is deployed as shared. It passes to a group only once
 //     it has no locks, and becomes shared only once its group has yielded it.
 //
-// Fate.epoch identifies the keeper, by the index at which its session was registered. A fate from a
-// clustered host has a group's epoch there. If that happens to match a session, that node is its
-// keeper, unless it is a witness. A live keeper may be unable to run the location, so any node may
-// take over an idle fate that waits for a recall.
+// Fate.epoch identifies the last lock holder, by the index at which its session was registered. A
+// fate from a clustered host has a group's epoch there. If that happens to match a session, that node
+// counts as the last lock holder, unless it is a witness. A live node may be unable to run the
+// location, so any node may take over an unlocked fate that waits for a recall.
 
 // Shared stands for the group of a shared location, in State.holders and Deployment.locations. It is
 // not a valid group name.
@@ -40,7 +41,8 @@ func LockOf(s *pb.State, record, key string) *pb.ItemLock {
 	return nil // a restored backup may have the locks of ended sessions
 }
 
-// KeeperID returns the Fate.epoch of the fates that an incarnation keeps, or 0 if it is not live.
+// KeeperID returns an incarnation's lock holder ID, or 0 if it is not live. That ID is the
+// Fate.epoch of the items that the incarnation was the last to lock.
 func KeeperID(s *pb.State, incarnation string) uint64 {
 	if session := s.GetSessions()[incarnation]; !session.GetExpired() {
 		return session.GetRegistered()
@@ -48,7 +50,8 @@ func KeeperID(s *pb.State, incarnation string) uint64 {
 	return 0
 }
 
-// Keepers returns the nodes of the live sessions, by KeeperID. Witnesses keep no fates.
+// Keepers returns the live nodes that can hold item locks, by lock holder ID (see [KeeperID]).
+// Witnesses lock no items.
 func Keepers(s *pb.State) map[uint64]string {
 	nodes := map[uint64]string{}
 	for _, session := range s.GetSessions() {
@@ -62,16 +65,20 @@ func Keepers(s *pb.State) map[uint64]string {
 // MayLock reports whether nodes may lock the items of a record.
 func MayLock(s *pb.State, record string) bool {
 	location, former := LocationOf(s, record)
+	if former || s.GetHolders()[location] != Shared {
+		return false
+	}
+	// A location that is moving to a group gets no new locks, so that the existing ones drain.
 	ds := s.GetDeployments()
-	return !former && s.GetHolders()[location] == Shared && ds[len(ds)-1].GetLocations()[location] == Shared
+	return ds[len(ds)-1].GetLocations()[location] == Shared
 }
 
 // sharedBatch collects the effects of a node's batch, so that a rejected batch has none.
 type sharedBatch struct {
 	*Machine
 	incarnation string
-	keeper      uint64
-	live        map[uint64]string // see Keepers; nil until it is needed
+	lockHolder  uint64            // the proposer's lock holder ID
+	live        map[uint64]string // live nodes by lock holder ID; nil until it is needed
 	changed     map[item]*sharedItem
 }
 
@@ -82,8 +89,8 @@ type sharedItem struct {
 
 // sharedFates applies a node's changes to the items of shared locations atomically.
 func (m *Machine) sharedFates(in *pb.FateBatch) error {
-	b := sharedBatch{Machine: m, incarnation: in.GetIncarnation(), keeper: KeeperID(m.s, in.GetIncarnation()), changed: map[item]*sharedItem{}}
-	if b.keeper == 0 {
+	b := sharedBatch{Machine: m, incarnation: in.GetIncarnation(), lockHolder: KeeperID(m.s, in.GetIncarnation()), changed: map[item]*sharedItem{}}
+	if b.lockHolder == 0 {
 		return fmt.Errorf("update fates as incarnation %s, which has ended: %w", b.incarnation, ErrFenced)
 	}
 	for _, c := range in.GetChanges() {
@@ -99,13 +106,16 @@ func (m *Machine) sharedFates(in *pb.FateBatch) error {
 			return fmt.Errorf("location %q, item %q: %w", m.locationOf(id.record), id.key, err)
 		}
 	}
+	// leaving is set if a location that is no longer shared has lost its last lock.
 	leaving := false
 	for id, i := range b.changed { // the order has no effect on the state
 		if i.fate != m.s.Locations[id.record].GetFates()[id.key] {
 			m.setFate(id.record, id.key, i.fate)
 		}
 		m.setLock(id, i.lock)
-		leaving = leaving || m.s.Locks[id.record] == nil && !MayLock(m.s, id.record)
+		if m.s.Locks[id.record] == nil && !MayLock(m.s, id.record) {
+			leaving = true
+		}
 	}
 	m.recordEffects(&pb.Group{}, in.GetChanges())
 	if leaving {
@@ -118,64 +128,88 @@ func (b *sharedBatch) holds(i *sharedItem, token uint64) bool {
 	return i.lock.GetIncarnation() == b.incarnation && i.lock.GetToken() == token
 }
 
+// changeLock applies a change to an item's lock. Losing the race for an item is not an error: the
+// proposer sees the outcome in its replica.
 func (b *sharedBatch) changeLock(i *sharedItem, c *pb.FateChange) {
 	switch c.GetLocking() {
 	case pb.Locking_LOCK:
-		free := i.lock == nil || i.lock.Incarnation == b.incarnation && i.lock.Token < c.GetToken()
-		if free && c.GetToken() != 0 && MayLock(b.s, c.GetLocation()) {
-			i.lock = &pb.ItemLock{Incarnation: b.incarnation, Token: c.GetToken()}
-			b.keep(i)
-		}
+		b.lock(i, c)
 	case pb.Locking_UNLOCK:
 		if b.holds(i, c.GetToken()) {
 			i.lock = nil
 		}
 	case pb.Locking_INHERIT:
-		if b.live == nil {
-			b.live = Keepers(b.s)
-		}
-		if (b.live[i.fate.GetEpoch()] == "" || i.fate.GetRecall()) && i.lock == nil && MayLock(b.s, c.GetLocation()) {
-			b.keep(i)
-		}
+		b.inherit(i, c)
 	}
 }
 
-// keep makes the proposer the item's keeper.
-func (b *sharedBatch) keep(i *sharedItem) {
-	if i.fate != nil && i.fate.Epoch != b.keeper {
+// lock gives the proposer the item's lock, if it is free or the proposer has it under an older token.
+func (b *sharedBatch) lock(i *sharedItem, c *pb.FateChange) {
+	replacesOwn := i.lock.GetIncarnation() == b.incarnation && i.lock.GetToken() < c.GetToken()
+	if i.lock != nil && !replacesOwn {
+		return
+	}
+	if c.GetToken() == 0 || !MayLock(b.s, c.GetLocation()) {
+		return
+	}
+	i.lock = &pb.ItemLock{Incarnation: b.incarnation, Token: c.GetToken()}
+	b.setLockHolder(i)
+}
+
+// inherit makes the proposer the last lock holder of an unlocked item, if the previous one is gone
+// or the item waits for a recall.
+func (b *sharedBatch) inherit(i *sharedItem, c *pb.FateChange) {
+	if b.live == nil {
+		b.live = Keepers(b.s)
+	}
+	holderIsLive := b.live[i.fate.GetEpoch()] != ""
+	if holderIsLive && !i.fate.GetRecall() {
+		return
+	}
+	if i.lock == nil && MayLock(b.s, c.GetLocation()) {
+		b.setLockHolder(i)
+	}
+}
+
+// setLockHolder records the proposer as the item's last lock holder.
+func (b *sharedBatch) setLockHolder(i *sharedItem) {
+	if i.fate != nil && i.fate.Epoch != b.lockHolder {
 		i.fate = clone(i.fate)
-		i.fate.Epoch = b.keeper
+		i.fate.Epoch = b.lockHolder
 	}
 }
 
 func (b *sharedBatch) changeFate(i *sharedItem, c *pb.FateChange) error {
+	alreadySettled := c.GetSettled() != nil && i.fate.GetState() == pb.Fate_SETTLED
 	switch {
-	case c.GetNotice() != nil,
-		c.GetSettled() != nil && i.fate.GetState() == pb.Fate_SETTLED && !b.holds(i, c.GetToken()), // repeated
-		c.GetForget() != nil && i.fate == nil:
-		return nil
+	case c.GetNotice() != nil:
+		return nil // a notice changes no fate, so it needs no lock
+	case alreadySettled && !b.holds(i, c.GetToken()):
+		return nil // a retry; the first attempt released the lock
+	case c.GetForget() != nil && i.fate == nil:
+		return nil // already forgotten
 	case c.GetTakeOver() != nil, c.GetPoll() != nil, c.GetCheckpoint() != nil:
 		return fmt.Errorf("%w: a shared location has no change of kind %T", ErrIllegal, c.GetChange())
 	}
-	if err := b.checkRight(i, c); err != nil {
+	if err := b.checkMayChange(i, c); err != nil {
 		return err
 	}
-	next, err := NextFate(i.fate, b.withoutNewFields(i.fate, c), b.keeper, b.at)
+	next, err := NextFate(i.fate, b.withoutNewFields(i.fate, c), b.lockHolder, b.at)
 	if err != nil {
 		return err
 	}
 	if next != i.fate {
 		i.fate = next
-		b.keep(i)
+		b.setLockHolder(i)
 	}
 	if c.GetSettled() != nil {
-		i.lock = nil // saves a change for each message
+		i.lock = nil // saves a separate unlock for each message
 	}
 	return nil
 }
 
-// checkRight returns an error unless the proposer may change the item's fate.
-func (b *sharedBatch) checkRight(i *sharedItem, c *pb.FateChange) error {
+// checkMayChange returns an error unless the proposer may change the item's fate.
+func (b *sharedBatch) checkMayChange(i *sharedItem, c *pb.FateChange) error {
 	switch {
 	case c.GetToken() != 0 && !b.holds(i, c.GetToken()):
 		return fmt.Errorf("%w: its lock has been released", ErrIllegal)
@@ -184,9 +218,10 @@ func (b *sharedBatch) checkRight(i *sharedItem, c *pb.FateChange) error {
 		return fmt.Errorf("%w: a node is working on it", ErrIllegal)
 	case !MayLock(b.s, c.GetLocation()):
 		return fmt.Errorf("%w: the location no longer runs on every node", ErrIllegal)
-	case c.GetAdopt() != nil && b.s.Held[c.GetLocation()] == nil: // a slower node must not adopt new items
+	case c.GetAdopt() != nil && b.s.Held[c.GetLocation()] == nil:
+		// Adopt marks an item as delivered without sending it. After the hold, the item may be new.
 		return fmt.Errorf("%w: the location has been released", ErrIllegal)
-	case c.GetAdopt() == nil && i.fate.GetEpoch() != b.keeper:
+	case c.GetAdopt() == nil && i.fate.GetEpoch() != b.lockHolder:
 		return fmt.Errorf("%w: another node has taken it over", ErrIllegal)
 	}
 	return nil
@@ -196,7 +231,8 @@ func (b *sharedBatch) checkRight(i *sharedItem, c *pb.FateChange) error {
 func (m *Machine) setLock(id item, l *pb.ItemLock) {
 	locks := m.s.Locks[id.record]
 	if l == nil {
-		if delete(locks.GetByKey(), id.key); len(locks.GetByKey()) == 0 {
+		delete(locks.GetByKey(), id.key)
+		if len(locks.GetByKey()) == 0 {
 			delete(m.s.Locks, id.record)
 		}
 		return

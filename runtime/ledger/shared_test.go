@@ -86,7 +86,7 @@ func TestSharedItemsAreFencedByTheirLocks(t *testing.T) {
 	l.refuses(l.forget("a", 1), ErrIllegal, "a late change")
 	l.locking("a", 3, pb.Locking_UNLOCK)
 	l.locking("b", 0, pb.Locking_INHERIT)
-	l.refuses(l.forget("b", 0), ErrIllegal, "a change to a live keeper's fate")
+	l.refuses(l.forget("b", 0), ErrIllegal, "a change to a live lock holder's fate")
 
 	l.locking("a", 4, pb.Locking_LOCK)
 	l.kill("a")
@@ -139,14 +139,14 @@ func TestAFateDoesNotStayWithAKeeperThatCannotWorkOnIt(t *testing.T) {
 	witness := &pb.Session{Incarnation: "w", Node: "w", Role: "witness", Machine: MachineVersion}
 	l.must(l.run(&pb.Command{Kind: &pb.Command_Register{Register: &pb.Register{Session: witness}}}))
 	for _, c := range []struct {
-		keeper string
-		recall bool
-		want   string
+		lockHolder string
+		recall     bool
+		want       string
 	}{{"w", false, "b"}, {"a", false, "a"}, {"a", true, "b"}} {
-		l.setFate("in", "k", &pb.Fate{State: pb.Fate_INTENDED, Epoch: KeeperID(l.s, c.keeper), Recall: c.recall})
+		l.setFate("in", "k", &pb.Fate{State: pb.Fate_INTENDED, Epoch: KeeperID(l.s, c.lockHolder), Recall: c.recall})
 		l.locking("b", 0, pb.Locking_INHERIT)
 		if got := Keepers(l.s)[l.s.Locations["in"].GetFates()["k"].GetEpoch()]; got != c.want {
-			t.Errorf("%+v: the keeper is %q", c, got)
+			t.Errorf("%+v: the last lock holder is %q", c, got)
 		}
 	}
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/ledger/internal/raftfix"
 )
 
-// slowNet is an in-memory network with simulated time. Each node sends at raftfix.SlowLinkRate, in write
+// slowNet is an in-memory network with simulated time. Each node sends at 10 Mbit/s, in write
 // order across all its connections.
 type slowNet struct {
 	mu    sync.Mutex
@@ -84,7 +84,7 @@ func (p *slowPort) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn,
 	there, back := newStream(p.net, p.name), newStream(p.net, peer.name)
 	here := &slowConn{in: back, out: there, from: p.name, to: peer.name}
 	far := &slowConn{in: there, out: back, from: peer.name, to: p.name}
-	if !p.keep(here) || !peer.keep(far) {
+	if !p.track(here) || !peer.track(far) {
 		return nil, errCut
 	}
 	select {
@@ -96,9 +96,9 @@ func (p *slowPort) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn,
 	return nil, errCut
 }
 
-// keep tracks the connection until the port is closed. It returns false if the node is cut
+// track remembers the connection until the port is closed. It returns false if the node is cut
 // off.
-func (p *slowPort) keep(c net.Conn) bool {
+func (p *slowPort) track(c net.Conn) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.conns = append(p.conns, c)

@@ -123,7 +123,8 @@ func readSnapshot(r io.Reader) (*Machine, error) {
 	if decodeErr != nil {
 		return nil, fmt.Errorf("snapshot: %w", decodeErr)
 	}
-	m.fatesDigest, m.undecided = digestFates(m.s), UndecidedOf(m.s)
+	m.fatesDigest = digestFates(m.s)
+	m.undecided = UndecidedOf(m.s)
 	return m, nil
 }
 

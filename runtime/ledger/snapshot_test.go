@@ -57,9 +57,9 @@ func TestSnapshotIsPlainProtobuf(t *testing.T) {
 	suspend := suspended("k", "no room")
 	suspend.GetSuspend().Name, suspend.GetSuspend().Context = "order.edi", map[string]string{"ftp.name": "order.edi", "ftp.size": "12"}
 	suspend.GetSuspend().Attempts = []*pb.Attempt{{AtMs: 1, Port: "p", Error: "550"}, {AtMs: 2, Port: "q", Error: "551"}}
-	kept := intended("kept", "m2", "p")
-	kept.GetIntend().OrderKey, kept.GetIntend().Likeness, kept.GetIntend().Content = "customer", 1<<60, 7
-	do(t, m, fates("g", "a1", 1, suspend, kept, intended("plain", "m3", "p"), deliveredTo("plain", "p")))
+	detailed := intended("kept", "m2", "p")
+	detailed.GetIntend().OrderKey, detailed.GetIntend().Likeness, detailed.GetIntend().Content = "customer", 1<<60, 7
+	do(t, m, fates("g", "a1", 1, suspend, detailed, intended("plain", "m3", "p"), deliveredTo("plain", "p")))
 
 	written, err := encodeSnapshot(m.State())
 	if err != nil {

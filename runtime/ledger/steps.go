@@ -9,24 +9,28 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// This file has the transitions for messages that steps have changed, split or failed.
+// This file has the transitions for messages that steps have changed, split or failed. The parts of
+// a split item start in order. Parts.Next is the first that has not started, and a part that has
+// started is open until it is finished.
 
 // VersionOfPartPaths is the first version in which an owner may set Parts.path.
 const VersionOfPartPaths = 6
 
-// usesSteps reports whether a change has fields that are new with steps and listeners.
-func usesSteps(c *pb.FateChange) bool {
-	i := c.GetIntend()
-	return c.GetParts() != nil || c.GetRedirect().GetFailure() != nil || i.GetSteps() != 0 || i.GetOutput() != nil || i.GetFailure() != nil || i.GetRequest() != nil
+// usesSteps reports whether an intent names the location's steps or has a result from them.
+func usesSteps(i *pb.Intend) bool {
+	hasResult := i.GetOutput() != nil || i.GetFailure() != nil
+	return i.GetSteps() != 0 || hasResult
 }
 
 // setProcessing stores what an intent says about the location's steps.
 func setProcessing(f *pb.Fate, i *pb.Intend) {
-	if i.GetSteps() == 0 && i.GetOutput() == nil && i.GetFailure() == nil {
+	if !usesSteps(i) {
 		return
 	}
 	changeDetails(f, func(d *pb.FateDetails) {
-		d.Steps, d.Output, d.Failures = i.GetSteps(), i.GetOutput(), nil
+		d.Steps = i.GetSteps()
+		d.Output = i.GetOutput()
+		d.Failures = nil
 		if i.GetFailure() != nil {
 			d.Failures = []*pb.MessageFailure{i.GetFailure()}
 		}
@@ -65,46 +69,62 @@ func partsChanged(now *pb.Fate, c *pb.PartsChange, epoch uint64) (*pb.Fate, erro
 	if now == nil {
 		return nil, fmt.Errorf("%w: parts without intent", ErrIllegal)
 	}
-	details, to := now.Details(), c.GetParts()
-	was, open := details.GetParts(), details.GetParts().GetOpen()
+	details := now.Details()
+	to := c.GetParts()
+	was := details.GetParts()
+	open := details.GetParts().GetOpen()
 	resplit := !bytes.Equal(was.GetDigest(), to.GetDigest()) || was.GetCount() != to.GetCount()
-	switch {
-	case to.GetSerial() <= was.GetSerial():
+	if to.GetSerial() <= was.GetSerial() {
 		return now, nil // a delayed duplicate
-	case now.State != pb.Fate_INTENDED:
+	}
+	if now.State != pb.Fate_INTENDED {
 		return nil, fmt.Errorf("%w: parts of an item that is not in flight", ErrIllegal)
-	case resplit && (len(now.Delivered) > 0 || !now.IsUnsent()):
-		return nil, fmt.Errorf("%w: the item cannot be split differently, because some of it may have been sent", ErrIllegal)
-	case to.GetNext() > to.GetCount() || !resplit && to.GetNext() < was.GetNext():
-		return nil, fmt.Errorf("%w: part %d of %d follows part %d", ErrIllegal, to.GetNext(), to.GetCount(), was.GetNext())
-	case resplit:
+	}
+	if resplit {
+		if mayHaveBeenSent(now) {
+			return nil, fmt.Errorf("%w: the item cannot be split differently, because some of it may have been sent", ErrIllegal)
+		}
 		open = nil
 	}
+	rewinds := !resplit && to.GetNext() < was.GetNext() // finished parts would be sent again
+	if rewinds || to.GetNext() > to.GetCount() {
+		return nil, fmt.Errorf("%w: part %d of %d follows part %d", ErrIllegal, to.GetNext(), to.GetCount(), was.GetNext())
+	}
 	parts := &pb.Parts{Digest: to.GetDigest(), Count: to.GetCount(), Next: to.GetNext(), Serial: to.GetSerial(), Open: mergeParts(open, c)}
-	parts.CatchingUp, parts.Path = was.GetCatchingUp(), cmp.Or(to.GetPath(), was.GetPath())
+	parts.CatchingUp = was.GetCatchingUp()
+	parts.Path = cmp.Or(to.GetPath(), was.GetPath())
 	if TracksParts(now) {
 		addPartDeliveries(details, c)
 	}
-	details.Parts, details.Steps = parts, c.GetSteps()
+	details.Parts = parts
+	details.Steps = c.GetSteps()
 	next := clone(now)
-	next.Epoch = epoch // the parts have their own doubt; the item is in flight with this owner
+	// The item is now in flight with this owner. Each part's own fate shows whether it is in doubt.
+	next.Epoch = epoch
 	if parts.IsSplit() && parts.Finished() == int(parts.Count) {
-		next.State, next.Pending, details.Progress = pb.Fate_DELIVERED, nil, nil
+		next.State = pb.Fate_DELIVERED
+		next.Pending = nil
+		details.Progress = nil
 	}
 	next.SetDetails(details)
 	return next, nil
 }
 
 // TracksParts reports whether an item's fate records the destinations that its parts have reached.
-// That is needed only if its source keeps it, because a later deployment may then remove it. Each
-// delivered part of such an item is listed as open in some change, even if that also finishes it.
+// That is needed only if the item stays at its source after delivery, because a later deployment
+// may remove it from there, and must know who has it. The owner therefore lists each delivered part
+// of such an item as open in some change, even if that change also finishes the part.
 func TracksParts(f *pb.Fate) bool { return f.GetLikeness() != 0 }
 
 // addPartDeliveries records the destinations of the delivered parts in a change.
 func addPartDeliveries(details *pb.FateDetails, c *pb.PartsChange) {
 	for _, p := range c.GetParts().GetOpen() {
 		part := p.GetFate()
-		if part.GetState() != pb.Fate_DELIVERED || slices.ContainsFunc(part.GetFailures(), func(f *pb.MessageFailure) bool { return f.GetFrom() == "" }) {
+		if part.GetState() != pb.Fate_DELIVERED {
+			continue
+		}
+		// A part that failed at the location went to the failed_to port, not to its destinations.
+		if slices.ContainsFunc(part.GetFailures(), func(f *pb.MessageFailure) bool { return f.GetFrom() == "" }) {
 			continue
 		}
 		reached := part.GetDeliveries()
@@ -130,7 +150,9 @@ func HasPartDeliveries(f *pb.Fate) bool { return TracksParts(f) && len(f.GetDeli
 func restartParts(f *pb.Fate) {
 	if f.GetParts().IsSplit() {
 		changeDetails(f, func(d *pb.FateDetails) {
-			d.Parts.Next, d.Parts.Serial, d.Parts.CatchingUp = 0, d.Parts.Serial+1, true
+			d.Parts.Next = 0
+			d.Parts.Serial++
+			d.Parts.CatchingUp = true
 			d.Gap = pb.FateDetails_NONE
 		})
 	}
@@ -157,7 +179,9 @@ func resumeParts(f *pb.Fate, port string) {
 	changeDetails(f, func(d *pb.FateDetails) {
 		d.Parts.CatchingUp = d.Parts.CatchingUp && port == ""
 		for _, p := range d.Parts.Open {
-			if was := p.GetFate(); was.GetState() == pb.Fate_SUSPENDED || port != "" && was.GetState() == pb.Fate_INTENDED {
+			was := p.GetFate()
+			redirected := port != "" && was.GetState() == pb.Fate_INTENDED
+			if was.GetState() == pb.Fate_SUSPENDED || redirected {
 				p.Fate = resumed(was, port)
 				permitResend(p.Fate, was)
 			}

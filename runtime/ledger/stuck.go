@@ -28,6 +28,7 @@ func (l *Ledger) watchDisk() {
 func (l *Ledger) reviewReplica() {
 	was := l.applying
 	l.applying = l.fsm.batches.Load()
+	// The counter is odd while a batch is being applied.
 	l.fitness.replicaStalled.Store(l.applying == was && was%2 == 1)
 }
 
@@ -36,9 +37,12 @@ func (l *Ledger) reviewReplica() {
 // committed.
 func (l *Ledger) replicationAdvances() bool {
 	voters, err := l.Voters()
+	if err != nil {
+		return false
+	}
 	next := l.successors()
 	needed := len(voters) / 2 // besides this node
-	if err != nil || needed == 0 || len(next) < needed {
+	if needed == 0 || len(next) < needed {
 		return false
 	}
 	was := l.replicatedIndex

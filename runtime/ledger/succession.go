@@ -19,8 +19,8 @@ import (
 type Succession struct {
 	// Predecessors are the keys of the records that may contain some of the location's items.
 	Predecessors []string
-	// Held means that items were delivered and kept under keys that the location no longer uses.
-	// ItemKeys are the settings of that time.
+	// Held means that the location is put on hold: delivered items are still at the source, and would
+	// look new under its new keys. ItemKeys are the settings that their old keys were derived from.
 	Held     bool
 	ItemKeys string
 }
@@ -78,13 +78,20 @@ func (p successionPlan) stays(key string) bool {
 // mayHaveLostItems reports whether another location may now read items of a record. That is not the
 // case if its settings have never changed.
 func (p successionPlan) mayHaveLostItems(key string, r *pb.Record) bool {
-	return p.mayHaveItems(key) && (!p.stays(key) || r.SettingsDeployment != 0)
+	if !p.mayHaveItems(key) {
+		return false
+	}
+	changedEarlier := r.SettingsDeployment != 0
+	return !p.stays(key) || changedEarlier
 }
 
 // mayHaveItems reports whether a record has fates, or can still get some under its former settings:
 // a location commits its unfinished deliveries when it stops, which is after the deployment.
 func (p successionPlan) mayHaveItems(key string) bool {
-	return len(p.s.Locations[key].GetFates()) > 0 || p.s.GetVersion() >= versionOfIdlePredecessors && p.changesNow(key)
+	if len(p.s.Locations[key].GetFates()) > 0 {
+		return true
+	}
+	return p.s.GetVersion() >= versionOfIdlePredecessors && p.changesNow(key)
 }
 
 // succession returns the succession of a location. own is its record, or "" for a new one.
@@ -102,21 +109,29 @@ func (p successionPlan) succession(own string, source *pb.Source, candidates []s
 	if len(unrelated) <= maxUnrelatedFolders {
 		is.Predecessors = append(is.Predecessors, unrelated...)
 	}
-	if h := p.s.Held[own]; h != nil && h.BackupMs == 0 && !h.Delivered { // it has picked up nothing under its current keys
-		is.Held, is.ItemKeys = h.ItemKeys != source.GetItemKeys(), h.ItemKeys
+	h := p.s.Held[own]
+	heldForKeys := h != nil && h.BackupMs == 0
+	if heldForKeys && !h.Delivered {
+		// The location has picked up nothing since its keys changed, so changing them back ends the hold.
+		is.Held = h.ItemKeys != source.GetItemKeys()
+		is.ItemKeys = h.ItemKeys
 		return is
 	}
 	for _, key := range append([]string{own}, is.Predecessors...) {
 		r := p.s.Records[key]
-		if r == nil || r.Folder != source.GetFolder() || key != own && !p.changesNow(key) {
+		if r == nil || r.Folder != source.GetFolder() {
+			continue
+		}
+		if key != own && !p.changesNow(key) {
 			continue
 		}
 		keys := r.ItemKeys
 		if r.Deployment == p.newest {
 			keys = p.d.GetPreviousItemKeys()[r.Location]
 		}
-		if keys != source.GetItemKeys() && hasKeptItems(p.s.Locations[key]) {
-			is.Held, is.ItemKeys = true, keys
+		if keys != source.GetItemKeys() && hasItemsLeftAtSource(p.s.Locations[key]) {
+			is.Held = true
+			is.ItemKeys = keys
 			break
 		}
 	}
@@ -125,11 +140,14 @@ func (p successionPlan) succession(own string, source *pb.Source, candidates []s
 
 // nested reports whether two folders are paths of which one contains the other.
 func nested(a, b string) bool {
-	a, b = strings.TrimSuffix(path.Clean("/"+a), "/")+"/", strings.TrimSuffix(path.Clean("/"+b), "/")+"/"
+	a = strings.TrimSuffix(path.Clean("/"+a), "/") + "/"
+	b = strings.TrimSuffix(path.Clean("/"+b), "/") + "/"
 	return strings.HasPrefix(a, b) || strings.HasPrefix(b, a)
 }
 
-func hasKeptItems(l *pb.Location) bool {
+// hasItemsLeftAtSource reports whether a record has items that stay at their source after delivery.
+// Only those have a likeness, the hash of their name and size.
+func hasItemsLeftAtSource(l *pb.Location) bool {
 	for _, f := range l.GetFates() {
 		if f.GetLikeness() != 0 {
 			return true
@@ -138,8 +156,8 @@ func hasKeptItems(l *pb.Location) bool {
 	return false
 }
 
-// updateItemKeys updates the item keys of an application's locations, which records from before
-// VersionOfDestinations lack.
+// updateItemKeys stores the settings from which an application's locations derive their item keys.
+// Records from before VersionOfDestinations lack them.
 func (m *Machine) updateItemKeys(application string, byLocation map[string]string) {
 	if m.s.Version < VersionOfDestinations {
 		return
@@ -161,16 +179,19 @@ func (m *Machine) applySuccessions(d *pb.Deploy, successions map[string]Successi
 		is, changed := successions[r.Location]
 		if changed && r.Deployment == d.GetVersion() {
 			r.ItemKeys = d.GetSources()[r.Location].GetItemKeys()
-			r.Predecessors, r.SucceededAtMs = is.Predecessors, m.at
+			r.Predecessors = is.Predecessors
+			r.SucceededAtMs = m.at
 			m.holdForKeys(key, is)
 		}
 		r.Predecessors = slices.DeleteFunc(r.Predecessors, func(other string) bool { return m.s.Records[other] == nil }) // pruned
 	}
 }
 
+// holdForKeys starts or ends the hold that a change of item keys causes.
 func (m *Machine) holdForKeys(record string, is Succession) {
 	switch h := m.s.Held[record]; {
-	case h.GetBackupMs() != 0, h.GetDelivered() && !is.Held:
+	case h.GetBackupMs() != 0: // only an operator ends the hold after a restore
+	case h.GetDelivered() && !is.Held: // the owner is still marking the items as delivered
 	case !is.Held:
 		delete(m.s.Held, record)
 	case m.s.Held == nil:
@@ -199,7 +220,8 @@ func PredecessorsOf(s *pb.State, key string) (all []Predecessor, untilMs int64) 
 			continue
 		}
 		sameFolder := was.Folder == r.Folder
-		if appname.Of(was.Location) == appname.Of(r.Location) || sameFolder && r.Folder != "" {
+		sameKnownFolder := sameFolder && r.Folder != ""
+		if appname.Of(was.Location) == appname.Of(r.Location) || sameKnownFolder {
 			all = append(all, Predecessor{Record: other, Location: was.Location, SameFolder: sameFolder})
 		}
 	}

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// withKeptItem returns a machine whose location orders has delivered and kept an item in /in.
-func withKeptItem(t *testing.T, version uint32) *Machine {
+// withItemLeftAtSource returns a machine whose location orders has delivered and kept an item in /in.
+func withItemLeftAtSource(t *testing.T, version uint32) *Machine {
 	m := owned(t, version, map[string]string{"orders": "ftp://a 1 /in", "idle": "ftp://a 7 /in"})
 	c := taken("orders", "a")
 	c.GetFates().Changes[0].GetIntend().Likeness = 1
@@ -28,7 +28,7 @@ func TestNewLocationPredecessors(t *testing.T) {
 		"another source":        {5, "ftp://a 2 /in", "ftp://b 3 /in", nil},
 		"replicas of version 4": {4, "ftp://a 2 /in", "ftp://a 3 /in", nil},
 	} {
-		m := withKeptItem(t, c.version)
+		m := withItemLeftAtSource(t, c.version)
 		do(t, m, reading(2, 2000, map[string]string{"orders": c.orders, "idle": "ftp://a 8 /in", "new": c.new}, nil))
 		if got, _ := PredecessorsOf(m.s, RecordOf(m.s, "new")); !slices.Equal(got, c.want) {
 			t.Errorf("%s: got %v, want %v", name, got, c.want)
@@ -37,7 +37,7 @@ func TestNewLocationPredecessors(t *testing.T) {
 }
 
 func TestChangedItemKeysHoldLocationUntilRollback(t *testing.T) {
-	m := withKeptItem(t, 5)
+	m := withItemLeftAtSource(t, 5)
 	previous := ""
 	for _, step := range []struct {
 		reads, keys string

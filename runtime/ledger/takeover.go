@@ -6,8 +6,11 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// Movable returns a copy of a fate for a TakeOver. resume ends its suspension, without permitting
-// a send that in_doubt forbids.
+// A TakeOver moves an unfinished item's fate to another record, after a deployment has made another
+// location read the item. The delivery then continues under the same message ID.
+
+// Movable returns a copy of a fate for a TakeOver. resume ends its suspension, but unlike an
+// operator's resume, it does not permit resending a message that is in doubt.
 func Movable(f *pb.Fate, resume bool) *pb.Fate {
 	next := clone(f)
 	next.SetDetails(f.Details()) // packed details must not be sent
@@ -38,13 +41,14 @@ func (m *Machine) checkTakeOver(group, key string, t *pb.TakeOver) error {
 	}
 	location, former := LocationOf(m.s, t.GetFrom())
 	was := m.s.Locations[t.GetFrom()].GetFates()[key]
-	if !former && (t.GetFormer() || m.s.Holders[location] != group) {
+	runByProposer := !t.GetFormer() && m.s.Holders[location] == group
+	if !former && !runByProposer {
 		return fmt.Errorf("%w: location %q is deployed in another group", ErrIllegal, location)
 	}
 	if LockOf(m.s, t.GetFrom(), key) != nil {
 		return fmt.Errorf("%w: a node is still working on item %q at location %q", ErrIllegal, key, location)
 	}
-	if was.GetMessageId() != t.GetFate().GetMessageId() || was.GetState() != pb.Fate_INTENDED && was.GetState() != pb.Fate_SUSPENDED {
+	if was.GetMessageId() != t.GetFate().GetMessageId() || !isUnfinished(was) {
 		return fmt.Errorf("%w: item %q is not in flight or suspended at location %q", ErrIllegal, key, location)
 	}
 	return nil

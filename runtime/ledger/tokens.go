@@ -20,6 +20,7 @@ const MaxTokens = 1000
 func (m *Machine) setToken(o *pb.SetToken) error {
 	known := m.s.Tokens[o.GetName()]
 	t := o.GetToken()
+	complete := len(t.GetSha256()) == sha256.Size && t.GetRole() != ""
 	switch {
 	case t == nil && known == nil:
 		return fmt.Errorf("token %q: %w", o.GetName(), ErrUnknown)
@@ -31,7 +32,7 @@ func (m *Machine) setToken(o *pb.SetToken) error {
 		return nil
 	case known != nil:
 		return fmt.Errorf("%w: token %s already exists", ErrIllegal, o.GetName())
-	case !secrets.ValidName(o.GetName()) || len(t.GetSha256()) != sha256.Size || t.GetRole() == "":
+	case !secrets.ValidName(o.GetName()) || !complete:
 		return fmt.Errorf("%w: token %q has an invalid name, hash or role", ErrIllegal, o.GetName())
 	case len(m.s.Tokens)-len(m.expiredJoinTokens()) >= MaxTokens:
 		return fmt.Errorf("%w: the cluster has reached its limit of %d tokens", ErrIllegal, len(m.s.Tokens))

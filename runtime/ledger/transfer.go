@@ -77,7 +77,8 @@ func (l *Ledger) transfer(ctx context.Context, node string) error {
 			if nominee != nil || !l.pending.none() {
 				continue
 			}
-			if nominee = l.candidate(node, declined); nominee == nil {
+			nominee = l.candidate(node, declined)
+			if nominee == nil {
 				continue
 			}
 			answer = l.nominate(nominee.Server)
@@ -104,8 +105,11 @@ func (l *Ledger) successors() (next []successor) {
 	}
 	mine := l.raft.LastIndex()
 	for _, s := range servers {
-		c, ok := l.contacts.Latest(s.id())
-		if !ok || !s.Voter || s.id() == l.self() {
+		if !s.Voter || s.id() == l.self() {
+			continue
+		}
+		c, reachable := l.contacts.Latest(s.id())
+		if !reachable {
 			continue
 		}
 		c.LastIndex = min(c.LastIndex, mine) // entries beyond this log are left over from a former leader
@@ -138,7 +142,8 @@ func (l *Ledger) candidate(node string, declined map[raft.ServerID]bool) *succes
 // nominate asks another server to start an election immediately, and returns a channel for its
 // response. If the server wins, this leader learns of the new term and becomes a follower.
 func (l *Ledger) nominate(s Server) <-chan error {
-	at, request := raft.ServerAddress(s.Address), &raft.TimeoutNowRequest{RPCHeader: l.header()}
+	at := raft.ServerAddress(s.Address)
+	request := &raft.TimeoutNowRequest{RPCHeader: l.header()}
 	answer := make(chan error, 1)
 	go func() { // exits when the transport times out or is closed
 		answer <- l.transport.TimeoutNow(s.id(), at, request, &raft.TimeoutNowResponse{})

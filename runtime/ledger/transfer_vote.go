@@ -52,7 +52,8 @@ func (l *Ledger) reviewVote() {
 	v := &l.nonVoter
 	v.checks++
 	if _, leader := l.raft.LeaderWithID(); leader != "" || l.raft.State() != raft.Follower {
-		v.checks, v.attempts = 0, 0
+		v.checks = 0
+		v.attempts = 0
 	}
 	if v.checks < leaderlessChecks<<min(v.attempts, 6) || v.asking.Load() {
 		return

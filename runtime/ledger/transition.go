@@ -30,7 +30,8 @@ func NextFate(now *pb.Fate, c *pb.FateChange, epoch uint64, atMs int64) (*pb.Fat
 	case *pb.FateChange_Intend:
 		next, err := intend(now, k.Intend)
 		if err == nil {
-			next.Epoch, next.IntendedAtMs = epoch, atMs
+			next.Epoch = epoch
+			next.IntendedAtMs = atMs
 		}
 		return next, err
 	case *pb.FateChange_Delivered:
@@ -39,10 +40,14 @@ func NextFate(now *pb.Fate, c *pb.FateChange, epoch uint64, atMs int64) (*pb.Fat
 		return takenOver(now, k.TakeOver)
 	case *pb.FateChange_Progress:
 		next, err := progressed(now, k.Progress)
-		if err == nil && next != now && now.GetState() == pb.Fate_INTENDED && now.Epoch != epoch && now.IsUnsent() {
+		if err != nil || next == now {
+			return next, err
+		}
+		fromEarlierOwner := now.GetState() == pb.Fate_INTENDED && now.Epoch != epoch
+		if fromEarlierOwner && now.IsUnsent() {
 			next.Epoch = epoch // no earlier owner has sent the message, so it is simply in flight here
 		}
-		return next, err
+		return next, nil
 	case *pb.FateChange_Parts:
 		return partsChanged(now, k.Parts, epoch)
 	case *pb.FateChange_Notice, *pb.FateChange_Poll, *pb.FateChange_Checkpoint:
@@ -67,12 +72,15 @@ func NextFate(now *pb.Fate, c *pb.FateChange, epoch uint64, atMs int64) (*pb.Fat
 	return nil, fmt.Errorf("%w: change of kind %T", ErrUnknown, c.GetChange())
 }
 
+// intend creates an item's fate. A repeated intent may add what was unknown before, but never
+// changes the message ID, the state, or ports that were already chosen.
 func intend(now *pb.Fate, i *pb.Intend) (*pb.Fate, error) {
 	if i.GetMessageId() == "" {
 		return nil, fmt.Errorf("%w: an intent needs a message ID", ErrIllegal)
 	}
 	if now == nil {
 		f := &pb.Fate{State: pb.Fate_INTENDED, MessageId: i.MessageId, Pending: slices.Clone(i.Ports), KeptOn: i.KeptOn}
+		// This is a hot path, so skip the encoding if the details would be empty.
 		if i.OrderKey != "" || i.Likeness != 0 || i.Content != 0 || len(i.Unsent) > 0 || i.Request != nil {
 			f.SetDetails(&pb.FateDetails{Request: i.Request, OrderKey: i.OrderKey, Likeness: i.Likeness, Content: i.Content, Progress: unsent(i.Unsent)})
 		}
@@ -96,8 +104,12 @@ func intend(now *pb.Fate, i *pb.Intend) (*pb.Fate, error) {
 			setProcessing(next, i)
 		}
 	}
-	if i.Content != 0 && (now.GetContent() == 0 || len(now.Delivered) == 0 && now.IsUnsent()) { // the item was streamed, or has been corrected
-		changeDetails(next, func(d *pb.FateDetails) { d.Content = i.Content })
+	if i.Content != 0 {
+		// A streamed item gets its hash after the first intent. An item that was corrected at its
+		// source gets a new one, unless a port may have the old content.
+		if now.GetContent() == 0 || !mayHaveBeenSent(now) {
+			changeDetails(next, func(d *pb.FateDetails) { d.Content = i.Content })
+		}
 	}
 	next.KeptOn = cmp.Or(i.KeptOn, next.KeptOn)
 	return next, nil
@@ -105,8 +117,17 @@ func intend(now *pb.Fate, i *pb.Intend) (*pb.Fate, error) {
 
 // unrouted reports whether an intended item has no ports yet.
 func unrouted(f *pb.Fate) bool {
-	return f.State == pb.Fate_INTENDED && len(f.Pending) == 0 && len(f.Delivered) == 0
+	hasPorts := len(f.Pending) > 0 || len(f.Delivered) > 0
+	return f.State == pb.Fate_INTENDED && !hasPorts
 }
+
+// isUnfinished reports whether an item is in flight or suspended. f may be nil.
+func isUnfinished(f *pb.Fate) bool {
+	return f.GetState() == pb.Fate_INTENDED || f.GetState() == pb.Fate_SUSPENDED
+}
+
+// mayHaveBeenSent reports whether any port may have the message or a part of it.
+func mayHaveBeenSent(f *pb.Fate) bool { return len(f.Delivered) > 0 || !f.IsUnsent() }
 
 func delivered(now *pb.Fate, d *pb.Delivered) (*pb.Fate, error) {
 	if now == nil {
@@ -130,9 +151,12 @@ func delivered(now *pb.Fate, d *pb.Delivered) (*pb.Fate, error) {
 
 // completeDelivery marks an intended item as delivered if no port is pending.
 func completeDelivery(f *pb.Fate) *pb.Fate {
-	if f.State == pb.Fate_INTENDED && len(f.Pending) == 0 && len(f.Delivered) > 0 {
+	// An item without any port has not been routed, and must not be settled.
+	reachedAllPorts := len(f.Pending) == 0 && len(f.Delivered) > 0
+	if f.State == pb.Fate_INTENDED && reachedAllPorts {
 		f.State = pb.Fate_DELIVERED
-		keepProgress(f, func(p *pb.Progress) bool { return p.State == pb.Progress_STAGED })
+		// Receipts remain until they have been released at the destination.
+		dropProgress(f, func(p *pb.Progress) bool { return p.State != pb.Progress_STAGED })
 	}
 	return f
 }
@@ -147,7 +171,8 @@ func redirect(now *pb.Fate, r *pb.Redirect) (*pb.Fate, error) {
 	}
 	next := clone(now)
 	if r.GetRenamed() {
-		if renamePort(next, r.GetFrom(), r.GetTo()); !slices.Equal(now.Pending, next.Pending) {
+		renamePort(next, r.GetFrom(), r.GetTo())
+		if !slices.Equal(now.Pending, next.Pending) {
 			moveFailure(next, r.GetFrom(), r.GetTo())
 		}
 		return next, nil
@@ -181,7 +206,7 @@ func suspend(now *pb.Fate, s *pb.Suspend) (*pb.Fate, error) {
 	next := clone(now)
 	if len(s.GetMissing()) > 0 { // the item's ports are those of an earlier deployment
 		if s.GetKeepDeliveries() {
-			keepDeliveries(next, s.Missing)
+			rememberDeliveries(next, s.Missing)
 		}
 		if now.State == pb.Fate_DELIVERED {
 			restartParts(next)
@@ -189,10 +214,13 @@ func suspend(now *pb.Fate, s *pb.Suspend) (*pb.Fate, error) {
 		next.Pending = slices.Clone(s.Missing)
 		next.Delivered = slices.DeleteFunc(next.Delivered, func(port string) bool { return slices.Contains(s.Missing, port) })
 	}
-	next.State, next.Reason = pb.Fate_SUSPENDED, unique.Make(s.GetReason()).Value() // a failing port may suspend a million items for the same reason
+	next.State = pb.Fate_SUSPENDED
+	next.Reason = unique.Make(s.GetReason()).Value() // a failing port may suspend a million items for the same reason
 	next.Suspensions++
 	changeDetails(next, func(d *pb.FateDetails) {
-		d.Name, d.Context, d.Attempts = s.GetName(), s.GetContext(), s.GetAttempts()
+		d.Name = s.GetName()
+		d.Context = s.GetContext()
+		d.Attempts = s.GetAttempts()
 		d.Outstanding = s.GetOutstanding()
 		if d.Request != nil {
 			d.Request.Refused = s.GetRefused()
@@ -215,12 +243,20 @@ func acknowledged(now *pb.Fate) *pb.Fate {
 	return next
 }
 
-// unsuspend ends a suspension. It also clears Unclear, because the operator's command confirms
-// which source the item came from.
+// unsuspend ends a suspension, and sets Recall so that the owner requests the item from its source
+// again. It clears Unclear, which marks an item of uncertain source, because the operator's command
+// confirms the source.
 func unsuspend(next *pb.Fate, state pb.Fate_State) *pb.Fate {
-	next.State, next.Recall, next.Unclear = state, true, false
-	next.Reason, next.SuspendedAtMs = "", 0
-	changeDetails(next, func(d *pb.FateDetails) { d.Name, d.Context, d.Attempts = "", nil, nil })
+	next.State = state
+	next.Recall = true
+	next.Unclear = false
+	next.Reason = ""
+	next.SuspendedAtMs = 0
+	changeDetails(next, func(d *pb.FateDetails) {
+		d.Name = ""
+		d.Context = nil
+		d.Attempts = nil
+	})
 	return next
 }
 
@@ -236,6 +272,7 @@ func resumed(now *pb.Fate, port string) *pb.Fate {
 		if len(next.Pending) == 1 {
 			moveFailure(next, next.Pending[0], port)
 		}
+		// The other ports are waived: the item may leave its source although they never get it.
 		changeDetails(next, func(d *pb.FateDetails) { d.Waived = append(d.Waived, without(next.Pending, port)...) })
 		next.Pending = without([]string{port}, next.Delivered...)
 	}
@@ -268,7 +305,8 @@ func adopted(now *pb.Fate, a *pb.Adopt, epoch uint64, atMs int64) *pb.Fate {
 		return now
 	}
 	next := clone(now)
-	next.State, next.Pending = pb.Fate_DISCARDED, nil
+	next.State = pb.Fate_DISCARDED
+	next.Pending = nil
 	return next
 }
 
@@ -276,8 +314,9 @@ func settled(now *pb.Fate) (*pb.Fate, error) {
 	switch now.GetState() {
 	case pb.Fate_DELIVERED, pb.Fate_SETTLED, pb.Fate_DISCARDED:
 		next := shallowClone(now)
-		next.State, next.Recall = pb.Fate_SETTLED, false
-		keepProgress(next, func(*pb.Progress) bool { return false })
+		next.State = pb.Fate_SETTLED
+		next.Recall = false
+		dropProgress(next, func(*pb.Progress) bool { return true })
 		return next, nil
 	}
 	return nil, fmt.Errorf("%w: settled before it was delivered to every port", ErrIllegal)
@@ -301,7 +340,8 @@ func clone(f *pb.Fate) *pb.Fate {
 		return nil
 	}
 	next := shallowClone(f)
-	next.Pending, next.Delivered = slices.Clone(f.Pending), slices.Clone(f.Delivered)
+	next.Pending = slices.Clone(f.Pending)
+	next.Delivered = slices.Clone(f.Delivered)
 	return next
 }
 

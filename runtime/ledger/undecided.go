@@ -159,7 +159,8 @@ func (f *fsm) fates(record string) iter.Seq2[string, *pb.Fate] {
 		f.mu.RLock()
 		defer f.mu.RUnlock()
 		for key, fate := range f.machine.State().GetLocations()[record].GetFates() {
-			if page = append(page, Item{Key: key, Fate: fate}); len(page) == fatesPerBatch && !give() {
+			page = append(page, Item{Key: key, Fate: fate})
+			if len(page) == fatesPerBatch && !give() {
 				return
 			}
 		}

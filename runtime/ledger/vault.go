@@ -9,6 +9,9 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/secrets"
 )
 
+// Secrets are stored sealed: encrypted with the cluster's key. A recipient is a public key, and a
+// share is the cluster's key encrypted for one node.
+
 // VersionOfSecrets is the first version of the state machine that stores secrets.
 const VersionOfSecrets = 3
 
@@ -137,7 +140,10 @@ func WitnessRecipient(s *pb.State, node string) string {
 func identifiedSessions(s *pb.State) map[string]*pb.Session {
 	newest := map[string]*pb.Session{}
 	for _, session := range s.GetSessions() {
-		if !session.GetExpired() && session.GetRecipient() != "" && session.GetRegistered() >= newest[session.GetNode()].GetRegistered() {
+		if session.GetExpired() || session.GetRecipient() == "" {
+			continue
+		}
+		if session.GetRegistered() >= newest[session.GetNode()].GetRegistered() {
 			newest[session.GetNode()] = session
 		}
 	}

@@ -77,7 +77,7 @@ type voterView struct {
 
 // nextChanges returns the next steps. A node is added as soon as it is alive and becomes a voter
 // when it is ready. The number of voters is kept odd and at most maxVoters. A voter is removed
-// if its node has left (see keepsVote), if its disk was replaced, or if it has been dead for a
+// if its node has left (see retainsVote), if its disk was replaced, or if it has been dead for a
 // long time and another node can replace it, but never based on gossip alone. At most one step
 // changes the voters, and only if the live servers are a majority of the voters afterward. Any
 // other step may fail without affecting the rest.
@@ -91,20 +91,25 @@ func nextChanges(s voterView) []change {
 
 // foreign reports whether the node belongs to another cluster.
 func (s voterView) foreign(p Peer) bool {
-	return p.ClusterID != "" && s.cluster != "" && p.ClusterID != s.cluster
+	bothKnown := p.ClusterID != "" && s.cluster != ""
+	return bothKnown && p.ClusterID != s.cluster
 }
+
+// dialable reports whether the node is alive and has advertised its address.
+func (p Peer) dialable() bool { return p.Alive && p.Address != "" }
 
 // replicas returns the steps that do not affect the voters.
 func (s voterView) replicas() (changes []change) {
 	for _, p := range s.peers {
-		if !p.Alive || p.Address == "" || s.foreign(p) {
+		if !p.dialable() || s.foreign(p) {
 			continue
 		}
 		i := s.server(p.Node)
+		isServer := i >= 0 && s.servers[i].Disk == p.Disk
 		switch {
 		case s.joins(p):
 			changes = append(changes, change{Server{Node: p.Node, Address: p.Address, Disk: p.Disk}, add, "new node"})
-		case i >= 0 && s.servers[i].Disk == p.Disk && s.servers[i].Address != p.Address:
+		case isServer && s.servers[i].Address != p.Address:
 			srv := s.servers[i]
 			srv.Address = p.Address
 			changes = append(changes, change{srv, readdress, "address changed"})
@@ -133,31 +138,44 @@ func (s voterView) server(node string) int {
 // joins reports whether the node is about to be added: it is new, or was once removed from
 // this cluster.
 func (s voterView) joins(p Peer) bool {
-	return p.Alive && p.Address != "" && s.server(p.Node) < 0 && s.cluster != "" && (!p.HasState || p.ClusterID == s.cluster)
+	if s.cluster == "" {
+		return false // the cluster has no ID yet
+	}
+	isServer := s.server(p.Node) >= 0
+	if isServer || !p.dialable() {
+		return false
+	}
+	return !p.HasState || p.ClusterID == s.cluster
 }
 
 // obsolete returns why a server must be removed even without a replacement, or "".
 func (s voterView) obsolete(srv Server) string {
 	id := string(srv.id())
-	switch p := s.peer(srv.Node); {
+	p := s.peer(srv.Node)
+	present := p.Alive && !s.foreign(p)
+	hasNewDisk := present && p.Disk != srv.Disk
+	switch {
 	case id == s.self:
 	case s.removed[srv.Node] && !s.live[id]:
 		return "removed by an operator"
-	case s.left[id] >= s.times.Left && !s.keepsVote(srv):
+	case s.left[id] >= s.times.Left && !s.retainsVote(srv):
 		return "left"
-	// The server must also be unreachable through raft. Otherwise two nodes with the same name
-	// would replace each other forever.
-	case p.Alive && !s.foreign(p) && p.Disk != srv.Disk && !s.live[id]:
+	case hasNewDisk && !s.live[id]:
+		// The server must also be unreachable through raft. Otherwise two nodes with the same name
+		// would replace each other forever.
 		return "its disk was replaced"
 	}
 	return ""
 }
 
-// keepsVote reports whether a voter stays although its node has left. Without it two voters would
+// retainsVote reports whether a voter stays although its node has left. Without it two voters would
 // remain, one of which is then demoted: the cluster would depend on a single node, even after the
 // third one is back.
-func (s voterView) keepsVote(srv Server) bool {
-	return srv.Voter && len(s.voters()) == minRedundant && len(s.waiting(false)) == 0
+func (s voterView) retainsVote(srv Server) bool {
+	if !srv.Voter {
+		return false
+	}
+	return len(s.voters()) == minRedundant && len(s.waiting(false)) == 0
 }
 
 func (s voterView) peer(node string) Peer {
@@ -180,7 +198,8 @@ func (s voterView) votes() (change, bool) {
 
 // safe reports whether the live servers are a majority of the voters after the change.
 func (s voterView) safe(c change) bool {
-	voters, live := 0, 0
+	voters := 0
+	live := 0
 	for _, srv := range s.servers {
 		votes := srv.Voter
 		if srv.id() == c.server.id() {
@@ -209,11 +228,20 @@ func (s voterView) voters() (voters []Server) {
 // that are not ready yet.
 func (s voterView) waiting(unready bool) (waiting []Server) {
 	for _, srv := range s.servers {
-		p, id := s.peer(srv.Node), string(srv.id())
-		if srv.Voter || !p.Alive || p.Disk != srv.Disk || s.foreign(p) || s.obsolete(srv) != "" {
+		if srv.Voter {
 			continue
 		}
-		if unready || s.ready[id] && s.live[id] {
+		p := s.peer(srv.Node)
+		running := p.Alive && p.Disk == srv.Disk
+		if !running || s.foreign(p) {
+			continue
+		}
+		if s.obsolete(srv) != "" {
+			continue
+		}
+		id := string(srv.id())
+		caughtUp := s.ready[id] && s.live[id]
+		if unready || caughtUp {
 			waiting = append(waiting, srv)
 		}
 	}
@@ -224,8 +252,13 @@ func (s voterView) removals() (changes []change) {
 	substitutes := len(s.waiting(false))
 	for _, srv := range s.voters() {
 		id := string(srv.id())
+		if id == s.self {
+			continue
+		}
+		dead := !s.live[id] && s.gone[id] >= s.times.Dead
+		replaceable := dead && substitutes > 0
 		why := s.obsolete(srv)
-		if why == "" && id != s.self && !s.live[id] && s.gone[id] >= s.times.Dead && substitutes > 0 {
+		if why == "" && replaceable {
 			why = "unreachable for too long, and a replacement is ready"
 		}
 		if why != "" {
@@ -238,16 +271,21 @@ func (s voterView) removals() (changes []change) {
 // promotions returns the next promotion. If the number of voters is odd, two nodes must be
 // waiting, so that it soon becomes odd again.
 func (s voterView) promotions() []change {
-	voters, waiting := len(s.voters()), s.waiting(false)
+	voters := len(s.voters())
+	waiting := s.waiting(false)
 	odd := voters%2 == 1
-	if voters >= maxVoters || len(waiting) == 0 || odd && len(waiting) < 2 {
+	needed := 1
+	if odd {
+		needed = 2
+	}
+	if voters >= maxVoters || len(waiting) < needed {
 		return nil
 	}
 	first := slices.MinFunc(waiting, func(a, b Server) int {
 		// A witness is the best third voter for two members. Otherwise members come first,
 		// because they can also own groups.
-		if wa, wb := s.peer(a.Node).Witness, s.peer(b.Node).Witness; wa != wb {
-			if wa == odd {
+		if isWitness := s.peer(a.Node).Witness; isWitness != s.peer(b.Node).Witness {
+			if isWitness == odd {
 				return 1
 			}
 			return -1
@@ -263,7 +301,11 @@ func (s voterView) demotions() (changes []change) {
 	voters := s.voters()
 	why := "too many voters"
 	if len(voters) <= maxVoters {
-		if len(voters)%2 == 1 || s.even < evenVotersGrace && (len(s.waiting(true)) > 0 || slices.ContainsFunc(s.peers, s.joins)) {
+		if len(voters)%2 == 1 {
+			return nil
+		}
+		voterExpected := len(s.waiting(true)) > 0 || slices.ContainsFunc(s.peers, s.joins)
+		if voterExpected && s.even < evenVotersGrace {
 			return nil
 		}
 		why = "an even number of voters adds no fault tolerance"

@@ -211,7 +211,7 @@ func TestNewNodesAreAddedAndPromoted(t *testing.T) {
 	c.start("b", t.TempDir())
 	c.start("c", t.TempDir())
 	ctx, cancel := context.WithCancel(t.Context())
-	var keeping sync.WaitGroup
+	var managers sync.WaitGroup
 	peers := func() []Peer {
 		var ps []Peer
 		for _, name := range []string{"a", "b", "c", "d"} {
@@ -220,9 +220,9 @@ func TestNewNodesAreAddedAndPromoted(t *testing.T) {
 		return ps
 	}
 	for _, name := range []string{"a", "b", "c"} { // every node runs KeepVoters, but only the leader acts
-		keeping.Go(func() { c.nodes[name].KeepVoters(ctx, peers) })
+		managers.Go(func() { c.nodes[name].KeepVoters(ctx, peers) })
 	}
-	defer func() { cancel(); keeping.Wait() }()
+	defer func() { cancel(); managers.Wait() }()
 	waitFor(t, "three voters", func() bool {
 		voters, err := c.nodes["c"].Voters()
 		return err == nil && slices.Equal(voters, []string{"a", "b", "c"})

@@ -14,6 +14,9 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
+// A fate's details are its rarely used fields. To save memory, they stay encoded as a FateDetails
+// in the fate's unknown fields, and are decoded on demand.
+
 // Field numbers of the details that have their own getter.
 const (
 	orderKeyNumber = 8
@@ -75,11 +78,12 @@ var usual = func() (text []byte) {
 	return text
 }()
 
-// PackDetails compresses the details in memory. The fields that preset uses must not change
-// afterward.
+// PackDetails compresses the details in memory. MessageId, Pending, IntendedAtMs and Reason must
+// not change afterward, because they are part of the dictionary.
 func (x *Fate) PackDetails() {
 	raw := x.unknownFields
-	if len(raw) < 64 || len(raw) > maxUnpacked || x.packedDetails() != nil {
+	packable := len(raw) >= 64 && len(raw) <= maxUnpacked
+	if !packable || x.packedDetails() != nil {
 		return
 	}
 	packed := pack(binary.AppendUvarint(nil, uint64(len(raw))), x.preset(nil), raw)
@@ -101,7 +105,10 @@ func (x *Fate) preset(b []byte) []byte {
 // packedDetails returns the packed details, or nil if they are not packed.
 func (x *Fate) packedDetails() []byte {
 	number, kind, tag := protowire.ConsumeTag(x.unknownFields)
-	if tag < 0 || number != packedNumber || kind != protowire.BytesType {
+	if tag < 0 {
+		return nil
+	}
+	if number != packedNumber || kind != protowire.BytesType {
 		return nil
 	}
 	packed, _ := protowire.ConsumeBytes(x.unknownFields[tag:])
@@ -167,7 +174,10 @@ func fields(message []byte, number protowire.Number) iter.Seq[[]byte] {
 				return
 			}
 			size := protowire.ConsumeFieldValue(n, kind, b[tag:])
-			if size < 0 || n == number && !yield(b[tag:tag+size]) {
+			if size < 0 {
+				return
+			}
+			if n == number && !yield(b[tag:tag+size]) {
 				return
 			}
 			b = b[tag+size:]
@@ -190,7 +200,8 @@ func (x *Fate) GetOrderKey() (key string) {
 	return key
 }
 
-// GetLikeness returns the hash of the item's name and size, or 0 if there is none.
+// GetLikeness returns the hash of the item's name and size. It is 0 unless the item stays at its
+// source after delivery.
 func (x *Fate) GetLikeness() uint64 { return x.fixed64(likenessNumber) }
 
 // GetContent returns the hash of the item's content, or 0 if there is none.

@@ -76,7 +76,8 @@ func unpack(b, preset, packed []byte) ([]byte, error) {
 	for len(packed) > 0 {
 		op, size := binary.Uvarint(packed)
 		n := op >> 1
-		if size <= 0 || n > maxUnpacked || len(b)-begin > maxUnpacked {
+		tooLong := n > maxUnpacked || len(b)-begin > maxUnpacked
+		if size <= 0 || tooLong {
 			return nil, errPacked
 		}
 		packed = packed[size:]
@@ -84,11 +85,13 @@ func unpack(b, preset, packed []byte) ([]byte, error) {
 			if n > uint64(len(packed)) {
 				return nil, errPacked
 			}
-			b, packed = append(b, packed[:n]...), packed[n:]
+			b = append(b, packed[:n]...)
+			packed = packed[n:]
 			continue
 		}
 		back, size := binary.Uvarint(packed)
-		if size <= 0 || back == 0 || back > uint64(len(preset)+len(b)-begin) {
+		inRange := back > 0 && back <= uint64(len(preset)+len(b)-begin)
+		if size <= 0 || !inRange {
 			return nil, errPacked
 		}
 		packed = packed[size:]

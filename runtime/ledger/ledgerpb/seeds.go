@@ -8,7 +8,11 @@ import (
 )
 
 // Field numbers in DeliverySeeds.
-const overridesNumber, portNumber, seedNumber = 1, 1, 2
+const (
+	overridesNumber = 1
+	portNumber      = 1
+	seedNumber      = 2
+)
 
 // GetSeeds returns the seeds of the message's delivery IDs, or nil if the fate predates them.
 func (x *Fate) GetSeeds() (s *DeliverySeeds) {
@@ -26,7 +30,8 @@ func (x *Fate) AppendSeeds(s *DeliverySeeds) {
 	}
 	size := proto.Size(s)
 	b := protowire.AppendTag(slices.Grow(x.encodedDetails(), protowire.SizeTag(seedsNumber)+protowire.SizeBytes(size)), seedsNumber, protowire.BytesType)
-	x.unknownFields, _ = proto.MarshalOptions{}.MarshalAppend(protowire.AppendVarint(b, uint64(size)), s) // see SetDetails
+	// Encoding only fails for text that is not UTF-8, and a command cannot contain such text.
+	x.unknownFields, _ = proto.MarshalOptions{}.MarshalAppend(protowire.AppendVarint(b, uint64(size)), s)
 }
 
 // EncodedSeeds returns the seeds without decoding them, or nil if the fate predates them.

@@ -48,16 +48,18 @@ func (x *Fate) GetParts() (p *Parts) {
 // openPartNumber is the field number of Parts.Open.
 const openPartNumber = 5
 
-// PartsWithoutOpen is like GetParts, but only counts the open parts, which are costly to decode.
+// PartsWithoutOpen is like GetParts, but only counts the open parts (those started and not yet
+// finished), which are costly to decode.
 func (x *Fate) PartsWithoutOpen() (p *Parts, open int) {
 	for value := range x.detail(partsNumber) {
 		var rest []byte
-		p, open = &Parts{}, 0
+		p = &Parts{}
+		open = 0
 		for b, _ := protowire.ConsumeBytes(value); len(b) > 0; {
 			number, _, size := protowire.ConsumeField(b)
 			switch {
 			case size < 0:
-				return p, open // see Details
+				return p, open // unreachable: stored details are well formed
 			case number == openPartNumber:
 				open++
 			default:
@@ -65,14 +67,14 @@ func (x *Fate) PartsWithoutOpen() (p *Parts, open int) {
 			}
 			b = b[size:]
 		}
-		_ = proto.Unmarshal(rest, p) // see Details
+		_ = proto.Unmarshal(rest, p) // stored details are well formed
 	}
 	return p, open
 }
 
 func decodeDetail[M proto.Message](value []byte, m M) M {
 	encoded, _ := protowire.ConsumeBytes(value)
-	_ = proto.Unmarshal(encoded, m) // see Details
+	_ = proto.Unmarshal(encoded, m) // stored details are well formed
 	return m
 }
 

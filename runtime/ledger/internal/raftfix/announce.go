@@ -55,7 +55,8 @@ type sentRequest struct {
 func sentBy(r *raft.AppendEntriesRequest) *sentRequest {
 	sent := &sentRequest{*r}
 	if n := len(r.Entries); n > 0 {
-		sent.PrevLogEntry, sent.PrevLogTerm = r.Entries[n-1].Index, r.Entries[n-1].Term
+		sent.PrevLogEntry = r.Entries[n-1].Index
+		sent.PrevLogTerm = r.Entries[n-1].Term
 	}
 	sent.Entries = nil
 	return sent

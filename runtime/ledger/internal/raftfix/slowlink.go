@@ -80,7 +80,8 @@ func timeUntil(deadline time.Time) time.Duration {
 func (l *progressConn) SetDeadline(t time.Time) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.writeTimeout, l.readTimeout = timeUntil(t), timeUntil(t)
+	l.writeTimeout = timeUntil(t)
+	l.readTimeout = timeUntil(t)
 	return nil
 }
 

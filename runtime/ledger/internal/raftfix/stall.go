@@ -48,13 +48,15 @@ func (d *StallDetector) Check(leading, waiting bool) (giveUp bool, attempts int)
 	asked := waiting || d.refused
 	switch {
 	case d.committed:
-		d.stalled, d.attempts = 0, 0
+		d.stalled = 0
+		d.attempts = 0
 	case !leading:
 		d.stalled = 0
 	case asked:
 		d.stalled++
 	}
-	d.committed, d.refused = false, false
+	d.committed = false
+	d.refused = false
 	if d.stalled < StalledChecks<<min(d.attempts, 6) {
 		return false, 0
 	}
