@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/contract/propertyrole"
+	"github.com/fairlead-io/fairlead/runtime/internal/propertyrole"
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/fairlead-io/fairlead/internal/contract/propertyrole"
 	"github.com/fairlead-io/fairlead/runtime/internal/filesum"
+	"github.com/fairlead-io/fairlead/runtime/internal/propertyrole"
 )
 
 // Prefix is the file name prefix of every adapter binary. The adapter's name follows it.
