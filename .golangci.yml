@@ -233,6 +233,7 @@ linters:
         raftfix:
           files:
             - "${base-path}/runtime/ledger/internal/raftfix/**"
+            - "!$test"
           list-mode: lax
           allow:
             - github.com/fairlead-io/fairlead/internal/lib
