@@ -219,7 +219,7 @@ func (t Tokens) fromCommand(ctx context.Context) (string, time.Time, error) {
 	until := time.Now().Add(defaultLifetime)
 	var out bytes.Buffer
 	cmd := exec.CommandContext(ctx, t.TokenCommand[0], t.TokenCommand[1:]...)
-	cmd.Stdout = &limitedBuffer{Buffer: &out, left: tokenMax}
+	cmd.Stdout = &limitedBuffer{buffer: &out, left: tokenMax}
 	cmd.WaitDelay = time.Second
 	if err := cmd.Run(); err != nil {
 		return "", until, fmt.Errorf("%s: %w", t.TokenCommand[0], err)
@@ -247,15 +247,15 @@ func (t Tokens) fromCommand(ctx context.Context) (string, time.Time, error) {
 
 // limitedBuffer silently discards writes beyond its limit.
 type limitedBuffer struct {
-	*bytes.Buffer
-	left int
+	buffer *bytes.Buffer // not embedded, because io.Copy would use its ReadFrom
+	left   int
 }
 
 // Write implements [io.Writer].
 func (b *limitedBuffer) Write(p []byte) (int, error) {
 	n := min(len(p), b.left)
 	b.left -= n
-	b.Buffer.Write(p[:n])
+	b.buffer.Write(p[:n])
 	return len(p), nil
 }
 

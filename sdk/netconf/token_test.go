@@ -1,9 +1,11 @@
 package netconf
 
 import (
+	"bytes"
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"testing"
 	"time"
 )
@@ -40,5 +42,14 @@ func TestNonstandardTokenResponses(t *testing.T) {
 		if err != nil || token != "abc" || time.Until(until).Round(time.Hour) != 2*time.Hour {
 			t.Errorf("%s: token %q until %v, %v", body, token, until, err)
 		}
+	}
+}
+
+func TestTokenCommandOutputIsLimited(t *testing.T) {
+	var out bytes.Buffer
+	// Like a pipe, a LimitedReader makes io.Copy prefer the destination's ReadFrom.
+	pipe := io.LimitReader(strings.NewReader("0123456789"), 10)
+	if _, err := io.Copy(&limitedBuffer{&out, 4}, pipe); err != nil || out.String() != "0123" {
+		t.Errorf("got %q and error %v, want the first four bytes", out.String(), err)
 	}
 }
