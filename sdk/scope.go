@@ -123,6 +123,7 @@ func (s *scope) awaitIdle(ctx context.Context) error {
 			return context.Cause(ctx)
 		}
 	}
+	notify(s.idleCh) // another caller may be waiting too
 	return nil
 }
 
