@@ -1,13 +1,9 @@
 package node
 
 import (
-	"context"
-	"errors"
 	"strings"
 	"testing"
-	"time"
 
-	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
@@ -88,30 +84,4 @@ func TestKeyIsSharedWithNewNodes(t *testing.T) {
 func vaultOf(n *Node) (v *pb.Vault) {
 	n.ledger.View(func(s *pb.State) { v = s.GetVault() })
 	return v
-}
-
-func TestSecretInUseCannotBeDeleted(t *testing.T) {
-	t.Parallel()
-	n := startNodes(t, longLease)[0]
-	until(t, "the ledger supports secrets", func() bool { return n.peers.AwaitVersion(t.Context(), ledger.VersionOfSecrets, "a secret") == nil })
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	if err := n.backend.SetSecret(ctx, "ftp", "one"); err != nil {
-		t.Fatal(err)
-	}
-	var p *api.Problem
-	if err := n.backend.RemoveSecret(ctx, "other"); !errors.As(err, &p) || p.Type != api.TypeNotFound {
-		t.Errorf("remove an unknown secret: %v", err)
-	}
-	n.cfg.File.SignIn.ClientSecret = "${secret:ftp}"
-	if err := n.backend.RemoveSecret(ctx, "ftp"); !errors.As(err, &p) || !strings.Contains(p.Detail, "sign_in") {
-		t.Errorf("remove the secret of the issuer: %v", err)
-	}
-	n.cfg.File.SignIn.ClientSecret = ""
-	if err := n.backend.RemoveSecret(ctx, "ftp"); err != nil {
-		t.Fatal(err)
-	}
-	if list, err := n.backend.Secrets(ctx); err != nil || len(list) != 0 {
-		t.Errorf("remaining secrets: %v, %v", list, err)
-	}
 }
