@@ -1,0 +1,26 @@
+package objects_test
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/fairlead-io/fairlead/plugins/internal/objects"
+	ot "github.com/fairlead-io/fairlead/plugins/internal/objects/objecttest"
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+func TestDroppedRequestIsUnansweredAndOmitsTheSignature(t *testing.T) {
+	address := ot.Mock(t, func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) })
+	connection, err := ot.Decode[objects.Connection](ot.Properties{})
+	ot.Check(t, err)
+	client, err := connection.Open(t.Context())
+	ot.Check(t, err)
+	defer client.Close()
+	request, err := http.NewRequestWithContext(t.Context(), http.MethodPut, "http://"+address+"/a?sig=s3cret", nil)
+	ot.Check(t, err)
+	_, err = client.Do(request)
+	if !sdk.IsUnanswered(err) || strings.Contains(err.Error(), "s3cret") {
+		t.Errorf("got %v, want an unanswered request without the signature", err)
+	}
+}

@@ -1,0 +1,142 @@
+package objects_test
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/fairlead-io/fairlead/plugins/internal/objects"
+	ot "github.com/fairlead-io/fairlead/plugins/internal/objects/objecttest"
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+func probe(t *testing.T, p port, m *sdk.Message, want sdk.Arrival) {
+	t.Helper()
+	got, err := p.Probe(t.Context(), m)
+	ot.Check(t, err)
+	ot.Equal(t, got, want)
+}
+
+func TestIfExists(t *testing.T) {
+	for _, test := range []struct {
+		mode, result string
+		contents     []string
+	}{
+		{"replace", "success", []string{"ours"}},
+		{"rename", "success", []string{"ours", "theirs"}},
+		{"fail", "retryable", []string{"theirs"}},
+	} {
+		t.Run(test.mode, func(t *testing.T) {
+			withStore(t, func(t *testing.T, s *memStore) {
+				p := newPort(t, s, ot.Properties{"name": "a.txt", "if_exists": test.mode})
+				m := message("ours")
+				s.writeBefore("Put", "out/a.txt", "theirs")
+				wantKind(t, p.Send(t.Context(), m), "busy")
+				s.holds(t, "theirs")
+				wantKind(t, p.Send(t.Context(), m), test.result)
+				s.holds(t, test.contents...)
+				ot.Equal(t, m.Replaced() != "", test.mode == "replace")
+			})
+		})
+	}
+}
+
+func TestOlderMessageDoesNotReplaceANewerOne(t *testing.T) {
+	withStore(t, func(t *testing.T, s *memStore) {
+		p := newPort(t, s, fixedName)
+		older := message("older")
+		ot.Check(t, p.Send(t.Context(), message("newer")))
+		ot.Check(t, p.Send(t.Context(), older))
+		s.holds(t, "newer")
+		ot.Equal(t, older.Replaced(), "out/a.txt")
+	})
+}
+
+func TestResendAfterALostResponseDoesNotDuplicate(t *testing.T) {
+	withStore(t, func(t *testing.T, s *memStore) {
+		renames := ot.Properties{"name": "a.txt", "if_exists": "rename"}
+		m := message("ours")
+		s.set("out/a.txt", "theirs", nil)
+		s.loseResponse("Put")
+		wantKind(t, newPort(t, s, renames).Send(t.Context(), m), "retryable")
+		delete(s.objects, "out/a.txt") // the preferred name is free again
+		m.Redelivered = true
+		ot.Check(t, newPort(t, s, renames).Send(t.Context(), m))
+		s.holds(t, "ours")
+	})
+}
+
+func TestProbeNeedsTheDeliveryIDAsProof(t *testing.T) {
+	withStore(t, func(t *testing.T, s *memStore) {
+		p := newPort(t, s, fixedName)
+		m := message("same")
+		s.loseResponse("Put")
+		wantKind(t, p.Send(t.Context(), m), "retryable")
+		probe(t, p, m, sdk.Arrived)
+		probe(t, p, m.WithDeliveryID(message("").ID), sdk.Unknown)
+		clear(s.objects) // a consumer takes the object
+		probe(t, p, m, sdk.Unknown)
+	})
+}
+
+func TestProbeTrustsOnlyARecentFailedFirstAttempt(t *testing.T) {
+	withStore(t, func(t *testing.T, s *memStore) {
+		s.set("out/a.txt", "theirs", nil)
+		p := newPort(t, s, ot.Properties{"name": "a.txt", "if_exists": "fail"})
+		m := message("ours")
+		wantKind(t, p.Send(t.Context(), m), "retryable")
+		probe(t, p, m, sdk.Absent)
+
+		wantKind(t, p.Send(t.Context(), m), "retryable")
+		time.Sleep(time.Minute) // another node may have sent it since
+		probe(t, p, m, sdk.Unknown)
+
+		m.Redelivered = true
+		wantKind(t, p.Send(t.Context(), m), "retryable")
+		probe(t, p, m, sdk.Unknown)
+	})
+}
+
+func TestLargeMessageArrivesWholeOrNotAtAll(t *testing.T) {
+	withStore(t, func(t *testing.T, s *memStore) {
+		content := strings.Repeat("x", 8<<20) + "second part"
+		p := newPort(t, s, nil)
+		m := message(content)
+		s.fail("PutPart", errLost)
+		wantKind(t, p.Send(t.Context(), m), "disconnected")
+		for _, wrongBy := range []int{-1, 1} {
+			m.Body().Size = int64(len(content) + wrongBy)
+			wantKind(t, p.Send(t.Context(), m), "retryable")
+		}
+		s.holds(t)
+		m.Body().Size = int64(len(content))
+		ot.Check(t, p.Send(t.Context(), m))
+		s.holds(t, content)
+		ot.Equal(t, len(s.uploads), 0)
+	})
+}
+
+func TestSendDoesNotCreateAMissingBucket(t *testing.T) {
+	withStore(t, func(t *testing.T, s *memStore) {
+		s.fail("List", response(http.StatusNotFound, objects.BadEndpoint))
+		wantKind(t, newPort(t, s, nil).Send(t.Context(), message("x")), "disconnected")
+		s.holds(t)
+	})
+}
+
+func TestOnlyADefiniteRefusalRulesOutArrival(t *testing.T) {
+	withStore(t, func(t *testing.T, s *memStore) {
+		for want, failures := range map[string][]error{
+			"retryable":    {response(http.StatusInternalServerError, 0), objects.GatewayError(http.StatusNotFound)},
+			"disconnected": {errDenied, response(http.StatusUnauthorized, 0), response(http.StatusNotImplemented, 0)},
+			"permanent":    {response(http.StatusBadRequest, objects.Invalid)},
+			"throttled":    {response(http.StatusTooManyRequests, 0)},
+		} {
+			for _, failure := range failures {
+				s.fail("Put", failure)
+				wantKind(t, newPort(t, s, nil).Send(t.Context(), message("x")), want)
+			}
+		}
+	})
+}
