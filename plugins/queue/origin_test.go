@@ -8,6 +8,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/fairlead-io/fairlead/demo/natsd"
+	"github.com/fairlead-io/fairlead/plugins/queue/internal/queuetest"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
@@ -16,18 +17,18 @@ import (
 type hop struct{ out, in map[string]any }
 
 func streamHop(t *testing.T) hop {
-	b := newBroker(t, natsd.Config{})
-	b.stream(t, jetstream.StreamConfig{Retention: jetstream.WorkQueuePolicy})
-	b.stream(t, jetstream.StreamConfig{Name: "DEAD", Subjects: []string{"dead"}})
+	b := queuetest.NewNATS(t, natsd.Config{})
+	b.Stream(t, jetstream.StreamConfig{Retention: jetstream.WorkQueuePolicy})
+	b.Stream(t, jetstream.StreamConfig{Name: "DEAD", Subjects: []string{"dead"}})
 	return hop{
-		map[string]any{"broker": b.s.URL(), "stream": "ORDERS", "subject": "orders.in"},
-		map[string]any{"broker": b.s.URL(), "stream": "ORDERS", "consumer": "fairlead", "dead_letter_subject": "dead"},
+		map[string]any{"broker": b.Server.URL(), "stream": "ORDERS", "subject": "orders.in"},
+		map[string]any{"broker": b.Server.URL(), "stream": "ORDERS", "consumer": "fairlead", "dead_letter_subject": "dead"},
 	}
 }
 
 func kafkaHop(t *testing.T) hop {
-	k := newKafka(t, 1, "orders", "dead")
-	return hop{k.properties(nil), k.properties(map[string]any{"consumer": "fairlead", "dead_letter_queue": "dead"})}
+	k := queuetest.NewKafka(t, 1, "orders", "dead")
+	return hop{k.Properties(nil), k.Properties(map[string]any{"consumer": "fairlead", "dead_letter_queue": "dead"})}
 }
 
 func (r *rabbit) hop(t *testing.T, scheme string) hop {
@@ -41,7 +42,7 @@ func (r *rabbit) hop(t *testing.T, scheme string) hop {
 // after a suspension. It returns all received properties.
 func (p hop) pass(t *testing.T, properties, want map[string]string) map[string]string {
 	t.Helper()
-	h := adaptertest.Start(t, adapter(), adaptertest.Endpoint{Name: "out", Properties: p.out}, adaptertest.Endpoint{Name: "in", Receive: true, Properties: p.in})
+	h := adaptertest.Start(t, queuetest.Adapter(), adaptertest.Endpoint{Name: "out", Properties: p.out}, adaptertest.Endpoint{Name: "in", Receive: true, Properties: p.in})
 	defer h.Kill()
 	check := func(item adaptertest.Item) adaptertest.Item {
 		got := maps.Clone(item.Context)
@@ -53,7 +54,7 @@ func (p hop) pass(t *testing.T, properties, want map[string]string) map[string]s
 		}
 		return item
 	}
-	if err := h.Send("out", adaptertest.Message{ID: newID(t), Context: properties, Parts: []adaptertest.Part{{Content: []byte("x")}}}); err != nil {
+	if err := h.Send("out", adaptertest.Message{ID: queuetest.NewID(t), Context: properties, Parts: []adaptertest.Part{{Content: []byte("x")}}}); err != nil {
 		t.Fatal(err)
 	}
 	item := check(h.WaitItems("in", 1)[0])

@@ -12,6 +12,7 @@ import (
 	amqp "github.com/rabbitmq/amqp091-go"
 
 	"github.com/fairlead-io/fairlead/demo/natsd"
+	"github.com/fairlead-io/fairlead/plugins/queue/internal/queuetest"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
@@ -26,7 +27,7 @@ func forward(t *testing.T, from *adaptertest.Handler, n int, ports ...sdk.Sink) 
 			t.Fatal(err)
 		}
 		for _, to := range ports {
-			m := message(newID(t), string(content.Parts[0].Content))
+			m := queuetest.Message(queuetest.NewID(t), string(content.Parts[0].Content))
 			m.Context, m.Parts[0].ContentType = content.Context, content.Parts[0].ContentType
 			if err := to.Send(t.Context(), m); err != nil {
 				t.Fatal(err)
@@ -132,7 +133,7 @@ func (r *rabbit) bridges10(t *testing.T) {
 	in, out := r.queue(t, nil), r.queue(t, nil)
 	r.proton(t, in, "send")
 	to := r.sender(t, "amqp1", map[string]any{"queue": out, "keep_message_id": true})
-	h := adaptertest.Start(t, adapter(), adaptertest.Endpoint{Name: "in", Receive: true, MaxInFlight: protonSamples, Properties: map[string]any{
+	h := adaptertest.Start(t, queuetest.Adapter(), adaptertest.Endpoint{Name: "in", Receive: true, MaxInFlight: protonSamples, Properties: map[string]any{
 		"broker": "amqp1://" + r.s.Address(0), "user": "tester", "password": "secret", "queue": in, "dead_letter_queue": r.queue(t, nil),
 	}})
 	h.SetTimeout(time.Minute)
@@ -188,14 +189,14 @@ func (r *rabbit) bridgesBrokers(t *testing.T) {
 	sample := sample091()
 	sample.Headers = amqp.Table{"text": "Zoë", "bytes": []byte{0xff}, "amount": int32(5)}
 	r.put(t, in, sample)
-	nats, kafka := newBroker(t, natsd.Config{}), newKafka(t, 1, "orders")
-	nats.stream(t, jetstream.StreamConfig{})
-	dropped := forward(t, r.reader(t, "amqp", in), 1, newSink(t, nats.s.URL(), nil))
-	stream := adaptertest.Start(t, adapter(), adaptertest.Endpoint{Name: "in", Receive: true, Properties: map[string]any{
-		"broker": nats.s.URL(), "stream": "ORDERS", "consumer": "fairlead",
+	nats, kafka := queuetest.NewNATS(t, natsd.Config{}), queuetest.NewKafka(t, 1, "orders")
+	nats.Stream(t, jetstream.StreamConfig{})
+	dropped := forward(t, r.reader(t, "amqp", in), 1, queuetest.NewStreamSink(t, nats.Server.URL(), nil))
+	stream := adaptertest.Start(t, queuetest.Adapter(), adaptertest.Endpoint{Name: "in", Receive: true, Properties: map[string]any{
+		"broker": nats.Server.URL(), "stream": "ORDERS", "consumer": "fairlead",
 	}})
-	dropped = append(dropped, forward(t, stream, 1, kafka.port(t, nil))...)
-	topic := kafka.alone(t, map[string]any{"partitions": "all"})
+	dropped = append(dropped, forward(t, stream, 1, kafka.Port(t, nil))...)
+	topic := kafka.Location(t, map[string]any{"partitions": "all"})
 	dropped = append(dropped, forward(t, topic, 1, r.sender(t, "amqp", map[string]any{"queue": out}))...)
 	if want := []string{"record timestamp", "type of header amount"}; !slices.Equal(dropped, want) {
 		t.Errorf("dropped %q, want %q", dropped, want)

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -15,6 +14,7 @@ import (
 	amqp "github.com/rabbitmq/amqp091-go"
 
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
+	"github.com/fairlead-io/fairlead/plugins/queue/internal/queuetest"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
@@ -26,10 +26,7 @@ func (r *rabbit) sender(t testing.TB, scheme string, more map[string]any) sdk.Si
 	for name, value := range more {
 		properties[name] = value
 	}
-	s, err := openSink(t.Context(), decode[sendProperties](t, properties), quiet)
-	if err != nil {
-		t.Fatal(err)
-	}
+	s := queuetest.OpenSink(t, properties)
 	t.Cleanup(func() {
 		if err := s.Close(); err != nil {
 			t.Errorf("close: %v", err)
@@ -39,7 +36,7 @@ func (r *rabbit) sender(t testing.TB, scheme string, more map[string]any) sdk.Si
 }
 
 // location starts a handler with a location that connects directly to the broker.
-func (r *rabbit) location(t testing.TB, scheme string, more map[string]any) *amqpLocation {
+func (r *rabbit) location(t testing.TB, scheme string, more map[string]any) *queuetest.AMQPLocation {
 	t.Helper()
 	properties := map[string]any{
 		"broker": scheme + "://" + r.s.Address(0), "user": "tester", "password": "secret", "timeout": "5s", "retry_delay": "50ms",
@@ -47,7 +44,7 @@ func (r *rabbit) location(t testing.TB, scheme string, more map[string]any) *amq
 	for name, value := range more {
 		properties[name] = value
 	}
-	h := startAMQPLocation(t, adaptertest.Endpoint{Name: "in", Receive: true, Properties: properties})
+	h := queuetest.StartAMQPLocation(t, adaptertest.Endpoint{Name: "in", Receive: true, Properties: properties})
 	h.SetTimeout(time.Minute) // the broker restarts in some tests
 	return h
 }
@@ -55,7 +52,7 @@ func (r *rabbit) location(t testing.TB, scheme string, more map[string]any) *amq
 // carriesProperties sends and receives a message with all message properties set.
 func (r *rabbit) carriesProperties(t *testing.T, scheme string) {
 	queue := r.queue(t, amqp.Table{"x-max-priority": 9})
-	m := message(newID(t), "content")
+	m := queuetest.Message(queuetest.NewID(t), "content")
 	m.Parts[0].ContentType = "text/plain"
 	m.Context = map[string]string{
 		"queue.correlation_id": "c-1", "queue.reply_to": "answers", "queue.priority": "7", "queue.time_to_live": "1h0m0s",
@@ -105,7 +102,7 @@ func (r *rabbit) refusesLoss(t *testing.T, scheme string) {
 		if err := c.make(); err != nil {
 			t.Fatal(err)
 		}
-		err := r.sender(t, scheme, map[string]any{"queue": name}).Send(t.Context(), message(newID(t), "x"))
+		err := r.sender(t, scheme, map[string]any{"queue": name}).Send(t.Context(), queuetest.Message(queuetest.NewID(t), "x"))
 		if !sdk.IsDisconnected(err) || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v, want a refusal with %q", name, err, c.want)
 		}
@@ -115,11 +112,11 @@ func (r *rabbit) refusesLoss(t *testing.T, scheme string) {
 		if receive {
 			at["dead_letter_queue"] = r.queue(t, nil)
 		}
-		if got := problemOf(adaptertest.Examine(t, adapter(), receive, at)); !strings.Contains(got, "use a durable queue") {
+		if got := queuetest.ProblemOf(adaptertest.Examine(t, queuetest.Adapter(), receive, at)); !strings.Contains(got, "use a durable queue") {
 			t.Errorf("validate --live of a transient queue, receive %t: %q", receive, got)
 		}
 	}
-	if err := r.sender(t, scheme, map[string]any{"queue": transient, "allow_loss": true}).Send(t.Context(), message(newID(t), "x")); err != nil {
+	if err := r.sender(t, scheme, map[string]any{"queue": transient, "allow_loss": true}).Send(t.Context(), queuetest.Message(queuetest.NewID(t), "x")); err != nil {
 		t.Errorf("allow_loss: %v", err)
 	}
 }
@@ -129,19 +126,19 @@ func (r *rabbit) refusesUnroutable(t *testing.T) {
 	const scheme = "amqp"
 	queue := r.queue(t, nil)
 	s := r.sender(t, scheme, map[string]any{"exchange": "amq.direct", "routing_key": queue})
-	if err := s.Send(t.Context(), message(newID(t), "x")); !sdk.IsDisconnected(err) || !strings.Contains(err.Error(), "no queue is bound") {
+	if err := s.Send(t.Context(), queuetest.Message(queuetest.NewID(t), "x")); !sdk.IsDisconnected(err) || !strings.Contains(err.Error(), "no queue is bound") {
 		t.Errorf("without a binding: %v", err)
 	}
 	if err := r.channel(t).QueueBind(queue, queue, "amq.direct", false, nil); err != nil {
 		t.Fatal(err)
 	}
-	if err := s.Send(t.Context(), message(newID(t), "x")); err != nil {
+	if err := s.Send(t.Context(), queuetest.Message(queuetest.NewID(t), "x")); err != nil {
 		t.Errorf("with a binding: %v", err)
 	}
 	if n := len(r.messages(t, queue)); n != 1 {
 		t.Errorf("the queue has %d messages, want 1", n)
 	}
-	err := r.sender(t, scheme, map[string]any{"exchange": "none", "routing_key": "x"}).Send(t.Context(), message(newID(t), "x"))
+	err := r.sender(t, scheme, map[string]any{"exchange": "none", "routing_key": "x"}).Send(t.Context(), queuetest.Message(queuetest.NewID(t), "x"))
 	if !sdk.IsDisconnected(err) || !strings.Contains(err.Error(), "none") {
 		t.Errorf("without the exchange: %v", err)
 	}
@@ -154,7 +151,7 @@ func (r *rabbit) waitsForRoom(t *testing.T, scheme string) {
 	s := r.sender(t, scheme, map[string]any{"queue": queue})
 	var err error
 	for range 3 { // the limit is approximate
-		if err = s.Send(t.Context(), message(newID(t), "x")); err != nil {
+		if err = s.Send(t.Context(), queuetest.Message(queuetest.NewID(t), "x")); err != nil {
 			break
 		}
 	}
@@ -164,7 +161,7 @@ func (r *rabbit) waitsForRoom(t *testing.T, scheme string) {
 	if _, err := r.channel(t).QueuePurge(queue, false); err != nil {
 		t.Fatal(err)
 	}
-	waitFor(t, "a send when there is room again", func() bool { return s.Send(t.Context(), message(newID(t), "x")) == nil })
+	await.Until(t, "a send when there is room again", func() bool { return s.Send(t.Context(), queuetest.Message(queuetest.NewID(t), "x")) == nil })
 }
 
 // deadLettersWithReason suspends a message and checks its dead letter.
@@ -216,20 +213,20 @@ func (r *rabbit) reportsMissingIDs(t *testing.T, scheme string) {
 func (r *rabbit) losesItsTarget(t *testing.T, scheme string) {
 	queue := r.queue(t, nil)
 	s := r.sender(t, scheme, map[string]any{"queue": queue})
-	if err := s.Send(t.Context(), message(newID(t), "x")); err != nil {
+	if err := s.Send(t.Context(), queuetest.Message(queuetest.NewID(t), "x")); err != nil {
 		t.Fatal(err)
 	}
 	ch := r.channel(t)
 	if _, err := ch.QueueDelete(queue, false, false, false); err != nil {
 		t.Fatal(err)
 	}
-	waitFor(t, "the port to notice that its queue is gone", func() bool {
-		return sdk.IsDisconnected(s.Send(t.Context(), message(newID(t), "lost")))
+	await.Until(t, "the port to notice that its queue is gone", func() bool {
+		return sdk.IsDisconnected(s.Send(t.Context(), queuetest.Message(queuetest.NewID(t), "lost")))
 	})
 	if _, err := ch.QueueDeclare(queue, true, false, false, false, nil); err != nil {
 		t.Fatal(err)
 	}
-	if err := s.Send(t.Context(), message(newID(t), "x")); err != nil {
+	if err := s.Send(t.Context(), queuetest.Message(queuetest.NewID(t), "x")); err != nil {
 		t.Errorf("send to the recreated queue: %v", err)
 	}
 }
@@ -246,7 +243,7 @@ func (r *rabbit) survivesRestart(t *testing.T) {
 		}
 		h := r.location(t, scheme, map[string]any{"queue": queue, "dead_letter_queue": dead})
 		s := r.sender(t, scheme, map[string]any{"queue": out})
-		send := func(text string) error { return s.Send(t.Context(), message(newID(t), text)) }
+		send := func(text string) error { return s.Send(t.Context(), queuetest.Message(queuetest.NewID(t), text)) }
 		if err := send("before"); err != nil {
 			t.Fatal(err)
 		}
@@ -260,15 +257,15 @@ func (r *rabbit) survivesRestart(t *testing.T) {
 			sawIt := sync.OnceFunc(noticed.Done)
 			defer sawIt() // even if the test fails
 			<-killed
-			waitFor(t, "the port to notice that the broker is away", func() bool { return sdk.IsDisconnected(send("away")) })
+			await.Until(t, "the port to notice that the broker is away", func() bool { return sdk.IsDisconnected(send("away")) })
 			sawIt()
 			<-restarted
 			h.WaitWorking("in")
 			for i := 1; i < 3; i++ { // redelivered under the same keys
 				key := fmt.Sprint("id:", i)
-				waitFor(t, "message "+key+" to be settled", func() bool { return h.Settle("in", key, sdk.Delivered) == nil })
+				await.Until(t, "message "+key+" to be settled", func() bool { return h.Settle("in", key, sdk.Delivered) == nil })
 			}
-			waitFor(t, "a send after the restart", func() bool { return send("after") == nil })
+			await.Until(t, "a send after the restart", func() bool { return send("after") == nil })
 			var got []string
 			for _, m := range r.messages(t, out) {
 				got = append(got, string(m.Body))
@@ -295,100 +292,6 @@ func (r *rabbit) survivesRestart(t *testing.T) {
 			afterRestart()
 		}, true)
 	})
-}
-
-// stream keeps sending concurrent messages to a port until it is stopped.
-type stream struct {
-	ctx    context.Context
-	cancel context.CancelFunc
-	t      *testing.T
-	s      sdk.Sink
-	// sure means that no message may be in doubt.
-	sure bool
-	wg   sync.WaitGroup
-	// ending stops the stream after the next confirmed messages.
-	ending atomic.Bool
-
-	mu        sync.Mutex
-	confirmed []string
-	// refused counts the messages that the broker did not accept, and doubted those that may
-	// have arrived.
-	refused, doubted int
-	lastRefusal      error
-}
-
-func startStream(ctx context.Context, t *testing.T, s sdk.Sink, sure bool) *stream {
-	ctx, cancel := context.WithCancel(ctx)
-	t.Cleanup(cancel)
-	st := &stream{ctx: ctx, cancel: cancel, t: t, s: s, sure: sure}
-	for range 3 {
-		st.wg.Go(st.send)
-	}
-	return st
-}
-
-func (st *stream) send() {
-	for last := false; !last && st.ctx.Err() == nil; {
-		last = st.ending.Load()
-		confirmed := st.sendOne()
-		last = last && confirmed
-		select { // throttle to hundreds of messages instead of many thousands
-		case <-time.After(10 * time.Millisecond):
-		case <-st.ctx.Done():
-		}
-	}
-}
-
-func (st *stream) sendOne() (confirmed bool) {
-	id := newID(st.t)
-	err := st.s.Send(st.ctx, message(id, id))
-	if st.ctx.Err() != nil {
-		return false
-	}
-	st.mu.Lock()
-	defer st.mu.Unlock()
-	switch {
-	case err == nil:
-		st.confirmed = append(st.confirmed, id)
-	case sdk.IsDisconnected(err):
-		st.refused++
-		st.lastRefusal = err
-	default:
-		st.doubted++
-		// A known limit: go-amqp keeps sending if the session window closes during a transfer,
-		// until RabbitMQ 4 ends the session. The port must report those messages as in doubt.
-		if st.sure && !strings.Contains(err.Error(), "amqp:session:window-violation") {
-			st.t.Errorf("a message is in doubt: %v", err)
-		}
-	}
-	return err == nil
-}
-
-// awaitRefusal waits until a message is refused. Messages that were in flight when the broker
-// blocked are still waiting for confirmation, so it sends more.
-func (st *stream) awaitRefusal() {
-	st.mu.Lock()
-	before := st.refused
-	st.mu.Unlock()
-	waitFor(st.t, "the port to report that the broker is blocked", func() bool {
-		st.mu.Lock()
-		defer st.mu.Unlock()
-		if st.refused == before {
-			st.wg.Go(func() { st.sendOne() })
-		}
-		return st.refused > before
-	})
-}
-
-// end waits for the last messages, and returns those that were confirmed.
-func (st *stream) end() []string {
-	st.ending.Store(true)
-	limit := time.AfterFunc(3*waitTimeout, st.cancel)
-	st.wg.Wait()
-	if !limit.Stop() {
-		st.t.Fatalf("the port did not recover within %v; last refusal: %v", 3*waitTimeout, st.lastRefusal)
-	}
-	return slices.Sorted(slices.Values(st.confirmed))
 }
 
 // alarm raises a memory alarm, which blocks publishers until free is called.
@@ -421,9 +324,9 @@ func (r *rabbit) blocks(t *testing.T, scheme string) {
 	h.WaitItems("in", 3)
 	free := r.alarm(t)
 	defer free()
-	sent := startStream(t.Context(), t, s, true)
+	sent := queuetest.StartTraffic(t.Context(), t, s, true)
 	if r.isNative(scheme) {
-		sent.awaitRefusal()
+		sent.AwaitRefusal()
 	}
 	// A node that takes over during the alarm must be able to drain the queue.
 	late := r.location(t, scheme, map[string]any{"queue": other, "dead_letter_queue": dead})
@@ -435,9 +338,9 @@ func (r *rabbit) blocks(t *testing.T, scheme string) {
 		}
 	}
 	free()
-	want, got := sent.end(), r.bodies(t, queue)
+	want, got := sent.End(), r.bodies(t, queue)
 	lost := slices.ContainsFunc(want, func(id string) bool { _, there := slices.BinarySearch(got, id); return !there })
-	if lost || len(got) > len(want)+sent.doubted {
+	if lost || len(got) > len(want)+sent.InDoubt() {
 		t.Errorf("%d messages were confirmed, %d are in the queue", len(want), len(got))
 	}
 }
@@ -448,10 +351,10 @@ func (r *rabbit) closesWhileBlocked(t *testing.T) {
 	defer r.alarm(t)()
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	sent := startStream(ctx, t, s, true)
-	sent.awaitRefusal()
+	sent := queuetest.StartTraffic(ctx, t, s, true)
+	sent.AwaitRefusal()
 	cancel()
-	sent.end()
+	sent.End()
 	began := time.Now()
 	if err := s.Close(); err != nil || time.Since(began) > 10*time.Second {
 		t.Errorf("close of a blocked connection: %v, after %s", err, time.Since(began))
@@ -482,16 +385,16 @@ func (r *rabbit) losesItsLogin(t *testing.T, scheme string) {
 	user := r.user(t)
 	queue := r.queue(t, nil)
 	s := r.sender(t, scheme, map[string]any{"queue": queue, "user": user, "password": "first"})
-	if err := s.Send(t.Context(), message(newID(t), "x")); err != nil {
+	if err := s.Send(t.Context(), queuetest.Message(queuetest.NewID(t), "x")); err != nil {
 		t.Fatal(err)
 	}
 	r.setPassword(t, user, "second")
 	wrong := r.sender(t, scheme, map[string]any{"queue": queue, "user": user, "password": "first"})
-	if err := wrong.Send(t.Context(), message(newID(t), "x")); !sdk.IsDisconnected(err) || strings.Contains(err.Error(), "first") {
+	if err := wrong.Send(t.Context(), queuetest.Message(queuetest.NewID(t), "x")); !sdk.IsDisconnected(err) || strings.Contains(err.Error(), "first") {
 		t.Errorf("login with the old password: %v", err)
 	}
 	right := r.sender(t, scheme, map[string]any{"queue": queue, "user": user, "password": "second"})
-	if err := right.Send(t.Context(), message(newID(t), "x")); err != nil {
+	if err := right.Send(t.Context(), queuetest.Message(queuetest.NewID(t), "x")); err != nil {
 		t.Errorf("login with the new password: %v", err)
 	}
 }
@@ -504,12 +407,12 @@ func (r *rabbit) refusesLarge(t *testing.T, scheme string) {
 	defer r.eval(t, limit, 128<<20)
 	s := r.sender(t, scheme, map[string]any{"queue": r.queue(t, nil)})
 	for range 2 { // first the broker rejects it, then the cached limit does
-		err := s.Send(t.Context(), message(newID(t), strings.Repeat("x", 1_100_000)))
+		err := s.Send(t.Context(), queuetest.Message(queuetest.NewID(t), strings.Repeat("x", 1_100_000)))
 		if !sdk.IsPermanent(err) || !strings.Contains(err.Error(), "1000000") {
 			t.Errorf("a message above the limit: %v, want a refusal with the limit", err)
 		}
 	}
-	if err := s.Send(t.Context(), message(newID(t), "small")); err != nil {
+	if err := s.Send(t.Context(), queuetest.Message(queuetest.NewID(t), "small")); err != nil {
 		t.Error(err)
 	}
 }
@@ -517,12 +420,9 @@ func (r *rabbit) refusesLarge(t *testing.T, scheme string) {
 // requeuesWhenPaused checks that a location requeues the messages it holds when it stops.
 func (r *rabbit) requeuesWhenPaused(t *testing.T, scheme string) {
 	queue, dead := r.queue(t, nil), r.queue(t, nil)
-	src, err := openSource(t.Context(), decode[receiveProperties](t, map[string]any{
+	src := queuetest.OpenSource(t, map[string]any{
 		"broker": scheme + "://" + r.s.Address(0), "user": "tester", "password": "secret", "queue": queue, "dead_letter_queue": dead, "prefetch": 4,
-	}), quiet)
-	if err != nil {
-		t.Fatal(err)
-	}
+	})
 	for range 10 {
 		r.put(t, queue, amqp.Publishing{MessageId: uuid.NewString(), Body: []byte("x")})
 	}
@@ -552,4 +452,9 @@ func (r *rabbit) requeuesWhenPaused(t *testing.T, scheme string) {
 	if left := len(r.messages(t, queue)); left != 10 {
 		t.Errorf("%d messages are left for others, want all 10", left)
 	}
+}
+
+func (r *rabbit) reportsOutage(t *testing.T, scheme string) {
+	p, queue := queuetest.NewProxy(t, r.s.Address(0)), r.queue(t, nil)
+	queuetest.CheckOutage(t, p, r.properties(p, scheme, map[string]any{"queue": queue}), func() int { return len(r.messages(t, queue)) })
 }

@@ -11,6 +11,7 @@ import (
 	amqp "github.com/rabbitmq/amqp091-go"
 
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
+	"github.com/fairlead-io/fairlead/plugins/queue/internal/queuetest"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
@@ -18,8 +19,8 @@ import (
 // hasOneActiveConsumer uses a quorum queue with single active consumer. The second location
 // continues where the first stopped.
 func (r *rabbit) hasOneActiveConsumer(t *testing.T) {
-	ordered := func(queue string) *amqpLocation {
-		return startAMQPLocation(t, adaptertest.Endpoint{Name: "in", Receive: true, Ordered: true, Properties: map[string]any{
+	ordered := func(queue string) *queuetest.AMQPLocation {
+		return queuetest.StartAMQPLocation(t, adaptertest.Endpoint{Name: "in", Receive: true, Ordered: true, Properties: map[string]any{
 			"broker": "amqp://" + r.s.Address(0), "user": "tester", "password": "secret", "queue": queue, "dead_letter_queue": r.queue(t, nil),
 		}})
 	}
@@ -39,7 +40,7 @@ func (r *rabbit) hasOneActiveConsumer(t *testing.T) {
 	}
 	first.WaitItem("in", "id:2")
 	if got := second.Items("in"); len(got) > 0 {
-		t.Errorf("the second location has %s while the first is active", keysOf(got))
+		t.Errorf("the second location has %s while the first is active", queuetest.KeysOf(got))
 	}
 	first.Kill()
 	for _, id := range []string{"2", "3"} {
@@ -57,20 +58,17 @@ func (r *rabbit) keepsOrderWhileStopping(t *testing.T) {
 	for _, id := range []string{"1", "2"} {
 		r.put(t, queue, amqp.Publishing{MessageId: id, Body: []byte("x")})
 	}
-	env := quiet
+	env := queuetest.QuietEnv
 	env.Ordered = true
-	src, err := openSource(t.Context(), decode[receiveProperties](t, map[string]any{
+	src := queuetest.OpenSourceAs(t, env, map[string]any{
 		"broker": "amqp://" + r.s.Address(0), "user": "tester", "password": "secret", "queue": queue, "dead_letter_queue": r.queue(t, nil),
-	}), env)
-	if err != nil {
-		t.Fatal(err)
-	}
+	})
 	defer src.Close()
-	running, stop := context.WithTimeout(t.Context(), waitTimeout)
+	running, stop := context.WithTimeout(t.Context(), queuetest.WaitTimeout)
 	defer stop()
 	holding, release := context.WithCancel(t.Context())
 	defer release()
-	err = src.Run(running, func(context.Context, sdk.Delivery) (sdk.Verdict, error) {
+	err := src.Run(running, func(context.Context, sdk.Delivery) (sdk.Verdict, error) {
 		stop()
 		<-holding.Done()
 		return sdk.Retry, nil
@@ -93,17 +91,14 @@ func (r *rabbit) keepsOrderWhileStopping(t *testing.T) {
 func (r *rabbit) retriesWithoutRequeue(t *testing.T, scheme string) {
 	queue := r.queue(t, amqp.Table{"x-queue-type": "quorum", "x-delivery-limit": 1})
 	r.put(t, queue, amqp.Publishing{MessageId: uuid.NewString(), Body: []byte("x")})
-	src, err := openSource(t.Context(), decode[receiveProperties](t, map[string]any{
+	src := queuetest.OpenSource(t, map[string]any{
 		"broker": scheme + "://" + r.s.Address(0), "user": "tester", "password": "secret", "queue": queue,
 		"dead_letter_queue": r.queue(t, nil), "retry_delay": "10ms",
-	}), quiet)
-	if err != nil {
-		t.Fatal(err)
-	}
-	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
+	})
+	ctx, cancel := context.WithTimeout(t.Context(), queuetest.WaitTimeout)
 	defer cancel()
 	var tries atomic.Int32
-	err = src.Run(ctx, func(ctx context.Context, d sdk.Delivery) (sdk.Verdict, error) {
+	err := src.Run(ctx, func(ctx context.Context, d sdk.Delivery) (sdk.Verdict, error) {
 		verdict := sdk.Retry
 		if tries.Add(1) == 5 {
 			verdict = sdk.Delivered
@@ -165,7 +160,7 @@ func (r *rabbit) handlesDeathHeaders(t *testing.T) {
 		t.Errorf("x-death is %q", got)
 	}
 	queue := r.queue(t, nil)
-	m := message(newID(t), "x")
+	m := queuetest.Message(queuetest.NewID(t), "x")
 	m.Context = item.Context
 	if err := r.sender(t, "amqp", map[string]any{"queue": queue}).Send(t.Context(), m); err != nil {
 		t.Fatal(err)
@@ -177,7 +172,7 @@ func (r *rabbit) handlesDeathHeaders(t *testing.T) {
 
 // refusesSessions requests sessions, which RabbitMQ would ignore.
 func (r *rabbit) refusesSessions(t *testing.T) {
-	got := problemOf(adaptertest.Examine(t, adapter(), true, map[string]any{
+	got := queuetest.ProblemOf(adaptertest.Examine(t, queuetest.Adapter(), true, map[string]any{
 		"broker": "amqp1://" + r.s.Address(0), "user": "tester", "password": "secret", "queue": r.queue(t, nil),
 		"dead_letter_queue": r.queue(t, nil), "sessions": 2,
 	}))

@@ -8,6 +8,8 @@ import (
 
 	amqp "github.com/rabbitmq/amqp091-go"
 
+	"github.com/fairlead-io/fairlead/internal/testkit/await"
+	"github.com/fairlead-io/fairlead/plugins/queue/internal/queuetest"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
@@ -20,7 +22,7 @@ func (r *rabbit) refusesStream(t *testing.T, scheme string) {
 			t.Errorf("as %s, the location reports %q", user, why)
 		}
 	}
-	if err := r.sender(t, scheme, map[string]any{"queue": stream}).Send(t.Context(), message(newID(t), "x")); err != nil {
+	if err := r.sender(t, scheme, map[string]any{"queue": stream}).Send(t.Context(), queuetest.Message(queuetest.NewID(t), "x")); err != nil {
 		t.Errorf("send to a stream: %v", err)
 	}
 }
@@ -47,8 +49,8 @@ func (r *rabbit) warnsOfDiscards(t *testing.T, scheme string) {
 			if receive {
 				at["dead_letter_queue"] = dead
 			}
-			found := adaptertest.Examine(t, adapter(), receive, at)
-			if got := fmt.Sprint(found); problemOf(found) != "" || !strings.Contains(got, c.want) || strings.Contains(got, "can discard") != (c.want != "") {
+			found := adaptertest.Examine(t, queuetest.Adapter(), receive, at)
+			if got := fmt.Sprint(found); queuetest.ProblemOf(found) != "" || !strings.Contains(got, c.want) || strings.Contains(got, "can discard") != (c.want != "") {
 				t.Errorf("%v, receive %t: %s; want the warning %q", c.arguments, receive, got, c.want)
 			}
 		}
@@ -68,14 +70,14 @@ func (r *rabbit) waitsForPermission(t *testing.T, scheme string) {
 	var wg sync.WaitGroup
 	for range 8 {
 		wg.Go(func() {
-			if err := s.Send(t.Context(), message(newID(t), "x")); !sdk.IsDisconnected(err) {
+			if err := s.Send(t.Context(), queuetest.Message(queuetest.NewID(t), "x")); !sdk.IsDisconnected(err) {
 				t.Errorf("got %v, want a Disconnected error", err)
 			}
 		})
 	}
 	wg.Wait()
 	r.allowWrites(t, user, ".*")
-	waitFor(t, "a send with the permission", func() bool { return s.Send(t.Context(), message(newID(t), "x")) == nil })
+	await.Until(t, "a send with the permission", func() bool { return s.Send(t.Context(), queuetest.Message(queuetest.NewID(t), "x")) == nil })
 }
 
 // reportsConsumerTimeout lets the broker close the channel of a consumer that holds a message.
@@ -88,4 +90,9 @@ func (r *rabbit) reportsConsumerTimeout(t *testing.T) {
 	if why := h.WaitBackingOff("in"); !strings.Contains(why, "acknowledgement") {
 		t.Errorf("the location reports %q", why)
 	}
+}
+
+func (r *rabbit) refusesAboveCapacity(t *testing.T, scheme string) {
+	queue := r.queue(t, amqp.Table{"x-max-length-bytes": 1000, "x-overflow": "reject-publish"})
+	queuetest.CheckCapacity(t, r.sender(t, scheme, map[string]any{"queue": queue}))
 }

@@ -10,6 +10,8 @@ import (
 
 	amqp "github.com/rabbitmq/amqp091-go"
 
+	"github.com/fairlead-io/fairlead/internal/testkit/await"
+	"github.com/fairlead-io/fairlead/plugins/queue/internal/queuetest"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
@@ -31,12 +33,12 @@ type steps struct {
 	r      *rabbit
 	scheme string
 	user   string
-	p      *proxy
+	p      *queuetest.Proxy
 	// One queue per step, and the dead-letter queue.
 	before, held, answered, sent, dead string
 
-	holding, answering *amqpLocation
-	sending            *stream
+	holding, answering *queuetest.AMQPLocation
+	sending            *queuetest.Traffic
 	answers            sync.WaitGroup
 	mu                 sync.Mutex
 	acknowledged       []string
@@ -46,7 +48,7 @@ type steps struct {
 const perStep = 4
 
 func (r *rabbit) startSteps(t *testing.T, scheme, user string, doubts bool) *steps {
-	s := &steps{r: r, scheme: scheme, user: user, p: newProxy(t, r.s.Address(0)), dead: r.queue(t, nil)}
+	s := &steps{r: r, scheme: scheme, user: user, p: queuetest.NewProxy(t, r.s.Address(0)), dead: r.queue(t, nil)}
 	for _, queue := range []*string{&s.before, &s.held, &s.answered} {
 		*queue = r.queue(t, nil)
 		for i := range perStep {
@@ -57,12 +59,9 @@ func (r *rabbit) startSteps(t *testing.T, scheme, user string, doubts bool) *ste
 	s.holding, s.answering = s.location(t, s.held), s.location(t, s.answered)
 	s.holding.WaitItems("in", perStep)
 	s.answering.WaitItems("in", perStep)
-	port, err := openSink(t.Context(), decode[sendProperties](t, s.properties(map[string]any{"queue": s.sent, "timeout": "1s"})), quiet)
-	if err != nil {
-		t.Fatal(err)
-	}
+	port := queuetest.OpenSink(t, s.properties(map[string]any{"queue": s.sent, "timeout": "1s"}))
 	t.Cleanup(func() { port.Close() })
-	s.sending = startStream(t.Context(), t, port, !doubts)
+	s.sending = queuetest.StartTraffic(t.Context(), t, port, !doubts)
 	return s
 }
 
@@ -72,12 +71,12 @@ func (s *steps) properties(more map[string]any) map[string]any {
 	return s.r.properties(s.p, s.scheme, all)
 }
 
-func (s *steps) location(t *testing.T, queue string) *amqpLocation {
-	h := startAMQPLocation(t, adaptertest.Endpoint{Name: "in", Receive: true, MaxInFlight: perStep, Properties: s.properties(map[string]any{
+func (s *steps) location(t *testing.T, queue string) *queuetest.AMQPLocation {
+	h := queuetest.StartAMQPLocation(t, adaptertest.Endpoint{Name: "in", Receive: true, MaxInFlight: perStep, Properties: s.properties(map[string]any{
 		"queue": queue, "dead_letter_queue": s.dead, "retry_delay": "50ms",
 		"timeout": "20s", // an acknowledgment that times out may still remove its message
 	})})
-	h.SetTimeout(waitTimeout * 3) // the broker restarts in some tests
+	h.SetTimeout(queuetest.WaitTimeout * 3) // the broker restarts in some tests
 	return h
 }
 
@@ -96,12 +95,12 @@ func (s *steps) answer() {
 }
 
 // finish settles and sends the remaining messages after the fault, and checks the queues.
-func (s *steps) finish(t *testing.T, late *amqpLocation, forgets bool) {
-	for queue, h := range map[string]*amqpLocation{s.before: late, s.held: s.holding} {
+func (s *steps) finish(t *testing.T, late *queuetest.AMQPLocation, forgets bool) {
+	for queue, h := range map[string]*queuetest.AMQPLocation{s.before: late, s.held: s.holding} {
 		for i := range perStep {
 			key := fmt.Sprint("id:", i)
 			h.WaitItem("in", key)
-			waitFor(t, s.scheme+": "+key+" to be settled", func() bool { return h.Settle("in", key, sdk.Delivered) == nil })
+			await.Until(t, s.scheme+": "+key+" to be settled", func() bool { return h.Settle("in", key, sdk.Delivered) == nil })
 		}
 		if n := len(s.r.messages(t, queue)); n != 0 {
 			t.Errorf("%s: %d messages are left", s.scheme, n)
@@ -115,7 +114,7 @@ func (s *steps) finish(t *testing.T, late *amqpLocation, forgets bool) {
 			t.Errorf("%s: %s is back after its acknowledgment was confirmed", s.scheme, key)
 		}
 	}
-	confirmed, arrived := s.sending.end(), s.r.bodies(t, s.sent)
+	confirmed, arrived := s.sending.End(), s.r.bodies(t, s.sent)
 	if double := len(arrived) - len(slices.Compact(slices.Clone(arrived))); double > 0 {
 		t.Errorf("%s: %d messages arrived twice", s.scheme, double)
 	}
@@ -124,8 +123,8 @@ func (s *steps) finish(t *testing.T, late *amqpLocation, forgets bool) {
 			t.Errorf("%s: a confirmed message is lost", s.scheme)
 		}
 	}
-	if extra := len(arrived) - len(confirmed); extra > s.sending.doubted {
-		t.Errorf("%s: %d messages arrived that were refused", s.scheme, extra-s.sending.doubted)
+	if extra := len(arrived) - len(confirmed); extra > s.sending.InDoubt() {
+		t.Errorf("%s: %d messages arrived that were refused", s.scheme, extra-s.sending.InDoubt())
 	}
 }
 
@@ -141,16 +140,16 @@ func (r *rabbit) inject(t *testing.T, what fault) {
 		s.answer()
 	}
 	what.begin(all)
-	late := make([]*amqpLocation, len(all))
+	late := make([]*queuetest.AMQPLocation, len(all))
 	for i, s := range all {
 		if what.doubts || r.isNative(s.scheme) { // the 3.10 plugin does not block publishers
-			s.sending.awaitRefusal()
+			s.sending.AwaitRefusal()
 		}
 		late[i] = s.location(t, s.before)
 	}
 	what.end()
 	for _, s := range all {
-		s.sending.end() // or the ports fill their queues while the locations back off
+		s.sending.End() // or the ports fill their queues while the locations back off
 	}
 	for i, s := range all {
 		s.finish(t, late[i], what.forgets)
@@ -172,7 +171,7 @@ func (r *rabbit) losesItsLoginAtEveryStep(t *testing.T) {
 			user = all[0].user
 			r.setPassword(t, user, "second")
 			for _, s := range all {
-				s.p.cut()
+				s.p.Cut()
 			}
 		},
 		end: func() { r.setPassword(t, user, "first") },
@@ -214,7 +213,7 @@ func (r *rabbit) waitsForDeadLetterRoom(t *testing.T, scheme string) {
 	if _, err := r.channel(t).QueuePurge(dead, false); err != nil {
 		t.Fatal(err)
 	}
-	waitFor(t, "the message to be dead-lettered", func() bool { return h.Suspend("in", "id:1", "no route matches it") == nil })
+	await.Until(t, "the message to be dead-lettered", func() bool { return h.Suspend("in", "id:1", "no route matches it") == nil })
 	if n := len(r.messages(t, dead)); n != 1 {
 		t.Errorf("%d dead letters, want 1", n)
 	}

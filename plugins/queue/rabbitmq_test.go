@@ -16,6 +16,8 @@ import (
 	amqp "github.com/rabbitmq/amqp091-go"
 
 	"github.com/fairlead-io/fairlead/integration/servers"
+	"github.com/fairlead-io/fairlead/internal/testkit/await"
+	"github.com/fairlead-io/fairlead/plugins/queue/internal/queuetest"
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
 
@@ -156,7 +158,7 @@ func testRabbitMQ(t *testing.T, version int) {
 	// The port opens during startup, when deleting a queue does not yet cancel its consumers.
 	r.eval(t, `ok = rabbit:await_startup().`)
 	r.connect(t)
-	t.Cleanup(func() { r.conn.CloseDeadline(time.Now().Add(waitTimeout)) })
+	t.Cleanup(func() { r.conn.CloseDeadline(time.Now().Add(queuetest.WaitTimeout)) })
 	// Most calls of the test's AMQP clients take no deadline, but they end with their connection.
 	const phaseTimeout = 6 * time.Minute
 	watchdog := time.AfterFunc(phaseTimeout, func() {
@@ -284,9 +286,9 @@ func (r *rabbit) setPassword(t testing.TB, user, password string) {
 }
 
 // properties returns the properties of an endpoint that connects through the proxy.
-func (r *rabbit) properties(p *proxy, scheme string, more map[string]any) map[string]any {
+func (r *rabbit) properties(p *queuetest.Proxy, scheme string, more map[string]any) map[string]any {
 	all := map[string]any{
-		"broker": strings.Replace(p.url(), "nats", scheme, 1), "user": "tester", "password": "secret", "timeout": "5s",
+		"broker": strings.Replace(p.URL(), "nats", scheme, 1), "user": "tester", "password": "secret", "timeout": "5s",
 	}
 	for name, value := range more {
 		all[name] = value
@@ -296,10 +298,10 @@ func (r *rabbit) properties(p *proxy, scheme string, more map[string]any) map[st
 
 func (r *rabbit) receives(t *testing.T, scheme string) {
 	adaptertest.Source(t, adaptertest.SourceCase{
-		Adapter: adapter(), NameProperty: "file.name", Recalls: true, Concurrent: true, Ordered: scheme == "amqp", Immutable: true,
+		Adapter: queuetest.Adapter(), NameProperty: "file.name", Recalls: true, Concurrent: true, Ordered: scheme == "amqp", Immutable: true,
 		New: func(t testing.TB) adaptertest.SourceFixture {
 			cuts := adaptertest.NewProxy(t, r.s.Address(0))
-			p := newProxy(t, cuts.Addr)
+			p := queuetest.NewProxy(t, cuts.Addr)
 			queue, dead := r.queue(t, nil), r.queue(t, nil)
 			names := map[string]string{} // by message ID
 			return adaptertest.SourceFixture{
@@ -313,9 +315,9 @@ func (r *rabbit) receives(t *testing.T, scheme string) {
 				// Messages that the adapter holds are invisible until it disconnects.
 				Remaining: func(t testing.TB) []string {
 					t.Helper()
-					p.refuse.Store(true)
-					defer p.refuse.Store(false)
-					p.cut()
+					p.Refuse.Store(true)
+					defer p.Refuse.Store(false)
+					p.Cut()
 					r.noConsumer(t, queue)
 					left := []string{}
 					for _, m := range r.messages(t, queue) {
@@ -324,8 +326,8 @@ func (r *rabbit) receives(t *testing.T, scheme string) {
 					return left
 				},
 				Proxy: cuts,
-				Down:  func(testing.TB) { p.refuse.Store(true); p.cut() },
-				Up:    func(testing.TB) { p.refuse.Store(false) },
+				Down:  func(testing.TB) { p.Refuse.Store(true); p.Cut() },
+				Up:    func(testing.TB) { p.Refuse.Store(false) },
 			}
 		},
 	})
@@ -335,7 +337,7 @@ func (r *rabbit) receives(t *testing.T, scheme string) {
 func (r *rabbit) noConsumer(t testing.TB, queue string) {
 	t.Helper()
 	ch := r.channel(t)
-	waitFor(t, "the broker to notice that the consumer is gone", func() bool {
+	await.Until(t, "the broker to notice that the consumer is gone", func() bool {
 		q, err := ch.QueueDeclarePassive(queue, true, false, false, false, nil)
 		if err != nil {
 			t.Fatal(err)
@@ -346,10 +348,10 @@ func (r *rabbit) noConsumer(t testing.TB, queue string) {
 
 func (r *rabbit) sends(t *testing.T, scheme string) {
 	adaptertest.Sink(t, adaptertest.SinkCase{
-		Adapter: adapter(), Concurrent: true, Context: map[string]string{"ftp.name": "Zoë\r\n.txt"}, DeliveryIDs: true,
+		Adapter: queuetest.Adapter(), Concurrent: true, Context: map[string]string{"ftp.name": "Zoë\r\n.txt"}, DeliveryIDs: true,
 		New: func(t testing.TB) adaptertest.SinkFixture {
 			cuts := adaptertest.NewProxy(t, r.s.Address(0))
-			p := newProxy(t, cuts.Addr)
+			p := queuetest.NewProxy(t, cuts.Addr)
 			queue := r.queue(t, nil)
 			return adaptertest.SinkFixture{
 				Properties: r.properties(p, scheme, map[string]any{"queue": queue}),
@@ -362,8 +364,8 @@ func (r *rabbit) sends(t *testing.T, scheme string) {
 					return all
 				},
 				Proxy: cuts,
-				Down:  func(testing.TB) { p.refuse.Store(true); p.cut() },
-				Up:    func(testing.TB) { p.refuse.Store(false) },
+				Down:  func(testing.TB) { p.Refuse.Store(true); p.Cut() },
+				Up:    func(testing.TB) { p.Refuse.Store(false) },
 			}
 		},
 	})

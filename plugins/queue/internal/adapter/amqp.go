@@ -1,0 +1,163 @@
+package adapter
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/google/uuid"
+
+	"github.com/fairlead-io/fairlead/plugins/queue/amqp091"
+	"github.com/fairlead-io/fairlead/plugins/queue/amqp10"
+	"github.com/fairlead-io/fairlead/plugins/queue/mq"
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+// amqpDriver is the driver for AMQP 0-9-1 and AMQP 1.0.
+type amqpDriver struct {
+	// connect returns a broker that connects on first use.
+	connect func(c connection, servers mq.Servers, u brokerOptions) mq.Broker
+	// exchanges is true if the protocol supports exchanges.
+	exchanges bool
+}
+
+var _ driver = (*amqpDriver)(nil)
+
+// amqp091Driver is the driver for AMQP 0-9-1.
+var amqp091Driver = &amqpDriver{exchanges: true, connect: func(c connection, servers mq.Servers, u brokerOptions) mq.Broker {
+	host := c.VirtualHost
+	if host == "" {
+		host = "/"
+	}
+	return amqp091.New(amqp091.Config{
+		Servers: servers, VirtualHost: host, User: c.User, Password: c.Password.Reveal(),
+		Name: u.name, Queue: c.Queue, AllowLoss: c.AllowLoss, Note: u.note, Warn: u.warn,
+		DeadLetters: u.deadLetters, KeepMessageID: u.keepID,
+	})
+}}
+
+// amqp10Driver is the driver for AMQP 1.0.
+var amqp10Driver = &amqpDriver{connect: func(c connection, servers mq.Servers, u brokerOptions) mq.Broker {
+	return amqp10.New(amqp10.Config{
+		Servers: servers, VirtualHost: c.VirtualHost, User: c.User, Password: c.Password.Reveal(),
+		Name: u.name, Queue: c.Queue, AllowLoss: c.AllowLoss, Note: u.note, Warn: u.warn,
+		DeadLetters: u.deadLetters, KeepMessageID: u.keepID, Sessions: u.sessions, SessionIdle: u.idle,
+	})
+}}
+
+// brokerOptions holds the broker settings that depend on the endpoint.
+type brokerOptions struct {
+	// name identifies the connections in the broker's tools.
+	name string
+	// note reports that the broker blocks publishers. It is a no-op for a receive location.
+	note func(text string)
+	warn func(subject, text string)
+	// deadLetters and keepID are the properties dead_letter_queue and keep_message_id.
+	deadLetters string
+	keepID      bool
+	// sessions is the number of sessions to receive from concurrently. idle is how long to hold
+	// a session that has no messages.
+	sessions int
+	idle     time.Duration
+}
+
+// checkReceive implements driver.
+func (q *amqpDriver) checkReceive(p *receiveProperties) []error {
+	errs := append(q.problems(p.connection), unsupported(p.Broker, map[string]string{
+		"consumer": p.Consumer, "subject": p.Subject, "dead_letter_subject": p.DeadLetterSubject,
+	})...)
+	if p.Queue == "" {
+		errs = append(errs, sdk.PropertyErrorf("queue", "is required"))
+	}
+	if p.SessionIdle.D() <= 0 {
+		errs = append(errs, sdk.PropertyErrorf("session_idle", "must be greater than 0s"))
+	}
+	switch {
+	case p.DeadLetterQueue == "" && !p.AllowLoss:
+		errs = append(errs, sdk.PropertyErrorf("dead_letter_queue", "is required, because suspended messages are lost unless the broker dead-letters them; to rely on the broker, set allow_loss: true"))
+	case p.DeadLetterQueue != "" && p.DeadLetterQueue == p.Queue:
+		errs = append(errs, sdk.PropertyErrorf("dead_letter_queue", "is the queue that this location reads; use a different queue"))
+	}
+	return errs
+}
+
+// checkSend implements driver.
+func (q *amqpDriver) checkSend(p *sendProperties) []error {
+	errs := append(q.problems(p.connection), unsupported(p.Broker, map[string]string{"subject": p.Subject})...)
+	if p.Create {
+		errs = append(errs, sdk.PropertyErrorf("create", "is only supported by JetStream; create the queue on the broker, where you can choose its type"))
+	}
+	if !q.exchanges {
+		errs = append(errs, unsupported(p.Broker, map[string]string{"exchange": p.Exchange, "routing_key": p.RoutingKey})...)
+	}
+	switch {
+	case p.Exchange != "" && p.Queue != "":
+		errs = append(errs, sdk.PropertyErrorf("exchange", "cannot be combined with queue; set either queue, or exchange and routing_key"))
+	case p.Exchange == "" && p.Queue == "":
+		errs = append(errs, sdk.PropertyErrorf("queue", "is required"))
+	case p.Exchange == "" && p.RoutingKey != "":
+		errs = append(errs, sdk.PropertyErrorf("exchange", "is required when routing_key is set"))
+	}
+	return errs
+}
+
+func (q *amqpDriver) problems(c connection) []error {
+	return unsupported(c.Broker, map[string]string{"stream": c.Stream, "topic": c.Topic, "token": c.Token.Reveal(), "credentials_file": c.CredentialsFile})
+}
+
+// broker returns the broker of an endpoint.
+func (q *amqpDriver) broker(ctx context.Context, c connection, env sdk.Env, u brokerOptions) (mq.Broker, error) {
+	servers, err := c.servers(ctx)
+	u.name = "fairlead " + env.Endpoint + " on " + env.Node
+	return q.connect(c, servers, u), err
+}
+
+// openSource implements driver.
+func (q *amqpDriver) openSource(ctx context.Context, p receiveProperties, env sdk.Env) (sdk.PushedSource, error) {
+	n := newNotes(env.Warn)
+	b, err := q.broker(ctx, p.connection, env, brokerOptions{
+		note: func(string) {}, warn: n.set, deadLetters: p.DeadLetterQueue, sessions: p.Sessions, idle: p.SessionIdle.D(),
+	})
+	if err != nil {
+		return nil, err
+	}
+	return amqpSource{mq.NewSource(b, mq.SourceConfig{
+		DeadLetters: p.DeadLetterQueue, IDHeader: p.MessageIDHeader,
+		Most: p.maxHeld(env), RetryDelay: p.RetryDelay.D(), Timeout: p.Timeout.D(),
+	}, env), n}, nil
+}
+
+// openSink implements driver.
+func (q *amqpDriver) openSink(ctx context.Context, p sendProperties, env sdk.Env) (sdk.Sink, error) {
+	n := newNotes(env.Warn)
+	b, err := q.broker(ctx, p.connection, env, brokerOptions{note: func(text string) { n.set("", text) }, warn: n.set, keepID: p.KeepMessageID})
+	if err != nil {
+		return nil, err
+	}
+	cfg := mq.SinkConfig{
+		To:    mq.Target{Queue: p.Queue, Exchange: p.Exchange, RoutingKey: p.RoutingKey},
+		Takes: p.selected().includes, Timeout: p.Timeout.D(),
+	}
+	if p.GroupID.String() != "" {
+		cfg.Group = func(m *sdk.Message) (string, error) {
+			id, err := uuid.Parse(m.ID) // the ID's timestamp makes the result the same on every attempt
+			if err != nil {
+				return "", err
+			}
+			return p.GroupID.ExpandText(m, time.Unix(id.Time().UnixTime()))
+		}
+	}
+	return amqpSink{mq.NewSink(b, cfg), n}, nil
+}
+
+// unsupported returns an error for each of the given properties that is set.
+func unsupported(broker string, given map[string]string) []error {
+	var errs []error
+	for _, name := range slices.Sorted(maps.Keys(given)) {
+		if given[name] != "" {
+			errs = append(errs, sdk.PropertyErrorf(name, "is not supported by %s; remove it", schemeText(schemeOf(broker))))
+		}
+	}
+	return errs
+}

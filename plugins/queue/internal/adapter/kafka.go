@@ -1,0 +1,129 @@
+package adapter
+
+import (
+	"context"
+	"time"
+
+	"github.com/fairlead-io/fairlead/plugins/queue/kafka"
+	"github.com/fairlead-io/fairlead/plugins/queue/mq"
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+// kafkaDriver is the driver for Kafka.
+type kafkaDriver struct{}
+
+var _ driver = kafkaDriver{}
+
+// checkReceive implements driver.
+func (kafkaDriver) checkReceive(p *receiveProperties) []error {
+	errs := append(topicProblems(p.connection), unsupported(p.Broker, map[string]string{
+		"subject": p.Subject, "dead_letter_subject": p.DeadLetterSubject, "message_id_header": p.MessageIDHeader,
+	})...)
+	if p.Consumer == "" {
+		errs = append(errs, sdk.PropertyErrorf("consumer", "is required: it names the consumer group that stores the offsets"))
+	}
+	if p.DeadLetterQueue != "" && p.DeadLetterQueue == p.Topic {
+		errs = append(errs, sdk.PropertyErrorf("dead_letter_queue", "is the topic that this location reads; use a different topic"))
+	}
+	if p.Batch != nil {
+		errs = append(errs, p.Batch.check()...)
+	}
+	return errs
+}
+
+// checkSend implements driver.
+func (kafkaDriver) checkSend(p *sendProperties) []error {
+	errs := append(topicProblems(p.connection), unsupported(p.Broker, map[string]string{
+		"subject": p.Subject, "exchange": p.Exchange, "routing_key": p.RoutingKey,
+	})...)
+	if p.Create {
+		errs = append(errs, sdk.PropertyErrorf("create", "is only supported by JetStream; create the topic on the broker, where you can choose partitions and replicas"))
+	}
+	if p.Split != nil {
+		errs = append(errs, checkSeparator("split", p.Split.Separator)...)
+	}
+	return errs
+}
+
+func topicProblems(c connection) []error {
+	errs := unsupported(c.Broker, map[string]string{
+		"stream": c.Stream, "queue": c.Queue, "virtual_host": c.VirtualHost, "credentials_file": c.CredentialsFile,
+	})
+	errs = append(errs, kafkaLoginProblems(c)...)
+	if c.Topic == "" {
+		errs = append(errs, sdk.PropertyErrorf("topic", "is required"))
+	}
+	return errs
+}
+
+func (kafkaDriver) config(ctx context.Context, c connection, env sdk.Env) (kafka.Config, error) {
+	servers, err := c.servers(ctx)
+	if err != nil {
+		return kafka.Config{}, err
+	}
+	cfg := kafka.Config{
+		Servers: servers, User: c.User, Password: c.Password.Reveal(), Name: "fairlead-" + env.Endpoint,
+		Topic: c.Topic, AllowLoss: c.AllowLoss, ReportError: env.ReportError,
+	}
+	c.apply(&cfg)
+	return cfg, nil
+}
+
+// openSource implements driver.
+func (k kafkaDriver) openSource(ctx context.Context, p receiveProperties, env sdk.Env) (sdk.PushedSource, error) {
+	cfg, err := k.config(ctx, p.connection, env)
+	if err != nil {
+		return nil, err
+	}
+	cfg.Group, cfg.FromStart, cfg.Alone, cfg.Partitions = p.Consumer, p.Create, !p.Partitions.IsZero(), p.Partitions.numbers
+	cfg.Batch = p.Batch.config()
+	cfg.Compression = "none" // for dead letters; every broker accepts it
+	return mq.NewSource(kafka.New(cfg), mq.SourceConfig{
+		DeadLetters: p.DeadLetterQueue, Most: p.maxHeld(env), RetryDelay: p.RetryDelay.D(), Timeout: p.Timeout.D(),
+	}, env), nil
+}
+
+// openSink implements driver.
+func (k kafkaDriver) openSink(ctx context.Context, p sendProperties, env sdk.Env) (sdk.Sink, error) {
+	cfg, err := k.config(ctx, p.connection, env)
+	if err != nil {
+		return nil, err
+	}
+	cfg.Compression = p.Compression
+	sink := mq.SinkConfig{To: mq.Target{Queue: p.Topic}, Takes: p.selected().includes, Timeout: p.Timeout.D()}
+	if p.Split != nil {
+		cfg.Split, cfg.Transactions, sink.Most = p.Split.Separator, transactionalID(env), kafka.MaxSplit
+	}
+	return &topicSink{mq.NewSink(kafka.New(cfg), sink), kafka.NewSearch(cfg, env.Epoch > 0), p.Split == nil}, nil
+}
+
+// topicSink sends to a Kafka topic.
+type topicSink struct {
+	*mq.Sink
+	search          *kafka.Search
+	keepsTimestamps bool
+}
+
+var (
+	_ sdk.Prober    = (*topicSink)(nil)
+	_ sdk.AsyncSink = (*topicSink)(nil)
+)
+
+// Probe implements sdk.Prober. It connects first, which ends any transaction left open by a
+// previous process.
+func (s *topicSink) Probe(ctx context.Context, m *sdk.Message) (sdk.Arrival, error) {
+	made, ok := idTime(m.ID)
+	if !ok {
+		return sdk.Unknown, nil
+	}
+	if err := s.Connect(ctx); err != nil {
+		return 0, err
+	}
+	arrival, err := s.search.Find(ctx, m.DeliveryID(), made)
+	// The search goes by timestamp, and a forwarded record may have kept an earlier one.
+	kept, _ := time.Parse(time.RFC3339Nano, m.Context["queue.timestamp"])
+	if err == nil && arrival != sdk.Arrived && s.keepsTimestamps && kept.Before(made) && kept.UnixMilli() >= 0 {
+		return s.search.Find(ctx, m.DeliveryID(), kept)
+	}
+	return arrival, err
+}

@@ -1,0 +1,97 @@
+package adapter
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"github.com/invopop/jsonschema"
+
+	"github.com/fairlead-io/fairlead/plugins/queue/kafka"
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+// batch configures how a receive location combines records into one message.
+type batch struct {
+	Messages  int          `json:"messages" jsonschema:"default=500,minimum=1,maximum=100000" jsonschema_description:"Maximum number of records per batch."`
+	Bytes     int          `json:"bytes" jsonschema:"default=250000,minimum=1,maximum=64000000" jsonschema_description:"Maximum size of a batch in bytes. A larger record becomes a message of its own."`
+	Wait      sdk.Duration `json:"wait" jsonschema:"default=1s" jsonschema_description:"How long to wait for more records after the first record of a batch arrives."`
+	Separator string       `json:"separator" jsonschema:"minLength=1,maxLength=16" jsonschema_description:"Text appended to each record, 1 to 16 bytes. It is not appended to a record that already ends with it. Default: a newline."`
+}
+
+// split configures how a send port splits a message into records.
+type split struct {
+	Separator string `json:"separator" jsonschema:"minLength=1,maxLength=16" jsonschema_description:"Text that separates records, 1 to 16 bytes. A trailing separator does not start another record. Default: a newline."`
+}
+
+// JSONSchemaExtend is called by package jsonschema.
+func (batch) JSONSchemaExtend(s *jsonschema.Schema) { addLineFeed(s) }
+
+// JSONSchemaExtend is called by package jsonschema.
+func (split) JSONSchemaExtend(s *jsonschema.Schema) { addLineFeed(s) }
+
+// addLineFeed sets the separator's default, which a struct tag cannot express.
+func addLineFeed(s *jsonschema.Schema) {
+	if separator, ok := s.Properties.Get("separator"); ok {
+		separator.Default = "\n"
+	}
+}
+
+// UnmarshalJSON implements json.Unmarshaler. It applies defaults, which the SDK does not do for
+// nested properties.
+func (b *batch) UnmarshalJSON(data []byte) error {
+	type plain batch
+	read := plain{Messages: 500, Bytes: 250_000, Wait: sdk.Duration(time.Second), Separator: "\n"}
+	err := decodeStrict(data, &read)
+	*b = batch(read)
+	return err
+}
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (s *split) UnmarshalJSON(data []byte) error {
+	type plain split
+	read := plain{Separator: "\n"}
+	err := decodeStrict(data, &read)
+	*s = split(read)
+	return err
+}
+
+// decodeStrict decodes JSON and rejects unknown fields.
+func decodeStrict(data []byte, value any) error {
+	d := json.NewDecoder(bytes.NewReader(data))
+	d.DisallowUnknownFields()
+	return d.Decode(value)
+}
+
+func (b *batch) check() []error {
+	var errs []error
+	if b.Messages < 1 || b.Bytes < 1 {
+		errs = append(errs, sdk.PropertyErrorf("batch", "messages and bytes must be greater than 0"))
+	}
+	return append(errs, checkSeparator("batch", b.Separator)...)
+}
+
+func checkSeparator(property, separator string) []error {
+	if n := len(separator); n == 0 || n > kafka.MaxSeparator {
+		return []error{sdk.PropertyErrorf(property, "separator is %d bytes long; it must be 1 to %d bytes", n, kafka.MaxSeparator)}
+	}
+	return nil
+}
+
+// config returns the driver's batch settings, or nil if batching is off.
+func (b *batch) config() *kafka.Batch {
+	if b == nil {
+		return nil
+	}
+	return &kafka.Batch{Messages: b.Messages, Bytes: b.Bytes, Wait: b.Wait.D(), Separator: b.Separator}
+}
+
+// transactionalID returns a send port's transactional ID. In a clustered host it is the same on
+// every node, so that a new owner fences the previous one and ends its open transaction.
+func transactionalID(env sdk.Env) string {
+	if env.Epoch == 0 {
+		return fmt.Sprintf("fairlead-%s-%s-%s", env.Cluster, env.Endpoint, env.Node)
+	}
+	return fmt.Sprintf("fairlead-%s-%s", env.Cluster, env.Endpoint)
+}
