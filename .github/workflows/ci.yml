@@ -110,6 +110,6 @@ jobs:
       - uses: actions/setup-go@v6
         with:
           go-version-file: go.mod
-      - run: go test -count=1 -v -run '^TestAnyKafka' ./plugins/queue
+      - run: go test -count=1 -v -run '^TestAnyKafka' ./plugins/queue/kafka
         env:
           FAIRLEAD_TEST_KAFKA: localhost:9092

@@ -15,6 +15,7 @@ var slowest = []string{
 	"integration/combinations", "integration/regression", "integration/upgrade", "integration/cluster", "integration/queues",
 	"runtime/ownership", "runtime/ledger", "runtime/exchange", "runtime/handler", "sdk/files",
 	"cmd/fairlead", "integration/windows", "runtime/node", "runtime/web", "plugins/smb", "plugins/sftp", "runtime/membership",
+	"plugins/queue/kafka", "plugins/queue/internal/natsjs",
 }
 
 // exclusive lists, by package, the tests that need the machine to themselves: they saturate it on
