@@ -74,8 +74,11 @@ const TokenCookie = "fairlead_token"
 // isPublic reports whether a path needs no authentication: the sign-in pages, static files and
 // the health checks for load balancers, which only reveal whether this node is ready.
 func isPublic(path string) bool {
-	return path == SignInPath || strings.HasPrefix(path, SignInPath+"/") || strings.HasPrefix(path, AssetsPath) || path == "/healthz" || path == "/readyz" ||
-		strings.HasPrefix(path, hostReadyPath)
+	signIn := path == SignInPath || strings.HasPrefix(path, SignInPath+"/")
+	asset := strings.HasPrefix(path, AssetsPath)
+	nodeCheck := path == getHealth.path() || path == getReadiness.path()
+	hostCheck := strings.HasPrefix(path, getHostReadiness.path(""))
+	return signIn || asset || nodeCheck || hostCheck
 }
 
 // authenticate identifies the caller. It returns nil if the request has no credentials.

@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"log/slog"
+	"maps"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -64,29 +65,15 @@ func responseTo(t *testing.T, o Options, from, token, method, path string, encry
 	return w.Code, w.Body.String()
 }
 
-// fullBackend implements every optional interface. Most of them are nil, because only the routes
-// matter.
-type fullBackend struct {
-	Profiler
-	tokenBackend
-	Admitter
-	BackupMaker
-	SecretExporter
-	DeploymentStore
-	ApplicationStore
-	GrantStore
-	DraftEditor
-	Driller
-	NotifyTester
-	ContentStore
-	QueueManager
-	BatchManager
-	ClusterSetter
-	SettingsEditor
-	ReleasePreviewer
-	Positioner
-	TrafficReader
-	ConfigurationReader
+// forcedRoutes returns all routes, changed so that they are served with any backend.
+func forcedRoutes() (all []*route) {
+	for _, r := range allRoutes() {
+		all = append(all, newRoute(r.Route, func(s *Server) (http.Handler, bool) {
+			h, _ := r.handler(s)
+			return h, true
+		}))
+	}
+	return all
 }
 
 // serves reports whether a route accepts a method, by reaching its backend or responding.
@@ -98,18 +85,18 @@ func serves(s *Server, method, path string) (yes bool) {
 	}()
 	r := httptest.NewRequestWithContext(context.Background(), method, path, strings.NewReader("{}"))
 	w := httptest.NewRecorder()
-	s.router.ServeHTTP(w, r)
+	s.router.mux.ServeHTTP(w, r)
 	return w.Code != http.StatusMethodNotAllowed
 }
 
-// Every route has a role, and each role can use exactly its documented routes. Add new routes to
-// internal/routes/table.go.
+// Every route has a role, and each role can use exactly its documented routes.
 func TestEachRoleOnEachRoute(t *testing.T) {
-	s := NewServer(fullBackend{tokenBackend: tokenBackend{&secretBackend{sample(), map[string]string{}}}}, Options{
+	s := NewServer(tokenBackend{&secretBackend{sample(), map[string]string{}}}, Options{
 		TokensOnly: true, Metrics: http.NotFoundHandler(), Log: slog.New(slog.DiscardHandler),
 	})
+	s.router = newRouter(s, forcedRoutes())
 	said, found := Rights(), map[string]bool{}
-	for _, pattern := range s.router.patterns {
+	for _, pattern := range append(slices.Collect(maps.Keys(s.router.served)), "/") {
 		_, path, hasMethod := strings.Cut(pattern, " ")
 		if !hasMethod {
 			path = pattern
@@ -121,7 +108,7 @@ func TestEachRoleOnEachRoute(t *testing.T) {
 			}
 			least, known := said[method+" "+path]
 			if !known {
-				t.Errorf("%s %s is served but not declared: add it to internal/routes/table.go", method, path)
+				t.Errorf("%s %s is served but not declared: the handler does not match the route's method", method, path)
 			}
 			found[method+" "+path] = true
 			for i, role := range Roles {
@@ -137,7 +124,7 @@ func TestEachRoleOnEachRoute(t *testing.T) {
 	}
 	for route := range said {
 		if !found[route] {
-			t.Errorf("internal/routes/table.go names %s, which is not served", route)
+			t.Errorf("%s is declared but not served", route)
 		}
 	}
 }

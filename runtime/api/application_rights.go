@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
-	"github.com/fairlead-io/fairlead/runtime/api/internal/routes"
+	"github.com/fairlead-io/fairlead/runtime/internal/routes"
 )
 
 // IsolatingBackend is a [Backend] that shows and changes only the applications in which the caller
@@ -77,19 +77,25 @@ func Require(ctx context.Context, right appname.Right, application string) error
 
 // authorizeByApplication decides on a request that the principal's role does not allow.
 func (s *Server) authorizeByApplication(r *http.Request, h *Principal, role string) *Problem {
-	_, matched := s.router.Handler(r)
-	pattern := tablePattern(r, matched)
-	class := routes.AccessOf(pattern)
-	if s.router.pages[matched] || pattern == notFoundRoute {
-		class = routes.Filtered
-	}
+	route := s.router.routeFor(r)
 	_, isolates := s.backend.(IsolatingBackend)
-	if !isolates || len(h.Applications) == 0 || class == routes.Cluster || class == routes.Unclassified {
+	hasApplicationRights := isolates && len(h.Applications) > 0
+	needsClusterRole := route.Access == routes.Cluster || route.Access == routes.Unclassified
+	if needsClusterRole || !hasApplicationRights {
 		return refused("%s has the role %s, but this request needs the role %s", h.Name, h.Role, role)
 	}
 	right := appname.Right(slices.Index(roleOfRight, role))
 	own := ApplicationSet{Names: h.applicationsWith(right)}
-	if len(own.Names) == 0 || class == routes.ByObject && !own.Owns(nameIn(r, pattern)) || class == routes.ByApplication && !own.Has(nameIn(r, pattern)) {
+	allowed := false
+	switch route.Access {
+	case routes.ByObject:
+		allowed = own.Owns(nameIn(r, route.Pattern))
+	case routes.ByApplication:
+		allowed = own.Has(nameIn(r, route.Pattern))
+	case routes.Shared, routes.Filtered:
+		allowed = len(own.Names) > 0
+	}
+	if !allowed {
 		return h.lacks(right)
 	}
 	return nil

@@ -3,9 +3,9 @@ package api
 import (
 	"context"
 	"net/http"
-	"net/url"
 
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
+	"github.com/fairlead-io/fairlead/runtime/internal/routes"
 )
 
 // The types of the application routes.
@@ -25,36 +25,48 @@ type ApplicationStore interface {
 	RemoveApplication(ctx context.Context, name string, r RemoveApplicationRequest) (*DeployReply, error)
 }
 
-func (s *Server) applicationRoutes(mux *router) {
-	store, ok := s.backend.(ApplicationStore)
-	if !ok {
-		return
+var applicationRoutes = []*route{listApplications, listApplicationDeployments, removeApplication}
+
+var listApplications = newRoute(routes.Route{
+	Pattern: "GET /v1/applications", ID: "listApplications", Role: RoleViewer, Access: routes.Filtered,
+	Summary:     "List the deployed applications.",
+	Reply:       []Application{},
+	MatchMethod: true,
+}, read(func(r *http.Request, store ApplicationStore) (any, error) {
+	return list(store.Applications(r.Context()))
+}))
+
+var listApplicationDeployments = newRoute(routes.Route{
+	Pattern: "GET /v1/applications/{name}/deployments", ID: "listApplicationDeployments", Role: RoleViewer, Access: routes.ByApplication,
+	Summary:     "List an application's deployments, newest first.",
+	Details:     "Use their version numbers to get, compare and restore them.",
+	Reply:       []Deployment{},
+	MatchMethod: true,
+}, read(func(r *http.Request, store ApplicationStore) (any, error) {
+	return list(store.ApplicationHistory(r.Context(), r.PathValue("name")))
+}))
+
+var removeApplication = newRoute(routes.Route{
+	Pattern: "POST /v1/applications/{name}/remove", ID: "removeApplication", Role: RoleAdmin, Access: routes.ByApplication,
+	Summary: "Remove an application, or preview the effects.",
+	Body:    RemoveApplicationRequest{}, Reply: DeployReply{},
+}, change(func(r *http.Request, store ApplicationStore) (any, error) {
+	if err := checkConsole(r, store); err != nil {
+		return nil, err
 	}
-	get := func(path string, a jsonHandler) { mux.Handle("GET "+path, s.only(http.MethodGet, requestTimeout, a)) }
-	get("/v1/applications", func(r *http.Request) (any, error) { return list(store.Applications(r.Context())) })
-	get("/v1/applications/{name}/deployments", func(r *http.Request) (any, error) {
-		return list(store.ApplicationHistory(r.Context(), r.PathValue("name")))
-	})
-	mux.Handle("/v1/applications/{name}/remove", s.change(func(r *http.Request) (any, error) {
-		if err := s.checkConsole(r); err != nil {
-			return nil, err
-		}
-		var o RemoveApplicationRequest
-		if r.ContentLength != 0 {
-			if err := decode(r, maxSmallBody, &o); err != nil {
-				return nil, err
-			}
-		}
-		if err := checkAnnotations("", o.Note); err != nil {
-			return nil, err
-		}
-		reply, err := store.RemoveApplication(r.Context(), r.PathValue("name"), o)
-		if err != nil {
-			return nil, err
-		}
-		return replyWithoutNulls(reply), nil
-	}))
-}
+	var o RemoveApplicationRequest
+	if err := decodeOptional(r, &o); err != nil {
+		return nil, err
+	}
+	if err := checkAnnotations("", o.Note); err != nil {
+		return nil, err
+	}
+	reply, err := store.RemoveApplication(r.Context(), r.PathValue("name"), o)
+	if err != nil {
+		return nil, err
+	}
+	return replyWithoutNulls(reply), nil
+}))
 
 // Limits for the text that is stored with a deployment, in bytes.
 const (
@@ -76,17 +88,15 @@ var _ ApplicationStore = (*Client)(nil)
 
 // Applications implements ApplicationStore.
 func (c *Client) Applications(ctx context.Context) ([]Application, error) {
-	return get[[]Application](ctx, c, "/v1/applications", nil)
+	return get[[]Application](ctx, c, listApplications.path(), nil)
 }
 
 // ApplicationHistory implements ApplicationStore.
 func (c *Client) ApplicationHistory(ctx context.Context, name string) ([]Deployment, error) {
-	return get[[]Deployment](ctx, c, "/v1/applications/"+url.PathEscape(name)+"/deployments", nil)
+	return get[[]Deployment](ctx, c, listApplicationDeployments.path(name), nil)
 }
 
 // RemoveApplication implements ApplicationStore.
 func (c *Client) RemoveApplication(ctx context.Context, name string, r RemoveApplicationRequest) (*DeployReply, error) {
-	var reply DeployReply
-	err := c.change(ctx, "/v1/applications/"+url.PathEscape(name)+"/remove", r, &reply)
-	return &reply, err
+	return post[DeployReply](ctx, c, removeApplication.path(name), r)
 }

@@ -21,3 +21,14 @@ type Backend interface {
 	// Ready returns nil if this node can act: it knows a leader and holds a lease.
 	Ready(ctx context.Context) error
 }
+
+// Operator is the part of [Backend] that handles commands for nodes and hosts.
+type Operator interface {
+	// SetNode runs one of NodeCommands. A drain returns once the node owns nothing. If ctx is
+	// done first, the error lists what the node still owns.
+	SetNode(ctx context.Context, name, command string) (*NodeReply, error)
+	// SetHost runs one of HostCommands.
+	SetHost(ctx context.Context, name, command string) (*HostStatus, error)
+	// Explain returns one sentence per node that explains why it can or cannot own the host.
+	Explain(ctx context.Context, host string) ([]string, error)
+}

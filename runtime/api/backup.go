@@ -2,9 +2,9 @@ package api
 
 import (
 	"context"
-	"io"
 	"net/http"
-	"strings"
+
+	"github.com/fairlead-io/fairlead/runtime/internal/routes"
 )
 
 // BackupMaker is a [Backend] that can back up its cluster.
@@ -19,68 +19,54 @@ type SecretExporter interface {
 	ExportSecrets(ctx context.Context, passphrase string) ([]byte, error)
 }
 
-const sealedType = "application/octet-stream"
+var backupRoutes = []*route{exportSecrets, createBackup}
 
-func (s *Server) backupRoutes(mux *router) {
-	if maker, ok := s.backend.(BackupMaker); ok {
-		mux.Handle("/v1/backup", s.sealed(maker.Backup))
-	}
-	if exporter, ok := s.backend.(SecretExporter); ok {
-		mux.Handle("/v1/secret-export", s.sealed(exporter.ExportSecrets))
-	}
-}
+var exportSecrets = newRoute(routes.Route{
+	Pattern: "POST /v1/secret-export", ID: "exportSecrets", Role: RoleAdmin, Access: routes.Cluster,
+	Summary: "Download all secrets, encrypted with a passphrase.",
+	Body:    BackupRequest{},
+	Media:   []string{binaryType}, FixedTimeout: true,
+}, sealed(SecretExporter.ExportSecrets))
+
+var createBackup = newRoute(routes.Route{
+	Pattern: "POST /v1/backup", ID: "createBackup", Role: RoleAdmin, Access: routes.Cluster,
+	Summary: "Download a backup, encrypted with a passphrase.",
+	Body:    BackupRequest{},
+	Media:   []string{binaryType}, FixedTimeout: true,
+}, sealed(BackupMaker.Backup))
 
 // sealed serves a file that is encrypted with the request's passphrase.
-func (s *Server) sealed(file func(ctx context.Context, passphrase string) ([]byte, error)) http.Handler {
-	return s.timed(http.MethodPost, changeTimeout, func(w http.ResponseWriter, r *http.Request) {
-		var q BackupRequest
-		err := decode(r, maxSmallBody, &q)
-		if err == nil && q.Passphrase == "" {
-			err = BadRequest("the passphrase is empty")
-		}
-		var data []byte
-		if err == nil {
-			data, err = file(r.Context(), q.Passphrase)
-		}
-		if err != nil {
-			s.fail(w, r, err)
-			return
-		}
-		w.Header().Set("Content-Type", sealedType)
-		_, _ = w.Write(data)
-	})
+func sealed[B any](file func(backend B, ctx context.Context, passphrase string) ([]byte, error)) handler {
+	return func(s *Server) (http.Handler, bool) {
+		backend, ok := s.backend.(B)
+		return s.timed(http.MethodPost, changeTimeout, func(w http.ResponseWriter, r *http.Request) {
+			var q BackupRequest
+			err := decode(r, maxSmallBody, &q)
+			if err == nil && q.Passphrase == "" {
+				err = BadRequest("the passphrase is empty")
+			}
+			var data []byte
+			if err == nil {
+				data, err = file(backend, r.Context(), q.Passphrase)
+			}
+			if err != nil {
+				s.fail(w, r, err)
+				return
+			}
+			w.Header().Set("Content-Type", binaryType)
+			_, _ = w.Write(data)
+		}), ok
+	}
 }
 
 var _ BackupMaker = (*Client)(nil)
 
 // Backup implements BackupMaker.
 func (c *Client) Backup(ctx context.Context, passphrase string) ([]byte, error) {
-	return c.file(ctx, http.MethodPost, "/v1/backup", sealedType, BackupRequest{Passphrase: passphrase})
+	return c.file(ctx, http.MethodPost, createBackup.path(), binaryType, BackupRequest{Passphrase: passphrase})
 }
 
 // ExportSecrets implements SecretExporter.
 func (c *Client) ExportSecrets(ctx context.Context, passphrase string) ([]byte, error) {
-	return c.file(ctx, http.MethodPost, "/v1/secret-export", sealedType, BackupRequest{Passphrase: passphrase})
-}
-
-// Metrics returns the node's metrics in the Prometheus text format.
-func (c *Client) Metrics(ctx context.Context) ([]byte, error) {
-	return c.file(ctx, http.MethodGet, "/metrics", "text/plain", nil)
-}
-
-// file returns the body of a response that is not JSON.
-func (c *Client) file(ctx context.Context, method, path, kind string, body any) ([]byte, error) {
-	resp, err := c.send(ctx, method, path, kind, body)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { _ = resp.Body.Close() }()
-	if !strings.HasPrefix(resp.Header.Get("Content-Type"), kind) {
-		return nil, c.notANode(resp)
-	}
-	data, err := io.ReadAll(resp.Body) // fails if the response is truncated
-	if err != nil {
-		return nil, c.unreachable(ctx, err)
-	}
-	return data, nil
+	return c.file(ctx, http.MethodPost, exportSecrets.path(), binaryType, BackupRequest{Passphrase: passphrase})
 }

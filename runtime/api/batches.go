@@ -3,9 +3,9 @@ package api
 import (
 	"context"
 	"net/http"
-	"net/url"
 
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
+	"github.com/fairlead-io/fairlead/runtime/internal/routes"
 )
 
 // BatchManager is a [Backend] whose send ports can gather batches.
@@ -16,39 +16,44 @@ type BatchManager interface {
 	CloseBatches(ctx context.Context, port string, r apitypes.BatchClose) (*apitypes.BatchList, error)
 }
 
-func (s *Server) batchRoutes(mux *router) {
-	batches, ok := s.backend.(BatchManager)
-	if !ok {
-		return
-	}
-	show := s.only(http.MethodGet, requestTimeout, func(r *http.Request) (any, error) {
-		return batches.ListBatches(r.Context(), r.PathValue("name"))
-	})
-	mux.Handle("/v1/batches", show)
-	mux.Handle("/v1/ports/{name}/batches", show)
-	mux.Handle("/v1/ports/{name}/batches/close", s.change(func(r *http.Request) (any, error) {
-		var request apitypes.BatchClose
-		if err := decode(r, maxSmallBody, &request); err != nil {
-			return nil, err
-		}
-		return batches.CloseBatches(r.Context(), r.PathValue("name"), request)
-	}))
-}
+var batchRoutes = []*route{listBatches, listPortBatches, closeBatches}
+
+var listBatches = newRoute(routes.Route{
+	Pattern: "GET /v1/batches", ID: "listBatches", Role: RoleViewer, Access: routes.Filtered,
+	Summary: "List the undelivered batches of all send ports.",
+	Reply:   apitypes.BatchList{},
+}, read(func(r *http.Request, batches BatchManager) (any, error) {
+	return batches.ListBatches(r.Context(), "")
+}))
+
+var listPortBatches = newRoute(routes.Route{
+	Pattern: "GET /v1/ports/{name}/batches", ID: "listPortBatches", Role: RoleViewer, Access: routes.ByObject,
+	Summary: "List a send port's undelivered batches.",
+	Reply:   apitypes.BatchList{},
+}, read(func(r *http.Request, batches BatchManager) (any, error) {
+	return batches.ListBatches(r.Context(), r.PathValue("name"))
+}))
+
+var closeBatches = newRoute(routes.Route{
+	Pattern: "POST /v1/ports/{name}/batches/close", ID: "closeBatches", Role: RoleOperator, Access: routes.ByObject,
+	Summary: "Close one or all open batches of a send port.",
+	Details: "Returns the batches as they were before. They close within seconds, or as soon as the port's host runs again.",
+	Body:    apitypes.BatchClose{}, Reply: apitypes.BatchList{},
+}, change(withBody(maxSmallBody, func(r *http.Request, batches BatchManager, request apitypes.BatchClose) (any, error) {
+	return batches.CloseBatches(r.Context(), r.PathValue("name"), request)
+})))
 
 var _ BatchManager = (*Client)(nil)
-
-func batchesPath(port string) string { return "/v1/ports/" + url.PathEscape(port) + "/batches" }
 
 // ListBatches implements BatchManager.
 func (c *Client) ListBatches(ctx context.Context, port string) (*apitypes.BatchList, error) {
 	if port == "" {
-		return get[*apitypes.BatchList](ctx, c, "/v1/batches", nil)
+		return get[*apitypes.BatchList](ctx, c, listBatches.path(), nil)
 	}
-	return get[*apitypes.BatchList](ctx, c, batchesPath(port), nil)
+	return get[*apitypes.BatchList](ctx, c, listPortBatches.path(port), nil)
 }
 
 // CloseBatches implements BatchManager.
 func (c *Client) CloseBatches(ctx context.Context, port string, r apitypes.BatchClose) (*apitypes.BatchList, error) {
-	var reply apitypes.BatchList
-	return &reply, c.change(ctx, batchesPath(port)+"/close", r, &reply)
+	return post[apitypes.BatchList](ctx, c, closeBatches.path(port), r)
 }

@@ -14,7 +14,6 @@ import (
 	"net/http"
 	"net/url"
 	"os"
-	"strconv"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -124,61 +123,6 @@ func (c *Client) NoQuorum() bool { return c.stale.Load() }
 // Close frees idle connections.
 func (c *Client) Close() { c.http.CloseIdleConnections() }
 
-// Status implements Backend.
-func (c *Client) Status(ctx context.Context) (*Status, error) {
-	return get[*Status](ctx, c, "/v1/status", nil)
-}
-
-// Hosts returns all hosts.
-func (c *Client) Hosts(ctx context.Context) ([]HostStatus, error) {
-	return get[[]HostStatus](ctx, c, "/v1/hosts", nil)
-}
-
-// Host implements Backend.
-func (c *Client) Host(ctx context.Context, name string) (*HostStatus, error) {
-	return get[*HostStatus](ctx, c, "/v1/hosts/"+url.PathEscape(name), nil)
-}
-
-// MoveHost implements Backend.
-func (c *Client) MoveHost(ctx context.Context, name, to string) (*MoveReply, error) {
-	var reply MoveReply
-	err := c.change(ctx, "/v1/hosts/"+url.PathEscape(name)+"/move", MoveRequest{To: to}, &reply)
-	return &reply, err
-}
-
-// Adapters implements Backend.
-func (c *Client) Adapters(ctx context.Context) ([]Adapter, error) {
-	return get[[]Adapter](ctx, c, "/v1/adapters", nil)
-}
-
-// Adapter implements Backend.
-func (c *Client) Adapter(ctx context.Context, name string) (*Adapter, error) {
-	return get[*Adapter](ctx, c, "/v1/adapters/"+url.PathEscape(name), nil)
-}
-
-// Deploy implements Backend.
-func (c *Client) Deploy(ctx context.Context, r DeployRequest) (*DeployReply, error) {
-	var reply DeployReply
-	err := c.change(ctx, "/v1/deployments", r, &reply)
-	return &reply, err
-}
-
-// Events implements Backend.
-func (c *Client) Events(ctx context.Context, after uint64) ([]Event, error) {
-	return get[[]Event](ctx, c, "/v1/events", url.Values{"after": {strconv.FormatUint(after, 10)}})
-}
-
-// Ready implements Backend.
-func (c *Client) Ready(ctx context.Context) error {
-	_, err := get[Health](ctx, c, "/readyz", nil)
-	return err
-}
-
-// Version returns the node's build version.
-func (c *Client) Version(ctx context.Context) (*Version, error) {
-	return get[*Version](ctx, c, "/v1/version", nil)
-}
-
 func get[T any](ctx context.Context, c *Client, path string, q url.Values) (T, error) {
 	if len(q) > 0 {
 		path += "?" + q.Encode()
@@ -186,6 +130,51 @@ func get[T any](ctx context.Context, c *Client, path string, q url.Values) (T, e
 	var v T
 	err := c.call(ctx, http.MethodGet, path, nil, &v)
 	return v, err
+}
+
+// post sends a mutating request. The reply is not nil, even after an error.
+func post[T any](ctx context.Context, c *Client, path string, body any) (*T, error) {
+	var reply T
+	return &reply, c.change(ctx, path, body, &reply)
+}
+
+// commandPath returns the path of a command for one of the objects that collection lists. The node
+// validates the command, because it may know more commands than this client.
+func commandPath(collection *route, name, command string) string {
+	return collection.path() + "/" + url.PathEscape(name) + "/" + url.PathEscape(command)
+}
+
+// command sends a mutating request that has neither parameters nor a result.
+func (c *Client) command(ctx context.Context, path string) error {
+	return c.change(ctx, path, struct{}{}, &struct{}{})
+}
+
+// change sends a mutating request and passes ctx's deadline to the node.
+func (c *Client) change(ctx context.Context, path string, body, reply any) error {
+	if end, bounded := ctx.Deadline(); bounded {
+		left := time.Until(end)
+		if left -= min(replyMargin, left/5); left > 0 {
+			path += "?timeout=" + min(left, maxCommandTimeout).String()
+		}
+	}
+	return c.call(ctx, http.MethodPost, path, body, reply)
+}
+
+// file returns the body of a response that is not JSON.
+func (c *Client) file(ctx context.Context, method, path, kind string, body any) ([]byte, error) {
+	resp, err := c.send(ctx, method, path, kind, body)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = resp.Body.Close() }()
+	if !strings.HasPrefix(resp.Header.Get("Content-Type"), kind) {
+		return nil, c.notANode(resp)
+	}
+	data, err := io.ReadAll(resp.Body) // fails if the response is truncated
+	if err != nil {
+		return nil, c.unreachable(ctx, err)
+	}
+	return data, nil
 }
 
 // call sends a request and decodes the response.

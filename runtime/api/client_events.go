@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/url"
 	"strconv"
 	"strings"
 	"time"
@@ -17,6 +18,11 @@ const (
 	silence  = 3 * heartbeat
 	maxEvent = 1 << 20
 )
+
+// Events implements Backend.
+func (c *Client) Events(ctx context.Context, after uint64) ([]Event, error) {
+	return get[[]Event](ctx, c, listEvents.path(), url.Values{"after": {strconv.FormatUint(after, 10)}})
+}
 
 // FollowEvents implements Backend. It returns ErrUnreachable if the connection is lost or no
 // heartbeat arrives for 45 seconds. The caller can resume from the last event's index on any
@@ -29,7 +35,7 @@ func (c *Client) FollowEvents(ctx context.Context, after uint64, each func(Event
 	alive := time.AfterFunc(silence, func() { cancel(errSilent) })
 	defer alive.Stop()
 
-	resp, err := c.send(ctx, http.MethodGet, "/v1/events?follow=1&after="+strconv.FormatUint(after, 10), "text/event-stream", nil)
+	resp, err := c.send(ctx, http.MethodGet, listEvents.path()+"?follow=1&after="+strconv.FormatUint(after, 10), "text/event-stream", nil)
 	if err != nil {
 		return c.streamError(caller, ctx, err)
 	}

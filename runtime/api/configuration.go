@@ -3,6 +3,8 @@ package api
 import (
 	"context"
 	"net/http"
+
+	"github.com/fairlead-io/fairlead/runtime/internal/routes"
 )
 
 // ConfigurationReader is a [Backend] that shows the current deployment without its secrets.
@@ -10,15 +12,15 @@ type ConfigurationReader interface {
 	Configuration(ctx context.Context) (*Configuration, error)
 }
 
-func (s *Server) configurationRoutes(mux *router) {
-	if reader, ok := s.backend.(ConfigurationReader); ok {
-		mux.Handle("/v1/configuration", s.only(http.MethodGet, requestTimeout, func(r *http.Request) (any, error) {
-			return reader.Configuration(r.Context())
-		}))
-	}
-}
+var getConfiguration = newRoute(routes.Route{
+	Pattern: "GET /v1/configuration", ID: "getConfiguration", Role: RoleViewer, Access: routes.Filtered,
+	Summary: "Get the current deployment with its defaults, without secrets.",
+	Reply:   Configuration{},
+}, read(func(r *http.Request, reader ConfigurationReader) (any, error) {
+	return reader.Configuration(r.Context())
+}))
 
 // Configuration implements ConfigurationReader.
 func (c *Client) Configuration(ctx context.Context) (*Configuration, error) {
-	return get[*Configuration](ctx, c, "/v1/configuration", nil)
+	return get[*Configuration](ctx, c, getConfiguration.path(), nil)
 }

@@ -14,6 +14,8 @@ import (
 	"strings"
 	"time"
 	"unicode"
+
+	"github.com/fairlead-io/fairlead/runtime/internal/routes"
 )
 
 // Content is one part of a message's content. The caller closes Body.
@@ -36,7 +38,6 @@ type ContentStore interface {
 }
 
 const (
-	contentSuffix = "/content"
 	// findContent is the timeout for locating content. contentPause is the timeout for sending
 	// each chunk to the client.
 	findContent  = 2 * time.Minute
@@ -44,6 +45,21 @@ const (
 	// shownContent is the maximum number of bytes shown as text.
 	shownContent = 1 << 20
 )
+
+var getMessageContent = newRoute(routes.Route{
+	Pattern: "GET /v1/messages/{id}/content", ID: "getMessageContent", Role: RoleOperator, Access: routes.Filtered,
+	Summary: "Download a part of a message.",
+	Media:   []string{binaryType, "text/plain"},
+	Params: []routes.Param{
+		{Name: "part", Type: 0, Description: "The part's number, starting at 0."},
+		{Name: "show", Type: "", Values: []string{"text"}, Description: "Return the first MiB as plain text."},
+	},
+	Headers: []routes.Param{
+		{Name: "Fairlead-Content-Parts", Type: 0, Description: "The number of parts in the message."},
+		{Name: "Fairlead-Content-Type", Type: "", Description: "The content type that the sender declared, percent-encoded."},
+		{Name: "Fairlead-Content-From", Type: "", Description: "Where the content was found, percent-encoded."},
+	},
+}, streaming((*Server).content))
 
 // content serves one part. Content is untrusted and is never rendered as HTML: it is sent as a
 // download or, with ?show=text, as sandboxed plain text.
@@ -185,7 +201,7 @@ func SafeName(name string) string {
 
 // Content implements ContentStore. The ID may be a prefix.
 func (c *Client) Content(ctx context.Context, id string, part int) (*Content, error) {
-	resp, err := c.send(ctx, http.MethodGet, "/v1/messages/"+url.PathEscape(id)+contentSuffix+"?part="+strconv.Itoa(part), "*/*", nil)
+	resp, err := c.send(ctx, http.MethodGet, getMessageContent.path(id)+"?part="+strconv.Itoa(part), "*/*", nil)
 	if err != nil {
 		return nil, err
 	}

@@ -11,5 +11,7 @@
 // Anyone who can write to the unix socket (mode 0660) has full access. So do clients on the
 // loopback address, unless [Options.TokensOnly] is set. Remote clients without credentials can
 // only read, unless [Options.RemoteChanges] is set. A token, certificate or session grants the
-// rights of its role. rights.go lists the role required for each route.
+// rights of its role.
+//
+// Each route is declared once, with its role and handler, in the file of its topic; see routes.go.
 package api

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/fairlead-io/fairlead/runtime/api/internal/openapi"
+	"github.com/fairlead-io/fairlead/runtime/internal/routes"
 )
 
 var update = flag.Bool("update", false, "rewrite openapi.yaml and docs/reference/api.md")
@@ -16,9 +17,21 @@ const (
 	pageMarker = "<!-- The rest of this page is generated: " + regenerate + " -->\n"
 )
 
+// describedSections returns the routes without their handlers.
+func describedSections() []routes.Section {
+	described := make([]routes.Section, len(sections))
+	for i, section := range sections {
+		described[i].Title = section.title
+		for _, route := range section.routes {
+			described[i].Routes = append(described[i].Routes, route.Route)
+		}
+	}
+	return described
+}
+
 func TestGeneratedFilesAreCurrent(t *testing.T) {
 	const page = "../../docs/reference/api.md"
-	doc, err := openapi.Generate("apitypes", isPublic)
+	doc, err := openapi.Generate(describedSections(), "apitypes", isPublic)
 	if err != nil {
 		t.Fatal(err)
 	}

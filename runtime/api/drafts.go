@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/fairlead-io/fairlead/runtime/internal/routes"
 	"github.com/fairlead-io/fairlead/runtime/internal/sessions"
 )
 
@@ -21,39 +22,46 @@ type DraftEditor interface {
 // ConsoleRestricter is a [Backend] whose settings can forbid deploying from the web console.
 type ConsoleRestricter interface{ ConsoleReadOnly() bool }
 
-func (s *Server) draftRoutes(mux *router) {
-	editor, ok := s.backend.(DraftEditor)
-	if !ok {
-		return
+var draftRoutes = []*route{editDraft, testDraft}
+
+var editDraft = newRoute(routes.Route{
+	Pattern: "POST /v1/drafts/edit", ID: "editDraft", Role: RoleAdmin, Access: routes.Shared,
+	Summary: "Apply changes to a deployment file.",
+	Details: "The rest of the file and its comments are kept, and nothing is stored. Needs the socket or credentials, even on loopback.",
+	Body:    DraftRequest{}, Reply: Draft{},
+}, change(func(r *http.Request, editor DraftEditor) (any, error) {
+	var d DraftRequest
+	if err := decodeDraft(r, editor, &d, &d.Source); err != nil {
+		return nil, err
 	}
-	mux.Handle("/v1/drafts/edit", s.change(func(r *http.Request) (any, error) {
-		var d DraftRequest
-		if err := s.decodeDraft(r, &d, &d.Source); err != nil {
-			return nil, err
-		}
-		if len(d.Changes) > MaxDraftChanges {
-			return nil, BadRequest("the request has %d changes; send at most %d at a time", len(d.Changes), MaxDraftChanges)
-		}
-		return editor.EditDraft(r.Context(), d)
-	}))
-	mux.Handle("/v1/drafts/test", s.change(func(r *http.Request) (any, error) {
-		var d DraftTestRequest
-		if err := s.decodeDraft(r, &d, &d.Source); err != nil {
-			return nil, err
-		}
-		if (d.Location == "") == (d.Port == "") {
-			return nil, BadRequest("set either location or port to the name of the endpoint to test")
-		}
-		return editor.TestDraft(r.Context(), d)
-	}))
-}
+	if len(d.Changes) > MaxDraftChanges {
+		return nil, BadRequest("the request has %d changes; send at most %d at a time", len(d.Changes), MaxDraftChanges)
+	}
+	return editor.EditDraft(r.Context(), d)
+}))
+
+var testDraft = newRoute(routes.Route{
+	Pattern: "POST /v1/drafts/test", ID: "testDraft", Role: RoleAdmin, Access: routes.Filtered,
+	Summary: "Connect to a location or port that is not deployed yet.",
+	Details: "A node that may run the endpoint connects, without receiving or sending. Needs the socket or credentials, even on loopback.",
+	Body:    DraftTestRequest{}, Reply: DraftTest{},
+}, change(func(r *http.Request, editor DraftEditor) (any, error) {
+	var d DraftTestRequest
+	if err := decodeDraft(r, editor, &d, &d.Source); err != nil {
+		return nil, err
+	}
+	if (d.Location == "") == (d.Port == "") {
+		return nil, BadRequest("set either location or port to the name of the endpoint to test")
+	}
+	return editor.TestDraft(r.Context(), d)
+}))
 
 // decodeDraft checks the caller and reads a request with a deployment file. source points into body.
-func (s *Server) decodeDraft(r *http.Request, body any, source *string) error {
+func decodeDraft(r *http.Request, editor DraftEditor, body any, source *string) error {
 	if !isKnownDeployer(r) { // a test uses the cluster's secrets
 		return refused("editing a deployment requires the node's unix socket or an admin token")
 	}
-	if err := s.checkConsole(r); err != nil {
+	if err := checkConsole(r, editor); err != nil {
 		return err
 	}
 	if err := decode(r, maxDeployBody, body); err != nil {
@@ -72,10 +80,10 @@ func isKnownDeployer(r *http.Request) bool {
 }
 
 // checkConsole refuses a request from the web console if console.read_only is set.
-func (s *Server) checkConsole(r *http.Request) error {
+func checkConsole(r *http.Request, backend any) error {
 	_, hasKey := r.Header[sessionKeyHeader] // the console also sends it without a session
 	fromConsole := hasKey || sessions.IsID(strings.TrimPrefix(authorization(r), "Bearer "))
-	if restricter, ok := s.backend.(ConsoleRestricter); ok && fromConsole && restricter.ConsoleReadOnly() {
+	if restricter, ok := backend.(ConsoleRestricter); ok && fromConsole && restricter.ConsoleReadOnly() {
 		return refused("the web console cannot change the deployment, because console.read_only is set; change the file in its repository and run `fairlead deploy`")
 	}
 	return nil

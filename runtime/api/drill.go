@@ -3,7 +3,8 @@ package api
 import (
 	"context"
 	"net/http"
-	"net/url"
+
+	"github.com/fairlead-io/fairlead/runtime/internal/routes"
 )
 
 // Driller is a [Backend] that can test a host's failover.
@@ -13,27 +14,21 @@ type Driller interface {
 	DrillHost(ctx context.Context, name string, r DrillRequest) (*Drill, error)
 }
 
-func (s *Server) drillRoutes(mux *router) {
-	driller, ok := s.backend.(Driller)
-	if !ok {
-		return
+var drillHost = newRoute(routes.Route{
+	Pattern: "POST /v1/hosts/{name}/drill", ID: "drillHost", Role: RoleOperator, Access: routes.ByObject,
+	Summary: "Run a failover drill.",
+	Body:    DrillRequest{}, Reply: Drill{},
+}, change(func(r *http.Request, driller Driller) (any, error) {
+	var request DrillRequest
+	if err := decodeOptional(r, &request); err != nil {
+		return nil, err
 	}
-	mux.Handle("/v1/hosts/{name}/drill", s.change(func(r *http.Request) (any, error) {
-		var request DrillRequest
-		if r.ContentLength != 0 {
-			if err := decode(r, maxSmallBody, &request); err != nil {
-				return nil, err
-			}
-		}
-		return driller.DrillHost(r.Context(), r.PathValue("name"), request)
-	}))
-}
+	return driller.DrillHost(r.Context(), r.PathValue("name"), request)
+}))
 
 var _ Driller = (*Client)(nil)
 
 // DrillHost implements Driller.
 func (c *Client) DrillHost(ctx context.Context, name string, r DrillRequest) (*Drill, error) {
-	var drill Drill
-	err := c.change(ctx, "/v1/hosts/"+url.PathEscape(name)+"/drill", r, &drill)
-	return &drill, err
+	return post[Drill](ctx, c, drillHost.path(name), r)
 }

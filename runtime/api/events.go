@@ -10,6 +10,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/fairlead-io/fairlead/runtime/internal/routes"
 )
 
 const (
@@ -19,7 +21,20 @@ const (
 	streamWrite = 10 * time.Second
 )
 
-// events serves GET /v1/events: the events after an index, as a list or as a stream of
+var listEvents = newRoute(routes.Route{
+	Pattern: "GET /v1/events", ID: "listEvents", Role: RoleViewer, Access: routes.Filtered,
+	Summary: "List or follow events.",
+	Details: "In a stream, each `data` line is an Event, and its `id` is the event's index.",
+	Reply:   []Event{},
+	Media:   []string{"text/event-stream"},
+	Params: []routes.Param{
+		{Name: "after", Type: 0, Description: "Return only events with a higher index."},
+		{Name: "follow", Type: false, Description: "Stream server-sent events."},
+		{Name: "Last-Event-ID", Type: 0, InHeader: true, Description: "Overrides `after`."},
+	},
+}, streaming((*Server).events))
+
+// events serves the events after an index, as a list or as a stream of
 // server-sent events.
 func (s *Server) events(w http.ResponseWriter, r *http.Request) {
 	follow, err := wantsStream(r)

@@ -1,9 +1,6 @@
 package api
 
-import (
-	"context"
-	"net/http"
-)
+import "context"
 
 // Exchange is the part of [Backend] that handles messages, receive locations, send ports and
 // routes. Its methods are safe for concurrent use and return when their context is done.
@@ -38,33 +35,3 @@ type Exchange interface {
 }
 
 var _ Exchange = (*Client)(nil)
-
-// withExchange adapts a function that takes an Exchange to a jsonHandler.
-func (s *Server) withExchange(a func(*http.Request, Exchange) (any, error)) jsonHandler {
-	return func(r *http.Request) (any, error) { return a(r, s.backend) }
-}
-
-// exchangeRoutes registers the routes of messages, locations, ports and routes.
-func (s *Server) exchangeRoutes(mux *router) {
-	get := func(path string, a func(*http.Request, Exchange) (any, error)) {
-		mux.Handle(path, s.only(http.MethodGet, requestTimeout, s.withExchange(a)))
-	}
-	post := func(path string, a func(*http.Request, Exchange) (any, error)) {
-		mux.Handle(path, s.change(s.withExchange(a)))
-	}
-	get("/v1/messages", listMessages)
-	get("/v1/messages/{id}", showMessage)
-	mux.HandleFunc("/v1/messages/{id}"+contentSuffix, s.content)
-	mux.HandleFunc(exportPath, s.exportMessages)
-	mux.Handle("/v1/messages/{id}/resend", s.change(s.resendMessage))
-	post("/v1/messages/resume", func(r *http.Request, x Exchange) (any, error) {
-		return runMessageCommand(r, x, x.ResumeMessages, true)
-	})
-	post("/v1/messages/discard", func(r *http.Request, x Exchange) (any, error) {
-		return runMessageCommand(r, x, x.DiscardMessages, false)
-	})
-	s.endpointRoutes(mux, get)
-	s.releaseRoutes(mux)
-	s.positionRoutes(mux)
-	mux.Handle("/v1/routes/test", s.only(http.MethodPost, changeTimeout, s.withExchange(testRoute)))
-}

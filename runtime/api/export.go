@@ -11,6 +11,8 @@ import (
 	"strings"
 	"time"
 	"unicode"
+
+	"github.com/fairlead-io/fairlead/runtime/internal/routes"
 )
 
 // MessageExporter is a [Backend] that can list any number of messages.
@@ -21,7 +23,6 @@ type MessageExporter interface {
 }
 
 const (
-	exportPath = "/v1/messages/export"
 	// exportTimeout limits a whole export. contentPause applies to each write.
 	exportTimeout = time.Hour
 	// byteOrderMark makes Excel read the file as UTF-8.
@@ -29,6 +30,14 @@ const (
 )
 
 var errExportLimit = errors.New("the export has reached its limit")
+
+var exportMessages = newRoute(routes.Route{
+	Pattern: "GET /v1/messages/export", ID: "exportMessages", Role: RoleViewer, Access: routes.Filtered,
+	Summary: "Export messages as CSV that is safe to open in a spreadsheet.",
+	Details: "Without `limit`, it has every match. If the export fails after it has started, the connection is aborted.",
+	Media:   []string{"text/csv"},
+	Query:   MessageFilter{},
+}, streaming((*Server).exportMessages))
 
 // exportMessages streams the matching messages as CSV.
 func (s *Server) exportMessages(w http.ResponseWriter, r *http.Request) {
@@ -166,4 +175,6 @@ func (c *Client) MessagesCSV(ctx context.Context, f MessageFilter) (io.ReadClose
 }
 
 // MessageExportURL returns the path and query that export the matching messages as CSV.
-func MessageExportURL(f MessageFilter) string { return exportPath + "?" + queryOf(f).Encode() }
+func MessageExportURL(f MessageFilter) string {
+	return exportMessages.path() + "?" + queryOf(f).Encode()
+}

@@ -3,9 +3,9 @@ package api
 import (
 	"context"
 	"net/http"
-	"net/url"
 
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
+	"github.com/fairlead-io/fairlead/runtime/internal/routes"
 )
 
 // GrantStore is a [Backend] that stores which resources each application may use.
@@ -14,37 +14,33 @@ type GrantStore interface {
 	EditGrants(ctx context.Context, application string, e apitypes.GrantsEdit) (*apitypes.Grants, error)
 }
 
-func (s *Server) grantRoutes(mux *router) {
-	store, ok := s.backend.(GrantStore)
-	if !ok {
-		return
-	}
-	const path = "/v1/applications/{name}/grants"
-	mux.Handle("GET "+path, s.only(http.MethodGet, requestTimeout, func(r *http.Request) (any, error) {
-		return store.Grants(r.Context(), r.PathValue("name"))
-	}))
-	mux.Handle(path, s.change(func(r *http.Request) (any, error) {
-		var e apitypes.GrantsEdit
-		if err := decode(r, maxSmallBody, &e); err != nil {
-			return nil, err
-		}
-		return store.EditGrants(r.Context(), r.PathValue("name"), e)
-	}))
-}
+var grantRoutes = []*route{getGrants, editGrants}
+
+var getGrants = newRoute(routes.Route{
+	Pattern: "GET /v1/applications/{name}/grants", ID: "getGrants", Role: RoleViewer, Access: routes.ByApplication,
+	Summary:     "List the resources that an application may use.",
+	Reply:       apitypes.Grants{},
+	MatchMethod: true,
+}, read(func(r *http.Request, store GrantStore) (any, error) {
+	return store.Grants(r.Context(), r.PathValue("name"))
+}))
+
+var editGrants = newRoute(routes.Route{
+	Pattern: "POST /v1/applications/{name}/grants", ID: "editGrants", Role: RoleAdmin, Access: routes.Cluster,
+	Summary: "Grant resources to an application, or revoke them.",
+	Body:    apitypes.GrantsEdit{}, Reply: apitypes.Grants{},
+}, change(withBody(maxSmallBody, func(r *http.Request, store GrantStore, e apitypes.GrantsEdit) (any, error) {
+	return store.EditGrants(r.Context(), r.PathValue("name"), e)
+})))
 
 var _ GrantStore = (*Client)(nil)
 
-func grantsPath(application string) string {
-	return "/v1/applications/" + url.PathEscape(application) + "/grants"
-}
-
 // Grants implements GrantStore.
 func (c *Client) Grants(ctx context.Context, application string) (*apitypes.Grants, error) {
-	return get[*apitypes.Grants](ctx, c, grantsPath(application), nil)
+	return get[*apitypes.Grants](ctx, c, getGrants.path(application), nil)
 }
 
 // EditGrants implements GrantStore.
 func (c *Client) EditGrants(ctx context.Context, application string, e apitypes.GrantsEdit) (*apitypes.Grants, error) {
-	var reply apitypes.Grants
-	return &reply, c.change(ctx, grantsPath(application), e, &reply)
+	return post[apitypes.Grants](ctx, c, editGrants.path(application), e)
 }

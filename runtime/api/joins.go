@@ -4,6 +4,8 @@ import (
 	"context"
 	"net/http"
 	"time"
+
+	"github.com/fairlead-io/fairlead/runtime/internal/routes"
 )
 
 // Admitter is a [Backend] that admits nodes to its cluster by token.
@@ -14,37 +16,35 @@ type Admitter interface {
 	RotateCredentials(ctx context.Context) error
 }
 
-func (s *Server) joinRoutes(mux *router) {
-	admitter, ok := s.backend.(Admitter)
-	if !ok {
-		return
+var joinRoutes = []*route{createJoinToken, rotateCredentials}
+
+var createJoinToken = newRoute(routes.Route{
+	Pattern: "POST /v1/join-tokens", ID: "createJoinToken", Role: RoleAdmin, Access: routes.Cluster,
+	Summary: "Create a single-use join token.",
+	Body:    JoinTokenRequest{}, Reply: JoinToken{},
+}, change(withBody(maxSmallBody, func(r *http.Request, admitter Admitter, q JoinTokenRequest) (any, error) {
+	validFor := time.Duration(q.ValidForMS) * time.Millisecond
+	if q.ValidForMS <= 0 || q.ValidForMS > MaxJoinToken.Milliseconds() {
+		return nil, BadRequest("valid_for_ms is %d, but must be between 1 and %d (one week)", q.ValidForMS, MaxJoinToken.Milliseconds())
 	}
-	mux.Handle("/v1/join-tokens", s.change(func(r *http.Request) (any, error) {
-		var q JoinTokenRequest
-		if err := decode(r, maxSmallBody, &q); err != nil {
-			return nil, err
-		}
-		validFor := time.Duration(q.ValidForMS) * time.Millisecond
-		if q.ValidForMS <= 0 || q.ValidForMS > MaxJoinToken.Milliseconds() {
-			return nil, BadRequest("valid_for_ms is %d, but must be between 1 and %d (one week)", q.ValidForMS, MaxJoinToken.Milliseconds())
-		}
-		return admitter.MakeJoinToken(r.Context(), validFor)
-	}))
-	mux.Handle("/v1/credentials/rotate", s.command(func(r *http.Request) (any, error) {
-		return struct{}{}, admitter.RotateCredentials(r.Context())
-	}))
-}
+	return admitter.MakeJoinToken(r.Context(), validFor)
+})))
+
+var rotateCredentials = newRoute(routes.Route{
+	Pattern: "POST /v1/credentials/rotate", ID: "rotateCredentials", Role: RoleAdmin, Access: routes.Cluster,
+	Summary: "Replace the CA, the node certificates and the gossip key.",
+}, command(func(r *http.Request, admitter Admitter) (any, error) {
+	return struct{}{}, admitter.RotateCredentials(r.Context())
+}))
 
 var _ Admitter = (*Client)(nil)
 
 // MakeJoinToken implements Admitter.
 func (c *Client) MakeJoinToken(ctx context.Context, validFor time.Duration) (*JoinToken, error) {
-	var created JoinToken
-	err := c.change(ctx, "/v1/join-tokens", JoinTokenRequest{ValidForMS: validFor.Milliseconds()}, &created)
-	return &created, err
+	return post[JoinToken](ctx, c, createJoinToken.path(), JoinTokenRequest{ValidForMS: validFor.Milliseconds()})
 }
 
 // RotateCredentials implements Admitter.
 func (c *Client) RotateCredentials(ctx context.Context) error {
-	return c.command(ctx, "/v1/credentials/rotate", &struct{}{})
+	return c.command(ctx, rotateCredentials.path())
 }

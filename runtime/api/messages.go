@@ -3,9 +3,10 @@ package api
 import (
 	"context"
 	"net/http"
-	"net/url"
 	"slices"
 	"strings"
+
+	"github.com/fairlead-io/fairlead/runtime/internal/routes"
 )
 
 const (
@@ -15,7 +16,17 @@ const (
 	maxAmbiguous = 5
 )
 
-func listMessages(r *http.Request, x Exchange) (any, error) {
+var messageRoutes = []*route{
+	listMessages, exportMessages, getMessage, getMessageContent, resumeMessages, resendMessage, discardMessages,
+	testRoute,
+}
+
+var listMessages = newRoute(routes.Route{
+	Pattern: "GET /v1/messages", ID: "listMessages", Role: RoleViewer, Access: routes.Filtered,
+	Summary: "Search for messages.",
+	Reply:   MessageList{},
+	Query:   MessageFilter{},
+}, read(func(r *http.Request, x Exchange) (any, error) {
 	f, err := filterOf(r.URL.Query())
 	if err != nil {
 		return nil, err
@@ -35,9 +46,13 @@ func listMessages(r *http.Request, x Exchange) (any, error) {
 		result.Messages[i] = m
 	}
 	return result, nil
-}
+}))
 
-func showMessage(r *http.Request, x Exchange) (any, error) {
+var getMessage = newRoute(routes.Route{
+	Pattern: "GET /v1/messages/{id}", ID: "getMessage", Role: RoleViewer, Access: routes.Filtered,
+	Summary: "Get a message, with its properties and history.",
+	Reply:   Message{},
+}, read(func(r *http.Request, x Exchange) (any, error) {
 	id, err := resolveID(r.Context(), x, r.PathValue("id"), true)
 	if err != nil {
 		return nil, err
@@ -49,7 +64,23 @@ func showMessage(r *http.Request, x Exchange) (any, error) {
 	shown := messageWithoutNulls(m)
 	shown.Identify()
 	return shown, nil
-}
+}))
+
+var resumeMessages = newRoute(routes.Route{
+	Pattern: "POST /v1/messages/resume", ID: "resumeMessages", Role: RoleOperator, Access: routes.Filtered,
+	Summary: "Retry messages, optionally at another port.",
+	Body:    MessageCommand{}, Reply: CommandReply{},
+}, change(func(r *http.Request, x Exchange) (any, error) {
+	return runMessageCommand(r, x, x.ResumeMessages, true)
+}))
+
+var discardMessages = newRoute(routes.Route{
+	Pattern: "POST /v1/messages/discard", ID: "discardMessages", Role: RoleOperator, Access: routes.Filtered,
+	Summary: "Discard messages.",
+	Body:    MessageCommand{}, Reply: CommandReply{},
+}, change(func(r *http.Request, x Exchange) (any, error) {
+	return runMessageCommand(r, x, x.DiscardMessages, false)
+}))
 
 // messageWithoutNulls returns a copy with no nil lists.
 func messageWithoutNulls(m *Message) Message {
@@ -165,24 +196,24 @@ func isID(text string) bool {
 
 // Messages implements Exchange.
 func (c *Client) Messages(ctx context.Context, f MessageFilter) (*MessageList, error) {
-	return get[*MessageList](ctx, c, "/v1/messages", queryOf(f))
+	return get[*MessageList](ctx, c, listMessages.path(), queryOf(f))
 }
 
 // Message implements Exchange. The ID may be a prefix.
 func (c *Client) Message(ctx context.Context, id string) (*Message, error) {
-	return get[*Message](ctx, c, "/v1/messages/"+url.PathEscape(id), nil)
+	return get[*Message](ctx, c, getMessage.path(id), nil)
 }
 
 // ResumeMessages implements Exchange.
 func (c *Client) ResumeMessages(ctx context.Context, o MessageCommand) (*CommandReply, error) {
 	var reply CommandReply
-	err := c.call(ctx, http.MethodPost, "/v1/messages/resume", o, &reply)
+	err := c.call(ctx, http.MethodPost, resumeMessages.path(), o, &reply)
 	return &reply, err
 }
 
 // DiscardMessages implements Exchange.
 func (c *Client) DiscardMessages(ctx context.Context, o MessageCommand) (*CommandReply, error) {
 	var reply CommandReply
-	err := c.call(ctx, http.MethodPost, "/v1/messages/discard", o, &reply)
+	err := c.call(ctx, http.MethodPost, discardMessages.path(), o, &reply)
 	return &reply, err
 }

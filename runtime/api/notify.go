@@ -3,6 +3,8 @@ package api
 import (
 	"context"
 	"net/http"
+
+	"github.com/fairlead-io/fairlead/runtime/internal/routes"
 )
 
 // NotifyTester is a [Backend] that can send a test notification.
@@ -12,16 +14,20 @@ type NotifyTester interface {
 	TestNotify(ctx context.Context) ([]NotifyResult, error)
 }
 
-func (s *Server) notifyRoutes(mux *router) {
-	if tester, ok := s.backend.(NotifyTester); ok {
-		mux.Handle("/v1/notify/test", s.change(func(r *http.Request) (any, error) { return tester.TestNotify(r.Context()) }))
-	}
-}
+var notifyRoutes = []*route{testNotification}
+
+var testNotification = newRoute(routes.Route{
+	Pattern: "POST /v1/notify/test", ID: "testNotification", Role: RoleAdmin, Access: routes.Cluster,
+	Summary: "Send a test notification from this node.",
+	Reply:   []NotifyResult{},
+}, change(func(r *http.Request, tester NotifyTester) (any, error) {
+	return tester.TestNotify(r.Context())
+}))
 
 var _ NotifyTester = (*Client)(nil)
 
 // TestNotify implements NotifyTester.
 func (c *Client) TestNotify(ctx context.Context) (results []NotifyResult, err error) {
-	err = c.change(ctx, "/v1/notify/test", struct{}{}, &results)
+	err = c.change(ctx, testNotification.path(), struct{}{}, &results)
 	return results, err
 }

@@ -3,9 +3,9 @@ package api
 import (
 	"context"
 	"net/http"
-	"net/url"
 
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
+	"github.com/fairlead-io/fairlead/runtime/internal/routes"
 )
 
 // Positioner is a [Backend] that can change a location's position in its source.
@@ -15,23 +15,15 @@ type Positioner interface {
 	SetPosition(ctx context.Context, location, position string) (*LocationStatus, error)
 }
 
-func (s *Server) positionRoutes(mux *router) {
-	positioner, ok := s.backend.(Positioner)
-	if !ok {
-		return
-	}
-	mux.Handle("/v1/locations/{name}/position", s.change(func(r *http.Request) (any, error) {
-		var request apitypes.PositionRequest
-		if err := decode(r, maxSmallBody, &request); err != nil {
-			return nil, err
-		}
-		return positioner.SetPosition(r.Context(), r.PathValue("name"), request.Position)
-	}))
-}
+var setPosition = newRoute(routes.Route{
+	Pattern: "POST /v1/locations/{name}/position", ID: "setPosition", Role: RoleOperator, Access: routes.ByObject,
+	Summary: "Set the position of a stopped location in its source.",
+	Body:    apitypes.PositionRequest{}, Reply: LocationStatus{},
+}, change(withBody(maxSmallBody, func(r *http.Request, positioner Positioner, request apitypes.PositionRequest) (any, error) {
+	return positioner.SetPosition(r.Context(), r.PathValue("name"), request.Position)
+})))
 
 // SetPosition implements Positioner.
 func (c *Client) SetPosition(ctx context.Context, location, position string) (*LocationStatus, error) {
-	var l LocationStatus
-	err := c.change(ctx, "/v1/locations/"+url.PathEscape(location)+"/position", apitypes.PositionRequest{Position: position}, &l)
-	return &l, err
+	return post[LocationStatus](ctx, c, setPosition.path(location), apitypes.PositionRequest{Position: position})
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/profiling"
+	"github.com/fairlead-io/fairlead/runtime/internal/routes"
 )
 
 // Profiler is a [Backend] that can profile its node and the adapters on it.
@@ -35,14 +36,22 @@ func (r PprofRequest) Duration() time.Duration {
 	return time.Duration(cmp.Or(r.Seconds, 30)) * time.Second
 }
 
-const pprofType = "application/octet-stream"
+var getPprof = newRoute(routes.Route{
+	Pattern: "GET /v1/pprof", ID: "getPprof", Role: RoleAdmin, Access: routes.Cluster,
+	Summary: "Download a pprof profile of this node or of one of its adapters.",
+	Details: "The status is 409 if the process is already being profiled, or if the adapter does not support profiling.",
+	Media:   []string{binaryType},
+	Params: []routes.Param{
+		{Name: "kind", Type: "", Values: []string{"cpu", "heap", "allocs", "goroutine"}, Description: "The kind of profile. The default is heap."},
+		{Name: "seconds", Type: 0, Description: "The length of a CPU profile, at most 120. The default is 30."},
+		{Name: "adapter", Type: "", Description: "Profile this adapter instead of the node."},
+		{Name: "host", Type: "", Description: "The adapter's host, if several hosts on this node run it."},
+	},
+}, servePprof)
 
-func (s *Server) pprofRoutes(mux *router) {
+func servePprof(s *Server) (http.Handler, bool) {
 	profiler, ok := s.backend.(Profiler)
-	if !ok {
-		return
-	}
-	mux.Handle("/v1/pprof", s.timed(http.MethodGet, profiling.MaxDuration+requestTimeout, func(w http.ResponseWriter, r *http.Request) {
+	return s.timed(http.MethodGet, profiling.MaxDuration+requestTimeout, func(w http.ResponseWriter, r *http.Request) {
 		var data []byte
 		request, err := parsePprof(r.URL.Query())
 		if err == nil {
@@ -52,9 +61,9 @@ func (s *Server) pprofRoutes(mux *router) {
 			s.fail(w, r, err)
 			return
 		}
-		w.Header().Set("Content-Type", pprofType)
+		w.Header().Set("Content-Type", binaryType)
 		_, _ = w.Write(data)
-	}))
+	}), ok
 }
 
 func parsePprof(q url.Values) (PprofRequest, error) {
@@ -81,5 +90,5 @@ func (c *Client) Pprof(ctx context.Context, r PprofRequest) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	q := url.Values{"kind": {r.Kind}, "seconds": {strconv.Itoa(r.Seconds)}, "adapter": {r.Adapter}, "host": {r.Host}}
-	return c.file(ctx, http.MethodGet, "/v1/pprof?"+q.Encode(), pprofType, nil)
+	return c.file(ctx, http.MethodGet, getPprof.path()+"?"+q.Encode(), binaryType, nil)
 }

@@ -5,6 +5,8 @@ import (
 	"net/http"
 	"net/url"
 	"strconv"
+
+	"github.com/fairlead-io/fairlead/runtime/internal/routes"
 )
 
 const (
@@ -34,50 +36,85 @@ type QueueManager interface {
 	DeleteQueue(ctx context.Context, name string, r QueueDelete) (*QueueDetail, error)
 }
 
-func (s *Server) queueRoutes(mux *router) {
-	queues, ok := s.backend.(QueueManager)
-	if !ok {
-		return
-	}
-	get := func(path string, a jsonHandler) { mux.Handle(path, s.only(http.MethodGet, requestTimeout, a)) }
-	get("/v1/queues", func(r *http.Request) (any, error) { return list(queues.ListQueues(r.Context())) })
-	get("/v1/queues/{name}", func(r *http.Request) (any, error) { return queues.ShowQueue(r.Context(), r.PathValue("name")) })
-	get("/v1/queues/{name}/messages", unscoped(func(r *http.Request) (any, error) {
-		from, limit, err := peekRange(r.URL.Query())
-		if err != nil {
-			return nil, err
-		}
-		return list(queues.PeekQueue(r.Context(), r.PathValue("name"), from, limit))
-	}))
-	get("/v1/queues/{name}/messages/{sequence}", unscoped(func(r *http.Request) (any, error) {
-		sequence, err := strconv.ParseUint(r.PathValue("sequence"), 10, 64)
-		if err != nil || sequence == 0 {
-			return nil, BadRequest("invalid sequence %q: must be a number, starting at 1", r.PathValue("sequence"))
-		}
-		return queues.QueueMessage(r.Context(), r.PathValue("name"), sequence)
-	}))
-	mux.Handle("/v1/queues/{name}/put", s.change(queueChange(2*MaxQueueMessage, queues.PutQueue)))
-	mux.Handle("/v1/queues/{name}/purge", s.change(queueChange(maxSmallBody, queues.PurgeQueue)))
-	mux.Handle("/v1/queues/{name}/delete", s.change(queueChange(maxSmallBody, queues.DeleteQueue)))
-}
+var queueRoutes = []*route{listQueues, getQueue, peekQueue, getQueueMessage, putQueueMessage, purgeQueue, deleteQueue}
 
-func queueChange[Request, Reply any](limit int64, do func(context.Context, string, Request) (Reply, error)) jsonHandler {
-	return unscoped(func(r *http.Request) (any, error) {
-		var request Request
-		if err := decode(r, limit, &request); err != nil {
-			return nil, err
-		}
-		return do(r.Context(), r.PathValue("name"), request)
-	})
-}
+var listQueues = newRoute(routes.Route{
+	Pattern: "GET /v1/queues", ID: "listQueues", Role: RoleViewer, Access: routes.Filtered,
+	Summary: "List the queues.",
+	Reply:   []QueueDetail{},
+}, read(func(r *http.Request, queues QueueManager) (any, error) {
+	return list(queues.ListQueues(r.Context()))
+}))
+
+var getQueue = newRoute(routes.Route{
+	Pattern: "GET /v1/queues/{name}", ID: "getQueue", Role: RoleViewer, Access: routes.Filtered,
+	Summary: "Get a queue, with its readers.",
+	Reply:   QueueDetail{},
+}, read(func(r *http.Request, queues QueueManager) (any, error) {
+	return queues.ShowQueue(r.Context(), r.PathValue("name"))
+}))
+
+var peekQueue = newRoute(routes.Route{
+	Pattern: "GET /v1/queues/{name}/messages", ID: "peekQueue", Role: RoleOperator, Access: routes.Filtered,
+	Summary: "Peek at messages, truncated to 1 KiB each.",
+	Reply:   []QueueMessage{},
+	Params: []routes.Param{
+		{Name: "from", Type: 0, Description: "The first sequence number. The default is the oldest waiting message."},
+		{Name: "limit", Type: 0, Description: "The maximum number of messages: 10 by default, and at most 100."},
+	},
+}, read(unscoped(func(r *http.Request, queues QueueManager) (any, error) {
+	from, limit, err := peekRange(r.URL.Query())
+	if err != nil {
+		return nil, err
+	}
+	return list(queues.PeekQueue(r.Context(), r.PathValue("name"), from, limit))
+})))
+
+var getQueueMessage = newRoute(routes.Route{
+	Pattern: "GET /v1/queues/{name}/messages/{sequence}", ID: "getQueueMessage", Role: RoleOperator, Access: routes.Filtered,
+	Summary: "Get a complete message without consuming it.",
+	Reply:   QueueMessage{},
+}, read(unscoped(func(r *http.Request, queues QueueManager) (any, error) {
+	sequence, err := strconv.ParseUint(r.PathValue("sequence"), 10, 64)
+	if err != nil || sequence == 0 {
+		return nil, BadRequest("invalid sequence %q: must be a number, starting at 1", r.PathValue("sequence"))
+	}
+	return queues.QueueMessage(r.Context(), r.PathValue("name"), sequence)
+})))
+
+var putQueueMessage = newRoute(routes.Route{
+	Pattern: "POST /v1/queues/{name}/put", ID: "putQueueMessage", Role: RoleOperator, Access: routes.Filtered,
+	Summary: "Add a message.",
+	Body:    QueuePut{}, Reply: QueuePutReply{},
+}, change(unscoped(withBody(2*MaxQueueMessage, func(r *http.Request, queues QueueManager, request QueuePut) (any, error) {
+	return queues.PutQueue(r.Context(), r.PathValue("name"), request)
+}))))
+
+var purgeQueue = newRoute(routes.Route{
+	Pattern: "POST /v1/queues/{name}/purge", ID: "purgeQueue", Role: RoleOperator, Access: routes.Cluster,
+	Summary: "Delete messages up to a sequence number.",
+	Details: "Returns the queue as it was before.",
+	Body:    QueuePurge{}, Reply: QueueDetail{},
+}, change(unscoped(withBody(maxSmallBody, func(r *http.Request, queues QueueManager, request QueuePurge) (any, error) {
+	return queues.PurgeQueue(r.Context(), r.PathValue("name"), request)
+}))))
+
+var deleteQueue = newRoute(routes.Route{
+	Pattern: "POST /v1/queues/{name}/delete", ID: "deleteQueue", Role: RoleAdmin, Access: routes.Cluster,
+	Summary: "Delete the queue or one of its readers.",
+	Details: "Returns the queue as it was before.",
+	Body:    QueueDelete{}, Reply: QueueDetail{},
+}, change(unscoped(withBody(maxSmallBody, func(r *http.Request, queues QueueManager, request QueueDelete) (any, error) {
+	return queues.DeleteQueue(r.Context(), r.PathValue("name"), request)
+}))))
 
 // unscoped refuses operators who are limited to a part of the deployment. A queue belongs to no host.
-func unscoped(a jsonHandler) jsonHandler {
-	return func(r *http.Request) (any, error) {
+func unscoped(op operation[QueueManager]) operation[QueueManager] {
+	return func(r *http.Request, queues QueueManager) (any, error) {
 		if h := PrincipalFrom(r.Context()); h != nil && !h.All() {
 			return nil, refused("%s is limited to %s and cannot access queues; use an operator without limits", h.Name, h.Scope)
 		}
-		return a(r)
+		return op(r, queues)
 	}
 }
 
@@ -98,43 +135,38 @@ func peekRange(q url.Values) (from uint64, limit int, err error) {
 
 var _ QueueManager = (*Client)(nil)
 
-func queuePath(name string) string { return "/v1/queues/" + url.PathEscape(name) }
-
 // ListQueues implements QueueManager.
 func (c *Client) ListQueues(ctx context.Context) ([]QueueDetail, error) {
-	return get[[]QueueDetail](ctx, c, "/v1/queues", nil)
+	return get[[]QueueDetail](ctx, c, listQueues.path(), nil)
 }
 
 // ShowQueue implements QueueManager.
 func (c *Client) ShowQueue(ctx context.Context, name string) (*QueueDetail, error) {
-	return get[*QueueDetail](ctx, c, queuePath(name), nil)
+	return get[*QueueDetail](ctx, c, getQueue.path(name), nil)
 }
 
 // PeekQueue implements QueueManager.
 func (c *Client) PeekQueue(ctx context.Context, name string, from uint64, limit int) ([]QueueMessage, error) {
 	query := url.Values{"from": {strconv.FormatUint(from, 10)}, "limit": {strconv.Itoa(limit)}}
-	return get[[]QueueMessage](ctx, c, queuePath(name)+"/messages", query)
+	return get[[]QueueMessage](ctx, c, peekQueue.path(name), query)
 }
 
 // QueueMessage implements QueueManager.
 func (c *Client) QueueMessage(ctx context.Context, name string, sequence uint64) (*QueueMessage, error) {
-	return get[*QueueMessage](ctx, c, queuePath(name)+"/messages/"+strconv.FormatUint(sequence, 10), nil)
+	return get[*QueueMessage](ctx, c, getQueueMessage.path(name, strconv.FormatUint(sequence, 10)), nil)
 }
 
 // PutQueue implements QueueManager.
 func (c *Client) PutQueue(ctx context.Context, name string, r QueuePut) (*QueuePutReply, error) {
-	var reply QueuePutReply
-	return &reply, c.change(ctx, queuePath(name)+"/put", r, &reply)
+	return post[QueuePutReply](ctx, c, putQueueMessage.path(name), r)
 }
 
 // PurgeQueue implements QueueManager.
 func (c *Client) PurgeQueue(ctx context.Context, name string, r QueuePurge) (*QueueDetail, error) {
-	var before QueueDetail
-	return &before, c.change(ctx, queuePath(name)+"/purge", r, &before)
+	return post[QueueDetail](ctx, c, purgeQueue.path(name), r)
 }
 
 // DeleteQueue implements QueueManager.
 func (c *Client) DeleteQueue(ctx context.Context, name string, r QueueDelete) (*QueueDetail, error) {
-	var before QueueDetail
-	return &before, c.change(ctx, queuePath(name)+"/delete", r, &before)
+	return post[QueueDetail](ctx, c, deleteQueue.path(name), r)
 }

@@ -3,7 +3,8 @@ package api
 import (
 	"context"
 	"net/http"
-	"net/url"
+
+	"github.com/fairlead-io/fairlead/runtime/internal/routes"
 )
 
 // ReleasePreviewer is a [Backend] that shows what the release of a held location would affect.
@@ -13,15 +14,27 @@ type ReleasePreviewer interface {
 	PreviewRelease(ctx context.Context, location string) (*ReleasePreview, error)
 }
 
-func (s *Server) releaseRoutes(mux *router) {
-	if previewer, ok := s.backend.(ReleasePreviewer); ok {
-		mux.Handle("/v1/locations/{name}/release-preview", s.only(http.MethodGet, requestTimeout, func(r *http.Request) (any, error) {
-			return previewer.PreviewRelease(r.Context(), r.PathValue("name"))
-		}))
-	}
-}
+var previewRelease = newRoute(routes.Route{
+	Pattern: "GET /v1/locations/{name}/release-preview", ID: "previewRelease", Role: RoleOperator, Access: routes.ByObject,
+	Summary: "List the items that releasing a held location would affect.",
+	Reply:   ReleasePreview{},
+}, read(func(r *http.Request, previewer ReleasePreviewer) (any, error) {
+	return previewer.PreviewRelease(r.Context(), r.PathValue("name"))
+}))
+
+var releaseAsNew = newRoute(routes.Route{
+	Pattern: "POST /v1/locations/{name}/release-as-new", ID: "releaseAsNew", Role: RoleOperator, Access: routes.ByObject,
+	Summary: "Release a held location and send its unknown items.",
+	Reply:   LocationStatus{},
+}, locationCommand(LocationAsNew))
+
+var releaseAsDelivered = newRoute(routes.Route{
+	Pattern: "POST /v1/locations/{name}/release-as-delivered", ID: "releaseAsDelivered", Role: RoleOperator, Access: routes.ByObject,
+	Summary: "Release a held location and treat its unknown items as delivered.",
+	Reply:   LocationStatus{},
+}, locationCommand(LocationAsDelivered))
 
 // PreviewRelease implements ReleasePreviewer.
 func (c *Client) PreviewRelease(ctx context.Context, location string) (*ReleasePreview, error) {
-	return get[*ReleasePreview](ctx, c, "/v1/locations/"+url.PathEscape(location)+"/release-preview", nil)
+	return get[*ReleasePreview](ctx, c, previewRelease.path(location), nil)
 }

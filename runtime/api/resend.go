@@ -3,7 +3,8 @@ package api
 import (
 	"context"
 	"net/http"
-	"net/url"
+
+	"github.com/fairlead-io/fairlead/runtime/internal/routes"
 )
 
 // Resender is a [Backend] that can send the stored content of a finished message again.
@@ -13,8 +14,13 @@ type Resender interface {
 	ResendMessage(ctx context.Context, id string, r ResendRequest) (*ResendReply, error)
 }
 
-func (s *Server) resendMessage(r *http.Request) (any, error) {
-	resender, ok := s.backend.(Resender)
+var resendMessage = newRoute(routes.Route{
+	Pattern: "POST /v1/messages/{id}/resend", ID: "resendMessage", Role: RoleOperator, Access: routes.Filtered,
+	Summary: "Send the stored content of a settled message again, as a new message.",
+	Details: "Every request sends another copy.",
+	Body:    ResendRequest{}, Reply: ResendReply{},
+}, change(func(r *http.Request, b Backend) (any, error) {
+	resender, ok := b.(Resender)
 	if !ok {
 		return nil, NotFound("no such path %s", r.URL.Path)
 	}
@@ -22,16 +28,16 @@ func (s *Server) resendMessage(r *http.Request) (any, error) {
 	if err := decode(r, maxSmallBody, &request); err != nil {
 		return nil, err
 	}
-	id, err := resolveID(r.Context(), s.backend, r.PathValue("id"), true)
+	id, err := resolveID(r.Context(), b, r.PathValue("id"), true)
 	if err != nil {
 		return nil, err
 	}
 	return resender.ResendMessage(r.Context(), id, request)
-}
+}))
 
 // ResendMessage implements Resender. The ID may be a prefix.
 func (c *Client) ResendMessage(ctx context.Context, id string, r ResendRequest) (*ResendReply, error) {
 	var reply ResendReply
-	err := c.call(ctx, http.MethodPost, "/v1/messages/"+url.PathEscape(id)+"/resend", r, &reply)
+	err := c.call(ctx, http.MethodPost, resendMessage.path(id), r, &reply)
 	return &reply, err
 }

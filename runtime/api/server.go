@@ -9,7 +9,6 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
-	"runtime"
 	"sync"
 	"time"
 
@@ -109,7 +108,8 @@ func NewServer(b Backend, o Options) *Server {
 		log:           o.Log.With("component", "api"),
 	}
 	s.streams, s.endStreams = context.WithCancel(context.Background())
-	s.handler = s.routes()
+	s.router = newRouter(s, allRoutes())
+	s.handler = s.guarded(s.router.mux)
 	s.http = &http.Server{
 		Handler:           s.handler,
 		ReadHeaderTimeout: readHeaderTimeout,
@@ -205,13 +205,4 @@ func (s *Server) Stop(ctx context.Context) error {
 	}
 	s.serving.Wait()
 	return err
-}
-
-func (s *Server) version() Version {
-	return Version{
-		Version:  s.opts.Version,
-		Commit:   s.opts.Commit,
-		Go:       runtime.Version(),
-		Platform: runtime.GOOS + "/" + runtime.GOARCH,
-	}
 }

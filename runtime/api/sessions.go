@@ -63,11 +63,8 @@ func LandingPage(r *http.Request, session string) string {
 // checkSession refuses a session's request for an admin route unless it has the session's key.
 func (s *Server) checkSession(r *http.Request) *Problem {
 	credential := strings.TrimPrefix(authorization(r), "Bearer ")
-	if !sessions.IsID(credential) || s.router.roleFor(r) != RoleAdmin {
+	if !sessions.IsID(credential) || !s.router.needsSessionKey(r) {
 		return nil
-	}
-	if _, pattern := s.router.Handler(r); strings.HasSuffix(pattern, "/v1/deployments/{version}/restore") {
-		return nil // it can only redeploy what an admin has deployed before
 	}
 	if hmac.Equal([]byte(r.Header.Get(sessionKeyHeader)), []byte(s.sessionKey(credential))) {
 		return nil

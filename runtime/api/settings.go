@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"net/http"
+
+	"github.com/fairlead-io/fairlead/runtime/internal/routes"
 )
 
 // ClusterSetter is a [Backend] that stores cluster-wide settings.
@@ -19,55 +21,49 @@ type SettingsEditor interface {
 	EditSettings(ctx context.Context, e SettingsEdit) (*ClusterSettings, error)
 }
 
-const (
-	settingsPath      = "/v1/cluster/settings"
-	settingValuesPath = settingsPath + "/values"
-)
+var settingsRoutes = []*route{getSettings, setProfile, editSettings}
 
-func (s *Server) settingsRoutes(mux *router) {
-	if editor, ok := s.backend.(SettingsEditor); ok {
-		mux.Handle(settingValuesPath, s.change(func(r *http.Request) (any, error) {
-			var e SettingsEdit
-			if err := decode(r, maxSmallBody, &e); err != nil {
-				return nil, err
-			}
-			return editor.EditSettings(r.Context(), e)
-		}))
-	}
-	setter, ok := s.backend.(ClusterSetter)
-	if !ok {
-		return
-	}
-	mux.Handle("GET "+settingsPath, s.only(http.MethodGet, requestTimeout, func(r *http.Request) (any, error) {
-		return setter.ClusterSettings(r.Context())
-	}))
-	mux.Handle(settingsPath, s.change(func(r *http.Request) (any, error) {
-		var c ClusterChange
-		if err := decode(r, maxSmallBody, &c); err != nil {
-			return nil, err
-		}
-		return setter.SetCluster(r.Context(), c)
-	}))
-}
+var getSettings = newRoute(routes.Route{
+	Pattern: "GET /v1/cluster/settings", ID: "getSettings", Role: RoleViewer, Access: routes.Cluster,
+	Summary:     "Get the cluster settings and the node files' values, without passwords.",
+	Reply:       ClusterSettings{},
+	MatchMethod: true,
+}, read(func(r *http.Request, setter ClusterSetter) (any, error) {
+	return setter.ClusterSettings(r.Context())
+}))
+
+var setProfile = newRoute(routes.Route{
+	Pattern: "POST /v1/cluster/settings", ID: "setProfile", Role: RoleAdmin, Access: routes.Cluster,
+	Summary: "Change the timing profile.",
+	Body:    ClusterChange{}, Reply: ClusterSettings{},
+}, change(withBody(maxSmallBody, func(r *http.Request, setter ClusterSetter, c ClusterChange) (any, error) {
+	return setter.SetCluster(r.Context(), c)
+})))
+
+var editSettings = newRoute(routes.Route{
+	Pattern: "POST /v1/cluster/settings/values", ID: "editSettings", Role: RoleAdmin, Access: routes.Cluster,
+	Summary: "Set or unset cluster settings.",
+	Body:    SettingsEdit{}, Reply: ClusterSettings{},
+}, change(withBody(maxSmallBody, func(r *http.Request, editor SettingsEditor, e SettingsEdit) (any, error) {
+	return editor.EditSettings(r.Context(), e)
+})))
 
 var _ ClusterSetter = (*Client)(nil)
 
 // ClusterSettings implements ClusterSetter.
 func (c *Client) ClusterSettings(ctx context.Context) (*ClusterSettings, error) {
-	return get[*ClusterSettings](ctx, c, settingsPath, nil)
+	return get[*ClusterSettings](ctx, c, getSettings.path(), nil)
 }
 
 // SetCluster implements ClusterSetter.
 func (c *Client) SetCluster(ctx context.Context, change ClusterChange) (*ClusterSettings, error) {
-	var settings ClusterSettings
-	err := c.change(ctx, settingsPath, change, &settings)
-	return &settings, err
+	return post[ClusterSettings](ctx, c, setProfile.path(), change)
 }
 
 // EditSettings implements SettingsEditor.
 func (c *Client) EditSettings(ctx context.Context, e SettingsEdit) (*ClusterSettings, error) {
 	var settings ClusterSettings
-	err := c.change(ctx, settingValuesPath, e, &settings)
+	err := c.change(ctx, editSettings.path(), e, &settings)
 	if p := (*Problem)(nil); errors.As(err, &p) && p.Status == http.StatusNotFound {
 		err = Conflict("this node's version of Fairlead has no cluster-wide settings other than the profile: upgrade every node first")
 	}

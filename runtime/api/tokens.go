@@ -5,11 +5,11 @@ import (
 	"crypto/x509"
 	"math"
 	"net/http"
-	"net/url"
 	"slices"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
+	"github.com/fairlead-io/fairlead/runtime/internal/routes"
 	"github.com/fairlead-io/fairlead/runtime/secrets"
 )
 
@@ -67,43 +67,47 @@ func validateToken(q TokenRequest, name string) error {
 	return nil
 }
 
-func (s *Server) tokenRoutes(mux *router) {
-	store, ok := s.backend.(TokenStore)
-	if !ok {
-		return
+var tokenRoutes = []*route{listTokens, createToken, revokeToken}
+
+var listTokens = newRoute(routes.Route{
+	Pattern: "GET /v1/tokens", ID: "listTokens", Role: RoleViewer, Access: routes.Cluster,
+	Summary: "List the tokens and client certificates, without their secrets.",
+	Reply:   []Token{},
+}, read(func(r *http.Request, store TokenStore) (any, error) {
+	return list(store.Tokens(r.Context()))
+}))
+
+var createToken = newRoute(routes.Route{
+	Pattern: "POST /v1/tokens/{name}", ID: "createToken", Role: RoleAdmin, Access: routes.Cluster,
+	Summary: "Create a token or client certificate.",
+	Details: "The secret is returned only once.",
+	Body:    TokenRequest{}, Reply: NewToken{},
+}, change(withBody(maxSmallBody, func(r *http.Request, store TokenStore, q TokenRequest) (any, error) {
+	name := r.PathValue("name")
+	if err := validateToken(q, name); err != nil {
+		return nil, err
 	}
-	mux.Handle("/v1/tokens", s.only(http.MethodGet, requestTimeout, func(r *http.Request) (any, error) {
-		return list(store.Tokens(r.Context()))
-	}))
-	mux.Handle("/v1/tokens/{name}", s.change(func(r *http.Request) (any, error) {
-		var q TokenRequest
-		if err := decode(r, maxSmallBody, &q); err != nil {
-			return nil, err
-		}
-		name := r.PathValue("name")
-		if err := validateToken(q, name); err != nil {
-			return nil, err
-		}
-		return store.MakeToken(r.Context(), name, q)
-	}))
-	mux.Handle("/v1/tokens/{name}/remove", s.command(func(r *http.Request) (any, error) {
-		return struct{}{}, store.RemoveToken(r.Context(), r.PathValue("name"))
-	}))
-}
+	return store.MakeToken(r.Context(), name, q)
+})))
+
+var revokeToken = newRoute(routes.Route{
+	Pattern: "POST /v1/tokens/{name}/remove", ID: "revokeToken", Role: RoleAdmin, Access: routes.Cluster,
+	Summary: "Revoke a token or client certificate.",
+}, command(func(r *http.Request, store TokenStore) (any, error) {
+	return struct{}{}, store.RemoveToken(r.Context(), r.PathValue("name"))
+}))
 
 // Tokens returns all tokens.
 func (c *Client) Tokens(ctx context.Context) ([]Token, error) {
-	return get[[]Token](ctx, c, "/v1/tokens", nil)
+	return get[[]Token](ctx, c, listTokens.path(), nil)
 }
 
 // MakeToken creates a token.
 func (c *Client) MakeToken(ctx context.Context, name string, r TokenRequest) (*NewToken, error) {
-	var created NewToken
-	err := c.change(ctx, "/v1/tokens/"+url.PathEscape(name), r, &created)
-	return &created, err
+	return post[NewToken](ctx, c, createToken.path(name), r)
 }
 
 // RemoveToken revokes a token.
 func (c *Client) RemoveToken(ctx context.Context, name string) error {
-	return c.command(ctx, "/v1/tokens/"+url.PathEscape(name)+"/remove", &struct{}{})
+	return c.command(ctx, revokeToken.path(name))
 }

@@ -7,6 +7,8 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+
+	"github.com/fairlead-io/fairlead/runtime/internal/routes"
 )
 
 // TrafficReader is a [Backend] that records traffic over time.
@@ -17,40 +19,55 @@ type TrafficReader interface {
 	TrafficSummary(ctx context.Context) (*TrafficSummary, error)
 }
 
-func (s *Server) trafficRoutes(mux *router) {
-	reader, ok := s.backend.(TrafficReader)
-	if !ok {
-		return
-	}
-	series := func(read func(ctx context.Context, name, period string) (*Traffic, error)) http.Handler {
-		return s.only(http.MethodGet, requestTimeout, func(r *http.Request) (any, error) {
-			period := cmp.Or(r.URL.Query().Get("period"), PeriodHour)
-			if !slices.Contains(TrafficPeriods, period) {
-				return nil, BadRequest("unknown period %q; use one of %s", period, strings.Join(TrafficPeriods, ", "))
-			}
-			return read(r.Context(), r.PathValue("name"), period)
-		})
-	}
-	mux.Handle("/v1/locations/{name}/traffic", series(reader.LocationTraffic))
-	mux.Handle("/v1/ports/{name}/traffic", series(reader.PortTraffic))
-	mux.Handle("/v1/traffic", s.only(http.MethodGet, requestTimeout, func(r *http.Request) (any, error) {
-		return reader.TrafficSummary(r.Context())
-	}))
+var trafficRoutes = []*route{getTrafficSummary, getLocationTraffic, getPortTraffic}
+
+var getTrafficSummary = newRoute(routes.Route{
+	Pattern: "GET /v1/traffic", ID: "getTrafficSummary", Role: RoleViewer, Access: routes.Filtered,
+	Summary: "Get the current rates of all endpoints.",
+	Reply:   TrafficSummary{},
+}, read(func(r *http.Request, reader TrafficReader) (any, error) {
+	return reader.TrafficSummary(r.Context())
+}))
+
+var getLocationTraffic = newRoute(routes.Route{
+	Pattern: "GET /v1/locations/{name}/traffic", ID: "getLocationTraffic", Role: RoleViewer, Access: routes.ByObject,
+	Summary: "Get a receive location's traffic over time.",
+	Reply:   Traffic{},
+	Params:  periodParams,
+}, trafficSeries(TrafficReader.LocationTraffic))
+
+var getPortTraffic = newRoute(routes.Route{
+	Pattern: "GET /v1/ports/{name}/traffic", ID: "getPortTraffic", Role: RoleViewer, Access: routes.ByObject,
+	Summary: "Get a send port's traffic over time.",
+	Reply:   Traffic{},
+	Params:  periodParams,
+}, trafficSeries(TrafficReader.PortTraffic))
+
+var periodParams = []routes.Param{{Name: "period", Type: "", Values: TrafficPeriods, Description: "The time span. The default is `hour`."}}
+
+func trafficSeries(series func(reader TrafficReader, ctx context.Context, name, period string) (*Traffic, error)) handler {
+	return read(func(r *http.Request, reader TrafficReader) (any, error) {
+		period := cmp.Or(r.URL.Query().Get("period"), PeriodHour)
+		if !slices.Contains(TrafficPeriods, period) {
+			return nil, BadRequest("unknown period %q; use one of %s", period, strings.Join(TrafficPeriods, ", "))
+		}
+		return series(reader, r.Context(), r.PathValue("name"), period)
+	})
 }
 
 var _ TrafficReader = (*Client)(nil)
 
 // LocationTraffic implements TrafficReader.
 func (c *Client) LocationTraffic(ctx context.Context, name, period string) (*Traffic, error) {
-	return get[*Traffic](ctx, c, "/v1/locations/"+url.PathEscape(name)+"/traffic", url.Values{"period": {period}})
+	return get[*Traffic](ctx, c, getLocationTraffic.path(name), url.Values{"period": {period}})
 }
 
 // PortTraffic implements TrafficReader.
 func (c *Client) PortTraffic(ctx context.Context, name, period string) (*Traffic, error) {
-	return get[*Traffic](ctx, c, "/v1/ports/"+url.PathEscape(name)+"/traffic", url.Values{"period": {period}})
+	return get[*Traffic](ctx, c, getPortTraffic.path(name), url.Values{"period": {period}})
 }
 
 // TrafficSummary implements TrafficReader.
 func (c *Client) TrafficSummary(ctx context.Context) (*TrafficSummary, error) {
-	return get[*TrafficSummary](ctx, c, "/v1/traffic", nil)
+	return get[*TrafficSummary](ctx, c, getTrafficSummary.path(), nil)
 }

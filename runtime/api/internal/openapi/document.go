@@ -1,4 +1,4 @@
-// Package openapi generates the API's OpenAPI 3.1 document from the route table and the source of
+// Package openapi generates the API's OpenAPI 3.1 document from the routes and the source of
 // apitypes, and the reference page from that document. Nodes do not link it: they embed its output.
 package openapi
 

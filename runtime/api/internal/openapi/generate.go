@@ -13,7 +13,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/contract/product"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
-	"github.com/fairlead-io/fairlead/runtime/api/internal/routes"
+	"github.com/fairlead-io/fairlead/runtime/internal/routes"
 )
 
 const (
@@ -57,7 +57,7 @@ func hasPathParameter(o *operation) bool {
 
 // Generate builds the document. typesDir has the source of apitypes, and isPublic reports whether a
 // path needs no authentication.
-func Generate(typesDir string, isPublic func(path string) bool) (*Document, error) {
+func Generate(sections []routes.Section, typesDir string, isPublic func(path string) bool) (*Document, error) {
 	comments, err := readComments(typesDir)
 	if err != nil {
 		return nil, err
@@ -70,7 +70,7 @@ func Generate(typesDir string, isPublic func(path string) bool) (*Document, erro
 		Paths:      orderedmap.New[string, map[string]*operation](),
 		Components: sharedComponents(types),
 	}
-	for _, section := range routes.Sections {
+	for _, section := range sections {
 		d.Tags = append(d.Tags, tag{section.Title})
 		for _, route := range section.Routes {
 			method, path, _ := strings.Cut(route.Pattern, " ")
@@ -205,15 +205,22 @@ func parameters(route routes.Route, types *schemas) ([]parameter, error) {
 	return all, nil
 }
 
+// pathParams describes the wildcards in paths, other than {name}.
+var pathParams = []routes.Param{
+	{Name: "id", Type: "", Description: "The message's ID, or a unique prefix of at least eight characters."},
+	{Name: "version", Type: "", Description: "The deployment's version number, or `newest`."},
+	{Name: "sequence", Type: 0, Description: "The message's sequence number, starting at 1."},
+}
+
 // pathParam describes a wildcard that follows the path segment collection, such as "hosts".
 func pathParam(name, collection string) (routes.Param, error) {
 	if name == "name" {
 		return routes.Param{Name: name, Type: "", Description: "The " + strings.TrimSuffix(collection, "s") + "'s name."}, nil
 	}
-	for _, p := range routes.PathParams {
+	for _, p := range pathParams {
 		if p.Name == name {
 			return p, nil
 		}
 	}
-	return routes.Param{}, fmt.Errorf("the wildcard {%s} has no description: add it to routes.PathParams", name)
+	return routes.Param{}, fmt.Errorf("the wildcard {%s} has no description: add it to pathParams", name)
 }

@@ -1,8 +1,11 @@
-// Package routes is the one table of the HTTP API's routes. The server takes each route's role from
-// it, and the OpenAPI document and the reference page are generated from it.
+// Package routes has the types that describe a route of the HTTP API. Package api declares the
+// routes, each with its handler.
 package routes
 
-import "iter"
+import (
+	"net/url"
+	"strings"
+)
 
 // Section is a group of related routes.
 type Section struct {
@@ -18,6 +21,14 @@ type Route struct {
 	ID string
 	// Role is the minimum role.
 	Role string
+	// Access applies to callers who lack the role, but have rights in some applications.
+	Access Access
+	// NoSessionKey lets a web console session use an admin route with only its cookie.
+	NoSessionKey bool
+	// MatchMethod leaves requests with other methods to another route, or to 404, instead of
+	// rejecting them with 405. A GET route needs it if a POST route has the same path.
+	MatchMethod bool
+
 	// Summary is one sentence. Details is optional, and may use Markdown.
 	Summary, Details string
 
@@ -50,15 +61,13 @@ type Param struct {
 	InHeader bool
 }
 
-// All iterates over the routes of all sections.
-func All() iter.Seq[*Route] {
-	return func(yield func(*Route) bool) {
-		for _, section := range Sections {
-			for i := range section.Routes {
-				if !yield(&section.Routes[i]) {
-					return
-				}
-			}
-		}
+// Fill replaces the wildcards of a path with the escaped values, in order. Wildcards without a value
+// remain.
+func Fill(path string, values ...string) string {
+	for _, value := range values {
+		before, wildcard, _ := strings.Cut(path, "{")
+		_, after, _ := strings.Cut(wildcard, "}")
+		path = before + url.PathEscape(value) + after
 	}
+	return path
 }
