@@ -8,6 +8,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/internal/routes"
 )
 
 // permissions says which commands a user may run. The API checks them again.
@@ -44,8 +45,16 @@ type action struct {
 // pathOf returns the path of an object's page, such as /ports/erp.
 func pathOf(kind, name string) string { return "/" + kind + "s/" + url.PathEscape(name) }
 
-func command(label, kind, name, verb string) action {
-	return action{Label: label, Post: "/v1" + pathOf(kind, name) + "/" + verb}
+// apiPaths has the paths of the API's routes, by ID.
+var apiPaths = api.Paths()
+
+// apiPath returns the path of an API route, with its wildcards replaced by values.
+// TestConsoleUsesDeclaredRoutes checks the IDs.
+func apiPath(id string, values ...string) string { return routes.Fill(apiPaths[id], values...) }
+
+// command returns a button for the API route with the given ID.
+func command(label, id string, values ...string) action {
+	return action{Label: label, Post: apiPath(id, values...)}
 }
 
 func (a action) asking(format string, args ...any) action {
@@ -69,11 +78,11 @@ func (r *request) locationActions(l *api.LocationStatus) []action {
 	case !r.mayOperate(l.Host, l.Name) || l.Disabled:
 		return nil
 	case l.Stopped:
-		return []action{command("Start", "location", l.Name, api.LocationStart)}
+		return []action{command("Start", "startLocation", l.Name)}
 	}
 	return []action{
-		command("Poll now", "location", l.Name, api.LocationPoll),
-		command("Stop", "location", l.Name, api.LocationStop).asking("Stop location %s? It receives nothing until you start it again.", l.Name),
+		command("Poll now", "pollLocation", l.Name),
+		command("Stop", "stopLocation", l.Name).asking("Stop location %s? It receives nothing until you start it again.", l.Name),
 	}
 }
 
@@ -82,9 +91,9 @@ func (r *request) portActions(p *api.PortStatus) []action {
 	case !r.mayOperate(p.Host, ""):
 		return nil
 	case p.Stopped:
-		return []action{command("Start", "port", p.Name, api.PortStart)}
+		return []action{command("Start", "startPort", p.Name)}
 	}
-	return []action{command("Stop", "port", p.Name, api.PortStop).asking("Stop port %s? Its messages wait until you start it again.", p.Name)}
+	return []action{command("Stop", "stopPort", p.Name).asking("Stop port %s? Its messages wait until you start it again.", p.Name)}
 }
 
 func (r *request) hostActions(h *api.HostStatus) (all []action) {
@@ -92,33 +101,33 @@ func (r *request) hostActions(h *api.HostStatus) (all []action) {
 		return nil
 	}
 	if h.Clustered {
-		all = append(all, command("Move", "host", h.Name, "move").asking("Move host %s to another node?", h.Name))
+		all = append(all, command("Move", "moveHost", h.Name).asking("Move host %s to another node?", h.Name))
 	}
 	if h.Pinned != "" {
-		all = append(all, command("Unpin", "host", h.Name, api.HostResume))
+		all = append(all, command("Unpin", "resumeHost", h.Name))
 	}
 	if h.Failures > 0 || h.State == "failed" {
-		all = append(all, command("Reset", "host", h.Name, api.HostReset))
+		all = append(all, command("Reset", "resetHost", h.Name))
 	}
 	if h.State == "stopped" {
-		return append(all, command("Start", "host", h.Name, api.HostStart))
+		return append(all, command("Start", "startHost", h.Name))
 	}
-	return append(all, command("Stop", "host", h.Name, api.HostStop).asking("Stop host %s? Its locations and ports stop until you start it again.", h.Name))
+	return append(all, command("Stop", "stopHost", h.Name).asking("Stop host %s? Its locations and ports stop until you start it again.", h.Name))
 }
 
 // nodeActions returns nothing without a quorum, because every command needs one.
 func (r *request) nodeActions(n *api.NodeStatus) []action {
-	drain := command("Drain", "node", n.Name, api.NodeDrain).asking("Drain node %s? Its hosts move to other nodes.", n.Name)
-	uncordon := command("Uncordon", "node", n.Name, api.NodeResume)
+	drain := command("Drain", "drainNode", n.Name).asking("Drain node %s? Its hosts move to other nodes.", n.Name)
+	uncordon := command("Uncordon", "resumeNode", n.Name)
 	switch gone := n.State == "dead" || n.State == "left"; {
 	case !r.may.OperateAll || !r.status.Cluster.Quorum || gone && !r.may.Admin:
 		return nil
 	case gone:
-		return []action{command("Remove", "node", n.Name, api.NodeRemove).dangerous().asking("Remove node %s and revoke its certificate?", n.Name)}
+		return []action{command("Remove", "removeNode", n.Name).dangerous().asking("Remove node %s and revoke its certificate?", n.Name)}
 	case n.State == "draining":
 		return []action{uncordon}
 	case n.State == "paused", n.State == "quarantined":
 		return []action{uncordon, drain}
 	}
-	return []action{command("Cordon", "node", n.Name, api.NodePause), drain}
+	return []action{command("Cordon", "pauseNode", n.Name), drain}
 }

@@ -8,7 +8,7 @@ func secretsPage(r *request) (string, any, error) {
 	all, err := required(r, api.SecretStore.Secrets)
 	return "Secrets", listOf(r, all, func(s *api.Secret) (out row[api.Secret]) {
 		if out.Of = s; r.may.Admin && len(s.UsedBy) == 0 {
-			out.Actions = []action{command("Delete", "secret", s.Name, "remove").dangerous().asking("Delete secret %s? Its value cannot be recovered.", s.Name)}
+			out.Actions = []action{command("Delete", "removeSecret", s.Name).dangerous().asking("Delete secret %s? Its value cannot be recovered.", s.Name)}
 		}
 		return out
 	}, func(s *api.Secret) []string { return append([]string{s.Name}, s.UsedBy...) }), err
@@ -18,7 +18,7 @@ func tokensPage(r *request) (string, any, error) {
 	all, err := required(r, api.TokenStore.Tokens)
 	return "Tokens", listOf(r, all, func(t *api.Token) (out row[api.Token]) {
 		if out.Of = t; r.may.Admin {
-			out.Actions = []action{command("Revoke", "token", t.Name, "remove").dangerous().asking("Revoke token %s? Anything that uses it loses access immediately.", t.Name)}
+			out.Actions = []action{command("Revoke", "revokeToken", t.Name).dangerous().asking("Revoke token %s? Anything that uses it loses access immediately.", t.Name)}
 		}
 		return out
 	}, func(t *api.Token) []string { return []string{t.Name, t.Role} }), err
@@ -39,7 +39,7 @@ func settingsPage(r *request) (string, any, error) {
 	for i, value := range s.Values {
 		v.Rows = append(v.Rows, row[api.Setting]{Of: &s.Values[i]})
 		if r.may.Admin && value.Source == api.SourceCluster {
-			unset := action{Label: "Unset", Post: "/v1/cluster/settings/values"}.with(api.SettingsEdit{Unset: []string{value.Key}})
+			unset := command("Unset", "editSettings").with(api.SettingsEdit{Unset: []string{value.Key}})
 			v.Rows[i].Actions = []action{unset.asking("Unset %s? Each node then uses the value in its node file.", value.Key)}
 		}
 	}

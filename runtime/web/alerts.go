@@ -33,7 +33,7 @@ func (r *request) alerts(all []api.Attention) []alert {
 		out[i] = alert{Attention: a, Level: health.OfAlert(a).Level, Page: pageOf(a), Advice: a.Action, Command: a.Order}
 		post, verb := requestOf(a.Order)
 		if noticeIn.MatchString(a.Order) {
-			post, verb = command("", "port", a.Name, api.PortAcknowledge).Post, api.PortAcknowledge
+			post, verb = apiPath("acknowledgePort", a.Name), api.PortAcknowledge
 		}
 		if post != "" && r.mayResolve(a) {
 			out[i].Actions = []action{{Label: capitalize(verb), Post: post}}
@@ -62,8 +62,8 @@ func (r *request) mayResolve(a api.Attention) bool {
 var (
 	stateIn  = regexp.MustCompile(`--state ([a-z-]+)`)
 	noticeIn = regexp.MustCompile(`--notice ([a-z-]+)`)
-	// simpleCommand matches commands that a single API request can replace.
-	simpleCommand = regexp.MustCompile(`^fairlead (host|node|location|port) (start|uncordon|reset|poll) ([a-z0-9][a-z0-9.-]*)$`)
+	// simpleCommand matches commands whose only argument is a name.
+	simpleCommand = regexp.MustCompile(`^fairlead ([a-z]+) ([a-z]+) ([a-z0-9][a-z0-9.-]*)$`)
 	// readOnlyCommand matches commands whose output the alert's page shows.
 	readOnlyCommand = regexp.MustCompile(`^fairlead (host|node|location|port|message) (show|list|explain)\b`)
 	leadIn          = regexp.MustCompile(`; (for details|to (list|see) [^;]*)$`)
@@ -88,14 +88,25 @@ func pageOf(a api.Attention) string {
 	return ""
 }
 
+// commandRoutes has the route of each command that a single API request can replace.
+var commandRoutes = map[string]string{
+	"host start":     "startHost",
+	"host reset":     "resetHost",
+	"node uncordon":  "resumeNode",
+	"location start": "startLocation",
+	"location poll":  "pollLocation",
+	"port start":     "startPort",
+}
+
 func requestOf(order string) (path, verb string) {
 	found := simpleCommand.FindStringSubmatch(order)
 	if found == nil {
 		return "", ""
 	}
 	kind, verb, name := found[1], found[2], found[3]
-	if verb == "uncordon" {
-		return command("", kind, name, api.NodeResume).Post, verb
+	id, ok := commandRoutes[kind+" "+verb]
+	if !ok {
+		return "", ""
 	}
-	return command("", kind, name, verb).Post, verb
+	return apiPath(id, name), verb
 }

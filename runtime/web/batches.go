@@ -36,7 +36,7 @@ func (r *request) batchesOf(p *api.PortStatus) *batchesView {
 	for _, b := range found.Batches[:min(len(found.Batches), shownBatches)] {
 		shown := row[apitypes.Batch]{Of: &b}
 		if b.Closed == nil && r.mayOperate(p.Host, "") {
-			shown.Actions = []action{command("Close", "port", p.Name, "batches/close").with(apitypes.BatchClose{ID: b.ID}).
+			shown.Actions = []action{command("Close", "closeBatches", p.Name).with(apitypes.BatchClose{ID: b.ID}).
 				asking("Close batch %s and send it now? Later messages start a new batch.", b.ID)}
 		}
 		v.Rows = append(v.Rows, shown)

@@ -55,7 +55,7 @@ func deploymentsPage(r *request) (string, any, error) {
 			c.Differences, err = r.backend.Compare(r.Context(), all[i+1].Version, d.Version)
 		}
 		if application := cmp.Or(d.Application, appname.Default); i > 0 && !d.Removed && r.mayDeploy(application) {
-			c.Actions = []action{command("Roll back", "deployment", version, "restore").asking("Roll back application %s to version %s?", application, version)}
+			c.Actions = []action{command("Roll back", "restoreDeployment", version).asking("Roll back application %s to version %s?", application, version)}
 		}
 	}
 	return "Deployments", deploymentsView{Changes: changes}, err

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"encoding/json"
 	"net/http"
 	"sync"
 
@@ -20,6 +21,12 @@ type editorView struct {
 	Schema string
 	// Watched is the file that this node deploys automatically, if any.
 	Watched string
+}
+
+// APIPaths returns apiPaths as JSON, for the scripts.
+func (editorView) APIPaths() (string, error) {
+	data, err := json.Marshal(apiPaths)
+	return string(data), err
 }
 
 // fileWatcher is a backend that may deploy a file automatically.

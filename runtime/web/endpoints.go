@@ -74,8 +74,8 @@ func locationPage(r *request) (string, any, error) {
 			return b.PreviewRelease(ctx, l.Name)
 		})
 		v.ReleaseActions = []action{
-			command("Send them", "location", l.Name, api.LocationAsNew).asking("Send all items at the source? Some may already have been delivered."),
-			command("Treat them as delivered", "location", l.Name, api.LocationAsDelivered).dangerous().
+			command("Send them", "releaseAsNew", l.Name).asking("Send all items at the source? Some may already have been delivered."),
+			command("Treat them as delivered", "releaseAsDelivered", l.Name).dangerous().
 				asking("Treat every item now at the source as delivered? They are not sent, and the location may delete them."),
 		}
 	}

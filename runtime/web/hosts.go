@@ -46,7 +46,7 @@ func hostPage(r *request) (string, any, error) {
 	}
 	v.Placement = extra(r, func(b explainer, ctx context.Context) ([]string, error) { return b.Explain(ctx, h.Name) })
 	if r.mayOperate(h.Name, "") {
-		v.Actions = append(v.Actions, command("Run drill", "host", h.Name, "drill"))
+		v.Actions = append(v.Actions, command("Run drill", "drillHost", h.Name))
 		for _, n := range r.status.Nodes {
 			if n.State == "alive" && n.Role != "witness" && n.Name != h.Owner {
 				v.Targets = append(v.Targets, n.Name)

@@ -60,10 +60,10 @@ func queuePage(r *request) (string, any, error) {
 		v.Messages = extra(r, func(b api.QueueManager, ctx context.Context) ([]api.QueueMessage, error) {
 			return b.PeekQueue(ctx, name, 0, shownQueueMessages)
 		})
-		v.Actions = []action{command("Purge", "queue", name, "purge").with(api.QueuePurge{LastSequence: q.LastSequence}).dangerous().
+		v.Actions = []action{command("Purge", "purgeQueue", name).with(api.QueuePurge{LastSequence: q.LastSequence}).dangerous().
 			asking("Delete the %d waiting messages of queue %s? They cannot be recovered.", q.Waiting, name)}
 	}
-	remove := command("Delete", "queue", name, "delete").dangerous()
+	remove := command("Delete", "deleteQueue", name).dangerous()
 	if r.may.Admin {
 		v.Actions = append(v.Actions, remove.with(api.QueueDelete{LastSequence: q.LastSequence}).asking("Delete queue %s with its %d waiting messages?", name, q.Waiting))
 	}

@@ -3,6 +3,11 @@ import { report } from "./api.js";
 
 export const { application } = document.querySelector("#editor").dataset;
 
+const apiPaths = JSON.parse(document.querySelector("#editor").dataset.apiPaths);
+
+// apiPath returns the path of an API route, with its wildcards replaced by values.
+export const apiPath = (id, ...values) => apiPaths[id].replace(/\{\w+\}/g, () => encodeURIComponent(values.shift()));
+
 // inApplication keeps a link to another page of the editor in this application.
 export function inApplication(address) {
   if (application === "default" || !address.startsWith("/edit")) return address;

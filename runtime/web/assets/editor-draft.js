@@ -1,7 +1,7 @@
 // The draft: a copy of the deployment file that collects edits until they are deployed together.
 // It is kept in this tab's session storage, and the node stores nothing of it.
 import { call, draftName } from "./api.js";
-import { application } from "./editor-dom.js";
+import { apiPath, application } from "./editor-dom.js";
 
 const isDefault = application === "default";
 const storageKey = isDefault ? draftName : `${draftName}.${application}`;
@@ -36,9 +36,9 @@ export const isEdited = () => draft.steps?.length !== 0;
 const emptyFile = (version) => ({ version, name: "deployment.yaml", source: isDefault ? "" : `application: ${application}\n` });
 
 async function newest() {
-  if (isDefault) return json("/v1/deployments/newest");
-  const [last] = await json(`/v1/applications/${encodeURIComponent(application)}/deployments`);
-  return last && !last.removed ? json("/v1/deployments/" + last.version) : emptyFile(last?.version ?? 0);
+  if (isDefault) return json(apiPath("getDeploymentFile", "newest"));
+  const [last] = await json(apiPath("listApplicationDeployments", application));
+  return last && !last.removed ? json(apiPath("getDeploymentFile", last.version)) : emptyFile(last?.version ?? 0);
 }
 
 export async function load() {
@@ -51,11 +51,11 @@ export async function load() {
 }
 
 // edit returns a file with changes applied, and with the entry at the path show.
-export const edit = (file, changes = [], show = []) => json("/v1/drafts/edit", { name: file.name, source: file.source, changes, show });
+export const edit = (file, changes = [], show = []) => json(apiPath("editDraft"), { name: file.name, source: file.source, changes, show });
 
-export const test = (file, noun, name) => json("/v1/drafts/test", { name: file.name, source: file.source, [noun]: name });
+export const test = (file, noun, name) => json(apiPath("testDraft"), { name: file.name, source: file.source, [noun]: name });
 
-const submit = (file, dryRun) => json("/v1/deployments", { name: file.name, source: file.source, application, base: draft.base, dry_run: dryRun });
+const submit = (file, dryRun) => json(apiPath("deploy"), { name: file.name, source: file.source, application, base: draft.base, dry_run: dryRun });
 export const preview = (file) => submit(file, true);
 
 // findingsOf returns a failure's validation errors as {line, text}, and throws any other failure.
@@ -100,7 +100,7 @@ export async function rebase() {
 export async function storeSecret(label, value) {
   const suffix = crypto.getRandomValues(new Uint32Array(1))[0].toString(36);
   const name = `${label.replace(/[^\w.-]/g, "-").slice(0, 90)}.${suffix}`;
-  await call("/v1/secrets/" + name, { value }).catch((failure) => {
+  await call(apiPath("setSecret", name), { value }).catch((failure) => {
     if (failure.problem?.status !== 403) throw failure;
     throw new Error(`Only an admin can store a secret. Ask an admin to create it and grant it to ${application}, then enter \${secret:NAME} instead of the value.`);
   });
@@ -114,7 +114,7 @@ export async function discard(source = "") {
   const unused = draft.secrets.filter((name) => !source.includes(name));
   draft.secrets = [];
   sessionStorage.removeItem(storageKey);
-  await Promise.allSettled(unused.map((name) => call(`/v1/secrets/${name}/remove`, {}))); // the node refuses if one is in use
+  await Promise.allSettled(unused.map((name) => call(apiPath("removeSecret", name), {}))); // the node refuses if one is in use
 }
 
 export async function deploy() {

@@ -1,6 +1,6 @@
 // The page that creates, changes or deletes one location, port, route or host.
 import { call } from "./api.js";
-import { application, banner, bullets, button, card, element, inApplication, leave, link, plural, show, task, tools, workspace, yamlEditor } from "./editor-dom.js";
+import { apiPath, application, banner, bullets, button, card, element, inApplication, leave, link, plural, show, task, tools, workspace, yamlEditor } from "./editor-dom.js";
 import { draft, edit, errorsIn, findingsOf, notes, save, storeSecret, test, valueAt } from "./editor-draft.js";
 import { allFields, changesBetween, clearErrors, field, place } from "./editor-fields.js";
 import { entryForm } from "./editor-form.js";
@@ -180,7 +180,7 @@ export async function entryPage(kind, key, deploymentSchema) {
   // Links on the other pages have a route's index in the deployed file, which may differ from the draft's.
   const routesMoved = draft.steps?.some((step) => step.changes.some((c) => c.path[0] === "routes" && c.path.length === 2)) ?? true;
   if (kind.section === "routes" && key !== "" && routesMoved && !new URLSearchParams(location.search).has("draft")) return location.replace(inApplication("/edit#routes"));
-  const [original, adapters] = await Promise.all([edit(draft, [], key ? [kind.section, key] : []), call("/v1/adapters").then((r) => r.json())]);
+  const [original, adapters] = await Promise.all([edit(draft, [], key ? [kind.section, key] : []), call(apiPath("listAdapters")).then((r) => r.json())]);
   const implied = kind.section === "hosts" ? defaultHost(original.content) : [];
   const file = key !== "" && implied.length > 0 ? await edit(draft, implied, [kind.section, key]) : original;
   if (key !== "" && valueAt(file.content, [kind.section, key]) === undefined) {

@@ -1,6 +1,6 @@
 // The page that shows the draft with its differences and effects, and deploys it.
 import { call } from "./api.js";
-import { banner, bullets, button, card, element, link, plural, show, task, tools, workspace } from "./editor-dom.js";
+import { apiPath, banner, bullets, button, card, element, link, plural, show, task, tools, workspace } from "./editor-dom.js";
 import { deploy, deployed, discard, download, draft, edit, findingsOf, isEdited, kinds, load, notes, parseFinding, preview, rebase, valueAt } from "./editor-draft.js";
 import { consequences } from "./editor-groups.js";
 
@@ -38,7 +38,7 @@ function withRemedy({ text }, content) {
 }
 
 async function conflict() {
-  const compared = draft.base > 0 && (await call(`/v1/deployments/${deployed.version}/differences?from=${draft.base}`).catch(() => null));
+  const compared = draft.base > 0 && (await call(`${apiPath("compareDeployments", deployed.version)}?from=${draft.base}`).catch(() => null));
   return card("Changes",
     banner("critical", `Version ${deployed.version} was deployed while you were editing. `, "Your draft is not deployed, because it would undo that change."),
     ...part(`Changes since version ${draft.base}`, compared && bullets(await compared.json(), "differences")),
@@ -64,7 +64,7 @@ async function deployDraft() {
 // additions describes the new endpoints. It shows only the properties that cannot hold a credential.
 async function additions(content) {
   const shown = ["directory", "share", "mailbox", "queue", "topic", "stream", "pattern", "name", "host_keys", "after_delivery", "move_to", "if_exists"];
-  const [before, adapters] = await Promise.all([edit(deployed), call("/v1/adapters").then((r) => r.json())]);
+  const [before, adapters] = await Promise.all([edit(deployed), call(apiPath("listAdapters")).then((r) => r.json())]);
   return [kinds.locations, kinds.ports].flatMap(({ section, side, noun }) =>
     Object.entries(content[section] ?? {}).filter(([name]) => !valueAt(before.content, [section, name])).flatMap(([name, { adapter, endpoint }]) => {
       const schema = adapters.find((a) => a.name === adapter)?.[side]?.schema;
