@@ -38,6 +38,7 @@ func TestEveryRouteMatchesOpenAPI(t *testing.T) {
 	c.Must("POST /v1/tokens/night", `{"role": "viewer"}`)
 	readAll(t, c, first)
 	runCommands(t, c, first, second)
+	runSimpleCommands(c)
 	if e := c.Send("POST /v1/deployments", `{"source": "hosts: 1"}`); e.Status != http.StatusUnprocessableEntity {
 		t.Errorf("an invalid deployment: got %d %s, want 422", e.Status, e.Body)
 	}
@@ -91,7 +92,20 @@ func readAll(t *testing.T, c *openapitest.Client, messageID string) {
 	}
 }
 
-// runCommands sends the requests that readAll cannot derive from their routes.
+// runSimpleCommands sends the remaining commands for hosts, locations and ports with an empty body.
+func runSimpleCommands(c *openapitest.Client) {
+	names := strings.NewReplacer("/hosts/{name}", "/hosts/mail", "/locations/{name}", "/locations/letters", "/ports/{name}", "/ports/out")
+	for _, route := range c.Remaining() {
+		if isQueueRoute(route) || strings.Contains(route, "/release-") { // a release needs a held location
+			continue
+		}
+		if request := names.Replace(route); request != route && strings.HasPrefix(route, "POST ") {
+			c.Must(request, "{}")
+		}
+	}
+}
+
+// runCommands sends the requests that need a body, or must run in a certain order.
 func runCommands(t *testing.T, c *openapitest.Client, first, second string) {
 	t.Helper()
 	webhook := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
@@ -107,13 +121,11 @@ func runCommands(t *testing.T, c *openapitest.Client, first, second string) {
 		{"POST /v1/locations/letters/start", "{}"},
 		{"POST /v1/ports/out/stop", "{}"},
 		{"POST /v1/ports/out/start", "{}"},
-		{"POST /v1/ports/out/acknowledge", "{}"},
 		{"POST /v1/hosts/intake/drill", "{}"},
 		{"POST /v1/hosts/mail/move?timeout=50s", "{}"},
 		{"POST /v1/hosts/mail/resume", "{}"},
 		{"POST /v1/hosts/mail/stop", "{}"},
 		{"POST /v1/hosts/mail/start", "{}"},
-		{"POST /v1/hosts/mail/reset", "{}"},
 		{"POST /v1/nodes/node-b/pause", "{}"},
 		{"POST /v1/nodes/node-b/drain", "{}"},
 		{"GET /readyz/hosts/intake", ""}, // the drain brings the host to this node
