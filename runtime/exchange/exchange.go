@@ -146,11 +146,9 @@ func (e *Exchange) States() ([]apitypes.LocationStatus, []PortState) {
 	ps := e.sendPorts.States()
 	for _, r := range e.receivers.all() {
 		ls = append(ls, ask(r.intake, (*intake.Machine).Status))
-		if parked := ask(r.intake, (*intake.Machine).Parked); len(parked) > 0 {
+		if retrying := ask(r.intake, (*intake.Machine).Retrying); len(retrying) > 0 {
 			for i := range ps {
-				if ps[i].Retrying > 0 { // otherwise the port is merely slow
-					ps[i].Retrying += parked[ps[i].Name]
-				}
+				ps[i].Retrying += retrying[ps[i].Name]
 			}
 		}
 	}

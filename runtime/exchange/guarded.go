@@ -4,7 +4,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/fairlead-io/fairlead/runtime/exchange/internal/commit"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/intake"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -14,8 +13,7 @@ import (
 // guardedIntake makes a location's state machine safe for concurrent use. It has the location's only
 // shared lock, which is never held while waiting.
 type guardedIntake struct {
-	replica   func(key string) *pb.Fate
-	committer *commit.Committer
+	replica func(key string) *pb.Fate
 	// perform starts an effect. It runs under the lock, so that effects keep their order.
 	perform func(intake.Effect)
 
@@ -63,22 +61,34 @@ func (g *guardedIntake) ApplyCommand(key string) bool {
 	return g.lock().ApplyCommand(key, replica)
 }
 
-func (g *guardedIntake) Idle(key string, waits []items.Wait, size int64, large bool) {
-	g.committer.CountActive(-1)
+func (g *guardedIntake) BeginSend(t *items.Ticket) bool {
 	defer g.unlock()
-	g.lock().Idle(key, waits, size, large)
+	return g.lock().BeginSend(t)
 }
 
-func (g *guardedIntake) Busy(key string) {
-	g.committer.CountActive(1)
+func (g *guardedIntake) Wait(t *items.Ticket) {
 	defer g.unlock()
-	g.lock().Busy(key)
+	g.lock().Wait(t)
 }
 
-func (g *guardedIntake) AwaitPort(port string) (end func()) {
-	w := &intake.PortWait{Port: port}
-	g.do(func(m *intake.Machine) { m.BeginWait(w) })
-	return func() { g.do(func(m *intake.Machine) { m.EndWait(w) }) }
+func (g *guardedIntake) EndSend(t *items.Ticket) {
+	defer g.unlock()
+	g.lock().EndSend(t)
+}
+
+func (g *guardedIntake) SendIsSlow(t *items.Ticket) {
+	defer g.unlock()
+	g.lock().SendIsSlow(t)
+}
+
+func (g *guardedIntake) IsPortFull(port string) bool {
+	defer g.unlock()
+	return g.lock().IsPortFull(port)
+}
+
+func (g *guardedIntake) Review(key string) {
+	defer g.unlock()
+	g.lock().Review(key)
 }
 
 func (g *guardedIntake) SetFate(key string, f *pb.Fate, inDoubt bool) {

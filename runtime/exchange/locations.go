@@ -25,6 +25,7 @@ func (e *Exchange) Add(l Location, fates map[string]*pb.Fate) {
 	e.receivers.removed.Delete(l.record())
 	e.receivers.set(l.Name, r)
 	r.tasks.start(r.janitor.run)
+	r.tasks.start(r.waker.run)
 	r.tasks.start(r.scheduler.run)
 	if l.Shared {
 		r.tasks.start(r.locker.run)

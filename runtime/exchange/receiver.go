@@ -2,6 +2,7 @@ package exchange
 
 import (
 	"context"
+	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/delivery"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/intake"
@@ -22,6 +23,7 @@ type receiver struct {
 	running      map[string]runningDelivery // by key; guarded by the intake's lock
 
 	scheduler  *scheduler
+	waker      *waker
 	janitor    *janitor
 	recaller   *recaller
 	idle       *idleItems
@@ -109,6 +111,12 @@ func (r *receiver) perform(effect intake.Effect) {
 		r.tasks.start(func(ctx context.Context) { _ = link.Send(ctx, e.Message) }) // a new handler starts over
 	case intake.Proceed:
 		r.running[e.Key].Proceed()
+	case intake.Resume:
+		r.delivery.Go(e.Resume)
+	case intake.WakeAt:
+		r.waker.timer.Reset(time.Until(e.Time))
+	case intake.CountActive:
+		r.delivery.Fates.Committer.CountActive(e.By)
 	case intake.Park:
 		r.running[e.Key].Park()
 	case intake.Missing:
@@ -156,8 +164,7 @@ func (r *receiver) start(job items.Job) {
 		active = 0 // its commits wait for those of the item before it
 	}
 	committer.CountActive(active)
-	r.delivery.Go(func() {
-		outcome := d.Run(r.tasks.ctx)
+	finished := func(outcome items.Outcome) {
 		committer.CountActive(-active)
 		r.handler.Close(session)
 		r.intake.do(func(m *intake.Machine) {
@@ -165,7 +172,8 @@ func (r *receiver) start(job items.Job) {
 			m.Finished(key, outcome)
 		})
 		close(d.done) // last, so that a resume right after Suspend is not skipped as in flight
-	})
+	}
+	r.delivery.Go(func() { d.Run(r.tasks.ctx, finished) })
 }
 
 // stopIntake returns a channel that is closed once nothing is in flight. It is idempotent.

@@ -9,7 +9,6 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/delivery"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/intake"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
-	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/sources"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -22,7 +21,7 @@ func (e *Exchange) newReceiver(l *Location, fates map[string]*pb.Fate) *receiver
 		name: l.Name, record: record, handler: sources.NewHandler(l.Name, log), tasks: newTaskGroup(e.ctx),
 		drained: make(chan struct{}), running: map[string]runningDelivery{},
 	}
-	in := &guardedIntake{replica: func(key string) *pb.Fate { return cfg.Fate(record, key) }, committer: e.committer, perform: r.perform}
+	in := &guardedIntake{replica: func(key string) *pb.Fate { return cfg.Fate(record, key) }, perform: r.perform}
 	store := items.Store{Contents: cfg.storeFor(l), Record: record}
 	r.intake = in
 	r.scheduler = &scheduler{
@@ -46,17 +45,15 @@ func (e *Exchange) newReceiver(l *Location, fates map[string]*pb.Fate) *receiver
 	if l.HoldsClaims {
 		r.files = sources.NewClaimFiles(r.handler)
 	}
-	var slow *delivery.SlowPorts
-	if l.Route != nil {
-		slow = delivery.NewSlowPorts(l.MaxInFlight)
-	}
+	r.waker = newWaker(e.sendPorts, in)
 	settings := intake.Config{
 		Name: l.Name, Record: record, MaxInFlight: l.MaxInFlight, PollItems: l.PollItems, PollBytes: l.PollBytes,
 		Ordered: l.Ordered, Hold: l.Hold, Lane: l.Lane, Timetable: l.Timetable,
 		ReadsAhead: l.Ordered && l.Lane == nil && !l.KeepShared && l.PollItems == 0 && l.PollBytes == 0,
 		Ports:      l.Ports, Routed: l.Route != nil, SeveralPorts: l.Route != nil || len(l.Ports) > 1,
 		StoresFirst: l.storesFirst(), HoldsClaims: l.HoldsClaims, CompleteLedger: l.CompleteLedger, Epoch: cfg.Tenure.Epoch,
-		Now: time.Now, Version: cfg.LedgerVersion, Store: store, Port: portViews(e.sendPorts, slow), Canceled: r.tasks.isStopped, Log: log,
+		Now: time.Now, Version: cfg.LedgerVersion, Store: store, Canceled: r.tasks.isStopped, Log: log,
+		Port: r.waker.view, Turn: r.waker.turn, Watch: r.waker.watch,
 	}
 	if !l.Ordered && !l.Shared {
 		settings.Replaces = e.sendPorts.Replaces
@@ -71,7 +68,6 @@ func (e *Exchange) newReceiver(l *Location, fates map[string]*pb.Fate) *receiver
 	})
 	r.janitor = &janitor{intake: in, idle: r.idle, kept: r.kept, recaller: r.recaller, scheduler: r.scheduler, locker: r.locker}
 	r.delivery = e.deliveryConfig(l, in, r.kept, log)
-	r.delivery.Ports.Slow = slow
 	if l.Ordered {
 		r.delivery.Newest = new(delivery.NewestID)
 	}
@@ -106,24 +102,6 @@ func (e *Exchange) deliveryConfig(l *Location, in *guardedIntake, kept *keptItem
 		Surrender: func(from ledger.Predecessor, key string, replica *pb.Fate) (*pb.Fate, func()) {
 			return others.surrender(from, key, replica, l.Succession.Until)
 		},
-	}
-}
-
-// portRestart is how long a deployment or failover may keep a port down.
-const portRestart = 10 * time.Second
-
-func portViews(all *ports.Set, slow *delivery.SlowPorts) func(string) intake.PortView {
-	return func(name string) intake.PortView {
-		port, now := all.Get(name), time.Now()
-		if port == nil {
-			return intake.PortView{}
-		}
-		since, confirmed := port.Breaker.Outage()
-		down, paused := !since.IsZero(), port.IsPaused(now)
-		v := intake.PortView{Paused: paused, Unconfirmed: down && !confirmed}
-		v.Lasting = paused || slow.IsFull(name) || down && now.Sub(since) > portRestart
-		v.Closed, v.WantsTrial = down || v.Lasting, v.Unconfirmed && !paused && !port.Breaker.HasUntried()
-		return v
 	}
 }
 

@@ -45,38 +45,53 @@ type claim struct {
 // contentSend is a send through a port that stores claim content. It is shared, because several
 // ports may need the same content in the same place, and the message may also be routed there.
 type contentSend struct {
-	done chan struct{} // closed when err is set
-	err  error
+	owner *portSend     // the one that makes the attempts
+	done  chan struct{} // closed when err is set
+	err   error
 	// output describes the content that is stored, if steps have produced it.
 	output *pb.Output
+}
+
+// claiming is the state of a send through a port with a claim check.
+type claiming struct {
+	check   *ports.ClaimCheck
+	inDoubt bool      // when the send began
+	content *portSend // nil until the message has turned out to be too large
 }
 
 // errTooLarge ends the attempts to send a message without a claim.
 var errTooLarge = &suspension{reason: "the message is too large", tooLarge: true}
 
 // sendWithClaimCheck sends the message, or its content and then a claim if it is too large.
-func (f *fanOut) sendWithClaimCheck(ctx context.Context, s *portSend, check *ports.ClaimCheck) error {
-	// If the message is in doubt, probe the port first: a consumer that received the claim may
-	// already have taken the content.
-	inDoubt := s.doubt.open
-	if inDoubt || !s.needsClaim(check) {
-		if err := s.sendWithRetries(ctx); !errors.Is(err, errTooLarge) {
-			return err
-		}
-	}
+func (f *fanOut) sendWithClaimCheck(ctx context.Context, s *portSend, c *claiming) error {
+	check := c.check
 	failed := func(why string, final bool) error {
 		reason := fmt.Sprintf("send port %q: message is too large, and storing its content through port %q failed: %s", s.port, check.Port, why)
 		return cmp.Or(s.recordDoubt(ctx), error(&suspension{reason: reason, final: final}))
 	}
-	if _, err := claimFor(check, s.m); err != nil {
-		return failed(err.Error(), false)
+	if c.content == nil {
+		// If the message is in doubt, probe the port first: a consumer that received the claim may
+		// already have taken the content.
+		triesPortFirst := c.inDoubt || !s.needsClaim(check)
+		if triesPortFirst || s.ticket != nil {
+			if err := s.sendWithRetries(ctx); !errors.Is(err, errTooLarge) {
+				return err
+			}
+		}
+		if _, err := claimFor(check, s.m); err != nil {
+			return failed(err.Error(), false)
+		}
+		// The ledger does not record whether an earlier delivery sent the content. However, no
+		// consumer can have taken the content before its claim was sent.
+		c.content = f.newSend(check.Port, s.m, nil, c.inDoubt || !f.first)
+		c.content.doubt.harmless = !c.content.tracked && !s.mayHaveArrived()
+		c.content.output = sentOutput{current: s.output.current, recorded: s.output.recorded, trackedBy: s}
 	}
-	// The ledger does not record whether an earlier delivery sent the content. However, no
-	// consumer can have taken the content before its claim was sent.
-	content := f.newSend(check.Port, s.m, nil, inDoubt || !f.first)
-	content.doubt.harmless = !content.tracked && !s.mayHaveArrived()
-	content.output = sentOutput{current: s.output.current, recorded: s.output.recorded, trackedBy: s}
+	content := c.content
 	if err := f.sendContent(ctx, content); err != nil {
+		if isWaiting(err) {
+			return err
+		}
 		if given := (*suspension)(nil); errors.As(err, &given) {
 			return failed(given.reason, given.final)
 		}
@@ -115,11 +130,11 @@ func (f *fanOut) sendContent(ctx context.Context, s *portSend) error {
 		if f.contents == nil {
 			f.contents = map[string]*contentSend{}
 		}
-		send = &contentSend{done: make(chan struct{})}
+		send = &contentSend{owner: s, done: make(chan struct{})}
 		f.contents[s.port] = send
 	}
 	f.mu.Unlock()
-	if begun {
+	if send.owner != s {
 		f.activity.add(-1)
 		defer f.activity.add(1)
 		select {
@@ -130,10 +145,14 @@ func (f *fanOut) sendContent(ctx context.Context, s *portSend) error {
 			return ctx.Err()
 		}
 	}
+	err := s.sendWithRetries(ctx)
+	if isWaiting(err) {
+		return err
+	}
 	// A failure is cached until the next pass over the ports, because any send that was set up
 	// before this one ended has stale progress.
 	defer close(send.done)
-	send.err = s.sendWithRetries(ctx)
+	send.err = err
 	send.output = s.output.recorded
 	// A routed port counts when its delivery is committed. Content that may be from an earlier
 	// delivery was counted then.

@@ -96,7 +96,6 @@ type Ports struct {
 	*ports.Set
 	Caller  ports.Caller
 	Tenure  ownership.Tenure
-	Slow    *SlowPorts
 	Markers *Markers
 	// IgnoresDeliveryID, if not nil, reports whether some node's adapter predates delivery IDs.
 	IgnoresDeliveryID func(port string) bool
@@ -152,12 +151,16 @@ type Status interface {
 type Scheduler interface {
 	// NextAction chooses how an item continues after a failure.
 	NextAction(c items.Candidate, f *pb.Fate) items.Action
-	// Idle reports that all sends of an item wait, until Busy is called. large means that the item holds
-	// spool space or parts.
-	Idle(key string, waits []items.Wait, size int64, large bool)
-	Busy(key string)
-	// AwaitPort records that a send waits for its port, until end is called.
-	AwaitPort(port string) (end func())
+	// BeginSend reports whether a port has room for a limited send, and Wait queues a send until its
+	// ticket is resumed. After either, EndSend must follow the send's last attempt.
+	BeginSend(*items.Ticket) bool
+	Wait(*items.Ticket)
+	EndSend(*items.Ticket)
+	// SendIsSlow lets a limited send count as waiting.
+	SendIsSlow(*items.Ticket)
+	IsPortFull(port string) bool
+	// Review reports a change in an item's items.Activity.
+	Review(key string)
 }
 
 // SourceState is what the location has learned about its source.

@@ -1,12 +1,9 @@
 package delivery
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"slices"
-	"sync"
 
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
@@ -53,13 +50,16 @@ type Delivery struct {
 	// routed means that this delivery chose the ports itself, and routes is the function that it used.
 	routed bool
 	routes *RouteFunc
-	// retried means that the sequence has failed at least once.
-	retried bool
+	// failures counts how often the sequence has failed.
+	failures int
+	// afterPass continues the delivery with the result of send, once that has returned errHandedOver.
+	afterPass func(error)
 }
 
-// New returns the delivery for a job. session must stay open until Run has returned.
+// New returns the delivery for a job. session must stay open until the delivery has finished.
 func New(cfg *Config, job items.Job, session *sources.Session) *Delivery {
-	d := newDelivery(cfg, job, &halt{closed: make(chan struct{})}, &activity{key: job.Key(), scheduler: cfg.Scheduler, working: 1, attempts: job.Attempts})
+	h := newHalt()
+	d := newDelivery(cfg, job, h, &activity{key: job.Key(), scheduler: cfg.Scheduler, halt: h, routed: cfg.Router.HasRoutes(), attempts: job.Attempts})
 	d.journal.fresh, d.journal.uncounted = job.Fate == nil, job.Fate == nil
 	d.fate.transient = cfg.AtLeastOnce && job.Fate == nil && !job.Item.GetKept()
 	d.sends.stayedInOrder = cfg.Ordered && job.Fate != nil && job.Fate.GetSuspensions() == 0
@@ -109,9 +109,20 @@ func (d *Delivery) Missing(ctx context.Context) { d.copy.handleMissing(ctx) }
 // currentFate returns the item's committed fate, or nil if there is none.
 func (d *Delivery) currentFate() *pb.Fate { return d.fate.current() }
 
-// Run performs the job and releases its lock.
-func (d *Delivery) Run(ctx context.Context) items.Outcome {
-	err := d.performInLane(ctx)
+// Run performs the job, releases its lock and calls finished. It may return before that, and another
+// goroutine then does the rest.
+func (d *Delivery) Run(ctx context.Context, finished func(items.Outcome)) {
+	conclude := func(err error) {
+		if err := d.retryInLane(ctx, err); !errors.Is(err, errHandedOver) {
+			finished(d.end(ctx, err))
+		}
+	}
+	d.afterPass = func(err error) { conclude(d.settleIfDelivered(ctx, err)) }
+	conclude(d.perform(ctx, d.job.Action))
+}
+
+// end releases everything that the delivery holds.
+func (d *Delivery) end(ctx context.Context, err error) items.Outcome {
 	if d.cfg.Newest != nil && !d.sends.turn.isAhead() && (d.fate.isDelivered() || d.currentFate().GetState() == pb.Fate_SUSPENDED) {
 		d.cfg.Newest.note(d.journal.id)
 	}
@@ -121,15 +132,14 @@ func (d *Delivery) Run(ctx context.Context) items.Outcome {
 	d.steps.room.Free()
 	d.responses.free()
 	d.fate.unlock(ctx)
-	smooth := err == nil && d.reader.stayed && !d.retried && !d.halt.waited.Load()
+	smooth := err == nil && d.reader.stayed && d.failures == 0 && !d.halt.waited.Load()
 	return items.Outcome{Delivered: d.fate.isDelivered(), Attempts: d.activity.attempts, Smooth: smooth, Confirmed: err == nil}
 }
 
-// performInLane performs the job's action. After an error, the item is retried on the next listing or
+// retryInLane handles the result of perform. After an error, the item is retried on the next listing or
 // offer, or by the next owner. An ordered lane retries in place, because no other item may overtake.
-func (d *Delivery) performInLane(ctx context.Context) error {
-	for a, tries := d.job.Action, 0; a != items.NoAction; tries++ {
-		err := d.perform(ctx, a)
+func (d *Delivery) retryInLane(ctx context.Context, err error) error {
+	for !errors.Is(err, errHandedOver) {
 		if err == nil && d.fate.isDelivered() {
 			d.cfg.Store.Drop(d.journal.key())
 		}
@@ -139,21 +149,25 @@ func (d *Delivery) performInLane(ctx context.Context) error {
 		if err := d.awaitLane(ctx); err != nil {
 			return err
 		}
-		d.retried = true
+		d.failures++
 		d.journal.to.Status.Note(d.journal.name(), err)
 		if !d.fate.isDelivered() {
 			d.journal.noteUndelivered(err.Error())
 		}
 		d.journal.log().Warn("item not delivered", "error", err)
-		if !d.retriesInLane(err) {
+		if !d.blocksLane(err) {
 			return err
 		}
-		if d.halt.sleep(ctx, ports.OutageDelay(tries), nil) != nil {
-			break
+		if d.halt.sleep(ctx, ports.OutageDelay(d.failures-1)) != nil {
+			return errEnded
 		}
-		a = d.cfg.Scheduler.NextAction(d.job.Candidate, d.currentFate())
+		action := d.cfg.Scheduler.NextAction(d.job.Candidate, d.currentFate())
+		if action == items.NoAction {
+			return errEnded
+		}
+		err = d.perform(ctx, action)
 	}
-	return errEnded
+	return err
 }
 
 // isFailure reports whether a delivery that ended with err needs another try.
@@ -162,9 +176,9 @@ func isFailure(ctx context.Context, err error) bool {
 		!errors.Is(err, errParked) && !errors.Is(err, errSenderLeft)
 }
 
-// retriesInLane reports whether this item must be retried before the next item in its lane may
+// blocksLane reports whether this item must be retried before the next item in its lane may
 // start.
-func (d *Delivery) retriesInLane(err error) bool {
+func (d *Delivery) blocksLane(err error) bool {
 	if d.halt.reclaimed.Load() {
 		return false
 	}
@@ -228,6 +242,11 @@ func (d *Delivery) transfer(ctx context.Context) error {
 	default:
 		err = d.send(ctx, d.steps.m)
 	}
+	return d.settleIfDelivered(ctx, err)
+}
+
+// settleIfDelivered ends transfer. err is the result of sending.
+func (d *Delivery) settleIfDelivered(ctx context.Context, err error) error {
 	if err != nil || !d.fate.isDelivered() {
 		return err
 	}
@@ -247,11 +266,7 @@ func (d *Delivery) send(ctx context.Context, m *Message) error {
 		}
 	}
 	d.journal.at(AtIntended)
-	err := d.sendToPorts(ctx, m)
-	if s := (*suspension)(nil); errors.As(err, &s) {
-		return d.suspendUnsent(ctx, s.reason)
-	}
-	return err
+	return d.sendToPorts(ctx, m)
 }
 
 // deliveredBefore returns the key under which a new item's content was already delivered, if any.
@@ -260,45 +275,6 @@ func (d *Delivery) deliveredBefore() (key string, alike bool) {
 		return "", false
 	}
 	return d.cfg.Source.DeliveredAs(d.journal.item, items.ContentHash(d.m.GetParts()))
-}
-
-// sendToPorts sends the message to all pending ports concurrently, while it reads the rest of a
-// streamed item. It returns nil once every port has the message.
-func (d *Delivery) sendToPorts(ctx context.Context, m *Message) error {
-	ports, stream := slices.Clone(d.currentFate().GetPending()), d.stream
-	errs := make([]error, len(ports))
-	if stream == nil {
-		d.reportArrival()
-	}
-	d.responses.relayRefusal(ctx)
-	d.sends.begin(d.routed && !d.fate.isInDoubt())
-	var wg sync.WaitGroup
-	done := d.activity.fork(len(ports))
-	for i, port := range ports {
-		if send := func() { errs[i] = d.sends.deliver(ctx, port, m, stream); done() }; len(ports) == 1 && stream == nil {
-			send()
-		} else {
-			wg.Go(send)
-		}
-	}
-	unread := d.finishReading(ctx)
-	wg.Wait()
-	if unread == nil {
-		d.countReceived()
-	}
-	switch {
-	case unread != nil:
-		return d.abandon(ctx, unread, errs)
-	case d.currentFate().GetState() == pb.Fate_DELIVERED:
-		d.countCompleted()
-		return nil
-	}
-	d.fate.markInDoubt()
-	err := cmp.Or(sendError(errs), errEnded)
-	if s := (*suspension)(nil); errors.As(err, &s) {
-		return err // the suspension commits the fate
-	}
-	return cmp.Or(d.recordPartial(ctx), err)
 }
 
 // recordPartial commits the fate of an at-least-once message that reached only some of its

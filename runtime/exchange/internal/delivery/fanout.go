@@ -57,7 +57,7 @@ func (f *fanOut) deferred(ctx context.Context, ports []string) (unsent []string)
 		return nil
 	}
 	for _, port := range ports {
-		if state := f.ports.Get(port); state != nil && state.Policy().Steps == nil && state.IsOpen(time.Now()) && !f.ports.Slow.IsFull(port) {
+		if state := f.ports.Get(port); state != nil && state.Policy().Steps == nil && state.IsOpen(time.Now()) && !f.activity.isPortFull(port) {
 			if can := f.ports.Caller.Capabilities(ctx, port); can.Running && !can.Stages {
 				continue
 			}
@@ -67,62 +67,81 @@ func (f *fanOut) deferred(ctx context.Context, ports []string) (unsent []string)
 	return unsent
 }
 
-// deliver sends the message through one port and commits its arrival. If the port gives up, the
-// message goes to the backup port or the failed_to port. stream is nil if the content is complete.
-func (f *fanOut) deliver(ctx context.Context, port string, m *Message, stream *stream) error {
-	if joined := f.fate.current().ProgressAt(port); joined.GetMarker() != "" {
-		defer f.leaveUnusedMarker(ctx, joined)
-	}
-	if err := f.awaitSending(ctx, port); err != nil {
+// deliver sends the message through a branch's port and commits its arrival. If the port gives up, the
+// message goes to the backup port or the failed_to port. After mustWait, another call continues the send.
+func (f *fanOut) deliver(ctx context.Context, b *branch) error {
+	if err := f.awaitSending(ctx, b.port); err != nil {
 		return err
 	}
-	for inDoubt := f.fate.isInDoubt(); ; {
-		s := f.newSend(port, withFailure(m, f.fate.current().FailureAt(port)), stream, inDoubt)
+	for {
+		if b.send == nil {
+			b.send = f.newSend(b.port, withFailure(b.m, f.fate.current().FailureAt(b.port)), b.stream, b.inDoubt)
+		}
+		s := b.send
 		err := f.run(ctx, s)
+		if isWaiting(err) {
+			return err
+		}
+		s.room.Free()
+		b.send = nil
 		if err := f.turn.await(ctx); err != nil { // a step may have ended the send early
 			return err
 		}
 		if err == nil && s.refusal != nil {
 			return f.commitRefusal(ctx, s)
-		} else if err == nil {
+		}
+		if err == nil {
 			return f.commitDelivered(ctx, s)
 		}
-		if s.last.Response != nil && f.responses.repliesFrom(port) {
-			f.responses.reply.Store(s.last.Response) // a refusal
-		}
-		var given *suspension
-		if name := f.ports.RenamedTo(f.fate.current(), f.journal.to.Location, port); name != "" && errors.As(err, &given) {
-			return f.followRename(ctx, s, name, m)
-		}
-		var next *pb.Redirect
-		if errors.As(err, &given) {
-			next = f.fallback(port, given)
-		}
-		if next == nil && !errors.Is(err, errStepsChanged) {
-			if s.refusal != nil {
-				f.activity.refused.Store(true)
-			}
+		if again, err := f.reroute(ctx, b, s, err); !again {
 			return err
 		}
-		if stream != nil {
-			if m, err = stream.wait(ctx); err != nil {
-				return err
-			}
-			stream = nil
-		}
-		if next == nil {
-			inDoubt = s.doubt.open
-			continue
-		}
-		sends, err := f.redirect(ctx, s, next, given)
-		if err == nil && next.GetFailure() != nil {
-			f.responses.tryStoreReply(ctx, port, s.last.Response)
-		}
-		if err != nil || !sends {
-			return err
-		}
-		port, inDoubt = next.GetTo(), false // only that port's own recorded progress can imply doubt
 	}
+}
+
+// reroute handles a send that has ended with an error. It reports whether the branch continues with
+// another send: under the port's new name or steps, or at the port that replaces it.
+func (f *fanOut) reroute(ctx context.Context, b *branch, s *portSend, err error) (again bool, _ error) {
+	if s.last.Response != nil && f.responses.repliesFrom(b.port) {
+		f.responses.reply.Store(s.last.Response) // a refusal
+	}
+	var next *pb.Redirect
+	given, gaveUp := errors.AsType[*suspension](err)
+	if gaveUp {
+		if name := f.ports.RenamedTo(f.fate.current(), f.journal.to.Location, b.port); name != "" {
+			err := f.followRename(ctx, s, name)
+			b.port = name
+			b.inDoubt = f.fate.isInDoubt()
+			return err == nil, err
+		}
+		next = f.fallback(b.port, given)
+	}
+	if next == nil && !errors.Is(err, errStepsChanged) {
+		if s.refusal != nil {
+			f.activity.refused.Store(true)
+		}
+		return false, err
+	}
+	if b.stream != nil {
+		if b.m, err = b.stream.wait(ctx); err != nil {
+			return false, err
+		}
+		b.stream = nil
+	}
+	if next == nil {
+		b.inDoubt = s.doubt.open
+		return true, nil
+	}
+	sends, err := f.redirect(ctx, s, next, given)
+	if err != nil {
+		return false, err
+	}
+	if next.GetFailure() != nil {
+		f.responses.tryStoreReply(ctx, b.port, s.last.Response)
+	}
+	b.port = next.GetTo()
+	b.inDoubt = false // only that port's own recorded progress can imply doubt
+	return sends, nil
 }
 
 // fallback returns the redirect for a message on which a port has given up, or nil if it must be
@@ -223,22 +242,29 @@ func (f *fanOut) newSend(port string, m *Message, stream *stream, inDoubt bool) 
 }
 
 // run returns nil when the message has arrived, and a *suspension if the port has given up.
-func (f *fanOut) run(ctx context.Context, s *portSend) error {
-	if s.responded = s.doubt.open && f.responses.hasResponse(s.port); s.responded {
-		f.journal.addEvent(Event{Kind: "sent", Port: s.port, Text: "an earlier attempt arrived and was answered"})
-		return nil
-	}
-	policy := f.ports.Policy(s.port)
-	room, finished, err := s.process(ctx, f.runner, cmp.Or(f.source, s.m), policy.Steps)
-	defer room.Free()
-	if finished || err != nil {
-		return err
+func (f *fanOut) run(ctx context.Context, s *portSend) (err error) {
+	if !s.processed {
+		s.responded = s.doubt.open && f.responses.hasResponse(s.port)
+		if s.responded {
+			f.journal.addEvent(Event{Kind: "sent", Port: s.port, Text: "an earlier attempt arrived and was answered"})
+			return nil
+		}
+		policy := f.ports.Policy(s.port)
+		s.holdsContent = policy.HoldsContent
+		if policy.ClaimCheck != nil {
+			s.claiming = &claiming{check: policy.ClaimCheck, inDoubt: s.doubt.open}
+		}
+		var finished bool
+		s.room, finished, err = s.process(ctx, f.runner, cmp.Or(f.source, s.m), policy.Steps)
+		if finished || err != nil {
+			return err
+		}
 	}
 	switch {
-	case policy.HoldsContent:
+	case s.holdsContent:
 		return f.sendContent(ctx, s)
-	case policy.ClaimCheck != nil:
-		return f.sendWithClaimCheck(ctx, s, policy.ClaimCheck)
+	case s.claiming != nil && !s.claim:
+		return f.sendWithClaimCheck(ctx, s, s.claiming)
 	}
 	return s.sendWithRetries(ctx)
 }

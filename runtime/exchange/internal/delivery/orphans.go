@@ -15,7 +15,7 @@ import (
 // satisfies rule 3 in markers.go.
 func RemoveOrphans(ctx context.Context, cfg *Config, key string, was *pb.Fate) {
 	job := items.Job{Candidate: items.Candidate{Item: &adapterpb.Item{Key: key}}, Fate: was}
-	d := newDelivery(cfg, job, &halt{closed: make(chan struct{})}, nil)
+	d := newDelivery(cfg, job, newHalt(), nil)
 	for _, p := range was.GetProgress() {
 		r := ports.Request{Op: ports.OpAbort, Port: p.GetPort(), Message: &Message{Id: was.GetMessageId()}, Receipt: p.GetReceipt()}
 		if slices.Contains(was.GetDelivered(), r.Port) {

@@ -204,10 +204,7 @@ func (s *partSender) startAll(ctx context.Context) error {
 			s.log.start(index)
 		}
 		s.window.begin(weight)
-		s.cfg.Go(func() {
-			defer s.window.end(weight)
-			s.deliver(ctx, s.newPart(o, index, fate), o)
-		})
+		s.cfg.Go(func() { s.deliver(ctx, s.newPart(o, index, fate), o, weight) })
 		if index%flushEvery == flushEvery-1 { // parts that are dropped commit nothing themselves
 			if err := s.log.flush(ctx); err != nil {
 				return err
@@ -236,26 +233,43 @@ func (s *partSender) newPart(o pipeline.Outcome, index uint32, fate *pb.Fate) *D
 	return d
 }
 
-func (s *partSender) deliver(ctx context.Context, d *Delivery, o pipeline.Outcome) {
+func (s *partSender) deliver(ctx context.Context, d *Delivery, o pipeline.Outcome, weight int64) {
 	if s.catchingUp && d.currentFate() == nil && o.Failure == nil {
 		routed, _ := s.cfg.Router.portsOf(o.Message) // as in portsOfParts
 		if d.chosen = slices.DeleteFunc(slices.Clone(s.ports), func(port string) bool { return !slices.Contains(routed, port) }); len(d.chosen) == 0 {
 			d.fate.part.finish()
+			s.window.end(weight)
 			return
 		}
 	}
-	err := d.sendPart(ctx, o)
+	d.afterPass = func(err error) {
+		s.finish(ctx, d, err)
+		s.window.end(weight)
+	}
+	if err := d.sendPart(ctx, o); !errors.Is(err, errHandedOver) {
+		d.afterPass(err)
+	}
+}
+
+// finish settles a part that is delivered or dropped, and counts any other.
+func (s *partSender) finish(ctx context.Context, d *Delivery, err error) {
+	suspended := d.currentFate().GetState() == pb.Fate_SUSPENDED
+	if err == nil && !suspended {
+		if err = d.sends.releaseAll(ctx); err == nil {
+			err = d.origin.Settle(ctx)
+		}
+	}
 	d.responses.free()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if d.currentFate().GetState() == pb.Fate_SUSPENDED {
+	if suspended {
 		s.failed++
 	} else {
 		s.err = cmp.Or(s.err, err)
 	}
 }
 
-// sendPart is transfer for a part.
+// sendPart is transfer for a part. If it returns nil, the part is delivered, dropped or suspended.
 func (d *Delivery) sendPart(ctx context.Context, o pipeline.Outcome) error {
 	fate := d.currentFate()
 	if fate.GetState() == pb.Fate_SUSPENDED {
@@ -275,14 +289,9 @@ func (d *Delivery) sendPart(ctx context.Context, o pipeline.Outcome) error {
 				return err
 			}
 		}
-		if err := d.send(ctx, d.m); err != nil || !d.fate.isDelivered() {
-			return err
-		}
+		return d.send(ctx, d.m)
 	}
-	if err := d.sends.releaseAll(ctx); err != nil {
-		return err
-	}
-	return d.origin.Settle(ctx)
+	return nil
 }
 
 // failedPartsReason explains why an item is suspended although its other parts are finished.

@@ -157,8 +157,8 @@ func (d *Delivery) routeParts() (all []string, _ error) {
 	return all, nil
 }
 
-// followRename continues a send under its port's new name, keeping its progress.
-func (f *fanOut) followRename(ctx context.Context, s *portSend, name string, m *Message) error {
+// followRename moves a send's progress to its port's new name.
+func (f *fanOut) followRename(ctx context.Context, s *portSend, name string) error {
 	if s.mayHaveArrived() {
 		f.fate.markInDoubt()
 	}
@@ -170,5 +170,5 @@ func (f *fanOut) followRename(ctx context.Context, s *portSend, name string, m *
 		return errEnded
 	}
 	f.journal.addEvent(Event{Kind: "routed", Port: name, Text: "new name of " + s.port})
-	return f.deliver(ctx, name, m, s.stream)
+	return nil
 }

@@ -13,26 +13,47 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// retry makes attempts according to the port's policy until one succeeds.
+// retry makes attempts according to the port's policy until one succeeds, or the send must wait.
 func (s *portSend) retry(ctx context.Context) (err error) {
 	send := items.Send{Message: s.journal.id, Port: s.port}
-	attempts := s.activity.takeAttempts(send)
-	for again := true; again; {
+	if s.ticket == nil {
+		if err := s.suspendRepeat(); err != nil {
+			return err
+		}
+		s.ticket = s.activity.newTicket(send)
+	}
+	attempts := s.ticket.Attempts
+	again := true
+	if s.queued && cmp.Or(s.halt.err(), ctx.Err()) != nil {
+		again = false
+		err = cmp.Or(ctx.Err(), ports.ErrHalted)
+	}
+	for again {
 		again, err = s.attempt(ctx, attempts)
 	}
+	s.queued = isWaiting(err)
+	if s.queued {
+		s.enlisted = true
+		return err
+	}
+	if s.enlisted {
+		s.activity.scheduler.EndSend(s.ticket)
+	}
+	s.ticket = nil
+	s.enlisted = false
 	if errors.Is(err, ports.ErrHalted) && attempts.HasFailed() {
 		s.activity.saveAttempts(send, attempts)
 	}
 	return err
 }
 
-// attempt tries once, as soon as the port's breaker allows it, and reports whether to try again.
+// attempt tries once, if the port's breaker allows it, and reports whether to try again.
 func (s *portSend) attempt(ctx context.Context, attempts *ports.Attempts) (again bool, err error) {
 	port := s.ports.Get(s.port)
 	if port == nil {
 		return false, &suspension{reason: fmt.Sprintf("send port %q is no longer deployed", s.port)}
 	}
-	switch err := s.awaitTurn(ctx, port, attempts); {
+	switch err := s.takeTurn(ctx, port, attempts); {
 	case errors.Is(err, ports.ErrOutage):
 		return false, s.giveUp(ctx, fmt.Sprintf("unreachable for longer than backup_after (%v)", port.Policy().BackupAfter))
 	case err != nil:
@@ -46,14 +67,14 @@ func (s *portSend) attempt(ctx context.Context, attempts *ports.Attempts) (again
 		return false, errStepsChanged
 	}
 	early := s.stream != nil
-	leave := func() {}
-	if !early { // otherwise the source may be the slow one
-		if leave, err = s.ports.Slow.enter(ctx, s.port, slowAfter(port.Policy()), s.activity, s.halt); leave == nil {
-			return err == nil, err
+	if s.ticket.Limited && !early { // the source of a streamed item may be the slow one
+		s.enlisted = true
+		if !s.activity.scheduler.BeginSend(s.ticket) {
+			return false, mustWait{s.ticket}
 		}
+		defer s.reportIfSlow(port.Policy()).Stop()
 	}
 	err = s.try(ctx)
-	leave()
 	err = cmp.Or(s.awaitContent(ctx), err)
 	if err == nil {
 		port.Breaker.Report(attempts, nil, time.Now())
@@ -100,19 +121,16 @@ func (s *portSend) failed(ctx context.Context, port *ports.Port, attempts *ports
 	return true, nil
 }
 
-// awaitTurn waits until the message's retry is due and the port takes it.
-func (s *portSend) awaitTurn(ctx context.Context, port *ports.Port, attempts *ports.Attempts) error {
+// takeTurn returns mustWait unless the message's retry is due and the port takes it.
+func (s *portSend) takeTurn(ctx context.Context, port *ports.Port, attempts *ports.Attempts) error {
 	if s.tried {
 		s.leaveEarly(ctx)
 	}
-	if due := attempts.Due(); !due.IsZero() {
-		end := s.activity.wait(items.Wait{Port: s.port, Until: due, Failed: true})
-		err := port.Breaker.Pause(ctx, attempts, s.halt.closed)
-		if end(); err != nil {
-			return err
-		}
+	if attempts.Due().After(time.Now()) {
+		return mustWait{s.ticket}
 	}
-	if port.Breaker.Admit(attempts, time.Now()) {
+	turn := port.Breaker.Begin(attempts, time.Now())
+	if turn.Wait == 0 && turn.Err == nil {
 		return nil
 	}
 	if err := s.awaitContent(ctx); err != nil {
@@ -120,9 +138,22 @@ func (s *portSend) awaitTurn(ctx context.Context, port *ports.Port, attempts *po
 	}
 	s.leaveEarly(ctx)
 	s.halt.waited.Store(true)
-	if s.endWait == nil {
-		s.endWait = s.activity.scheduler.AwaitPort(s.port)
+	if turn.Err != nil {
+		return turn.Err
 	}
-	defer s.activity.wait(items.Wait{Port: s.port, Failed: attempts.HasFailed()})()
-	return port.Breaker.Wait(ctx, attempts, s.halt.closed)
+	return mustWait{s.ticket}
+}
+
+// reportIfSlow starts the timer after which an attempt counts as waiting for its port. Waiting items may
+// be read twice, which costs no throughput if the port's rate is the limit.
+func (s *portSend) reportIfSlow(policy *ports.Policy) *time.Timer {
+	after := 3 * time.Second
+	if policy.HasRate {
+		after = 100 * time.Millisecond
+	}
+	ticket := s.ticket
+	return time.AfterFunc(after, func() {
+		s.activity.watch()
+		s.activity.scheduler.SendIsSlow(ticket)
+	})
 }

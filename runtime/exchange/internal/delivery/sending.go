@@ -8,7 +8,9 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
+	"github.com/fairlead-io/fairlead/runtime/exchange/internal/spool"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -44,8 +46,15 @@ type portSend struct {
 	failedAhead error
 	// tried means that an earlier attempt may have left something at the destination.
 	tried bool
-	// endWait is set once the scheduler has been told that the send waits for its port.
-	endWait func()
+	// ticket is set while the attempts continue. enlisted means that the port's queue knows it, and
+	// queued that it was waiting there.
+	ticket           *items.Ticket
+	enlisted, queued bool
+	// room has the output of the port's steps.
+	room *spool.Reservation
+	// claiming is set if the port has a claim check. holdsContent means that it stores other ports' content.
+	claiming     *claiming
+	holdsContent bool
 	// claim means that m is a claim rather than the content itself.
 	claim bool
 	// last is the answer that confirmed the arrival.
@@ -66,13 +75,9 @@ func (s *portSend) sendWithRetries(ctx context.Context) error {
 	if err := s.stageAhead(ctx); err != nil {
 		return err
 	}
-	err := s.suspendRepeat()
-	if err == nil {
-		err = s.retry(ctx)
-	}
-	if s.endWait != nil {
-		s.endWait()
-		s.endWait = nil
+	err := s.retry(ctx)
+	if isWaiting(err) {
+		return err
 	}
 	if errors.Is(err, ports.ErrHalted) {
 		err = cmp.Or(s.halt.err(), ctx.Err(), err) // a canceled wait has no halt, and nil would mean arrival

@@ -209,7 +209,7 @@ func (f *fanOut) cleanUp(ctx context.Context, r ports.Request) (done bool, _ err
 			return true, nil
 		}
 		isDeployed := f.ports.Get(f.caller.portFor(r)) != nil
-		again := ports.KindOf(err) != adapterpb.Error_PERMANENT && isDeployed && f.halt.sleep(limited, cleanUpRetryDelay, nil) == nil
+		again := ports.KindOf(err) != adapterpb.Error_PERMANENT && isDeployed && f.halt.sleep(limited, cleanUpRetryDelay) == nil
 		switch {
 		case again:
 		case ctx.Err() != nil:

@@ -53,7 +53,7 @@ func (r *stepRunner) run(ctx context.Context, steps ports.Pipeline, m *Message, 
 		r.journal.to.Status.Note(r.journal.name(), err)
 		r.journal.noteUndelivered(err.Error())
 		r.halt.waited.Store(true)
-		if err := r.halt.sleep(ctx, wait, nil); err != nil {
+		if err := r.halt.sleep(ctx, wait); err != nil {
 			return nil, nil, err
 		}
 	}

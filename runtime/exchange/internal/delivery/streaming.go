@@ -61,7 +61,7 @@ func (d *Delivery) mayStream(ctx context.Context, m *Message) bool {
 	ports, err := d.cfg.Router.portsOf(m)
 	for _, name := range ports {
 		port, policy := d.cfg.Ports.Get(name), d.cfg.Ports.Policy(name)
-		if port == nil || !port.IsOpen(time.Now()) || d.cfg.Ports.Slow.IsFull(name) || policy.ClaimCheck != nil || policy.Steps != nil ||
+		if port == nil || !port.IsOpen(time.Now()) || d.activity.isPortFull(name) || policy.ClaimCheck != nil || policy.Steps != nil ||
 			!d.cfg.Ports.Caller.Capabilities(ctx, name).Follows {
 			return false
 		}

@@ -22,11 +22,6 @@ type flights struct {
 type flight struct {
 	items.Candidate
 	originals []string // nil once the item has replaced one of them
-	// These are set once the delivery has been idle; see parking.go.
-	waits                   []items.Wait
-	large, sending, parking bool
-	listings                int
-	idleBytes               int64 // its share of parking.idleBytes
 }
 
 func (f *flights) has(key string) bool { return f.byKey[key] != nil }
@@ -63,8 +58,10 @@ func (m *Machine) explainHold(i *backlogItem, holder string) {
 	}
 	name := cmp.Or(m.fates.of(holder).GetName(), holder)
 	switch p := m.parking.parked[holder]; {
+	case p != nil && p.entries == nil:
+		m.backlog.setReason(i, "") // the holder is about to start
 	case p != nil:
-		m.backlog.setReason(i, prefix+"a message that is waiting for send port "+p.waits[0].Port)
+		m.backlog.setReason(i, prefix+"a message that is waiting for send port "+p.entries[0].Port)
 	case m.isSuspended(holder):
 		m.backlog.setReason(i, prefix+name+", which is suspended")
 	default:
@@ -85,10 +82,15 @@ func (m *Machine) clearQueue() {
 
 // admit starts deliveries while max_in_flight allows and items are waiting.
 func (m *Machine) admit() {
-	for m.waiting.mayHaveNext() && len(m.ahead.followers) == 0 && m.hasCapacity() && m.isOpen() {
+	for m.waiting.mayHaveNext() || len(m.queues.reloadable) > 0 {
+		hasSlot := len(m.ahead.followers) == 0 && m.hasCapacity()
+		if !hasSlot || !m.isOpen() {
+			return
+		}
+		m.reloadParked() // one for each start, so that the others stay unread if their port closes again
 		next, ok := m.waiting.next()
 		if !ok {
-			return
+			continue
 		}
 		key := next.Key()
 		delete(m.stored.queued, key)
@@ -111,7 +113,7 @@ func (m *Machine) admit() {
 
 // hasCapacity reports whether another delivery may start.
 func (m *Machine) hasCapacity() bool {
-	idle := len(m.parking.idle)
+	idle := len(m.queues.yielded)
 	if !m.window.widens { // otherwise the window is the limit
 		idle = min(idle, maxIdle*m.cfg.MaxInFlight)
 	}
@@ -135,7 +137,7 @@ func (m *Machine) begin(c items.Candidate) bool {
 		job.InDoubt = m.cfg.Store.Has(key) && !m.stored.unsent[key] // a previous owner's intent may have committed without a reply
 	}
 	job.Action = m.NextAction(c, job.Fate)
-	if job.Action == items.NoAction || m.flights.reserved[key] || m.staysParked(key) || m.deferOffer(c) { // the item is listed or queued again later
+	if job.Action == items.NoAction || m.flights.reserved[key] || m.isParked(key) || m.deferOffer(c) { // the item is listed or queued again later
 		m.waiting.done(c.Lane)
 		return false
 	}

@@ -1,6 +1,8 @@
 package intake
 
 import (
+	"time"
+
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
@@ -41,6 +43,12 @@ type (
 	Send struct{ Message *adapterpb.ToAdapter }
 	// Proceed gives its turn to a delivery that has started before it.
 	Proceed struct{ Key string }
+	// Resume calls a ticket's Resume function in a goroutine.
+	Resume struct{ *items.Ticket }
+	// WakeAt asks for a call of Machine.RecheckQueues, and replaces the previous request.
+	WakeAt struct{ time.Time }
+	// CountActive adjusts the number of deliveries that are not idle.
+	CountActive struct{ By int }
 	// Park ends the waits of one delivery.
 	Park struct{ Key string }
 	// Missing tells a delivery that a complete listing lacks its item.
@@ -69,6 +77,9 @@ func (Inherit) effect()         {}
 func (EndRecall) effect()       {}
 func (Send) effect()            {}
 func (Proceed) effect()         {}
+func (Resume) effect()          {}
+func (WakeAt) effect()          {}
+func (CountActive) effect()     {}
 func (Park) effect()            {}
 func (Missing) effect()         {}
 func (Surveyed) effect()        {}

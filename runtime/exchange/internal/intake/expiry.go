@@ -84,6 +84,12 @@ func (e *expiries) releaseKeys(now time.Time) (early int) {
 func (m *Machine) Tick(othersStalled bool) {
 	now := m.cfg.Now()
 	m.tickParking()
+	m.RecheckQueues()
+	if m.isBlocked() {
+		m.status.blockedSince = cmp.Or(m.status.blockedSince, now)
+	} else {
+		m.status.blockedSince = time.Time{}
+	}
 	m.fates.forgetVanished(now)
 	m.observeRedeliveries(othersStalled)
 	m.pruneReplaced()

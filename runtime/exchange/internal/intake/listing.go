@@ -84,7 +84,7 @@ func (m *Machine) listed(l *adapterpb.Listing) {
 	}
 	m.queueListing()
 	has := func(key string) bool { return s.has(key, &m.fates) }
-	m.parking.listed(has)
+	m.parking.listed(m.queues.yielded, has)
 	if l.GetTruncated() { // it says nothing about the items that it lacks
 		m.ExpireAgain(m.removals.trim(has, m.cfg.Now())...)
 		return

@@ -11,6 +11,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/contract/oncekey"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
+	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -39,6 +40,10 @@ type Config struct {
 	Version func() uint32 // of the ledger's state machine
 	Store   items.Store
 	Port    func(name string) PortView
+	// Turn returns what a port would answer a message now. Watch asks for a call of Machine.RecheckQueues
+	// at the port's next change.
+	Turn  func(port string, a *ports.Attempts) ports.Turn
+	Watch func(port string)
 	// Replaces reports whether one of the ports, or any if none is named, overwrites files. It may be nil.
 	Replaces func(ports []string) bool
 	// View is nil unless other nodes run the location too.
@@ -52,11 +57,13 @@ type Config struct {
 type PortView struct {
 	// Closed means that messages wait, and Paused that an operator or a window is the cause.
 	Closed, Paused bool
-	// Lasting means that the port is paused or slow, or has been down for longer than a restart takes.
+	// Lasting means that the port is paused, or has been down for longer than a restart takes.
 	Lasting bool
-	// Unconfirmed means that the port is down, but a different message might arrive. WantsTrial means
-	// that all messages that wait for it have failed.
-	Unconfirmed, WantsTrial bool
+	// Unconfirmed means that the port is down, but a different message might arrive.
+	Unconfirmed bool
+	// For a closed port: why it is closed, since when it is down, and when it opens or is tried next.
+	Reason          string
+	DownSince, Next time.Time
 }
 
 // Inherited is the state with which a location starts.
@@ -82,6 +89,7 @@ type Machine struct {
 	waiting  *lanes // items to deliver or settle, in source order
 	flights  flights
 	ahead    lookahead
+	queues   queues
 	parking  parking
 	window   offerWindow
 	reads    readFailures
@@ -120,11 +128,10 @@ func New(cfg Config, from Inherited) *Machine {
 		waiting:  newLanes(cfg.Ordered),
 		flights:  flights{byKey: map[string]*flight{}, reoffered: map[string]items.Candidate{}, storing: map[string]bool{}, reserved: map[string]bool{}},
 		ahead:    lookahead{inheritedHead: inheritedHead(from.Fates)},
-		parking:  newParking(),
+		parking:  parking{parked: map[string]*parkedItem{}},
 		reads:    readFailures{},
 		stored:   storedItems{queued: map[string]bool{}, unsent: map[string]bool{}},
 		sharing:  sharing{locking: map[string]items.Candidate{}, blocked: map[string]items.Candidate{}},
-		outage:   outageHold{port: cfg.Port, waits: map[*PortWait]int{}},
 		schedule: newSchedule(&cfg, from.Poll),
 		removals: removals{byKey: map[string]*removal{}},
 		backlog:  newBacklog(from.Waiting, cfg.Now),
@@ -132,6 +139,7 @@ func New(cfg Config, from Inherited) *Machine {
 
 		redeliveries: redeliveries{expected: map[string]map[string]bool{}, replaced: map[string]bool{}},
 	}
+	m.queues = newQueues(&m.cfg, m.emit)
 	for key, f := range from.Fates {
 		m.SetFate(key, f, f.GetState() == pb.Fate_INTENDED)
 		if f.GetState() == pb.Fate_SETTLED && f.GetRequest() == nil {
@@ -145,6 +153,7 @@ func New(cfg Config, from Inherited) *Machine {
 // Ready admits the items that may start, and returns the effects since its last call. They are valid
 // until the next event.
 func (m *Machine) Ready() []Effect {
+	m.queues.serve()
 	m.parkIdle()
 	m.passTurn()
 	m.admit()

@@ -1,6 +1,7 @@
 package intake
 
 import (
+	"errors"
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
+	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
@@ -26,12 +28,38 @@ type simulation struct {
 	running      []string
 	idle, parked map[string]bool
 	parks        int
+	tickets      map[string]*items.Ticket
+}
+
+// oneSend is a delivery with a single send.
+type oneSend struct {
+	size  int64
+	large bool
+}
+
+func (oneSend) Tasks() int               { return 1 }
+func (oneSend) IsHalted() bool           { return false }
+func (d oneSend) Content() (int64, bool) { return d.size, d.large }
+
+func (s *simulation) wait(key, port string, attempts *ports.Attempts, d oneSend) {
+	s.tickets[key] = &items.Ticket{Key: key, Port: port, Attempts: attempts, Delivery: d}
+	s.idle[key] = true
+	s.Wait(s.tickets[key])
+}
+
+// failedOnce returns the attempts of a message whose retry is due after the given time.
+func (s *simulation) failedOnce(retry time.Duration) *ports.Attempts {
+	attempts := &ports.Attempts{}
+	port := ports.NewSet(map[string]ports.Policy{"out": {Attempts: 1, Interval: retry}}).Get("out")
+	port.Breaker.Report(attempts, errors.New("500"), s.now)
+	return attempts
 }
 
 func field(key string, i int) string { return strings.Split(key, "/")[i] }
 
 func newSimulation(t *testing.T, ordered bool) *simulation {
 	s := &simulation{t: t, now: time.Unix(1e9, 0), closed: map[string]bool{}, idle: map[string]bool{}, parked: map[string]bool{}}
+	s.tickets = map[string]*items.Ticket{}
 	s.Machine = New(Config{
 		MaxInFlight: 2, Ordered: ordered, Routed: true, SeveralPorts: true, Log: slog.New(slog.DiscardHandler),
 		Lane: func(p map[string]string) (string, error) { return p["lane"], nil },
@@ -39,6 +67,13 @@ func newSimulation(t *testing.T, ordered bool) *simulation {
 		Port: func(name string) PortView {
 			return PortView{Closed: s.closed[name], Paused: s.closed[name], Lasting: s.closed[name]}
 		},
+		Turn: func(name string, _ *ports.Attempts) ports.Turn {
+			if s.closed[name] {
+				return ports.Turn{Wait: time.Minute}
+			}
+			return ports.Turn{}
+		},
+		Watch: func(string) {},
 	}, Inherited{})
 	s.Attached()
 	return s
@@ -57,6 +92,8 @@ func (s *simulation) perform() {
 				s.t.Fatalf("%s started beside %v; the source has %v", e.Key(), s.running, s.source)
 			}
 			s.running = append(s.running, e.Key())
+		case Resume:
+			s.idle[e.Key] = false
 		case Park:
 			s.parked[e.Key] = true
 			s.parks++
@@ -76,19 +113,18 @@ func (s *simulation) list() {
 func (s *simulation) advance(key string) bool {
 	defer s.perform()
 	switch port := field(key, 1); {
-	case s.idle[key] && s.closed[port] && !s.parked[key]:
-		return false
 	case s.idle[key]:
-		s.idle[key] = false
-		s.Busy(key)
+		return false
+	case s.tickets[key] != nil:
+		s.EndSend(s.tickets[key])
+		delete(s.tickets, key)
 		return true
 	case !s.closed[port]:
 		s.SetFate(key, &pb.Fate{State: pb.Fate_SETTLED}, false)
 		s.source = slices.DeleteFunc(s.source, func(k string) bool { return k == key })
 	case !s.parked[key]:
-		s.idle[key] = true
 		s.SetFate(key, &pb.Fate{State: pb.Fate_INTENDED}, true)
-		s.Idle(key, []items.Wait{{Port: port}}, 0, false)
+		s.wait(key, port, &ports.Attempts{}, oneSend{})
 		return true
 	}
 	s.running, s.parked[key] = slices.DeleteFunc(s.running, func(k string) bool { return k == key }), false
@@ -124,6 +160,7 @@ func TestRandomEventsKeepOrderLimitsAndProgress(t *testing.T) {
 				s.list()
 			case n < 26:
 				s.closed[port] = r.IntN(3) > 0
+				s.RecheckQueues()
 			case n < 27:
 				s.checkProgress()
 			case n < 28:
@@ -138,8 +175,12 @@ func TestRandomEventsKeepOrderLimitsAndProgress(t *testing.T) {
 		}
 		clear(s.closed)
 		s.checkProgress()
-		if p := s.parking; len(p.idle)+len(p.watchers)+len(p.parked)+len(p.perPort)+p.leaving+len(s.waiting.lanes) != 0 {
-			t.Fatalf("left behind: %+v, %d lanes", p, len(s.waiting.lanes))
+		entries := 0
+		for _, q := range s.queues.byPort {
+			entries += q.len()
+		}
+		if entries+len(s.queues.loaded)+len(s.queues.yielded)+len(s.parking.parked)+len(s.waiting.lanes) != 0 {
+			t.Fatalf("left behind: %d entries, %+v, %+v, %d lanes", entries, s.queues, s.parking, len(s.waiting.lanes))
 		}
 		parks += s.parks
 	}
@@ -155,7 +196,7 @@ func TestSendersThatWaitInVainLeaveRoomForOthers(t *testing.T) {
 		for _, key := range s.source {
 			s.offered(&adapterpb.Offer{Item: &adapterpb.Item{Key: key, Request: &adapterpb.Request{}}, TimeoutMs: 30_000})
 			s.perform()
-			s.Idle(key, []items.Wait{{Port: "out", Until: s.now.Add(retry), Failed: true}}, 0, false)
+			s.wait(key, "out", s.failedOnce(retry), oneSend{})
 			s.perform()
 		}
 		if s.parks != want {

@@ -60,7 +60,7 @@ func (m *Machine) resumeOffer(key string) bool {
 
 // observeRedeliveries checks whether a redelivery would reach a delivery now.
 func (m *Machine) observeRedeliveries(othersStalled bool) {
-	backedUp := !m.hasCapacity() && len(m.outage.waits)+len(m.parking.idle) > 0 || m.source.pushed && m.isWindowFull()
+	backedUp := !m.hasCapacity() && m.queues.isAnyWaiting() || m.source.pushed && m.isWindowFull()
 	if m.schedule.paused || backedUp || m.source.connected.IsZero() || othersStalled {
 		m.source.stalled = m.cfg.Now()
 	}

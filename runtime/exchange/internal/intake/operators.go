@@ -85,7 +85,7 @@ func (m *Machine) Item(key string) *adapterpb.Item {
 // Describe returns what is known about an item that is in flight or waiting at its source.
 func (m *Machine) Describe(key string) (apitypes.Message, bool) {
 	if item := m.Item(key); item != nil {
-		return apitypes.Message{Name: items.Name(item), Size: max(item.GetSize(), 0), Context: items.Properties(m.cfg.Name, item)}, true
+		return apitypes.Message{Name: items.Name(item), Size: max(item.GetSize(), 0), Context: items.Properties(m.cfg.Name, item), Waits: m.waitsOf(key)}, true
 	}
 	if i := m.backlog.items[key]; i != nil {
 		return apitypes.Message{Name: i.name}, true

@@ -1,6 +1,7 @@
 package intake
 
 import (
+	"cmp"
 	"slices"
 	"time"
 )
@@ -22,10 +23,6 @@ const (
 // delivery: a port that flaps would use up their limit. A source that widens has no delivery limit,
 // so it is never paused.
 type outageHold struct {
-	port func(name string) PortView
-	// waits holds the sends that have had to wait for their port, with the number of times that
-	// the source has reclaimed its messages since.
-	waits map[*PortWait]int
 	// offered means that a source that may have a delivery limit has offered a message since it last failed.
 	offered bool
 	// futile means that reconnecting has been of no use to any port since the last reclaim. Only a reclaim
@@ -33,28 +30,16 @@ type outageHold struct {
 	futile bool
 }
 
-// PortWait is a send that waits for its port.
-type PortWait struct{ Port string }
-
-// BeginWait records that a send waits for its port.
-func (m *Machine) BeginWait(w *PortWait) { m.outage.waits[w] = 0 }
-
-// EndWait reverses BeginWait.
-func (m *Machine) EndWait(w *PortWait) {
-	if m.outage.waits[w] > 0 {
-		m.emit(Reschedule{})
-	}
-	delete(m.outage.waits, w)
-}
-
 // sourceFailed counts a failure of a source that held messages as a reclaim, and reports whether it did.
-func (h *outageHold) sourceFailed() bool {
+func (h *outageHold) sourceFailed(s *queues) bool {
 	if !h.offered {
 		return false
 	}
 	h.offered, h.futile = false, true
-	for w := range h.waits {
-		h.waits[w]++
+	for _, q := range s.byPort {
+		if q.needsPort() {
+			q.reclaims++
+		}
 	}
 	return true
 }
@@ -73,14 +58,18 @@ func (m *Machine) reviewOutage() {
 
 // pausedFor returns the port that the location is paused for, or "". watch is true if the result can
 // change without an event.
-func (h *outageHold) pausedFor() (port string, watch bool) {
-	for w, reclaims := range h.waits {
-		if reclaims == 0 || reclaims < MaxReclaims && !h.futile {
+func (h *outageHold) pausedFor(s *queues) (port string, watch bool) {
+	limit := MaxReclaims
+	if h.futile {
+		limit = 1
+	}
+	for name, q := range s.byPort {
+		if q.reclaims < limit {
 			continue
 		}
 		watch = true
-		if h.port(w.Port).Closed && (port == "" || w.Port < port) {
-			port = w.Port
+		if s.cfg.Port(name).Closed {
+			port = min(cmp.Or(port, name), name)
 		}
 	}
 	return port, watch
@@ -88,12 +77,12 @@ func (h *outageHold) pausedFor() (port string, watch bool) {
 
 // describe returns the state and error to show for a paused location. ok is false if it is not paused.
 // A port that was stopped on purpose causes no error, unless the pause also holds up other ports.
-func (h *outageHold) describe(hasOtherPorts, reclaimedFromOthers bool) (state, lastError string, ok bool) {
+func (h *outageHold) describe(s *queues, hasOtherPorts, reclaimedFromOthers bool) (state, lastError string, ok bool) {
 	const reason = ", so that the broker does not redeliver messages until it drops them"
-	switch name, _ := h.pausedFor(); {
+	switch name, _ := h.pausedFor(s); {
 	case name == "":
 		return "backing-off", "not receiving until another node finishes the messages that were redelivered here" + reason, reclaimedFromOthers
-	case !h.port(name).Paused:
+	case !s.cfg.Port(name).Paused:
 		return "backing-off", "not receiving until send port " + name + " recovers" + reason, true
 	case hasOtherPorts:
 		return "backing-off", "not receiving for any port until send port " + name + " is started or its window opens" + reason, true

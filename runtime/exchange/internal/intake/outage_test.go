@@ -1,11 +1,12 @@
 package intake
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
 
-	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
+	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -20,10 +21,9 @@ func newFanOut(t *testing.T, ordered bool) *simulation {
 func (s *simulation) offerWaiting(n int, widens bool) {
 	for i := range n {
 		s.offered(&adapterpb.Offer{Item: &adapterpb.Item{Key: strconv.Itoa(i)}, Widens: widens})
-		for _, effect := range s.Ready() {
+		for _, effect := range slices.Clone(s.Ready()) {
 			if start, ok := effect.(Start); ok {
-				s.BeginWait(&PortWait{Port: "late"})
-				s.Idle(start.Key(), []items.Wait{{Port: "late"}}, 0, false)
+				s.wait(start.Key(), "late", &ports.Attempts{}, oneSend{})
 			}
 		}
 	}

@@ -55,7 +55,7 @@ func (m *Machine) admitRequest(c items.Candidate, ambiguous bool) {
 // That delivery has its content, so it no longer needs its session with the handler.
 func (m *Machine) isPastReply(key string) bool {
 	f := m.flights.byKey[key]
-	return f != nil && (f.Kind == items.Accepted || f.waits != nil) && items.HasNegativeReply(m.fates.of(key))
+	return f != nil && (f.Kind == items.Accepted || m.queues.wasIdle(key)) && items.HasNegativeReply(m.fates.of(key))
 }
 
 // senderLeft drops a request that is queued, and ends the waits of one in flight.

@@ -46,7 +46,7 @@ func (m *Machine) Schedule() (requests []*adapterpb.ToAdapter, next time.Duratio
 	fresh := m.source.attached && !s.told
 	due := s.times.due(now, fresh, s.pollFailed)
 	m.reviewOutage()
-	port, watch := m.outage.pausedFor()
+	port, watch := m.outage.pausedFor(&m.queues)
 	if paused := !open || port != "" || m.sharing.reclaimed || s.times.next != nil; fresh || s.told && s.paused != paused {
 		requests = append(requests, m.setPaused(paused))
 	}

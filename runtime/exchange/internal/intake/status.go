@@ -14,7 +14,8 @@ type status struct {
 	lastError     string
 	lastItem      string
 	received      uint64
-	spooling      int // deliveries that wait for space in the spool
+	spooling      int       // deliveries that wait for space in the spool
+	blockedSince  time.Time // since when waiting messages keep other ports from their turn
 	pollStarted   bool
 	pollCompleted bool
 }
@@ -27,7 +28,7 @@ func (m *Machine) stateChanged(s *adapterpb.EndpointState) {
 		state, m.status.pollStarted = "polling", true
 	case adapterpb.EndpointState_BACKING_OFF:
 		state, connected = "backing-off", time.Time{}
-		if m.outage.sourceFailed() {
+		if m.outage.sourceFailed(&m.queues) {
 			m.reviewOutage()
 			m.sharing.reclaimed = len(m.sharing.blocked) > 0
 			m.emit(Reschedule{})
@@ -101,7 +102,7 @@ func (m *Machine) Status() apitypes.LocationStatus {
 	if reason := m.blockedReason(); reason != "" {
 		s.State, s.LastError = "backing-off", reason
 	}
-	if state, lastError, paused := m.outage.describe(m.hasOtherPorts(), m.sharing.reclaimed); paused {
+	if state, lastError, paused := m.outage.describe(&m.queues, m.hasOtherPorts(), m.sharing.reclaimed); paused {
 		s.State, s.LastError = state, lastError
 	}
 	switch held := m.heldFor(); {

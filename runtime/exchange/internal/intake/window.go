@@ -26,14 +26,14 @@ type offerWindow struct {
 // waitingOffers returns the number of outstanding offers that only wait.
 func (m *Machine) waitingOffers() int {
 	if !m.window.widens {
-		return len(m.parking.idle)
+		return len(m.queues.yielded)
 	}
-	return len(m.parking.idle) + len(m.sharing.blocked)
+	return len(m.queues.yielded) + len(m.sharing.blocked)
 }
 
 // extraOffers returns how many offers the source may have outstanding beyond max_in_flight.
 func (m *Machine) extraOffers() int {
-	if !m.window.widens || m.parking.idleBytes >= maxIdleBytes {
+	if !m.window.widens || m.queues.yieldedBytes >= maxIdleBytes {
 		return 0
 	}
 	return max(0, min(m.waitingOffers(), maxWindow-m.cfg.MaxInFlight))
@@ -49,6 +49,6 @@ func (m *Machine) widen() *adapterpb.ToAdapter {
 
 // isWindowFull reports whether idle deliveries keep a pushed source from making another offer.
 func (m *Machine) isWindowFull() bool {
-	idle := len(m.parking.idle)
+	idle := len(m.queues.yielded)
 	return m.waitingOffers() >= m.cfg.MaxInFlight+m.extraOffers() || m.window.full && idle > 0 && idle == len(m.flights.byKey)
 }

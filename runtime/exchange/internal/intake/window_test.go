@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"testing"
 
-	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
+	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -25,6 +25,7 @@ func TestWaitingOffersWidenTheWindowUpToItsLimits(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s, extra, offered := newSimulation(t, c.ordered), 0, 0
+			s.closed["closed"] = true
 			schedule := func() {
 				if !slices.Contains(s.Ready(), Effect(Reschedule{})) {
 					return
@@ -46,7 +47,7 @@ func TestWaitingOffersWidenTheWindowUpToItsLimits(t *testing.T) {
 				if offer(key); !s.flights.has(key) {
 					t.Fatalf("offer %s did not start", key)
 				}
-				s.Idle(key, []items.Wait{{Port: "closed"}}, c.size, c.large)
+				s.wait(key, "closed", &ports.Attempts{}, oneSend{c.size, c.large})
 				schedule()
 			}
 			s.Handle(&adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_SourceFull{SourceFull: &adapterpb.SourceFull{Full: c.full}}})
@@ -66,11 +67,10 @@ func TestWaitingOffersWidenTheWindowUpToItsLimits(t *testing.T) {
 				t.Errorf("a new handler may make %d extra offers, want %d", extra, before)
 			}
 
-			for i := range offered {
-				s.Busy(strconv.Itoa(i))
-			}
-			if schedule(); extra != 0 || s.parking.idleBytes != 0 || s.blockedReason() != "" {
-				t.Errorf("after the wait: %d extra offers, %d idle bytes, alert %q", extra, s.parking.idleBytes, s.blockedReason())
+			clear(s.closed)
+			s.RecheckQueues()
+			if schedule(); extra != 0 || s.queues.yieldedBytes != 0 || s.blockedReason() != "" {
+				t.Errorf("after the wait: %d extra offers, %d idle bytes, alert %q", extra, s.queues.yieldedBytes, s.blockedReason())
 			}
 		})
 	}

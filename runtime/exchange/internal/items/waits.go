@@ -1,18 +1,27 @@
 package items
 
-import (
-	"time"
+import "github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
 
-	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
-)
+// Ticket stands for one message at one port in that port's queue.
+type Ticket struct {
+	Key, Port string
+	// Attempts belongs to the queue while the message waits.
+	Attempts *ports.Attempts
+	// Limited means that the send counts against the location's max_in_flight at the port.
+	Limited bool
+	// Delivery and Resume are nil once the item is parked. Resume continues the send.
+	Delivery Activity
+	Resume   func()
+}
 
-// Wait is a send that waits for its port, or for its next attempt.
-type Wait struct {
-	Port string
-	// Until is when the next attempt is due. It is zero if the send waits for the port.
-	Until time.Time
-	// Failed means that the send has made an attempt, and Sending that a slow one is in progress.
-	Failed, Sending bool
+// Activity is what a queue needs to know about an item's delivery. Its methods must not block.
+type Activity interface {
+	// Tasks counts the delivery's unfinished sends and parts, whether they run or wait.
+	Tasks() int
+	// IsHalted reports whether the delivery's waits must end.
+	IsHalted() bool
+	// Content returns the size of the content. large means that it holds spool space or parts.
+	Content() (size int64, large bool)
 }
 
 // Send identifies one message at one port.

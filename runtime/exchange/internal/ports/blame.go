@@ -47,14 +47,15 @@ type Attempts struct {
 
 	counted      int // failures that count against the retries
 	failures     int
+	lastError    string
 	overtaken    int // failures before which another message had arrived
 	glitches     int
 	blamed       bool      // there is evidence against the message
 	unansweredAt time.Time // of the first attempt that got no answer
 
-	// began, failedAt and queuedAt are readings of the breaker's logical clock.
-	began, failedAt, queuedAt uint64
-	trial                     bool
+	// began and failedAt are readings of the breaker's logical clock.
+	began, failedAt uint64
+	trial           bool
 	// due is the time of the next attempt. Closing changed or recovered ends the wait and returns the
 	// counted attempts.
 	due                time.Time
@@ -67,8 +68,19 @@ func (a *Attempts) Counted() int { return a.counted }
 // HasFailed reports whether any attempt has failed.
 func (a *Attempts) HasFailed() bool { return a.failures > 0 }
 
+// Failures returns the number of failed attempts, counted or not.
+func (a *Attempts) Failures() int { return a.failures }
+
+// LastError returns the error of the latest failed attempt.
+func (a *Attempts) LastError() string { return a.lastError }
+
 // Due returns the earliest time for the next attempt, or the zero time.
-func (a *Attempts) Due() time.Time { return a.due }
+func (a *Attempts) Due() time.Time {
+	if isClosed(a.changed) || isClosed(a.recovered) {
+		return time.Time{}
+	}
+	return a.due
+}
 
 // judge decides what has caused err. overtaken means that a send that began after this message's previous
 // failure has succeeded.

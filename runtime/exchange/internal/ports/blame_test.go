@@ -59,7 +59,7 @@ func TestGoodMessagesAwaitTheTrialBeforeTheyGoToTheBackup(t *testing.T) {
 		t.Fatal("a new message got no trial")
 	}
 	for took, want := range map[time.Duration]error{0: nil, verdictWithin: ErrOutage} {
-		if _, err := b.try(&Attempts{}, now.Add(took)); !errors.Is(err, want) {
+		if err := b.Begin(&Attempts{}, now.Add(took)).Err; !errors.Is(err, want) {
 			t.Errorf("%v into the trial: %v, want %v", took, err, want)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"math/rand/v2"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
@@ -32,8 +33,7 @@ const (
 func OutageDelay(n int) time.Duration { return pause.Doubling(minOutageDelay, maxOutageDelay, n) }
 
 // Breaker is the circuit breaker of a send port (Nygard, Release It!, 2007). While the port is down, one
-// message at a time is sent as a trial, with exponential backoff, and the others wait. The trial is the
-// message that has failed least, so that bad messages cannot keep the port down.
+// message at a time is sent as a trial, with exponential backoff, and the others wait.
 type Breaker struct {
 	policy func() *Policy
 
@@ -47,9 +47,8 @@ type Breaker struct {
 	refusals        int  // consecutive refused requests
 	refusedAt       time.Time
 
-	waiting  map[*Attempts]chan struct{} // the channels wake the sends, and have capacity 1
-	next     *Attempts                   // the waiting send that gets the next trial; nil if not chosen yet
-	retrying int
+	watchers  map[chan<- struct{}]bool
+	wasPaused atomic.Bool // a message has found the port paused
 	// changed is closed when the port's settings change, and recovered by the success of a send that began
 	// after doubtedAt. The latter is nil unless a send waits for it.
 	changed, recovered chan struct{}
@@ -96,10 +95,10 @@ func (o *outage) extend(cause blame, err error, untried bool, p *Policy, now tim
 }
 
 func newBreaker(policy func() *Policy) *Breaker {
-	return &Breaker{policy: policy, waiting: map[*Attempts]chan struct{}{}, changed: make(chan struct{})}
+	return &Breaker{policy: policy, watchers: map[chan<- struct{}]bool{}, changed: make(chan struct{})}
 }
 
-// Report records the result of a send that Admit or Wait has allowed, and decides how it continues.
+// Report records the result of a send that Begin has allowed, and decides how it continues.
 func (b *Breaker) Report(a *Attempts, err error, now time.Time) Decision {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -112,7 +111,9 @@ func (b *Breaker) Report(a *Attempts, err error, now time.Time) Decision {
 	}
 	b.failedLocked(a, cause, err, now)
 	b.clock++
-	a.failedAt, a.failures = b.clock, a.failures+1
+	a.failedAt = b.clock
+	a.failures++
+	a.lastError = err.Error()
 	next := a.decide(b.policy(), cause, err, b.outage.isDown())
 	if next.Wait > 0 {
 		a.due = now.Add(next.Wait)
@@ -131,6 +132,7 @@ func (b *Breaker) succeededLocked(a *Attempts) {
 	if b.recovered != nil && a.began > b.doubtedAt {
 		close(b.recovered)
 		b.recovered = nil
+		b.notifyLocked()
 	}
 	b.upLocked()
 }
@@ -157,7 +159,7 @@ func (b *Breaker) failedLocked(a *Attempts, cause blame, err error, now time.Tim
 func (b *Breaker) upLocked() {
 	if b.suspects = 0; b.outage.isDown() {
 		b.outage = outage{}
-		b.wakeAllLocked()
+		b.notifyLocked()
 	}
 }
 
@@ -180,8 +182,9 @@ func (b *Breaker) Cancel(a *Attempts) {
 
 func (b *Breaker) endTrialLocked(a *Attempts) {
 	if a.trial {
-		a.trial, b.trial, b.next = false, false, nil
-		b.wakeNextLocked()
+		a.trial = false
+		b.trial = false
+		b.notifyLocked()
 	}
 }
 
@@ -191,6 +194,7 @@ func (b *Breaker) reset() {
 	defer b.mu.Unlock()
 	b.upLocked()
 	close(b.changed)
+	b.notifyLocked()
 	b.changed, b.refusals = make(chan struct{}), 0
 }
 
@@ -205,7 +209,7 @@ func (b *Breaker) Outage() (since time.Time, confirmed bool) {
 func (b *Breaker) state(now time.Time) State {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	s := State{Down: b.outage.isDown(), DownSince: b.outage.since, RetryAt: b.outage.retryAt, Retrying: b.retrying + len(b.waiting)}
+	s := State{Down: b.outage.isDown(), DownSince: b.outage.since, RetryAt: b.outage.retryAt}
 	if b.refusals >= minRefusals && now.Sub(b.refusedAt) < refusalsFor {
 		s.Refused = b.refusals
 	}

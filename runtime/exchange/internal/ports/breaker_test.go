@@ -81,3 +81,9 @@ func TestTrialsUseAtMostHalfTheTime(t *testing.T) {
 		t.Errorf("a trial of %v is followed by a pause of %v", took, again.Sub(now.Add(took)))
 	}
 }
+
+// Admit reports whether Begin has started a send.
+func (b *Breaker) Admit(a *Attempts, now time.Time) bool {
+	turn := b.Begin(a, now)
+	return turn.Wait == 0 && turn.Err == nil
+}

@@ -70,7 +70,8 @@ func (p Policy) RetryDelay(earlier int) time.Duration {
 	return time.Duration(wait * (1 + p.Jitter*(2*rand.Float64()-1)))
 }
 
-func (p *Policy) shut(now time.Time) (why string, until time.Time) {
+// PausedAt is like Shut, which may be nil.
+func (p *Policy) PausedAt(now time.Time) (why string, until time.Time) {
 	if p.Shut == nil {
 		return "", time.Time{}
 	}

@@ -77,14 +77,14 @@ func (s *Set) Policy(name string) Policy {
 // Wake makes the waiting messages check again whether they may be sent.
 func (s *Set) Wake() {
 	for _, p := range s.All() {
-		p.Breaker.wakeIfStarted(time.Now())
+		p.Breaker.notifyIfStarted(time.Now())
 	}
 }
 
 // States returns the state of every port.
 func (s *Set) States() (all []State) {
 	for name, p := range s.All() {
-		all = append(all, p.state(name))
+		all = append(all, p.State(name))
 	}
 	return all
 }
@@ -102,9 +102,10 @@ type Port struct {
 	lastError string
 }
 
-func (p *Port) state(name string) State {
+// State returns the state of the port, except for Retrying, which the locations count.
+func (p *Port) State(name string) State {
 	s := p.Breaker.state(time.Now())
-	s.Shut, _ = p.Policy().shut(time.Now())
+	s.Shut, _ = p.Policy().PausedAt(time.Now())
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	s.Name, s.LastError, s.Sent, s.PossibleDuplicates = name, p.lastError, p.sent.Load(), p.PossibleDuplicates.Load()
@@ -134,7 +135,7 @@ func (p *Port) Succeeded() {
 
 // IsPaused reports whether the port is stopped or outside its window.
 func (p *Port) IsPaused(now time.Time) bool {
-	why, _ := p.Policy().shut(now)
+	why, _ := p.Policy().PausedAt(now)
 	return why != ""
 }
 

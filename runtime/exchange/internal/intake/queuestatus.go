@@ -1,0 +1,101 @@
+package intake
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
+)
+
+// blockedAfter is how long waiting messages may take up all slots before the status reports it.
+const blockedAfter = 10 * time.Second
+
+// Retrying counts, by port, the messages that wait for a retry or for a closed port.
+func (m *Machine) Retrying() map[string]int {
+	counts := map[string]int{}
+	for port, q := range m.queues.byPort {
+		counts[port] = q.delayed.Len()
+		if q.len() > 0 && m.cfg.Port(port).Closed {
+			counts[port] = q.len()
+		}
+	}
+	return counts
+}
+
+// waitsOf explains what an item waits for at each port.
+func (m *Machine) waitsOf(key string) (waits []apitypes.Wait) {
+	var all []*entry
+	if item := m.queues.loaded[key]; item != nil {
+		all = item.firstPerPort()
+	} else if m.isParked(key) {
+		all = m.parking.parked[key].entries
+	}
+	for _, e := range all {
+		if !e.slow {
+			waits = append(waits, e.explain(m.cfg.Port(e.Port), m.cfg.Now()))
+		}
+	}
+	return waits
+}
+
+func (e *entry) explain(port PortView, now time.Time) apitypes.Wait {
+	wait := apitypes.Wait{Port: e.Port, Cause: apitypes.WaitBusy, Reason: port.Reason}
+	next := port.Next
+	switch {
+	case port.Paused:
+		wait.Cause = apitypes.WaitPaused
+		if next.IsZero() {
+			return wait // until an operator starts it
+		}
+	case port.Closed:
+		wait.Cause = apitypes.WaitDown
+		wait.Since = apitypes.Time(port.DownSince)
+	case e.due.After(now):
+		wait.Cause = apitypes.WaitRetry
+		wait.Reason = e.Attempts.LastError()
+	default:
+		return wait
+	}
+	if e.due.After(next) {
+		next = e.due
+	}
+	wait.NextAttempt = apitypes.Time(next)
+	return wait
+}
+
+// isBlocked reports whether items that cannot be parked keep other ports from their turn.
+func (m *Machine) isBlocked() bool {
+	idle := len(m.queues.yielded)
+	oneLane := m.cfg.Ordered && m.cfg.Lane == nil
+	switch {
+	case idle == 0, oneLane, !m.hasOtherPorts():
+		return false
+	case m.source.pushed && !m.cfg.StoresFirst:
+		return m.isWindowFull()
+	}
+	return idle >= (maxIdle+1)*m.cfg.MaxInFlight && m.waiting.mayHaveNext()
+}
+
+// blockedReason explains why no port gets its turn, or returns "".
+func (m *Machine) blockedReason() string {
+	since := m.status.blockedSince
+	lasting := !since.IsZero() && m.cfg.Now().Sub(since) >= blockedAfter
+	if !lasting || !m.isBlocked() {
+		return ""
+	}
+	var names []string
+	for port, q := range m.queues.byPort {
+		if q.len()+len(q.sending) > 0 {
+			names = append(names, port)
+		}
+	}
+	slices.Sort(names)
+	remedy := "raise max_in_flight, or route"
+	if m.window.widens {
+		remedy = "route"
+	}
+	return fmt.Sprintf("not receiving for any port, because %d messages are waiting for send port %s; %s these messages through a queue of their own",
+		len(m.queues.yielded)+len(m.parking.parked), strings.Join(names, ", "), remedy)
+}
