@@ -28,11 +28,12 @@ func (w *waker) run(ctx context.Context) {
 	for {
 		select {
 		case <-w.timer.C:
+			w.intake.do((*intake.Machine).Wake)
 		case <-w.changed:
+			w.intake.do((*intake.Machine).RecheckQueues)
 		case <-ctx.Done():
 			return
 		}
-		w.intake.do((*intake.Machine).RecheckQueues)
 	}
 }
 

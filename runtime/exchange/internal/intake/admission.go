@@ -87,8 +87,7 @@ func (m *Machine) admit() {
 		if !hasSlot || !m.isOpen() {
 			return
 		}
-		m.reloadParked() // one for each start, so that the others stay unread if their port closes again
-		next, ok := m.waiting.next()
+		next, ok := m.nextCandidate()
 		if !ok {
 			continue
 		}
@@ -109,6 +108,18 @@ func (m *Machine) admit() {
 			m.begin(next)
 		}
 	}
+}
+
+// nextCandidate alternates between parked items and the lanes, so that neither backlog starves the other.
+func (m *Machine) nextCandidate() (items.Candidate, bool) {
+	if !m.parking.wentLast {
+		if c, ok := m.reloadParked(); ok {
+			m.parking.wentLast = true
+			return c, true
+		}
+	}
+	m.parking.wentLast = false
+	return m.waiting.next()
 }
 
 // hasCapacity reports whether another delivery may start.

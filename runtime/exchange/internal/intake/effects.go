@@ -45,7 +45,7 @@ type (
 	Proceed struct{ Key string }
 	// Resume calls a ticket's Resume function in a goroutine.
 	Resume struct{ *items.Ticket }
-	// WakeAt asks for a call of Machine.RecheckQueues, and replaces the previous request.
+	// WakeAt asks for a call of Machine.Wake, and replaces the previous request.
 	WakeAt struct{ time.Time }
 	// CountActive adjusts the number of deliveries that are not idle.
 	CountActive struct{ By int }

@@ -29,6 +29,14 @@ func (l *lane) isReady() bool {
 	return !l.busy && len(l.waiting) > 0 && (len(l.holders) == 0 || l.holders[l.waiting[0].Key()])
 }
 
+// pop removes the lane's next candidate, which occupies the lane until it is done.
+func (l *lane) pop() items.Candidate {
+	c := l.waiting[0]
+	l.waiting = l.waiting[1:]
+	l.busy = true
+	return c
+}
+
 func newLanes(ordered bool) *lanes {
 	return &lanes{ordered: ordered, lanes: map[string]*lane{}, holding: map[string]*lane{}}
 }
@@ -76,11 +84,22 @@ func (q *lanes) next() (c items.Candidate, ok bool) {
 	for len(q.ready) > 0 {
 		l := q.ready[0]
 		q.ready, l.queued = q.ready[1:], false
-		if !l.isReady() {
-			continue
+		if l.isReady() {
+			return l.pop(), true
 		}
-		c, l.waiting, l.busy = l.waiting[0], l.waiting[1:], true
+	}
+	return c, false
+}
+
+// take is next for a candidate that has just been added. It passes all others except those of its lane.
+func (q *lanes) take(lane, key string) (c items.Candidate, ok bool) {
+	if last := len(q.unordered) - 1; last >= 0 && q.unordered[last].Key() == key {
+		c = q.unordered[last]
+		q.unordered = slices.Delete(q.unordered, last, last+1)
 		return c, true
+	}
+	if l := q.lanes[lane]; l != nil && l.isReady() {
+		return l.pop(), true
 	}
 	return c, false
 }

@@ -19,8 +19,9 @@ const (
 )
 
 type parking struct {
-	parked  map[string]*parkedItem
-	changed bool // an item may have become ready to park
+	parked   map[string]*parkedItem
+	changed  bool // an item may have become ready to park
+	wentLast bool // the latest candidate was a parked item
 	// Some sources drop an item when it is read, without saying so, and parking it would lose it.
 	// rereadable means that listings have shown otherwise. extraPolls counts the polls made to find out.
 	rereadable bool
@@ -77,6 +78,8 @@ func (m *Machine) shouldPark(item *loadedItem) bool {
 		return m.queues.shouldAnswerEarly(item)
 	}
 	switch {
+	case m.ahead.has(item.Key()): // a follower would hold its lane against the items before it
+		return false
 	case item.Kind == items.Pushed: // returning it would count against the broker's delivery limit
 		return false
 	case item.Kind == items.Listed && !m.parking.rereadable:
@@ -173,11 +176,12 @@ func (m *Machine) isParked(key string) bool {
 	return item.isCurrent(m.anyFate(key))
 }
 
-// reloadParked makes a candidate of one parked item whose turn has come.
-func (m *Machine) reloadParked() {
+// reloadParked returns a parked item whose turn has come. Items leave their queues only as they start, so
+// that the others stay unread if the port closes again.
+func (m *Machine) reloadParked() (items.Candidate, bool) {
 	key, ok := m.queues.nextParked()
 	if !ok {
-		return
+		return items.Candidate{}, false
 	}
 	item := m.parking.parked[key]
 	fate := m.anyFate(key)
@@ -190,6 +194,7 @@ func (m *Machine) reloadParked() {
 	default:
 		m.enqueueStored(kept.Item{Item: item.Item, Message: fate.GetMessageId()})
 	}
+	return m.waiting.take(item.Lane, key)
 }
 
 func (s *queues) removeParked(item *parkedItem) {

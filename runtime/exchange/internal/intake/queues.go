@@ -27,7 +27,7 @@ type queues struct {
 	// changed has the queues that may have a loaded entry to resume, and reloadable those that may
 	// have a parked one.
 	changed, reloadable map[string]*portQueue
-	wakeAt              time.Time // when recheck is due, or zero
+	wakeAt              time.Time // when Wake is due, or zero
 
 	loaded map[string]*loadedItem // by key
 	// yielded has the idle items that have given up their slots, and yieldedBytes their size.
@@ -183,7 +183,7 @@ func (s *queues) nextParked() (key string, ok bool) {
 	return "", false
 }
 
-// schedule makes sure that recheck runs when a queue needs it.
+// schedule makes sure that Wake runs when a queue needs it.
 func (s *queues) schedule(q *portQueue) {
 	if at := earlier(s.wakeAt, q.wakeAt); !at.Equal(s.wakeAt) {
 		s.wakeAt = at
@@ -191,8 +191,8 @@ func (s *queues) schedule(q *portQueue) {
 	}
 }
 
-// RecheckQueues handles a WakeAt, or a change of a watched port.
-func (m *Machine) RecheckQueues() {
+// Wake handles a WakeAt. Its cost does not depend on the number of entries.
+func (m *Machine) Wake() {
 	s := &m.queues
 	s.wakeAt = time.Time{}
 	for port, q := range s.byPort {
@@ -201,6 +201,12 @@ func (m *Machine) RecheckQueues() {
 			s.changed[port] = q
 		}
 	}
+}
+
+// RecheckQueues handles a change of a watched port.
+func (m *Machine) RecheckQueues() {
+	s := &m.queues
+	m.Wake()
 	// A port that recovers, or gets other settings, brings retries forward. Parked items are too many
 	// for this, and follow at the next tick.
 	now := s.cfg.Now()
