@@ -47,7 +47,8 @@ func (c *checkpointStore) answer(link Link, m *adapterpb.Checkpoint) func(contex
 		case m.GetSave():
 			err = c.save(ctx, &pb.Checkpoint{Data: m.GetData(), Position: m.GetPosition(), Incarnation: c.incarnation, Serial: serial})
 		default:
-			answer.Data, answer.Upgraded = c.load(), c.version() >= ledger.MachineVersion
+			answer.Data = c.load()
+			answer.Upgraded = c.version() >= ledger.MachineVersion
 		}
 		if err != nil {
 			answer.Error = &adapterpb.Error{Kind: adapterpb.Error_RETRYABLE, Text: err.Error()}

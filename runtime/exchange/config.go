@@ -179,5 +179,6 @@ func (l *Location) storesFirst() bool { return l.KeepShared && l.ReplyFrom == ""
 // on request.
 func (l Location) Paused(now time.Time) bool {
 	open, _ := l.Timetable.IsOpen(now)
-	return l.Stopped || l.Restored != "" || !open || l.Timetable.Next != nil
+	held := l.Stopped || l.Restored != ""
+	return held || !open || l.Timetable.Next != nil
 }

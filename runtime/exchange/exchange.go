@@ -46,7 +46,8 @@ func New(cfg Config) *Exchange {
 	// The receivers copy the fates. Drop this reference, or all fates would stay in memory for
 	// the whole tenure.
 	fates := cfg.Fates
-	e.cfg.Fates, e.cfg.Ports = nil, nil
+	e.cfg.Fates = nil
+	e.cfg.Ports = nil
 	log := cfg.Log
 	e.committer = commit.New(ctx, cfg.Tenure, cfg.Propose, func(err error) {
 		log.Warn("ownership lost: the ledger rejected a commit", "error", err)
@@ -55,7 +56,8 @@ func New(cfg Config) *Exchange {
 			cfg.Fenced(err)
 		}
 	}, cfg.Log)
-	e.locks.Committer, e.locks.View = e.committer, cfg.View
+	e.locks.Committer = e.committer
+	e.locks.View = cfg.View
 	if cfg.View != nil {
 		e.tasks.Go(func() { e.locks.Run(ctx) })
 	}

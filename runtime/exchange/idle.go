@@ -50,13 +50,16 @@ func (t *idleItems) commit(ctx context.Context, changes []*pb.FateChange) {
 }
 
 func (t *idleItems) apply(change *pb.FateChange) {
-	key, m := change.GetKey(), t.intake.lock()
+	key := change.GetKey()
+	m := t.intake.lock()
 	was := m.Fate(key)
 	m.ApplyCommitted(change)
 	t.intake.unlock()
 	ended := change.GetSettled() != nil || change.GetForget() != nil
 	abandoned := items.IsEarly(was) || items.IsOrphan(key, was)
-	if ended && (was.GetState() == pb.Fate_DISCARDED && items.HasReceipts(was) || abandoned) {
+	discardedStaged := was.GetState() == pb.Fate_DISCARDED && items.HasReceipts(was)
+	leavesFiles := discardedStaged || abandoned
+	if ended && leavesFiles {
 		t.removeOrphans(key, was)
 	}
 	switch {

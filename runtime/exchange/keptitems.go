@@ -56,7 +56,8 @@ func (c *keptItems) release(key string) bool {
 	if c.hasReplies { // the next request with this key must not find it
 		c.drop(items.ReplyKeyPrefix + key)
 	}
-	if c.drop(key); c.store.Has(key) {
+	c.drop(key)
+	if c.store.Has(key) {
 		c.intake.do(func(m *intake.Machine) { m.ExpireAgain(key) })
 		return false
 	}
@@ -83,7 +84,8 @@ func (c *keptItems) watch(ctx context.Context, changed func()) {
 	for before := "not known yet"; ctx.Err() == nil; pause.For(ctx, storeCheckInterval) {
 		if now := c.store.Unavailable(); now != before {
 			before = now
-			if changed(); now == "" {
+			changed()
+			if now == "" {
 				c.check(ctx)
 			}
 		}

@@ -127,7 +127,8 @@ func (s *receiverSet) set(name string, r *receiver) {
 	defer s.updating.Unlock()
 	next := map[string]*receiver{}
 	maps.Copy(next, s.all())
-	if next[name] = r; r == nil {
+	next[name] = r
+	if r == nil {
 		delete(next, name)
 	}
 	s.byName.Store(&next)

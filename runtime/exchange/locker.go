@@ -51,7 +51,9 @@ func (k *locker) run(ctx context.Context) {
 
 // lock requests a candidate's lock, and releases it again unless a delivery starts.
 func (k *locker) lock(ctx context.Context, c items.Candidate, sameHandler func() bool) {
-	key, token, committer := c.Key(), k.locks.NewToken(), k.locks.Committer
+	key := c.Key()
+	token := k.locks.NewToken()
+	committer := k.locks.Committer
 	committer.CountActive(1)
 	err := committer.Commit(ctx, commit.LockChange(k.record, key, pb.Locking_LOCK, token))
 	committer.CountActive(-1)
@@ -97,7 +99,10 @@ func (k *locker) maintain(ctx context.Context) bool {
 	defer k.mu.Unlock()
 	var self uint64
 	var live map[uint64]string
-	k.locks.View(func(state *pb.State) { self, live = ledger.KeeperID(state, k.incarnation), ledger.Keepers(state) })
+	k.locks.View(func(state *pb.State) {
+		self = ledger.KeeperID(state, k.incarnation)
+		live = ledger.Keepers(state)
+	})
 	if self == 0 {
 		return false
 	}
@@ -105,7 +110,8 @@ func (k *locker) maintain(ctx context.Context) bool {
 	keys := k.intake.lock().Keys(func(s pb.Fate_State) bool { return s != pb.Fate_SETTLED })
 	k.intake.unlock()
 	if !maps.Equal(live, k.live) || time.Since(k.scanned) >= fullScanInterval {
-		k.live, k.scanned = live, time.Now()
+		k.live = live
+		k.scanned = time.Now()
 		keys = append(keys, k.inherit(ctx, self, live)...)
 	}
 	for _, key := range keys {
@@ -119,14 +125,17 @@ func (k *locker) maintain(ctx context.Context) bool {
 // returns the keys of all fates that this node may keep now.
 func (k *locker) inherit(ctx context.Context, self uint64, live map[uint64]string) (keys []string) {
 	var changes []*pb.FateChange
-	running, taken := ask(k.intake, (*intake.Machine).IsReceiving), 0
+	running := ask(k.intake, (*intake.Machine).IsReceiving)
+	taken := 0
 	before := k.resumed
 	k.resumed = map[string]time.Time{}
 	for key, f := range k.allFates(k.record) {
 		wanted := live[f.GetEpoch()] == ""
-		if !wanted && f.GetEpoch() != self && running && awaitsRecall(f) {
+		heldByOther := !wanted && f.GetEpoch() != self
+		if heldByOther && running && awaitsRecall(f) {
 			k.resumed[key] = cmp.Or(before[key], k.scanned)
-			if wanted = k.scanned.Sub(k.resumed[key]) >= fullScanInterval && taken < maxTakenOver; wanted {
+			wanted = k.scanned.Sub(k.resumed[key]) >= fullScanInterval && taken < maxTakenOver
+			if wanted {
 				delete(k.resumed, key)
 				taken++
 			}
@@ -147,11 +156,13 @@ func (k *locker) inherit(ctx context.Context, self uint64, live map[uint64]strin
 // it missing and forget it, and the pending offer would then be delivered as new. An outstanding
 // item stays too, because its broker offers it to a working node anyway.
 func awaitsRecall(f *pb.Fate) bool {
-	return f.GetRecall() && f.GetState() == pb.Fate_INTENDED && f.GetRequest() == nil && !f.IsOutstanding()
+	resumed := f.GetRecall() && f.GetState() == pb.Fate_INTENDED
+	return resumed && f.GetRequest() == nil && !f.IsOutstanding()
 }
 
 func (k *locker) view(key string) (v intake.ItemView) {
-	record, self := k.record, k.incarnation
+	record := k.record
+	self := k.incarnation
 	k.locks.View(func(state *pb.State) {
 		v.Fate = state.GetLocations()[record].GetFates()[key]
 		v.Ours = v.Fate != nil && v.Fate.GetEpoch() == ledger.KeeperID(state, self)
@@ -172,8 +183,10 @@ func (k *locker) isAnotherNodeStalled(now time.Time) (stalled bool) {
 	k.locks.View(func(state *pb.State) {
 		for key, lock := range state.GetLocks()[record].GetByKey() {
 			f := state.GetLocations()[record].GetFates()[key]
-			stalled = stalled || lock.GetIncarnation() != k.incarnation &&
-				f.GetState() == pb.Fate_INTENDED && now.Sub(time.UnixMilli(f.GetIntendedAtMs())) >= intake.StaleAfter
+			overdue := f.GetState() == pb.Fate_INTENDED && now.Sub(time.UnixMilli(f.GetIntendedAtMs())) >= intake.StaleAfter
+			if overdue && lock.GetIncarnation() != k.incarnation {
+				stalled = true
+			}
 		}
 	})
 	return stalled

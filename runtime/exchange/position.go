@@ -21,7 +21,8 @@ func (e *Exchange) SetPosition(ctx context.Context, location, position string) e
 	if inFlight > 0 {
 		return fmt.Errorf("%d messages are still in flight; wait for them, or suspend them", inFlight)
 	}
-	m, answerCh := &adapterpb.SetPosition{Location: location, Id: checkpointSerial.Add(1), Position: position}, make(chan *adapterpb.Error, 1)
+	m := &adapterpb.SetPosition{Location: location, Id: checkpointSerial.Add(1), Position: position}
+	answerCh := make(chan *adapterpb.Error, 1)
 	r.checkpoint.setting.Store(m.GetId(), answerCh)
 	defer r.checkpoint.setting.Delete(m.GetId())
 	if !r.handler.Notify(ctx, &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_SetPosition{SetPosition: m}}) {

@@ -65,7 +65,8 @@ func (e *Exchange) Inspect(ctx context.Context, location, key string, part int) 
 	answers := make(chan answer)
 	// Finish the read even if ctx is done, so that the source's reply cannot reach another delivery.
 	r.tasks.start(func(running context.Context) {
-		session, job := r.handler.Open(key), items.Job{Candidate: items.Candidate{Item: &adapterpb.Item{Key: key, Size: -1}}, Fate: fate}
+		session := r.handler.Open(key)
+		job := items.Job{Candidate: items.Candidate{Item: &adapterpb.Item{Key: key, Size: -1}}, Fate: fate}
 		found, err := delivery.Inspect(running, r.delivery, session, job, part)
 		r.handler.Close(session)
 		r.intake.do(func(m *intake.Machine) { m.EndReservation(key) })

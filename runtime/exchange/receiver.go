@@ -152,7 +152,8 @@ func (r *receiver) reportAmbiguous(e intake.ReportAmbiguous) {
 }
 
 func (r *receiver) start(job items.Job) {
-	key, committer := job.Key(), r.delivery.Fates.Committer
+	key := job.Key()
+	committer := r.delivery.Fates.Committer
 	session := r.handler.Open(key)
 	d := runningDelivery{delivery.New(r.delivery, job, session), make(chan struct{})}
 	if job.Sequenced {

@@ -107,7 +107,8 @@ func (r *releaser) preview(ctx context.Context, location string) (*apitypes.Rele
 	digest := sha256.New()
 	for _, item := range listed {
 		fmt.Fprintf(digest, "%q", item.Key)
-		if preview.Count++; !item.StaysAtSource {
+		preview.Count++
+		if !item.StaysAtSource {
 			preview.Removed++
 		}
 		if len(preview.Items) < apitypes.MaxReleaseItems {

@@ -69,7 +69,8 @@ func (s *scheduler) savePoll(ctx context.Context) {
 		return
 	}
 	now := ask(s.intake, (*intake.Machine).PollProgress)
-	if !now.GetUnfinished() && !s.saved.GetUnfinished() || proto.Equal(now, s.saved) {
+	stillFinished := !now.GetUnfinished() && !s.saved.GetUnfinished()
+	if stillFinished || proto.Equal(now, s.saved) {
 		return
 	}
 	err := s.committer.Commit(ctx, &pb.FateChange{Location: s.record, Change: &pb.FateChange_Poll{Poll: now}})

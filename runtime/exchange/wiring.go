@@ -16,7 +16,9 @@ import (
 
 // newReceiver connects the components of a location. Each gets only what it uses.
 func (e *Exchange) newReceiver(l *Location, fates map[string]*pb.Fate) *receiver {
-	cfg, record, log := &e.cfg, l.record(), e.cfg.Log.With("location", l.Name)
+	cfg := &e.cfg
+	record := l.record()
+	log := e.cfg.Log.With("location", l.Name)
 	r := &receiver{
 		name: l.Name, record: record, handler: sources.NewHandler(l.Name, log), tasks: newTaskGroup(e.ctx),
 		drained: make(chan struct{}), running: map[string]runningDelivery{},
@@ -46,10 +48,12 @@ func (e *Exchange) newReceiver(l *Location, fates map[string]*pb.Fate) *receiver
 		r.files = sources.NewClaimFiles(r.handler)
 	}
 	r.waker = newWaker(e.sendPorts, in)
+	oneLane := l.Ordered && l.Lane == nil
+	limitsPolls := l.PollItems != 0 || l.PollBytes != 0
 	settings := intake.Config{
 		Name: l.Name, Record: record, MaxInFlight: l.MaxInFlight, PollItems: l.PollItems, PollBytes: l.PollBytes,
 		Ordered: l.Ordered, Hold: l.Hold, Lane: l.Lane, Timetable: l.Timetable,
-		ReadsAhead: l.Ordered && l.Lane == nil && !l.KeepShared && l.PollItems == 0 && l.PollBytes == 0,
+		ReadsAhead: oneLane && !l.KeepShared && !limitsPolls,
 		Ports:      l.Ports, Routed: l.Route != nil, SeveralPorts: l.Route != nil || len(l.Ports) > 1,
 		StoresFirst: l.storesFirst(), HoldsClaims: l.HoldsClaims, CompleteLedger: l.CompleteLedger, Epoch: cfg.Tenure.Epoch,
 		Now: time.Now, Version: cfg.LedgerVersion, Store: store, Canceled: r.tasks.isStopped, Log: log,
@@ -60,8 +64,9 @@ func (e *Exchange) newReceiver(l *Location, fates map[string]*pb.Fate) *receiver
 	}
 	if l.Shared {
 		r.locker = &locker{record: record, incarnation: cfg.Tenure.Incarnation, locks: &e.locks, allFates: cfg.AllFates, intake: in, idle: r.idle}
-		settings.View, fates = r.locker.view, nil // the locker loads this node's fates
-		r.recaller.suspended = nil                // the count would include other nodes' items
+		settings.View = r.locker.view
+		fates = nil                // the locker loads this node's fates
+		r.recaller.suspended = nil // the count would include other nodes' items
 	}
 	in.machine = intake.New(settings, intake.Inherited{
 		Fates: fates, Poll: l.Poll, Waiting: l.Waiting, LookingSince: l.LookingSince, Stopped: l.Stopped, Restored: l.Restored,
@@ -78,7 +83,8 @@ func (e *Exchange) newReceiver(l *Location, fates map[string]*pb.Fate) *receiver
 }
 
 func (e *Exchange) deliveryConfig(l *Location, in *guardedIntake, kept *keptItems, log *slog.Logger) *delivery.Config {
-	cfg, others := &e.cfg, &e.receivers
+	cfg := &e.cfg
+	others := &e.receivers
 	return &delivery.Config{
 		Settings: delivery.Settings{
 			Steps: l.Steps, StepsID: l.StepsID, SkipBadParts: l.SkipBadParts, FailedTo: l.FailedTo, ReplyFrom: l.ReplyFrom,

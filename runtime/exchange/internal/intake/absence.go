@@ -30,6 +30,7 @@ const (
 // a briefly unavailable directory must not become new. removes means that settling removes items
 // from this source, so a missing delivered item must have been settled.
 func absent(f *pb.Fate, removes bool, listings int, since, grace time.Duration) absence {
+	confirmed := listings >= 2
 	switch f.GetState() {
 	case pb.Fate_DELIVERED, pb.Fate_DISCARDED:
 		if removes {
@@ -40,21 +41,26 @@ func absent(f *pb.Fate, removes bool, listings int, since, grace time.Duration) 
 			grace = 0 // no port has it, so it may become new
 			break
 		}
-		if listings >= 2 {
+		if confirmed {
 			return suspendFate
 		}
 		return leaveFate
 	case pb.Fate_SUSPENDED:
 		// An operator has to decide, even if the partner removes the file meanwhile.
-		if listings >= 2 && since >= grace && !strings.HasSuffix(f.GetReason(), items.ReasonSuffixGone) && f.GetReason() != items.ReasonGone && f.GetReason() != items.ReasonLeftOut {
+		gone := confirmed && since >= grace
+		if gone && !isNotedAsGone(f.GetReason()) {
 			return noteGone
 		}
 		return leaveFate
 	}
-	if listings >= 2 && since >= grace {
+	if confirmed && since >= grace {
 		return forgetFate
 	}
 	return leaveFate
+}
+
+func isNotedAsGone(reason string) bool {
+	return strings.HasSuffix(reason, items.ReasonSuffixGone) || reason == items.ReasonGone || reason == items.ReasonLeftOut
 }
 
 // Absent returns the fate changes for items that have left their source and for suspended
@@ -62,6 +68,8 @@ func absent(f *pb.Fate, removes bool, listings int, since, grace time.Duration) 
 func (m *Machine) Absent(now time.Time) []*pb.FateChange {
 	due := map[string]absence{}
 	m.expiries.forgetting = map[string]bool{}
+	longConnected := !m.source.connected.IsZero() && now.Sub(m.source.connected) >= PushedGrace
+	brokerCaughtUp := m.source.pushed && longConnected
 	for key, k := range m.fates.byKey {
 		state := k.fate.GetState()
 		if m.flights.has(key) || state == pb.Fate_SETTLED {
@@ -87,7 +95,7 @@ func (m *Machine) Absent(now time.Time) []*pb.FateChange {
 			}
 		case k.listed && state == pb.Fate_SUSPENDED && strings.HasSuffix(k.fate.GetReason(), items.ReasonSuffixGone):
 			due[key] = noteBack
-		case m.source.pushed && state == pb.Fate_DELIVERED && age >= PushedGrace && !m.source.connected.IsZero() && now.Sub(m.source.connected) >= PushedGrace:
+		case brokerCaughtUp && state == pb.Fate_DELIVERED && age >= PushedGrace:
 			due[key] = forgetFate
 		}
 	}
@@ -99,8 +107,7 @@ func (m *Machine) Absent(now time.Time) []*pb.FateChange {
 // yet to be compared with it. If its fate were forgotten, the item would be resent as soon as it
 // was listed again.
 func (m *Machine) mayBeLeftOut(f *pb.Fate) bool {
-	delivered := f.GetState() == pb.Fate_DELIVERED || f.GetState() == pb.Fate_DISCARDED
-	return delivered && (m.listing.replaced != nil || m.olderThanSettings(f))
+	return isDone(f) && (m.listing.replaced != nil || m.olderThanSettings(f))
 }
 
 // olderThanSettings reports whether an item predates the location's current settings.

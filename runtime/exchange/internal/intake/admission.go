@@ -16,7 +16,7 @@ type flights struct {
 	reoffered  map[string]items.Candidate // offers of items in flight, to be answered after the delivery
 	storing    map[string]bool            // requests that are being written to the shared store
 	reserved   map[string]bool            // items that operators are inspecting or suspending
-	inspecting string                     // the key of the former
+	inspecting string                     // the key of the item that is being inspected
 }
 
 type flight struct {
@@ -28,6 +28,7 @@ func (f *flights) has(key string) bool { return f.byKey[key] != nil }
 
 // Enqueue queues a candidate in its lane.
 func (m *Machine) Enqueue(c items.Candidate) {
+	storedRequest := m.cfg.StoresFirst && c.Kind == items.Accepted
 	if m.cfg.Ordered && m.cfg.Lane != nil {
 		lane, err := m.cfg.Lane(items.Properties(m.cfg.Name, c.Item))
 		if err != nil {
@@ -35,7 +36,7 @@ func (m *Machine) Enqueue(c items.Candidate) {
 			m.status.lastError = "order_by: " + err.Error()
 		}
 		c.Lane = lane
-	} else if !m.cfg.Ordered && m.cfg.StoresFirst && c.Kind == items.Accepted {
+	} else if storedRequest && !m.cfg.Ordered {
 		c.Lane = c.Item.GetRequest().GetFeed() // a sender that waits for the ports keeps its own order
 	}
 	if m.isShared() && c.Seen.IsZero() {
@@ -99,7 +100,7 @@ func (m *Machine) admit() {
 				// The broker gave up on the offer in flight and expects an answer to the new one.
 				m.flights.reoffered[key] = next
 			}
-			if f != nil && next.Lane != f.Lane { // the delivery in flight frees only its own
+			if f != nil && next.Lane != f.Lane { // the delivery in flight frees only its own lane
 				m.waiting.done(next.Lane)
 			}
 		case m.isShared():
@@ -136,19 +137,25 @@ func (m *Machine) isOpen() bool {
 	// A stopped location can still have a queue, from a cron poll or a listing that was in progress.
 	// Offers continue, because their sender waits for an answer.
 	stopped := m.holds.stopped && !m.source.pushed
-	return !stopped && !m.cfg.HoldsClaims && !m.holds.draining && m.heldFor() == "" && !m.cfg.Canceled()
+	if stopped || m.holds.draining {
+		return false
+	}
+	return !m.cfg.HoldsClaims && m.heldFor() == "" && !m.cfg.Canceled()
 }
 
 // begin starts a candidate's delivery if it needs one now, and reports whether it did.
 func (m *Machine) begin(c items.Candidate) bool {
-	key, job := c.Key(), items.Job{Candidate: c}
+	key := c.Key()
+	job := items.Job{Candidate: c}
 	if k := m.fates.byKey[key]; k != nil {
-		job.Fate, job.InDoubt = k.fate, k.inDoubt
+		job.Fate = k.fate
+		job.InDoubt = k.inDoubt
 	} else {
 		job.InDoubt = m.cfg.Store.Has(key) && !m.stored.unsent[key] // a previous owner's intent may have committed without a reply
 	}
 	job.Action = m.NextAction(c, job.Fate)
-	if job.Action == items.NoAction || m.flights.reserved[key] || m.isParked(key) || m.deferOffer(c) { // the item is listed or queued again later
+	skipped := job.Action == items.NoAction || m.flights.reserved[key] || m.isParked(key)
+	if skipped || m.deferOffer(c) { // the item is listed or queued again later
 		m.waiting.done(c.Lane)
 		return false
 	}
@@ -160,7 +167,9 @@ func (m *Machine) begin(c items.Candidate) bool {
 	for _, original := range originals {
 		job.Originals = append(job.Originals, m.anyFate(original))
 	}
-	if job.Action == items.DeliverNew && c.Kind == items.Listed && !m.reads.has(key) && !m.schedule.limit.take(c.Item.GetSize()) {
+	newlyListed := job.Action == items.DeliverNew && c.Kind == items.Listed
+	limited := newlyListed && !m.reads.has(key)
+	if limited && !m.schedule.limit.take(c.Item.GetSize()) {
 		m.schedule.limit.closed = m.cfg.Ordered
 		m.waiting.done(c.Lane) // the next listing will have the item again
 		return false
@@ -168,11 +177,13 @@ func (m *Machine) begin(c items.Candidate) bool {
 	m.flights.byKey[key] = &flight{Candidate: c, originals: originals}
 	delete(m.stored.unsent, key)
 	job.Attempts = m.unpark(key)
-	if job.Sequenced = m.isSequenced(job); job.Sequenced {
+	job.Sequenced = m.isSequenced(job)
+	if job.Sequenced {
 		m.ahead.head = key
 	}
-	_, followed := m.waiting.peek(0)
-	job.Backlog = len(m.flights.byKey) > 1 || m.waiting.mayHaveNext() || job.Sequenced && followed
+	_, hasNext := m.waiting.peek(0)
+	followed := job.Sequenced && hasNext
+	job.Backlog = len(m.flights.byKey) > 1 || m.waiting.mayHaveNext() || followed
 	m.emit(Start{job})
 	return true
 }
@@ -199,13 +210,16 @@ func (m *Machine) NextAction(c items.Candidate, fate *pb.Fate) items.Action {
 
 // Finished removes a delivery that has ended.
 func (m *Machine) Finished(key string, o items.Outcome) {
-	f, k := m.flights.byKey[key], m.fates.byKey[key]
+	f := m.flights.byKey[key]
+	k := m.fates.byKey[key]
 	delete(m.flights.byKey, key)
 	if k != nil && k.unsent {
 		k.unsent = k.fate.IsUnsent()
 		m.fates.counts.update(key, k)
 	}
-	if refused := f.Kind == items.Awaited && k == nil && !m.cfg.Store.Has(key); o.Delivered || refused {
+	awaited := f.Kind == items.Awaited
+	refused := awaited && k == nil && !m.cfg.Store.Has(key)
+	if o.Delivered || refused {
 		m.backlog.remove(key)
 	} else if !isDecided(k) && m.removals.byKey[key] == nil {
 		m.schedule.poll.failed = true
@@ -214,16 +228,20 @@ func (m *Machine) Finished(key string, o items.Outcome) {
 	if oncekey.Is(key) {
 		m.finishedWithoutID(f, o)
 	}
-	if (o.Delivered || isDecided(k)) && !m.holds.stopped {
+	decided := o.Delivered || isDecided(k)
+	if decided && !m.holds.stopped {
 		if c, ok := m.listing.versions.next(key); ok {
 			m.Enqueue(c)
 		}
 	}
-	if follower := m.leaveSequence(key, o); !follower {
+	follower := m.leaveSequence(key, o)
+	if !follower {
 		m.waiting.done(f.Lane)
 	}
-	if !m.resumeOffer(key) && f.Kind == items.Awaited && m.cfg.Store.Has(key) {
-		m.enqueueStored(kept.Item{Item: f.Item}) // its sender has left, so it continues from the store
+	reoffered := m.resumeOffer(key)
+	senderLeft := awaited && !reoffered
+	if senderLeft && m.cfg.Store.Has(key) {
+		m.enqueueStored(kept.Item{Item: f.Item})
 		m.waiting.moveToFront(f.Lane, key)
 	}
 	if m.holds.draining && len(m.flights.byKey) == 0 {

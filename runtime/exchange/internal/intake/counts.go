@@ -30,7 +30,8 @@ func (k *knownItem) countsAs() countedAs {
 	case pb.Fate_SUSPENDED:
 		return countedSuspended
 	case pb.Fate_INTENDED:
-		if k.inDoubt && (k.fate.GetRecall() || !k.unsent) {
+		maybeSent := k.fate.GetRecall() || !k.unsent
+		if k.inDoubt && maybeSent {
 			return countedInDoubt
 		}
 	case pb.Fate_DELIVERED, pb.Fate_DISCARDED:
@@ -44,8 +45,7 @@ func (c *fateCounts) update(key string, k *knownItem) {
 	c.of[k.counted]--
 	k.counted = k.countsAs()
 	c.of[k.counted]++
-	undelivered := k.fate.GetState() == pb.Fate_SUSPENDED || k.fate.GetState() == pb.Fate_INTENDED
-	if undelivered && k.fate.GetKeptOn() != "" {
+	if isOnlyOnNode(k.fate) {
 		if c.kept == nil {
 			c.kept = map[string]bool{}
 		}
@@ -55,6 +55,8 @@ func (c *fateCounts) update(key string, k *knownItem) {
 	}
 }
 
+func isOnlyOnNode(f *pb.Fate) bool { return isUndelivered(f) && f.GetKeptOn() != "" }
+
 // keptOnGrace is how long an item may be in flight before the status reports that its only copy
 // is on a node's disk.
 const keptOnGrace = 10 * time.Second
@@ -62,8 +64,7 @@ const keptOnGrace = 10 * time.Second
 // CountKept adds f to the per-node counts if it is an undelivered item whose only copy is on a
 // node's disk.
 func CountKept(nodes map[string]int, f *pb.Fate, now time.Time) map[string]int {
-	undelivered := f.GetState() == pb.Fate_SUSPENDED || f.GetState() == pb.Fate_INTENDED
-	if f.GetKeptOn() == "" || !undelivered || now.Sub(time.UnixMilli(f.GetIntendedAtMs())) < keptOnGrace {
+	if !isOnlyOnNode(f) || now.Sub(time.UnixMilli(f.GetIntendedAtMs())) < keptOnGrace {
 		return nodes
 	}
 	if nodes == nil {

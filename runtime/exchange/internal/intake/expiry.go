@@ -113,8 +113,10 @@ func (m *Machine) Tick(othersStalled bool) {
 // Expired returns the changes that forget the settled items whose grace period has ended by now.
 // CleanedUp must follow.
 func (m *Machine) Expired(now time.Time) []*pb.FateChange {
-	e, due := &m.expiries, map[string]absence{}
-	if early := e.releaseKeys(now); early > 0 {
+	e := &m.expiries
+	due := map[string]absence{}
+	early := e.releaseKeys(now)
+	if early > 0 {
 		m.status.lastError = fmt.Sprintf("more than %d request keys are remembered, so the oldest are forgotten early and their repeats would be delivered again; shorten the time for which keys are remembered", maxRemembered)
 		m.cfg.Log.Warn("forgetting request keys early", "keys", early, "limit", maxRemembered)
 	}
@@ -122,8 +124,11 @@ func (m *Machine) Expired(now time.Time) []*pb.FateChange {
 	var postponed []expiry
 	for ; len(e.settled) > 0; e.settled = e.settled[1:] {
 		next := e.settled[0]
-		age := now.Sub(next.since)
-		if age < SettledGrace && (len(e.settled) <= MaxSettled || m.isShared() || age < minSettledGrace) || m.source.mayRedeliver(next.since, now) {
+		grace := SettledGrace
+		if len(e.settled) > MaxSettled && !m.isShared() {
+			grace = minSettledGrace
+		}
+		if now.Sub(next.since) < grace || m.source.mayRedeliver(next.since, now) {
 			break
 		}
 		switch k := m.fates.byKey[next.key]; {
@@ -131,7 +136,8 @@ func (m *Machine) Expired(now time.Time) []*pb.FateChange {
 		case m.flights.has(next.key), m.source.isExpected(k, now):
 			postponed = append(postponed, next)
 		case m.removals.release(next.key):
-			due[next.key], e.forgetting[next.key] = forgetFate, true
+			due[next.key] = forgetFate
+			e.forgetting[next.key] = true
 		}
 	}
 	e.settled = append(e.settled, postponed...)

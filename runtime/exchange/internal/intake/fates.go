@@ -44,6 +44,15 @@ type knownItem struct {
 	counted         countedAs
 }
 
+// isDone reports whether an item only remains to be settled.
+func isDone(f *pb.Fate) bool {
+	return f.GetState() == pb.Fate_DELIVERED || f.GetState() == pb.Fate_DISCARDED
+}
+
+func isUndelivered(f *pb.Fate) bool {
+	return f.GetState() == pb.Fate_INTENDED || f.GetState() == pb.Fate_SUSPENDED
+}
+
 // of returns an item's fate, or nil.
 func (t *fateTable) of(key string) *pb.Fate {
 	if k := t.byKey[key]; k != nil {
@@ -59,14 +68,18 @@ func (t *fateTable) set(key string, f *pb.Fate, inDoubt bool, now time.Time) *kn
 		k = &knownItem{}
 		t.byKey[key] = k
 	}
-	k.fate, k.inDoubt, k.absent, k.since = f, inDoubt, 0, now
+	k.fate = f
+	k.inDoubt = inDoubt
+	k.absent = 0
+	k.since = now
 	k.unsent = inDoubt && (k.unsent || f.IsUnsent())
 	k.removalDeferred = k.removalDeferred && f.GetState() == pb.Fate_DELIVERED
 	k.verified = k.verified && f.GetState() == pb.Fate_DELIVERED
 	k.left = k.left && f.GetState() == pb.Fate_SETTLED
 	k.metadataHash = cmp.Or(f.GetLikeness(), k.metadataHash)
 	t.indexPartial(key, f)
-	if t.counts.update(key, k); f == nil {
+	t.counts.update(key, k)
+	if f == nil {
 		delete(t.byKey, key)
 	}
 	return k
@@ -103,8 +116,11 @@ func (m *Machine) SetFate(key string, f *pb.Fate, inDoubt bool) {
 // holdLane makes an item block its lane from its suspension until it is resumed and delivered. If on
 // is false, it unblocks the lane.
 func (m *Machine) holdLane(key string, f *pb.Fate, on bool) {
-	holds := f.GetState() == pb.Fate_SUSPENDED || f.GetState() == pb.Fate_INTENDED && f.GetRecall()
-	if m.cfg.Ordered && m.cfg.Hold && holds {
+	if !m.cfg.Ordered || !m.cfg.Hold {
+		return
+	}
+	resumed := f.GetState() == pb.Fate_INTENDED && f.GetRecall()
+	if resumed || f.GetState() == pb.Fate_SUSPENDED {
 		m.waiting.hold(f.GetOrderKey(), key, on)
 	}
 }
@@ -128,10 +144,14 @@ func (m *Machine) ApplyCommitted(change *pb.FateChange) {
 // thousands, and the garbage collector would have to scan each of them twice.
 func (m *Machine) ShareSettled(key string, replica *pb.Fate) {
 	k := m.fates.byKey[key]
-	if k == nil || k.fate.IsRequest() && !k.fate.HasSameDetails(replica) { // older ledger versions drop the request's key
+	if k == nil {
 		return
 	}
-	if k.fate.GetState() == pb.Fate_SETTLED && replica.GetState() == pb.Fate_SETTLED && k.fate.GetMessageId() == replica.GetMessageId() {
+	if k.fate.IsRequest() && !k.fate.HasSameDetails(replica) { // older ledger versions drop the request's key
+		return
+	}
+	bothSettled := k.fate.GetState() == pb.Fate_SETTLED && replica.GetState() == pb.Fate_SETTLED
+	if bothSettled && k.fate.GetMessageId() == replica.GetMessageId() {
 		k.fate = replica
 	}
 }
@@ -139,7 +159,11 @@ func (m *Machine) ShareSettled(key string, replica *pb.Fate) {
 // Surrender removes and returns the unfinished fate of an item that the location no longer lists.
 func (m *Machine) Surrender(key string) *pb.Fate {
 	k := m.fates.byKey[key]
-	if k == nil || k.absent == 0 || !items.IsMovable(k.fate) || m.flights.has(key) || m.cfg.Store.Has(key) {
+	missing := k != nil && k.absent > 0
+	if !missing || !items.IsMovable(k.fate) {
+		return nil
+	}
+	if m.flights.has(key) || m.cfg.Store.Has(key) {
 		return nil
 	}
 	fate := k.fate

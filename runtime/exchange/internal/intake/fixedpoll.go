@@ -25,7 +25,10 @@ type fixedPoll struct {
 
 // request records that a listing was requested.
 func (p *fixedPoll) request(now time.Time) {
-	p.requested, p.listing, p.continues, p.interrupted = now, true, false, false
+	p.requested = now
+	p.listing = true
+	p.continues = false
+	p.interrupted = false
 }
 
 // repeat reports whether an interrupted poll must be repeated now, and records the request if so.
@@ -44,7 +47,9 @@ func (p *fixedPoll) listed(used, fresh pollLimit) pollLimit {
 	if !p.continues {
 		used = fresh
 	}
-	p.listing, p.failed, p.continues = false, false, false
+	p.listing = false
+	p.failed = false
+	p.continues = false
 	return used
 }
 
@@ -53,5 +58,6 @@ func (p *fixedPoll) unfinished(busy bool, leftOut []*adapterpb.LeftOut_Group, no
 	heldBack := now.Sub(p.requested) < stabilizeFor && slices.ContainsFunc(leftOut, func(g *adapterpb.LeftOut_Group) bool {
 		return !g.GetUnwanted() && g.GetSinceMs() >= p.requested.UnixMilli()
 	})
-	return busy || heldBack || p.listing || p.failed || p.interrupted
+	needsListing := p.listing || p.failed || p.interrupted
+	return busy || heldBack || needsListing
 }

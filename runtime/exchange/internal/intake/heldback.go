@@ -59,7 +59,8 @@ func (t *heldBack) EndListing() {
 
 func (t *heldBack) firstListed(item place) int {
 	if t.current == nil {
-		t.current, t.oldest = map[place]int{}, map[string]blocker{}
+		t.current = map[place]int{}
+		t.oldest = map[string]blocker{}
 	}
 	first, ok := t.previous[item]
 	if !ok {
@@ -88,7 +89,8 @@ func (m *Machine) waitsForHeld(item *adapterpb.Item, a items.Action) bool {
 	}
 	// A follower has an intent before its turn.
 	f := m.fates.of(item.GetKey())
-	if a != items.DeliverNew && (a != items.DeliverRest || !m.cfg.ReadsAhead || f.GetSuspensions() > 0) {
+	maybeFollower := a == items.DeliverRest && m.cfg.ReadsAhead && f.GetSuspensions() == 0
+	if a != items.DeliverNew && !maybeFollower {
 		return false
 	}
 	blocker := m.listing.order.Ready(m.placeOf(item))

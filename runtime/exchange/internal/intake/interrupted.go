@@ -15,7 +15,10 @@ import (
 // with higher IDs were followers, and stay behind a corrected version of it.
 func inheritedHead(fates map[string]*pb.Fate) (head string) {
 	for key, f := range fates {
-		if items.IsMovable(f) && items.HasReceipts(f) && (head == "" || f.GetMessageId() < fates[head].GetMessageId()) {
+		if !items.IsMovable(f) || !items.HasReceipts(f) {
+			continue
+		}
+		if head == "" || f.GetMessageId() < fates[head].GetMessageId() {
 			head = key
 		}
 	}
@@ -26,7 +29,8 @@ func inheritedHead(fates map[string]*pb.Fate) (head string) {
 // may belong to an earlier version.
 func (m *Machine) isInterrupted(item *adapterpb.Item) bool {
 	f := m.fates.of(item.GetKey())
-	if f.GetState() != pb.Fate_INTENDED || item.GetMutable() || !items.IsPartlySent(f) {
+	unfinished := f.GetState() == pb.Fate_INTENDED && !item.GetMutable()
+	if !unfinished || !items.IsPartlySent(f) {
 		return false
 	}
 	if !m.cfg.ReadsAhead || !mayBeFollower(f) {

@@ -26,7 +26,10 @@ type lane struct {
 
 // isReady reports whether the lane's next candidate may be taken.
 func (l *lane) isReady() bool {
-	return !l.busy && len(l.waiting) > 0 && (len(l.holders) == 0 || l.holders[l.waiting[0].Key()])
+	if l.busy || len(l.waiting) == 0 {
+		return false
+	}
+	return len(l.holders) == 0 || l.holders[l.waiting[0].Key()]
 }
 
 // pop removes the lane's next candidate, which occupies the lane until it is done.
@@ -73,7 +76,8 @@ func (q *lanes) mayHaveNext() bool { return len(q.unordered)+len(q.ready) > 0 }
 // next removes and returns the first candidate that may proceed.
 func (q *lanes) next() (c items.Candidate, ok bool) {
 	if len(q.unordered) > 0 {
-		c, q.unordered[0] = q.unordered[0], items.Candidate{}
+		c = q.unordered[0]
+		q.unordered[0] = items.Candidate{}
 		if len(q.unordered) == 1 {
 			q.unordered = q.unordered[:0] // a broker's offers pass one by one, so keep the space
 		} else {
@@ -83,7 +87,8 @@ func (q *lanes) next() (c items.Candidate, ok bool) {
 	}
 	for len(q.ready) > 0 {
 		l := q.ready[0]
-		q.ready, l.queued = q.ready[1:], false
+		q.ready = q.ready[1:]
+		l.queued = false
 		if l.isReady() {
 			return l.pop(), true
 		}
@@ -106,7 +111,9 @@ func (q *lanes) take(lane, key string) (c items.Candidate, ok bool) {
 
 // peek returns the candidate at a position in the only lane, unless that is held.
 func (q *lanes) peek(i int) (c items.Candidate, ok bool) {
-	if l := q.lanes[""]; l != nil && len(l.holders) == 0 && i < len(l.waiting) {
+	l := q.lanes[""]
+	open := l != nil && len(l.holders) == 0
+	if open && i < len(l.waiting) {
 		return l.waiting[i], true
 	}
 	return c, false
@@ -184,9 +191,11 @@ func (q *lanes) remove(match func(items.Candidate) bool) {
 
 // clear removes all candidates, because the source has sent a new listing.
 func (q *lanes) clear() {
-	q.unordered, q.ready = nil, nil
+	q.unordered = nil
+	q.ready = nil
 	for key, l := range q.lanes {
-		l.waiting, l.queued = nil, false
+		l.waiting = nil
+		l.queued = false
 		q.drop(key, l)
 	}
 }
@@ -210,7 +219,9 @@ func (q *lanes) enqueue(l *lane) {
 
 // drop removes an empty lane.
 func (q *lanes) drop(key string, l *lane) {
-	if !l.busy && !l.queued && len(l.holders) == 0 && len(l.waiting) == 0 {
+	inUse := l.busy || l.queued
+	empty := len(l.holders) == 0 && len(l.waiting) == 0
+	if empty && !inUse {
 		delete(q.lanes, key)
 	}
 }

@@ -27,33 +27,44 @@ type listing struct {
 	versions versions
 }
 
-func (s *listing) end() { s.keys, s.candidates, s.surveyed, s.released = nil, nil, nil, nil }
+func (s *listing) end() {
+	s.keys = nil
+	s.candidates = nil
+	s.surveyed = nil
+	s.released = nil
+}
 
-func (s *listing) hasKey(key string) bool { _, listed := s.keys[key]; return listed }
+func (s *listing) hasKey(key string) bool {
+	_, listed := s.keys[key]
+	return listed
+}
 
 // has reports whether the listing contains the item, or the unopened or unreadable mail that
 // the item is part of. The fates of a mail's parts must last as long as the mail, because a part
 // whose fate was forgotten would be delivered again.
 func (s *listing) has(key string, fates *fateTable) bool {
-	if _, listed := s.keys[key]; listed {
+	if s.hasKey(key) {
 		return true
 	}
 	end := strings.LastIndexByte(key, '/')
 	if end < 0 {
 		return false
 	}
-	_, listed := s.keys[key[:end]]
-	whole := fates.byKey[key[:end]]
-	return s.unopened[key[:end]] || listed && (whole == nil || whole.fate.GetState() == pb.Fate_SUSPENDED)
+	mail := key[:end]
+	whole := fates.of(mail)
+	unread := whole == nil || whole.GetState() == pb.Fate_SUSPENDED
+	return s.unopened[mail] || s.hasKey(mail) && unread
 }
 
 // listed adds one chunk of a listing.
 func (m *Machine) listed(l *adapterpb.Listing) {
 	s := &m.listing
 	if s.keys == nil {
-		s.keys, s.unopened = map[string]uint64{}, map[string]bool{}
+		s.keys = map[string]uint64{}
+		s.unopened = map[string]bool{}
 		s.order.EndListing() // the previous one, which may have been cut short
-		if s.versions = (versions{}); m.cfg.Replaces != nil && m.cfg.Replaces(m.cfg.Ports) {
+		s.versions = versions{}
+		if m.cfg.Replaces != nil && m.cfg.Replaces(m.cfg.Ports) {
 			s.versions = versions{first: map[uint64]string{}, behind: map[string][]items.Candidate{}}
 		}
 	}
@@ -62,7 +73,8 @@ func (m *Machine) listed(l *adapterpb.Listing) {
 		s.surveyed = appendSurvey(s.surveyed, l)
 	}
 	for _, item := range l.GetItems() {
-		switch s.keys[item.GetKey()] = 0; {
+		s.keys[item.GetKey()] = 0
+		switch {
 		case m.cfg.HoldsClaims:
 			m.backlog.setReason(m.backlog.add(item.GetKey(), item), "no claim has arrived for these files")
 		case item.GetUnopened():
@@ -97,31 +109,47 @@ func (m *Machine) listed(l *adapterpb.Listing) {
 }
 
 func (m *Machine) listedItem(item *adapterpb.Item) {
-	s, key, c := &m.listing, item.GetKey(), items.Candidate{Item: item}
+	s := &m.listing
+	key := item.GetKey()
+	c := items.Candidate{Item: item}
 	if item.GetKept() {
-		s.keys[key], s.itemsStay = items.MetadataHash(item), true
+		s.keys[key] = items.MetadataHash(item)
+		s.itemsStay = true
 	}
 	k := m.fates.byKey[key]
 	if k != nil {
-		k.absent, k.listed, k.metadataHash = 0, true, s.keys[key]
+		k.absent = 0
+		k.listed = true
+		k.metadataHash = s.keys[key]
 	}
 	var wanted, undelivered bool
 	var action items.Action
 	if m.isShared() {
 		v := m.cfg.View(key)
-		c.Seen, m.sharing.relisting = m.cfg.Now(), false
-		if wanted, undelivered = m.isWanted(c, v), v.Fate == nil || v.Fate.GetState() == pb.Fate_INTENDED; !wanted {
+		c.Seen = m.cfg.Now()
+		m.sharing.relisting = false
+		wanted = m.isWanted(c, v)
+		undelivered = v.Fate == nil || v.Fate.GetState() == pb.Fate_INTENDED
+		if !wanted {
 			m.backlog.remove(key)
 		}
 	} else {
 		action = m.NextAction(c, m.fates.of(key))
-		wanted, undelivered = action != items.NoAction, !isDecided(k) && action != items.CheckRemoval
+		wanted = action != items.NoAction
+		undelivered = !isDecided(k) && action != items.CheckRemoval
 	}
-	if wanted && undelivered {
+	if !wanted {
+		return
+	}
+	if undelivered {
 		m.backlog.add(key, item)
 		m.noteVersion(item)
 	}
-	if wanted && !m.waitsForHeld(item, action) && (!m.flights.has(key) || m.ahead.has(key)) && !m.isParked(key) {
+	if m.waitsForHeld(item, action) {
+		return
+	}
+	hasTurn := m.flights.has(key) && !m.ahead.has(key)
+	if !hasTurn && !m.isParked(key) {
 		s.candidates = append(s.candidates, c)
 	}
 }
@@ -134,9 +162,11 @@ func (m *Machine) queueListing() {
 		s.findReplaced(&m.fates)
 	}
 	if len(s.keys) > 0 {
-		s.removes, s.itemsStay = !s.itemsStay, false
+		s.removes = !s.itemsStay
+		s.itemsStay = false
 	}
-	if m.schedule.listed(); m.cfg.Timetable.Next != nil {
+	m.schedule.listed()
+	if m.cfg.Timetable.Next != nil {
 		m.emit(Reschedule{}) // to record the poll
 	}
 	m.clearQueue()
@@ -158,10 +188,14 @@ func (m *Machine) queueListing() {
 func (m *Machine) noteMissing(has func(key string) bool) {
 	for key, k := range m.fates.byKey {
 		// A settled item is expected to be missing. Its grace period starts when it is settled.
-		if k.fate.GetState() != pb.Fate_SETTLED && !has(key) && !m.flights.has(key) {
+		if k.fate.GetState() == pb.Fate_SETTLED {
+			continue
+		}
+		if !has(key) && !m.flights.has(key) {
 			k.listed = false
-			k.left = (k.fate.GetState() == pb.Fate_DELIVERED || k.fate.GetState() == pb.Fate_DISCARDED) && !m.olderThanSettings(k.fate)
-			if k.absent++; k.absent == 1 {
+			k.left = isDone(k.fate) && !m.olderThanSettings(k.fate)
+			k.absent++
+			if k.absent == 1 {
 				k.since = m.cfg.Now()
 			}
 		}

@@ -32,52 +32,73 @@ type lookahead struct {
 
 func (a *lookahead) has(key string) bool { return slices.Contains(a.followers, key) }
 
+func (a *lookahead) hasActiveFollowers() bool { return len(a.followers) > 0 && !a.parking }
+
 // isSequenced reports whether a job can have followers or be one.
 func (m *Machine) isSequenced(job items.Job) bool {
-	item := job.Item
-	return m.cfg.ReadsAhead && m.cfg.Version() >= ledger.VersionOfMarkers && job.Kind == items.Listed && job.Action == items.DeliverNew && job.Fate == nil &&
-		!item.GetKept() && !item.GetMutable() && items.PathHash(item.GetContext()) != 0 && !m.cfg.Store.Has(job.Key())
+	if !m.cfg.ReadsAhead || m.cfg.Version() < ledger.VersionOfMarkers {
+		return false
+	}
+	isNew := job.Action == items.DeliverNew && job.Fate == nil
+	if !isNew || job.Kind != items.Listed {
+		return false
+	}
+	if job.Item.GetKept() || job.Item.GetMutable() {
+		return false
+	}
+	return items.PathHash(job.Item.GetContext()) != 0 && !m.cfg.Store.Has(job.Key())
 }
 
 // passTurn gives a free lane to the first follower, or parks them all.
 func (m *Machine) passTurn() {
 	a := &m.ahead
-	if len(a.followers) == 0 || a.parking || a.head != "" {
+	if !a.hasActiveFollowers() || a.head != "" {
 		return
 	}
-	if next, ok := m.waiting.peek(0); !ok || next.Key() != a.followers[0] || !m.isOpen() {
+	next, ok := m.waiting.peek(0)
+	isNext := ok && next.Key() == a.followers[0]
+	if !isNext || !m.isOpen() {
 		m.parkFollowers()
 		return
 	}
 	m.waiting.next()
-	a.head, a.followers = a.followers[0], a.followers[1:]
+	a.head = a.followers[0]
+	a.followers = a.followers[1:]
 	m.emit(Proceed{a.head})
 }
 
 func (m *Machine) startFollowers() {
 	a := &m.ahead
-	for a.smooth && a.head != "" && !a.parking && len(a.followers) < maxFollowers && m.isOpen() {
+	mayFollow := a.smooth && a.head != "" && !a.parking
+	for mayFollow && len(a.followers) < maxFollowers && m.isOpen() {
 		c, ok := m.waiting.peek(len(a.followers))
 		if !ok {
 			return
 		}
-		key, size := c.Key(), c.Item.GetSize()
+		key := c.Key()
+		size := c.Item.GetSize()
 		job := items.Job{Candidate: c, Fate: m.fates.of(key), Backlog: true, Sequenced: true, After: a.head}
 		job.Action = m.NextAction(c, job.Fate)
-		if size < 0 || size > maxFollowerSize || !m.isSequenced(job) || m.flights.has(key) || m.flights.reserved[key] {
+		small := size >= 0 && size <= maxFollowerSize
+		if !small || !m.isSequenced(job) {
+			return
+		}
+		if m.flights.has(key) || m.flights.reserved[key] {
 			return
 		}
 		if n := len(a.followers); n > 0 {
 			job.After = a.followers[n-1]
 		}
-		m.flights.byKey[key], a.followers = &flight{Candidate: c}, append(a.followers, key)
+		m.flights.byKey[key] = &flight{Candidate: c}
+		a.followers = append(a.followers, key)
 		m.emit(Start{job})
 	}
 }
 
 func (m *Machine) parkFollowers() {
 	a := &m.ahead
-	if a.smooth = false; a.parking || len(a.followers) == 0 {
+	a.smooth = false
+	if !a.hasActiveFollowers() {
 		return
 	}
 	a.parking = true
@@ -89,13 +110,15 @@ func (m *Machine) parkFollowers() {
 // leaveSequence handles the end of a delivery, and reports whether it was a follower.
 func (m *Machine) leaveSequence(key string, o items.Outcome) (follower bool) {
 	a := &m.ahead
-	if follower = a.has(key); follower {
+	follower = a.has(key)
+	if follower {
 		a.followers = slices.DeleteFunc(a.followers, func(other string) bool { return other == key })
 		a.parking = a.parking && len(a.followers) > 0
 	} else {
 		a.head = ""
 	}
-	if a.smooth = o.Smooth && !follower; !a.smooth {
+	a.smooth = o.Smooth && !follower
+	if !a.smooth {
 		m.parkFollowers()
 	}
 	return follower

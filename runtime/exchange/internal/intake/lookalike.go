@@ -18,7 +18,8 @@ const minReplaced = 3
 // findReplaced checks after a complete listing whether similar items have replaced most of
 // the known items, and remembers the vanished items by metadata hash.
 func (s *listing) findReplaced(fates *fateTable) {
-	gone, all := map[uint64][]string{}, 0
+	gone := map[uint64][]string{}
+	all := 0
 	missing := 0
 	for key, k := range fates.byKey {
 		if k.metadataHash == 0 || k.fate.GetState() != pb.Fate_DELIVERED {
@@ -33,7 +34,9 @@ func (s *listing) findReplaced(fates *fateTable) {
 	if missing < minReplaced || 2*missing < all {
 		return
 	}
-	left, appeared, undecided := map[uint64]int{}, 0, false
+	left := map[uint64]int{}
+	appeared := 0
+	undecided := false
 	for like, keys := range gone {
 		left[like] = len(keys)
 	}
@@ -62,7 +65,9 @@ func (m *Machine) DeliveredAs(item *adapterpb.Item, content uint64) (key string,
 	}
 	for _, key := range m.listing.replaced[items.MetadataHash(item)] {
 		f := m.fates.of(key)
-		if was := f.GetContent(); f != nil && (was == 0 || content == 0 || was == content) {
+		bothHashed := f.GetContent() != 0 && content != 0
+		differs := bothHashed && f.GetContent() != content
+		if f != nil && !differs {
 			return key, true
 		}
 	}

@@ -142,7 +142,7 @@ func New(cfg Config, from Inherited) *Machine {
 	m.queues = newQueues(&m.cfg, m.emit)
 	for key, f := range from.Fates {
 		m.SetFate(key, f, f.GetState() == pb.Fate_INTENDED)
-		if f.GetState() == pb.Fate_SETTLED && f.GetRequest() == nil {
+		if isRemoved(f) {
 			m.Removed(key, f.GetContent())
 		}
 	}
@@ -173,7 +173,8 @@ func (m *Machine) isShared() bool { return m.cfg.View != nil }
 func (m *Machine) Attached() {
 	m.schedule.restart(m.isPollUnfinished()) // first, because it reads the queue
 	m.emit(Reschedule{})
-	m.source.attached, m.source.connected = true, m.cfg.Now()
+	m.source.attached = true
+	m.source.connected = m.cfg.Now()
 	m.window = offerWindow{}
 	m.parkFollowers()
 	m.listing.end()
@@ -183,7 +184,8 @@ func (m *Machine) Attached() {
 	clear(m.sharing.blocked)
 	m.backlog.reported = nil
 	for _, k := range m.fates.byKey {
-		k.recalled, k.verified = time.Time{}, false
+		k.recalled = time.Time{}
+		k.verified = false
 	}
 }
 

@@ -11,10 +11,13 @@ import (
 
 // offered queues a broker's message or a request.
 func (m *Machine) offered(o *adapterpb.Offer) {
-	m.source.pushed, m.outage.offered = true, !o.GetWidens()
+	m.source.pushed = true
+	m.outage.offered = !o.GetWidens()
 	m.window.widens = o.GetWidens() && !m.cfg.Ordered
 	m.ExpireAgain(m.removals.dropAll()...)
-	switch item, key := o.GetItem(), o.GetItem().GetKey(); {
+	item := o.GetItem()
+	key := item.GetKey()
+	switch {
 	case item.GetRequest() != nil:
 		m.requested(o)
 	case m.needsFormerKey(o):
@@ -60,8 +63,11 @@ func (m *Machine) resumeOffer(key string) bool {
 
 // observeRedeliveries checks whether a redelivery would reach a delivery now.
 func (m *Machine) observeRedeliveries(othersStalled bool) {
-	backedUp := !m.hasCapacity() && m.queues.isAnyWaiting() || m.source.pushed && m.isWindowFull()
-	if m.schedule.paused || backedUp || m.source.connected.IsZero() || othersStalled {
+	slotsFull := !m.hasCapacity() && m.queues.isAnyWaiting()
+	windowFull := m.source.pushed && m.isWindowFull()
+	backedUp := slotsFull || windowFull || othersStalled
+	offline := m.schedule.paused || m.source.connected.IsZero()
+	if backedUp || offline {
 		m.source.stalled = m.cfg.Now()
 	}
 }
@@ -77,5 +83,6 @@ func (s *sourceState) isExpected(k *knownItem, now time.Time) bool {
 // at the given time. A broker that crashes loses its latest acknowledgments and redelivers those
 // messages when it restarts.
 func (s *sourceState) mayRedeliver(settled, now time.Time) bool {
-	return s.pushed && (s.connected.IsZero() || settled.Before(s.connected) && now.Sub(s.connected) < SettledGrace)
+	justReconnected := settled.Before(s.connected) && now.Sub(s.connected) < SettledGrace
+	return s.pushed && (s.connected.IsZero() || justReconnected)
 }

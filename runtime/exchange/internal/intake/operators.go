@@ -18,7 +18,7 @@ var ErrBusy = errors.New("the location is busy with the message; try again")
 // starts meanwhile, because the source's replies could be confused.
 func (m *Machine) BeginInspect(key string) (*pb.Fate, error) {
 	switch {
-	case !m.source.attached || m.holds.draining:
+	case !m.isRunning():
 		return nil, errors.New("the location has no running handler")
 	case m.source.pushed:
 		return nil, errors.New("its source delivers each message only once")
@@ -51,7 +51,8 @@ func (m *Machine) BeginSuspend(key string) (*pb.Fate, error) {
 
 // EndReservation lets a reserved item be delivered again.
 func (m *Machine) EndReservation(key string) {
-	if delete(m.flights.reserved, key); m.flights.inspecting == key {
+	delete(m.flights.reserved, key)
+	if m.flights.inspecting == key {
 		m.flights.inspecting = ""
 	}
 }
@@ -65,7 +66,7 @@ func (m *Machine) CheckResend() error {
 		return fmt.Errorf("location %s is stopped; start it first", m.cfg.Name)
 	case held != "":
 		return fmt.Errorf("location %s is not picking up items: %s", m.cfg.Name, held)
-	case !m.source.attached || m.holds.draining:
+	case !m.isRunning():
 		return fmt.Errorf("location %s has no running handler; try again", m.cfg.Name)
 	}
 	return nil

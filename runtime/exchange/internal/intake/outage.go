@@ -35,7 +35,8 @@ func (h *outageHold) sourceFailed(s *queues) bool {
 	if !h.offered {
 		return false
 	}
-	h.offered, h.futile = false, true
+	h.offered = false
+	h.futile = true
 	for _, q := range s.byPort {
 		if q.needsPort() {
 			q.reclaims++
@@ -51,7 +52,11 @@ func (m *Machine) hasOtherPorts() bool {
 
 // reviewOutage lets the source reconnect once new messages could get past those that wait.
 func (m *Machine) reviewOutage() {
-	if m.outage.futile && (m.cfg.Routed || m.hasOtherPorts() && !m.cfg.Ordered && !m.isWindowFull()) {
+	if !m.outage.futile {
+		return
+	}
+	hasRoom := !m.cfg.Ordered && !m.isWindowFull()
+	if m.cfg.Routed || hasRoom && m.hasOtherPorts() {
 		m.outage.futile = false
 	}
 }

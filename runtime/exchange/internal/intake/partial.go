@@ -54,7 +54,8 @@ func (t *fateTable) forgetVanished(now time.Time) {
 // ordered location its replacement starts only then.
 func (m *Machine) PartlyDelivered(key string, path uint64) *pb.Fate {
 	if v := m.fates.vanished[path]; v != nil && v.key != key {
-		if v.successor = cmp.Or(v.successor, key); v.successor == key {
+		v.successor = cmp.Or(v.successor, key)
+		if v.successor == key {
 			return v.fate
 		}
 	}
@@ -62,7 +63,9 @@ func (m *Machine) PartlyDelivered(key string, path uint64) *pb.Fate {
 		if was != path || other == key {
 			continue
 		}
-		if k := m.fates.byKey[other]; (k.fate.GetSuspensions() > 0 || k.absent > 0) && items.IsPartlySent(k.fate) {
+		k := m.fates.byKey[other]
+		interrupted := k.fate.GetSuspensions() > 0 || k.absent > 0
+		if interrupted && items.IsPartlySent(k.fate) {
 			return k.fate
 		}
 	}

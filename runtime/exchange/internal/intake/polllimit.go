@@ -13,7 +13,9 @@ type pollLimit struct {
 // take reports whether another item may be picked up, and counts it if so.
 func (r *pollLimit) take(size int64) bool {
 	size = max(size, 0) // negative: unknown
-	if r.closed || r.items > 0 && r.begun >= r.items || r.bytes > 0 && r.begun > 0 && r.taken+size > r.bytes {
+	tooMany := r.items > 0 && r.begun >= r.items
+	tooLarge := r.bytes > 0 && r.begun > 0 && r.taken+size > r.bytes
+	if r.closed || tooMany || tooLarge {
 		return false
 	}
 	r.begun++

@@ -23,7 +23,10 @@ type failedReads struct {
 	since time.Time
 }
 
-func (r readFailures) has(key string) bool { _, ok := r[key]; return ok }
+func (r readFailures) has(key string) bool {
+	_, ok := r[key]
+	return ok
+}
 
 // ReadFailed counts a failed read, and reports whether to give up on the item.
 func (m *Machine) ReadFailed(key string) (failures int, giveUp bool) {

@@ -39,7 +39,7 @@ func (m *Machine) Suspended() int { return m.fates.counts.of[countedSuspended] }
 // has resumed or discarded it.
 func (m *Machine) ApplyCommand(key string, replica *pb.Fate) bool {
 	k := m.fates.byKey[key]
-	if k == nil || k.fate.GetState() != pb.Fate_SUSPENDED || replica.GetMessageId() != k.fate.GetMessageId() {
+	if !m.isSuspended(key) || replica.GetMessageId() != k.fate.GetMessageId() {
 		return false
 	}
 	switch n := replica.GetSuspensions(); {
@@ -52,7 +52,8 @@ func (m *Machine) ApplyCommand(key string, replica *pb.Fate) bool {
 		return false // the replica has not seen the latest suspension, so the command was for an earlier one
 	}
 	m.SetFate(key, replica, replica.GetState() == pb.Fate_INTENDED)
-	k.recalled, k.recall = time.Time{}, recallUnanswered
+	k.recalled = time.Time{}
+	k.recall = recallUnanswered
 	delete(m.reads, key)
 	return true
 }
@@ -74,7 +75,8 @@ func (m *Machine) DueRecalls() (keys []string) {
 
 // recalled handles the source's reply to a recall. If it has no error, the source will offer the item.
 func (m *Machine) recalled(r *adapterpb.Recalled) {
-	key, failure := r.GetKey(), r.GetError()
+	key := r.GetKey()
+	failure := r.GetError()
 	k := m.fates.byKey[key]
 	intended := m.fates.of(key).GetState() == pb.Fate_INTENDED
 	switch {
@@ -105,11 +107,14 @@ func (m *Machine) recalled(r *adapterpb.Recalled) {
 }
 
 func (m *Machine) endRecall(key string, what absence, reason string) {
-	k, changes := m.fates.byKey[key], []*pb.FateChange{m.absenceChange(key, what, reason)}
+	k := m.fates.byKey[key]
+	changes := []*pb.FateChange{m.absenceChange(key, what, reason)}
 	// Keep the fate if the discarded item can still reappear: it is listed, the source was never
 	// told about the suspension, an earlier recall found it, or another node may have stored it.
-	if k.fate.GetState() == pb.Fate_DISCARDED && !k.listed && !k.sourceUnaware && !k.fate.IsOutstanding() &&
-		k.recall != recallConfirmed && !items.IsResend(key, k.fate.GetMessageId()) {
+	atSource := k.listed || k.recall == recallConfirmed
+	outstanding := k.sourceUnaware || k.fate.IsOutstanding()
+	mayReappear := atSource || outstanding || items.IsResend(key, k.fate.GetMessageId())
+	if k.fate.GetState() == pb.Fate_DISCARDED && !mayReappear {
 		changes = append(changes, m.absenceChange(key, forgetFate, ""))
 	}
 	k.recall = recallEnding

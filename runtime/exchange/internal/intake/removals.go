@@ -41,8 +41,10 @@ func (t *removals) count(r *removal) {
 	if !r.failed() {
 		return
 	}
-	if t.failed.Count++; t.failed.Count == 1 || r.failedAt.Before(t.failed.Since) {
-		t.failed.Since, t.failed.Names = r.failedAt.UTC(), []string{r.name}
+	t.failed.Count++
+	if t.failed.Count == 1 || r.failedAt.Before(t.failed.Since) {
+		t.failed.Since = r.failedAt.UTC()
+		t.failed.Names = []string{r.name}
 	}
 }
 
@@ -62,7 +64,8 @@ func (t *removals) summary() *apitypes.Left {
 		return nil
 	}
 	s := t.failed
-	s.Reason, s.Late = "still listed after the source confirmed its removal", true
+	s.Reason = "still listed after the source confirmed its removal"
+	s.Late = true
 	return &s
 }
 
@@ -82,7 +85,10 @@ func (t *removals) listed(has func(key string) bool, now time.Time) (expirable [
 		if has(key) {
 			r.absent = 0
 			t.count(r)
-		} else if r.absent++; r.absent >= ConfirmingListings && now.Sub(r.settled) >= SettledGrace {
+			continue
+		}
+		r.absent++
+		if r.absent >= ConfirmingListings && now.Sub(r.settled) >= SettledGrace {
 			expirable = t.drop(key, expirable)
 		}
 	}
@@ -96,7 +102,8 @@ func (t *removals) trim(has func(key string) bool, now time.Time) (expirable []s
 		return nil
 	}
 	for key, r := range t.byKey {
-		if !r.failed() && now.Sub(r.settled) >= SettledGrace && !has(key) {
+		expired := !r.failed() && now.Sub(r.settled) >= SettledGrace
+		if expired && !has(key) {
 			expirable = t.drop(key, expirable)
 		}
 	}
@@ -111,10 +118,13 @@ func (t *removals) dropAll() (expirable []string) {
 	return expirable
 }
 
+// isRemoved reports whether a source has confirmed an item's removal. A request has nothing to remove.
+func isRemoved(f *pb.Fate) bool { return f.GetState() == pb.Fate_SETTLED && f.GetRequest() == nil }
+
 // removalOf returns the removal that a listed key contradicts, or nil.
 func (m *Machine) removalOf(key string) *removal {
 	switch f := m.fates.of(key); {
-	case f == nil: // at least once
+	case f == nil: // at-least-once delivery leaves no fate
 	case f.GetState() != pb.Fate_SETTLED:
 		return nil
 	case m.removals.byKey[key] == nil:
@@ -139,7 +149,8 @@ func (m *Machine) RemovedContent(key string) uint64 {
 // NotRemoved records that the source has kept an item.
 func (m *Machine) NotRemoved(key, name string) {
 	if r := m.removals.byKey[key]; r != nil {
-		r.name, r.failedAt = name, m.cfg.Now()
+		r.name = name
+		r.failedAt = m.cfg.Now()
 		m.removals.count(r)
 	}
 	m.backlog.remove(key) // a failed check may have added it

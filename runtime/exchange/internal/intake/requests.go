@@ -24,21 +24,24 @@ func (m *Machine) requested(o *adapterpb.Offer) {
 func (m *Machine) Reported(c items.Candidate) { m.admitRequest(c, false) }
 
 func (m *Machine) admitRequest(c items.Candidate, ambiguous bool) {
-	key, request := c.Key(), c.Item.GetRequest()
+	key := c.Key()
+	request := c.Item.GetRequest()
 	id, fingerprint, known := m.earlierRequest(key)
+	sameContent := fingerprint == request.GetFingerprint()
+	repeated := id != "" && sameContent
 	switch fate := m.fates.of(key); {
 	case m.holds.draining:
 		m.refuse(c, items.ErrDraining.Error())
-	case ambiguous && id != "" && fingerprint == request.GetFingerprint() && m.isSafe(key):
+	case ambiguous && repeated && m.isSafe(key):
 		m.emit(ReportAmbiguous{c, id}) // before the answer, which lets the sender consume it
-	case m.isPastReply(key) && fingerprint == request.GetFingerprint():
+	case m.isPastReply(key) && sameContent:
 		m.emit(RepeatRefusal{items.Job{Candidate: c, Fate: fate}})
 	case m.isShared(): // the fate is known only once the key is locked
 		m.Enqueue(c)
-	case m.flights.storing[key]: // if it succeeds, whoever is waiting then gets the answer
+	case m.flights.storing[key]: // the latest sender gets the answer once the request is stored
 	case items.IsCorrectable(fate):
 		m.Enqueue(c)
-	case known && (fingerprint != request.GetFingerprint() || m.cfg.StoresFirst && m.isSafe(key) && !items.HasNegativeReply(fate)):
+	case known && (!sameContent || m.isAccepted(key)):
 		a := &adapterpb.Answer{MessageId: id, Fingerprint: fingerprint, Serial: request.GetSerial()}
 		m.emit(Send{items.Verdict(m.cfg.Name, key, adapterpb.Verdict_VERDICT_DELIVERED, "", a)})
 	case m.cfg.StoresFirst && !known:
@@ -51,11 +54,17 @@ func (m *Machine) admitRequest(c items.Candidate, ambiguous bool) {
 	}
 }
 
+// isAccepted reports whether a known request can be confirmed without waiting for its ports.
+func (m *Machine) isAccepted(key string) bool {
+	return m.cfg.StoresFirst && m.isSafe(key) && !items.HasNegativeReply(m.fates.of(key))
+}
+
 // isPastReply reports whether a request has a negative reply, and its delivery only serves other ports.
 // That delivery has its content, so it no longer needs its session with the handler.
 func (m *Machine) isPastReply(key string) bool {
 	f := m.flights.byKey[key]
-	return f != nil && (f.Kind == items.Accepted || m.queues.wasIdle(key)) && items.HasNegativeReply(m.fates.of(key))
+	hasContent := f != nil && (f.Kind == items.Accepted || m.queues.wasIdle(key))
+	return hasContent && items.HasNegativeReply(m.fates.of(key))
 }
 
 // senderLeft drops a request that is queued, and ends the waits of one in flight.
@@ -63,7 +72,9 @@ func (m *Machine) senderLeft(left *adapterpb.SenderLeft) {
 	matches := func(c items.Candidate) bool {
 		return c.Key() == left.GetKey() && c.Item.GetRequest().GetSerial() == left.GetSerial()
 	}
-	if f := m.flights.byKey[left.GetKey()]; f != nil && f.Kind == items.Awaited && matches(f.Candidate) {
+	f := m.flights.byKey[left.GetKey()]
+	awaited := f != nil && f.Kind == items.Awaited
+	if awaited && matches(f.Candidate) {
 		m.emit(SenderLeft{f.Key()})
 	} else {
 		m.refuseWaiting("the sender has disconnected", matches)
@@ -94,7 +105,8 @@ func (m *Machine) earlierRequest(key string) (id string, fingerprint uint64, kno
 // isSafe reports whether a known request no longer depends on its sender.
 func (m *Machine) isSafe(key string) bool {
 	f := m.fates.of(key)
-	return f != nil && f.GetState() != pb.Fate_INTENDED && f.GetState() != pb.Fate_SUSPENDED || m.cfg.Store.IsShared(key)
+	finished := f != nil && !isUndelivered(f)
+	return finished || m.cfg.Store.IsShared(key)
 }
 
 // refuse tells the sender of a request that has not been started to repeat it.
@@ -124,6 +136,7 @@ func (m *Machine) refuseWaiting(reason string, match func(items.Candidate) bool)
 // handler has left it.
 func (m *Machine) abandoned(key string, k *knownItem, age time.Duration) absence {
 	request := k.fate.GetRequest()
+	neverSetAside := k.fate.GetKeptOn() == "" && k.fate.GetSuspensions() == 0
 	switch state := k.fate.GetState(); {
 	case m.cfg.Store.Has(key):
 	case state != pb.Fate_INTENDED: // only the cleanup is missing
@@ -133,7 +146,7 @@ func (m *Machine) abandoned(key string, k *knownItem, age time.Duration) absence
 			m.Enqueue(items.Candidate{Item: item, Kind: items.Accepted})
 		}
 	case age < TickInterval:
-	case !items.IsPartlySent(k.fate) && k.fate.GetKeptOn() == "" && k.fate.GetSuspensions() == 0 && !m.cfg.StoresFirst:
+	case !items.IsPartlySent(k.fate) && neverSetAside && !m.cfg.StoresFirst:
 		m.expiries.forgetting[key] = true
 		return forgetFate
 	case age >= RepeatWithin || request.GetRememberMs() == 0:

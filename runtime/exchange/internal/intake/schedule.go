@@ -28,7 +28,10 @@ func newSchedule(cfg *Config, saved *pb.Poll) schedule {
 
 // restart prepares for a new handler.
 func (s *schedule) restart(unfinished bool) {
-	s.poll.interrupted, s.told, s.paused, s.pollFailed = unfinished, false, false, false
+	s.poll.interrupted = unfinished
+	s.told = false
+	s.paused = false
+	s.pollFailed = false
 }
 
 // listed records a complete listing and resets the poll limit.
@@ -40,28 +43,34 @@ func (s *schedule) listed() {
 // Schedule returns the pause and poll requests that are due, which must be sent in order, and the time
 // until its next call.
 func (m *Machine) Schedule() (requests []*adapterpb.ToAdapter, next time.Duration) {
-	s, now := &m.schedule, m.cfg.Now()
+	s := &m.schedule
+	now := m.cfg.Now()
 	open, change := m.cfg.Timetable.IsOpen(now)
-	open = open && !m.holds.stopped && m.heldFor() == ""
+	open = open && !m.isStoppedOrHeld()
 	fresh := m.source.attached && !s.told
 	due := s.times.due(now, fresh, s.pollFailed)
 	m.reviewOutage()
 	port, watch := m.outage.pausedFor(&m.queues)
-	if paused := !open || port != "" || m.sharing.reclaimed || s.times.next != nil; fresh || s.told && s.paused != paused {
+	reclaiming := port != "" || m.sharing.reclaimed
+	paused := !open || reclaiming || s.times.next != nil
+	changed := s.told && s.paused != paused
+	if fresh || changed {
 		requests = append(requests, m.setPaused(paused))
 	}
 	if m.needsWiden() {
 		requests = append(requests, m.widen())
 	}
+	mayRepeat := m.source.attached && (fresh || !due) // a repeat replaces a poll that seems missed
 	switch {
 	case !open:
-	case (fresh || !due) && m.source.attached && s.poll.repeat(now): // it replaces a poll that seems missed
+	case mayRepeat && s.poll.repeat(now):
 		requests = append(requests, items.Poll(m.cfg.Name))
 	case due:
 		s.poll.request(now)
 		requests = append(requests, items.Poll(m.cfg.Name))
 	}
-	if next = maxSchedulerSleep; watch {
+	next = maxSchedulerSleep
+	if watch {
 		next = outageCheckInterval
 	}
 	for _, t := range []time.Time{change, s.times.at, s.times.again} {
@@ -73,7 +82,8 @@ func (m *Machine) Schedule() (requests []*adapterpb.ToAdapter, next time.Duratio
 }
 
 func (m *Machine) setPaused(paused bool) *adapterpb.ToAdapter {
-	m.schedule.told, m.schedule.paused = true, paused
+	m.schedule.told = true
+	m.schedule.paused = paused
 	if paused && !m.source.pushed {
 		// Items in flight continue. So do a broker's offers, because the broker is waiting for an answer.
 		m.clearQueue()
@@ -101,9 +111,13 @@ func (m *Machine) isPollUnfinished() bool {
 
 // PollProgress returns what the ledger should record about the latest poll.
 func (m *Machine) PollProgress() *pb.Poll {
-	s, p := &m.schedule, &pb.Poll{Unfinished: m.isPollUnfinished()}
-	if p.Unfinished && (s.limit.items > 0 || s.limit.bytes > 0) && (!s.poll.listing || s.poll.continues) {
-		p.Items, p.Bytes = int64(s.limit.begun), s.limit.taken
+	s := &m.schedule
+	p := &pb.Poll{Unfinished: m.isPollUnfinished()}
+	limited := s.limit.items > 0 || s.limit.bytes > 0
+	listed := !s.poll.listing || s.poll.continues
+	if p.Unfinished && limited && listed {
+		p.Items = int64(s.limit.begun)
+		p.Bytes = s.limit.taken
 	}
 	return p
 }

@@ -34,7 +34,10 @@ type sharing struct {
 	relisting bool
 }
 
-func (s *sharing) isLocking(key string) bool { _, ok := s.locking[key]; return ok }
+func (s *sharing) isLocking(key string) bool {
+	_, ok := s.locking[key]
+	return ok
+}
 
 // ItemView is the replica's state of an item.
 type ItemView struct {
@@ -86,17 +89,20 @@ func (m *Machine) Locked(key string, token uint64, sameHandler bool) (started bo
 	delete(m.sharing.locking, key)
 	if again, ok := m.flights.reoffered[key]; ok { // the newer offer replaces this one
 		delete(m.flights.reoffered, key)
-		c, sameHandler = again, true
+		c = again
+		sameHandler = true
 	}
 	var fate *pb.Fate
-	if c.Token = token; token != 0 {
+	c.Token = token
+	if token != 0 {
 		fate = m.refresh(key)
 	}
 	switch onlyStored := c.Kind == items.Stored || c.Kind == items.Accepted; {
 	case !sameHandler:
 	case token == 0, !m.isOpen():
 		m.block(c)
-	case fate == nil && (m.dropStale(c) || onlyStored && !m.cfg.Store.Has(key)):
+	case fate == nil && m.dropStale(c):
+	case fate == nil && onlyStored && !m.cfg.Store.Has(key):
 	default:
 		return m.begin(c)
 	}
@@ -147,7 +153,8 @@ func (m *Machine) RetryBlocked() {
 }
 
 func (m *Machine) isOutdated(key string) bool {
-	v, f := m.cfg.View(key), m.fates.of(key)
+	v := m.cfg.View(key)
+	f := m.fates.of(key)
 	return !v.Ours || f.GetMessageId() != v.Fate.GetMessageId() || f.GetState() != v.Fate.GetState()
 }
 
@@ -167,9 +174,13 @@ func (m *Machine) Refused(key string) {
 // refresh replaces an item's fate in the table with the replica's, and returns it. It removes
 // the item, and returns nil, unless this node is its lock holder.
 func (m *Machine) refresh(key string) *pb.Fate {
-	v, k := m.cfg.View(key), m.fates.byKey[key]
+	v := m.cfg.View(key)
+	k := m.fates.byKey[key]
 	state := v.Fate.GetState()
-	if k != nil && (!v.Ours || k.fate.GetMessageId() != v.Fate.GetMessageId() || k.fate.GetSuspensions() != v.Fate.GetSuspensions()) {
+	was := m.fates.of(key)
+	superseded := was.GetMessageId() != v.Fate.GetMessageId() || was.GetSuspensions() != v.Fate.GetSuspensions()
+	outdated := !v.Ours || superseded
+	if k != nil && outdated {
 		m.SetFate(key, nil, false) // this node's observations no longer apply
 		delete(m.removals.byKey, key)
 		m.resumeOffer(key)
@@ -179,14 +190,16 @@ func (m *Machine) refresh(key string) *pb.Fate {
 	case !v.Ours:
 		return nil
 	case k != nil && k.fate.GetState() == state:
-		k.fate, k.inDoubt = v.Fate, state == pb.Fate_INTENDED
+		k.fate = v.Fate
+		k.inDoubt = state == pb.Fate_INTENDED
 		k.unsent = k.inDoubt && v.Fate.IsUnsent()
 		m.fates.counts.update(key, k)
 		return v.Fate
 	case k != nil && k.fate.GetState() == pb.Fate_SUSPENDED: // by an operator's command
-		k.recalled, k.recall = time.Time{}, recallUnanswered
+		k.recalled = time.Time{}
+		k.recall = recallUnanswered
 		delete(m.reads, key)
-	case k == nil && state == pb.Fate_SETTLED && v.Fate.GetRequest() == nil && !m.source.pushed:
+	case k == nil && isRemoved(v.Fate) && !m.source.pushed:
 		m.Removed(key, v.Fate.GetContent())
 	}
 	m.SetFate(key, v.Fate, state == pb.Fate_INTENDED)

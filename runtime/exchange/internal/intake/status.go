@@ -22,25 +22,32 @@ type status struct {
 
 // stateChanged handles the handler's report about its source.
 func (m *Machine) stateChanged(s *adapterpb.EndpointState) {
-	state, connected := "idle", cmp.Or(m.source.connected, m.cfg.Now())
+	state := "idle"
+	connected := cmp.Or(m.source.connected, m.cfg.Now())
 	switch s.GetState() {
 	case adapterpb.EndpointState_POLLING:
-		state, m.status.pollStarted = "polling", true
+		state = "polling"
+		m.status.pollStarted = true
 	case adapterpb.EndpointState_BACKING_OFF:
-		state, connected = "backing-off", time.Time{}
+		state = "backing-off"
+		connected = time.Time{}
 		if m.outage.sourceFailed(&m.queues) {
 			m.reviewOutage()
 			m.sharing.reclaimed = len(m.sharing.blocked) > 0
 			m.emit(Reschedule{})
 		}
 	case adapterpb.EndpointState_STOPPED, adapterpb.EndpointState_REJECTED:
-		state, connected = "stopped", time.Time{}
+		state = "stopped"
+		connected = time.Time{}
 	}
 	if m.source.pushed && connected.IsZero() {
 		m.expectRedeliveries()
 	}
-	m.status.endpointState, m.status.lastError, m.source.connected = state, s.GetError().GetText(), connected
-	if m.cfg.Timetable.Next != nil && m.status.lastError != "" && !m.schedule.pollFailed {
+	m.status.endpointState = state
+	m.status.lastError = s.GetError().GetText()
+	m.source.connected = connected
+	pollFailed := m.cfg.Timetable.Next != nil && m.status.lastError != ""
+	if pollFailed && !m.schedule.pollFailed {
 		m.schedule.pollFailed = true
 		m.emit(Reschedule{})
 	}
@@ -51,7 +58,8 @@ func (m *Machine) SetError(err error) { m.status.lastError = err.Error() }
 
 // Note records that the named item was received, or has failed with err.
 func (m *Machine) Note(name string, err error) {
-	if m.status.lastItem = name; err != nil {
+	m.status.lastItem = name
+	if err != nil {
 		m.SetError(err)
 	} else {
 		m.status.received++
@@ -69,7 +77,10 @@ func (m *Machine) NoteUndelivered(item *adapterpb.Item, why string) {
 }
 
 // WaitingForSpool adjusts the number of deliveries that wait for space in the spool.
-func (m *Machine) WaitingForSpool(by int) { m.status.spooling += by; m.parking.changed = true }
+func (m *Machine) WaitingForSpool(by int) {
+	m.status.spooling += by
+	m.parking.changed = true
+}
 
 // WaitingSince returns since when and why an item waits at its source, or the zero time.
 func (m *Machine) WaitingSince(key string) (since time.Time, why string) {
@@ -84,7 +95,8 @@ func (m *Machine) Waiting(before time.Time) []Waiting { return m.backlog.oldest(
 
 // Status returns the location's status. Its cost does not depend on the size of the backlog.
 func (m *Machine) Status() apitypes.LocationStatus {
-	t, now := &m.status, m.cfg.Now()
+	t := &m.status
+	now := m.cfg.Now()
 	open, _ := m.cfg.Timetable.IsOpen(now)
 	s := apitypes.LocationStatus{
 		Name: m.cfg.Name, State: t.endpointState, Received: t.received, InFlight: len(m.flights.byKey),
@@ -92,7 +104,8 @@ func (m *Machine) Status() apitypes.LocationStatus {
 		LastItem: t.lastItem, LastError: t.lastError, NextPoll: apitypes.Time(m.schedule.times.at), NotRemoved: m.removals.summary(),
 		Suspended: m.Suspended(), InDoubt: m.fates.counts.of[countedInDoubt], Settling: m.settling(),
 	}
-	s.NotPolled = (t.pollStarted || m.cfg.Timetable.Next != nil) && !t.pollCompleted && !m.source.pushed
+	polls := t.pollStarted || m.cfg.Timetable.Next != nil
+	s.NotPolled = polls && !t.pollCompleted && !m.source.pushed
 	for key := range m.fates.counts.kept {
 		s.KeptOn = CountKept(s.KeptOn, m.fates.of(key), now)
 	}
@@ -100,14 +113,17 @@ func (m *Machine) Status() apitypes.LocationStatus {
 		s.Left = m.backlog.summary()
 	}
 	if reason := m.blockedReason(); reason != "" {
-		s.State, s.LastError = "backing-off", reason
+		s.State = "backing-off"
+		s.LastError = reason
 	}
 	if state, lastError, paused := m.outage.describe(&m.queues, m.hasOtherPorts(), m.sharing.reclaimed); paused {
-		s.State, s.LastError = state, lastError
+		s.State = state
+		s.LastError = lastError
 	}
 	switch held := m.heldFor(); {
 	case held != "":
-		s.State, s.LastError = "stopped", held
+		s.State = "stopped"
+		s.LastError = held
 	case !m.source.attached || m.holds.stopped:
 		s.State = "stopped"
 	case !open:

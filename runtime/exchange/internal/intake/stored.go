@@ -35,7 +35,8 @@ func (m *Machine) Stored(item kept.Item, ok bool) {
 // CheckStored reports whether stored content is no longer needed. It returns the fate of an item that
 // was suspended only because that content was unavailable.
 func (m *Machine) CheckStored(stored kept.Item) (unneeded bool, resumable *pb.Fate) {
-	key, isReply := stored.Item.GetKey(), items.IsReply(stored.Item)
+	key := stored.Item.GetKey()
+	isReply := items.IsReply(stored.Item)
 	if isReply {
 		key = strings.TrimPrefix(key, items.ReplyKeyPrefix)
 	}
@@ -53,8 +54,7 @@ func (m *Machine) CheckStored(stored kept.Item) (unneeded bool, resumable *pb.Fa
 
 // isFinished reports whether an item needs no further work.
 func isFinished(f *pb.Fate, item *adapterpb.Item) bool {
-	state := f.GetState()
-	return state == pb.Fate_SETTLED || item.GetKept() && (state == pb.Fate_DELIVERED || state == pb.Fate_DISCARDED)
+	return f.GetState() == pb.Fate_SETTLED || item.GetKept() && isDone(f)
 }
 
 // StoreChecked queues the stored items that remain after CheckStored.
@@ -65,11 +65,15 @@ func (m *Machine) StoreChecked() {
 }
 
 func (m *Machine) enqueueAllStored() {
-	if m.stored.backlogQueued = !m.holds.stopped && m.cfg.Store.Unavailable() == ""; m.holds.stopped {
+	m.stored.backlogQueued = !m.holds.stopped && m.cfg.Store.Unavailable() == ""
+	if m.holds.stopped {
 		return
 	}
 	for _, stored := range m.cfg.Store.Items() {
-		if !items.IsReply(stored.Item) && (m.anyFate(stored.Item.GetKey()) != nil || !stored.Known) {
+		if items.IsReply(stored.Item) {
+			continue
+		}
+		if m.anyFate(stored.Item.GetKey()) != nil || !stored.Known {
 			m.enqueueStored(stored)
 		}
 	}
@@ -77,9 +81,14 @@ func (m *Machine) enqueueAllStored() {
 
 // enqueueStored queues a stored item, once.
 func (m *Machine) enqueueStored(stored kept.Item) {
-	c, key := items.FromStore(stored), stored.Item.GetKey()
+	c := items.FromStore(stored)
+	key := stored.Item.GetKey()
 	fate := m.anyFate(key)
-	if m.holds.stopped || m.stored.queued[key] || m.flights.has(key) || m.isParked(key) || items.ActionFor(fate, c.Item.GetKept(), false) == items.NoAction {
+	taken := m.stored.queued[key] || m.flights.has(key)
+	if m.holds.stopped || taken {
+		return
+	}
+	if m.isParked(key) || items.ActionFor(fate, c.Item.GetKept(), false) == items.NoAction {
 		return
 	}
 	if fate == nil && m.awaitsFirstIntent(c, stored.Direct) {
@@ -95,6 +104,8 @@ func (m *Machine) enqueueStored(stored kept.Item) {
 // for a resent message, which may have been sent without a fate. Nor does it hold for a response on a
 // node's disk: another owner may have obtained it again, delivered it and forgotten it.
 func (m *Machine) awaitsFirstIntent(c items.Candidate, direct bool) bool {
-	recorded := c.Kind == items.Accepted && m.cfg.StoresFirst || c.IsResponse() && direct
+	request := c.Kind == items.Accepted && m.cfg.StoresFirst
+	response := c.IsResponse() && direct
+	recorded := request || response
 	return recorded && m.cfg.CompleteLedger && m.cfg.Store.IsShared(c.Key())
 }

@@ -50,7 +50,9 @@ func (m *Machine) Undecided(listed []SourceItem) (undecided []SourceItem) {
 		}
 	}
 	for _, item := range listed {
-		if item.InFlight = inFlight[item.Key]; !item.Unopened && (item.InFlight || m.fates.of(item.Key) == nil) {
+		item.InFlight = inFlight[item.Key]
+		affected := item.InFlight || m.fates.of(item.Key) == nil
+		if affected && !item.Unopened {
 			undecided = append(undecided, item)
 		}
 		delete(inFlight, item.Key)

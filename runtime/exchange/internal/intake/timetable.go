@@ -58,12 +58,15 @@ func (a *pollTimes) due(now time.Time, fresh, failed bool) bool {
 		due = true
 	}
 	if due || a.at.IsZero() {
-		a.at, a.again, a.tries = a.next(now), time.Time{}, 0
+		a.at = a.next(now)
+		a.again = time.Time{}
+		a.tries = 0
 	}
 	switch {
 	case due:
 	case !failed:
-		a.again, a.tries = time.Time{}, 0
+		a.again = time.Time{}
+		a.tries = 0
 	case a.again.IsZero():
 		a.again = now.Add(MinPollRetryDelay)
 	case !now.Before(a.again):

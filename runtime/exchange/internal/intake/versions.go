@@ -13,13 +13,17 @@ type versions struct {
 	behind map[string][]items.Candidate // by that key
 }
 
-// noteVersion records a listed item that has started, if it may still go to such a port.
+// noteVersion records a listed item that has started, if it may still go to a port that replaces files.
 func (m *Machine) noteVersion(item *adapterpb.Item) {
-	key, v := item.GetKey(), &m.listing.versions
+	key := item.GetKey()
+	v := &m.listing.versions
 	if v.first == nil {
 		return
 	}
-	if f := m.fates.of(key); f == nil && m.flights.has(key) || len(f.GetPending()) > 0 && m.cfg.Replaces(f.GetPending()) {
+	f := m.fates.of(key)
+	unrouted := f == nil && m.flights.has(key)
+	replaces := len(f.GetPending()) > 0 && m.cfg.Replaces(f.GetPending())
+	if unrouted || replaces {
 		v.first[items.PathHash(item.GetContext())] = key
 	}
 }
@@ -31,7 +35,8 @@ func (v *versions) follows(c items.Candidate) bool {
 	}
 	path := items.PathHash(c.Item.GetContext())
 	earlier, ok := v.first[path]
-	if !ok || path == 0 || earlier == c.Key() {
+	hasEarlier := ok && earlier != c.Key()
+	if !hasEarlier || path == 0 {
 		v.first[path] = c.Key()
 		return false
 	}
@@ -42,7 +47,8 @@ func (v *versions) follows(c items.Candidate) bool {
 // next returns the version that follows a finished one.
 func (v *versions) next(key string) (c items.Candidate, ok bool) {
 	later := v.behind[key]
-	if delete(v.behind, key); len(later) == 0 {
+	delete(v.behind, key)
+	if len(later) == 0 {
 		return c, false
 	}
 	v.behind[later[0].Key()] = later[1:]

@@ -57,7 +57,8 @@ func (l *backlog) report(groups []*adapterpb.LeftOut_Group) {
 		if len(g.GetNames()) == 0 {
 			continue
 		}
-		name, since := g.GetNames()[0], time.UnixMilli(g.GetSinceMs())
+		name := g.GetNames()[0]
+		since := time.UnixMilli(g.GetSinceMs())
 		if was, ok := l.unlisted[name]; ok && was.since.Before(since) {
 			since = was.since
 			g.SinceMs = since.UnixMilli()

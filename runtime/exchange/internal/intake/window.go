@@ -50,5 +50,7 @@ func (m *Machine) widen() *adapterpb.ToAdapter {
 // isWindowFull reports whether idle deliveries keep a pushed source from making another offer.
 func (m *Machine) isWindowFull() bool {
 	idle := len(m.queues.yielded)
-	return m.waitingOffers() >= m.cfg.MaxInFlight+m.extraOffers() || m.window.full && idle > 0 && idle == len(m.flights.byKey)
+	allIdle := idle > 0 && idle == len(m.flights.byKey)
+	atSourceLimit := m.window.full && allIdle
+	return atSourceLimit || m.waitingOffers() >= m.cfg.MaxInFlight+m.extraOffers()
 }

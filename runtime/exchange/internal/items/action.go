@@ -53,8 +53,11 @@ func HasReceipts(f *pb.Fate) bool {
 
 // IsPartlySent reports whether any port may have the item or a part of it.
 func IsPartlySent(f *pb.Fate) bool {
-	return len(f.GetDelivered()) > 0 || !f.IsUnsent() || f.GetRequest().GetMaybeSent() ||
-		f.GetGap() != pb.FateDetails_NONE && f.GetParts().IsSplit()
+	if len(f.GetDelivered()) > 0 || !f.IsUnsent() {
+		return true
+	}
+	partsUnknown := f.GetGap() != pb.FateDetails_NONE && f.GetParts().IsSplit()
+	return partsUnknown || f.GetRequest().GetMaybeSent()
 }
 
 // IsMovable reports whether a fate is unfinished and its content is at the source.
@@ -80,6 +83,10 @@ func IsCorrectable(f *pb.Fate) bool { return HasNegativeReply(f) && !MayHaveEffe
 // IsEarly reports whether an item has an intent only because it was prepared before its turn. Like an
 // item that has not been picked up, it may be withdrawn and gets the routes of its turn.
 func IsEarly(f *pb.Fate) bool {
-	return len(f.GetPending()) > 0 && len(f.GetDelivered()) == 0 && f.GetSuspensions() == 0 && f.GetKeptOn() == "" && f.IsUnsent() &&
-		!slices.ContainsFunc(f.GetProgress(), func(p *pb.Progress) bool { return !p.GetEarly() })
+	allPending := len(f.GetPending()) > 0 && len(f.GetDelivered()) == 0
+	setAside := f.GetSuspensions() > 0 || f.GetKeptOn() != ""
+	if !allPending || setAside {
+		return false
+	}
+	return f.IsUnsent() && !slices.ContainsFunc(f.GetProgress(), func(p *pb.Progress) bool { return !p.GetEarly() })
 }

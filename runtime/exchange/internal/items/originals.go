@@ -29,7 +29,8 @@ func MayHaveReached(original *pb.Fate, port string) bool {
 		return true
 	}
 	pending := slices.Contains(original.GetPending(), port)
-	if pending && original.ProgressAt(port).GetState() == pb.Progress_UNSENT && !original.GetParts().IsSplit() {
+	unsent := pending && original.ProgressAt(port).GetState() == pb.Progress_UNSENT
+	if unsent && !original.GetParts().IsSplit() {
 		return false
 	}
 	return IsPartlySent(original)
