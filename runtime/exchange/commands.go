@@ -43,23 +43,23 @@ func (e *Exchange) Poll(ctx context.Context, location string) bool {
 // Hold stops a location from picking up items and shows the reason in its status. An empty
 // reason releases the hold.
 func (e *Exchange) Hold(location, reason string) {
-	e.update(location, func(m *intake.Machine) { m.Hold(reason) })
+	e.update(location, func(m *intake.Machine) { m.Holds.Hold(reason) })
 }
 
 // SetStopped stops or starts a location at an operator's request.
 func (e *Exchange) SetStopped(location string, stopped bool) {
-	e.update(location, func(m *intake.Machine) { m.SetStopped(stopped) })
+	e.update(location, func(m *intake.Machine) { m.Holds.SetStopped(stopped) })
 }
 
 // SetLookingSince changes a location's [Location.LookingSince].
 func (e *Exchange) SetLookingSince(location string, since time.Time) {
-	e.update(location, func(m *intake.Machine) { m.SetLookingSince(since) })
+	e.update(location, func(m *intake.Machine) { m.Source.SetLookingSince(since) })
 }
 
 // SetRestored stops a location from picking up items after a restore from backup, and shows the
 // reason in its status. An empty reason releases the hold.
 func (e *Exchange) SetRestored(location, reason string) {
-	e.update(location, func(m *intake.Machine) { m.SetRestored(reason) })
+	e.update(location, func(m *intake.Machine) { m.Holds.SetRestored(reason) })
 }
 
 // Adopt marks every item currently at a location's source as delivered, and calls done once that
@@ -101,11 +101,11 @@ func (r *receiver) suspend(ctx context.Context, key, reason string) error {
 			return fmt.Errorf("the message is still being sent and will be suspended if that fails: %w", ctx.Err())
 		}
 	}
-	fate, err := r.intake.lock().BeginSuspend(key)
+	fate, err := r.intake.lock().Reservations.BeginSuspend(key)
 	r.intake.unlock()
 	if fate == nil {
 		return err
 	}
-	defer r.intake.do(func(m *intake.Machine) { m.EndReservation(key) })
+	defer r.intake.do(func(m *intake.Machine) { m.Reservations.EndReservation(key) })
 	return delivery.SuspendIdle(ctx, r.delivery, item, fate, reason)
 }

@@ -148,10 +148,9 @@ func (e *Exchange) States() ([]apitypes.LocationStatus, []PortState) {
 	ps := e.sendPorts.States()
 	for _, r := range e.receivers.all() {
 		ls = append(ls, ask(r.intake, (*intake.Machine).Status))
-		if retrying := ask(r.intake, (*intake.Machine).Retrying); len(retrying) > 0 {
-			for i := range ps {
-				ps[i].Retrying += retrying[ps[i].Name]
-			}
+		retrying := ask(r.intake, func(m *intake.Machine) map[string]int { return m.Queues.Retrying() })
+		for i := range ps {
+			ps[i].Retrying += retrying[ps[i].Name]
 		}
 	}
 	return ls, ps

@@ -63,7 +63,7 @@ func (g *guardedIntake) ApplyCommand(key string) bool {
 
 func (g *guardedIntake) BeginSend(t *items.Ticket) bool {
 	defer g.unlock()
-	return g.lock().BeginSend(t)
+	return g.lock().Queues.BeginSend(t)
 }
 
 func (g *guardedIntake) Wait(t *items.Ticket) {
@@ -73,7 +73,7 @@ func (g *guardedIntake) Wait(t *items.Ticket) {
 
 func (g *guardedIntake) EndSend(t *items.Ticket) {
 	defer g.unlock()
-	g.lock().EndSend(t)
+	g.lock().Queues.EndSend(t)
 }
 
 func (g *guardedIntake) SendIsSlow(t *items.Ticket) {
@@ -83,7 +83,7 @@ func (g *guardedIntake) SendIsSlow(t *items.Ticket) {
 
 func (g *guardedIntake) IsPortFull(port string) bool {
 	defer g.unlock()
-	return g.lock().IsPortFull(port)
+	return g.lock().Queues.IsPortFull(port)
 }
 
 func (g *guardedIntake) Review(key string) {
@@ -101,7 +101,7 @@ func (g *guardedIntake) ApplyCommitted(change *pb.FateChange) {
 	defer g.unlock()
 	m := g.lock()
 	m.ApplyCommitted(change)
-	m.ShareSettled(change.GetKey(), replica)
+	m.Fates.ShareSettled(change.GetKey(), replica)
 }
 
 func (g *guardedIntake) NextAction(c items.Candidate, f *pb.Fate) items.Action {
@@ -111,12 +111,12 @@ func (g *guardedIntake) NextAction(c items.Candidate, f *pb.Fate) items.Action {
 
 func (g *guardedIntake) Note(name string, err error) {
 	defer g.unlock()
-	g.lock().Note(name, err)
+	g.lock().Progress.Note(name, err)
 }
 
 func (g *guardedIntake) SetError(err error) {
 	defer g.unlock()
-	g.lock().SetError(err)
+	g.lock().Progress.SetError(err)
 }
 
 func (g *guardedIntake) NoteUndelivered(item *adapterpb.Item, why string) {
@@ -126,12 +126,12 @@ func (g *guardedIntake) NoteUndelivered(item *adapterpb.Item, why string) {
 
 func (g *guardedIntake) WaitingForSpool(by int) {
 	defer g.unlock()
-	g.lock().WaitingForSpool(by)
+	g.lock().Parking.WaitingForSpool(by)
 }
 
 func (g *guardedIntake) WaitingSince(key string) (time.Time, string) {
 	defer g.unlock()
-	return g.lock().WaitingSince(key)
+	return g.lock().Backlog.WaitingSince(key)
 }
 
 func (g *guardedIntake) ReadFailed(key string) (int, bool) {
@@ -141,47 +141,47 @@ func (g *guardedIntake) ReadFailed(key string) (int, bool) {
 
 func (g *guardedIntake) AwaitsContent(item *adapterpb.Item) bool {
 	defer g.unlock()
-	return g.lock().AwaitsContent(item)
+	return g.lock().Listing.AwaitsContent(item)
 }
 
 func (g *guardedIntake) DeliveredAs(item *adapterpb.Item, content uint64) (string, bool) {
 	defer g.unlock()
-	return g.lock().DeliveredAs(item, content)
+	return g.lock().Listing.DeliveredAs(item, content)
 }
 
 func (g *guardedIntake) PartlyDelivered(key string, path uint64) *pb.Fate {
 	defer g.unlock()
-	return g.lock().PartlyDelivered(key, path)
+	return g.lock().Fates.PartlyDelivered(key, path)
 }
 
 func (g *guardedIntake) DeferRemoval(key string) {
 	defer g.unlock()
-	g.lock().DeferRemoval(key)
+	g.lock().Fates.DeferRemoval(key)
 }
 
 func (g *guardedIntake) IsRemovalDeferred(key string) bool {
 	defer g.unlock()
-	return g.lock().IsRemovalDeferred(key)
+	return g.lock().Fates.IsRemovalDeferred(key)
 }
 
 func (g *guardedIntake) Removed(key string, content uint64) {
 	defer g.unlock()
-	g.lock().Removed(key, content)
+	g.lock().Removals.Removed(key, content)
 }
 
 func (g *guardedIntake) RemovedContent(key string) uint64 {
 	defer g.unlock()
-	return g.lock().RemovedContent(key)
+	return g.lock().Removals.RemovedContent(key)
 }
 
 func (g *guardedIntake) NotRemoved(key, name string) {
 	defer g.unlock()
-	g.lock().NotRemoved(key, name)
+	g.lock().Removals.NotRemoved(key, name)
 }
 
 func (g *guardedIntake) KeyReused(key string) {
 	defer g.unlock()
-	g.lock().KeyReused(key)
+	g.lock().Expiries.KeyReused(key)
 }
 
 func (g *guardedIntake) Released(key string) {
@@ -191,10 +191,10 @@ func (g *guardedIntake) Released(key string) {
 
 func (g *guardedIntake) Verified(key string) {
 	defer g.unlock()
-	g.lock().Verified(key)
+	g.lock().Fates.Verified(key)
 }
 
 func (g *guardedIntake) IsVerified(key string) bool {
 	defer g.unlock()
-	return g.lock().IsVerified(key)
+	return g.lock().Fates.IsVerified(key)
 }

@@ -52,7 +52,7 @@ func (t *idleItems) commit(ctx context.Context, changes []*pb.FateChange) {
 func (t *idleItems) apply(change *pb.FateChange) {
 	key := change.GetKey()
 	m := t.intake.lock()
-	was := m.Fate(key)
+	was := m.Fates.Of(key)
 	m.ApplyCommitted(change)
 	t.intake.unlock()
 	ended := change.GetSettled() != nil || change.GetForget() != nil

@@ -46,5 +46,5 @@ func (j *janitor) cleanUp(ctx context.Context, changes []*pb.FateChange) {
 	for _, group := range commit.Split(changes) {
 		j.idle.commit(ctx, group)
 	}
-	j.intake.do((*intake.Machine).CleanedUp)
+	j.intake.do(func(m *intake.Machine) { m.Expiries.CleanedUp() })
 }

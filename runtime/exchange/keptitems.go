@@ -31,9 +31,9 @@ func (c *keptItems) add(ctx context.Context, item kept.Copy) error {
 	if items.IsReply(item.Item) {
 		return c.store.Contents.Put(ctx, item)
 	}
-	c.intake.do(func(m *intake.Machine) { m.Storing(item.Item.GetKey()) })
+	c.intake.do(func(m *intake.Machine) { m.Store.Storing(item.Item.GetKey()) })
 	err := c.store.Contents.Put(ctx, item)
-	c.intake.do(func(m *intake.Machine) { m.Stored(kept.Item{Message: item.Message, Item: item.Item}, err == nil) })
+	c.intake.do(func(m *intake.Machine) { m.Store.Stored(kept.Item{Message: item.Message, Item: item.Item}, err == nil) })
 	if err != nil {
 		return fmt.Errorf("store the new message: %w", err)
 	}
@@ -58,7 +58,7 @@ func (c *keptItems) release(key string) bool {
 	}
 	c.drop(key)
 	if c.store.Has(key) {
-		c.intake.do(func(m *intake.Machine) { m.ExpireAgain(key) })
+		c.intake.do(func(m *intake.Machine) { m.Expiries.ExpireAgain(key) })
 		return false
 	}
 	return true
@@ -68,7 +68,7 @@ func (c *keptItems) release(key string) bool {
 // because their content was unavailable, and queues the rest.
 func (c *keptItems) check(ctx context.Context) {
 	for _, stored := range c.store.Items() {
-		unneeded, resumable := c.intake.lock().CheckStored(stored)
+		unneeded, resumable := c.intake.lock().Store.CheckStored(stored)
 		c.intake.unlock()
 		if key := stored.Item.GetKey(); unneeded {
 			c.drop(key)
@@ -76,7 +76,7 @@ func (c *keptItems) check(ctx context.Context) {
 			c.idle.resume(ctx, key, resumable, "resumed automatically: node "+c.node+", which has the content, owns the location again")
 		}
 	}
-	c.intake.do((*intake.Machine).StoreChecked)
+	c.intake.do(func(m *intake.Machine) { m.Store.StoreChecked() })
 }
 
 // watch calls changed whenever the store's readiness changes, and queues the items once it is ready.

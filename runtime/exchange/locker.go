@@ -65,7 +65,7 @@ func (k *locker) lock(ctx context.Context, c items.Candidate, sameHandler func()
 		k.idle.resume(ctx, key, v.Fate, reasonRepeated)
 	case c.MayRepeat && c.Lookalikes == nil: // under the lock, the replica has every earlier change
 		lookalikes := k.lookalikes(key)
-		k.intake.do(func(m *intake.Machine) { m.SetLookalikes(key, lookalikes) })
+		k.intake.do(func(m *intake.Machine) { m.Sharing.SetLookalikes(key, lookalikes) })
 	}
 	if !ask(k.intake, func(m *intake.Machine) bool { return m.Locked(key, token, sameHandler()) }) {
 		k.locks.Unlock(ctx, k.record, key, token)
@@ -107,7 +107,7 @@ func (k *locker) maintain(ctx context.Context) bool {
 		return false
 	}
 	// Settled fates are many, and are checked when they expire.
-	keys := k.intake.lock().Keys(func(s pb.Fate_State) bool { return s != pb.Fate_SETTLED })
+	keys := k.intake.lock().Fates.Keys(func(s pb.Fate_State) bool { return s != pb.Fate_SETTLED })
 	k.intake.unlock()
 	if !maps.Equal(live, k.live) || time.Since(k.scanned) >= fullScanInterval {
 		k.live = live
@@ -125,7 +125,7 @@ func (k *locker) maintain(ctx context.Context) bool {
 // returns the keys of all fates that this node may keep now.
 func (k *locker) inherit(ctx context.Context, self uint64, live map[uint64]string) (keys []string) {
 	var changes []*pb.FateChange
-	running := ask(k.intake, (*intake.Machine).IsReceiving)
+	running := ask(k.intake, func(m *intake.Machine) bool { return m.Holds.IsReceiving() })
 	taken := 0
 	before := k.resumed
 	k.resumed = map[string]time.Time{}

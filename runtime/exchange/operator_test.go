@@ -67,7 +67,7 @@ func TestSuspendedItemDetailsAreSharedWithReplica(t *testing.T) {
 		waitIdle()
 		r := e.receivers.get("in")
 		defer r.intake.unlock()
-		if own := r.intake.lock().Fate("one"); own.GetState() != pb.Fate_SUSPENDED || own != e.cfg.Fate("in", "one") {
+		if own := r.intake.lock().Fates.Of("one"); own.GetState() != pb.Fate_SUSPENDED || own != e.cfg.Fate("in", "one") {
 			t.Error("the exchange has a copy of what the ledger's replica holds")
 		}
 	})

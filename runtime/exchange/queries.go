@@ -18,7 +18,7 @@ func (e *Exchange) Runs(location string) bool { return e.receivers.get(location)
 // draining nor outside its window. Unlike States, it does not count the location's items.
 func (e *Exchange) Receiving(location string) bool {
 	r := e.receivers.get(location)
-	return r != nil && ask(r.intake, (*intake.Machine).IsReceiving)
+	return r != nil && ask(r.intake, func(m *intake.Machine) bool { return m.Holds.IsReceiving() })
 }
 
 // Describe returns the name, size and properties of an item that is in flight or waiting at its
@@ -31,7 +31,7 @@ func (e *Exchange) Describe(location, key string) (m apitypes.Message, ok bool) 
 // Waiting returns the oldest entries that have waited at a location's source since before the given
 // time.
 func (e *Exchange) Waiting(location string, before time.Time) (all []Waiting) {
-	e.update(location, func(m *intake.Machine) { all = m.Waiting(before) })
+	e.update(location, func(m *intake.Machine) { all = m.Backlog.Oldest(before) })
 	return all
 }
 
@@ -53,7 +53,7 @@ func (e *Exchange) Inspect(ctx context.Context, location, key string, part int) 
 	if r == nil {
 		return nil, nil
 	}
-	fate, err := r.intake.lock().BeginInspect(key)
+	fate, err := r.intake.lock().Reservations.BeginInspect(key)
 	r.intake.unlock()
 	if err != nil {
 		return nil, err
@@ -69,7 +69,7 @@ func (e *Exchange) Inspect(ctx context.Context, location, key string, part int) 
 		job := items.Job{Candidate: items.Candidate{Item: &adapterpb.Item{Key: key, Size: -1}}, Fate: fate}
 		found, err := delivery.Inspect(running, r.delivery, session, job, part)
 		r.handler.Close(session)
-		r.intake.do(func(m *intake.Machine) { m.EndReservation(key) })
+		r.intake.do(func(m *intake.Machine) { m.Reservations.EndReservation(key) })
 		select {
 		case answers <- answer{found, err}:
 		case <-ctx.Done():

@@ -22,10 +22,10 @@ type recaller struct {
 func (c *recaller) applyCommands() (found bool) {
 	// Comparing counts avoids scanning up to a million items, which takes seconds. If a command and a new
 	// suspension cancel out, the command is detected as soon as this owner has counted the suspension.
-	if c.suspended != nil && c.suspended(c.record) == ask(c.intake, (*intake.Machine).Suspended) {
+	if c.suspended != nil && c.suspended(c.record) == ask(c.intake, func(m *intake.Machine) int { return m.Fates.Suspended() }) {
 		return false
 	}
-	keys := c.intake.lock().Keys(func(s pb.Fate_State) bool { return s == pb.Fate_SUSPENDED })
+	keys := c.intake.lock().Fates.Keys(func(s pb.Fate_State) bool { return s == pb.Fate_SUSPENDED })
 	c.intake.unlock()
 	for _, key := range keys {
 		found = c.intake.ApplyCommand(key) || found
@@ -35,7 +35,7 @@ func (c *recaller) applyCommands() (found bool) {
 
 // request asks the source to offer again the resumed and discarded items that it had set aside.
 func (c *recaller) request(ctx context.Context) {
-	for _, key := range ask(c.intake, (*intake.Machine).DueRecalls) {
+	for _, key := range ask(c.intake, func(m *intake.Machine) []string { return m.Recalls.DueRecalls() }) {
 		if !c.handler.Notify(ctx, &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Recall{Recall: &adapterpb.Recall{Location: c.location, Key: key}}}) {
 			return // the next handler will be asked
 		}

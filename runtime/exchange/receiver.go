@@ -79,7 +79,7 @@ func (r *receiver) perform(effect intake.Effect) {
 		r.tasks.start(func(ctx context.Context) {
 			defer r.handler.Close(session)
 			delivery.StoreRequest(ctx, r.delivery, e.Candidate, session, func() {
-				r.intake.do(func(m *intake.Machine) { m.RequestStored(e.Key()) })
+				r.intake.do(func(m *intake.Machine) { m.Requests.RequestStored(e.Key()) })
 			})
 		})
 	case intake.RepeatRefusal:
@@ -99,12 +99,12 @@ func (r *receiver) perform(effect intake.Effect) {
 	case intake.ResumeRequest:
 		r.tasks.start(func(ctx context.Context) {
 			r.idle.resume(ctx, e.Key(), e.Fate, reasonRepeated)
-			r.intake.do(func(m *intake.Machine) { m.Enqueue(e.Candidate) })
+			r.intake.do(func(m *intake.Machine) { m.Enqueuer.Enqueue(e.Candidate) })
 		})
 	case intake.EndRecall:
 		r.tasks.start(func(ctx context.Context) {
 			r.idle.commit(ctx, e.Changes)
-			r.intake.do(func(m *intake.Machine) { m.RecallEnded(e.Key) })
+			r.intake.do(func(m *intake.Machine) { m.Recalls.RecallEnded(e.Key) })
 		})
 	case intake.Send:
 		link := r.handler.Link()
@@ -145,7 +145,7 @@ func (r *receiver) reportAmbiguous(e intake.ReportAmbiguous) {
 		}
 		r.intake.do(func(m *intake.Machine) {
 			if r.handler.Link() == link {
-				m.Reported(e.Candidate)
+				m.Requests.Reported(e.Candidate)
 			}
 		})
 	})

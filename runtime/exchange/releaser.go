@@ -52,16 +52,21 @@ func (r *releaser) surveyed(listed []intake.SourceItem) {
 	}
 }
 
+func (r *releaser) isHeld() bool {
+	defer r.intake.unlock()
+	return r.intake.lock().Holds.IsRestored()
+}
+
 // nextListing polls the source and returns the next complete listing.
 func (r *releaser) nextListing(ctx context.Context) ([]intake.SourceItem, error) {
 	watcher := make(chan []intake.SourceItem, 1)
 	r.intake.do(func(*intake.Machine) { r.watchers.Store(watcher, nil) }) // not while surveyed runs
 	defer r.watchers.Delete(watcher)
-	for ask(r.intake, (*intake.Machine).IsRestored) {
+	for r.isHeld() {
 		r.handler.Poll(ctx)
 		select {
 		case listed := <-watcher:
-			if ask(r.intake, (*intake.Machine).IsRestored) {
+			if r.isHeld() {
 				return listed, nil
 			}
 		case <-time.After(relistInterval): // the location has no handler, or its source is unreachable
@@ -91,7 +96,7 @@ func (r *releaser) survey(ctx context.Context) ([]intake.SourceItem, error) {
 
 func (r *releaser) undecided(listed []intake.SourceItem) []intake.SourceItem {
 	defer r.intake.unlock()
-	return r.intake.lock().Undecided(listed)
+	return r.intake.lock().Fates.Undecided(listed)
 }
 
 func (r *releaser) preview(ctx context.Context, location string) (*apitypes.ReleasePreview, error) {
@@ -99,7 +104,8 @@ func (r *releaser) preview(ctx context.Context, location string) (*apitypes.Rele
 	if err != nil {
 		return nil, err
 	}
-	preview := &apitypes.ReleasePreview{Location: location, Items: []apitypes.ReleaseItem{}, LeftOut: ask(r.intake, (*intake.Machine).LeftOut)}
+	leftOut := ask(r.intake, func(m *intake.Machine) []apitypes.Left { return m.Backlog.LeftOut() })
+	preview := &apitypes.ReleasePreview{Location: location, Items: []apitypes.ReleaseItem{}, LeftOut: leftOut}
 	listed = r.undecided(listed)
 	slices.SortFunc(listed, func(a, b intake.SourceItem) int {
 		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Key, b.Key))

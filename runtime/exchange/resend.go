@@ -43,7 +43,7 @@ func (e *Exchange) Resend(ctx context.Context, m Resend) error {
 	if r == nil {
 		return fmt.Errorf("location %s is not running on this node; try again", m.Location)
 	}
-	if err := ask(r.intake, (*intake.Machine).CheckResend); err != nil {
+	if err := ask(r.intake, func(m *intake.Machine) error { return m.Holds.CheckResend() }); err != nil {
 		return err
 	}
 	size := ports.SizeOf(m.Original)

@@ -28,9 +28,9 @@ func (w *waker) run(ctx context.Context) {
 	for {
 		select {
 		case <-w.timer.C:
-			w.intake.do((*intake.Machine).Wake)
+			w.intake.do(func(m *intake.Machine) { m.Queues.Wake() })
 		case <-w.changed:
-			w.intake.do((*intake.Machine).RecheckQueues)
+			w.intake.do(func(m *intake.Machine) { m.Queues.Recheck() })
 		case <-ctx.Done():
 			return
 		}

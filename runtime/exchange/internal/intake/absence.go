@@ -67,10 +67,10 @@ func isNotedAsGone(reason string) bool {
 // items that have reappeared. CleanedUp must follow.
 func (m *Machine) Absent(now time.Time) []*pb.FateChange {
 	due := map[string]absence{}
-	m.expiries.forgetting = map[string]bool{}
-	longConnected := !m.source.connected.IsZero() && now.Sub(m.source.connected) >= PushedGrace
-	brokerCaughtUp := m.source.pushed && longConnected
-	for key, k := range m.fates.byKey {
+	m.Expiries.forgetting = map[string]bool{}
+	longConnected := !m.Source.connected.IsZero() && now.Sub(m.Source.connected) >= PushedGrace
+	brokerCaughtUp := m.Source.pushed && longConnected
+	for key, k := range m.Fates.byKey {
 		state := k.fate.GetState()
 		if m.flights.has(key) || state == pb.Fate_SETTLED {
 			continue
@@ -82,15 +82,15 @@ func (m *Machine) Absent(now time.Time) []*pb.FateChange {
 				due[key] = what
 			}
 		case items.IsOrphan(key, k.fate):
-			if m.isObsolete(key, k.fate, now) {
+			if m.redeliveries.isObsolete(key, k.fate, now) {
 				due[key] = forgetFate
-				m.expiries.forgetting[key] = true
+				m.Expiries.forgetting[key] = true
 			}
-		case k.absent > 0 && m.mayBeLeftOut(k.fate):
+		case k.absent > 0 && m.Listing.mayBeLeftOut(k.fate):
 		case k.absent > 0 && state == pb.Fate_INTENDED && m.cfg.Store.Has(key):
 		case state == pb.Fate_SUSPENDED && k.fate.GetKeptOn() != "": // the content is on a node's disk, so the source is irrelevant
 		case k.absent > 0:
-			if what := absent(k.fate, m.listing.removes, k.absent, age, AbsentGrace); what != leaveFate {
+			if what := absent(k.fate, m.Listing.removes, k.absent, age, AbsentGrace); what != leaveFate {
 				due[key] = what
 			}
 		case k.listed && state == pb.Fate_SUSPENDED && strings.HasSuffix(k.fate.GetReason(), items.ReasonSuffixGone):
@@ -106,29 +106,24 @@ func (m *Machine) Absent(now time.Time) []*pb.FateChange {
 // source. Either the location's current settings may exclude it, or an item that replaced it has
 // yet to be compared with it. If its fate were forgotten, the item would be resent as soon as it
 // was listed again.
-func (m *Machine) mayBeLeftOut(f *pb.Fate) bool {
-	return isDone(f) && (m.listing.replaced != nil || m.olderThanSettings(f))
-}
-
-// olderThanSettings reports whether an item predates the location's current settings.
-func (m *Machine) olderThanSettings(f *pb.Fate) bool {
-	return time.UnixMilli(f.GetIntendedAtMs()).Before(m.source.lookingSince)
+func (s *listing) mayBeLeftOut(f *pb.Fate) bool {
+	return isDone(f) && (s.replaced != nil || s.source.olderThanSettings(f))
 }
 
 // absenceChange returns the fate change for a missing item. reason applies to suspensions and
 // defaults to items.MissingReason.
-func (m *Machine) absenceChange(key string, what absence, reason string) *pb.FateChange {
-	change := &pb.FateChange{Location: m.cfg.Record, Key: key}
-	k := m.fates.byKey[key]
+func (t *fateTable) absenceChange(key string, what absence, reason string) *pb.FateChange {
+	change := &pb.FateChange{Location: t.cfg.Record, Key: key}
+	k := t.byKey[key]
 	switch what {
 	case settleFate:
 		change.Change = &pb.FateChange_Settled{Settled: &pb.Settled{}}
 	case suspendFate:
 		reason = cmp.Or(reason, items.MissingReason(k.fate))
-		if reason == items.ReasonGone && m.olderThanSettings(k.fate) {
+		if reason == items.ReasonGone && t.source.olderThanSettings(k.fate) {
 			reason = items.ReasonLeftOut
 		}
-		m.cfg.Log.Error("item suspended", "item", key, "reason", reason)
+		t.cfg.Log.Error("item suspended", "item", key, "reason", reason)
 		change.Change = &pb.FateChange_Suspend{Suspend: &pb.Suspend{Reason: reason}}
 	case noteGone, noteBack:
 		f := k.fate
@@ -147,14 +142,11 @@ func (m *Machine) absenceChange(key string, what absence, reason string) *pb.Fat
 // fate, because the ledger would reject them together with their whole batch.
 func (m *Machine) absenceChanges(due map[string]absence) (changes []*pb.FateChange) {
 	for key, what := range due {
-		if m.isShared() && m.isOutdated(key) {
+		if m.cfg.isShared() && m.Fates.isOutdated(key) {
 			m.Refused(key)
 		} else {
-			changes = append(changes, m.absenceChange(key, what, ""))
+			changes = append(changes, m.Fates.absenceChange(key, what, ""))
 		}
 	}
 	return changes
 }
-
-// SetLookingSince records when the settings that select the location's items last changed.
-func (m *Machine) SetLookingSince(since time.Time) { m.source.lookingSince = since }

@@ -137,8 +137,23 @@ func (l *backlog) summary() (all []apitypes.Left) {
 		}
 	}
 	for _, g := range l.reported {
-		all = append(all, apitypes.Left{Reason: g.GetReason(), Count: int(g.GetCount()), Names: apitypes.List(g.GetNames()), Since: time.UnixMilli(g.GetSinceMs()).UTC(), Unwanted: g.GetUnwanted()})
+		all = append(all, describeGroup(g))
 	}
 	slices.SortFunc(all, func(a, b apitypes.Left) int { return cmp.Or(a.Since.Compare(b.Since), cmp.Compare(a.Reason, b.Reason)) })
 	return all
+}
+
+// WaitingSince returns since when and why an item waits at its source, or the zero time.
+func (l *backlog) WaitingSince(key string) (since time.Time, why string) {
+	if i := l.items[key]; i != nil {
+		return i.since, i.why
+	}
+	return time.Time{}, ""
+}
+
+func describeGroup(g *adapterpb.LeftOut_Group) apitypes.Left {
+	return apitypes.Left{
+		Reason: g.GetReason(), Count: int(g.GetCount()), Names: apitypes.List(g.GetNames()),
+		Since: time.UnixMilli(g.GetSinceMs()).UTC(), Unwanted: g.GetUnwanted(),
+	}
 }

@@ -21,7 +21,7 @@ func TestBacklogSummaryCostIsConstant(t *testing.T) {
 		if sum := l.summary(); len(sum) != 2 || sum[0].Count+sum[1].Count != items {
 			t.Errorf("left are %v, want %d items in two groups", sum, items)
 		}
-		return testing.AllocsPerRun(10, func() { l.summary(); l.oldest(time.Now()) })
+		return testing.AllocsPerRun(10, func() { l.summary(); l.Oldest(time.Now()) })
 	}
 	if few, many := cost(100), cost(100_000); many > 2*few {
 		t.Errorf("%v allocations for 100,000 items, %v for 100", many, few)

@@ -11,18 +11,23 @@ import (
 // Effect is something that the machine's caller must do. It is one of the types below.
 type Effect interface{ effect() }
 
+// effects collects the effects of the current event.
+type effects []Effect
+
+func (all *effects) emit(e Effect) { *all = append(*all, e) }
+
 type (
 	// Start runs a delivery. Machine.Finished must follow.
 	Start struct{ items.Job }
 	// Lock takes an item's lock at a shared location. Machine.Locked must follow.
 	Lock struct{ items.Candidate }
-	// StoreRequest writes a request to the shared store. Machine.RequestStored must follow.
+	// StoreRequest writes a request to the shared store. Requests.RequestStored must follow.
 	StoreRequest struct{ items.Candidate }
-	// ResumeRequest resumes a suspended request that its sender has repeated. Machine.Enqueue must follow.
+	// ResumeRequest resumes a suspended request that its sender has repeated. Enqueuer.Enqueue must follow.
 	ResumeRequest struct{ items.Job }
 	// RepeatRefusal gives a repeated request its negative reply, without starting a delivery.
 	RepeatRefusal struct{ items.Job }
-	// ReportAmbiguous records a notice about a repeated request. Machine.Reported must follow, unless
+	// ReportAmbiguous records a notice about a repeated request. Requests.Reported must follow, unless
 	// that fails or the handler has changed.
 	ReportAmbiguous struct {
 		items.Candidate
@@ -34,7 +39,7 @@ type (
 	Reclaim struct{ Key string }
 	// Inherit makes this node the lock holder of an idle item's fate at a shared location.
 	Inherit struct{ Key string }
-	// EndRecall commits the result of a failed recall. Machine.RecallEnded must follow.
+	// EndRecall commits the result of a failed recall. Recalls.RecallEnded must follow.
 	EndRecall struct {
 		Key     string
 		Changes []*pb.FateChange
@@ -45,7 +50,7 @@ type (
 	Proceed struct{ Key string }
 	// Resume calls a ticket's Resume function in a goroutine.
 	Resume struct{ *items.Ticket }
-	// WakeAt asks for a call of Machine.Wake, and replaces the previous request.
+	// WakeAt asks for a call of Queues.Wake, and replaces the previous request.
 	WakeAt struct{ time.Time }
 	// CountActive adjusts the number of deliveries that are not idle.
 	CountActive struct{ By int }
@@ -55,7 +60,7 @@ type (
 	Missing struct{ Key string }
 	// Surveyed has a complete listing of a location that is held after a restore.
 	Surveyed struct{ Items []SourceItem }
-	// Recall asks for a call of Machine.DueRecalls.
+	// Recall asks for a call of Recalls.DueRecalls.
 	Recall struct{}
 	// Reschedule asks for a call of Machine.Schedule.
 	Reschedule struct{}

@@ -38,6 +38,9 @@ type expiry struct {
 
 // expiries orders the settled fates, oldest first.
 type expiries struct {
+	fates    *fateTable
+	removals *removals
+
 	settled []expiry
 	// remembered holds the requests whose keys are retained. They move to settled afterward.
 	remembered []rememberedKey
@@ -84,40 +87,40 @@ func (e *expiries) releaseKeys(now time.Time) (early int) {
 func (m *Machine) Tick(othersStalled bool) {
 	now := m.cfg.Now()
 	m.tickParking()
-	m.RecheckQueues()
+	m.Queues.Recheck()
 	if m.isBlocked() {
-		m.status.blockedSince = cmp.Or(m.status.blockedSince, now)
+		m.Progress.blockedSince = cmp.Or(m.Progress.blockedSince, now)
 	} else {
-		m.status.blockedSince = time.Time{}
+		m.Progress.blockedSince = time.Time{}
 	}
-	m.fates.forgetVanished(now)
+	m.Fates.forgetVanished(now)
 	m.observeRedeliveries(othersStalled)
-	m.pruneReplaced()
-	m.refuseWaiting("earlier messages are still being delivered", func(c items.Candidate) bool {
+	m.redeliveries.pruneReplaced()
+	m.Requests.refuseQueued("earlier messages are still being delivered", func(c items.Candidate) bool {
 		return c.Deadline.Before(now.Add(TickInterval)) && now.Sub(c.Offered) > time.Second
 	})
-	if !m.source.pushed {
+	if !m.Source.pushed {
 		return
 	}
 	// Drop the failed offers that the broker has dropped, or that another node or consumer has received.
-	m.backlog.dropMissing(func(key string) bool {
-		if m.isShared() {
+	m.Backlog.dropMissing(func(key string) bool {
+		if m.cfg.isShared() {
 			if v := m.cfg.View(key); v.Fate != nil && !v.Ours {
 				return false
 			}
 		}
-		return m.flights.has(key) || now.Sub(m.backlog.items[key].failed) < PushedGrace
+		return m.flights.has(key) || now.Sub(m.Backlog.items[key].failed) < PushedGrace
 	})
 }
 
 // Expired returns the changes that forget the settled items whose grace period has ended by now.
 // CleanedUp must follow.
 func (m *Machine) Expired(now time.Time) []*pb.FateChange {
-	e := &m.expiries
+	e := m.Expiries
 	due := map[string]absence{}
 	early := e.releaseKeys(now)
 	if early > 0 {
-		m.status.lastError = fmt.Sprintf("more than %d request keys are remembered, so the oldest are forgotten early and their repeats would be delivered again; shorten the time for which keys are remembered", maxRemembered)
+		m.Progress.lastError = fmt.Sprintf("more than %d request keys are remembered, so the oldest are forgotten early and their repeats would be delivered again; shorten the time for which keys are remembered", maxRemembered)
 		m.cfg.Log.Warn("forgetting request keys early", "keys", early, "limit", maxRemembered)
 	}
 	e.forgetting = map[string]bool{}
@@ -125,17 +128,17 @@ func (m *Machine) Expired(now time.Time) []*pb.FateChange {
 	for ; len(e.settled) > 0; e.settled = e.settled[1:] {
 		next := e.settled[0]
 		grace := SettledGrace
-		if len(e.settled) > MaxSettled && !m.isShared() {
+		if len(e.settled) > MaxSettled && !m.cfg.isShared() {
 			grace = minSettledGrace
 		}
-		if now.Sub(next.since) < grace || m.source.mayRedeliver(next.since, now) {
+		if now.Sub(next.since) < grace || m.Source.mayRedeliver(next.since, now) {
 			break
 		}
-		switch k := m.fates.byKey[next.key]; {
+		switch k := m.Fates.byKey[next.key]; {
 		case k == nil || k.fate.GetState() != pb.Fate_SETTLED || !k.since.Equal(next.since):
-		case m.flights.has(next.key), m.source.isExpected(k, now):
+		case m.flights.has(next.key), m.Source.isExpected(k, now):
 			postponed = append(postponed, next)
-		case m.removals.release(next.key):
+		case m.Removals.release(next.key):
 			due[next.key] = forgetFate
 			e.forgetting[next.key] = true
 		}
@@ -145,13 +148,16 @@ func (m *Machine) Expired(now time.Time) []*pb.FateChange {
 }
 
 // CleanedUp records that the changes from Expired or Absent have a result.
-func (m *Machine) CleanedUp() { m.expiries.forgetting = nil }
+func (e *expiries) CleanedUp() { e.forgetting = nil }
 
 // ExpireAgain requeues settled items that could not be forgotten.
-func (m *Machine) ExpireAgain(keys ...string) {
+func (e *expiries) ExpireAgain(keys ...string) {
 	for _, key := range keys {
-		if k := m.fates.byKey[key]; k != nil && k.fate.GetState() == pb.Fate_SETTLED {
-			m.expiries.settled = append(m.expiries.settled, expiry{key, k.since})
+		if k := e.fates.byKey[key]; k != nil && k.fate.GetState() == pb.Fate_SETTLED {
+			e.settled = append(e.settled, expiry{key, k.since})
 		}
 	}
 }
+
+// KeyReused records that a different item has a settled item's key.
+func (e *expiries) KeyReused(key string) { e.ExpireAgain(e.removals.drop(key, nil)...) }

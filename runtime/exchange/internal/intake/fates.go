@@ -11,6 +11,9 @@ import (
 
 // fateTable holds the committed fates of a location's items.
 type fateTable struct {
+	cfg    *Config
+	source *sourceState
+
 	byKey    map[string]*knownItem
 	counts   fateCounts
 	vanished map[uint64]*vanishedFile // by path hash
@@ -37,7 +40,7 @@ type knownItem struct {
 	// removalDeferred means that the source was told to remove the item and will do so in a
 	// later batch. This cannot be undone.
 	removalDeferred bool
-	verified        bool   // see Machine.Verified
+	verified        bool   // see Fates.Verified
 	metadataHash    uint64 // from the fate or the last listing
 	listed          bool   // the last complete listing has the item
 	left            bool   // a complete listing lacked the item after it was delivered
@@ -53,8 +56,8 @@ func isUndelivered(f *pb.Fate) bool {
 	return f.GetState() == pb.Fate_INTENDED || f.GetState() == pb.Fate_SUSPENDED
 }
 
-// of returns an item's fate, or nil.
-func (t *fateTable) of(key string) *pb.Fate {
+// Of returns an item's fate, or nil.
+func (t *fateTable) Of(key string) *pb.Fate {
 	if k := t.byKey[key]; k != nil {
 		return k.fate
 	}
@@ -85,12 +88,9 @@ func (t *fateTable) set(key string, f *pb.Fate, inDoubt bool, now time.Time) *kn
 	return k
 }
 
-// Fate returns an item's fate in this owner's table, or nil.
-func (m *Machine) Fate(key string) *pb.Fate { return m.fates.of(key) }
-
 // Keys returns the keys of the items whose state matches.
-func (m *Machine) Keys(match func(pb.Fate_State) bool) (keys []string) {
-	for key, k := range m.fates.byKey {
+func (t *fateTable) Keys(match func(pb.Fate_State) bool) (keys []string) {
+	for key, k := range t.byKey {
 		if match(k.fate.GetState()) {
 			keys = append(keys, key)
 		}
@@ -100,39 +100,27 @@ func (m *Machine) Keys(match func(pb.Fate_State) bool) (keys []string) {
 
 // SetFate records an item's committed fate; nil removes it.
 func (m *Machine) SetFate(key string, f *pb.Fate, inDoubt bool) {
-	was := m.fates.of(key)
-	m.holdLane(key, was, false)
-	k := m.fates.set(key, f, inDoubt, m.cfg.Now())
-	m.trackRedelivery(key, f, was == nil)
-	m.holdLane(key, f, true)
+	was := m.Fates.Of(key)
+	m.lanes.holdSuspended(key, was, false)
+	k := m.Fates.set(key, f, inDoubt, m.cfg.Now())
+	m.redeliveries.track(key, f, was == nil)
+	m.lanes.holdSuspended(key, f, true)
 	if isDecided(k) {
-		m.backlog.remove(key)
+		m.Backlog.remove(key)
 	}
 	if f.GetState() == pb.Fate_SETTLED {
-		m.expiries.add(key, k)
-	}
-}
-
-// holdLane makes an item block its lane from its suspension until it is resumed and delivered. If on
-// is false, it unblocks the lane.
-func (m *Machine) holdLane(key string, f *pb.Fate, on bool) {
-	if !m.cfg.Ordered || !m.cfg.Hold {
-		return
-	}
-	resumed := f.GetState() == pb.Fate_INTENDED && f.GetRecall()
-	if resumed || f.GetState() == pb.Fate_SUSPENDED {
-		m.waiting.hold(f.GetOrderKey(), key, on)
+		m.Expiries.add(key, k)
 	}
 }
 
 // ApplyCommitted applies a committed change to the fate of an item that is not in flight.
 func (m *Machine) ApplyCommitted(change *pb.FateChange) {
 	key := change.GetKey()
-	if m.isShared() { // another node may have had the item in the meantime
+	if m.cfg.isShared() { // another node may have had the item in the meantime
 		m.refresh(key)
 		return
 	}
-	next, err := ledger.NextFate(m.fates.of(key), change, m.cfg.Epoch, m.cfg.Now().UnixMilli())
+	next, err := ledger.NextFate(m.Fates.Of(key), change, m.cfg.Epoch, m.cfg.Now().UnixMilli())
 	if err != nil {
 		m.cfg.Log.Warn("committed change conflicts with this owner's delivery state", "item", key, "error", err)
 		return
@@ -142,8 +130,8 @@ func (m *Machine) ApplyCommitted(change *pb.FateChange) {
 
 // ShareSettled replaces a settled fate with the replica's equivalent. A busy location remembers hundreds of
 // thousands, and the garbage collector would have to scan each of them twice.
-func (m *Machine) ShareSettled(key string, replica *pb.Fate) {
-	k := m.fates.byKey[key]
+func (t *fateTable) ShareSettled(key string, replica *pb.Fate) {
+	k := t.byKey[key]
 	if k == nil {
 		return
 	}
@@ -158,7 +146,7 @@ func (m *Machine) ShareSettled(key string, replica *pb.Fate) {
 
 // Surrender removes and returns the unfinished fate of an item that the location no longer lists.
 func (m *Machine) Surrender(key string) *pb.Fate {
-	k := m.fates.byKey[key]
+	k := m.Fates.byKey[key]
 	missing := k != nil && k.absent > 0
 	if !missing || !items.IsMovable(k.fate) {
 		return nil
@@ -169,4 +157,19 @@ func (m *Machine) Surrender(key string) *pb.Fate {
 	fate := k.fate
 	m.SetFate(key, nil, false)
 	return fate
+}
+
+func (t *fateTable) isSuspended(key string) bool {
+	return t.Of(key).GetState() == pb.Fate_SUSPENDED
+}
+
+// Suspended returns the number of suspended items.
+func (t *fateTable) Suspended() int { return t.counts.of[countedSuspended] }
+
+// ofAnyNode returns an item's fate, whichever node locked it last, or nil.
+func (t *fateTable) ofAnyNode(key string) *pb.Fate {
+	if t.cfg.isShared() {
+		return t.cfg.View(key).Fate
+	}
+	return t.Of(key)
 }

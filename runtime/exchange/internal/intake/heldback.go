@@ -73,41 +73,41 @@ func (t *heldBack) firstListed(item place) int {
 const reasonSuffixNotReady = ", which is not ready yet"
 
 // addHeld records the held-back items that precede the items of a chunk.
-func (m *Machine) addHeld(l *adapterpb.Listing) {
+func (s *listing) addHeld(l *adapterpb.Listing) {
 	for _, item := range l.GetHeldBack() {
-		if m.cfg.Ordered && !isDecided(m.fates.byKey[item.GetKey()]) {
-			m.listing.order.Held(m.placeOf(item))
+		if s.cfg.Ordered && !isDecided(s.fates.byKey[item.GetKey()]) {
+			s.order.Held(s.cfg.placeOf(item))
 		}
 	}
 }
 
 // waitsForHeld reports whether a new item must wait for one that is held back, and shows
 // that in the status.
-func (m *Machine) waitsForHeld(item *adapterpb.Item, a items.Action) bool {
-	if !m.cfg.Ordered || m.isInterrupted(item) {
+func (s *listing) waitsForHeld(item *adapterpb.Item, a items.Action) bool {
+	if !s.cfg.Ordered || s.ahead.isInterrupted(item) {
 		return false
 	}
 	// A follower has an intent before its turn.
-	f := m.fates.of(item.GetKey())
-	maybeFollower := a == items.DeliverRest && m.cfg.ReadsAhead && f.GetSuspensions() == 0
+	f := s.fates.Of(item.GetKey())
+	maybeFollower := a == items.DeliverRest && s.cfg.ReadsAhead && f.GetSuspensions() == 0
 	if a != items.DeliverNew && !maybeFollower {
 		return false
 	}
-	blocker := m.listing.order.Ready(m.placeOf(item))
-	switch i := m.backlog.items[item.GetKey()]; {
+	blocker := s.order.Ready(s.cfg.placeOf(item))
+	switch i := s.backlog.items[item.GetKey()]; {
 	case i == nil:
 	case blocker != "":
-		m.backlog.setReason(i, "held behind "+blocker+reasonSuffixNotReady)
+		s.backlog.setReason(i, "held behind "+blocker+reasonSuffixNotReady)
 	case strings.HasSuffix(i.why, reasonSuffixNotReady):
-		m.backlog.setReason(i, "")
+		s.backlog.setReason(i, "")
 	}
 	return blocker != ""
 }
 
-func (m *Machine) placeOf(item *adapterpb.Item) place {
+func (c *Config) placeOf(item *adapterpb.Item) place {
 	p := place{Name: items.Name(item), Key: item.GetKey()}
-	if m.cfg.Lane != nil {
-		p.Lane, _ = m.cfg.Lane(items.Properties(m.cfg.Name, item)) // an error is reported when the item is queued
+	if c.Lane != nil {
+		p.Lane, _ = c.Lane(items.Properties(c.Name, item)) // an error is reported when the item is queued
 	}
 	return p
 }

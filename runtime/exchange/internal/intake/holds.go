@@ -1,48 +1,81 @@
 package intake
 
-import "cmp"
+import (
+	"cmp"
+	"fmt"
+)
 
 // holds has the reasons why a location may not pick up items.
 type holds struct {
+	cfg    *Config
+	emit   func(Effect)
+	source *sourceState
+
 	stopped  bool // by an operator
 	draining bool
 	heldFor  string
 	restored string
 }
 
-// heldFor returns why the location is held, or "". A stop by an operator is not a hold.
-func (m *Machine) heldFor() string {
-	return cmp.Or(m.holds.restored, m.holds.heldFor, m.cfg.Store.Unavailable())
+// reason returns why the location is held, or "". A stop by an operator is not a hold.
+func (h *holds) reason() string {
+	return cmp.Or(h.restored, h.heldFor, h.cfg.Store.Unavailable())
 }
 
 // Hold holds the location, or releases it if reason is empty.
-func (m *Machine) Hold(reason string) {
-	m.holds.heldFor = reason
-	m.emit(Reschedule{})
+func (h *holds) Hold(reason string) {
+	h.heldFor = reason
+	h.emit(Reschedule{})
 }
 
 // SetRestored is Hold for a restore from backup. Listings then cause a Surveyed effect.
-func (m *Machine) SetRestored(reason string) {
-	m.holds.restored = reason
-	m.emit(Reschedule{})
+func (h *holds) SetRestored(reason string) {
+	h.restored = reason
+	h.emit(Reschedule{})
 }
 
 // SetStopped stops or starts the location at an operator's request.
-func (m *Machine) SetStopped(stopped bool) {
-	m.holds.stopped = stopped
-	m.emit(Reschedule{})
+func (h *holds) SetStopped(stopped bool) {
+	h.stopped = stopped
+	h.emit(Reschedule{})
 }
 
 // IsRestored reports whether the location is held by SetRestored.
-func (m *Machine) IsRestored() bool { return m.holds.restored != "" }
+func (h *holds) IsRestored() bool { return h.restored != "" }
 
 // IsReceiving reports whether the location takes new items.
-func (m *Machine) IsReceiving() bool {
-	open, _ := m.cfg.Timetable.IsOpen(m.cfg.Now())
-	return open && m.isRunning() && !m.isStoppedOrHeld()
+func (h *holds) IsReceiving() bool {
+	open, _ := h.cfg.Timetable.IsOpen(h.cfg.Now())
+	return open && h.isRunning() && !h.isStoppedOrHeld()
 }
 
 // isRunning reports whether the location has a handler and is not draining.
-func (m *Machine) isRunning() bool { return m.source.attached && !m.holds.draining }
+func (h *holds) isRunning() bool { return h.source.attached && !h.draining }
 
-func (m *Machine) isStoppedOrHeld() bool { return m.holds.stopped || m.heldFor() != "" }
+func (h *holds) isStoppedOrHeld() bool { return h.stopped || h.reason() != "" }
+
+// isOpen reports whether the location may start deliveries.
+func (h *holds) isOpen() bool {
+	// A stopped location can still have a queue, from a cron poll or a listing that was in progress.
+	// Offers continue, because their sender waits for an answer.
+	stopped := h.stopped && !h.source.pushed
+	if stopped || h.draining {
+		return false
+	}
+	return !h.cfg.HoldsClaims && h.reason() == "" && !h.cfg.Canceled()
+}
+
+// CheckResend returns an error if the location would not start a new item now.
+func (h *holds) CheckResend() error {
+	switch held := h.reason(); {
+	case h.cfg.Store.Contents == nil || h.cfg.HoldsClaims:
+		return fmt.Errorf("location %s cannot store messages", h.cfg.Name)
+	case h.stopped:
+		return fmt.Errorf("location %s is stopped; start it first", h.cfg.Name)
+	case held != "":
+		return fmt.Errorf("location %s is not picking up items: %s", h.cfg.Name, held)
+	case !h.isRunning():
+		return fmt.Errorf("location %s has no running handler; try again", h.cfg.Name)
+	}
+	return nil
+}

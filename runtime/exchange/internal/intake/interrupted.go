@@ -27,17 +27,17 @@ func inheritedHead(fates map[string]*pb.Fate) (head string) {
 
 // isInterrupted reports whether an unfinished item may be visible at a destination. A mutable item's fate
 // may belong to an earlier version.
-func (m *Machine) isInterrupted(item *adapterpb.Item) bool {
-	f := m.fates.of(item.GetKey())
+func (a *lookahead) isInterrupted(item *adapterpb.Item) bool {
+	f := a.fates.Of(item.GetKey())
 	unfinished := f.GetState() == pb.Fate_INTENDED && !item.GetMutable()
 	if !unfinished || !items.IsPartlySent(f) {
 		return false
 	}
-	if !m.cfg.ReadsAhead || !mayBeFollower(f) {
+	if !a.cfg.ReadsAhead || !mayBeFollower(f) {
 		return true
 	}
 	// With one port, the order is right whether or not the item was published.
-	return item.GetKey() == m.ahead.inheritedHead && len(f.GetPending()) > 1
+	return item.GetKey() == a.inheritedHead && len(f.GetPending()) > 1
 }
 
 func mayBeFollower(f *pb.Fate) bool {
@@ -46,14 +46,14 @@ func mayBeFollower(f *pb.Fate) bool {
 }
 
 // interruptedFirst moves new items behind the interrupted ones. The others keep their order.
-func (m *Machine) interruptedFirst(candidates []items.Candidate) {
+func (a *lookahead) interruptedFirst(candidates []items.Candidate) {
 	end := len(candidates)
-	for end > 0 && !m.isInterrupted(candidates[end-1].Item) {
+	for end > 0 && !a.isInterrupted(candidates[end-1].Item) {
 		end--
 	}
 	var started, fresh []items.Candidate
 	for _, c := range candidates[:end] {
-		if m.fates.of(c.Key()) != nil {
+		if a.fates.Of(c.Key()) != nil {
 			started = append(started, c)
 		} else {
 			fresh = append(fresh, c)

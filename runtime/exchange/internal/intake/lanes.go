@@ -4,48 +4,46 @@ import (
 	"slices"
 
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
 // lanes queues candidates in source order. Each lane has at most one
 // item in flight. While a lane is held, only the items that hold it may proceed.
 type lanes struct {
-	ordered   bool
+	cfg *Config
+
 	unordered []items.Candidate // the candidates without a lane
-	lanes     map[string]*lane
+	byKey     map[string]*lane
 	holding   map[string]*lane // lanes that are held
 	ready     []*lane          // lanes whose next candidate may be taken
 }
 
 type lane struct {
-	key     string
-	waiting []items.Candidate
-	busy    bool
-	holders map[string]bool // keys of the items that hold the lane
-	queued  bool
+	key        string
+	candidates []items.Candidate
+	busy       bool
+	holders    map[string]bool // keys of the items that hold the lane
+	queued     bool
 }
 
 // isReady reports whether the lane's next candidate may be taken.
 func (l *lane) isReady() bool {
-	if l.busy || len(l.waiting) == 0 {
+	if l.busy || len(l.candidates) == 0 {
 		return false
 	}
-	return len(l.holders) == 0 || l.holders[l.waiting[0].Key()]
+	return len(l.holders) == 0 || l.holders[l.candidates[0].Key()]
 }
 
 // pop removes the lane's next candidate, which occupies the lane until it is done.
 func (l *lane) pop() items.Candidate {
-	c := l.waiting[0]
-	l.waiting = l.waiting[1:]
+	c := l.candidates[0]
+	l.candidates = l.candidates[1:]
 	l.busy = true
 	return c
 }
 
-func newLanes(ordered bool) *lanes {
-	return &lanes{ordered: ordered, lanes: map[string]*lane{}, holding: map[string]*lane{}}
-}
-
 // isLane reports whether the candidates with this key stay in order.
-func (q *lanes) isLane(key string) bool { return q.ordered || key != "" }
+func (q *lanes) isLane(key string) bool { return q.cfg.Ordered || key != "" }
 
 func (q *lanes) add(c items.Candidate) {
 	if !q.isLane(c.Lane) {
@@ -54,18 +52,18 @@ func (q *lanes) add(c items.Candidate) {
 	}
 	l := q.lane(c.Lane)
 	if l.holders[c.Key()] {
-		l.waiting = slices.Insert(l.waiting, 0, c)
+		l.candidates = slices.Insert(l.candidates, 0, c)
 	} else {
-		l.waiting = append(l.waiting, c)
+		l.candidates = append(l.candidates, c)
 	}
 	q.enqueue(l)
 }
 
 // moveToFront moves a lane's last candidate to its front, if it is the given item.
 func (q *lanes) moveToFront(lane, key string) {
-	if l := q.lanes[lane]; l != nil {
-		if last := len(l.waiting) - 1; last > 0 && l.waiting[last].Key() == key {
-			l.waiting = slices.Concat(l.waiting[last:], l.waiting[:last])
+	if l := q.byKey[lane]; l != nil {
+		if last := len(l.candidates) - 1; last > 0 && l.candidates[last].Key() == key {
+			l.candidates = slices.Concat(l.candidates[last:], l.candidates[:last])
 		}
 	}
 }
@@ -103,7 +101,7 @@ func (q *lanes) take(lane, key string) (c items.Candidate, ok bool) {
 		q.unordered = slices.Delete(q.unordered, last, last+1)
 		return c, true
 	}
-	if l := q.lanes[lane]; l != nil && l.isReady() {
+	if l := q.byKey[lane]; l != nil && l.isReady() {
 		return l.pop(), true
 	}
 	return c, false
@@ -111,10 +109,10 @@ func (q *lanes) take(lane, key string) (c items.Candidate, ok bool) {
 
 // peek returns the candidate at a position in the only lane, unless that is held.
 func (q *lanes) peek(i int) (c items.Candidate, ok bool) {
-	l := q.lanes[""]
+	l := q.byKey[""]
 	open := l != nil && len(l.holders) == 0
-	if open && i < len(l.waiting) {
-		return l.waiting[i], true
+	if open && i < len(l.candidates) {
+		return l.candidates[i], true
 	}
 	return c, false
 }
@@ -147,7 +145,7 @@ func (q *lanes) hold(lane, key string, on bool) {
 
 // holderOf returns the key of an item that blocks the given item in its lane, or "".
 func (q *lanes) holderOf(lane, key string) (holder string) {
-	if l := q.lanes[lane]; l != nil && !l.holders[key] {
+	if l := q.byKey[lane]; l != nil && !l.holders[key] {
 		for other := range l.holders {
 			if holder == "" || other < holder {
 				holder = other
@@ -162,7 +160,7 @@ func (q *lanes) held(counts func(key string) bool) (n int) {
 	for _, l := range q.holding {
 		for key := range l.holders {
 			if counts(key) {
-				n += len(l.waiting)
+				n += len(l.candidates)
 				break
 			}
 		}
@@ -172,8 +170,8 @@ func (q *lanes) held(counts func(key string) bool) (n int) {
 
 // isEmpty reports whether no candidate is queued.
 func (q *lanes) isEmpty() bool {
-	for _, l := range q.lanes {
-		if len(l.waiting) > 0 {
+	for _, l := range q.byKey {
+		if len(l.candidates) > 0 {
 			return false
 		}
 	}
@@ -183,8 +181,8 @@ func (q *lanes) isEmpty() bool {
 // remove removes the candidates that match.
 func (q *lanes) remove(match func(items.Candidate) bool) {
 	q.unordered = slices.DeleteFunc(q.unordered, match)
-	for _, l := range q.lanes {
-		l.waiting = slices.DeleteFunc(l.waiting, match)
+	for _, l := range q.byKey {
+		l.candidates = slices.DeleteFunc(l.candidates, match)
 		q.enqueue(l)
 	}
 }
@@ -193,18 +191,18 @@ func (q *lanes) remove(match func(items.Candidate) bool) {
 func (q *lanes) clear() {
 	q.unordered = nil
 	q.ready = nil
-	for key, l := range q.lanes {
-		l.waiting = nil
+	for key, l := range q.byKey {
+		l.candidates = nil
 		l.queued = false
 		q.drop(key, l)
 	}
 }
 
 func (q *lanes) lane(key string) *lane {
-	l := q.lanes[key]
+	l := q.byKey[key]
 	if l == nil {
 		l = &lane{key: key, holders: map[string]bool{}}
-		q.lanes[key] = l
+		q.byKey[key] = l
 	}
 	return l
 }
@@ -220,8 +218,20 @@ func (q *lanes) enqueue(l *lane) {
 // drop removes an empty lane.
 func (q *lanes) drop(key string, l *lane) {
 	inUse := l.busy || l.queued
-	empty := len(l.holders) == 0 && len(l.waiting) == 0
+	empty := len(l.holders) == 0 && len(l.candidates) == 0
 	if empty && !inUse {
-		delete(q.lanes, key)
+		delete(q.byKey, key)
+	}
+}
+
+// holdSuspended makes an item block its lane from its suspension until it is resumed and delivered. If on
+// is false, it unblocks the lane.
+func (q *lanes) holdSuspended(key string, f *pb.Fate, on bool) {
+	if !q.cfg.Ordered || !q.cfg.Hold {
+		return
+	}
+	resumed := f.GetState() == pb.Fate_INTENDED && f.GetRecall()
+	if resumed || f.GetState() == pb.Fate_SUSPENDED {
+		q.hold(f.GetOrderKey(), key, on)
 	}
 }

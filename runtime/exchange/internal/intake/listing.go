@@ -10,6 +10,13 @@ import (
 
 // listing assembles the listings of a polled source and tracks what they reveal about it.
 type listing struct {
+	cfg     *Config
+	source  *sourceState
+	backlog *backlog
+	fates   *fateTable
+	flights *flights
+	ahead   *lookahead
+
 	// These describe the listing in progress.
 	keys       map[string]uint64 // with their metadata hashes
 	unopened   map[string]bool   // mails whose parts are not known yet
@@ -42,7 +49,7 @@ func (s *listing) hasKey(key string) bool {
 // has reports whether the listing contains the item, or the unopened or unreadable mail that
 // the item is part of. The fates of a mail's parts must last as long as the mail, because a part
 // whose fate was forgotten would be delivered again.
-func (s *listing) has(key string, fates *fateTable) bool {
+func (s *listing) has(key string) bool {
 	if s.hasKey(key) {
 		return true
 	}
@@ -51,14 +58,14 @@ func (s *listing) has(key string, fates *fateTable) bool {
 		return false
 	}
 	mail := key[:end]
-	whole := fates.of(mail)
+	whole := s.fates.Of(mail)
 	unread := whole == nil || whole.GetState() == pb.Fate_SUSPENDED
 	return s.unopened[mail] || s.hasKey(mail) && unread
 }
 
 // listed adds one chunk of a listing.
 func (m *Machine) listed(l *adapterpb.Listing) {
-	s := &m.listing
+	s := m.Listing
 	if s.keys == nil {
 		s.keys = map[string]uint64{}
 		s.unopened = map[string]bool{}
@@ -68,15 +75,15 @@ func (m *Machine) listed(l *adapterpb.Listing) {
 			s.versions = versions{first: map[uint64]string{}, behind: map[string][]items.Candidate{}}
 		}
 	}
-	m.addHeld(l)
-	if m.IsRestored() {
+	m.Listing.addHeld(l)
+	if m.Holds.IsRestored() {
 		s.surveyed = appendSurvey(s.surveyed, l)
 	}
 	for _, item := range l.GetItems() {
 		s.keys[item.GetKey()] = 0
 		switch {
 		case m.cfg.HoldsClaims:
-			m.backlog.setReason(m.backlog.add(item.GetKey(), item), "no claim has arrived for these files")
+			m.Backlog.setReason(m.Backlog.add(item.GetKey(), item), "no claim has arrived for these files")
 		case item.GetUnopened():
 			s.unopened[item.GetKey()] = true
 		default:
@@ -87,36 +94,35 @@ func (m *Machine) listed(l *adapterpb.Listing) {
 		return
 	}
 	defer s.end()
-	m.status.pollCompleted = true
+	m.Progress.pollCompleted = true
 	if m.cfg.HoldsClaims {
 		if !l.GetTruncated() {
-			m.trimBacklog()
+			m.Listing.trimBacklog()
 		}
 		return
 	}
 	m.queueListing()
-	has := func(key string) bool { return s.has(key, &m.fates) }
-	m.parking.listed(m.queues.yielded, has)
+	m.Parking.listed(s.has)
 	if l.GetTruncated() { // it says nothing about the items that it lacks
-		m.ExpireAgain(m.removals.trim(has, m.cfg.Now())...)
+		m.Expiries.ExpireAgain(m.Removals.trim(s.has, m.cfg.Now())...)
 		return
 	}
-	m.noteMissing(has)
-	m.ExpireAgain(m.removals.listed(has, m.cfg.Now())...)
-	if m.IsRestored() {
-		m.emit(Surveyed{s.surveyed})
+	m.noteMissing()
+	m.Expiries.ExpireAgain(m.Removals.listed(s.has, m.cfg.Now())...)
+	if m.Holds.IsRestored() {
+		m.effects.emit(Surveyed{s.surveyed})
 	}
 }
 
 func (m *Machine) listedItem(item *adapterpb.Item) {
-	s := &m.listing
+	s := m.Listing
 	key := item.GetKey()
 	c := items.Candidate{Item: item}
 	if item.GetKept() {
 		s.keys[key] = items.MetadataHash(item)
 		s.itemsStay = true
 	}
-	k := m.fates.byKey[key]
+	k := m.Fates.byKey[key]
 	if k != nil {
 		k.absent = 0
 		k.listed = true
@@ -124,17 +130,17 @@ func (m *Machine) listedItem(item *adapterpb.Item) {
 	}
 	var wanted, undelivered bool
 	var action items.Action
-	if m.isShared() {
+	if m.cfg.isShared() {
 		v := m.cfg.View(key)
 		c.Seen = m.cfg.Now()
-		m.sharing.relisting = false
+		m.Sharing.relisting = false
 		wanted = m.isWanted(c, v)
 		undelivered = v.Fate == nil || v.Fate.GetState() == pb.Fate_INTENDED
 		if !wanted {
-			m.backlog.remove(key)
+			m.Backlog.remove(key)
 		}
 	} else {
-		action = m.NextAction(c, m.fates.of(key))
+		action = m.NextAction(c, m.Fates.Of(key))
 		wanted = action != items.NoAction
 		undelivered = !isDecided(k) && action != items.CheckRemoval
 	}
@@ -142,24 +148,24 @@ func (m *Machine) listedItem(item *adapterpb.Item) {
 		return
 	}
 	if undelivered {
-		m.backlog.add(key, item)
-		m.noteVersion(item)
+		m.Backlog.add(key, item)
+		m.Listing.noteVersion(item)
 	}
-	if m.waitsForHeld(item, action) {
+	if m.Listing.waitsForHeld(item, action) {
 		return
 	}
 	hasTurn := m.flights.has(key) && !m.ahead.has(key)
-	if !hasTurn && !m.isParked(key) {
+	if !hasTurn && !m.Parking.isParked(key) {
 		s.candidates = append(s.candidates, c)
 	}
 }
 
 // queueListing replaces the queue with the items of a listing.
 func (m *Machine) queueListing() {
-	s := &m.listing
+	s := m.Listing
 	s.replaced = nil
 	if s.itemsStay { // only kept items can replace others, and scanning a busy location's fates is expensive
-		s.findReplaced(&m.fates)
+		s.findReplaced()
 	}
 	if len(s.keys) > 0 {
 		s.removes = !s.itemsStay
@@ -167,33 +173,33 @@ func (m *Machine) queueListing() {
 	}
 	m.schedule.listed()
 	if m.cfg.Timetable.Next != nil {
-		m.emit(Reschedule{}) // to record the poll
+		m.effects.emit(Reschedule{}) // to record the poll
 	}
 	m.clearQueue()
-	m.enqueueAllStored() // first, because these items are older than the listed ones
+	m.Store.enqueueAll() // first, because these items are older than the listed ones
 	if m.cfg.Ordered {
-		m.interruptedFirst(s.candidates)
+		m.ahead.interruptedFirst(s.candidates)
 	}
 	for _, c := range s.candidates {
 		if c.Item.GetMutable() && m.isTaken(c.Key()) {
 			continue
 		}
-		if m.fates.of(c.Key()) != nil || !s.versions.follows(c) {
-			m.Enqueue(c)
+		if m.Fates.Of(c.Key()) != nil || !s.versions.follows(c) {
+			m.Enqueuer.Enqueue(c)
 		}
 	}
 }
 
 // noteMissing records which known items are missing from a complete listing.
-func (m *Machine) noteMissing(has func(key string) bool) {
-	for key, k := range m.fates.byKey {
+func (m *Machine) noteMissing() {
+	for key, k := range m.Fates.byKey {
 		// A settled item is expected to be missing. Its grace period starts when it is settled.
 		if k.fate.GetState() == pb.Fate_SETTLED {
 			continue
 		}
-		if !has(key) && !m.flights.has(key) {
+		if !m.Listing.has(key) && !m.flights.has(key) {
 			k.listed = false
-			k.left = isDone(k.fate) && !m.olderThanSettings(k.fate)
+			k.left = isDone(k.fate) && !m.Source.olderThanSettings(k.fate)
 			k.absent++
 			if k.absent == 1 {
 				k.since = m.cfg.Now()
@@ -201,23 +207,23 @@ func (m *Machine) noteMissing(has func(key string) bool) {
 		}
 	}
 	for key := range m.flights.byKey {
-		if !has(key) && !m.ahead.has(key) { // a follower that has been withdrawn is not sent
-			m.fates.noteVanished(key, m.cfg.Now())
-			m.emit(Missing{key})
+		if !m.Listing.has(key) && !m.ahead.has(key) { // a follower that has been withdrawn is not sent
+			m.Fates.noteVanished(key, m.cfg.Now())
+			m.effects.emit(Missing{key})
 		}
 	}
-	if m.source.pushed {
+	if m.Source.pushed {
 		return
 	}
 	for key := range m.reads {
-		if !m.listing.hasKey(key) {
+		if !m.Listing.hasKey(key) {
 			delete(m.reads, key)
 		}
 	}
-	m.trimBacklog()
+	m.Listing.trimBacklog()
 }
 
-func (m *Machine) trimBacklog() {
-	m.backlog.dropMissing(func(key string) bool { return m.listing.hasKey(key) || m.flights.has(key) })
-	m.backlog.forgetEarlier()
+func (s *listing) trimBacklog() {
+	s.backlog.dropMissing(func(key string) bool { return s.hasKey(key) || s.flights.has(key) })
+	clear(s.backlog.earlier) // entries that only a previous owner saw are gone
 }

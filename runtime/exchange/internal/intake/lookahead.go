@@ -20,6 +20,12 @@ const (
 )
 
 type lookahead struct {
+	cfg   *Config
+	emit  func(Effect)
+	lanes *lanes
+	fates *fateTable
+	holds *holds
+
 	// smooth means that the last item was delivered without trouble and was still at its source afterward.
 	// If reading removed items, parking a follower would lose it.
 	smooth    bool
@@ -35,8 +41,8 @@ func (a *lookahead) has(key string) bool { return slices.Contains(a.followers, k
 func (a *lookahead) hasActiveFollowers() bool { return len(a.followers) > 0 && !a.parking }
 
 // isSequenced reports whether a job can have followers or be one.
-func (m *Machine) isSequenced(job items.Job) bool {
-	if !m.cfg.ReadsAhead || m.cfg.Version() < ledger.VersionOfMarkers {
+func (a *lookahead) isSequenced(job items.Job) bool {
+	if !a.cfg.ReadsAhead || a.cfg.Version() < ledger.VersionOfMarkers {
 		return false
 	}
 	isNew := job.Action == items.DeliverNew && job.Fate == nil
@@ -46,44 +52,43 @@ func (m *Machine) isSequenced(job items.Job) bool {
 	if job.Item.GetKept() || job.Item.GetMutable() {
 		return false
 	}
-	return items.PathHash(job.Item.GetContext()) != 0 && !m.cfg.Store.Has(job.Key())
+	return items.PathHash(job.Item.GetContext()) != 0 && !a.cfg.Store.Has(job.Key())
 }
 
 // passTurn gives a free lane to the first follower, or parks them all.
-func (m *Machine) passTurn() {
-	a := &m.ahead
+func (a *lookahead) passTurn() {
 	if !a.hasActiveFollowers() || a.head != "" {
 		return
 	}
-	next, ok := m.waiting.peek(0)
+	next, ok := a.lanes.peek(0)
 	isNext := ok && next.Key() == a.followers[0]
-	if !isNext || !m.isOpen() {
-		m.parkFollowers()
+	if !isNext || !a.holds.isOpen() {
+		a.parkFollowers()
 		return
 	}
-	m.waiting.next()
+	a.lanes.next()
 	a.head = a.followers[0]
 	a.followers = a.followers[1:]
-	m.emit(Proceed{a.head})
+	a.emit(Proceed{a.head})
 }
 
 func (m *Machine) startFollowers() {
-	a := &m.ahead
+	a := m.ahead
 	mayFollow := a.smooth && a.head != "" && !a.parking
-	for mayFollow && len(a.followers) < maxFollowers && m.isOpen() {
-		c, ok := m.waiting.peek(len(a.followers))
+	for mayFollow && len(a.followers) < maxFollowers && m.Holds.isOpen() {
+		c, ok := m.lanes.peek(len(a.followers))
 		if !ok {
 			return
 		}
 		key := c.Key()
 		size := c.Item.GetSize()
-		job := items.Job{Candidate: c, Fate: m.fates.of(key), Backlog: true, Sequenced: true, After: a.head}
+		job := items.Job{Candidate: c, Fate: m.Fates.Of(key), Backlog: true, Sequenced: true, After: a.head}
 		job.Action = m.NextAction(c, job.Fate)
 		small := size >= 0 && size <= maxFollowerSize
-		if !small || !m.isSequenced(job) {
+		if !small || !m.ahead.isSequenced(job) {
 			return
 		}
-		if m.flights.has(key) || m.flights.reserved[key] {
+		if m.flights.has(key) || m.Reservations.byKey[key] {
 			return
 		}
 		if n := len(a.followers); n > 0 {
@@ -91,25 +96,23 @@ func (m *Machine) startFollowers() {
 		}
 		m.flights.byKey[key] = &flight{Candidate: c}
 		a.followers = append(a.followers, key)
-		m.emit(Start{job})
+		m.effects.emit(Start{job})
 	}
 }
 
-func (m *Machine) parkFollowers() {
-	a := &m.ahead
+func (a *lookahead) parkFollowers() {
 	a.smooth = false
 	if !a.hasActiveFollowers() {
 		return
 	}
 	a.parking = true
 	for _, key := range a.followers {
-		m.emit(Park{key})
+		a.emit(Park{key})
 	}
 }
 
 // leaveSequence handles the end of a delivery, and reports whether it was a follower.
-func (m *Machine) leaveSequence(key string, o items.Outcome) (follower bool) {
-	a := &m.ahead
+func (a *lookahead) leaveSequence(key string, o items.Outcome) (follower bool) {
 	follower = a.has(key)
 	if follower {
 		a.followers = slices.DeleteFunc(a.followers, func(other string) bool { return other == key })
@@ -119,7 +122,7 @@ func (m *Machine) leaveSequence(key string, o items.Outcome) (follower bool) {
 	}
 	a.smooth = o.Smooth && !follower
 	if !a.smooth {
-		m.parkFollowers()
+		a.parkFollowers()
 	}
 	return follower
 }

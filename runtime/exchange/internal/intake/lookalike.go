@@ -17,11 +17,11 @@ const minReplaced = 3
 
 // findReplaced checks after a complete listing whether similar items have replaced most of
 // the known items, and remembers the vanished items by metadata hash.
-func (s *listing) findReplaced(fates *fateTable) {
+func (s *listing) findReplaced() {
 	gone := map[uint64][]string{}
 	all := 0
 	missing := 0
-	for key, k := range fates.byKey {
+	for key, k := range s.fates.byKey {
 		if k.metadataHash == 0 || k.fate.GetState() != pb.Fate_DELIVERED {
 			continue
 		}
@@ -44,7 +44,7 @@ func (s *listing) findReplaced(fates *fateTable) {
 		if left[like] > 0 {
 			left[like]--
 			appeared++
-			undecided = undecided || fates.byKey[key] == nil
+			undecided = undecided || s.fates.byKey[key] == nil
 		}
 	}
 	if 2*appeared >= missing && undecided {
@@ -53,18 +53,18 @@ func (s *listing) findReplaced(fates *fateTable) {
 }
 
 // AwaitsContent reports whether an item's content must be compared before the item is sent.
-func (m *Machine) AwaitsContent(item *adapterpb.Item) bool {
-	return item.GetKept() && len(m.listing.replaced[items.MetadataHash(item)]) > 0
+func (s *listing) AwaitsContent(item *adapterpb.Item) bool {
+	return item.GetKept() && len(s.replaced[items.MetadataHash(item)]) > 0
 }
 
 // DeliveredAs returns the key under which the same item was delivered before, if any. Fates
 // from versions that did not store a content hash are compared by metadata alone.
-func (m *Machine) DeliveredAs(item *adapterpb.Item, content uint64) (key string, ok bool) {
+func (s *listing) DeliveredAs(item *adapterpb.Item, content uint64) (key string, ok bool) {
 	if !item.GetKept() {
 		return "", false
 	}
-	for _, key := range m.listing.replaced[items.MetadataHash(item)] {
-		f := m.fates.of(key)
+	for _, key := range s.replaced[items.MetadataHash(item)] {
+		f := s.fates.Of(key)
 		bothHashed := f.GetContent() != 0 && content != 0
 		differs := bothHashed && f.GetContent() != content
 		if f != nil && !differs {

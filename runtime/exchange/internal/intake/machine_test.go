@@ -116,7 +116,7 @@ func (s *simulation) advance(key string) bool {
 	case s.idle[key]:
 		return false
 	case s.tickets[key] != nil:
-		s.EndSend(s.tickets[key])
+		s.Queues.EndSend(s.tickets[key])
 		delete(s.tickets, key)
 		return true
 	case !s.closed[port]:
@@ -160,7 +160,7 @@ func TestRandomEventsKeepOrderLimitsAndProgress(t *testing.T) {
 				s.list()
 			case n < 26:
 				s.closed[port] = r.IntN(3) > 0
-				s.RecheckQueues()
+				s.Queues.Recheck()
 			case n < 27:
 				s.checkProgress()
 			case n < 28:
@@ -176,11 +176,11 @@ func TestRandomEventsKeepOrderLimitsAndProgress(t *testing.T) {
 		clear(s.closed)
 		s.checkProgress()
 		entries := 0
-		for _, q := range s.queues.byPort {
+		for _, q := range s.Queues.byPort {
 			entries += q.len()
 		}
-		if entries+len(s.queues.loaded)+len(s.queues.yielded)+len(s.parking.parked)+len(s.waiting.lanes) != 0 {
-			t.Fatalf("left behind: %d entries, %+v, %+v, %d lanes", entries, s.queues, s.parking, len(s.waiting.lanes))
+		if entries+len(s.Queues.loaded)+len(s.Queues.yielded)+len(s.Parking.parked)+len(s.lanes.byKey) != 0 {
+			t.Fatalf("left behind: %d entries, %+v, %+v, %d lanes", entries, s.Queues, s.Parking, len(s.lanes.byKey))
 		}
 		parks += s.parks
 	}
@@ -241,12 +241,12 @@ func TestFileReplacedInFlightIsPartlyDelivered(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.SetFate("old", f, false)
-	if s.listVersions("old", "new"); s.PartlyDelivered("new", path) != nil {
+	if s.listVersions("old", "new"); s.Fates.PartlyDelivered("new", path) != nil {
 		t.Error("a second upload beside a claimed file counts as its replacement")
 	}
 	s.listVersions() // the replacement is not stable yet
 	s.SetFate("old", &pb.Fate{State: pb.Fate_SETTLED}, false)
-	if s.listVersions("new"); s.PartlyDelivered("new", path) != f {
+	if s.listVersions("new"); s.Fates.PartlyDelivered("new", path) != f {
 		t.Error("the replacement was not noticed")
 	}
 }

@@ -4,7 +4,7 @@ package intake
 func (m *Machine) Released(key string) {
 	m.SetFate(key, nil, false)
 	delete(m.reads, key)
-	if s := &m.listing; s.hasKey(key) {
+	if s := m.Listing; s.hasKey(key) {
 		if s.released == nil {
 			s.released = map[string]bool{}
 		}
@@ -15,12 +15,12 @@ func (m *Machine) Released(key string) {
 // isTaken reports whether a mutable item of the current listing is already being handled. It must not
 // be queued twice, because no fate remains to stop the second delivery.
 func (m *Machine) isTaken(key string) bool {
-	return m.listing.released[key] || m.flights.has(key) || m.stored.queued[key]
+	return m.Listing.released[key] || m.flights.has(key) || m.Store.queued[key]
 }
 
 // hasLeft reports whether an item was settled although the source's confirmation was lost. Stored
 // content would be mistaken for that of the next item with the key.
-func (m *Machine) hasLeft(key string) bool {
-	k := m.fates.byKey[key]
-	return k != nil && k.left && !m.cfg.Store.Has(key)
+func (t *fateTable) hasLeft(key string) bool {
+	k := t.byKey[key]
+	return k != nil && k.left && !t.cfg.Store.Has(key)
 }

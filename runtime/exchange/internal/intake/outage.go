@@ -2,7 +2,6 @@ package intake
 
 import (
 	"cmp"
-	"slices"
 	"time"
 )
 
@@ -23,6 +22,11 @@ const (
 // delivery: a port that flaps would use up their limit. A source that widens has no delivery limit,
 // so it is never paused.
 type outageHold struct {
+	cfg     *Config
+	sharing *sharing
+	queues  *queues
+	window  *offerWindow
+
 	// offered means that a source that may have a delivery limit has offered a message since it last failed.
 	offered bool
 	// futile means that reconnecting has been of no use to any port since the last reclaim. Only a reclaim
@@ -31,13 +35,13 @@ type outageHold struct {
 }
 
 // sourceFailed counts a failure of a source that held messages as a reclaim, and reports whether it did.
-func (h *outageHold) sourceFailed(s *queues) bool {
+func (h *outageHold) sourceFailed() bool {
 	if !h.offered {
 		return false
 	}
 	h.offered = false
 	h.futile = true
-	for _, q := range s.byPort {
+	for _, q := range h.queues.byPort {
 		if q.needsPort() {
 			q.reclaims++
 		}
@@ -45,35 +49,30 @@ func (h *outageHold) sourceFailed(s *queues) bool {
 	return true
 }
 
-// hasOtherPorts reports whether new messages may be for a port that is open.
-func (m *Machine) hasOtherPorts() bool {
-	return m.cfg.Routed || m.cfg.SeveralPorts && slices.ContainsFunc(m.cfg.Ports, func(name string) bool { return !m.cfg.Port(name).Closed })
-}
-
-// reviewOutage lets the source reconnect once new messages could get past those that wait.
-func (m *Machine) reviewOutage() {
-	if !m.outage.futile {
+// review lets the source reconnect once new messages could get past those that wait.
+func (h *outageHold) review() {
+	if !h.futile {
 		return
 	}
-	hasRoom := !m.cfg.Ordered && !m.isWindowFull()
-	if m.cfg.Routed || hasRoom && m.hasOtherPorts() {
-		m.outage.futile = false
+	hasRoom := !h.cfg.Ordered && !h.window.isFull()
+	if h.cfg.Routed || hasRoom && h.cfg.hasOtherPorts() {
+		h.futile = false
 	}
 }
 
 // pausedFor returns the port that the location is paused for, or "". watch is true if the result can
 // change without an event.
-func (h *outageHold) pausedFor(s *queues) (port string, watch bool) {
+func (h *outageHold) pausedFor() (port string, watch bool) {
 	limit := MaxReclaims
 	if h.futile {
 		limit = 1
 	}
-	for name, q := range s.byPort {
+	for name, q := range h.queues.byPort {
 		if q.reclaims < limit {
 			continue
 		}
 		watch = true
-		if s.cfg.Port(name).Closed {
+		if h.cfg.Port(name).Closed {
 			port = min(cmp.Or(port, name), name)
 		}
 	}
@@ -82,14 +81,14 @@ func (h *outageHold) pausedFor(s *queues) (port string, watch bool) {
 
 // describe returns the state and error to show for a paused location. ok is false if it is not paused.
 // A port that was stopped on purpose causes no error, unless the pause also holds up other ports.
-func (h *outageHold) describe(s *queues, hasOtherPorts, reclaimedFromOthers bool) (state, lastError string, ok bool) {
+func (h *outageHold) describe() (state, lastError string, ok bool) {
 	const reason = ", so that the broker does not redeliver messages until it drops them"
-	switch name, _ := h.pausedFor(s); {
+	switch name, _ := h.pausedFor(); {
 	case name == "":
-		return "backing-off", "not receiving until another node finishes the messages that were redelivered here" + reason, reclaimedFromOthers
-	case !s.cfg.Port(name).Paused:
+		return "backing-off", "not receiving until another node finishes the messages that were redelivered here" + reason, h.sharing.reclaimed
+	case !h.cfg.Port(name).Paused:
 		return "backing-off", "not receiving until send port " + name + " recovers" + reason, true
-	case hasOtherPorts:
+	case h.cfg.hasOtherPorts():
 		return "backing-off", "not receiving for any port until send port " + name + " is started or its window opens" + reason, true
 	}
 	return "idle", "", true

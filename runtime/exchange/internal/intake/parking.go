@@ -18,10 +18,20 @@ const (
 	maxParked = 100_000
 )
 
+// parking decides which idle items give up their content, and tracks them until they start again.
 type parking struct {
+	cfg    *Config
+	emit   func(Effect)
+	lanes  *lanes
+	fates  *fateTable
+	holds  *holds
+	ahead  *lookahead
+	queues *queues
+
 	parked   map[string]*parkedItem
 	changed  bool // an item may have become ready to park
 	wentLast bool // the latest candidate was a parked item
+	spooling int  // deliveries that wait for space in the spool
 	// Some sources drop an item when it is read, without saying so, and parking it would lose it.
 	// rereadable means that listings have shown otherwise. extraPolls counts the polls made to find out.
 	rereadable bool
@@ -41,8 +51,8 @@ func (p *parkedItem) isCurrent(f *pb.Fate) bool {
 }
 
 // listed learns from a listing whether the source still has the items that were read.
-func (p *parking) listed(read map[string]*loadedItem, has func(key string) bool) {
-	for key, item := range read {
+func (p *parking) listed(has func(key string) bool) {
+	for key, item := range p.queues.yielded {
 		if item.Kind != items.Listed {
 			continue
 		}
@@ -55,42 +65,42 @@ func (p *parking) listed(read map[string]*loadedItem, has func(key string) bool)
 }
 
 // parkIdle parks the items whose memory, spool space or senders' connections are needed.
-func (m *Machine) parkIdle() {
-	if !m.parking.changed || m.holds.draining {
+func (p *parking) parkIdle() {
+	if !p.changed || p.holds.draining {
 		return
 	}
-	m.parking.changed = false
-	for key, item := range m.queues.yielded {
-		if !m.shouldPark(item) {
+	p.changed = false
+	for key, item := range p.queues.yielded {
+		if !p.shouldPark(item) {
 			continue
 		}
 		for _, e := range item.firstPerPort() {
 			ticket := &items.Ticket{Key: key, Port: e.Port, Attempts: e.Attempts, Limited: e.Limited}
 			item.parkedAs = append(item.parkedAs, &entry{Ticket: ticket})
 		}
-		m.emit(Park{key})
-		m.queues.resumeAll(item)
+		p.emit(Park{key})
+		p.queues.resumeAll(item)
 	}
 }
 
-func (m *Machine) shouldPark(item *loadedItem) bool {
+func (p *parking) shouldPark(item *loadedItem) bool {
 	if item.Kind == items.Awaited {
-		return m.queues.shouldAnswerEarly(item)
+		return p.queues.shouldAnswerEarly(item)
 	}
 	switch {
-	case m.ahead.has(item.Key()): // a follower would hold its lane against the items before it
+	case p.ahead.has(item.Key()): // a follower would hold its lane against the items before it
 		return false
 	case item.Kind == items.Pushed: // returning it would count against the broker's delivery limit
 		return false
-	case item.Kind == items.Listed && !m.parking.rereadable:
+	case item.Kind == items.Listed && !p.rereadable:
 		return false
-	case len(m.parking.parked) >= maxParked, m.cfg.Version() < ledger.VersionOfProgress:
+	case len(p.parked) >= maxParked, p.cfg.Version() < ledger.VersionOfProgress:
 		return false
 	}
 	_, large := item.delivery.Content()
-	needed := m.queues.holdsTooMany()
+	needed := p.queues.holdsTooMany()
 	if large && !needed {
-		needed = m.status.spooling > 0 || m.queues.isLasting(item.firstPerPort()[0].Port)
+		needed = p.spooling > 0 || p.queues.isLasting(item.firstPerPort()[0].Port)
 	}
 	return needed && item.isDispensable()
 }
@@ -130,15 +140,15 @@ func (s *queues) shouldAnswerEarly(item *loadedItem) bool {
 	return false
 }
 
-// endWaiting handles the end of a delivery, and queues its item if it was parked.
-func (m *Machine) endWaiting(f *flight, o items.Outcome) {
+// finished handles the end of a delivery, and queues its item if it was parked.
+func (p *parking) finished(f *flight, o items.Outcome) {
 	key := f.Key()
 	var parkedAs []*entry
-	if loaded := m.queues.loaded[key]; loaded != nil {
+	if loaded := p.queues.loaded[key]; loaded != nil {
 		parkedAs = loaded.parkedAs
-		delete(m.queues.loaded, key)
+		delete(p.queues.loaded, key)
 	}
-	fate := m.fates.of(key)
+	fate := p.fates.Of(key)
 	if fate.GetState() != pb.Fate_INTENDED {
 		return
 	}
@@ -148,8 +158,8 @@ func (m *Machine) endWaiting(f *flight, o items.Outcome) {
 	}
 	if f.Kind == items.Awaited {
 		// A request continues from the store, which must not bring its next attempt forward.
-		if len(o.Attempts) > 0 && m.cfg.Store.Has(key) {
-			m.parking.parked[key] = item
+		if len(o.Attempts) > 0 && p.cfg.Store.Has(key) {
+			p.parked[key] = item
 		}
 		return
 	}
@@ -157,44 +167,44 @@ func (m *Machine) endWaiting(f *flight, o items.Outcome) {
 		return
 	}
 	item.entries = parkedAs
-	m.parking.parked[key] = item
+	p.parked[key] = item
 	for _, e := range parkedAs {
-		m.cfg.Watch(e.Port)
-		m.queues.change(e.Port).add(e, m.cfg.Now())
+		p.cfg.Watch(e.Port)
+		p.queues.change(e.Port).add(e, p.cfg.Now())
 	}
-	if m.waiting.isLane(item.Lane) {
-		m.waiting.hold(item.Lane, key, true)
+	if p.lanes.isLane(item.Lane) {
+		p.lanes.hold(item.Lane, key, true)
 	}
 }
 
 // isParked reports whether an item must not start yet.
-func (m *Machine) isParked(key string) bool {
-	item := m.parking.parked[key]
+func (p *parking) isParked(key string) bool {
+	item := p.parked[key]
 	if item == nil || item.entries == nil {
 		return false
 	}
-	return item.isCurrent(m.anyFate(key))
+	return item.isCurrent(p.fates.ofAnyNode(key))
 }
 
 // reloadParked returns a parked item whose turn has come. Items leave their queues only as they start, so
 // that the others stay unread if the port closes again.
 func (m *Machine) reloadParked() (items.Candidate, bool) {
-	key, ok := m.queues.nextParked()
+	key, ok := m.Queues.nextParked()
 	if !ok {
 		return items.Candidate{}, false
 	}
-	item := m.parking.parked[key]
-	fate := m.anyFate(key)
-	m.queues.removeParked(item)
+	item := m.Parking.parked[key]
+	fate := m.Fates.ofAnyNode(key)
+	m.Queues.removeParked(item)
 	switch {
 	case !item.isCurrent(fate):
-		m.unpark(key)
+		m.Parking.unpark(key)
 	case item.Kind == items.Listed:
-		m.Enqueue(item.Candidate)
+		m.Enqueuer.Enqueue(item.Candidate)
 	default:
-		m.enqueueStored(kept.Item{Item: item.Item, Message: fate.GetMessageId()})
+		m.Store.enqueue(kept.Item{Item: item.Item, Message: fate.GetMessageId()})
 	}
-	return m.waiting.take(item.Lane, key)
+	return m.lanes.take(item.Lane, key)
 }
 
 func (s *queues) removeParked(item *parkedItem) {
@@ -205,18 +215,18 @@ func (s *queues) removeParked(item *parkedItem) {
 }
 
 // unpark forgets that an item was parked, and returns the attempts that still count.
-func (m *Machine) unpark(key string) items.AttemptsBySend {
-	item := m.parking.parked[key]
+func (p *parking) unpark(key string) items.AttemptsBySend {
+	item := p.parked[key]
 	if item == nil {
 		return nil
 	}
-	delete(m.parking.parked, key)
-	m.queues.removeParked(item)
-	if m.waiting.isLane(item.Lane) {
-		m.waiting.hold(item.Lane, key, false)
-		m.holdLane(key, m.fates.of(key), true)
+	delete(p.parked, key)
+	p.queues.removeParked(item)
+	if p.lanes.isLane(item.Lane) {
+		p.lanes.hold(item.Lane, key, false)
+		p.lanes.holdSuspended(key, p.fates.Of(key), true)
 	}
-	if !item.isCurrent(m.anyFate(key)) {
+	if !item.isCurrent(p.fates.ofAnyNode(key)) {
 		return nil
 	}
 	return item.attempts
@@ -224,29 +234,29 @@ func (m *Machine) unpark(key string) items.AttemptsBySend {
 
 // tickParking handles the changes to parked items that no event reports.
 func (m *Machine) tickParking() {
-	p := &m.parking
+	p := m.Parking
 	now := m.cfg.Now()
 	for key, item := range p.parked {
-		if !item.isCurrent(m.anyFate(key)) {
-			m.unpark(key)
+		if !item.isCurrent(m.Fates.ofAnyNode(key)) {
+			m.Parking.unpark(key)
 		}
 		for _, e := range item.entries {
-			m.queues.byPort[e.Port].endDelay(e, now)
+			m.Queues.byPort[e.Port].endDelay(e, now)
 		}
 	}
-	for _, q := range m.queues.byPort {
+	for _, q := range m.Queues.byPort {
 		if !m.flights.has(q.reloading) { // it has ended, or a listing has dropped it
 			q.reloading = ""
 		}
 	}
 	p.changed = true
 
-	if len(m.queues.yielded) == 0 {
+	if len(m.Queues.yielded) == 0 {
 		p.extraPolls = 0
 		return
 	}
-	mustPark := m.queues.holdsTooMany() || m.status.spooling > 0
-	needsListing := !p.rereadable && !m.source.pushed
+	mustPark := m.Queues.holdsTooMany() || m.Parking.spooling > 0
+	needsListing := !p.rereadable && !m.Source.pushed
 	if !mustPark || !needsListing {
 		return
 	}
@@ -254,6 +264,12 @@ func (m *Machine) tickParking() {
 		// The next poll may be a day away. A repeated one has the limits of the last.
 		p.extraPolls++
 		m.schedule.poll.interrupted = true
-		m.emit(Reschedule{})
+		m.effects.emit(Reschedule{})
 	}
+}
+
+// WaitingForSpool adjusts the number of deliveries that wait for space in the spool.
+func (p *parking) WaitingForSpool(by int) {
+	p.spooling += by
+	p.changed = true
 }

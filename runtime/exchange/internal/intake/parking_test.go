@@ -25,14 +25,17 @@ func TestParkedItemsAlternateWithABacklog(t *testing.T) {
 		add("ok")
 		s.list()
 		clear(s.closed)
-		s.RecheckQueues()
+		s.Queues.Recheck()
 		s.perform()
 
 		delivered := map[string]int{}
-		for len(s.source) > 100-maxIdle*s.cfg.MaxInFlight-20 {
+		for delivered["late"]+delivered["ok"] < 20 {
 			key := s.running[0]
 			wasLoaded := s.tickets[key] != nil
-			for slices.Contains(s.running, key) && s.advance(key) {
+			for slices.Contains(s.running, key) {
+				if !s.advance(key) {
+					t.Fatalf("%s waits although its port is open", key)
+				}
 			}
 			if !wasLoaded {
 				delivered[field(key, 1)]++
@@ -49,7 +52,7 @@ func TestWaitingFollowerDoesNotOvertake(t *testing.T) {
 	s.cfg.Lane = nil
 	s.cfg.ReadsAhead = true
 	s.ahead.smooth = true
-	s.parking.rereadable = true
+	s.Parking.rereadable = true
 	s.closed["out"] = true
 	listing := &adapterpb.Listing{Final: true}
 	for _, key := range []string{"1", "2", "3"} {
@@ -63,8 +66,8 @@ func TestWaitingFollowerDoesNotOvertake(t *testing.T) {
 	s.wait("3", "out", &ports.Attempts{}, oneSend{large: true})
 	s.Ready()
 	clear(s.closed)
-	s.EndSend(s.tickets["3"])
-	s.EndSend(s.tickets["1"])
+	s.Queues.EndSend(s.tickets["3"])
+	s.Queues.EndSend(s.tickets["1"])
 	s.Finished("3", items.Outcome{})
 	s.Finished("2", items.Outcome{})
 	s.Finished("1", items.Outcome{Delivered: true})

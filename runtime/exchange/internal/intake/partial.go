@@ -37,33 +37,33 @@ type vanishedFile struct {
 }
 
 func (t *fateTable) noteVanished(key string, now time.Time) {
-	if path := t.partial[key]; path != 0 && items.IsPartlySent(t.of(key)) {
-		t.vanished[path] = &vanishedFile{key: key, fate: t.of(key), at: now}
+	if path := t.partial[key]; path != 0 && items.IsPartlySent(t.Of(key)) {
+		t.vanished[path] = &vanishedFile{key: key, fate: t.Of(key), at: now}
 	}
 }
 
 // forgetVanished keeps the files whose replacement is undelivered, so that resuming it is reported.
 func (t *fateTable) forgetVanished(now time.Time) {
 	maps.DeleteFunc(t.vanished, func(_ uint64, v *vanishedFile) bool {
-		return now.Sub(v.at) > vanishedFor && t.of(v.successor) == nil
+		return now.Sub(v.at) > vanishedFor && t.Of(v.successor) == nil
 	})
 }
 
 // PartlyDelivered returns the fate of another file with the given path hash that was suspended or
 // replaced after some of its parts, or nil. A discarded file counts until it is forgotten, because in an
 // ordered location its replacement starts only then.
-func (m *Machine) PartlyDelivered(key string, path uint64) *pb.Fate {
-	if v := m.fates.vanished[path]; v != nil && v.key != key {
+func (t *fateTable) PartlyDelivered(key string, path uint64) *pb.Fate {
+	if v := t.vanished[path]; v != nil && v.key != key {
 		v.successor = cmp.Or(v.successor, key)
 		if v.successor == key {
 			return v.fate
 		}
 	}
-	for other, was := range m.fates.partial {
+	for other, was := range t.partial {
 		if was != path || other == key {
 			continue
 		}
-		k := m.fates.byKey[other]
+		k := t.byKey[other]
 		interrupted := k.fate.GetSuspensions() > 0 || k.absent > 0
 		if interrupted && items.IsPartlySent(k.fate) {
 			return k.fate

@@ -20,8 +20,9 @@ import (
 
 // queues has a location's portQueues, and tracks the items that have entries in them.
 type queues struct {
-	cfg  *Config
-	emit func(Effect)
+	cfg     *Config
+	emit    func(Effect)
+	flights *flights
 
 	byPort map[string]*portQueue
 	// changed has the queues that may have a loaded entry to resume, and reloadable those that may
@@ -49,14 +50,6 @@ type loadedItem struct {
 	parkedAs []*entry
 }
 
-func newQueues(cfg *Config, emit func(Effect)) queues {
-	return queues{
-		cfg: cfg, emit: emit,
-		byPort: map[string]*portQueue{}, changed: map[string]*portQueue{}, reloadable: map[string]*portQueue{},
-		loaded: map[string]*loadedItem{}, yielded: map[string]*loadedItem{},
-	}
-}
-
 // change returns a port's queue, and has it served after the current event.
 func (s *queues) change(port string) *portQueue {
 	q := s.byPort[port]
@@ -70,9 +63,10 @@ func (s *queues) change(port string) *portQueue {
 }
 
 // entryOf returns a ticket's entry and item, and creates them if necessary.
-func (s *queues) entryOf(c items.Candidate, t *items.Ticket) (*entry, *loadedItem) {
+func (s *queues) entryOf(t *items.Ticket) (*entry, *loadedItem) {
 	item := s.loaded[t.Key]
 	if item == nil {
+		c := s.flights.byKey[t.Key].Candidate
 		item = &loadedItem{Candidate: c, delivery: t.Delivery, entries: map[*items.Ticket]*entry{}, waiting: map[*entry]bool{}}
 		s.loaded[t.Key] = item
 	}
@@ -83,9 +77,9 @@ func (s *queues) entryOf(c items.Candidate, t *items.Ticket) (*entry, *loadedIte
 }
 
 // BeginSend reports whether a port has room for a limited send. Wait or EndSend must follow.
-func (m *Machine) BeginSend(t *items.Ticket) bool {
-	e, _ := m.queues.entryOf(m.flights.byKey[t.Key].Candidate, t)
-	q := m.queues.change(t.Port)
+func (s *queues) BeginSend(t *items.Ticket) bool {
+	e, _ := s.entryOf(t)
+	q := s.change(t.Port)
 	if !q.hasRoom(e) {
 		return false
 	}
@@ -95,9 +89,9 @@ func (m *Machine) BeginSend(t *items.Ticket) bool {
 
 // Wait queues a send until its Resume effect. Another Wait, or EndSend, must follow that.
 func (m *Machine) Wait(t *items.Ticket) {
-	e, item := m.queues.entryOf(m.flights.byKey[t.Key].Candidate, t)
+	e, item := m.Queues.entryOf(t)
 	m.cfg.Watch(t.Port)
-	q := m.queues.change(t.Port)
+	q := m.Queues.change(t.Port)
 	q.remove(e)
 	q.add(e, m.cfg.Now())
 	item.waiting[e] = true
@@ -106,7 +100,7 @@ func (m *Machine) Wait(t *items.Ticket) {
 
 // SendIsSlow lets a limited send count as waiting, so that a port that hangs cannot take all slots.
 func (m *Machine) SendIsSlow(t *items.Ticket) {
-	item := m.queues.loaded[t.Key]
+	item := m.Queues.loaded[t.Key]
 	if item == nil {
 		return // the delivery has just ended
 	}
@@ -118,36 +112,36 @@ func (m *Machine) SendIsSlow(t *items.Ticket) {
 }
 
 // EndSend records that a send makes no further attempt.
-func (m *Machine) EndSend(t *items.Ticket) {
-	item := m.queues.loaded[t.Key]
+func (s *queues) EndSend(t *items.Ticket) {
+	item := s.loaded[t.Key]
 	e := item.entries[t]
-	m.queues.change(t.Port).remove(e)
+	s.change(t.Port).remove(e)
 	delete(item.entries, t)
-	m.queues.endWait(item, e)
+	s.endWait(item, e)
 }
 
 // Review handles a change in the items.Activity of a delivery, which may have ended since.
 func (m *Machine) Review(key string) {
-	item := m.queues.loaded[key]
+	item := m.Queues.loaded[key]
 	if item == nil {
 		return
 	}
 	if item.delivery.IsHalted() {
-		m.queues.resumeAll(item)
+		m.Queues.resumeAll(item)
 	}
-	if !m.queues.updateIdle(item) {
+	if !m.Queues.updateIdle(item) {
 		return
 	}
-	m.parkFollowers()
-	m.parking.changed = true
+	m.ahead.parkFollowers()
+	m.Parking.changed = true
 	if first := item.firstPerPort()[0]; first.failures == 0 && item.Kind == items.Listed {
 		m.NoteUndelivered(item.Item, "waiting for send port "+first.Port)
 	}
 }
 
 // IsPortFull reports whether another item's limited send would have to wait.
-func (m *Machine) IsPortFull(port string) bool {
-	q := m.queues.byPort[port]
+func (s *queues) IsPortFull(port string) bool {
+	q := s.byPort[port]
 	return q != nil && q.isFull()
 }
 
@@ -192,8 +186,7 @@ func (s *queues) schedule(q *portQueue) {
 }
 
 // Wake handles a WakeAt. Its cost does not depend on the number of entries.
-func (m *Machine) Wake() {
-	s := &m.queues
+func (s *queues) Wake() {
 	s.wakeAt = time.Time{}
 	for port, q := range s.byPort {
 		if q.len() > 0 {
@@ -203,10 +196,9 @@ func (m *Machine) Wake() {
 	}
 }
 
-// RecheckQueues handles a change of a watched port.
-func (m *Machine) RecheckQueues() {
-	s := &m.queues
-	m.Wake()
+// Recheck handles a change of a watched port.
+func (s *queues) Recheck() {
+	s.Wake()
 	// A port that recovers, or gets other settings, brings retries forward. Parked items are too many
 	// for this, and follow at the next tick.
 	now := s.cfg.Now()

@@ -13,11 +13,11 @@ import (
 const blockedAfter = 10 * time.Second
 
 // Retrying counts, by port, the messages that wait for a retry or for a closed port.
-func (m *Machine) Retrying() map[string]int {
+func (s *queues) Retrying() map[string]int {
 	counts := map[string]int{}
-	for port, q := range m.queues.byPort {
+	for port, q := range s.byPort {
 		counts[port] = q.delayed.Len()
-		if q.len() > 0 && m.cfg.Port(port).Closed {
+		if q.len() > 0 && s.cfg.Port(port).Closed {
 			counts[port] = q.len()
 		}
 	}
@@ -25,16 +25,16 @@ func (m *Machine) Retrying() map[string]int {
 }
 
 // waitsOf explains what an item waits for at each port.
-func (m *Machine) waitsOf(key string) (waits []apitypes.Wait) {
+func (p *parking) waitsOf(key string) (waits []apitypes.Wait) {
 	var all []*entry
-	if item := m.queues.loaded[key]; item != nil {
+	if item := p.queues.loaded[key]; item != nil {
 		all = item.firstPerPort()
-	} else if m.isParked(key) {
-		all = m.parking.parked[key].entries
+	} else if p.isParked(key) {
+		all = p.parked[key].entries
 	}
 	for _, e := range all {
 		if !e.slow {
-			waits = append(waits, e.explain(m.cfg.Port(e.Port), m.cfg.Now()))
+			waits = append(waits, e.explain(p.cfg.Port(e.Port), p.cfg.Now()))
 		}
 	}
 	return waits
@@ -67,26 +67,26 @@ func (e *entry) explain(port PortView, now time.Time) apitypes.Wait {
 
 // isBlocked reports whether items that cannot be parked keep other ports from their turn.
 func (m *Machine) isBlocked() bool {
-	idle := len(m.queues.yielded)
+	idle := len(m.Queues.yielded)
 	oneLane := m.cfg.Ordered && m.cfg.Lane == nil
 	switch {
-	case idle == 0, oneLane, !m.hasOtherPorts():
+	case idle == 0, oneLane, !m.cfg.hasOtherPorts():
 		return false
-	case m.source.pushed && !m.cfg.StoresFirst:
-		return m.isWindowFull()
+	case m.Source.pushed && !m.cfg.StoresFirst:
+		return m.window.isFull()
 	}
-	return idle >= (maxIdle+1)*m.cfg.MaxInFlight && m.waiting.mayHaveNext()
+	return idle >= (maxIdle+1)*m.cfg.MaxInFlight && m.lanes.mayHaveNext()
 }
 
 // blockedReason explains why no port gets its turn, or returns "".
 func (m *Machine) blockedReason() string {
-	since := m.status.blockedSince
+	since := m.Progress.blockedSince
 	lasting := !since.IsZero() && m.cfg.Now().Sub(since) >= blockedAfter
 	if !lasting || !m.isBlocked() {
 		return ""
 	}
 	var names []string
-	for port, q := range m.queues.byPort {
+	for port, q := range m.Queues.byPort {
 		if q.len()+len(q.sending) > 0 {
 			names = append(names, port)
 		}
@@ -97,5 +97,5 @@ func (m *Machine) blockedReason() string {
 		remedy = "route"
 	}
 	return fmt.Sprintf("not receiving for any port, because %d messages are waiting for send port %s; %s these messages through a queue of their own",
-		len(m.queues.yielded)+len(m.parking.parked), strings.Join(names, ", "), remedy)
+		len(m.Queues.yielded)+len(m.Parking.parked), strings.Join(names, ", "), remedy)
 }

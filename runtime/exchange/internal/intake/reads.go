@@ -36,5 +36,5 @@ func (m *Machine) ReadFailed(key string) (failures int, giveUp bool) {
 	r := failedReads{m.reads[key].count + 1, cmp.Or(m.reads[key].since, m.cfg.Now())}
 	m.reads[key] = r
 	// A broker counts every failure against its delivery limit.
-	return r.count, r.count >= MaxReadFailures && (m.source.pushed || m.cfg.Now().Sub(r.since) >= ReadPatience)
+	return r.count, r.count >= MaxReadFailures && (m.Source.pushed || m.cfg.Now().Sub(r.since) >= ReadPatience)
 }

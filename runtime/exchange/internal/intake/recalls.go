@@ -32,14 +32,11 @@ func (k *knownItem) isRecalled() bool {
 	return k != nil && k.fate.GetRecall() && k.recall == recallConfirmed
 }
 
-// Suspended returns the number of suspended items.
-func (m *Machine) Suspended() int { return m.fates.counts.of[countedSuspended] }
-
 // ApplyCommand compares a suspended item with its fate in the replica, and reports whether an operator
 // has resumed or discarded it.
 func (m *Machine) ApplyCommand(key string, replica *pb.Fate) bool {
-	k := m.fates.byKey[key]
-	if !m.isSuspended(key) || replica.GetMessageId() != k.fate.GetMessageId() {
+	k := m.Fates.byKey[key]
+	if !m.Fates.isSuspended(key) || replica.GetMessageId() != k.fate.GetMessageId() {
 		return false
 	}
 	switch n := replica.GetSuspensions(); {
@@ -58,14 +55,24 @@ func (m *Machine) ApplyCommand(key string, replica *pb.Fate) bool {
 	return true
 }
 
+// recalls asks the source for resumed and discarded items, and handles its replies.
+type recalls struct {
+	cfg     *Config
+	emit    func(Effect)
+	source  *sourceState
+	status  *status
+	fates   *fateTable
+	flights *flights
+}
+
 // DueRecalls returns the resumed and discarded items for which the source must be asked now.
-func (m *Machine) DueRecalls() (keys []string) {
-	now := m.cfg.Now()
-	for key, k := range m.fates.byKey {
+func (r *recalls) DueRecalls() (keys []string) {
+	now := r.cfg.Now()
+	for key, k := range r.fates.byKey {
 		switch f := k.fate; {
 		case !f.GetRecall():
-		case f.GetRequest() != nil, items.IsResend(key, f.GetMessageId()) && m.cfg.Store.Has(key): // see StoreChecked
-		case f.GetState() != pb.Fate_SUSPENDED && !m.flights.has(key) && now.Sub(k.recalled) >= recallRetryInterval:
+		case f.GetRequest() != nil, items.IsResend(key, f.GetMessageId()) && r.cfg.Store.Has(key): // see StoreChecked
+		case f.GetState() != pb.Fate_SUSPENDED && !r.flights.has(key) && now.Sub(k.recalled) >= recallRetryInterval:
 			k.recalled = now
 			keys = append(keys, key)
 		}
@@ -74,66 +81,66 @@ func (m *Machine) DueRecalls() (keys []string) {
 }
 
 // recalled handles the source's reply to a recall. If it has no error, the source will offer the item.
-func (m *Machine) recalled(r *adapterpb.Recalled) {
-	key := r.GetKey()
-	failure := r.GetError()
-	k := m.fates.byKey[key]
-	intended := m.fates.of(key).GetState() == pb.Fate_INTENDED
+func (r *recalls) recalled(reply *adapterpb.Recalled) {
+	key := reply.GetKey()
+	failure := reply.GetError()
+	k := r.fates.byKey[key]
+	intended := r.fates.Of(key).GetState() == pb.Fate_INTENDED
 	switch {
 	case k == nil || !k.fate.GetRecall() || k.recall == recallEnding: // the answer to a repeated request
 		return
 	case failure == nil:
 		k.recall = recallConfirmed
-		m.resumeOffer(key)
+		r.flights.resumeOffer(key)
 		return
-	case m.flights.has(key):
+	case r.flights.has(key):
 		return
-	case intended && m.source.isExpected(k, m.cfg.Now()):
+	case intended && r.source.isExpected(k, r.cfg.Now()):
 		return // it may still be redelivered; DueRecalls asks again
 	}
-	m.status.lastError = fmt.Sprintf("cannot recall item %q from the source: %s", key, failure.GetText())
-	m.cfg.Log.Warn("cannot recall item from the source", "item", key, "error", failure.GetText())
+	r.status.lastError = fmt.Sprintf("cannot recall item %q from the source: %s", key, failure.GetText())
+	r.cfg.Log.Warn("cannot recall item from the source", "item", key, "error", failure.GetText())
 	switch kind := failure.GetKind(); {
 	case kind != adapterpb.Error_GONE && kind != adapterpb.Error_PERMANENT: // DueRecalls asks again
 	case !intended:
-		m.endRecall(key, settleFate, "")
+		r.endRecall(key, settleFate, "")
 	case items.IsResend(key, k.fate.GetMessageId()): // the source never had it
-		m.endRecall(key, suspendFate, items.MissingReason(k.fate))
+		r.endRecall(key, suspendFate, items.MissingReason(k.fate))
 	case kind == adapterpb.Error_PERMANENT:
-		m.endRecall(key, suspendFate, failure.GetText())
+		r.endRecall(key, suspendFate, failure.GetText())
 	default:
-		m.endRecall(key, suspendFate, items.ReasonGone)
+		r.endRecall(key, suspendFate, items.ReasonGone)
 	}
 }
 
-func (m *Machine) endRecall(key string, what absence, reason string) {
-	k := m.fates.byKey[key]
-	changes := []*pb.FateChange{m.absenceChange(key, what, reason)}
+func (r *recalls) endRecall(key string, what absence, reason string) {
+	k := r.fates.byKey[key]
+	changes := []*pb.FateChange{r.fates.absenceChange(key, what, reason)}
 	// Keep the fate if the discarded item can still reappear: it is listed, the source was never
 	// told about the suspension, an earlier recall found it, or another node may have stored it.
 	atSource := k.listed || k.recall == recallConfirmed
 	outstanding := k.sourceUnaware || k.fate.IsOutstanding()
 	mayReappear := atSource || outstanding || items.IsResend(key, k.fate.GetMessageId())
 	if k.fate.GetState() == pb.Fate_DISCARDED && !mayReappear {
-		changes = append(changes, m.absenceChange(key, forgetFate, ""))
+		changes = append(changes, r.fates.absenceChange(key, forgetFate, ""))
 	}
 	k.recall = recallEnding
-	m.emit(EndRecall{key, changes})
+	r.emit(EndRecall{key, changes})
 }
 
 // RecallEnded ends an EndRecall, whether or not it has succeeded.
-func (m *Machine) RecallEnded(key string) {
-	if k := m.fates.byKey[key]; k != nil {
+func (r *recalls) RecallEnded(key string) {
+	if k := r.fates.byKey[key]; k != nil {
 		k.recall = recallUnanswered
 	}
-	m.resumeOffer(key)
+	r.flights.resumeOffer(key)
 }
 
 // deferOffer defers an offer, and asks the source, if it is not yet known whether the
 // offer is a discarded item or a new submission. It reports whether it deferred the offer.
-func (m *Machine) deferOffer(c items.Candidate) bool {
+func (r *recalls) deferOffer(c items.Candidate) bool {
 	key := c.Key()
-	k := m.fates.byKey[key]
+	k := r.fates.byKey[key]
 	if k == nil || c.Kind != items.Pushed {
 		return false
 	}
@@ -141,10 +148,10 @@ func (m *Machine) deferOffer(c items.Candidate) bool {
 	if !unanswered && k.recall != recallEnding {
 		return false
 	}
-	m.flights.reoffered[key] = c
+	r.flights.reoffered[key] = c
 	if unanswered {
 		k.recalled = time.Time{}
-		m.emit(Recall{})
+		r.emit(Recall{})
 	}
 	return true
 }

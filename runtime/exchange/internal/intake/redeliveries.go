@@ -28,6 +28,15 @@ const redeliveryWait = time.Hour
 
 // redeliveries tracks the items without an ID that may come back under another key.
 type redeliveries struct {
+	cfg     *Config
+	emit    func(Effect)
+	source  *sourceState
+	backlog *backlog
+	lanes   *lanes
+	fates   *fateTable
+	flights *flights
+	sharing *sharing
+
 	// expected has the keys of these items, by fingerprint.
 	expected map[string]map[string]bool
 	// replaced has the originals whose place a redelivery has taken.
@@ -58,84 +67,76 @@ func (r *redeliveries) forget(key string) {
 	}
 }
 
-// expectRedeliveries handles the end of a connection. It includes settled items, because a broker that
+// expectAll handles the end of a connection. It includes settled items, because a broker that
 // crashes loses its latest acknowledgments.
-func (m *Machine) expectRedeliveries() {
-	for key := range m.fates.byKey {
-		m.redeliveries.expect(key)
+func (r *redeliveries) expectAll() {
+	for key := range r.fates.byKey {
+		r.expect(key)
 	}
-	for key := range m.flights.byKey {
-		m.redeliveries.expect(key)
+	for key := range r.flights.byKey {
+		r.expect(key)
 	}
 }
 
 // reclaimed handles an item without an ID that its broker has taken back.
-func (m *Machine) reclaimed(key string) {
-	m.waiting.remove(func(c items.Candidate) bool { return c.Key() == key })
-	delete(m.flights.reoffered, key)
-	m.backlog.remove(key)
+func (r *redeliveries) reclaimed(key string) {
+	r.lanes.remove(func(c items.Candidate) bool { return c.Key() == key })
+	delete(r.flights.reoffered, key)
+	r.backlog.remove(key)
 	// A blocked offer stays, because it pauses the location; see outageHold.
-	for _, offers := range []map[string]items.Candidate{m.sharing.locking, m.sharing.blocked} {
+	for _, offers := range []map[string]items.Candidate{r.sharing.locking, r.sharing.blocked} {
 		if c, ok := offers[key]; ok {
 			c.Reclaimed = true
 			offers[key] = c
 		}
 	}
-	if f := m.flights.byKey[key]; f != nil {
+	if f := r.flights.byKey[key]; f != nil {
 		f.Reclaimed = true
-		m.redeliveries.expect(key)
-		m.emit(Reclaim{key})
+		r.expect(key)
+		r.emit(Reclaim{key})
 	}
 }
 
 // reclaimAll handles the end of a handler, whose messages have returned to the broker.
-func (m *Machine) reclaimAll() {
-	for key, f := range m.flights.byKey {
+func (r *redeliveries) reclaimAll() {
+	for key, f := range r.flights.byKey {
 		if oncekey.Is(key) && !f.Recalled {
-			m.reclaimed(key)
+			r.reclaimed(key)
 		}
 	}
-	m.expectRedeliveries()
-}
-
-// SetLookalikes gives an offer that is being locked the keys of the replica's fates that have its
-// fingerprint. Other nodes may keep them.
-func (m *Machine) SetLookalikes(key string, lookalikes []string) {
-	c := m.sharing.locking[key]
-	c.Lookalikes = lookalikes
-	m.sharing.locking[key] = c
+	r.expectAll()
 }
 
 // originalsOf returns the keys of the items that an offer may repeat, oldest first.
-func (m *Machine) originalsOf(c items.Candidate) (keys []string) {
+func (r *redeliveries) originalsOf(c items.Candidate) (keys []string) {
 	if !c.MayRepeat {
 		return nil
 	}
 	fingerprint, _ := oncekey.Parse(c.Key())
-	keys = slices.AppendSeq(keys, maps.Keys(m.redeliveries.expected[fingerprint]))
-	for key := range m.redeliveries.expected[""] { // an older adapter's item may have had any content
-		if state := m.fates.of(key).GetState(); state == pb.Fate_INTENDED || state == pb.Fate_DELIVERED {
+	keys = slices.AppendSeq(keys, maps.Keys(r.expected[fingerprint]))
+	for key := range r.expected[""] { // an older adapter's item may have had any content
+		if state := r.fates.Of(key).GetState(); state == pb.Fate_INTENDED || state == pb.Fate_DELIVERED {
 			keys = append(keys, key)
 		}
 	}
 	for _, key := range c.Lookalikes {
-		if m.isExpectedFromOtherNode(key) {
+		if r.isExpectedFromOtherNode(key) {
 			keys = append(keys, key)
 		}
 	}
-	keys = slices.DeleteFunc(keys, func(key string) bool { return key == c.Key() || m.redeliveries.replaced[key] })
+	keys = slices.DeleteFunc(keys, func(key string) bool { return key == c.Key() || r.replaced[key] })
 	slices.Sort(keys)
 	return keys
 }
 
 // isExpectedFromOtherNode reports whether an item that this node does not track may be redelivered.
-func (m *Machine) isExpectedFromOtherNode(key string) bool {
-	if m.fates.of(key) != nil || m.flights.has(key) {
+func (r *redeliveries) isExpectedFromOtherNode(key string) bool {
+	if r.fates.Of(key) != nil || r.flights.has(key) {
 		return false
 	}
-	f := m.anyFate(key)
+	f := r.fates.ofAnyNode(key)
 	if f.GetState() == pb.Fate_SETTLED {
-		return m.source.mayRedeliver(time.UnixMilli(f.GetIntendedAtMs()), m.cfg.Now())
+		return r.source.mayRedeliver(time.UnixMilli(f.GetIntendedAtMs()), r.cfg.Now())
 	}
 	return f != nil
 }
@@ -144,87 +145,82 @@ func (m *Machine) isExpectedFromOtherNode(key string) bool {
 func (m *Machine) deferRedelivery(c items.Candidate, originals []string) bool {
 	switch key := c.Key(); {
 	case c.Reclaimed:
-	case m.expiries.forgetting[key] && oncekey.Is(key): // that commit could erase a new intent
-		m.emit(Send{items.Verdict(m.cfg.Name, key, adapterpb.Verdict_VERDICT_RETRY, "", nil)})
+	case m.Expiries.forgetting[key] && oncekey.Is(key): // that commit could erase a new intent
+		m.effects.emit(Send{items.Verdict(m.cfg.Name, key, adapterpb.Verdict_VERDICT_RETRY, "", nil)})
 	case slices.ContainsFunc(originals, m.flights.has):
 		m.flights.reoffered[key] = c
-	case m.isAnyLocked(originals):
-		m.block(c)
+	case m.Sharing.isAnyLocked(originals):
+		m.Sharing.block(c)
 	default:
 		return false
 	}
 	return true
 }
 
-// isAnyLocked reports whether another node is working on one of the items.
-func (m *Machine) isAnyLocked(keys []string) bool {
-	return m.isShared() && slices.ContainsFunc(keys, func(key string) bool { return m.cfg.View(key).Unavailable })
-}
-
-// finishedWithoutID handles the end of a delivery whose item has no ID.
-func (m *Machine) finishedWithoutID(f *flight, o items.Outcome) {
+// finished handles the end of a delivery whose item has no ID.
+func (r *redeliveries) finished(f *flight, o items.Outcome) {
 	key := f.Key()
 	if o.Delivered {
-		m.replaceOriginal(f, func(*pb.Fate) bool { return true })
+		r.replaceOriginal(f, func(*pb.Fate) bool { return true })
 	}
 	if f.Reclaimed {
-		m.backlog.remove(key)
+		r.backlog.remove(key)
 	}
 	// The keys sort in the order of their offers.
-	for _, waiting := range slices.Sorted(maps.Keys(m.flights.reoffered)) {
-		c := m.flights.reoffered[waiting]
-		if c.MayRepeat && !slices.ContainsFunc(m.originalsOf(c), m.flights.has) {
-			m.resumeOffer(waiting)
+	for _, waiting := range slices.Sorted(maps.Keys(r.flights.reoffered)) {
+		c := r.flights.reoffered[waiting]
+		if c.MayRepeat && !slices.ContainsFunc(r.originalsOf(c), r.flights.has) {
+			r.flights.resumeOffer(waiting)
 		}
 	}
-	if m.fates.of(key) == nil {
-		m.redeliveries.forget(key)
+	if r.fates.Of(key) == nil {
+		r.forget(key)
 	} else if !o.Confirmed {
-		m.redeliveries.expect(key)
+		r.expect(key)
 	}
 }
 
-// trackRedelivery handles a change to an item's fate. inherited means that the table lacked the item.
-func (m *Machine) trackRedelivery(key string, fate *pb.Fate, inherited bool) {
-	switch f := m.flights.byKey[key]; {
+// track handles a change to an item's fate. inherited means that the table lacked the item.
+func (r *redeliveries) track(key string, fate *pb.Fate, inherited bool) {
+	switch f := r.flights.byKey[key]; {
 	case f != nil:
-		m.replaceOriginal(f, func(original *pb.Fate) bool { return items.Covers(fate, original) })
+		r.replaceOriginal(f, func(original *pb.Fate) bool { return items.Covers(fate, original) })
 	case fate == nil:
-		m.redeliveries.forget(key)
+		r.forget(key)
 	case inherited:
-		m.redeliveries.expect(key)
+		r.expect(key)
 	}
 }
 
 // replaceOriginal lets a redelivery take the place of the first original that it covers. It replaces
 // only one, because the others may be different messages whose redeliveries are still to come.
-func (m *Machine) replaceOriginal(f *flight, covers func(original *pb.Fate) bool) {
+func (r *redeliveries) replaceOriginal(f *flight, covers func(original *pb.Fate) bool) {
 	for _, key := range f.originals {
-		fate := m.anyFate(key)
-		unreplaced := items.IsOrphan(key, fate) && items.MayHaveArrived(fate) && !m.redeliveries.replaced[key]
+		fate := r.fates.ofAnyNode(key)
+		unreplaced := items.IsOrphan(key, fate) && items.MayHaveArrived(fate) && !r.replaced[key]
 		if !unreplaced || !covers(fate) {
 			continue
 		}
 		f.originals = nil
-		m.redeliveries.replaced[key] = true
-		if m.fates.of(key) == nil {
-			m.emit(Inherit{key})
+		r.replaced[key] = true
+		if r.fates.Of(key) == nil {
+			r.emit(Inherit{key})
 		}
 		return
 	}
 }
 
 // isObsolete reports whether the fate of an idle item without an ID is no longer needed as evidence.
-func (m *Machine) isObsolete(key string, f *pb.Fate, now time.Time) bool {
-	if !items.MayHaveArrived(f) || m.redeliveries.replaced[key] {
+func (r *redeliveries) isObsolete(key string, f *pb.Fate, now time.Time) bool {
+	if !items.MayHaveArrived(f) || r.replaced[key] {
 		return true
 	}
 	old := now.Sub(time.UnixMilli(f.GetIntendedAtMs())) >= PushedGrace
-	receiving := now.Sub(m.source.stalled) >= redeliveryWait && m.waiting.held(m.isSuspended) == 0
+	receiving := now.Sub(r.source.stalled) >= redeliveryWait && r.lanes.held(r.fates.isSuspended) == 0
 	return old && receiving
 }
 
 // pruneReplaced drops the originals that have been forgotten.
-func (m *Machine) pruneReplaced() {
-	maps.DeleteFunc(m.redeliveries.replaced, func(key string, _ bool) bool { return m.anyFate(key) == nil })
+func (r *redeliveries) pruneReplaced() {
+	maps.DeleteFunc(r.replaced, func(key string, _ bool) bool { return r.fates.ofAnyNode(key) == nil })
 }

@@ -18,6 +18,10 @@ const ConfirmingListings = 2
 
 // removals tracks the settled items of a polled source.
 type removals struct {
+	cfg     *Config
+	backlog *backlog
+	fates   *fateTable
+
 	byKey map[string]*removal
 	// failed summarizes the items that the source has kept.
 	failed apitypes.Left
@@ -121,66 +125,63 @@ func (t *removals) dropAll() (expirable []string) {
 // isRemoved reports whether a source has confirmed an item's removal. A request has nothing to remove.
 func isRemoved(f *pb.Fate) bool { return f.GetState() == pb.Fate_SETTLED && f.GetRequest() == nil }
 
-// removalOf returns the removal that a listed key contradicts, or nil.
-func (m *Machine) removalOf(key string) *removal {
-	switch f := m.fates.of(key); {
+// of returns the removal that a listed key contradicts, or nil.
+func (t *removals) of(key string) *removal {
+	switch f := t.fates.Of(key); {
 	case f == nil: // at-least-once delivery leaves no fate
 	case f.GetState() != pb.Fate_SETTLED:
 		return nil
-	case m.removals.byKey[key] == nil:
-		m.Removed(key, f.GetContent())
+	case t.byKey[key] == nil:
+		t.Removed(key, f.GetContent())
 	}
-	return m.removals.byKey[key]
+	return t.byKey[key]
 }
 
 // Removed starts tracking an item whose removal the source has confirmed.
-func (m *Machine) Removed(key string, content uint64) {
-	m.removals.byKey[key] = &removal{settled: m.cfg.Now(), content: content}
+func (t *removals) Removed(key string, content uint64) {
+	t.byKey[key] = &removal{settled: t.cfg.Now(), content: content}
 }
 
 // RemovedContent returns the hash of a settled item's content, or 0.
-func (m *Machine) RemovedContent(key string) uint64 {
-	if r := m.removals.byKey[key]; r != nil {
+func (t *removals) RemovedContent(key string) uint64 {
+	if r := t.byKey[key]; r != nil {
 		return r.content
 	}
 	return 0
 }
 
 // NotRemoved records that the source has kept an item.
-func (m *Machine) NotRemoved(key, name string) {
-	if r := m.removals.byKey[key]; r != nil {
+func (t *removals) NotRemoved(key, name string) {
+	if r := t.byKey[key]; r != nil {
 		r.name = name
-		r.failedAt = m.cfg.Now()
-		m.removals.count(r)
+		r.failedAt = t.cfg.Now()
+		t.count(r)
 	}
-	m.backlog.remove(key) // a failed check may have added it
+	t.backlog.remove(key) // a failed check may have added it
 }
 
-// KeyReused records that a different item has a settled item's key.
-func (m *Machine) KeyReused(key string) { m.ExpireAgain(m.removals.drop(key, nil)...) }
-
 // DeferRemoval records that the source will remove an item in a later batch.
-func (m *Machine) DeferRemoval(key string) {
-	if k := m.fates.byKey[key]; k != nil {
+func (t *fateTable) DeferRemoval(key string) {
+	if k := t.byKey[key]; k != nil {
 		k.removalDeferred = true
 	}
 }
 
 // IsRemovalDeferred reports whether DeferRemoval applies to an item.
-func (m *Machine) IsRemovalDeferred(key string) bool {
-	k := m.fates.byKey[key]
+func (t *fateTable) IsRemovalDeferred(key string) bool {
+	k := t.byKey[key]
 	return k != nil && k.removalDeferred
 }
 
 // Verified records that the current handler has read a delivered item.
-func (m *Machine) Verified(key string) {
-	if k := m.fates.byKey[key]; k != nil {
+func (t *fateTable) Verified(key string) {
+	if k := t.byKey[key]; k != nil {
 		k.verified = true
 	}
 }
 
 // IsVerified reports whether Verified applies to an item.
-func (m *Machine) IsVerified(key string) bool {
-	k := m.fates.byKey[key]
+func (t *fateTable) IsVerified(key string) bool {
+	k := t.byKey[key]
 	return k != nil && k.verified
 }

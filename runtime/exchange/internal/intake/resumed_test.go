@@ -22,7 +22,7 @@ func TestResumedItemIsNotReportedAsSuspended(t *testing.T) {
 	} {
 		s.SetFate(s.source[0], c.fate, false)
 		s.list()
-		if held, reasons := s.Status().Held, fmt.Sprint(s.backlog.summary()); held != c.held || !strings.Contains(reasons, c.reason) {
+		if held, reasons := s.Status().Held, fmt.Sprint(s.Backlog.summary()); held != c.held || !strings.Contains(reasons, c.reason) {
 			t.Errorf("%v: %d held, reasons %s; want %d and %q", c.fate.GetState(), held, reasons, c.held, c.reason)
 		}
 	}

@@ -19,8 +19,8 @@ type schedule struct {
 	pollFailed bool
 }
 
-func newSchedule(cfg *Config, saved *pb.Poll) schedule {
-	return schedule{
+func newSchedule(cfg *Config, saved *pb.Poll) *schedule {
+	return &schedule{
 		times: pollTimes{next: cfg.Timetable.Next}, poll: fixedPoll{interrupted: saved.GetUnfinished()},
 		limit: pollLimit{items: cfg.PollItems, bytes: cfg.PollBytes, begun: int(saved.GetItems()), taken: saved.GetBytes()},
 	}
@@ -43,24 +43,24 @@ func (s *schedule) listed() {
 // Schedule returns the pause and poll requests that are due, which must be sent in order, and the time
 // until its next call.
 func (m *Machine) Schedule() (requests []*adapterpb.ToAdapter, next time.Duration) {
-	s := &m.schedule
+	s := m.schedule
 	now := m.cfg.Now()
 	open, change := m.cfg.Timetable.IsOpen(now)
-	open = open && !m.isStoppedOrHeld()
-	fresh := m.source.attached && !s.told
+	open = open && !m.Holds.isStoppedOrHeld()
+	fresh := m.Source.attached && !s.told
 	due := s.times.due(now, fresh, s.pollFailed)
-	m.reviewOutage()
-	port, watch := m.outage.pausedFor(&m.queues)
-	reclaiming := port != "" || m.sharing.reclaimed
+	m.outage.review()
+	port, watch := m.outage.pausedFor()
+	reclaiming := port != "" || m.Sharing.reclaimed
 	paused := !open || reclaiming || s.times.next != nil
 	changed := s.told && s.paused != paused
 	if fresh || changed {
 		requests = append(requests, m.setPaused(paused))
 	}
-	if m.needsWiden() {
-		requests = append(requests, m.widen())
+	if m.window.needsWiden() {
+		requests = append(requests, m.window.widen())
 	}
-	mayRepeat := m.source.attached && (fresh || !due) // a repeat replaces a poll that seems missed
+	mayRepeat := m.Source.attached && (fresh || !due) // a repeat replaces a poll that seems missed
 	switch {
 	case !open:
 	case mayRepeat && s.poll.repeat(now):
@@ -84,34 +84,34 @@ func (m *Machine) Schedule() (requests []*adapterpb.ToAdapter, next time.Duratio
 func (m *Machine) setPaused(paused bool) *adapterpb.ToAdapter {
 	m.schedule.told = true
 	m.schedule.paused = paused
-	if paused && !m.source.pushed {
+	if paused && !m.Source.pushed {
 		// Items in flight continue. So do a broker's offers, because the broker is waiting for an answer.
 		m.clearQueue()
-		m.backlog.forget() // waiting times restart when the location reopens
+		m.Backlog.forget() // waiting times restart when the location reopens
 	}
 	return &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Pause{Pause: &adapterpb.Pause{Location: m.cfg.Name, Paused: paused}}}
 }
 
 // PollRequested records an operator's poll. It returns false if the location has no handler.
 func (m *Machine) PollRequested() bool {
-	if m.source.attached {
+	if m.Source.attached {
 		m.schedule.poll.request(m.cfg.Now())
-		m.emit(Reschedule{})
+		m.effects.emit(Reschedule{})
 	}
-	return m.source.attached
+	return m.Source.attached
 }
 
 func (m *Machine) isPollUnfinished() bool {
-	if m.cfg.Timetable.Next == nil || m.source.pushed {
+	if m.cfg.Timetable.Next == nil || m.Source.pushed {
 		return false
 	}
-	busy := len(m.flights.byKey)+len(m.parking.parked) > 0 || !m.waiting.isEmpty()
-	return m.schedule.poll.unfinished(busy, m.backlog.reported, m.cfg.Now())
+	busy := len(m.flights.byKey)+len(m.Parking.parked) > 0 || !m.lanes.isEmpty()
+	return m.schedule.poll.unfinished(busy, m.Backlog.reported, m.cfg.Now())
 }
 
 // PollProgress returns what the ledger should record about the latest poll.
 func (m *Machine) PollProgress() *pb.Poll {
-	s := &m.schedule
+	s := m.schedule
 	p := &pb.Poll{Unfinished: m.isPollUnfinished()}
 	limited := s.limit.items > 0 || s.limit.bytes > 0
 	listed := !s.poll.listing || s.poll.continues

@@ -1,6 +1,7 @@
 package intake
 
 import (
+	"slices"
 	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
@@ -24,6 +25,10 @@ const StaleAfter = SettledGrace / 2
 
 // sharing coordinates a location with the other nodes that run it.
 type sharing struct {
+	cfg   *Config
+	emit  func(Effect)
+	holds *holds
+
 	locking map[string]items.Candidate // items whose locks are being taken; they count against max_in_flight
 	// blocked holds the offers of items that another node has locked. They stay unanswered, because
 	// returning them would count against the broker's delivery limit.
@@ -50,14 +55,6 @@ type ItemView struct {
 	Ours bool
 }
 
-// anyFate returns an item's fate, whichever node locked it last, or nil.
-func (m *Machine) anyFate(key string) *pb.Fate {
-	if m.isShared() {
-		return m.cfg.View(key).Fate
-	}
-	return m.fates.of(key)
-}
-
 // isWanted reports whether a candidate seems to need this node, so that it is worth locking. Only its
 // lock holder checks a settled item that is listed again.
 func (m *Machine) isWanted(c items.Candidate, v ItemView) bool {
@@ -70,23 +67,23 @@ func (m *Machine) isWanted(c items.Candidate, v ItemView) bool {
 // lock asks for a candidate's lock if it is wanted and available.
 func (m *Machine) lock(c items.Candidate) {
 	if c.IsOffer() {
-		delete(m.sharing.blocked, c.Key()) // the newer offer replaces it
+		delete(m.Sharing.blocked, c.Key()) // the newer offer replaces it
 	}
 	switch v := m.cfg.View(c.Key()); {
 	case v.Unavailable:
-		m.block(c)
-	case !m.isWanted(c, v), v.Fate == nil && m.dropStale(c):
+		m.Sharing.block(c)
+	case !m.isWanted(c, v), v.Fate == nil && m.Sharing.dropStale(c):
 	default:
-		m.sharing.locking[c.Key()] = c
-		m.emit(Lock{c})
+		m.Sharing.locking[c.Key()] = c
+		m.effects.emit(Lock{c})
 	}
 }
 
 // Locked ends a Lock. token is 0 if this node did not get the lock. sameHandler means that no handler
 // has attached since. The caller must release the lock unless a delivery has started.
 func (m *Machine) Locked(key string, token uint64, sameHandler bool) (started bool) {
-	c := m.sharing.locking[key]
-	delete(m.sharing.locking, key)
+	c := m.Sharing.locking[key]
+	delete(m.Sharing.locking, key)
 	if again, ok := m.flights.reoffered[key]; ok { // the newer offer replaces this one
 		delete(m.flights.reoffered, key)
 		c = again
@@ -99,9 +96,9 @@ func (m *Machine) Locked(key string, token uint64, sameHandler bool) (started bo
 	}
 	switch onlyStored := c.Kind == items.Stored || c.Kind == items.Accepted; {
 	case !sameHandler:
-	case token == 0, !m.isOpen():
-		m.block(c)
-	case fate == nil && m.dropStale(c):
+	case token == 0, !m.Holds.isOpen():
+		m.Sharing.block(c)
+	case fate == nil && m.Sharing.dropStale(c):
 	case fate == nil && onlyStored && !m.cfg.Store.Has(key):
 	default:
 		return m.begin(c)
@@ -111,56 +108,56 @@ func (m *Machine) Locked(key string, token uint64, sameHandler bool) (started bo
 
 // dropStale reports whether a candidate without a fate has waited for too long, and makes the source
 // show the item again if it still has it. A waiting sender is proof enough.
-func (m *Machine) dropStale(c items.Candidate) bool {
+func (s *sharing) dropStale(c items.Candidate) bool {
 	switch {
-	case c.Kind == items.Awaited || m.cfg.Now().Sub(c.Seen) < StaleAfter:
+	case c.Kind == items.Awaited || s.cfg.Now().Sub(c.Seen) < StaleAfter:
 		return false
 	case c.Kind == items.Pushed:
-		m.emit(Send{items.Verdict(m.cfg.Name, c.Key(), adapterpb.Verdict_VERDICT_RETRY, "", nil)})
-	case c.Kind == items.Listed && !m.sharing.relisting:
-		m.sharing.relisting = true
-		m.emit(Send{items.Poll(m.cfg.Name)})
+		s.emit(Send{items.Verdict(s.cfg.Name, c.Key(), adapterpb.Verdict_VERDICT_RETRY, "", nil)})
+	case c.Kind == items.Listed && !s.relisting:
+		s.relisting = true
+		s.emit(Send{items.Poll(s.cfg.Name)})
 	}
 	return true
 }
 
 // block makes an offer wait for the item's lock. Other candidates are queued again anyway.
-func (m *Machine) block(c items.Candidate) {
-	if refused := c.Kind == items.Awaited && m.holds.draining; c.IsOffer() && !refused {
-		m.sharing.blocked[c.Key()] = c
+func (s *sharing) block(c items.Candidate) {
+	if refused := c.Kind == items.Awaited && s.holds.draining; c.IsOffer() && !refused {
+		s.blocked[c.Key()] = c
 	}
 }
 
 // RetryBlocked queues the offers whose locks have become available.
 func (m *Machine) RetryBlocked() {
-	s := &m.sharing
+	s := m.Sharing
 	for key, c := range s.blocked {
 		switch {
 		case c.Kind == items.Awaited && !m.cfg.Now().Before(c.Deadline):
-			m.refuse(c, "another node may still be delivering a request with this key")
-		case m.cfg.View(key).Unavailable || !m.isOpen(), m.isAnyLocked(m.originalsOf(c)):
+			m.Requests.refuse(c, "another node may still be delivering a request with this key")
+		case m.cfg.View(key).Unavailable || !m.Holds.isOpen(), m.Sharing.isAnyLocked(m.redeliveries.originalsOf(c)):
 			continue
 		case c.Reclaimed:
 		default:
-			m.waiting.add(c)
+			m.lanes.add(c)
 		}
 		delete(s.blocked, key)
 	}
 	if s.reclaimed && len(s.blocked) == 0 {
 		s.reclaimed = false
-		m.emit(Reschedule{})
+		m.effects.emit(Reschedule{})
 	}
 }
 
-func (m *Machine) isOutdated(key string) bool {
-	v := m.cfg.View(key)
-	f := m.fates.of(key)
+func (t *fateTable) isOutdated(key string) bool {
+	v := t.cfg.View(key)
+	f := t.Of(key)
 	return !v.Ours || f.GetMessageId() != v.Fate.GetMessageId() || f.GetState() != v.Fate.GetState()
 }
 
 // RefreshIdle rereads an item's fate from the replica, unless this node is working on it.
 func (m *Machine) RefreshIdle(key string) {
-	if !m.flights.has(key) && !m.sharing.isLocking(key) {
+	if !m.flights.has(key) && !m.Sharing.isLocking(key) {
 		m.refresh(key)
 	}
 }
@@ -168,22 +165,22 @@ func (m *Machine) RefreshIdle(key string) {
 // Refused handles a rejected change to an idle item. If this node still keeps the item, it tries again.
 func (m *Machine) Refused(key string) {
 	m.RefreshIdle(key)
-	m.ExpireAgain(key)
+	m.Expiries.ExpireAgain(key)
 }
 
 // refresh replaces an item's fate in the table with the replica's, and returns it. It removes
 // the item, and returns nil, unless this node is its lock holder.
 func (m *Machine) refresh(key string) *pb.Fate {
 	v := m.cfg.View(key)
-	k := m.fates.byKey[key]
+	k := m.Fates.byKey[key]
 	state := v.Fate.GetState()
-	was := m.fates.of(key)
+	was := m.Fates.Of(key)
 	superseded := was.GetMessageId() != v.Fate.GetMessageId() || was.GetSuspensions() != v.Fate.GetSuspensions()
 	outdated := !v.Ours || superseded
 	if k != nil && outdated {
 		m.SetFate(key, nil, false) // this node's observations no longer apply
-		delete(m.removals.byKey, key)
-		m.resumeOffer(key)
+		delete(m.Removals.byKey, key)
+		m.flights.resumeOffer(key)
 		k = nil
 	}
 	switch {
@@ -193,15 +190,28 @@ func (m *Machine) refresh(key string) *pb.Fate {
 		k.fate = v.Fate
 		k.inDoubt = state == pb.Fate_INTENDED
 		k.unsent = k.inDoubt && v.Fate.IsUnsent()
-		m.fates.counts.update(key, k)
+		m.Fates.counts.update(key, k)
 		return v.Fate
 	case k != nil && k.fate.GetState() == pb.Fate_SUSPENDED: // by an operator's command
 		k.recalled = time.Time{}
 		k.recall = recallUnanswered
 		delete(m.reads, key)
-	case k == nil && isRemoved(v.Fate) && !m.source.pushed:
-		m.Removed(key, v.Fate.GetContent())
+	case k == nil && isRemoved(v.Fate) && !m.Source.pushed:
+		m.Removals.Removed(key, v.Fate.GetContent())
 	}
 	m.SetFate(key, v.Fate, state == pb.Fate_INTENDED)
 	return v.Fate
+}
+
+// SetLookalikes gives an offer that is being locked the keys of the replica's fates that have its
+// fingerprint. Other nodes may keep them.
+func (s *sharing) SetLookalikes(key string, lookalikes []string) {
+	c := s.locking[key]
+	c.Lookalikes = lookalikes
+	s.locking[key] = c
+}
+
+// isAnyLocked reports whether another node is working on one of the items.
+func (s *sharing) isAnyLocked(keys []string) bool {
+	return s.cfg.isShared() && slices.ContainsFunc(keys, func(key string) bool { return s.cfg.View(key).Unavailable })
 }

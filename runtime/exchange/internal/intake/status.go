@@ -14,7 +14,6 @@ type status struct {
 	lastError     string
 	lastItem      string
 	received      uint64
-	spooling      int       // deliveries that wait for space in the spool
 	blockedSince  time.Time // since when waiting messages keep other ports from their turn
 	pollStarted   bool
 	pollCompleted bool
@@ -23,112 +22,95 @@ type status struct {
 // stateChanged handles the handler's report about its source.
 func (m *Machine) stateChanged(s *adapterpb.EndpointState) {
 	state := "idle"
-	connected := cmp.Or(m.source.connected, m.cfg.Now())
+	connected := cmp.Or(m.Source.connected, m.cfg.Now())
 	switch s.GetState() {
 	case adapterpb.EndpointState_POLLING:
 		state = "polling"
-		m.status.pollStarted = true
+		m.Progress.pollStarted = true
 	case adapterpb.EndpointState_BACKING_OFF:
 		state = "backing-off"
 		connected = time.Time{}
-		if m.outage.sourceFailed(&m.queues) {
-			m.reviewOutage()
-			m.sharing.reclaimed = len(m.sharing.blocked) > 0
-			m.emit(Reschedule{})
+		if m.outage.sourceFailed() {
+			m.outage.review()
+			m.Sharing.reclaimed = len(m.Sharing.blocked) > 0
+			m.effects.emit(Reschedule{})
 		}
 	case adapterpb.EndpointState_STOPPED, adapterpb.EndpointState_REJECTED:
 		state = "stopped"
 		connected = time.Time{}
 	}
-	if m.source.pushed && connected.IsZero() {
-		m.expectRedeliveries()
+	if m.Source.pushed && connected.IsZero() {
+		m.redeliveries.expectAll()
 	}
-	m.status.endpointState = state
-	m.status.lastError = s.GetError().GetText()
-	m.source.connected = connected
-	pollFailed := m.cfg.Timetable.Next != nil && m.status.lastError != ""
+	m.Progress.endpointState = state
+	m.Progress.lastError = s.GetError().GetText()
+	m.Source.connected = connected
+	pollFailed := m.cfg.Timetable.Next != nil && m.Progress.lastError != ""
 	if pollFailed && !m.schedule.pollFailed {
 		m.schedule.pollFailed = true
-		m.emit(Reschedule{})
+		m.effects.emit(Reschedule{})
 	}
 }
 
 // SetError shows an error in the location's status.
-func (m *Machine) SetError(err error) { m.status.lastError = err.Error() }
+func (s *status) SetError(err error) { s.lastError = err.Error() }
 
 // Note records that the named item was received, or has failed with err.
-func (m *Machine) Note(name string, err error) {
-	m.status.lastItem = name
+func (s *status) Note(name string, err error) {
+	s.lastItem = name
 	if err != nil {
-		m.SetError(err)
+		s.SetError(err)
 	} else {
-		m.status.received++
+		s.received++
 	}
 }
 
 // NoteUndelivered records why an item in flight has not been delivered yet. A broker's message is
 // tracked only after its first failure.
 func (m *Machine) NoteUndelivered(item *adapterpb.Item, why string) {
-	if !isDecided(m.fates.byKey[item.GetKey()]) {
-		i := m.backlog.add(item.GetKey(), item)
+	if !isDecided(m.Fates.byKey[item.GetKey()]) {
+		i := m.Backlog.add(item.GetKey(), item)
 		i.failed = m.cfg.Now()
-		m.backlog.setReason(i, why)
+		m.Backlog.setReason(i, why)
 	}
 }
-
-// WaitingForSpool adjusts the number of deliveries that wait for space in the spool.
-func (m *Machine) WaitingForSpool(by int) {
-	m.status.spooling += by
-	m.parking.changed = true
-}
-
-// WaitingSince returns since when and why an item waits at its source, or the zero time.
-func (m *Machine) WaitingSince(key string) (since time.Time, why string) {
-	if i := m.backlog.items[key]; i != nil {
-		return i.since, i.why
-	}
-	return time.Time{}, ""
-}
-
-// Waiting returns the oldest entries that have waited at the source since before the given time.
-func (m *Machine) Waiting(before time.Time) []Waiting { return m.backlog.oldest(before) }
 
 // Status returns the location's status. Its cost does not depend on the size of the backlog.
 func (m *Machine) Status() apitypes.LocationStatus {
-	t := &m.status
+	t := m.Progress
 	now := m.cfg.Now()
 	open, _ := m.cfg.Timetable.IsOpen(now)
 	s := apitypes.LocationStatus{
 		Name: m.cfg.Name, State: t.endpointState, Received: t.received, InFlight: len(m.flights.byKey),
-		Held:     m.waiting.held(m.isSuspended),
-		LastItem: t.lastItem, LastError: t.lastError, NextPoll: apitypes.Time(m.schedule.times.at), NotRemoved: m.removals.summary(),
-		Suspended: m.Suspended(), InDoubt: m.fates.counts.of[countedInDoubt], Settling: m.settling(),
+		Held:     m.lanes.held(m.Fates.isSuspended),
+		LastItem: t.lastItem, LastError: t.lastError, NextPoll: apitypes.Time(m.schedule.times.at), NotRemoved: m.Removals.summary(),
+		Suspended: m.Fates.Suspended(), InDoubt: m.Fates.counts.of[countedInDoubt], Settling: m.settling(),
 	}
 	polls := t.pollStarted || m.cfg.Timetable.Next != nil
-	s.NotPolled = polls && !t.pollCompleted && !m.source.pushed
-	for key := range m.fates.counts.kept {
-		s.KeptOn = CountKept(s.KeptOn, m.fates.of(key), now)
+	s.NotPolled = polls && !t.pollCompleted && !m.Source.pushed
+	for key := range m.Fates.counts.kept {
+		s.KeptOn = CountKept(s.KeptOn, m.Fates.Of(key), now)
 	}
-	if !m.holds.stopped && open {
-		s.Left = m.backlog.summary()
+	if !m.Holds.stopped && open {
+		s.Left = m.Backlog.summary()
 	}
 	if reason := m.blockedReason(); reason != "" {
 		s.State = "backing-off"
 		s.LastError = reason
 	}
-	if state, lastError, paused := m.outage.describe(&m.queues, m.hasOtherPorts(), m.sharing.reclaimed); paused {
+	if state, lastError, paused := m.outage.describe(); paused {
 		s.State = state
 		s.LastError = lastError
 	}
-	switch held := m.heldFor(); {
+	switch held := m.Holds.reason(); {
 	case held != "":
 		s.State = "stopped"
 		s.LastError = held
-	case !m.source.attached || m.holds.stopped:
+	case !m.Source.attached || m.Holds.stopped:
 		s.State = "stopped"
 	case !open:
 		s.State = "outside-window"
-	case t.spooling > 0:
+	case m.Parking.spooling > 0:
 		s.State = "waiting-for-spool"
 	case m.cfg.Timetable.Next != nil && s.State == "stopped":
 		s.State = "idle" // waiting for its next scheduled poll
@@ -138,11 +120,11 @@ func (m *Machine) Status() apitypes.LocationStatus {
 
 // settling returns the number of delivered items that the source has yet to remove.
 func (m *Machine) settling() (n int) {
-	if m.listing.removes || m.source.pushed {
-		return m.fates.counts.of[countedDone]
+	if m.Listing.removes || m.Source.pushed {
+		return m.Fates.counts.of[countedDone]
 	}
 	for key := range m.flights.byKey { // the source keeps all other delivered items
-		if k := m.fates.byKey[key]; k != nil && k.counted == countedDone {
+		if k := m.Fates.byKey[key]; k != nil && k.counted == countedDone {
 			n++
 		}
 	}

@@ -11,6 +11,14 @@ import (
 
 // storedItems tracks the items whose content is in the location's store.
 type storedItems struct {
+	cfg      *Config
+	source   *sourceState
+	fates    *fateTable
+	holds    *holds
+	flights  *flights
+	parking  *parking
+	enqueuer *enqueuer
+
 	queued map[string]bool // items queued for delivery
 	unsent map[string]bool // stored messages whose first delivery has not started
 	// backlogQueued means that the stored items have been queued since the queue was last cleared.
@@ -18,30 +26,30 @@ type storedItems struct {
 }
 
 // Storing announces a new item before it is stored, because any listing can queue a stored item.
-func (m *Machine) Storing(key string) { m.stored.unsent[key] = true }
+func (s *storedItems) Storing(key string) { s.unsent[key] = true }
 
 // Stored queues the item that Storing has announced, unless storing it has failed.
-func (m *Machine) Stored(item kept.Item, ok bool) {
+func (s *storedItems) Stored(item kept.Item, ok bool) {
 	if !ok {
-		delete(m.stored.unsent, item.Item.GetKey())
+		delete(s.unsent, item.Item.GetKey())
 		return
 	}
-	if !m.stored.backlogQueued { // older items come first
-		m.enqueueAllStored()
+	if !s.backlogQueued { // older items come first
+		s.enqueueAll()
 	}
-	m.enqueueStored(item)
+	s.enqueue(item)
 }
 
 // CheckStored reports whether stored content is no longer needed. It returns the fate of an item that
 // was suspended only because that content was unavailable.
-func (m *Machine) CheckStored(stored kept.Item) (unneeded bool, resumable *pb.Fate) {
+func (s *storedItems) CheckStored(stored kept.Item) (unneeded bool, resumable *pb.Fate) {
 	key := stored.Item.GetKey()
 	isReply := items.IsReply(stored.Item)
 	if isReply {
 		key = strings.TrimPrefix(key, items.ReplyKeyPrefix)
 	}
-	switch fate := m.anyFate(key); {
-	case m.flights.has(key):
+	switch fate := s.fates.ofAnyNode(key); {
+	case s.flights.has(key):
 	case isReply:
 		return fate == nil, nil
 	case fate == nil && stored.Known, isFinished(fate, stored.Item):
@@ -58,44 +66,44 @@ func isFinished(f *pb.Fate, item *adapterpb.Item) bool {
 }
 
 // StoreChecked queues the stored items that remain after CheckStored.
-func (m *Machine) StoreChecked() {
-	if m.source.attached && !m.holds.stopped {
-		m.enqueueAllStored()
+func (s *storedItems) StoreChecked() {
+	if s.source.attached && !s.holds.stopped {
+		s.enqueueAll()
 	}
 }
 
-func (m *Machine) enqueueAllStored() {
-	m.stored.backlogQueued = !m.holds.stopped && m.cfg.Store.Unavailable() == ""
-	if m.holds.stopped {
+func (s *storedItems) enqueueAll() {
+	s.backlogQueued = !s.holds.stopped && s.cfg.Store.Unavailable() == ""
+	if s.holds.stopped {
 		return
 	}
-	for _, stored := range m.cfg.Store.Items() {
+	for _, stored := range s.cfg.Store.Items() {
 		if items.IsReply(stored.Item) {
 			continue
 		}
-		if m.anyFate(stored.Item.GetKey()) != nil || !stored.Known {
-			m.enqueueStored(stored)
+		if s.fates.ofAnyNode(stored.Item.GetKey()) != nil || !stored.Known {
+			s.enqueue(stored)
 		}
 	}
 }
 
-// enqueueStored queues a stored item, once.
-func (m *Machine) enqueueStored(stored kept.Item) {
+// enqueue queues a stored item, once.
+func (s *storedItems) enqueue(stored kept.Item) {
 	c := items.FromStore(stored)
 	key := stored.Item.GetKey()
-	fate := m.anyFate(key)
-	taken := m.stored.queued[key] || m.flights.has(key)
-	if m.holds.stopped || taken {
+	fate := s.fates.ofAnyNode(key)
+	taken := s.queued[key] || s.flights.has(key)
+	if s.holds.stopped || taken {
 		return
 	}
-	if m.isParked(key) || items.ActionFor(fate, c.Item.GetKept(), false) == items.NoAction {
+	if s.parking.isParked(key) || items.ActionFor(fate, c.Item.GetKept(), false) == items.NoAction {
 		return
 	}
-	if fate == nil && m.awaitsFirstIntent(c, stored.Direct) {
-		m.stored.unsent[key] = true
+	if fate == nil && s.awaitsFirstIntent(c, stored.Direct) {
+		s.unsent[key] = true
 	}
-	m.stored.queued[key] = true
-	m.Enqueue(c)
+	s.queued[key] = true
+	s.enqueuer.Enqueue(c)
 }
 
 // awaitsFirstIntent reports whether no earlier owner can have sent a stored item that has no fate.
@@ -103,9 +111,9 @@ func (m *Machine) enqueueStored(stored kept.Item) {
 // before any send, even with at-least-once delivery, and its fate outlives its content. It does not hold
 // for a resent message, which may have been sent without a fate. Nor does it hold for a response on a
 // node's disk: another owner may have obtained it again, delivered it and forgotten it.
-func (m *Machine) awaitsFirstIntent(c items.Candidate, direct bool) bool {
-	request := c.Kind == items.Accepted && m.cfg.StoresFirst
+func (s *storedItems) awaitsFirstIntent(c items.Candidate, direct bool) bool {
+	request := c.Kind == items.Accepted && s.cfg.StoresFirst
 	response := c.IsResponse() && direct
 	recorded := request || response
-	return recorded && m.cfg.CompleteLedger && m.cfg.Store.IsShared(c.Key())
+	return recorded && s.cfg.CompleteLedger && s.cfg.Store.IsShared(c.Key())
 }

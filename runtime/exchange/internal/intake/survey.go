@@ -3,7 +3,6 @@ package intake
 import (
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
@@ -42,16 +41,16 @@ func appendSurvey(all []SourceItem, l *adapterpb.Listing) []SourceItem {
 
 // Undecided returns the items affected by a release: listed items that the ledger does not know, and
 // all items that were in flight when the backup was taken.
-func (m *Machine) Undecided(listed []SourceItem) (undecided []SourceItem) {
+func (t *fateTable) Undecided(listed []SourceItem) (undecided []SourceItem) {
 	inFlight := map[string]bool{}
-	for key, k := range m.fates.byKey {
+	for key, k := range t.byKey {
 		if k.fate.GetState() == pb.Fate_INTENDED {
 			inFlight[key] = true
 		}
 	}
 	for _, item := range listed {
 		item.InFlight = inFlight[item.Key]
-		affected := item.InFlight || m.fates.of(item.Key) == nil
+		affected := item.InFlight || t.Of(item.Key) == nil
 		if affected && !item.Unopened {
 			undecided = append(undecided, item)
 		}
@@ -64,12 +63,10 @@ func (m *Machine) Undecided(listed []SourceItem) (undecided []SourceItem) {
 }
 
 // LeftOut returns the wanted entries that a survey does not include.
-func (m *Machine) LeftOut() (all []apitypes.Left) {
-	for _, g := range m.backlog.reported {
+func (l *backlog) LeftOut() (all []apitypes.Left) {
+	for _, g := range l.reported {
 		if !g.GetUnwanted() && !strings.HasPrefix(g.GetReason(), unstableReason) {
-			all = append(all, apitypes.Left{
-				Reason: g.GetReason(), Count: int(g.GetCount()), Names: apitypes.List(g.GetNames()), Since: time.UnixMilli(g.GetSinceMs()).UTC(),
-			})
+			all = append(all, describeGroup(g))
 		}
 	}
 	return all

@@ -14,15 +14,15 @@ type versions struct {
 }
 
 // noteVersion records a listed item that has started, if it may still go to a port that replaces files.
-func (m *Machine) noteVersion(item *adapterpb.Item) {
+func (s *listing) noteVersion(item *adapterpb.Item) {
 	key := item.GetKey()
-	v := &m.listing.versions
+	v := s.versions
 	if v.first == nil {
 		return
 	}
-	f := m.fates.of(key)
-	unrouted := f == nil && m.flights.has(key)
-	replaces := len(f.GetPending()) > 0 && m.cfg.Replaces(f.GetPending())
+	f := s.fates.Of(key)
+	unrouted := f == nil && s.flights.has(key)
+	replaces := len(f.GetPending()) > 0 && s.cfg.Replaces(f.GetPending())
 	if unrouted || replaces {
 		v.first[items.PathHash(item.GetContext())] = key
 	}

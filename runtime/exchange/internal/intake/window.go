@@ -18,39 +18,52 @@ const (
 
 // offerWindow is the flow control state of the current handler.
 type offerWindow struct {
+	cfg     *Config
+	holds   *holds
+	flights *flights
+	sharing *sharing
+	queues  *queues
+
 	widens bool // the handler supports Widen
 	full   bool // the source has reached a limit of its own
 	extra  int  // as last sent
 }
 
+// reset prepares for a new handler.
+func (w *offerWindow) reset() {
+	w.widens = false
+	w.full = false
+	w.extra = 0
+}
+
 // waitingOffers returns the number of outstanding offers that only wait.
-func (m *Machine) waitingOffers() int {
-	if !m.window.widens {
-		return len(m.queues.yielded)
+func (w *offerWindow) waitingOffers() int {
+	if !w.widens {
+		return len(w.queues.yielded)
 	}
-	return len(m.queues.yielded) + len(m.sharing.blocked)
+	return len(w.queues.yielded) + len(w.sharing.blocked)
 }
 
 // extraOffers returns how many offers the source may have outstanding beyond max_in_flight.
-func (m *Machine) extraOffers() int {
-	if !m.window.widens || m.queues.yieldedBytes >= maxIdleBytes {
+func (w *offerWindow) extraOffers() int {
+	if !w.widens || w.queues.yieldedBytes >= maxIdleBytes {
 		return 0
 	}
-	return max(0, min(m.waitingOffers(), maxWindow-m.cfg.MaxInFlight))
+	return max(0, min(w.waitingOffers(), maxWindow-w.cfg.MaxInFlight))
 }
 
-func (m *Machine) needsWiden() bool { return !m.holds.draining && m.extraOffers() != m.window.extra }
+func (w *offerWindow) needsWiden() bool { return !w.holds.draining && w.extraOffers() != w.extra }
 
 // widen is called from Schedule, which keeps the requests in order and merges rapid changes.
-func (m *Machine) widen() *adapterpb.ToAdapter {
-	m.window.extra = m.extraOffers()
-	return &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Widen{Widen: &adapterpb.Widen{Location: m.cfg.Name, Extra: int32(m.window.extra)}}}
+func (w *offerWindow) widen() *adapterpb.ToAdapter {
+	w.extra = w.extraOffers()
+	return &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Widen{Widen: &adapterpb.Widen{Location: w.cfg.Name, Extra: int32(w.extra)}}}
 }
 
-// isWindowFull reports whether idle deliveries keep a pushed source from making another offer.
-func (m *Machine) isWindowFull() bool {
-	idle := len(m.queues.yielded)
-	allIdle := idle > 0 && idle == len(m.flights.byKey)
-	atSourceLimit := m.window.full && allIdle
-	return atSourceLimit || m.waitingOffers() >= m.cfg.MaxInFlight+m.extraOffers()
+// isFull reports whether idle deliveries keep a pushed source from making another offer.
+func (w *offerWindow) isFull() bool {
+	idle := len(w.queues.yielded)
+	allIdle := idle > 0 && idle == len(w.flights.byKey)
+	atSourceLimit := w.full && allIdle
+	return atSourceLimit || w.waitingOffers() >= w.cfg.MaxInFlight+w.extraOffers()
 }

@@ -68,9 +68,9 @@ func TestWaitingOffersWidenTheWindowUpToItsLimits(t *testing.T) {
 			}
 
 			clear(s.closed)
-			s.RecheckQueues()
-			if schedule(); extra != 0 || s.queues.yieldedBytes != 0 || s.blockedReason() != "" {
-				t.Errorf("after the wait: %d extra offers, %d idle bytes, alert %q", extra, s.queues.yieldedBytes, s.blockedReason())
+			s.Queues.Recheck()
+			if schedule(); extra != 0 || s.Queues.yieldedBytes != 0 || s.blockedReason() != "" {
+				t.Errorf("after the wait: %d extra offers, %d idle bytes, alert %q", extra, s.Queues.yieldedBytes, s.blockedReason())
 			}
 		})
 	}

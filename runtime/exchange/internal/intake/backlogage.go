@@ -34,8 +34,8 @@ const (
 // unlistedEntry records when an entry was first excluded, and when the adapter last reported it.
 type unlistedEntry struct{ since, reportedAt time.Time }
 
-func newBacklog(waiting []Waiting, now func() time.Time) backlog {
-	l := backlog{
+func newBacklog(waiting []Waiting, now func() time.Time) *backlog {
+	l := &backlog{
 		now: now, items: map[string]*backlogItem{}, groups: map[string]*btree.BTreeG[*backlogItem]{},
 		earlier: map[string]time.Time{}, unlisted: map[string]unlistedEntry{},
 	}
@@ -69,13 +69,9 @@ func (l *backlog) report(groups []*adapterpb.LeftOut_Group) {
 	l.reported = groups
 }
 
-// forgetEarlier is called after a complete listing, which shows that entries seen only by a
-// previous owner are gone.
-func (l *backlog) forgetEarlier() { clear(l.earlier) }
-
-// oldest returns up to maxWaiting entries that have been waiting since before the given time,
+// Oldest returns up to maxWaiting entries that have been waiting since before the given time,
 // oldest first.
-func (l *backlog) oldest(before time.Time) (all []Waiting) {
+func (l *backlog) Oldest(before time.Time) (all []Waiting) {
 	add := func(key string, since time.Time) bool {
 		if since.Before(before) {
 			all = append(all, Waiting{key, since})

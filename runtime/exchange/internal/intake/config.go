@@ -1,0 +1,78 @@
+package intake
+
+import (
+	"log/slog"
+	"slices"
+	"time"
+
+	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
+	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+)
+
+// Config configures a Machine. exchange.Location describes the settings.
+type Config struct {
+	Name, Record  string
+	MaxInFlight   int
+	PollItems     int
+	PollBytes     int64
+	Ordered, Hold bool
+	Lane          func(properties map[string]string) (string, error)
+	Timetable     Timetable
+	Ports         []string
+	// ReadsAhead lets a single lane start items before their turn.
+	ReadsAhead bool
+	// Routed means that the ports depend on the message, and SeveralPorts that there is more than one.
+	Routed, SeveralPorts bool
+	// StoresFirst means that requests are answered as soon as they are stored.
+	StoresFirst                 bool
+	HoldsClaims, CompleteLedger bool
+	Epoch                       uint64
+
+	// The machine only reads through the following.
+	Now     func() time.Time
+	Version func() uint32 // of the ledger's state machine
+	Store   items.Store
+	Port    func(name string) PortView
+	// Turn returns what a port would answer a message now. Watch asks for a call of Queues.Recheck
+	// at the port's next change.
+	Turn  func(port string, a *ports.Attempts) ports.Turn
+	Watch func(port string)
+	// Replaces reports whether one of the ports, or any if none is named, overwrites files. It may be nil.
+	Replaces func(ports []string) bool
+	// View is nil unless other nodes run the location too.
+	View func(key string) ItemView
+	// Canceled reports whether the tenure or the location has ended.
+	Canceled func() bool
+	Log      *slog.Logger
+}
+
+func (c *Config) isShared() bool { return c.View != nil }
+
+// hasOtherPorts reports whether new messages may be for a port that is open.
+func (c *Config) hasOtherPorts() bool {
+	return c.Routed || c.SeveralPorts && slices.ContainsFunc(c.Ports, func(name string) bool { return !c.Port(name).Closed })
+}
+
+// PortView is the state of a send port. The zero value means that no message waits for it.
+type PortView struct {
+	// Closed means that messages wait, and Paused that an operator or a window is the cause.
+	Closed, Paused bool
+	// Lasting means that the port is paused, or has been down for longer than a restart takes.
+	Lasting bool
+	// Unconfirmed means that the port is down, but a different message might arrive.
+	Unconfirmed bool
+	// For a closed port: why it is closed, since when it is down, and when it opens or is tried next.
+	Reason          string
+	DownSince, Next time.Time
+}
+
+// Inherited is the state with which a location starts.
+type Inherited struct {
+	Fates        map[string]*pb.Fate
+	Poll         *pb.Poll
+	Waiting      []Waiting
+	LookingSince time.Time
+	Stopped      bool
+	Restored     string
+}

@@ -1,0 +1,62 @@
+package intake
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
+)
+
+// enqueuer assigns candidates to their lanes, and shows in the status what holds them back.
+type enqueuer struct {
+	cfg     *Config
+	status  *status
+	backlog *backlog
+	lanes   *lanes
+	fates   *fateTable
+	parking *parking
+}
+
+// Enqueue queues a candidate in its lane.
+func (q *enqueuer) Enqueue(c items.Candidate) {
+	storedRequest := q.cfg.StoresFirst && c.Kind == items.Accepted
+	if q.cfg.Ordered && q.cfg.Lane != nil {
+		lane, err := q.cfg.Lane(items.Properties(q.cfg.Name, c.Item))
+		if err != nil {
+			// Items whose lane is unknown share one lane, so that they keep their order.
+			q.status.lastError = "order_by: " + err.Error()
+		}
+		c.Lane = lane
+	} else if storedRequest && !q.cfg.Ordered {
+		c.Lane = c.Item.GetRequest().GetFeed() // a sender that waits for the ports keeps its own order
+	}
+	if q.cfg.isShared() && c.Seen.IsZero() {
+		c.Seen = q.cfg.Now()
+	}
+	if i := q.backlog.items[c.Key()]; i != nil {
+		q.explainHold(i, q.lanes.holderOf(c.Lane, c.Key()))
+	}
+	q.lanes.add(c)
+}
+
+// explainHold shows in the status which item holds back another. holder is empty if none does.
+func (q *enqueuer) explainHold(i *backlogItem, holder string) {
+	const prefix = "held behind "
+	if holder == "" {
+		if strings.HasPrefix(i.why, prefix) {
+			q.backlog.setReason(i, "")
+		}
+		return
+	}
+	name := cmp.Or(q.fates.Of(holder).GetName(), holder)
+	switch p := q.parking.parked[holder]; {
+	case p != nil && p.entries == nil:
+		q.backlog.setReason(i, "") // the holder is about to start
+	case p != nil:
+		q.backlog.setReason(i, prefix+"a message that is waiting for send port "+p.entries[0].Port)
+	case q.fates.isSuspended(holder):
+		q.backlog.setReason(i, prefix+name+", which is suspended")
+	default:
+		q.backlog.setReason(i, prefix+name+", which was resumed and is not delivered yet")
+	}
+}
