@@ -85,7 +85,7 @@ func (m *Machine) startFollowers() {
 		job := items.Job{Candidate: c, Fate: m.Fates.Of(key), Backlog: true, Sequenced: true, After: a.head}
 		job.Action = m.NextAction(c, job.Fate)
 		small := size >= 0 && size <= maxFollowerSize
-		if !small || !m.ahead.isSequenced(job) {
+		if !small || !a.isSequenced(job) {
 			return
 		}
 		if m.flights.has(key) || m.Reservations.byKey[key] {

@@ -143,11 +143,7 @@ func (s *queues) shouldAnswerEarly(item *loadedItem) bool {
 // finished handles the end of a delivery, and queues its item if it was parked.
 func (p *parking) finished(f *flight, o items.Outcome) {
 	key := f.Key()
-	var parkedAs []*entry
-	if loaded := p.queues.loaded[key]; loaded != nil {
-		parkedAs = loaded.parkedAs
-		delete(p.queues.loaded, key)
-	}
+	parkedAs := p.queues.unload(key)
 	fate := p.fates.Of(key)
 	if fate.GetState() != pb.Fate_INTENDED {
 		return
@@ -238,7 +234,7 @@ func (m *Machine) tickParking() {
 	now := m.cfg.Now()
 	for key, item := range p.parked {
 		if !item.isCurrent(m.Fates.ofAnyNode(key)) {
-			m.Parking.unpark(key)
+			p.unpark(key)
 		}
 		for _, e := range item.entries {
 			m.Queues.byPort[e.Port].endDelay(e, now)
@@ -255,7 +251,7 @@ func (m *Machine) tickParking() {
 		p.extraPolls = 0
 		return
 	}
-	mustPark := m.Queues.holdsTooMany() || m.Parking.spooling > 0
+	mustPark := m.Queues.holdsTooMany() || p.spooling > 0
 	needsListing := !p.rereadable && !m.Source.pushed
 	if !mustPark || !needsListing {
 		return

@@ -76,3 +76,18 @@ func TestWaitingFollowerDoesNotOvertake(t *testing.T) {
 		t.Errorf("in flight: %v, want item 2", s.flights.byKey)
 	}
 }
+
+func TestEndedDeliveryReturnsItsTurnAtThePort(t *testing.T) {
+	s := newSimulation(t, false)
+	s.cfg.Turn = func(string, *ports.Attempts) ports.Turn { return ports.Turn{Trial: true} }
+	s.listVersions("a", "b")
+	for _, key := range s.source {
+		s.wait(key, "out", &ports.Attempts{}, oneSend{})
+		s.perform()
+	}
+	s.Finished("a", items.Outcome{}) // resumed for the trial, but ended before its attempt
+	s.perform()
+	if s.idle["b"] {
+		t.Error("the next message did not get the trial")
+	}
+}

@@ -120,6 +120,20 @@ func (s *queues) EndSend(t *items.Ticket) {
 	s.endWait(item, e)
 }
 
+// unload removes an item whose delivery has ended, and returns its parkedAs. A resumed send that ended
+// before its attempt still has its turn, which would block the port's other messages.
+func (s *queues) unload(key string) []*entry {
+	item := s.loaded[key]
+	if item == nil {
+		return nil
+	}
+	for ticket := range item.entries {
+		s.EndSend(ticket)
+	}
+	delete(s.loaded, key)
+	return item.parkedAs
+}
+
 // Review handles a change in the items.Activity of a delivery, which may have ended since.
 func (m *Machine) Review(key string) {
 	item := m.Queues.loaded[key]
