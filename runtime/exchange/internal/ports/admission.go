@@ -35,10 +35,10 @@ type Turn struct {
 
 // Begin starts a send, unless the result has a wait or an error. The caller must then call Report or Cancel.
 func (b *Breaker) Begin(a *Attempts, now time.Time) Turn {
-	why, until := b.policy().PausedAt(now)
+	paused, until := b.checkPause(now)
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	turn := b.turnLocked(a, now, why != "", until)
+	turn := b.turnLocked(a, now, paused, until)
 	if turn.Wait > 0 || turn.Err != nil {
 		return turn
 	}
@@ -54,10 +54,20 @@ func (b *Breaker) Begin(a *Attempts, now time.Time) Turn {
 
 // Peek returns what Begin would, without starting a send.
 func (b *Breaker) Peek(a *Attempts, now time.Time) Turn {
-	why, until := b.policy().PausedAt(now)
+	paused, until := b.checkPause(now)
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.turnLocked(a, now, why != "", until)
+	return b.turnLocked(a, now, paused, until)
+}
+
+// checkPause reports whether the port is paused. If so, notifyIfStarted will signal its start.
+func (b *Breaker) checkPause(now time.Time) (paused bool, until time.Time) {
+	if why, _ := b.policy().PausedAt(now); why == "" {
+		return false, time.Time{}
+	}
+	b.wasPaused.Store(true)
+	why, until := b.policy().PausedAt(now) // the port may have started before the flag was set
+	return why != "", until
 }
 
 func (b *Breaker) turnLocked(a *Attempts, now time.Time, paused bool, until time.Time) Turn {
@@ -66,7 +76,6 @@ func (b *Breaker) turnLocked(a *Attempts, now time.Time, paused bool, until time
 	}
 	wait := maxBreakerWait
 	if paused {
-		b.wasPaused.Store(true)
 		if !until.IsZero() {
 			wait = min(wait, max(until.Sub(now), time.Millisecond))
 		}
