@@ -1,7 +1,6 @@
 package delivery
 
 import (
-	"context"
 	"sync"
 	"sync/atomic"
 
@@ -46,15 +45,19 @@ func (a *activity) add(n int) {
 // watch reports all further changes to the scheduler. Call it before a send counts as waiting.
 func (a *activity) watch() {
 	if !a.watched.Swap(true) {
-		context.AfterFunc(a.halt.ctx, func() { a.scheduler.Review(a.key) })
+		a.halt.afterFunc(func() { a.scheduler.Review(a.key) })
 	}
 }
 
 // isPortFull reports whether a send would have to wait for the location's other sends.
 func (a *activity) isPortFull(port string) bool { return a.routed && a.scheduler.IsPortFull(port) }
 
-// newTicket returns the ticket for a send. Its attempts continue if the item was parked.
-func (a *activity) newTicket(s items.Send) *items.Ticket {
+// isLimited reports whether the sends count against max_in_flight at their ports. A listener limits its
+// senders itself.
+func (a *activity) isLimited() bool { return a.routed && !a.awaited }
+
+// takeAttempts returns the history of a send, which continues if the item was parked.
+func (a *activity) takeAttempts(s items.Send) *ports.Attempts {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	attempts := a.attempts[s]
@@ -63,8 +66,7 @@ func (a *activity) newTicket(s items.Send) *items.Ticket {
 		attempts = &ports.Attempts{}
 	}
 	attempts.Awaited = a.awaited
-	limited := a.routed && !a.awaited // a listener limits its senders itself
-	return &items.Ticket{Key: a.key, Port: s.Port, Attempts: attempts, Limited: limited, Delivery: a}
+	return attempts
 }
 
 func (a *activity) saveAttempts(s items.Send, attempts *ports.Attempts) {

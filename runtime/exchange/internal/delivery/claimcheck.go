@@ -73,7 +73,7 @@ func (f *fanOut) sendWithClaimCheck(ctx context.Context, s *portSend, c *claimin
 		// If the message is in doubt, probe the port first: a consumer that received the claim may
 		// already have taken the content.
 		triesPortFirst := c.inDoubt || !s.needsClaim(check)
-		if triesPortFirst || s.ticket != nil {
+		if triesPortFirst || s.queued {
 			if err := s.sendWithRetries(ctx); !errors.Is(err, errTooLarge) {
 				return err
 			}
@@ -121,8 +121,9 @@ func (s *portSend) needsClaim(check *ports.ClaimCheck) bool {
 // sendContent runs a send through a port that stores claim content. The send runs once, however
 // many ports need it.
 func (f *fanOut) sendContent(ctx context.Context, s *portSend) error {
-	if slices.Contains(f.fate.current().GetDelivered(), s.port) {
-		return nil // the message was routed there, too
+	delivered := slices.Contains(f.fate.current().GetDelivered(), s.port) // the message was routed there, too
+	if delivered && !s.queued {
+		return nil
 	}
 	f.mu.Lock()
 	send, begun := f.contents[s.port]
@@ -144,6 +145,12 @@ func (f *fanOut) sendContent(ctx context.Context, s *portSend) error {
 		case <-ctx.Done():
 			return ctx.Err()
 		}
+	}
+	if delivered { // while this send was waiting
+		s.endAttempts()
+		send.output = s.output.recorded
+		close(send.done)
+		return nil
 	}
 	err := s.sendWithRetries(ctx)
 	if isWaiting(err) {

@@ -112,13 +112,16 @@ func (d *Delivery) currentFate() *pb.Fate { return d.fate.current() }
 // Run performs the job, releases its lock and calls finished. It may return before that, and another
 // goroutine then does the rest.
 func (d *Delivery) Run(ctx context.Context, finished func(items.Outcome)) {
-	conclude := func(err error) {
-		if err := d.retryInLane(ctx, err); !errors.Is(err, errHandedOver) {
-			finished(d.end(ctx, err))
-		}
+	d.afterPass = func(err error) { d.conclude(ctx, d.settleIfDelivered(ctx, err), finished) }
+	d.conclude(ctx, d.perform(ctx, d.job.Action), finished)
+}
+
+// conclude ends the delivery with the result of perform, unless another goroutine takes it over.
+func (d *Delivery) conclude(ctx context.Context, err error, finished func(items.Outcome)) {
+	err = d.retryInLane(ctx, err)
+	if !errors.Is(err, errHandedOver) {
+		finished(d.end(ctx, err))
 	}
-	d.afterPass = func(err error) { conclude(d.settleIfDelivered(ctx, err)) }
-	conclude(d.perform(ctx, d.job.Action))
 }
 
 // end releases everything that the delivery holds.

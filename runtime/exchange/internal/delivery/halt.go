@@ -2,29 +2,51 @@ package delivery
 
 import (
 	"context"
+	"sync"
 	"sync/atomic"
 	"time"
 )
 
 // halt cancels a delivery's retry waits. Calls that have already reached a port continue.
 type halt struct {
-	// signal halts the delivery, with items.ErrDraining or a *suspension, for example. The first cause wins.
-	signal context.CancelCauseFunc
-	ctx    context.Context
-	closed <-chan struct{}
+	once   sync.Once
+	closed chan struct{}
+	cause  error // set before closed is closed
+	notify atomic.Pointer[func()]
 	// waited means that the delivery has had to wait for a port, a step or a retry.
 	waited atomic.Bool
 	// reclaimed is set by Delivery.Reclaim.
 	reclaimed atomic.Bool
 }
 
-func newHalt() *halt {
-	ctx, signal := context.WithCancelCause(context.Background())
-	return &halt{signal: signal, ctx: ctx, closed: ctx.Done()}
+func newHalt() *halt { return &halt{closed: make(chan struct{})} }
+
+// signal halts the delivery, with items.ErrDraining or a *suspension, for example. The first cause wins.
+func (h *halt) signal(cause error) {
+	h.once.Do(func() {
+		h.cause = cause
+		close(h.closed)
+		if notify := h.notify.Load(); notify != nil {
+			go (*notify)() // the caller may hold the scheduler's lock
+		}
+	})
+}
+
+// afterFunc sets the function that runs, at least once, when the delivery is halted.
+func (h *halt) afterFunc(notify func()) {
+	h.notify.Store(&notify)
+	if isClosed(h.closed) {
+		notify()
+	}
 }
 
 // err returns the cause, or nil if the delivery is not halted.
-func (h *halt) err() error { return context.Cause(h.ctx) }
+func (h *halt) err() error {
+	if isClosed(h.closed) {
+		return h.cause
+	}
+	return nil
+}
 
 // sleep waits for d. It returns an error if ctx is done or the delivery
 // is halted first.

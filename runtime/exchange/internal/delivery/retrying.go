@@ -16,35 +16,47 @@ import (
 // retry makes attempts according to the port's policy until one succeeds, or the send must wait.
 func (s *portSend) retry(ctx context.Context) (err error) {
 	send := items.Send{Message: s.journal.id, Port: s.port}
-	if s.ticket == nil {
+	if !s.queued {
 		if err := s.suspendRepeat(); err != nil {
 			return err
 		}
-		s.ticket = s.activity.newTicket(send)
+		s.attempts = s.activity.takeAttempts(send)
 	}
-	attempts := s.ticket.Attempts
 	again := true
 	if s.queued && cmp.Or(s.halt.err(), ctx.Err()) != nil {
 		again = false
 		err = cmp.Or(ctx.Err(), ports.ErrHalted)
 	}
 	for again {
-		again, err = s.attempt(ctx, attempts)
+		again, err = s.attempt(ctx, s.attempts)
 	}
-	s.queued = isWaiting(err)
-	if s.queued {
-		s.enlisted = true
+	if isWaiting(err) {
+		s.queued = true
 		return err
 	}
-	if s.enlisted {
+	s.endAttempts()
+	if errors.Is(err, ports.ErrHalted) && s.attempts.HasFailed() {
+		s.activity.saveAttempts(send, s.attempts)
+	}
+	return err
+}
+
+// enlist returns the send's ticket, which the caller must pass to the scheduler.
+func (s *portSend) enlist() *items.Ticket {
+	if s.ticket == nil {
+		a := s.activity
+		s.ticket = &items.Ticket{Key: a.key, Port: s.port, Attempts: s.attempts, Limited: a.isLimited(), Delivery: a}
+	}
+	return s.ticket
+}
+
+// endAttempts removes the send from its port's queue.
+func (s *portSend) endAttempts() {
+	if s.ticket != nil {
 		s.activity.scheduler.EndSend(s.ticket)
 	}
 	s.ticket = nil
-	s.enlisted = false
-	if errors.Is(err, ports.ErrHalted) && attempts.HasFailed() {
-		s.activity.saveAttempts(send, attempts)
-	}
-	return err
+	s.queued = false
 }
 
 // attempt tries once, if the port's breaker allows it, and reports whether to try again.
@@ -67,9 +79,8 @@ func (s *portSend) attempt(ctx context.Context, attempts *ports.Attempts) (again
 		return false, errStepsChanged
 	}
 	early := s.stream != nil
-	if s.ticket.Limited && !early { // the source of a streamed item may be the slow one
-		s.enlisted = true
-		if !s.activity.scheduler.BeginSend(s.ticket) {
+	if s.activity.isLimited() && !early { // the source of a streamed item may be the slow one
+		if !s.activity.scheduler.BeginSend(s.enlist()) {
 			return false, mustWait{s.ticket}
 		}
 		defer s.reportIfSlow(port.Policy()).Stop()
@@ -127,7 +138,7 @@ func (s *portSend) takeTurn(ctx context.Context, port *ports.Port, attempts *por
 		s.leaveEarly(ctx)
 	}
 	if attempts.Due().After(time.Now()) {
-		return mustWait{s.ticket}
+		return mustWait{s.enlist()}
 	}
 	turn := port.Breaker.Begin(attempts, time.Now())
 	if turn.Wait == 0 && turn.Err == nil {
@@ -141,7 +152,7 @@ func (s *portSend) takeTurn(ctx context.Context, port *ports.Port, attempts *por
 	if turn.Err != nil {
 		return turn.Err
 	}
-	return mustWait{s.ticket}
+	return mustWait{s.enlist()}
 }
 
 // reportIfSlow starts the timer after which an attempt counts as waiting for its port. Waiting items may

@@ -45,11 +45,11 @@ type portSend struct {
 	// failedAhead is a permanent error from staging before the message's turn.
 	failedAhead error
 	// tried means that an earlier attempt may have left something at the destination.
-	tried bool
-	// ticket is set while the attempts continue. enlisted means that the port's queue knows it, and
-	// queued that it was waiting there.
-	ticket           *items.Ticket
-	enlisted, queued bool
+	tried    bool
+	attempts *ports.Attempts
+	// ticket is set while the port's queue knows the send. queued means that the send has waited there.
+	ticket *items.Ticket
+	queued bool
 	// room has the output of the port's steps.
 	room *spool.Reservation
 	// claiming is set if the port has a claim check. holdsContent means that it stores other ports' content.
