@@ -12,22 +12,22 @@ import (
 const minReportedWait = time.Minute
 
 // recordRetake records in the history why an item is being picked up again.
-func (d *Delivery) recordRetake() {
-	fate := d.currentFate()
-	if fate == nil || d.m != nil {
+func (j *journal) recordRetake(f *itemFate, shared bool) {
+	fate := f.current()
+	if fate == nil {
 		return
 	}
 	why := "an earlier attempt did not finish"
 	switch {
 	case fate.GetRecall():
 		why = "the message was resumed"
-	case !d.cfg.Shared && fate.GetEpoch() != 0 && fate.GetEpoch() != d.fate.store.Epoch:
-		why = fmt.Sprintf("a previous owner started this delivery (epoch %d, now %d)", fate.GetEpoch(), d.fate.store.Epoch)
+	case !shared && fate.GetEpoch() != 0 && fate.GetEpoch() != f.store.Epoch:
+		why = fmt.Sprintf("a previous owner started this delivery (epoch %d, now %d)", fate.GetEpoch(), f.store.Epoch)
 	}
-	if d.fate.isInDoubt() && !fate.IsUnsent() {
+	if f.isInDoubt() && !fate.IsUnsent() {
 		why += "; it may already have been sent, so each port is probed first"
 	}
-	d.journal.addEvent(Event{Kind: "taken-again", Text: why})
+	j.addEvent(Event{Kind: "taken-again", Text: why})
 }
 
 // waited describes how long and why an item waited at its source. It returns "" for a short wait.

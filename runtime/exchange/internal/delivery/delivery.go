@@ -28,28 +28,24 @@ type Delivery struct {
 	halt     *halt // the parts of an item share its halt and activity
 	activity *activity
 
-	journal   journal
-	fate      itemFate
-	reader    reader
-	copy      keptCopy
-	runner    stepRunner
-	caller    portCaller
-	responses responses
-	sends     fanOut
+	journal      journal
+	fate         itemFate
+	reader       reader
+	copy         keptCopy
+	runner       stepRunner
+	caller       portCaller
+	responses    responses
+	sends        fanOut
+	choice       portChoice
+	predecessors predecessors
 
-	// The origin determines these. chosen replaces routing.
-	succession Succession
-	chosen     []string
-	skipsSteps bool
+	skipsSteps bool // set by the origin
 
 	// m is the message. It is set once the content has been read or has started streaming.
 	m      *Message
 	stream *stream
 	// steps holds the result of running the location's steps on m.
 	steps processing
-	// routed means that this delivery chose the ports itself, and routes is the function that it used.
-	routed bool
-	routes *RouteFunc
 	// failures counts how often the sequence has failed.
 	failures int
 	// afterPass continues the delivery with the result of send, once that has returned errHandedOver.
@@ -76,6 +72,9 @@ func newDelivery(cfg *Config, job items.Job, h *halt, a *activity) *Delivery {
 	d.journal = journal{to: &cfg.Observers, item: job.Item, sourceItem: job.Item, id: job.Fate.GetMessageId(), pickedUp: pickupTime(job.Fate)}
 	d.fate = itemFate{journal: j, store: &cfg.Fates, content: cfg.Store.Store, token: job.Token, committed: job.Fate, inDoubt: job.InDoubt}
 	d.runner = stepRunner{journal: j, fate: fate, halt: h, spool: cfg.Spool}
+	d.steps = processing{cfg: cfg, runner: &d.runner}
+	d.choice = portChoice{router: cfg.Router}
+	d.predecessors = predecessors{journal: j, fate: fate, ports: &cfg.Ports}
 	d.caller = portCaller{journal: j, fate: fate, ports: &cfg.Ports}
 	d.responses = responses{journal: j, fate: fate, ports: &cfg.Ports, store: &cfg.Store, spool: cfg.Spool}
 	d.sends = fanOut{
@@ -106,9 +105,6 @@ func (d *Delivery) Suspend(reason string) { d.halt.signal(&suspension{reason: re
 // Missing tells the delivery that a complete listing lacks its item.
 func (d *Delivery) Missing(ctx context.Context) { d.copy.handleMissing(ctx) }
 
-// currentFate returns the item's committed fate, or nil if there is none.
-func (d *Delivery) currentFate() *pb.Fate { return d.fate.current() }
-
 // Run performs the job, releases its lock and calls finished. It may return before that, and another
 // goroutine then does the rest.
 func (d *Delivery) Run(ctx context.Context, finished func(items.Outcome)) {
@@ -126,7 +122,7 @@ func (d *Delivery) conclude(ctx context.Context, err error, finished func(items.
 
 // end releases everything that the delivery holds.
 func (d *Delivery) end(ctx context.Context, err error) items.Outcome {
-	if d.cfg.Newest != nil && !d.sends.turn.isAhead() && (d.fate.isDelivered() || d.currentFate().GetState() == pb.Fate_SUSPENDED) {
+	if d.cfg.Newest != nil && !d.sends.turn.isAhead() && (d.fate.isDelivered() || d.fate.current().GetState() == pb.Fate_SUSPENDED) {
 		d.cfg.Newest.note(d.journal.id)
 	}
 	d.origin.End(ctx, err)
@@ -149,7 +145,7 @@ func (d *Delivery) retryInLane(ctx context.Context, err error) error {
 		if !isFailure(ctx, err) {
 			return err
 		}
-		if err := d.awaitLane(ctx); err != nil {
+		if err := d.sends.awaitLane(ctx); err != nil {
 			return err
 		}
 		d.failures++
@@ -164,7 +160,7 @@ func (d *Delivery) retryInLane(ctx context.Context, err error) error {
 		if d.halt.sleep(ctx, ports.OutageDelay(d.failures-1)) != nil {
 			return errEnded
 		}
-		action := d.cfg.Scheduler.NextAction(d.job.Candidate, d.currentFate())
+		action := d.cfg.Scheduler.NextAction(d.job.Candidate, d.fate.current())
 		if action == items.NoAction {
 			return errEnded
 		}
@@ -185,7 +181,7 @@ func (d *Delivery) blocksLane(err error) bool {
 	if d.halt.reclaimed.Load() {
 		return false
 	}
-	state := d.currentFate().GetState()
+	state := d.fate.current().GetState()
 	return (d.cfg.Ordered || d.job.Lane != "") && state != pb.Fate_DELIVERED && state != pb.Fate_DISCARDED &&
 		!errors.Is(err, errGone) && !errors.Is(err, ports.ErrInterrupted)
 }
@@ -206,25 +202,25 @@ func (d *Delivery) perform(ctx context.Context, a items.Action) error {
 // early, and the rest of the content streams in while the ports write it. If processing splits
 // the item, each part is routed and sent like a message; see parts.go.
 func (d *Delivery) transfer(ctx context.Context) error {
-	if err := d.awaitReading(ctx); err != nil {
+	if err := d.sends.awaitReading(ctx, &d.predecessors); err != nil {
 		return err
 	}
 	d.journal.at(AtOffered)
 	if err := d.takeOver(ctx); err != nil {
 		return err
 	}
-	if d.currentFate().GetUnclear() {
+	if d.fate.current().GetUnclear() {
 		return d.suspendFor(ctx, reasonUnclearSource)
 	}
 	if d.m == nil {
 		if err := d.renewOvertakenID(ctx); err != nil {
 			return err
 		}
-		d.recordRetake()
+		d.journal.recordRetake(&d.fate, d.cfg.Shared)
 		if err := d.read(ctx); err != nil {
 			return err
 		}
-		d.traceReceive()
+		d.journal.traceReceive(d.fate.current(), d.m)
 	}
 	if err := d.supersede(ctx); err != nil {
 		return err
@@ -260,10 +256,10 @@ func (d *Delivery) settleIfDelivered(ctx context.Context, err error) error {
 // send routes a processed message, or one part of it, and sends it to its ports. If it returns nil,
 // the message is delivered or suspended.
 func (d *Delivery) send(ctx context.Context, m *Message) error {
-	if err := d.withdrawEarlyIntent(ctx, m); err != nil {
+	if err := d.sends.withdrawEarlyIntent(ctx, &d.choice, m); err != nil {
 		return err
 	}
-	if len(d.currentFate().GetPending()) == 0 {
+	if len(d.fate.current().GetPending()) == 0 {
 		if err := d.route(ctx, m); err != nil {
 			return errors.Join(err, d.finishReading(ctx))
 		}
@@ -274,7 +270,7 @@ func (d *Delivery) send(ctx context.Context, m *Message) error {
 
 // deliveredBefore returns the key under which a new item's content was already delivered, if any.
 func (d *Delivery) deliveredBefore() (key string, alike bool) {
-	if d.currentFate() != nil || d.stream != nil {
+	if d.fate.current() != nil || d.stream != nil {
 		return "", false
 	}
 	return d.cfg.Source.DeliveredAs(d.journal.item, items.ContentHash(d.m.GetParts()))
@@ -283,14 +279,14 @@ func (d *Delivery) deliveredBefore() (key string, alike bool) {
 // recordPartial commits the fate of an at-least-once message that reached only some of its
 // ports. Otherwise those ports would get it again after a drain. A parked message also needs its fate.
 func (d *Delivery) recordPartial(ctx context.Context) error {
-	needed := len(d.currentFate().GetDelivered()) > 0 || errors.Is(d.halt.err(), errParked)
+	needed := len(d.fate.current().GetDelivered()) > 0 || errors.Is(d.halt.err(), errParked)
 	if !d.fate.skipsLedger() || !needed || ctx.Err() != nil {
 		return nil
 	}
 	if err := d.fate.commit(ctx, d.missingChanges()...); err != nil {
 		return fmt.Errorf("record partial delivery: %w", err)
 	}
-	d.countReceived()
+	d.journal.countReceived(&d.fate, d.m)
 	return nil
 }
 

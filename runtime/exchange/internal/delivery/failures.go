@@ -13,7 +13,7 @@ import (
 // message goes to the location's failed_to port. Otherwise it suspends the message and returns an
 // error.
 func (d *Delivery) fail(ctx context.Context, f *pb.MessageFailure) error {
-	if err := d.awaitLane(ctx); err != nil {
+	if err := d.sends.awaitLane(ctx); err != nil {
 		return err
 	}
 	text := f.GetReason()
@@ -21,7 +21,7 @@ func (d *Delivery) fail(ctx context.Context, f *pb.MessageFailure) error {
 		text = (&pipeline.Failure{Step: f.GetStep(), Position: f.GetPosition(), Reason: f.GetReason()}).Error()
 	}
 	// A message that has ports already stays theirs, until an operator decides otherwise.
-	fate := d.currentFate()
+	fate := d.fate.current()
 	if d.cfg.FailedTo == "" || len(fate.GetPending()) > 0 || fate.GetParts().IsSplit() || !d.fate.hasProgress() {
 		return d.suspendFor(ctx, text)
 	}

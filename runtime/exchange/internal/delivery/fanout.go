@@ -44,7 +44,8 @@ type fanOut struct {
 }
 
 // begin starts a pass over the message's ports.
-func (f *fanOut) begin(first bool) {
+func (f *fanOut) begin(source *Message, first bool) {
+	f.source = source
 	f.first = first
 	maps.DeleteFunc(f.contents, func(_ string, s *contentSend) bool { return s.err != nil })
 }

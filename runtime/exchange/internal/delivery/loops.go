@@ -17,7 +17,7 @@ type LoopGuard interface {
 // go to a failed_to port, which may be part of the loop. Resuming it sends it once more.
 func (d *Delivery) stopLoop(ctx context.Context, ports []string) error {
 	guard := d.journal.to.Loops
-	if guard == nil || d.wasResumed() {
+	if guard == nil || d.fate.wasResumed() {
 		return nil
 	}
 	if err := guard.Check(d.journal.sourceItem.GetContext(), d.cfg.Ports.Reachable(ports)); err != nil {
@@ -27,10 +27,10 @@ func (d *Delivery) stopLoop(ctx context.Context, ports []string) error {
 }
 
 // wasResumed reports whether the item, or the item that this part belongs to, was suspended before.
-func (d *Delivery) wasResumed() bool {
-	fate := d.currentFate()
-	if d.fate.part != nil {
-		fate = d.fate.part.log.item.current()
+func (f *itemFate) wasResumed() bool {
+	fate := f.current()
+	if f.part != nil {
+		fate = f.part.log.item.current()
 	}
 	return fate.GetSuspensions() > 0
 }

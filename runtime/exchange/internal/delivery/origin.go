@@ -53,8 +53,9 @@ func (d *Delivery) setOrigin(c items.Candidate, session *sources.Session) {
 		listed := &listedItem{wholeItem: base, source: d.cfg.Source}
 		if d.origin = listed; c.Item.GetMutable() && !d.cfg.Shared {
 			d.origin = mutableItem{listed}
+			d.reader.mutable = true
 		}
-		d.succession = d.cfg.Succession // a broker offers a message to each of its consumers instead
+		d.predecessors.succession = d.cfg.Succession // a broker offers a message to each of its consumers instead
 		d.copy.readOnce = true
 	case items.Pushed:
 		d.origin = &pushedItem{wholeItem: base, original: !c.Recalled}
@@ -68,7 +69,7 @@ func (d *Delivery) setOrigin(c items.Candidate, session *sources.Session) {
 	case items.Stored:
 		d.origin, d.journal.fresh = &storedItem{base}, false
 		if to := c.Item.GetContext()[items.ResendToProperty]; to != "" {
-			d.chosen = strings.Split(to, ",")
+			d.choice.chosen = strings.Split(to, ",")
 		}
 		if c.IsResponse() { // the location's steps are for what its source provides
 			d.skipsSteps, d.fate.transient = true, false

@@ -8,6 +8,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
@@ -65,15 +66,6 @@ func (o mutableItem) Settle(ctx context.Context) error {
 	return nil
 }
 
-// reportIfAmbiguous reports a delivered version that an earlier delivery may already have settled. It runs
-// before the item is settled, so that another crash cannot lose the report.
-func (d *Delivery) reportIfAmbiguous(ctx context.Context) error {
-	if _, mutable := d.origin.(mutableItem); !mutable || d.job.Action != items.SettleItem {
-		return nil
-	}
-	return d.fate.reportAmbiguous(ctx)
-}
-
 // reportAmbiguous records that an item counts as this message, although it may be a new, identical one.
 // That is routine after a failover, so the notice raises no alert.
 func (f *itemFate) reportAmbiguous(ctx context.Context) error {
@@ -114,25 +106,25 @@ func (k *keptCopy) discard() (*adapterpb.Content, error) {
 
 // hashOf returns the hash by which the fate identifies the content. Earlier releases know only the hash
 // of the bytes, so a fate keeps that form, and new fates use it until all nodes are upgraded.
-func (d *Delivery) hashOf(content *adapterpb.Content) uint64 {
+func (f *itemFate) hashOf(content *adapterpb.Content) uint64 {
 	hash := items.ContentHash(content.GetParts())
-	if content.GetDigest() == 0 || hash == d.currentFate().GetContent() || d.cfg.Fates.Version() < ledger.VersionOfDigests {
+	if content.GetDigest() == 0 || hash == f.current().GetContent() || f.store.Version() < ledger.VersionOfDigests {
 		return hash
 	}
 	return content.GetDigest()
 }
 
 // isSuperseded reports whether the content that was read is another version than the fate's.
-func (d *Delivery) isSuperseded() bool {
-	_, mutable := d.origin.(mutableItem)
-	return mutable && d.reader.hash == d.reader.digest && protocol.DigestsDiffer(d.currentFate().GetContent(), d.reader.digest)
+func (r *reader) isSuperseded(fate *pb.Fate) bool {
+	hasDigest := r.mutable && r.hash == r.digest
+	return hasDigest && protocol.DigestsDiffer(fate.GetContent(), r.digest)
 }
 
 // supersede ends an unfinished message whose item has changed, and continues with the current version
 // as a new message. A split item is checked against the output of its steps instead.
 func (d *Delivery) supersede(ctx context.Context) error {
-	fate := d.currentFate()
-	if !d.isSuperseded() || fate.GetParts().IsSplit() {
+	fate := d.fate.current()
+	if !d.reader.isSuperseded(d.fate.current()) || fate.GetParts().IsSplit() {
 		return nil
 	}
 	routedByContent := d.cfg.Router.HasRoutes() && len(fate.GetPending()) > 0 && fate.Details().GetBeforeRedirect() == nil
@@ -153,8 +145,6 @@ func (d *Delivery) supersede(ctx context.Context) error {
 	d.journal.addEvent(Event{Kind: "settled", Text: "the item changed before every port had it; its current version is message " + id})
 	d.copy.setID(id)
 	d.journal.fresh, d.journal.uncounted = true, true
-	d.fate.mu.Lock()
-	d.fate.inDoubt = false
-	d.fate.mu.Unlock()
+	d.fate.clearDoubt()
 	return d.accept(ctx, content)
 }

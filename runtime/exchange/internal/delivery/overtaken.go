@@ -39,15 +39,15 @@ func (n *NewestID) isAfter(id string) bool {
 // renewOvertakenID replaces the ID of a parked follower if a newer message, such as a corrected file, has
 // gone before it. Consumers sort by ID, and a file port does not overwrite a message with an older one.
 func (d *Delivery) renewOvertakenID(ctx context.Context) error {
-	if !items.IsEarly(d.currentFate()) || !d.cfg.Newest.isAfter(d.journal.id) {
+	if !items.IsEarly(d.fate.current()) || !d.cfg.Newest.isAfter(d.journal.id) {
 		return nil
 	}
-	for _, port := range d.currentFate().GetPending() {
-		if err := d.removeUnrecordedUpload(ctx, port); err != nil && ctx.Err() == nil {
+	for _, port := range d.fate.current().GetPending() {
+		if err := d.sends.removeUnrecordedUpload(ctx, &d.reader, port); err != nil && ctx.Err() == nil {
 			d.journal.log().Info("cannot check for an interrupted upload; a temporary file may remain", "port", port, "error", err)
 		}
 	}
-	if err := d.forgetEarlyIntent(ctx); err != nil {
+	if err := d.sends.forgetEarlyIntent(ctx); err != nil {
 		return err
 	}
 	id := d.journal.to.NewID()
@@ -59,21 +59,21 @@ func (d *Delivery) renewOvertakenID(ctx context.Context) error {
 // removeUnrecordedUpload removes anything that a crashed owner staged without committing the receipt.
 // Only another attempt with the same ID finds such an upload, so it stages an empty message and aborts
 // it. That receipt is never committed, and therefore never published.
-func (d *Delivery) removeUnrecordedUpload(ctx context.Context, name string) error {
+func (f *fanOut) removeUnrecordedUpload(ctx context.Context, r *reader, name string) error {
 	ctx, cancel := context.WithTimeout(ctx, cleanUpTimeout)
 	defer cancel()
 	// The extra attempt must not use up a rate limit, or connect outside the port's window.
-	port := d.cfg.Ports.Get(name)
-	if port == nil || port.Policy().HasRate || !port.IsOpen(time.Now()) || !d.cfg.Ports.Caller.Capabilities(ctx, name).Stages {
+	port := f.ports.Get(name)
+	if port == nil || port.Policy().HasRate || !port.IsOpen(time.Now()) || !f.ports.Caller.Capabilities(ctx, name).Stages {
 		return nil
 	}
 	sum := sha256.Sum256(nil)
-	m := d.reader.message(&adapterpb.Content{Parts: []*adapterpb.Part{{Content: &adapterpb.Part_Inline{}, Sha256: sum[:]}}})
+	m := r.message(&adapterpb.Content{Parts: []*adapterpb.Part{{Content: &adapterpb.Part_Inline{}, Sha256: sum[:]}}})
 	m.Attempted, m.Staging = true, &adapterpb.Staging{InSequence: true}
-	reply, err := d.caller.call(ctx, ports.Request{Op: ports.OpStage, Port: name, Message: m, Withdraw: d.halt.closed})
+	reply, err := f.caller.call(ctx, ports.Request{Op: ports.OpStage, Port: name, Message: m, Withdraw: f.halt.closed})
 	if err != nil {
 		return err
 	}
-	_, err = d.caller.call(ctx, ports.Request{Op: ports.OpAbort, Port: name, Message: &Message{Id: m.GetId()}, Receipt: reply.Receipt})
+	_, err = f.caller.call(ctx, ports.Request{Op: ports.OpAbort, Port: name, Message: &Message{Id: m.GetId()}, Receipt: reply.Receipt})
 	return err
 }

@@ -58,22 +58,22 @@ func (s *partSet) state(next uint32, serial uint64) *pb.Parts {
 // sendParts delivers the unfinished parts of an item. If it returns nil, the item is delivered or
 // suspended.
 func (d *Delivery) sendParts(ctx context.Context) error {
-	if err := d.awaitLane(ctx); err != nil {
+	if err := d.sends.awaitLane(ctx); err != nil {
 		return err
 	}
 	if err := d.beginParts(ctx); err != nil {
 		return err
 	}
-	d.reportArrival()
-	committed := d.currentFate().GetParts()
+	d.journal.reportArrival(&d.fate, d.m)
+	committed := d.fate.current().GetParts()
 	s := &partSender{
 		cfg: d.cfg, item: &d.journal, halt: d.halt, originals: d.job.Originals,
 		log: newPartLog(&d.fate, d.steps.parts, d.steps.id, committed), next: committed.GetNext(),
-		open: map[uint32]*pb.Fate{}, window: partsInFlight{activity: d.activity, finished: make(chan int64, PartWindow)}, ports: d.currentFate().GetPending(),
+		open: map[uint32]*pb.Fate{}, window: partsInFlight{activity: d.activity, finished: make(chan int64, PartWindow)}, ports: d.fate.current().GetPending(),
 		catchingUp: committed.GetCatchingUp() && d.cfg.Router.HasRoutes(),
 	}
 	if len(s.ports) == 0 {
-		s.ports = d.chosen
+		s.ports = d.choice.chosen
 	}
 	for _, p := range committed.GetOpen() {
 		s.open[p.GetIndex()] = p.GetFate()
@@ -81,7 +81,7 @@ func (d *Delivery) sendParts(ctx context.Context) error {
 	err := s.run(ctx)
 	switch operator := (*suspension)(nil); {
 	case d.fate.isDelivered():
-		d.countCompleted()
+		d.journal.countCompleted()
 		return nil
 	case err != nil:
 		d.fate.markInDoubt()
@@ -92,33 +92,34 @@ func (d *Delivery) sendParts(ctx context.Context) error {
 		d.fate.markInDoubt()
 		return d.halt.err()
 	}
-	return d.suspend(ctx, &pb.Suspend{Reason: failedPartsReason(d.currentFate().GetParts())})
+	return d.suspend(ctx, &pb.Suspend{Reason: failedPartsReason(d.fate.current().GetParts())})
 }
 
 // beginParts commits how the item is split, unless the ledger has that already.
 func (d *Delivery) beginParts(ctx context.Context) error {
-	before := d.currentFate().GetParts()
+	before := d.fate.current().GetParts()
 	if bytes.Equal(before.GetDigest(), d.steps.parts.digest) {
 		return nil
 	}
-	if err := d.carryOverParts(ctx); err != nil {
-		return err
+	parts, err := d.predecessors.carryOverParts(d.m, d.steps.parts)
+	if err != nil {
+		return d.suspendOn(ctx, err)
 	}
+	d.steps.parts = parts
 	if err := d.checkReplacement(ctx); err != nil {
 		return err
 	}
-	parts := d.steps.parts
 	var changes []*pb.FateChange
 	if parts.count > 0 {
 		changes = d.missingChanges() // even at least once, a failover should not repeat a whole file
-	} else if d.currentFate() == nil {
+	} else if d.fate.current() == nil {
 		changes = append(changes, d.intent(nil, nil))
 	}
 	state := parts.state(0, before.GetSerial()+1)
 	if d.fate.store.Version() >= ledger.VersionOfPartPaths {
 		state.Path = d.path()
 	}
-	err := d.fate.commit(ctx, append(changes, partsChange(state, nil, d.steps.id))...)
+	err = d.fate.commit(ctx, append(changes, partsChange(state, nil, d.steps.id))...)
 	if err != nil {
 		return d.intentFailed(err)
 	}
@@ -126,30 +127,6 @@ func (d *Delivery) beginParts(ctx context.Context) error {
 		d.journal.addEvent(Event{Kind: "dropped", Text: parts.dropped})
 	} else {
 		d.journal.addEvent(Event{Kind: "split", Text: fmt.Sprintf("into %d parts; the first is message %s", parts.count, pipeline.PartID(d.journal.id, 0))})
-	}
-	return nil
-}
-
-// carryOverParts is carryOver for an item that is split. Parts cannot be compared across
-// locations, so an item that a predecessor has finished is not sent again, and one that it may
-// have sent differently is left to an operator.
-func (d *Delivery) carryOverParts(ctx context.Context) error {
-	if d.currentFate() != nil || d.steps.parts.count == 0 { // resumed by an operator, or dropped
-		return nil
-	}
-	content := items.ContentHash(d.m.GetParts())
-	for _, was := range d.earlierFates() {
-		compared := was.GetContent() != 0 && content != 0
-		switch {
-		case compared && was.GetContent() != content:
-		case was.GetState() == pb.Fate_DELIVERED && (compared || was.SameFolder) && was.GetParts().GetCount() > 0:
-			d.steps.parts = noParts("location " + was.Location + " has already delivered the item's parts")
-			return nil
-		case was.GetState() == pb.Fate_INTENDED && d.succession.isOngoing():
-			return fmt.Errorf("waiting for location %s, which may still be delivering it", was.Location)
-		case was.GetState() == pb.Fate_DISCARDED || items.IsPartlySent(was.Fate):
-			return d.suspendFor(ctx, "location "+was.Location+" may have delivered it before a deployment moved the item here; resume the message to send it, or discard it")
-		}
 	}
 	return nil
 }
@@ -229,14 +206,17 @@ func (s *partSender) newPart(o pipeline.Outcome, index uint32, fate *pb.Fate) *D
 	d.sends.originals = items.OriginalsOfPart(s.originals, index)
 	d.fate.part = &partEntry{log: s.log, index: index}
 	d.origin = &part{journal: &d.journal, entry: d.fate.part, m: o.Message}
-	d.m, d.chosen, d.steps = o.Message, s.ports, processing{m: o.Message, output: outputOf(o.Message)}
+	d.m = o.Message
+	d.choice.chosen = s.ports
+	d.steps.m = o.Message
+	d.steps.output = outputOf(o.Message)
 	return d
 }
 
 func (s *partSender) deliver(ctx context.Context, d *Delivery, o pipeline.Outcome, weight int64) {
-	if s.catchingUp && d.currentFate() == nil && o.Failure == nil {
+	if s.catchingUp && d.fate.current() == nil && o.Failure == nil {
 		routed, _ := s.cfg.Router.portsOf(o.Message) // as in portsOfParts
-		if d.chosen = slices.DeleteFunc(slices.Clone(s.ports), func(port string) bool { return !slices.Contains(routed, port) }); len(d.chosen) == 0 {
+		if d.choice.chosen = slices.DeleteFunc(slices.Clone(s.ports), func(port string) bool { return !slices.Contains(routed, port) }); len(d.choice.chosen) == 0 {
 			d.fate.part.finish()
 			s.window.end(weight)
 			return
@@ -253,7 +233,7 @@ func (s *partSender) deliver(ctx context.Context, d *Delivery, o pipeline.Outcom
 
 // finish settles a part that is delivered or dropped, and counts any other.
 func (s *partSender) finish(ctx context.Context, d *Delivery, err error) {
-	suspended := d.currentFate().GetState() == pb.Fate_SUSPENDED
+	suspended := d.fate.current().GetState() == pb.Fate_SUSPENDED
 	if err == nil && !suspended {
 		if err = d.sends.releaseAll(ctx); err == nil {
 			err = d.origin.Settle(ctx)
@@ -271,12 +251,12 @@ func (s *partSender) finish(ctx context.Context, d *Delivery, err error) {
 
 // sendPart is transfer for a part. If it returns nil, the part is delivered, dropped or suspended.
 func (d *Delivery) sendPart(ctx context.Context, o pipeline.Outcome) error {
-	fate := d.currentFate()
+	fate := d.fate.current()
 	if fate.GetState() == pb.Fate_SUSPENDED {
 		return nil
 	}
 	if fate == nil {
-		d.traceReceive()
+		d.journal.traceReceive(d.fate.current(), d.m)
 		d.journal.addEvent(Event{Kind: "received", Size: ports.SizeOf(d.m), Context: d.m.GetContext(), Text: fmt.Sprintf("part %d of message %s", o.Index+1, d.journal.partOf)})
 	}
 	switch {

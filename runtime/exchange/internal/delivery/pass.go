@@ -50,16 +50,16 @@ type branch struct {
 // sendToPorts sends the message to all pending ports, while it reads the rest of a streamed item. It
 // returns errHandedOver or the result of endPass.
 func (d *Delivery) sendToPorts(ctx context.Context, m *Message) error {
-	fate := d.currentFate()
+	fate := d.fate.current()
 	p := &pass{branches: make([]branch, len(fate.GetPending()))}
 	for i, port := range fate.GetPending() {
 		p.branches[i] = branch{port: port, m: m, stream: d.stream, inDoubt: d.fate.isInDoubt(), joined: fate.ProgressAt(port)}
 	}
 	if d.stream == nil {
-		d.reportArrival()
+		d.journal.reportArrival(&d.fate, d.m)
 	}
 	d.responses.relayRefusal(ctx)
-	d.sends.begin(d.routed && !d.fate.isInDoubt())
+	d.sends.begin(d.steps.source, d.choice.routed && !d.fate.isInDoubt())
 
 	// This goroutine takes the first branch, unless it has to read.
 	others := p.branches
@@ -125,9 +125,9 @@ func (d *Delivery) endPass(ctx context.Context, p *pass) error {
 	if p.unread != nil {
 		return d.abandon(ctx, p.unread, errs)
 	}
-	d.countReceived()
-	if d.currentFate().GetState() == pb.Fate_DELIVERED {
-		d.countCompleted()
+	d.journal.countReceived(&d.fate, d.m)
+	if d.fate.current().GetState() == pb.Fate_DELIVERED {
+		d.journal.countCompleted()
 		return nil
 	}
 	d.fate.markInDoubt()

@@ -18,11 +18,15 @@ import (
 // The current steps are used if nothing of the item has been sent, or if they split it into the
 // same parts as before. Otherwise the item finishes with the steps that it began with.
 
-// processing is the result of a location's steps for one delivery. Either m or parts is set.
+// processing runs a location's steps for one delivery, and holds their result. Either m or parts is set.
 type processing struct {
-	// m is the message to route and send, and output describes it if the steps have changed it.
-	m      *Message
-	output *pb.Output
+	cfg    *Config
+	runner *stepRunner
+
+	// m is the message to route and send. If the steps have changed it, output describes it and source
+	// is their input.
+	m, source *Message
+	output    *pb.Output
 	// parts is the result for an item that was split or dropped.
 	parts *partSet
 	// id is the StepsID of the steps that ran.
@@ -42,17 +46,21 @@ func (p *processing) digest() []byte {
 
 // process runs the location's steps and sets d.steps. It returns an error if it suspends the item.
 func (d *Delivery) process(ctx context.Context) error {
-	fate := d.currentFate()
+	fate := d.fate.current()
 	if d.skipsSteps {
-		return d.runSteps(ctx, nil, 0)
+		return d.steps.run(ctx, d.m, nil, 0)
 	}
 	if f := locationFailure(fate); f.GetStep() != "" && slices.Contains(fate.GetPending(), f.GetPort()) {
-		return d.runSteps(ctx, nil, 0) // the failed_to port gets the original
+		return d.steps.run(ctx, d.m, nil, 0) // the failed_to port gets the original
 	}
 	before := fate.GetParts()
-	err := d.runSteps(ctx, d.cfg.Steps, d.cfg.StepsID)
+	err := d.steps.run(ctx, d.m, d.cfg.Steps, d.cfg.StepsID)
 	if err == nil && !bytes.Equal(d.steps.digest(), before.GetDigest()) && items.IsPartlySent(fate) {
-		err = d.runEarlierSteps(ctx, fate)
+		var whySuspend string
+		whySuspend, err = d.steps.runEarlier(ctx, d.m, fate)
+		if whySuspend != "" {
+			return d.suspendFor(ctx, whySuspend)
+		}
 	}
 	if failure := (*pipeline.Failure)(nil); errors.As(err, &failure) {
 		d.steps.m = d.m
@@ -64,73 +72,73 @@ func (d *Delivery) process(ctx context.Context) error {
 	return err
 }
 
-// runSteps sets d.steps to the result of steps, which may be nil.
-func (d *Delivery) runSteps(ctx context.Context, steps ports.Pipeline, id uint64) error {
-	d.steps.room.Free()
-	d.steps, d.sends.source = processing{id: id}, nil
+// run replaces the result with that of steps, which may be nil.
+func (p *processing) run(ctx context.Context, m *Message, steps ports.Pipeline, id uint64) error {
+	p.room.Free()
+	*p = processing{cfg: p.cfg, runner: p.runner, id: id}
 	if steps == nil {
-		d.steps.m = d.m
+		p.m = m
 		return nil
 	}
-	result, room, err := d.runner.run(ctx, steps, d.m, d.cfg.SkipBadParts)
-	if d.steps.room = room; err != nil {
+	result, room, err := p.runner.run(ctx, steps, m, p.cfg.SkipBadParts)
+	if p.room = room; err != nil {
 		return err
 	}
-	d.journal.at(AtProcessed)
-	d.journal.recordCounts("", result)
+	p.runner.journal.at(AtProcessed)
+	p.runner.journal.recordCounts("", result)
 	if result.Split {
-		d.steps.parts = &partSet{digest: result.Digest, count: result.Count, outcomes: result.Outcomes()}
+		p.parts = &partSet{digest: result.Digest, count: result.Count, outcomes: result.Outcomes()}
 		return nil
 	}
 	only, err := result.Only()
-	d.journal.recordProcessed("", d.m, only.Message)
+	p.runner.journal.recordProcessed("", m, only.Message)
 	switch {
 	case err != nil:
 		return err
 	case only.Dropped != "":
-		d.steps.parts = noParts(only.Dropped)
-	case sameOutput(outputOf(d.m), outputOf(only.Message)):
-		d.steps.m = only.Message
+		p.parts = noParts(only.Dropped)
+	case sameOutput(outputOf(m), outputOf(only.Message)):
+		p.m = only.Message
 	default:
-		d.steps.m, d.steps.output, d.sends.source = only.Message, outputOf(only.Message), d.m
+		p.m, p.output, p.source = only.Message, outputOf(only.Message), m
 	}
 	return nil
 }
 
-// runEarlierSteps processes a partly sent item with the steps that it began with.
-func (d *Delivery) runEarlierSteps(ctx context.Context, fate *pb.Fate) error {
+// runEarlier processes a partly sent item with the steps that it began with.
+func (p *processing) runEarlier(ctx context.Context, m *Message, fate *pb.Fate) (whySuspend string, _ error) {
 	id, parts := fate.GetSteps(), fate.GetParts()
 	sent := "the item may already have been sent as a whole"
 	if parts.IsSplit() {
 		sent = fmt.Sprintf("%d of the item's %d parts are finished", parts.Finished(), parts.GetCount())
 	}
-	if id != d.cfg.StepsID {
+	if id != p.cfg.StepsID {
 		var steps ports.Pipeline
-		if find := d.cfg.EarlierSteps; id != 0 && find != nil {
+		if find := p.cfg.EarlierSteps; id != 0 && find != nil {
 			var release func()
 			if steps, release = find(id); steps != nil {
 				defer release()
 			}
 		}
 		if id != 0 && steps == nil {
-			return d.suspendFor(ctx, sent+", but the current steps split it differently, and no retained deployment has the earlier steps; deploy those again and resume the message, or discard it")
+			return sent + ", but the current steps split it differently, and no retained deployment has the earlier steps; deploy those again and resume the message, or discard it", nil
 		}
-		if err := d.runSteps(ctx, steps, id); err != nil || bytes.Equal(d.steps.digest(), parts.GetDigest()) {
-			return err
+		if err := p.run(ctx, m, steps, id); err != nil || bytes.Equal(p.digest(), parts.GetDigest()) {
+			return "", err
 		}
 	}
-	return d.suspendFor(ctx, sent+", but its steps now produce different parts, so continuing could lose or duplicate some; "+
-		"make the steps produce the same parts in every run and resume the message, or discard it and submit the missing parts again")
+	return sent + ", but its steps now produce different parts, so continuing could lose or duplicate some; " +
+		"make the steps produce the same parts in every run and resume the message, or discard it and submit the missing parts again", nil
 }
 
 // reprocess returns the message by which a known item would be routed now, or nil if there is none.
-func (d *Delivery) reprocess(ctx context.Context) (*Message, error) {
-	if d.steps.m != nil {
-		return d.steps.m, nil
+func (p *processing) reprocess(ctx context.Context, m *Message) (*Message, error) {
+	if p.m != nil {
+		return p.m, nil
 	}
-	err := d.runSteps(ctx, d.cfg.Steps, d.cfg.StepsID)
+	err := p.run(ctx, m, p.cfg.Steps, p.cfg.StepsID)
 	if errors.As(err, new(*pipeline.Failure)) {
 		return nil, nil
 	}
-	return d.steps.m, err
+	return p.m, err
 }

@@ -35,8 +35,10 @@ type reader struct {
 	room *spool.Reservation
 	// hash is the hash of the content as the source gave it, or 0 until it has been read.
 	hash uint64
-	// digest is the source's digest of a mutable item, or 0.
-	digest uint64
+	// mutable means that the content can change under the item's key. digest is the source's digest of
+	// such an item, or 0.
+	mutable bool
+	digest  uint64
 	// file is the name of the claim file, if the message was redeemed from a claim.
 	file string
 	// gone means that reading has removed the item, and stayed that the source had it until it was settled.
@@ -72,7 +74,7 @@ func (d *Delivery) accept(ctx context.Context, content *adapterpb.Content) error
 	if !isSpooled(whole) {
 		d.reader.room.Free() // or a few small items of unknown size could reserve the whole spool
 	}
-	d.m, d.reader.hash, d.reader.digest = d.reader.message(whole), d.hashOf(content), content.GetDigest()
+	d.m, d.reader.hash, d.reader.digest = d.reader.message(whole), d.fate.hashOf(content), content.GetDigest()
 	d.reader.gone = content.GetGone()
 	d.copy.hold(ctx, content)
 	d.journal.to.Status.Note(d.journal.name(), nil)
@@ -100,7 +102,7 @@ func (d *Delivery) reread(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	d.m, d.reader.hash, d.reader.digest = d.reader.message(content), d.hashOf(content), content.GetDigest()
+	d.m, d.reader.hash, d.reader.digest = d.reader.message(content), d.fate.hashOf(content), content.GetDigest()
 	d.copy.hold(ctx, content) // it is stored only if the item turns out to be undelivered
 	return nil
 }
@@ -190,7 +192,7 @@ func (r *reader) message(content *adapterpb.Content) *Message {
 
 // handleReadError decides what a failed read means for the item. It never returns nil.
 func (d *Delivery) handleReadError(ctx context.Context, err error) error {
-	if err := d.awaitLane(ctx); err != nil {
+	if err := d.sends.awaitLane(ctx); err != nil {
 		return err
 	}
 	if unreadable, ok := errors.AsType[*suspension](err); ok {
@@ -202,7 +204,7 @@ func (d *Delivery) handleReadError(ctx context.Context, err error) error {
 	}
 	switch a.Kind {
 	case adapterpb.Error_GONE:
-		return d.handleGone(ctx, err)
+		return d.fate.handleGone(ctx, err)
 	case adapterpb.Error_PERMANENT:
 		return d.suspendFor(ctx, "cannot read the item: "+a.Text)
 	case adapterpb.Error_RETRYABLE:
@@ -215,16 +217,16 @@ func (d *Delivery) handleReadError(ctx context.Context, err error) error {
 }
 
 // handleGone handles an item that has left its source before it was read.
-func (d *Delivery) handleGone(ctx context.Context, err error) error {
-	if d.fate.isInDoubt() || d.currentFate().GetKeptOn() != "" {
+func (f *itemFate) handleGone(ctx context.Context, err error) error {
+	if f.isInDoubt() || f.current().GetKeptOn() != "" {
 		return fmt.Errorf("%w; its delivery was in doubt", errGone)
 	}
 	// No part of the item was ever sent to a port, so its fate can be forgotten.
-	d.journal.log().Warn("item vanished before it was read", "error", err)
-	if d.currentFate() == nil {
+	f.journal.log().Warn("item vanished before it was read", "error", err)
+	if f.current() == nil {
 		return errEnded
 	}
-	if err := d.fate.commit(ctx, forgetChange()); err != nil {
+	if err := f.commit(ctx, forgetChange()); err != nil {
 		return err
 	}
 	return errEnded

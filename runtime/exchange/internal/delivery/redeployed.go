@@ -21,8 +21,8 @@ const reasonUnclearSource = "this location previously read from another server o
 // its current destinations does not have it. An item must not leave its source until all of them
 // do.
 func (d *Delivery) suspendIfUndelivered(ctx context.Context) (held bool, err error) {
-	fate := d.currentFate()
-	if d.routed && !d.rerouted() && !fate.GetUnclear() && !d.cfg.Ports.DestinationChanged(fate) {
+	fate := d.fate.current()
+	if d.choice.routed && !d.choice.isOutdated(d.halt.waited.Load()) && !fate.GetUnclear() && !d.cfg.Ports.DestinationChanged(fate) {
 		return false, nil
 	}
 	if before := fate.Details().GetBeforeRedirect(); before != nil && len(before.GetPending()) == 0 && !fate.GetParts().IsSplit() {
@@ -70,7 +70,7 @@ func deliveredPorts(f *pb.Fate) []string {
 // suspensionOf builds the suspension for an item on which some ports gave up. Ports that are no
 // longer deployed are replaced by the item's ports under the current deployment.
 func (d *Delivery) suspensionOf(ctx context.Context, reason string) *pb.Suspend {
-	s, fate := &pb.Suspend{Reason: reason, KeepDeliveries: true}, d.currentFate()
+	s, fate := &pb.Suspend{Reason: reason, KeepDeliveries: true}, d.fate.current()
 	deployed := func(port string) bool { return d.cfg.Ports.Get(port) != nil }
 	left := slices.DeleteFunc(slices.Clone(fate.GetPending()), func(port string) bool { return !deployed(port) })
 	if len(left) == len(fate.GetPending()) {
@@ -98,14 +98,14 @@ func (d *Delivery) suspensionOf(ctx context.Context, reason string) *pb.Suspend 
 // content.
 func (d *Delivery) currentPorts(ctx context.Context) ([]string, error) {
 	// Each part went to the ports of its time, and a failed message needs no other port.
-	switch fate := d.currentFate(); {
-	case fate.GetParts().IsSplit() && ledger.HasPartDeliveries(fate):
-		return d.portsOfParts(ctx)
-	case fate.GetParts().IsSplit(), locationFailure(fate) != nil:
+	fate := d.fate.current()
+	split := fate.GetParts().IsSplit()
+	switch {
+	case split && ledger.HasPartDeliveries(fate):
+	case split, locationFailure(fate) != nil:
 		return nil, nil
-	}
-	if ports := d.chosen; ports != nil {
-		return ports, nil
+	case d.choice.chosen != nil:
+		return d.choice.chosen, nil
 	}
 	if !d.cfg.Router.HasRoutes() {
 		return d.cfg.Router.fixed, nil
@@ -115,42 +115,27 @@ func (d *Delivery) currentPorts(ctx context.Context) ([]string, error) {
 	} else if err != nil {
 		return nil, fmt.Errorf("read item to recheck its routes before removal: %w", err)
 	}
-	m, err := d.reprocess(ctx)
+	m, err := d.steps.reprocess(ctx, d.m)
 	if err != nil {
 		return nil, fmt.Errorf("process item to recheck its routes before removal: %w", err)
 	}
-	if m == nil {
-		return nil, nil
-	}
-	return d.cfg.Router.portsOf(m)
-}
-
-// portsOfParts is currentPorts for an item that was split.
-func (d *Delivery) portsOfParts(ctx context.Context) (all []string, err error) {
-	if !d.cfg.Router.HasRoutes() {
-		return d.cfg.Router.fixed, nil
-	}
-	if err := d.reread(ctx); ports.KindOf(err) == adapterpb.Error_GONE {
-		return nil, nil
-	} else if err != nil {
-		return nil, fmt.Errorf("read item to recheck its routes before removal: %w", err)
-	}
-	if m, err := d.reprocess(ctx); m != nil { // the current steps do not split it
+	if m != nil {
 		return d.cfg.Router.portsOf(m)
-	} else if err != nil || d.steps.parts == nil {
-		return nil, err
 	}
-	return d.routeParts()
+	if split && d.steps.parts != nil {
+		return d.cfg.Router.portsOfParts(d.steps.parts)
+	}
+	return nil, nil
 }
 
-// routeParts returns the ports to which any of the parts in d.steps is routed.
-func (d *Delivery) routeParts() (all []string, _ error) {
-	for o, err := range d.steps.parts.outcomes {
+// portsOfParts returns the ports to which any of the parts is routed.
+func (r *Router) portsOfParts(parts *partSet) (all []string, _ error) {
+	for o, err := range parts.outcomes {
 		if err != nil {
 			return nil, err
 		}
 		if o.Dropped == "" && o.Failure == nil {
-			to, _ := d.cfg.Router.portsOf(o.Message) // a part that cannot be routed needs no port
+			to, _ := r.portsOf(o.Message) // a part that cannot be routed needs no port
 			all = slices.Compact(slices.Sorted(slices.Values(append(all, to...))))
 		}
 	}

@@ -16,19 +16,21 @@ func (d *Delivery) path() uint64 {
 	return items.PathHash(d.journal.item.GetContext())
 }
 
-// replaced returns the fate of a partly delivered file that had the item's path, or nil. At a shared
-// location another node may have suspended it, so only the replica has it.
-func (d *Delivery) replaced(path uint64) *pb.Fate {
-	store := d.fate.store
-	was := d.cfg.Source.PartlyDelivered(d.journal.key(), path)
-	if was != nil || !d.cfg.Shared || store.Suspended != nil && store.Suspended(store.Record) == 0 {
-		return was
+// partlyDelivered returns the replica's fate of another, partly delivered file with an item's path, or nil.
+func (s *Fates) partlyDelivered(itemKey string, path uint64) *pb.Fate {
+	if s.Suspended != nil && s.Suspended(s.Record) == 0 {
+		return nil
 	}
-	for key, f := range store.All(store.Record) {
-		if f.GetSuspensions() == 0 || key == d.journal.key() {
+	for key, f := range s.All(s.Record) {
+		if f.GetSuspensions() == 0 || key == itemKey {
 			continue
 		}
-		if p, open := f.PartsWithoutOpen(); p.GetPath() == path && (open > 0 || p.GetNext() < p.GetCount()) && items.IsPartlySent(f) {
+		p, open := f.PartsWithoutOpen()
+		if p.GetPath() != path {
+			continue
+		}
+		unfinished := open > 0 || p.GetNext() < p.GetCount()
+		if unfinished && items.IsPartlySent(f) {
 			return f
 		}
 	}
@@ -43,20 +45,23 @@ func (d *Delivery) checkReplacement(ctx context.Context) error {
 	if path == 0 || d.steps.parts.count == 0 {
 		return nil
 	}
-	was := d.replaced(path)
+	was := d.cfg.Source.PartlyDelivered(d.journal.key(), path)
+	if was == nil && d.cfg.Shared { // another node may have suspended it
+		was = d.cfg.Fates.partlyDelivered(d.journal.key(), path)
+	}
 	if was == nil {
 		return nil
 	}
 	parts := was.GetParts()
 	text := fmt.Sprintf("this file replaces message %s, of which %d of %d parts are finished", was.GetMessageId(), parts.Finished(), parts.GetCount())
-	if d.currentFate() == nil {
+	if d.fate.current() == nil {
 		return d.suspendFor(ctx, text+"; resume this message to send all of its parts, including any that were already delivered, "+
 			"or submit only the missing parts under another file name and discard this message; in both cases, discard the earlier message if it is still suspended")
 	}
-	ports := d.currentFate().GetPending()
+	ports := d.fate.current().GetPending()
 	if len(ports) == 0 {
 		var err error
-		if ports, err = d.routeParts(); err != nil {
+		if ports, err = d.cfg.Router.portsOfParts(d.steps.parts); err != nil {
 			return err
 		}
 	}

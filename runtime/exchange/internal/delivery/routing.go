@@ -13,10 +13,10 @@ import (
 // route determines the message's ports and commits them with the message ID, before anything is
 // sent.
 func (d *Delivery) route(ctx context.Context, m *Message) error {
-	if err := d.awaitRouting(ctx, m); err != nil {
+	if err := d.sends.awaitRouting(ctx, &d.choice, m, d.stream == nil); err != nil {
 		return err
 	}
-	d.routes = d.cfg.Router.route.Load()
+	d.choice.routes = d.cfg.Router.route.Load()
 	ports, err := d.choosePorts(ctx, m)
 	if err != nil {
 		return err
@@ -24,14 +24,14 @@ func (d *Delivery) route(ctx context.Context, m *Message) error {
 	if err := d.stopLoop(ctx, ports); err != nil {
 		return err
 	}
-	have, err := d.carryOver(ctx, ports)
+	have, err := d.predecessors.carryOver(d.m, ports)
 	if err != nil {
-		return err
+		return d.suspendOn(ctx, err)
 	}
 	if d.stream == nil { // a streamed item records this later, so that its history starts with "received"
 		d.journal.recordRouted(ports)
 	}
-	d.routed = true
+	d.choice.routed = true
 	unsent, early := ports, d.sends.turn.isAhead()
 	if !early {
 		unsent = d.sends.deferred(ctx, ports)
@@ -66,30 +66,30 @@ func (d *Delivery) route(ctx context.Context, m *Message) error {
 
 // withdrawEarlyIntent forgets an intent from before the item's turn if its routes have changed since.
 // The message keeps its ID.
-func (d *Delivery) withdrawEarlyIntent(ctx context.Context, m *Message) error {
-	fate := d.currentFate()
+func (f *fanOut) withdrawEarlyIntent(ctx context.Context, choice *portChoice, m *Message) error {
+	fate := f.fate.current()
 	if !items.IsEarly(fate) {
 		return nil
 	}
 	var intended []string
 	for _, port := range fate.GetPending() {
-		intended = append(intended, cmp.Or(d.cfg.Ports.RenamedTo(fate, d.journal.to.Location, port), port))
+		intended = append(intended, cmp.Or(f.ports.RenamedTo(fate, f.journal.to.Location, port), port))
 	}
-	now, _ := d.portsOf(m) // routing reports the error
+	now, _ := choice.portsOf(m) // routing reports the error
 	if slices.Sort(intended); slices.Equal(intended, slices.Sorted(slices.Values(now))) {
 		return nil
 	}
-	return d.forgetEarlyIntent(ctx)
+	return f.forgetEarlyIntent(ctx)
 }
 
-func (d *Delivery) forgetEarlyIntent(ctx context.Context) error {
-	if err := d.sends.releaseAll(ctx); err != nil {
+func (f *fanOut) forgetEarlyIntent(ctx context.Context) error {
+	if err := f.releaseAll(ctx); err != nil {
 		return err
 	}
-	if err := d.fate.commit(ctx, forgetChange()); err != nil {
+	if err := f.fate.commit(ctx, forgetChange()); err != nil {
 		return fmt.Errorf("roll back delivery intent: %w", err)
 	}
-	d.fate.clearDoubt()
+	f.fate.clearDoubt()
 	return nil
 }
 
@@ -105,7 +105,7 @@ func (d *Delivery) intentFailed(err error) error {
 // choosePorts returns at least one port for the message, or suspends it and returns an error.
 func (d *Delivery) choosePorts(ctx context.Context, m *Message) ([]string, error) {
 	if d.steps.failure == nil {
-		ports, err := d.portsOf(m)
+		ports, err := d.choice.portsOf(m)
 		d.journal.at(AtRouted)
 		reason := "no route matches the message"
 		if err != nil {
@@ -130,16 +130,25 @@ func (d *Delivery) intent(ports, unsent []string) *pb.FateChange {
 	return change
 }
 
-// rerouted reports whether the routes may have changed while the message waited. A message that
+// portChoice is how one message gets its ports.
+type portChoice struct {
+	router *Router
+	chosen []string // replaces routing
+	// routed means that this delivery chose the ports itself, and routes is the function that it used.
+	routed bool
+	routes *RouteFunc
+}
+
+// isOutdated reports whether the routes may have changed while the message waited. A message that
 // was merely in flight during a deployment counts as delivered before it.
-func (d *Delivery) rerouted() bool {
-	return d.halt.waited.Load() && d.routes != d.cfg.Router.route.Load()
+func (c *portChoice) isOutdated(waited bool) bool {
+	return waited && c.routes != c.router.route.Load()
 }
 
 // portsOf returns the ports for the delivery's message under the current deployment.
-func (d *Delivery) portsOf(m *Message) ([]string, error) {
-	if len(d.chosen) > 0 {
-		return d.chosen, nil
+func (c *portChoice) portsOf(m *Message) ([]string, error) {
+	if len(c.chosen) > 0 {
+		return c.chosen, nil
 	}
-	return d.cfg.Router.portsOf(m)
+	return c.router.portsOf(m)
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
@@ -17,7 +18,7 @@ var errDeferred = fmt.Errorf("removal deferred: %w", errEnded)
 
 // settle makes the origin let go of an item that no port needs anymore.
 func (d *Delivery) settle(ctx context.Context) error {
-	state := d.currentFate().GetState()
+	state := d.fate.current().GetState()
 	if state != pb.Fate_DELIVERED && state != pb.Fate_DISCARDED {
 		return nil
 	}
@@ -29,14 +30,17 @@ func (d *Delivery) settle(ctx context.Context) error {
 			if held, err := d.suspendIfChanged(ctx); held || err != nil {
 				return err
 			}
-			if d.isSuperseded() { // the source keeps the new version, which is routed on its own
+			if d.reader.isSuperseded(d.fate.current()) { // the source keeps the new version, which is routed on its own
 				return d.origin.Settle(ctx)
 			}
 			if held, err := d.suspendIfUndelivered(ctx); held || err != nil {
 				return err
 			}
-			if err := d.reportIfAmbiguous(ctx); err != nil {
-				return err
+			// An earlier delivery may have settled this version. Report that first, or a crash could lose the report.
+			if d.reader.mutable && d.job.Action == items.SettleItem {
+				if err := d.fate.reportAmbiguous(ctx); err != nil {
+					return err
+				}
 			}
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/contract/tracecontext"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
 	"github.com/fairlead-io/fairlead/runtime/internal/tracing"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
 // spanNames has the operations that get a span.
@@ -20,16 +21,16 @@ func (j *journal) traced(m *Message) tracing.Message {
 }
 
 // traceReceive records the receive span, unless an earlier delivery has picked up the message.
-func (d *Delivery) traceReceive() {
-	tracer := d.journal.to.Tracer
-	if tracer == nil || d.currentFate() != nil {
+func (j *journal) traceReceive(fate *pb.Fate, m *Message) {
+	tracer := j.to.Tracer
+	if tracer == nil || fate != nil {
 		return
 	}
-	start := d.journal.pickedUp
-	if d.journal.partOf != "" {
+	start := j.pickedUp
+	if j.partOf != "" {
 		start = time.Now()
 	}
-	tracer.Received(d.journal.traced(d.m), start)
+	tracer.Received(j.traced(m), start)
 }
 
 // traceResponse makes the response with these properties a child of m.

@@ -55,7 +55,7 @@ func (s *portSend) awaitContent(ctx context.Context) error {
 // mayStream reports whether delivery may continue before the message is complete. That requires
 // that no step needs the complete content, and that all ports are up and support streaming.
 func (d *Delivery) mayStream(ctx context.Context, m *Message) bool {
-	if d.sends.turn.isAhead() || d.currentFate() != nil || d.fate.isInDoubt() || len(d.earlierFates()) > 0 || d.cfg.Steps != nil || d.cfg.Source.AwaitsContent(d.journal.item) {
+	if d.sends.turn.isAhead() || d.fate.current() != nil || d.fate.isInDoubt() || len(d.predecessors.fates()) > 0 || d.cfg.Steps != nil || d.cfg.Source.AwaitsContent(d.journal.item) {
 		return false
 	}
 	ports, err := d.cfg.Router.portsOf(m)
@@ -81,15 +81,15 @@ func (d *Delivery) finishReading(ctx context.Context) error {
 	if err == nil {
 		err = d.accept(ctx, content)
 	}
-	if err == nil && d.journal.item.GetKept() && d.currentFate() != nil {
+	if err == nil && d.journal.item.GetKept() && d.fate.current() != nil {
 		err = d.fate.commit(ctx, d.intent(nil, nil)) // adds the content's hash
 	}
 	if err != nil {
 		s.growth.Break(err)
 		return err
 	}
-	d.journal.recordRouted(d.currentFate().GetPending())
-	d.reportArrival()
+	d.journal.recordRouted(d.fate.current().GetPending())
+	d.journal.reportArrival(&d.fate, d.m)
 	s.whole = d.m
 	ports.Complete(s.growth, content.GetParts())
 	return nil
@@ -99,7 +99,7 @@ func (d *Delivery) finishReading(ctx context.Context) error {
 // its sends. If none of them can have had an effect, the intent is rolled back and the item
 // becomes new again.
 func (d *Delivery) abandon(ctx context.Context, unread error, results []error) error {
-	d.routed = false
+	d.choice.routed = false
 	inDoubt := slices.ContainsFunc(results, func(err error) bool { return !errors.Is(err, errUnread) || errors.Is(err, errEnded) })
 	if inDoubt || ctx.Err() != nil {
 		d.fate.markInDoubt()

@@ -1,7 +1,6 @@
 package delivery
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"time"
@@ -28,42 +27,50 @@ type earlierFate struct {
 	*pb.Fate
 }
 
-// earlierFates returns the predecessors' fates for the item's key.
-func (d *Delivery) earlierFates() (all []earlierFate) {
-	for _, p := range d.succession.From {
-		f := d.fate.store.Replica(p.Record, d.journal.key())
-		if f != nil && f.GetState() != pb.Fate_SETTLED && time.UnixMilli(f.GetIntendedAtMs()).Before(d.succession.Until) {
-			all = append(all, earlierFate{p, f})
+// predecessors decides what the fates at earlier locations mean for an item.
+type predecessors struct {
+	succession Succession
+	journal    *journal
+	fate       *itemFate
+	ports      *Ports
+}
+
+// fates returns the predecessors' fates for the item's key.
+func (p *predecessors) fates() (all []earlierFate) {
+	for _, from := range p.succession.From {
+		f := p.fate.store.Replica(from.Record, p.journal.key())
+		if f != nil && f.GetState() != pb.Fate_SETTLED && time.UnixMilli(f.GetIntendedAtMs()).Before(p.succession.Until) {
+			all = append(all, earlierFate{from, f})
 		}
 	}
 	return all
 }
 
 // carryOver returns the ports whose destinations already received the item from a predecessor.
-// If it is uncertain whether another port needs the item, carryOver suspends the item or makes
-// it wait, and returns an error.
-func (d *Delivery) carryOver(ctx context.Context, ports []string) (have []string, err error) {
-	earlier := d.earlierFates()
+// If it is uncertain whether another port needs the item, it returns a *suspension, or another error
+// if the item should wait.
+func (p *predecessors) carryOver(m *Message, ports []string) (have []string, err error) {
+	earlier := p.fates()
 	if len(earlier) == 0 {
 		return nil, nil
 	}
-	content := items.ContentHash(d.m.GetParts())
+	content := items.ContentHash(m.GetParts())
 	earlier = slices.DeleteFunc(earlier, func(was earlierFate) bool {
 		return was.GetContent() != 0 && content != 0 && was.GetContent() != content
 	})
 	sameItem := func(was earlierFate) bool { return was.SameFolder || content != 0 && was.GetContent() == content }
 	for _, port := range ports {
 		if slices.ContainsFunc(earlier, func(was earlierFate) bool {
-			return sameItem(was) && !was.GetParts().IsSplit() && d.cfg.Ports.HasMessage(was.Fate, port)
+			return sameItem(was) && !was.GetParts().IsSplit() && p.ports.HasMessage(was.Fate, port)
 		}) {
 			have = append(have, port)
 			continue
 		}
-		if d.currentFate() != nil { // an operator has resumed it
+		if p.fate.current() != nil { // an operator has resumed it
 			continue
 		}
 		for _, was := range earlier {
-			if err := d.checkEarlier(ctx, was, port); err != nil {
+			if err := p.checkEarlier(was, port); err != nil {
 				return nil, err
 			}
 		}
@@ -72,8 +79,8 @@ func (d *Delivery) carryOver(ctx context.Context, ports []string) (have []string
 }
 
 // checkEarlier returns nil if a predecessor's fate leaves no doubt that a port needs the item.
-func (d *Delivery) checkEarlier(ctx context.Context, was earlierFate, port string) error {
-	destination := d.cfg.Ports.Policy(port).Destination
+func (p *predecessors) checkEarlier(was earlierFate, port string) error {
+	destination := p.ports.Policy(port).Destination
 	i := slices.IndexFunc(was.GetPending(), func(name string) bool { return destination.IsPort(name, port) })
 	var doubt string
 	switch {
@@ -81,16 +88,45 @@ func (d *Delivery) checkEarlier(ctx context.Context, was earlierFate, port strin
 		doubt = "an operator discarded it or marked it as delivered at location " + was.Location
 	case was.GetParts().IsSplit() && (was.GetState() == pb.Fate_DELIVERED || !was.IsUnsent()):
 		doubt = fmt.Sprintf("location %s split or dropped it", was.Location)
-	case d.cfg.Ports.HasMessage(was.Fate, port):
+	case p.ports.HasMessage(was.Fate, port):
 		doubt = fmt.Sprintf("location %s delivered an item with the same key (its content cannot be compared) to %s", was.Location, port)
 	case i < 0:
 		return nil
-	case was.GetState() == pb.Fate_INTENDED && d.succession.isOngoing():
+	case was.GetState() == pb.Fate_INTENDED && p.succession.isOngoing():
 		return fmt.Errorf("waiting for location %s, which may still be delivering it", was.Location)
 	case was.ProgressAt(was.GetPending()[i]).GetState() == pb.Progress_UNSENT:
 		return nil
 	default:
 		doubt = fmt.Sprintf("location %s may have delivered it to %s", was.Location, port)
 	}
-	return d.suspendFor(ctx, doubt+" before a deployment moved the item here; resume the message to send it, or discard it")
+	return movedInDoubt(doubt)
+}
+
+// carryOverParts is carryOver for an item that is split, and returns the parts to send. Parts cannot be
+// compared across locations, so an item that a predecessor has finished is not sent again, and one that
+// it may have sent differently is left to an operator.
+func (p *predecessors) carryOverParts(m *Message, parts *partSet) (*partSet, error) {
+	if p.fate.current() != nil || parts.count == 0 { // resumed by an operator, or dropped
+		return parts, nil
+	}
+	content := items.ContentHash(m.GetParts())
+	for _, was := range p.fates() {
+		compared := was.GetContent() != 0 && content != 0
+		sameItem := compared || was.SameFolder
+		partsDelivered := was.GetState() == pb.Fate_DELIVERED && was.GetParts().GetCount() > 0
+		switch {
+		case compared && was.GetContent() != content:
+		case sameItem && partsDelivered:
+			return noParts("location " + was.Location + " has already delivered the item's parts"), nil
+		case was.GetState() == pb.Fate_INTENDED && p.succession.isOngoing():
+			return nil, fmt.Errorf("waiting for location %s, which may still be delivering it", was.Location)
+		case was.GetState() == pb.Fate_DISCARDED || items.IsPartlySent(was.Fate):
+			return nil, movedInDoubt("location " + was.Location + " may have delivered it")
+		}
+	}
+	return parts, nil
+}
+
+func movedInDoubt(doubt string) error {
+	return &suspension{reason: doubt + " before a deployment moved the item here; resume the message to send it, or discard it"}
 }

@@ -3,6 +3,7 @@ package delivery
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -37,20 +38,32 @@ func (s *suspension) Error() string { return s.reason }
 
 // suspendFor suspends an item that cannot be sent as it is. It never returns nil.
 func (d *Delivery) suspendFor(ctx context.Context, reason string) error {
-	if err := d.awaitLane(ctx); err != nil {
+	if err := d.sends.awaitLane(ctx); err != nil {
 		return err
 	}
 	return cmp.Or(d.suspend(ctx, &pb.Suspend{Reason: reason}), errEnded)
 }
 
+// suspendOn is suspendFor if err is a *suspension. It returns any other error unchanged.
+func (d *Delivery) suspendOn(ctx context.Context, err error) error {
+	if s, ok := errors.AsType[*suspension](err); ok {
+		return d.suspendFor(ctx, s.reason)
+	}
+	return err
+}
+
 // suspendUnsent suspends a message on which ports have given up. Resuming it starts at the
 // primary port again, unless the backup may have the message.
 func (d *Delivery) suspendUnsent(ctx context.Context, reason string) error {
-	for _, backup := range d.currentFate().GetPending() {
-		if d.currentFate().ProgressAt(backup).GetState() != pb.Progress_UNSENT {
+	for _, backup := range d.fate.current().GetPending() {
+		if d.fate.current().ProgressAt(backup).GetState() != pb.Progress_UNSENT {
 			continue
 		}
-		if primary := d.primaryOf(ctx, backup); primary != "" {
+		routed, err := d.currentPorts(ctx)
+		if err != nil {
+			continue
+		}
+		if primary := d.cfg.Ports.primaryOf(backup, d.fate.current(), routed); primary != "" {
 			if err := d.fate.commit(ctx, redirection(backup, primary)); err != nil {
 				return fmt.Errorf("suspend: %w", err)
 			}
@@ -61,18 +74,16 @@ func (d *Delivery) suspendUnsent(ctx context.Context, reason string) error {
 
 // primaryOf returns the port for which a pending backup port is standing in, or "" if the
 // message was routed to the backup directly.
-func (d *Delivery) primaryOf(ctx context.Context, backup string) string {
-	ports, err := d.currentPorts(ctx)
-	if err != nil || slices.Contains(ports, backup) {
+func (p *Ports) primaryOf(backup string, fate *pb.Fate, routed []string) string {
+	if slices.Contains(routed, backup) {
 		return ""
 	}
-	fate, deployed := d.currentFate(), d.cfg.Ports
-	for _, primary := range ports {
-		if slices.Contains(fate.GetPending(), primary) || d.cfg.Ports.HasMessage(fate, primary) {
+	for _, primary := range routed {
+		if slices.Contains(fate.GetPending(), primary) || p.HasMessage(fate, primary) {
 			continue
 		}
-		for port, hops := primary, 0; port != "" && hops <= len(deployed.All()); hops++ {
-			if port = deployed.Policy(port).Backup; port == backup {
+		for port, hops := primary, 0; port != "" && hops <= len(p.All()); hops++ {
+			if port = p.Policy(port).Backup; port == backup {
 				return primary
 			}
 		}
@@ -97,21 +108,21 @@ func (d *Delivery) commitSuspension(ctx context.Context, s *pb.Suspend) error {
 	s.Refused = d.journal.item.GetRequest() != nil && d.activity.refused.Load() && d.responses.canRecord()
 	changes := append(d.missingChanges(), &pb.FateChange{Change: &pb.FateChange_Suspend{Suspend: s}})
 	for _, port := range s.Missing {
-		if fate := d.currentFate(); d.fate.hasProgress() && !slices.Contains(fate.GetPending(), port) && fate.ProgressAt(port) == nil {
+		if fate := d.fate.current(); d.fate.hasProgress() && !slices.Contains(fate.GetPending(), port) && fate.ProgressAt(port) == nil {
 			changes = append(changes, d.fate.progress(port, pb.Progress_UNSENT, ""))
 		}
 	}
 	if err := d.fate.commit(ctx, changes...); err != nil {
 		return fmt.Errorf("suspend: %w", err)
 	}
-	d.reportArrival()
+	d.journal.reportArrival(&d.fate, d.m)
 	return nil
 }
 
 // missingChanges returns the changes needed to bring the ledger up to the current fate, if it
 // does not have them. The caller must commit them.
 func (d *Delivery) missingChanges() (changes []*pb.FateChange) {
-	fate := d.currentFate()
+	fate := d.fate.current()
 	if !d.fate.record() {
 		return nil
 	}

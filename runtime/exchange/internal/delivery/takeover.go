@@ -14,11 +14,11 @@ import (
 // item, after a deployment has split or merged locations. The message keeps its ID and progress.
 // This is safe only if the other location has certainly stopped; otherwise carryOver decides.
 func (d *Delivery) takeOver(ctx context.Context) error {
-	if d.currentFate() != nil || d.cfg.Shared { // other nodes may still run the other location
+	if d.fate.current() != nil || d.cfg.Shared { // other nodes may still run the other location
 		return nil
 	}
 	key := d.journal.key()
-	for _, was := range d.earlierFates() {
+	for _, was := range d.predecessors.fates() {
 		if !was.SameFolder || !items.IsMovable(was.Fate) {
 			continue
 		}
@@ -41,7 +41,7 @@ func (d *Delivery) takeOver(ctx context.Context) error {
 		d.fate.markInDoubt()
 		d.copy.setID(fate.GetMessageId())
 		d.m, d.journal.fresh = nil, false
-		if d.currentFate().GetState() == pb.Fate_SUSPENDED {
+		if d.fate.current().GetState() == pb.Fate_SUSPENDED {
 			return errEnded
 		}
 		return nil

@@ -33,21 +33,21 @@ func pickupTime(fate *pb.Fate) time.Time {
 
 // countReceived counts a new item once it has a fate. An at-least-once item leaves no trace if its
 // delivery is interrupted, so it counts only when a port has it or it is suspended.
-func (d *Delivery) countReceived() {
-	if !d.journal.uncounted {
+func (j *journal) countReceived(f *itemFate, m *Message) {
+	if !j.uncounted {
 		return
 	}
-	if fate := d.currentFate(); fate == nil || d.fate.skipsLedger() && len(fate.GetDelivered()) == 0 {
+	if fate := f.current(); fate == nil || f.skipsLedger() && len(fate.GetDelivered()) == 0 {
 		return
 	}
-	d.journal.uncounted = false
-	d.journal.to.Traffic.Received(d.journal.to.Record, ports.SizeOf(d.m))
+	j.uncounted = false
+	j.to.Traffic.Received(j.to.Record, ports.SizeOf(m))
 }
 
 // countCompleted records the latency of an item. Its parts do not count separately.
-func (d *Delivery) countCompleted() {
-	if d.journal.partOf == "" {
-		d.journal.to.Traffic.Completed(d.journal.to.Record, time.Since(d.journal.pickedUp))
+func (j *journal) countCompleted() {
+	if j.partOf == "" {
+		j.to.Traffic.Completed(j.to.Record, time.Since(j.pickedUp))
 	}
 }
 
@@ -59,16 +59,16 @@ func (s *portSend) countSent() {
 }
 
 // reportArrival reports an item that the location has picked up for the first time.
-func (d *Delivery) reportArrival() {
-	d.countReceived()
-	f := d.journal.to.Arrived
-	if f == nil || !d.journal.fresh {
+func (j *journal) reportArrival(fate *itemFate, m *Message) {
+	j.countReceived(fate, m)
+	f := j.to.Arrived
+	if f == nil || !j.fresh {
 		return
 	}
-	d.journal.fresh = false
-	properties := d.m.GetContext()
+	j.fresh = false
+	properties := m.GetContext()
 	if properties == nil {
-		properties = d.journal.item.GetContext()
+		properties = j.item.GetContext()
 	}
-	f(d.journal.to.Location, d.journal.name(), properties)
+	f(j.to.Location, j.name(), properties)
 }

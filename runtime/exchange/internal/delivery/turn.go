@@ -87,41 +87,41 @@ func (t *turn) after(ctx context.Context, s *signal) error {
 }
 
 // awaitLane waits for the delivery's turn.
-func (d *Delivery) awaitLane(ctx context.Context) error {
-	err := d.sends.turn.await(ctx)
+func (f *fanOut) awaitLane(ctx context.Context) error {
+	err := f.turn.await(ctx)
 	if err == nil {
-		d.journal.catchUp()
+		f.journal.catchUp()
 	}
 	return err
 }
 
 // awaitReading waits until the item may be read.
-func (d *Delivery) awaitReading(ctx context.Context) error {
-	if t := d.sends.turn; t.isAhead() && len(d.earlierFates()) == 0 {
+func (f *fanOut) awaitReading(ctx context.Context, earlier *predecessors) error {
+	if t := f.turn; t.isAhead() && len(earlier.fates()) == 0 {
 		return t.after(ctx, t.previous.processed)
 	}
-	return d.awaitLane(ctx)
+	return f.awaitLane(ctx)
 }
 
 // awaitRouting waits until the message may be routed. An early intent pays only if a port stages.
-func (d *Delivery) awaitRouting(ctx context.Context, m *Message) error {
-	t := d.sends.turn
-	if t != nil && d.stream == nil {
+func (f *fanOut) awaitRouting(ctx context.Context, choice *portChoice, m *Message, complete bool) error {
+	t := f.turn
+	if t != nil && complete {
 		t.own.processed.fire()
 	}
 	if t.isAhead() {
 		if err := t.after(ctx, t.previous.routed); err != nil {
 			return err
 		}
-		names, _ := d.portsOf(m) // routing reports the error
-		for _, port := range d.sends.deferred(ctx, names) {
-			if d.cfg.Ports.Caller.Capabilities(ctx, port).Stages {
-				d.journal.catchUp()
+		names, _ := choice.portsOf(m) // routing reports the error
+		for _, port := range f.deferred(ctx, names) {
+			if f.ports.Caller.Capabilities(ctx, port).Stages {
+				f.journal.catchUp()
 				return nil
 			}
 		}
 	}
-	return d.awaitLane(ctx)
+	return f.awaitLane(ctx)
 }
 
 // routed lets the next delivery commit its intent.

@@ -16,7 +16,7 @@ import (
 // deliveredHash returns the hash of the content that the ports got, or 0 if it cannot be compared. An item
 // that its source used to keep may have been read under other settings.
 func (d *Delivery) deliveredHash() uint64 {
-	if fate := d.currentFate(); fate.GetLikeness() == 0 && d.origin.Retains() && d.cfg.Claims.Location == "" {
+	if fate := d.fate.current(); fate.GetLikeness() == 0 && d.origin.Retains() && d.cfg.Claims.Location == "" {
 		return fate.GetContent()
 	}
 	return 0
@@ -26,7 +26,7 @@ func (d *Delivery) deliveredHash() uint64 {
 // an operator corrected it.
 func (d *Delivery) updateHash(ctx context.Context) error {
 	was := d.deliveredHash()
-	if was == 0 || d.reader.hash == 0 || was == d.reader.hash || items.IsPartlySent(d.currentFate()) {
+	if was == 0 || d.reader.hash == 0 || was == d.reader.hash || items.IsPartlySent(d.fate.current()) {
 		return nil
 	}
 	return d.fate.commit(ctx, d.intent(nil, nil))
@@ -44,7 +44,7 @@ func (d *Delivery) suspendIfChanged(ctx context.Context) (held bool, err error) 
 		return false, nil
 	case err != nil:
 		return false, fmt.Errorf("read item to compare it with the delivered content before removal: %w", err)
-	case d.reader.hash == was || d.reader.hash == 0 || d.isSuperseded():
+	case d.reader.hash == was || d.reader.hash == 0 || d.reader.isSuperseded(d.fate.current()):
 		return false, nil
 	}
 	s := &pb.Suspend{Reason: "the item has changed under the same key since it was read for message " + d.journal.id +
