@@ -46,8 +46,10 @@ func (b *batch) full() bool { return b.changes >= MaxBatch || b.bytes >= maxBatc
 func Split(changes []*pb.FateChange) (groups [][]*pb.FateChange) {
 	var b batch
 	for i := range changes {
-		if b.add(request{changes: changes[i : i+1]}); b.full() || i == len(changes)-1 {
-			groups, b = append(groups, b.allChanges()), batch{}
+		b.add(request{changes: changes[i : i+1]})
+		if b.full() || i == len(changes)-1 {
+			groups = append(groups, b.allChanges())
+			b = batch{}
 		}
 	}
 	return groups

@@ -186,7 +186,10 @@ func (c *Committer) work(ctx context.Context, proposing *atomic.Pointer[chan str
 // CountActive adjusts the number of active deliveries when some start, end, or pause.
 func (c *Committer) CountActive(by int) {
 	c.active.Add(int64(by))
-	if n := c.gathered.Load(); by < 0 && n > 0 && int(n) >= c.expected() {
+	if by >= 0 {
+		return
+	}
+	if n := c.gathered.Load(); n > 0 && int(n) >= c.expected() {
 		select {
 		case c.fewer <- struct{}{}:
 		default:

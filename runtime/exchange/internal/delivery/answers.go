@@ -26,7 +26,8 @@ func (p *responses) senderWaits(port string) bool {
 
 // isAnswer reports whether an attempt has failed with an answer that overrides the retry policy.
 func (s *portSend) isAnswer(policy *ports.Policy, err error) bool {
-	if s.last.Response == nil || !s.responses.repliesFrom(s.port) || ports.ToWire(err).GetUnanswered() {
+	hasReply := s.last.Response != nil && s.responses.repliesFrom(s.port)
+	if !hasReply || ports.ToWire(err).GetUnanswered() {
 		return false
 	}
 	switch kind := ports.KindOf(err); {

@@ -3,6 +3,7 @@ package delivery
 import (
 	"cmp"
 	"context"
+	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
 )
@@ -45,6 +46,14 @@ func (c *portCaller) portFor(r ports.Request) string {
 		return r.Port
 	}
 	return cmp.Or(c.ports.RenamedTo(nil, c.journal.to.Location, r.Port), r.Port)
+}
+
+// ifOpen returns a port if it would send a message immediately, and otherwise nil.
+func (p *Ports) ifOpen(name string) *ports.Port {
+	if port := p.Get(name); port != nil && port.IsOpen(time.Now()) {
+		return port
+	}
+	return nil
 }
 
 // call sends a batch of one request.

@@ -60,7 +60,7 @@ type claiming struct {
 }
 
 // errTooLarge ends the attempts to send a message without a claim.
-var errTooLarge = &suspension{reason: "the message is too large", tooLarge: true}
+var errTooLarge = &suspension{reason: "the message is too large"}
 
 // sendWithClaimCheck sends the message, or its content and then a claim if it is too large.
 func (f *fanOut) sendWithClaimCheck(ctx context.Context, s *portSend, c *claiming) error {
@@ -92,7 +92,7 @@ func (f *fanOut) sendWithClaimCheck(ctx context.Context, s *portSend, c *claimin
 		if isWaiting(err) {
 			return err
 		}
-		if given := (*suspension)(nil); errors.As(err, &given) {
+		if given, ok := errors.AsType[*suspension](err); ok {
 			return failed(given.reason, given.final)
 		}
 		return cmp.Or(s.recordDoubt(ctx), err)
@@ -102,7 +102,9 @@ func (f *fanOut) sendWithClaimCheck(ctx context.Context, s *portSend, c *claimin
 	if err != nil {
 		return failed(err.Error(), false)
 	}
-	s.m, s.claim, s.output.current = small, true, content.output.recorded
+	s.m = small
+	s.claim = true
+	s.output.current = content.output.recorded
 	if err := s.recordOutput(ctx, s.state, s.receipt, s.output.current); err != nil {
 		return err
 	}
@@ -111,11 +113,14 @@ func (f *fanOut) sendWithClaimCheck(ctx context.Context, s *portSend, c *claimin
 
 // needsClaim reports whether the message is known to be too large for the port.
 func (s *portSend) needsClaim(check *ports.ClaimCheck) bool {
-	size, largest := ports.SizeOf(s.m), int64(0)
+	size := ports.SizeOf(s.m)
+	largest := int64(0)
 	if port := s.ports.Get(s.port); port != nil {
 		largest = port.Largest.Load()
 	}
-	return check.Above > 0 && size > check.Above || largest > 0 && size > largest
+	aboveThreshold := check.Above > 0 && size > check.Above
+	abovePortLimit := largest > 0 && size > largest
+	return aboveThreshold || abovePortLimit
 }
 
 // sendContent runs a send through a port that stores claim content. The send runs once, however
@@ -163,10 +168,13 @@ func (f *fanOut) sendContent(ctx context.Context, s *portSend) error {
 	send.output = s.output.recorded
 	// A routed port counts when its delivery is committed. Content that may be from an earlier
 	// delivery was counted then.
-	if send.err == nil && !slices.Contains(f.fate.current().GetPending(), s.port) && (!s.doubt.inherited || s.doubt.absent) {
+	if err != nil || slices.Contains(f.fate.current().GetPending(), s.port) {
+		return err
+	}
+	if !s.doubt.inherited || s.doubt.absent {
 		s.countSent()
 	}
-	return send.err
+	return nil
 }
 
 // claimFor returns the claim for m. It has the properties of m plus the claim.* properties.
@@ -177,19 +185,23 @@ func claimFor(c *ports.ClaimCheck, m *Message) (*Message, error) {
 	}
 	part := m.GetParts()[0]
 	to := claim{Port: c.Port, Size: part.GetSize(), SHA256: hex.EncodeToString(part.GetSha256()), ContentType: part.GetContentType()}
-	whole, now := &sdk.Message{ID: m.GetId(), Context: m.GetContext()}, time.Unix(id.Time().UnixTime())
+	whole := &sdk.Message{ID: m.GetId(), Context: m.GetContext()}
+	now := time.Unix(id.Time().UnixTime())
 	whole.Parts = []sdk.MessagePart{{Name: part.GetName()}} // {{filename}} must expand as it does at the port
-	if to.Directory, err = c.Directory.ExpandPath(whole, now); err != nil {
+	to.Directory, err = c.Directory.ExpandPath(whole, now)
+	if err != nil {
 		return nil, err
 	}
-	if to.Name, err = c.Name.Expand(whole, now); err != nil {
+	to.Name, err = c.Name.Expand(whole, now)
+	if err != nil {
 		return nil, err
 	}
 	body, err := json.Marshal(to)
 	if err != nil {
 		return nil, err
 	}
-	sum, properties := sha256.Sum256(body), maps.Clone(m.GetContext())
+	sum := sha256.Sum256(body)
+	properties := maps.Clone(m.GetContext())
 	for name, value := range map[string]string{
 		"port": to.Port, "directory": to.Directory, "name": to.Name, "size": strconv.FormatInt(to.Size, 10), "sha256": to.SHA256, "content_type": to.ContentType,
 	} {

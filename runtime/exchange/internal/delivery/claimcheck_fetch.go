@@ -29,7 +29,8 @@ func (r *reader) isClaim(content *adapterpb.Content) bool {
 }
 
 func claimOf(content *adapterpb.Content) (c claim, err error) {
-	if err = json.Unmarshal(content.GetParts()[0].GetInline(), &c); err == nil && c.Name == "" {
+	err = json.Unmarshal(content.GetParts()[0].GetInline(), &c)
+	if err == nil && c.Name == "" {
 		err = fmt.Errorf("file name is missing")
 	}
 	if err != nil {
@@ -106,7 +107,9 @@ func (r *reader) takeFile(ctx context.Context, files *sources.ClaimFiles, item *
 		return nil, retryable("claim file %s has %d parts; expected 1", to.Name, len(parts))
 	}
 	part := parts[0]
-	if got := hex.EncodeToString(part.GetSha256()); part.GetSize() != to.Size || to.SHA256 != "" && got != to.SHA256 {
+	got := hex.EncodeToString(part.GetSha256())
+	wrongChecksum := to.SHA256 != "" && got != to.SHA256
+	if part.GetSize() != to.Size || wrongChecksum {
 		return nil, retryable("claim file %s is %d bytes with checksum %s, but the claim specifies %d bytes with checksum %s", to.Name, part.GetSize(), got, to.Size, to.SHA256)
 	}
 	part.ContentType = to.ContentType

@@ -56,7 +56,8 @@ type Delivery struct {
 func New(cfg *Config, job items.Job, session *sources.Session) *Delivery {
 	h := newHalt()
 	d := newDelivery(cfg, job, h, &activity{key: job.Key(), scheduler: cfg.Scheduler, halt: h, routed: cfg.Router.HasRoutes(), attempts: job.Attempts})
-	d.journal.fresh, d.journal.uncounted = job.Fate == nil, job.Fate == nil
+	d.journal.fresh = job.Fate == nil
+	d.journal.uncounted = job.Fate == nil
 	d.fate.transient = cfg.AtLeastOnce && job.Fate == nil && !job.Item.GetKept()
 	d.sends.stayedInOrder = cfg.Ordered && job.Fate != nil && job.Fate.GetSuspensions() == 0
 	d.reader = reader{journal: &d.journal, session: session, spool: cfg.Spool, claims: cfg.Claims}
@@ -68,7 +69,8 @@ func New(cfg *Config, job items.Job, session *sources.Session) *Delivery {
 // newDelivery connects the components that route and send a message.
 func newDelivery(cfg *Config, job items.Job, h *halt, a *activity) *Delivery {
 	d := &Delivery{cfg: cfg, job: job, halt: h, activity: a}
-	j, fate := &d.journal, &d.fate
+	j := &d.journal
+	fate := &d.fate
 	d.journal = journal{to: &cfg.Observers, item: job.Item, sourceItem: job.Item, id: job.Fate.GetMessageId(), pickedUp: pickupTime(job.Fate)}
 	d.fate = itemFate{journal: j, store: &cfg.Fates, content: cfg.Store.Store, token: job.Token, committed: job.Fate, inDoubt: job.InDoubt}
 	d.runner = stepRunner{journal: j, fate: fate, halt: h, spool: cfg.Spool}
@@ -122,7 +124,8 @@ func (d *Delivery) conclude(ctx context.Context, err error, finished func(items.
 
 // end releases everything that the delivery holds.
 func (d *Delivery) end(ctx context.Context, err error) items.Outcome {
-	if d.cfg.Newest != nil && !d.sends.turn.isAhead() && (d.fate.isDelivered() || d.fate.current().GetState() == pb.Fate_SUSPENDED) {
+	decided := d.fate.isDelivered() || d.fate.current().GetState() == pb.Fate_SUSPENDED
+	if decided && !d.sends.turn.isAhead() {
 		d.cfg.Newest.note(d.journal.id)
 	}
 	d.origin.End(ctx, err)
@@ -131,7 +134,8 @@ func (d *Delivery) end(ctx context.Context, err error) items.Outcome {
 	d.steps.room.Free()
 	d.responses.free()
 	d.fate.unlock(ctx)
-	smooth := err == nil && d.reader.stayed && d.failures == 0 && !d.halt.waited.Load()
+	delayed := d.failures > 0 || d.halt.waited.Load()
+	smooth := err == nil && d.reader.stayed && !delayed
 	return items.Outcome{Delivered: d.fate.isDelivered(), Attempts: d.activity.attempts, Smooth: smooth, Confirmed: err == nil}
 }
 
@@ -171,8 +175,11 @@ func (d *Delivery) retryInLane(ctx context.Context, err error) error {
 
 // isFailure reports whether a delivery that ended with err needs another try.
 func isFailure(ctx context.Context, err error) bool {
-	return err != nil && ctx.Err() == nil && !errors.Is(err, items.ErrDraining) && !errors.Is(err, errEnded) &&
-		!errors.Is(err, errParked) && !errors.Is(err, errSenderLeft)
+	if err == nil || ctx.Err() != nil {
+		return false
+	}
+	halted := errors.Is(err, items.ErrDraining) || errors.Is(err, errParked) || errors.Is(err, errSenderLeft)
+	return !halted && !errors.Is(err, errEnded)
 }
 
 // blocksLane reports whether this item must be retried before the next item in its lane may
@@ -182,8 +189,10 @@ func (d *Delivery) blocksLane(err error) bool {
 		return false
 	}
 	state := d.fate.current().GetState()
-	return (d.cfg.Ordered || d.job.Lane != "") && state != pb.Fate_DELIVERED && state != pb.Fate_DISCARDED &&
-		!errors.Is(err, errGone) && !errors.Is(err, ports.ErrInterrupted)
+	ordered := d.cfg.Ordered || d.job.Lane != ""
+	finished := state == pb.Fate_DELIVERED || state == pb.Fate_DISCARDED
+	needsNewOffer := errors.Is(err, errGone) || errors.Is(err, ports.ErrInterrupted)
+	return ordered && !finished && !needsNewOffer
 }
 
 func (d *Delivery) perform(ctx context.Context, a items.Action) error {
@@ -280,7 +289,8 @@ func (d *Delivery) deliveredBefore() (key string, alike bool) {
 // ports. Otherwise those ports would get it again after a drain. A parked message also needs its fate.
 func (d *Delivery) recordPartial(ctx context.Context) error {
 	needed := len(d.fate.current().GetDelivered()) > 0 || errors.Is(d.halt.err(), errParked)
-	if !d.fate.skipsLedger() || !needed || ctx.Err() != nil {
+	missing := needed && d.fate.skipsLedger()
+	if !missing || ctx.Err() != nil {
 		return nil
 	}
 	if err := d.fate.commit(ctx, d.missingChanges()...); err != nil {
@@ -294,7 +304,7 @@ func (d *Delivery) recordPartial(ctx context.Context) error {
 // port has given up, and it returns their suspensions joined.
 func sendError(errs []error) error {
 	for _, err := range errs {
-		if s := (*suspension)(nil); err != nil && !errors.As(err, &s) {
+		if _, gaveUp := errors.AsType[*suspension](err); err != nil && !gaveUp {
 			return err
 		}
 	}

@@ -33,7 +33,10 @@ type doubt struct {
 
 // raise records another attempt with an unknown outcome.
 func (d *doubt) raise() {
-	d.open, d.absent, d.permitted, d.reported = true, false, false, false
+	d.open = true
+	d.absent = false
+	d.permitted = false
+	d.reported = false
 }
 
 // suspends reports whether to suspend the message when the port cannot determine whether it
@@ -58,10 +61,13 @@ func (s *portSend) resolveDoubt(ctx context.Context) (arrived bool, err error) {
 		return false, ports.ProbeError(err)
 	}
 	policy := s.ports.Policy(s.port)
-	if arrived = reply.Arrival == adapterpb.Arrival_ARRIVAL_ARRIVED; arrived {
+	arrived = reply.Arrival == adapterpb.Arrival_ARRIVAL_ARRIVED
+	if arrived {
 		s.last.Written = reply.Written
 	}
-	s.doubt.absent = reply.Arrival == adapterpb.Arrival_ARRIVAL_ABSENT || reply.Arrival == adapterpb.Arrival_ARRIVAL_REPEATABLE || s.doubt.harmless && !arrived
+	safeToRepeat := reply.Arrival == adapterpb.Arrival_ARRIVAL_ABSENT || reply.Arrival == adapterpb.Arrival_ARRIVAL_REPEATABLE
+	unseen := s.doubt.harmless && !arrived
+	s.doubt.absent = safeToRepeat || unseen
 	s.doubt.redelivered = !s.doubt.absent
 	s.journal.log().Info("message in doubt", "port", s.port, "probe", reply.Arrival)
 	s.recordProbeResult(arrived, policy)

@@ -3,6 +3,7 @@ package delivery
 import (
 	"context"
 	"maps"
+	"slices"
 
 	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
@@ -22,10 +23,13 @@ func (d *Delivery) fail(ctx context.Context, f *pb.MessageFailure) error {
 	}
 	// A message that has ports already stays theirs, until an operator decides otherwise.
 	fate := d.fate.current()
-	if d.cfg.FailedTo == "" || len(fate.GetPending()) > 0 || fate.GetParts().IsSplit() || !d.fate.hasProgress() {
+	hasPorts := len(fate.GetPending()) > 0 || fate.GetParts().IsSplit()
+	canDivert := d.cfg.FailedTo != "" && d.fate.hasProgress()
+	if hasPorts || !canDivert {
 		return d.suspendFor(ctx, text)
 	}
-	f.Port, f.Reason = d.cfg.FailedTo, shortened(f.GetReason())
+	f.Port = d.cfg.FailedTo
+	f.Reason = shortened(f.GetReason())
 	d.steps.failure = f
 	d.journal.log().Warn("sending message to the failed_to port", "failed_to", f.GetPort(), "reason", text)
 	d.journal.addEvent(Event{Kind: "failed", Text: text})
@@ -48,13 +52,23 @@ func locationFailure(fate *pb.Fate) *pb.MessageFailure {
 	return nil
 }
 
+// pendingFailure is locationFailure for as long as the failed_to port does not have the item.
+func pendingFailure(fate *pb.Fate) *pb.MessageFailure {
+	if f := locationFailure(fate); slices.Contains(fate.GetPending(), f.GetPort()) {
+		return f
+	}
+	return nil
+}
+
 // withFailure returns the message with an error as properties, or m itself if f is nil.
 func withFailure(m *Message, f *pb.MessageFailure) *Message {
 	if f == nil {
 		return m
 	}
 	properties := maps.Clone(m.GetContext())
-	properties[itemcontext.ErrorReason], properties[itemcontext.ErrorStep] = f.GetReason(), f.GetStep()
-	properties[itemcontext.ErrorPosition], properties[itemcontext.ErrorPort] = f.GetPosition(), f.GetFrom()
+	properties[itemcontext.ErrorReason] = f.GetReason()
+	properties[itemcontext.ErrorStep] = f.GetStep()
+	properties[itemcontext.ErrorPosition] = f.GetPosition()
+	properties[itemcontext.ErrorPort] = f.GetFrom()
 	return &Message{Id: m.GetId(), Context: properties, Parts: m.GetParts()}
 }

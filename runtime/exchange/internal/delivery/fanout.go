@@ -8,8 +8,8 @@ import (
 	"maps"
 	"slices"
 	"sync"
-	"time"
 
+	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
@@ -54,18 +54,28 @@ func (f *fanOut) begin(source *Message, first bool) {
 // stage or have steps, and ports that it has to wait for. The intent records them as unsent. For
 // all other ports, the intent is the last commit before the send.
 func (f *fanOut) deferred(ctx context.Context, ports []string) (unsent []string) {
-	if f.fate.skipsLedger() || !f.fate.hasProgress() || f.fate.isInDoubt() && f.fate.current() == nil {
+	if f.fate.skipsLedger() || !f.fate.hasProgress() {
+		return nil
+	}
+	if f.fate.isInDoubt() && f.fate.current() == nil {
 		return nil
 	}
 	for _, port := range ports {
-		if state := f.ports.Get(port); state != nil && state.Policy().Steps == nil && state.IsOpen(time.Now()) && !f.activity.isPortFull(port) {
-			if can := f.ports.Caller.Capabilities(ctx, port); can.Running && !can.Stages {
-				continue
-			}
+		if can := f.capabilitiesIfReady(ctx, port); !can.Running || can.Stages {
+			unsent = append(unsent, port)
 		}
-		unsent = append(unsent, port)
 	}
 	return unsent
+}
+
+// capabilitiesIfReady returns no capabilities if a message would first wait for the port or its steps.
+func (f *fanOut) capabilitiesIfReady(ctx context.Context, name string) ports.Capabilities {
+	port := f.ports.ifOpen(name)
+	takesOriginal := port != nil && port.Policy().Steps == nil
+	if !takesOriginal || f.activity.isPortFull(name) {
+		return ports.Capabilities{}
+	}
+	return f.ports.Caller.Capabilities(ctx, name)
 }
 
 // deliver sends the message through a branch's port and commits its arrival. If the port gives up, the
@@ -124,7 +134,8 @@ func (f *fanOut) reroute(ctx context.Context, b *branch, s *portSend, err error)
 		return false, err
 	}
 	if b.stream != nil {
-		if b.m, err = b.stream.wait(ctx); err != nil {
+		b.m, err = b.stream.wait(ctx)
+		if err != nil {
 			return false, err
 		}
 		b.stream = nil
@@ -157,14 +168,16 @@ func (f *fanOut) fallback(port string, given *suspension) *pb.Redirect {
 		if given.step != nil {
 			failure = failureOf(given.step)
 		}
-		failure.From, failure.Port = port, policy.FailedTo
+		failure.From = port
+		failure.Port = policy.FailedTo
 		return &pb.Redirect{From: port, To: policy.FailedTo, Failure: failure}
 	}
 	return nil
 }
 
 func (f *fanOut) commitDelivered(ctx context.Context, s *portSend) error {
-	if !s.dropped && !s.responded && f.responses.wantsResponse(s.port) {
+	sentNow := !s.dropped && !s.responded
+	if sentNow && f.responses.wantsResponse(s.port) {
 		if err := f.responses.handleResponse(ctx, s.port, s.m, s.last.Response); err != nil {
 			return err
 		}
@@ -191,10 +204,13 @@ func (f *fanOut) commitFinished(ctx context.Context, s *portSend) error {
 func (f *fanOut) redirect(ctx context.Context, from *portSend, r *pb.Redirect, given *suspension) (sends bool, err error) {
 	f.redirects.Lock()
 	defer f.redirects.Unlock()
-	before, to, role := f.fate.current(), r.GetTo(), "backup"
+	before := f.fate.current()
+	to := r.GetTo()
+	role := "backup"
 	sends = !slices.Contains(before.GetPending(), to) && !slices.Contains(before.GetDelivered(), to)
 	if r.GetFailure() != nil {
-		if role = "failed_to"; !sends && before.FailureAt(to) == nil {
+		role = "failed_to"
+		if !sends && before.FailureAt(to) == nil {
 			return false, given // the port gets the message without the error, so the failure would go unnoticed
 		}
 		f.journal.countFailed()
@@ -208,7 +224,8 @@ func (f *fanOut) redirect(ctx context.Context, from *portSend, r *pb.Redirect, g
 		}
 	}
 	changes := []*pb.FateChange{{Change: &pb.FateChange_Redirect{Redirect: r}}}
-	if sends && f.fate.hasProgress() && before.ProgressAt(to) == nil {
+	untried := sends && before.ProgressAt(to) == nil
+	if untried && f.fate.hasProgress() {
 		changes = append(changes, f.fate.progress(to, pb.Progress_UNSENT, ""))
 	}
 	if err := f.fate.commit(ctx, changes...); err != nil {

@@ -74,7 +74,9 @@ func (f *itemFate) commit(ctx context.Context, changes ...*pb.FateChange) error 
 	}
 	durable := !f.skipsLedger()
 	for _, change := range changes {
-		change.Location, change.Key, change.Token = f.store.Record, f.journal.key(), f.token
+		change.Location = f.store.Record
+		change.Key = f.journal.key()
+		change.Token = f.token
 	}
 	if durable {
 		err := f.store.Committer.Commit(ctx, changes...)
@@ -104,7 +106,8 @@ func (f *itemFate) apply(changes []*pb.FateChange) error {
 // after returns the result of applying changes to a fate.
 func (f *itemFate) after(fate *pb.Fate, changes []*pb.FateChange) (_ *pb.Fate, err error) {
 	for _, change := range changes {
-		if fate, err = ledger.NextFate(fate, change, f.store.Epoch, time.Now().UnixMilli()); err != nil {
+		fate, err = ledger.NextFate(fate, change, f.store.Epoch, time.Now().UnixMilli())
+		if err != nil {
 			return nil, err
 		}
 	}

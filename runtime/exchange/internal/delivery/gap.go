@@ -13,7 +13,8 @@ func (f *itemFate) gap() pb.FateDetails_Gap {
 // gapProgress returns the changes that put a new intent's sends in doubt, if the lost part of the
 // ledger may have had the same intent.
 func (f *itemFate) gapProgress(ports []string) (changes []*pb.FateChange) {
-	gap, state := f.gap(), pb.Progress_NONE
+	gap := f.gap()
+	state := pb.Progress_NONE
 	if gap == pb.FateDetails_NONE || !f.hasProgress() {
 		return nil
 	}

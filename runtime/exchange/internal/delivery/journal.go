@@ -91,12 +91,17 @@ func (j *journal) catchUp() {
 	for _, e := range j.postponed {
 		j.to.AddHistory(e)
 	}
-	j.postponing, j.postponed = false, nil
+	j.postponing = false
+	j.postponed = nil
 }
 
 // event fills in an event's time and item fields.
 func (j *journal) event(h Event) Event {
-	h.At, h.Message, h.Location, h.Key, h.Name = time.Now(), j.id, j.to.Location, j.item.GetKey(), j.name()
+	h.At = time.Now()
+	h.Message = j.id
+	h.Location = j.to.Location
+	h.Key = j.item.GetKey()
+	h.Name = j.name()
 	return h
 }
 

@@ -51,7 +51,8 @@ func (k *keptCopy) find(ctx context.Context) (*adapterpb.Content, error) {
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.journal.id, k.stored = cmp.Or(k.journal.id, message), content != nil
+	k.journal.id = cmp.Or(k.journal.id, message)
+	k.stored = content != nil
 	return content, nil
 }
 
@@ -68,7 +69,11 @@ func (k *keptCopy) setID(id string) {
 func (k *keptCopy) keep(ctx context.Context) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if k.whole == nil || k.stored || k.store.Contents == nil || k.fate.isDelivered() {
+	if k.store.Contents == nil {
+		return nil
+	}
+	onlyInMemory := k.whole != nil && !k.stored
+	if !onlyInMemory || k.fate.isDelivered() {
 		return nil
 	}
 	record := k.store.Record
@@ -95,7 +100,8 @@ func (k *keptCopy) keep(ctx context.Context) error {
 // cannot take the item back. A broker keeps an item until it is acknowledged.
 func (k *keptCopy) hold(ctx context.Context, c *adapterpb.Content) {
 	k.mu.Lock()
-	k.whole, k.gone = c, k.gone || c.GetGone()
+	k.whole = c
+	k.gone = k.gone || c.GetGone()
 	now := k.gone || k.store.Replicated && k.readOnce
 	k.mu.Unlock()
 	if !now {
@@ -162,7 +168,8 @@ func untilStored(ctx context.Context, j *journal, store func() error) error {
 		j.to.Status.SetError(err)
 		j.log().Error("cannot store item; its only copy is in memory", "error", err)
 		if !pause.For(ctx, ports.OutageDelay(tries)) {
-			if err = store(); err != nil {
+			err = store()
+			if err != nil {
 				j.log().Error("item lost: the node is stopping and cannot store its only copy", "error", err)
 			}
 			return err

@@ -46,6 +46,9 @@ type marker struct {
 	receipt string
 }
 
+// isInherited reports whether a previous owner may have created the marker.
+func (m *marker) isInherited() bool { return m.mayExist && m.created == nil }
+
 // NewMarkers returns the markers that the fates of a previous owner name.
 func NewMarkers(fates map[string]*pb.Fate) *Markers {
 	all := &Markers{byID: map[string]*marker{}, open: map[string]*marker{}}
@@ -98,7 +101,8 @@ func (all *Markers) join(port, message string, newID func() string) (id string, 
 	m := all.open[port]
 	if m == nil || time.Now().After(m.until) {
 		m = &marker{id: newID(), until: time.Now().Add(markerOpenFor), members: map[string]*signal{}}
-		all.byID[m.id], all.open[port] = m, m
+		all.byID[m.id] = m
+		all.open[port] = m
 	}
 	m.members[message] = newSignal()
 	return m.id, m.members[message].fire
@@ -111,7 +115,8 @@ func (all *Markers) ensure(id, message string, create func() error) bool {
 	}
 	all.mu.Lock()
 	m := all.byID[id]
-	if m == nil || m.members[message] == nil || m.mayExist && m.created == nil {
+	isMember := m != nil && m.members[message] != nil
+	if !isMember || m.isInherited() {
 		all.mu.Unlock()
 		return false
 	}
@@ -120,10 +125,12 @@ func (all *Markers) ensure(id, message string, create func() error) bool {
 		<-m.created // the request has a timeout, and ends with the location
 		return m.exists
 	}
-	m.mayExist, m.created = true, make(chan struct{})
+	m.mayExist = true
+	m.created = make(chan struct{})
 	all.mu.Unlock()
 	defer close(m.created)
-	if m.exists = create() == nil; !m.exists {
+	m.exists = create() == nil
+	if !m.exists {
 		all.mu.Lock()
 		defer all.mu.Unlock()
 		m.until = time.Time{}
@@ -163,7 +170,8 @@ func (all *Markers) depart(id, message string) (successor *signal, last, mayExis
 		return nil, false, false
 	}
 	own := m.members[message]
-	if delete(m.members, message); len(m.members) == 0 {
+	delete(m.members, message)
+	if len(m.members) == 0 {
 		m.until = time.Time{}
 		return nil, true, m.mayExist
 	}
@@ -181,12 +189,18 @@ func (all *Markers) depart(id, message string) (successor *signal, last, mayExis
 // joinMarker adds a new message to a batch at a port, if it can; see Markers.join.
 func (f *fanOut) joinMarker(ctx context.Context, name string) (id string, recorded func()) {
 	isNew := f.fate.current() == nil && f.fate.gap() == pb.FateDetails_NONE
-	port := f.ports.Get(name)
-	if f.ports.Markers == nil || !isNew || port == nil || !port.IsOpen(time.Now()) ||
-		f.fate.store.Version() < ledger.VersionOfMarkers || !f.ports.Caller.Capabilities(ctx, name).SharesMarkers {
+	if !isNew || !f.sharesMarkers(ctx, name) {
 		return "", func() {}
 	}
 	return f.ports.Markers.join(name, f.journal.id, f.journal.to.NewID)
+}
+
+// sharesMarkers reports whether messages can join a batch at a port now.
+func (f *fanOut) sharesMarkers(ctx context.Context, name string) bool {
+	if f.ports.Markers == nil || f.ports.ifOpen(name) == nil {
+		return false
+	}
+	return f.fate.store.Version() >= ledger.VersionOfMarkers && f.ports.Caller.Capabilities(ctx, name).SharesMarkers
 }
 
 func markerRequest(op ports.Op, port, marker, receipt string) ports.Request {
@@ -225,7 +239,8 @@ func (f *fanOut) releaseMarker(ctx context.Context, p *pb.Progress, aborts bool)
 	if p.GetMarker() == "" {
 		return true, nil
 	}
-	removed, receipt := false, p.GetReceipt()
+	removed := false
+	receipt := p.GetReceipt()
 	if !aborts { // an abort must remove the marker beside its own file
 		receipt = f.ports.Markers.locate(p.GetMarker(), receipt)
 	}
@@ -233,7 +248,8 @@ func (f *fanOut) releaseMarker(ctx context.Context, p *pb.Progress, aborts bool)
 		removed, err = f.cleanUp(ctx, markerRequest(ports.OpUnmark, p.GetPort(), p.GetMarker(), receipt))
 		return err
 	})
-	if err = f.ports.Markers.leave(p.GetMarker(), f.journal.id, remove); aborts {
+	err = f.ports.Markers.leave(p.GetMarker(), f.journal.id, remove)
+	if aborts {
 		err = remove()
 	}
 	return removed || !aborts, err
@@ -253,7 +269,10 @@ func (s *portSend) useMarker(ctx context.Context) bool {
 // leaveEarly is for a message that has failed or must wait before it is staged. A port that is being
 // replaced can then still remove the marker.
 func (s *portSend) leaveEarly(ctx context.Context) {
-	if s.marker != "" && s.receipt == "" && !s.left && ctx.Err() == nil {
+	if s.marker == "" || s.left {
+		return
+	}
+	if s.receipt == "" && ctx.Err() == nil {
 		s.left = true
 		s.caller.leaveMarker(ctx, s.port, s.marker, "")
 	}

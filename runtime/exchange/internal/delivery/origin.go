@@ -51,7 +51,8 @@ func (d *Delivery) setOrigin(c items.Candidate, session *sources.Session) {
 	switch c.Kind {
 	case items.Listed:
 		listed := &listedItem{wholeItem: base, source: d.cfg.Source}
-		if d.origin = listed; c.Item.GetMutable() && !d.cfg.Shared {
+		d.origin = listed
+		if c.Item.GetMutable() && !d.cfg.Shared {
 			d.origin = mutableItem{listed}
 			d.reader.mutable = true
 		}
@@ -61,18 +62,22 @@ func (d *Delivery) setOrigin(c items.Candidate, session *sources.Session) {
 		d.origin = &pushedItem{wholeItem: base, original: !c.Recalled}
 	case items.Accepted:
 		d.origin = &request{wholeItem: base, responses: &d.responses, activity: d.activity, storesFirst: d.cfg.StoresFirst}
-		d.responses.replyFrom, d.fate.transient = d.cfg.ReplyFrom, false
+		d.responses.replyFrom = d.cfg.ReplyFrom
+		d.fate.transient = false
 	case items.Awaited:
 		d.origin = newAwaitedRequest(request{wholeItem: base, responses: &d.responses, activity: d.activity, storesFirst: d.cfg.StoresFirst}, d.halt, c.Deadline)
-		d.responses.replyFrom, d.activity.awaited = d.cfg.ReplyFrom, true
+		d.responses.replyFrom = d.cfg.ReplyFrom
+		d.activity.awaited = true
 		d.fate.transient = d.fate.transient && c.Item.GetRequest().GetRememberMs() == 0
 	case items.Stored:
-		d.origin, d.journal.fresh = &storedItem{base}, false
+		d.origin = &storedItem{base}
+		d.journal.fresh = false
 		if to := c.Item.GetContext()[items.ResendToProperty]; to != "" {
 			d.choice.chosen = strings.Split(to, ",")
 		}
 		if c.IsResponse() { // the location's steps are for what its source provides
-			d.skipsSteps, d.fate.transient = true, false
+			d.skipsSteps = true
+			d.fate.transient = false
 		}
 	}
 }
@@ -106,9 +111,11 @@ func (o *wholeItem) Read(ctx context.Context, _ func(*adapterpb.Content) bool) (
 }
 
 func (o *wholeItem) Describe(i *pb.Intend, m *Message) {
-	i.OrderKey, i.KeptOn = o.lane, o.copy.keptOn()
+	i.OrderKey = o.lane
+	i.KeptOn = o.copy.keptOn()
 	if item := o.journal.item; item.GetKept() {
-		i.Likeness, i.Content = items.MetadataHash(item), items.ContentHash(m.GetParts())
+		i.Likeness = items.MetadataHash(item)
+		i.Content = items.ContentHash(m.GetParts())
 	}
 }
 
@@ -126,11 +133,15 @@ func (o *wholeItem) Reject(ctx context.Context, r rejection) error {
 	if o.archives {
 		j.archiveContent(ctx, r.original)
 	}
-	item, message := items.Properties(j.to.Location, j.item), cmp.Or(r.processed, r.original).GetContext()
+	item := items.Properties(j.to.Location, j.item)
+	message := cmp.Or(r.processed, r.original).GetContext()
 	if hide := j.to.HideCredentials; hide != nil {
-		item, message = hide(item), hide(message)
+		item = hide(item)
+		message = hide(message)
 	}
-	r.Name, r.Context, r.Attempts = j.name(), boundedContext(item, message), j.failedAttempts()
+	r.Name = j.name()
+	r.Context = boundedContext(item, message)
+	r.Attempts = j.failedAttempts()
 	r.Outstanding = o.fate.hasProgress() && (r.Outstanding || o.fate.current().IsOutstanding())
 	if err := r.commit(); err != nil {
 		return err

@@ -47,7 +47,9 @@ func (o *listedItem) reuseKey(ctx context.Context, content *adapterpb.Content) (
 		}
 	}
 	o.source.KeyReused(o.journal.key())
-	o.journal.id, o.journal.fresh, o.content = "", true, content
+	o.journal.id = ""
+	o.journal.fresh = true
+	o.content = content
 	return items.DeliverNew, nil
 }
 
@@ -75,7 +77,9 @@ func (o *listedItem) readIfDifferent(ctx context.Context) (*adapterpb.Content, e
 }
 
 func (o *listedItem) Read(ctx context.Context, mayStream func(*adapterpb.Content) bool) (content *adapterpb.Content, _ *growing.Content, err error) {
-	if content, o.content = o.content, nil; content == nil {
+	content = o.content
+	o.content = nil
+	if content == nil {
 		content, err = o.copy.find(ctx)
 	}
 	if content != nil || err != nil {

@@ -75,17 +75,21 @@ func (f *itemFate) reportAmbiguous(ctx context.Context) error {
 
 // release forgets the fate. Only the next message with the same key waits for that commit.
 func (o mutableItem) release(ctx context.Context) {
-	key, store := o.journal.key(), o.fate.store
+	key := o.journal.key()
+	store := o.fate.store
 	defer o.source.Released(key)
 	if o.fate.skipsLedger() {
 		return
 	}
-	change, forgotten := forgetChange(), make(chan struct{})
-	change.Location, change.Key = store.Record, key
+	change := forgetChange()
+	forgotten := make(chan struct{})
+	change.Location = store.Record
+	change.Key = key
 	store.Releasing.Store(key, forgotten)
 	store.Committer.CommitLater(ctx, change, func(err error) {
 		store.Releasing.Delete(key)
-		if close(forgotten); err == nil { // otherwise the tenure has ended
+		close(forgotten)
+		if err == nil { // otherwise the tenure has ended
 			o.journal.at(AtDone)
 		}
 	})
@@ -96,11 +100,13 @@ func (o mutableItem) release(ctx context.Context) {
 func (k *keptCopy) discard() (*adapterpb.Content, error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if k.store.Drop(k.journal.key()); k.store.Has(k.journal.key()) {
+	k.store.Drop(k.journal.key())
+	if k.store.Has(k.journal.key()) {
 		return nil, errors.New("cannot delete the item's stored content; retrying automatically")
 	}
 	content := k.whole
-	k.whole, k.stored = nil, false
+	k.whole = nil
+	k.stored = false
 	return content, nil
 }
 
@@ -108,7 +114,8 @@ func (k *keptCopy) discard() (*adapterpb.Content, error) {
 // of the bytes, so a fate keeps that form, and new fates use it until all nodes are upgraded.
 func (f *itemFate) hashOf(content *adapterpb.Content) uint64 {
 	hash := items.ContentHash(content.GetParts())
-	if content.GetDigest() == 0 || hash == f.current().GetContent() || f.store.Version() < ledger.VersionOfDigests {
+	needsDigest := content.GetDigest() != 0 && hash != f.current().GetContent()
+	if !needsDigest || f.store.Version() < ledger.VersionOfDigests {
 		return hash
 	}
 	return content.GetDigest()
@@ -124,7 +131,7 @@ func (r *reader) isSuperseded(fate *pb.Fate) bool {
 // as a new message. A split item is checked against the output of its steps instead.
 func (d *Delivery) supersede(ctx context.Context) error {
 	fate := d.fate.current()
-	if !d.reader.isSuperseded(d.fate.current()) || fate.GetParts().IsSplit() {
+	if !d.reader.isSuperseded(fate) || fate.GetParts().IsSplit() {
 		return nil
 	}
 	routedByContent := d.cfg.Router.HasRoutes() && len(fate.GetPending()) > 0 && fate.Details().GetBeforeRedirect() == nil
@@ -138,13 +145,15 @@ func (d *Delivery) supersede(ctx context.Context) error {
 	if err == nil {
 		err = d.fate.commit(ctx, forgetChange())
 	}
-	if d.m = nil; err != nil {
+	d.m = nil
+	if err != nil {
 		return fmt.Errorf("forget the item's earlier version: %w", err)
 	}
 	id := d.journal.to.NewID()
 	d.journal.addEvent(Event{Kind: "settled", Text: "the item changed before every port had it; its current version is message " + id})
 	d.copy.setID(id)
-	d.journal.fresh, d.journal.uncounted = true, true
+	d.journal.fresh = true
+	d.journal.uncounted = true
 	d.fate.clearDoubt()
 	return d.accept(ctx, content)
 }

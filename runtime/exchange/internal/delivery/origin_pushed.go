@@ -51,7 +51,9 @@ func (o *pushedItem) End(ctx context.Context, err error) {
 // verdict gives the broker a final verdict, and commits its confirmation for an outstanding item.
 func (o *pushedItem) verdict(ctx context.Context, v adapterpb.Verdict, reason string) error {
 	refusal, err := o.session.Settle(ctx, v, reason)
-	if err == nil && refusal == nil && o.original && o.fate.current().IsOutstanding() {
+	confirmed := err == nil && refusal == nil
+	outstanding := o.original && o.fate.current().IsOutstanding()
+	if confirmed && outstanding {
 		// If this fails, the item merely stays outstanding.
 		_ = o.fate.commit(ctx, &pb.FateChange{Change: &pb.FateChange_Acknowledged{Acknowledged: &pb.Acknowledged{}}})
 		o.fate.store.Table.ApplyCommand(o.journal.key()) // the commit may have replaced a command's result in the table

@@ -53,13 +53,18 @@ func (o *request) answer(ctx context.Context, v adapterpb.Verdict, reason string
 	if o.answered {
 		return
 	}
-	r, fate := o.journal.item.GetRequest(), o.fate.current()
+	r := o.journal.item.GetRequest()
+	fate := o.fate.current()
 	a := &adapterpb.Answer{MessageId: o.journal.id, Fingerprint: r.GetFingerprint()}
 	if why := o.failure(v, fate); why != "" {
-		v, reason = adapterpb.Verdict_VERDICT_REJECTED, why
+		v = adapterpb.Verdict_VERDICT_REJECTED
+		reason = why
 	}
-	rejected, declined := v == adapterpb.Verdict_VERDICT_REJECTED, o.responses.declined.Load() != nil
-	if v == adapterpb.Verdict_VERDICT_DELIVERED || rejected && !o.responses.hasAccepted(fate) || declined {
+	rejected := v == adapterpb.Verdict_VERDICT_REJECTED
+	declined := o.responses.declined.Load() != nil
+	refused := rejected && !o.responses.hasAccepted(fate)
+	negative := refused || declined
+	if v == adapterpb.Verdict_VERDICT_DELIVERED || negative {
 		a.Response = o.responses.forSender(ctx)
 	}
 	a.Partial = (rejected || declined) && (o.partial || items.MayHaveEffect(fate))
@@ -72,7 +77,9 @@ func (o *request) answer(ctx context.Context, v adapterpb.Verdict, reason string
 
 // failure returns why a request that is finished or suspended is known to have failed, or "".
 func (o *request) failure(v adapterpb.Verdict, fate *pb.Fate) string {
-	switch key, finished := fate.GetRequest(), v == adapterpb.Verdict_VERDICT_DELIVERED; {
+	key := fate.GetRequest()
+	finished := v == adapterpb.Verdict_VERDICT_DELIVERED
+	switch {
 	case v == adapterpb.Verdict_VERDICT_RETRY:
 	case o.storesFirst && !items.HasNegativeReply(fate): // the sender was told of success before any port had it
 	case finished && o.responses.wasDiverted(fate):
@@ -158,7 +165,8 @@ func (o *awaitedRequest) Begin(ctx context.Context, a items.Action) (items.Actio
 	if a != items.DeferItem && o.replaceRefused(ctx) {
 		a = items.DeliverNew
 	}
-	r, fate := o.journal.item.GetRequest(), o.fate.current()
+	r := o.journal.item.GetRequest()
+	fate := o.fate.current()
 	switch first := fate.GetRequest().GetFingerprint(); {
 	case fate != nil && first != r.GetFingerprint(): // the key belongs to another request
 		o.session.Answer(ctx, adapterpb.Verdict_VERDICT_RETRY, "", &adapterpb.Answer{Fingerprint: first, Serial: r.GetSerial()})
@@ -190,7 +198,10 @@ func (o *awaitedRequest) replaceRefused(ctx context.Context) bool {
 	if o.fate.commit(ctx, forgetChange()) != nil {
 		return false
 	}
-	o.journal.id, o.journal.fresh, o.journal.uncounted, o.journal.pickedUp = "", true, true, time.Now()
+	o.journal.id = ""
+	o.journal.fresh = true
+	o.journal.uncounted = true
+	o.journal.pickedUp = time.Now()
 	return true
 }
 
@@ -234,29 +245,37 @@ func (o *awaitedRequest) refuse(ctx context.Context, v adapterpb.Verdict, reason
 // message is kept.
 func (o *awaitedRequest) End(ctx context.Context, err error) {
 	o.timer.Stop()
-	if declined := o.responses.declined.Load(); declined != nil && !o.answered && ctx.Err() == nil {
+	if declined := o.responses.declined.Load(); declined != nil && o.needsAnswer(ctx) {
 		o.decline(ctx, (*declined).Error())
 		return
 	}
 	reason := cmp.Or(o.halt.err(), err, errEnded).Error()
-	if pending := o.fate.current().GetPending(); len(pending) > 0 && (errors.Is(o.halt.err(), errSenderLeft) || errors.Is(o.halt.err(), errParked)) {
+	interrupted := errors.Is(o.halt.err(), errSenderLeft) || errors.Is(o.halt.err(), errParked)
+	if pending := o.fate.current().GetPending(); len(pending) > 0 && interrupted {
 		reason += "; it was waiting for send port " + strings.Join(pending, ", ")
 	}
-	if !o.answered && ctx.Err() == nil && o.canRefuse() {
+	if o.needsAnswer(ctx) && o.canRefuse() {
 		_ = o.refuse(ctx, adapterpb.Verdict_VERDICT_RETRY, reason) // the janitor forgets it otherwise
 	}
-	if fate := o.fate.current(); fate != nil && !o.fate.isDelivered() && items.IsPartlySent(fate) {
+	fate := o.fate.current()
+	unfinished := fate != nil && !o.fate.isDelivered()
+	if unfinished && items.IsPartlySent(fate) {
 		o.copy.markOnly()
 	}
-	if !o.answered && ctx.Err() == nil {
+	if o.needsAnswer(ctx) {
 		o.answer(ctx, adapterpb.Verdict_VERDICT_SUSPENDED, reason)
 	}
+}
+
+func (o *awaitedRequest) needsAnswer(ctx context.Context) bool {
+	return !o.answered && ctx.Err() == nil
 }
 
 // decline passes on a temporary answer. The content is not stored, so only a repeat can continue the
 // delivery. The fate stays if that repeat must skip a port.
 func (o *awaitedRequest) decline(ctx context.Context, reason string) {
-	if o.partial = !o.canRefuse(); !o.partial || !o.responses.hasKey() {
+	o.partial = !o.canRefuse()
+	if !o.partial || !o.responses.hasKey() {
 		_ = o.refuse(ctx, adapterpb.Verdict_VERDICT_RETRY, reason) // the janitor finds the fate otherwise
 	}
 	o.answer(ctx, adapterpb.Verdict_VERDICT_RETRY, reason)

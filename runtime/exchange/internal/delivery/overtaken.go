@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"sync"
-	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
@@ -63,13 +62,15 @@ func (f *fanOut) removeUnrecordedUpload(ctx context.Context, r *reader, name str
 	ctx, cancel := context.WithTimeout(ctx, cleanUpTimeout)
 	defer cancel()
 	// The extra attempt must not use up a rate limit, or connect outside the port's window.
-	port := f.ports.Get(name)
-	if port == nil || port.Policy().HasRate || !port.IsOpen(time.Now()) || !f.ports.Caller.Capabilities(ctx, name).Stages {
+	port := f.ports.ifOpen(name)
+	unrestricted := port != nil && !port.Policy().HasRate
+	if !unrestricted || !f.ports.Caller.Capabilities(ctx, name).Stages {
 		return nil
 	}
 	sum := sha256.Sum256(nil)
 	m := r.message(&adapterpb.Content{Parts: []*adapterpb.Part{{Content: &adapterpb.Part_Inline{}, Sha256: sum[:]}}})
-	m.Attempted, m.Staging = true, &adapterpb.Staging{InSequence: true}
+	m.Attempted = true
+	m.Staging = &adapterpb.Staging{InSequence: true}
 	reply, err := f.caller.call(ctx, ports.Request{Op: ports.OpStage, Port: name, Message: m, Withdraw: f.halt.closed})
 	if err != nil {
 		return err

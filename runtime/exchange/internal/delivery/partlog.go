@@ -52,14 +52,16 @@ func newPartBatch() *partBatch {
 func (l *partLog) start(index uint32) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.next, l.pending.open[index] = index+1, nil
+	l.next = index + 1
+	l.pending.open[index] = nil
 }
 
 // finish closes a part with the next commit, and returns that commit.
 func (l *partLog) finish(index uint32, fate *pb.Fate) *partBatch {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if delete(l.pending.open, index); l.tracked && fate != nil {
+	delete(l.pending.open, index)
+	if l.tracked && fate != nil {
 		l.pending.open[index] = ledger.Movable(fate, false)
 	}
 	l.pending.finished = append(l.pending.finished, index)
@@ -100,7 +102,8 @@ func (l *partLog) await(ctx context.Context, b *partBatch) error {
 
 func (l *partLog) commitPending(ctx context.Context) {
 	l.mu.Lock()
-	b, next := l.pending, l.next
+	b := l.pending
+	next := l.next
 	l.pending = newPartBatch()
 	l.mu.Unlock()
 	if l.failed == nil && len(b.open)+len(b.finished) > 0 {

@@ -174,7 +174,8 @@ func (s *partSender) startAll(ctx context.Context) error {
 		if !s.cfg.Ordered {
 			weight = min(max(int64(len(o.Message.GetParts()[0].GetInline())), windowBytes/PartWindow), windowBytes)
 		}
-		if s.window.makeRoom(weight); ctx.Err() != nil || s.mustStop() {
+		s.window.makeRoom(weight)
+		if ctx.Err() != nil || s.mustStop() {
 			return ctx.Err()
 		}
 		if index >= s.next {
@@ -194,15 +195,23 @@ func (s *partSender) startAll(ctx context.Context) error {
 func (s *partSender) mustStop() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	loc := s.cfg
-	return s.err != nil || s.halt.err() != nil || s.failed >= maxFailedParts || s.failed > 0 && loc.Ordered && loc.Hold
+	if s.err != nil || s.halt.err() != nil {
+		return true
+	}
+	if s.cfg.Ordered && s.cfg.Hold {
+		return s.failed > 0
+	}
+	return s.failed >= maxFailedParts
 }
 
 // newPart returns the delivery of a part.
 func (s *partSender) newPart(o pipeline.Outcome, index uint32, fate *pb.Fate) *Delivery {
 	item := &adapterpb.Item{Key: fmt.Sprintf("%s#%d", s.item.key(), index+1), Context: o.Message.GetContext()}
 	d := newDelivery(s.cfg, items.Job{Candidate: items.Candidate{Item: item}, Fate: fate, InDoubt: fate != nil, Backlog: !s.cfg.Ordered}, s.halt, s.window.activity)
-	d.journal.id, d.journal.partOf, d.journal.sourceItem, d.journal.pickedUp = o.Message.GetId(), s.item.id, s.item.item, s.item.pickedUp
+	d.journal.id = o.Message.GetId()
+	d.journal.partOf = s.item.id
+	d.journal.sourceItem = s.item.item
+	d.journal.pickedUp = s.item.pickedUp
 	d.sends.originals = items.OriginalsOfPart(s.originals, index)
 	d.fate.part = &partEntry{log: s.log, index: index}
 	d.origin = &part{journal: &d.journal, entry: d.fate.part, m: o.Message}
@@ -214,9 +223,11 @@ func (s *partSender) newPart(o pipeline.Outcome, index uint32, fate *pb.Fate) *D
 }
 
 func (s *partSender) deliver(ctx context.Context, d *Delivery, o pipeline.Outcome, weight int64) {
-	if s.catchingUp && d.fate.current() == nil && o.Failure == nil {
+	needsPorts := d.fate.current() == nil && o.Failure == nil
+	if s.catchingUp && needsPorts {
 		routed, _ := s.cfg.Router.portsOf(o.Message) // as in portsOfParts
-		if d.choice.chosen = slices.DeleteFunc(slices.Clone(s.ports), func(port string) bool { return !slices.Contains(routed, port) }); len(d.choice.chosen) == 0 {
+		d.choice.chosen = slices.DeleteFunc(slices.Clone(s.ports), func(port string) bool { return !slices.Contains(routed, port) })
+		if len(d.choice.chosen) == 0 {
 			d.fate.part.finish()
 			s.window.end(weight)
 			return
@@ -235,7 +246,8 @@ func (s *partSender) deliver(ctx context.Context, d *Delivery, o pipeline.Outcom
 func (s *partSender) finish(ctx context.Context, d *Delivery, err error) {
 	suspended := d.fate.current().GetState() == pb.Fate_SUSPENDED
 	if err == nil && !suspended {
-		if err = d.sends.releaseAll(ctx); err == nil {
+		err = d.sends.releaseAll(ctx)
+		if err == nil {
 			err = d.origin.Settle(ctx)
 		}
 	}
@@ -256,7 +268,7 @@ func (d *Delivery) sendPart(ctx context.Context, o pipeline.Outcome) error {
 		return nil
 	}
 	if fate == nil {
-		d.journal.traceReceive(d.fate.current(), d.m)
+		d.journal.traceReceive(fate, d.m)
 		d.journal.addEvent(Event{Kind: "received", Size: ports.SizeOf(d.m), Context: d.m.GetContext(), Text: fmt.Sprintf("part %d of message %s", o.Index+1, d.journal.partOf)})
 	}
 	switch {
@@ -264,7 +276,7 @@ func (d *Delivery) sendPart(ctx context.Context, o pipeline.Outcome) error {
 	case o.Dropped != "":
 		d.journal.addEvent(Event{Kind: "dropped", Text: o.Dropped})
 	default:
-		if f := locationFailure(fate); o.Failure != nil && (f == nil || !slices.Contains(fate.GetPending(), f.GetPort())) {
+		if o.Failure != nil && pendingFailure(fate) == nil {
 			if err := d.fail(ctx, failureOf(o.Failure)); err != nil {
 				return err
 			}

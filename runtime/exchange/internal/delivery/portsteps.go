@@ -21,7 +21,8 @@ var errStepsChanged = errors.New("the port's steps have changed")
 // process runs the port's steps, which may be nil, and replaces s.m with their result. finished
 // means that there is nothing left to send. The caller must free the reservation.
 func (s *portSend) process(ctx context.Context, runner *stepRunner, source *Message, steps ports.Pipeline) (room *spool.Reservation, finished bool, err error) {
-	s.steps, s.processed = steps, true
+	s.steps = steps
+	s.processed = true
 	if steps == nil {
 		s.output.track(source, s.m)
 		return nil, false, nil
@@ -37,7 +38,8 @@ func (s *portSend) process(ctx context.Context, runner *stepRunner, source *Mess
 		err = &pipeline.Failure{Step: "steps", Reason: "the message was split, which only a receive location's steps may do"}
 	default:
 		s.journal.recordCounts(s.port, result)
-		if only, err = result.Only(); err != nil {
+		only, err = result.Only()
+		if err != nil {
 			return room, false, err
 		}
 	}
@@ -57,12 +59,13 @@ func (s *portSend) process(ctx context.Context, runner *stepRunner, source *Mess
 // stepsFailed ends a send whose steps have no result. It returns nil if an earlier attempt turns
 // out to have arrived.
 func (s *portSend) stepsFailed(ctx context.Context, err error) error {
-	if failure := (*pipeline.Failure)(nil); errors.As(err, &failure) {
+	if failure, ok := errors.AsType[*pipeline.Failure](err); ok {
 		s.journal.noteAttempt(s.port, 0, failure, 0)
-		if err = s.giveUp(ctx, failure.Error()); err == nil {
+		err = s.giveUp(ctx, failure.Error())
+		if err == nil {
 			return s.reportArrival(ctx)
 		}
-		if given := (*suspension)(nil); errors.As(err, &given) {
+		if given, ok := errors.AsType[*suspension](err); ok {
 			given.step = failure
 		}
 	}
@@ -108,9 +111,12 @@ func (o *sentOutput) asRecorded(m *Message) *Message {
 	earlier := ports.WithoutContent(m)
 	earlier.Context = maps.Clone(m.GetContext())
 	body := earlier.GetParts()[0]
-	body.Size, body.Sha256 = o.recorded.GetSize(), o.recorded.GetSha256()
-	if delete(earlier.Context, itemcontext.Filename); o.recorded.GetFilename() != "" {
-		earlier.Context[itemcontext.Filename], body.Name = o.recorded.GetFilename(), o.recorded.GetFilename()
+	body.Size = o.recorded.GetSize()
+	body.Sha256 = o.recorded.GetSha256()
+	delete(earlier.Context, itemcontext.Filename)
+	if o.recorded.GetFilename() != "" {
+		earlier.Context[itemcontext.Filename] = o.recorded.GetFilename()
+		body.Name = o.recorded.GetFilename()
 	}
 	return earlier
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
@@ -47,26 +46,25 @@ func (p *processing) digest() []byte {
 // process runs the location's steps and sets d.steps. It returns an error if it suspends the item.
 func (d *Delivery) process(ctx context.Context) error {
 	fate := d.fate.current()
-	if d.skipsSteps {
+	if d.skipsSteps || pendingFailure(fate).GetStep() != "" { // the failed_to port gets the original
 		return d.steps.run(ctx, d.m, nil, 0)
-	}
-	if f := locationFailure(fate); f.GetStep() != "" && slices.Contains(fate.GetPending(), f.GetPort()) {
-		return d.steps.run(ctx, d.m, nil, 0) // the failed_to port gets the original
 	}
 	before := fate.GetParts()
 	err := d.steps.run(ctx, d.m, d.cfg.Steps, d.cfg.StepsID)
-	if err == nil && !bytes.Equal(d.steps.digest(), before.GetDigest()) && items.IsPartlySent(fate) {
+	splitDiffers := err == nil && !bytes.Equal(d.steps.digest(), before.GetDigest())
+	if splitDiffers && items.IsPartlySent(fate) {
 		var whySuspend string
 		whySuspend, err = d.steps.runEarlier(ctx, d.m, fate)
 		if whySuspend != "" {
 			return d.suspendFor(ctx, whySuspend)
 		}
 	}
-	if failure := (*pipeline.Failure)(nil); errors.As(err, &failure) {
+	if failure, ok := errors.AsType[*pipeline.Failure](err); ok {
 		d.steps.m = d.m
 		return d.fail(ctx, failureOf(failure))
 	}
-	if err == nil && d.steps.parts == nil && before.IsSplit() {
+	noLongerSplit := d.steps.parts == nil && before.IsSplit()
+	if err == nil && noLongerSplit {
 		err = d.fate.commit(ctx, partsChange(&pb.Parts{Serial: before.GetSerial() + 1}, nil, d.steps.id))
 	}
 	return err
@@ -81,7 +79,8 @@ func (p *processing) run(ctx context.Context, m *Message, steps ports.Pipeline, 
 		return nil
 	}
 	result, room, err := p.runner.run(ctx, steps, m, p.cfg.SkipBadParts)
-	if p.room = room; err != nil {
+	p.room = room
+	if err != nil {
 		return err
 	}
 	p.runner.journal.at(AtProcessed)
@@ -100,14 +99,17 @@ func (p *processing) run(ctx context.Context, m *Message, steps ports.Pipeline, 
 	case sameOutput(outputOf(m), outputOf(only.Message)):
 		p.m = only.Message
 	default:
-		p.m, p.output, p.source = only.Message, outputOf(only.Message), m
+		p.m = only.Message
+		p.output = outputOf(only.Message)
+		p.source = m
 	}
 	return nil
 }
 
 // runEarlier processes a partly sent item with the steps that it began with.
 func (p *processing) runEarlier(ctx context.Context, m *Message, fate *pb.Fate) (whySuspend string, _ error) {
-	id, parts := fate.GetSteps(), fate.GetParts()
+	id := fate.GetSteps()
+	parts := fate.GetParts()
 	sent := "the item may already have been sent as a whole"
 	if parts.IsSplit() {
 		sent = fmt.Sprintf("%d of the item's %d parts are finished", parts.Finished(), parts.GetCount())
@@ -116,7 +118,8 @@ func (p *processing) runEarlier(ctx context.Context, m *Message, fate *pb.Fate) 
 		var steps ports.Pipeline
 		if find := p.cfg.EarlierSteps; id != 0 && find != nil {
 			var release func()
-			if steps, release = find(id); steps != nil {
+			steps, release = find(id)
+			if steps != nil {
 				defer release()
 			}
 		}

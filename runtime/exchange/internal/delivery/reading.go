@@ -50,7 +50,8 @@ type reader struct {
 func (d *Delivery) read(ctx context.Context) error {
 	content, growth, err := d.origin.Read(ctx, func(begun *adapterpb.Content) bool { return d.mayStream(ctx, d.reader.message(begun)) })
 	if growth != nil {
-		d.m, d.stream = d.reader.message(content), &stream{growth: growth, done: make(chan struct{})}
+		d.m = d.reader.message(content)
+		d.stream = &stream{growth: growth, done: make(chan struct{})}
 		return nil
 	}
 	if err == nil {
@@ -74,7 +75,9 @@ func (d *Delivery) accept(ctx context.Context, content *adapterpb.Content) error
 	if !isSpooled(whole) {
 		d.reader.room.Free() // or a few small items of unknown size could reserve the whole spool
 	}
-	d.m, d.reader.hash, d.reader.digest = d.reader.message(whole), d.fate.hashOf(content), content.GetDigest()
+	d.m = d.reader.message(whole)
+	d.reader.hash = d.fate.hashOf(content)
+	d.reader.digest = content.GetDigest()
 	d.reader.gone = content.GetGone()
 	d.copy.hold(ctx, content)
 	d.journal.to.Status.Note(d.journal.name(), nil)
@@ -102,7 +105,9 @@ func (d *Delivery) reread(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	d.m, d.reader.hash, d.reader.digest = d.reader.message(content), d.fate.hashOf(content), content.GetDigest()
+	d.m = d.reader.message(content)
+	d.reader.hash = d.fate.hashOf(content)
+	d.reader.digest = content.GetDigest()
 	d.copy.hold(ctx, content) // it is stored only if the item turns out to be undelivered
 	return nil
 }
@@ -126,7 +131,8 @@ func (r *reader) take(ctx context.Context, mayStream func(*adapterpb.Content) bo
 	case r.journal.item.GetMutable(): // most are small, and none is streamed, because the intent needs the digest
 		t.SpoolDir = r.room.Dir()
 	default:
-		if t.SpoolDir, err = r.room.Path(); mayStream != nil {
+		t.SpoolDir, err = r.room.Path()
+		if mayStream != nil {
 			growth = growing.NewContent()
 		}
 	}
@@ -150,7 +156,10 @@ func (r *reader) take(ctx context.Context, mayStream func(*adapterpb.Content) bo
 func (r *reader) reserve(ctx context.Context, size int64) error {
 	r.room.Free()
 	waited := false
-	room, err := r.spool.Reserve(ctx, size, func() { waited = true; r.journal.to.Status.WaitingForSpool(1) })
+	room, err := r.spool.Reserve(ctx, size, func() {
+		waited = true
+		r.journal.to.Status.WaitingForSpool(1)
+	})
 	if waited {
 		r.journal.to.Status.WaitingForSpool(-1)
 	}

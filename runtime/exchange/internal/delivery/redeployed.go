@@ -22,17 +22,23 @@ const reasonUnclearSource = "this location previously read from another server o
 // do.
 func (d *Delivery) suspendIfUndelivered(ctx context.Context) (held bool, err error) {
 	fate := d.fate.current()
-	if d.choice.routed && !d.choice.isOutdated(d.halt.waited.Load()) && !fate.GetUnclear() && !d.cfg.Ports.DestinationChanged(fate) {
+	routesCurrent := d.choice.routed && !d.choice.isOutdated(d.halt.waited.Load())
+	portsKnown := routesCurrent && !fate.GetUnclear()
+	if portsKnown && !d.cfg.Ports.DestinationChanged(fate) {
 		return false, nil
 	}
-	if before := fate.Details().GetBeforeRedirect(); before != nil && len(before.GetPending()) == 0 && !fate.GetParts().IsSplit() {
+	before := fate.Details().GetBeforeRedirect()
+	redirectedUnrouted := before != nil && len(before.GetPending()) == 0
+	if redirectedUnrouted && !fate.GetParts().IsSplit() {
 		return false, nil // it was redirected before it had any ports to waive
 	}
 	today, err := d.currentPorts(ctx)
 	if err != nil {
 		return false, err
 	}
-	missing, reason, reached := today, reasonUnclearSource, deliveredPorts(fate)
+	missing := today
+	reason := reasonUnclearSource
+	reached := deliveredPorts(fate)
 	if !fate.GetUnclear() {
 		missing = slices.DeleteFunc(slices.Clone(today), func(port string) bool { return d.cfg.Ports.HasMessage(fate, port) })
 		reason = fmt.Sprintf("delivered to %s under an earlier deployment, but not to %s in the current one; resume the message to send it there, or discard it to remove it from its source",
@@ -70,7 +76,8 @@ func deliveredPorts(f *pb.Fate) []string {
 // suspensionOf builds the suspension for an item on which some ports gave up. Ports that are no
 // longer deployed are replaced by the item's ports under the current deployment.
 func (d *Delivery) suspensionOf(ctx context.Context, reason string) *pb.Suspend {
-	s, fate := &pb.Suspend{Reason: reason, KeepDeliveries: true}, d.fate.current()
+	s := &pb.Suspend{Reason: reason, KeepDeliveries: true}
+	fate := d.fate.current()
 	deployed := func(port string) bool { return d.cfg.Ports.Get(port) != nil }
 	left := slices.DeleteFunc(slices.Clone(fate.GetPending()), func(port string) bool { return !deployed(port) })
 	if len(left) == len(fate.GetPending()) {
@@ -85,7 +92,8 @@ func (d *Delivery) suspensionOf(ctx context.Context, reason string) *pb.Suspend 
 			left = append(left, port)
 		}
 	}
-	if s.Missing = left; len(left) > 0 {
+	s.Missing = left
+	if len(left) > 0 {
 		s.Reason += "; resuming sends it to " + strings.Join(left, ", ") + " in the current deployment"
 	} else if len(today) > 0 {
 		s.Reason += "; all its current destinations have it, so it can be discarded"

@@ -61,7 +61,8 @@ func (d *Delivery) checkReplacement(ctx context.Context) error {
 	ports := d.fate.current().GetPending()
 	if len(ports) == 0 {
 		var err error
-		if ports, err = d.cfg.Router.portsOfParts(d.steps.parts); err != nil {
+		ports, err = d.cfg.Router.portsOfParts(d.steps.parts)
+		if err != nil {
 			return err
 		}
 	}

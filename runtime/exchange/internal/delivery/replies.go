@@ -34,15 +34,21 @@ func (p *responses) outcomeOf(s *portSend) *pb.Reply {
 	if !p.repliesFrom(s.port) || !p.canRecord() {
 		return nil
 	}
-	r, negative := s.last.Response, s.refusal != nil
-	outcome, size := &pb.Reply{Negative: negative, MaybeProcessed: negative && s.doubt.open}, 0
+	r := s.last.Response
+	negative := s.refusal != nil
+	outcome := &pb.Reply{Negative: negative, MaybeProcessed: negative && s.doubt.open}
+	size := 0
 	for name, value := range r.GetSummary() {
 		size += len(name) + len(value)
 	}
 	if size <= maxSummary && len(r.GetContentType()) <= maxSummary {
-		outcome.ContentType, outcome.Summary = r.GetContentType(), r.GetSummary()
+		outcome.ContentType = r.GetContentType()
+		outcome.Summary = r.GetSummary()
 	}
-	if s.dropped || negative || p.hasKey() && !isEmptyReply(outcome) {
+	if s.dropped || negative {
+		return outcome
+	}
+	if p.hasKey() && !isEmptyReply(outcome) {
 		return outcome
 	}
 	return nil
@@ -54,7 +60,12 @@ func isEmptyReply(r *pb.Reply) bool {
 
 // replyCopy returns what to store of a response, and whether its sender can ask for that again.
 func (p *responses) replyCopy(port string, r *adapterpb.Response) (kept.Copy, bool) {
-	if r == nil || !p.repliesFrom(port) || !p.store.Replicated || !p.hasKey() || r.GetLost() != "" || bodySize(r) > maxStoredReply {
+	if r == nil || !p.repliesFrom(port) {
+		return kept.Copy{}, false
+	}
+	repeatable := p.store.Replicated && p.hasKey()
+	storable := r.GetLost() == "" && bodySize(r) <= maxStoredReply
+	if !repeatable || !storable {
 		return kept.Copy{}, false
 	}
 	item := &adapterpb.Item{Key: items.ReplyKeyPrefix + p.journal.key(), Size: bodySize(r), Request: p.journal.item.GetRequest()}
@@ -106,7 +117,8 @@ func (p *responses) forSender(ctx context.Context) *adapterpb.Response {
 	// Lost stays set for an older adapter that has replaced the one that offered the request.
 	large := ports.LostResponse(r, "the response exceeds 3 MiB, which the location's adapter does not support; upgrade the adapter")
 	if p.journal.item.GetRequest().GetLargeResponse() {
-		large.Spooled, large.Context = r.GetSpooled(), r.GetContext()
+		large.Spooled = r.GetSpooled()
+		large.Context = r.GetContext()
 	} else {
 		_ = p.fate.report(ctx, "response-lost", p.replyFrom, large.Lost) // it is logged in any case
 	}
@@ -115,7 +127,8 @@ func (p *responses) forSender(ctx context.Context) *adapterpb.Response {
 
 // earlierReply returns what remains of the reply that another delivery has received, or nil.
 func (p *responses) earlierReply(ctx context.Context) *adapterpb.Response {
-	fate, key := p.fate.current(), items.ReplyKeyPrefix+p.journal.key()
+	fate := p.fate.current()
+	key := items.ReplyKeyPrefix + p.journal.key()
 	outcome := fate.GetRequest().GetReply()
 	r := &adapterpb.Response{ContentType: outcome.GetContentType(), Summary: outcome.GetSummary()}
 	switch {
@@ -157,7 +170,8 @@ func (p *responses) readReply(ctx context.Context, key string, r *adapterpb.Resp
 		return err
 	}
 	defer part.Body.Close()
-	r.ContentType, r.Context = part.ContentType, content.GetContext()
+	r.ContentType = part.ContentType
+	r.Context = content.GetContext()
 	if body := content.GetParts()[0]; body.GetSize() > maxInlineReply {
 		r.Spooled = body
 		return nil

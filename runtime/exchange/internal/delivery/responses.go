@@ -59,7 +59,8 @@ func (p *responses) repliesFrom(port string) bool {
 		return false
 	}
 	deployed := p.ports
-	for from, hops := p.replyFrom, 0; from != "" && hops <= len(deployed.All()); hops++ {
+	from := p.replyFrom
+	for hops := 0; from != "" && hops <= len(deployed.All()); hops++ {
 		policy := deployed.Policy(from)
 		if policy.Destination.IsPort(port, from) { // a fate may have the port's earlier name
 			return true
@@ -75,7 +76,8 @@ func (p *responses) responseID(port string) string { return pipeline.DerivedID(p
 // hasResponse reports whether an earlier delivery has stored everything that is needed of the
 // port's response.
 func (p *responses) hasResponse(port string) bool {
-	routed, replies := len(p.ports.Policy(port).ResponseTo) > 0, p.repliesFrom(port)
+	routed := len(p.ports.Policy(port).ResponseTo) > 0
+	replies := p.repliesFrom(port)
 	if key := items.ResendKeyPrefix + p.responseID(port); routed {
 		return p.store.Has(key) || p.fate.store.Replica(p.store.Record, key) != nil // stored after the reply
 	}
@@ -101,7 +103,8 @@ func (p *responses) handleResponse(ctx context.Context, port string, m *Message,
 	if len(to) == 0 {
 		return nil
 	}
-	id, properties := p.responseID(port), responseProperties(m, port, to)
+	id := p.responseID(port)
+	properties := responseProperties(m, port, to)
 	p.journal.traceResponse(m, properties)
 	item := &adapterpb.Item{Key: items.ResendKeyPrefix + id, Size: bodySize(r), Context: properties}
 	if err := p.storeResponse(ctx, kept.Copy{Message: id, Item: item, Content: contentOfResponse(r), Only: true}); errors.Is(err, kept.ErrTooLarge) && ctx.Err() == nil {
@@ -120,7 +123,8 @@ func responseProperties(m *Message, port string, to []string) map[string]string 
 	maps.DeleteFunc(properties, func(name, _ string) bool {
 		return !strings.HasPrefix(name, "custom.") && !strings.HasPrefix(name, "trace.")
 	})
-	properties[itemcontext.ResponseOf], properties[itemcontext.ResponsePort] = m.GetId(), port
+	properties[itemcontext.ResponseOf] = m.GetId()
+	properties[itemcontext.ResponsePort] = port
 	properties[items.ResendToProperty] = strings.Join(to, ",")
 	if name := itemcontext.FileName(m.GetContext(), m.GetParts()[0].GetName()); name != "" {
 		properties[itemcontext.Filename] = name
@@ -134,15 +138,19 @@ const tooLargeWait = 15 * time.Minute
 // storeResponse retries for as long as the store refuses a response, because memory has its only
 // copy. It keeps retrying during a drain, and gives up only if a spooled response can never fit.
 func (p *responses) storeResponse(ctx context.Context, c kept.Copy) error {
-	if c.Record = p.store.Record; p.store.Contents == nil {
+	c.Record = p.store.Record
+	if p.store.Contents == nil {
 		return fmt.Errorf("location %s cannot store responses", p.journal.to.Location)
 	}
 	var tooLarge error
-	spooled, began := c.Content.GetParts()[0].GetSpooled() != "", time.Now()
+	spooled := c.Content.GetParts()[0].GetSpooled() != ""
+	began := time.Now()
 	err := untilStored(ctx, p.journal, func() error {
 		err := p.store.Add(ctx, c)
-		if spooled && errors.Is(err, kept.ErrTooLarge) && time.Since(began) >= tooLargeWait {
-			tooLarge, err = err, nil
+		cannotFit := spooled && errors.Is(err, kept.ErrTooLarge)
+		if cannotFit && time.Since(began) >= tooLargeWait {
+			tooLarge = err
+			err = nil
 		}
 		return err
 	})
@@ -152,10 +160,12 @@ func (p *responses) storeResponse(ctx context.Context, c kept.Copy) error {
 func contentOfResponse(r *adapterpb.Response) *adapterpb.Content {
 	part := &adapterpb.Part{ContentType: r.GetContentType(), Size: bodySize(r)}
 	if spooled := r.GetSpooled(); spooled != nil {
-		part.Sha256, part.Content = spooled.GetSha256(), spooled.GetContent()
+		part.Sha256 = spooled.GetSha256()
+		part.Content = spooled.GetContent()
 	} else {
 		sum := sha256.Sum256(r.GetBody())
-		part.Sha256, part.Content = sum[:], &adapterpb.Part_Inline{Inline: r.GetBody()}
+		part.Sha256 = sum[:]
+		part.Content = &adapterpb.Part_Inline{Inline: r.GetBody()}
 	}
 	return &adapterpb.Content{Context: r.GetContext(), Parts: []*adapterpb.Part{part}}
 }
@@ -173,7 +183,8 @@ func (p *responses) hold(port string, room *spool.Reservation, r *adapterpb.Resp
 	room.Grow(bodySize(r))
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.rooms[port].Free(); p.rooms == nil {
+	p.rooms[port].Free()
+	if p.rooms == nil {
 		p.rooms = map[string]*spool.Reservation{}
 	}
 	p.rooms[port] = room

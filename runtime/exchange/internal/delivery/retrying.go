@@ -75,7 +75,8 @@ func (s *portSend) attempt(ctx context.Context, attempts *ports.Attempts) (again
 	if s.isUnwanted(port) {
 		return false, errReclaimed
 	}
-	if s.processed && s.receipt == "" && s.steps != port.Policy().Steps {
+	outdated := s.processed && s.steps != port.Policy().Steps
+	if outdated && s.receipt == "" {
 		return false, errStepsChanged
 	}
 	early := s.stream != nil

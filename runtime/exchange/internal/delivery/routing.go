@@ -32,7 +32,8 @@ func (d *Delivery) route(ctx context.Context, m *Message) error {
 		d.journal.recordRouted(ports)
 	}
 	d.choice.routed = true
-	unsent, early := ports, d.sends.turn.isAhead()
+	unsent := ports
+	early := d.sends.turn.isAhead()
 	if !early {
 		unsent = d.sends.deferred(ctx, ports)
 	}
@@ -46,7 +47,8 @@ func (d *Delivery) route(ctx context.Context, m *Message) error {
 		}
 		if marker != "" || early {
 			change := d.fate.progress(port, pb.Progress_UNSENT, "")
-			change.GetProgress().Marker, change.GetProgress().Early = marker, early
+			change.GetProgress().Marker = marker
+			change.GetProgress().Early = early
 			changes = append(changes, change)
 		}
 	}
@@ -76,7 +78,8 @@ func (f *fanOut) withdrawEarlyIntent(ctx context.Context, choice *portChoice, m 
 		intended = append(intended, cmp.Or(f.ports.RenamedTo(fate, f.journal.to.Location, port), port))
 	}
 	now, _ := choice.portsOf(m) // routing reports the error
-	if slices.Sort(intended); slices.Equal(intended, slices.Sorted(slices.Values(now))) {
+	slices.Sort(intended)
+	if slices.Equal(intended, slices.Sorted(slices.Values(now))) {
 		return nil
 	}
 	return f.forgetEarlyIntent(ctx)
@@ -124,7 +127,9 @@ func (d *Delivery) intent(ports, unsent []string) *pb.FateChange {
 	i := &pb.Intend{MessageId: d.journal.id, Ports: ports, Unsent: unsent, Seeds: d.fate.seeds(&d.cfg.Ports, ports)}
 	change := &pb.FateChange{Change: &pb.FateChange_Intend{Intend: i}}
 	if len(ports) > 0 {
-		i.Steps, i.Output, i.Failure = d.steps.id, d.steps.output, d.steps.failure
+		i.Steps = d.steps.id
+		i.Output = d.steps.output
+		i.Failure = d.steps.failure
 	}
 	d.origin.Describe(i, d.m)
 	return change

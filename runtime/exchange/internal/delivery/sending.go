@@ -79,23 +79,19 @@ func (s *portSend) sendWithRetries(ctx context.Context) error {
 	if isWaiting(err) {
 		return err
 	}
+	withdrawn := errors.Is(err, errReclaimed)
 	if errors.Is(err, ports.ErrHalted) {
-		err = cmp.Or(s.halt.err(), ctx.Err(), err) // a canceled wait has no halt, and nil would mean arrival
-		if operator := (*suspension)(nil); errors.As(err, &operator) {
-			if s.abort(ctx) {
-				return s.reportArrival(ctx)
-			}
-		}
+		err = cmp.Or(s.halt.err(), ctx.Err(), err)     // a canceled wait has no halt, and nil would mean arrival
+		_, withdrawn = errors.AsType[*suspension](err) // by an operator
 	}
-	if err == nil || errors.Is(err, errReclaimed) && s.abort(ctx) {
+	published := withdrawn && s.abort(ctx)
+	if err == nil || published {
 		return s.reportArrival(ctx)
 	}
-	if given := (*suspension)(nil); ctx.Err() == nil && (!errors.As(err, &given) || !given.tooLarge) {
-		if failed := s.recordDoubt(ctx); failed != nil {
-			return failed
-		}
+	if ctx.Err() != nil || errors.Is(err, errTooLarge) {
+		return err
 	}
-	return err
+	return cmp.Or(s.recordDoubt(ctx), err)
 }
 
 // try performs one attempt. It publishes anything already staged, resolves the outcome of
@@ -174,13 +170,14 @@ func (s *portSend) write(ctx context.Context, op ports.Op, staging *adapterpb.St
 		r.Growth = s.stream.growth
 	}
 	if r.WantsResponse {
-		r.SenderWaits, r.ResponseRoom = s.responses.senderWaits(s.port), s.responses.spool.Scratch()
+		r.SenderWaits = s.responses.senderWaits(s.port)
+		r.ResponseRoom = s.responses.spool.Scratch()
 	}
 	reply, err := s.caller.call(ctx, r)
 	if r.WantsResponse {
 		s.responses.hold(s.port, r.ResponseRoom, reply.Response)
 	}
-	if refusal := (*ports.SizeError)(nil); check != nil && errors.As(err, &refusal) {
+	if refusal, tooLarge := errors.AsType[*ports.SizeError](err); tooLarge && check != nil {
 		s.journal.log().Info("message is too large for the port; using the claim check", "port", s.port, "through", check.Port, "error", err)
 		if port := s.ports.Get(s.port); port != nil {
 			port.Largest.Store(max(refusal.Largest, 0))
@@ -221,13 +218,17 @@ func (s *portSend) recordAttempt(ctx context.Context, state pb.Progress_State, r
 
 func (s *portSend) recordOutput(ctx context.Context, state pb.Progress_State, receipt string, output *pb.Output) error {
 	marker := s.marker
-	if marker != "" && receipt != "" && !s.marked { // it must not count as evidence for this receipt
+	stagedAlone := receipt != "" && !s.marked
+	if marker != "" && stagedAlone { // it must not count as evidence for this receipt
 		s.caller.leaveMarker(ctx, s.port, marker, s.receipt)
 		marker = ""
 	}
-	if s.tracked && (state != s.state || receipt != s.receipt || marker != s.marker || !sameOutput(output, s.output.recorded)) {
+	sameStaging := receipt == s.receipt && marker == s.marker
+	unchanged := state == s.state && sameStaging && sameOutput(output, s.output.recorded)
+	if s.tracked && !unchanged {
 		change := s.fate.progress(s.port, state, receipt)
-		change.GetProgress().Output, change.GetProgress().Marker = output, marker
+		change.GetProgress().Output = output
+		change.GetProgress().Marker = marker
 		change.GetProgress().Early = state == pb.Progress_UNSENT && s.turn.isAhead()
 		if receipt != "" {
 			change.GetProgress().Destination = s.stagedAt
@@ -236,7 +237,10 @@ func (s *portSend) recordOutput(ctx context.Context, state pb.Progress_State, re
 			return fmt.Errorf("record progress: %w", err)
 		}
 	}
-	s.state, s.receipt, s.marker, s.output.recorded = state, receipt, marker, output
+	s.state = state
+	s.receipt = receipt
+	s.marker = marker
+	s.output.recorded = output
 	return nil
 }
 
@@ -260,7 +264,9 @@ func (s *portSend) reportArrival(ctx context.Context) error {
 func (s *portSend) giveUp(ctx context.Context, reason string) error {
 	policy := s.ports.Policy(s.port)
 	arrived := s.abort(ctx)
-	if !arrived && s.doubt.open && s.receipt == "" && policy.HasFallback() {
+	unresolved := !arrived && s.doubt.open
+	needsProbe := unresolved && s.receipt == ""
+	if needsProbe && policy.HasFallback() {
 		reply, err := s.caller.call(ctx, ports.Request{Op: ports.OpProbe, Port: s.port, Message: s.output.asRecorded(s.m)})
 		arrived = err == nil && reply.Arrival == adapterpb.Arrival_ARRIVAL_ARRIVED
 		s.doubt.absent = err == nil && reply.Arrival == adapterpb.Arrival_ARRIVAL_ABSENT
@@ -270,7 +276,9 @@ func (s *portSend) giveUp(ctx context.Context, reason string) error {
 	case ctx.Err() != nil:
 		return ctx.Err()
 	case arrived:
-		s.last.Response, s.refusal = nil, nil // they belong to a later attempt
+		// The response and the refusal belong to a later attempt.
+		s.last.Response = nil
+		s.refusal = nil
 		s.journal.addEvent(Event{Kind: "sent", Port: s.port, Written: s.last.Written, Text: "an attempt that appeared to fail did arrive"})
 		return nil
 	case s.mayHaveArrived() && policy.HasFallback() && s.doubt.suspends(policy):

@@ -109,7 +109,8 @@ func (s *portSend) publish(ctx context.Context) error {
 // leaveFormerDestination abandons the receipt if the port's destination has changed since
 // staging. It reports whether the message turns out to have been published already.
 func (s *portSend) leaveFormerDestination(ctx context.Context) (arrived bool, err error) {
-	if s.receipt == "" || s.stagedAt == 0 || s.stagedAt == s.ports.Policy(s.port).Destination.ID {
+	destinationKnown := s.receipt != "" && s.stagedAt != 0
+	if !destinationKnown || s.stagedAt == s.ports.Policy(s.port).Destination.ID {
 		return false, nil
 	}
 	inDoubt := s.doubt.open
@@ -119,7 +120,8 @@ func (s *portSend) leaveFormerDestination(ctx context.Context) (arrived bool, er
 		return true, nil
 	}
 	// A different server does not recognize the receipt, but that is no reason for new doubt.
-	s.receipt, s.doubt.open = "", s.doubt.open && inDoubt
+	s.receipt = ""
+	s.doubt.open = s.doubt.open && inDoubt
 	return false, s.recordDoubt(ctx)
 }
 
@@ -177,11 +179,13 @@ func (f *fanOut) release(ctx context.Context, port string) error {
 		r.Op = ports.OpRelease
 	}
 	safe, err := f.releaseMarker(ctx, fate.ProgressAt(port), r.Op == ports.OpAbort && r.Receipt != "")
-	if safe && err == nil && r.Receipt != "" {
-		_, err = f.cleanUp(ctx, r)
-	}
 	if err != nil || r.Receipt == "" {
 		return err
+	}
+	if safe {
+		if _, err := f.cleanUp(ctx, r); err != nil {
+			return err
+		}
 	}
 	if f.fate.isDelivered() && !f.journal.item.GetKept() { // "settled" will remove the receipt from the ledger
 		f.mu.Lock()

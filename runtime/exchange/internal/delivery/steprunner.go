@@ -44,7 +44,8 @@ func (r *stepRunner) run(ctx context.Context, steps ports.Pipeline, m *Message, 
 			}
 			return result, room, nil
 		}
-		if room.Free(); ctx.Err() != nil || errors.As(err, new(*pipeline.Failure)) {
+		room.Free()
+		if ctx.Err() != nil || errors.As(err, new(*pipeline.Failure)) {
 			return nil, nil, cmp.Or(ctx.Err(), err)
 		}
 		// Wait here: returning the item to a broker would use up its delivery limit.

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/growing"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
@@ -45,7 +44,8 @@ func (s *portSend) awaitContent(ctx context.Context) error {
 	m, err := s.stream.wait(ctx)
 	switch {
 	case err == nil:
-		s.m, s.stream = m, nil
+		s.m = m
+		s.stream = nil
 	case s.doubt.open:
 		err = fmt.Errorf("%w: %w", errEnded, err)
 	}
@@ -55,14 +55,19 @@ func (s *portSend) awaitContent(ctx context.Context) error {
 // mayStream reports whether delivery may continue before the message is complete. That requires
 // that no step needs the complete content, and that all ports are up and support streaming.
 func (d *Delivery) mayStream(ctx context.Context, m *Message) bool {
-	if d.sends.turn.isAhead() || d.fate.current() != nil || d.fate.isInDoubt() || len(d.predecessors.fates()) > 0 || d.cfg.Steps != nil || d.cfg.Source.AwaitsContent(d.journal.item) {
+	if d.sends.turn.isAhead() {
+		return false
+	}
+	isNew := d.fate.current() == nil && !d.fate.isInDoubt()
+	if !isNew || len(d.predecessors.fates()) > 0 {
+		return false
+	}
+	if d.cfg.Steps != nil || d.cfg.Source.AwaitsContent(d.journal.item) {
 		return false
 	}
 	ports, err := d.cfg.Router.portsOf(m)
 	for _, name := range ports {
-		port, policy := d.cfg.Ports.Get(name), d.cfg.Ports.Policy(name)
-		if port == nil || !port.IsOpen(time.Now()) || d.activity.isPortFull(name) || policy.ClaimCheck != nil || policy.Steps != nil ||
-			!d.cfg.Ports.Caller.Capabilities(ctx, name).Follows {
+		if d.cfg.Ports.Policy(name).ClaimCheck != nil || !d.sends.capabilitiesIfReady(ctx, name).Follows {
 			return false
 		}
 	}
@@ -75,13 +80,15 @@ func (d *Delivery) finishReading(ctx context.Context) error {
 	if s == nil {
 		return nil
 	}
-	d.stream, d.m = nil, nil
+	d.stream = nil
+	d.m = nil
 	defer close(s.done)
 	content, err := d.reader.session.Rest(ctx)
 	if err == nil {
 		err = d.accept(ctx, content)
 	}
-	if err == nil && d.journal.item.GetKept() && d.fate.current() != nil {
+	needsHash := d.journal.item.GetKept() && d.fate.current() != nil
+	if err == nil && needsHash {
 		err = d.fate.commit(ctx, d.intent(nil, nil)) // adds the content's hash
 	}
 	if err != nil {

@@ -39,7 +39,8 @@ type predecessors struct {
 func (p *predecessors) fates() (all []earlierFate) {
 	for _, from := range p.succession.From {
 		f := p.fate.store.Replica(from.Record, p.journal.key())
-		if f != nil && f.GetState() != pb.Fate_SETTLED && time.UnixMilli(f.GetIntendedAtMs()).Before(p.succession.Until) {
+		unsettled := f != nil && f.GetState() != pb.Fate_SETTLED
+		if unsettled && time.UnixMilli(f.GetIntendedAtMs()).Before(p.succession.Until) {
 			all = append(all, earlierFate{from, f})
 		}
 	}

@@ -25,11 +25,10 @@ const (
 )
 
 // suspension is the error returned when a port gives up on a message. final means that the
-// message must not go to the backup port either. tooLarge means that the port's claim check
-// applies.
+// message must not go to the backup port either.
 type suspension struct {
-	reason          string
-	final, tooLarge bool
+	reason string
+	final  bool
 	// step is set if one of the port's steps has failed.
 	step *pipeline.Failure
 }
@@ -82,8 +81,10 @@ func (p *Ports) primaryOf(backup string, fate *pb.Fate, routed []string) string 
 		if slices.Contains(fate.GetPending(), primary) || p.HasMessage(fate, primary) {
 			continue
 		}
-		for port, hops := primary, 0; port != "" && hops <= len(p.All()); hops++ {
-			if port = p.Policy(port).Backup; port == backup {
+		port := primary
+		for hops := 0; port != "" && hops <= len(p.All()); hops++ {
+			port = p.Policy(port).Backup
+			if port == backup {
 				return primary
 			}
 		}
@@ -108,7 +109,9 @@ func (d *Delivery) commitSuspension(ctx context.Context, s *pb.Suspend) error {
 	s.Refused = d.journal.item.GetRequest() != nil && d.activity.refused.Load() && d.responses.canRecord()
 	changes := append(d.missingChanges(), &pb.FateChange{Change: &pb.FateChange_Suspend{Suspend: s}})
 	for _, port := range s.Missing {
-		if fate := d.fate.current(); d.fate.hasProgress() && !slices.Contains(fate.GetPending(), port) && fate.ProgressAt(port) == nil {
+		fate := d.fate.current()
+		isNew := !slices.Contains(fate.GetPending(), port) && fate.ProgressAt(port) == nil
+		if isNew && d.fate.hasProgress() {
 			changes = append(changes, d.fate.progress(port, pb.Progress_UNSENT, ""))
 		}
 	}
@@ -129,7 +132,8 @@ func (d *Delivery) missingChanges() (changes []*pb.FateChange) {
 	d.journal.identify()
 	intended := slices.Concat(fate.GetPending(), fate.GetDelivered())
 	for _, f := range fate.Details().GetFailures() { // only a redirect records a port's error
-		if i := slices.Index(intended, f.GetPort()); i >= 0 && f.GetFrom() != "" && !slices.Contains(intended, f.GetFrom()) {
+		redirected := f.GetFrom() != "" && !slices.Contains(intended, f.GetFrom())
+		if i := slices.Index(intended, f.GetPort()); i >= 0 && redirected {
 			intended[i] = f.GetFrom()
 			changes = append(changes, &pb.FateChange{Change: &pb.FateChange_Redirect{Redirect: &pb.Redirect{From: f.GetFrom(), To: f.GetPort(), Failure: f}}})
 		}
@@ -148,14 +152,16 @@ func (d *Delivery) missingChanges() (changes []*pb.FateChange) {
 func boundedContext(item, message map[string]string) map[string]string {
 	all := maps.Clone(item)
 	maps.Copy(all, message)
-	kept, size := map[string]string{}, 0
+	kept := map[string]string{}
+	size := 0
 	// Properties such as mail.subject come before the many of the form mail.header.NAME.
 	byImportance := func(a, b string) int {
 		return cmp.Or(strings.Count(a, ".")-strings.Count(b, "."), strings.Compare(a, b))
 	}
 	for _, name := range slices.SortedFunc(maps.Keys(all), byImportance) {
 		value := shortened(mask.Data(all[name]))
-		if size += len(name) + len(value); size > maxSuspendedContext {
+		size += len(name) + len(value)
+		if size > maxSuspendedContext {
 			break
 		}
 		kept[name] = value

@@ -40,7 +40,8 @@ func (d *Delivery) takeOver(ctx context.Context) error {
 		}
 		d.fate.markInDoubt()
 		d.copy.setID(fate.GetMessageId())
-		d.m, d.journal.fresh = nil, false
+		d.m = nil
+		d.journal.fresh = false
 		if d.fate.current().GetState() == pb.Fate_SUSPENDED {
 			return errEnded
 		}

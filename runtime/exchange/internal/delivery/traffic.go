@@ -37,7 +37,9 @@ func (j *journal) countReceived(f *itemFate, m *Message) {
 	if !j.uncounted {
 		return
 	}
-	if fate := f.current(); fate == nil || f.skipsLedger() && len(fate.GetDelivered()) == 0 {
+	fate := f.current()
+	leavesNoTrace := f.skipsLedger() && len(fate.GetDelivered()) == 0
+	if fate == nil || leavesNoTrace {
 		return
 	}
 	j.uncounted = false

@@ -4,7 +4,6 @@ import (
 	"context"
 	"maps"
 	"sync"
-	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -51,11 +50,13 @@ type turn struct {
 // It must be called before Run.
 func (d *Delivery) Follow(previous *Delivery) {
 	t := &turn{halt: d.halt, granted: newSignal(), own: &milestones{processed: newSignal(), routed: newSignal()}}
-	if d.sends.turn = t; previous == nil {
+	d.sends.turn = t
+	if previous == nil {
 		t.granted.fire()
 		return
 	}
-	t.previous, d.journal.postponing = previous.sends.turn.own, true
+	t.previous = previous.sends.turn.own
+	d.journal.postponing = true
 }
 
 // Proceed gives the delivery its turn.
@@ -151,8 +152,10 @@ func (f *fanOut) awaitSending(ctx context.Context, name string) error {
 			return err
 		}
 	}
-	if port := f.ports.Get(name); port != nil && port.IsOpen(time.Now()) && f.ports.Caller.Capabilities(ctx, name).StagesAhead {
-		if p := port.Policy(); !p.HasRate && p.ClaimCheck == nil && !p.HoldsContent {
+	if port := f.ports.ifOpen(name); port != nil && f.ports.Caller.Capabilities(ctx, name).StagesAhead {
+		policy := port.Policy()
+		usesClaims := policy.ClaimCheck != nil || policy.HoldsContent
+		if !policy.HasRate && !usesClaims {
 			return nil
 		}
 	}
@@ -164,10 +167,13 @@ func (s *portSend) sequence() (own, previous *stagedWrite) {
 	if s.turn == nil || s.tried {
 		return nil, nil
 	}
-	if own = s.turn.own.writes[s.port]; own != nil && own.message != s.journal.id {
+	own = s.turn.own.writes[s.port]
+	if own != nil && own.message != s.journal.id {
 		own = nil
 	}
-	if w := s.turn.before[s.port]; w != nil && s.turn.isAhead() && !isClosed(w.committed.done) {
+	w := s.turn.before[s.port]
+	follows := w != nil && s.turn.isAhead()
+	if follows && !isClosed(w.committed.done) {
 		previous = w
 	}
 	return own, previous
@@ -186,8 +192,10 @@ func (s *portSend) stageAhead(ctx context.Context) error {
 			s.failedAhead = err
 		}
 	}
-	halted, receipt := s.turn.await(ctx), s.receipt
-	if halted == nil || receipt == "" || ctx.Err() != nil {
+	halted := s.turn.await(ctx)
+	receipt := s.receipt
+	mustDiscard := halted != nil && receipt != ""
+	if !mustDiscard || ctx.Err() != nil {
 		return halted
 	}
 	if err := s.record(ctx, pb.Progress_UNSENT, ""); err != nil {

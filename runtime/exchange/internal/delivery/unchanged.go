@@ -16,7 +16,8 @@ import (
 // deliveredHash returns the hash of the content that the ports got, or 0 if it cannot be compared. An item
 // that its source used to keep may have been read under other settings.
 func (d *Delivery) deliveredHash() uint64 {
-	if fate := d.fate.current(); fate.GetLikeness() == 0 && d.origin.Retains() && d.cfg.Claims.Location == "" {
+	rereadable := d.origin.Retains() && d.cfg.Claims.Location == ""
+	if fate := d.fate.current(); rereadable && fate.GetLikeness() == 0 {
 		return fate.GetContent()
 	}
 	return 0
@@ -26,7 +27,10 @@ func (d *Delivery) deliveredHash() uint64 {
 // an operator corrected it.
 func (d *Delivery) updateHash(ctx context.Context) error {
 	was := d.deliveredHash()
-	if was == 0 || d.reader.hash == 0 || was == d.reader.hash || items.IsPartlySent(d.fate.current()) {
+	if was == 0 || d.reader.hash == 0 {
+		return nil
+	}
+	if was == d.reader.hash || items.IsPartlySent(d.fate.current()) {
 		return nil
 	}
 	return d.fate.commit(ctx, d.intent(nil, nil))
@@ -36,7 +40,8 @@ func (d *Delivery) updateHash(ctx context.Context) error {
 // It becomes a new message, because destinations would drop a repeat of the old one.
 func (d *Delivery) suspendIfChanged(ctx context.Context) (held bool, err error) {
 	was := d.deliveredHash()
-	if was == 0 || was == d.reader.hash || d.cfg.Source.IsVerified(d.journal.key()) {
+	mayDiffer := was != 0 && was != d.reader.hash
+	if !mayDiffer || d.cfg.Source.IsVerified(d.journal.key()) {
 		return false, nil
 	}
 	switch err := d.reread(ctx); {

@@ -124,7 +124,9 @@ func (b *Breaker) beginLocked(a *Attempts) {
 	case isClosed(a.changed): // the earlier attempts used different settings
 		*a = Attempts{Awaited: a.Awaited, trial: a.trial}
 	case isClosed(a.recovered): // the port works, so one more failure is the message's own
-		a.counted, a.blamed, a.recovered = 0, true, nil
+		a.counted = 0
+		a.blamed = true
+		a.recovered = nil
 	}
 	b.clock++
 	a.began = b.clock

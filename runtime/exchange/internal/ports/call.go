@@ -136,7 +136,9 @@ func (r *Request) toAdapter(call uint64) *adapterpb.ToAdapter {
 	case OpSend, OpStage:
 		m.Kind = &adapterpb.ToAdapter_Send{Send: &adapterpb.Send{Call: call, Port: r.Port, Message: r.Message, Stage: r.Op == OpStage, WantsResponse: r.WantsResponse}}
 		if s := m.GetSend(); r.ResponseRoom != nil {
-			s.SenderWaits, s.ResponseDir, s.ResponseMax = r.SenderWaits, r.ResponseRoom.Dir(), maxResponse
+			s.SenderWaits = r.SenderWaits
+			s.ResponseDir = r.ResponseRoom.Dir()
+			s.ResponseMax = maxResponse
 		}
 	case OpProbe:
 		m.Kind = &adapterpb.ToAdapter_Probe{Probe: &adapterpb.Probe{Call: call, Port: r.Port, Message: r.Message}}

@@ -47,7 +47,8 @@ func (s *Set) RenamedTo(f *pb.Fate, location, port string) string {
 		if appname.Of(name) != appname.Of(location) {
 			continue
 		}
-		if s.Policy(name).Destination.IsPort(port, name) && !slices.Contains(f.GetPending(), name) && !slices.Contains(f.GetDelivered(), name) {
+		alreadyRouted := slices.Contains(f.GetPending(), name) || slices.Contains(f.GetDelivered(), name)
+		if !alreadyRouted && s.Policy(name).Destination.IsPort(port, name) {
 			return name
 		}
 	}
@@ -76,7 +77,8 @@ func (s *Set) Reachable(ports []string) []string {
 // Replaces reports whether one of the named ports, or any if none is named, overwrites files.
 func (s *Set) Replaces(names []string) bool {
 	for name, p := range s.All() {
-		if p.Policy().Replaces && (len(names) == 0 || slices.Contains(names, name)) {
+		named := len(names) == 0 || slices.Contains(names, name)
+		if named && p.Policy().Replaces {
 			return true
 		}
 	}

@@ -117,14 +117,16 @@ func (p *Local) Attach(link Link, name string, limits Limits) {
 		turn: make(chan struct{}, 1), removed: make(chan struct{}),
 		retiring: retiring, refuseSends: sync.OnceFunc(func() { close(retiring) }),
 	}
-	if limits.Ordered && limits.StagesAhead && limits.Rate <= 0 {
+	stagesInSequence := limits.Ordered && limits.StagesAhead
+	if stagesInSequence && limits.Rate <= 0 {
 		p.byName[name].aheadSlots = make(chan struct{}, protocol.AheadSlots)
 	}
 }
 
 // slotsFor returns the semaphore that limits a request.
 func (p *localPort) slotsFor(r *Request) chan struct{} {
-	if p.aheadSlots != nil && r.Op == OpStage && r.Message.GetStaging().GetInSequence() {
+	inSequence := r.Op == OpStage && r.Message.GetStaging().GetInSequence()
+	if inSequence && p.aheadSlots != nil {
 		return p.aheadSlots
 	}
 	return p.slots
@@ -136,7 +138,8 @@ func (p *Local) limiterLocked(name string, perSecond float64) *rate.Limiter {
 		delete(p.rates, name)
 		return nil
 	}
-	limit, burst := rate.Limit(perSecond), max(1, int(perSecond))
+	limit := rate.Limit(perSecond)
+	burst := max(1, int(perSecond))
 	l := p.rates[name]
 	if l == nil || l.Limit() != limit {
 		l = rate.NewLimiter(limit, burst)
@@ -164,7 +167,8 @@ func (p *Local) remove(link Link, names []string) (removed []*localPort) {
 	p.superseded = slices.DeleteFunc(p.superseded, remove)
 	for i, port := range slices.Backward(p.superseded) {
 		if p.byName[port.name] == nil {
-			p.byName[port.name], p.superseded = port, slices.Delete(p.superseded, i, i+1)
+			p.byName[port.name] = port
+			p.superseded = slices.Delete(p.superseded, i, i+1)
 		}
 	}
 	return removed
@@ -201,7 +205,9 @@ func (p *Local) Handle(link Link, m *adapterpb.FromAdapter) {
 func (p *Local) setState(link Link, s *adapterpb.EndpointState) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if port := p.byName[s.GetEndpoint()]; port != nil && port.link == link && !s.GetReceive() {
+	port := p.byName[s.GetEndpoint()]
+	fromItsHandler := port != nil && port.link == link
+	if fromItsHandler && !s.GetReceive() {
 		port.state = s
 	}
 }
@@ -272,7 +278,8 @@ func (p *Local) Call(ctx context.Context, r Request) (reply Reply, err error) {
 // ask sends a request to the port's handler. It calls finish when the handler replies or exits,
 // which may be after ctx is done.
 func (p *Local) ask(ctx context.Context, port *localPort, r *Request, finish func()) (Reply, error) {
-	name, g := r.Port, r.Growth
+	name := r.Port
+	g := r.Growth
 	c := call{link: port.link, answer: make(chan *adapterpb.FromAdapter, 1)}
 	p.mu.Lock()
 	p.next++

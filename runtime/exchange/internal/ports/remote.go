@@ -95,7 +95,8 @@ func (p *Local) callFor(ctx context.Context, r Request) (Reply, error) {
 	defer withdraw()
 	key := messageAtPort{r.Port, r.Message.GetId()}
 	p.mu.Lock()
-	p.withdrawals[key], r.Withdraw = withdraw, withdrawn.Done()
+	p.withdrawals[key] = withdraw
+	r.Withdraw = withdrawn.Done()
 	p.mu.Unlock()
 	defer func() {
 		p.mu.Lock()
@@ -111,7 +112,8 @@ func sendContent(stream peerpb.Peer_DeliverClient, t ownership.Tenure, r *Reques
 		Op: int32(r.Op), Probe: r.Op == OpProbe, Receipt: r.Receipt, Repeated: r.Repeated, WithoutContent: r.probesByChecksum(),
 		WantsResponse: r.WantsResponse, SenderWaits: r.SenderWaits, LargeResponse: r.ResponseRoom != nil,
 	}}})
-	if err != nil || !r.Op.NeedsContent() || r.probesByChecksum() {
+	hasContent := r.Op.NeedsContent() && !r.probesByChecksum()
+	if err != nil || !hasContent {
 		return err
 	}
 	for i, p := range r.Message.GetParts() {
@@ -209,7 +211,8 @@ func (p *Local) Serve(stream peerpb.Peer_DeliverServer, space *spool.Spool, admi
 		return err
 	}
 	defer room.Free()
-	if r.SenderWaits = head.GetSenderWaits(); head.GetLargeResponse() {
+	r.SenderWaits = head.GetSenderWaits()
+	if head.GetLargeResponse() {
 		r.ResponseRoom = space.Scratch()
 	}
 	answer := func(result Reply, err error) error {
@@ -320,7 +323,8 @@ func receiveContent(stream peerpb.Peer_DeliverServer, m *Message, room *spool.Re
 			return err
 		}
 		chunk := req.GetChunk()
-		if chunk == nil || int(chunk.GetPart()) >= len(parts) || chunk.GetPart() < 0 {
+		inRange := chunk.GetPart() >= 0 && int(chunk.GetPart()) < len(parts)
+		if chunk == nil || !inRange {
 			return errors.New("received a chunk for an unknown part")
 		}
 		if err := parts[chunk.GetPart()].write(chunk.GetData()); err != nil {
@@ -361,7 +365,8 @@ func newIncoming(i int, p *adapterpb.Part, room *spool.Reservation) (*incoming, 
 }
 
 func (in *incoming) write(data []byte) error {
-	if in.size += int64(len(data)); in.size > in.part.GetSize() {
+	in.size += int64(len(data))
+	if in.size > in.part.GetSize() {
 		return fmt.Errorf("received more than the expected %d bytes", in.part.GetSize())
 	}
 	in.sum.Write(data)

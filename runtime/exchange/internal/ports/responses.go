@@ -101,7 +101,8 @@ func fetchResponse(ctx context.Context, client peerpb.PeerClient, r *adapterpb.R
 		return LostResponse(r, "cannot fetch the response from the port's node: "+err.Error())
 	}
 	if part.GetSpooled() == "" {
-		r.Body, r.Spooled = part.GetInline(), nil
+		r.Body = part.GetInline()
+		r.Spooled = nil
 	}
 	return r
 }

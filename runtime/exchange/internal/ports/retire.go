@@ -86,9 +86,11 @@ func (p *Local) noteStagingStep(r *Request, err error) {
 	key := messageAtPort{r.Port, r.Message.GetId()}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if s, ok := p.staged[key]; ok && err == nil && (r.Op == OpStage || r.Op == OpPublish || r.Op == OpMark) {
+	needsNextStep := err == nil && slices.Contains([]Op{OpStage, OpPublish, OpMark}, r.Op)
+	if s, ok := p.staged[key]; ok && needsNextStep {
 		s.until = time.Now().Add(stagedFinishTimeout)
-		if p.staged[key] = s; r.Message.GetStaging().GetMarker() != "" {
+		p.staged[key] = s
+		if r.Message.GetStaging().GetMarker() != "" {
 			p.staged[messageAtPort{r.Port, r.Message.GetStaging().GetMarker()}] = s
 		}
 	} else {

@@ -44,7 +44,8 @@ func NewSet(policies map[string]Policy) *Set {
 func (s *Set) Update(policies map[string]Policy) {
 	s.updating.Lock()
 	defer s.updating.Unlock()
-	before, next := s.All(), make(map[string]*Port, len(policies))
+	before := s.All()
+	next := make(map[string]*Port, len(policies))
 	for name, policy := range policies {
 		p := before[name]
 		if p == nil {
@@ -108,7 +109,10 @@ func (p *Port) State(name string) State {
 	s.Shut, _ = p.Policy().PausedAt(time.Now())
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	s.Name, s.LastError, s.Sent, s.PossibleDuplicates = name, p.lastError, p.sent.Load(), p.PossibleDuplicates.Load()
+	s.Name = name
+	s.LastError = p.lastError
+	s.Sent = p.sent.Load()
+	s.PossibleDuplicates = p.PossibleDuplicates.Load()
 	return s
 }
 

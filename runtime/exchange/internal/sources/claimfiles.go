@@ -46,7 +46,8 @@ func (c *ClaimFiles) Listed(l *adapterpb.Listing) {
 	case l.GetTruncated():
 		c.next = nil // it cannot prove that a claim's file is missing
 	default:
-		c.byName, c.next = c.next, nil
+		c.byName = c.next
+		c.next = nil
 		close(c.listedCh)
 		c.listedCh = make(chan struct{})
 	}
@@ -59,7 +60,8 @@ func (c *ClaimFiles) Find(ctx context.Context, name string) (*adapterpb.Item, er
 	// A listing in progress may have started before the file existed, so wait for two.
 	for listings := 0; ; listings++ {
 		c.mu.Lock()
-		item, listedCh := c.byName[name], c.listedCh
+		item := c.byName[name]
+		listedCh := c.listedCh
 		c.mu.Unlock()
 		if item != nil || listings == 2 {
 			return item, nil

@@ -42,7 +42,9 @@ func (s *Session) Read(ctx context.Context, t *adapterpb.Take) (*adapterpb.Conte
 // follows the progress, and the caller must call Rest.
 func (s *Session) Stream(ctx context.Context, t *adapterpb.Take, g *growing.Content) (*adapterpb.Content, *adapterpb.Reading, error) {
 	s.growth.Store(g)
-	t.Location, t.Key, t.InlineMax = s.location, s.key, spool.InlineMax
+	t.Location = s.location
+	t.Key = s.key
+	t.InlineMax = spool.InlineMax
 	reply, err := s.ask(ctx, &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Take{Take: t}})
 	content, err := contentOf(reply, err)
 	return content, reply.GetReading(), err
