@@ -4129,6 +4129,10 @@ components:
           type: string
           format: date-time
           description: '`received` is when the item was read. `settled` is when the source confirmed its removal. Each is absent if it is unknown or has not happened yet.'
+        waits:
+          items: {$ref: '#/components/schemas/Wait'}
+          type: array
+          description: '`waits` has an entry for each port at which the message is queued. It is omitted if the node that delivers the message does not respond, or runs version 0.4.0 or earlier.'
         attempts:
           items: {$ref: '#/components/schemas/Attempt'}
           type: array
@@ -5263,3 +5267,23 @@ components:
       type: object
       required: [version, go, platform]
       description: Version is the response of GET /v1/version.
+    Wait:
+      properties:
+        port: {type: string}
+        cause:
+          type: string
+          description: '`cause` is retry (an attempt has failed), down, paused (the port is stopped or outside its window) or busy (earlier messages go first).'
+        reason:
+          type: string
+          description: '`reason` is the latest error, or why the port is paused.'
+        since:
+          type: string
+          format: date-time
+          description: '`since` is when the port went down.'
+        next_attempt:
+          type: string
+          format: date-time
+          description: '`next_attempt` is the earliest time of the next attempt, if that is known. A port that is down is tried with one message, which may be another.'
+      type: object
+      required: [port, cause]
+      description: Wait says why a message is in the queue of a send port.

@@ -92,7 +92,7 @@ func (n *Node) openBackend(context.Context) error {
 	b.View = view.New(view.Config{
 		Node: n.name, Cluster: n.cfg.File.Cluster.Name, Ledger: n.ledger, Deployed: n.deployed, History: n.history,
 		Members: n.membership.Members, Quorum: n.cluster.Quorum, Peer: n.peers.Client, Report: n.report, Placement: n.succession.Cluster, Findings: b.Findings,
-		Replaces: n.adapters.Replaces,
+		Replaces: n.adapters.Replaces, Dial: n.connTo,
 		SuspendedAt: func(l config.ReceiveLocation, key string) string {
 			return n.adapters.SuspendedAt(l.Adapter, l.Endpoint, key)
 		},
@@ -135,6 +135,7 @@ func (n *Node) openAPI(context.Context) error {
 		Peers: n.peers, Alive: n.cluster.Alive, Log: n.log,
 	}})
 	peerpb.RegisterMessagesServer(n.transport.Server(), &messagesServer{n: n})
+	peerpb.RegisterMessageWaitsServer(n.transport.Server(), &waitsServer{n: n})
 	peerpb.RegisterMessageHistoryServer(n.transport.Server(), &historyServer{n: n})
 	peerpb.RegisterDrillsServer(n.transport.Server(), &drillsServer{n: n})
 	peerpb.RegisterDraftsServer(n.transport.Server(), &draftsServer{n: n})

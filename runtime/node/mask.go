@@ -18,9 +18,11 @@ func (b *backend) Messages(ctx context.Context, f api.MessageFilter) (*api.Messa
 	if err != nil {
 		return nil, err
 	}
+	messages := make([]*api.Message, len(list.Messages))
 	for i := range list.Messages {
-		maskKey(&list.Messages[i])
+		messages[i] = &list.Messages[i]
 	}
+	b.prepareForDisplay(ctx, messages...)
 	return list, nil
 }
 
@@ -30,8 +32,16 @@ func (b *backend) Message(ctx context.Context, id string) (*api.Message, error) 
 	if err != nil {
 		return nil, err
 	}
-	maskKey(m)
+	b.prepareForDisplay(ctx, m)
 	return m, nil
+}
+
+// prepareForDisplay adds the waits before it masks, because they are looked up by the real key.
+func (b *backend) prepareForDisplay(ctx context.Context, messages ...*api.Message) {
+	b.AddWaits(ctx, messages...)
+	for _, m := range messages {
+		maskKey(m)
+	}
 }
 
 func maskKey(m *api.Message) {
@@ -42,6 +52,9 @@ func maskKey(m *api.Message) {
 	m.Key, m.Name, m.Where, m.Reason = hide(m.Key), hide(m.Name), hide(m.Where), hide(m.Reason)
 	for i := range m.Attempts {
 		m.Attempts[i].Error = hide(m.Attempts[i].Error)
+	}
+	for i := range m.Waits {
+		m.Waits[i].Reason = hide(mask.Data(m.Waits[i].Reason))
 	}
 	for i := range m.History {
 		step := &m.History[i]

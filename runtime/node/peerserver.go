@@ -131,6 +131,21 @@ func (n *Node) messagesOf(node string) (peerpb.MessagesClient, error) {
 	return peerpb.NewMessagesClient(conn), nil
 }
 
+// waitsServer reports to other nodes why the messages that this node is delivering are waiting.
+type waitsServer struct {
+	peerpb.UnimplementedMessageWaitsServer
+	n *Node
+}
+
+// Waits implements peerpb.MessageWaitsServer.
+func (s *waitsServer) Waits(_ context.Context, r *peerpb.WaitsRequest) (*peerpb.WaitsReply, error) {
+	data, err := json.Marshal(s.n.backend.WaitsHere(r.GetMessages()))
+	if err != nil {
+		return nil, status.Error(codes.Internal, err.Error())
+	}
+	return &peerpb.WaitsReply{Json: data}, nil
+}
+
 // connTo returns the connection to another node's cluster port.
 func (n *Node) connTo(node string) (grpc.ClientConnInterface, error) {
 	address := n.addressOf(node)

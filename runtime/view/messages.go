@@ -261,7 +261,7 @@ func (v *View) Selected(ctx context.Context, o api.MessageCommand) (chosen []api
 		if err != nil {
 			return nil, nil, err
 		}
-		return slices.DeleteFunc(list.Messages, func(m api.Message) bool { return strings.HasPrefix(m.Where, inItem) }), nil, nil
+		return slices.DeleteFunc(list.Messages, func(m api.Message) bool { return isOpenPart(&m) }), nil, nil
 	}
 	byID, x := map[string]api.Message{}, v.items()
 	for _, id := range o.IDs {

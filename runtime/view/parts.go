@@ -1,6 +1,7 @@
 package view
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -16,6 +17,16 @@ import (
 
 // inItem starts the Where of an unfinished part.
 const inItem = "a part of message "
+
+func isOpenPart(m *api.Message) bool { return strings.HasPrefix(m.Where, inItem) }
+
+// itemKey returns the key of a message's item. A part's key has the part's number appended.
+func itemKey(m *api.Message) string {
+	if i := strings.LastIndex(m.Key, "#"); i >= 0 && isOpenPart(m) {
+		return m.Key[:i]
+	}
+	return m.Key
+}
 
 // addParts adds the ports and the progress of an unfinished item's parts to its message.
 func addParts(m *api.Message, parts *pb.Parts) {
@@ -85,6 +96,7 @@ func (item splitItem) describePart(m *api.Message, index int, history string) {
 		m.State = api.MessageDiscarded
 	default:
 		m.State, m.Pending, m.Where = item.State, fate.GetPending(), inItem+item.ID
+		m.Node = cmp.Or(item.Node, m.Node)
 		if fate.GetState() == pb.Fate_SUSPENDED {
 			m.State, m.Reason = api.MessageSuspended, fate.GetReason()
 		}

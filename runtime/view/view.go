@@ -6,6 +6,8 @@ import (
 	"context"
 	"log/slog"
 
+	"google.golang.org/grpc"
+
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
@@ -34,6 +36,8 @@ type Config struct {
 	Quorum func(alive func(node string) bool) (ledger.Quorum, error)
 	// Peer returns the connection to another node.
 	Peer func(node string) (peerpb.PeerClient, error)
+	// Dial, if not nil, returns the connection to another node for services other than Peer.
+	Dial func(node string) (grpc.ClientConnInterface, error)
 	// Report returns this node's own status.
 	Report func() Report
 	// Placement returns the cluster as placement sees it. It is called with the ledger's lock held.
@@ -44,7 +48,7 @@ type Config struct {
 	// Replaces reports whether a port is configured to overwrite files, as declared by its adapter.
 	// If it is nil, adapters are taken to declare nothing.
 	Replaces func(config.SendPort) bool
-	// InFlight returns the name, size and properties of an item that this node is delivering.
+	// InFlight returns the name, size, properties and waits of an item that this node is delivering.
 	InFlight func(location, key string) (api.Message, bool)
 	// HideCredentials, if not nil, returns message properties in the form that may be shown.
 	HideCredentials func(properties map[string]string) map[string]string

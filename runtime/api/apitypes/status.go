@@ -417,7 +417,8 @@ type Message struct {
 	// is nil if it is unknown or has not happened yet.
 	Received *time.Time `json:"received,omitempty"`
 	Settled  *time.Time `json:"settled,omitempty"`
-	// Waits has an entry for each port at which the message is queued.
+	// Waits has an entry for each port at which the message is queued. It is omitted if the node
+	// that delivers the message does not respond, or runs version 0.4.0 or earlier.
 	Waits []Wait `json:"waits,omitempty"`
 	// Attempts are the latest failed attempts, the newest last.
 	Attempts []Attempt `json:"attempts"`

@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 )
 
 // narrow restricts a search before it runs, so that its limit counts only the caller's messages.
@@ -27,7 +29,21 @@ func (f *Filter) Messages(ctx context.Context, filter api.MessageFilter) (*api.M
 	if err := narrow(ctx, appname.View, &filter); err != nil {
 		return nil, err
 	}
-	return f.source.Messages(ctx, filter)
+	list, err := f.source.Messages(ctx, filter)
+	if err != nil {
+		return nil, err
+	}
+	own := visible(ctx)
+	for i := range list.Messages {
+		hideForeignWaits(own, &list.Messages[i])
+	}
+	return list, nil
+}
+
+// hideForeignWaits removes the state and errors of other applications' ports. A message may still
+// be pending at one after its location has moved between applications.
+func hideForeignWaits(own api.ApplicationSet, m *api.Message) {
+	m.Waits = slices.DeleteFunc(m.Waits, func(w apitypes.Wait) bool { return !own.Owns(w.Port) })
 }
 
 // ExportMessages implements api.MessageExporter.
@@ -41,10 +57,15 @@ func (f *Filter) ExportMessages(ctx context.Context, filter api.MessageFilter, e
 // Message implements api.Exchange.
 func (f *Filter) Message(ctx context.Context, id string) (*api.Message, error) {
 	m, err := f.source.Message(ctx, id)
-	if err == nil && !visible(ctx).Owns(m.Location) {
+	if err != nil {
+		return nil, err
+	}
+	own := visible(ctx)
+	if !own.Owns(m.Location) {
 		return nil, api.NotFound("message %s not found in your applications", id)
 	}
-	return m, err
+	hideForeignWaits(own, m)
+	return m, nil
 }
 
 // Content implements api.ContentStore. The source checks the right to operate with api.Authorize,
