@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/fairlead-io/fairlead/internal/control/health"
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
@@ -186,14 +187,28 @@ func renderMessages(p *page, messages []api.Message) {
 	rows := make([][]cell, 0, len(messages))
 	for _, m := range messages {
 		// Highlighted columns survive on a narrow terminal; see narrow.
-		row := []cell{{text: m.ID}, {text: m.Location}, {m.State, messageStyle(m.State)}, {text: localTime(&m.Since)},
-			{text: strings.Join(m.Pending, ",")}, {p.fit(m.Name, 40), bold}, {text: p.fit(m.Key, 48)}, {cmp.Or(m.Reason, noticeSummary(m.Notices)), warn}}
+		row := []cell{{text: m.ID}, {text: m.Location}, {m.State, messageStyle(&m)}, {text: localTime(&m.Since)},
+			{text: strings.Join(m.Pending, ",")}, {p.fit(m.Name, 40), bold}, {text: p.fit(m.Key, 48)}, reasonCell(&m)}
 		if senders {
 			row = slices.Insert(row, senderColumn, cell{p.fit(m.From, 32), bold}, cell{p.fit(m.Subject, 40), bold})
 		}
 		rows = append(rows, row)
 	}
 	p.table(header, rows)
+}
+
+// reasonCell lists a message's waits, and then its reason or notices.
+func reasonCell(m *api.Message) cell {
+	var parts []string
+	for _, w := range health.Waits(m, time.Now()) {
+		parts = append(parts, w.Summary)
+	}
+	highlight := messageStyle(m)
+	if reason := cmp.Or(m.Reason, noticeSummary(m.Notices)); reason != "" {
+		parts = append(parts, reason)
+		highlight = warn
+	}
+	return cell{strings.Join(parts, "; "), highlight}
 }
 
 // noticeSummary names each kind of notice once per port.
@@ -207,13 +222,13 @@ func noticeSummary(notices []api.Notice) string {
 	return strings.Join(parts, ", ")
 }
 
-func messageStyle(state string) style {
-	switch state {
-	case api.MessageSuspended, api.MessageHeld, api.MessageInDoubt:
+func messageStyle(m *api.Message) style { return levelStyle(health.OfMessage(m).Level) }
+
+func levelStyle(level health.Level) style {
+	if level >= health.Warning {
 		return warn
-	default:
-		return plain
 	}
+	return plain
 }
 
 // localTime formats t in the local time zone. It returns "" for a nil or zero time.
@@ -230,7 +245,10 @@ func renderMessage(p *page, m *api.Message) {
 		since = " since " + localTime(&m.Since)
 	}
 	p.linef(bold, "message %s of location %s", m.ID, m.Location)
-	p.linef(messageStyle(m.State), "%s%s%s", m.State, since, withReason(m.Reason))
+	p.linef(messageStyle(m), "%s%s%s", m.State, since, withReason(m.Reason))
+	for _, w := range health.Waits(m, time.Now()) {
+		p.linef(levelStyle(w.Level), "%s", w.Detail)
+	}
 	facts := []fact{{"name", m.Name}}
 	if m.From != "" {
 		facts = append(facts, fact{"from", m.From}, fact{"subject", m.Subject})

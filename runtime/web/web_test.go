@@ -17,7 +17,10 @@ import (
 const hostile = `<script>alert(1)</script>"'&.xml`
 
 // node is a backend with alerts, whose texts are all hostile.
-type node struct{ asked api.MessageFilter }
+type node struct {
+	asked   api.MessageFilter
+	message *api.Message // if set, it replaces the suspended message
+}
 
 func (*node) Status(context.Context) (*api.Status, error) {
 	now := time.Now()
@@ -34,10 +37,16 @@ func (*node) Status(context.Context) (*api.Status, error) {
 
 func (n *node) Messages(_ context.Context, f api.MessageFilter) (*api.MessageList, error) {
 	n.asked = f
+	if n.message != nil {
+		return &api.MessageList{Messages: []api.Message{*n.message}}, nil
+	}
 	return &api.MessageList{Messages: []api.Message{{ID: "m1", Name: hostile, State: api.MessageSuspended, Reason: hostile, Since: time.Now()}}, Truncated: true}, nil
 }
 
-func (*node) Message(_ context.Context, id string) (*api.Message, error) {
+func (n *node) Message(_ context.Context, id string) (*api.Message, error) {
+	if n.message != nil {
+		return n.message, nil
+	}
 	if id != "m1" {
 		return nil, api.NotFound("no message %q", id)
 	}

@@ -1,0 +1,41 @@
+package health
+
+import (
+	"testing"
+	"time"
+
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
+)
+
+func TestWaitWording(t *testing.T) {
+	now := time.Date(2026, 3, 1, 23, 40, 0, 0, time.FixedZone("CET", 3600))
+	in := func(d time.Duration) *time.Time { return new(now.Add(d).UTC()) }
+	for want, wait := range map[string]apitypes.Wait{
+		"down since 23:31 CET. Next attempt at 23:40:05 CET. Last error: refused": {
+			Cause: apitypes.WaitDown, Reason: "refused", Since: in(-9 * time.Minute), NextAttempt: in(5 * time.Second),
+		},
+		"last attempt failed. The next attempt is due now. Last error: 451": {Cause: apitypes.WaitRetry, Reason: "451", NextAttempt: in(0)},
+		"outside its window. Next attempt at 2026-03-02 00:40:00 CET.":      {Cause: apitypes.WaitPaused, Reason: "outside its window", NextAttempt: in(time.Hour)},
+		"behind other messages.": {Cause: apitypes.WaitBusy},
+	} {
+		wait.Port = "erp"
+		got := Waits(&apitypes.Message{Waits: []apitypes.Wait{wait}}, now)[0].Detail
+		if want = "Waiting for erp, " + want; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestBusyPortIsNotAWarning(t *testing.T) {
+	m := &apitypes.Message{State: "in-flight", Waits: []apitypes.Wait{{Port: "archive", Cause: apitypes.WaitBusy}}}
+	if got := OfMessage(m).Level; got != OK {
+		t.Errorf("at a busy port: got %s, want ok", got)
+	}
+	m.Waits = append(m.Waits, apitypes.Wait{Port: "erp", Cause: apitypes.WaitDown})
+	if got := OfMessage(m).Level; got != Warning {
+		t.Errorf("at a port that is down: got %s, want warning", got)
+	}
+	if got := Waits(m, time.Now()); got[0].Level != Warning {
+		t.Errorf("got %+v, want the warning first", got)
+	}
+}
