@@ -58,6 +58,16 @@ func IsUnanswered(err error) bool {
 	return false
 }
 
+// ConnectFailed marks a failed dial or login as [Disconnected], and declares that no message played
+// a part in it. It counts as a failed connection check, so it never uses up an attempt, even while
+// other messages arrive. Unlike [Unreached], it keeps the full backoff.
+func ConnectFailed(err error) error {
+	if err == nil {
+		return nil
+	}
+	return &checkedError{Disconnected(err), adapterpb.Error_CHECK_FAILED}
+}
+
 // checkedError is a send error together with the result of the connection check that followed it.
 type checkedError struct {
 	error

@@ -67,3 +67,11 @@ func TestFailedSendCarriesTheConnectionCheck(t *testing.T) {
 		})
 	}
 }
+
+func TestFailedLoginIsReportedAsAFailedCheck(t *testing.T) {
+	got := wireError(Disconnected(ConnectFailed(errors.New("530")))) // callers may mark it again
+	want := &adapterpb.Error{Kind: adapterpb.Error_DISCONNECTED, Text: "530", Check: adapterpb.Error_CHECK_FAILED}
+	if !proto.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
