@@ -9,9 +9,9 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// This file has the one rule that tells a bad message from a port that is down. The kind of an adapter's
-// error is a guess. Two things are evidence: a connection check, and another message that has arrived
-// since this one last failed.
+// This file tells a bad message from a port that is down. A failed dial or login and throttling are
+// always outages. Any other error is weighed against two kinds of evidence: a connection check, and
+// another message that has arrived since this one last failed.
 
 const (
 	// maxSuspects is the number of messages that must fail in a row, without any evidence, for the port to
@@ -29,7 +29,7 @@ const (
 type blame uint8
 
 const (
-	blameNothing        blame = iota // the send has succeeded
+	blameNothing        blame = iota // nothing has failed
 	blameRefusal                     // the destination will never take the message
 	blameBusy                        // the destination cannot take this message yet
 	blameMessage                     // the port works, so the message uses up an attempt
@@ -82,72 +82,101 @@ func (a *Attempts) Due() time.Time {
 	return a.due
 }
 
-// judge decides what has caused err. overtaken means that a send that began after this message's previous
-// failure has succeeded.
-func (a *Attempts) judge(err error, overtaken bool, now time.Time) blame {
+// judge decides what has caused a failure. overtaken means that a send that began after this message's
+// previous failure has succeeded.
+func (a *Attempts) judge(p *Policy, err error, overtaken bool, now time.Time) blame {
 	e := ToWire(err)
 	switch kind := e.GetKind(); {
-	case err == nil:
-		return blameNothing
 	case kind == adapterpb.Error_PERMANENT, kind == adapterpb.Error_GONE:
 		return blameRefusal
 	case kind == adapterpb.Error_BUSY:
 		return blameBusy
-	case errors.Is(err, ErrInterrupted), e.GetUnreached(), e.GetThrottled(),
-		kind == adapterpb.Error_DISCONNECTED && e.GetCheck() == adapterpb.Error_CHECK_FAILED: // the message played no part
+	case isUnreached(err), isConnectFailure(e), e.GetThrottled(): // the message played no part
 		return blameOutage
 	case kind == adapterpb.Error_DISCONNECTED, e.GetCheck() == adapterpb.Error_CHECK_FAILED:
 		if !overtaken {
 			return blameReportedOutage
 		}
-		if a.overtaken++; a.overtaken <= maxOvertaken {
+		a.overtaken++
+		if a.overtaken <= maxOvertaken {
 			return blameGlitch
 		}
-	case e.GetUnanswered() && a.unansweredAt.IsZero(): // the outage may have ended before the check
-		a.unansweredAt = now
-		return blameGlitch
-	case e.GetUnanswered() && e.GetCheck() == adapterpb.Error_CHECK_NONE && !overtaken && now.Sub(a.unansweredAt) < maxGlitch:
-		return blameGlitch
-	case e.GetCheck() != adapterpb.Error_CHECK_PASSED && !overtaken && !a.blamed:
-		return blameUnknown
+		a.blamed = true
+		return blameMessage
 	}
-	a.blamed = true
-	return blameMessage
+	portWorks := overtaken || e.GetCheck() == adapterpb.Error_CHECK_PASSED
+	if e.GetUnanswered() && a.excuseUnanswered(p, portWorks, now) {
+		return blameGlitch
+	}
+	if portWorks || a.blamed {
+		a.blamed = true
+		return blameMessage
+	}
+	return blameUnknown
+}
+
+// excuseUnanswered records a send that got no answer, and reports whether it is repeated for free.
+func (a *Attempts) excuseUnanswered(p *Policy, portWorks bool, now time.Time) bool {
+	switch {
+	case p.Attempts == 0: // the message may have arrived, and the user wants no repeats
+		return false
+	case a.unansweredAt.IsZero(): // the outage may have ended before the check
+		a.unansweredAt = now
+		return true
+	case portWorks, p.Interval <= maxGlitch:
+		return false
+	}
+	return now.Sub(a.unansweredAt) < maxGlitch
+}
+
+// isUnreached reports whether a send failed on its way to the destination.
+func isUnreached(err error) bool {
+	return errors.Is(err, ErrInterrupted) || ToWire(err).GetUnreached()
+}
+
+// isConnectFailure reports whether a dial, login or connection check failed before the message was sent.
+func isConnectFailure(e *adapterpb.Error) bool {
+	return e.GetKind() == adapterpb.Error_DISCONNECTED && e.GetCheck() == adapterpb.Error_CHECK_FAILED
 }
 
 // decide returns how a delivery continues after a failure.
 func (a *Attempts) decide(p *Policy, cause blame, err error, down bool) Decision {
-	if cause == blameGlitch && (p.Attempts == 0 || a.glitches > 0 && p.Interval <= maxGlitch) && KindOf(err) == adapterpb.Error_RETRYABLE {
-		cause = blameUnknown // the message may have arrived, and the user wants no repeats or has chosen quick ones
-	}
 	switch cause {
 	case blameRefusal:
 		return Decision{Suspend: err.Error()}
+	case blameOutage, blameReportedOutage:
+		return Decision{} // the breaker schedules the next trial
 	case blameBusy:
 		return Decision{Wait: pause.Doubling(time.Second, max(p.Interval, time.Second), a.failures)}
 	case blameGlitch:
 		a.glitches++
 		return Decision{Wait: min(p.Interval, OutageDelay(a.glitches))}
-	case blameMessage, blameUnknown:
-		if a.counted >= p.Attempts {
-			return Decision{Suspend: fmt.Sprintf("gave up after %d retries: %v", p.Attempts, err)}
-		}
-		if cause == blameUnknown && down && a.failures == 1 && p.Interval > maxOutageDelay {
-			return Decision{} // it gets one free trial, or nothing would notice that the port is back
-		}
-		a.counted++
-		return Decision{Wait: p.RetryDelay(a.counted - 1)}
 	}
-	return Decision{}
+	if a.counted >= p.Attempts {
+		return Decision{Suspend: fmt.Sprintf("gave up after %d retries: %v", p.Attempts, err)}
+	}
+	suspectedOutage := cause == blameUnknown && down
+	firstLongWait := a.failures == 1 && p.Interval > maxOutageDelay
+	if suspectedOutage && firstLongWait {
+		return Decision{} // it gets one free trial, or nothing would notice that the port is back
+	}
+	a.counted++
+	return Decision{Wait: p.RetryDelay(a.counted - 1)}
 }
 
 // ProbeError converts a probe's error. Nothing was sent, so the message waits until it can be probed,
 // unless the connection check shows that only this message's probe fails.
 func ProbeError(err error) error {
 	e := ToWire(err)
+	probe := &adapterpb.Error{Text: "probe: " + err.Error(), Throttled: e.GetThrottled()}
 	if e.GetCheck() == adapterpb.Error_CHECK_PASSED && !e.GetUnanswered() {
-		return ErrorOf(&adapterpb.Error{Text: "probe: " + err.Error(), Check: e.GetCheck(), Throttled: e.GetThrottled()})
+		probe.Check = adapterpb.Error_CHECK_PASSED
+		return ErrorOf(probe)
 	}
-	unreached := e.GetUnreached() || e.GetUnanswered() || errors.Is(err, ErrInterrupted)
-	return ErrorOf(&adapterpb.Error{Kind: adapterpb.Error_DISCONNECTED, Text: "probe: " + err.Error(), Unreached: unreached, Throttled: e.GetThrottled()})
+	probe.Kind = adapterpb.Error_DISCONNECTED
+	probe.Unreached = isUnreached(err) || e.GetUnanswered()
+	if isConnectFailure(e) {
+		probe.Check = adapterpb.Error_CHECK_FAILED
+	}
+	return ErrorOf(probe)
 }

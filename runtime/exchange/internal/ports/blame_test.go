@@ -74,3 +74,28 @@ func TestFailingProbeIsAnOutageUnlessThePortWorks(t *testing.T) {
 		}
 	}
 }
+
+func TestRefusedLoginCostsNoAttemptWhileOthersArrive(t *testing.T) {
+	refused := ErrorOf(&adapterpb.Error{Kind: adapterpb.Error_DISCONNECTED, Text: "login refused", Check: adapterpb.Error_CHECK_FAILED})
+	for _, err := range []error{refused, ProbeError(refused)} {
+		b := newBreaker(func() *Policy { return &Policy{} })
+		now := time.Now()
+		send := func(a *Attempts, result error) Decision {
+			now = now.Add(maxOutageDelay)
+			if !b.Admit(a, now) {
+				t.Fatalf("%v: the port admits no message", err)
+			}
+			return b.Report(a, result, now)
+		}
+		unlucky := &Attempts{}
+		for range 10 {
+			if next := send(unlucky, err); next.Suspend != "" {
+				t.Fatalf("the message was suspended: %s", next.Suspend)
+			}
+			send(&Attempts{}, nil)
+		}
+		if logins, _ := tryFor(t, 2*time.Minute, err); logins > 15 {
+			t.Errorf("%v: %d logins in two minutes, want at most 15", err, logins)
+		}
+	}
+}

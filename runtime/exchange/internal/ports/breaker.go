@@ -1,7 +1,6 @@
 package ports
 
 import (
-	"errors"
 	"math/rand/v2"
 	"sync"
 	"sync/atomic"
@@ -70,11 +69,12 @@ func (o *outage) isDown() bool { return o.cause != blameNothing }
 // extend starts or prolongs the outage after a failure. untried means that it was the message's first.
 func (o *outage) extend(cause blame, err error, untried bool, p *Policy, now time.Time) {
 	if !o.isDown() {
-		o.since, o.trialAt = now, now
+		o.since = now
+		o.trialAt = now
 	}
 	slow := OutageDelay(o.trials)
 	quick := min(slow, max(minOutageDelay, now.Sub(o.since)/outageDelayDivisor, now.Sub(o.trialAt)))
-	if errors.Is(err, ErrInterrupted) || ToWire(err).GetUnreached() {
+	if isUnreached(err) {
 		slow = quick
 	}
 	after := func(d time.Duration) time.Time { return now.Add(d/2 + rand.N(d/2+1)) }
@@ -103,32 +103,37 @@ func (b *Breaker) Report(a *Attempts, err error, now time.Time) Decision {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	defer b.endTrialLocked(a)
-	overtaken := a.HasFailed() && b.provenAt > a.failedAt && !b.outage.isDown()
-	cause := a.judge(err, overtaken, now)
-	if cause == blameNothing {
+	if err == nil {
 		b.succeededLocked(a)
 		return Decision{}
 	}
+	policy := b.policy()
+	otherArrived := a.HasFailed() && b.provenAt > a.failedAt
+	overtaken := otherArrived && !b.outage.isDown()
+	cause := a.judge(policy, err, overtaken, now)
 	b.failedLocked(a, cause, err, now)
 	b.clock++
 	a.failedAt = b.clock
 	a.failures++
 	a.lastError = err.Error()
-	next := a.decide(b.policy(), cause, err, b.outage.isDown())
+	next := a.decide(policy, cause, err, b.outage.isDown())
 	if next.Wait > 0 {
 		a.due = now.Add(next.Wait)
 	}
-	if cause == blameUnknown && (next.Wait > maxOutageDelay || b.outage.isDown()) {
+	longWait := next.Wait > maxOutageDelay || b.outage.isDown()
+	if cause == blameUnknown && longWait {
 		if b.recovered == nil {
 			b.recovered = make(chan struct{})
 		}
-		a.recovered, b.doubtedAt = b.recovered, b.clock
+		a.recovered = b.recovered
+		b.doubtedAt = b.clock
 	}
 	return next
 }
 
 func (b *Breaker) succeededLocked(a *Attempts) {
-	b.provenAt, b.refusals = max(b.provenAt, a.began), 0
+	b.provenAt = max(b.provenAt, a.began)
+	b.refusals = 0
 	if b.recovered != nil && a.began > b.doubtedAt {
 		close(b.recovered)
 		b.recovered = nil
@@ -139,7 +144,8 @@ func (b *Breaker) succeededLocked(a *Attempts) {
 
 func (b *Breaker) failedLocked(a *Attempts, cause blame, err error, now time.Time) {
 	if cause == blameRefusal && a.Awaited {
-		b.refusals, b.refusedAt = b.refusals+1, now
+		b.refusals++
+		b.refusedAt = now
 	}
 	switch down := b.outage.isDown(); {
 	case down && !a.trial:
@@ -150,14 +156,16 @@ func (b *Breaker) failedLocked(a *Attempts, cause blame, err error, now time.Tim
 	case cause == blameOutage, cause == blameReportedOutage, down:
 		b.outage.extend(cause, err, !a.HasFailed(), b.policy(), now)
 	case !a.HasFailed():
-		if b.suspects++; b.suspects >= maxSuspects {
+		b.suspects++
+		if b.suspects >= maxSuspects {
 			b.outage.extend(cause, err, true, b.policy(), now)
 		}
 	}
 }
 
 func (b *Breaker) upLocked() {
-	if b.suspects = 0; b.outage.isDown() {
+	b.suspects = 0
+	if b.outage.isDown() {
 		b.outage = outage{}
 		b.notifyLocked()
 	}
@@ -195,7 +203,8 @@ func (b *Breaker) reset() {
 	b.upLocked()
 	close(b.changed)
 	b.notifyLocked()
-	b.changed, b.refusals = make(chan struct{}), 0
+	b.changed = make(chan struct{})
+	b.refusals = 0
 }
 
 // Outage returns since when the port is down, or the zero time. confirmed means that trying a different

@@ -51,7 +51,8 @@ func ErrorOf(e *adapterpb.Error) error {
 	if e.GetLargest() != 0 {
 		return &SizeError{err, e.GetLargest()}
 	}
-	if e.GetUnreached() || e.GetUnanswered() || e.GetThrottled() || e.GetCheck() != adapterpb.Error_CHECK_NONE {
+	switch {
+	case e.GetUnreached(), e.GetUnanswered(), e.GetThrottled(), e.GetCheck() != adapterpb.Error_CHECK_NONE:
 		return &detailedError{err, e}
 	}
 	return err
@@ -69,7 +70,7 @@ func ToWire(err error) *adapterpb.Error {
 	var a *AdapterError
 	if errors.As(err, &a) {
 		wire := &adapterpb.Error{Kind: a.Kind, Text: a.Text}
-		if s := (*SizeError)(nil); errors.As(err, &s) {
+		if s, ok := errors.AsType[*SizeError](err); ok {
 			wire.Largest = s.Largest
 		}
 		return wire
