@@ -86,7 +86,7 @@ func (a *account) dispatchLocked() (removed []*connection) {
 			close(w.grantedCh)
 			return true
 		}
-		if len(c.all) < c.limits.Connections {
+		if c.mayGrowLocked() {
 			// Evict now, or a later waiter would take the idle connection of its own pool.
 			blocked++
 			removed = append(removed, a.evictLocked(a.open-a.closing+blocked-c.limits.AccountConnections)...)

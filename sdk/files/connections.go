@@ -19,6 +19,8 @@ const (
 	idleMax = time.Minute
 	// idleTrusted is the default of Limits.CheckAfter.
 	idleTrusted = 5 * time.Second
+	// growthPause is how long a pool uses only its open connections after a failed dial.
+	growthPause = time.Minute
 )
 
 // A server may still count a connection just after it was closed (vsftpd does until its process
@@ -69,6 +71,8 @@ type Quitter interface {
 // Connections is a [FileSystem] backed by a connection pool. It dials on demand, reuses
 // connections and closes idle ones. A request that fails on a stale connection is retried once
 // on another, if that is safe. To make several calls on one connection, use [Connections.Acquire].
+//
+// If a dial fails while another connection is open, the operation waits for that connection instead.
 type Connections struct {
 	dial   func(context.Context) (FileSystem, error)
 	limits Limits
@@ -85,6 +89,8 @@ type Connections struct {
 	all    []*connection // usable or still connecting
 	closed bool
 	reaper *time.Timer // nil if no sweep is scheduled
+	// dialFailedAt is the time of the last failed dial. It is reset when the pool becomes empty.
+	dialFailedAt time.Time
 }
 
 // connection is a pooled connection that operations share.
@@ -139,11 +145,37 @@ func (c *Connections) obtain(ctx context.Context, wait bool) (*connection, connS
 			return on, is, nil
 		}
 		c.leave(on)
-		if err != nil {
+		if err == nil {
+			continue // another operation canceled its dial, which does not mean that the server is down
+		}
+		if !wait || !c.hasOpenConnection(ctx) {
 			return nil, is, err
 		}
-		// Another operation canceled its dial, which does not mean that the server is down.
 	}
+}
+
+// hasOpenConnection reports whether an operation whose dial failed can use another connection. It
+// waits for the dials in progress, because a server refuses faster than it completes a login.
+func (c *Connections) hasOpenConnection(ctx context.Context) bool {
+	c.account.mu.Lock()
+	all := slices.Clone(c.all)
+	c.account.mu.Unlock()
+	for _, on := range all {
+		select {
+		case <-on.ready:
+			if on.FileSystem != nil {
+				return ctx.Err() == nil
+			}
+		case <-ctx.Done():
+			return false
+		}
+	}
+	return false
+}
+
+// mayGrowLocked reports whether the pool may dial, provided that its account has room.
+func (c *Connections) mayGrowLocked() bool {
+	return len(c.all) < c.limits.Connections && time.Since(c.dialFailedAt) >= growthPause
 }
 
 // connState is the state of a connection returned by choose.
@@ -204,8 +236,9 @@ func (c *Connections) chooseLocked() (on *connection, is connState) {
 			on = o
 		}
 	}
+	wantsNew := on == nil || on.users > 0 && !c.frugal.Load()
 	switch {
-	case (on == nil || on.users > 0 && !c.frugal.Load()) && len(c.all) < c.limits.Connections && c.account.hasRoomLocked(c):
+	case wantsNew && c.mayGrowLocked() && c.account.hasRoomLocked(c):
 		on, is = &connection{made: time.Now(), ready: make(chan struct{}), over: make(chan struct{})}, connNew
 		c.all = append(c.all, on)
 		c.account.open++
@@ -249,11 +282,17 @@ func (c *Connections) connect(ctx context.Context, on *connection) error {
 	if ctx.Err() == nil {
 		on.failed = err
 	}
-	c.drop(on)
+	c.account.update(func() []*connection {
+		if on.failed != nil {
+			c.dialFailedAt = time.Now()
+		}
+		c.removeLocked(on)
+		return []*connection{on}
+	})
 	return err
 }
 
-// dialOnce dials under the timeout. Its errors are [sdk.Disconnected].
+// dialOnce dials under the timeout. Its errors are [sdk.ConnectFailed].
 func (c *Connections) dialOnce(ctx context.Context) (FileSystem, error) {
 	if c.limits.Timeout > 0 {
 		var cancel context.CancelFunc
@@ -268,9 +307,9 @@ func (c *Connections) dialOnce(ctx context.Context) (FileSystem, error) {
 		err = fmt.Errorf("%w (%w)", cause, err)
 	}
 	if errors.Is(err, ErrTooManyClients) {
-		return nil, sdk.Throttled(err, sdk.RetryAfter(err))
+		err = sdk.Throttled(err, sdk.RetryAfter(err))
 	}
-	return nil, sdk.Disconnected(err)
+	return nil, sdk.ConnectFailed(err)
 }
 
 // drop removes a connection from the pool and reports whether it was still there.
@@ -292,6 +331,9 @@ func (c *Connections) removeLocked(on *connection) bool {
 	on.dropped = true
 	c.account.closing++
 	c.all = slices.DeleteFunc(c.all, func(o *connection) bool { return o == on })
+	if len(c.all) == 0 {
+		c.dialFailedAt = time.Time{}
+	}
 	return true
 }
 

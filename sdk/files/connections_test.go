@@ -169,3 +169,41 @@ func TestFullCachesKeepRecentEntries(t *testing.T) {
 		t.Errorf("%d checks of a directory in use; %d directories and %d names cached", checks, dirs.known.Len(), writers.ids.Len())
 	}
 }
+
+func TestFailedDialUsesTheOpenConnection(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
+		s := &countingServer{}
+		c := NewConnections(func(context.Context) (FileSystem, error) {
+			if s.dials.Add(1) > 1 {
+				return nil, errBroken
+			}
+			time.Sleep(time.Second) // the login
+			return countedConn{server: s}, nil
+		}, Limits{Connections: 4, Shared: 1})
+		defer c.Close()
+		useFor := func(each time.Duration) {
+			var all sync.WaitGroup
+			for range 20 {
+				all.Go(func() {
+					b, err := c.Acquire(t.Context())
+					if err != nil {
+						t.Error(err)
+						return
+					}
+					time.Sleep(each)
+					b.Release()
+				})
+			}
+			all.Wait()
+		}
+		useFor(time.Second)
+		dials := s.dials.Load()
+		if dials > 4 {
+			t.Errorf("%d dials, want at most 4", dials)
+		}
+		useFor(growthPause / 10)
+		if s.dials.Load() == dials {
+			t.Error("the pool never tried to grow again")
+		}
+	})
+}
