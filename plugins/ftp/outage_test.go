@@ -1,9 +1,13 @@
 package main
 
 import (
+	"errors"
+	"io"
 	"maps"
 	"net"
+	"reflect"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/fairlead-io/fairlead/sdk"
@@ -68,5 +72,51 @@ func TestProblemWithOneFileIsNoOutage(t *testing.T) {
 		if _, err := read(t, src, list(t, src)["a"]); err == nil || sdk.IsDisconnected(err) {
 			t.Errorf("%q: %v, want an error for this file only", reply, err)
 		}
+	}
+}
+
+func TestFailedWriteIsAnOutageOnlyIfOtherContentFailsToo(t *testing.T) {
+	t.Parallel()
+	const content = "an order that the server cannot store"
+	for _, full := range []bool{true, false} {
+		var stored sync.Map
+		s := startScripted(t, "SIZE", map[string]handler{
+			"STOR": func(c *scriptedConn, name string) {
+				stored.Store(name, true)
+				c.say("150 send it")
+				data, err := c.data.Accept()
+				if err != nil {
+					return
+				}
+				defer data.Close()
+				if got, _ := io.ReadAll(data); full || string(got) == content {
+					c.say("451 Failure writing to local file.")
+					return
+				}
+				c.say("226 done")
+			},
+			"DELE": func(c *scriptedConn, name string) {
+				stored.Delete(name)
+				c.say("250 ok")
+			},
+		})
+		err := newSink(t, s.props()).Send(testContext(t), newMessage(t, []byte(content)))
+		mustContain(t, err, "451")
+		if sdk.IsDisconnected(err) != full {
+			t.Errorf("got %v, want outage = %v", err, full)
+		}
+		for name := range stored.Range {
+			t.Errorf("%s remains on the server", name)
+		}
+	}
+}
+
+func TestRefusedLoginIsMarkedAsAFailedConnection(t *testing.T) {
+	t.Parallel()
+	s := startScripted(t, "SIZE", map[string]handler{"PASS": says("530 Login incorrect.")})
+	err := newSink(t, s.props()).Send(testContext(t), newMessage(t, []byte("five!")))
+	mark := reflect.TypeOf(sdk.ConnectFailed(io.EOF)) // the type is not exported
+	if !sdk.IsDisconnected(err) || !errors.As(err, reflect.New(mark).Interface()) {
+		t.Errorf("got %v, want an error marked by ConnectFailed", err)
 	}
 }
