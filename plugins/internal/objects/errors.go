@@ -46,6 +46,11 @@ var causeByStatus = map[int]Cause{
 // serverError is a response that leaves open whether the request took effect.
 type serverError struct{ error }
 
+func isServerError(err error) bool {
+	_, ok := errors.AsType[serverError](err)
+	return ok
+}
+
 // ResponseError returns the error for a response. text must not contain secrets.
 func ResponseError(resp *http.Response, cause Cause, text string) error {
 	status := resp.StatusCode
@@ -92,7 +97,7 @@ func GatewayError(status int) error {
 
 // outage marks a failure of the server or the network. The request must be unable to publish a message.
 func outage(err error) error {
-	if _, failed := errors.AsType[serverError](err); failed || sdk.IsUnanswered(err) {
+	if isServerError(err) || sdk.IsUnanswered(err) {
 		return sdk.Disconnected(err)
 	}
 	return err

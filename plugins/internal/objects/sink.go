@@ -93,6 +93,9 @@ func (k *sink) Send(ctx context.Context, m *sdk.Message) error {
 	if errors.Is(err, ErrConflict) || errors.Is(err, errNoUpload) || r.Replaces != "" && isMissing(err) {
 		err = sdk.Busy(err) // the next attempt applies if_exists again
 	}
+	if isServerError(err) {
+		err = sdk.Unanswered(err) // the runtime then probes without waiting for the retry interval
+	}
 	if err != nil {
 		return k.explain(fmt.Errorf("write %s: %w", r.Key, err))
 	}

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -16,6 +17,9 @@ const (
 	inferFor = 12 * time.Hour
 	// freshFor is how long a staged message keeps its name locked. Another process may publish it.
 	freshFor = 30 * time.Second
+	// After a server error, an upload is completed again at delays that double between these limits.
+	minCompleteDelay = 250 * time.Millisecond
+	maxCompleteDelay = time.Second
 )
 
 // receipt identifies a staged message. The ledger stores it, so the format must stay readable.
@@ -147,6 +151,9 @@ func (k *sink) Publish(ctx context.Context, m *sdk.Message, text string, repeate
 	}
 	if err == nil && found == pending {
 		found, err = k.complete(ctx, r, m, parts)
+		if isServerError(err) && !sdk.IsDisconnected(err) {
+			found, err = k.completeAgain(ctx, r, m, err)
+		}
 	}
 	if err != nil {
 		return result, err
@@ -193,6 +200,25 @@ func (k *sink) complete(ctx context.Context, r *receipt, m *sdk.Message, parts [
 	r.Inferable = r.Inferable && errors.Is(refusal, errNoUpload) // a conflict itself may end the upload
 	found, _, err := k.inspect(ctx, r, m.Marker())
 	return found, err
+}
+
+// completeAgain repeats a completion that failed with a server error, as long as the server shows the
+// upload as pending. The failed request may have taken effect, so every outcome but success returns
+// cause: any other result could tell the runtime that the message has not arrived.
+func (k *sink) completeAgain(ctx context.Context, r *receipt, m *sdk.Message, cause error) (state, error) {
+	for wait := minCompleteDelay; wait <= maxCompleteDelay && pause.For(ctx, wait); wait *= 2 {
+		found, parts, err := k.inspect(ctx, r, m.Marker())
+		if found == pending {
+			found, err = k.complete(ctx, r, m, parts)
+		}
+		if found == published {
+			return published, nil
+		}
+		if !isServerError(err) {
+			break
+		}
+	}
+	return lost, sdk.Unanswered(cause)
 }
 
 func (k *sink) Abort(ctx context.Context, text string) (sdk.Arrival, error) {

@@ -195,3 +195,38 @@ func TestCleanupRemovesOnlyItsOwnAbandonedUploads(t *testing.T) {
 		ot.Equal(t, slices.Collect(maps.Keys(s.uploads)), []string{foreign.ID})
 	})
 }
+
+var errInternal = response(http.StatusInternalServerError, 0)
+
+func TestCompletionIsRepeatedAfterAServerError(t *testing.T) {
+	withStore(t, func(t *testing.T, s *memStore) {
+		m := stage(t, newPort(t, s, nil), message("x"))
+		s.fail("Complete", errInternal)
+		s.fail("Parts", errInternal)
+		ot.Check(t, m.publish(t))
+		s.holds(t, "x")
+	})
+}
+
+func TestServerErrorAfterCompletionCausesNoDuplicate(t *testing.T) {
+	for _, inspection := range []error{nil, errDenied} {
+		withStore(t, func(t *testing.T, s *memStore) {
+			m := stage(t, newPort(t, s, nil), message("x"))
+			s.after["Complete"] = func() error {
+				clear(s.objects) // a consumer takes the object
+				return errInternal
+			}
+			s.fail("Parts", inspection)
+			ot.Equal(t, sdk.IsUnanswered(m.publish(t)), true)
+			m.republish(t, m.port, inferred)
+			s.holds(t)
+		})
+	}
+}
+
+func TestServerErrorLeavesAnUnstagedSendUnanswered(t *testing.T) {
+	withStore(t, func(t *testing.T, s *memStore) {
+		s.fail("Put", errInternal)
+		ot.Equal(t, sdk.IsUnanswered(newPort(t, s, nil).Send(t.Context(), message("x"))), true)
+	})
+}
