@@ -32,15 +32,13 @@ func classify(err error) error {
 }
 
 // classifyTransfer is classify for uploads. An aborted transfer uses up an attempt, because the
-// file may be the cause. Servers send 451 both for a full disk and for content that they reject.
+// file may be the cause.
 func classifyTransfer(err error) error {
-	switch {
-	case outage(err) != nil:
-		return classify(err)
-	case replyCode(err) == ftpclient.StatusTransfertAborted:
-		return files.Counted(err)
-	case replyCode(err) == ftpclient.StatusActionAborted:
-		return files.Counted(fmt.Errorf("%w: %w", files.ErrNotStored, err))
+	switch replyCode(err) {
+	case ftpclient.StatusTransfertAborted, ftpclient.StatusActionAborted:
+		if outage(err) == nil {
+			return files.Counted(err)
+		}
 	}
 	return classifyCreate(err)
 }

@@ -75,10 +75,10 @@ func TestProblemWithOneFileIsNoOutage(t *testing.T) {
 	}
 }
 
-func TestFailedWriteIsAnOutageOnlyIfOtherContentFailsToo(t *testing.T) {
+func TestFailedWriteIsAnOutageButRejectedContentIsNot(t *testing.T) {
 	t.Parallel()
 	const content = "an order that the server cannot store"
-	for _, full := range []bool{true, false} {
+	for reply, full := range map[string]bool{"451 Failure writing to local file.": true, "451 Rejected by the virus scanner": false} {
 		var stored sync.Map
 		s := startScripted(t, "SIZE", map[string]handler{
 			"STOR": func(c *scriptedConn, name string) {
@@ -89,11 +89,8 @@ func TestFailedWriteIsAnOutageOnlyIfOtherContentFailsToo(t *testing.T) {
 					return
 				}
 				defer data.Close()
-				if got, _ := io.ReadAll(data); full || string(got) == content {
-					c.say("451 Failure writing to local file.")
-					return
-				}
-				c.say("226 done")
+				io.Copy(io.Discard, data)
+				c.say("%s", reply)
 			},
 			"DELE": func(c *scriptedConn, name string) {
 				stored.Delete(name)

@@ -203,9 +203,6 @@ func (k *sink) attempt(ctx context.Context, m *sdk.Message, do func(k *sink, at 
 		return !isInDoubt(err), k.isolate(ctx, at, err)
 	})
 	if open = isInDoubt(err); err != nil && !open {
-		if errors.Is(err, ErrNotStored) {
-			err = k.explainNotStored(ctx, at.temporary, m.Body().Size, err)
-		}
 		k.cleanUp(ctx, at, m.DeliveryID())
 	}
 	return err
