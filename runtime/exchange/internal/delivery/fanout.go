@@ -81,8 +81,10 @@ func (f *fanOut) capabilitiesIfReady(ctx context.Context, name string) ports.Cap
 // deliver sends the message through a branch's port and commits its arrival. If the port gives up, the
 // message goes to the backup port or the failed_to port. After mustWait, another call continues the send.
 func (f *fanOut) deliver(ctx context.Context, b *branch) error {
-	if err := f.awaitSending(ctx, b.port); err != nil {
-		return err
+	if b.send == nil {
+		if err := f.awaitSending(ctx, b.port); err != nil {
+			return err
+		}
 	}
 	for {
 		if b.send == nil {
