@@ -76,15 +76,17 @@ func TestMarkerIsRemovedWhereItWasFirstUsed(t *testing.T) {
 		f, keys := newBatchWorld(t, 10)
 		f.location = oneLane
 		f.refusePublishing("out", keys[3])
-		first := map[string]string{}
+		// Messages that are staged at the same instant may report their receipts in any order.
+		first, firstAt := map[string][]string{}, map[string]time.Time{}
 		f.folder.around = func(r Request, content string) (Reply, error) {
 			reply, err := f.withMarkers(r, content)
 			marker := r.Message.GetStaging().GetMarker()
-			if r.Op == OpStage && first[marker] == "" {
-				first[marker] = reply.Receipt
+			if r.Op == OpStage && (first[marker] == nil || time.Now().Equal(firstAt[marker])) {
+				first[marker] = append(first[marker], reply.Receipt)
+				firstAt[marker] = time.Now()
 			}
-			if r.Op == OpUnmark && r.Receipt != first[marker] {
-				t.Errorf("the marker is removed with receipt %q, want %q", r.Receipt, first[marker])
+			if r.Op == OpUnmark && first[marker] != nil && !slices.Contains(first[marker], r.Receipt) {
+				t.Errorf("the marker is removed with receipt %q, want one of %q", r.Receipt, first[marker])
 			}
 			return reply, err
 		}
