@@ -5272,10 +5272,10 @@ components:
         port: {type: string}
         cause:
           type: string
-          description: '`cause` is retry (an attempt has failed), down, paused (the port is stopped or outside its window) or busy (earlier messages go first).'
+          description: '`cause` is retry (an attempt has failed), down, paused (the port is stopped or outside its window, or the location is stopped) or busy (earlier messages go first).'
         reason:
           type: string
-          description: '`reason` is the latest error, or why the port is paused.'
+          description: '`reason` is the latest error, or the reason for the pause.'
         since:
           type: string
           format: date-time

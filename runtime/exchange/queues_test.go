@@ -5,12 +5,14 @@ import (
 	"regexp"
 	"runtime"
 	"runtime/debug"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
 // deliveryGoroutines counts the goroutines of the caller's bubble that are in package delivery.
@@ -68,4 +70,41 @@ func TestWaitingMessagesHaveAReasonAndNoGoroutine(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestNewItemsDoNotStarveParkedOnesAtASlowPort(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, _ := nightWorld(t, func(*Location) {})
+		w.configure = func(c *Config) { c.Caller = &slowNight{world: w} }
+		first := w.putMany("n", 60)
+		e, s := w.owner(map[string]PortPolicy{"out": {}, "night": {}})
+		defer e.Close()
+		s.listEvery(time.Second, 10)
+		for minute := range 17 { // the port takes four a minute
+			w.putMany(fmt.Sprint("nn", minute), 5)
+			s.listEvery(30*time.Second, 2)
+		}
+		for _, key := range first {
+			if w.fate(key) == pb.Fate_INTENDED {
+				t.Errorf("%s still waits after %d others have arrived", key, len(w.arrivals("night")))
+			}
+		}
+	})
+}
+
+func TestParkedItemsOfAStoppedLocationDoNotBlameThePort(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, policies := nightWorld(t, func(*Location) {})
+		keys := w.putMany("n", 50)
+		e, s := w.owner(policies)
+		defer e.Close()
+		s.listEvery(time.Second, 10)
+		e.SetStopped("in", true)
+		time.Sleep(2 * time.Hour)
+		parked := slices.IndexFunc(keys, func(key string) bool { return w.fate(key) == pb.Fate_INTENDED })
+		m, _ := e.Describe("in", keys[parked])
+		if want := (apitypes.Wait{Port: "night", Cause: apitypes.WaitPaused, Reason: "location in is stopped"}); !slices.Equal(m.Waits, []apitypes.Wait{want}) {
+			t.Errorf("got %+v, want %+v", m.Waits, want)
+		}
+	})
 }

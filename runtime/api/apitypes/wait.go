@@ -13,10 +13,10 @@ const (
 // Wait says why a message is in the queue of a send port.
 type Wait struct {
 	Port string `json:"port"`
-	// Cause is retry (an attempt has failed), down, paused (the port is stopped or outside its window)
-	// or busy (earlier messages go first).
+	// Cause is retry (an attempt has failed), down, paused (the port is stopped or outside its window,
+	// or the location is stopped) or busy (earlier messages go first).
 	Cause string `json:"cause"`
-	// Reason is the latest error, or why the port is paused.
+	// Reason is the latest error, or the reason for the pause.
 	Reason string `json:"reason,omitempty"`
 	// Since is when the port went down.
 	Since *time.Time `json:"since,omitempty"`

@@ -97,12 +97,33 @@ func (p *parking) shouldPark(item *loadedItem) bool {
 	case len(p.parked) >= maxParked, p.cfg.Version() < ledger.VersionOfProgress:
 		return false
 	}
+	if p.queues.wouldOvertake(item) {
+		return true
+	}
 	_, large := item.delivery.Content()
 	needed := p.queues.holdsTooMany()
 	if large && !needed {
 		needed = p.spooling > 0 || p.queues.isLasting(item.firstPerPort()[0].Port)
 	}
 	return needed && item.isDispensable()
+}
+
+// wouldOvertake reports whether an item waits only at full ports that have older parked items. Loaded
+// entries go first, so a steady supply of new items would starve those unless it is parked behind them.
+func (s *queues) wouldOvertake(item *loadedItem) bool {
+	if item.Reloaded {
+		return false
+	}
+	for e := range item.waiting {
+		q := s.byPort[e.Port]
+		if e.in != q.loaded || !q.isFull() {
+			return false
+		}
+		if next, ok := q.parked.Min(); !ok || e.serial < next.serial {
+			return false
+		}
+	}
+	return true
 }
 
 // isDispensable reports whether other items wait wherever this one does. The last item of a queue
@@ -200,7 +221,9 @@ func (m *Machine) reloadParked() (items.Candidate, bool) {
 	default:
 		m.Store.enqueue(kept.Item{Item: item.Item, Message: fate.GetMessageId()})
 	}
-	return m.lanes.take(item.Lane, key)
+	c, ok := m.lanes.take(item.Lane, key)
+	c.Reloaded = true
+	return c, ok
 }
 
 func (s *queues) removeParked(item *parkedItem) {

@@ -1,6 +1,7 @@
 package intake
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -33,9 +34,15 @@ func (p *parking) waitsOf(key string) (waits []apitypes.Wait) {
 		all = p.parked[key].entries
 	}
 	for _, e := range all {
-		if !e.slow {
-			waits = append(waits, e.explain(p.cfg.Port(e.Port), p.cfg.Now()))
+		if e.slow {
+			continue
 		}
+		wait := e.explain(p.cfg.Port(e.Port), p.cfg.Now())
+		if e.Delivery == nil && !p.holds.isOpen() { // a parked item cannot be read
+			reason := cmp.Or(p.holds.reason(), "location "+p.cfg.Name+" is stopped")
+			wait = apitypes.Wait{Port: e.Port, Cause: apitypes.WaitPaused, Reason: reason}
+		}
+		waits = append(waits, wait)
 	}
 	return waits
 }

@@ -33,6 +33,8 @@ type Candidate struct {
 	Lane    string // the value of order_by, or the feed of a stored request
 	// Recalled means that the offer follows a recall, so it may be a copy such as a dead letter.
 	Recalled bool
+	// Reloaded means that the item was parked, and has had its wait.
+	Reloaded bool
 	// These are for an offer without an ID. MayRepeat means that its broker may have delivered it before,
 	// and Reclaimed that the broker has taken it back. Lookalikes are the keys with its fingerprint in the
 	// replica of a shared location.
