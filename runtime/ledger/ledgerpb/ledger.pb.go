@@ -24,7 +24,7 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// Locking is a change to an item's lock or keeper. It is never rejected: the proposer reads the
+// Locking is a change to an item's lock or its last holder. It is never rejected: the proposer reads the
 // outcome from its replica.
 type Locking int32
 
@@ -32,7 +32,7 @@ const (
 	Locking_LOCKING_UNSPECIFIED Locking = 0
 	Locking_LOCK                Locking = 1
 	Locking_UNLOCK              Locking = 2
-	// Makes the proposer the keeper of a fate whose keeper's session has ended, or that waits for a recall.
+	// Makes the proposer the lock holder of a fate whose holder's session has ended, or that waits for a recall.
 	Locking_INHERIT Locking = 3
 )
 

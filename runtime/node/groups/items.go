@@ -24,7 +24,7 @@ func (g *group) newExchange() *exchange.Exchange {
 		Tenure: g.tenure, Fate: g.Fate, Checkpoint: g.checkpoint,
 		Suspended: func(record string) int { return g.cfg.Ledger.Tally(record).Suspended },
 		Propose:   g.cfg.Peers.Propose, BatchCaller: g.cfg.BatchCaller, Spool: g.cfg.Spool, Kept: g.cfg.Kept,
-		Node: g.cfg.Node, NewID: g.cfg.NewID, Tell: g.recordStep, Keep: g.keep, Traffic: g.cfg.Traffic, Tracer: g.cfg.Tracer, Fenced: g.fenced,
+		Node: g.cfg.Node, NewID: g.cfg.NewID, Tell: g.recordStep, Keep: g.archive, Traffic: g.cfg.Traffic, Tracer: g.cfg.Tracer, Fenced: g.fenced,
 		Arrived: func(location, name string, _ map[string]string) { g.cfg.Arrivals.Note(location, name) },
 		Steps:   g.cfg.Steps, Log: g.log, LedgerVersion: g.cfg.Peers.Version, EarlierSteps: g.earlierSteps,
 		IgnoresDeliveryID: g.ignoresDeliveryID,
@@ -66,11 +66,11 @@ func (gs *Groups) recordStep(h exchange.Event) {
 	})
 }
 
-// keep stores a copy of a message's content, and then the manifest that is needed to resend it.
-func (gs *Groups) keep(_ context.Context, m *exchange.Message) error {
+// archive stores a copy of a message's content, and then the manifest that is needed to resend it.
+func (gs *Groups) archive(_ context.Context, m *exchange.Message) error {
 	manifest := &exchange.Message{Id: m.GetId(), Context: m.GetContext()}
 	for i, p := range m.GetParts() {
-		if err := gs.keepPart(m.GetId(), i, p); err != nil {
+		if err := gs.archivePart(m.GetId(), i, p); err != nil {
 			return fmt.Errorf("part %d: %w", i, err)
 		}
 		manifest.Parts = append(manifest.Parts, withoutContent(p))
@@ -101,7 +101,7 @@ func withoutContent(p *adapterpb.Part) *adapterpb.Part {
 	return bare
 }
 
-func (gs *Groups) keepPart(message string, i int, p *adapterpb.Part) error {
+func (gs *Groups) archivePart(message string, i int, p *adapterpb.Part) error {
 	path, spooled := p.GetContent().(*adapterpb.Part_Spooled)
 	if !spooled {
 		return gs.cfg.History.Content(message, i, bytes.NewReader(p.GetInline()))
