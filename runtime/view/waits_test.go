@@ -7,13 +7,13 @@ import (
 	"log/slog"
 	"slices"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/fairlead-io/fairlead/internal/testkit/race"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/membership"
@@ -45,7 +45,7 @@ func (p *waitsPeer) Invoke(ctx context.Context, _ string, request, reply any, _ 
 }
 
 func TestWaitsAreFetchedInBatchesDespiteFailedNodes(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		wantCalls := map[string]int{"healthy": 2, "frozen": 1, "old": 1, "dead": 0}
 		peers := map[string]*waitsPeer{}
 		var members []membership.Member

@@ -3,10 +3,10 @@ package objects_test
 import (
 	"log/slog"
 	"testing"
-	"testing/synctest"
 
 	"github.com/google/uuid"
 
+	"github.com/fairlead-io/fairlead/internal/testkit/race"
 	"github.com/fairlead-io/fairlead/plugins/internal/objects"
 	ot "github.com/fairlead-io/fairlead/plugins/internal/objects/objecttest"
 	"github.com/fairlead-io/fairlead/sdk"
@@ -20,7 +20,7 @@ var (
 
 // withStore runs a test with an empty store, in simulated time.
 func withStore(t *testing.T, test func(t *testing.T, s *memStore)) {
-	synctest.Test(t, func(t *testing.T) { test(t, newStore()) })
+	race.Synctest(t, func(t *testing.T) { test(t, newStore()) })
 }
 
 type port interface {

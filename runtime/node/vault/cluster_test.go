@@ -12,6 +12,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/fairlead-io/fairlead/internal/testkit/race"
 	"github.com/fairlead-io/fairlead/internal/testkit/testlog"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
@@ -41,7 +42,7 @@ type node struct {
 
 // withCluster runs a test with one member, a, and one secret, ftp.
 func withCluster(t *testing.T, test func(t *testing.T, c *cluster, a *node)) {
-	synctest.Test(t, func(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
 		c := &cluster{t: t, ledger: openLedger(t), nodes: map[string]*node{}}
 		c.apply(&pb.Command{Kind: &pb.Command_Upgrade{Upgrade: &pb.Upgrade{Version: ledger.MachineVersion}}})
 		a := c.join("a", "member")
