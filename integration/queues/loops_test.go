@@ -12,7 +12,8 @@ import (
 func TestAMessageIsSuspendedBeforeItsThirdRound(t *testing.T) {
 	t.Parallel()
 	expand := strings.NewReplacer(
-		"INBOX", `adapter: file, endpoint: {directory: DIR/in, max_depth: 1, stable_for: 0s}, schedule: {every: 100ms}`,
+		// A copy that is read before its port has reported the name gets one more round.
+		"INBOX", `adapter: file, endpoint: {directory: DIR/in, max_depth: 1, stable_for: 2s}, schedule: {every: 100ms}`,
 		"BACK", `adapter: file, endpoint: {directory: DIR/in/back}`,
 		"OUT", `out: {adapter: file, endpoint: {directory: DIR/out}}`,
 		"QUEUE", `adapter: queue, endpoint: {broker: "embedded:", queue: orders}`,
