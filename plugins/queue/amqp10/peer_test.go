@@ -61,9 +61,9 @@ type peerConn struct {
 	c          net.Conn
 	links      []*peerLink
 	deliveries map[uint16]uint32 // by channel
-	// neverEnds suppresses the replies to session ends.
-	neverEnds bool
-	sessions  int
+	// neverEnds suppresses the replies to session ends, and neverBegins those to new sessions.
+	neverEnds, neverBegins bool
+	sessions               int
 }
 
 type peerLink struct {
@@ -309,7 +309,9 @@ func (c *peerConn) handle(f *wireFrame) {
 			c.c.Close()
 			return
 		}
-		reply(0x11, f.channel, uint32(0), c.b.window, uint32(5000), uint32(255))
+		if !c.neverBegins {
+			reply(0x11, f.channel, uint32(0), c.b.window, uint32(5000), uint32(255))
+		}
 	case 0x12:
 		c.attach(f)
 	case 0x13: // flow

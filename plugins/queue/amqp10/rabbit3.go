@@ -20,11 +20,19 @@ func (c *conn) exists(ctx context.Context, queue string) error {
 	if _, err = c.receiver(ctx, s, queue, nil); err != nil {
 		return err
 	}
-	s, c.checkSession = c.checkSession, s
-	if s == nil {
-		return nil
+	if c.checkSession != nil {
+		endWithoutWaiting(c.checkSession)
 	}
-	return s.Close(ctx)
+	c.checkSession = s
+	return nil
+}
+
+// endWithoutWaiting ends a session. RabbitMQ 3 stops the session's writer without flushing it, so
+// its confirmation is sometimes lost. The library finishes a canceled Close in the background.
+func endWithoutWaiting(s *amqp.Session) {
+	ctx, cancel := context.WithCancel(context.Background())
+	cancel()
+	_ = s.Close(ctx)
 }
 
 // checkRabbit3 verifies that the queue exists and, if the broker reveals it, is durable.

@@ -48,10 +48,27 @@ func TestPortReplacesUnresponsiveConnection(t *testing.T) {
 	await.Success(t, await.Limit, send) // connecting may exceed the short timeout
 	b.mu.Lock()
 	for _, c := range b.conns {
-		c.neverEnds = true
+		c.neverBegins = true
 		b.wg.Go(c.beat)
 	}
 	b.mu.Unlock()
 	await.Until(t, "the port to notice", func() bool { return send() != nil })
 	await.Until(t, "the port to send again", func() bool { return send() == nil })
+}
+
+func TestUnconfirmedSessionEndDoesNotFailASend(t *testing.T) {
+	t.Parallel()
+	b := newRabbit3(t)
+	s := queuetest.OpenSink(t, b.properties(map[string]any{"timeout": "20s", "allow_loss": true}))
+	defer s.Close()
+	// The main session and the first check come with the connection. Each later check ends a session.
+	await.Until(t, "two more checks of the queue", func() bool {
+		if err := s.Send(t.Context(), queuetest.Message(queuetest.NewID(t), "one")); err != nil {
+			t.Fatal(err)
+		}
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		b.conns[0].neverEnds = true
+		return b.conns[0].sessions >= 4
+	})
 }
