@@ -25,6 +25,10 @@ func (w *world) healBound() time.Duration {
 // elections at worst, because the first may have no winner.
 const leaderBound = 12*150*time.Millisecond + 7*150*time.Millisecond
 
+// muffledBound replaces leaderBound when the leader can never commit again. Each time a node resigns
+// without committing, it doubles the ten heartbeats, and the earlier faults leave time for that twice.
+const muffledBound = leaderBound + 30*150*time.Millisecond
+
 // run runs the schedule of a seed.
 func run(t *testing.T, seed uint64, s sabotage) (r report) {
 	t.Helper()
@@ -84,7 +88,11 @@ func (w *world) heal(m *nemesis, muffled bool) {
 	for _, n := range w.nodes {
 		n.start()
 	}
-	if !w.until(leaderBound, "a leader that commits after the faults", w.commits) {
+	bound := leaderBound
+	if muffled {
+		bound = muffledBound
+	}
+	if !w.until(bound, "a leader that commits after the faults", w.commits) {
 		return
 	}
 	if muffled { // the remaining checks start with the new leader
