@@ -108,3 +108,18 @@ func TestParkedItemsOfAStoppedLocationDoNotBlameThePort(t *testing.T) {
 		}
 	})
 }
+
+func TestSendInsideARateLimitNamesItsPort(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.configure = func(c *Config) { c.Caller = &slowNight{world: w} }
+		w.put("a", "a")
+		e, s := w.owner(map[string]PortPolicy{"night": {HasRate: true}})
+		defer e.Close()
+		s.listEvery(time.Second, 1)
+		m, _ := e.Describe("in", "a")
+		if want := (apitypes.Wait{Port: "night", Cause: apitypes.WaitRate}); !slices.Equal(m.Waits, []apitypes.Wait{want}) {
+			t.Errorf("got %+v, want %+v", m.Waits, want)
+		}
+	})
+}

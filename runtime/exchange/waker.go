@@ -59,7 +59,7 @@ func (w *waker) view(name string) intake.PortView {
 	now := time.Now()
 	since, confirmed := port.Breaker.Outage()
 	down := !since.IsZero()
-	v := intake.PortView{Closed: down, Unconfirmed: down && !confirmed, DownSince: since}
+	v := intake.PortView{Closed: down, Unconfirmed: down && !confirmed, DownSince: since, HasRate: port.Policy().HasRate}
 	v.Reason, v.Next = port.Policy().PausedAt(now)
 	if v.Reason != "" {
 		v.Closed = true

@@ -40,7 +40,7 @@ func Waits(m *apitypes.Message, now time.Time) []Wait {
 }
 
 func waitLevel(w apitypes.Wait) Level {
-	if w.Cause == apitypes.WaitBusy {
+	if w.Cause == apitypes.WaitBusy || w.Cause == apitypes.WaitRate {
 		return OK
 	}
 	return Warning
@@ -52,6 +52,8 @@ func describeWait(w apitypes.Wait, now time.Time) Wait {
 	switch w.Cause {
 	case apitypes.WaitBusy:
 		cause = "behind other messages"
+	case apitypes.WaitRate:
+		cause = "limited by its rate"
 	case apitypes.WaitRetry:
 		cause = "last attempt failed"
 	case apitypes.WaitPaused:

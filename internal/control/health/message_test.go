@@ -17,6 +17,7 @@ func TestWaitWording(t *testing.T) {
 		"last attempt failed. The next attempt is due now. Last error: 451": {Cause: apitypes.WaitRetry, Reason: "451", NextAttempt: in(0)},
 		"outside its window. Next attempt at 2026-03-02 00:40:00 CET.":      {Cause: apitypes.WaitPaused, Reason: "outside its window", NextAttempt: in(time.Hour)},
 		"behind other messages.": {Cause: apitypes.WaitBusy},
+		"limited by its rate.":   {Cause: apitypes.WaitRate},
 	} {
 		wait.Port = "erp"
 		got := Waits(&apitypes.Message{Waits: []apitypes.Wait{wait}}, now)[0].Detail

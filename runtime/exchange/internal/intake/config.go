@@ -62,6 +62,8 @@ type PortView struct {
 	Lasting bool
 	// Unconfirmed means that the port is down, but a different message might arrive.
 	Unconfirmed bool
+	// HasRate means that a send may wait inside the port, for its rate limit.
+	HasRate bool
 	// For a closed port: why it is closed, since when it is down, and when it opens or is tried next.
 	Reason          string
 	DownSince, Next time.Time

@@ -44,6 +44,13 @@ func (p *parking) waitsOf(key string) (waits []apitypes.Wait) {
 		}
 		waits = append(waits, wait)
 	}
+	// Locations share a port's rate, so the port enforces it after a message has left this queue.
+	for _, port := range p.fates.Of(key).GetPending() {
+		queued := slices.ContainsFunc(waits, func(w apitypes.Wait) bool { return w.Port == port })
+		if !queued && p.cfg.Port(port).HasRate {
+			waits = append(waits, apitypes.Wait{Port: port, Cause: apitypes.WaitRate})
+		}
+	}
 	return waits
 }
 
