@@ -195,3 +195,20 @@ func TestErrorFromOpeningIsReportedAfterOpened(t *testing.T) {
 		r.end()
 	})
 }
+
+func TestWidenedListenerAdmitsAnotherSender(t *testing.T) {
+	withIntake(t, func(t *testing.T, r intakeRig) {
+		answers := []<-chan Answer{r.submit("a", "a"), r.submit("b", "b"), r.submit("c", "c")}
+		if got := r.offers(); len(got) != 2 || !got[0].GetWidens() {
+			t.Errorf("got %v, want two offers that allow widening", got)
+		}
+		r.push(&adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Widen{Widen: &adapterpb.Widen{Location: "in", Extra: 1}}})
+		synctest.Wait()
+		if got := len(r.offers()); got != 3 {
+			t.Errorf("got %d offers, want 3", got)
+		}
+		for _, answer := range answers {
+			<-answer
+		}
+	})
+}

@@ -23,7 +23,7 @@ type pushed struct {
 	inlineMax atomic.Int64
 	ordered   bool
 	window    *offerWindow
-	widener   Widener // src, or nil if the window is fixed
+	widener   Widener // src, or nil
 	// recallSlots limits the suspended items that are being fetched again; see Recaller.
 	recallSlots *semaphore.Weighted
 	// deliveries tracks deliveries across all calls to Run.
@@ -326,6 +326,7 @@ func (l *pushed) buildOffer(ctx context.Context, key string, d *delivery) *adapt
 	}
 	if r := item.request; r != nil {
 		offer.Item.Request = r.wire
+		offer.Widens = !l.ordered // a listener prefetches nothing, so it needs no Widener
 		offer.TimeoutMs = max(time.Until(r.deadline).Milliseconds(), 1)
 	}
 	return offer

@@ -42,12 +42,15 @@ func (e *endpoint) reportFull(full bool) {
 
 func (s *session) widen(m *adapterpb.Widen) {
 	l, ok := s.location(m.GetLocation()).(*pushed)
-	if !ok || l.widener == nil {
+	if !ok || l.ordered {
 		return
 	}
 	extra := min(max(int(m.GetExtra()), 0), maxExtraOffers)
 	l.widened.Store(true)
 	l.window.setExtra(extra)
+	if l.widener == nil {
+		return
+	}
 	_ = l.recoverPanic("widen", func() error { // a panic is logged
 		l.widener.Widen(extra)
 		return nil

@@ -52,10 +52,6 @@ func (a *activity) watch() {
 // isPortFull reports whether a send would have to wait for the location's other sends.
 func (a *activity) isPortFull(port string) bool { return a.routed && a.scheduler.IsPortFull(port) }
 
-// isLimited reports whether the sends count against max_in_flight at their ports. A listener limits its
-// senders itself.
-func (a *activity) isLimited() bool { return a.routed && !a.awaited }
-
 // takeAttempts returns the history of a send, which continues if the item was parked.
 func (a *activity) takeAttempts(s items.Send) *ports.Attempts {
 	a.mu.Lock()

@@ -45,7 +45,7 @@ func (s *portSend) retry(ctx context.Context) (err error) {
 func (s *portSend) enlist() *items.Ticket {
 	if s.ticket == nil {
 		a := s.activity
-		s.ticket = &items.Ticket{Key: a.key, Port: s.port, Attempts: s.attempts, Limited: a.isLimited(), Delivery: a}
+		s.ticket = &items.Ticket{Key: a.key, Port: s.port, Attempts: s.attempts, Limited: a.routed, Delivery: a}
 	}
 	return s.ticket
 }
@@ -80,7 +80,7 @@ func (s *portSend) attempt(ctx context.Context, attempts *ports.Attempts) (again
 		return false, errStepsChanged
 	}
 	early := s.stream != nil
-	if s.activity.isLimited() && !early { // the source of a streamed item may be the slow one
+	if s.activity.routed && !early { // the source of a streamed item may be the slow one
 		if !s.activity.scheduler.BeginSend(s.enlist()) {
 			return false, mustWait{s.ticket}
 		}

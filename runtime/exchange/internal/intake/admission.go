@@ -58,10 +58,11 @@ func (m *Machine) nextCandidate() (items.Candidate, bool) {
 
 // hasCapacity reports whether another delivery may start.
 func (m *Machine) hasCapacity() bool {
-	idle := len(m.Queues.yielded)
-	if !m.window.widens { // otherwise the window is the limit
-		idle = min(idle, maxIdle*m.cfg.MaxInFlight)
+	idleLimit := maxIdle * m.cfg.MaxInFlight
+	if m.window.widens {
+		idleLimit = max(idleLimit, maxWindow)
 	}
+	idle := min(len(m.Queues.yielded), idleLimit)
 	return len(m.flights.byKey)+len(m.Sharing.locking)-idle < m.cfg.MaxInFlight
 }
 

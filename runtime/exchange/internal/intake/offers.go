@@ -11,7 +11,7 @@ import (
 func (m *Machine) offered(o *adapterpb.Offer) {
 	m.Source.pushed = true
 	m.outage.offered = !o.GetWidens()
-	m.window.widens = o.GetWidens() && !m.cfg.Ordered
+	m.window.widens = o.GetWidens() && m.cfg.gainsFromWidening(o.GetItem())
 	m.Expiries.ExpireAgain(m.Removals.dropAll()...)
 	item := o.GetItem()
 	key := item.GetKey()

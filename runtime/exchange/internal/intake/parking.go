@@ -146,14 +146,14 @@ func (s *queues) isLasting(port string) bool {
 	return s.cfg.Port(port).Lasting || s.byPort[port].isFull()
 }
 
-// shouldAnswerEarly reports whether a sender's connection is better used by another. A listener admits
-// only max_in_flight senders, so at most half may wait for a send that will not happen in time.
+// shouldAnswerEarly reports whether a sender's connection is better used by another. At most half
+// of max_in_flight may wait for a send that will not happen in time.
 func (s *queues) shouldAnswerEarly(item *loadedItem) bool {
 	if len(s.yielded) <= max(1, s.cfg.MaxInFlight/2) {
 		return false
 	}
 	for _, e := range item.firstPerPort() {
-		blocksOtherRoutes := s.cfg.Routed && s.isLasting(e.Port)
+		blocksOtherRoutes := s.cfg.Routed && s.cfg.Port(e.Port).Lasting
 		if blocksOtherRoutes || e.due.After(item.Deadline) {
 			return true
 		}

@@ -2,7 +2,7 @@ package intake
 
 import adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 
-// A broker's message cannot be parked, so it stays outstanding while it waits. A source that supports
+// A broker's message or a sender's request stays outstanding while it waits. A source that supports
 // it may make one more offer for each idle delivery, and for each message that the broker redelivered
 // here while it waits on another node.
 
@@ -27,6 +27,18 @@ type offerWindow struct {
 	widens bool // the handler supports Widen
 	full   bool // the source has reached a limit of its own
 	extra  int  // as last sent
+}
+
+// gainsFromWidening reports whether further offers like this item could pass those that wait.
+func (c *Config) gainsFromWidening(item *adapterpb.Item) bool {
+	if c.Ordered {
+		return false
+	}
+	if item.GetRequest() == nil {
+		return true
+	}
+	// A sender waits for all its ports, or for none if its request is stored first.
+	return c.Routed && !c.StoresFirst
 }
 
 // reset prepares for a new handler.
