@@ -117,3 +117,20 @@ func TestOnlyCopyOnTheOwnerNeedsNoMove(t *testing.T) {
 		t.Errorf("got %+v", got)
 	}
 }
+
+func TestPortOutageAnnouncesRetriesOnlyIfMessagesWait(t *testing.T) {
+	at := time.Now()
+	for _, waiting := range []int{0, 2} {
+		port := api.PortStatus{State: "backing-off", Down: true, DownSince: &at, RetryAt: &at, Retrying: waiting}
+		all := Of(&api.Status{Cluster: api.ClusterStatus{Quorum: true}, SendPorts: []api.PortStatus{port}})
+		if len(all) != 1 {
+			t.Fatalf("%d waiting: got %v, want one alert", waiting, all)
+		}
+		line := Line(&all[0])
+		for _, phrase := range []string{"messages waiting", "next retry", "retrying automatically"} {
+			if got, want := strings.Contains(line, phrase), waiting > 0; got != want {
+				t.Errorf("%q contains %q = %v, want %v", line, phrase, got, want)
+			}
+		}
+	}
+}

@@ -51,7 +51,7 @@ func DownText(p *api.PortStatus) string {
 	if p.DownSince != nil {
 		text += " since " + Local(p.DownSince)
 	}
-	if p.RetryAt != nil {
+	if p.RetryAt != nil && !isDownAndIdle(p) {
 		text += ", next retry at " + Local(p.RetryAt)
 	}
 	return text

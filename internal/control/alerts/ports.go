@@ -31,15 +31,24 @@ func (l *list) port(p *api.PortStatus) {
 			title = "port " + p.Name + " is retrying"
 		}
 		cause := Count(p.Retrying, "message") + " waiting"
+		action := "retrying automatically"
+		if isDownAndIdle(p) {
+			cause = "no messages are waiting"
+			action = "only a message tests the destination, so this alert clears automatically when the port next delivers one"
+		}
 		if p.Down {
 			cause += DownText(p)
 		}
 		l.add(of, alert{
 			typ: typePortFailing, id: "down", since: p.DownSince, title: title, cause: strings.TrimPrefix(p.LastError+"; "+cause, "; "),
-			action: "retrying automatically; for details", command: "fairlead port show " + p.Name,
+			action: action + "; for details", command: "fairlead port show " + p.Name,
 		})
 	}
 }
+
+// isDownAndIdle reports whether a port has no message with which to test the end of its outage, for
+// example because its backup port has taken them all.
+func isDownAndIdle(p *api.PortStatus) bool { return p.DownSince != nil && p.Retrying == 0 }
 
 // notices adds the alerts about a port's recent possible duplicates, replaced files and lost
 // responses.
