@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
@@ -21,6 +22,10 @@ type Roles struct {
 
 	replaceProperty string
 	replaceValue    any // a string or a bool
+
+	// latestOnly is the property that confirms the default of latestOnlyPolicy, which is to overwrite.
+	latestOnly       string
+	latestOnlyPolicy string
 }
 
 // Parse reads the roles from a JSON Schema. An invalid schema declares nothing.
@@ -52,6 +57,13 @@ func Of(schema map[string]any) Roles {
 			r.replaceProperty = name
 			r.replaceValue = value
 		}
+		rule, _ := keywords[protocol.LatestOnlyKeyword].(string)
+		_, condition, _ := strings.Cut(rule, " ")
+		policy, overwrites, _ := strings.Cut(condition, "=")
+		if declared, _ := properties[policy].(map[string]any); declared["default"] == overwrites {
+			r.latestOnly = name
+			r.latestOnlyPolicy = policy
+		}
 	}
 	return r
 }
@@ -66,8 +78,11 @@ func (r Roles) ListenPath() string { return cmp.Or(r.listenPath, undeclared.list
 func (r Roles) ListenTLS() string { return cmp.Or(r.listenTLS, undeclared.listenTLS) }
 
 // Replaces reports whether a send port's endpoint asks to overwrite existing files. The property's
-// default does not count, because only an explicit setting shows that overwriting is intended.
+// default counts only if the endpoint confirms it, because a default does not show what is intended.
 func (r Roles) Replaces(endpoint map[string]any) bool {
+	if endpoint[r.latestOnly] == true && endpoint[r.latestOnlyPolicy] == nil {
+		return true
+	}
 	if r.replaceProperty == "" {
 		r = undeclared
 	}

@@ -25,6 +25,19 @@ func TestRolesFromStructTags(t *testing.T) {
 	wantReplaces(t, r, nil, false)
 }
 
+func TestLatestOnlyConfirmsADefaultThatOverwrites(t *testing.T) {
+	for _, policy := range []string{"replace", "fail"} {
+		r := Parse([]byte(`{"properties": {
+			"if_exists": {"default": "` + policy + `"},
+			"newest": {"x-fairlead-latest-only": "name if_exists=replace"}
+		}}`))
+		wantReplaces(t, r, map[string]any{"newest": true}, policy == "replace")
+		wantReplaces(t, r, map[string]any{"newest": true, "if_exists": "replace"}, true)
+		wantReplaces(t, r, map[string]any{"newest": true, "if_exists": "fail"}, false)
+		wantReplaces(t, r, map[string]any{"newest": false}, false)
+	}
+}
+
 func TestUndeclaredRoles(t *testing.T) {
 	for name, schema := range map[string]string{
 		"not installed":  "",
