@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/testkit/race"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -96,6 +97,27 @@ func TestArrivalIsReportedOnceDespiteRetries(t *testing.T) {
 		waitIdle()
 		if len(came) != 1 || came[0] != "in one" {
 			t.Errorf("reported %q, want one arrival", came)
+		}
+	})
+}
+
+func TestBacklogCountsBrokerMessagesThatWaitForAPort(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
+		w, policies := nightWorld(t, func(*Location) {})
+		w.location = nil // every message goes to both ports
+		keys := w.putMany("n", 3)
+		e, s := w.owner(policies)
+		defer e.Close()
+		for _, key := range keys {
+			e.Handle(s, offerOf(key, int64(len(key))))
+		}
+		time.Sleep(time.Minute)
+		if got, want := backlogText(e), "3 for 1m0s: waiting for send port night"; got != want {
+			t.Errorf("the backlog is %q, want %q", got, want)
+		}
+		time.Sleep(time.Hour)
+		if got := backlogText(e); got != "" {
+			t.Errorf("the backlog is %q after the port has opened", got)
 		}
 	})
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
+	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -65,8 +66,16 @@ func (s *status) Note(name string, err error) {
 	}
 }
 
-// NoteUndelivered records why an item in flight has not been delivered yet. A broker's message is
-// tracked only after its first failure.
+// noteWaiting records that a source's item waits for a port. A broker's message that has not failed
+// counts only while it is in flight, because another consumer may get it afterward.
+func (m *Machine) noteWaiting(c items.Candidate, port string) {
+	atSource := c.Kind == items.Listed || c.Kind == items.Pushed
+	if atSource && !isDecided(m.Fates.byKey[c.Key()]) {
+		m.Backlog.setReason(m.Backlog.add(c.Key(), c.Item), "waiting for send port "+port)
+	}
+}
+
+// NoteUndelivered records why an item in flight has failed.
 func (m *Machine) NoteUndelivered(item *adapterpb.Item, why string) {
 	if !isDecided(m.Fates.byKey[item.GetKey()]) {
 		i := m.Backlog.add(item.GetKey(), item)
