@@ -16,6 +16,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
+	"github.com/fairlead-io/fairlead/internal/testkit/race"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/delivery"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -599,4 +600,42 @@ func TestDrainedAtLeastOnceMessageKeepsItsError(t *testing.T) {
 			t.Errorf("the message names %q as the port that failed, want out", failedAt)
 		}
 	})
+}
+
+func TestSplitItemIsInDoubtOnlyIfAPartIs(t *testing.T) {
+	const files = 100 // enough for some to be parked
+	refused := Unreachable("connection refused")
+	for name, c := range map[string]struct {
+		failing string // the prefix of the parts that fail at the second port
+		err     error
+		doubt   bool
+	}{
+		"another port has the parts": {"", refused, false},
+		"some parts are finished":    {"0", refused, false},
+		"a part got no answer":       {"0", errFrozen, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			race.Synctest(t, func(t *testing.T) {
+				w := newWorld(t)
+				w.putMany("a,", files)
+				w.useSteps(nil, splitting(","))
+				w.fail = func(port string, m *Message) error {
+					if port == "second" && strings.HasPrefix(string(m.GetParts()[0].GetInline()), c.failing) {
+						return c.err
+					}
+					return nil
+				}
+				for _, owner := range []string{"first owner", "next owner"} {
+					e, s := w.owner(map[string]PortPolicy{"first": {}, "second": defaultRetry})
+					s.listEvery(time.Second, 20)
+					e.Drain(t.Context())
+					if ls, _ := e.States(); (ls[0].InDoubt > 0) != c.doubt {
+						t.Errorf("%s: %d items are in doubt, want doubt = %v", owner, ls[0].InDoubt, c.doubt)
+					}
+					s.end()
+					e.Close()
+				}
+			})
+		})
+	}
 }

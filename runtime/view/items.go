@@ -162,7 +162,7 @@ func (x *items) message(i ledger.Item) api.Message {
 		)
 	case pb.Fate_INTENDED: // in flight on this owner, or started by an earlier one
 		m.State = api.MessageInDoubt
-		if r.owner != "" && (r.epoch == f.GetEpoch() || f.IsUnsent() && !f.GetRecall()) {
+		if r.owner != "" && (r.epoch == f.GetEpoch() || !f.HasUnconfirmedSend() && !f.GetRecall()) {
 			m.State = api.MessageInFlight
 		}
 	case pb.Fate_DELIVERED:

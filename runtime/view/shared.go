@@ -73,7 +73,7 @@ func (x *items) locateShared(m *api.Message, i ledger.Item) {
 		if i.Fate.GetState() != pb.Fate_INTENDED {
 			return
 		}
-		if m.State = api.MessageInDoubt; lock != nil || m.Node != "" && i.Fate.IsUnsent() && !i.Fate.GetRecall() {
+		if m.State = api.MessageInDoubt; lock != nil || m.Node != "" && !i.Fate.HasUnconfirmedSend() && !i.Fate.GetRecall() {
 			m.State = api.MessageInFlight
 		}
 	})

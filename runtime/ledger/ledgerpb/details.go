@@ -296,6 +296,15 @@ func (x *Fate) GetDeliveries() (all []*Delivery) {
 	return all
 }
 
+// HasUnconfirmedSend reports whether a port may have the message, or one of its parts, without the
+// ledger having its confirmation. After a gap, the open parts are not the only candidates.
+func (x *Fate) HasUnconfirmedSend() bool {
+	if parts := x.GetParts(); parts.IsSplit() && x.GetGap() == FateDetails_NONE {
+		return slices.ContainsFunc(parts.GetOpen(), func(p *OpenPart) bool { return !p.GetFate().IsUnsent() })
+	}
+	return !x.IsUnsent()
+}
+
 // IsUnsent reports whether the ledger rules out that a pending port has the message, or that any
 // port has a part of it.
 func (x *Fate) IsUnsent() bool {

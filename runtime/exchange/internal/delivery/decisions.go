@@ -24,7 +24,7 @@ func (j *journal) recordRetake(f *itemFate, shared bool) {
 	case !shared && fate.GetEpoch() != 0 && fate.GetEpoch() != f.store.Epoch:
 		why = fmt.Sprintf("a previous owner started this delivery (epoch %d, now %d)", fate.GetEpoch(), f.store.Epoch)
 	}
-	if f.isInDoubt() && !fate.IsUnsent() {
+	if f.isInDoubt() && fate.HasUnconfirmedSend() {
 		why += "; it may already have been sent, so each port is probed first"
 	}
 	j.addEvent(Event{Kind: "taken-again", Text: why})

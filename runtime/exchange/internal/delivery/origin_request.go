@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -100,10 +99,7 @@ func isInDoubt(f *pb.Fate) bool {
 	if f.GetGap() != pb.FateDetails_NONE || f.GetRequest().GetMaybeSent() {
 		return true
 	}
-	if parts := f.GetParts(); parts.IsSplit() {
-		return slices.ContainsFunc(parts.GetOpen(), func(p *pb.OpenPart) bool { return !p.GetFate().IsUnsent() })
-	}
-	return !f.IsUnsent()
+	return f.HasUnconfirmedSend()
 }
 
 // RepeatRefusal gives a repeat the request's negative reply, while another delivery serves its other ports.

@@ -27,7 +27,7 @@ type knownItem struct {
 	// inDoubt means that an earlier attempt, perhaps by an earlier owner, may have arrived.
 	inDoubt bool
 	// unsent means that the ledger shows that no attempt before the current delivery can have
-	// arrived.
+	// arrived unconfirmed.
 	unsent bool
 	absent int       // number of consecutive complete listings without the item
 	since  time.Time // when the fate was committed, or the item was first missing
@@ -75,7 +75,7 @@ func (t *fateTable) set(key string, f *pb.Fate, inDoubt bool, now time.Time) *kn
 	k.inDoubt = inDoubt
 	k.absent = 0
 	k.since = now
-	k.unsent = inDoubt && (k.unsent || f.IsUnsent())
+	k.unsent = inDoubt && (k.unsent || !f.HasUnconfirmedSend())
 	k.removalDeferred = k.removalDeferred && f.GetState() == pb.Fate_DELIVERED
 	k.verified = k.verified && f.GetState() == pb.Fate_DELIVERED
 	k.left = k.left && f.GetState() == pb.Fate_SETTLED

@@ -189,7 +189,7 @@ func (m *Machine) refresh(key string) *pb.Fate {
 	case k != nil && k.fate.GetState() == state:
 		k.fate = v.Fate
 		k.inDoubt = state == pb.Fate_INTENDED
-		k.unsent = k.inDoubt && v.Fate.IsUnsent()
+		k.unsent = k.inDoubt && !v.Fate.HasUnconfirmedSend()
 		m.Fates.counts.update(key, k)
 		return v.Fate
 	case k != nil && k.fate.GetState() == pb.Fate_SUSPENDED: // by an operator's command
