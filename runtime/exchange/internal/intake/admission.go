@@ -137,7 +137,7 @@ func (m *Machine) Finished(key string, o items.Outcome) {
 	k := m.Fates.byKey[key]
 	delete(m.flights.byKey, key)
 	if k != nil && k.unsent {
-		k.unsent = k.fate.IsUnsent()
+		k.unsent = !k.fate.HasUnconfirmedSend()
 		m.Fates.counts.update(key, k)
 	}
 	awaited := f.Kind == items.Awaited

@@ -148,8 +148,8 @@ func (m *Machine) Review(key string) {
 	}
 	m.ahead.parkFollowers()
 	m.Parking.changed = true
-	if first := item.firstPerPort()[0]; first.failures == 0 && item.Kind == items.Listed {
-		m.NoteUndelivered(item.Item, "waiting for send port "+first.Port)
+	if first := item.firstPerPort()[0]; first.failures == 0 {
+		m.noteWaiting(item.Candidate, first.Port)
 	}
 }
 
