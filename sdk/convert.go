@@ -112,6 +112,7 @@ func wireError(err error) *adapterpb.Error {
 	case kindRetryable:
 		e.Kind = adapterpb.Error_RETRYABLE
 		e.Unanswered = IsUnanswered(err)
+		e.NotSent = IsNotSent(err)
 	}
 	return e
 }

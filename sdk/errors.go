@@ -12,10 +12,10 @@ import (
 type kindError struct {
 	kind errorKind
 	err  error
-	// The other fields are set by TooLarge, Unreached, Unanswered and Throttled.
-	largest                          int64
-	unreached, unanswered, throttled bool
-	wait                             time.Duration
+	// The other fields are set by TooLarge, Unreached, Unanswered, Throttled and NotSent.
+	largest                                   int64
+	unreached, unanswered, throttled, notSent bool
+	wait                                      time.Duration
 }
 
 type errorKind int
@@ -30,6 +30,21 @@ const (
 
 func (e *kindError) Error() string { return e.err.Error() }
 func (e *kindError) Unwrap() error { return e.err }
+
+// NotSent marks a failure of one message that certainly did not arrive, such as a missing customer
+// directory. It uses up an attempt like a plain error, but does not leave the message in doubt.
+func NotSent(err error) error {
+	if err == nil {
+		return nil
+	}
+	return &kindError{kind: kindRetryable, err: err, notSent: true}
+}
+
+// IsNotSent reports whether err is marked by [NotSent].
+func IsNotSent(err error) bool {
+	marked, ok := errors.AsType[*kindError](err)
+	return ok && marked.notSent
+}
 
 // Permanent marks an error that retrying cannot fix, such as a rejected recipient. The runtime
 // suspends the item. For a send, it means that the message did not arrive.

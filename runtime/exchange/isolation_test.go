@@ -321,3 +321,17 @@ func TestSlowPortDoesNotBlockOtherRoutesOfAListener(t *testing.T) {
 		}
 	})
 }
+
+func TestAttemptThatSentNothingLeavesNoDoubt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.put("a", "a")
+		w.failPrefix("a", ports.ErrorOf(&adapterpb.Error{Text: "no such folder", NotSent: true}))
+		e, s := w.owner(map[string]PortPolicy{"out": {Attempts: 1, Interval: time.Second, Backoff: 1}})
+		defer e.Close()
+		s.listEvery(time.Minute, 5)
+		if f := e.cfg.Fate("in", "a"); f.GetState() != pb.Fate_SUSPENDED || !f.IsUnsent() {
+			t.Errorf("got %v, want a suspended message that no port can have", f)
+		}
+	})
+}

@@ -13,18 +13,9 @@ type portWideError struct{ error }
 
 func (e portWideError) Unwrap() error { return e.error }
 
-// isolatedError is a refusal of a path that comes from the message. The message did not arrive. The
-// error wraps nothing, so that it loses the mark of an outage.
-type isolatedError struct{ text string }
-
-func (e *isolatedError) Error() string { return e.text }
-
-func isolated(err error) error { return Counted(Refused(&isolatedError{err.Error()})) }
-
-func isIsolated(err error) bool {
-	_, ok := errors.AsType[*isolatedError](err)
-	return ok
-}
+// isolated marks the refusal of a path that comes from the message. It keeps only the text, so that
+// the error loses the mark of an outage.
+func isolated(err error) error { return Counted(Refused(sdk.NotSent(errors.New(err.Error())))) }
 
 // hasOwnDirectories reports whether a message's properties choose its directory. A date does not
 // count, because all current messages share it.

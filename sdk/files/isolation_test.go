@@ -69,7 +69,7 @@ func TestDirectoryOfOneMessageFailsOnlyThatMessage(t *testing.T) {
 			k, m := files.NewSink(c.port, p, env(t)).(stagingSink), newMessage(t, "order")
 			m.Context = map[string]string{"custom.customer": "acme"}
 			check := func(step string, err error) {
-				if sdk.IsDisconnected(err) != c.outage || isPlain(err) == c.outage {
+				if sdk.IsDisconnected(err) != c.outage || isPlain(err) == c.outage || sdk.IsNotSent(err) == c.outage {
 					t.Errorf("%s: got %v, want outage = %v", step, err, c.outage)
 				}
 			}

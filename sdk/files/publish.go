@@ -351,7 +351,7 @@ func (k *sink) releaseMarker(ctx context.Context, s *staged) (err error) {
 		return nil
 	case sdk.IsDisconnected(err) || !isRefusal(err):
 		k.unreleased.add(s)
-	case !sdk.IsBusy(err) && !isIsolated(err) && (!k.Near || errors.Is(err, fs.ErrPermission)) && k.refusedReleases.Add(1) >= maxRefusedReleases:
+	case !sdk.IsBusy(err) && !sdk.IsNotSent(err) && (!k.Near || errors.Is(err, fs.ErrPermission)) && k.refusedReleases.Add(1) >= maxRefusedReleases:
 		k.env.Warn("exactly-once delivery is off: the server does not allow this user to delete marker files, so the port has stopped creating them; after a crash, a message " +
 			"that a consumer has already taken will be in doubt; allow deletes in " + Text(s.temporary) + ", then restart the host")
 	}

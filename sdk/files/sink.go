@@ -185,7 +185,7 @@ func (k *sink) attempt(ctx context.Context, m *sdk.Message, do func(k *sink, at 
 	open := true // stays set if the code below panics
 	defer func() {
 		k.sent.end(m, err == nil, open)
-		if isIsolated(err) {
+		if sdk.IsNotSent(err) {
 			k.sent.setIsolated(m)
 		}
 	}()

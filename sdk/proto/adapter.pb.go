@@ -6363,7 +6363,9 @@ type Error struct {
 	// With RETRYABLE: the destination did not answer in time, or the connection broke.
 	Unanswered bool `protobuf:"varint,6,opt,name=unanswered,proto3" json:"unanswered,omitempty"`
 	// With DISCONNECTED: the server wants the client to slow down, whatever the message.
-	Throttled     bool `protobuf:"varint,7,opt,name=throttled,proto3" json:"throttled,omitempty"`
+	Throttled bool `protobuf:"varint,7,opt,name=throttled,proto3" json:"throttled,omitempty"`
+	// With RETRYABLE: this attempt had no effect, so it leaves the message in no doubt.
+	NotSent       bool `protobuf:"varint,8,opt,name=not_sent,json=notSent,proto3" json:"not_sent,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6443,6 +6445,13 @@ func (x *Error) GetUnanswered() bool {
 func (x *Error) GetThrottled() bool {
 	if x != nil {
 		return x.Throttled
+	}
+	return false
+}
+
+func (x *Error) GetNotSent() bool {
+	if x != nil {
+		return x.NotSent
 	}
 	return false
 }
@@ -7271,7 +7280,7 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\x04Ping\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\"\x1e\n" +
 	"\x04Pong\x12\x16\n" +
-	"\x06number\x18\x01 \x01(\x04R\x06number\"\x87\x03\n" +
+	"\x06number\x18\x01 \x01(\x04R\x06number\"\xa2\x03\n" +
 	"\x05Error\x123\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1f.fairlead.adapter.v1.Error.KindR\x04kind\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x18\n" +
@@ -7281,7 +7290,8 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\n" +
 	"unanswered\x18\x06 \x01(\bR\n" +
 	"unanswered\x12\x1c\n" +
-	"\tthrottled\x18\a \x01(\bR\tthrottled\"J\n" +
+	"\tthrottled\x18\a \x01(\bR\tthrottled\x12\x19\n" +
+	"\bnot_sent\x18\b \x01(\bR\anotSent\"J\n" +
 	"\x04Kind\x12\r\n" +
 	"\tRETRYABLE\x10\x00\x12\r\n" +
 	"\tPERMANENT\x10\x01\x12\x10\n" +

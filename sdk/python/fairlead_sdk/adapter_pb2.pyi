@@ -242,7 +242,7 @@ class EndpointState(_message.Message):
     def __init__(self, endpoint: _Optional[str] = ..., receive: bool = ..., state: _Optional[_Union[EndpointState.State, str]] = ..., error: _Optional[_Union[Error, _Mapping]] = ...) -> None: ...
 
 class Error(_message.Message):
-    __slots__ = ["check", "kind", "largest", "text", "throttled", "unanswered", "unreached"]
+    __slots__ = ["check", "kind", "largest", "not_sent", "text", "throttled", "unanswered", "unreached"]
     class Check(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
         __slots__ = []
     class Kind(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
@@ -256,6 +256,7 @@ class Error(_message.Message):
     GONE: Error.Kind
     KIND_FIELD_NUMBER: _ClassVar[int]
     LARGEST_FIELD_NUMBER: _ClassVar[int]
+    NOT_SENT_FIELD_NUMBER: _ClassVar[int]
     PERMANENT: Error.Kind
     RETRYABLE: Error.Kind
     TEXT_FIELD_NUMBER: _ClassVar[int]
@@ -265,11 +266,12 @@ class Error(_message.Message):
     check: Error.Check
     kind: Error.Kind
     largest: int
+    not_sent: bool
     text: str
     throttled: bool
     unanswered: bool
     unreached: bool
-    def __init__(self, kind: _Optional[_Union[Error.Kind, str]] = ..., text: _Optional[str] = ..., largest: _Optional[int] = ..., unreached: bool = ..., check: _Optional[_Union[Error.Check, str]] = ..., unanswered: bool = ..., throttled: bool = ...) -> None: ...
+    def __init__(self, kind: _Optional[_Union[Error.Kind, str]] = ..., text: _Optional[str] = ..., largest: _Optional[int] = ..., unreached: bool = ..., check: _Optional[_Union[Error.Check, str]] = ..., unanswered: bool = ..., throttled: bool = ..., not_sent: bool = ...) -> None: ...
 
 class Examination(_message.Message):
     __slots__ = ["count", "items", "rejected", "steps", "warnings"]

@@ -47,7 +47,8 @@ func (s *portSend) mayHaveArrived() bool { return s.doubt.open && !s.doubt.absen
 
 // mayHaveTakenEffect reports whether a call that failed with err may still have had an effect.
 func mayHaveTakenEffect(err error) bool {
-	return ports.KindOf(err) == adapterpb.Error_RETRYABLE && !errors.Is(err, errTooLarge)
+	notSent := ports.ToWire(err).GetNotSent() || errors.Is(err, errTooLarge)
+	return ports.KindOf(err) == adapterpb.Error_RETRYABLE && !notSent
 }
 
 // resolveDoubt probes the port if an earlier attempt may have arrived. If the probe is

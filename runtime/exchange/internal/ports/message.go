@@ -52,7 +52,7 @@ func ErrorOf(e *adapterpb.Error) error {
 		return &SizeError{err, e.GetLargest()}
 	}
 	switch {
-	case e.GetUnreached(), e.GetUnanswered(), e.GetThrottled(), e.GetCheck() != adapterpb.Error_CHECK_NONE:
+	case e.GetUnreached(), e.GetUnanswered(), e.GetThrottled(), e.GetNotSent(), e.GetCheck() != adapterpb.Error_CHECK_NONE:
 		return &detailedError{err, e}
 	}
 	return err
