@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"io/fs"
 	"regexp"
@@ -17,6 +18,8 @@ func classify(err error) error {
 	switch {
 	case err == nil, sdk.IsDisconnected(err), sdk.IsBusy(err), sdk.IsGone(err):
 		return err
+	case errors.As(err, new(dataDialError)): // the command was not sent
+		return sdk.ConnectFailed(err)
 	case outage(err) != nil && isRefusal(err):
 		return files.Refused(outage(err))
 	case outage(err) != nil: // a server that runs out of space also breaks the data connection

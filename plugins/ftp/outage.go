@@ -43,7 +43,9 @@ func outage(err error) error {
 		return text.MatchString(reply.Msg) && !aboutOneFile.MatchString(reply.Msg)
 	}
 	switch {
-	case endsSession(reply), reply.Code == ftpclient.StatusCanNotOpenDataConnection:
+	case reply.Code == ftpclient.StatusCanNotOpenDataConnection:
+		return sdk.ConnectFailed(err)
+	case endsSession(reply):
 		return sdk.Disconnected(err)
 	case reply.Code == ftpclient.Status452, reply.Code == ftpclient.StatusExceededStorage, says(noSpaceText):
 		return files.NoSpace(err)

@@ -1,15 +1,14 @@
 package main
 
 import (
-	"errors"
 	"io"
 	"maps"
 	"net"
-	"reflect"
 	"strings"
 	"sync"
 	"testing"
 
+	"github.com/fairlead-io/fairlead/plugins/internal/nettest"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -112,8 +111,22 @@ func TestRefusedLoginIsMarkedAsAFailedConnection(t *testing.T) {
 	t.Parallel()
 	s := startScripted(t, "SIZE", map[string]handler{"PASS": says("530 Login incorrect.")})
 	err := newSink(t, s.props()).Send(testContext(t), newMessage(t, []byte("five!")))
-	mark := reflect.TypeOf(sdk.ConnectFailed(io.EOF)) // the type is not exported
-	if !sdk.IsDisconnected(err) || !errors.As(err, reflect.New(mark).Interface()) {
+	if !nettest.IsConnectFailed(err) {
 		t.Errorf("got %v, want an error marked by ConnectFailed", err)
+	}
+}
+
+func TestFailedDataConnectionIsNotTheFilesFault(t *testing.T) {
+	t.Parallel()
+	_, closedPort, _ := net.SplitHostPort(nettest.ReservedAddress(t))
+	for name, handlers := range map[string]map[string]handler{
+		"the server's": {"STOR": says("425 Failed to establish connection.")},
+		"the client's": {"EPSV": says("229 Entering Extended Passive Mode (|||" + closedPort + "|)")},
+	} {
+		s := startScripted(t, "EPSV", handlers)
+		err := newSink(t, s.props()).Send(testContext(t), newMessage(t, []byte("five!")))
+		if !nettest.IsConnectFailed(err) {
+			t.Errorf("%s dial: got %v, want an error marked by ConnectFailed", name, err)
+		}
 	}
 }

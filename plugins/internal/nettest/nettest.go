@@ -2,11 +2,15 @@
 package nettest
 
 import (
+	"errors"
+	"io"
+	"reflect"
 	"strconv"
 	"sync"
 	"testing"
 
 	"github.com/fairlead-io/fairlead/internal/lib/freeport"
+	"github.com/fairlead-io/fairlead/sdk"
 )
 
 // StallTimeout is the endpoint timeout for a test in which one reply times out and the others must
@@ -22,6 +26,12 @@ func ReservedAddress(t testing.TB) string {
 	}
 	t.Cleanup(release)
 	return "127.0.0.1:" + strconv.Itoa(port)
+}
+
+// IsConnectFailed reports whether the runtime will see err as marked by [sdk.ConnectFailed].
+func IsConnectFailed(err error) bool {
+	mark := reflect.TypeOf(sdk.ConnectFailed(io.EOF)) // the type is not exported
+	return sdk.IsDisconnected(err) && errors.As(err, reflect.New(mark).Interface())
 }
 
 // Subtests runs subtests that wait for a timeout all at once, regardless of -parallel.
