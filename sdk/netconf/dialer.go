@@ -137,10 +137,10 @@ func (d *Dialer) Handshake(ctx context.Context, conn net.Conn, address string, o
 }
 
 // MarkDialError marks a failed dial as [sdk.Unreached], which allows frequent retries, or as
-// [sdk.Disconnected] if the proxy may count failed logins.
+// [sdk.ConnectFailed] if the proxy may count failed logins.
 func (c Client) MarkDialError(err error) error {
 	if c.ProxyUser != "" {
-		return sdk.Disconnected(err)
+		return sdk.ConnectFailed(err)
 	}
 	return sdk.Unreached(err)
 }

@@ -1,9 +1,11 @@
 package send
 
 import (
+	"crypto/tls"
 	"net/http"
 	"testing"
 
+	"github.com/fairlead-io/fairlead/plugins/internal/nettest"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -30,6 +32,40 @@ func TestFailuresSayWhoMayBeAtFault(t *testing.T) {
 		})
 		if err := newSink(t, s.URL, c.more...).Send(t.Context(), message("order", "custom.token", "expired")); !c.is(err) {
 			t.Errorf("%d with %v: %v has the wrong kind", c.status, c.more, err)
+		}
+	}
+}
+
+func TestFailedLoginIsNotTheMessagesFault(t *testing.T) {
+	answers := func(status int) string {
+		return serve(t, func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(status) }).URL
+	}
+	refuses := answers(http.StatusUnauthorized)
+	proxy := answers(http.StatusProxyAuthRequired)
+	certificate, caFile, _ := newCertificate(t)
+	mutualTLS := serveMutualTLS(t, certificate, tls.VersionTLS13).URL
+	bearer := []any{"auth", "bearer", "token", "expired"}
+	ntlm := []any{"auth", "ntlm", "user", "u", "password", "wrong"}
+	const tenant = "/{{custom.tenant}}"
+	for name, c := range map[string]struct {
+		url       string
+		more      []any
+		blameless bool
+	}{
+		"proxy login":        {refuses + tenant, []any{"proxy", proxy, "proxy_user", "u", "proxy_password", "wrong"}, true},
+		"token endpoint":     {refuses + tenant, []any{"auth", "oauth2", "token_url", refuses, "client_id", "id", "client_secret", "wrong"}, true},
+		"client certificate": {mutualTLS + tenant, []any{"ca_file", caFile}, true},
+		"407":                {proxy + tenant, nil, true},
+		"401":                {refuses, bearer, true},
+		"NTLM":               {refuses, ntlm, true},
+		"401 for its URL":    {refuses + tenant, bearer, false},
+		"NTLM for its URL":   {refuses + tenant, ntlm, false},
+		"401 for its header": {refuses, append([]any{"headers", object{"X-Tenant": tenant}}, bearer...), false},
+		"401 without auth":   {refuses, nil, false},
+	} {
+		err := expect(t, newSink(t, c.url, c.more...), message("order", "custom.tenant", "acme"), pause)
+		if nettest.IsConnectFailed(err) != c.blameless {
+			t.Errorf("%s: got %v, want ConnectFailed = %v", name, err, c.blameless)
 		}
 	}
 }

@@ -28,7 +28,7 @@ var outcomes = []outcome{delivered, retry, pause, permanent, inDoubt}
 // statusRules overrides the meaning of status codes.
 type statusRules struct {
 	Delivered []int `json:"delivered,omitempty" jsonschema_description:"The server has the message."`
-	Retry     []int `json:"retry,omitempty" jsonschema_description:"The server did not process the message. It is sent again later while other messages continue."`
+	Retry     []int `json:"retry,omitempty" jsonschema_description:"The server did not process the message. It is sent again without a limit, regardless of the port's retry.attempts. Other messages continue."`
 	Pause     []int `json:"pause,omitempty" jsonschema_description:"The server did not process the message and cannot process others. The port backs off, or waits for Retry-After."`
 	Permanent []int `json:"permanent,omitempty" jsonschema_description:"The server refused the message. The item is suspended."`
 	InDoubt   []int `json:"in_doubt,omitempty" jsonschema_description:"The server may have processed the message."`
@@ -132,11 +132,7 @@ func (s *sink) failure(o outcome, r *request, resp *response, f *fault) error {
 	case o == retry:
 		return sdk.Busy(err)
 	case o == pause:
-		wait := netconf.RetryAfter(resp.header, time.Now())
-		if wait > 0 || resp.status == http.StatusTooManyRequests || s.props.OnStatus.lookup(resp.status) == pause {
-			return sdk.Throttled(err, wait)
-		}
-		return sdk.Disconnected(err) // only this message's URL or content may be affected
+		return s.markPause(r, resp, err)
 	case o == permanent && resp.status == http.StatusRequestEntityTooLarge:
 		return sdk.TooLarge(err, 0)
 	case o == permanent:
@@ -150,6 +146,21 @@ func (s *sink) failure(o outcome, r *request, resp *response, f *fault) error {
 		return sdk.Unanswered(err)
 	}
 	return err
+}
+
+// markPause marks the error of a response that pauses the port.
+func (s *sink) markPause(r *request, resp *response, err error) error {
+	wait := netconf.RetryAfter(resp.header, time.Now())
+	configured := s.props.OnStatus.lookup(resp.status) == pause
+	switch {
+	case wait > 0, configured, resp.status == http.StatusTooManyRequests:
+		return sdk.Throttled(err, wait)
+	case resp.status == http.StatusProxyAuthRequired, resp.status == http.StatusNetworkAuthenticationRequired:
+		return sdk.ConnectFailed(err)
+	case resp.status == http.StatusUnauthorized && s.props.Auth != authNone: // otherwise the content may hold the login
+		return r.loginFailed(err)
+	}
+	return sdk.Disconnected(err) // only this message's URL or content may be affected
 }
 
 func (s *sink) remedy(r *request, resp *response) string {
