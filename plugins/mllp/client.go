@@ -48,7 +48,7 @@ func dial(ctx context.Context, p sendProperties, d *netconf.Dialer) (*client, er
 			if netconf.Hint(err) == "" || errors.As(err, new(tls.RecordHeaderError)) { // not a certificate error
 				err = fmt.Errorf("%w; set tls: none if the receiver has no TLS", err)
 			}
-			return nil, sdk.Disconnected(fmt.Errorf("connect to %s: %w", p.Address, err))
+			return nil, sdk.ConnectFailed(fmt.Errorf("connect to %s: %w", p.Address, err))
 		}
 	}
 	c := &client{props: p, conn: conn, auth: auth, framesCh: make(chan []byte, 1)}
@@ -110,7 +110,7 @@ func (c *client) explain(err error) error {
 	for range c.framesCh {                                 // wait for read
 	}
 	if netconf.IsRefusedHandshake(c.err) {
-		return sdk.Disconnected(fmt.Errorf("the receiver refused the TLS connection: %w; check client_certificate", c.err))
+		return sdk.ConnectFailed(fmt.Errorf("the receiver refused the TLS connection: %w; check client_certificate", c.err))
 	}
 	return err
 }

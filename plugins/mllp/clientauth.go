@@ -55,7 +55,7 @@ func (c *client) awaitClientAuth() error {
 	case <-time.After(c.auth.wait):
 	case _, open := <-c.framesCh: // a frame is left over from an earlier connection
 		if !open && len(c.auth.ticketCh) == 0 {
-			return sdk.Disconnected(fmt.Errorf("%s requested a client certificate and closed the connection: %w; check client_certificate and client_key", c.props.Address, c.err))
+			return sdk.ConnectFailed(fmt.Errorf("%s requested a client certificate and closed the connection: %w; check client_certificate and client_key", c.props.Address, c.err))
 		}
 	}
 	return nil

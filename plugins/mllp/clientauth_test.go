@@ -13,6 +13,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/lib/certificates"
 	"github.com/fairlead-io/fairlead/internal/testkit/race"
+	"github.com/fairlead-io/fairlead/plugins/internal/nettest"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/netconf"
 )
@@ -48,9 +49,20 @@ func TestConnectWaitsForClientAuth(t *testing.T) {
 			s, started := &sink{props: p, dialer: netconf.NewDialer(ctx, p.Client, time.Minute), acknowledged: c.acknowledged}, time.Now()
 			defer s.disconnect()
 			err = s.connect(ctx)
-			if sdk.IsDisconnected(err) != c.refuses || time.Since(started) != c.wait || err != nil && !strings.Contains(err.Error(), "client_certificate") {
+			if nettest.IsConnectFailed(err) != c.refuses || time.Since(started) != c.wait || err != nil && !strings.Contains(err.Error(), "client_certificate") {
 				t.Errorf("%+v: got %v after %v", c, err, time.Since(started))
 			}
 		})
+	}
+}
+
+func TestFailedHandshakeIsNotTheMessagesFault(t *testing.T) {
+	near, far := net.Pipe()
+	check(t, far.Close())
+	p, err := sdk.DecodeProperties[sendProperties]([]byte(`{"address":"localhost:2575"}`))
+	check(t, err)
+	ctx := netconf.WithDial(t.Context(), func(context.Context, string, string) (net.Conn, error) { return near, nil })
+	if _, err := dial(ctx, p, netconf.NewDialer(ctx, p.Client, time.Minute)); !nettest.IsConnectFailed(err) {
+		t.Errorf("got %v, want an error marked by ConnectFailed", err)
 	}
 }

@@ -123,7 +123,7 @@ func (s *sink) session(ctx context.Context) (se *session, fresh bool, err error)
 		return se, false, nil
 	}
 	se, err = connect(ctx, s.props)
-	return se, true, err
+	return se, true, sdk.ConnectFailed(err)
 }
 
 // release returns a connection to the idle pool.

@@ -12,6 +12,7 @@ import (
 	"github.com/emersion/go-smtp"
 
 	"github.com/fairlead-io/fairlead/plugins/internal/mail/mailtest"
+	"github.com/fairlead-io/fairlead/plugins/internal/nettest"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -213,7 +214,7 @@ func TestLogins(t *testing.T) {
 	})
 	s := newSink(t, mailtest.With(server.props, "user", "me", "password", "hunter2"))
 	err := s.Send(t.Context(), message(nil, sdk.InlinePart("", "", nil)))
-	if !sdk.IsDisconnected(err) || strings.Contains(err.Error(), "hunter2") {
+	if !nettest.IsConnectFailed(err) || strings.Contains(err.Error(), "hunter2") {
 		t.Errorf("refused login: %v", err)
 	}
 }

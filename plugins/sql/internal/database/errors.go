@@ -81,6 +81,7 @@ func (db *DB) Mark(action string, err error) error {
 		return nil
 	}
 	class := db.Classify(err)
+	_, connecting := errors.AsType[*connectError](err)
 	err = fmt.Errorf("%s in %s: %w", action, db.Connection.Target(), explain(err))
 	switch {
 	case errors.Is(err, ErrInDoubt):
@@ -89,6 +90,8 @@ func (db *DB) Mark(action string, err error) error {
 		return sdk.Throttled(err, 0)
 	case errors.Is(err, neterr.ErrRefused):
 		return sdk.Unreached(err)
+	case connecting:
+		return sdk.ConnectFailed(err)
 	case class == Unavailable, class == Invalid:
 		return sdk.Disconnected(err)
 	case class == Deadlock, class == Locked:

@@ -1,6 +1,7 @@
 package database
 
 import (
+	"context"
 	"errors"
 	"testing"
 
@@ -8,6 +9,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 	mssql "github.com/microsoft/go-mssqldb"
 
+	"github.com/fairlead-io/fairlead/plugins/internal/nettest"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -18,6 +20,8 @@ func TestMarks(t *testing.T) {
 		is     func(error) bool
 	}{
 		{Postgres, &connectError{&pgconn.PgError{Code: "53300"}}, sdk.IsThrottled},
+		{Postgres, &connectError{&pgconn.PgError{Code: "28P01"}}, nettest.IsConnectFailed},
+		{MySQL, &connectError{context.DeadlineExceeded}, nettest.IsConnectFailed},
 		{MySQL, &mysql.MySQLError{Number: 1226}, sdk.IsThrottled},
 		{SQLServer, mssql.Error{Number: 10928}, sdk.IsThrottled},
 		{SQLServer, mssql.Error{Number: 33504}, sdk.IsPermanent},
