@@ -98,11 +98,11 @@ type bearer struct {
 func (b bearer) Do(r *policy.Request) (*http.Response, error) {
 	token, err := b.token(r.Raw().Context())
 	if err != nil { // keep only the text: a missing token file must not look like a missing blob
-		return nil, sdk.Disconnected(fmt.Errorf("log in: %v", err))
+		return nil, sdk.ConnectFailed(fmt.Errorf("log in: %v", err))
 	}
 	r.Raw().Header.Set("Authorization", "Bearer "+token)
 	resp, err := r.Next()
-	if err == nil && (resp.StatusCode == http.StatusUnauthorized || causes[resp.Header.Get("x-ms-error-code")] == objects.BadLogin) {
+	if err == nil && (resp.StatusCode == http.StatusUnauthorized || causes[resp.Header.Get("x-ms-error-code")].RefusesCredentials()) {
 		b.refused()
 	}
 	return resp, err
@@ -113,7 +113,7 @@ var causes = map[string]objects.Cause{
 	"LeaseIdMissing": objects.Locked, "PendingCopyOperation": objects.Locked,
 	"BlobArchived": objects.Archived, "BlobBeingRehydrated": objects.Archived,
 	"InvalidMetadata": objects.Invalid, "MetadataTooLarge": objects.Invalid,
-	"ServerBusy": objects.Throttled, "AuthenticationFailed": objects.BadLogin, "InvalidAuthenticationInfo": objects.BadLogin,
+	"ServerBusy": objects.Throttled, "AuthenticationFailed": objects.BadSignature, "InvalidAuthenticationInfo": objects.BadLogin,
 	"AuthorizationFailure": objects.BadLogin, "KeyBasedAuthenticationNotPermitted": objects.BadLogin,
 	"ContainerNotFound": objects.BadEndpoint, "ContainerBeingDeleted": objects.BadEndpoint, "AccountIsDisabled": objects.BadEndpoint,
 }

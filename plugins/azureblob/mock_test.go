@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/fairlead-io/fairlead/plugins/internal/nettest"
 	"github.com/fairlead-io/fairlead/plugins/internal/objects"
 	ot "github.com/fairlead-io/fairlead/plugins/internal/objects/objecttest"
 	"github.com/fairlead-io/fairlead/sdk"
@@ -107,7 +108,10 @@ func TestAccessTokens(t *testing.T) {
 	ot.Equal(t, err != nil, true)
 	principal := open(t, ot.With(none, properties{"token_url": entra, "client_id": "app", "client_secret": "dummy"}))
 	_, err = principal.Stat(t.Context(), "a")
-	ot.Equal(t, sdk.IsDisconnected(err), true)
+	ot.Equal(t, nettest.IsConnectFailed(err), true)
+	noToken := open(t, ot.With(none, properties{"token_url": entra, "client_id": "app", "client_secret": "dummy", "scope": "other"}))
+	_, err = noToken.Stat(t.Context(), "a")
+	ot.Equal(t, nettest.IsConnectFailed(err), true)
 	for _, s := range []*store{principal, open(t, ot.With(none, properties{"platform_identity": true, "identity_id": "managed"}))} {
 		_, err = s.Stat(t.Context(), "a")
 		ot.Check(t, err)

@@ -59,7 +59,7 @@ func (c connection) connect(ctx context.Context, storage storage) (*store, error
 		defer cancel()
 		keys, err := s.credentials(ctx)
 		if err != nil {
-			return keys, sdk.Disconnected(errors.New(s.redact(err.Error())))
+			return keys, sdk.ConnectFailed(errors.New(s.redact(err.Error())))
 		}
 		s.token.Store(keys.SessionToken)
 		return keys, nil
@@ -115,7 +115,7 @@ var causes = map[string]objects.Cause{
 	"SlowDown": objects.Throttled, "RequestLimitExceeded": objects.Throttled, "QuotaExceeded": objects.Throttled,
 	"ThrottlingException": objects.Throttled, "KMS.ThrottlingException": objects.Throttled, "RequestTimeout": objects.Throttled,
 	"ExpiredToken": objects.BadLogin, "InvalidToken": objects.BadLogin, "TokenRefreshRequired": objects.BadLogin,
-	"InvalidAccessKeyId": objects.BadLogin, "SignatureDoesNotMatch": objects.BadLogin, "RequestTimeTooSkewed": objects.BadLogin,
+	"InvalidAccessKeyId": objects.BadLogin, "SignatureDoesNotMatch": objects.BadSignature, "RequestTimeTooSkewed": objects.BadLogin,
 	"NoSuchBucket": objects.BadEndpoint, "AuthorizationHeaderMalformed": objects.BadEndpoint, "InvalidStorageClass": objects.BadEndpoint,
 	"KMS.DisabledException": objects.BadEndpoint, "KMS.NotFoundException": objects.BadEndpoint,
 }
@@ -138,7 +138,7 @@ func (s *store) convert(err error) error {
 		return objects.GatewayError(resp.HTTPStatusCode())
 	}
 	cause := causes[api.ErrorCode()]
-	if cause == objects.BadLogin {
+	if cause.RefusesCredentials() {
 		s.login.Invalidate()
 	}
 	return objects.ResponseError(resp.Response.Response, cause, s.redact(api.ErrorCode()+" ("+api.ErrorMessage()+")"))

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fairlead-io/fairlead/plugins/internal/nettest"
 	"github.com/fairlead-io/fairlead/plugins/internal/objects"
 	ot "github.com/fairlead-io/fairlead/plugins/internal/objects/objecttest"
 	"github.com/fairlead-io/fairlead/sdk"
@@ -28,7 +29,8 @@ func TestCompleteIsSentOnceAndClassified(t *testing.T) {
 		is     func(error) bool
 	}{
 		{503, "SlowDown", func(err error) bool { return sdk.RetryAfter(err) == 7*time.Second }},
-		{400, "ExpiredToken", sdk.IsDisconnected},
+		{400, "ExpiredToken", nettest.IsConnectFailed},
+		{403, "SignatureDoesNotMatch", func(err error) bool { return sdk.IsDisconnected(err) && !nettest.IsConnectFailed(err) }},
 		{404, "NoSuchBucket", sdk.IsDisconnected},
 		{409, "ConditionalRequestConflict", func(err error) bool { return errors.Is(err, objects.ErrConflict) }},
 		{200, "InternalError", inDoubt}, {200, "", inDoubt}, {503, "", inDoubt},
@@ -126,7 +128,7 @@ func TestAssumedRoleIsRenewed(t *testing.T) {
 	}), properties{"role_arn": "arn:aws:iam::1:role/edi", "external_id": "partner"}))
 	for range 2 { // STS refuses, and then S3
 		_, err := s.Stat(t.Context(), "a")
-		ot.Equal(t, sdk.IsDisconnected(err), true)
+		ot.Equal(t, nettest.IsConnectFailed(err), true)
 	}
 	ot.Check(t, s.Delete(t.Context(), "a", ""))
 }

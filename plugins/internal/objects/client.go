@@ -3,6 +3,7 @@ package objects
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
 	"net/http/httptrace"
 	"sync/atomic"
@@ -35,6 +36,9 @@ func (c *Client) Do(r *http.Request) (*http.Response, error) {
 	if err != nil && !connected.Load() {
 		// Keep only the text: a missing CA file must not look like a missing object.
 		return nil, c.Dialer.Client().MarkDialError(errors.New(err.Error()))
+	}
+	if netconf.IsRefusedHandshake(err) { // with TLS 1.3, this follows a request that the server never reads
+		return nil, sdk.ConnectFailed(fmt.Errorf("the server refused the TLS connection: %w%s", err, netconf.Hint(err)))
 	}
 	return resp, sdk.Unanswered(err)
 }

@@ -1,10 +1,14 @@
 package objects_test
 
 import (
+	"crypto/tls"
 	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 
+	"github.com/fairlead-io/fairlead/internal/testkit/await"
+	"github.com/fairlead-io/fairlead/plugins/internal/nettest"
 	"github.com/fairlead-io/fairlead/plugins/internal/objects"
 	ot "github.com/fairlead-io/fairlead/plugins/internal/objects/objecttest"
 	"github.com/fairlead-io/fairlead/sdk"
@@ -23,4 +27,22 @@ func TestDroppedRequestIsUnansweredAndOmitsTheSignature(t *testing.T) {
 	if !sdk.IsUnanswered(err) || strings.Contains(err.Error(), "s3cret") {
 		t.Errorf("got %v, want an unanswered request without the signature", err)
 	}
+}
+
+func TestRefusedCertificateIsAFailedConnection(t *testing.T) {
+	server := httptest.NewUnstartedServer(http.NotFoundHandler())
+	server.TLS = &tls.Config{ClientAuth: tls.RequireAnyClientCert, MinVersion: tls.VersionTLS13}
+	server.StartTLS()
+	defer server.Close()
+	connection, err := ot.Decode[objects.Connection](ot.Properties{"insecure_skip_verify": true})
+	ot.Check(t, err)
+	client, err := connection.Open(t.Context())
+	ot.Check(t, err)
+	defer client.Close()
+	request, err := http.NewRequestWithContext(t.Context(), http.MethodPut, server.URL, nil)
+	ot.Check(t, err)
+	await.Until(t, "the alert to arrive before the connection is reset", func() bool {
+		_, err := client.Do(request)
+		return nettest.IsConnectFailed(err)
+	})
 }

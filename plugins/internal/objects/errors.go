@@ -33,8 +33,15 @@ const (
 	Invalid
 	Throttled
 	BadLogin
+	// BadSignature is like BadLogin, but one object's name or metadata can also cause it.
+	BadSignature
 	BadEndpoint
 )
+
+// RefusesCredentials reports whether new credentials may help.
+func (c Cause) RefusesCredentials() bool { return c == BadLogin || c == BadSignature }
+
+const loginRemedy = "check that the credentials are correct and have not expired, and the node's clock"
 
 // causeByStatus is for unknown codes, and for responses to HEAD, which have none on S3.
 var causeByStatus = map[int]Cause{
@@ -76,7 +83,9 @@ func ResponseError(resp *http.Response, cause Cause, text string) error {
 	case Throttled:
 		return sdk.Throttled(err, netconf.RetryAfter(resp.Header, time.Now()))
 	case BadLogin:
-		return sdk.Disconnected(fmt.Errorf("%w; check that the credentials are correct and have not expired, and the node's clock", err))
+		return sdk.ConnectFailed(fmt.Errorf("%w; %s", err, loginRemedy))
+	case BadSignature:
+		return sdk.Disconnected(fmt.Errorf("%w; %s", err, loginRemedy))
 	case BadEndpoint:
 		return sdk.Disconnected(fmt.Errorf("%w; check url and the endpoint's other properties", err))
 	}
