@@ -1,6 +1,7 @@
 package kafka_test
 
 import (
+	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
@@ -11,12 +12,15 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/fairlead-io/fairlead/internal/lib/certificates"
+	"github.com/fairlead-io/fairlead/internal/testkit/await"
+	"github.com/fairlead-io/fairlead/plugins/internal/nettest"
 	"github.com/fairlead-io/fairlead/plugins/queue/internal/queuetest"
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -128,7 +132,7 @@ func TestKafkaReplacesRejectedToken(t *testing.T) {
 		"token_url": issuer.URL, "client_id": "id", "client_secret": "secret", "sasl_extensions": map[string]string{"logicalCluster": "c1"},
 	})
 	err := s.Send(t.Context(), queuetest.Message(queuetest.NewID(t), "x"))
-	if !sdk.IsDisconnected(err) || !strings.Contains(err.Error(), "OAUTHBEARER login") || strings.Contains(err.Error(), "t0ken") {
+	if !nettest.IsConnectFailed(err) || !strings.Contains(err.Error(), "OAUTHBEARER login") || strings.Contains(err.Error(), "t0ken") {
 		t.Errorf("got %v, want a failed login that does not quote the token", err)
 	}
 	wantPause(t, s, "")
@@ -136,4 +140,39 @@ func TestKafkaReplacesRejectedToken(t *testing.T) {
 		t.Errorf("%d tokens were issued, want 2", got)
 	}
 	wantPause(t, k.Port(t, map[string]any{"user": "u", "password": "p"}), "set sasl_mechanism")
+}
+
+func TestKafkaUnreachableLeaderIsNotTheMessagesFault(t *testing.T) {
+	t.Parallel()
+	for _, properties := range []map[string]any{{"timeout": "1s"}, {"timeout": "1s", "split": map[string]any{}}} {
+		k := queuetest.NewKafka(t, 1, "orders")
+		s := k.Port(t, properties)
+		connector := s.(interface{ Connect(context.Context) error })
+		await.Until(t, "the port to connect", func() bool { return connector.Connect(t.Context()) == nil })
+		k.Down(t)
+		if err := s.Send(t.Context(), queuetest.Message(queuetest.NewID(t), "x")); !nettest.IsConnectFailed(err) {
+			t.Errorf("%v: got %v, want an error marked by ConnectFailed", properties, err)
+		}
+	}
+}
+
+// An unknown result would suspend or duplicate the message.
+func TestKafkaProbeThatCannotConnectHasNoResult(t *testing.T) {
+	t.Parallel()
+	k := queuetest.NewKafka(t, 1, "orders")
+	s := k.Port(t, nil)
+	wantPause(t, s, "")
+	k.ControlKey(int16(kmsg.ApiVersions), func(kmsg.Request) (kmsg.Response, error, bool) {
+		k.KeepControl()
+		return nil, nil, true // new connections get no answer
+	})
+	await.Until(t, "the probe to report a failed connection", func() bool {
+		ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
+		defer cancel()
+		arrival, err := s.(sdk.Prober).Probe(ctx, queuetest.Message(queuetest.NewID(t), "x"))
+		if err == nil {
+			t.Fatalf("got %v, want an error", arrival)
+		}
+		return nettest.IsConnectFailed(err)
+	})
 }

@@ -115,7 +115,8 @@ func (s *Search) find(ctx context.Context, all []*query) {
 
 // unreadable reports whether err means that retrying the scan would not help.
 func unreadable(err error) bool {
-	return errors.Is(err, context.DeadlineExceeded) || errors.Is(err, kerr.TopicAuthorizationFailed)
+	tooLong := errors.Is(err, context.DeadlineExceeded) && !sdk.IsDisconnected(err)
+	return tooLong || errors.Is(err, kerr.TopicAuthorizationFailed)
 }
 
 // scan calls visit with every record stored since the given time, until it returns false. whole is
@@ -123,7 +124,7 @@ func unreadable(err error) bool {
 func (b *broker) scan(ctx context.Context, topic string, since time.Time, visit func(*kgo.Record) (more bool)) (whole bool, err error) {
 	first, err := b.client(ctx, topic)
 	if err != nil {
-		return false, err
+		return false, sdk.ConnectFailed(err)
 	}
 	from, ends, whole, err := b.bounds(ctx, first, topic, since)
 	first.Close()
@@ -137,7 +138,7 @@ func (b *broker) scan(ctx context.Context, topic string, since time.Time, visit 
 	c, err := b.client(ctx, topic, kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{topic: from}),
 		kgo.FetchIsolationLevel(isolation), kgo.KeepControlRecords()) // the last offset may be a transaction marker
 	if err != nil {
-		return false, err
+		return false, sdk.ConnectFailed(err)
 	}
 	defer c.Close()
 	for len(ends) > 0 {

@@ -274,7 +274,7 @@ func (s *sender) result(a attempt, err error) error {
 	}
 	s.end()
 	if s.monitor.produced.Load() == a.produced {
-		return sdk.Disconnected(wrapped)
+		return sdk.ConnectFailed(wrapped) // the client connects to a partition's leader on demand
 	}
 	if !certain || isUnavailable(err) {
 		return sdk.Unanswered(wrapped)

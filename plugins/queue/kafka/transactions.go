@@ -159,6 +159,7 @@ func (t *splitter) sendAll(all []*queuedMessage) {
 func (t *splitter) transact(all []*queuedMessage) error {
 	ctx, cancel := context.WithTimeout(t.life, t.timeout)
 	defer cancel()
+	produced := t.monitor.produced.Load()
 	err := t.c.BeginTransaction()
 	if err == nil {
 		err = t.produceAll(ctx, all)
@@ -194,6 +195,9 @@ func (t *splitter) transact(all []*queuedMessage) error {
 	explained := withRemedy(t.monitor.explain(err))
 	if wait := time.Until(t.monitor.throttledUntil()); wait > 0 || isRefusal(err) {
 		return sdk.Throttled(explained, wait)
+	}
+	if t.monitor.produced.Load() == produced { // no leader was reached
+		return sdk.ConnectFailed(explained)
 	}
 	return sdk.Disconnected(explained) // not Throttled: the message may be too large for the timeout
 }

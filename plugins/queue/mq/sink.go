@@ -192,7 +192,7 @@ func (o *publisher) sender(ctx context.Context) (Sender, error) {
 	case o.dialing <- struct{}{}:
 		defer func() { <-o.dialing }()
 	case <-ctx.Done():
-		return nil, sdk.Disconnected(fmt.Errorf("connect to broker: %w", ctx.Err()))
+		return nil, sdk.ConnectFailed(fmt.Errorf("connect to broker: %w", ctx.Err()))
 	}
 	now, closed := o.current()
 	switch {
@@ -203,8 +203,11 @@ func (o *publisher) sender(ctx context.Context) (Sender, error) {
 	}
 	o.replace(nil)
 	now, err := o.broker.Send(ctx, o.to)
+	if sdk.IsDisconnected(err) { // keep the driver's mark, such as sdk.Unreached
+		return nil, err
+	}
 	if err != nil {
-		return nil, disconnected(err)
+		return nil, sdk.ConnectFailed(err)
 	}
 	o.replace(now)
 	return now, nil
