@@ -30,18 +30,6 @@ func (s *sink) authorization(ctx context.Context) (string, error) {
 	return "", nil
 }
 
-// loginFailed marks a login that failed for this request. A server can demand other credentials for
-// each resource, so a message that chooses the resource must remain able to run out of attempts.
-func (r *request) loginFailed(err error) error {
-	switch {
-	case sdk.IsDisconnected(err): // keep the more precise mark
-		return err
-	case r.varies:
-		return sdk.Disconnected(err)
-	}
-	return sdk.ConnectFailed(err)
-}
-
 func (p properties) basicCredentials() string {
 	return base64.StdEncoding.EncodeToString([]byte(p.User + ":" + p.Password.Reveal()))
 }
@@ -55,7 +43,6 @@ func (s *sink) answerChallenge(ctx context.Context, c *conn, r *request) (string
 		return "", err
 	}
 	head := &request{method: http.MethodHead, url: r.url, header: http.Header{"User-Agent": r.header["User-Agent"]}}
-	head.varies = r.varies
 	scheme := *s.ntlmScheme.Load()
 	resp, err := c.roundTrip(ctx, head, scheme+" "+base64.StdEncoding.EncodeToString(negotiate), s.props.Timeout.D())
 	if err != nil {

@@ -148,7 +148,7 @@ func (c *conn) roundTrip(ctx context.Context, r *request, authorization string, 
 
 	resp, err := c.client.RoundTrip(req)
 	if err != nil {
-		return nil, c.fail(r, err)
+		return nil, c.fail(err)
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode == http.StatusSwitchingProtocols { // the body would be the connection itself
@@ -179,12 +179,12 @@ func (c *conn) roundTrip(ctx context.Context, r *request, authorization string, 
 }
 
 // fail closes the connection and classifies the error of a request without a response.
-func (c *conn) fail(r *request, err error) error {
+func (c *conn) fail(err error) error {
 	c.close() // first, so that nothing is written after the check below
 	if alert := c.wire.readError(); netconf.IsRefusedHandshake(alert) {
 		err = fmt.Errorf("the server refused the TLS connection: %w%s", alert, netconf.Hint(alert))
 		if c.tls != nil && c.tls.Version < tls.VersionTLS13 { // a renegotiation, which the request has caused
-			return r.loginFailed(err)
+			return sdk.Disconnected(err)
 		}
 		return sdk.ConnectFailed(err)
 	}

@@ -64,7 +64,7 @@ func (s *sink) examineTLS(ctx context.Context, c *conn, x *sdk.Examination) erro
 		case <-ctx.Done():
 		}
 		if alert := c.wire.readError(); netconf.IsRefusedHandshake(alert) {
-			return c.fail(&request{}, alert)
+			return c.fail(alert)
 		}
 	}
 	certificate := c.tls.PeerCertificates[0]

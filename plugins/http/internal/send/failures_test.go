@@ -56,11 +56,8 @@ func TestFailedLoginIsNotTheMessagesFault(t *testing.T) {
 		"token endpoint":     {refuses + tenant, []any{"auth", "oauth2", "token_url", refuses, "client_id", "id", "client_secret", "wrong"}, true},
 		"client certificate": {mutualTLS + tenant, []any{"ca_file", caFile}, true},
 		"407":                {proxy + tenant, nil, true},
-		"401":                {refuses, bearer, true},
-		"NTLM":               {refuses, ntlm, true},
-		"401 for its URL":    {refuses + tenant, bearer, false},
-		"NTLM for its URL":   {refuses + tenant, ntlm, false},
-		"401 for its header": {refuses, append([]any{"headers", object{"X-Tenant": tenant}}, bearer...), false},
+		"401":                {refuses, bearer, false},
+		"NTLM":               {refuses, ntlm, false},
 		"401 without auth":   {refuses, nil, false},
 	} {
 		err := expect(t, newSink(t, c.url, c.more...), message("order", "custom.tenant", "acme"), pause)

@@ -35,8 +35,6 @@ type request struct {
 	download io.Writer
 	// secrets are the credentials in url and header.
 	secrets []string
-	// varies means that url or header has a value from the message.
-	varies bool
 }
 
 // open returns the request for one round trip, which closes its body.
@@ -133,16 +131,6 @@ func (b *builder) addHeader(p properties, name, value string) (err error) {
 	return err
 }
 
-// usesProperties reports whether the URL or a header has a placeholder for a message's property.
-func (b *builder) usesProperties() bool {
-	for _, t := range b.headers {
-		if len(t.Properties()) > 0 {
-			return true
-		}
-	}
-	return len(b.target.rest.Properties()) > 0 || len(b.action.Properties()) > 0
-}
-
 // credentialsVary reports whether each message brings its own credentials.
 func (b *builder) credentialsVary() bool {
 	for _, name := range credential.LoginHeaders() {
@@ -184,7 +172,6 @@ func (b *builder) build(m *sdk.Message, now time.Time) (*request, error) {
 		return nil, fmt.Errorf("url: %w", err)
 	}
 	r := &request{method: b.method, url: u, header: http.Header{"User-Agent": {"Fairlead"}}, limit: inspectBytes}
-	r.varies = b.usesProperties()
 	if m.WantsResponse() || b.soap != "" { // a fault can follow a long SOAP header
 		r.limit, r.spool = sdk.MaxResponseBytes, m.SpoolResponse
 	}

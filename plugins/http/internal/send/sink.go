@@ -174,7 +174,7 @@ func (s *sink) exchangeOn(ctx context.Context, c *conn, r *request, authorizatio
 	if s.props.Auth == authNTLM && !c.loggedIn {
 		if authorization, err = s.answerChallenge(ctx, c, r); err != nil {
 			c.close()
-			return nil, r.loginFailed(fmt.Errorf("NTLM login: %w", err))
+			return nil, sdk.Disconnected(fmt.Errorf("NTLM login: %w", err))
 		}
 		c.loggedIn = true
 	}

@@ -132,7 +132,7 @@ func (s *sink) failure(o outcome, r *request, resp *response, f *fault) error {
 	case o == retry:
 		return sdk.Busy(err)
 	case o == pause:
-		return s.markPause(r, resp, err)
+		return s.markPause(resp, err)
 	case o == permanent && resp.status == http.StatusRequestEntityTooLarge:
 		return sdk.TooLarge(err, 0)
 	case o == permanent:
@@ -149,7 +149,7 @@ func (s *sink) failure(o outcome, r *request, resp *response, f *fault) error {
 }
 
 // markPause marks the error of a response that pauses the port.
-func (s *sink) markPause(r *request, resp *response, err error) error {
+func (s *sink) markPause(resp *response, err error) error {
 	wait := netconf.RetryAfter(resp.header, time.Now())
 	configured := s.props.OnStatus.lookup(resp.status) == pause
 	switch {
@@ -157,8 +157,6 @@ func (s *sink) markPause(r *request, resp *response, err error) error {
 		return sdk.Throttled(err, wait)
 	case resp.status == http.StatusProxyAuthRequired, resp.status == http.StatusNetworkAuthenticationRequired:
 		return sdk.ConnectFailed(err)
-	case resp.status == http.StatusUnauthorized && s.props.Auth != authNone: // otherwise the content may hold the login
-		return r.loginFailed(err)
 	}
 	return sdk.Disconnected(err) // only this message's URL or content may be affected
 }
