@@ -143,7 +143,7 @@ func (l *link) connect(ctx context.Context) (*conn, error) {
 	case l.dialing <- struct{}{}:
 		defer func() { <-l.dialing }()
 	case <-ctx.Done():
-		return nil, sdk.Disconnected(fmt.Errorf("connect to broker: %w", ctx.Err()))
+		return nil, sdk.ConnectFailed(fmt.Errorf("connect to broker: %w", ctx.Err()))
 	}
 	if l.ctx.Err() != nil {
 		return nil, sdk.Disconnected(errLinkClosed)
@@ -171,7 +171,7 @@ func dialError(err error) error {
 	if errors.Is(err, nats.ErrNoServers) || errors.As(err, &dial) && dial.Op == "dial" {
 		return sdk.Unreached(wrapped)
 	}
-	return sdk.Disconnected(wrapped)
+	return sdk.ConnectFailed(wrapped)
 }
 
 func (l *link) current() *conn {
