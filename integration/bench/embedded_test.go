@@ -49,6 +49,7 @@ func BenchmarkEmbeddedQueue(b *testing.B) {
 			})
 			c.AwaitQueueServers(b)
 			q := &queueBench{js: connectEmbedded(b, c.Nodes[0]), streams: map[string]jetstream.Stream{}, subjects: map[string]string{}}
+			q.content = make([]byte, queueSize)
 			for _, name := range []string{"PLAININ", "PLAINOUT", "IN", "OUT"} {
 				q.subjects[name] = queuestore.SubjectPrefix + name
 				await.Success(b, time.Minute, func() error {
