@@ -107,7 +107,8 @@ servers:
 bench: all
 	$(GO) test -run '^$$' -bench . -benchmem -timeout 90m ./...
 
-# bench-report: the main benchmarks as tables; ROWS selects some by a regular expression
+# bench-report: the main benchmarks as tables; ROWS selects some by a regular expression, and
+# FAIRLEAD_BENCH_BENTO names a Bento binary to compare with
 bench-report: $(if $(FAIRLEAD_BIN),,all) servers
 	@GO=$(GO) $(GO) run ./internal/testkit/benchreport -rows '$(ROWS)'
 

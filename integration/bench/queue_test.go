@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -40,7 +39,7 @@ func BenchmarkQueueToQueue(b *testing.B) {
 			b.Run(fmt.Sprintf("nodes-%d/%s", nodes, name), func(b *testing.B) {
 				q := newQueueStreams(b)
 				q.deploy(b, nodes, q.server.Address(0), settings)
-				q.compare(b)
+				q.compareAndVerify(b)
 
 				// The proxy uses CPU, so round trips are counted in a round that is not timed.
 				q = newQueueStreams(b)
@@ -71,7 +70,7 @@ func queueTuning(key string) queueSettings {
 	return queueSettings{window + ", track: none, " + key, fmt.Sprintf(", prefetch: %d", queueWindow), window}
 }
 
-// queueBench is a broker with four streams: two for Fairlead and two for the plain loop.
+// queueBench is a broker with two streams for each contender.
 type queueBench struct {
 	js       jetstream.JetStream
 	streams  map[string]jetstream.Stream
@@ -107,14 +106,20 @@ func newQueueStreams(b *testing.B) *queueBench {
 	if q.js, err = jetstream.New(nc, jetstream.WithPublishAsyncMaxPending(queueWindow)); err != nil {
 		b.Fatal(err)
 	}
-	for _, name := range []string{"PLAININ", "PLAINOUT", "IN", "OUT"} {
+	q.createStreams(b, "PLAININ", "PLAINOUT", "IN", "OUT")
+	return q
+}
+
+func (q *queueBench) createStreams(b *testing.B, names ...string) {
+	b.Helper()
+	for _, name := range names {
+		var err error
 		q.subjects[name] = name + ".x"
 		q.streams[name], err = q.js.CreateStream(b.Context(), jetstream.StreamConfig{Name: name, Subjects: []string{q.subjects[name]}})
 		if err != nil {
 			b.Fatal(err)
 		}
 	}
-	return q
 }
 
 // deploy starts a cluster that reaches the broker at the given address.
@@ -132,27 +137,35 @@ send_ports:
 	q.costs = newCosts(b, q.server, q.cluster)
 }
 
-// compare alternates between Fairlead and the plain loop, and reports their medians.
-func (q *queueBench) compare(b *testing.B) {
-	var ours, plain []float64
-	for b.Loop() {
-		for round := range benchRounds(b, queueRounds) {
-			ways := []func(){
-				func() { q.costs.count("plain-", func() { plain = append(plain, q.plain(b).Seconds()) }) },
-				func() { q.costs.count("", func() { ours = append(ours, q.ours(b).Seconds()) }) },
-			}
-			ways[round%2]()
-			ways[1-round%2]()
-		}
+// compareAndVerify is compare with Bento, if it is configured, followed by a check of the output.
+func (q *queueBench) compareAndVerify(b *testing.B) {
+	var others []contender
+	outputs := []string{"OUT", "PLAINOUT"}
+	if bentoProgram != "" {
+		startBentoRelay(b, q)
+		others = append(others, contender{"bento", func() float64 { return queueRate(b, q.relay(b, "BENTOIN", "BENTOOUT")) }})
+		outputs = append(outputs, "BENTOOUT")
 	}
-	slices.Sort(ours)
-	slices.Sort(plain)
-	o, p := ours[len(ours)/2], plain[len(plain)/2]
-	q.costs.report(b, len(ours)*queueRound(b))
-	b.ReportMetric(float64(queueRound(b))/o, "msgs/s")
-	b.ReportMetric(float64(queueRound(b))/p, "plain-msgs/s")
-	b.ReportMetric(p/o, "ratio-to-plain")
-	b.ReportMetric(0, "ns/op")
+	messages := q.compare(b, others...)
+	for _, name := range outputs {
+		verifyStream(b, q.streams[name], messages, q.content)
+	}
+}
+
+// compare alternates between Fairlead, the plain loop and any others. It returns the number of
+// messages that each has moved.
+func (q *queueBench) compare(b *testing.B, others ...contender) int {
+	all := []contender{
+		{"fairlead", func() float64 { return queueRate(b, q.ours(b)) }},
+		{"plain", func() float64 { return queueRate(b, q.plain(b)) }},
+	}
+	messages := queueRound(b) * compareRates(b, q.costs, "msgs/s", queueRounds, append(all, others...))
+	q.costs.report(b, messages)
+	return messages
+}
+
+func queueRate(b *testing.B, round time.Duration) float64 {
+	return float64(queueRound(b)) / round.Seconds()
 }
 
 // fill publishes a round's messages and waits until they are stored.
@@ -179,14 +192,17 @@ func (q *queueBench) count(b *testing.B, stream string) uint64 {
 	return info.State.Msgs
 }
 
-// ours returns the time from storing the first message until Fairlead delivers the last.
-func (q *queueBench) ours(b *testing.B) time.Duration {
+// ours returns the time of one round through Fairlead.
+func (q *queueBench) ours(b *testing.B) time.Duration { return q.relay(b, "IN", "OUT") }
+
+// relay returns the time from storing the first message in one stream until the other has the last.
+func (q *queueBench) relay(b *testing.B, from, to string) time.Duration {
 	b.Helper()
-	want := q.count(b, "OUT") + uint64(queueRound(b))
+	want := q.count(b, to) + uint64(queueRound(b))
 	began := time.Now()
-	q.fill(b, "IN")
+	q.fill(b, from)
 	await.Success(b, 3*time.Minute, func() error {
-		if have := q.count(b, "OUT"); have < want {
+		if have := q.count(b, to); have < want {
 			return fmt.Errorf("%d messages are not there yet", want-have)
 		}
 		return nil

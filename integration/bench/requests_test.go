@@ -30,6 +30,8 @@ const (
 	httpRounds   = 3
 )
 
+var httpBody = strings.Repeat("x", 1<<10)
+
 const listenerToQueue = `
 hosts:
   intake:
@@ -61,6 +63,8 @@ func BenchmarkHTTPToQueue(b *testing.B) {
 
 func benchHTTPToQueue(b *testing.B, nodes int, deployment string) {
 	broker, client, requests := testserver.StartBroker(b), testhttp.NewClient(b), scaled(b, httpRequests)
+	// Go's client asks for gzip by default, and Bento would then set up a compressor for each empty response.
+	client.Transport.(*http.Transport).DisableCompression = true
 	start := func(brokerAddress string) (*testcluster.Cluster, string) {
 		c, address := testcluster.Start(b, nodes, testcluster.Adapters(b, "http", "queue")), testhttp.ListenAddress(b)
 		c.MustDeploy(b, fmt.Sprintf(deployment, "cold", address, strings.Replace(broker.Endpoint("out.x"), broker.Address(0), brokerAddress, 1)), "intake")
@@ -69,27 +73,23 @@ func benchHTTPToQueue(b *testing.B, nodes int, deployment string) {
 	c, url := start(broker.Address(0))
 	plainURL, costs := startPlainHandler(b, broker), newCosts(b, broker.Server, c)
 	var keys atomic.Int64
-	var ours, plain []float64
-	for b.Loop() {
-		for range benchRounds(b, httpRounds) {
-			costs.count("plain-", func() { plain = append(plain, postRound(b, client, plainURL, &keys)) })
-			costs.count("", func() { ours = append(ours, postRound(b, client, url, &keys)) })
-		}
+	all := []contender{
+		{"fairlead", func() float64 { return postRound(b, client, url, &keys, http.StatusAccepted) }},
+		{"plain", func() float64 { return postRound(b, client, plainURL, &keys, http.StatusAccepted) }},
 	}
-	if got, want := broker.Count(b), 2*len(ours)*requests; got != want {
-		b.Fatalf("the stream has %d messages, want %d", got, want)
+	if bentoProgram != "" {
+		bentoURL := startBentoListener(b, broker)
+		all = append(all, contender{"bento", func() float64 { return postRound(b, client, bentoURL, &keys, http.StatusOK) }})
 	}
-	costs.report(b, len(ours)*requests)
-	b.ReportMetric(medianOf(ours), "requests/s")
-	b.ReportMetric(medianOf(plain), "plain-requests/s")
-	b.ReportMetric(medianOf(ours)/medianOf(plain), "ratio-to-plain")
-	b.ReportMetric(0, "ns/op")
+	sent := requests * compareRates(b, costs, "requests/s", httpRounds, all)
+	verifyStream(b, broker.Stream, len(all)*sent, []byte(httpBody))
+	costs.report(b, sent)
 
 	// The proxy uses CPU, so round trips to the broker are counted in a round that is not timed.
 	proxy := delayproxy.Start(b, delayproxy.Config{Target: broker.Address(0)})
 	_, url = start(proxy.Address)
 	before := proxy.RoundTrips()
-	postRound(b, client, url, &keys)
+	postRound(b, client, url, &keys, http.StatusAccepted)
 	b.ReportMetric(float64(proxy.RoundTrips()-before)/float64(requests), "round-trips")
 }
 
@@ -119,17 +119,18 @@ func startPlainHandler(b *testing.B, broker *testserver.Broker) (url string) {
 }
 
 // postRound sends one round of requests with new keys, and returns the rate per second.
-func postRound(b *testing.B, client *http.Client, url string, keys *atomic.Int64) float64 {
+func postRound(b *testing.B, client *http.Client, url string, keys *atomic.Int64, wantStatus int) float64 {
 	ctx, cancel := context.WithTimeout(b.Context(), 5*time.Minute)
 	defer cancel()
 	requests := scaled(b, httpRequests)
-	body, last, start := strings.Repeat("x", 1<<10), keys.Load()+int64(requests), time.Now()
+	last := keys.Load() + int64(requests)
+	start := time.Now()
 	var clients sync.WaitGroup
 	for range httpClients {
 		clients.Go(func() {
 			for key := keys.Add(1); key <= last; key = keys.Add(1) {
-				if a := testhttp.PostUntilDecided(ctx, client, url, fmt.Sprint(key), body); a.Status != http.StatusAccepted {
-					b.Errorf("got %+v, want status 202", a)
+				if a := testhttp.PostUntilDecided(ctx, client, url, fmt.Sprint(key), httpBody); a.Status != wantStatus {
+					b.Errorf("got %+v, want status %d", a, wantStatus)
 					return
 				}
 			}

@@ -20,8 +20,15 @@ import (
 // tools. Unlike Fairlead, the tools do not fsync, track delivery state or recheck files.
 
 func BenchmarkFolderToFolder(b *testing.B) {
-	t := transferBench{adapter: "file", workload: workload{files: 5000, size: smallSize}}
+	t := transferBench{adapter: "file", withBento: true, workload: workload{files: 5000, size: smallSize}}
 	t.peers = withRclone(transferPeer{"loop", moveDurably})
+	t.compare(b)
+}
+
+func BenchmarkSFTPToFolder(b *testing.B) {
+	tool(b, "sftp")
+	t := transferBench{adapter: "sftp", receive: true, withBento: true, workload: workload{files: 2000, size: smallSize}}
+	t.peers = []transferPeer{{"sftp", moveWithSFTP}}
 	t.compare(b)
 }
 

@@ -28,6 +28,9 @@ const (
 	partnerRTT = 40 * time.Millisecond
 )
 
+// fileBlock is repeated or truncated to fill each file.
+var fileBlock = bytes.Repeat([]byte("0123456789abcdef"), 1<<16)
+
 // workload is the work of one round.
 type workload struct {
 	files, size int
@@ -48,6 +51,8 @@ type transferBench struct {
 	receive bool
 	// peers starts with the main one. The others run only with FAIRLEAD_BENCH_PEERS=all.
 	peers []transferPeer
+	// withBento adds Bento to the peers, if it is configured.
+	withBento bool
 
 	server     *testserver.Server
 	properties string // of an endpoint at the server
@@ -69,6 +74,8 @@ type carrier struct {
 	proxy   *delayproxy.Proxy
 	cluster *testcluster.Cluster // nil for a peer
 	costs   costs
+	// launch runs right before start, and is not timed.
+	launch func()
 	// start performs or triggers the transfer.
 	start func(ctx context.Context) error
 
@@ -87,9 +94,9 @@ func (t *transferBench) startServer(b *testing.B) {
 	}
 }
 
-// newCarrier sets up a peer, or Fairlead if p has no move function.
+// newCarrier sets up Bento, another peer, or Fairlead if p has no move function.
 func (t *transferBench) newCarrier(b *testing.B, p transferPeer, proxied bool, options ...testcluster.Option) *carrier {
-	c := &carrier{transferBench: t, from: b.TempDir(), to: b.TempDir()}
+	c := &carrier{transferBench: t, from: b.TempDir(), to: b.TempDir(), launch: func() {}}
 	source := fmt.Sprintf("adapter: file, endpoint: {directory: %q", c.from)
 	destination := fmt.Sprintf("adapter: file, endpoint: {directory: %q", c.to)
 	if t.server != nil {
@@ -107,6 +114,11 @@ func (t *transferBench) newCarrier(b *testing.B, p transferPeer, proxied bool, o
 		} else {
 			c.to, destination = dir, remote
 		}
+	}
+	if p.name == "bento" {
+		c.launch = func() { startBentoTransfer(b, c) }
+		c.start = func(context.Context) error { return nil }
+		return c
 	}
 	if p.move != nil {
 		c.start = func(ctx context.Context) error { return p.move(ctx, c) }
@@ -196,13 +208,16 @@ func (t *transferBench) contenders(b *testing.B) ([]transferPeer, map[string][]t
 	if os.Getenv("FAIRLEAD_BENCH_PEERS") == "all" {
 		all = append(all, t.peers[1:]...)
 	}
+	if t.withBento && bentoProgram != "" {
+		all = append(all, transferPeer{name: "bento"})
+	}
 	if os.Getenv("FAIRLEAD_BASELINE") != "" {
 		all, options["baseline"] = append(all, transferPeer{name: "baseline"}), []testcluster.Option{testcluster.Baseline(b)}
 	}
 	return all, options
 }
 
-func (p transferPeer) prefix() string { return strings.TrimPrefix(p.name+"-", "fairlead-") }
+func (p transferPeer) prefix() string { return metricPrefix(p.name) }
 
 func (c *carrier) round(b *testing.B, prefix string) {
 	publish := c.prepare(b, c.files, c.size)
@@ -215,18 +230,35 @@ func (c *carrier) round(b *testing.B, prefix string) {
 		if len(testcluster.FinalNames(b, c.to)) > 0 {
 			b.Fatal("files arrived before the round started")
 		}
+		c.launch()
 		start, before := time.Now(), machineTime(b)
 		c.drain(b)
 		c.seconds = append(c.seconds, time.Since(start).Seconds())
 		c.busy += machineTime(b) - before
 	})
+	if c.size == smallSize {
+		c.verifySmallFiles(b)
+	}
 	c.clear(b, c.files)
+}
+
+func (c *carrier) verifySmallFiles(b *testing.B) {
+	for _, name := range testcluster.FinalNames(b, c.to) {
+		content, err := os.ReadFile(filepath.Join(c.to, name))
+		if err != nil {
+			b.Fatal(err)
+		}
+		if !bytes.Equal(content, fileBlock[:smallSize]) {
+			b.Fatalf("%s in %s differs from its source", name, c.to)
+		}
+	}
 }
 
 // roundTripsPerFile runs a short round that is not timed, because the proxy uses CPU.
 func (c *carrier) roundTripsPerFile(b *testing.B) float64 {
 	files, before := min(c.files, 500), c.proxy.RoundTrips()
 	c.fill(b, files, c.size)
+	c.launch()
 	c.drain(b)
 	c.clear(b, files)
 	return float64(c.proxy.RoundTrips()-before) / float64(files)
@@ -236,7 +268,7 @@ func (c *carrier) fill(b *testing.B, files, size int) { c.prepare(b, files, size
 
 // prepare writes new files, and returns a function that moves them into the source.
 func (c *carrier) prepare(b *testing.B, files, size int) (publish func()) {
-	block, hidden := bytes.Repeat([]byte("0123456789abcdef"), 1<<16), c.from+"-hidden"
+	hidden := c.from + "-hidden"
 	if err := os.MkdirAll(hidden, 0o755); err != nil {
 		b.Fatal(err)
 	}
@@ -244,8 +276,8 @@ func (c *carrier) prepare(b *testing.B, files, size int) (publish func()) {
 		c.created++
 		path := filepath.Join(hidden, fmt.Sprintf("file-%06d", c.created))
 		if size >= linkedFrom {
-			linkLarge(b, filepath.Join(filepath.Dir(c.from), "master"), path, size, block)
-		} else if err := errors.Join(writeBlocks(path, size, block), testserver.Chown(path)); err != nil {
+			linkLarge(b, filepath.Join(filepath.Dir(c.from), "master"), path, size, fileBlock)
+		} else if err := errors.Join(writeBlocks(path, size, fileBlock), testserver.Chown(path)); err != nil {
 			b.Fatal(err)
 		}
 	}

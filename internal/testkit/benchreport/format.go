@@ -59,6 +59,10 @@ func latencyCells(r row, m metrics) []string {
 	return append([]string{m.sum("ms", "median-ms"), m.sum("ms", "max-ms")}, costCells(r, m)...)
 }
 
+func ledgerCells(_ row, m metrics) []string {
+	return []string{m.sum("msgs/s", "msgs/s"), m.sum("µs", "µs/msg")}
+}
+
 func failoverCells(r row, m metrics) []string {
 	return []string{m.sum("ms", "median-ms"), m.sum("ms", "max-ms"), r.target}
 }

@@ -44,7 +44,7 @@ func report(only string) error {
 	defer log.Close()
 	start, runner := time.Now(), runner{log: log, programs: map[string]string{}}
 	var failures []error
-	for _, s := range sections {
+	for _, s := range sections(os.Getenv("FAIRLEAD_BENCH_BENTO") != "") {
 		rows := slices.DeleteFunc(slices.Clone(s.rows), func(r row) bool {
 			return !selected.MatchString(r.benchmark) || only == "" && r.isOnRequest()
 		})
@@ -72,7 +72,7 @@ type runner struct {
 
 // run runs a benchmark in its own process, so that a failure affects only its row.
 func (r runner) run(row row) (metrics, error) {
-	dir := filepath.Join("integration", cmp.Or(row.pkg, "bench"))
+	dir := cmp.Or(row.pkg, "integration/bench")
 	program, err := r.build(dir)
 	if err != nil {
 		return nil, err
