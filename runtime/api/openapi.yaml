@@ -5272,7 +5272,7 @@ components:
         port: {type: string}
         cause:
           type: string
-          description: '`cause` is retry (an attempt has failed), down, paused (the port is stopped or outside its window, or the location is stopped) or busy (earlier messages go first).'
+          description: '`cause` is retry (an attempt has failed), down, paused (the port is stopped or outside its window, or the location is stopped), busy (earlier messages go first) or rate (the port sends it as soon as its rate allows).'
         reason:
           type: string
           description: '`reason` is the latest error, or the reason for the pause.'
