@@ -22,6 +22,7 @@ type receiver struct {
 	drained      chan struct{}              // closed when the location is stopping and nothing is in flight
 	running      map[string]runningDelivery // by key; guarded by the intake's lock
 
+	runner     *delivery.Runner
 	scheduler  *scheduler
 	waker      *waker
 	janitor    *janitor
@@ -174,7 +175,7 @@ func (r *receiver) start(job items.Job) {
 		})
 		close(d.done) // last, so that a resume right after Suspend is not skipped as in flight
 	}
-	r.delivery.Go(func() { d.Run(r.tasks.ctx, finished) })
+	r.runner.Start(d.Delivery, finished)
 }
 
 // stopIntake returns a channel that is closed once nothing is in flight. It is idempotent.

@@ -73,6 +73,7 @@ func (e *Exchange) newReceiver(l *Location, fates map[string]*pb.Fate) *receiver
 	})
 	r.janitor = &janitor{intake: in, idle: r.idle, kept: r.kept, recaller: r.recaller, scheduler: r.scheduler, locker: r.locker}
 	r.delivery = e.deliveryConfig(l, in, r.kept, log)
+	r.runner = delivery.NewRunner(r.tasks.ctx, r.delivery)
 	if l.Ordered {
 		r.delivery.Newest = new(delivery.NewestID)
 	}

@@ -75,8 +75,8 @@ func (f *fanOut) commitRefusal(ctx context.Context, s *portSend) error {
 			return err
 		}
 	}
-	if err := f.commitFinished(ctx, s); err != nil {
-		return err
+	if err := f.fate.commit(ctx, f.finishedChange(s)); err != nil {
+		return fmt.Errorf("commit delivery: %w", err)
 	}
 	f.journal.countFailed()
 	f.journal.addEvent(Event{Kind: "discarded", Port: s.port, Text: "the sender was told that the request failed: " + s.refusal.Error()})

@@ -50,6 +50,7 @@ type Delivery struct {
 	failures int
 	// afterPass continues the delivery with the result of send, once that has returned errHandedOver.
 	afterPass func(error)
+	finished  func(items.Outcome)
 }
 
 // New returns the delivery for a job. session must stay open until the delivery has finished.
@@ -107,18 +108,11 @@ func (d *Delivery) Suspend(reason string) { d.halt.signal(&suspension{reason: re
 // Missing tells the delivery that a complete listing lacks its item.
 func (d *Delivery) Missing(ctx context.Context) { d.copy.handleMissing(ctx) }
 
-// Run performs the job, releases its lock and calls finished. It may return before that, and another
-// goroutine then does the rest.
-func (d *Delivery) Run(ctx context.Context, finished func(items.Outcome)) {
-	d.afterPass = func(err error) { d.conclude(ctx, d.settleIfDelivered(ctx, err), finished) }
-	d.conclude(ctx, d.perform(ctx, d.job.Action), finished)
-}
-
 // conclude ends the delivery with the result of perform, unless another goroutine takes it over.
-func (d *Delivery) conclude(ctx context.Context, err error, finished func(items.Outcome)) {
+func (d *Delivery) conclude(ctx context.Context, err error) {
 	err = d.retryInLane(ctx, err)
 	if !errors.Is(err, errHandedOver) {
-		finished(d.end(ctx, err))
+		d.finished(d.end(ctx, err))
 	}
 }
 
@@ -211,6 +205,17 @@ func (d *Delivery) perform(ctx context.Context, a items.Action) error {
 // early, and the rest of the content streams in while the ports write it. If processing splits
 // the item, each part is routed and sent like a message; see parts.go.
 func (d *Delivery) transfer(ctx context.Context) error {
+	if err := d.prepare(ctx); err != nil {
+		return err
+	}
+	if d.steps.parts != nil {
+		return d.settleIfDelivered(ctx, d.sendParts(ctx))
+	}
+	return d.settleIfDelivered(ctx, d.send(ctx, d.steps.m))
+}
+
+// prepare reads the item and runs the location's steps.
+func (d *Delivery) prepare(ctx context.Context) error {
 	if err := d.sends.awaitReading(ctx, &d.predecessors); err != nil {
 		return err
 	}
@@ -243,14 +248,7 @@ func (d *Delivery) transfer(ctx context.Context) error {
 	err := d.process(ctx)
 	d.activity.size = max(ports.SizeOf(d.m), ports.SizeOf(d.steps.m))
 	d.activity.large = d.steps.parts != nil || ports.SizeOf(d.m) > spool.InlineMax
-	switch {
-	case err != nil:
-	case d.steps.parts != nil:
-		err = d.sendParts(ctx)
-	default:
-		err = d.send(ctx, d.steps.m)
-	}
-	return d.settleIfDelivered(ctx, err)
+	return err
 }
 
 // settleIfDelivered ends transfer. err is the result of sending.
@@ -273,8 +271,7 @@ func (d *Delivery) send(ctx context.Context, m *Message) error {
 			return errors.Join(err, d.finishReading(ctx))
 		}
 	}
-	d.journal.at(AtIntended)
-	return d.sendToPorts(ctx, m)
+	return beginPass(ctx, d, m).run(ctx)
 }
 
 // deliveredBefore returns the key under which a new item's content was already delivered, if any.

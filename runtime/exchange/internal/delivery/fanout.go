@@ -79,8 +79,9 @@ func (f *fanOut) capabilitiesIfReady(ctx context.Context, name string) ports.Cap
 }
 
 // deliver sends the message through a branch's port and commits its arrival. If the port gives up, the
-// message goes to the backup port or the failed_to port. After mustWait, another call continues the send.
-func (f *fanOut) deliver(ctx context.Context, b *branch) error {
+// message goes to the backup port or the failed_to port. After mustWait, or errInRun before the port's call,
+// another call continues the send.
+func (f *fanOut) deliver(ctx context.Context, b *branch, stop stopPoint) error {
 	if b.send == nil {
 		if err := f.awaitSending(ctx, b.port); err != nil {
 			return err
@@ -91,7 +92,7 @@ func (f *fanOut) deliver(ctx context.Context, b *branch) error {
 			b.send = f.newSend(b.port, withFailure(b.m, f.fate.current().FailureAt(b.port)), b.stream, b.inDoubt)
 		}
 		s := b.send
-		err := f.run(ctx, s)
+		err := f.run(ctx, s, stop == beforeCall)
 		if isWaiting(err) {
 			return err
 		}
@@ -104,8 +105,9 @@ func (f *fanOut) deliver(ctx context.Context, b *branch) error {
 			return f.commitRefusal(ctx, s)
 		}
 		if err == nil {
-			return f.commitDelivered(ctx, s)
+			return f.commitDelivered(ctx, s, stop == beforeCommit)
 		}
+		stop = nowhere // a run serves one port
 		if again, err := f.reroute(ctx, b, s, err); !again {
 			return err
 		}
@@ -177,28 +179,33 @@ func (f *fanOut) fallback(port string, given *suspension) *pb.Redirect {
 	return nil
 }
 
-func (f *fanOut) commitDelivered(ctx context.Context, s *portSend) error {
+func (f *fanOut) commitDelivered(ctx context.Context, s *portSend, inRun bool) error {
 	sentNow := !s.dropped && !s.responded
 	if sentNow && f.responses.wantsResponse(s.port) {
 		if err := f.responses.handleResponse(ctx, s.port, s.m, s.last.Response); err != nil {
 			return err
 		}
 	}
-	if err := f.commitFinished(ctx, s); err != nil {
-		return err
+	if inRun {
+		return errInRun
+	}
+	return f.delivered(ctx, s, f.fate.commit(ctx, f.finishedChange(s)))
+}
+
+// delivered ends a send whose message has arrived. err is the result of committing that.
+func (f *fanOut) delivered(ctx context.Context, s *portSend, err error) error {
+	if err != nil {
+		return fmt.Errorf("commit delivery: %w", err)
 	}
 	s.countSent()
 	return f.release(ctx, s.port)
 }
 
-// commitFinished commits that a port needs no further attempt.
-func (f *fanOut) commitFinished(ctx context.Context, s *portSend) error {
+// finishedChange records that a port needs no further attempt.
+func (f *fanOut) finishedChange(s *portSend) *pb.FateChange {
 	change := f.caller.answered.correct(f.ports.DeliveredTo(s.port))
 	change.GetDelivered().Reply = f.responses.outcomeOf(s)
-	if err := f.fate.commit(ctx, change); err != nil {
-		return fmt.Errorf("commit delivery: %w", err)
-	}
-	return nil
+	return change
 }
 
 // redirect commits that another port replaces the port of a send. sends is false if that port
@@ -262,7 +269,7 @@ func (f *fanOut) newSend(port string, m *Message, stream *stream, inDoubt bool) 
 }
 
 // run returns nil when the message has arrived, and a *suspension if the port has given up.
-func (f *fanOut) run(ctx context.Context, s *portSend) (err error) {
+func (f *fanOut) run(ctx context.Context, s *portSend, inRun bool) (err error) {
 	if !s.processed {
 		s.responded = s.doubt.open && f.responses.hasResponse(s.port)
 		if s.responded {
@@ -286,5 +293,6 @@ func (f *fanOut) run(ctx context.Context, s *portSend) (err error) {
 	case s.claiming != nil && !s.claim:
 		return f.sendWithClaimCheck(ctx, s, s.claiming)
 	}
+	s.inRun = inRun
 	return s.sendWithRetries(ctx)
 }

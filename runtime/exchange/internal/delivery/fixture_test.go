@@ -97,7 +97,7 @@ func (f *fixture) start() {
 	f.cancel = cancel
 	d := New(f.cfg, job, f.source.handler.Open(itemKey))
 	f.delivery = d
-	f.spawn(func() { d.Run(ctx, func(o items.Outcome) { f.outcomes <- o }) })
+	NewRunner(ctx, f.cfg).Start(d, func(o items.Outcome) { f.outcomes <- o })
 }
 
 // advance lets a second of simulated time pass, and returns the trace since the last call.

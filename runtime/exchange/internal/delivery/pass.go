@@ -25,11 +25,12 @@ func (w mustWait) Error() string { return "waiting for send port " + w.Port }
 
 func isWaiting(err error) bool {
 	_, waiting := errors.AsType[mustWait](err)
-	return waiting
+	return waiting || errors.Is(err, errInRun)
 }
 
 // pass is one round of sending a message to its pending ports.
 type pass struct {
+	delivery *Delivery
 	branches []branch
 	unread   error        // from reading the rest of a streamed item
 	tasks    atomic.Int64 // the unfinished branches, and that read
@@ -47,49 +48,58 @@ type branch struct {
 	err    error
 }
 
-// sendToPorts sends the message to all pending ports, while it reads the rest of a streamed item. It
-// returns errHandedOver or the result of endPass.
-func (d *Delivery) sendToPorts(ctx context.Context, m *Message) error {
+// beginPass creates a branch for each pending port. Reading the rest of a streamed item is one more task.
+func beginPass(ctx context.Context, d *Delivery, m *Message) *pass {
+	d.journal.at(AtIntended)
 	fate := d.fate.current()
-	p := &pass{branches: make([]branch, len(fate.GetPending()))}
+	p := &pass{delivery: d, branches: make([]branch, len(fate.GetPending()))}
 	for i, port := range fate.GetPending() {
 		p.branches[i] = branch{port: port, m: m, stream: d.stream, inDoubt: d.fate.isInDoubt(), joined: fate.ProgressAt(port)}
 	}
+	tasks := len(p.branches) + 1
 	if d.stream == nil {
 		d.journal.reportArrival(&d.fate, d.m)
+		tasks = max(len(p.branches), 1)
 	}
 	d.responses.relayRefusal(ctx)
 	d.sends.begin(d.steps.source, d.choice.routed && !d.fate.isInDoubt())
+	p.tasks.Store(int64(tasks))
+	d.activity.add(tasks - 1)
+	return p
+}
 
+// run sends the message to all pending ports. It returns errHandedOver or the result of end.
+func (p *pass) run(ctx context.Context) error {
+	d := p.delivery
 	// This goroutine takes the first branch, unless it has to read.
 	others := p.branches
 	sendsFirst := d.stream == nil && len(others) > 0
 	if sendsFirst {
 		others = others[1:]
 	}
-	p.tasks.Store(int64(1 + len(others)))
-	d.activity.add(len(others))
 	for i := range others {
-		d.cfg.Go(func() { d.continueBranch(ctx, p, &others[i]) })
+		d.cfg.Go(func() { p.continueBranch(ctx, &others[i]) })
 	}
 	var last bool
 	if sendsFirst {
-		last = d.runBranch(ctx, p, &p.branches[0])
+		b := &p.branches[0]
+		last = p.leaveBranch(ctx, b, d.sends.deliver(ctx, b, nowhere))
 	} else {
 		p.unread = d.finishReading(ctx)
-		last = p.endTask(d.activity)
+		last = p.endTask()
 	}
 	if !last {
 		return errHandedOver
 	}
-	return d.endPass(ctx, p)
+	return p.end(ctx)
 }
 
-// runBranch runs a branch until it ends or must wait. It reports whether that has completed the pass.
-func (d *Delivery) runBranch(ctx context.Context, p *pass, b *branch) (last bool) {
-	b.err = d.sends.deliver(ctx, b)
-	if wait, ok := errors.AsType[mustWait](b.err); ok {
-		wait.Resume = func() { d.continueBranch(ctx, p, b) }
+// leaveBranch handles a branch that has ended or must wait. It reports whether that has completed the pass.
+func (p *pass) leaveBranch(ctx context.Context, b *branch, err error) (last bool) {
+	d := p.delivery
+	b.err = err
+	if wait, ok := errors.AsType[mustWait](err); ok {
+		wait.Resume = func() { p.continueBranch(ctx, b) }
 		d.activity.watch()
 		d.cfg.Scheduler.Wait(wait.Ticket)
 		return false
@@ -97,27 +107,29 @@ func (d *Delivery) runBranch(ctx context.Context, p *pass, b *branch) (last bool
 	if b.joined.GetMarker() != "" {
 		d.sends.leaveUnusedMarker(ctx, b.joined)
 	}
-	return p.endTask(d.activity)
+	return p.endTask()
 }
 
-// continueBranch is runBranch for a goroutine other than the one that began the pass.
-func (d *Delivery) continueBranch(ctx context.Context, p *pass, b *branch) {
-	if d.runBranch(ctx, p, b) {
-		d.afterPass(d.endPass(ctx, p))
+// continueBranch runs a branch in a goroutine other than the one that began the pass.
+func (p *pass) continueBranch(ctx context.Context, b *branch) {
+	d := p.delivery
+	if p.leaveBranch(ctx, b, d.sends.deliver(ctx, b, nowhere)) {
+		d.afterPass(p.end(ctx))
 	}
 }
 
 // endTask reports whether the caller's task was the last, and so becomes that of the whole delivery.
-func (p *pass) endTask(a *activity) (last bool) {
+func (p *pass) endTask() (last bool) {
 	if p.tasks.Add(-1) == 0 {
 		return true
 	}
-	a.add(-1)
+	p.delivery.activity.add(-1)
 	return false
 }
 
-// endPass returns nil if the message is now delivered or suspended.
-func (d *Delivery) endPass(ctx context.Context, p *pass) error {
+// end returns nil if the message is now delivered or suspended.
+func (p *pass) end(ctx context.Context) error {
+	d := p.delivery
 	errs := make([]error, len(p.branches))
 	for i := range p.branches {
 		errs[i] = p.branches[i].err

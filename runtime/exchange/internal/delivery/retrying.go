@@ -23,7 +23,8 @@ func (s *portSend) retry(ctx context.Context) (err error) {
 		s.attempts = s.activity.takeAttempts(send)
 	}
 	again := true
-	if s.queued && cmp.Or(s.halt.err(), ctx.Err()) != nil {
+	betweenAttempts := s.queued && s.attempting == nil
+	if betweenAttempts && cmp.Or(s.halt.err(), ctx.Err()) != nil {
 		again = false
 		err = cmp.Or(ctx.Err(), ports.ErrHalted)
 	}
@@ -59,8 +60,8 @@ func (s *portSend) endAttempts() {
 	s.queued = false
 }
 
-// attempt tries once, if the port's breaker allows it, and reports whether to try again.
-func (s *portSend) attempt(ctx context.Context, attempts *ports.Attempts) (again bool, err error) {
+// beginAttempt sets s.attempting if the port takes the message now. Otherwise it returns the result of attempt.
+func (s *portSend) beginAttempt(ctx context.Context, attempts *ports.Attempts) (again bool, err error) {
 	port := s.ports.Get(s.port)
 	if port == nil {
 		return false, &suspension{reason: fmt.Sprintf("send port %q is no longer deployed", s.port)}
@@ -71,22 +72,54 @@ func (s *portSend) attempt(ctx context.Context, attempts *ports.Attempts) (again
 	case err != nil:
 		return errors.Is(err, ports.ErrRemoved), err
 	}
-	defer port.Breaker.Cancel(attempts) // unless it is reported
+	if err := s.admit(port); err != nil {
+		port.Breaker.Cancel(attempts)
+		return false, err
+	}
+	s.attempting = port
+	return false, nil
+}
+
+// admit makes the last checks before an attempt that the breaker has allowed.
+func (s *portSend) admit(port *ports.Port) error {
 	if s.isUnwanted(port) {
-		return false, errReclaimed
+		return errReclaimed
 	}
 	outdated := s.processed && s.steps != port.Policy().Steps
 	if outdated && s.receipt == "" {
-		return false, errStepsChanged
+		return errStepsChanged
 	}
-	early := s.stream != nil
-	if s.activity.routed && !early { // the source of a streamed item may be the slow one
+	if s.activity.routed && s.stream == nil { // the source of a streamed item may be the slow one
 		if !s.activity.scheduler.BeginSend(s.enlist()) {
-			return false, mustWait{s.ticket}
+			return mustWait{s.ticket}
 		}
-		defer s.reportIfSlow(port.Policy()).Stop()
+		s.slow = s.reportIfSlow(port.Policy())
 	}
+	return nil
+}
+
+func (s *portSend) endAttempt(attempts *ports.Attempts) {
+	if s.slow != nil {
+		s.slow.Stop()
+	}
+	s.attempting.Breaker.Cancel(attempts) // unless it is reported
+	s.attempting = nil
+}
+
+// attempt tries once, if the port's breaker allows it, and reports whether to try again.
+func (s *portSend) attempt(ctx context.Context, attempts *ports.Attempts) (again bool, err error) {
+	if s.attempting == nil {
+		if again, err := s.beginAttempt(ctx, attempts); s.attempting == nil {
+			return again, err
+		}
+	}
+	port := s.attempting
+	early := s.stream != nil
 	err = s.try(ctx)
+	if errors.Is(err, errInRun) {
+		return false, err
+	}
+	defer s.endAttempt(attempts)
 	err = cmp.Or(s.awaitContent(ctx), err)
 	if err == nil {
 		port.Breaker.Report(attempts, nil, time.Now())

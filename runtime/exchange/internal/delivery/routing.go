@@ -21,29 +21,49 @@ func (d *Delivery) route(ctx context.Context, m *Message) error {
 	if err != nil {
 		return err
 	}
-	if err := d.stopLoop(ctx, ports); err != nil {
-		return err
-	}
-	have, err := d.predecessors.carryOver(d.m, ports)
-	if err != nil {
-		return d.suspendOn(ctx, err)
-	}
-	if d.stream == nil { // a streamed item records this later, so that its history starts with "received"
-		d.journal.recordRouted(ports)
-	}
-	d.choice.routed = true
 	unsent := ports
 	early := d.sends.turn.isAhead()
 	if !early {
 		unsent = d.sends.deferred(ctx, ports)
 	}
-	changes := []*pb.FateChange{d.intent(ports, unsent)}
+	changes, recorded, err := d.plan(ctx, ports, unsent, early)
+	if err != nil {
+		return err
+	}
+	for _, done := range recorded {
+		defer done()
+	}
+	if err := d.fate.commit(ctx, changes...); err != nil {
+		for _, c := range changes {
+			d.caller.leaveMarker(ctx, c.GetProgress().GetPort(), c.GetProgress().GetMarker(), "")
+		}
+		return d.intentFailed(err)
+	}
+	d.sends.turn.routed(d.journal.id, ports)
+	return nil
+}
+
+// plan returns the changes that record the message's intent. The functions in recorded belong to the
+// batch markers of the unsent ports, and must be called after the commit.
+func (d *Delivery) plan(ctx context.Context, ports, unsent []string, early bool) (changes []*pb.FateChange, recorded []func(), _ error) {
+	if err := d.stopLoop(ctx, ports); err != nil {
+		return nil, nil, err
+	}
+	have, err := d.predecessors.carryOver(d.m, ports)
+	if err != nil {
+		return nil, nil, d.suspendOn(ctx, err)
+	}
+	if d.stream == nil { // a streamed item records this later, so that its history starts with "received"
+		d.journal.recordRouted(ports)
+	}
+	d.choice.routed = true
+	changes = append(changes, d.intent(ports, unsent))
 	for _, port := range unsent {
 		marker := ""
 		if d.job.Backlog && len(have) == 0 {
-			var recorded func()
-			marker, recorded = d.sends.joinMarker(ctx, port)
-			defer recorded()
+			var done func()
+			marker, done = d.sends.joinMarker(ctx, port)
+			recorded = append(recorded, done)
 		}
 		if marker != "" || early {
 			change := d.fate.progress(port, pb.Progress_UNSENT, "")
@@ -56,14 +76,7 @@ func (d *Delivery) route(ctx context.Context, m *Message) error {
 	for _, port := range have {
 		changes = append(changes, d.cfg.Ports.DeliveredTo(port))
 	}
-	if err := d.fate.commit(ctx, changes...); err != nil {
-		for _, c := range changes {
-			d.caller.leaveMarker(ctx, c.GetProgress().GetPort(), c.GetProgress().GetMarker(), "")
-		}
-		return d.intentFailed(err)
-	}
-	d.sends.turn.routed(d.journal.id, ports)
-	return nil
+	return changes, recorded, nil
 }
 
 // withdrawEarlyIntent forgets an intent from before the item's turn if its routes have changed since.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -50,6 +51,12 @@ type portSend struct {
 	// ticket is set while the port's queue knows the send. queued means that the send has waited there.
 	ticket *items.Ticket
 	queued bool
+	// attempting is the port during an attempt, and slow the timer of reportIfSlow.
+	attempting *ports.Port
+	slow       *time.Timer
+	// inRun means that the send leaves its call to its run. call is set until the send has its result.
+	inRun bool
+	call  *portCall
 	// room has the output of the port's steps.
 	room *spool.Reservation
 	// claiming is set if the port has a claim check. holdsContent means that it stores other ports' content.
@@ -98,6 +105,9 @@ func (s *portSend) sendWithRetries(ctx context.Context) error {
 // earlier attempts, and then stages and publishes, or sends in one step if the port cannot
 // stage.
 func (s *portSend) try(ctx context.Context) error {
+	if s.call != nil {
+		return s.sendDirectly(ctx)
+	}
 	s.journal.at(AtSending)
 	s.last.Response = nil // it belongs to a failed attempt
 	if err := s.failedAhead; err != nil {
@@ -145,6 +155,7 @@ func (s *portSend) sendDirectly(ctx context.Context) (err error) {
 	switch {
 	case err == nil:
 		s.journal.at(AtSent)
+	case errors.Is(err, errInRun):
 	case mayHaveTakenEffect(err):
 		s.doubt.raise()
 	}
@@ -158,9 +169,33 @@ func (s *portSend) write(ctx context.Context, op ports.Op, staging *adapterpb.St
 	if s.claim {
 		check = nil
 	}
-	if check != nil && s.needsClaim(check) {
+	if s.call == nil {
+		if check != nil && s.needsClaim(check) {
+			return ports.Reply{}, errTooLarge
+		}
+		s.call = s.caller.begin(s.request(op, staging))
+		if s.inRun && op == ports.OpSend {
+			return ports.Reply{}, errInRun
+		}
+		s.ports.callAlone(ctx, s.call)
+	}
+	r := &s.call.request
+	reply, err := s.caller.end(s.call)
+	s.call = nil
+	if r.WantsResponse {
+		s.responses.hold(s.port, r.ResponseRoom, reply.Response)
+	}
+	if refusal, tooLarge := errors.AsType[*ports.SizeError](err); tooLarge && check != nil {
+		s.journal.log().Info("message is too large for the port; using the claim check", "port", s.port, "through", check.Port, "error", err)
+		if port := s.ports.Get(s.port); port != nil {
+			port.Largest.Store(max(refusal.Largest, 0))
+		}
 		return ports.Reply{}, errTooLarge
 	}
+	return reply, err
+}
+
+func (s *portSend) request(op ports.Op, staging *adapterpb.Staging) ports.Request {
 	r := ports.Request{Op: op, Port: s.port, Message: s.outgoing(), Withdraw: s.halt.closed, WantsResponse: s.responses.wantsResponse(s.port)}
 	if staging != nil {
 		r.Message = ports.ShallowCopy(r.Message)
@@ -173,18 +208,7 @@ func (s *portSend) write(ctx context.Context, op ports.Op, staging *adapterpb.St
 		r.SenderWaits = s.responses.senderWaits(s.port)
 		r.ResponseRoom = s.responses.spool.Scratch()
 	}
-	reply, err := s.caller.call(ctx, r)
-	if r.WantsResponse {
-		s.responses.hold(s.port, r.ResponseRoom, reply.Response)
-	}
-	if refusal, tooLarge := errors.AsType[*ports.SizeError](err); tooLarge && check != nil {
-		s.journal.log().Info("message is too large for the port; using the claim check", "port", s.port, "through", check.Port, "error", err)
-		if port := s.ports.Get(s.port); port != nil {
-			port.Largest.Store(max(refusal.Largest, 0))
-		}
-		return ports.Reply{}, errTooLarge
-	}
-	return reply, err
+	return r
 }
 
 // outgoing returns the message, flagged with what the port needs to know about earlier attempts.

@@ -1,7 +1,6 @@
 package delivery
 
 import (
-	"context"
 	"errors"
 	"maps"
 	"strings"
@@ -40,14 +39,16 @@ func (j *journal) traceResponse(m *Message, properties map[string]string) {
 	}
 }
 
-// tracedCall calls a port within a span, which the message's traceparent names.
-func (c *portCaller) tracedCall(ctx context.Context, r ports.Request) (ports.Reply, error) {
-	tracer := c.journal.to.Tracer
+// traceCall begins a call's span, and names it in the message's traceparent.
+func (j *journal) traceCall(call *portCall) {
+	tracer := j.to.Tracer
+	r := &call.request
 	if tracer == nil || spanNames[r.Op] == "" {
-		return c.ports.call(ctx, r)
+		return
 	}
 	m := r.Message
-	traceparent, end := tracer.Send(c.journal.traced(m), spanNames[r.Op], r.Port)
+	traceparent, end := tracer.Send(j.traced(m), spanNames[r.Op], r.Port)
+	call.endSpan = end
 	if r.Op.Writes() {
 		properties := make(map[string]string, len(m.GetContext())+1) // other ports share the original
 		maps.Copy(properties, m.GetContext())
@@ -55,14 +56,14 @@ func (c *portCaller) tracedCall(ctx context.Context, r ports.Request) (ports.Rep
 		r.Message = ports.ShallowCopy(m)
 		r.Message.Context = properties
 	}
-	reply, err := c.ports.call(ctx, r)
+}
+
+func spanFailure(err error) string {
 	switch {
 	case err == nil:
-		end("")
+		return ""
 	case errors.Is(err, ports.ErrInterrupted):
-		end("interrupted")
-	default:
-		end(strings.ToLower(ports.KindOf(err).String()))
+		return "interrupted"
 	}
-	return reply, err
+	return strings.ToLower(ports.KindOf(err).String())
 }

@@ -31,10 +31,10 @@ func CallEach(batch []Request, call func(Request) (Reply, error)) []Result {
 	results := make([]Result, len(batch))
 	var wg sync.WaitGroup
 	for i := 1; i < len(batch); i++ {
-		wg.Go(func() { results[i].Reply, results[i].Err = call(batch[i]) })
+		wg.Go(func() { results[i] = batch[i].answered(call(batch[i])) })
 	}
 	if len(batch) > 0 {
-		results[0].Reply, results[0].Err = call(batch[0])
+		results[0] = batch[0].answered(call(batch[0]))
 	}
 	wg.Wait()
 	return results
@@ -108,6 +108,21 @@ type Request struct {
 	// Closing Withdraw cancels a request that is still waiting for a slot or for the rate
 	// limiter. The request then has no effect.
 	Withdraw <-chan struct{}
+	// Waiter, if not nil, should get the result as soon as it is known, so that a slow request does
+	// not delay the rest of its batch.
+	Waiter Waiter
+}
+
+// Waiter gets the result of one request before CallBatch returns. Answered must not block.
+type Waiter interface{ Answered(Result) }
+
+// answered passes the request's result to its Waiter, and returns it.
+func (r *Request) answered(reply Reply, err error) Result {
+	result := Result{Reply: reply, Err: err}
+	if r.Waiter != nil {
+		r.Waiter.Answered(result)
+	}
+	return result
 }
 
 // Reply is a send port's response to a Request.

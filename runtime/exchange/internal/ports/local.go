@@ -2,7 +2,6 @@ package ports
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"sync"
@@ -23,7 +22,7 @@ type Local struct {
 	// port that moves between two groups on this node may open in the new group before it closes
 	// in the old one.
 	superseded []*localPort
-	calls      map[uint64]call
+	calls      map[uint64]*call
 	next       uint64
 	// messageLocks has one lock per attempt in flight. A second attempt to send the same message
 	// through the same port waits for the first to end, even if the first caller has given up.
@@ -84,17 +83,12 @@ type Limits struct {
 	Destination uint64
 }
 
-type call struct {
-	link   Link
-	answer chan *adapterpb.FromAdapter // of capacity 1
-}
-
 type messageAtPort struct{ port, message string }
 
 // NewLocal returns an empty Local.
 func NewLocal() *Local {
 	return &Local{
-		byName: map[string]*localPort{}, calls: map[uint64]call{}, messageLocks: map[messageAtPort]chan struct{}{}, rates: map[string]*rate.Limiter{},
+		byName: map[string]*localPort{}, calls: map[uint64]*call{}, messageLocks: map[messageAtPort]chan struct{}{}, rates: map[string]*rate.Limiter{},
 		withdrawals: map[messageAtPort]context.CancelFunc{}, staged: map[messageAtPort]stagedHere{},
 	}
 }
@@ -192,13 +186,14 @@ func (p *Local) Handle(link Link, m *adapterpb.FromAdapter) {
 	}
 	p.mu.Lock()
 	c, ok := p.calls[number]
-	ok = ok && c.link == link
+	ok = ok && c.port.link == link
 	if ok {
 		delete(p.calls, number)
 	}
 	p.mu.Unlock()
 	if ok {
-		c.answer <- m
+		c.answer = m
+		c.answers <- c
 	}
 }
 
@@ -237,87 +232,6 @@ func (p *Local) Capabilities(name string) Capabilities {
 		return port.can
 	}
 	return Capabilities{}
-}
-
-// Call passes a request to a port on this node, and returns the answer.
-func (p *Local) Call(ctx context.Context, r Request) (reply Reply, err error) {
-	name := r.Port
-	if r.Op != OpSend && r.Op != OpProbe {
-		defer func() { p.noteStagingStep(&r, err) }()
-	}
-	unlock, err := p.lockMessage(ctx, messageAtPort{name, r.Message.GetId()})
-	if err != nil {
-		return Reply{}, Unreachable("send port %s: an earlier attempt to send this message is still in flight: %v", name, err)
-	}
-	p.mu.Lock()
-	port := p.byName[name]
-	p.mu.Unlock()
-	switch {
-	case port == nil:
-		err = Unreachable("send port %s is not running on this node", name)
-	case port.can.supports(r.Op):
-		if r.Op == OpStage || r.Op == OpMark {
-			p.beginStaging(port, &r)
-		}
-		err = port.admit(ctx, &r)
-	case r.Op == OpStage, r.Op == OpMark:
-		err = Unreachable("send port %s no longer supports staging", name)
-	default: // the receipt is from an earlier configuration of the port
-		unlock()
-		return Reply{Arrival: adapterpb.Arrival_ARRIVAL_UNKNOWN}, nil
-	}
-	if err != nil {
-		unlock()
-		return Reply{}, err
-	}
-	reply, err = p.ask(ctx, port, &r, func() { <-port.slotsFor(&r); unlock() })
-	reply.Destination = port.destination
-	return reply, err
-}
-
-// ask sends a request to the port's handler. It calls finish when the handler replies or exits,
-// which may be after ctx is done.
-func (p *Local) ask(ctx context.Context, port *localPort, r *Request, finish func()) (Reply, error) {
-	name := r.Port
-	g := r.Growth
-	c := call{link: port.link, answer: make(chan *adapterpb.FromAdapter, 1)}
-	p.mu.Lock()
-	p.next++
-	number := p.next
-	p.calls[number] = c
-	p.mu.Unlock()
-	forget := func() { p.mu.Lock(); delete(p.calls, number); p.mu.Unlock(); finish() }
-
-	if err := port.link.Send(ctx, r.toAdapter(number)); err != nil {
-		forget()
-		return Reply{}, fmt.Errorf("send port %s: %w: %w", name, ErrInterrupted, err)
-	}
-	if g != nil {
-		following, stop := context.WithCancelCause(ctx)
-		defer stop(errAnswered)
-		p.tasks.Go(func() { reportGrowth(following, g, port.link, number) })
-	}
-	select {
-	case reply := <-c.answer:
-		finish()
-		return replyOf(reply)
-	case <-port.link.Done():
-		forget()
-		return Reply{}, fmt.Errorf("send port %s: handler exited: %w", name, ErrInterrupted)
-	case <-ctx.Done():
-		// The handler is still working on the message. Keep the lock until it has finished.
-		room := r.ResponseRoom
-		p.tasks.Go(func() {
-			defer room.Clear() // the handler may spool a response after the caller has freed the room
-			select {
-			case <-c.answer:
-				finish()
-			case <-port.link.Done():
-				forget()
-			}
-		})
-		return Reply{}, fmt.Errorf("send port %s: %w: %w", name, ErrInterrupted, ctx.Err())
-	}
 }
 
 // ErrWithdrawn is the error of a request that was withdrawn before it reached the handler.
@@ -384,6 +298,20 @@ func (p *localPort) acquire(ctx context.Context, semaphore chan struct{}, r *Req
 	}
 }
 
+// tryAcquire acquires a slot for a send, if that needs no wait.
+func (p *localPort) tryAcquire() bool {
+	select {
+	case p.slots <- struct{}{}:
+	default:
+		return false
+	}
+	if isClosed(p.retiring) { // checked last, because Retire waits only for the slots that are taken
+		<-p.slots
+		return false
+	}
+	return true
+}
+
 // refusal returns the reason why a request stopped waiting for the port.
 func (p *localPort) refusal(ctx context.Context) error {
 	select {
@@ -397,18 +325,14 @@ func (p *localPort) refusal(ctx context.Context) error {
 }
 
 // lockMessage waits until no other attempt to send the message through the port is in flight.
-func (p *Local) lockMessage(ctx context.Context, f messageAtPort) (unlock func(), err error) {
+func (p *Local) lockMessage(ctx context.Context, f messageAtPort) error {
 	for {
 		p.mu.Lock()
 		other, locked := p.messageLocks[f]
 		if !locked {
 			p.messageLocks[f] = nil
 			p.mu.Unlock()
-			return func() {
-				p.mu.Lock()
-				defer p.mu.Unlock()
-				p.unlockMessageLocked(f)
-			}, nil
+			return nil
 		}
 		if other == nil {
 			other = make(chan struct{})
@@ -418,9 +342,15 @@ func (p *Local) lockMessage(ctx context.Context, f messageAtPort) (unlock func()
 		select {
 		case <-other:
 		case <-ctx.Done():
-			return nil, ctx.Err()
+			return ctx.Err()
 		}
 	}
+}
+
+func (p *Local) unlockMessage(f messageAtPort) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.unlockMessageLocked(f)
 }
 
 func (p *Local) unlockMessageLocked(f messageAtPort) {

@@ -30,6 +30,9 @@ type Session struct {
 	link          ports.Link
 	replies       chan *adapterpb.FromAdapter
 	growth        atomic.Pointer[growing.Content] // the progress of the current read, if it is wanted
+	// settling means that BeginSettle has sent the next request. early is its answer, once Await has seen it.
+	settling bool
+	early    *adapterpb.FromAdapter
 }
 
 // Read returns the item's content. It fills in the location, key and inline limit of t.
@@ -65,8 +68,35 @@ func contentOf(reply *adapterpb.FromAdapter, err error) (*adapterpb.Content, err
 
 // Settle tells the source what to do with the item, and waits for its confirmation or refusal.
 func (s *Session) Settle(ctx context.Context, v adapterpb.Verdict, reason string) (refusal *adapterpb.Error, err error) {
-	reply, err := s.ask(ctx, items.Verdict(s.location, s.key, v, reason, nil))
+	if !s.settling {
+		err = s.send(ctx, items.Verdict(s.location, s.key, v, reason, nil))
+	}
+	reply := s.early
+	s.settling = false
+	s.early = nil
+	if err == nil && reply == nil {
+		reply, err = s.answer(ctx)
+	}
 	return reply.GetSettled().GetError(), err
+}
+
+// BeginSettle sends the verdict for a delivered item without waiting, so that several items can share
+// a round trip. Settle must follow with the same verdict, and reports any error.
+func (s *Session) BeginSettle(ctx context.Context) {
+	s.settling = s.send(ctx, items.Verdict(s.location, s.key, adapterpb.Verdict_VERDICT_DELIVERED, "", nil)) == nil
+}
+
+// AwaitSettled reports whether the source confirms BeginSettle before ctx is done.
+func (s *Session) AwaitSettled(ctx context.Context) bool {
+	if !s.settling {
+		return false
+	}
+	select {
+	case s.early = <-s.replies:
+		return s.early.GetSettled().GetError() == nil
+	case <-ctx.Done():
+		return false
+	}
 }
 
 // SettleVersion is Settle for the delivered version of a mutable item.
@@ -106,13 +136,20 @@ func (s *Session) reply(m *adapterpb.FromAdapter) {
 
 // ask sends a request and waits for the answer.
 func (s *Session) ask(ctx context.Context, m *adapterpb.ToAdapter) (*adapterpb.FromAdapter, error) {
+	if err := s.send(ctx, m); err != nil {
+		return nil, err
+	}
+	return s.answer(ctx)
+}
+
+func (s *Session) send(ctx context.Context, m *adapterpb.ToAdapter) error {
 	for len(s.replies) > 0 {
 		<-s.replies // a late answer to an earlier delivery of the item
 	}
 	if err := s.link.Send(ctx, m); err != nil {
-		return nil, fmt.Errorf("source handler: %w: %w", ports.ErrInterrupted, err)
+		return fmt.Errorf("source handler: %w: %w", ports.ErrInterrupted, err)
 	}
-	return s.answer(ctx)
+	return nil
 }
 
 func (s *Session) answer(ctx context.Context) (*adapterpb.FromAdapter, error) {
