@@ -41,7 +41,7 @@ func TestApplicationsWaitForTheRollingUpgrade(t *testing.T) {
 }
 
 // The unfinished work of two applications passes from the release to the current version, and back
-// in a failover. Both versions have ledger version 6, so the release also runs after the last node.
+// in a failover. A node can return to the release until the last one is upgraded.
 func TestRollingUpgradeWithApplicationsAndBatches(t *testing.T) {
 	adapters := append([]string{"fairlead-batch"}, workloadAdapters...)
 	eachRelease(t, only(released.Fourth), adapters, func(t *testing.T, before, now testcluster.Build) {
@@ -76,13 +76,16 @@ func TestRollingUpgradeWithApplicationsAndBatches(t *testing.T) {
 			f.AwaitOwner(t, billingHost, b.Name)
 		})
 
+		f.replace(t, b, before)
+		billing.wantTokenLimited(t, b)
+
 		inFlightDuring("completion", func() {
 			f.replace(t, b, withAdapters(now, before)) // adapters may be upgraded later
 			f.replace(t, c, now)
 			f.replace(t, a, now)
+			f.awaitNewestLedger(t)
 			moveBoth(b)
 		})
-		f.replace(t, c, before)
 		billing.wantTokenLimited(t, c)
 	})
 }

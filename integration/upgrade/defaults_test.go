@@ -13,7 +13,7 @@ func TestUneditedFileIsNoChangeAfterAnUpgrade(t *testing.T) {
 	fourth, _ := builds(t, released.Fourth, "file")
 	in, out, kept, copies := t.TempDir(), t.TempDir(), t.TempDir(), t.TempDir()
 	original, edited := application(in, out, kept, copies, ""), application(in, out, kept, copies, "    track: none")
-	f := startFleet(t, 1, third)
+	f := startFleet(t, 3, third)
 	node := f.Nodes[0]
 	wantChanged := func(when, source string, want bool) {
 		t.Helper()
@@ -24,11 +24,15 @@ func TestUneditedFileIsNoChangeAfterAnUpgrade(t *testing.T) {
 	}
 	must(t, f.Deploy(t.Context(), "app.yaml", original))
 
+	for _, other := range f.Nodes[1:] { // they keep the ledger at a version that 0.4.0 can return to
+		f.replace(t, other, fourth)
+	}
 	f.replace(t, node, now)
 	wantChanged("the same file after the upgrade", original, false)
 	wantChanged("an edited file", edited, true)
 
 	f.replace(t, node, fourth)
 	wantChanged("the same file on 0.4.0", edited, false)
+	f.moveTo(t, node.Name)
 	arrived(t, out, putAll(t, in, 3))
 }

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/cespare/xxhash/v2"
+
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
@@ -94,21 +96,47 @@ func (m *Machine) computeDigest() Digest {
 
 // digestFates computes the fates' part of the digest from scratch.
 func digestFates(s *pb.State) (sum uint64) {
+	var h fateHasher
 	for location, l := range s.GetLocations() {
 		for key, f := range l.GetFates() {
-			sum ^= hashFate(location, key, f)
+			sum ^= h.hash(s.GetVersion(), location, key, f)
 		}
 	}
 	return sum
 }
 
-func hashFate(location, key string, f *pb.Fate) uint64 {
+// versionOfXXHash is the first version that hashes fates with XXH64 instead of truncated SHA-256.
+// Each message needs six hashes, and the digest only has to detect accidental differences.
+const versionOfXXHash = 7
+
+// fateHasher hashes fates. It caches the hash of the part that the fates of a run have in common.
+type fateHasher struct {
+	last   *pb.Fate // stored fates never change
+	common uint64
+}
+
+func (h *fateHasher) hash(version uint32, location, key string, f *pb.Fate) uint64 {
 	if f == nil {
 		return 0
 	}
+	b := make([]byte, 0, 512)
+	identity := []string{location, key, f.MessageId}
+	if version < versionOfXXHash {
+		return truncatedSHA256(appendHashedFate(b, identity, f))
+	}
+	if !sameExceptID(f, h.last) {
+		h.last = f
+		h.common = xxhash.Sum64(appendHashedFate(b, nil, f))
+	}
+	return xxhash.Sum64(appendHashed(b, "item", identity, h.common))
+}
+
+// appendHashedFate appends identity and the hashed fields of a fate, except its message ID, to b.
+func appendHashedFate(b []byte, identity []string, f *pb.Fate) []byte {
 	s := f.Summary()
 	texts := make([]string, 0, 16)
-	texts = append(texts, location, key, f.MessageId, s.OrderKey)
+	texts = append(texts, identity...)
+	texts = append(texts, s.OrderKey)
 	for _, ports := range [][]string{f.Pending, f.Delivered, s.Waived} {
 		texts = append(texts, ports...)
 	}
@@ -128,7 +156,7 @@ func hashFate(location, key string, f *pb.Fate) uint64 {
 	if s.Outstanding {
 		texts = append(texts, "outstanding")
 	}
-	return hash("fate", texts, uint64(f.State), f.Epoch, uint64(len(f.Pending)), uint64(len(f.Delivered)),
+	return appendHashed(b, "fate", texts, uint64(f.State), f.Epoch, uint64(len(f.Pending)), uint64(len(f.Delivered)),
 		boolToUint(f.Recall), boolToUint(f.Unclear), s.Likeness, s.Content)
 }
 
@@ -140,13 +168,22 @@ func boolToUint(b bool) uint64 {
 }
 
 func hash(kind string, texts []string, numbers ...uint64) uint64 {
-	b := append(make([]byte, 0, 512), kind...)
+	return truncatedSHA256(appendHashed(make([]byte, 0, 512), kind, texts, numbers...))
+}
+
+// appendHashed appends the input of a hash to b.
+func appendHashed(b []byte, kind string, texts []string, numbers ...uint64) []byte {
+	b = append(b, kind...)
 	for _, n := range numbers {
 		b = binary.BigEndian.AppendUint64(b, n)
 	}
 	for _, t := range texts {
 		b = append(binary.AppendUvarint(b, uint64(len(t))), t...)
 	}
+	return b
+}
+
+func truncatedSHA256(b []byte) uint64 {
 	sum := sha256.Sum256(b)
 	return binary.BigEndian.Uint64(sum[:])
 }

@@ -22,53 +22,99 @@ func (m *Machine) fates(b *pb.FateBatch) error {
 	if !isCurrentTenure(g, b.GetIncarnation(), b.GetEpoch()) || m.live(b.GetIncarnation()) == nil {
 		return fmt.Errorf("update fates of group %q at epoch %d: %w", b.GetGroup(), b.GetEpoch(), ErrFenced)
 	}
-	// Apply the changes to copies first, so that a rejected batch has no effect.
-	type id struct{ location, key string }
-	changed := make(map[id]*pb.Fate, len(b.GetChanges()))
-	order := make([]id, 0, len(b.GetChanges()))
+	items := len(b.GetChanges())
 	for _, c := range b.GetChanges() {
-		itemID := id{c.GetLocation(), c.GetKey()}
-		// If another group holds the location, this group's owner has not applied the latest
-		// deployment yet.
-		holder := m.s.Holders[m.locationOf(itemID.location)]
-		heldByOther := holder != "" && holder != g.Name
-		if heldByOther && !m.readLast(g.Name, itemID.location) {
-			return fmt.Errorf("location %q belongs to group %q, not %q: %w", m.locationOf(itemID.location), holder, g.Name, ErrFenced)
-		}
-		now, seen := changed[itemID]
-		if !seen {
-			now = m.s.Locations[itemID.location].GetFates()[itemID.key]
-			order = append(order, itemID)
-		}
-		if m.s.Version < VersionOfProgress && needsVersionOfProgress(c) {
-			return fmt.Errorf("%w: change of kind %T", ErrUnknown, c.GetChange())
-		}
-		if err := m.checkCheckpoint(c); err != nil {
+		items += len(c.GetMore().GetKeys())
+	}
+	batch := groupBatch{m: m, group: g, index: make(map[item]int, items), changed: make([]changedFate, 0, items)}
+	for _, c := range b.GetChanges() {
+		if err := batch.check(c); err != nil {
 			return err
 		}
+		if err := batch.add(c); err != nil {
+			return err
+		}
+	}
+	for _, c := range batch.changed {
+		m.setFate(c.record, c.key, c.fate)
+	}
+	m.recordEffects(g, b.GetChanges())
+	return nil
+}
+
+// groupBatch collects the effects of a group's batch, so that a rejected batch has none.
+type groupBatch struct {
+	m       *Machine
+	group   *pb.Group
+	changed []changedFate
+	index   map[item]int // into changed
+}
+
+type changedFate struct {
+	item
+	fate *pb.Fate
+}
+
+// check runs the checks that are the same for all items of a change.
+func (b *groupBatch) check(c *pb.FateChange) error {
+	// If another group holds the location, this group's owner has not applied the latest
+	// deployment yet.
+	location := b.m.locationOf(c.GetLocation())
+	holder := b.m.s.Holders[location]
+	heldByOther := holder != "" && holder != b.group.Name
+	if heldByOther && !b.m.readLast(b.group.Name, c.GetLocation()) {
+		return fmt.Errorf("location %q belongs to group %q, not %q: %w", location, holder, b.group.Name, ErrFenced)
+	}
+	if b.m.s.Version < VersionOfProgress && needsVersionOfProgress(c) {
+		return fmt.Errorf("%w: change of kind %T", ErrUnknown, c.GetChange())
+	}
+	if err := b.m.checkRun(c); err != nil {
+		return err
+	}
+	return b.m.checkCheckpoint(c)
+}
+
+// add computes the next fate of each item of a change.
+func (b *groupBatch) add(c *pb.FateChange) error {
+	m := b.m
+	var last transition
+	for key, messageID := range runItems(c) {
+		at := b.indexOf(item{c.GetLocation(), key})
+		now := b.changed[at].fate
+		if next, ok := last.repeat(now, c, messageID); ok {
+			b.changed[at].fate = next
+			continue
+		}
 		if t := c.GetTakeOver(); t != nil && now == nil {
-			if err := m.checkTakeOver(g.Name, itemID.key, t); err != nil {
+			if err := m.checkTakeOver(b.group.Name, key, t); err != nil {
 				return err
 			}
 			// The fate leaves its old record in the same batch, so two locations never both have it.
-			from := id{t.GetFrom(), itemID.key}
-			changed[from] = nil
-			order = append(order, from)
+			from := b.indexOf(item{t.GetFrom(), key})
+			b.changed[from].fate = nil
 		}
-		next, err := NextFate(now, m.withoutNewFields(now, c), b.GetEpoch(), m.at)
+		next, err := NextFate(now, m.withoutNewFields(now, forMessage(c, messageID)), b.group.Epoch, m.at)
 		if err != nil {
-			return fmt.Errorf("location %q, item %q: %w", m.locationOf(itemID.location), itemID.key, err)
+			return fmt.Errorf("location %q, item %q: %w", m.locationOf(c.GetLocation()), key, err)
 		}
 		if next != nil && m.s.Version < VersionOfRecords {
 			next.Suspensions = 0 // nodes of earlier versions do not count them
 		}
-		changed[itemID] = next
+		b.changed[at].fate = next
+		last = transition{from: now, to: next}
 	}
-	for _, itemID := range order {
-		m.setFate(itemID.location, itemID.key, changed[itemID])
-	}
-	m.recordEffects(g, b.GetChanges())
 	return nil
+}
+
+// indexOf returns an item's index in changed. A new entry starts with the stored fate.
+func (b *groupBatch) indexOf(id item) int {
+	at, ok := b.index[id]
+	if !ok {
+		at = len(b.changed)
+		b.index[id] = at
+		b.changed = append(b.changed, changedFate{id, b.m.s.Locations[id.record].GetFates()[id.key]})
+	}
+	return at
 }
 
 // needsVersionOfProgress reports whether a change has a kind or a field that replicas before
@@ -180,7 +226,8 @@ func (m *Machine) setFate(location, key string, f *pb.Fate) {
 	if f != nil && f != was { // an existing fate may have concurrent readers
 		m.interner.intern(f)
 	}
-	m.fatesDigest ^= hashFate(location, key, was) ^ hashFate(location, key, f)
+	m.fatesDigest ^= m.oldHasher.hash(m.s.Version, location, key, was)
+	m.fatesDigest ^= m.newHasher.hash(m.s.Version, location, key, f)
 	m.undecided.change(location, key, was, f)
 	m.frozen.saveOld(location, key, was)
 	if f == nil {

@@ -35,6 +35,8 @@ type Machine struct {
 	// fatesDigest is the fates' part of the digest. digest is the latest complete digest.
 	fatesDigest uint64
 	digest      Digest
+	// setFate has a hasher for each side of a change, so that both stay cached during a run.
+	oldHasher, newHasher fateHasher
 	// undecided indexes the undelivered items by age.
 	undecided Undecided
 	interner  interner
@@ -178,7 +180,7 @@ func (m *Machine) upgrade(u *pb.Upgrade) error {
 		m.forgetLeaseLengths()
 	}
 	m.s.Version = u.GetVersion()
-	// The migration may have replaced every fate.
+	// The migration may have replaced every fate, and their hash depends on the version.
 	m.fatesDigest = digestFates(m.s)
 	m.undecided = UndecidedOf(m.s)
 	m.event(&pb.Event{Kind: "upgraded", Text: fmt.Sprintf("the ledger is at version %d", m.s.Version)})

@@ -94,16 +94,21 @@ func (m *Machine) sharedFates(in *pb.FateBatch) error {
 		return fmt.Errorf("update fates as incarnation %s, which has ended: %w", b.incarnation, ErrFenced)
 	}
 	for _, c := range in.GetChanges() {
-		id := item{c.GetLocation(), c.GetKey()}
-		i := b.changed[id]
-		if i == nil {
-			i = &sharedItem{m.s.Locations[id.record].GetFates()[id.key], LockOf(m.s, id.record, id.key)}
-			b.changed[id] = i
+		if err := m.checkRun(c); err != nil {
+			return err
 		}
-		if c.GetLocking() != pb.Locking_LOCKING_UNSPECIFIED {
-			b.changeLock(i, c)
-		} else if err := b.changeFate(i, c); err != nil {
-			return fmt.Errorf("location %q, item %q: %w", m.locationOf(id.record), id.key, err)
+		for key, messageID := range runItems(c) {
+			id := item{c.GetLocation(), key}
+			i := b.changed[id]
+			if i == nil {
+				i = &sharedItem{m.s.Locations[id.record].GetFates()[id.key], LockOf(m.s, id.record, id.key)}
+				b.changed[id] = i
+			}
+			if c.GetLocking() != pb.Locking_LOCKING_UNSPECIFIED {
+				b.changeLock(i, c)
+			} else if err := b.changeFate(i, forMessage(c, messageID)); err != nil {
+				return fmt.Errorf("location %q, item %q: %w", m.locationOf(id.record), id.key, err)
+			}
 		}
 	}
 	// leaving is set if a location that is no longer shared has lost its last lock.

@@ -24,7 +24,7 @@ import (
 //
 // Changes are idempotent, so they can be retried after an indeterminate result. A nil fate is an
 // unknown item. NextFate never modifies now. epoch and atMs come from the command that carries
-// the change.
+// the change. NextFate handles one item, and ignores c.More.
 func NextFate(now *pb.Fate, c *pb.FateChange, epoch uint64, atMs int64) (*pb.Fate, error) {
 	switch k := c.GetChange().(type) {
 	case *pb.FateChange_Intend:

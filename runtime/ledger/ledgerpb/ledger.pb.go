@@ -185,7 +185,7 @@ func (x Progress_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Progress_State.Descriptor instead.
 func (Progress_State) EnumDescriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{47, 0}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{48, 0}
 }
 
 type OrderItems_Order int32
@@ -234,7 +234,7 @@ func (x OrderItems_Order) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use OrderItems_Order.Descriptor instead.
 func (OrderItems_Order) EnumDescriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{59, 0}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{60, 0}
 }
 
 type Fate_State int32
@@ -292,7 +292,7 @@ func (x Fate_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Fate_State.Descriptor instead.
 func (Fate_State) EnumDescriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{99, 0}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{100, 0}
 }
 
 type FateDetails_Gap int32
@@ -343,7 +343,7 @@ func (x FateDetails_Gap) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use FateDetails_Gap.Descriptor instead.
 func (FateDetails_Gap) EnumDescriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{100, 0}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{101, 0}
 }
 
 type Command struct {
@@ -3377,7 +3377,10 @@ type FateChange struct {
 	Change isFateChange_Change `protobuf_oneof:"change"`
 	// Since version 5, for shared locations: the token of the lock under which the change is made, or
 	// 0 for a change to an idle item.
-	Token         uint64 `protobuf:"varint,71,opt,name=token,proto3" json:"token,omitempty"`
+	Token uint64 `protobuf:"varint,71,opt,name=token,proto3" json:"token,omitempty"`
+	// Since version 7, for Intend, Delivered, Settled and Forget: the change is repeated for each of
+	// these items, in order.
+	More          *MoreItems `protobuf:"bytes,11,opt,name=more,proto3" json:"more,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3575,6 +3578,13 @@ func (x *FateChange) GetToken() uint64 {
 	return 0
 }
 
+func (x *FateChange) GetMore() *MoreItems {
+	if x != nil {
+		return x.More
+	}
+	return nil
+}
+
 type isFateChange_Change interface {
 	isFateChange_Change()
 }
@@ -3681,6 +3691,60 @@ func (*FateChange_Adopt) isFateChange_Change() {}
 
 func (*FateChange_Locking) isFateChange_Change() {}
 
+// MoreItems names the items of a FateChange after its first.
+type MoreItems struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Keys  []string               `protobuf:"bytes,1,rep,name=keys,proto3" json:"keys,omitempty"`
+	// For an Intend, the message ID of each key. Otherwise empty.
+	MessageIds    []string `protobuf:"bytes,2,rep,name=message_ids,json=messageIds,proto3" json:"message_ids,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MoreItems) Reset() {
+	*x = MoreItems{}
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[37]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MoreItems) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MoreItems) ProtoMessage() {}
+
+func (x *MoreItems) ProtoReflect() protoreflect.Message {
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[37]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MoreItems.ProtoReflect.Descriptor instead.
+func (*MoreItems) Descriptor() ([]byte, []int) {
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{37}
+}
+
+func (x *MoreItems) GetKeys() []string {
+	if x != nil {
+		return x.Keys
+	}
+	return nil
+}
+
+func (x *MoreItems) GetMessageIds() []string {
+	if x != nil {
+		return x.MessageIds
+	}
+	return nil
+}
+
 // Checkpoint is a location's position in its source. Only the adapter understands the data.
 type Checkpoint struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -3696,7 +3760,7 @@ type Checkpoint struct {
 
 func (x *Checkpoint) Reset() {
 	*x = Checkpoint{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[37]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3708,7 +3772,7 @@ func (x *Checkpoint) String() string {
 func (*Checkpoint) ProtoMessage() {}
 
 func (x *Checkpoint) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[37]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3721,7 +3785,7 @@ func (x *Checkpoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Checkpoint.ProtoReflect.Descriptor instead.
 func (*Checkpoint) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{37}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Checkpoint) GetData() []byte {
@@ -3766,7 +3830,7 @@ type Poll struct {
 
 func (x *Poll) Reset() {
 	*x = Poll{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[38]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3778,7 +3842,7 @@ func (x *Poll) String() string {
 func (*Poll) ProtoMessage() {}
 
 func (x *Poll) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[38]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3791,7 +3855,7 @@ func (x *Poll) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Poll.ProtoReflect.Descriptor instead.
 func (*Poll) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{38}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Poll) GetUnfinished() bool {
@@ -3843,7 +3907,7 @@ type Intend struct {
 
 func (x *Intend) Reset() {
 	*x = Intend{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[39]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3855,7 +3919,7 @@ func (x *Intend) String() string {
 func (*Intend) ProtoMessage() {}
 
 func (x *Intend) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[39]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3868,7 +3932,7 @@ func (x *Intend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Intend.ProtoReflect.Descriptor instead.
 func (*Intend) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{39}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Intend) GetMessageId() string {
@@ -3977,7 +4041,7 @@ type RequestKey struct {
 
 func (x *RequestKey) Reset() {
 	*x = RequestKey{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[40]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3989,7 +4053,7 @@ func (x *RequestKey) String() string {
 func (*RequestKey) ProtoMessage() {}
 
 func (x *RequestKey) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[40]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4002,7 +4066,7 @@ func (x *RequestKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestKey.ProtoReflect.Descriptor instead.
 func (*RequestKey) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{40}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *RequestKey) GetFingerprint() uint64 {
@@ -4062,7 +4126,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[41]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4074,7 +4138,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[41]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4087,7 +4151,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{41}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Reply) GetNegative() bool {
@@ -4131,7 +4195,7 @@ type Output struct {
 
 func (x *Output) Reset() {
 	*x = Output{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[42]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4143,7 +4207,7 @@ func (x *Output) String() string {
 func (*Output) ProtoMessage() {}
 
 func (x *Output) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[42]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4156,7 +4220,7 @@ func (x *Output) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Output.ProtoReflect.Descriptor instead.
 func (*Output) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{42}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Output) GetFilename() string {
@@ -4197,7 +4261,7 @@ type MessageFailure struct {
 
 func (x *MessageFailure) Reset() {
 	*x = MessageFailure{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[43]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4209,7 +4273,7 @@ func (x *MessageFailure) String() string {
 func (*MessageFailure) ProtoMessage() {}
 
 func (x *MessageFailure) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[43]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4222,7 +4286,7 @@ func (x *MessageFailure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageFailure.ProtoReflect.Descriptor instead.
 func (*MessageFailure) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{43}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *MessageFailure) GetPort() string {
@@ -4285,7 +4349,7 @@ type Parts struct {
 
 func (x *Parts) Reset() {
 	*x = Parts{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[44]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4297,7 +4361,7 @@ func (x *Parts) String() string {
 func (*Parts) ProtoMessage() {}
 
 func (x *Parts) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[44]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4310,7 +4374,7 @@ func (x *Parts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Parts.ProtoReflect.Descriptor instead.
 func (*Parts) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{44}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Parts) GetDigest() []byte {
@@ -4374,7 +4438,7 @@ type OpenPart struct {
 
 func (x *OpenPart) Reset() {
 	*x = OpenPart{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[45]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4386,7 +4450,7 @@ func (x *OpenPart) String() string {
 func (*OpenPart) ProtoMessage() {}
 
 func (x *OpenPart) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[45]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4399,7 +4463,7 @@ func (x *OpenPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenPart.ProtoReflect.Descriptor instead.
 func (*OpenPart) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{45}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *OpenPart) GetIndex() uint32 {
@@ -4431,7 +4495,7 @@ type PartsChange struct {
 
 func (x *PartsChange) Reset() {
 	*x = PartsChange{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[46]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4443,7 +4507,7 @@ func (x *PartsChange) String() string {
 func (*PartsChange) ProtoMessage() {}
 
 func (x *PartsChange) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[46]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4456,7 +4520,7 @@ func (x *PartsChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartsChange.ProtoReflect.Descriptor instead.
 func (*PartsChange) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{46}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *PartsChange) GetParts() *Parts {
@@ -4503,7 +4567,7 @@ type Progress struct {
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[47]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4515,7 +4579,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[47]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4528,7 +4592,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{47}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Progress) GetPort() string {
@@ -4600,7 +4664,7 @@ type TakeOver struct {
 
 func (x *TakeOver) Reset() {
 	*x = TakeOver{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[48]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4612,7 +4676,7 @@ func (x *TakeOver) String() string {
 func (*TakeOver) ProtoMessage() {}
 
 func (x *TakeOver) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[48]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4625,7 +4689,7 @@ func (x *TakeOver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeOver.ProtoReflect.Descriptor instead.
 func (*TakeOver) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{48}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *TakeOver) GetFrom() string {
@@ -4664,7 +4728,7 @@ type Notice struct {
 
 func (x *Notice) Reset() {
 	*x = Notice{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[49]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4676,7 +4740,7 @@ func (x *Notice) String() string {
 func (*Notice) ProtoMessage() {}
 
 func (x *Notice) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[49]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4689,7 +4753,7 @@ func (x *Notice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notice.ProtoReflect.Descriptor instead.
 func (*Notice) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{49}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Notice) GetKind() string {
@@ -4743,7 +4807,7 @@ type Redirect struct {
 
 func (x *Redirect) Reset() {
 	*x = Redirect{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[50]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4755,7 +4819,7 @@ func (x *Redirect) String() string {
 func (*Redirect) ProtoMessage() {}
 
 func (x *Redirect) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[50]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4768,7 +4832,7 @@ func (x *Redirect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Redirect.ProtoReflect.Descriptor instead.
 func (*Redirect) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{50}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Redirect) GetFrom() string {
@@ -4819,7 +4883,7 @@ type Delivered struct {
 
 func (x *Delivered) Reset() {
 	*x = Delivered{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[51]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4831,7 +4895,7 @@ func (x *Delivered) String() string {
 func (*Delivered) ProtoMessage() {}
 
 func (x *Delivered) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[51]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4844,7 +4908,7 @@ func (x *Delivered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delivered.ProtoReflect.Descriptor instead.
 func (*Delivered) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{51}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *Delivered) GetPorts() []string {
@@ -4879,7 +4943,7 @@ type Delivery struct {
 
 func (x *Delivery) Reset() {
 	*x = Delivery{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[52]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4891,7 +4955,7 @@ func (x *Delivery) String() string {
 func (*Delivery) ProtoMessage() {}
 
 func (x *Delivery) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[52]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4904,7 +4968,7 @@ func (x *Delivery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delivery.ProtoReflect.Descriptor instead.
 func (*Delivery) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{52}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Delivery) GetPort() string {
@@ -4945,7 +5009,7 @@ type Suspend struct {
 
 func (x *Suspend) Reset() {
 	*x = Suspend{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[53]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4957,7 +5021,7 @@ func (x *Suspend) String() string {
 func (*Suspend) ProtoMessage() {}
 
 func (x *Suspend) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[53]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4970,7 +5034,7 @@ func (x *Suspend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Suspend.ProtoReflect.Descriptor instead.
 func (*Suspend) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{53}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Suspend) GetReason() string {
@@ -5038,7 +5102,7 @@ type Acknowledged struct {
 
 func (x *Acknowledged) Reset() {
 	*x = Acknowledged{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[54]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5050,7 +5114,7 @@ func (x *Acknowledged) String() string {
 func (*Acknowledged) ProtoMessage() {}
 
 func (x *Acknowledged) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[54]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5063,7 +5127,7 @@ func (x *Acknowledged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Acknowledged.ProtoReflect.Descriptor instead.
 func (*Acknowledged) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{54}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{55}
 }
 
 // Attempt is one failed send attempt.
@@ -5078,7 +5142,7 @@ type Attempt struct {
 
 func (x *Attempt) Reset() {
 	*x = Attempt{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[55]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5090,7 +5154,7 @@ func (x *Attempt) String() string {
 func (*Attempt) ProtoMessage() {}
 
 func (x *Attempt) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[55]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5103,7 +5167,7 @@ func (x *Attempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attempt.ProtoReflect.Descriptor instead.
 func (*Attempt) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{55}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *Attempt) GetAtMs() int64 {
@@ -5137,7 +5201,7 @@ type Adopt struct {
 
 func (x *Adopt) Reset() {
 	*x = Adopt{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[56]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5149,7 +5213,7 @@ func (x *Adopt) String() string {
 func (*Adopt) ProtoMessage() {}
 
 func (x *Adopt) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[56]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5162,7 +5226,7 @@ func (x *Adopt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Adopt.ProtoReflect.Descriptor instead.
 func (*Adopt) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{56}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Adopt) GetMessageId() string {
@@ -5187,7 +5251,7 @@ type Settled struct {
 
 func (x *Settled) Reset() {
 	*x = Settled{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[57]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5199,7 +5263,7 @@ func (x *Settled) String() string {
 func (*Settled) ProtoMessage() {}
 
 func (x *Settled) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[57]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5212,7 +5276,7 @@ func (x *Settled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settled.ProtoReflect.Descriptor instead.
 func (*Settled) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{57}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{58}
 }
 
 type Forget struct {
@@ -5223,7 +5287,7 @@ type Forget struct {
 
 func (x *Forget) Reset() {
 	*x = Forget{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[58]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5235,7 +5299,7 @@ func (x *Forget) String() string {
 func (*Forget) ProtoMessage() {}
 
 func (x *Forget) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[58]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5248,7 +5312,7 @@ func (x *Forget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forget.ProtoReflect.Descriptor instead.
 func (*Forget) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{58}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{59}
 }
 
 // OrderItems is an operator's decision about suspended items. Each item is handled independently:
@@ -5267,7 +5331,7 @@ type OrderItems struct {
 
 func (x *OrderItems) Reset() {
 	*x = OrderItems{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[59]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5279,7 +5343,7 @@ func (x *OrderItems) String() string {
 func (*OrderItems) ProtoMessage() {}
 
 func (x *OrderItems) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[59]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5292,7 +5356,7 @@ func (x *OrderItems) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrderItems.ProtoReflect.Descriptor instead.
 func (*OrderItems) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{59}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *OrderItems) GetOrder() OrderItems_Order {
@@ -5334,7 +5398,7 @@ type ItemRef struct {
 
 func (x *ItemRef) Reset() {
 	*x = ItemRef{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[60]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5346,7 +5410,7 @@ func (x *ItemRef) String() string {
 func (*ItemRef) ProtoMessage() {}
 
 func (x *ItemRef) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[60]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5359,7 +5423,7 @@ func (x *ItemRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemRef.ProtoReflect.Descriptor instead.
 func (*ItemRef) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{60}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *ItemRef) GetLocation() string {
@@ -5395,7 +5459,7 @@ type SetEndpoint struct {
 
 func (x *SetEndpoint) Reset() {
 	*x = SetEndpoint{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[61]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5407,7 +5471,7 @@ func (x *SetEndpoint) String() string {
 func (*SetEndpoint) ProtoMessage() {}
 
 func (x *SetEndpoint) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[61]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5420,7 +5484,7 @@ func (x *SetEndpoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetEndpoint.ProtoReflect.Descriptor instead.
 func (*SetEndpoint) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{61}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *SetEndpoint) GetName() string {
@@ -5458,7 +5522,7 @@ type ReleaseLocation struct {
 
 func (x *ReleaseLocation) Reset() {
 	*x = ReleaseLocation{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[62]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5470,7 +5534,7 @@ func (x *ReleaseLocation) String() string {
 func (*ReleaseLocation) ProtoMessage() {}
 
 func (x *ReleaseLocation) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[62]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5483,7 +5547,7 @@ func (x *ReleaseLocation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseLocation.ProtoReflect.Descriptor instead.
 func (*ReleaseLocation) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{62}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *ReleaseLocation) GetLocation() string {
@@ -5520,7 +5584,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[63]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5532,7 +5596,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[63]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5545,7 +5609,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{63}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *Hold) GetBackupMs() int64 {
@@ -5586,7 +5650,7 @@ type Backup struct {
 
 func (x *Backup) Reset() {
 	*x = Backup{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[64]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5598,7 +5662,7 @@ func (x *Backup) String() string {
 func (*Backup) ProtoMessage() {}
 
 func (x *Backup) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[64]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5611,7 +5675,7 @@ func (x *Backup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backup.ProtoReflect.Descriptor instead.
 func (*Backup) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{64}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *Backup) GetAtMs() int64 {
@@ -5676,7 +5740,7 @@ type BackupSource struct {
 
 func (x *BackupSource) Reset() {
 	*x = BackupSource{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[65]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5688,7 +5752,7 @@ func (x *BackupSource) String() string {
 func (*BackupSource) ProtoMessage() {}
 
 func (x *BackupSource) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[65]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5701,7 +5765,7 @@ func (x *BackupSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupSource.ProtoReflect.Descriptor instead.
 func (*BackupSource) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{65}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *BackupSource) GetTls() bool {
@@ -5739,7 +5803,7 @@ type SetSecret struct {
 
 func (x *SetSecret) Reset() {
 	*x = SetSecret{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[66]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5751,7 +5815,7 @@ func (x *SetSecret) String() string {
 func (*SetSecret) ProtoMessage() {}
 
 func (x *SetSecret) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[66]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5764,7 +5828,7 @@ func (x *SetSecret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetSecret.ProtoReflect.Descriptor instead.
 func (*SetSecret) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{66}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *SetSecret) GetName() string {
@@ -5803,7 +5867,7 @@ type SetKey struct {
 
 func (x *SetKey) Reset() {
 	*x = SetKey{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[67]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5815,7 +5879,7 @@ func (x *SetKey) String() string {
 func (*SetKey) ProtoMessage() {}
 
 func (x *SetKey) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[67]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5828,7 +5892,7 @@ func (x *SetKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetKey.ProtoReflect.Descriptor instead.
 func (*SetKey) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{67}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *SetKey) GetRecipient() string {
@@ -5870,7 +5934,7 @@ type ShareKey struct {
 
 func (x *ShareKey) Reset() {
 	*x = ShareKey{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[68]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5882,7 +5946,7 @@ func (x *ShareKey) String() string {
 func (*ShareKey) ProtoMessage() {}
 
 func (x *ShareKey) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[68]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5895,7 +5959,7 @@ func (x *ShareKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareKey.ProtoReflect.Descriptor instead.
 func (*ShareKey) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{68}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *ShareKey) GetRecipient() string {
@@ -5923,7 +5987,7 @@ type Note struct {
 
 func (x *Note) Reset() {
 	*x = Note{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[69]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5935,7 +5999,7 @@ func (x *Note) String() string {
 func (*Note) ProtoMessage() {}
 
 func (x *Note) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[69]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5948,7 +6012,7 @@ func (x *Note) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Note.ProtoReflect.Descriptor instead.
 func (*Note) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{69}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *Note) GetKind() string {
@@ -5979,7 +6043,7 @@ type SetToken struct {
 
 func (x *SetToken) Reset() {
 	*x = SetToken{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[70]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5991,7 +6055,7 @@ func (x *SetToken) String() string {
 func (*SetToken) ProtoMessage() {}
 
 func (x *SetToken) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[70]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6004,7 +6068,7 @@ func (x *SetToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetToken.ProtoReflect.Descriptor instead.
 func (*SetToken) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{70}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *SetToken) GetName() string {
@@ -6047,7 +6111,7 @@ type Token struct {
 
 func (x *Token) Reset() {
 	*x = Token{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[71]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6059,7 +6123,7 @@ func (x *Token) String() string {
 func (*Token) ProtoMessage() {}
 
 func (x *Token) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[71]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6072,7 +6136,7 @@ func (x *Token) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Token.ProtoReflect.Descriptor instead.
 func (*Token) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{71}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *Token) GetRole() string {
@@ -6157,7 +6221,7 @@ type EditGrants struct {
 
 func (x *EditGrants) Reset() {
 	*x = EditGrants{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[72]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6169,7 +6233,7 @@ func (x *EditGrants) String() string {
 func (*EditGrants) ProtoMessage() {}
 
 func (x *EditGrants) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[72]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6182,7 +6246,7 @@ func (x *EditGrants) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditGrants.ProtoReflect.Descriptor instead.
 func (*EditGrants) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{72}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *EditGrants) GetApplication() string {
@@ -6216,7 +6280,7 @@ type ApplicationGrants struct {
 
 func (x *ApplicationGrants) Reset() {
 	*x = ApplicationGrants{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[73]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6228,7 +6292,7 @@ func (x *ApplicationGrants) String() string {
 func (*ApplicationGrants) ProtoMessage() {}
 
 func (x *ApplicationGrants) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[73]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6241,7 +6305,7 @@ func (x *ApplicationGrants) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplicationGrants.ProtoReflect.Descriptor instead.
 func (*ApplicationGrants) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{73}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *ApplicationGrants) GetEntries() []string {
@@ -6264,7 +6328,7 @@ type Vault struct {
 
 func (x *Vault) Reset() {
 	*x = Vault{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[74]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6276,7 +6340,7 @@ func (x *Vault) String() string {
 func (*Vault) ProtoMessage() {}
 
 func (x *Vault) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[74]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6289,7 +6353,7 @@ func (x *Vault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Vault.ProtoReflect.Descriptor instead.
 func (*Vault) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{74}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *Vault) GetRecipient() string {
@@ -6331,7 +6395,7 @@ type Share struct {
 
 func (x *Share) Reset() {
 	*x = Share{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[75]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6343,7 +6407,7 @@ func (x *Share) String() string {
 func (*Share) ProtoMessage() {}
 
 func (x *Share) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[75]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6356,7 +6420,7 @@ func (x *Share) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Share.ProtoReflect.Descriptor instead.
 func (*Share) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{75}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *Share) GetRecipient() string {
@@ -6384,7 +6448,7 @@ type Secret struct {
 
 func (x *Secret) Reset() {
 	*x = Secret{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[76]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6396,7 +6460,7 @@ func (x *Secret) String() string {
 func (*Secret) ProtoMessage() {}
 
 func (x *Secret) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[76]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6409,7 +6473,7 @@ func (x *Secret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Secret.ProtoReflect.Descriptor instead.
 func (*Secret) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{76}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *Secret) GetSealed() []byte {
@@ -6480,7 +6544,7 @@ type State struct {
 
 func (x *State) Reset() {
 	*x = State{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[77]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6492,7 +6556,7 @@ func (x *State) String() string {
 func (*State) ProtoMessage() {}
 
 func (x *State) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[77]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6505,7 +6569,7 @@ func (x *State) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use State.ProtoReflect.Descriptor instead.
 func (*State) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{77}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *State) GetSessions() map[string]*Session {
@@ -6721,7 +6785,7 @@ type ItemLocks struct {
 
 func (x *ItemLocks) Reset() {
 	*x = ItemLocks{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[78]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6733,7 +6797,7 @@ func (x *ItemLocks) String() string {
 func (*ItemLocks) ProtoMessage() {}
 
 func (x *ItemLocks) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[78]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6746,7 +6810,7 @@ func (x *ItemLocks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemLocks.ProtoReflect.Descriptor instead.
 func (*ItemLocks) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{78}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *ItemLocks) GetByKey() map[string]*ItemLock {
@@ -6768,7 +6832,7 @@ type ItemLock struct {
 
 func (x *ItemLock) Reset() {
 	*x = ItemLock{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[79]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6780,7 +6844,7 @@ func (x *ItemLock) String() string {
 func (*ItemLock) ProtoMessage() {}
 
 func (x *ItemLock) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[79]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6793,7 +6857,7 @@ func (x *ItemLock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemLock.ProtoReflect.Descriptor instead.
 func (*ItemLock) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{79}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *ItemLock) GetIncarnation() string {
@@ -6821,7 +6885,7 @@ type Notices struct {
 
 func (x *Notices) Reset() {
 	*x = Notices{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[80]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6833,7 +6897,7 @@ func (x *Notices) String() string {
 func (*Notices) ProtoMessage() {}
 
 func (x *Notices) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[80]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6846,7 +6910,7 @@ func (x *Notices) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notices.ProtoReflect.Descriptor instead.
 func (*Notices) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{80}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *Notices) GetRecorded() []*RecordedNotice {
@@ -6869,7 +6933,7 @@ type RecordedNotice struct {
 
 func (x *RecordedNotice) Reset() {
 	*x = RecordedNotice{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[81]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6881,7 +6945,7 @@ func (x *RecordedNotice) String() string {
 func (*RecordedNotice) ProtoMessage() {}
 
 func (x *RecordedNotice) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[81]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6894,7 +6958,7 @@ func (x *RecordedNotice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordedNotice.ProtoReflect.Descriptor instead.
 func (*RecordedNotice) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{81}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *RecordedNotice) GetAtMs() int64 {
@@ -6941,7 +7005,7 @@ type Expecting struct {
 
 func (x *Expecting) Reset() {
 	*x = Expecting{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[82]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6953,7 +7017,7 @@ func (x *Expecting) String() string {
 func (*Expecting) ProtoMessage() {}
 
 func (x *Expecting) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[82]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6966,7 +7030,7 @@ func (x *Expecting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Expecting.ProtoReflect.Descriptor instead.
 func (*Expecting) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{82}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *Expecting) GetByText() map[string]*Expected {
@@ -6991,7 +7055,7 @@ type Expected struct {
 
 func (x *Expected) Reset() {
 	*x = Expected{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[83]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7003,7 +7067,7 @@ func (x *Expected) String() string {
 func (*Expected) ProtoMessage() {}
 
 func (x *Expected) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[83]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7016,7 +7080,7 @@ func (x *Expected) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Expected.ProtoReflect.Descriptor instead.
 func (*Expected) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{83}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *Expected) GetSinceMs() int64 {
@@ -7064,7 +7128,7 @@ type Draft struct {
 
 func (x *Draft) Reset() {
 	*x = Draft{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[84]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7076,7 +7140,7 @@ func (x *Draft) String() string {
 func (*Draft) ProtoMessage() {}
 
 func (x *Draft) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[84]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7089,7 +7153,7 @@ func (x *Draft) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Draft.ProtoReflect.Descriptor instead.
 func (*Draft) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{84}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *Draft) GetCommand() string {
@@ -7145,7 +7209,7 @@ type Record struct {
 
 func (x *Record) Reset() {
 	*x = Record{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[85]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7157,7 +7221,7 @@ func (x *Record) String() string {
 func (*Record) ProtoMessage() {}
 
 func (x *Record) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[85]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7170,7 +7234,7 @@ func (x *Record) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Record.ProtoReflect.Descriptor instead.
 func (*Record) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{85}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *Record) GetLocation() string {
@@ -7299,7 +7363,7 @@ type Node struct {
 
 func (x *Node) Reset() {
 	*x = Node{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[86]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7311,7 +7375,7 @@ func (x *Node) String() string {
 func (*Node) ProtoMessage() {}
 
 func (x *Node) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[86]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7324,7 +7388,7 @@ func (x *Node) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Node.ProtoReflect.Descriptor instead.
 func (*Node) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{86}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *Node) GetOrder() SetNode_Order {
@@ -7365,7 +7429,7 @@ type Host struct {
 
 func (x *Host) Reset() {
 	*x = Host{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[87]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7377,7 +7441,7 @@ func (x *Host) String() string {
 func (*Host) ProtoMessage() {}
 
 func (x *Host) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[87]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7390,7 +7454,7 @@ func (x *Host) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Host.ProtoReflect.Descriptor instead.
 func (*Host) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{87}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *Host) GetStopped() bool {
@@ -7420,7 +7484,7 @@ type RecordDrill struct {
 
 func (x *RecordDrill) Reset() {
 	*x = RecordDrill{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[88]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7432,7 +7496,7 @@ func (x *RecordDrill) String() string {
 func (*RecordDrill) ProtoMessage() {}
 
 func (x *RecordDrill) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[88]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7445,7 +7509,7 @@ func (x *RecordDrill) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordDrill.ProtoReflect.Descriptor instead.
 func (*RecordDrill) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{88}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *RecordDrill) GetHost() string {
@@ -7488,7 +7552,7 @@ type Drill struct {
 
 func (x *Drill) Reset() {
 	*x = Drill{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[89]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7500,7 +7564,7 @@ func (x *Drill) String() string {
 func (*Drill) ProtoMessage() {}
 
 func (x *Drill) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[89]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7513,7 +7577,7 @@ func (x *Drill) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Drill.ProtoReflect.Descriptor instead.
 func (*Drill) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{89}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *Drill) GetAtMs() int64 {
@@ -7573,7 +7637,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[90]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7585,7 +7649,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[90]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7598,7 +7662,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{90}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *Event) GetIndex() uint64 {
@@ -7749,7 +7813,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[91]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7761,7 +7825,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[91]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7774,7 +7838,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{91}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *Session) GetIncarnation() string {
@@ -7970,7 +8034,7 @@ type AdapterInfo struct {
 
 func (x *AdapterInfo) Reset() {
 	*x = AdapterInfo{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[92]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7982,7 +8046,7 @@ func (x *AdapterInfo) String() string {
 func (*AdapterInfo) ProtoMessage() {}
 
 func (x *AdapterInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[92]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7995,7 +8059,7 @@ func (x *AdapterInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdapterInfo.ProtoReflect.Descriptor instead.
 func (*AdapterInfo) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{92}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *AdapterInfo) GetName() string {
@@ -8072,7 +8136,7 @@ type Group struct {
 
 func (x *Group) Reset() {
 	*x = Group{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[93]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8084,7 +8148,7 @@ func (x *Group) String() string {
 func (*Group) ProtoMessage() {}
 
 func (x *Group) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[93]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8097,7 +8161,7 @@ func (x *Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Group.ProtoReflect.Descriptor instead.
 func (*Group) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{93}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *Group) GetName() string {
@@ -8234,7 +8298,7 @@ type SetAddresses struct {
 
 func (x *SetAddresses) Reset() {
 	*x = SetAddresses{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[94]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8246,7 +8310,7 @@ func (x *SetAddresses) String() string {
 func (*SetAddresses) ProtoMessage() {}
 
 func (x *SetAddresses) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[94]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8259,7 +8323,7 @@ func (x *SetAddresses) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAddresses.ProtoReflect.Descriptor instead.
 func (*SetAddresses) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{94}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *SetAddresses) GetIncarnation() string {
@@ -8295,7 +8359,7 @@ type AddressClaim struct {
 
 func (x *AddressClaim) Reset() {
 	*x = AddressClaim{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[95]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8307,7 +8371,7 @@ func (x *AddressClaim) String() string {
 func (*AddressClaim) ProtoMessage() {}
 
 func (x *AddressClaim) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[95]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8320,7 +8384,7 @@ func (x *AddressClaim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddressClaim.ProtoReflect.Descriptor instead.
 func (*AddressClaim) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{95}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *AddressClaim) GetIncarnation() string {
@@ -8356,7 +8420,7 @@ type Failure struct {
 
 func (x *Failure) Reset() {
 	*x = Failure{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[96]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8368,7 +8432,7 @@ func (x *Failure) String() string {
 func (*Failure) ProtoMessage() {}
 
 func (x *Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[96]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8381,7 +8445,7 @@ func (x *Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failure.ProtoReflect.Descriptor instead.
 func (*Failure) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{96}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *Failure) GetAtMs() int64 {
@@ -8432,7 +8496,7 @@ type Deployment struct {
 
 func (x *Deployment) Reset() {
 	*x = Deployment{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[97]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8444,7 +8508,7 @@ func (x *Deployment) String() string {
 func (*Deployment) ProtoMessage() {}
 
 func (x *Deployment) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[97]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8457,7 +8521,7 @@ func (x *Deployment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deployment.ProtoReflect.Descriptor instead.
 func (*Deployment) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{97}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *Deployment) GetVersion() uint64 {
@@ -8567,7 +8631,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[98]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8579,7 +8643,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[98]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8592,7 +8656,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{98}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *Location) GetFates() map[string]*Fate {
@@ -8632,7 +8696,7 @@ type Fate struct {
 
 func (x *Fate) Reset() {
 	*x = Fate{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[99]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8644,7 +8708,7 @@ func (x *Fate) String() string {
 func (*Fate) ProtoMessage() {}
 
 func (x *Fate) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[99]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8657,7 +8721,7 @@ func (x *Fate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fate.ProtoReflect.Descriptor instead.
 func (*Fate) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{99}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *Fate) GetState() Fate_State {
@@ -8789,7 +8853,7 @@ type FateDetails struct {
 
 func (x *FateDetails) Reset() {
 	*x = FateDetails{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[100]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8801,7 +8865,7 @@ func (x *FateDetails) String() string {
 func (*FateDetails) ProtoMessage() {}
 
 func (x *FateDetails) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[100]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8814,7 +8878,7 @@ func (x *FateDetails) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FateDetails.ProtoReflect.Descriptor instead.
 func (*FateDetails) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{100}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *FateDetails) GetOrderKey() string {
@@ -8953,7 +9017,7 @@ type DeliverySeeds struct {
 
 func (x *DeliverySeeds) Reset() {
 	*x = DeliverySeeds{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[101]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8965,7 +9029,7 @@ func (x *DeliverySeeds) String() string {
 func (*DeliverySeeds) ProtoMessage() {}
 
 func (x *DeliverySeeds) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[101]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8978,7 +9042,7 @@ func (x *DeliverySeeds) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliverySeeds.ProtoReflect.Descriptor instead.
 func (*DeliverySeeds) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{101}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *DeliverySeeds) GetOverrides() []*DeliverySeeds_Override {
@@ -9003,7 +9067,7 @@ type BeforeRedirect struct {
 
 func (x *BeforeRedirect) Reset() {
 	*x = BeforeRedirect{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[102]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9015,7 +9079,7 @@ func (x *BeforeRedirect) String() string {
 func (*BeforeRedirect) ProtoMessage() {}
 
 func (x *BeforeRedirect) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[102]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9028,7 +9092,7 @@ func (x *BeforeRedirect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeforeRedirect.ProtoReflect.Descriptor instead.
 func (*BeforeRedirect) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{102}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *BeforeRedirect) GetPending() []string {
@@ -9070,7 +9134,7 @@ type SetDependencies struct {
 
 func (x *SetDependencies) Reset() {
 	*x = SetDependencies{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[103]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9082,7 +9146,7 @@ func (x *SetDependencies) String() string {
 func (*SetDependencies) ProtoMessage() {}
 
 func (x *SetDependencies) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[103]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9095,7 +9159,7 @@ func (x *SetDependencies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDependencies.ProtoReflect.Descriptor instead.
 func (*SetDependencies) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{103}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *SetDependencies) GetIncarnation() string {
@@ -9125,7 +9189,7 @@ type DependencyState struct {
 
 func (x *DependencyState) Reset() {
 	*x = DependencyState{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[104]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9137,7 +9201,7 @@ func (x *DependencyState) String() string {
 func (*DependencyState) ProtoMessage() {}
 
 func (x *DependencyState) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[104]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9150,7 +9214,7 @@ func (x *DependencyState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DependencyState.ProtoReflect.Descriptor instead.
 func (*DependencyState) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{104}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *DependencyState) GetHost() string {
@@ -9192,7 +9256,7 @@ type DeliverySeeds_Override struct {
 
 func (x *DeliverySeeds_Override) Reset() {
 	*x = DeliverySeeds_Override{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[156]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9204,7 +9268,7 @@ func (x *DeliverySeeds_Override) String() string {
 func (*DeliverySeeds_Override) ProtoMessage() {}
 
 func (x *DeliverySeeds_Override) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[156]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9217,7 +9281,7 @@ func (x *DeliverySeeds_Override) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliverySeeds_Override.ProtoReflect.Descriptor instead.
 func (*DeliverySeeds_Override) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{101, 0}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{102, 0}
 }
 
 func (x *DeliverySeeds_Override) GetPort() string {
@@ -9505,7 +9569,7 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x14\n" +
 	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\x128\n" +
-	"\achanges\x18\x04 \x03(\v2\x1e.fairlead.ledger.v1.FateChangeR\achanges\"\xc1\a\n" +
+	"\achanges\x18\x04 \x03(\v2\x1e.fairlead.ledger.v1.FateChangeR\achanges\"\xf4\a\n" +
 	"\n" +
 	"FateChange\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12\x10\n" +
@@ -9528,8 +9592,13 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\facknowledged\x18) \x01(\v2 .fairlead.ledger.v1.AcknowledgedH\x00R\facknowledged\x121\n" +
 	"\x05adopt\x18< \x01(\v2\x19.fairlead.ledger.v1.AdoptH\x00R\x05adopt\x127\n" +
 	"\alocking\x18F \x01(\x0e2\x1b.fairlead.ledger.v1.LockingH\x00R\alocking\x12\x14\n" +
-	"\x05token\x18G \x01(\x04R\x05tokenB\b\n" +
-	"\x06change\"v\n" +
+	"\x05token\x18G \x01(\x04R\x05token\x121\n" +
+	"\x04more\x18\v \x01(\v2\x1d.fairlead.ledger.v1.MoreItemsR\x04moreB\b\n" +
+	"\x06change\"@\n" +
+	"\tMoreItems\x12\x12\n" +
+	"\x04keys\x18\x01 \x03(\tR\x04keys\x12\x1f\n" +
+	"\vmessage_ids\x18\x02 \x03(\tR\n" +
+	"messageIds\"v\n" +
 	"\n" +
 	"Checkpoint\x12\x12\n" +
 	"\x04data\x18\x01 \x01(\fR\x04data\x12 \n" +
@@ -10164,7 +10233,7 @@ func file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP() []byte {
 }
 
 var file_runtime_ledger_ledgerpb_ledger_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
-var file_runtime_ledger_ledgerpb_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 158)
+var file_runtime_ledger_ledgerpb_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 159)
 var file_runtime_ledger_ledgerpb_ledger_proto_goTypes = []any{
 	(Locking)(0),                   // 0: fairlead.ledger.v1.Locking
 	(SetNode_Order)(0),             // 1: fairlead.ledger.v1.SetNode.Order
@@ -10209,127 +10278,128 @@ var file_runtime_ledger_ledgerpb_ledger_proto_goTypes = []any{
 	(*Yield)(nil),                  // 40: fairlead.ledger.v1.Yield
 	(*FateBatch)(nil),              // 41: fairlead.ledger.v1.FateBatch
 	(*FateChange)(nil),             // 42: fairlead.ledger.v1.FateChange
-	(*Checkpoint)(nil),             // 43: fairlead.ledger.v1.Checkpoint
-	(*Poll)(nil),                   // 44: fairlead.ledger.v1.Poll
-	(*Intend)(nil),                 // 45: fairlead.ledger.v1.Intend
-	(*RequestKey)(nil),             // 46: fairlead.ledger.v1.RequestKey
-	(*Reply)(nil),                  // 47: fairlead.ledger.v1.Reply
-	(*Output)(nil),                 // 48: fairlead.ledger.v1.Output
-	(*MessageFailure)(nil),         // 49: fairlead.ledger.v1.MessageFailure
-	(*Parts)(nil),                  // 50: fairlead.ledger.v1.Parts
-	(*OpenPart)(nil),               // 51: fairlead.ledger.v1.OpenPart
-	(*PartsChange)(nil),            // 52: fairlead.ledger.v1.PartsChange
-	(*Progress)(nil),               // 53: fairlead.ledger.v1.Progress
-	(*TakeOver)(nil),               // 54: fairlead.ledger.v1.TakeOver
-	(*Notice)(nil),                 // 55: fairlead.ledger.v1.Notice
-	(*Redirect)(nil),               // 56: fairlead.ledger.v1.Redirect
-	(*Delivered)(nil),              // 57: fairlead.ledger.v1.Delivered
-	(*Delivery)(nil),               // 58: fairlead.ledger.v1.Delivery
-	(*Suspend)(nil),                // 59: fairlead.ledger.v1.Suspend
-	(*Acknowledged)(nil),           // 60: fairlead.ledger.v1.Acknowledged
-	(*Attempt)(nil),                // 61: fairlead.ledger.v1.Attempt
-	(*Adopt)(nil),                  // 62: fairlead.ledger.v1.Adopt
-	(*Settled)(nil),                // 63: fairlead.ledger.v1.Settled
-	(*Forget)(nil),                 // 64: fairlead.ledger.v1.Forget
-	(*OrderItems)(nil),             // 65: fairlead.ledger.v1.OrderItems
-	(*ItemRef)(nil),                // 66: fairlead.ledger.v1.ItemRef
-	(*SetEndpoint)(nil),            // 67: fairlead.ledger.v1.SetEndpoint
-	(*ReleaseLocation)(nil),        // 68: fairlead.ledger.v1.ReleaseLocation
-	(*Hold)(nil),                   // 69: fairlead.ledger.v1.Hold
-	(*Backup)(nil),                 // 70: fairlead.ledger.v1.Backup
-	(*BackupSource)(nil),           // 71: fairlead.ledger.v1.BackupSource
-	(*SetSecret)(nil),              // 72: fairlead.ledger.v1.SetSecret
-	(*SetKey)(nil),                 // 73: fairlead.ledger.v1.SetKey
-	(*ShareKey)(nil),               // 74: fairlead.ledger.v1.ShareKey
-	(*Note)(nil),                   // 75: fairlead.ledger.v1.Note
-	(*SetToken)(nil),               // 76: fairlead.ledger.v1.SetToken
-	(*Token)(nil),                  // 77: fairlead.ledger.v1.Token
-	(*EditGrants)(nil),             // 78: fairlead.ledger.v1.EditGrants
-	(*ApplicationGrants)(nil),      // 79: fairlead.ledger.v1.ApplicationGrants
-	(*Vault)(nil),                  // 80: fairlead.ledger.v1.Vault
-	(*Share)(nil),                  // 81: fairlead.ledger.v1.Share
-	(*Secret)(nil),                 // 82: fairlead.ledger.v1.Secret
-	(*State)(nil),                  // 83: fairlead.ledger.v1.State
-	(*ItemLocks)(nil),              // 84: fairlead.ledger.v1.ItemLocks
-	(*ItemLock)(nil),               // 85: fairlead.ledger.v1.ItemLock
-	(*Notices)(nil),                // 86: fairlead.ledger.v1.Notices
-	(*RecordedNotice)(nil),         // 87: fairlead.ledger.v1.RecordedNotice
-	(*Expecting)(nil),              // 88: fairlead.ledger.v1.Expecting
-	(*Expected)(nil),               // 89: fairlead.ledger.v1.Expected
-	(*Draft)(nil),                  // 90: fairlead.ledger.v1.Draft
-	(*Record)(nil),                 // 91: fairlead.ledger.v1.Record
-	(*Node)(nil),                   // 92: fairlead.ledger.v1.Node
-	(*Host)(nil),                   // 93: fairlead.ledger.v1.Host
-	(*RecordDrill)(nil),            // 94: fairlead.ledger.v1.RecordDrill
-	(*Drill)(nil),                  // 95: fairlead.ledger.v1.Drill
-	(*Event)(nil),                  // 96: fairlead.ledger.v1.Event
-	(*Session)(nil),                // 97: fairlead.ledger.v1.Session
-	(*AdapterInfo)(nil),            // 98: fairlead.ledger.v1.AdapterInfo
-	(*Group)(nil),                  // 99: fairlead.ledger.v1.Group
-	(*SetAddresses)(nil),           // 100: fairlead.ledger.v1.SetAddresses
-	(*AddressClaim)(nil),           // 101: fairlead.ledger.v1.AddressClaim
-	(*Failure)(nil),                // 102: fairlead.ledger.v1.Failure
-	(*Deployment)(nil),             // 103: fairlead.ledger.v1.Deployment
-	(*Location)(nil),               // 104: fairlead.ledger.v1.Location
-	(*Fate)(nil),                   // 105: fairlead.ledger.v1.Fate
-	(*FateDetails)(nil),            // 106: fairlead.ledger.v1.FateDetails
-	(*DeliverySeeds)(nil),          // 107: fairlead.ledger.v1.DeliverySeeds
-	(*BeforeRedirect)(nil),         // 108: fairlead.ledger.v1.BeforeRedirect
-	(*SetDependencies)(nil),        // 109: fairlead.ledger.v1.SetDependencies
-	(*DependencyState)(nil),        // 110: fairlead.ledger.v1.DependencyState
-	nil,                            // 111: fairlead.ledger.v1.Settings.ValuesEntry
-	nil,                            // 112: fairlead.ledger.v1.SetSettings.ValuesEntry
-	nil,                            // 113: fairlead.ledger.v1.DeploymentSources.SourcesEntry
-	nil,                            // 114: fairlead.ledger.v1.Deploy.LocationsEntry
-	nil,                            // 115: fairlead.ledger.v1.Deploy.SourcesEntry
-	nil,                            // 116: fairlead.ledger.v1.Deploy.RenamedEntry
-	nil,                            // 117: fairlead.ledger.v1.Deploy.ExpectedEntry
-	nil,                            // 118: fairlead.ledger.v1.Deploy.DestinationsEntry
-	nil,                            // 119: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
-	nil,                            // 120: fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
-	nil,                            // 121: fairlead.ledger.v1.Layout.LocationHostsEntry
-	nil,                            // 122: fairlead.ledger.v1.Layout.PortHostsEntry
-	nil,                            // 123: fairlead.ledger.v1.Layout.HostGroupsEntry
-	nil,                            // 124: fairlead.ledger.v1.Concern.ToldEntry
-	nil,                            // 125: fairlead.ledger.v1.Reply.SummaryEntry
-	nil,                            // 126: fairlead.ledger.v1.Suspend.ContextEntry
-	nil,                            // 127: fairlead.ledger.v1.BackupSource.SettingsEntry
-	nil,                            // 128: fairlead.ledger.v1.SetKey.SharesEntry
-	nil,                            // 129: fairlead.ledger.v1.SetKey.SealedEntry
-	nil,                            // 130: fairlead.ledger.v1.ShareKey.SharesEntry
-	nil,                            // 131: fairlead.ledger.v1.Vault.SharesEntry
-	nil,                            // 132: fairlead.ledger.v1.Vault.SecretsEntry
-	nil,                            // 133: fairlead.ledger.v1.State.SessionsEntry
-	nil,                            // 134: fairlead.ledger.v1.State.GroupsEntry
-	nil,                            // 135: fairlead.ledger.v1.State.LocationsEntry
-	nil,                            // 136: fairlead.ledger.v1.State.NodesEntry
-	nil,                            // 137: fairlead.ledger.v1.State.HostsEntry
-	nil,                            // 138: fairlead.ledger.v1.State.HoldersEntry
-	nil,                            // 139: fairlead.ledger.v1.State.StoppedLocationsEntry
-	nil,                            // 140: fairlead.ledger.v1.State.StoppedPortsEntry
-	nil,                            // 141: fairlead.ledger.v1.State.RevokedMsEntry
-	nil,                            // 142: fairlead.ledger.v1.State.HeldEntry
-	nil,                            // 143: fairlead.ledger.v1.State.RecordsEntry
-	nil,                            // 144: fairlead.ledger.v1.State.ExpectingEntry
-	nil,                            // 145: fairlead.ledger.v1.State.ConcernsEntry
-	nil,                            // 146: fairlead.ledger.v1.State.DrillsEntry
-	nil,                            // 147: fairlead.ledger.v1.State.AddressesEntry
-	nil,                            // 148: fairlead.ledger.v1.State.GrantsEntry
-	nil,                            // 149: fairlead.ledger.v1.State.TokensEntry
-	nil,                            // 150: fairlead.ledger.v1.State.PortsEntry
-	nil,                            // 151: fairlead.ledger.v1.State.NoticesEntry
-	nil,                            // 152: fairlead.ledger.v1.State.LocksEntry
-	nil,                            // 153: fairlead.ledger.v1.ItemLocks.ByKeyEntry
-	nil,                            // 154: fairlead.ledger.v1.Expecting.ByTextEntry
-	nil,                            // 155: fairlead.ledger.v1.Session.FileSettingsEntry
-	nil,                            // 156: fairlead.ledger.v1.Session.DependenciesEntry
-	nil,                            // 157: fairlead.ledger.v1.SetAddresses.ReleaseEntry
-	nil,                            // 158: fairlead.ledger.v1.Deployment.LocationsEntry
-	nil,                            // 159: fairlead.ledger.v1.Deployment.SourcesEntry
-	nil,                            // 160: fairlead.ledger.v1.Location.FatesEntry
-	nil,                            // 161: fairlead.ledger.v1.FateDetails.ContextEntry
-	(*DeliverySeeds_Override)(nil), // 162: fairlead.ledger.v1.DeliverySeeds.Override
-	nil,                            // 163: fairlead.ledger.v1.SetDependencies.DependenciesEntry
+	(*MoreItems)(nil),              // 43: fairlead.ledger.v1.MoreItems
+	(*Checkpoint)(nil),             // 44: fairlead.ledger.v1.Checkpoint
+	(*Poll)(nil),                   // 45: fairlead.ledger.v1.Poll
+	(*Intend)(nil),                 // 46: fairlead.ledger.v1.Intend
+	(*RequestKey)(nil),             // 47: fairlead.ledger.v1.RequestKey
+	(*Reply)(nil),                  // 48: fairlead.ledger.v1.Reply
+	(*Output)(nil),                 // 49: fairlead.ledger.v1.Output
+	(*MessageFailure)(nil),         // 50: fairlead.ledger.v1.MessageFailure
+	(*Parts)(nil),                  // 51: fairlead.ledger.v1.Parts
+	(*OpenPart)(nil),               // 52: fairlead.ledger.v1.OpenPart
+	(*PartsChange)(nil),            // 53: fairlead.ledger.v1.PartsChange
+	(*Progress)(nil),               // 54: fairlead.ledger.v1.Progress
+	(*TakeOver)(nil),               // 55: fairlead.ledger.v1.TakeOver
+	(*Notice)(nil),                 // 56: fairlead.ledger.v1.Notice
+	(*Redirect)(nil),               // 57: fairlead.ledger.v1.Redirect
+	(*Delivered)(nil),              // 58: fairlead.ledger.v1.Delivered
+	(*Delivery)(nil),               // 59: fairlead.ledger.v1.Delivery
+	(*Suspend)(nil),                // 60: fairlead.ledger.v1.Suspend
+	(*Acknowledged)(nil),           // 61: fairlead.ledger.v1.Acknowledged
+	(*Attempt)(nil),                // 62: fairlead.ledger.v1.Attempt
+	(*Adopt)(nil),                  // 63: fairlead.ledger.v1.Adopt
+	(*Settled)(nil),                // 64: fairlead.ledger.v1.Settled
+	(*Forget)(nil),                 // 65: fairlead.ledger.v1.Forget
+	(*OrderItems)(nil),             // 66: fairlead.ledger.v1.OrderItems
+	(*ItemRef)(nil),                // 67: fairlead.ledger.v1.ItemRef
+	(*SetEndpoint)(nil),            // 68: fairlead.ledger.v1.SetEndpoint
+	(*ReleaseLocation)(nil),        // 69: fairlead.ledger.v1.ReleaseLocation
+	(*Hold)(nil),                   // 70: fairlead.ledger.v1.Hold
+	(*Backup)(nil),                 // 71: fairlead.ledger.v1.Backup
+	(*BackupSource)(nil),           // 72: fairlead.ledger.v1.BackupSource
+	(*SetSecret)(nil),              // 73: fairlead.ledger.v1.SetSecret
+	(*SetKey)(nil),                 // 74: fairlead.ledger.v1.SetKey
+	(*ShareKey)(nil),               // 75: fairlead.ledger.v1.ShareKey
+	(*Note)(nil),                   // 76: fairlead.ledger.v1.Note
+	(*SetToken)(nil),               // 77: fairlead.ledger.v1.SetToken
+	(*Token)(nil),                  // 78: fairlead.ledger.v1.Token
+	(*EditGrants)(nil),             // 79: fairlead.ledger.v1.EditGrants
+	(*ApplicationGrants)(nil),      // 80: fairlead.ledger.v1.ApplicationGrants
+	(*Vault)(nil),                  // 81: fairlead.ledger.v1.Vault
+	(*Share)(nil),                  // 82: fairlead.ledger.v1.Share
+	(*Secret)(nil),                 // 83: fairlead.ledger.v1.Secret
+	(*State)(nil),                  // 84: fairlead.ledger.v1.State
+	(*ItemLocks)(nil),              // 85: fairlead.ledger.v1.ItemLocks
+	(*ItemLock)(nil),               // 86: fairlead.ledger.v1.ItemLock
+	(*Notices)(nil),                // 87: fairlead.ledger.v1.Notices
+	(*RecordedNotice)(nil),         // 88: fairlead.ledger.v1.RecordedNotice
+	(*Expecting)(nil),              // 89: fairlead.ledger.v1.Expecting
+	(*Expected)(nil),               // 90: fairlead.ledger.v1.Expected
+	(*Draft)(nil),                  // 91: fairlead.ledger.v1.Draft
+	(*Record)(nil),                 // 92: fairlead.ledger.v1.Record
+	(*Node)(nil),                   // 93: fairlead.ledger.v1.Node
+	(*Host)(nil),                   // 94: fairlead.ledger.v1.Host
+	(*RecordDrill)(nil),            // 95: fairlead.ledger.v1.RecordDrill
+	(*Drill)(nil),                  // 96: fairlead.ledger.v1.Drill
+	(*Event)(nil),                  // 97: fairlead.ledger.v1.Event
+	(*Session)(nil),                // 98: fairlead.ledger.v1.Session
+	(*AdapterInfo)(nil),            // 99: fairlead.ledger.v1.AdapterInfo
+	(*Group)(nil),                  // 100: fairlead.ledger.v1.Group
+	(*SetAddresses)(nil),           // 101: fairlead.ledger.v1.SetAddresses
+	(*AddressClaim)(nil),           // 102: fairlead.ledger.v1.AddressClaim
+	(*Failure)(nil),                // 103: fairlead.ledger.v1.Failure
+	(*Deployment)(nil),             // 104: fairlead.ledger.v1.Deployment
+	(*Location)(nil),               // 105: fairlead.ledger.v1.Location
+	(*Fate)(nil),                   // 106: fairlead.ledger.v1.Fate
+	(*FateDetails)(nil),            // 107: fairlead.ledger.v1.FateDetails
+	(*DeliverySeeds)(nil),          // 108: fairlead.ledger.v1.DeliverySeeds
+	(*BeforeRedirect)(nil),         // 109: fairlead.ledger.v1.BeforeRedirect
+	(*SetDependencies)(nil),        // 110: fairlead.ledger.v1.SetDependencies
+	(*DependencyState)(nil),        // 111: fairlead.ledger.v1.DependencyState
+	nil,                            // 112: fairlead.ledger.v1.Settings.ValuesEntry
+	nil,                            // 113: fairlead.ledger.v1.SetSettings.ValuesEntry
+	nil,                            // 114: fairlead.ledger.v1.DeploymentSources.SourcesEntry
+	nil,                            // 115: fairlead.ledger.v1.Deploy.LocationsEntry
+	nil,                            // 116: fairlead.ledger.v1.Deploy.SourcesEntry
+	nil,                            // 117: fairlead.ledger.v1.Deploy.RenamedEntry
+	nil,                            // 118: fairlead.ledger.v1.Deploy.ExpectedEntry
+	nil,                            // 119: fairlead.ledger.v1.Deploy.DestinationsEntry
+	nil,                            // 120: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
+	nil,                            // 121: fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
+	nil,                            // 122: fairlead.ledger.v1.Layout.LocationHostsEntry
+	nil,                            // 123: fairlead.ledger.v1.Layout.PortHostsEntry
+	nil,                            // 124: fairlead.ledger.v1.Layout.HostGroupsEntry
+	nil,                            // 125: fairlead.ledger.v1.Concern.ToldEntry
+	nil,                            // 126: fairlead.ledger.v1.Reply.SummaryEntry
+	nil,                            // 127: fairlead.ledger.v1.Suspend.ContextEntry
+	nil,                            // 128: fairlead.ledger.v1.BackupSource.SettingsEntry
+	nil,                            // 129: fairlead.ledger.v1.SetKey.SharesEntry
+	nil,                            // 130: fairlead.ledger.v1.SetKey.SealedEntry
+	nil,                            // 131: fairlead.ledger.v1.ShareKey.SharesEntry
+	nil,                            // 132: fairlead.ledger.v1.Vault.SharesEntry
+	nil,                            // 133: fairlead.ledger.v1.Vault.SecretsEntry
+	nil,                            // 134: fairlead.ledger.v1.State.SessionsEntry
+	nil,                            // 135: fairlead.ledger.v1.State.GroupsEntry
+	nil,                            // 136: fairlead.ledger.v1.State.LocationsEntry
+	nil,                            // 137: fairlead.ledger.v1.State.NodesEntry
+	nil,                            // 138: fairlead.ledger.v1.State.HostsEntry
+	nil,                            // 139: fairlead.ledger.v1.State.HoldersEntry
+	nil,                            // 140: fairlead.ledger.v1.State.StoppedLocationsEntry
+	nil,                            // 141: fairlead.ledger.v1.State.StoppedPortsEntry
+	nil,                            // 142: fairlead.ledger.v1.State.RevokedMsEntry
+	nil,                            // 143: fairlead.ledger.v1.State.HeldEntry
+	nil,                            // 144: fairlead.ledger.v1.State.RecordsEntry
+	nil,                            // 145: fairlead.ledger.v1.State.ExpectingEntry
+	nil,                            // 146: fairlead.ledger.v1.State.ConcernsEntry
+	nil,                            // 147: fairlead.ledger.v1.State.DrillsEntry
+	nil,                            // 148: fairlead.ledger.v1.State.AddressesEntry
+	nil,                            // 149: fairlead.ledger.v1.State.GrantsEntry
+	nil,                            // 150: fairlead.ledger.v1.State.TokensEntry
+	nil,                            // 151: fairlead.ledger.v1.State.PortsEntry
+	nil,                            // 152: fairlead.ledger.v1.State.NoticesEntry
+	nil,                            // 153: fairlead.ledger.v1.State.LocksEntry
+	nil,                            // 154: fairlead.ledger.v1.ItemLocks.ByKeyEntry
+	nil,                            // 155: fairlead.ledger.v1.Expecting.ByTextEntry
+	nil,                            // 156: fairlead.ledger.v1.Session.FileSettingsEntry
+	nil,                            // 157: fairlead.ledger.v1.Session.DependenciesEntry
+	nil,                            // 158: fairlead.ledger.v1.SetAddresses.ReleaseEntry
+	nil,                            // 159: fairlead.ledger.v1.Deployment.LocationsEntry
+	nil,                            // 160: fairlead.ledger.v1.Deployment.SourcesEntry
+	nil,                            // 161: fairlead.ledger.v1.Location.FatesEntry
+	nil,                            // 162: fairlead.ledger.v1.FateDetails.ContextEntry
+	(*DeliverySeeds_Override)(nil), // 163: fairlead.ledger.v1.DeliverySeeds.Override
+	nil,                            // 164: fairlead.ledger.v1.SetDependencies.DependenciesEntry
 }
 var file_runtime_ledger_ledgerpb_ledger_proto_depIdxs = []int32{
 	7,   // 0: fairlead.ledger.v1.Command.register:type_name -> fairlead.ledger.v1.Register
@@ -10347,187 +10417,188 @@ var file_runtime_ledger_ledgerpb_ledger_proto_depIdxs = []int32{
 	21,  // 12: fairlead.ledger.v1.Command.found:type_name -> fairlead.ledger.v1.Found
 	22,  // 13: fairlead.ledger.v1.Command.upgrade:type_name -> fairlead.ledger.v1.Upgrade
 	40,  // 14: fairlead.ledger.v1.Command.yield:type_name -> fairlead.ledger.v1.Yield
-	65,  // 15: fairlead.ledger.v1.Command.order_items:type_name -> fairlead.ledger.v1.OrderItems
-	67,  // 16: fairlead.ledger.v1.Command.set_endpoint:type_name -> fairlead.ledger.v1.SetEndpoint
+	66,  // 15: fairlead.ledger.v1.Command.order_items:type_name -> fairlead.ledger.v1.OrderItems
+	68,  // 16: fairlead.ledger.v1.Command.set_endpoint:type_name -> fairlead.ledger.v1.SetEndpoint
 	25,  // 17: fairlead.ledger.v1.Command.confirm_source:type_name -> fairlead.ledger.v1.ConfirmSource
 	20,  // 18: fairlead.ledger.v1.Command.piece:type_name -> fairlead.ledger.v1.Piece
 	32,  // 19: fairlead.ledger.v1.Command.arrived:type_name -> fairlead.ledger.v1.Arrived
 	36,  // 20: fairlead.ledger.v1.Command.attend:type_name -> fairlead.ledger.v1.Attend
-	72,  // 21: fairlead.ledger.v1.Command.set_secret:type_name -> fairlead.ledger.v1.SetSecret
-	73,  // 22: fairlead.ledger.v1.Command.set_key:type_name -> fairlead.ledger.v1.SetKey
-	74,  // 23: fairlead.ledger.v1.Command.share_key:type_name -> fairlead.ledger.v1.ShareKey
-	76,  // 24: fairlead.ledger.v1.Command.set_token:type_name -> fairlead.ledger.v1.SetToken
-	68,  // 25: fairlead.ledger.v1.Command.release_location:type_name -> fairlead.ledger.v1.ReleaseLocation
-	94,  // 26: fairlead.ledger.v1.Command.record_drill:type_name -> fairlead.ledger.v1.RecordDrill
-	75,  // 27: fairlead.ledger.v1.Command.note:type_name -> fairlead.ledger.v1.Note
+	73,  // 21: fairlead.ledger.v1.Command.set_secret:type_name -> fairlead.ledger.v1.SetSecret
+	74,  // 22: fairlead.ledger.v1.Command.set_key:type_name -> fairlead.ledger.v1.SetKey
+	75,  // 23: fairlead.ledger.v1.Command.share_key:type_name -> fairlead.ledger.v1.ShareKey
+	77,  // 24: fairlead.ledger.v1.Command.set_token:type_name -> fairlead.ledger.v1.SetToken
+	69,  // 25: fairlead.ledger.v1.Command.release_location:type_name -> fairlead.ledger.v1.ReleaseLocation
+	95,  // 26: fairlead.ledger.v1.Command.record_drill:type_name -> fairlead.ledger.v1.RecordDrill
+	76,  // 27: fairlead.ledger.v1.Command.note:type_name -> fairlead.ledger.v1.Note
 	10,  // 28: fairlead.ledger.v1.Command.set_cluster:type_name -> fairlead.ledger.v1.SetCluster
-	78,  // 29: fairlead.ledger.v1.Command.edit_grants:type_name -> fairlead.ledger.v1.EditGrants
+	79,  // 29: fairlead.ledger.v1.Command.edit_grants:type_name -> fairlead.ledger.v1.EditGrants
 	12,  // 30: fairlead.ledger.v1.Command.set_settings:type_name -> fairlead.ledger.v1.SetSettings
-	100, // 31: fairlead.ledger.v1.Command.set_addresses:type_name -> fairlead.ledger.v1.SetAddresses
-	109, // 32: fairlead.ledger.v1.Command.set_dependencies:type_name -> fairlead.ledger.v1.SetDependencies
-	97,  // 33: fairlead.ledger.v1.Register.session:type_name -> fairlead.ledger.v1.Session
+	101, // 31: fairlead.ledger.v1.Command.set_addresses:type_name -> fairlead.ledger.v1.SetAddresses
+	110, // 32: fairlead.ledger.v1.Command.set_dependencies:type_name -> fairlead.ledger.v1.SetDependencies
+	98,  // 33: fairlead.ledger.v1.Register.session:type_name -> fairlead.ledger.v1.Session
 	13,  // 34: fairlead.ledger.v1.Expire.placements:type_name -> fairlead.ledger.v1.Placement
-	111, // 35: fairlead.ledger.v1.Settings.values:type_name -> fairlead.ledger.v1.Settings.ValuesEntry
-	112, // 36: fairlead.ledger.v1.SetSettings.values:type_name -> fairlead.ledger.v1.SetSettings.ValuesEntry
+	112, // 35: fairlead.ledger.v1.Settings.values:type_name -> fairlead.ledger.v1.Settings.ValuesEntry
+	113, // 36: fairlead.ledger.v1.SetSettings.values:type_name -> fairlead.ledger.v1.SetSettings.ValuesEntry
 	13,  // 37: fairlead.ledger.v1.Assign.placements:type_name -> fairlead.ledger.v1.Placement
 	13,  // 38: fairlead.ledger.v1.Release.next:type_name -> fairlead.ledger.v1.Placement
 	1,   // 39: fairlead.ledger.v1.SetNode.order:type_name -> fairlead.ledger.v1.SetNode.Order
 	23,  // 40: fairlead.ledger.v1.Upgrade.deployments:type_name -> fairlead.ledger.v1.DeploymentSources
-	113, // 41: fairlead.ledger.v1.DeploymentSources.sources:type_name -> fairlead.ledger.v1.DeploymentSources.SourcesEntry
-	114, // 42: fairlead.ledger.v1.Deploy.locations:type_name -> fairlead.ledger.v1.Deploy.LocationsEntry
-	115, // 43: fairlead.ledger.v1.Deploy.sources:type_name -> fairlead.ledger.v1.Deploy.SourcesEntry
-	116, // 44: fairlead.ledger.v1.Deploy.renamed:type_name -> fairlead.ledger.v1.Deploy.RenamedEntry
-	117, // 45: fairlead.ledger.v1.Deploy.expected:type_name -> fairlead.ledger.v1.Deploy.ExpectedEntry
-	118, // 46: fairlead.ledger.v1.Deploy.destinations:type_name -> fairlead.ledger.v1.Deploy.DestinationsEntry
-	119, // 47: fairlead.ledger.v1.Deploy.previous_destinations:type_name -> fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
-	120, // 48: fairlead.ledger.v1.Deploy.previous_item_keys:type_name -> fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
+	114, // 41: fairlead.ledger.v1.DeploymentSources.sources:type_name -> fairlead.ledger.v1.DeploymentSources.SourcesEntry
+	115, // 42: fairlead.ledger.v1.Deploy.locations:type_name -> fairlead.ledger.v1.Deploy.LocationsEntry
+	116, // 43: fairlead.ledger.v1.Deploy.sources:type_name -> fairlead.ledger.v1.Deploy.SourcesEntry
+	117, // 44: fairlead.ledger.v1.Deploy.renamed:type_name -> fairlead.ledger.v1.Deploy.RenamedEntry
+	118, // 45: fairlead.ledger.v1.Deploy.expected:type_name -> fairlead.ledger.v1.Deploy.ExpectedEntry
+	119, // 46: fairlead.ledger.v1.Deploy.destinations:type_name -> fairlead.ledger.v1.Deploy.DestinationsEntry
+	120, // 47: fairlead.ledger.v1.Deploy.previous_destinations:type_name -> fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
+	121, // 48: fairlead.ledger.v1.Deploy.previous_item_keys:type_name -> fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
 	28,  // 49: fairlead.ledger.v1.Deploy.layout:type_name -> fairlead.ledger.v1.Layout
 	28,  // 50: fairlead.ledger.v1.Deploy.previous_layout:type_name -> fairlead.ledger.v1.Layout
-	121, // 51: fairlead.ledger.v1.Layout.location_hosts:type_name -> fairlead.ledger.v1.Layout.LocationHostsEntry
-	122, // 52: fairlead.ledger.v1.Layout.port_hosts:type_name -> fairlead.ledger.v1.Layout.PortHostsEntry
-	123, // 53: fairlead.ledger.v1.Layout.host_groups:type_name -> fairlead.ledger.v1.Layout.HostGroupsEntry
+	122, // 51: fairlead.ledger.v1.Layout.location_hosts:type_name -> fairlead.ledger.v1.Layout.LocationHostsEntry
+	123, // 52: fairlead.ledger.v1.Layout.port_hosts:type_name -> fairlead.ledger.v1.Layout.PortHostsEntry
+	124, // 53: fairlead.ledger.v1.Layout.host_groups:type_name -> fairlead.ledger.v1.Layout.HostGroupsEntry
 	29,  // 54: fairlead.ledger.v1.Port.latest:type_name -> fairlead.ledger.v1.Destination
 	35,  // 55: fairlead.ledger.v1.Arrived.arrivals:type_name -> fairlead.ledger.v1.Arrival
 	33,  // 56: fairlead.ledger.v1.Arrived.waiting:type_name -> fairlead.ledger.v1.Waiting
 	34,  // 57: fairlead.ledger.v1.Waiting.items:type_name -> fairlead.ledger.v1.WaitingItem
 	38,  // 58: fairlead.ledger.v1.Attend.begin:type_name -> fairlead.ledger.v1.Concern
 	37,  // 59: fairlead.ledger.v1.Attend.telling:type_name -> fairlead.ledger.v1.Telling
-	124, // 60: fairlead.ledger.v1.Concern.told:type_name -> fairlead.ledger.v1.Concern.ToldEntry
+	125, // 60: fairlead.ledger.v1.Concern.told:type_name -> fairlead.ledger.v1.Concern.ToldEntry
 	42,  // 61: fairlead.ledger.v1.FateBatch.changes:type_name -> fairlead.ledger.v1.FateChange
-	45,  // 62: fairlead.ledger.v1.FateChange.intend:type_name -> fairlead.ledger.v1.Intend
-	57,  // 63: fairlead.ledger.v1.FateChange.delivered:type_name -> fairlead.ledger.v1.Delivered
-	59,  // 64: fairlead.ledger.v1.FateChange.suspend:type_name -> fairlead.ledger.v1.Suspend
-	63,  // 65: fairlead.ledger.v1.FateChange.settled:type_name -> fairlead.ledger.v1.Settled
-	64,  // 66: fairlead.ledger.v1.FateChange.forget:type_name -> fairlead.ledger.v1.Forget
-	56,  // 67: fairlead.ledger.v1.FateChange.redirect:type_name -> fairlead.ledger.v1.Redirect
-	53,  // 68: fairlead.ledger.v1.FateChange.progress:type_name -> fairlead.ledger.v1.Progress
-	55,  // 69: fairlead.ledger.v1.FateChange.notice:type_name -> fairlead.ledger.v1.Notice
-	44,  // 70: fairlead.ledger.v1.FateChange.poll:type_name -> fairlead.ledger.v1.Poll
-	54,  // 71: fairlead.ledger.v1.FateChange.take_over:type_name -> fairlead.ledger.v1.TakeOver
-	52,  // 72: fairlead.ledger.v1.FateChange.parts:type_name -> fairlead.ledger.v1.PartsChange
-	43,  // 73: fairlead.ledger.v1.FateChange.checkpoint:type_name -> fairlead.ledger.v1.Checkpoint
-	60,  // 74: fairlead.ledger.v1.FateChange.acknowledged:type_name -> fairlead.ledger.v1.Acknowledged
-	62,  // 75: fairlead.ledger.v1.FateChange.adopt:type_name -> fairlead.ledger.v1.Adopt
+	46,  // 62: fairlead.ledger.v1.FateChange.intend:type_name -> fairlead.ledger.v1.Intend
+	58,  // 63: fairlead.ledger.v1.FateChange.delivered:type_name -> fairlead.ledger.v1.Delivered
+	60,  // 64: fairlead.ledger.v1.FateChange.suspend:type_name -> fairlead.ledger.v1.Suspend
+	64,  // 65: fairlead.ledger.v1.FateChange.settled:type_name -> fairlead.ledger.v1.Settled
+	65,  // 66: fairlead.ledger.v1.FateChange.forget:type_name -> fairlead.ledger.v1.Forget
+	57,  // 67: fairlead.ledger.v1.FateChange.redirect:type_name -> fairlead.ledger.v1.Redirect
+	54,  // 68: fairlead.ledger.v1.FateChange.progress:type_name -> fairlead.ledger.v1.Progress
+	56,  // 69: fairlead.ledger.v1.FateChange.notice:type_name -> fairlead.ledger.v1.Notice
+	45,  // 70: fairlead.ledger.v1.FateChange.poll:type_name -> fairlead.ledger.v1.Poll
+	55,  // 71: fairlead.ledger.v1.FateChange.take_over:type_name -> fairlead.ledger.v1.TakeOver
+	53,  // 72: fairlead.ledger.v1.FateChange.parts:type_name -> fairlead.ledger.v1.PartsChange
+	44,  // 73: fairlead.ledger.v1.FateChange.checkpoint:type_name -> fairlead.ledger.v1.Checkpoint
+	61,  // 74: fairlead.ledger.v1.FateChange.acknowledged:type_name -> fairlead.ledger.v1.Acknowledged
+	63,  // 75: fairlead.ledger.v1.FateChange.adopt:type_name -> fairlead.ledger.v1.Adopt
 	0,   // 76: fairlead.ledger.v1.FateChange.locking:type_name -> fairlead.ledger.v1.Locking
-	48,  // 77: fairlead.ledger.v1.Intend.output:type_name -> fairlead.ledger.v1.Output
-	49,  // 78: fairlead.ledger.v1.Intend.failure:type_name -> fairlead.ledger.v1.MessageFailure
-	46,  // 79: fairlead.ledger.v1.Intend.request:type_name -> fairlead.ledger.v1.RequestKey
-	107, // 80: fairlead.ledger.v1.Intend.seeds:type_name -> fairlead.ledger.v1.DeliverySeeds
-	47,  // 81: fairlead.ledger.v1.RequestKey.reply:type_name -> fairlead.ledger.v1.Reply
-	125, // 82: fairlead.ledger.v1.Reply.summary:type_name -> fairlead.ledger.v1.Reply.SummaryEntry
-	51,  // 83: fairlead.ledger.v1.Parts.open:type_name -> fairlead.ledger.v1.OpenPart
-	105, // 84: fairlead.ledger.v1.OpenPart.fate:type_name -> fairlead.ledger.v1.Fate
-	50,  // 85: fairlead.ledger.v1.PartsChange.parts:type_name -> fairlead.ledger.v1.Parts
-	2,   // 86: fairlead.ledger.v1.Progress.state:type_name -> fairlead.ledger.v1.Progress.State
-	48,  // 87: fairlead.ledger.v1.Progress.output:type_name -> fairlead.ledger.v1.Output
-	105, // 88: fairlead.ledger.v1.TakeOver.fate:type_name -> fairlead.ledger.v1.Fate
-	49,  // 89: fairlead.ledger.v1.Redirect.failure:type_name -> fairlead.ledger.v1.MessageFailure
-	47,  // 90: fairlead.ledger.v1.Delivered.reply:type_name -> fairlead.ledger.v1.Reply
-	126, // 91: fairlead.ledger.v1.Suspend.context:type_name -> fairlead.ledger.v1.Suspend.ContextEntry
-	61,  // 92: fairlead.ledger.v1.Suspend.attempts:type_name -> fairlead.ledger.v1.Attempt
-	3,   // 93: fairlead.ledger.v1.OrderItems.order:type_name -> fairlead.ledger.v1.OrderItems.Order
-	66,  // 94: fairlead.ledger.v1.OrderItems.items:type_name -> fairlead.ledger.v1.ItemRef
-	71,  // 95: fairlead.ledger.v1.Backup.source:type_name -> fairlead.ledger.v1.BackupSource
-	127, // 96: fairlead.ledger.v1.BackupSource.settings:type_name -> fairlead.ledger.v1.BackupSource.SettingsEntry
-	128, // 97: fairlead.ledger.v1.SetKey.shares:type_name -> fairlead.ledger.v1.SetKey.SharesEntry
-	129, // 98: fairlead.ledger.v1.SetKey.sealed:type_name -> fairlead.ledger.v1.SetKey.SealedEntry
-	130, // 99: fairlead.ledger.v1.ShareKey.shares:type_name -> fairlead.ledger.v1.ShareKey.SharesEntry
-	77,  // 100: fairlead.ledger.v1.SetToken.token:type_name -> fairlead.ledger.v1.Token
-	131, // 101: fairlead.ledger.v1.Vault.shares:type_name -> fairlead.ledger.v1.Vault.SharesEntry
-	132, // 102: fairlead.ledger.v1.Vault.secrets:type_name -> fairlead.ledger.v1.Vault.SecretsEntry
-	133, // 103: fairlead.ledger.v1.State.sessions:type_name -> fairlead.ledger.v1.State.SessionsEntry
-	134, // 104: fairlead.ledger.v1.State.groups:type_name -> fairlead.ledger.v1.State.GroupsEntry
-	135, // 105: fairlead.ledger.v1.State.locations:type_name -> fairlead.ledger.v1.State.LocationsEntry
-	103, // 106: fairlead.ledger.v1.State.deployments:type_name -> fairlead.ledger.v1.Deployment
-	136, // 107: fairlead.ledger.v1.State.nodes:type_name -> fairlead.ledger.v1.State.NodesEntry
-	137, // 108: fairlead.ledger.v1.State.hosts:type_name -> fairlead.ledger.v1.State.HostsEntry
-	96,  // 109: fairlead.ledger.v1.State.events:type_name -> fairlead.ledger.v1.Event
-	96,  // 110: fairlead.ledger.v1.State.item_events:type_name -> fairlead.ledger.v1.Event
-	138, // 111: fairlead.ledger.v1.State.holders:type_name -> fairlead.ledger.v1.State.HoldersEntry
-	139, // 112: fairlead.ledger.v1.State.stopped_locations:type_name -> fairlead.ledger.v1.State.StoppedLocationsEntry
-	140, // 113: fairlead.ledger.v1.State.stopped_ports:type_name -> fairlead.ledger.v1.State.StoppedPortsEntry
-	141, // 114: fairlead.ledger.v1.State.revoked_ms:type_name -> fairlead.ledger.v1.State.RevokedMsEntry
-	142, // 115: fairlead.ledger.v1.State.held:type_name -> fairlead.ledger.v1.State.HeldEntry
-	143, // 116: fairlead.ledger.v1.State.records:type_name -> fairlead.ledger.v1.State.RecordsEntry
-	90,  // 117: fairlead.ledger.v1.State.draft:type_name -> fairlead.ledger.v1.Draft
-	144, // 118: fairlead.ledger.v1.State.expecting:type_name -> fairlead.ledger.v1.State.ExpectingEntry
-	145, // 119: fairlead.ledger.v1.State.concerns:type_name -> fairlead.ledger.v1.State.ConcernsEntry
-	146, // 120: fairlead.ledger.v1.State.drills:type_name -> fairlead.ledger.v1.State.DrillsEntry
-	147, // 121: fairlead.ledger.v1.State.addresses:type_name -> fairlead.ledger.v1.State.AddressesEntry
-	80,  // 122: fairlead.ledger.v1.State.vault:type_name -> fairlead.ledger.v1.Vault
-	148, // 123: fairlead.ledger.v1.State.grants:type_name -> fairlead.ledger.v1.State.GrantsEntry
-	149, // 124: fairlead.ledger.v1.State.tokens:type_name -> fairlead.ledger.v1.State.TokensEntry
-	11,  // 125: fairlead.ledger.v1.State.settings:type_name -> fairlead.ledger.v1.Settings
-	150, // 126: fairlead.ledger.v1.State.ports:type_name -> fairlead.ledger.v1.State.PortsEntry
-	151, // 127: fairlead.ledger.v1.State.notices:type_name -> fairlead.ledger.v1.State.NoticesEntry
-	152, // 128: fairlead.ledger.v1.State.locks:type_name -> fairlead.ledger.v1.State.LocksEntry
-	153, // 129: fairlead.ledger.v1.ItemLocks.by_key:type_name -> fairlead.ledger.v1.ItemLocks.ByKeyEntry
-	87,  // 130: fairlead.ledger.v1.Notices.recorded:type_name -> fairlead.ledger.v1.RecordedNotice
-	55,  // 131: fairlead.ledger.v1.RecordedNotice.notice:type_name -> fairlead.ledger.v1.Notice
-	154, // 132: fairlead.ledger.v1.Expecting.by_text:type_name -> fairlead.ledger.v1.Expecting.ByTextEntry
-	34,  // 133: fairlead.ledger.v1.Record.waiting:type_name -> fairlead.ledger.v1.WaitingItem
-	44,  // 134: fairlead.ledger.v1.Record.poll:type_name -> fairlead.ledger.v1.Poll
-	43,  // 135: fairlead.ledger.v1.Record.checkpoint:type_name -> fairlead.ledger.v1.Checkpoint
-	1,   // 136: fairlead.ledger.v1.Node.order:type_name -> fairlead.ledger.v1.SetNode.Order
-	98,  // 137: fairlead.ledger.v1.Session.adapters:type_name -> fairlead.ledger.v1.AdapterInfo
-	155, // 138: fairlead.ledger.v1.Session.file_settings:type_name -> fairlead.ledger.v1.Session.FileSettingsEntry
-	156, // 139: fairlead.ledger.v1.Session.dependencies:type_name -> fairlead.ledger.v1.Session.DependenciesEntry
-	102, // 140: fairlead.ledger.v1.Group.failures:type_name -> fairlead.ledger.v1.Failure
-	157, // 141: fairlead.ledger.v1.SetAddresses.release:type_name -> fairlead.ledger.v1.SetAddresses.ReleaseEntry
-	158, // 142: fairlead.ledger.v1.Deployment.locations:type_name -> fairlead.ledger.v1.Deployment.LocationsEntry
-	159, // 143: fairlead.ledger.v1.Deployment.sources:type_name -> fairlead.ledger.v1.Deployment.SourcesEntry
-	160, // 144: fairlead.ledger.v1.Location.fates:type_name -> fairlead.ledger.v1.Location.FatesEntry
-	4,   // 145: fairlead.ledger.v1.Fate.state:type_name -> fairlead.ledger.v1.Fate.State
-	161, // 146: fairlead.ledger.v1.FateDetails.context:type_name -> fairlead.ledger.v1.FateDetails.ContextEntry
-	61,  // 147: fairlead.ledger.v1.FateDetails.attempts:type_name -> fairlead.ledger.v1.Attempt
-	53,  // 148: fairlead.ledger.v1.FateDetails.progress:type_name -> fairlead.ledger.v1.Progress
-	58,  // 149: fairlead.ledger.v1.FateDetails.deliveries:type_name -> fairlead.ledger.v1.Delivery
-	48,  // 150: fairlead.ledger.v1.FateDetails.output:type_name -> fairlead.ledger.v1.Output
-	108, // 151: fairlead.ledger.v1.FateDetails.before_redirect:type_name -> fairlead.ledger.v1.BeforeRedirect
-	49,  // 152: fairlead.ledger.v1.FateDetails.failures:type_name -> fairlead.ledger.v1.MessageFailure
-	50,  // 153: fairlead.ledger.v1.FateDetails.parts:type_name -> fairlead.ledger.v1.Parts
-	46,  // 154: fairlead.ledger.v1.FateDetails.request:type_name -> fairlead.ledger.v1.RequestKey
-	107, // 155: fairlead.ledger.v1.FateDetails.seeds:type_name -> fairlead.ledger.v1.DeliverySeeds
-	5,   // 156: fairlead.ledger.v1.FateDetails.gap:type_name -> fairlead.ledger.v1.FateDetails.Gap
-	162, // 157: fairlead.ledger.v1.DeliverySeeds.overrides:type_name -> fairlead.ledger.v1.DeliverySeeds.Override
-	163, // 158: fairlead.ledger.v1.SetDependencies.dependencies:type_name -> fairlead.ledger.v1.SetDependencies.DependenciesEntry
-	24,  // 159: fairlead.ledger.v1.DeploymentSources.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	24,  // 160: fairlead.ledger.v1.Deploy.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	31,  // 161: fairlead.ledger.v1.Deploy.ExpectedEntry.value:type_name -> fairlead.ledger.v1.Expectations
-	29,  // 162: fairlead.ledger.v1.Deploy.DestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
-	29,  // 163: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
-	39,  // 164: fairlead.ledger.v1.Concern.ToldEntry.value:type_name -> fairlead.ledger.v1.Told
-	81,  // 165: fairlead.ledger.v1.SetKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	81,  // 166: fairlead.ledger.v1.ShareKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	81,  // 167: fairlead.ledger.v1.Vault.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	82,  // 168: fairlead.ledger.v1.Vault.SecretsEntry.value:type_name -> fairlead.ledger.v1.Secret
-	97,  // 169: fairlead.ledger.v1.State.SessionsEntry.value:type_name -> fairlead.ledger.v1.Session
-	99,  // 170: fairlead.ledger.v1.State.GroupsEntry.value:type_name -> fairlead.ledger.v1.Group
-	104, // 171: fairlead.ledger.v1.State.LocationsEntry.value:type_name -> fairlead.ledger.v1.Location
-	92,  // 172: fairlead.ledger.v1.State.NodesEntry.value:type_name -> fairlead.ledger.v1.Node
-	93,  // 173: fairlead.ledger.v1.State.HostsEntry.value:type_name -> fairlead.ledger.v1.Host
-	69,  // 174: fairlead.ledger.v1.State.HeldEntry.value:type_name -> fairlead.ledger.v1.Hold
-	91,  // 175: fairlead.ledger.v1.State.RecordsEntry.value:type_name -> fairlead.ledger.v1.Record
-	88,  // 176: fairlead.ledger.v1.State.ExpectingEntry.value:type_name -> fairlead.ledger.v1.Expecting
-	38,  // 177: fairlead.ledger.v1.State.ConcernsEntry.value:type_name -> fairlead.ledger.v1.Concern
-	95,  // 178: fairlead.ledger.v1.State.DrillsEntry.value:type_name -> fairlead.ledger.v1.Drill
-	101, // 179: fairlead.ledger.v1.State.AddressesEntry.value:type_name -> fairlead.ledger.v1.AddressClaim
-	79,  // 180: fairlead.ledger.v1.State.GrantsEntry.value:type_name -> fairlead.ledger.v1.ApplicationGrants
-	77,  // 181: fairlead.ledger.v1.State.TokensEntry.value:type_name -> fairlead.ledger.v1.Token
-	30,  // 182: fairlead.ledger.v1.State.PortsEntry.value:type_name -> fairlead.ledger.v1.Port
-	86,  // 183: fairlead.ledger.v1.State.NoticesEntry.value:type_name -> fairlead.ledger.v1.Notices
-	84,  // 184: fairlead.ledger.v1.State.LocksEntry.value:type_name -> fairlead.ledger.v1.ItemLocks
-	85,  // 185: fairlead.ledger.v1.ItemLocks.ByKeyEntry.value:type_name -> fairlead.ledger.v1.ItemLock
-	89,  // 186: fairlead.ledger.v1.Expecting.ByTextEntry.value:type_name -> fairlead.ledger.v1.Expected
-	110, // 187: fairlead.ledger.v1.Session.DependenciesEntry.value:type_name -> fairlead.ledger.v1.DependencyState
-	24,  // 188: fairlead.ledger.v1.Deployment.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	105, // 189: fairlead.ledger.v1.Location.FatesEntry.value:type_name -> fairlead.ledger.v1.Fate
-	110, // 190: fairlead.ledger.v1.SetDependencies.DependenciesEntry.value:type_name -> fairlead.ledger.v1.DependencyState
-	191, // [191:191] is the sub-list for method output_type
-	191, // [191:191] is the sub-list for method input_type
-	191, // [191:191] is the sub-list for extension type_name
-	191, // [191:191] is the sub-list for extension extendee
-	0,   // [0:191] is the sub-list for field type_name
+	43,  // 77: fairlead.ledger.v1.FateChange.more:type_name -> fairlead.ledger.v1.MoreItems
+	49,  // 78: fairlead.ledger.v1.Intend.output:type_name -> fairlead.ledger.v1.Output
+	50,  // 79: fairlead.ledger.v1.Intend.failure:type_name -> fairlead.ledger.v1.MessageFailure
+	47,  // 80: fairlead.ledger.v1.Intend.request:type_name -> fairlead.ledger.v1.RequestKey
+	108, // 81: fairlead.ledger.v1.Intend.seeds:type_name -> fairlead.ledger.v1.DeliverySeeds
+	48,  // 82: fairlead.ledger.v1.RequestKey.reply:type_name -> fairlead.ledger.v1.Reply
+	126, // 83: fairlead.ledger.v1.Reply.summary:type_name -> fairlead.ledger.v1.Reply.SummaryEntry
+	52,  // 84: fairlead.ledger.v1.Parts.open:type_name -> fairlead.ledger.v1.OpenPart
+	106, // 85: fairlead.ledger.v1.OpenPart.fate:type_name -> fairlead.ledger.v1.Fate
+	51,  // 86: fairlead.ledger.v1.PartsChange.parts:type_name -> fairlead.ledger.v1.Parts
+	2,   // 87: fairlead.ledger.v1.Progress.state:type_name -> fairlead.ledger.v1.Progress.State
+	49,  // 88: fairlead.ledger.v1.Progress.output:type_name -> fairlead.ledger.v1.Output
+	106, // 89: fairlead.ledger.v1.TakeOver.fate:type_name -> fairlead.ledger.v1.Fate
+	50,  // 90: fairlead.ledger.v1.Redirect.failure:type_name -> fairlead.ledger.v1.MessageFailure
+	48,  // 91: fairlead.ledger.v1.Delivered.reply:type_name -> fairlead.ledger.v1.Reply
+	127, // 92: fairlead.ledger.v1.Suspend.context:type_name -> fairlead.ledger.v1.Suspend.ContextEntry
+	62,  // 93: fairlead.ledger.v1.Suspend.attempts:type_name -> fairlead.ledger.v1.Attempt
+	3,   // 94: fairlead.ledger.v1.OrderItems.order:type_name -> fairlead.ledger.v1.OrderItems.Order
+	67,  // 95: fairlead.ledger.v1.OrderItems.items:type_name -> fairlead.ledger.v1.ItemRef
+	72,  // 96: fairlead.ledger.v1.Backup.source:type_name -> fairlead.ledger.v1.BackupSource
+	128, // 97: fairlead.ledger.v1.BackupSource.settings:type_name -> fairlead.ledger.v1.BackupSource.SettingsEntry
+	129, // 98: fairlead.ledger.v1.SetKey.shares:type_name -> fairlead.ledger.v1.SetKey.SharesEntry
+	130, // 99: fairlead.ledger.v1.SetKey.sealed:type_name -> fairlead.ledger.v1.SetKey.SealedEntry
+	131, // 100: fairlead.ledger.v1.ShareKey.shares:type_name -> fairlead.ledger.v1.ShareKey.SharesEntry
+	78,  // 101: fairlead.ledger.v1.SetToken.token:type_name -> fairlead.ledger.v1.Token
+	132, // 102: fairlead.ledger.v1.Vault.shares:type_name -> fairlead.ledger.v1.Vault.SharesEntry
+	133, // 103: fairlead.ledger.v1.Vault.secrets:type_name -> fairlead.ledger.v1.Vault.SecretsEntry
+	134, // 104: fairlead.ledger.v1.State.sessions:type_name -> fairlead.ledger.v1.State.SessionsEntry
+	135, // 105: fairlead.ledger.v1.State.groups:type_name -> fairlead.ledger.v1.State.GroupsEntry
+	136, // 106: fairlead.ledger.v1.State.locations:type_name -> fairlead.ledger.v1.State.LocationsEntry
+	104, // 107: fairlead.ledger.v1.State.deployments:type_name -> fairlead.ledger.v1.Deployment
+	137, // 108: fairlead.ledger.v1.State.nodes:type_name -> fairlead.ledger.v1.State.NodesEntry
+	138, // 109: fairlead.ledger.v1.State.hosts:type_name -> fairlead.ledger.v1.State.HostsEntry
+	97,  // 110: fairlead.ledger.v1.State.events:type_name -> fairlead.ledger.v1.Event
+	97,  // 111: fairlead.ledger.v1.State.item_events:type_name -> fairlead.ledger.v1.Event
+	139, // 112: fairlead.ledger.v1.State.holders:type_name -> fairlead.ledger.v1.State.HoldersEntry
+	140, // 113: fairlead.ledger.v1.State.stopped_locations:type_name -> fairlead.ledger.v1.State.StoppedLocationsEntry
+	141, // 114: fairlead.ledger.v1.State.stopped_ports:type_name -> fairlead.ledger.v1.State.StoppedPortsEntry
+	142, // 115: fairlead.ledger.v1.State.revoked_ms:type_name -> fairlead.ledger.v1.State.RevokedMsEntry
+	143, // 116: fairlead.ledger.v1.State.held:type_name -> fairlead.ledger.v1.State.HeldEntry
+	144, // 117: fairlead.ledger.v1.State.records:type_name -> fairlead.ledger.v1.State.RecordsEntry
+	91,  // 118: fairlead.ledger.v1.State.draft:type_name -> fairlead.ledger.v1.Draft
+	145, // 119: fairlead.ledger.v1.State.expecting:type_name -> fairlead.ledger.v1.State.ExpectingEntry
+	146, // 120: fairlead.ledger.v1.State.concerns:type_name -> fairlead.ledger.v1.State.ConcernsEntry
+	147, // 121: fairlead.ledger.v1.State.drills:type_name -> fairlead.ledger.v1.State.DrillsEntry
+	148, // 122: fairlead.ledger.v1.State.addresses:type_name -> fairlead.ledger.v1.State.AddressesEntry
+	81,  // 123: fairlead.ledger.v1.State.vault:type_name -> fairlead.ledger.v1.Vault
+	149, // 124: fairlead.ledger.v1.State.grants:type_name -> fairlead.ledger.v1.State.GrantsEntry
+	150, // 125: fairlead.ledger.v1.State.tokens:type_name -> fairlead.ledger.v1.State.TokensEntry
+	11,  // 126: fairlead.ledger.v1.State.settings:type_name -> fairlead.ledger.v1.Settings
+	151, // 127: fairlead.ledger.v1.State.ports:type_name -> fairlead.ledger.v1.State.PortsEntry
+	152, // 128: fairlead.ledger.v1.State.notices:type_name -> fairlead.ledger.v1.State.NoticesEntry
+	153, // 129: fairlead.ledger.v1.State.locks:type_name -> fairlead.ledger.v1.State.LocksEntry
+	154, // 130: fairlead.ledger.v1.ItemLocks.by_key:type_name -> fairlead.ledger.v1.ItemLocks.ByKeyEntry
+	88,  // 131: fairlead.ledger.v1.Notices.recorded:type_name -> fairlead.ledger.v1.RecordedNotice
+	56,  // 132: fairlead.ledger.v1.RecordedNotice.notice:type_name -> fairlead.ledger.v1.Notice
+	155, // 133: fairlead.ledger.v1.Expecting.by_text:type_name -> fairlead.ledger.v1.Expecting.ByTextEntry
+	34,  // 134: fairlead.ledger.v1.Record.waiting:type_name -> fairlead.ledger.v1.WaitingItem
+	45,  // 135: fairlead.ledger.v1.Record.poll:type_name -> fairlead.ledger.v1.Poll
+	44,  // 136: fairlead.ledger.v1.Record.checkpoint:type_name -> fairlead.ledger.v1.Checkpoint
+	1,   // 137: fairlead.ledger.v1.Node.order:type_name -> fairlead.ledger.v1.SetNode.Order
+	99,  // 138: fairlead.ledger.v1.Session.adapters:type_name -> fairlead.ledger.v1.AdapterInfo
+	156, // 139: fairlead.ledger.v1.Session.file_settings:type_name -> fairlead.ledger.v1.Session.FileSettingsEntry
+	157, // 140: fairlead.ledger.v1.Session.dependencies:type_name -> fairlead.ledger.v1.Session.DependenciesEntry
+	103, // 141: fairlead.ledger.v1.Group.failures:type_name -> fairlead.ledger.v1.Failure
+	158, // 142: fairlead.ledger.v1.SetAddresses.release:type_name -> fairlead.ledger.v1.SetAddresses.ReleaseEntry
+	159, // 143: fairlead.ledger.v1.Deployment.locations:type_name -> fairlead.ledger.v1.Deployment.LocationsEntry
+	160, // 144: fairlead.ledger.v1.Deployment.sources:type_name -> fairlead.ledger.v1.Deployment.SourcesEntry
+	161, // 145: fairlead.ledger.v1.Location.fates:type_name -> fairlead.ledger.v1.Location.FatesEntry
+	4,   // 146: fairlead.ledger.v1.Fate.state:type_name -> fairlead.ledger.v1.Fate.State
+	162, // 147: fairlead.ledger.v1.FateDetails.context:type_name -> fairlead.ledger.v1.FateDetails.ContextEntry
+	62,  // 148: fairlead.ledger.v1.FateDetails.attempts:type_name -> fairlead.ledger.v1.Attempt
+	54,  // 149: fairlead.ledger.v1.FateDetails.progress:type_name -> fairlead.ledger.v1.Progress
+	59,  // 150: fairlead.ledger.v1.FateDetails.deliveries:type_name -> fairlead.ledger.v1.Delivery
+	49,  // 151: fairlead.ledger.v1.FateDetails.output:type_name -> fairlead.ledger.v1.Output
+	109, // 152: fairlead.ledger.v1.FateDetails.before_redirect:type_name -> fairlead.ledger.v1.BeforeRedirect
+	50,  // 153: fairlead.ledger.v1.FateDetails.failures:type_name -> fairlead.ledger.v1.MessageFailure
+	51,  // 154: fairlead.ledger.v1.FateDetails.parts:type_name -> fairlead.ledger.v1.Parts
+	47,  // 155: fairlead.ledger.v1.FateDetails.request:type_name -> fairlead.ledger.v1.RequestKey
+	108, // 156: fairlead.ledger.v1.FateDetails.seeds:type_name -> fairlead.ledger.v1.DeliverySeeds
+	5,   // 157: fairlead.ledger.v1.FateDetails.gap:type_name -> fairlead.ledger.v1.FateDetails.Gap
+	163, // 158: fairlead.ledger.v1.DeliverySeeds.overrides:type_name -> fairlead.ledger.v1.DeliverySeeds.Override
+	164, // 159: fairlead.ledger.v1.SetDependencies.dependencies:type_name -> fairlead.ledger.v1.SetDependencies.DependenciesEntry
+	24,  // 160: fairlead.ledger.v1.DeploymentSources.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	24,  // 161: fairlead.ledger.v1.Deploy.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	31,  // 162: fairlead.ledger.v1.Deploy.ExpectedEntry.value:type_name -> fairlead.ledger.v1.Expectations
+	29,  // 163: fairlead.ledger.v1.Deploy.DestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
+	29,  // 164: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
+	39,  // 165: fairlead.ledger.v1.Concern.ToldEntry.value:type_name -> fairlead.ledger.v1.Told
+	82,  // 166: fairlead.ledger.v1.SetKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	82,  // 167: fairlead.ledger.v1.ShareKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	82,  // 168: fairlead.ledger.v1.Vault.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	83,  // 169: fairlead.ledger.v1.Vault.SecretsEntry.value:type_name -> fairlead.ledger.v1.Secret
+	98,  // 170: fairlead.ledger.v1.State.SessionsEntry.value:type_name -> fairlead.ledger.v1.Session
+	100, // 171: fairlead.ledger.v1.State.GroupsEntry.value:type_name -> fairlead.ledger.v1.Group
+	105, // 172: fairlead.ledger.v1.State.LocationsEntry.value:type_name -> fairlead.ledger.v1.Location
+	93,  // 173: fairlead.ledger.v1.State.NodesEntry.value:type_name -> fairlead.ledger.v1.Node
+	94,  // 174: fairlead.ledger.v1.State.HostsEntry.value:type_name -> fairlead.ledger.v1.Host
+	70,  // 175: fairlead.ledger.v1.State.HeldEntry.value:type_name -> fairlead.ledger.v1.Hold
+	92,  // 176: fairlead.ledger.v1.State.RecordsEntry.value:type_name -> fairlead.ledger.v1.Record
+	89,  // 177: fairlead.ledger.v1.State.ExpectingEntry.value:type_name -> fairlead.ledger.v1.Expecting
+	38,  // 178: fairlead.ledger.v1.State.ConcernsEntry.value:type_name -> fairlead.ledger.v1.Concern
+	96,  // 179: fairlead.ledger.v1.State.DrillsEntry.value:type_name -> fairlead.ledger.v1.Drill
+	102, // 180: fairlead.ledger.v1.State.AddressesEntry.value:type_name -> fairlead.ledger.v1.AddressClaim
+	80,  // 181: fairlead.ledger.v1.State.GrantsEntry.value:type_name -> fairlead.ledger.v1.ApplicationGrants
+	78,  // 182: fairlead.ledger.v1.State.TokensEntry.value:type_name -> fairlead.ledger.v1.Token
+	30,  // 183: fairlead.ledger.v1.State.PortsEntry.value:type_name -> fairlead.ledger.v1.Port
+	87,  // 184: fairlead.ledger.v1.State.NoticesEntry.value:type_name -> fairlead.ledger.v1.Notices
+	85,  // 185: fairlead.ledger.v1.State.LocksEntry.value:type_name -> fairlead.ledger.v1.ItemLocks
+	86,  // 186: fairlead.ledger.v1.ItemLocks.ByKeyEntry.value:type_name -> fairlead.ledger.v1.ItemLock
+	90,  // 187: fairlead.ledger.v1.Expecting.ByTextEntry.value:type_name -> fairlead.ledger.v1.Expected
+	111, // 188: fairlead.ledger.v1.Session.DependenciesEntry.value:type_name -> fairlead.ledger.v1.DependencyState
+	24,  // 189: fairlead.ledger.v1.Deployment.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	106, // 190: fairlead.ledger.v1.Location.FatesEntry.value:type_name -> fairlead.ledger.v1.Fate
+	111, // 191: fairlead.ledger.v1.SetDependencies.DependenciesEntry.value:type_name -> fairlead.ledger.v1.DependencyState
+	192, // [192:192] is the sub-list for method output_type
+	192, // [192:192] is the sub-list for method input_type
+	192, // [192:192] is the sub-list for extension type_name
+	192, // [192:192] is the sub-list for extension extendee
+	0,   // [0:192] is the sub-list for field type_name
 }
 
 func init() { file_runtime_ledger_ledgerpb_ledger_proto_init() }
@@ -10593,7 +10664,7 @@ func file_runtime_ledger_ledgerpb_ledger_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_runtime_ledger_ledgerpb_ledger_proto_rawDesc), len(file_runtime_ledger_ledgerpb_ledger_proto_rawDesc)),
 			NumEnums:      6,
-			NumMessages:   158,
+			NumMessages:   159,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
