@@ -49,7 +49,7 @@ func New(cfg Config) *Exchange {
 	e.cfg.Fates = nil
 	e.cfg.Ports = nil
 	log := cfg.Log
-	e.committer = commit.New(ctx, cfg.Tenure, cfg.Propose, func(err error) {
+	e.committer = commit.New(ctx, cfg.Tenure, cfg.Propose, cfg.LedgerVersion, func(err error) {
 		log.Warn("ownership lost: the ledger rejected a commit", "error", err)
 		cancel()
 		if cfg.Fenced != nil {

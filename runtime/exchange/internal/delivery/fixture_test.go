@@ -59,7 +59,8 @@ func scenario(t *testing.T, to string, deployed policies, test func(*fixture)) {
 		f.source.handler.Attach(&f.source)
 		f.port = fakePorts{trace: &f.trace, script: map[string][]func() error{}}
 		f.scheduler = fakeScheduler{start: f.spawn, waiting: map[*items.Ticket]bool{}}
-		committer := commit.New(t.Context(), ownership.Tenure{Epoch: 1}, f.ledger.propose, func(error) {}, log)
+		unmerged := func() uint32 { return 0 } // the fake ledger reads one item per change
+		committer := commit.New(t.Context(), ownership.Tenure{Epoch: 1}, f.ledger.propose, unmerged, func(error) {}, log)
 		f.cfg = &Config{
 			Router: NewRouter(nil, func(map[string]string) ([]string, error) { return strings.Fields(to), nil }),
 			Fates: Fates{
