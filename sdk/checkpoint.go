@@ -30,8 +30,8 @@ func (e Env) LoadCheckpoint(ctx context.Context) ([]byte, error) {
 	return answer.GetData(), err
 }
 
-// ClusterUpgraded reports whether every node has been upgraded to this node's ledger version. Until
-// then, a node with the previous release of a bundled adapter may take over the receive location.
+// ClusterUpgraded reports whether every node has been upgraded to 0.4.0 or later. Until
+// then, a node with an earlier release of a bundled adapter may take over the receive location.
 func (e Env) ClusterUpgraded(ctx context.Context) (bool, error) {
 	if e.checkpoints == nil {
 		return false, nil

@@ -16,6 +16,10 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
+// versionOfUpgraded is the ledger version of 0.4.0. Adapters use the keys of 0.3.0 while a cluster is not
+// upgraded, so later rolling upgrades must not count.
+const versionOfUpgraded = 6
+
 // checkpointSerial orders the checkpoints of this process. It is global because an incarnation
 // outlives its receivers and exchanges.
 var checkpointSerial atomic.Uint64
@@ -48,7 +52,7 @@ func (c *checkpointStore) answer(link Link, m *adapterpb.Checkpoint) func(contex
 			err = c.save(ctx, &pb.Checkpoint{Data: m.GetData(), Position: m.GetPosition(), Incarnation: c.incarnation, Serial: serial})
 		default:
 			answer.Data = c.load()
-			answer.Upgraded = c.version() >= ledger.MachineVersion
+			answer.Upgraded = c.version() >= versionOfUpgraded
 		}
 		if err != nil {
 			answer.Error = &adapterpb.Error{Kind: adapterpb.Error_RETRYABLE, Text: err.Error()}

@@ -85,3 +85,16 @@ func TestCheckpointReachesTheNextOwnerAndNeverGoesBack(t *testing.T) {
 		}
 	})
 }
+
+func TestClusterCountsAsUpgradedFromLedgerVersion6(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newCheckpointOwner(newWorld(t))
+		defer l.e.Close()
+		for version, want := range map[uint32]bool{5: false, 6: true, ledger.MachineVersion: true} {
+			l.e.receivers.get("in").checkpoint.version = func() uint32 { return version }
+			if got := l.ask("").GetUpgraded(); got != want {
+				t.Errorf("version %d: got %v, want %v", version, got, want)
+			}
+		}
+	})
+}

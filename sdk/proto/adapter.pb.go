@@ -3934,7 +3934,7 @@ type Checkpointed struct {
 	// After a load: the checkpoint, or empty if there is none.
 	Data  []byte `protobuf:"bytes,3,opt,name=data,proto3" json:"data,omitempty"`
 	Error *Error `protobuf:"bytes,4,opt,name=error,proto3" json:"error,omitempty"`
-	// No rolling upgrade to this runtime's ledger version is in progress.
+	// Every node runs 0.4.0 or later.
 	Upgraded      bool `protobuf:"varint,5,opt,name=upgraded,proto3" json:"upgraded,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
