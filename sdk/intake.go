@@ -77,7 +77,8 @@ type Request struct {
 	// Timeout is how long the sender waits for its answer. Default: one minute.
 	Timeout time.Duration
 	// Sender, if not nil, is canceled when the sender disconnects. A request that is waiting for a
-	// slot or a port then gets [Unavailable]. Submit still waits for one that is being sent.
+	// slot or a port then gets [Unavailable]. Submit still waits for one that is being sent. If
+	// every request has a Sender, those that wait for a port do not count against max_in_flight.
 	Sender context.Context
 	// Feed names the sender, if it relies on order. A feed's requests are delivered in the order in
 	// which they were accepted, even if the location stores them first.

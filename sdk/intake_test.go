@@ -33,7 +33,8 @@ func (r intakeRig) submit(key, content string) <-chan Answer {
 	go func() {
 		answers <- r.intake.Submit(context.Background(), Request{
 			Key: key, Remember: time.Hour, Fingerprint: []byte(content), Timeout: 20 * time.Second, Size: int64(len(content)),
-			Open: func(context.Context) (*Content, error) { return Body(io.NopCloser(strings.NewReader(content))), nil },
+			Sender: context.Background(),
+			Open:   func(context.Context) (*Content, error) { return Body(io.NopCloser(strings.NewReader(content))), nil },
 		})
 	}()
 	synctest.Wait()

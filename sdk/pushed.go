@@ -326,7 +326,8 @@ func (l *pushed) buildOffer(ctx context.Context, key string, d *delivery) *adapt
 	}
 	if r := item.request; r != nil {
 		offer.Item.Request = r.wire
-		offer.Widens = !l.ordered // a listener prefetches nothing, so it needs no Widener
+		// Many requests may wait only if those whose senders give up can be dropped.
+		offer.Widens = offer.Widens || !l.ordered && r.sender != nil
 		offer.TimeoutMs = max(time.Until(r.deadline).Milliseconds(), 1)
 	}
 	return offer

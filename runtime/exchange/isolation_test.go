@@ -292,10 +292,12 @@ func TestSlowPortDoesNotBlockOtherRoutesOfAListener(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, _ := nightWorld(t, func(*Location) {})
 		slow := &slowNight{world: w}
-		w.configure = func(c *Config) { c.Caller = slow }
+		routes := w.location
+		w.useSteps(nil, salting())
+		w.configure = func(c *Config) { c.Caller = slow; routes(&c.Locations[0]) }
 		e, s := w.owner(map[string]PortPolicy{"out": {}, "night": {}})
 		defer e.Close()
-		keys := strings.Fields("n1 n2 n3 n4 n5 n6 n7 n8 n9 o1")
+		keys := strings.Fields("n1 n2 n3 n4 n5 n6 n7 n8 n9 o1 night-leaves")
 		for _, key := range keys {
 			e.Handle(s, &adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Offer{Offer: &adapterpb.Offer{
 				Location: "in", TimeoutMs: time.Hour.Milliseconds(), Widens: true,
@@ -307,13 +309,18 @@ func TestSlowPortDoesNotBlockOtherRoutesOfAListener(t *testing.T) {
 		if len(w.arrivals("out")) != 1 {
 			t.Error("the request for the other route is still waiting")
 		}
+		e.Handle(s, &adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_SenderLeft{SenderLeft: &adapterpb.SenderLeft{Location: "in", Key: "night-leaves"}}})
 		time.Sleep(4 * time.Minute)
 		waitIdle()
 		if w.sends["night"] != 9 || slow.most != 4 {
 			t.Errorf("got %d slow sends and %d at once, want 9 and 4", w.sends["night"], slow.most)
 		}
 		for _, answer := range w.answers {
-			wantVerdict(t, answer.GetKey(), answer, accepted)
+			want := accepted
+			if answer.GetKey() == "night-leaves" {
+				want = unavailable
+			}
+			wantVerdict(t, answer.GetKey(), answer, want)
 			keys = slices.DeleteFunc(keys, func(key string) bool { return key == answer.GetKey() })
 		}
 		if len(keys) > 0 {

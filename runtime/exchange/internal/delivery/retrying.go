@@ -91,6 +91,9 @@ func (s *portSend) admit(port *ports.Port) error {
 	}
 	if s.activity.routed && s.stream == nil { // the source of a streamed item may be the slow one
 		if !s.activity.scheduler.BeginSend(s.enlist()) {
+			if s.activity.awaited {
+				s.halt.waited.Store(true) // so that SenderLeft ends this wait
+			}
 			return mustWait{s.ticket}
 		}
 		s.slow = s.reportIfSlow(port.Policy())

@@ -9,6 +9,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
+	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
@@ -78,7 +79,8 @@ func (r *Runner) isReady(job *items.Job) bool {
 	offered := job.Kind == items.Pushed && job.Content != nil && !job.Sequenced
 	needsDisk := r.cfg.ArchiveAll || job.Content.GetGone()
 	needsCall := r.cfg.Steps != nil || r.cfg.Claims.Location != ""
-	return isNew && offered && !needsDisk && !needsCall
+	mayLoop := r.cfg.Observers.Loops != nil // suspending a message takes several round trips
+	return isNew && offered && !needsDisk && !needsCall && !mayLoop
 }
 
 // takesOneCall reports whether a port needs nothing but one call to send a message now.
@@ -140,7 +142,7 @@ func (r *Runner) commitIntents(run []*member, to []string) {
 }
 
 // commit commits the changes of a run, and continues with next. The ledger rejects them as a whole, so
-// after an error each message tries again as a run of one.
+// after a rejection each message tries again as a run of one.
 func (r *Runner) commit(run []*member, next func([]*member)) {
 	all := make([]*pb.FateChange, 0, len(run))
 	for _, m := range run {
@@ -153,7 +155,7 @@ func (r *Runner) commit(run []*member, next func([]*member)) {
 	if len(all) > 0 {
 		err = r.cfg.Fates.Committer.Commit(r.ctx, all...)
 	}
-	if err != nil && len(run) > 1 {
+	if errors.Is(err, ledger.ErrIllegal) && len(run) > 1 {
 		for _, m := range run {
 			r.cfg.Go(func() { r.commit([]*member{m}, next) })
 		}
@@ -292,7 +294,8 @@ func (r *Runner) settle(run []*member) {
 // message has left its run.
 func (r *Runner) mayRemove(m *member) bool {
 	d := m.d
-	if !d.fate.isDelivered() || d.halt.waited.Load() { // another branch has failed or waited
+	mayBeOutdated := d.halt.waited.Load() || r.cfg.Ports.DestinationChanged(d.fate.current())
+	if !d.fate.isDelivered() || mayBeOutdated { // it may have to be suspended
 		r.endPassAlone(m)
 		return false
 	}
