@@ -342,3 +342,24 @@ func TestAttemptThatSentNothingLeavesNoDoubt(t *testing.T) {
 		}
 	})
 }
+
+func TestRedirectedMessagePassesTheBacklogOfTheOnlyPort(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, policies := nightWorld(t, func(l *Location) { l.Route, l.Ports = nil, []string{"night"} })
+		keys := w.putMany("n", 40)
+		e, s := w.owner(policies)
+		defer e.Close()
+		s.listEvery(time.Second, 2)
+		if err := e.Suspend(t.Context(), "in", keys[0], "by an operator"); err != nil {
+			t.Fatal(err)
+		}
+		s.listEvery(time.Second, 2) // another message takes the slot
+		w.command(e, pb.OrderItems_RESUME, "out", keys[0])
+		s.listEvery(time.Second, 10)
+		w.want("while the port is closed", "out", keys[0])
+		s.listEvery(time.Minute, 70)
+		if got := len(w.arrivals("night")); got != 39 {
+			t.Errorf("%d of the other 39 arrived", got)
+		}
+	})
+}

@@ -104,6 +104,7 @@ func (m *Machine) SetFate(key string, f *pb.Fate, inDoubt bool) {
 	m.lanes.holdSuspended(key, was, false)
 	k := m.Fates.set(key, f, inDoubt, m.cfg.Now())
 	m.redeliveries.track(key, f, was == nil)
+	m.Queues.trackRedirect(key, f)
 	m.lanes.holdSuspended(key, f, true)
 	if isDecided(k) {
 		m.Backlog.remove(key)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
 // A message that cannot be sent now is an entry in its port's queue, whatever the cause: a retry that is
@@ -34,6 +35,8 @@ type queues struct {
 	// yielded has the idle items that have given up their slots, and yieldedBytes their size.
 	yielded      map[string]*loadedItem
 	yieldedBytes int64
+	// redirected has the undelivered items that an operator has sent to another port.
+	redirected map[string]bool
 }
 
 // loadedItem is an item in flight whose sends have used a queue.
@@ -260,20 +263,43 @@ func (s *queues) updateIdle(item *loadedItem) bool {
 	s.emit(CountActive{-1})
 	item.wasIdle = true
 	if s.couldOthersFareBetter(item) {
-		size, large := item.delivery.Content()
-		if large {
-			size = max(size, minLargeBytes)
-		}
-		item.bytes = size
-		s.yieldedBytes += size
-		s.yielded[item.Key()] = item
+		s.yield(item)
 	}
 	return true
 }
 
+// yield gives up an idle item's slot.
+func (s *queues) yield(item *loadedItem) {
+	size, large := item.delivery.Content()
+	if large {
+		size = max(size, minLargeBytes)
+	}
+	item.bytes = size
+	s.yieldedBytes += size
+	s.yielded[item.Key()] = item
+}
+
+// trackRedirect follows an item's fate. A redirect gives a location with one port a second one, so the
+// items that wait for the first must make room.
+func (s *queues) trackRedirect(key string, f *pb.Fate) {
+	resumed := f.GetState() == pb.Fate_INTENDED && f.GetSuspensions() > 0
+	if !resumed || f.Details().GetBeforeRedirect() == nil {
+		delete(s.redirected, key)
+		return
+	}
+	if len(s.redirected) == 0 {
+		for key, item := range s.loaded {
+			if item.idle && s.yielded[key] == nil {
+				s.yield(item)
+			}
+		}
+	}
+	s.redirected[key] = true
+}
+
 // couldOthersFareBetter is false if every further item would only wait for the same port.
 func (s *queues) couldOthersFareBetter(item *loadedItem) bool {
-	if s.cfg.SeveralPorts {
+	if s.cfg.SeveralPorts || len(s.redirected) > 0 {
 		return true
 	}
 	for e := range item.waiting {

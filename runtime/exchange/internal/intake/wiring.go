@@ -35,7 +35,7 @@ func (m *Machine) connect(from Inherited) {
 	m.Queues = &queues{
 		cfg: cfg, emit: emit, flights: m.flights,
 		byPort: map[string]*portQueue{}, changed: map[string]*portQueue{}, reloadable: map[string]*portQueue{},
-		loaded: map[string]*loadedItem{}, yielded: map[string]*loadedItem{},
+		loaded: map[string]*loadedItem{}, yielded: map[string]*loadedItem{}, redirected: map[string]bool{},
 	}
 	m.Recalls = &recalls{cfg: cfg, emit: emit, source: m.Source, status: m.Progress, fates: m.Fates, flights: m.flights}
 	m.Expiries = &expiries{fates: m.Fates, removals: m.Removals}
