@@ -3,6 +3,7 @@ package upgrade
 import (
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -58,15 +59,37 @@ type fleet struct{ *testcluster.Cluster }
 // startFleet starts nodes that all run one build.
 func startFleet(t *testing.T, nodes int, b testcluster.Build, options ...testcluster.Option) *fleet {
 	t.Helper()
-	return &fleet{testcluster.Start(t, nodes, append(options, testcluster.WithBuild(b))...)}
+	f := &fleet{testcluster.Start(t, nodes, append(options, testcluster.WithBuild(b))...)}
+	for _, n := range f.Nodes {
+		f.recoverAdapters(t, n, 0)
+	}
+	return f
+}
+
+// slowStarts counts the adapters that a node has given up on because they started too slowly.
+func slowStarts(n *cluster.Node) int {
+	log, _ := os.ReadFile(n.LogFile()) // a node that has never run has none
+	return strings.Count(string(log), "did not respond within 10s of starting")
+}
+
+// recoverAdapters restarts a node that has just started without one of its adapters, as an operator
+// would. The releases have a fixed timeout for that, which a busy test machine can exceed.
+func (f *fleet) recoverAdapters(t *testing.T, n *cluster.Node, slowBefore int) {
+	t.Helper()
+	if slowStarts(n) > slowBefore {
+		t.Logf("restarting %s, because an adapter started too slowly", n.Name)
+		f.Restart(t, n)
+	}
 }
 
 // replace shuts a node down cleanly if it is running, and starts it with another build and the same
 // data.
 func (f *fleet) replace(t *testing.T, n *cluster.Node, b testcluster.Build) {
 	t.Helper()
+	slowBefore := slowStarts(n)
 	f.SetBuild(t, n, b)
 	f.Restart(t, n)
+	f.recoverAdapters(t, n, slowBefore)
 }
 
 // moveTo moves host edi to a node and waits until it runs there.

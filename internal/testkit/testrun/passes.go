@@ -25,6 +25,7 @@ var exclusive = map[string][]string{
 	"integration/cluster": {
 		"TestNoOwnershipIsLostUnderFullLoad", "TestProfileChangeUnderTraffic", "TestFastProfileCausesNoFalseFailover",
 		"TestReadmeFailoverExample",
+		"TestLargeMaildropDrainsInFewSessions", // pop3 holds a session for a minute, and then reads its emails again
 	},
 	"integration/queues": {"TestOrderedFlowResumesSoonAfterNodeFails"},
 	"integration/many":   {"TestManyHostsCauseNoLeaseLoss"},
