@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
@@ -12,6 +13,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/testkit/testlog"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
+	"github.com/fairlead-io/fairlead/runtime/ledger"
 )
 
 // A new cluster accepts a deployment immediately, and a restarted one immediately knows what is
@@ -72,5 +74,37 @@ func startNode(ctx context.Context, t *testing.T, file *config.Node) (stop func(
 		if err := n.Stop(ctx); err != nil {
 			t.Errorf("stop: %v", err)
 		}
+	}
+}
+
+func TestStoppingLeaderStepsDownBeforeItHandsOverGroups(t *testing.T) {
+	t.Parallel()
+	nodes := startNodes(t, longLease, longLease, longLease)
+	var leader *Node
+	until(t, "every node votes and has a lease", func() bool {
+		leader = nil
+		for _, n := range nodes {
+			servers, _ := n.ledger.Servers()
+			votes := slices.ContainsFunc(servers, func(s ledger.Server) bool { return s.Voter && s.Node == n.name })
+			if !votes || !n.leaseHolder.Lease().Valid() {
+				return false
+			}
+			if n.ledger.Leading() {
+				leader = n
+			}
+		}
+		return leader != nil
+	})
+	stillLed := true
+	leave := leader.leave
+	leader.leave = func() {
+		stillLed = leader.ledger.Leading()
+		leave()
+	}
+	if err := leader.Stop(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if stillLed {
+		t.Error("the node still led the ledger when it began to hand over its groups")
 	}
 }

@@ -261,7 +261,9 @@ func (n *Node) Stop(ctx context.Context) error {
 func (n *Node) stop(ctx context.Context) error {
 	var err error
 	if n.started.Load() {
-		n.groups.StopSharing(ctx) // first, because its messages may need the ports of this node's groups
+		// No lease is renewed during an election, so hold it before the handover makes every node busy.
+		n.passLeadership(ctx)
+		n.groups.StopSharing(ctx) // before leaving, because its messages may need the ports of this node's groups
 		n.leave()
 		left := make(chan struct{})
 		go func() { defer close(left); n.tenure.Wait() }() // bounded by leaveLimit

@@ -21,26 +21,42 @@ const (
 // server does for the queues, until ctx is done. Losing the witness then needs no election at all.
 func (n *Node) yieldLeadership(ctx context.Context) {
 	for pause.For(ctx, yieldInterval) {
-		if !n.ledger.Leading() || n.queues.Status() == nil {
-			continue
+		leadsWithQueues := n.ledger.Leading() && n.queues.Status() != nil
+		if leadsWithQueues && n.passLeadership(ctx) {
+			pause.For(ctx, yieldPause)
 		}
-		servers, err := n.ledger.Servers()
-		// A new leader restarts the wait for a failed node's lease, which would delay the takeover.
-		if err != nil || slices.ContainsFunc(servers, func(s ledger.Server) bool {
-			return s.Node != n.name && !n.ledger.Heard(s.Node, n.settings.Start().Raft.Heartbeat)
-		}) {
-			continue
-		}
-		to := ""
-		n.ledger.View(func(s *pb.State) { to = idlestVoter(s, servers) })
-		if to == "" {
-			continue
-		}
-		if err := n.ledger.TransferLeadershipTo(ctx, to); err != nil {
-			n.log.Debug("cannot transfer the ledger's leadership to a member", "node", to, "error", err)
-		}
-		pause.For(ctx, yieldPause)
 	}
+}
+
+// passLeadership transfers the ledger's leadership to the idlest other member, if this node leads and
+// all others respond. It reports whether it tried.
+func (n *Node) passLeadership(ctx context.Context) bool {
+	if !n.ledger.Leading() {
+		return false
+	}
+	servers, err := n.ledger.Servers()
+	if err != nil {
+		return false
+	}
+	var others []ledger.Server
+	for _, s := range servers {
+		// A new leader restarts the wait for a failed node's lease, which would delay the takeover.
+		if !n.ledger.Heard(s.Node, n.settings.Start().Raft.Heartbeat) {
+			return false
+		}
+		if s.Node != n.name {
+			others = append(others, s)
+		}
+	}
+	to := ""
+	n.ledger.View(func(s *pb.State) { to = idlestVoter(s, others) })
+	if to == "" {
+		return false
+	}
+	if err := n.ledger.TransferLeadershipTo(ctx, to); err != nil {
+		n.log.Debug("cannot transfer the ledger's leadership to a member", "node", to, "error", err)
+	}
+	return true
 }
 
 // idlestVoter returns the live voting member with the fewest groups, or "". Groups fail over faster
