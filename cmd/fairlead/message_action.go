@@ -219,6 +219,9 @@ func idsOf(messages []api.Message) []string {
 
 func (o *messageAction) render(p *page, r *api.CommandReply) {
 	p.linef(plain, "%s %s", o.done, plural(r.Done, "message"))
+	for _, warning := range r.Warnings {
+		o.c.warnf("warning: %s", warning)
+	}
 	if len(r.Skipped) == 0 {
 		return
 	}

@@ -119,7 +119,7 @@ func runMessageCommand(r *http.Request, x Exchange, carryOut func(context.Contex
 	if err != nil {
 		return nil, err
 	}
-	return CommandReply{Done: reply.Done, Skipped: orEmpty(reply.Skipped)}, nil
+	return CommandReply{Done: reply.Done, Skipped: orEmpty(reply.Skipped), Warnings: reply.Warnings}, nil
 }
 
 // commandFilter validates the filter of a command. Bulk commands apply only to suspended messages.

@@ -3397,6 +3397,10 @@ components:
           items: {$ref: '#/components/schemas/SkippedMessage'}
           type: array
           description: '`skipped` lists the messages that it was not applied to.'
+        warnings:
+          items: {type: string}
+          type: array
+          description: '`warnings` name the ports that may already have a discarded or redirected message.'
       type: object
       required: [done, skipped]
       description: CommandReply is the result of a MessageCommand.

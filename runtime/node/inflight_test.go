@@ -1,6 +1,7 @@
 package node
 
 import (
+	"context"
 	"strings"
 	"testing"
 
@@ -81,10 +82,10 @@ func TestInFlightRedirectAndDiscardFromAnyNode(t *testing.T) {
 	if reply, err = other.DiscardMessages(t.Context(), api.MessageCommand{Filter: &api.MessageFilter{}}); err != nil || reply.Done != 0 {
 		t.Errorf("discard by filter: got %+v, %v, want none", reply, err)
 	}
-	if reply, err = other.ResumeMessages(t.Context(), api.MessageCommand{IDs: []string{redirected}, Port: "archive"}); err != nil || reply.Done != 1 {
+	if reply, err = other.ResumeMessages(t.Context(), api.MessageCommand{IDs: []string{redirected}, Port: "archive"}); err != nil || reply.Done != 1 || len(reply.Warnings) > 0 {
 		t.Fatalf("redirect: got %+v, %v", reply, err)
 	}
-	if reply, err = clientOf(t, owner).DiscardMessages(t.Context(), api.MessageCommand{IDs: []string{discarded}}); err != nil || reply.Done != 1 {
+	if reply, err = clientOf(t, owner).DiscardMessages(t.Context(), api.MessageCommand{IDs: []string{discarded}}); err != nil || reply.Done != 1 || len(reply.Warnings) > 0 {
 		t.Fatalf("discard: got %+v, %v", reply, err)
 	}
 	until(t, "the other port is tried", func() bool {
@@ -95,4 +96,46 @@ func TestInFlightRedirectAndDiscardFromAnyNode(t *testing.T) {
 		m, err := other.Message(t.Context(), discarded)
 		return err == nil && m.Settled != nil && len(m.Delivered) == 0
 	})
+}
+
+func TestGivingUpOnAnUnconfirmedSendWarns(t *testing.T) {
+	c := startTrays(t, 1)
+	c.deploy(`
+hosts: {h: {clustered: true}}
+receive_locations:
+  in: {host: h, @in}, schedule: {every: 100ms}, to: [out]}
+send_ports:
+  out: {host: h, @out, tag: broken}, retry: {attempts: 0}}
+  archive: {host: h, @archive}}
+`)
+	c.put("in", 4)
+	client := clientOf(t, c.nodes[0])
+	var suspended []api.Message
+	until(t, "all messages are suspended", func() bool {
+		if list, err := client.Messages(t.Context(), api.MessageFilter{State: api.MessageSuspended}); err == nil {
+			suspended = list.Messages
+		}
+		return len(suspended) == 4
+	})
+	for i, test := range []struct {
+		name  string
+		call  func(context.Context, api.MessageCommand) (*api.CommandReply, error)
+		port  string
+		warns bool
+	}{
+		{"discard", client.DiscardMessages, "", true},
+		{"redirect", client.ResumeMessages, "archive", true},
+		{"redirect to the same port", client.ResumeMessages, "out", false},
+		{"resume", client.ResumeMessages, "", false},
+	} {
+		id := suspended[i].ID
+		reply, err := test.call(t.Context(), api.MessageCommand{IDs: []string{id}, Port: test.port})
+		if err != nil || reply.Done != 1 {
+			t.Fatalf("%s: got %+v, %v", test.name, reply, err)
+		}
+		warned := strings.Contains(strings.Join(reply.Warnings, "\n"), id+" may have arrived through port out")
+		if warned != test.warns {
+			t.Errorf("%s: got warnings %q", test.name, reply.Warnings)
+		}
+	}
 }

@@ -101,6 +101,8 @@ type CommandReply struct {
 	Done int `json:"done"`
 	// Skipped lists the messages that it was not applied to.
 	Skipped []SkippedMessage `json:"skipped"`
+	// Warnings name the ports that may already have a discarded or redirected message.
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 // SkippedMessage is a message that a command was not applied to.

@@ -34,14 +34,16 @@ function requestOf({ dataset, elements = [] }) {
   return [path, body];
 }
 
-// summarize describes a command's result in one line, and says whether it is a failure.
+// summarize describes a command's result in one line, and says whether it needs attention.
 function summarize(reply) {
   const errors = Array.isArray(reply) ? reply.map((result) => result.error).filter(Boolean) : [];
   if (errors.length > 0) return [errors.join("\n"), true];
   if (reply?.summary) return [reply.summary, reply.passed === false];
   const skipped = reply?.skipped ?? [];
-  if (skipped.length === 0) return [reply?.done > 1 ? `Done for ${reply.done} messages.` : "Done.", false];
-  return [`Done for ${reply.done}, skipped ${skipped.length}: ${skipped[0].reason}.`, reply.done === 0];
+  let result = reply?.done > 1 ? `Done for ${reply.done} messages.` : "Done.";
+  if (skipped.length > 0) result = `Done for ${reply.done}, skipped ${skipped.length}: ${skipped[0].reason}.`;
+  if (reply?.done && reply.warnings) return [`${result} Warning: ${reply.warnings.join(". Also, ")}.`, true];
+  return [result, skipped.length > 0 && reply.done === 0];
 }
 
 async function download(response, name) {

@@ -35,7 +35,13 @@ func (rn *Runner) suspendInFlight(ctx context.Context, chosen []api.Message, com
 		case command.GetOrder() == pb.OrderItems_RESUME && command.GetPort() == "":
 			errs[i] = fmt.Errorf("it is %s and is retried automatically; to redirect it, name another port with --to", m.State)
 		default:
-			calls.Go(func() { errs[i] = rn.suspendAtOwner(ctx, m, reason) })
+			calls.Go(func() {
+				errs[i] = rn.suspendAtOwner(ctx, m, reason)
+				if errs[i] == nil {
+					// The suspension shows which ports may have the message. Without it, all of them count.
+					_ = rn.cfg.Peers.Await(ctx, func() bool { return rn.fateOf(m).GetState() != pb.Fate_INTENDED })
+				}
+			})
 		}
 	}
 	calls.Wait()

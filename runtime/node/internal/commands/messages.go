@@ -60,6 +60,9 @@ func (rn *Runner) messages(ctx context.Context, command api.MessageCommand, kind
 	}
 	chosen = rn.suspendInFlight(ctx, chosen, &pb.OrderItems{Order: kind, Port: command.Port}, &skipped)
 	reply := &api.CommandReply{Skipped: skipped}
+	if kind == pb.OrderItems_DISCARD || command.Port != "" {
+		reply.Warnings = rn.unconfirmedWarnings(chosen, command.Port)
+	}
 	for batch := range slices.Chunk(chosen, itemsPerEntry) {
 		items := &pb.OrderItems{Order: kind, Port: command.Port}
 		for _, m := range batch {

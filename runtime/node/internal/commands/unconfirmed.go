@@ -1,0 +1,53 @@
+package commands
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/fairlead-io/fairlead/runtime/api"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+)
+
+// fateOf returns a message's fate in this node's replica, or nil.
+func (rn *Runner) fateOf(m *api.Message) *pb.Fate {
+	return rn.cfg.Groups.Fate(m.Record, m.Key)
+}
+
+// unconfirmedWarnings names each port that may already have one of the messages, which a discard or a
+// redirect cannot take back. The redirect's target is left out, because it is probed before it sends.
+func (rn *Runner) unconfirmedWarnings(messages []api.Message, target string) (warnings []string) {
+	byPort := map[string][]string{}
+	for i := range messages {
+		for _, port := range unconfirmedPorts(rn.fateOf(&messages[i])) {
+			byPort[port] = append(byPort[port], messages[i].ID)
+		}
+	}
+	delete(byPort, target)
+	for _, port := range slices.Sorted(maps.Keys(byPort)) {
+		ids := byPort[port]
+		which := "message " + ids[0]
+		if len(ids) > 1 {
+			which += fmt.Sprintf(" and %d more", len(ids)-1)
+		}
+		warnings = append(warnings, fmt.Sprintf("%s may have arrived through port %s, because a send was never confirmed; check that destination", which, port))
+	}
+	return warnings
+}
+
+// unconfirmedPorts returns the pending ports that may have a message or one of its parts.
+func unconfirmedPorts(fate *pb.Fate) (ports []string) {
+	if parts := fate.GetParts(); parts.IsSplit() {
+		for _, part := range parts.GetOpen() {
+			ports = append(ports, unconfirmedPorts(part.GetFate())...)
+		}
+		slices.Sort(ports)
+		return slices.Compact(ports)
+	}
+	for _, port := range fate.GetPending() {
+		if fate.ProgressAt(port).GetState() != pb.Progress_UNSENT {
+			ports = append(ports, port)
+		}
+	}
+	return ports
+}
