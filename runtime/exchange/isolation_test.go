@@ -363,3 +363,83 @@ func TestRedirectedMessagePassesTheBacklogOfTheOnlyPort(t *testing.T) {
 		}
 	})
 }
+
+func TestFallbackPortThatIsClosedDoesNotBlockTheOnlyPort(t *testing.T) {
+	for name, policy := range map[string]PortPolicy{"backup": {Backup: "night"}, "failed_to": {FailedTo: "night"}} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				w, policies := nightWorld(t, func(l *Location) { l.Route, l.Ports = nil, []string{"out"} })
+				policies["out"] = policy
+				w.fail = func(port string, m *Message) error {
+					if port == "out" && m.GetContext()["lane"] == "n" {
+						return &AdapterError{Kind: adapterpb.Error_PERMANENT, Text: "rejected"}
+					}
+					return nil
+				}
+				w.putMany("n", 100)
+				good := w.putMany("o", 5)
+				e, s := w.owner(policies)
+				defer e.Close()
+				s.listEvery(time.Second, 20)
+				w.want("while the fallback is closed", "out", good...)
+				s.listEvery(time.Minute, 70)
+				if got := len(w.arrivals("night")); got != 100 {
+					t.Errorf("the fallback got %d of 100", got)
+				}
+			})
+		})
+	}
+}
+
+func TestMessagesQueueWhileTheirPortsStepsCannotRun(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, policies := nightWorld(t, func(*Location) {})
+		policies["night"] = PortPolicy{Steps: chainOf(t, func(string) []*adapterpb.StepResult {
+			return []*adapterpb.StepResult{{Kind: adapterpb.StepResult_RETRY, Reason: "no such program"}}
+		})}
+		waiting := w.putMany("n", 10)
+		others := w.putMany("o", 5)
+		e, s := w.owner(policies)
+		defer e.Close()
+		s.listEvery(time.Second, 100)
+		w.want("while the steps cannot run", "out", others...)
+		m, _ := e.Describe("in", waiting[0])
+		if len(m.Waits) != 1 || m.Waits[0].NextAttempt == nil || !strings.Contains(m.Waits[0].Reason, "no such program") {
+			t.Errorf("got waits %+v", m.Waits)
+		}
+		if err := e.Suspend(t.Context(), "in", waiting[0], "by an operator"); err != nil {
+			t.Fatal(err)
+		}
+
+		policies["night"] = PortPolicy{Steps: chainOf(t, appending("+new"))}
+		e.SetPorts(policies)
+		e.RetryPort("night")
+		waitIdle()
+		var want []string
+		for _, key := range waiting[1:] {
+			want = append(want, key+"+new")
+		}
+		w.want("with working steps", "night", want...)
+	})
+}
+
+func TestFailoverDuringAnOutageLeavesNoDoubt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, "one")
+		w.fail = func(string, *Message) error { return Unreachable("connection refused") }
+		policies := map[string]PortPolicy{"out": {SuspendInDoubt: true}}
+		e, s := w.owner(policies)
+		s.listEvery(time.Second, 5)
+		s.end()
+		e.Close()
+
+		w.fail = nil
+		e, s = w.owner(policies)
+		defer e.Close()
+		s.listEvery(time.Second, 2)
+		w.want("after the failover", "out", "one")
+		if w.probes != 0 {
+			t.Errorf("%d probes for a message that was never sent", w.probes)
+		}
+	})
+}

@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"testing"
 
@@ -137,5 +138,44 @@ send_ports:
 		if warned != test.warns {
 			t.Errorf("%s: got warnings %q", test.name, reply.Warnings)
 		}
+	}
+}
+
+func TestStoppingAPortWithdrawsTheSendsThatWaitForItsRate(t *testing.T) {
+	for _, host := range []string{"here", "there"} {
+		t.Run(host, func(t *testing.T) {
+			c := startTrays(t, 2)
+			source := `
+hosts:
+  here: {clustered: true, possible_owners: [node-a]}
+  there: {clustered: true, possible_owners: [node-b]}
+receive_locations:
+  in: {host: here, @in}, schedule: {every: 100ms}, max_in_flight: 100, to: [out]}
+send_ports:
+  out: {host: ` + host + `, @out}, rate: 2/s, in_doubt: suspend}
+`
+			c.deploy(source)
+			want := c.put("in", 100)
+			until(t, "messages flow", func() bool { return len(c.lines("out")) > 6 })
+			client := clientOf(t, c.nodes[0])
+			if _, err := client.SetPort(t.Context(), "out", api.PortStop); err != nil {
+				t.Fatal(err)
+			}
+			until(t, "a send has returned to the queue", func() bool {
+				port, err := client.Port(t.Context(), "out")
+				return err == nil && port.Retrying > 0
+			})
+			c.deploy(strings.Replace(source, "rate: 2/s, ", "", 1))
+			if _, err := client.SetPort(t.Context(), "out", api.PortStart); err != nil {
+				t.Fatal(err)
+			}
+			until(t, "all arrive", func() bool {
+				c.nothingSuspended()
+				return len(c.lines("out")) >= len(want)
+			})
+			if got := slices.Sorted(slices.Values(c.lines("out"))); !slices.Equal(got, want) {
+				t.Errorf("got %q, want %q", got, want)
+			}
+		})
 	}
 }

@@ -104,8 +104,8 @@ func (s *portSend) recordProbeResult(arrived bool, policy ports.Policy) {
 	s.journal.addEvent(Event{Kind: "asked", Port: s.port, Text: text})
 }
 
-// recordDoubt commits what this send knows when it ends without delivering, so that a drain or
-// suspension does not leave the message in doubt unnecessarily.
+// recordDoubt commits what this send knows when it waits or ends without delivering, so that a failover,
+// drain or suspension does not leave the message in doubt unnecessarily.
 func (s *portSend) recordDoubt(ctx context.Context) error {
 	switch {
 	case s.receipt != "":

@@ -16,12 +16,12 @@ func TestAWaitingSendHasNoGoroutineAndRepeatsNoWork(t *testing.T) {
 		f.cfg.Ports.Update(policies{"a": {Steps: f.cfg.Steps}})
 		f.port.on("send a", busy)
 		f.start()
-		f.expect("read, steps, INTEND, steps, IN-DOUBT, send a")
+		f.expect("read, steps, INTEND, steps, IN-DOUBT, send a, UNSENT")
 		if n := f.goroutines.Load(); n != 0 {
 			f.t.Errorf("%d goroutines wait for the port", n)
 		}
 		f.scheduler.resume("a")
-		f.expect("send a, DELIVERED, settle, SETTLED")
+		f.expect("IN-DOUBT, send a, DELIVERED, settle, SETTLED")
 		f.expectEnd(pb.Fate_SETTLED)
 	})
 }
@@ -40,7 +40,7 @@ func TestABranchResumesWhileAnotherIsSending(t *testing.T) {
 		f.start()
 		f.advance()
 		f.scheduler.resume("b")
-		f.expect("send b, DELIVERED")
+		f.expect("IN-DOUBT, send b, DELIVERED")
 		if n := f.delivery.activity.Tasks(); n != 1 {
 			f.t.Errorf("the delivery has %d tasks, want 1", n)
 		}
@@ -61,16 +61,16 @@ func TestAHaltEndsAWaitWithoutAnotherAttempt(t *testing.T) {
 		state pb.Fate_State
 		saved int
 	}{
-		"drain":   {func(f *fixture) { f.delivery.Drain() }, "UNSENT", pb.Fate_INTENDED, 1},
-		"park":    {func(f *fixture) { f.delivery.Park() }, "UNSENT", pb.Fate_INTENDED, 1},
-		"suspend": {func(f *fixture) { f.delivery.Suspend("by an operator") }, "UNSENT, SUSPEND", pb.Fate_SUSPENDED, 1},
+		"drain":   {func(f *fixture) { f.delivery.Drain() }, "", pb.Fate_INTENDED, 1},
+		"park":    {func(f *fixture) { f.delivery.Park() }, "", pb.Fate_INTENDED, 1},
+		"suspend": {func(f *fixture) { f.delivery.Suspend("by an operator") }, "SUSPEND", pb.Fate_SUSPENDED, 1},
 		"cancel":  {cancel, "", pb.Fate_INTENDED, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			scenario(t, "a", policies{"a": {}}, func(f *fixture) {
 				f.port.on("send a", busy)
 				f.start()
-				f.expect("read, INTEND, send a")
+				f.expect("read, INTEND, send a, UNSENT")
 				c.halt(f)
 				f.expect(c.want)
 				if got := len(f.expectEnd(c.state).Attempts); got != c.saved {
@@ -88,7 +88,7 @@ func TestAWaitingSendFollowsItsRenamedPort(t *testing.T) {
 		f.advance()
 		f.cfg.Ports.Update(policies{"b": {Destination: ledger.Destination{ID: 1, Renamed: []string{"a"}}}})
 		f.scheduler.resume("a")
-		f.expect("UNSENT, REDIRECT, IN-DOUBT, send b, DELIVERED, settle, SETTLED")
+		f.expect("REDIRECT, IN-DOUBT, send b, DELIVERED, settle, SETTLED")
 		f.expectEnd(pb.Fate_SETTLED)
 	})
 }
@@ -140,9 +140,9 @@ func TestContentIsSentOnceAcrossTheWaitsOfAClaimCheck(t *testing.T) {
 		f.start()
 		f.expect("read, INTEND, send files")
 		f.scheduler.resume("files")
-		f.expect("send files, send a")
+		f.expect("send files, send a, UNSENT")
 		f.scheduler.resume("a")
-		f.expect("send a, DELIVERED, settle, SETTLED")
+		f.expect("IN-DOUBT, send a, DELIVERED, settle, SETTLED")
 		f.expectEnd(pb.Fate_SETTLED)
 	})
 }

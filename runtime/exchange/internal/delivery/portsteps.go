@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
@@ -21,8 +22,16 @@ var errStepsChanged = errors.New("the port's steps have changed")
 // process runs the port's steps, which may be nil, and replaces s.m with their result. finished
 // means that there is nothing left to send. The caller must free the reservation.
 func (s *portSend) process(ctx context.Context, runner *stepRunner, source *Message, steps ports.Pipeline) (room *spool.Reservation, finished bool, err error) {
+	defer func() {
+		s.processed = !isWaiting(err)
+		if s.processed {
+			s.endAttempts()
+		}
+	}()
+	if halted := s.halt.err(); halted != nil && s.ticket != nil {
+		return nil, true, s.stepsFailed(ctx, halted)
+	}
 	s.steps = steps
-	s.processed = true
 	if steps == nil {
 		s.output.track(source, s.m)
 		return nil, false, nil
@@ -30,7 +39,10 @@ func (s *portSend) process(ctx context.Context, runner *stepRunner, source *Mess
 	if s.stream != nil {
 		return nil, false, errStepsChanged
 	}
-	result, room, err := runner.run(ctx, steps, s.m, false)
+	result, room, err := runner.try(ctx, steps, s.m, false)
+	if errors.As(err, new(stepsUnavailable)) {
+		return nil, false, s.waitForSteps(err)
+	}
 	only := pipeline.Outcome{Message: s.m}
 	switch {
 	case err != nil:
@@ -54,6 +66,18 @@ func (s *portSend) process(ctx context.Context, runner *stepRunner, source *Mess
 		s.journal.addEvent(Event{Kind: "dropped", Port: s.port, Text: only.Dropped})
 	}
 	return room, only.Dropped != "", nil
+}
+
+// waitForSteps queues a send whose steps cannot run. It continues with the steps that the port has by then.
+func (s *portSend) waitForSteps(cause error) error {
+	if s.ticket == nil {
+		s.attempts = &ports.Attempts{}
+		s.enlist().ForSteps = true
+	}
+	if port := s.ports.Get(s.port); port != nil {
+		port.Breaker.Postpone(s.attempts, cause, time.Now())
+	}
+	return mustWait{s.ticket}
 }
 
 // stepsFailed ends a send whose steps have no result. It returns nil if an earlier attempt turns

@@ -31,6 +31,9 @@ func (s *portSend) retry(ctx context.Context) (err error) {
 	for again {
 		again, err = s.attempt(ctx, s.attempts)
 	}
+	if _, waits := errors.AsType[mustWait](err); waits && s.tried {
+		err = cmp.Or(s.recordDoubt(ctx), err)
+	}
 	if isWaiting(err) {
 		s.queued = true
 		return err
@@ -138,6 +141,8 @@ func (s *portSend) attempt(ctx context.Context, attempts *ports.Attempts) (again
 	case errors.As(err, new(*suspension)), errors.Is(err, errReclaimed):
 		port.Breaker.Answered()
 		return false, err
+	case errors.Is(err, ports.ErrWithdrawn) && s.halt.err() == nil:
+		return true, nil // the port was paused, so the message waits in its queue
 	case errors.Is(err, ports.ErrWithdrawn):
 		return false, ports.ErrHalted
 	case s.isAnswer(port.Policy(), err):

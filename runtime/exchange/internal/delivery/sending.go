@@ -197,6 +197,7 @@ func (s *portSend) write(ctx context.Context, op ports.Op, staging *adapterpb.St
 
 func (s *portSend) request(op ports.Op, staging *adapterpb.Staging) ports.Request {
 	r := ports.Request{Op: op, Port: s.port, Message: s.outgoing(), Withdraw: s.halt.closed, WantsResponse: s.responses.wantsResponse(s.port)}
+	r.Through = s.ports.Get(s.port)
 	if staging != nil {
 		r.Message = ports.ShallowCopy(r.Message)
 		r.Message.Staging = staging

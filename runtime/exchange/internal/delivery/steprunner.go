@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"sync/atomic"
 
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
@@ -16,6 +17,7 @@ type stepRunner struct {
 	fate    *itemFate
 	halt    *halt
 	spool   *spool.Spool
+	warned  atomic.Bool // the log says that the steps cannot run
 }
 
 // recordCounts adds each step's counts to the history. port is empty for the location's steps.
@@ -28,34 +30,43 @@ func (j *journal) recordCounts(port string, result *pipeline.Result) {
 	}
 }
 
-// run runs steps on a message, and waits while they cannot run. The caller must free the
-// reservation, even after an error.
+// stepsUnavailable means that steps cannot run now, for example because a program is missing.
+type stepsUnavailable struct{ error }
+
+// run is like try, but waits while the steps cannot run: returning the item to a broker would use up
+// its delivery limit.
 func (r *stepRunner) run(ctx context.Context, steps ports.Pipeline, m *Message, skipBadParts bool) (*pipeline.Result, *spool.Reservation, error) {
-	if !r.fate.hasProgress() {
-		return nil, nil, errors.New("steps cannot run until every node runs this version of Fairlead")
-	}
 	for tries := 0; ; tries++ {
-		room := r.spool.Scratch()
-		result, err := steps.Run(ctx, m, pipeline.Options{Dir: room.Dir(), MaxBytes: r.spool.Budget(), SkipBadParts: skipBadParts})
-		if err == nil {
-			room.Grow(result.Bytes)
-			if tries > 0 {
-				r.journal.to.Status.Note(r.journal.name(), nil)
-			}
-			return result, room, nil
+		result, room, err := r.try(ctx, steps, m, skipBadParts)
+		if !errors.As(err, new(stepsUnavailable)) {
+			return result, room, err
 		}
-		room.Free()
-		if ctx.Err() != nil || errors.As(err, new(*pipeline.Failure)) {
-			return nil, nil, cmp.Or(ctx.Err(), err)
-		}
-		// Wait here: returning the item to a broker would use up its delivery limit.
-		wait := ports.OutageDelay(tries)
-		r.journal.log().Warn("cannot run steps; retrying", "error", err, "again_in", wait)
-		r.journal.to.Status.Note(r.journal.name(), err)
-		r.journal.noteUndelivered(err.Error())
-		r.halt.waited.Store(true)
-		if err := r.halt.sleep(ctx, wait); err != nil {
+		if err := r.halt.sleep(ctx, ports.OutageDelay(tries)); err != nil {
 			return nil, nil, err
 		}
 	}
+}
+
+// try runs steps on a message once. The caller must free the reservation.
+func (r *stepRunner) try(ctx context.Context, steps ports.Pipeline, m *Message, skipBadParts bool) (*pipeline.Result, *spool.Reservation, error) {
+	if !r.fate.hasProgress() {
+		return nil, nil, errors.New("steps cannot run until every node runs this version of Fairlead")
+	}
+	room := r.spool.Scratch()
+	result, err := steps.Run(ctx, m, pipeline.Options{Dir: room.Dir(), MaxBytes: r.spool.Budget(), SkipBadParts: skipBadParts})
+	if err == nil {
+		room.Grow(result.Bytes)
+		return result, room, nil
+	}
+	room.Free()
+	if ctx.Err() != nil || errors.As(err, new(*pipeline.Failure)) {
+		return nil, nil, cmp.Or(ctx.Err(), err)
+	}
+	if !r.warned.Swap(true) {
+		r.journal.log().Warn("cannot run steps; retrying", "error", err)
+	}
+	r.journal.to.Status.Note(r.journal.name(), err)
+	r.journal.noteUndelivered(err.Error())
+	r.halt.waited.Store(true)
+	return nil, nil, stepsUnavailable{err}
 }

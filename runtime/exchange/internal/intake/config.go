@@ -49,10 +49,13 @@ type Config struct {
 
 func (c *Config) isShared() bool { return c.View != nil }
 
-// hasOtherPorts reports whether new messages may be for a port that is open.
-func (c *Config) hasOtherPorts() bool {
-	return c.Routed || c.SeveralPorts && slices.ContainsFunc(c.Ports, func(name string) bool { return !c.Port(name).Closed })
+// hasOpenPort reports whether new messages may be for a port that is open.
+func (c *Config) hasOpenPort() bool {
+	return c.Routed || slices.ContainsFunc(c.Ports, func(name string) bool { return !c.Port(name).Closed })
 }
+
+// hasOtherPorts is hasOpenPort for a location with several ports.
+func (c *Config) hasOtherPorts() bool { return c.Routed || c.SeveralPorts && c.hasOpenPort() }
 
 // PortView is the state of a send port. The zero value means that no message waits for it.
 type PortView struct {

@@ -92,6 +92,8 @@ func (p *parking) shouldPark(item *loadedItem) bool {
 		return false
 	case item.Kind == items.Pushed: // returning it would count against the broker's delivery limit
 		return false
+	case item.waitsForSteps(): // every parked item would be read again for each of its tries
+		return false
 	case item.Kind == items.Listed && !p.rereadable:
 		return false
 	case len(p.parked) >= maxParked, p.cfg.Version() < ledger.VersionOfProgress:
@@ -106,6 +108,15 @@ func (p *parking) shouldPark(item *loadedItem) bool {
 		needed = p.spooling > 0 || p.queues.isLasting(item.firstPerPort()[0].Port)
 	}
 	return needed && item.isDispensable()
+}
+
+func (item *loadedItem) waitsForSteps() bool {
+	for e := range item.waiting {
+		if e.ForSteps {
+			return true
+		}
+	}
+	return false
 }
 
 // wouldOvertake reports whether an item waits only at full ports that have older parked items. Loaded

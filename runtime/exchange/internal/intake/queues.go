@@ -303,6 +303,9 @@ func (s *queues) couldOthersFareBetter(item *loadedItem) bool {
 		return true
 	}
 	for e := range item.waiting {
+		if !slices.Contains(s.cfg.Ports, e.Port) { // a backup or failed_to port, for example
+			return true
+		}
 		delayed := e.in == s.byPort[e.Port].delayed
 		suspect := e.failures > 0 && s.cfg.Port(e.Port).Unconfirmed
 		if delayed || suspect {

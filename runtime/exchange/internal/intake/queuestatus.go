@@ -79,12 +79,12 @@ func (e *entry) explain(port PortView, now time.Time) apitypes.Wait {
 	return wait
 }
 
-// isBlocked reports whether items that cannot be parked keep other ports from their turn.
+// isBlocked reports whether items that cannot be parked keep other messages from their turn.
 func (m *Machine) isBlocked() bool {
 	idle := len(m.Queues.yielded)
 	oneLane := m.cfg.Ordered && m.cfg.Lane == nil
 	switch {
-	case idle == 0, oneLane, !m.cfg.hasOtherPorts():
+	case idle == 0, oneLane, !m.cfg.hasOpenPort():
 		return false
 	case m.Source.pushed && !m.cfg.StoresFirst:
 		return m.window.isFull()

@@ -75,3 +75,13 @@ func TestWaitingOffersWidenTheWindowUpToItsLimits(t *testing.T) {
 		})
 	}
 }
+
+func TestFullWindowIsReportedIfAFallbackBlocksTheOnlyPort(t *testing.T) {
+	s := newFanOut(t, false)
+	s.cfg.Ports, s.cfg.SeveralPorts = []string{"ok"}, false
+	s.offerWaiting(2, false)
+	s.Tick(false)
+	if s.now = s.now.Add(blockedAfter); !s.reportsLatePort() {
+		t.Error("no alert")
+	}
+}

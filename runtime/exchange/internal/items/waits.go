@@ -9,6 +9,8 @@ type Ticket struct {
 	Attempts *ports.Attempts
 	// Limited means that the send counts against the location's max_in_flight at the port.
 	Limited bool
+	// ForSteps means that the port's steps cannot run.
+	ForSteps bool
 	// Delivery and Resume are nil once the item is parked. Resume continues the send.
 	Delivery Activity
 	Resume   func()

@@ -11,6 +11,8 @@ const (
 	// A trial may delay the switch to a backup port by verdictWithin, and is checked at verdictInterval.
 	verdictWithin   = 5 * time.Second
 	verdictInterval = 100 * time.Millisecond
+	// staleAfter is how long a trial may be overdue, for lack of messages, before the outage is in question.
+	staleAfter = time.Second
 )
 
 var (
@@ -110,13 +112,16 @@ func (b *Breaker) turnLocked(a *Attempts, now time.Time, paused bool, until time
 	return Turn{Err: ErrOutage}
 }
 
-// isVerdictNearLocked reports whether a trial is about to show if only bad messages have taken the port
-// down. Until then, good ones must not go to the backup port.
+// isVerdictNearLocked reports whether a trial is about to show if the port is really down. Until then,
+// messages must not go to the backup port.
 func (b *Breaker) isVerdictNearLocked(a *Attempts, now time.Time) bool {
-	if b.outage.cause == blameOutage || a.HasFailed() {
+	o := &b.outage
+	if !b.trial || now.Sub(o.trialAt) >= verdictWithin {
 		return false
 	}
-	return b.trial && now.Sub(b.outage.trialAt) < verdictWithin
+	othersMayBeBad := o.cause != blameOutage && !a.HasFailed()
+	mayBeOver := o.trialAt.Sub(o.retryAt) > staleAfter
+	return othersMayBeBad || mayBeOver
 }
 
 func (b *Breaker) beginLocked(a *Attempts) {

@@ -171,6 +171,16 @@ func (b *Breaker) upLocked() {
 	}
 }
 
+// Postpone delays a message that could not be prepared for the port. It blames neither of them.
+func (b *Breaker) Postpone(a *Attempts, cause error, now time.Time) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	a.due = now.Add(OutageDelay(a.failures))
+	a.changed = b.changed
+	a.failures++
+	a.lastError = cause.Error()
+}
+
 // Answered records that the destination has answered without getting a message.
 func (b *Breaker) Answered() {
 	b.mu.Lock()

@@ -108,6 +108,8 @@ type Request struct {
 	// Closing Withdraw cancels a request that is still waiting for a slot or for the rate
 	// limiter. The request then has no effect.
 	Withdraw <-chan struct{}
+	// Through, if not nil, is the sender's view of the port. Pausing it withdraws the request too.
+	Through *Port
 	// Waiter, if not nil, should get the result as soon as it is known, so that a slow request does
 	// not delay the rest of its batch.
 	Waiter Waiter

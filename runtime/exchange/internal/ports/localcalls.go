@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"sync"
+	"time"
 
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -21,6 +22,8 @@ type call struct {
 }
 
 func (r *Request) messageAtPort() messageAtPort { return messageAtPort{r.Port, r.Message.GetId()} }
+
+func (r *Request) isPaused() bool { return r.Through != nil && r.Through.IsPaused(time.Now()) }
 
 // Call passes a request to a port on this node, and returns the answer.
 func (p *Local) Call(ctx context.Context, r Request) (reply Reply, err error) {
@@ -43,6 +46,10 @@ func (p *Local) Call(ctx context.Context, r Request) (reply Reply, err error) {
 			p.beginStaging(port, &r)
 		}
 		err = port.admit(ctx, &r)
+		if err == nil && r.isPaused() {
+			<-port.slotsFor(&r)
+			err = ErrWithdrawn
+		}
 	case r.Op == OpStage, r.Op == OpMark:
 		err = Unreachable("send port %s no longer supports staging", name)
 	default: // the receipt is from an earlier configuration of the port

@@ -66,10 +66,15 @@ func CallRemote(ctx context.Context, client peerpb.PeerClient, t ownership.Tenur
 // forwardWithdrawal notifies the other node if the request is withdrawn, and repeats that until
 // ctx is done.
 func forwardWithdrawal(ctx context.Context, client peerpb.PeerClient, r *Request) {
-	select {
-	case <-r.Withdraw:
-	case <-ctx.Done():
-		return
+	for withdrawn := false; !withdrawn; {
+		select {
+		case <-r.Withdraw:
+			withdrawn = true
+		case <-time.After(withdrawRetryDelay):
+			withdrawn = r.isPaused()
+		case <-ctx.Done():
+			return
+		}
 	}
 	for {
 		_, err := client.Withdraw(ctx, &peerpb.WithdrawRequest{Port: r.Port, Message: r.Message.GetId()})
