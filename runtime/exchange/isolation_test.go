@@ -7,9 +7,12 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/google/uuid"
 
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/intake"
@@ -440,6 +443,85 @@ func TestFailoverDuringAnOutageLeavesNoDoubt(t *testing.T) {
 		w.want("after the failover", "out", "one")
 		if w.probes != 0 {
 			t.Errorf("%d probes for a message that was never sent", w.probes)
+		}
+	})
+}
+
+func TestBacklogGoesToWhicheverOfPrimaryAndBackupReturnsFirst(t *testing.T) {
+	for _, first := range []string{"main", "spare"} {
+		t.Run(first, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				w := newWorld(t)
+				w.location = func(l *Location) { l.Ports = []string{"main"} }
+				returns := time.Now().Add(5 * time.Minute)
+				w.fail = func(port string, _ *Message) error {
+					if port != first || time.Now().Before(returns) {
+						return Unreachable("connection refused")
+					}
+					return nil
+				}
+				w.putMany("n", 100)
+				e, s := w.owner(map[string]PortPolicy{"main": {Backup: "spare", BackupAfter: time.Minute}, "spare": {}})
+				defer e.Close()
+				s.listEvery(10*time.Second, 40)
+				if got := len(w.arrivals(first)); got < 90 { // the first few found out that the backup is down
+					t.Errorf("%s got %d of 100", first, got)
+				}
+			})
+		})
+	}
+}
+
+func TestOwnerCutOffFromBothItsPortAndTheLedger(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, "one")
+		var refused atomic.Bool
+		w.fail = func(string, *Message) error {
+			refused.Store(true)
+			return Unreachable("connection refused")
+		}
+		w.configure = func(c *Config) {
+			c.Propose = func(ctx context.Context, command *pb.Command) error {
+				if refused.Load() {
+					<-ctx.Done()
+					return ctx.Err()
+				}
+				return w.propose(ctx, command)
+			}
+		}
+		e, s := w.owner(map[string]PortPolicy{"out": {}})
+		s.listEvery(time.Second, 1)
+		s.end()
+		e.Close()
+
+		w.fail, w.configure = nil, nil
+		e, s = w.owner(map[string]PortPolicy{"out": {}})
+		defer e.Close()
+		s.listEvery(time.Second, 2)
+		w.want("after the failover", "out", "one")
+	})
+}
+
+func TestRemovingAPortWhoseStepsCannotRunStoresNoUnprocessedClaim(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, "one")
+		w.location = func(l *Location) { l.Ports = []string{"out"} }
+		missing := chainOf(t, func(string) []*adapterpb.StepResult {
+			return []*adapterpb.StepResult{{Kind: adapterpb.StepResult_RETRY, Reason: "no key"}}
+		})
+		w.configure = func(c *Config) { c.NewID = func() string { return uuid.Must(uuid.NewV7()).String() } }
+		policies := map[string]PortPolicy{
+			"out":   {Steps: missing, ClaimCheck: &ClaimCheck{Port: "files", Above: 1}},
+			"files": {HoldsContent: true},
+		}
+		e, s := w.owner(policies)
+		defer e.Close()
+		s.listEvery(time.Second, 2)
+		delete(policies, "out")
+		e.SetPorts(policies)
+		s.listEvery(time.Minute, 2)
+		if got := w.contents("files"); len(got) > 0 || w.fate("one") != pb.Fate_SUSPENDED {
+			t.Errorf("stored %q, and the message is %v", got, w.fate("one"))
 		}
 	})
 }

@@ -161,9 +161,9 @@ send_ports:
 			if _, err := client.SetPort(t.Context(), "out", api.PortStop); err != nil {
 				t.Fatal(err)
 			}
-			until(t, "a send has returned to the queue", func() bool {
+			until(t, "the unsent messages have returned to the queue", func() bool {
 				port, err := client.Port(t.Context(), "out")
-				return err == nil && port.Retrying > 0
+				return err == nil && port.Retrying > 0 && port.Retrying+len(c.lines("out")) == len(want)
 			})
 			c.deploy(strings.Replace(source, "rate: 2/s, ", "", 1))
 			if _, err := client.SetPort(t.Context(), "out", api.PortStart); err != nil {

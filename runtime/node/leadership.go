@@ -56,6 +56,10 @@ func (n *Node) passLeadership(ctx context.Context) bool {
 	if err := n.ledger.TransferLeadershipTo(ctx, to); err != nil {
 		n.log.Debug("cannot transfer the ledger's leadership to a member", "node", to, "error", err)
 	}
+	// The transfer ends when the election begins.
+	election, cancel := context.WithTimeout(ctx, n.settings.Start().Raft.Election)
+	defer cancel()
+	_ = n.peers.Await(election, func() bool { return n.ledger.Leader() != "" }) // it only smooths the handover
 	return true
 }
 

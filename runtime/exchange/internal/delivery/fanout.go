@@ -278,6 +278,7 @@ func (f *fanOut) run(ctx context.Context, s *portSend, inRun bool) (err error) {
 		}
 		policy := f.ports.Policy(s.port)
 		s.holdsContent = policy.HoldsContent
+		s.claiming = nil // the port may have changed during a wait for its steps
 		if policy.ClaimCheck != nil {
 			s.claiming = &claiming{check: policy.ClaimCheck, inDoubt: s.doubt.open}
 		}

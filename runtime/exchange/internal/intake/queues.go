@@ -117,6 +117,9 @@ func (m *Machine) SendIsSlow(t *items.Ticket) {
 // EndSend records that a send makes no further attempt.
 func (s *queues) EndSend(t *items.Ticket) {
 	item := s.loaded[t.Key]
+	if item == nil || item.entries[t] == nil {
+		return // the send failed just before its first wait
+	}
 	e := item.entries[t]
 	s.change(t.Port).remove(e)
 	delete(item.entries, t)
@@ -299,7 +302,12 @@ func (s *queues) trackRedirect(key string, f *pb.Fate) {
 
 // couldOthersFareBetter is false if every further item would only wait for the same port.
 func (s *queues) couldOthersFareBetter(item *loadedItem) bool {
-	if s.cfg.SeveralPorts || len(s.redirected) > 0 {
+	otherPorts := s.cfg.SeveralPorts || len(s.redirected) > 0
+	if item.waitsForSteps() {
+		_, large := item.delivery.Content() // these are never parked, so more of them could fill the spool
+		return otherPorts && !large
+	}
+	if otherPorts {
 		return true
 	}
 	for e := range item.waiting {

@@ -37,6 +37,10 @@ type Turn struct {
 
 // Begin starts a send, unless the result has a wait or an error. The caller must then call Report or Cancel.
 func (b *Breaker) Begin(a *Attempts, now time.Time) Turn {
+	return b.unlessBackupIsClosed(b.begin(a, now), now)
+}
+
+func (b *Breaker) begin(a *Attempts, now time.Time) Turn {
 	paused, until := b.checkPause(now)
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -56,6 +60,23 @@ func (b *Breaker) Begin(a *Attempts, now time.Time) Turn {
 
 // Peek returns what Begin would, without starting a send.
 func (b *Breaker) Peek(a *Attempts, now time.Time) Turn {
+	return b.unlessBackupIsClosed(b.peek(a, now), now)
+}
+
+// unlessBackupIsClosed keeps a message from moving to a backup port at which it would only wait. It can
+// then go to whichever port opens first.
+func (b *Breaker) unlessBackupIsClosed(turn Turn, now time.Time) Turn {
+	if !errors.Is(turn.Err, ErrOutage) {
+		return turn
+	}
+	earlier := now.Add(-staleAfter) // leave the backup's trial to the messages that wait there, if any do
+	if backup := b.backup.Load(); backup != nil && backup.Breaker.peek(&Attempts{}, earlier).Wait > 0 {
+		return Turn{Wait: minOutageDelay}
+	}
+	return turn
+}
+
+func (b *Breaker) peek(a *Attempts, now time.Time) Turn {
 	paused, until := b.checkPause(now)
 	b.mu.Lock()
 	defer b.mu.Unlock()

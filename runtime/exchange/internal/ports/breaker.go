@@ -35,6 +35,7 @@ func OutageDelay(n int) time.Duration { return pause.Doubling(minOutageDelay, ma
 // message at a time is sent as a trial, with exponential backoff, and the others wait.
 type Breaker struct {
 	policy func() *Policy
+	backup atomic.Pointer[Port] // nil if the port has none
 
 	mu      sync.Mutex
 	removed bool // the port is no longer deployed

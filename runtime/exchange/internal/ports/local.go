@@ -248,6 +248,9 @@ func (p *localPort) admit(ctx context.Context, r *Request) error {
 		return err
 	}
 	defer func() { <-p.turn }()
+	if r.isPaused() {
+		return ErrWithdrawn
+	}
 	if err := p.acquire(ctx, p.slots, r); err != nil {
 		return err
 	}

@@ -55,6 +55,9 @@ func (s *Set) Update(policies map[string]Policy) {
 		p.policy.Store(&policy)
 		next[name] = p
 	}
+	for _, p := range next {
+		p.Breaker.backup.Store(next[p.Policy().Backup])
+	}
 	s.byName.Store(&next)
 	for name, p := range before {
 		p.Breaker.redeployed(next[name] == nil)
