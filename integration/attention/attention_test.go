@@ -5,6 +5,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
@@ -91,10 +92,17 @@ var ways = []stall{
 	}, "is unowned", func(p *site, f string) { p.deploy(f) }},
 
 	{"an in-doubt message", func(p *site, f string) {
-		p.deploy(f, `/out"}`, `/out", name: all.log, if_exists: append}`) // a port that stages leaves no doubt
+		p.deploy(f, `/out"}`, `/out", name: all.log, if_exists: append}`, // a port that stages leaves no doubt
+			"hosts: {", "hosts: {sender: {clustered: true}, ", "out: {host: h", "out: {host: sender")
+		p.put(f + "/in/first.edi")
+		p.arrives(f + "/out")
+		p.awaitInFlight("first.edi", false)
+		if err := syscall.Kill(p.process("sender"), syscall.SIGSTOP); err != nil { // the next send gets no answer
+			p.t.Fatal(err)
+		}
 		p.rename(f+"/out", f+"/away")
 		p.put(f + "/in/a.edi")
-		p.await("port out is")
+		p.awaitInFlight("a.edi", true)
 		p.restart(0)
 		p.await("port out is") // the new owner has tried, too
 	}, "1 message in doubt", func(p *site, f string) {

@@ -84,6 +84,15 @@ func (p *site) startNode(i int) {
 	}
 }
 
+// awaitInFlight waits until a file is, or is no longer, listed as in flight.
+func (p *site) awaitInFlight(name string, want bool) {
+	p.t.Helper()
+	await.Until(p.t, "the state of "+name+" changes", func() bool {
+		out, status := p.run("message", "list", "--state", "in-flight")
+		return status == 0 && strings.Contains(out, name) == want
+	})
+}
+
 // restart kills a node and starts it again.
 func (p *site) restart(i int) {
 	p.t.Helper()
