@@ -22,18 +22,17 @@ func newAdapterCommand(c *cli) *cobra.Command {
 	cmd.PersistentFlags().StringSliceVar(&dirs, "adapters", nil, "read the adapters in these directories instead of querying a node")
 	cmd.AddCommand(
 		newAdapterInstallCommand(c),
+		newAdapterPushCommand(c),
 		newAdapterCreateCommand(c),
 		newAdapterTestCommand(c),
 		&cobra.Command{
 			Use:     "list",
-			Short:   "List the adapters installed on the node",
+			Short:   "List the adapters, their versions and the applications that use them",
 			Example: "  fairlead adapter list\n  fairlead adapter list --adapters bin/adapters",
 			Args:    cobra.NoArgs,
 			RunE: func(cmd *cobra.Command, _ []string) error {
 				if len(dirs) == 0 {
-					return callNode(c, cmd, readTimeout,
-						func(ctx context.Context, n *api.Client) ([]api.Adapter, error) { return n.Adapters(ctx) },
-						renderAdapters)
+					return c.listAdapters(cmd)
 				}
 				adapters, err := c.localAdapters(cmd, dirs)
 				if err != nil {
@@ -45,7 +44,7 @@ func newAdapterCommand(c *cli) *cobra.Command {
 		&cobra.Command{
 			Use:     "describe NAME",
 			Short:   "Show an adapter's endpoint properties",
-			Example: "  fairlead adapter describe sftp\n  fairlead adapter describe sftp --adapters bin/adapters",
+			Example: "  fairlead adapter describe sftp\n  fairlead adapter describe redis@3f2a9c1e7b04\n  fairlead adapter describe sftp --adapters bin/adapters",
 			Args:    cobra.ExactArgs(1),
 			RunE: func(cmd *cobra.Command, args []string) error {
 				if len(dirs) == 0 {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -99,7 +100,11 @@ func redactedDeployment(ctx context.Context, n *api.Client, version uint64, adap
 		return nil, err
 	}
 	facts := map[string]config.AdapterFacts{}
+	pins := config.PinsIn(d.Name, []byte(d.Source))
 	for _, a := range adapters {
+		if pin, pinned := pins[a.Name]; pinned && !slices.Contains(pin.SHA256, a.SHA256) {
+			continue // another version may have other secret properties
+		}
 		var f config.AdapterFacts
 		if a.Receive != nil {
 			f.ReceiveSchema = a.Receive.Schema

@@ -21,7 +21,7 @@ import (
 func (s *Server) admit(r *http.Request) (*http.Request, *Problem) {
 	local, _ := r.Context().Value(http.LocalAddrContextKey).(net.Addr)
 	if local != nil && local.Network() == "unix" {
-		return r, requireJSON(r)
+		return r, s.checkBodyType(r)
 	}
 	// Prevent DNS rebinding: if an attacker points a name at 127.0.0.1, the browser treats the
 	// attacker's page and this API as one origin. That is not possible with an IP address or
@@ -48,7 +48,7 @@ func (s *Server) admit(r *http.Request) (*http.Request, *Problem) {
 	case (r.Method == http.MethodPost || s.router.roleFor(r) != RoleViewer) && !here && !s.opts.RemoteChanges:
 		return r, refused("remote clients need a token or a certificate to make changes or read message content: run `fairlead token create NAME` on the node, or use its unix socket")
 	}
-	return r, requireJSON(r)
+	return r, s.checkBodyType(r)
 }
 
 // remoteIP returns the client's address, or the zero value if it has none.
@@ -161,7 +161,7 @@ func (s *Server) authorize(r *http.Request, h *Principal) (*http.Request, *Probl
 	if p := s.checkSession(r); p != nil {
 		return r, p
 	}
-	return r, requireJSON(r)
+	return r, s.checkBodyType(r)
 }
 
 // isDeployer reports whether the caller is authenticated and may deploy some application.

@@ -53,10 +53,11 @@ var _ Backend = (*Client)(nil)
 // path), http://host:port or host:port. It does not connect yet.
 func Dial(address string) (*Client, error) {
 	transport := &http.Transport{
-		DialContext:         (&net.Dialer{Timeout: dialTimeout}).DialContext,
-		TLSHandshakeTimeout: dialTimeout,
-		MaxIdleConns:        4,
-		IdleConnTimeout:     30 * time.Second,
+		DialContext:           (&net.Dialer{Timeout: dialTimeout}).DialContext,
+		TLSHandshakeTimeout:   dialTimeout,
+		ExpectContinueTimeout: dialTimeout,
+		MaxIdleConns:          4,
+		IdleConnTimeout:       30 * time.Second,
 		// A socket or a loopback address is never behind a proxy.
 		Proxy: nil,
 	}
@@ -154,7 +155,11 @@ func (c *Client) change(ctx context.Context, path string, body, reply any) error
 	if end, bounded := ctx.Deadline(); bounded {
 		left := time.Until(end)
 		if left -= min(replyMargin, left/5); left > 0 {
-			path += "?timeout=" + min(left, maxCommandTimeout).String()
+			separator := "?"
+			if strings.Contains(path, "?") {
+				separator = "&"
+			}
+			path += separator + "timeout=" + min(left, maxCommandTimeout).String()
 		}
 	}
 	return c.call(ctx, http.MethodPost, path, body, reply)
@@ -207,24 +212,13 @@ func (c *Client) call(ctx context.Context, method, path string, body, into any) 
 
 // send returns the response to a successful request. The caller must close its body.
 func (c *Client) send(ctx context.Context, method, path, accept string, body any) (*http.Response, error) {
-	var payload io.Reader
-	if body != nil {
-		data, err := json.Marshal(body)
-		if err != nil {
-			return nil, fmt.Errorf("encode the request: %w", err)
-		}
-		payload = bytes.NewReader(data)
-	}
-	req, err := http.NewRequestWithContext(ctx, method, c.base+path, payload)
+	req, err := newRequest(ctx, method, c.base+path, body)
 	if err != nil {
 		return nil, fmt.Errorf("request %s: %w", path, err)
 	}
 	req.Header.Set("Accept", accept)
 	if c.Token != "" {
 		req.Header.Set("Authorization", "Bearer "+c.Token)
-	}
-	if body != nil {
-		req.Header.Set("Content-Type", "application/json")
 	}
 	resp, err := c.http.Do(req)
 	if err != nil {
@@ -236,6 +230,26 @@ func (c *Client) send(ctx context.Context, method, path, accept string, body any
 	}
 	defer func() { _ = resp.Body.Close() }()
 	return nil, c.problemOf(resp)
+}
+
+// newRequest sends body as JSON, unless it is nil or an upload.
+func newRequest(ctx context.Context, method, address string, body any) (*http.Request, error) {
+	if body == nil {
+		return http.NewRequestWithContext(ctx, method, address, http.NoBody)
+	}
+	if upload, ok := body.(AdapterUpload); ok {
+		return upload.request(ctx, address)
+	}
+	data, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	req, err := http.NewRequestWithContext(ctx, method, address, bytes.NewReader(data))
+	if err != nil {
+		return nil, err
+	}
+	req.Header.Set("Content-Type", "application/json")
+	return req, nil
 }
 
 // unreachable wraps err in ErrUnreachable, unless the caller canceled the request.

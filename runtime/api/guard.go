@@ -41,16 +41,20 @@ func wantsPage(r *http.Request) bool {
 	return r.Method == http.MethodGet && !strings.HasPrefix(r.URL.Path, "/v1/") && strings.Contains(r.Header.Get("Accept"), "text/html")
 }
 
-// requireJSON rejects POST requests that an HTML form could have sent.
-func requireJSON(r *http.Request) *Problem {
+// checkBodyType rejects POST requests that an HTML form could have sent.
+func (s *Server) checkBodyType(r *http.Request) *Problem {
 	if r.Method != http.MethodPost {
 		return nil
 	}
-	// A form can be submitted cross-origin without a preflight request, but not with a JSON body.
-	if kind, _, err := mime.ParseMediaType(r.Header.Get("Content-Type")); err != nil || kind != "application/json" {
+	want := "application/json"
+	if s.router.routeFor(r).Upload {
+		want = binaryType
+	}
+	// A form can be submitted cross-origin without a preflight request, but not with these types.
+	if kind, _, err := mime.ParseMediaType(r.Header.Get("Content-Type")); err != nil || kind != want {
 		return &Problem{
 			Type: TypeInvalid, Title: "unsupported media type", Status: http.StatusUnsupportedMediaType,
-			Detail: "send the body with Content-Type: application/json",
+			Detail: "send the body with Content-Type: " + want,
 		}
 	}
 	return nil

@@ -203,7 +203,8 @@ paths:
     get:
       operationId: listAdapters
       tags: [Status]
-      summary: List the adapters installed on this node.
+      summary: List this node's adapters, one version of each.
+      description: A pinned version takes precedence over the installed one.
       x-required-role: viewer
       security:
         - token: [viewer]
@@ -228,6 +229,7 @@ paths:
       operationId: getAdapter
       tags: [Status]
       summary: Get an adapter, with its property schemas.
+      description: For a particular binary, append `@` and the start of its checksum to the name.
       x-required-role: viewer
       security:
         - token: [viewer]
@@ -2550,6 +2552,70 @@ paths:
         "503": {$ref: '#/components/responses/Unavailable'}
         "504": {$ref: '#/components/responses/TimedOut'}
         default: {$ref: '#/components/responses/Problem'}
+  /v1/adapter-versions:
+    get:
+      operationId: listAdapterVersions
+      tags: [Cluster administration]
+      summary: List the cluster's adapter binaries, with the nodes that have them and the applications that use them.
+      x-required-role: viewer
+      security:
+        - token: [viewer]
+        - certificate: [viewer]
+        - {}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema:
+                items: {$ref: '#/components/schemas/AdapterVersion'}
+                type: array
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/adapter-versions/push:
+    post:
+      operationId: pushAdapter
+      tags: [Cluster administration]
+      summary: Store an adapter binary on every member of its platform.
+      description: Send the file as `application/octet-stream`, with a `Content-Length` of at most 512 MiB. Check `missing` in the response.
+      x-required-role: admin
+      security:
+        - token: [admin]
+        - certificate: [admin]
+        - {}
+      parameters:
+        - name: sha256
+          in: query
+          description: The file's checksum. Required.
+          schema: {type: string}
+        - name: file
+          in: query
+          description: The file's name, for the audit trail.
+          schema: {type: string}
+        - {$ref: '#/components/parameters/timeout'}
+      requestBody:
+        required: true
+        content:
+          application/octet-stream: {}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/AdapterVersion'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "409": {$ref: '#/components/responses/Conflict'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
   /v1/notify/test:
     post:
       operationId: testNotification
@@ -3119,6 +3185,16 @@ components:
       type: object
       required: [name, version, summary, path, sha256]
       description: Adapter describes an adapter in this node's directories.
+    AdapterGap:
+      properties:
+        node: {type: string}
+        state:
+          type: string
+          description: '`state` is fetching, failed or disallowed. A node keeps retrying after a failure.'
+        reason: {type: string}
+      type: object
+      required: [node, state, reason]
+      description: AdapterGap explains why a node lacks a binary.
     AdapterSide:
       properties:
         schema:
@@ -3138,6 +3214,9 @@ components:
       properties:
         name: {type: string}
         version: {type: string}
+        needs_pin:
+          type: boolean
+          description: '`needs_pin` is true if the binary runs only for deployments that pin it.'
       type: object
       required: [name, version]
       description: AdapterStatus describes an adapter on a node.
@@ -3163,6 +3242,38 @@ components:
       items: {$ref: '#/components/schemas/AdapterStep'}
       type: array
       description: AdapterSteps lists the steps of a plugin.
+    AdapterVersion:
+      properties:
+        name: {type: string}
+        version:
+          type: string
+          description: '`version` is empty for a pinned binary that the cluster has never had.'
+        sha256: {type: string}
+        platform:
+          type: string
+          description: '`platform` is the OS and architecture, such as linux/amd64. It is unix for a pushed script.'
+        installed:
+          type: boolean
+          description: '`installed` is true if a member runs this binary for deployments without a pin.'
+        pushed:
+          type: string
+          format: date-time
+          description: '`pushed` is the time of the latest push, if there was one.'
+        used_by:
+          items: {type: string}
+          type: array
+          description: '`used_by` lists the applications whose current deployment uses the binary.'
+        nodes:
+          items: {type: string}
+          type: array
+          description: '`nodes` lists the running members that have it.'
+        missing:
+          items: {$ref: '#/components/schemas/AdapterGap'}
+          type: array
+          description: '`missing` lists the running members that should have it, but do not.'
+      type: object
+      required: [name, version, sha256, platform, installed, used_by, nodes]
+      description: AdapterVersion is one binary of an adapter, anywhere in the cluster.
     AddressStatus:
       properties:
         address: {type: string}
@@ -3768,7 +3879,7 @@ components:
           format: date-time
         kind:
           type: string
-          description: '`kind` is one of `node-registered`, `node-expired`, `node-left`, `node-drained`, `node-paused`, `node-resumed`, `node-removed`, `group-owned`, `group-unowned`, `group-moving`, `group-failed`, `group-reset`, `group-resumed`, `drill-passed`, `drill-failed`, `dependency-met`, `dependency-failed`, `host-started`, `host-stopped`, `deployed`, `location-moved`, `location-started`, `location-stopped`, `port-started`, `port-stopped`, `item-suspended`, `items-resumed`, `items-discarded`, `fates-ended`, `possible-duplicate`, `file-replaced`, `delivery-inferred`, `response-lost`, `port-acknowledged`, `secret-set`, `secret-removed`, `key-changed`, `key-shared`, `token-made`, `token-removed`, `node-admitted`, `location-released`, `cluster-restored`, `cluster-set`, `location-polled`, `backup-made`, `secrets-exported`, `queue-put`, `queue-purged`, `queue-deleted`, `message-resent`, `endpoint-tested`, `position-set`, `batch-closed`, `attention-needed`, `attention-over`, `grants-changed`, `content-read`, `cluster-founded`, `cluster-recovered`, `upgraded`.'
+          description: '`kind` is one of `node-registered`, `node-expired`, `node-left`, `node-drained`, `node-paused`, `node-resumed`, `node-removed`, `group-owned`, `group-unowned`, `group-moving`, `group-failed`, `group-reset`, `group-resumed`, `drill-passed`, `drill-failed`, `dependency-met`, `dependency-failed`, `host-started`, `host-stopped`, `deployed`, `location-moved`, `location-started`, `location-stopped`, `port-started`, `port-stopped`, `item-suspended`, `items-resumed`, `items-discarded`, `fates-ended`, `possible-duplicate`, `file-replaced`, `delivery-inferred`, `response-lost`, `port-acknowledged`, `secret-set`, `secret-removed`, `key-changed`, `key-shared`, `token-made`, `token-removed`, `node-admitted`, `location-released`, `cluster-restored`, `cluster-set`, `location-polled`, `backup-made`, `secrets-exported`, `queue-put`, `queue-purged`, `queue-deleted`, `message-resent`, `endpoint-tested`, `position-set`, `batch-closed`, `attention-needed`, `attention-over`, `grants-changed`, `content-read`, `adapter-uploaded`, `adapter-pushed`, `adapter-stored`, `adapter-refused`, `cluster-founded`, `cluster-recovered`, `upgraded`.'
         node: {type: string}
         group: {type: string}
         host: {type: string}
@@ -4228,6 +4339,23 @@ components:
       type: object
       required: [messages, truncated]
       description: MessageList is the response of GET /v1/messages.
+    MissingAdapter:
+      properties:
+        name: {type: string}
+        version:
+          type: string
+          description: '`version` is empty if the binary was never pushed.'
+        sha256: {type: string}
+        application: {type: string}
+        everywhere:
+          type: boolean
+          description: '`everywhere` is true if no running member has a binary that the pin allows.'
+        gaps:
+          items: {$ref: '#/components/schemas/AdapterGap'}
+          type: array
+      type: object
+      required: [name, version, sha256, application, everywhere]
+      description: MissingAdapter is a pinned binary that some or all of the nodes that need it lack.
     MoveReply:
       properties:
         group: {type: string}
@@ -5006,6 +5134,10 @@ components:
           items: {$ref: '#/components/schemas/FormerSource'}
           type: array
           description: '`former_sources` have undelivered items that an operator must redeploy or discard.'
+        missing_adapters:
+          items: {$ref: '#/components/schemas/MissingAdapter'}
+          type: array
+          description: '`missing_adapters` lists the pinned binaries that nodes lack.'
         attention:
           items: {$ref: '#/components/schemas/Attention'}
           type: array

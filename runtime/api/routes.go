@@ -37,7 +37,7 @@ var sections = []struct {
 	{"Messages", messageRoutes},
 	{"Deployments", slices.Concat(deploymentRoutes, applicationRoutes, draftRoutes)},
 	{"Embedded queues", queueRoutes},
-	{"Cluster administration", slices.Concat(settingsRoutes, notifyRoutes, secretRoutes, backupRoutes, tokenRoutes, grantRoutes, joinRoutes)},
+	{"Cluster administration", slices.Concat(settingsRoutes, adapterRoutes, notifyRoutes, secretRoutes, backupRoutes, tokenRoutes, grantRoutes, joinRoutes)},
 }
 
 func allRoutes() (all []*route) {

@@ -32,7 +32,8 @@ var getStatus = newRoute(routes.Route{
 
 var listAdapters = newRoute(routes.Route{
 	Pattern: "GET /v1/adapters", ID: "listAdapters", Role: RoleViewer, Access: routes.Shared,
-	Summary: "List the adapters installed on this node.",
+	Summary: "List this node's adapters, one version of each.",
+	Details: "A pinned version takes precedence over the installed one.",
 	Reply:   []Adapter{},
 }, read(func(r *http.Request, b Backend) (any, error) {
 	return list(b.Adapters(r.Context()))
@@ -41,6 +42,7 @@ var listAdapters = newRoute(routes.Route{
 var getAdapter = newRoute(routes.Route{
 	Pattern: "GET /v1/adapters/{name}", ID: "getAdapter", Role: RoleViewer, Access: routes.Shared,
 	Summary: "Get an adapter, with its property schemas.",
+	Details: "For a particular binary, append `@` and the start of its checksum to the name.",
 	Reply:   Adapter{},
 }, read(func(r *http.Request, b Backend) (any, error) {
 	return b.Adapter(r.Context(), r.PathValue("name"))

@@ -17,6 +17,8 @@ type Facts struct {
 	// Adapters by name. If it is nil, adapter names and properties are not checked, and a
 	// warning is added.
 	Adapters map[string]AdapterFacts
+	// Remedies explain how to get something that Adapters lacks, by "adapter NAME" or "step NAME".
+	Remedies map[string]string
 	// Partial means that Adapters may be incomplete, so an unknown adapter or step is not an error.
 	Partial bool
 	// Nodes are the names of the cluster's nodes. nil: owners are not checked.

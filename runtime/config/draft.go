@@ -15,6 +15,8 @@ type DraftEndpoint struct {
 	Properties map[string]any `json:"properties"`
 	// Application is empty if the file names none.
 	Application string `json:"application,omitempty"`
+	// Pinned has the checksums that the file pins for the adapter.
+	Pinned []string `json:"pinned,omitempty"`
 	// Host and PossibleOwners are empty if the file does not have them yet.
 	Host           string   `json:"host"`
 	PossibleOwners []string `json:"possible_owners"`
@@ -56,6 +58,7 @@ func ParseDraftEndpoint(file string, data []byte, facts Facts, name string, rece
 		return nil, own.listed()
 	}
 	e.Application, _ = c.value["application"].(string)
+	e.Pinned = PinsIn(file, data)[e.Adapter].SHA256
 	e.Properties = c.endpoint(section, name)
 	owners, _ := c.lookup(keyPath{"hosts", e.Host, "possible_owners"}).([]any)
 	for _, owner := range owners {

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"slices"
@@ -145,7 +146,8 @@ func (e *endpointCheck) schemaOf(section, name, adapter string) *schema {
 	}
 	if !ok {
 		known := sortedKeys(e.facts.Adapters)
-		e.errorf(p, e.suggestion(adapter, known, "adapters", "put fairlead-adapter-"+adapter+" into a directory of node.adapter_dirs"), "there is no adapter %s", quoted(adapter))
+		suggestion := e.suggestion(adapter, known, "adapters", "put fairlead-adapter-"+adapter+" into a directory of node.adapter_dirs")
+		e.errorf(p, cmp.Or(e.facts.Remedies["adapter "+adapter], suggestion), "there is no adapter %s", quoted(adapter))
 		return nil
 	}
 	data, verb, other := facts.ReceiveSchema, "receive", "send_ports"

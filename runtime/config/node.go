@@ -39,7 +39,8 @@ type NodeSection struct {
 	Role        string            `json:"role" jsonschema:"enum=member,enum=witness,default=member" jsonschema_description:"A member can own hosts. A witness only votes, which gives two members a quorum."`
 	DataDir     string            `json:"data_dir" jsonschema:"minLength=1,default=/var/lib/fairlead" jsonschema_description:"Directory for this node's ledger, spool and lock. It must be on a local disk and not shared with another node."`
 	AdapterDirs []string          `json:"adapter_dirs" jsonschema:"default=/usr/lib/fairlead/adapters" jsonschema_description:"Directories to search for fairlead-adapter-NAME binaries; the first match is used. If this key is not set, the adapters directory next to the fairlead binary is searched as well."`
-	TakeRebuilt bool              `json:"take_rebuilt,omitempty" jsonschema_description:"Accept adapter binaries that change while the node runs, and restart their hosts after items in flight finish. Intended for adapter development; otherwise only the binaries present at startup are trusted. Default: false."`
+	AdapterPush bool              `json:"adapter_push,omitempty" jsonschema_description:"Accept binaries from fairlead adapter push. This lets the cluster's admins run their own code on the node. Default: false."`
+	TakeRebuilt bool              `json:"take_rebuilt,omitempty" jsonschema_description:"Accept adapter binaries that change while the node runs, and restart their hosts after items in flight finish. Intended for adapter development; otherwise a changed binary runs only after a restart, or when a deployment pins it. Default: false."`
 	Labels      map[string]string `json:"labels,omitempty" jsonschema_description:"Arbitrary labels, shown by fairlead node list."`
 }
 

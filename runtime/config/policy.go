@@ -62,7 +62,7 @@ type Affinity struct {
 
 // AdapterPin lists the allowed binaries of an adapter.
 type AdapterPin struct {
-	SHA256 []string `json:"sha256" jsonschema:"required,minItems=1" jsonschema_description:"SHA-256 checksums of the allowed binaries, as 64 hexadecimal digits. List several during a rolling upgrade."`
+	SHA256 []string `json:"sha256" jsonschema:"required,minItems=1" jsonschema_description:"SHA-256 checksums of the allowed binaries, as 64 hexadecimal digits. List one for each platform. A node runs its installed binary if that is listed, and otherwise the first one that it has."`
 }
 
 // Values of Host.Standby.

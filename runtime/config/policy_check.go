@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -195,7 +196,8 @@ func (c *deploymentCheck) pins() {
 		p := keyPath{"adapters", name}
 		if _, ok := c.facts.Adapters[name]; !ok && c.facts.Adapters != nil && !c.facts.Partial && validName.MatchString(name) {
 			known := sortedKeys(c.facts.Adapters)
-			c.keyErrorf(p, c.suggestion(name, known, "adapters", "remove it"), "there is no adapter %s", quoted(name))
+			remedy := cmp.Or(c.facts.Remedies["adapter "+name], c.suggestion(name, known, "adapters", "remove it"))
+			c.keyErrorf(p, remedy, "there is no adapter %s", quoted(name))
 		}
 		sums := c.list("adapters", name, "sha256")
 		for i, sum := range sums {

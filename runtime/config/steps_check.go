@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strconv"
@@ -96,7 +97,8 @@ func (e *endpointCheck) stepSchema(step writtenStep) (adapter string, s *schema)
 		return "", nil
 	case len(providers) == 0:
 		install := "put fairlead-adapter-steps, or the plugin that provides it, into a directory of node.adapter_dirs"
-		e.errorf(p, e.suggestion(step.name, sortedKeys(e.installedSteps()), "steps", install), "there is no step %s", quoted(step.name))
+		suggestion := e.suggestion(step.name, sortedKeys(e.installedSteps()), "steps", install)
+		e.errorf(p, cmp.Or(e.facts.Remedies["step "+step.name], suggestion), "there is no step %s", quoted(step.name))
 		return "", nil
 	case len(providers) > 1:
 		e.errorf(p, "remove one of the adapters, or rename its step", "step %s is provided by both %s and %s", step.name, providers[0].adapter, providers[1].adapter)

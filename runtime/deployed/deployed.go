@@ -31,6 +31,7 @@ type Cache struct {
 	decoding   sync.Mutex // may be taken under the ledger's lock
 	newest     atomic.Pointer[Version]
 	earlier    atomic.Pointer[Version] // see FindRetained
+	retained   retainedPins
 }
 
 // New returns a cache for the given replica.

@@ -92,6 +92,9 @@ func adapters(s *api.Status) (findings []Finding) {
 			continue
 		}
 		for _, a := range n.Adapters {
+			if a.NeedsPin {
+				continue // the status reports a pinned version that a node lacks
+			}
 			if having[a.Name] == nil {
 				having[a.Name] = map[string][]string{}
 			}

@@ -142,12 +142,7 @@ func probe(ctx context.Context, name, path string, log *slog.Logger) Binary {
 	if b.SHA256, b.Err = filesum.Of(f); b.Err != nil {
 		return b
 	}
-	for range probeAttempts {
-		if b.Err = b.fill(ctx, log); b.Err == nil || ctx.Err() != nil {
-			break
-		}
-	}
-	if b.Err != nil {
+	if b.Err = b.fill(ctx, name, log); b.Err != nil {
 		return b
 	}
 	probed.Lock()
@@ -156,8 +151,17 @@ func probe(ctx context.Context, name, path string, log *slog.Logger) Binary {
 	return b
 }
 
-// fill runs the binary and adds its description.
-func (b *Binary) fill(ctx context.Context, log *slog.Logger) error {
+// fill runs the binary and adds its description. The adapter must report name, unless that is empty.
+func (b *Binary) fill(ctx context.Context, name string, log *slog.Logger) (err error) {
+	for range probeAttempts {
+		if err = b.fillOnce(ctx, name, log); err == nil || ctx.Err() != nil {
+			break
+		}
+	}
+	return err
+}
+
+func (b *Binary) fillOnce(ctx context.Context, name string, log *slog.Logger) error {
 	i, err := launch(ctx, b.launchSpec(log))
 	if err != nil {
 		return err
@@ -167,6 +171,7 @@ func (b *Binary) fill(ctx context.Context, log *slog.Logger) error {
 	if err != nil {
 		return err
 	}
+	b.Name = cmp.Or(name, d.GetName())
 	if err := checkDescription(b.Name, b.Path, d); err != nil {
 		return err
 	}

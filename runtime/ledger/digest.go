@@ -69,6 +69,9 @@ func (m *Machine) computeDigest() Digest {
 		}
 		sum ^= hash("token", texts, uint64(t.ExpiresAtMs))
 	}
+	for _, a := range m.s.GetPushedAdapters() {
+		sum ^= hash("adapter", []string{a.Name, a.Sha256})
+	}
 	for application, g := range m.s.GetGrants() {
 		sum ^= hash("grants", append([]string{application}, g.Entries...))
 	}

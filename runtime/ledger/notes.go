@@ -11,6 +11,8 @@ const (
 	NoteBackup = "backup-made"
 	NoteExport = "secrets-exported"
 	NotePoll   = "location-polled"
+	// NoteAdapterUploaded needs VersionOfAdapterStores.
+	NoteAdapterUploaded = "adapter-uploaded"
 	// These need VersionOfQueues.
 	NoteQueuePut     = "queue-put"
 	NoteQueuePurged  = "queue-purged"
@@ -43,7 +45,7 @@ func (m *Machine) note(o *pb.Note) error {
 		return fmt.Errorf("%w: note is too long (%d bytes)", ErrIllegal, len(o.GetText()))
 	}
 	switch o.GetKind() {
-	case NoteQueuePurged, NoteQueueDeleted, NoteBackup, NoteExport, NoteTested, NotePosition:
+	case NoteQueuePurged, NoteQueueDeleted, NoteBackup, NoteExport, NoteTested, NotePosition, NoteAdapterUploaded:
 		m.event(&pb.Event{Kind: o.GetKind(), GapMs: -1, Text: o.GetText()})
 	case NotePoll, NoteQueuePut, NoteResent, NoteContentRead, NoteBatchClosed:
 		m.itemEvent(&pb.Event{Kind: o.GetKind(), GapMs: -1, Text: o.GetText()})

@@ -27,6 +27,7 @@ func (m *Machine) register(r *pb.Register) error {
 	}
 	if known := m.s.Sessions[in.Incarnation]; known != nil {
 		known.Adapters = in.Adapters // unchanged if this is a retry after an indeterminate result
+		m.setAdapterStore(known, in.AdapterStore)
 		return nil
 	}
 	if last := m.s.Nodes[in.Node].GetRegistered(); r.GetSeen() < last {
@@ -36,7 +37,7 @@ func (m *Machine) register(r *pb.Register) error {
 		Incarnation: in.Incarnation, Node: in.Node, Role: in.Role, Version: in.Version,
 		Adapters: in.Adapters, Certifier: in.Certifier, Lock: in.Lock, Machine: in.Machine, Recipient: in.Recipient,
 		Profile: in.Profile, FileProfile: in.FileProfile, FileSettings: in.FileSettings, AddressRefusal: in.AddressRefusal,
-		Registered: m.index, RegisteredAtMs: m.at,
+		AdapterStore: in.AdapterStore, Registered: m.index, RegisteredAtMs: m.at,
 	}
 	m.event(&pb.Event{Kind: "node-registered", Node: in.Node, Text: fmt.Sprintf("%s registered as incarnation %s", in.Node, in.Incarnation)})
 	n := m.node(in.Node)

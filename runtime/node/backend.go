@@ -12,7 +12,6 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/authority"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/internal/traffic"
-	"github.com/fairlead-io/fairlead/runtime/node/adapters"
 	"github.com/fairlead-io/fairlead/runtime/node/admission"
 	"github.com/fairlead-io/fairlead/runtime/node/cluster"
 	"github.com/fairlead-io/fairlead/runtime/node/content"
@@ -21,6 +20,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/node/internal/access"
 	"github.com/fairlead-io/fairlead/runtime/node/internal/alertlog"
 	"github.com/fairlead-io/fairlead/runtime/node/internal/commands"
+	"github.com/fairlead-io/fairlead/runtime/node/internal/distribution"
 	"github.com/fairlead-io/fairlead/runtime/node/internal/grants"
 	"github.com/fairlead-io/fairlead/runtime/node/peers"
 	"github.com/fairlead-io/fairlead/runtime/node/queues"
@@ -53,7 +53,7 @@ var (
 // backend implements the API by delegating each request to the responsible component.
 type backend struct {
 	*view.View
-	*adapters.Binaries
+	*distribution.Distributor
 	*commands.Runner
 	*deployments.Deployer
 	*content.Finder
@@ -81,20 +81,22 @@ type unfiltered struct{ *backend }
 // openBackend creates the components that serve the API.
 func (n *Node) openBackend(context.Context) error {
 	b := &n.backend
-	b.node, b.Binaries, b.Vault, b.Credentials, b.Cluster, b.Settings = n, n.adapters, n.vault, n.credentials, n.cluster, n.settings
+	b.node, b.Distributor, b.Vault, b.Credentials, b.Cluster, b.Settings = n, n.distributor, n.vault, n.credentials, n.cluster, n.settings
 	b.TrafficReader = n.traffic
-	b.Store = &grants.Store{Deployed: n.deployed, Peers: n.peers, AdapterFacts: n.adapters.Facts}
+	b.Store = &grants.Store{Deployed: n.deployed, Peers: n.peers, AdapterFacts: n.adapterFacts}
 	b.Deployer = deployments.New(deployments.Config{
 		Node: n.name, Ledger: n.ledger, Deployed: n.deployed, Peers: n.peers, Adapters: n.adapters, Members: n.membership.Members,
 		NoLeader: n.cluster.NoLeader, Secrets: n.vault, Commands: n.cfg.File.Secrets, CheckQueues: n.queues.Check, QueueWarnings: n.queues.Warnings,
 		AwaitApplied: n.groups.AwaitApplied, Hold: n.hold, Placement: n.succession.Cluster, Authorize: b.Store.Authorize, Log: n.log,
+		PrepareAdapters: n.distributor.Prepare,
 	})
 	b.View = view.New(view.Config{
 		Node: n.name, Cluster: n.cfg.File.Cluster.Name, Ledger: n.ledger, Deployed: n.deployed, History: n.history,
 		Members: n.membership.Members, Quorum: n.cluster.Quorum, Peer: n.peers.Client, Report: n.report, Placement: n.succession.Cluster, Findings: b.Findings,
-		Replaces: n.adapters.Replaces, Dial: n.connTo,
+		Dial: n.connTo, MissingAdapters: n.distributor.Missing,
+		Replaces: func(p config.SendPort) bool { return n.adaptersOf(p.Host).Replaces(p) },
 		SuspendedAt: func(l config.ReceiveLocation, key string) string {
-			return n.adapters.SuspendedAt(l.Adapter, l.Endpoint, key)
+			return n.adaptersOf(l.Host).SuspendedAt(l.Adapter, l.Endpoint, key)
 		},
 		Totals: n.traffic, InFlight: n.groups.Describe, HideCredentials: n.settings.HideCredentials, Replicas: n.replicas.Stores, Lifetime: n.ctx, Log: n.log,
 	})
@@ -141,6 +143,7 @@ func (n *Node) openAPI(context.Context) error {
 	peerpb.RegisterDraftsServer(n.transport.Server(), &draftsServer{n: n})
 	peerpb.RegisterVaultServer(n.transport.Server(), vault.SecretServer{Vault: n.vault})
 	peerpb.RegisterTrafficServer(n.transport.Server(), traffic.Server{Store: n.traffic})
+	peerpb.RegisterAdaptersServer(n.transport.Server(), distribution.Server{Distributor: n.distributor})
 	n.transport.Serve()
 
 	encrypted, err := n.httpTLS()

@@ -8,6 +8,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/contract/credential"
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/node/queues"
@@ -36,13 +37,32 @@ func (b *backend) Configuration(context.Context) (*api.Configuration, error) {
 	if cache.current != nil && cache.current.Version == now.Number && cache.adapters == adapters && slices.Equal(cache.names, names) {
 		return cache.current, nil
 	}
-	facts, end := n.adapters.Facts()
-	defer end()
-	data, err := now.Deployment.WithAdapterDefaults(facts.Adapters).WithoutSecrets(facts.Adapters).Encode()
+	data, err := n.withoutSecrets(now).Encode()
 	if err != nil {
 		return nil, err
 	}
 	cache.adapters, cache.names = adapters, names
-	cache.current = &api.Configuration{Version: now.Number, Deployment: data, Queues: queues.Uses(now.Deployment, n.adapters.Lookup)}
+	cache.current = &api.Configuration{Version: now.Number, Deployment: data, Queues: queues.Uses(now.Deployment, n.adapters.With(now.Deployment.Adapters).Lookup)}
 	return cache.current, nil
+}
+
+// withoutSecrets redacts each application as its own versions of the adapters declare.
+func (n *Node) withoutSecrets(now *deployed.Version) *config.Deployment {
+	alike := map[string][]*config.Deployment{} // redacted together, because compiling schemas is slow
+	for _, d := range now.Applications() {
+		binaries := n.adapters.With(d.Adapters).Fingerprint()
+		alike[binaries] = append(alike[binaries], d)
+	}
+	var parts []*config.Deployment
+	for _, applications := range alike {
+		facts, end := n.adapterFacts(applications[0].Adapters)
+		end() // redacting does not run the adapters
+		parts = append(parts, config.Union(applications).WithAdapterDefaults(facts.Adapters).WithoutSecrets(facts.Adapters))
+	}
+	redacted := config.Union(parts)
+	out := *now.Deployment
+	out.ReceiveLocations = redacted.ReceiveLocations
+	out.SendPorts = redacted.SendPorts
+	out.Files = nil
+	return &out
 }

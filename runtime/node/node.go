@@ -36,6 +36,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/node/internal/addresses"
 	"github.com/fairlead-io/fairlead/runtime/node/internal/alertlog"
 	"github.com/fairlead-io/fairlead/runtime/node/internal/dependencies"
+	"github.com/fairlead-io/fairlead/runtime/node/internal/distribution"
 	"github.com/fairlead-io/fairlead/runtime/node/peers"
 	"github.com/fairlead-io/fairlead/runtime/node/processes"
 	"github.com/fairlead-io/fairlead/runtime/node/queues"
@@ -105,26 +106,28 @@ type Node struct {
 	hurry       chan struct{} // see ownership.LeaseHolderConfig
 
 	// Running hosts.
-	adapters    *adapters.Binaries
-	copies      *bincopy.Store // nil with node.take_rebuilt
-	queues      *queues.Queues
-	launcher    *processes.Launcher
-	selfCheck   *selfcheck.Checker
-	groups      *groups.Groups
-	addresses   *addresses.Manager
-	journal     *floatingip.Journal
-	ports       *exchange.Ports
-	sender      *delivery.Sender
-	spool       *exchange.Spool
-	remoteSpool *exchange.Spool
-	kept        *kept.Store
-	keptServers *kept.Servers
-	history     *tracking.Store
-	replicas    *replicas.Set
-	traffic     *traffic.Store
-	tracer      *tracing.Tracer // nil unless the node file configures tracing
-	arrivals    *arrivals.Arrivals
-	monitor     *datadir.Monitor
+	adapters     *adapters.Binaries
+	adapterStore *distribution.Store
+	distributor  *distribution.Distributor
+	copies       *bincopy.Store // nil with node.take_rebuilt
+	queues       *queues.Queues
+	launcher     *processes.Launcher
+	selfCheck    *selfcheck.Checker
+	groups       *groups.Groups
+	addresses    *addresses.Manager
+	journal      *floatingip.Journal
+	ports        *exchange.Ports
+	sender       *delivery.Sender
+	spool        *exchange.Spool
+	remoteSpool  *exchange.Spool
+	kept         *kept.Store
+	keptServers  *kept.Servers
+	history      *tracking.Store
+	replicas     *replicas.Set
+	traffic      *traffic.Store
+	tracer       *tracing.Tracer // nil unless the node file configures tracing
+	arrivals     *arrivals.Arrivals
+	monitor      *datadir.Monitor
 
 	dependencies *dependencies.Monitor
 
@@ -195,6 +198,7 @@ func (n *Node) run() {
 	for _, task := range []func(context.Context){
 		n.coordinator.Run, n.cluster.Run, n.settings.Run, n.credentials.Run, n.vault.Run, n.groups.Run, n.launcher.KeepStandby, n.sweepKept, n.replicateHistory,
 		n.addresses.Run, n.traffic.Run, n.arrivals.Run, n.alertLog.Run, n.backend.View.Follow, n.backend.Deployer.Review, n.backend.Runner.RunDrills,
+		n.distributor.Run,
 	} {
 		n.tasks.Go(func() { task(n.ctx) })
 	}
@@ -209,7 +213,6 @@ func (n *Node) run() {
 	}
 	if n.cfg.File.Node.TakeRebuilt {
 		n.tasks.Go(func() { n.adapters.FollowRebuilt(n.ctx, n.deployed.Pinned) })
-		n.tasks.Go(func() { n.publishRebuilt(n.ctx) })
 	}
 	tenure, leave := context.WithCancel(context.Background())
 	n.leave = leave

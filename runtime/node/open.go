@@ -31,6 +31,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/node/groups"
 	"github.com/fairlead-io/fairlead/runtime/node/internal/addresses"
 	"github.com/fairlead-io/fairlead/runtime/node/internal/dependencies"
+	"github.com/fairlead-io/fairlead/runtime/node/internal/distribution"
 	"github.com/fairlead-io/fairlead/runtime/node/peers"
 	"github.com/fairlead-io/fairlead/runtime/node/processes"
 	"github.com/fairlead-io/fairlead/runtime/node/queues"
@@ -82,7 +83,8 @@ func (n *Node) openStores(ctx context.Context) (err error) {
 		n.onStop(func(context.Context) error { n.copies.Close(); return nil })
 		n.adapters.SaveCopies(n.copies)
 	}
-	return nil
+	n.adapterStore, err = distribution.OpenStore(ctx, filepath.Join(dir, "adapter-store"), n.adapters, n.log)
+	return err
 }
 
 // runDir returns the directory for the sockets to the adapter processes.
@@ -216,6 +218,7 @@ func (n *Node) openOwnership(context.Context) error {
 	n.vault = vault.New(vault.Config{
 		File: n.cfg.File, Node: n.name, Identity: n.identity, Nodes: nodeDialer{n}, Ledger: n.ledger, Deployed: n.deployed, Peers: n.peers, Log: n.log,
 	})
+	n.openDistributor()
 	n.openGroups()
 	n.leaseHolder = ownership.NewLeaseHolder(ownership.LeaseHolderConfig{
 		Replica: n.ledger, Session: n.session, NewIncarnation: newID,
@@ -293,15 +296,7 @@ func (n *Node) session(incarnation string) *pb.Session {
 		Recipient: n.identity.Recipient(), Profile: n.settings.Start().Name, FileProfile: n.cfg.File.Cluster.Profile,
 		FileSettings: n.settings.FileSettings(), AddressRefusal: floatingip.Refusal(),
 	}
-	for _, a := range n.adapters.List() {
-		if a.Err == nil {
-			s.Adapters = append(s.Adapters, &pb.AdapterInfo{
-				Name: a.Name, Version: a.Version, Sha256: a.SHA256,
-				Os: runtime.GOOS, ReceivePaths: a.LocalPaths(true), SendPaths: a.LocalPaths(false),
-				DeliveryIds: a.Send != nil && a.Send.DeliveryIDs,
-			})
-		}
-	}
+	n.distributor.Describe(s)
 	return s
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -32,7 +33,7 @@ func openStamp(_ context.Context, s stamp, _ sdk.StepEnv) (sdk.Step, error) {
 }
 
 func (s stamp) Process(_ context.Context, in *sdk.StepInput, out *sdk.StepOutput) error {
-	out.Set("custom.stamps", in.Context["custom.stamps"]+"+"+s.Word)
+	out.Set("custom.stamps", in.Context["custom.stamps"]+"+"+s.Word+os.Getenv(buildVariable))
 	return nil
 }
 

@@ -84,7 +84,7 @@ func (p tray) Send(ctx context.Context, m *sdk.Message) error {
 	if p.Tag == "broken" {
 		return errors.New("wrong password")
 	}
-	err := appendLine(filepath.Join(p.Root, p.Name), m.Context["tray.name"]+m.Context["custom.stamps"])
+	err := appendLine(filepath.Join(p.Root, p.Name), m.Context["tray.name"]+m.Context["custom.stamps"]+os.Getenv(buildVariable))
 	pause.For(ctx, 10*time.Millisecond)
 	return errors.Join(err, ctx.Err())
 }

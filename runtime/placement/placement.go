@@ -28,6 +28,8 @@ type Adapter struct {
 	Name, Version string
 	// SHA256 is the binary's checksum in hex.
 	SHA256 string
+	// NeedsPin means that the binary satisfies only a need that lists its checksum.
+	NeedsPin bool
 	// OS is the operating system that the binary runs on, as in runtime.GOOS. Empty means Unix.
 	OS string
 }

@@ -68,7 +68,8 @@ func missingAdapter(n Node, needs []Need) (why string) {
 func (need Need) lackedBy(n Node) string {
 	var have []Adapter
 	for _, a := range n.Adapters {
-		if a.Name != need.Name {
+		unpinned := a.NeedsPin && len(need.SHA256) == 0
+		if a.Name != need.Name || unpinned {
 			continue
 		}
 		if need.System != "" && need.System != string(localpath.ForOS(a.OS)) {

@@ -40,6 +40,9 @@ func nodeFacts(session *pb.Session, record *pb.Node, now time.Time) placement.No
 	for _, a := range session.GetAdapters() {
 		node.Adapters = append(node.Adapters, placement.Adapter{Name: a.GetName(), Version: a.GetVersion(), SHA256: a.GetSha256(), OS: a.GetOs()})
 	}
+	for _, a := range session.GetAdapterStore().GetBinaries() {
+		node.Adapters = append(node.Adapters, placement.Adapter{Name: a.GetName(), Version: a.GetVersion(), SHA256: a.GetSha256(), OS: a.GetOs(), NeedsPin: true})
+	}
 	return node
 }
 

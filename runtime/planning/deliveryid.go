@@ -1,17 +1,24 @@
 package planning
 
 import (
-	"slices"
-
+	"github.com/fairlead-io/fairlead/runtime/config"
+	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
 // IgnoresDeliveryID reports whether a live member has a build of the adapter that predates
 // delivery IDs.
 func IgnoresDeliveryID(s *pb.State, adapter string) bool {
-	isOld := func(a *pb.AdapterInfo) bool { return a.GetName() == adapter && !a.GetDeliveryIds() }
+	return PinnedIgnoresDeliveryID(s, adapter, nil)
+}
+
+// PinnedIgnoresDeliveryID is like IgnoresDeliveryID for the builds that the pins choose.
+func PinnedIgnoresDeliveryID(s *pb.State, adapter string, pins config.Pins) bool {
 	for _, session := range s.GetSessions() {
-		if !session.GetExpired() && session.GetRole() != "witness" && slices.ContainsFunc(session.GetAdapters(), isOld) {
+		if session.GetExpired() || session.GetRole() == "witness" {
+			continue
+		}
+		if a := ledger.AdapterOn(session, adapter, pins[adapter].SHA256); a != nil && !a.GetDeliveryIds() {
 			return true
 		}
 	}

@@ -52,6 +52,9 @@ type Host struct {
 	binaries     map[string]string // checksums, by adapter
 }
 
+// Binary returns the checksum of the binary to run for an adapter, or "" if the node has none.
+func (h Host) Binary(adapter string) string { return h.binaries[adapter] }
+
 // Node describes the node for which a plan is made.
 type Node struct {
 	Witness bool
@@ -61,6 +64,8 @@ type Node struct {
 	OS string
 	// Adapter returns the checksum of an adapter's binary, and whether the node has one.
 	Adapter func(name string) (sha256 string, ok bool)
+	// Binary, if not nil, replaces Adapter. It applies the pins of a host's application.
+	Binary func(host, adapter string) (sha256 string, ok bool)
 	// Schemas has the schemas of the node's adapters, which may declare defaults and property roles.
 	Schemas map[string]config.AdapterFacts
 	// Stopped reports whether an operator has stopped an endpoint. Ports keep calling it for as
@@ -70,6 +75,13 @@ type Node struct {
 	Dependencies map[string]*pb.DependencyState
 	// Renewals, if not nil, returns how often the certificate files of an endpoint were replaced.
 	Renewals func(name string, receive bool, properties map[string]any) uint64
+}
+
+func (n Node) binary(host, adapter string) (sha256 string, ok bool) {
+	if n.Binary != nil {
+		return n.Binary(host, adapter)
+	}
+	return n.Adapter(adapter)
 }
 
 // defaultDrain is a group's drain timeout if none of its hosts sets one.
@@ -175,7 +187,7 @@ func (n Node) runs(d *config.Deployment, name string) bool {
 		if p.Host != name {
 			continue
 		}
-		if _, ok := n.Adapter(p.Adapter); !ok {
+		if _, ok := n.binary(name, p.Adapter); !ok {
 			return false
 		}
 	}
@@ -187,7 +199,8 @@ func (n Node) reads(d *config.Deployment, location string) bool {
 	if !d.IsShared(location) {
 		return true
 	}
-	_, ok := n.Adapter(d.ReceiveLocations[location].Adapter)
+	l := d.ReceiveLocations[location]
+	_, ok := n.binary(l.Host, l.Adapter)
 	return ok && !n.Leaving
 }
 
@@ -217,7 +230,7 @@ func (g *Group) addHost(routes *route.Table, d *config.Deployment, name string, 
 		}
 	}
 	for adapter := range h.Endpoints {
-		h.binaries[adapter], _ = n.Adapter(adapter)
+		h.binaries[adapter], _ = n.binary(name, adapter)
 	}
 	g.Hosts = append(g.Hosts, h)
 }

@@ -21,6 +21,8 @@ type Steps struct {
 	List    []config.Step
 	// Files is Deployment.Files.
 	Files map[string][]byte
+	// Binaries has the checksums of the plugins that provide the steps, by name.
+	Binaries map[string]string
 	// Memory is the limit for each process, in bytes; 0 means unlimited.
 	Memory int64
 	// Process is equal for steps that can share their processes. Fingerprint is equal for steps
@@ -30,17 +32,9 @@ type Steps struct {
 
 // stepPlanner plans the steps of one deployment.
 type stepPlanner struct {
-	version  *deployed.Version
-	secrets  map[string]uint64
-	binaries map[string]string // checksums of the plugins that provide steps
-}
-
-func newStepPlanner(v *deployed.Version, secrets map[string]uint64, n Node) stepPlanner {
-	p := stepPlanner{version: v, secrets: secrets, binaries: map[string]string{}}
-	for _, adapter := range v.Deployment.StepAdapters {
-		p.binaries[adapter], _ = n.Adapter(adapter)
-	}
-	return p
+	version *deployed.Version
+	secrets map[string]uint64
+	node    Node
 }
 
 func (p stepPlanner) location(name string) *Steps {
@@ -56,15 +50,16 @@ func (p stepPlanner) port(name string, own bool) *Steps {
 func (p stepPlanner) complete(s *Steps) *Steps {
 	d := p.version.Deployment
 	s.Files, s.Memory = d.Files, d.Hosts[s.Host].Limits.Memory
-	binaries, secrets := map[string]string{}, map[string]uint64{}
+	s.Binaries = map[string]string{}
+	secrets := map[string]uint64{}
 	for _, step := range s.List {
-		adapter := d.StepAdapters[step.Step]
-		binaries[adapter] = p.binaries[adapter]
+		adapter := p.version.ApplicationOf(s.Host).StepAdapters[step.Step]
+		s.Binaries[adapter], _ = p.node.binary(s.Host, adapter)
 		for _, name := range config.SecretsIn(step.With) {
 			secrets[name] = p.secrets[name]
 		}
 	}
-	s.Process = hash(binaries, s.Memory)
+	s.Process = hash(s.Binaries, s.Memory)
 	s.Fingerprint = hash(s.Endpoint, s.Receive, s.Adapter, s.List, p.version.StepsID(s.Endpoint, s.Receive), secrets, s.Process)
 	return s
 }
@@ -72,7 +67,7 @@ func (p stepPlanner) complete(s *Steps) *Steps {
 // addSteps plans the steps of the group's locations and of all ports. A port's steps run in the
 // group that received the message, and a resend can go to any port.
 func (g *Group) addSteps(v *deployed.Version, secrets map[string]uint64, n Node) {
-	p, d := newStepPlanner(v, secrets, n), v.Deployment
+	p, d := stepPlanner{v, secrets, n}, v.Deployment
 	g.LocationSteps, g.PortSteps = map[string]*Steps{}, map[string]*Steps{}
 	for i := range g.Locations {
 		if l := &g.Locations[i]; len(d.ReceiveLocations[l.Name].Steps) > 0 {
@@ -95,7 +90,7 @@ func (g *Group) addSteps(v *deployed.Version, secrets map[string]uint64, n Node)
 func StepsWithID(id uint64, f Facts, v *deployed.Version, n Node) *Steps {
 	for _, name := range slices.Sorted(maps.Keys(v.Deployment.ReceiveLocations)) {
 		if id != 0 && v.StepsID(name, true) == id {
-			return newStepPlanner(v, f.secrets, n).location(name)
+			return stepPlanner{v, f.secrets, n}.location(name)
 		}
 	}
 	return nil

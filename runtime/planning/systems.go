@@ -21,7 +21,7 @@ type pathProperty struct {
 func localPathsOf(s *pb.State) localPaths {
 	declared := localPaths{}
 	for _, session := range s.GetSessions() {
-		for _, a := range session.GetAdapters() {
+		for _, a := range slices.Concat(session.GetAdapters(), session.GetAdapterStore().GetBinaries()) {
 			for _, name := range a.GetReceivePaths() {
 				declared[pathProperty{a.GetName(), true, name}] = true
 			}

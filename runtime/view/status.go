@@ -9,6 +9,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/control/alerts"
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/membership"
 	"github.com/fairlead-io/fairlead/runtime/placement"
@@ -64,6 +65,9 @@ func (v *View) Status(ctx context.Context) (*api.Status, error) {
 	v.setTotals(s, reports)
 	if s.Cluster.Quorum {
 		v.addReadiness(s, cluster, reports)
+		if v.cfg.MissingAdapters != nil {
+			s.MissingAdapters = v.cfg.MissingAdapters()
+		}
 	} else {
 		withoutQuorum(s)
 		explainUnwritableDisks(s, quorum.Missing)
@@ -126,6 +130,11 @@ func (v *View) nodeStatuses(state *pb.State, reports map[string]Report, voters [
 		session := sessions[m.Name]
 		for _, a := range session.GetAdapters() {
 			st.Adapters = append(st.Adapters, api.AdapterStatus{Name: a.GetName(), Version: a.GetVersion()})
+		}
+		for _, a := range session.GetAdapterStore().GetBinaries() {
+			if ledger.AdapterOn(session, a.GetName(), nil).GetSha256() != a.GetSha256() {
+				st.Adapters = append(st.Adapters, api.AdapterStatus{Name: a.GetName(), Version: a.GetVersion(), NeedsPin: true})
+			}
 		}
 		st.Incarnation = cmp.Or(session.GetIncarnation(), st.Incarnation)
 		if m.State == membership.Alive {

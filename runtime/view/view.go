@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
@@ -42,6 +43,8 @@ type Config struct {
 	Report func() Report
 	// Placement returns the cluster as placement sees it. It is called with the ledger's lock held.
 	Placement func(*pb.State) placement.Cluster
+	// MissingAdapters returns the pinned binaries that nodes lack. Optional.
+	MissingAdapters func() []apitypes.MissingAdapter
 	// SuspendedAt returns where a location's suspended item is stored, as declared by its
 	// adapter, or "".
 	SuspendedAt func(l config.ReceiveLocation, key string) string

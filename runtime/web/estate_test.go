@@ -7,10 +7,12 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/control/alerts"
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
 
@@ -242,6 +244,17 @@ func (e *estate) PutQueue(_ context.Context, name string, r api.QueuePut) (*api.
 	return &api.QueuePutReply{}, nil
 }
 
+func (*estate) AdapterVersions(context.Context) ([]apitypes.AdapterVersion, error) {
+	return []apitypes.AdapterVersion{
+		{Name: "file", Version: "0.5.0", SHA256: strings.Repeat("1a", 32), Platform: "linux/amd64", Installed: true, Nodes: []string{"node-a", "node-b"}},
+		{
+			Name: "redis", Version: "1.2.0", SHA256: strings.Repeat("2b", 32), Platform: "linux/amd64", Pushed: time.Unix(1, 0),
+			UsedBy: []string{"default"}, Nodes: []string{"node-a"},
+			Missing: []apitypes.AdapterGap{{Node: "node-b", State: apitypes.AdapterFetching, Reason: "it is fetching the binary"}},
+		},
+	}, nil
+}
+
 func (*estate) Secrets(context.Context) ([]api.Secret, error) {
 	return []api.Secret{{Name: "bank-key", Changed: *before(72 * time.Hour), UsedBy: []string{"send port bank-sepa", "send port bank-swift"}}, {Name: "old-ftp", Changed: *before(900 * time.Hour)}}, nil
 }
@@ -286,7 +299,7 @@ func (e *estate) EditSettings(ctx context.Context, edit api.SettingsEdit) (*api.
 var estatePages = []string{
 	"/", "/alerts", "/messages", "/messages/0199a0b0-0000-7000-8000-000000000000", "/locations", "/locations/payments", "/ports", "/ports/erp-inbox?period=day",
 	"/routes?location=payments&properties=a%3Db", "/queues", "/queues/orders", "/hosts", "/hosts/banking", "/nodes", "/nodes/node-c", "/events", "/deployments",
-	"/secrets", "/tokens", "/settings",
+	"/adapters", "/secrets", "/tokens", "/settings",
 }
 
 // emptyStatus is that of a new cluster.

@@ -32,7 +32,7 @@ func navigation(r *request, section string) []navigationGroup {
 	for _, a := range r.status.Attention {
 		alerts.Count, alerts.Level = alerts.Count+1, max(alerts.Level, health.OfAlert(a).Level)
 	}
-	cluster := []navigationEntry{entry("Nodes", "/nodes"), entry("Secrets", "/secrets")}
+	cluster := []navigationEntry{entry("Nodes", "/nodes"), entry("Adapters", "/adapters"), entry("Secrets", "/secrets")}
 	if api.RoleOf(r.Request) != api.RoleLimited {
 		cluster = append(cluster, entry("Tokens", "/tokens"), entry("Settings", "/settings"))
 	}

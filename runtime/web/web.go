@@ -70,6 +70,7 @@ var allPages = []page{
 	{"GET /hosts/{name}", "host", "/hosts", hostPage},
 	{"GET /nodes", "nodes", "/nodes", nodesPage},
 	{"GET /nodes/{name}", "node", "/nodes", nodePage},
+	{"GET /adapters", "adapters", "/adapters", adaptersPage},
 	{"GET /events", "events", "/events", eventsPage},
 	{"GET /deployments", "deployments", "/deployments", deploymentsPage},
 	{"GET /edit", "editor", "/deployments", editorPage},

@@ -27,6 +27,7 @@ func Of(s *api.Status) []api.Attention {
 	if !s.Cluster.Quorum {
 		return l.alerts // all other alerts would be symptoms
 	}
+	l.missingAdapters()
 	l.hosts()
 	for i := range s.ReceiveLocations {
 		l.location(&s.ReceiveLocations[i])

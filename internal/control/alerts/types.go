@@ -6,6 +6,7 @@ const (
 	typeNoQuorum            = "no-quorum"
 	typeCertificateRejected = "certificate-rejected"
 	typeDeploymentInvalid   = "deployment-invalid"
+	typeAdapterMissing      = "adapter-missing"
 	typeFailoverRisk        = "failover-risk"
 
 	typeNodeDead            = "node-dead"

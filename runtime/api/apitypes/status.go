@@ -14,6 +14,8 @@ type Status struct {
 	SendPorts        []PortStatus     `json:"send_ports"`
 	// FormerSources have undelivered items that an operator must redeploy or discard.
 	FormerSources []FormerSource `json:"former_sources"`
+	// MissingAdapters lists the pinned binaries that nodes lack.
+	MissingAdapters []MissingAdapter `json:"missing_adapters,omitempty"`
 	// Attention lists the alerts, broadest impact first. It is nil if there are none, or if the
 	// node runs an older version that leaves computing them to the client.
 	Attention []Attention `json:"attention,omitempty"`
@@ -170,6 +172,8 @@ type Queue struct {
 type AdapterStatus struct {
 	Name    string `json:"name"`
 	Version string `json:"version"`
+	// NeedsPin is true if the binary runs only for deployments that pin it.
+	NeedsPin bool `json:"needs_pin,omitempty"`
 }
 
 // HostStatus describes a host. Owner is empty if the host is not clustered.
@@ -483,6 +487,7 @@ var EventKinds = []string{
 	"location-polled", "backup-made", "secrets-exported", "queue-put", "queue-purged", "queue-deleted", "message-resent", "endpoint-tested", "position-set", "batch-closed",
 	// An alert was raised or resolved.
 	"attention-needed", "attention-over", "grants-changed", "content-read",
+	"adapter-uploaded", "adapter-pushed", "adapter-stored", "adapter-refused",
 	"cluster-founded", "cluster-recovered", "upgraded",
 }
 

@@ -43,6 +43,8 @@ type Route struct {
 	// empty object. A route with neither Reply nor Media returns one. To require a field of a
 	// request, tag it `jsonschema:"required"`.
 	Body, Reply any
+	// Upload means that the request's body is a file instead of JSON.
+	Upload bool
 	// Media lists the media types of responses that are not JSON.
 	Media []string
 	// Headers are the response headers.

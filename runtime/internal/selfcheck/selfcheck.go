@@ -95,9 +95,12 @@ func (c *Checker) Run(ctx context.Context) {
 		if version == nil || !due && event == checked {
 			continue
 		}
-		if mixed := c.mixedSystems(); current == nil || current.deployment != version.Number || current.mixed != mixed {
-			current = c.needsOf(ctx, version.Deployment, mixed)
-			current.deployment = version.Number
+		now := basis{deployment: version.Number, mixed: c.mixedSystems()}
+		now.adapters, _ = c.cfg.Adapters.Changes()
+		if current == nil || current.basis != now {
+			current = c.needsOf(ctx, version.Deployment, now.mixed)
+			current.basis = now
+			current.dropPinned(version, c.cfg.Adapters)
 		}
 		found := c.check(ctx, current)
 		c.obstacles.Store(&found)
@@ -115,16 +118,35 @@ func (c *Checker) mixedSystems() bool {
 // groups is a set of group names.
 type groups map[string]bool
 
+// basis has the inputs of needs.
+type basis struct {
+	deployment, adapters uint64
+	mixed                bool
+}
+
 // needs lists what a deployment's groups require of this node.
 type needs struct {
-	deployment  uint64
-	mixed       bool
+	basis       basis
 	queueServer groups
 	engines     engineNeeds
 	adapters    map[string]groups // by name, including the plugins that provide steps
 	references  map[string]groups // by reference, such as ${env:HOME}
 	unsupported map[string]groups // by the key that this operating system rejects
 	addresses   []groupAddress
+}
+
+// dropPinned omits the groups that do not run an adapter's installed file, because they pin another.
+func (n *needs) dropPinned(v *deployed.Version, binaries *adapters.Binaries) {
+	for adapter, users := range n.adapters {
+		installed, _ := binaries.Lookup(adapter)
+		maps.DeleteFunc(users, func(group string, _ bool) bool {
+			pin, pinned := v.PinsOf(group)[adapter]
+			return pinned && !slices.Contains(pin.SHA256, installed.SHA256)
+		})
+		if len(users) == 0 {
+			delete(n.adapters, adapter)
+		}
+	}
 }
 
 type groupAddress struct {
@@ -160,17 +182,18 @@ func endpointsOf(d *config.Deployment) (all []endpoint) {
 // mixed: otherwise the check at deployment time holds for this node, too.
 func (c *Checker) needsOf(ctx context.Context, d *config.Deployment, mixed bool) *needs {
 	n := &needs{
-		mixed: mixed, queueServer: groups{},
-		adapters: map[string]groups{}, references: map[string]groups{}, unsupported: map[string]groups{},
+		queueServer: groups{},
+		adapters:    map[string]groups{}, references: map[string]groups{}, unsupported: map[string]groups{},
 	}
-	facts, end := c.cfg.Adapters.Facts()
+	binaries := c.cfg.Adapters.With(d.Adapters)
+	facts, end := binaries.Facts()
 	defer end()
 	for _, e := range endpointsOf(d) {
 		group := d.GroupOf(e.host)
 		for _, reference := range config.ReferencesIn(e.properties) {
 			add(n.references, reference, group)
 		}
-		binary, err := c.cfg.Adapters.Lookup(e.adapter)
+		binary, err := binaries.Lookup(e.adapter)
 		if err != nil {
 			continue // placement already accounts for a missing adapter
 		}

@@ -10,11 +10,12 @@
 package ledgerpb
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -292,7 +293,7 @@ func (x Fate_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Fate_State.Descriptor instead.
 func (Fate_State) EnumDescriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{100, 0}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{103, 0}
 }
 
 type FateDetails_Gap int32
@@ -343,7 +344,7 @@ func (x FateDetails_Gap) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use FateDetails_Gap.Descriptor instead.
 func (FateDetails_Gap) EnumDescriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{101, 0}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{104, 0}
 }
 
 type Command struct {
@@ -380,6 +381,7 @@ type Command struct {
 	//	*Command_Note
 	//	*Command_SetCluster
 	//	*Command_EditGrants
+	//	*Command_PushAdapter
 	//	*Command_SetSettings
 	//	*Command_SetAddresses
 	//	*Command_SetDependencies
@@ -700,6 +702,15 @@ func (x *Command) GetEditGrants() *EditGrants {
 	return nil
 }
 
+func (x *Command) GetPushAdapter() *PushAdapter {
+	if x != nil {
+		if x, ok := x.Kind.(*Command_PushAdapter); ok {
+			return x.PushAdapter
+		}
+	}
+	return nil
+}
+
 func (x *Command) GetSetSettings() *SetSettings {
 	if x != nil {
 		if x, ok := x.Kind.(*Command_SetSettings); ok {
@@ -865,6 +876,10 @@ type Command_EditGrants struct {
 	EditGrants *EditGrants `protobuf:"bytes,230,opt,name=edit_grants,json=editGrants,proto3,oneof"` // since version 6
 }
 
+type Command_PushAdapter struct {
+	PushAdapter *PushAdapter `protobuf:"bytes,400,opt,name=push_adapter,json=pushAdapter,proto3,oneof"` // since version 7
+}
+
 type Command_SetSettings struct {
 	SetSettings *SetSettings `protobuf:"bytes,140,opt,name=set_settings,json=setSettings,proto3,oneof"` // since version 5
 }
@@ -936,6 +951,8 @@ func (*Command_Note) isCommand_Kind() {}
 func (*Command_SetCluster) isCommand_Kind() {}
 
 func (*Command_EditGrants) isCommand_Kind() {}
+
+func (*Command_PushAdapter) isCommand_Kind() {}
 
 func (*Command_SetSettings) isCommand_Kind() {}
 
@@ -6527,15 +6544,16 @@ type State struct {
 	// Arrivals for each receive location's expectations, by location. Since version 3.
 	Expecting map[string]*Expecting `protobuf:"bytes,30,rep,name=expecting,proto3" json:"expecting,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// Alerts, by key. Since version 3.
-	Concerns  map[string]*Concern           `protobuf:"bytes,31,rep,name=concerns,proto3" json:"concerns,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	Drills    map[string]*Drill             `protobuf:"bytes,160,rep,name=drills,proto3" json:"drills,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`       // the latest by host; since version 5
-	Addresses map[string]*AddressClaim      `protobuf:"bytes,180,rep,name=addresses,proto3" json:"addresses,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // by floating IP address; since version 5
-	Vault     *Vault                        `protobuf:"bytes,50,opt,name=vault,proto3" json:"vault,omitempty"`
-	Grants    map[string]*ApplicationGrants `protobuf:"bytes,230,rep,name=grants,proto3" json:"grants,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`   // by application; since version 6
-	Tokens    map[string]*Token             `protobuf:"bytes,51,rep,name=tokens,proto3" json:"tokens,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`    // by name; since version 3
-	Settings  *Settings                     `protobuf:"bytes,90,opt,name=settings,proto3" json:"settings,omitempty"`                                                                          // since version 4
-	Ports     map[string]*Port              `protobuf:"bytes,130,rep,name=ports,proto3" json:"ports,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`     // by name; since version 5
-	Notices   map[string]*Notices           `protobuf:"bytes,120,rep,name=notices,proto3" json:"notices,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // by port and kind; since version 5
+	Concerns       map[string]*Concern           `protobuf:"bytes,31,rep,name=concerns,proto3" json:"concerns,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	Drills         map[string]*Drill             `protobuf:"bytes,160,rep,name=drills,proto3" json:"drills,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`       // the latest by host; since version 5
+	Addresses      map[string]*AddressClaim      `protobuf:"bytes,180,rep,name=addresses,proto3" json:"addresses,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // by floating IP address; since version 5
+	Vault          *Vault                        `protobuf:"bytes,50,opt,name=vault,proto3" json:"vault,omitempty"`
+	Grants         map[string]*ApplicationGrants `protobuf:"bytes,230,rep,name=grants,proto3" json:"grants,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`   // by application; since version 6
+	PushedAdapters []*PushedAdapter              `protobuf:"bytes,400,rep,name=pushed_adapters,json=pushedAdapters,proto3" json:"pushed_adapters,omitempty"`                                       // oldest first; since version 7
+	Tokens         map[string]*Token             `protobuf:"bytes,51,rep,name=tokens,proto3" json:"tokens,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`    // by name; since version 3
+	Settings       *Settings                     `protobuf:"bytes,90,opt,name=settings,proto3" json:"settings,omitempty"`                                                                          // since version 4
+	Ports          map[string]*Port              `protobuf:"bytes,130,rep,name=ports,proto3" json:"ports,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`     // by name; since version 5
+	Notices        map[string]*Notices           `protobuf:"bytes,120,rep,name=notices,proto3" json:"notices,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // by port and kind; since version 5
 	// Since version 5: the items of shared locations that nodes are working on, by record.
 	Locks         map[string]*ItemLocks `protobuf:"bytes,170,rep,name=locks,proto3" json:"locks,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
@@ -6736,6 +6754,13 @@ func (x *State) GetVault() *Vault {
 func (x *State) GetGrants() map[string]*ApplicationGrants {
 	if x != nil {
 		return x.Grants
+	}
+	return nil
+}
+
+func (x *State) GetPushedAdapters() []*PushedAdapter {
+	if x != nil {
+		return x.PushedAdapters
 	}
 	return nil
 }
@@ -7807,6 +7832,7 @@ type Session struct {
 	AddressRefusal string `protobuf:"bytes,180,opt,name=address_refusal,json=addressRefusal,proto3" json:"address_refusal,omitempty"`
 	// The results of the node's checks of host dependencies, by ID. Since version 6.
 	Dependencies  map[string]*DependencyState `protobuf:"bytes,240,rep,name=dependencies,proto3" json:"dependencies,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	AdapterStore  *AdapterStore               `protobuf:"bytes,400,opt,name=adapter_store,json=adapterStore,proto3" json:"adapter_store,omitempty"` // since version 7
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -8016,6 +8042,230 @@ func (x *Session) GetDependencies() map[string]*DependencyState {
 	return nil
 }
 
+func (x *Session) GetAdapterStore() *AdapterStore {
+	if x != nil {
+		return x.AdapterStore
+	}
+	return nil
+}
+
+// AdapterStore lists the binaries that a node runs only for deployments that pin them.
+type AdapterStore struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Platform      string                 `protobuf:"bytes,1,opt,name=platform,proto3" json:"platform,omitempty"` // GOOS/GOARCH
+	AcceptsPushes bool                   `protobuf:"varint,2,opt,name=accepts_pushes,json=acceptsPushes,proto3" json:"accepts_pushes,omitempty"`
+	Binaries      []*AdapterInfo         `protobuf:"bytes,3,rep,name=binaries,proto3" json:"binaries,omitempty"`
+	// Why the node could not store or start a binary, by checksum.
+	Problems      map[string]string `protobuf:"bytes,4,rep,name=problems,proto3" json:"problems,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AdapterStore) Reset() {
+	*x = AdapterStore{}
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[93]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AdapterStore) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AdapterStore) ProtoMessage() {}
+
+func (x *AdapterStore) ProtoReflect() protoreflect.Message {
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[93]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AdapterStore.ProtoReflect.Descriptor instead.
+func (*AdapterStore) Descriptor() ([]byte, []int) {
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{93}
+}
+
+func (x *AdapterStore) GetPlatform() string {
+	if x != nil {
+		return x.Platform
+	}
+	return ""
+}
+
+func (x *AdapterStore) GetAcceptsPushes() bool {
+	if x != nil {
+		return x.AcceptsPushes
+	}
+	return false
+}
+
+func (x *AdapterStore) GetBinaries() []*AdapterInfo {
+	if x != nil {
+		return x.Binaries
+	}
+	return nil
+}
+
+func (x *AdapterStore) GetProblems() map[string]string {
+	if x != nil {
+		return x.Problems
+	}
+	return nil
+}
+
+// PushedAdapter is a binary that nodes may fetch from each other.
+type PushedAdapter struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Version       string                 `protobuf:"bytes,2,opt,name=version,proto3" json:"version,omitempty"`
+	Sha256        string                 `protobuf:"bytes,3,opt,name=sha256,proto3" json:"sha256,omitempty"`
+	Platform      string                 `protobuf:"bytes,4,opt,name=platform,proto3" json:"platform,omitempty"` // GOOS/GOARCH, or "unix" for a script
+	Size          int64                  `protobuf:"varint,5,opt,name=size,proto3" json:"size,omitempty"`
+	AtMs          int64                  `protobuf:"varint,6,opt,name=at_ms,json=atMs,proto3" json:"at_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PushedAdapter) Reset() {
+	*x = PushedAdapter{}
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[94]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PushedAdapter) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PushedAdapter) ProtoMessage() {}
+
+func (x *PushedAdapter) ProtoReflect() protoreflect.Message {
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[94]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PushedAdapter.ProtoReflect.Descriptor instead.
+func (*PushedAdapter) Descriptor() ([]byte, []int) {
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{94}
+}
+
+func (x *PushedAdapter) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *PushedAdapter) GetVersion() string {
+	if x != nil {
+		return x.Version
+	}
+	return ""
+}
+
+func (x *PushedAdapter) GetSha256() string {
+	if x != nil {
+		return x.Sha256
+	}
+	return ""
+}
+
+func (x *PushedAdapter) GetPlatform() string {
+	if x != nil {
+		return x.Platform
+	}
+	return ""
+}
+
+func (x *PushedAdapter) GetSize() int64 {
+	if x != nil {
+		return x.Size
+	}
+	return 0
+}
+
+func (x *PushedAdapter) GetAtMs() int64 {
+	if x != nil {
+		return x.AtMs
+	}
+	return 0
+}
+
+// PushAdapter records a push.
+type PushAdapter struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Adapter *PushedAdapter         `protobuf:"bytes,1,opt,name=adapter,proto3" json:"adapter,omitempty"`
+	// The checksums of earlier pushes to forget, provided that seen is still the latest event.
+	Unused        []string `protobuf:"bytes,2,rep,name=unused,proto3" json:"unused,omitempty"`
+	Seen          uint64   `protobuf:"varint,3,opt,name=seen,proto3" json:"seen,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PushAdapter) Reset() {
+	*x = PushAdapter{}
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[95]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PushAdapter) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PushAdapter) ProtoMessage() {}
+
+func (x *PushAdapter) ProtoReflect() protoreflect.Message {
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[95]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PushAdapter.ProtoReflect.Descriptor instead.
+func (*PushAdapter) Descriptor() ([]byte, []int) {
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{95}
+}
+
+func (x *PushAdapter) GetAdapter() *PushedAdapter {
+	if x != nil {
+		return x.Adapter
+	}
+	return nil
+}
+
+func (x *PushAdapter) GetUnused() []string {
+	if x != nil {
+		return x.Unused
+	}
+	return nil
+}
+
+func (x *PushAdapter) GetSeen() uint64 {
+	if x != nil {
+		return x.Seen
+	}
+	return 0
+}
+
 type AdapterInfo struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Name    string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -8034,7 +8284,7 @@ type AdapterInfo struct {
 
 func (x *AdapterInfo) Reset() {
 	*x = AdapterInfo{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[93]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8046,7 +8296,7 @@ func (x *AdapterInfo) String() string {
 func (*AdapterInfo) ProtoMessage() {}
 
 func (x *AdapterInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[93]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8059,7 +8309,7 @@ func (x *AdapterInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdapterInfo.ProtoReflect.Descriptor instead.
 func (*AdapterInfo) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{93}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *AdapterInfo) GetName() string {
@@ -8136,7 +8386,7 @@ type Group struct {
 
 func (x *Group) Reset() {
 	*x = Group{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[94]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8148,7 +8398,7 @@ func (x *Group) String() string {
 func (*Group) ProtoMessage() {}
 
 func (x *Group) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[94]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8161,7 +8411,7 @@ func (x *Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Group.ProtoReflect.Descriptor instead.
 func (*Group) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{94}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *Group) GetName() string {
@@ -8298,7 +8548,7 @@ type SetAddresses struct {
 
 func (x *SetAddresses) Reset() {
 	*x = SetAddresses{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[95]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8310,7 +8560,7 @@ func (x *SetAddresses) String() string {
 func (*SetAddresses) ProtoMessage() {}
 
 func (x *SetAddresses) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[95]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8323,7 +8573,7 @@ func (x *SetAddresses) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAddresses.ProtoReflect.Descriptor instead.
 func (*SetAddresses) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{95}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *SetAddresses) GetIncarnation() string {
@@ -8359,7 +8609,7 @@ type AddressClaim struct {
 
 func (x *AddressClaim) Reset() {
 	*x = AddressClaim{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[96]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8371,7 +8621,7 @@ func (x *AddressClaim) String() string {
 func (*AddressClaim) ProtoMessage() {}
 
 func (x *AddressClaim) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[96]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8384,7 +8634,7 @@ func (x *AddressClaim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddressClaim.ProtoReflect.Descriptor instead.
 func (*AddressClaim) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{96}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *AddressClaim) GetIncarnation() string {
@@ -8420,7 +8670,7 @@ type Failure struct {
 
 func (x *Failure) Reset() {
 	*x = Failure{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[97]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8432,7 +8682,7 @@ func (x *Failure) String() string {
 func (*Failure) ProtoMessage() {}
 
 func (x *Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[97]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8445,7 +8695,7 @@ func (x *Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failure.ProtoReflect.Descriptor instead.
 func (*Failure) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{97}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *Failure) GetAtMs() int64 {
@@ -8496,7 +8746,7 @@ type Deployment struct {
 
 func (x *Deployment) Reset() {
 	*x = Deployment{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[98]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8508,7 +8758,7 @@ func (x *Deployment) String() string {
 func (*Deployment) ProtoMessage() {}
 
 func (x *Deployment) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[98]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8521,7 +8771,7 @@ func (x *Deployment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deployment.ProtoReflect.Descriptor instead.
 func (*Deployment) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{98}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *Deployment) GetVersion() uint64 {
@@ -8631,7 +8881,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[99]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8643,7 +8893,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[99]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8656,7 +8906,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{99}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *Location) GetFates() map[string]*Fate {
@@ -8696,7 +8946,7 @@ type Fate struct {
 
 func (x *Fate) Reset() {
 	*x = Fate{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[100]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8708,7 +8958,7 @@ func (x *Fate) String() string {
 func (*Fate) ProtoMessage() {}
 
 func (x *Fate) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[100]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8721,7 +8971,7 @@ func (x *Fate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fate.ProtoReflect.Descriptor instead.
 func (*Fate) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{100}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *Fate) GetState() Fate_State {
@@ -8853,7 +9103,7 @@ type FateDetails struct {
 
 func (x *FateDetails) Reset() {
 	*x = FateDetails{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[101]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8865,7 +9115,7 @@ func (x *FateDetails) String() string {
 func (*FateDetails) ProtoMessage() {}
 
 func (x *FateDetails) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[101]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8878,7 +9128,7 @@ func (x *FateDetails) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FateDetails.ProtoReflect.Descriptor instead.
 func (*FateDetails) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{101}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *FateDetails) GetOrderKey() string {
@@ -9017,7 +9267,7 @@ type DeliverySeeds struct {
 
 func (x *DeliverySeeds) Reset() {
 	*x = DeliverySeeds{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[102]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9029,7 +9279,7 @@ func (x *DeliverySeeds) String() string {
 func (*DeliverySeeds) ProtoMessage() {}
 
 func (x *DeliverySeeds) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[102]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9042,7 +9292,7 @@ func (x *DeliverySeeds) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliverySeeds.ProtoReflect.Descriptor instead.
 func (*DeliverySeeds) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{102}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *DeliverySeeds) GetOverrides() []*DeliverySeeds_Override {
@@ -9067,7 +9317,7 @@ type BeforeRedirect struct {
 
 func (x *BeforeRedirect) Reset() {
 	*x = BeforeRedirect{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[103]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9079,7 +9329,7 @@ func (x *BeforeRedirect) String() string {
 func (*BeforeRedirect) ProtoMessage() {}
 
 func (x *BeforeRedirect) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[103]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9092,7 +9342,7 @@ func (x *BeforeRedirect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeforeRedirect.ProtoReflect.Descriptor instead.
 func (*BeforeRedirect) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{103}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *BeforeRedirect) GetPending() []string {
@@ -9134,7 +9384,7 @@ type SetDependencies struct {
 
 func (x *SetDependencies) Reset() {
 	*x = SetDependencies{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[104]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9146,7 +9396,7 @@ func (x *SetDependencies) String() string {
 func (*SetDependencies) ProtoMessage() {}
 
 func (x *SetDependencies) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[104]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9159,7 +9409,7 @@ func (x *SetDependencies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDependencies.ProtoReflect.Descriptor instead.
 func (*SetDependencies) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{104}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *SetDependencies) GetIncarnation() string {
@@ -9189,7 +9439,7 @@ type DependencyState struct {
 
 func (x *DependencyState) Reset() {
 	*x = DependencyState{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[105]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9201,7 +9451,7 @@ func (x *DependencyState) String() string {
 func (*DependencyState) ProtoMessage() {}
 
 func (x *DependencyState) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[105]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9214,7 +9464,7 @@ func (x *DependencyState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DependencyState.ProtoReflect.Descriptor instead.
 func (*DependencyState) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{105}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *DependencyState) GetHost() string {
@@ -9256,7 +9506,7 @@ type DeliverySeeds_Override struct {
 
 func (x *DeliverySeeds_Override) Reset() {
 	*x = DeliverySeeds_Override{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[157]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9268,7 +9518,7 @@ func (x *DeliverySeeds_Override) String() string {
 func (*DeliverySeeds_Override) ProtoMessage() {}
 
 func (x *DeliverySeeds_Override) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[157]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9281,7 +9531,7 @@ func (x *DeliverySeeds_Override) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliverySeeds_Override.ProtoReflect.Descriptor instead.
 func (*DeliverySeeds_Override) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{102, 0}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{105, 0}
 }
 
 func (x *DeliverySeeds_Override) GetPort() string {
@@ -9302,7 +9552,7 @@ var File_runtime_ledger_ledgerpb_ledger_proto protoreflect.FileDescriptor
 
 const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\n" +
-	"$runtime/ledger/ledgerpb/ledger.proto\x12\x12fairlead.ledger.v1\"\x86\x10\n" +
+	"$runtime/ledger/ledgerpb/ledger.proto\x12\x12fairlead.ledger.v1\"\xcd\x10\n" +
 	"\aCommand\x12:\n" +
 	"\bregister\x18\x01 \x01(\v2\x1c.fairlead.ledger.v1.RegisterH\x00R\bregister\x121\n" +
 	"\x05grant\x18\x02 \x01(\v2\x19.fairlead.ledger.v1.GrantH\x00R\x05grant\x124\n" +
@@ -9339,6 +9589,7 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"setCluster\x12B\n" +
 	"\vedit_grants\x18\xe6\x01 \x01(\v2\x1e.fairlead.ledger.v1.EditGrantsH\x00R\n" +
 	"editGrants\x12E\n" +
+	"\fpush_adapter\x18\x90\x03 \x01(\v2\x1f.fairlead.ledger.v1.PushAdapterH\x00R\vpushAdapter\x12E\n" +
 	"\fset_settings\x18\x8c\x01 \x01(\v2\x1f.fairlead.ledger.v1.SetSettingsH\x00R\vsetSettings\x12H\n" +
 	"\rset_addresses\x18\xb4\x01 \x01(\v2 .fairlead.ledger.v1.SetAddressesH\x00R\fsetAddresses\x12Q\n" +
 	"\x10set_dependencies\x18\xf0\x01 \x01(\v2#.fairlead.ledger.v1.SetDependenciesH\x00R\x0fsetDependencies\x12\x13\n" +
@@ -9843,7 +10094,7 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x06Secret\x12\x16\n" +
 	"\x06sealed\x18\x01 \x01(\fR\x06sealed\x12\x18\n" +
 	"\achanged\x18\x02 \x01(\x04R\achanged\x12\x13\n" +
-	"\x05at_ms\x18\x03 \x01(\x03R\x04atMs\"\xf8\x1a\n" +
+	"\x05at_ms\x18\x03 \x01(\x03R\x04atMs\"\xc5\x1b\n" +
 	"\x05State\x12C\n" +
 	"\bsessions\x18\x01 \x03(\v2'.fairlead.ledger.v1.State.SessionsEntryR\bsessions\x12=\n" +
 	"\x06groups\x18\x02 \x03(\v2%.fairlead.ledger.v1.State.GroupsEntryR\x06groups\x12F\n" +
@@ -9872,7 +10123,8 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x06drills\x18\xa0\x01 \x03(\v2%.fairlead.ledger.v1.State.DrillsEntryR\x06drills\x12G\n" +
 	"\taddresses\x18\xb4\x01 \x03(\v2(.fairlead.ledger.v1.State.AddressesEntryR\taddresses\x12/\n" +
 	"\x05vault\x182 \x01(\v2\x19.fairlead.ledger.v1.VaultR\x05vault\x12>\n" +
-	"\x06grants\x18\xe6\x01 \x03(\v2%.fairlead.ledger.v1.State.GrantsEntryR\x06grants\x12=\n" +
+	"\x06grants\x18\xe6\x01 \x03(\v2%.fairlead.ledger.v1.State.GrantsEntryR\x06grants\x12K\n" +
+	"\x0fpushed_adapters\x18\x90\x03 \x03(\v2!.fairlead.ledger.v1.PushedAdapterR\x0epushedAdapters\x12=\n" +
 	"\x06tokens\x183 \x03(\v2%.fairlead.ledger.v1.State.TokensEntryR\x06tokens\x128\n" +
 	"\bsettings\x18Z \x01(\v2\x1c.fairlead.ledger.v1.SettingsR\bsettings\x12;\n" +
 	"\x05ports\x18\x82\x01 \x03(\v2$.fairlead.ledger.v1.State.PortsEntryR\x05ports\x12@\n" +
@@ -10029,7 +10281,7 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x04text\x18\v \x01(\tR\x04text\x12\x12\n" +
 	"\x04host\x18\f \x01(\tR\x04host\x12\x0e\n" +
 	"\x02by\x18\x1e \x01(\tR\x02by\x12!\n" +
-	"\vapplication\x18\xa0\x01 \x01(\tR\vapplication\"\xa1\b\n" +
+	"\vapplication\x18\xa0\x01 \x01(\tR\vapplication\"\xe9\b\n" +
 	"\aSession\x12 \n" +
 	"\vincarnation\x18\x01 \x01(\tR\vincarnation\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x12\n" +
@@ -10058,13 +10310,33 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x0elonger_granted\x18] \x01(\x04R\rlongerGranted\x12S\n" +
 	"\rfile_settings\x18\x8c\x01 \x03(\v2-.fairlead.ledger.v1.Session.FileSettingsEntryR\ffileSettings\x12(\n" +
 	"\x0faddress_refusal\x18\xb4\x01 \x01(\tR\x0eaddressRefusal\x12R\n" +
-	"\fdependencies\x18\xf0\x01 \x03(\v2-.fairlead.ledger.v1.Session.DependenciesEntryR\fdependencies\x1a?\n" +
+	"\fdependencies\x18\xf0\x01 \x03(\v2-.fairlead.ledger.v1.Session.DependenciesEntryR\fdependencies\x12F\n" +
+	"\radapter_store\x18\x90\x03 \x01(\v2 .fairlead.ledger.v1.AdapterStoreR\fadapterStore\x1a?\n" +
 	"\x11FileSettingsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1ad\n" +
 	"\x11DependenciesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x129\n" +
-	"\x05value\x18\x02 \x01(\v2#.fairlead.ledger.v1.DependencyStateR\x05value:\x028\x01\"\xca\x01\n" +
+	"\x05value\x18\x02 \x01(\v2#.fairlead.ledger.v1.DependencyStateR\x05value:\x028\x01\"\x97\x02\n" +
+	"\fAdapterStore\x12\x1a\n" +
+	"\bplatform\x18\x01 \x01(\tR\bplatform\x12%\n" +
+	"\x0eaccepts_pushes\x18\x02 \x01(\bR\racceptsPushes\x12;\n" +
+	"\bbinaries\x18\x03 \x03(\v2\x1f.fairlead.ledger.v1.AdapterInfoR\bbinaries\x12J\n" +
+	"\bproblems\x18\x04 \x03(\v2..fairlead.ledger.v1.AdapterStore.ProblemsEntryR\bproblems\x1a;\n" +
+	"\rProblemsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x9a\x01\n" +
+	"\rPushedAdapter\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
+	"\aversion\x18\x02 \x01(\tR\aversion\x12\x16\n" +
+	"\x06sha256\x18\x03 \x01(\tR\x06sha256\x12\x1a\n" +
+	"\bplatform\x18\x04 \x01(\tR\bplatform\x12\x12\n" +
+	"\x04size\x18\x05 \x01(\x03R\x04size\x12\x13\n" +
+	"\x05at_ms\x18\x06 \x01(\x03R\x04atMs\"v\n" +
+	"\vPushAdapter\x12;\n" +
+	"\aadapter\x18\x01 \x01(\v2!.fairlead.ledger.v1.PushedAdapterR\aadapter\x12\x16\n" +
+	"\x06unused\x18\x02 \x03(\tR\x06unused\x12\x12\n" +
+	"\x04seen\x18\x03 \x01(\x04R\x04seen\"\xca\x01\n" +
 	"\vAdapterInfo\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\tR\aversion\x12\x16\n" +
@@ -10233,7 +10505,7 @@ func file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP() []byte {
 }
 
 var file_runtime_ledger_ledgerpb_ledger_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
-var file_runtime_ledger_ledgerpb_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 159)
+var file_runtime_ledger_ledgerpb_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 163)
 var file_runtime_ledger_ledgerpb_ledger_proto_goTypes = []any{
 	(Locking)(0),                   // 0: fairlead.ledger.v1.Locking
 	(SetNode_Order)(0),             // 1: fairlead.ledger.v1.SetNode.Order
@@ -10334,72 +10606,76 @@ var file_runtime_ledger_ledgerpb_ledger_proto_goTypes = []any{
 	(*Drill)(nil),                  // 96: fairlead.ledger.v1.Drill
 	(*Event)(nil),                  // 97: fairlead.ledger.v1.Event
 	(*Session)(nil),                // 98: fairlead.ledger.v1.Session
-	(*AdapterInfo)(nil),            // 99: fairlead.ledger.v1.AdapterInfo
-	(*Group)(nil),                  // 100: fairlead.ledger.v1.Group
-	(*SetAddresses)(nil),           // 101: fairlead.ledger.v1.SetAddresses
-	(*AddressClaim)(nil),           // 102: fairlead.ledger.v1.AddressClaim
-	(*Failure)(nil),                // 103: fairlead.ledger.v1.Failure
-	(*Deployment)(nil),             // 104: fairlead.ledger.v1.Deployment
-	(*Location)(nil),               // 105: fairlead.ledger.v1.Location
-	(*Fate)(nil),                   // 106: fairlead.ledger.v1.Fate
-	(*FateDetails)(nil),            // 107: fairlead.ledger.v1.FateDetails
-	(*DeliverySeeds)(nil),          // 108: fairlead.ledger.v1.DeliverySeeds
-	(*BeforeRedirect)(nil),         // 109: fairlead.ledger.v1.BeforeRedirect
-	(*SetDependencies)(nil),        // 110: fairlead.ledger.v1.SetDependencies
-	(*DependencyState)(nil),        // 111: fairlead.ledger.v1.DependencyState
-	nil,                            // 112: fairlead.ledger.v1.Settings.ValuesEntry
-	nil,                            // 113: fairlead.ledger.v1.SetSettings.ValuesEntry
-	nil,                            // 114: fairlead.ledger.v1.DeploymentSources.SourcesEntry
-	nil,                            // 115: fairlead.ledger.v1.Deploy.LocationsEntry
-	nil,                            // 116: fairlead.ledger.v1.Deploy.SourcesEntry
-	nil,                            // 117: fairlead.ledger.v1.Deploy.RenamedEntry
-	nil,                            // 118: fairlead.ledger.v1.Deploy.ExpectedEntry
-	nil,                            // 119: fairlead.ledger.v1.Deploy.DestinationsEntry
-	nil,                            // 120: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
-	nil,                            // 121: fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
-	nil,                            // 122: fairlead.ledger.v1.Layout.LocationHostsEntry
-	nil,                            // 123: fairlead.ledger.v1.Layout.PortHostsEntry
-	nil,                            // 124: fairlead.ledger.v1.Layout.HostGroupsEntry
-	nil,                            // 125: fairlead.ledger.v1.Concern.ToldEntry
-	nil,                            // 126: fairlead.ledger.v1.Reply.SummaryEntry
-	nil,                            // 127: fairlead.ledger.v1.Suspend.ContextEntry
-	nil,                            // 128: fairlead.ledger.v1.BackupSource.SettingsEntry
-	nil,                            // 129: fairlead.ledger.v1.SetKey.SharesEntry
-	nil,                            // 130: fairlead.ledger.v1.SetKey.SealedEntry
-	nil,                            // 131: fairlead.ledger.v1.ShareKey.SharesEntry
-	nil,                            // 132: fairlead.ledger.v1.Vault.SharesEntry
-	nil,                            // 133: fairlead.ledger.v1.Vault.SecretsEntry
-	nil,                            // 134: fairlead.ledger.v1.State.SessionsEntry
-	nil,                            // 135: fairlead.ledger.v1.State.GroupsEntry
-	nil,                            // 136: fairlead.ledger.v1.State.LocationsEntry
-	nil,                            // 137: fairlead.ledger.v1.State.NodesEntry
-	nil,                            // 138: fairlead.ledger.v1.State.HostsEntry
-	nil,                            // 139: fairlead.ledger.v1.State.HoldersEntry
-	nil,                            // 140: fairlead.ledger.v1.State.StoppedLocationsEntry
-	nil,                            // 141: fairlead.ledger.v1.State.StoppedPortsEntry
-	nil,                            // 142: fairlead.ledger.v1.State.RevokedMsEntry
-	nil,                            // 143: fairlead.ledger.v1.State.HeldEntry
-	nil,                            // 144: fairlead.ledger.v1.State.RecordsEntry
-	nil,                            // 145: fairlead.ledger.v1.State.ExpectingEntry
-	nil,                            // 146: fairlead.ledger.v1.State.ConcernsEntry
-	nil,                            // 147: fairlead.ledger.v1.State.DrillsEntry
-	nil,                            // 148: fairlead.ledger.v1.State.AddressesEntry
-	nil,                            // 149: fairlead.ledger.v1.State.GrantsEntry
-	nil,                            // 150: fairlead.ledger.v1.State.TokensEntry
-	nil,                            // 151: fairlead.ledger.v1.State.PortsEntry
-	nil,                            // 152: fairlead.ledger.v1.State.NoticesEntry
-	nil,                            // 153: fairlead.ledger.v1.State.LocksEntry
-	nil,                            // 154: fairlead.ledger.v1.ItemLocks.ByKeyEntry
-	nil,                            // 155: fairlead.ledger.v1.Expecting.ByTextEntry
-	nil,                            // 156: fairlead.ledger.v1.Session.FileSettingsEntry
-	nil,                            // 157: fairlead.ledger.v1.Session.DependenciesEntry
-	nil,                            // 158: fairlead.ledger.v1.SetAddresses.ReleaseEntry
-	nil,                            // 159: fairlead.ledger.v1.Deployment.LocationsEntry
-	nil,                            // 160: fairlead.ledger.v1.Deployment.SourcesEntry
-	nil,                            // 161: fairlead.ledger.v1.Location.FatesEntry
-	nil,                            // 162: fairlead.ledger.v1.FateDetails.ContextEntry
-	(*DeliverySeeds_Override)(nil), // 163: fairlead.ledger.v1.DeliverySeeds.Override
-	nil,                            // 164: fairlead.ledger.v1.SetDependencies.DependenciesEntry
+	(*AdapterStore)(nil),           // 99: fairlead.ledger.v1.AdapterStore
+	(*PushedAdapter)(nil),          // 100: fairlead.ledger.v1.PushedAdapter
+	(*PushAdapter)(nil),            // 101: fairlead.ledger.v1.PushAdapter
+	(*AdapterInfo)(nil),            // 102: fairlead.ledger.v1.AdapterInfo
+	(*Group)(nil),                  // 103: fairlead.ledger.v1.Group
+	(*SetAddresses)(nil),           // 104: fairlead.ledger.v1.SetAddresses
+	(*AddressClaim)(nil),           // 105: fairlead.ledger.v1.AddressClaim
+	(*Failure)(nil),                // 106: fairlead.ledger.v1.Failure
+	(*Deployment)(nil),             // 107: fairlead.ledger.v1.Deployment
+	(*Location)(nil),               // 108: fairlead.ledger.v1.Location
+	(*Fate)(nil),                   // 109: fairlead.ledger.v1.Fate
+	(*FateDetails)(nil),            // 110: fairlead.ledger.v1.FateDetails
+	(*DeliverySeeds)(nil),          // 111: fairlead.ledger.v1.DeliverySeeds
+	(*BeforeRedirect)(nil),         // 112: fairlead.ledger.v1.BeforeRedirect
+	(*SetDependencies)(nil),        // 113: fairlead.ledger.v1.SetDependencies
+	(*DependencyState)(nil),        // 114: fairlead.ledger.v1.DependencyState
+	nil,                            // 115: fairlead.ledger.v1.Settings.ValuesEntry
+	nil,                            // 116: fairlead.ledger.v1.SetSettings.ValuesEntry
+	nil,                            // 117: fairlead.ledger.v1.DeploymentSources.SourcesEntry
+	nil,                            // 118: fairlead.ledger.v1.Deploy.LocationsEntry
+	nil,                            // 119: fairlead.ledger.v1.Deploy.SourcesEntry
+	nil,                            // 120: fairlead.ledger.v1.Deploy.RenamedEntry
+	nil,                            // 121: fairlead.ledger.v1.Deploy.ExpectedEntry
+	nil,                            // 122: fairlead.ledger.v1.Deploy.DestinationsEntry
+	nil,                            // 123: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
+	nil,                            // 124: fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
+	nil,                            // 125: fairlead.ledger.v1.Layout.LocationHostsEntry
+	nil,                            // 126: fairlead.ledger.v1.Layout.PortHostsEntry
+	nil,                            // 127: fairlead.ledger.v1.Layout.HostGroupsEntry
+	nil,                            // 128: fairlead.ledger.v1.Concern.ToldEntry
+	nil,                            // 129: fairlead.ledger.v1.Reply.SummaryEntry
+	nil,                            // 130: fairlead.ledger.v1.Suspend.ContextEntry
+	nil,                            // 131: fairlead.ledger.v1.BackupSource.SettingsEntry
+	nil,                            // 132: fairlead.ledger.v1.SetKey.SharesEntry
+	nil,                            // 133: fairlead.ledger.v1.SetKey.SealedEntry
+	nil,                            // 134: fairlead.ledger.v1.ShareKey.SharesEntry
+	nil,                            // 135: fairlead.ledger.v1.Vault.SharesEntry
+	nil,                            // 136: fairlead.ledger.v1.Vault.SecretsEntry
+	nil,                            // 137: fairlead.ledger.v1.State.SessionsEntry
+	nil,                            // 138: fairlead.ledger.v1.State.GroupsEntry
+	nil,                            // 139: fairlead.ledger.v1.State.LocationsEntry
+	nil,                            // 140: fairlead.ledger.v1.State.NodesEntry
+	nil,                            // 141: fairlead.ledger.v1.State.HostsEntry
+	nil,                            // 142: fairlead.ledger.v1.State.HoldersEntry
+	nil,                            // 143: fairlead.ledger.v1.State.StoppedLocationsEntry
+	nil,                            // 144: fairlead.ledger.v1.State.StoppedPortsEntry
+	nil,                            // 145: fairlead.ledger.v1.State.RevokedMsEntry
+	nil,                            // 146: fairlead.ledger.v1.State.HeldEntry
+	nil,                            // 147: fairlead.ledger.v1.State.RecordsEntry
+	nil,                            // 148: fairlead.ledger.v1.State.ExpectingEntry
+	nil,                            // 149: fairlead.ledger.v1.State.ConcernsEntry
+	nil,                            // 150: fairlead.ledger.v1.State.DrillsEntry
+	nil,                            // 151: fairlead.ledger.v1.State.AddressesEntry
+	nil,                            // 152: fairlead.ledger.v1.State.GrantsEntry
+	nil,                            // 153: fairlead.ledger.v1.State.TokensEntry
+	nil,                            // 154: fairlead.ledger.v1.State.PortsEntry
+	nil,                            // 155: fairlead.ledger.v1.State.NoticesEntry
+	nil,                            // 156: fairlead.ledger.v1.State.LocksEntry
+	nil,                            // 157: fairlead.ledger.v1.ItemLocks.ByKeyEntry
+	nil,                            // 158: fairlead.ledger.v1.Expecting.ByTextEntry
+	nil,                            // 159: fairlead.ledger.v1.Session.FileSettingsEntry
+	nil,                            // 160: fairlead.ledger.v1.Session.DependenciesEntry
+	nil,                            // 161: fairlead.ledger.v1.AdapterStore.ProblemsEntry
+	nil,                            // 162: fairlead.ledger.v1.SetAddresses.ReleaseEntry
+	nil,                            // 163: fairlead.ledger.v1.Deployment.LocationsEntry
+	nil,                            // 164: fairlead.ledger.v1.Deployment.SourcesEntry
+	nil,                            // 165: fairlead.ledger.v1.Location.FatesEntry
+	nil,                            // 166: fairlead.ledger.v1.FateDetails.ContextEntry
+	(*DeliverySeeds_Override)(nil), // 167: fairlead.ledger.v1.DeliverySeeds.Override
+	nil,                            // 168: fairlead.ledger.v1.SetDependencies.DependenciesEntry
 }
 var file_runtime_ledger_ledgerpb_ledger_proto_depIdxs = []int32{
 	7,   // 0: fairlead.ledger.v1.Command.register:type_name -> fairlead.ledger.v1.Register
@@ -10432,173 +10708,179 @@ var file_runtime_ledger_ledgerpb_ledger_proto_depIdxs = []int32{
 	76,  // 27: fairlead.ledger.v1.Command.note:type_name -> fairlead.ledger.v1.Note
 	10,  // 28: fairlead.ledger.v1.Command.set_cluster:type_name -> fairlead.ledger.v1.SetCluster
 	79,  // 29: fairlead.ledger.v1.Command.edit_grants:type_name -> fairlead.ledger.v1.EditGrants
-	12,  // 30: fairlead.ledger.v1.Command.set_settings:type_name -> fairlead.ledger.v1.SetSettings
-	101, // 31: fairlead.ledger.v1.Command.set_addresses:type_name -> fairlead.ledger.v1.SetAddresses
-	110, // 32: fairlead.ledger.v1.Command.set_dependencies:type_name -> fairlead.ledger.v1.SetDependencies
-	98,  // 33: fairlead.ledger.v1.Register.session:type_name -> fairlead.ledger.v1.Session
-	13,  // 34: fairlead.ledger.v1.Expire.placements:type_name -> fairlead.ledger.v1.Placement
-	112, // 35: fairlead.ledger.v1.Settings.values:type_name -> fairlead.ledger.v1.Settings.ValuesEntry
-	113, // 36: fairlead.ledger.v1.SetSettings.values:type_name -> fairlead.ledger.v1.SetSettings.ValuesEntry
-	13,  // 37: fairlead.ledger.v1.Assign.placements:type_name -> fairlead.ledger.v1.Placement
-	13,  // 38: fairlead.ledger.v1.Release.next:type_name -> fairlead.ledger.v1.Placement
-	1,   // 39: fairlead.ledger.v1.SetNode.order:type_name -> fairlead.ledger.v1.SetNode.Order
-	23,  // 40: fairlead.ledger.v1.Upgrade.deployments:type_name -> fairlead.ledger.v1.DeploymentSources
-	114, // 41: fairlead.ledger.v1.DeploymentSources.sources:type_name -> fairlead.ledger.v1.DeploymentSources.SourcesEntry
-	115, // 42: fairlead.ledger.v1.Deploy.locations:type_name -> fairlead.ledger.v1.Deploy.LocationsEntry
-	116, // 43: fairlead.ledger.v1.Deploy.sources:type_name -> fairlead.ledger.v1.Deploy.SourcesEntry
-	117, // 44: fairlead.ledger.v1.Deploy.renamed:type_name -> fairlead.ledger.v1.Deploy.RenamedEntry
-	118, // 45: fairlead.ledger.v1.Deploy.expected:type_name -> fairlead.ledger.v1.Deploy.ExpectedEntry
-	119, // 46: fairlead.ledger.v1.Deploy.destinations:type_name -> fairlead.ledger.v1.Deploy.DestinationsEntry
-	120, // 47: fairlead.ledger.v1.Deploy.previous_destinations:type_name -> fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
-	121, // 48: fairlead.ledger.v1.Deploy.previous_item_keys:type_name -> fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
-	28,  // 49: fairlead.ledger.v1.Deploy.layout:type_name -> fairlead.ledger.v1.Layout
-	28,  // 50: fairlead.ledger.v1.Deploy.previous_layout:type_name -> fairlead.ledger.v1.Layout
-	122, // 51: fairlead.ledger.v1.Layout.location_hosts:type_name -> fairlead.ledger.v1.Layout.LocationHostsEntry
-	123, // 52: fairlead.ledger.v1.Layout.port_hosts:type_name -> fairlead.ledger.v1.Layout.PortHostsEntry
-	124, // 53: fairlead.ledger.v1.Layout.host_groups:type_name -> fairlead.ledger.v1.Layout.HostGroupsEntry
-	29,  // 54: fairlead.ledger.v1.Port.latest:type_name -> fairlead.ledger.v1.Destination
-	35,  // 55: fairlead.ledger.v1.Arrived.arrivals:type_name -> fairlead.ledger.v1.Arrival
-	33,  // 56: fairlead.ledger.v1.Arrived.waiting:type_name -> fairlead.ledger.v1.Waiting
-	34,  // 57: fairlead.ledger.v1.Waiting.items:type_name -> fairlead.ledger.v1.WaitingItem
-	38,  // 58: fairlead.ledger.v1.Attend.begin:type_name -> fairlead.ledger.v1.Concern
-	37,  // 59: fairlead.ledger.v1.Attend.telling:type_name -> fairlead.ledger.v1.Telling
-	125, // 60: fairlead.ledger.v1.Concern.told:type_name -> fairlead.ledger.v1.Concern.ToldEntry
-	42,  // 61: fairlead.ledger.v1.FateBatch.changes:type_name -> fairlead.ledger.v1.FateChange
-	46,  // 62: fairlead.ledger.v1.FateChange.intend:type_name -> fairlead.ledger.v1.Intend
-	58,  // 63: fairlead.ledger.v1.FateChange.delivered:type_name -> fairlead.ledger.v1.Delivered
-	60,  // 64: fairlead.ledger.v1.FateChange.suspend:type_name -> fairlead.ledger.v1.Suspend
-	64,  // 65: fairlead.ledger.v1.FateChange.settled:type_name -> fairlead.ledger.v1.Settled
-	65,  // 66: fairlead.ledger.v1.FateChange.forget:type_name -> fairlead.ledger.v1.Forget
-	57,  // 67: fairlead.ledger.v1.FateChange.redirect:type_name -> fairlead.ledger.v1.Redirect
-	54,  // 68: fairlead.ledger.v1.FateChange.progress:type_name -> fairlead.ledger.v1.Progress
-	56,  // 69: fairlead.ledger.v1.FateChange.notice:type_name -> fairlead.ledger.v1.Notice
-	45,  // 70: fairlead.ledger.v1.FateChange.poll:type_name -> fairlead.ledger.v1.Poll
-	55,  // 71: fairlead.ledger.v1.FateChange.take_over:type_name -> fairlead.ledger.v1.TakeOver
-	53,  // 72: fairlead.ledger.v1.FateChange.parts:type_name -> fairlead.ledger.v1.PartsChange
-	44,  // 73: fairlead.ledger.v1.FateChange.checkpoint:type_name -> fairlead.ledger.v1.Checkpoint
-	61,  // 74: fairlead.ledger.v1.FateChange.acknowledged:type_name -> fairlead.ledger.v1.Acknowledged
-	63,  // 75: fairlead.ledger.v1.FateChange.adopt:type_name -> fairlead.ledger.v1.Adopt
-	0,   // 76: fairlead.ledger.v1.FateChange.locking:type_name -> fairlead.ledger.v1.Locking
-	43,  // 77: fairlead.ledger.v1.FateChange.more:type_name -> fairlead.ledger.v1.MoreItems
-	49,  // 78: fairlead.ledger.v1.Intend.output:type_name -> fairlead.ledger.v1.Output
-	50,  // 79: fairlead.ledger.v1.Intend.failure:type_name -> fairlead.ledger.v1.MessageFailure
-	47,  // 80: fairlead.ledger.v1.Intend.request:type_name -> fairlead.ledger.v1.RequestKey
-	108, // 81: fairlead.ledger.v1.Intend.seeds:type_name -> fairlead.ledger.v1.DeliverySeeds
-	48,  // 82: fairlead.ledger.v1.RequestKey.reply:type_name -> fairlead.ledger.v1.Reply
-	126, // 83: fairlead.ledger.v1.Reply.summary:type_name -> fairlead.ledger.v1.Reply.SummaryEntry
-	52,  // 84: fairlead.ledger.v1.Parts.open:type_name -> fairlead.ledger.v1.OpenPart
-	106, // 85: fairlead.ledger.v1.OpenPart.fate:type_name -> fairlead.ledger.v1.Fate
-	51,  // 86: fairlead.ledger.v1.PartsChange.parts:type_name -> fairlead.ledger.v1.Parts
-	2,   // 87: fairlead.ledger.v1.Progress.state:type_name -> fairlead.ledger.v1.Progress.State
-	49,  // 88: fairlead.ledger.v1.Progress.output:type_name -> fairlead.ledger.v1.Output
-	106, // 89: fairlead.ledger.v1.TakeOver.fate:type_name -> fairlead.ledger.v1.Fate
-	50,  // 90: fairlead.ledger.v1.Redirect.failure:type_name -> fairlead.ledger.v1.MessageFailure
-	48,  // 91: fairlead.ledger.v1.Delivered.reply:type_name -> fairlead.ledger.v1.Reply
-	127, // 92: fairlead.ledger.v1.Suspend.context:type_name -> fairlead.ledger.v1.Suspend.ContextEntry
-	62,  // 93: fairlead.ledger.v1.Suspend.attempts:type_name -> fairlead.ledger.v1.Attempt
-	3,   // 94: fairlead.ledger.v1.OrderItems.order:type_name -> fairlead.ledger.v1.OrderItems.Order
-	67,  // 95: fairlead.ledger.v1.OrderItems.items:type_name -> fairlead.ledger.v1.ItemRef
-	72,  // 96: fairlead.ledger.v1.Backup.source:type_name -> fairlead.ledger.v1.BackupSource
-	128, // 97: fairlead.ledger.v1.BackupSource.settings:type_name -> fairlead.ledger.v1.BackupSource.SettingsEntry
-	129, // 98: fairlead.ledger.v1.SetKey.shares:type_name -> fairlead.ledger.v1.SetKey.SharesEntry
-	130, // 99: fairlead.ledger.v1.SetKey.sealed:type_name -> fairlead.ledger.v1.SetKey.SealedEntry
-	131, // 100: fairlead.ledger.v1.ShareKey.shares:type_name -> fairlead.ledger.v1.ShareKey.SharesEntry
-	78,  // 101: fairlead.ledger.v1.SetToken.token:type_name -> fairlead.ledger.v1.Token
-	132, // 102: fairlead.ledger.v1.Vault.shares:type_name -> fairlead.ledger.v1.Vault.SharesEntry
-	133, // 103: fairlead.ledger.v1.Vault.secrets:type_name -> fairlead.ledger.v1.Vault.SecretsEntry
-	134, // 104: fairlead.ledger.v1.State.sessions:type_name -> fairlead.ledger.v1.State.SessionsEntry
-	135, // 105: fairlead.ledger.v1.State.groups:type_name -> fairlead.ledger.v1.State.GroupsEntry
-	136, // 106: fairlead.ledger.v1.State.locations:type_name -> fairlead.ledger.v1.State.LocationsEntry
-	104, // 107: fairlead.ledger.v1.State.deployments:type_name -> fairlead.ledger.v1.Deployment
-	137, // 108: fairlead.ledger.v1.State.nodes:type_name -> fairlead.ledger.v1.State.NodesEntry
-	138, // 109: fairlead.ledger.v1.State.hosts:type_name -> fairlead.ledger.v1.State.HostsEntry
-	97,  // 110: fairlead.ledger.v1.State.events:type_name -> fairlead.ledger.v1.Event
-	97,  // 111: fairlead.ledger.v1.State.item_events:type_name -> fairlead.ledger.v1.Event
-	139, // 112: fairlead.ledger.v1.State.holders:type_name -> fairlead.ledger.v1.State.HoldersEntry
-	140, // 113: fairlead.ledger.v1.State.stopped_locations:type_name -> fairlead.ledger.v1.State.StoppedLocationsEntry
-	141, // 114: fairlead.ledger.v1.State.stopped_ports:type_name -> fairlead.ledger.v1.State.StoppedPortsEntry
-	142, // 115: fairlead.ledger.v1.State.revoked_ms:type_name -> fairlead.ledger.v1.State.RevokedMsEntry
-	143, // 116: fairlead.ledger.v1.State.held:type_name -> fairlead.ledger.v1.State.HeldEntry
-	144, // 117: fairlead.ledger.v1.State.records:type_name -> fairlead.ledger.v1.State.RecordsEntry
-	91,  // 118: fairlead.ledger.v1.State.draft:type_name -> fairlead.ledger.v1.Draft
-	145, // 119: fairlead.ledger.v1.State.expecting:type_name -> fairlead.ledger.v1.State.ExpectingEntry
-	146, // 120: fairlead.ledger.v1.State.concerns:type_name -> fairlead.ledger.v1.State.ConcernsEntry
-	147, // 121: fairlead.ledger.v1.State.drills:type_name -> fairlead.ledger.v1.State.DrillsEntry
-	148, // 122: fairlead.ledger.v1.State.addresses:type_name -> fairlead.ledger.v1.State.AddressesEntry
-	81,  // 123: fairlead.ledger.v1.State.vault:type_name -> fairlead.ledger.v1.Vault
-	149, // 124: fairlead.ledger.v1.State.grants:type_name -> fairlead.ledger.v1.State.GrantsEntry
-	150, // 125: fairlead.ledger.v1.State.tokens:type_name -> fairlead.ledger.v1.State.TokensEntry
-	11,  // 126: fairlead.ledger.v1.State.settings:type_name -> fairlead.ledger.v1.Settings
-	151, // 127: fairlead.ledger.v1.State.ports:type_name -> fairlead.ledger.v1.State.PortsEntry
-	152, // 128: fairlead.ledger.v1.State.notices:type_name -> fairlead.ledger.v1.State.NoticesEntry
-	153, // 129: fairlead.ledger.v1.State.locks:type_name -> fairlead.ledger.v1.State.LocksEntry
-	154, // 130: fairlead.ledger.v1.ItemLocks.by_key:type_name -> fairlead.ledger.v1.ItemLocks.ByKeyEntry
-	88,  // 131: fairlead.ledger.v1.Notices.recorded:type_name -> fairlead.ledger.v1.RecordedNotice
-	56,  // 132: fairlead.ledger.v1.RecordedNotice.notice:type_name -> fairlead.ledger.v1.Notice
-	155, // 133: fairlead.ledger.v1.Expecting.by_text:type_name -> fairlead.ledger.v1.Expecting.ByTextEntry
-	34,  // 134: fairlead.ledger.v1.Record.waiting:type_name -> fairlead.ledger.v1.WaitingItem
-	45,  // 135: fairlead.ledger.v1.Record.poll:type_name -> fairlead.ledger.v1.Poll
-	44,  // 136: fairlead.ledger.v1.Record.checkpoint:type_name -> fairlead.ledger.v1.Checkpoint
-	1,   // 137: fairlead.ledger.v1.Node.order:type_name -> fairlead.ledger.v1.SetNode.Order
-	99,  // 138: fairlead.ledger.v1.Session.adapters:type_name -> fairlead.ledger.v1.AdapterInfo
-	156, // 139: fairlead.ledger.v1.Session.file_settings:type_name -> fairlead.ledger.v1.Session.FileSettingsEntry
-	157, // 140: fairlead.ledger.v1.Session.dependencies:type_name -> fairlead.ledger.v1.Session.DependenciesEntry
-	103, // 141: fairlead.ledger.v1.Group.failures:type_name -> fairlead.ledger.v1.Failure
-	158, // 142: fairlead.ledger.v1.SetAddresses.release:type_name -> fairlead.ledger.v1.SetAddresses.ReleaseEntry
-	159, // 143: fairlead.ledger.v1.Deployment.locations:type_name -> fairlead.ledger.v1.Deployment.LocationsEntry
-	160, // 144: fairlead.ledger.v1.Deployment.sources:type_name -> fairlead.ledger.v1.Deployment.SourcesEntry
-	161, // 145: fairlead.ledger.v1.Location.fates:type_name -> fairlead.ledger.v1.Location.FatesEntry
-	4,   // 146: fairlead.ledger.v1.Fate.state:type_name -> fairlead.ledger.v1.Fate.State
-	162, // 147: fairlead.ledger.v1.FateDetails.context:type_name -> fairlead.ledger.v1.FateDetails.ContextEntry
-	62,  // 148: fairlead.ledger.v1.FateDetails.attempts:type_name -> fairlead.ledger.v1.Attempt
-	54,  // 149: fairlead.ledger.v1.FateDetails.progress:type_name -> fairlead.ledger.v1.Progress
-	59,  // 150: fairlead.ledger.v1.FateDetails.deliveries:type_name -> fairlead.ledger.v1.Delivery
-	49,  // 151: fairlead.ledger.v1.FateDetails.output:type_name -> fairlead.ledger.v1.Output
-	109, // 152: fairlead.ledger.v1.FateDetails.before_redirect:type_name -> fairlead.ledger.v1.BeforeRedirect
-	50,  // 153: fairlead.ledger.v1.FateDetails.failures:type_name -> fairlead.ledger.v1.MessageFailure
-	51,  // 154: fairlead.ledger.v1.FateDetails.parts:type_name -> fairlead.ledger.v1.Parts
-	47,  // 155: fairlead.ledger.v1.FateDetails.request:type_name -> fairlead.ledger.v1.RequestKey
-	108, // 156: fairlead.ledger.v1.FateDetails.seeds:type_name -> fairlead.ledger.v1.DeliverySeeds
-	5,   // 157: fairlead.ledger.v1.FateDetails.gap:type_name -> fairlead.ledger.v1.FateDetails.Gap
-	163, // 158: fairlead.ledger.v1.DeliverySeeds.overrides:type_name -> fairlead.ledger.v1.DeliverySeeds.Override
-	164, // 159: fairlead.ledger.v1.SetDependencies.dependencies:type_name -> fairlead.ledger.v1.SetDependencies.DependenciesEntry
-	24,  // 160: fairlead.ledger.v1.DeploymentSources.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	24,  // 161: fairlead.ledger.v1.Deploy.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	31,  // 162: fairlead.ledger.v1.Deploy.ExpectedEntry.value:type_name -> fairlead.ledger.v1.Expectations
-	29,  // 163: fairlead.ledger.v1.Deploy.DestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
-	29,  // 164: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
-	39,  // 165: fairlead.ledger.v1.Concern.ToldEntry.value:type_name -> fairlead.ledger.v1.Told
-	82,  // 166: fairlead.ledger.v1.SetKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	82,  // 167: fairlead.ledger.v1.ShareKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	82,  // 168: fairlead.ledger.v1.Vault.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	83,  // 169: fairlead.ledger.v1.Vault.SecretsEntry.value:type_name -> fairlead.ledger.v1.Secret
-	98,  // 170: fairlead.ledger.v1.State.SessionsEntry.value:type_name -> fairlead.ledger.v1.Session
-	100, // 171: fairlead.ledger.v1.State.GroupsEntry.value:type_name -> fairlead.ledger.v1.Group
-	105, // 172: fairlead.ledger.v1.State.LocationsEntry.value:type_name -> fairlead.ledger.v1.Location
-	93,  // 173: fairlead.ledger.v1.State.NodesEntry.value:type_name -> fairlead.ledger.v1.Node
-	94,  // 174: fairlead.ledger.v1.State.HostsEntry.value:type_name -> fairlead.ledger.v1.Host
-	70,  // 175: fairlead.ledger.v1.State.HeldEntry.value:type_name -> fairlead.ledger.v1.Hold
-	92,  // 176: fairlead.ledger.v1.State.RecordsEntry.value:type_name -> fairlead.ledger.v1.Record
-	89,  // 177: fairlead.ledger.v1.State.ExpectingEntry.value:type_name -> fairlead.ledger.v1.Expecting
-	38,  // 178: fairlead.ledger.v1.State.ConcernsEntry.value:type_name -> fairlead.ledger.v1.Concern
-	96,  // 179: fairlead.ledger.v1.State.DrillsEntry.value:type_name -> fairlead.ledger.v1.Drill
-	102, // 180: fairlead.ledger.v1.State.AddressesEntry.value:type_name -> fairlead.ledger.v1.AddressClaim
-	80,  // 181: fairlead.ledger.v1.State.GrantsEntry.value:type_name -> fairlead.ledger.v1.ApplicationGrants
-	78,  // 182: fairlead.ledger.v1.State.TokensEntry.value:type_name -> fairlead.ledger.v1.Token
-	30,  // 183: fairlead.ledger.v1.State.PortsEntry.value:type_name -> fairlead.ledger.v1.Port
-	87,  // 184: fairlead.ledger.v1.State.NoticesEntry.value:type_name -> fairlead.ledger.v1.Notices
-	85,  // 185: fairlead.ledger.v1.State.LocksEntry.value:type_name -> fairlead.ledger.v1.ItemLocks
-	86,  // 186: fairlead.ledger.v1.ItemLocks.ByKeyEntry.value:type_name -> fairlead.ledger.v1.ItemLock
-	90,  // 187: fairlead.ledger.v1.Expecting.ByTextEntry.value:type_name -> fairlead.ledger.v1.Expected
-	111, // 188: fairlead.ledger.v1.Session.DependenciesEntry.value:type_name -> fairlead.ledger.v1.DependencyState
-	24,  // 189: fairlead.ledger.v1.Deployment.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	106, // 190: fairlead.ledger.v1.Location.FatesEntry.value:type_name -> fairlead.ledger.v1.Fate
-	111, // 191: fairlead.ledger.v1.SetDependencies.DependenciesEntry.value:type_name -> fairlead.ledger.v1.DependencyState
-	192, // [192:192] is the sub-list for method output_type
-	192, // [192:192] is the sub-list for method input_type
-	192, // [192:192] is the sub-list for extension type_name
-	192, // [192:192] is the sub-list for extension extendee
-	0,   // [0:192] is the sub-list for field type_name
+	101, // 30: fairlead.ledger.v1.Command.push_adapter:type_name -> fairlead.ledger.v1.PushAdapter
+	12,  // 31: fairlead.ledger.v1.Command.set_settings:type_name -> fairlead.ledger.v1.SetSettings
+	104, // 32: fairlead.ledger.v1.Command.set_addresses:type_name -> fairlead.ledger.v1.SetAddresses
+	113, // 33: fairlead.ledger.v1.Command.set_dependencies:type_name -> fairlead.ledger.v1.SetDependencies
+	98,  // 34: fairlead.ledger.v1.Register.session:type_name -> fairlead.ledger.v1.Session
+	13,  // 35: fairlead.ledger.v1.Expire.placements:type_name -> fairlead.ledger.v1.Placement
+	115, // 36: fairlead.ledger.v1.Settings.values:type_name -> fairlead.ledger.v1.Settings.ValuesEntry
+	116, // 37: fairlead.ledger.v1.SetSettings.values:type_name -> fairlead.ledger.v1.SetSettings.ValuesEntry
+	13,  // 38: fairlead.ledger.v1.Assign.placements:type_name -> fairlead.ledger.v1.Placement
+	13,  // 39: fairlead.ledger.v1.Release.next:type_name -> fairlead.ledger.v1.Placement
+	1,   // 40: fairlead.ledger.v1.SetNode.order:type_name -> fairlead.ledger.v1.SetNode.Order
+	23,  // 41: fairlead.ledger.v1.Upgrade.deployments:type_name -> fairlead.ledger.v1.DeploymentSources
+	117, // 42: fairlead.ledger.v1.DeploymentSources.sources:type_name -> fairlead.ledger.v1.DeploymentSources.SourcesEntry
+	118, // 43: fairlead.ledger.v1.Deploy.locations:type_name -> fairlead.ledger.v1.Deploy.LocationsEntry
+	119, // 44: fairlead.ledger.v1.Deploy.sources:type_name -> fairlead.ledger.v1.Deploy.SourcesEntry
+	120, // 45: fairlead.ledger.v1.Deploy.renamed:type_name -> fairlead.ledger.v1.Deploy.RenamedEntry
+	121, // 46: fairlead.ledger.v1.Deploy.expected:type_name -> fairlead.ledger.v1.Deploy.ExpectedEntry
+	122, // 47: fairlead.ledger.v1.Deploy.destinations:type_name -> fairlead.ledger.v1.Deploy.DestinationsEntry
+	123, // 48: fairlead.ledger.v1.Deploy.previous_destinations:type_name -> fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
+	124, // 49: fairlead.ledger.v1.Deploy.previous_item_keys:type_name -> fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
+	28,  // 50: fairlead.ledger.v1.Deploy.layout:type_name -> fairlead.ledger.v1.Layout
+	28,  // 51: fairlead.ledger.v1.Deploy.previous_layout:type_name -> fairlead.ledger.v1.Layout
+	125, // 52: fairlead.ledger.v1.Layout.location_hosts:type_name -> fairlead.ledger.v1.Layout.LocationHostsEntry
+	126, // 53: fairlead.ledger.v1.Layout.port_hosts:type_name -> fairlead.ledger.v1.Layout.PortHostsEntry
+	127, // 54: fairlead.ledger.v1.Layout.host_groups:type_name -> fairlead.ledger.v1.Layout.HostGroupsEntry
+	29,  // 55: fairlead.ledger.v1.Port.latest:type_name -> fairlead.ledger.v1.Destination
+	35,  // 56: fairlead.ledger.v1.Arrived.arrivals:type_name -> fairlead.ledger.v1.Arrival
+	33,  // 57: fairlead.ledger.v1.Arrived.waiting:type_name -> fairlead.ledger.v1.Waiting
+	34,  // 58: fairlead.ledger.v1.Waiting.items:type_name -> fairlead.ledger.v1.WaitingItem
+	38,  // 59: fairlead.ledger.v1.Attend.begin:type_name -> fairlead.ledger.v1.Concern
+	37,  // 60: fairlead.ledger.v1.Attend.telling:type_name -> fairlead.ledger.v1.Telling
+	128, // 61: fairlead.ledger.v1.Concern.told:type_name -> fairlead.ledger.v1.Concern.ToldEntry
+	42,  // 62: fairlead.ledger.v1.FateBatch.changes:type_name -> fairlead.ledger.v1.FateChange
+	46,  // 63: fairlead.ledger.v1.FateChange.intend:type_name -> fairlead.ledger.v1.Intend
+	58,  // 64: fairlead.ledger.v1.FateChange.delivered:type_name -> fairlead.ledger.v1.Delivered
+	60,  // 65: fairlead.ledger.v1.FateChange.suspend:type_name -> fairlead.ledger.v1.Suspend
+	64,  // 66: fairlead.ledger.v1.FateChange.settled:type_name -> fairlead.ledger.v1.Settled
+	65,  // 67: fairlead.ledger.v1.FateChange.forget:type_name -> fairlead.ledger.v1.Forget
+	57,  // 68: fairlead.ledger.v1.FateChange.redirect:type_name -> fairlead.ledger.v1.Redirect
+	54,  // 69: fairlead.ledger.v1.FateChange.progress:type_name -> fairlead.ledger.v1.Progress
+	56,  // 70: fairlead.ledger.v1.FateChange.notice:type_name -> fairlead.ledger.v1.Notice
+	45,  // 71: fairlead.ledger.v1.FateChange.poll:type_name -> fairlead.ledger.v1.Poll
+	55,  // 72: fairlead.ledger.v1.FateChange.take_over:type_name -> fairlead.ledger.v1.TakeOver
+	53,  // 73: fairlead.ledger.v1.FateChange.parts:type_name -> fairlead.ledger.v1.PartsChange
+	44,  // 74: fairlead.ledger.v1.FateChange.checkpoint:type_name -> fairlead.ledger.v1.Checkpoint
+	61,  // 75: fairlead.ledger.v1.FateChange.acknowledged:type_name -> fairlead.ledger.v1.Acknowledged
+	63,  // 76: fairlead.ledger.v1.FateChange.adopt:type_name -> fairlead.ledger.v1.Adopt
+	0,   // 77: fairlead.ledger.v1.FateChange.locking:type_name -> fairlead.ledger.v1.Locking
+	43,  // 78: fairlead.ledger.v1.FateChange.more:type_name -> fairlead.ledger.v1.MoreItems
+	49,  // 79: fairlead.ledger.v1.Intend.output:type_name -> fairlead.ledger.v1.Output
+	50,  // 80: fairlead.ledger.v1.Intend.failure:type_name -> fairlead.ledger.v1.MessageFailure
+	47,  // 81: fairlead.ledger.v1.Intend.request:type_name -> fairlead.ledger.v1.RequestKey
+	111, // 82: fairlead.ledger.v1.Intend.seeds:type_name -> fairlead.ledger.v1.DeliverySeeds
+	48,  // 83: fairlead.ledger.v1.RequestKey.reply:type_name -> fairlead.ledger.v1.Reply
+	129, // 84: fairlead.ledger.v1.Reply.summary:type_name -> fairlead.ledger.v1.Reply.SummaryEntry
+	52,  // 85: fairlead.ledger.v1.Parts.open:type_name -> fairlead.ledger.v1.OpenPart
+	109, // 86: fairlead.ledger.v1.OpenPart.fate:type_name -> fairlead.ledger.v1.Fate
+	51,  // 87: fairlead.ledger.v1.PartsChange.parts:type_name -> fairlead.ledger.v1.Parts
+	2,   // 88: fairlead.ledger.v1.Progress.state:type_name -> fairlead.ledger.v1.Progress.State
+	49,  // 89: fairlead.ledger.v1.Progress.output:type_name -> fairlead.ledger.v1.Output
+	109, // 90: fairlead.ledger.v1.TakeOver.fate:type_name -> fairlead.ledger.v1.Fate
+	50,  // 91: fairlead.ledger.v1.Redirect.failure:type_name -> fairlead.ledger.v1.MessageFailure
+	48,  // 92: fairlead.ledger.v1.Delivered.reply:type_name -> fairlead.ledger.v1.Reply
+	130, // 93: fairlead.ledger.v1.Suspend.context:type_name -> fairlead.ledger.v1.Suspend.ContextEntry
+	62,  // 94: fairlead.ledger.v1.Suspend.attempts:type_name -> fairlead.ledger.v1.Attempt
+	3,   // 95: fairlead.ledger.v1.OrderItems.order:type_name -> fairlead.ledger.v1.OrderItems.Order
+	67,  // 96: fairlead.ledger.v1.OrderItems.items:type_name -> fairlead.ledger.v1.ItemRef
+	72,  // 97: fairlead.ledger.v1.Backup.source:type_name -> fairlead.ledger.v1.BackupSource
+	131, // 98: fairlead.ledger.v1.BackupSource.settings:type_name -> fairlead.ledger.v1.BackupSource.SettingsEntry
+	132, // 99: fairlead.ledger.v1.SetKey.shares:type_name -> fairlead.ledger.v1.SetKey.SharesEntry
+	133, // 100: fairlead.ledger.v1.SetKey.sealed:type_name -> fairlead.ledger.v1.SetKey.SealedEntry
+	134, // 101: fairlead.ledger.v1.ShareKey.shares:type_name -> fairlead.ledger.v1.ShareKey.SharesEntry
+	78,  // 102: fairlead.ledger.v1.SetToken.token:type_name -> fairlead.ledger.v1.Token
+	135, // 103: fairlead.ledger.v1.Vault.shares:type_name -> fairlead.ledger.v1.Vault.SharesEntry
+	136, // 104: fairlead.ledger.v1.Vault.secrets:type_name -> fairlead.ledger.v1.Vault.SecretsEntry
+	137, // 105: fairlead.ledger.v1.State.sessions:type_name -> fairlead.ledger.v1.State.SessionsEntry
+	138, // 106: fairlead.ledger.v1.State.groups:type_name -> fairlead.ledger.v1.State.GroupsEntry
+	139, // 107: fairlead.ledger.v1.State.locations:type_name -> fairlead.ledger.v1.State.LocationsEntry
+	107, // 108: fairlead.ledger.v1.State.deployments:type_name -> fairlead.ledger.v1.Deployment
+	140, // 109: fairlead.ledger.v1.State.nodes:type_name -> fairlead.ledger.v1.State.NodesEntry
+	141, // 110: fairlead.ledger.v1.State.hosts:type_name -> fairlead.ledger.v1.State.HostsEntry
+	97,  // 111: fairlead.ledger.v1.State.events:type_name -> fairlead.ledger.v1.Event
+	97,  // 112: fairlead.ledger.v1.State.item_events:type_name -> fairlead.ledger.v1.Event
+	142, // 113: fairlead.ledger.v1.State.holders:type_name -> fairlead.ledger.v1.State.HoldersEntry
+	143, // 114: fairlead.ledger.v1.State.stopped_locations:type_name -> fairlead.ledger.v1.State.StoppedLocationsEntry
+	144, // 115: fairlead.ledger.v1.State.stopped_ports:type_name -> fairlead.ledger.v1.State.StoppedPortsEntry
+	145, // 116: fairlead.ledger.v1.State.revoked_ms:type_name -> fairlead.ledger.v1.State.RevokedMsEntry
+	146, // 117: fairlead.ledger.v1.State.held:type_name -> fairlead.ledger.v1.State.HeldEntry
+	147, // 118: fairlead.ledger.v1.State.records:type_name -> fairlead.ledger.v1.State.RecordsEntry
+	91,  // 119: fairlead.ledger.v1.State.draft:type_name -> fairlead.ledger.v1.Draft
+	148, // 120: fairlead.ledger.v1.State.expecting:type_name -> fairlead.ledger.v1.State.ExpectingEntry
+	149, // 121: fairlead.ledger.v1.State.concerns:type_name -> fairlead.ledger.v1.State.ConcernsEntry
+	150, // 122: fairlead.ledger.v1.State.drills:type_name -> fairlead.ledger.v1.State.DrillsEntry
+	151, // 123: fairlead.ledger.v1.State.addresses:type_name -> fairlead.ledger.v1.State.AddressesEntry
+	81,  // 124: fairlead.ledger.v1.State.vault:type_name -> fairlead.ledger.v1.Vault
+	152, // 125: fairlead.ledger.v1.State.grants:type_name -> fairlead.ledger.v1.State.GrantsEntry
+	100, // 126: fairlead.ledger.v1.State.pushed_adapters:type_name -> fairlead.ledger.v1.PushedAdapter
+	153, // 127: fairlead.ledger.v1.State.tokens:type_name -> fairlead.ledger.v1.State.TokensEntry
+	11,  // 128: fairlead.ledger.v1.State.settings:type_name -> fairlead.ledger.v1.Settings
+	154, // 129: fairlead.ledger.v1.State.ports:type_name -> fairlead.ledger.v1.State.PortsEntry
+	155, // 130: fairlead.ledger.v1.State.notices:type_name -> fairlead.ledger.v1.State.NoticesEntry
+	156, // 131: fairlead.ledger.v1.State.locks:type_name -> fairlead.ledger.v1.State.LocksEntry
+	157, // 132: fairlead.ledger.v1.ItemLocks.by_key:type_name -> fairlead.ledger.v1.ItemLocks.ByKeyEntry
+	88,  // 133: fairlead.ledger.v1.Notices.recorded:type_name -> fairlead.ledger.v1.RecordedNotice
+	56,  // 134: fairlead.ledger.v1.RecordedNotice.notice:type_name -> fairlead.ledger.v1.Notice
+	158, // 135: fairlead.ledger.v1.Expecting.by_text:type_name -> fairlead.ledger.v1.Expecting.ByTextEntry
+	34,  // 136: fairlead.ledger.v1.Record.waiting:type_name -> fairlead.ledger.v1.WaitingItem
+	45,  // 137: fairlead.ledger.v1.Record.poll:type_name -> fairlead.ledger.v1.Poll
+	44,  // 138: fairlead.ledger.v1.Record.checkpoint:type_name -> fairlead.ledger.v1.Checkpoint
+	1,   // 139: fairlead.ledger.v1.Node.order:type_name -> fairlead.ledger.v1.SetNode.Order
+	102, // 140: fairlead.ledger.v1.Session.adapters:type_name -> fairlead.ledger.v1.AdapterInfo
+	159, // 141: fairlead.ledger.v1.Session.file_settings:type_name -> fairlead.ledger.v1.Session.FileSettingsEntry
+	160, // 142: fairlead.ledger.v1.Session.dependencies:type_name -> fairlead.ledger.v1.Session.DependenciesEntry
+	99,  // 143: fairlead.ledger.v1.Session.adapter_store:type_name -> fairlead.ledger.v1.AdapterStore
+	102, // 144: fairlead.ledger.v1.AdapterStore.binaries:type_name -> fairlead.ledger.v1.AdapterInfo
+	161, // 145: fairlead.ledger.v1.AdapterStore.problems:type_name -> fairlead.ledger.v1.AdapterStore.ProblemsEntry
+	100, // 146: fairlead.ledger.v1.PushAdapter.adapter:type_name -> fairlead.ledger.v1.PushedAdapter
+	106, // 147: fairlead.ledger.v1.Group.failures:type_name -> fairlead.ledger.v1.Failure
+	162, // 148: fairlead.ledger.v1.SetAddresses.release:type_name -> fairlead.ledger.v1.SetAddresses.ReleaseEntry
+	163, // 149: fairlead.ledger.v1.Deployment.locations:type_name -> fairlead.ledger.v1.Deployment.LocationsEntry
+	164, // 150: fairlead.ledger.v1.Deployment.sources:type_name -> fairlead.ledger.v1.Deployment.SourcesEntry
+	165, // 151: fairlead.ledger.v1.Location.fates:type_name -> fairlead.ledger.v1.Location.FatesEntry
+	4,   // 152: fairlead.ledger.v1.Fate.state:type_name -> fairlead.ledger.v1.Fate.State
+	166, // 153: fairlead.ledger.v1.FateDetails.context:type_name -> fairlead.ledger.v1.FateDetails.ContextEntry
+	62,  // 154: fairlead.ledger.v1.FateDetails.attempts:type_name -> fairlead.ledger.v1.Attempt
+	54,  // 155: fairlead.ledger.v1.FateDetails.progress:type_name -> fairlead.ledger.v1.Progress
+	59,  // 156: fairlead.ledger.v1.FateDetails.deliveries:type_name -> fairlead.ledger.v1.Delivery
+	49,  // 157: fairlead.ledger.v1.FateDetails.output:type_name -> fairlead.ledger.v1.Output
+	112, // 158: fairlead.ledger.v1.FateDetails.before_redirect:type_name -> fairlead.ledger.v1.BeforeRedirect
+	50,  // 159: fairlead.ledger.v1.FateDetails.failures:type_name -> fairlead.ledger.v1.MessageFailure
+	51,  // 160: fairlead.ledger.v1.FateDetails.parts:type_name -> fairlead.ledger.v1.Parts
+	47,  // 161: fairlead.ledger.v1.FateDetails.request:type_name -> fairlead.ledger.v1.RequestKey
+	111, // 162: fairlead.ledger.v1.FateDetails.seeds:type_name -> fairlead.ledger.v1.DeliverySeeds
+	5,   // 163: fairlead.ledger.v1.FateDetails.gap:type_name -> fairlead.ledger.v1.FateDetails.Gap
+	167, // 164: fairlead.ledger.v1.DeliverySeeds.overrides:type_name -> fairlead.ledger.v1.DeliverySeeds.Override
+	168, // 165: fairlead.ledger.v1.SetDependencies.dependencies:type_name -> fairlead.ledger.v1.SetDependencies.DependenciesEntry
+	24,  // 166: fairlead.ledger.v1.DeploymentSources.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	24,  // 167: fairlead.ledger.v1.Deploy.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	31,  // 168: fairlead.ledger.v1.Deploy.ExpectedEntry.value:type_name -> fairlead.ledger.v1.Expectations
+	29,  // 169: fairlead.ledger.v1.Deploy.DestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
+	29,  // 170: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
+	39,  // 171: fairlead.ledger.v1.Concern.ToldEntry.value:type_name -> fairlead.ledger.v1.Told
+	82,  // 172: fairlead.ledger.v1.SetKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	82,  // 173: fairlead.ledger.v1.ShareKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	82,  // 174: fairlead.ledger.v1.Vault.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	83,  // 175: fairlead.ledger.v1.Vault.SecretsEntry.value:type_name -> fairlead.ledger.v1.Secret
+	98,  // 176: fairlead.ledger.v1.State.SessionsEntry.value:type_name -> fairlead.ledger.v1.Session
+	103, // 177: fairlead.ledger.v1.State.GroupsEntry.value:type_name -> fairlead.ledger.v1.Group
+	108, // 178: fairlead.ledger.v1.State.LocationsEntry.value:type_name -> fairlead.ledger.v1.Location
+	93,  // 179: fairlead.ledger.v1.State.NodesEntry.value:type_name -> fairlead.ledger.v1.Node
+	94,  // 180: fairlead.ledger.v1.State.HostsEntry.value:type_name -> fairlead.ledger.v1.Host
+	70,  // 181: fairlead.ledger.v1.State.HeldEntry.value:type_name -> fairlead.ledger.v1.Hold
+	92,  // 182: fairlead.ledger.v1.State.RecordsEntry.value:type_name -> fairlead.ledger.v1.Record
+	89,  // 183: fairlead.ledger.v1.State.ExpectingEntry.value:type_name -> fairlead.ledger.v1.Expecting
+	38,  // 184: fairlead.ledger.v1.State.ConcernsEntry.value:type_name -> fairlead.ledger.v1.Concern
+	96,  // 185: fairlead.ledger.v1.State.DrillsEntry.value:type_name -> fairlead.ledger.v1.Drill
+	105, // 186: fairlead.ledger.v1.State.AddressesEntry.value:type_name -> fairlead.ledger.v1.AddressClaim
+	80,  // 187: fairlead.ledger.v1.State.GrantsEntry.value:type_name -> fairlead.ledger.v1.ApplicationGrants
+	78,  // 188: fairlead.ledger.v1.State.TokensEntry.value:type_name -> fairlead.ledger.v1.Token
+	30,  // 189: fairlead.ledger.v1.State.PortsEntry.value:type_name -> fairlead.ledger.v1.Port
+	87,  // 190: fairlead.ledger.v1.State.NoticesEntry.value:type_name -> fairlead.ledger.v1.Notices
+	85,  // 191: fairlead.ledger.v1.State.LocksEntry.value:type_name -> fairlead.ledger.v1.ItemLocks
+	86,  // 192: fairlead.ledger.v1.ItemLocks.ByKeyEntry.value:type_name -> fairlead.ledger.v1.ItemLock
+	90,  // 193: fairlead.ledger.v1.Expecting.ByTextEntry.value:type_name -> fairlead.ledger.v1.Expected
+	114, // 194: fairlead.ledger.v1.Session.DependenciesEntry.value:type_name -> fairlead.ledger.v1.DependencyState
+	24,  // 195: fairlead.ledger.v1.Deployment.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	109, // 196: fairlead.ledger.v1.Location.FatesEntry.value:type_name -> fairlead.ledger.v1.Fate
+	114, // 197: fairlead.ledger.v1.SetDependencies.DependenciesEntry.value:type_name -> fairlead.ledger.v1.DependencyState
+	198, // [198:198] is the sub-list for method output_type
+	198, // [198:198] is the sub-list for method input_type
+	198, // [198:198] is the sub-list for extension type_name
+	198, // [198:198] is the sub-list for extension extendee
+	0,   // [0:198] is the sub-list for field type_name
 }
 
 func init() { file_runtime_ledger_ledgerpb_ledger_proto_init() }
@@ -10637,6 +10919,7 @@ func file_runtime_ledger_ledgerpb_ledger_proto_init() {
 		(*Command_Note)(nil),
 		(*Command_SetCluster)(nil),
 		(*Command_EditGrants)(nil),
+		(*Command_PushAdapter)(nil),
 		(*Command_SetSettings)(nil),
 		(*Command_SetAddresses)(nil),
 		(*Command_SetDependencies)(nil),
@@ -10664,7 +10947,7 @@ func file_runtime_ledger_ledgerpb_ledger_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_runtime_ledger_ledgerpb_ledger_proto_rawDesc), len(file_runtime_ledger_ledgerpb_ledger_proto_rawDesc)),
 			NumEnums:      6,
-			NumMessages:   159,
+			NumMessages:   163,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

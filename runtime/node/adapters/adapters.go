@@ -1,10 +1,12 @@
 // Package adapters manages a node's adapter binaries: it finds them, reads what they declare
-// about themselves and their endpoints, saves copies of them, and reloads those that are rebuilt.
+// about themselves and their endpoints, saves copies of them, reloads those that are rebuilt, and
+// chooses the ones that a deployment pins.
 package adapters
 
 import (
 	"context"
 	"log/slog"
+	"slices"
 	"sync"
 
 	"github.com/fairlead-io/fairlead/runtime/config"
@@ -15,9 +17,11 @@ import (
 type Binaries struct {
 	dirs []string
 	log  *slog.Logger
+	pins config.Pins // set in the result of With
 
-	mu    sync.Mutex
-	found []handler.Binary
+	mu     sync.Mutex
+	found  []handler.Binary
+	stored []handler.Binary
 	// saved has the adapters that SaveCopies has handled, by name.
 	saved map[string]*savedAdapter
 	// changes counts the reloads since startup. The next reload closes changedCh, which is
@@ -52,13 +56,19 @@ func (b *Binaries) Lookup(adapter string) (handler.Binary, error) {
 	return handler.Lookup(b.List(), b.dirs, adapter)
 }
 
-// known returns an adapter's binary, or an empty one if the adapter is not installed on this node.
+// known returns an adapter's binary, or an empty one if this node has none. A stored binary
+// describes the endpoints that a deployment removes together with their pin.
 func (b *Binaries) known(adapter string) handler.Binary {
 	binary, err := b.Lookup(adapter)
-	if err != nil {
-		return handler.Binary{Name: adapter}
+	if err == nil {
+		return binary
 	}
-	return binary
+	for _, stored := range slices.Backward(b.Stored()) {
+		if stored.Name == adapter {
+			return stored
+		}
+	}
+	return handler.Binary{Name: adapter}
 }
 
 // SuspendedAt describes where an endpoint keeps a suspended item, as declared by its adapter.
@@ -75,6 +85,10 @@ func (b *Binaries) set(found []handler.Binary) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.found = found
+	b.announceLocked()
+}
+
+func (b *Binaries) announceLocked() {
 	b.changes++
 	if b.changedCh != nil {
 		close(b.changedCh)
@@ -90,4 +104,18 @@ func (b *Binaries) Changes() (count uint64, next <-chan struct{}) {
 		b.changedCh = make(chan struct{})
 	}
 	return b.changes, b.changedCh
+}
+
+// EachChange calls do after the binaries have changed, until ctx is done.
+func (b *Binaries) EachChange(ctx context.Context, do func()) {
+	_, next := b.Changes()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-next:
+			_, next = b.Changes()
+			do()
+		}
+	}
 }

@@ -2,6 +2,8 @@ package adapters
 
 import (
 	"context"
+	"slices"
+	"strings"
 
 	"github.com/fairlead-io/fairlead/internal/control/adapterinfo"
 	"github.com/fairlead-io/fairlead/internal/control/stepconfig"
@@ -31,10 +33,21 @@ func (b *Binaries) Adapter(_ context.Context, name string) (*api.Adapter, error)
 	return nil, api.NotFound("%v", err)
 }
 
+// AdapterByChecksum describes the installed or stored binary whose checksum starts with prefix.
+func (b *Binaries) AdapterByChecksum(name, prefix string) (*api.Adapter, error) {
+	for _, binary := range slices.Concat(b.List(), b.Stored()) {
+		if binary.Name == name && strings.HasPrefix(binary.SHA256, strings.ToLower(prefix)) {
+			a := adapterinfo.Describe(binary)
+			return &a, nil
+		}
+	}
+	return nil, api.NotFound("this node has no adapter %s with checksum %s; see `fairlead adapter list`", name, prefix)
+}
+
 // Facts describes the adapters for deployment validation. end stops the processes that were
 // started to check endpoints.
 func (b *Binaries) Facts() (f config.Facts, end func()) {
-	f = config.Facts{Adapters: map[string]config.AdapterFacts{}}
+	f = config.Facts{Adapters: map[string]config.AdapterFacts{}, Remedies: b.remedies()}
 	var all []*handler.Checks
 	for _, binary := range b.List() {
 		if binary.Err != nil {

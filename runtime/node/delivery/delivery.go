@@ -179,11 +179,11 @@ func (s *Sender) findNode(port string) (where string, err error) {
 // dependency, preferring this node.
 func (s *Sender) nodeWithAdapter(state *pb.State, port, adapter string, paths []config.PathProperty, dependencies []config.HostDependency) (string, error) {
 	sessions := planning.NewestSessions(state)
+	pinned := s.Deployed.Now(state).PinsOf(port)[adapter].SHA256
 	var blocked error
 	for _, name := range append([]string{s.Node}, slices.Sorted(maps.Keys(sessions))...) {
-		offers := slices.ContainsFunc(sessions[name].GetAdapters(), func(a *pb.AdapterInfo) bool {
-			return a.GetName() == adapter && planning.PathsFit(state, a.GetOs(), paths)
-		})
+		a := ledger.AdapterOn(sessions[name], adapter, pinned)
+		offers := a != nil && planning.PathsFit(state, a.GetOs(), paths)
 		if !offers || sessions[name].GetRole() == "witness" {
 			continue
 		}
@@ -195,6 +195,9 @@ func (s *Sender) nodeWithAdapter(state *pb.State, port, adapter string, paths []
 	}
 	if blocked != nil {
 		return "", blocked
+	}
+	if len(pinned) > 0 {
+		return s.Node, nil // the port may still be running here with its previous binary
 	}
 	return "", exchange.Unreachable("send port %s: no member has adapter %s and an operating system that fits the port's paths", port, adapter)
 }

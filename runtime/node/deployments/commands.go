@@ -14,8 +14,9 @@ import (
 // that runs an endpoint applies its own rules again.
 func (dp *Deployer) checkCommands(d *config.Deployment) (warnings []string, err error) {
 	var refused []string
+	binaries := dp.cfg.Adapters.With(d.Adapters)
 	check := func(key, adapter string, receive bool, properties map[string]any) {
-		binary, err := dp.cfg.Adapters.Lookup(adapter)
+		binary, err := binaries.Lookup(adapter)
 		if err != nil {
 			return // reported by the other checks
 		}

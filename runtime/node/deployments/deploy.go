@@ -33,6 +33,8 @@ type Config struct {
 	Peers    *peers.Peers
 	Adapters *adapters.Binaries
 	Members  func() []membership.Member
+	// PrepareAdapters has the nodes get the binaries that a file pins. Optional.
+	PrepareAdapters func(context.Context, config.Pins)
 	// NoLeader returns the error to report while the cluster has no leader.
 	NoLeader func() error
 	// Secrets are the cluster's secrets.
@@ -156,6 +158,7 @@ func (dp *Deployer) admit(ctx context.Context, r api.DeployRequest, from origin)
 	if from.files == nil {
 		from.files = dp.filesOf(application, r)
 	}
+	dp.prepareAdapters(ctx, config.PinsIn(r.Name, []byte(r.Source)))
 	d, err := dp.parse(r, from.files)
 	if err != nil {
 		return nil, err
@@ -186,7 +189,7 @@ func (dp *Deployer) warnings(d *config.Deployment) (all []string) {
 
 // encode encodes a deployment in a format that every node in the cluster understands.
 func (dp *Deployer) encode(ctx context.Context, d *config.Deployment) ([]byte, error) {
-	facts, end := dp.cfg.Adapters.Facts()
+	facts, end := dp.cfg.Adapters.With(d.Adapters).Facts()
 	end()
 	d = d.WithAdapterDefaults(facts.Adapters) // for nodes of earlier releases, which do not resolve them
 	for {
@@ -201,10 +204,16 @@ func (dp *Deployer) encode(ctx context.Context, d *config.Deployment) ([]byte, e
 	}
 }
 
+func (dp *Deployer) prepareAdapters(ctx context.Context, pins config.Pins) {
+	if dp.cfg.PrepareAdapters != nil {
+		dp.cfg.PrepareAdapters(ctx, pins)
+	}
+}
+
 // parse parses a deployment and validates it against this node's adapters and the cluster's
 // nodes and secrets.
 func (dp *Deployer) parse(r api.DeployRequest, files config.FileSource) (*config.Deployment, error) {
-	f, end := dp.cfg.Adapters.Facts()
+	f, end := dp.cfg.Adapters.With(config.PinsIn(r.Name, []byte(r.Source))).Facts()
 	defer end()
 	f.MemberOS, f.NodeAddresses = map[string]string{}, map[netip.Addr]string{}
 	for _, m := range dp.cfg.Members() {

@@ -29,10 +29,11 @@ func (dp *Deployer) addDestinations(ctx context.Context, c *pb.Deploy, d *config
 		}
 	})
 	c.Layout, c.PreviousLayout = layoutOf(d), layoutOf(before)
-	if c.Destinations, err = dp.cfg.Adapters.Destinations(ctx, d); err != nil || before == nil {
+	binaries := dp.cfg.Adapters.With(d.Adapters) // for both deployments, so that they are comparable
+	if c.Destinations, err = binaries.Destinations(ctx, d); err != nil || before == nil {
 		return nil, err
 	}
-	previous, err := dp.cfg.Adapters.Destinations(ctx, before)
+	previous, err := binaries.Destinations(ctx, before)
 	if err != nil {
 		return nil, err
 	}

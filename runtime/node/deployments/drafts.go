@@ -107,7 +107,9 @@ func (dp *Deployer) DraftEndpoint(ctx context.Context, r api.DraftTestRequest) (
 		return nil, err
 	}
 	dp.cfg.Secrets.Await(ctx, r.Source)
-	f, end := dp.cfg.Adapters.Facts()
+	pins := config.PinsIn(cmp.Or(r.Name, "deployment.yaml"), []byte(r.Source))
+	dp.prepareAdapters(ctx, pins)
+	f, end := dp.cfg.Adapters.With(pins).Facts()
 	defer end()
 	f.Secrets = dp.cfg.Secrets.Names()
 	e, err := config.ParseDraftEndpoint(cmp.Or(r.Name, "deployment.yaml"), []byte(r.Source), f, cmp.Or(r.Location, r.Port), r.Location != "")
@@ -115,6 +117,7 @@ func (dp *Deployer) DraftEndpoint(ctx context.Context, r api.DraftTestRequest) (
 		return nil, invalid(err)
 	}
 	alone := &config.Deployment{Hosts: map[string]config.Host{e.Host: {PossibleOwners: e.PossibleOwners}}}
+	alone.Adapters = pins
 	if e.Receive {
 		alone.ReceiveLocations = map[string]config.ReceiveLocation{e.Name: {Adapter: e.Adapter, Endpoint: e.Properties}}
 	} else {

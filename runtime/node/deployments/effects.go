@@ -21,7 +21,8 @@ import (
 // addSources adds the locations' sources to a deployment, and describes how the change affects
 // known items.
 func (dp *Deployer) addSources(ctx context.Context, c *pb.Deploy, d *config.Deployment) (effects []string, err error) {
-	if c.Sources, err = dp.cfg.Adapters.Sources(d); err != nil {
+	binaries := dp.cfg.Adapters.With(d.Adapters)
+	if c.Sources, err = binaries.Sources(d); err != nil {
 		return nil, err
 	}
 	var before *config.Deployment
@@ -41,15 +42,15 @@ func (dp *Deployer) addSources(ctx context.Context, c *pb.Deploy, d *config.Depl
 	if before == nil {
 		return nil, nil
 	}
-	dp.cfg.Adapters.KeepIdentities(c.Sources, d, before, known)
+	binaries.KeepIdentities(c.Sources, d, before, known)
 	c.Renamed = earlierNames(d, before)
 	notes, err := dp.limitInheritance(ctx, c, d)
 	if err != nil {
 		return nil, err
 	}
 	if version >= ledger.VersionOfDestinations {
-		c.PreviousItemKeys = dp.cfg.Adapters.ItemKeys(before)
-		for name, keys := range dp.cfg.Adapters.ItemKeys(d) {
+		c.PreviousItemKeys = binaries.ItemKeys(before)
+		for name, keys := range binaries.ItemKeys(d) {
 			c.Sources[name].ItemKeys = keys
 		}
 	}
@@ -69,7 +70,7 @@ func (dp *Deployer) limitInheritance(ctx context.Context, c *pb.Deploy, d *confi
 	var records *inheritance.Records
 	dp.cfg.Ledger.View(func(s *pb.State) { records = inheritance.RecordsOf(s) })
 	decision := inheritance.Decide(records, inheritance.Request{
-		Deployment: d, Command: c, MayDeploy: api.ApplicationsWith(ctx, appname.Deploy).Has, Adapter: dp.cfg.Adapters.Lookup,
+		Deployment: d, Command: c, MayDeploy: api.ApplicationsWith(ctx, appname.Deploy).Has, Adapter: dp.cfg.Adapters.With(d.Adapters).Lookup,
 	})
 	if len(decision.Refusals) > 0 {
 		return nil, api.Invalid(decision.Refusals...)

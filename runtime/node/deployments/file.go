@@ -8,7 +8,6 @@ import (
 	"os"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
@@ -17,22 +16,27 @@ import (
 )
 
 // FollowFile deploys a file or directory now and after each change, until ctx is done. A rejected file is
-// retried when a secret is set, because the file may refer to that secret.
+// retried when a secret is set or an adapter arrives, because the file may need it.
 func (dp *Deployer) FollowFile(ctx context.Context, path string) {
-	var refused atomic.Pointer[watched]
+	var deploying sync.Mutex // keeps a retry from overtaking a newer file
+	var refused *watched
 	var again sync.WaitGroup
 	defer again.Wait()
-	again.Go(func() {
-		dp.cfg.Secrets.EachChange(ctx, func() {
-			if data := refused.Swap(nil); data != nil && !dp.deployFile(ctx, path, *data) {
-				refused.CompareAndSwap(nil, data)
-			}
-		})
-	})
+	retry := func() {
+		deploying.Lock()
+		defer deploying.Unlock()
+		if refused != nil && dp.deployFile(ctx, path, *refused) {
+			refused = nil
+		}
+	}
+	again.Go(func() { dp.cfg.Secrets.EachChange(ctx, retry) })
+	again.Go(func() { dp.cfg.Adapters.EachChange(ctx, retry) })
 	err := watch(ctx, path, func(data watched) {
-		refused.Store(nil)
+		deploying.Lock()
+		defer deploying.Unlock()
+		refused = nil
 		if !dp.deployFile(ctx, path, data) {
-			refused.Store(&data)
+			refused = &data
 		}
 	})
 	if err != nil {

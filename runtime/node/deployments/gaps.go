@@ -8,6 +8,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/lib/localpath"
 	"github.com/fairlead-io/fairlead/runtime/config"
+	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/planning"
 )
@@ -22,8 +23,13 @@ func (dp *Deployer) adapterGaps(d *config.Deployment) (gaps []string) {
 				continue
 			}
 			members[name] = map[string]*pb.AdapterInfo{}
-			for _, a := range session.GetAdapters() { // a session's adapters do not change
+			for _, a := range session.GetAdapters() { // they are replaced, never modified
 				members[name][a.GetName()] = a
+			}
+			for adapter, pin := range d.Adapters {
+				if a := ledger.AdapterOn(session, adapter, pin.SHA256); a != nil {
+					members[name][adapter] = a
+				}
 			}
 		}
 	})

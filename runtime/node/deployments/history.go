@@ -1,8 +1,10 @@
 package deployments
 
 import (
+	"bytes"
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"time"
 
@@ -109,7 +111,17 @@ func (dp *Deployer) differences(before []byte, after *config.Deployment) ([]stri
 			return nil, api.Conflict("cannot compare with the previous deployment: %v", err)
 		}
 	}
-	facts, end := dp.cfg.Adapters.Facts()
+	old, endOld := dp.cfg.Adapters.With(config.DecodePins(before)).Facts()
+	defer endOld()
+	facts, end := dp.cfg.Adapters.With(after.Adapters).Facts()
 	defer end()
-	return config.Difference(was.WithAdapterDefaults(facts.Adapters), after.WithAdapterDefaults(facts.Adapters), facts.Adapters)
+	// Versions may disagree on what is secret, so values are shown only where the schemas are equal.
+	shown := maps.Clone(facts.Adapters)
+	maps.DeleteFunc(shown, func(name string, is config.AdapterFacts) bool { return !sameSchemas(old.Adapters[name], is) })
+	return config.Difference(was.WithAdapterDefaults(old.Adapters), after.WithAdapterDefaults(facts.Adapters), shown)
+}
+
+func sameSchemas(a, b config.AdapterFacts) bool {
+	sameEndpoints := bytes.Equal(a.ReceiveSchema, b.ReceiveSchema) && bytes.Equal(a.SendSchema, b.SendSchema)
+	return sameEndpoints && slices.EqualFunc(a.Steps, b.Steps, func(a, b config.StepFacts) bool { return bytes.Equal(a.Schema, b.Schema) })
 }

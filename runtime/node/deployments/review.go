@@ -38,8 +38,6 @@ func (dp *Deployer) Findings(deployment uint64) []string { return dp.review.of(d
 func (dp *Deployer) Review(ctx context.Context) {
 	changes, stop := dp.cfg.Ledger.Changes()
 	defer stop()
-	facts, end := dp.cfg.Adapters.Facts()
-	defer end()
 	for seen := uint64(0); ; {
 		var unseen []*pb.Deployment // immutable once they are in the ledger
 		dp.cfg.Ledger.View(func(s *pb.State) {
@@ -57,7 +55,7 @@ func (dp *Deployer) Review(ctx context.Context) {
 				return
 			}
 			seen = d.GetVersion()
-			dp.examine(d, facts)
+			dp.examine(d)
 		}
 		select {
 		case <-ctx.Done():
@@ -67,7 +65,15 @@ func (dp *Deployer) Review(ctx context.Context) {
 	}
 }
 
-func (dp *Deployer) examine(d *pb.Deployment, facts config.Facts) {
+func (dp *Deployer) examine(d *pb.Deployment) {
+	pins := config.DecodePins(d.GetParsed())
+	facts, end := dp.cfg.Adapters.With(pins).Facts()
+	defer end()
+	for adapter, pin := range pins {
+		if _, err := dp.cfg.Adapters.Choose(adapter, pin.SHA256...); err != nil {
+			delete(facts.Adapters, adapter) // the rules of another version do not apply
+		}
+	}
 	found, err := config.Reconsider(d.GetName(), d.GetSource(), facts)
 	if err != nil {
 		dp.cfg.Log.Debug("cannot revalidate the running deployment", "deployment", d.GetVersion(), "error", err)

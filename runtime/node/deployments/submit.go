@@ -134,7 +134,7 @@ func removals(before, after *config.Deployment) (all []string) {
 // conflicts keeps a finder for as long as the node's adapters stay the same.
 type conflicts struct {
 	finder   *config.ConflictFinder
-	adapters uint64
+	adapters string // their fingerprint
 }
 
 // checkConflicts refuses an application that would compete with another.
@@ -143,8 +143,13 @@ func (dp *Deployer) checkConflicts(d *config.Deployment, now *deployed.Version) 
 	if len(others) == 0 {
 		return nil
 	}
-	if adapters, _ := dp.cfg.Adapters.Changes(); dp.conflicts.finder == nil || dp.conflicts.adapters != adapters {
-		facts, end := dp.cfg.Adapters.Facts()
+	// Sources are comparable only if one version of their adapter describes them all.
+	pins := config.Pins{}
+	maps.Copy(pins, now.Deployment.Adapters)
+	maps.Copy(pins, d.Adapters)
+	binaries := dp.cfg.Adapters.With(pins)
+	if adapters := binaries.Fingerprint(); dp.conflicts.finder == nil || dp.conflicts.adapters != adapters {
+		facts, end := binaries.Facts()
 		end() // the finder does not run the adapters
 		dp.conflicts = conflicts{config.NewConflictFinder(facts.Adapters), adapters}
 	}

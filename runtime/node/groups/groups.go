@@ -177,4 +177,6 @@ func (gs *Groups) Kill() {
 }
 
 // DrainTimeout returns how long a group may take to hand over.
-func (gs *Groups) DrainTimeout(group string) time.Duration { return gs.planFor(group).DrainTimeout }
+func (gs *Groups) DrainTimeout(group string) time.Duration {
+	return gs.planFor(group, nil).DrainTimeout
+}

@@ -40,7 +40,7 @@ func (g *group) newExchange() *exchange.Exchange {
 func (gs *Groups) ignoresDeliveryID(port string) (ignores bool) {
 	gs.cfg.Deployed.View(func(s *pb.State) {
 		if d := gs.cfg.Deployed.Of(s); d != nil {
-			ignores = planning.IgnoresDeliveryID(s, d.SendPorts[port].Adapter)
+			ignores = planning.PinnedIgnoresDeliveryID(s, d.SendPorts[port].Adapter, gs.cfg.Deployed.Now(s).PinsOf(port))
 		}
 	})
 	return ignores

@@ -9,6 +9,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/host"
+	"github.com/fairlead-io/fairlead/runtime/node/adapters"
 	"github.com/fairlead-io/fairlead/runtime/node/processes"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -17,13 +18,13 @@ import (
 const announceTimeout = 5 * time.Second
 
 // listenPathsOf returns the deployment's listeners by handler, whether or not they are enabled.
-func (gs *Groups) listenPathsOf(d *config.Deployment) map[handlerID][]processes.ListenPath {
+func listenPathsOf(d *config.Deployment, binaries *adapters.Binaries) map[handlerID][]processes.ListenPath {
 	paths := map[handlerID][]processes.ListenPath{}
 	for _, name := range slices.Sorted(maps.Keys(d.ReceiveLocations)) {
 		l := d.ReceiveLocations[name]
-		binary, _ := gs.cfg.Adapters.Lookup(l.Adapter) // a missing adapter declares no roles
+		binary, _ := binaries.Lookup(l.Adapter) // a missing adapter declares no roles
 		roles := binary.Receive.Roles()
-		if listen, ok := l.Endpoint[roles.ListenAddress()].(string); ok && gs.mayListen(l.Adapter) {
+		if listen, ok := l.Endpoint[roles.ListenAddress()].(string); ok && mayListen(binaries, l.Adapter) {
 			id := handlerID{l.Host, l.Adapter}
 			path, _ := l.Endpoint[roles.ListenPath()].(string)
 			paths[id] = append(paths[id], processes.ListenPath{Location: name, Listen: listen, Path: path})

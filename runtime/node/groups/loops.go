@@ -27,7 +27,7 @@ func (gs *Groups) flows() *overlap.Flows {
 	newest := gs.cfg.Deployed.Newest()
 	rebuilt, _ := gs.cfg.Adapters.Changes()
 	if newest != nil && (newest != c.version || rebuilt != c.rebuilt) {
-		facts, end := gs.cfg.Adapters.Facts()
+		facts, end := gs.cfg.Adapters.With(newest.Deployment.Adapters).Facts()
 		defer end()
 		c.version = newest
 		c.rebuilt = rebuilt

@@ -26,7 +26,8 @@ import (
 // plan describes what a group should run.
 type plan struct {
 	*planning.Group
-	rebuilt uint64 // number of adapter reloads when the plan was built
+	rebuilt  uint64 // number of adapter reloads when the plan was built
+	binaries chosenBinaries
 	// renewed is closed when a certificate file changes after the plan was built.
 	renewed <-chan struct{}
 	// addresses are the group's floating addresses.
@@ -69,7 +70,7 @@ func newPlan(g *planning.Group, rebuilt uint64) *plan {
 }
 
 // planFor builds a group's plan for this node from the replica's deployment.
-func (gs *Groups) planFor(group string) *plan {
+func (gs *Groups) planFor(group string, running chosenBinaries) *plan {
 	rebuilt, _ := gs.cfg.Adapters.Changes()
 	renewed := gs.renewals.Renewed()
 	var newest *deployed.Version
@@ -84,7 +85,13 @@ func (gs *Groups) planFor(group string) *plan {
 	})
 	newest = scopeOf(newest, group)
 	node.Renewals = gs.renewals.Renewals
-	adapters, end := gs.cfg.Adapters.Facts()
+	chosen := chosenBinaries{}
+	node.Binary = chosen.chooser(gs.cfg.Adapters, newest, running)
+	binaries := gs.cfg.Adapters
+	if newest != nil {
+		binaries = binaries.With(newest.Deployment.Adapters)
+	}
+	adapters, end := binaries.Facts()
 	end() // planning does not run the adapters
 	node.Schemas = adapters.Adapters
 	p, err := planning.Of(group, facts, newest, node)
@@ -95,10 +102,11 @@ func (gs *Groups) planFor(group string) *plan {
 	gs.guardLoops(p)
 	next := newPlan(p, rebuilt)
 	next.renewed = renewed
+	next.binaries = chosen
 	next.addresses, next.nodeDraining, next.leaving = named.Addresses, draining, node.Leaving
 	if newest != nil {
-		next.listeners = listenersOf(newest.Deployment, gs.mayListen)
-		next.listenPaths = gs.listenPathsOf(newest.Deployment)
+		next.listeners = listenersOf(newest.Deployment, func(adapter string) bool { return mayListen(binaries, adapter) })
+		next.listenPaths = listenPathsOf(newest.Deployment, binaries)
 	}
 	return next
 }
@@ -147,10 +155,6 @@ func (gs *Groups) hostOf(e renewal.Endpoint) (host string) {
 func (gs *Groups) node() planning.Node {
 	return planning.Node{
 		Witness: gs.cfg.Witness, OS: runtime.GOOS, Leaving: gs.isLeaving(),
-		Adapter: func(name string) (string, bool) {
-			binary, err := gs.cfg.Adapters.Lookup(name)
-			return binary.SHA256, err == nil
-		},
 		Stopped: func(name string, receive bool) (stopped bool) {
 			gs.cfg.Ledger.View(func(s *pb.State) { stopped = planning.EndpointStopped(s, name, receive) })
 			return stopped
@@ -179,7 +183,7 @@ func (g *group) nextPlan(p *plan, changes <-chan struct{}) *plan {
 		// A group that is no longer deployed is released by its owner.
 		rebuilt, nextRebuilt := g.cfg.Adapters.Changes()
 		if (affected || rebuilt != p.rebuilt) && deployed {
-			return g.planFor(group)
+			return g.planFor(group, p.binaries)
 		}
 		event = now
 		var renewed <-chan struct{}
@@ -191,9 +195,9 @@ func (g *group) nextPlan(p *plan, changes <-chan struct{}) *plan {
 		case <-changes:
 		case <-nextRebuilt:
 		case <-renewed:
-			return g.planFor(group)
+			return g.planFor(group, p.binaries)
 		case <-leaving:
-			return g.planFor(group)
+			return g.planFor(group, p.binaries)
 		}
 	}
 	return nil

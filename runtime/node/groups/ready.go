@@ -6,6 +6,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/host"
+	"github.com/fairlead-io/fairlead/runtime/node/adapters"
 	"github.com/fairlead-io/fairlead/runtime/ownership"
 	"github.com/fairlead-io/fairlead/runtime/planning"
 )
@@ -68,7 +69,7 @@ func listenersOf(d *config.Deployment, mayListen func(adapter string) bool) map[
 }
 
 // mayListen reports whether an adapter listens. Without its binary, this node has to assume so.
-func (gs *Groups) mayListen(adapter string) bool {
-	binary, err := gs.cfg.Adapters.Lookup(adapter)
+func mayListen(binaries *adapters.Binaries, adapter string) bool {
+	binary, err := binaries.Lookup(adapter)
 	return err != nil || binary.Listens()
 }

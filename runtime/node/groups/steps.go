@@ -19,7 +19,7 @@ func (g *group) newChains() *chains.Set {
 	launcher := g.cfg.Launcher
 	return chains.New(chains.Config{
 		NewRunner: func(s *planning.Steps) *pipeline.Runner {
-			return launcher.NewRunner(func(ctx context.Context, plugin string) (pipeline.Process, error) {
+			return launcher.RunnerFor(s, func(ctx context.Context, plugin string) (pipeline.Process, error) {
 				return g.launchSteps(ctx, plugin, s)
 			})
 		},
@@ -94,7 +94,9 @@ func (g *group) earlierSteps(id uint64) (exchange.Pipeline, func()) {
 	})
 	var steps *planning.Steps
 	if g.cfg.Deployed.FindRetainedIn(func(v *deployed.Version) bool {
-		steps = planning.StepsWithID(id, facts, v, g.node())
+		node := g.node()
+		node.Binary = chosenBinaries{}.chooser(g.cfg.Adapters, v, nil)
+		steps = planning.StepsWithID(id, facts, v, node)
 		return steps != nil
 	}, applications...) {
 		return g.chains.Pipeline(steps), g.chains.Hold(steps)

@@ -10,15 +10,20 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/host"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/node/internal/grants"
+	"github.com/fairlead-io/fairlead/runtime/planning"
 )
 
 // Confinement returns the limits that directory grants put on an endpoint. It reads no files.
 func (l *Launcher) Confinement(adapter string, e host.Endpoint) grants.Confinement {
+	binary, _ := l.binary(e.Name, adapter, "") // the endpoint cannot open without it
+	return l.confinement(binary, e)
+}
+
+func (l *Launcher) confinement(binary handler.Binary, e host.Endpoint) grants.Confinement {
 	granted := l.grantsOf(e.Name)
 	if len(granted) == 0 {
 		return grants.Confinement{}
 	}
-	binary, _ := l.cfg.Adapters.Lookup(adapter) // the endpoint cannot open without it
 	side := binary.Send
 	if e.Receive {
 		side = binary.Receive
@@ -37,11 +42,11 @@ func (l *Launcher) CheckLinks(ctx context.Context, adapter string, e host.Endpoi
 }
 
 // confineStep makes a step of an endpoint check the paths in its settings whenever it opens.
-func (l *Launcher) confineStep(endpoint string, written config.Step, step *pipeline.Step) {
+func (l *Launcher) confineStep(s *planning.Steps, written config.Step, step *pipeline.Step) {
 	resolve := step.Properties
 	step.Properties = func(ctx context.Context) ([]byte, error) {
-		_, described, _ := handler.LookupStep(l.cfg.Adapters.List(), written.Step) // the runner reports a missing step
-		if _, err := l.grantsOf(endpoint).Confinement(described.GetSchema(), written.With).Check(ctx, l.cfg.Resolver); err != nil {
+		_, described, _ := handler.LookupStep(l.pluginsOf(s).List(), written.Step) // the runner reports a missing step
+		if _, err := l.grantsOf(s.Endpoint).Confinement(described.GetSchema(), written.With).Check(ctx, l.cfg.Resolver); err != nil {
 			return nil, err
 		}
 		return resolve(ctx)

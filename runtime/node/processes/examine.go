@@ -39,17 +39,19 @@ type examination struct {
 	replicated bool
 	// steps are the steps that a location's node runs, for the location and its ports.
 	steps []*planning.Steps
+	// pinned has the checksums that the deployment allows for the adapter.
+	pinned []string
 }
 
 // Examine connects to the endpoints of the hosts with this node's adapters and secrets, as
 // `fairlead validate --live` does. It receives and sends nothing. It first waits until this node knows
 // the given deployment or a later one.
 func (l *Launcher) Examine(ctx context.Context, hosts []string, deployment uint64) ([]api.DrillEndpoint, error) {
-	d, err := l.awaitDeployment(ctx, deployment)
+	v, err := l.awaitDeployment(ctx, deployment)
 	if err != nil {
 		return nil, err
 	}
-	all := examinationsOf(d, hosts)
+	all := examinationsOf(v, hosts)
 	results := make([]api.DrillEndpoint, len(all))
 	var running sync.WaitGroup
 	defer running.Wait()
@@ -66,7 +68,7 @@ func (l *Launcher) Examine(ctx context.Context, hosts []string, deployment uint6
 				results[i].Kind = "location"
 			}
 			if results[i].Problem, results[i].Warnings = l.examine(ctx, e); results[i].Problem == "" {
-				results[i].Problem = l.examineSteps(ctx, e.steps)
+				results[i].Problem = l.examineSteps(ctx, e.name, e.steps)
 			}
 		})
 	}
@@ -84,11 +86,11 @@ func (l *Launcher) ExamineDraft(ctx context.Context, e *config.DraftEndpoint) (p
 	defer func() { <-l.examining }()
 	// The name selects the grants. It is not validated, and a dot would select those of another application.
 	name := appname.Qualify(e.Application, strings.ReplaceAll(e.Name, ".", "-"))
-	problem, warnings = l.examine(ctx, examination{name: name, adapter: e.Adapter, receive: e.Receive, properties: e.Properties})
+	problem, warnings = l.examine(ctx, examination{name: name, adapter: e.Adapter, receive: e.Receive, properties: e.Properties, pinned: e.Pinned})
 	return problem, warnings, ctx.Err()
 }
 
-func (l *Launcher) awaitDeployment(ctx context.Context, number uint64) (*config.Deployment, error) {
+func (l *Launcher) awaitDeployment(ctx context.Context, number uint64) (*deployed.Version, error) {
 	ctx, cancel := context.WithTimeout(ctx, catchUpTimeout)
 	defer cancel()
 	var v *deployed.Version
@@ -99,19 +101,23 @@ func (l *Launcher) awaitDeployment(ctx context.Context, number uint64) (*config.
 	if err != nil {
 		return nil, fmt.Errorf("node %s has not received deployment %d: %w", l.cfg.Node, number, err)
 	}
-	return v.Deployment, nil
+	return v, nil
 }
 
-func examinationsOf(d *config.Deployment, hosts []string) (all []examination) {
+func examinationsOf(v *deployed.Version, hosts []string) (all []examination) {
+	d := v.Deployment
 	reach := d.Reach()
 	for _, name := range slices.Sorted(maps.Keys(d.ReceiveLocations)) {
 		if l := d.ReceiveLocations[name]; l.Enabled && slices.Contains(hosts, l.Host) {
-			all = append(all, examination{name, l.Adapter, true, l.Endpoint, l.Keep == config.KeepCluster, stepsRunFor(d, name, reach(name))})
+			all = append(all, examination{
+				name: name, adapter: l.Adapter, receive: true, properties: l.Endpoint, replicated: l.Keep == config.KeepCluster,
+				steps: stepsRunFor(d, name, reach(name)), pinned: v.PinsOf(name)[l.Adapter].SHA256,
+			})
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(d.SendPorts)) {
 		if p := d.SendPorts[name]; slices.Contains(hosts, p.Host) {
-			all = append(all, examination{name, p.Adapter, false, p.Endpoint, false, nil})
+			all = append(all, examination{name: name, adapter: p.Adapter, properties: p.Endpoint, pinned: v.PinsOf(name)[p.Adapter].SHA256})
 		}
 	}
 	return all
@@ -120,7 +126,7 @@ func examinationsOf(d *config.Deployment, hosts []string) (all []examination) {
 func (l *Launcher) examine(ctx context.Context, e examination) (problem string, warnings []string) {
 	ctx, cancel := context.WithTimeout(ctx, examineTimeout)
 	defer cancel()
-	binary, err := l.cfg.Adapters.Lookup(e.adapter)
+	binary, err := l.cfg.Adapters.Choose(e.adapter, e.pinned...)
 	if err != nil {
 		return err.Error(), nil
 	}
@@ -129,10 +135,11 @@ func (l *Launcher) examine(ctx context.Context, e examination) (problem string, 
 			return state, nil
 		}
 	}
-	if err := l.CheckLinks(ctx, e.adapter, host.Endpoint{Name: e.name, Receive: e.receive, Properties: e.properties}); err != nil {
+	confinement := l.confinement(binary, host.Endpoint{Name: e.name, Receive: e.receive, Properties: e.properties})
+	if _, err := confinement.Check(ctx, l.cfg.Resolver); err != nil {
 		return err.Error(), nil
 	}
-	properties, err := l.properties(ctx, e.adapter, e.name, e.receive, e.properties)
+	properties, err := l.properties(ctx, binary, e.name, e.receive, e.properties)
 	if err != nil {
 		return err.Error(), nil
 	}

@@ -81,7 +81,7 @@ type Handler struct {
 
 // Launch starts the process of a handler.
 func (l *Launcher) Launch(ctx context.Context, h Handler, receive func(*adapterpb.FromAdapter)) (host.Process, error) {
-	binary, err := l.cfg.Adapters.Lookup(h.Adapter)
+	binary, err := l.binaryOf(h)
 	if err != nil {
 		return nil, err
 	}
@@ -119,11 +119,15 @@ func (l *Launcher) prepared(h planning.Host, binary handler.Binary) *handler.Pre
 
 // Resolve describes an endpoint to its adapter, with resolved references.
 func (l *Launcher) Resolve(ctx context.Context, h Handler, e host.Endpoint) (*adapterpb.Endpoint, error) {
-	confined, err := l.Confinement(h.Adapter, e).Check(ctx, l.cfg.Resolver)
+	binary, err := l.binaryOf(h)
 	if err != nil {
 		return nil, err
 	}
-	properties, err := l.properties(ctx, h.Adapter, e.Name, e.Receive, e.Properties)
+	confined, err := l.confinement(binary, e).Check(ctx, l.cfg.Resolver)
+	if err != nil {
+		return nil, err
+	}
+	properties, err := l.properties(ctx, binary, e.Name, e.Receive, e.Properties)
 	if err != nil {
 		return nil, fmt.Errorf("endpoint of %s: %w", e.Name, err)
 	}
@@ -142,7 +146,7 @@ func (l *Launcher) Resolve(ctx context.Context, h Handler, e host.Endpoint) (*ad
 	})
 	out.OfferInlineMax, out.Paused = exchange.OfferInlineMax, stopped || e.Paused(time.Now())
 	held := ""
-	if err := l.confirmSource(ctx, h, e, properties); holdsLocation(err) {
+	if err := l.confirmSource(ctx, h, binary, e, properties); holdsLocation(err) {
 		held, out.Paused = err.Error(), true
 	} else if err != nil {
 		return nil, fmt.Errorf("source of %s: %w", e.Name, err)

@@ -4,15 +4,12 @@ import (
 	"context"
 
 	"github.com/fairlead-io/fairlead/runtime/config"
+	"github.com/fairlead-io/fairlead/runtime/handler"
 )
 
 // properties returns an endpoint's properties as its adapter gets them: programs are confined, and
 // references are resolved.
-func (l *Launcher) properties(ctx context.Context, adapter, endpoint string, receive bool, written map[string]any) ([]byte, error) {
-	binary, err := l.cfg.Adapters.Lookup(adapter)
-	if err != nil {
-		return nil, err
-	}
+func (l *Launcher) properties(ctx context.Context, binary handler.Binary, endpoint string, receive bool, written map[string]any) ([]byte, error) {
 	confined, warnings, err := l.cfg.Commands.Confine(written, binary.Commands(receive))
 	if err != nil {
 		return nil, err

@@ -56,7 +56,7 @@ func (l *Launcher) addressesOf(ctx context.Context, name string) (addresses []st
 	if !known {
 		return nil, false, fmt.Errorf("no receive location %q is deployed", name)
 	}
-	binary, err := l.cfg.Adapters.Lookup(location.Adapter)
+	binary, err := l.binary(name, location.Adapter, "")
 	if err != nil {
 		return nil, false, err
 	}

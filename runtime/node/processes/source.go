@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fairlead-io/fairlead/runtime/handler"
 	"github.com/fairlead-io/fairlead/runtime/host"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -28,19 +29,16 @@ func holdsLocation(err error) bool {
 
 // confirmSource compares a source's resolved identity with the one that earlier owners saw. The
 // first owner records it.
-func (l *Launcher) confirmSource(ctx context.Context, h Handler, e host.Endpoint, resolved []byte) error {
-	if e.Source != "" || !strings.Contains(l.cfg.Adapters.Identity(h.Adapter, e.Properties), "${") {
+func (l *Launcher) confirmSource(ctx context.Context, h Handler, binary handler.Binary, e host.Endpoint, resolved []byte) error {
+	if e.Source != "" || !strings.Contains(binary.Source(e.Properties), "${") {
 		return nil
 	}
 	var properties map[string]any
 	if err := json.Unmarshal(resolved, &properties); err != nil {
 		return fmt.Errorf("endpoint of %s: %w", e.Name, err)
 	}
-	binary, err := l.cfg.Adapters.Lookup(h.Adapter)
-	if err != nil {
-		return err
-	}
 	identity := binary.Source(properties)
+	var err error
 	var record string
 	var was, is []byte
 	known := false

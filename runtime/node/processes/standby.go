@@ -50,7 +50,7 @@ func (l *Launcher) KeepStandby(ctx context.Context) {
 
 // standbyFor returns the processes for groups whose next owner is this node.
 func (l *Launcher) standbyFor() []handler.Wanted {
-	count := map[string]int{}
+	var wanted []handler.Wanted
 	l.cfg.Deployed.View(func(s *pb.State) {
 		d := l.cfg.Deployed.Of(s)
 		if d == nil {
@@ -72,17 +72,13 @@ func (l *Launcher) standbyFor() []handler.Wanted {
 					continue // see Launcher.prepared
 				}
 				for _, adapter := range hostAdapters(d, h) {
-					count[adapter]++
+					if b, err := l.binary(h, adapter, ""); err == nil {
+						wanted = append(wanted, handler.Wanted{Binary: b, Count: 1})
+					}
 				}
 			}
 		}
 	})
-	var wanted []handler.Wanted
-	for _, adapter := range slices.Sorted(maps.Keys(count)) {
-		if b, err := l.cfg.Adapters.Lookup(adapter); err == nil {
-			wanted = append(wanted, handler.Wanted{Binary: b, Count: count[adapter]})
-		}
-	}
 	return wanted
 }
 

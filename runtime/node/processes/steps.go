@@ -14,7 +14,7 @@ import (
 
 // LaunchSteps starts a process of a plugin that provides steps, within the limits of s.
 func (l *Launcher) LaunchSteps(ctx context.Context, plugin string, s *planning.Steps, log *slog.Logger) (*handler.Prepared, error) {
-	binary, err := l.cfg.Adapters.Lookup(plugin)
+	binary, err := l.binary(s.Endpoint, plugin, s.Binaries[plugin])
 	if err != nil {
 		return nil, err
 	}
@@ -23,17 +23,23 @@ func (l *Launcher) LaunchSteps(ctx context.Context, plugin string, s *planning.S
 	})
 }
 
-// NewRunner returns a runner for this node's steps, which starts its processes with launch.
+// NewRunner is RunnerFor for the steps of the default application.
 func (l *Launcher) NewRunner(launch func(ctx context.Context, plugin string) (pipeline.Process, error)) *pipeline.Runner {
-	return pipeline.NewRunner(pipeline.Config{PluginOf: l.pluginOf, Launch: launch, CommandDir: l.cfg.Commands.CommandDir})
+	return l.RunnerFor(&planning.Steps{}, launch)
+}
+
+// RunnerFor returns a runner for steps with the plugins of s, which starts its processes with launch.
+func (l *Launcher) RunnerFor(s *planning.Steps, launch func(ctx context.Context, plugin string) (pipeline.Process, error)) *pipeline.Runner {
+	pluginOf := func(step string) (string, error) { return l.pluginOf(s, step) }
+	return pipeline.NewRunner(pipeline.Config{PluginOf: pluginOf, Launch: launch, CommandDir: l.cfg.Commands.CommandDir})
 }
 
 // pluginOf returns the plugin that provides a step. It prefers the one that the deployment was
 // validated with, because pins and the choice of owners apply to that plugin.
-func (l *Launcher) pluginOf(step string) (string, error) {
-	found := l.cfg.Adapters.List()
-	if name := l.deployment().StepAdapters[step]; name != "" {
-		binary, err := l.cfg.Adapters.Lookup(name)
+func (l *Launcher) pluginOf(s *planning.Steps, step string) (string, error) {
+	found := l.pluginsOf(s).List()
+	if name := l.cfg.Deployed.Newest().ApplicationOf(s.Endpoint).StepAdapters[step]; name != "" {
+		binary, err := l.binary(s.Endpoint, name, s.Binaries[name])
 		if err != nil {
 			return "", err
 		}
@@ -46,7 +52,7 @@ func (l *Launcher) pluginOf(step string) (string, error) {
 // HasSteps reports whether this node has the plugins for all of the steps.
 func (l *Launcher) HasSteps(s *planning.Steps) bool {
 	return !slices.ContainsFunc(s.List, func(step config.Step) bool {
-		_, err := l.pluginOf(step.Step)
+		_, err := l.pluginOf(s, step.Step)
 		return err != nil
 	})
 }
@@ -61,7 +67,7 @@ func (l *Launcher) BuildSteps(s *planning.Steps) ([]pipeline.Step, error) {
 	}
 	built, err := stepconfig.Build(s.List, env)
 	for i := range built {
-		l.confineStep(s.Endpoint, s.List[i], &built[i])
+		l.confineStep(s, s.List[i], &built[i])
 	}
 	return built, err
 }
@@ -89,11 +95,12 @@ func stepsRunFor(d *config.Deployment, location string, ports []string) (all []*
 
 // examineSteps opens steps in processes of their own, and returns the first problem. It omits their
 // warnings, because the current owner reports those.
-func (l *Launcher) examineSteps(ctx context.Context, all []*planning.Steps) (problem string) {
+func (l *Launcher) examineSteps(ctx context.Context, location string, all []*planning.Steps) (problem string) {
 	ctx, cancel := context.WithTimeout(ctx, examineTimeout)
 	defer cancel()
-	runner := l.NewRunner(func(ctx context.Context, plugin string) (pipeline.Process, error) {
-		p, err := l.LaunchSteps(ctx, plugin, &planning.Steps{}, l.cfg.Log)
+	scope := &planning.Steps{Endpoint: location}
+	runner := l.RunnerFor(scope, func(ctx context.Context, plugin string) (pipeline.Process, error) {
+		p, err := l.LaunchSteps(ctx, plugin, scope, l.cfg.Log)
 		if err != nil {
 			return nil, err // not p: a nil pointer in an interface is not nil
 		}

@@ -232,8 +232,9 @@ func (q *Queues) User(d *config.Deployment) string {
 // requires it.
 func (q *Queues) needs(d *config.Deployment) map[string]string {
 	needs := map[string]string{}
+	binaries := q.cfg.Adapters.With(d.Adapters)
 	note := func(host, name, adapter string, receive bool, endpoint map[string]any) {
-		binary, err := q.cfg.Adapters.Lookup(adapter)
+		binary, err := binaries.Lookup(adapter)
 		if err == nil && binary.UsesQueueServer(receive, endpoint) {
 			needs[host] = fmt.Sprintf("%s: broker: %q", name, protocol.EmbeddedQueue)
 		}

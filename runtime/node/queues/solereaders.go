@@ -28,7 +28,7 @@ func (q *Queues) publishSoleReaders(ctx context.Context, accessFile string) {
 		if current == published {
 			continue
 		}
-		data, err := json.Marshal(usageOf(current, nil, q.cfg.Adapters.Lookup).soleReaders())
+		data, err := json.Marshal(usageOf(current, nil, q.lookupFor(current)).soleReaders())
 		if err == nil && os.WriteFile(path, data, 0o600) == nil { // the directory may not exist yet
 			published = current
 		}

@@ -114,7 +114,13 @@ func (u usage) abandoned(queue, reader string) bool {
 
 // usage returns the users of the queues according to the current deployment and tokens.
 func (q *Queues) usage() usage {
-	return usageOf(q.deployment(), q.validTokens(), q.cfg.Adapters.Lookup)
+	d := q.deployment()
+	return usageOf(d, q.validTokens(), q.lookupFor(d))
+}
+
+// lookupFor finds the adapters of a deployment, which may be nil.
+func (q *Queues) lookupFor(d *config.Deployment) lookupFunc {
+	return q.cfg.Adapters.WithAll(cmp.Or(d, &config.Deployment{}).Adapters).Lookup
 }
 
 func (q *Queues) deployment() (d *config.Deployment) {
@@ -125,7 +131,7 @@ func (q *Queues) deployment() (d *config.Deployment) {
 // Warnings returns the warnings about the queues and consumers of an application's new deployment,
 // which must be qualified.
 func (q *Queues) Warnings(d *config.Deployment) []string {
-	lookup := q.cfg.Adapters.Lookup
+	lookup := q.lookupFor(d)
 	var now *deployed.Version
 	var before *config.Deployment
 	q.cfg.Deployed.View(func(s *pb.State) {

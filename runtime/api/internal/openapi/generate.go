@@ -48,7 +48,8 @@ var problems = []struct {
 func hasRole(o *operation) bool      { return o.Role != noRole }
 func hasBody(o *operation) bool      { return o.Body != nil }
 func hasInput(o *operation) bool     { return hasBody(o) || len(o.Parameters) > 0 }
-func hasFields(o *operation) bool    { return hasBody(o) && o.Body.Content[jsonType].Schema.Ref != "" }
+func hasJSON(o *operation) bool      { return hasBody(o) && o.Body.Content[jsonType].Schema != nil }
+func hasFields(o *operation) bool    { return hasJSON(o) && o.Body.Content[jsonType].Schema.Ref != "" }
 func needsCluster(o *operation) bool { return o.ID != "getHealth" }
 
 func hasPathParameter(o *operation) bool {
@@ -142,6 +143,9 @@ func newOperation(route routes.Route, types *schemas) (*operation, error) {
 		// Even an empty body is declared as required. Otherwise generated clients would omit the
 		// Content-Type header, which the server requires.
 		o.Body = &requestBody{Required: true, Content: map[string]media{jsonType: {types.request(route.Body)}}}
+		if route.Upload {
+			o.Body.Content = map[string]media{"application/octet-stream": {}}
+		}
 		if !route.FixedTimeout {
 			o.Parameters = append(o.Parameters, parameter{Ref: "#/components/parameters/timeout"})
 		}

@@ -16,6 +16,7 @@ import (
 // Source is the node's unfiltered backend.
 type Source interface {
 	api.Backend
+	api.AdapterVersionLister
 	api.ApplicationStore
 	api.BatchManager
 	api.ConfigurationReader

@@ -23,8 +23,8 @@ import (
 type Store struct {
 	Deployed *deployed.Cache
 	Peers    *peers.Peers
-	// AdapterFacts returns the schemas of the node's adapters.
-	AdapterFacts func() (facts config.Facts, end func())
+	// AdapterFacts returns the schemas of the adapters that a deployment with these pins uses.
+	AdapterFacts func(config.Pins) (facts config.Facts, end func())
 }
 
 // GrantedTo returns the combined grants of the applications.
@@ -65,7 +65,7 @@ func (st *Store) missing(d *config.Deployment, granted Set) []use {
 	if d == nil {
 		return nil
 	}
-	facts, end := st.AdapterFacts()
+	facts, end := st.AdapterFacts(d.Adapters)
 	defer end()
 	return slices.DeleteFunc(usesOf(d, facts.Adapters), func(u use) bool { return granted.Allows(u.kind, u.value) })
 }

@@ -1,0 +1,37 @@
+package alerts
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
+)
+
+var gapActions = map[string]string{
+	apitypes.AdapterFetching:   "wait for the transfer",
+	apitypes.AdapterFailed:     "fix the cause; the node retries automatically",
+	apitypes.AdapterDisallowed: "set that key and restart the node, copy the file to its node.adapter_dirs, or leave it out of possible_owners",
+}
+
+// missingAdapters adds the alerts for pinned binaries that nodes lack.
+func (l *list) missingAdapters() {
+	for _, m := range l.s.MissingAdapters {
+		binary := fmt.Sprintf("adapter %s (SHA-256 %.12s)", strings.TrimSpace(m.Name+" "+m.Version), m.SHA256)
+		id := fmt.Sprintf("adapter %s %.12s of %s", m.Name, m.SHA256, m.Application)
+		if m.Everywhere {
+			l.add(l.clusterSubject(), alert{
+				typ: typeAdapterMissing, id: id,
+				title: "no running member has " + binary, cause: "application " + m.Application + " pins it",
+				action: "push that file with `fairlead adapter push`, copy it to node.adapter_dirs, or correct the pin", command: "fairlead adapter list",
+			})
+			continue
+		}
+		for _, gap := range m.Gaps {
+			l.add(subject{"node", gap.Node}, alert{
+				typ: typeAdapterMissing, id: id,
+				title: fmt.Sprintf("node %s cannot take over for application %s without %s", gap.Node, m.Application, binary),
+				cause: gap.Reason, action: gapActions[gap.State], command: "fairlead adapter list",
+			})
+		}
+	}
+}
