@@ -71,6 +71,9 @@ func (e *ExitError) Error() string {
 	return text
 }
 
+// Killed reports whether the process was ended by SIGKILL.
+func (e *ExitError) Killed() bool { return e.Code < 0 && e.Status == killedStatus }
+
 // Is matches ErrLeaseEnded if the adapter exited because the lease expired.
 func (e *ExitError) Is(target error) bool {
 	return target == ErrLeaseEnded && e.Code == protocol.ExitLeaseEnded

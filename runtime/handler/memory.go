@@ -29,7 +29,8 @@ func (h *Handler) checkMemory() {
 
 // enforceMemory is checkMemory for a process without a Handler. It returns when the process has
 // exited or has been killed.
-func (s *Spec) enforceMemory(inst *instance) {
+func (s *Spec) enforceMemory(p *Prepared) {
+	inst := p.inst
 	tick := time.NewTicker(leaseCheckInterval)
 	defer tick.Stop()
 	for {
@@ -42,6 +43,7 @@ func (s *Spec) enforceMemory(inst *instance) {
 		}
 		if err := s.overMemory(inst.proc.pid()); err != nil {
 			s.Log.Warn("killing the adapter process", "pid", inst.proc.pid(), "reason", err.Error())
+			p.overMemory.Store(&err)
 			inst.proc.kill()
 			return
 		}

@@ -2,6 +2,7 @@ package handler
 
 import (
 	"errors"
+	"syscall"
 	"testing"
 
 	"github.com/fairlead-io/fairlead/internal/testkit/race"
@@ -53,4 +54,26 @@ func TestStepProcessOverMemoryLimitIsKilled(t *testing.T) {
 	}
 	defer p.Close()
 	await(t, p.Done(), "the end of the process")
+	if err := p.Failure(); !errors.Is(err, ErrMemory) {
+		t.Errorf("got %v, want ErrMemory", err)
+	}
+}
+
+func TestStepProcessFailsUnlessClosed(t *testing.T) {
+	t.Parallel()
+	s, _, _ := spec(t, "good")
+	for _, closed := range []bool{true, false} {
+		p, err := Prepare(t.Context(), PrepareSpec{Binary: s.Binary, RuntimeDir: s.RuntimeDir, Log: s.Log})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !closed {
+			syscall.Kill(p.PID(), syscall.SIGKILL)
+			await(t, p.Done(), "the end of the process")
+		}
+		p.Close()
+		if err := p.Failure(); (err == nil) != closed {
+			t.Errorf("closed while running: %v; failure: %v", closed, err)
+		}
+	}
 }

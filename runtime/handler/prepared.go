@@ -2,6 +2,7 @@ package handler
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"os"
 	"strings"
@@ -41,6 +42,10 @@ type Prepared struct {
 	taken  atomic.Bool
 	once   sync.Once
 	err    error
+	// stopped means that the process was still running when it was closed.
+	stopped atomic.Bool
+	// overMemory is set before the process is killed for exceeding its limit.
+	overMemory atomic.Pointer[error]
 }
 
 // livenessTimeout is how long a prepared process may take to respond before it is discarded.
@@ -68,10 +73,11 @@ func Prepare(ctx context.Context, ps PrepareSpec) (*Prepared, error) {
 	if err != nil {
 		return nil, err
 	}
+	p := &Prepared{binary: ps.Binary, inst: inst, log: log}
 	if s.Memory > 0 {
-		go s.enforceMemory(inst) // ends with the process
+		go s.enforceMemory(p) // ends with the process
 	}
-	return &Prepared{binary: ps.Binary, inst: inst, log: log}, nil
+	return p, nil
 }
 
 // take returns the process for a handler of s, or closes it and returns nil if it is not
@@ -133,6 +139,24 @@ func (p *Prepared) Done() <-chan struct{} {
 	return p.inst.proc.exited
 }
 
+// Failure returns why the process has exited. It returns nil while the process runs, and if Close has
+// ended it.
+func (p *Prepared) Failure() error {
+	if p == nil || !p.ended() {
+		return nil
+	}
+	if cause := p.overMemory.Load(); cause != nil {
+		return fmt.Errorf("adapter %s (pid %d): %w", p.binary.Name, p.PID(), *cause)
+	}
+	exit := p.Exit()
+	// A process may have crashed just before Close.
+	expected := p.inst.proc.killedByUs() || exit.Code == 0
+	if expected && p.stopped.Load() {
+		return nil
+	}
+	return exit
+}
+
 // Close stops the process unless Start has taken it. It returns when the process is gone, or
 // with a *SurvivesError after KillWithin.
 func (p *Prepared) Close() error {
@@ -143,7 +167,10 @@ func (p *Prepared) Close() error {
 }
 
 func (p *Prepared) shut() error {
-	p.once.Do(func() { p.err = p.inst.close(0) })
+	p.once.Do(func() {
+		p.stopped.Store(!p.ended())
+		p.err = p.inst.close(0)
+	})
 	return p.err
 }
 
