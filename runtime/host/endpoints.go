@@ -10,6 +10,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
+	"github.com/fairlead-io/fairlead/runtime/internal/crashes"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -18,6 +19,7 @@ import (
 type openEndpoints struct {
 	r              *runner
 	p              Process
+	link           *crashes.Link // to p, for the exchange and the ports
 	reconfigurable bool
 	// ctx is canceled when the process exits.
 	ctx    context.Context
@@ -58,7 +60,7 @@ func attachEndpoints(r *runner, p Process, endpoints []Endpoint) *openEndpoints 
 	if full, ok := p.(interface{ Ready() *adapterpb.Ready }); ok {
 		ready = full.Ready()
 	}
-	o := &openEndpoints{r: r, p: p, reconfigurable: ready.GetReconfigurable(), byID: map[endpointID]*openEndpoint{}}
+	o := &openEndpoints{r: r, p: p, link: r.crashes.Link(p), reconfigurable: ready.GetReconfigurable(), byID: map[endpointID]*openEndpoint{}}
 	o.ctx, o.cancel = context.WithCancel(r.h.ctx)
 	for _, e := range endpoints {
 		o.byID[e.id()] = &openEndpoint{Endpoint: e, stopOpening: func() {}, closed: make(chan struct{}, 1)}
@@ -72,13 +74,13 @@ func (o *openEndpoints) attach(ready *adapterpb.Ready, endpoints ...Endpoint) {
 	for _, e := range endpoints {
 		switch {
 		case !e.Receive:
-			cfg.Ports.Attach(o.p, e.Name, exchange.PortLimits{
+			cfg.Ports.Attach(o.link, e.Name, exchange.PortLimits{
 				MaxInFlight: e.MaxInFlight, Rate: e.Rate, Ordered: e.Ordered, Follows: slices.Contains(ready.GetFollowers(), e.Name),
 				Stages: slices.Contains(ready.GetStagers(), e.Name), Destination: e.Destination,
 				SharesMarkers: slices.Contains(ready.GetBatchStagers(), e.Name), StagesAhead: slices.Contains(ready.GetAheadStagers(), e.Name),
 			})
 		case cfg.Exchange != nil:
-			cfg.Exchange.Attach(o.p, []string{e.Name})
+			cfg.Exchange.Attach(o.link, []string{e.Name})
 		}
 	}
 	for _, s := range ready.GetRejected() {
@@ -97,7 +99,7 @@ func (o *openEndpoints) detach() {
 			o.r.h.progress.forget([]string{e.Name})
 		}
 	}
-	o.r.h.cfg.Ports.Detach(o.p)
+	o.r.h.cfg.Ports.Detach(o.link)
 }
 
 func (o *openEndpoints) list() (all []*openEndpoint) {
@@ -127,11 +129,12 @@ func (o *openEndpoints) receive(m *adapterpb.FromAdapter) {
 
 func (o *openEndpoints) forward(m *adapterpb.FromAdapter) {
 	h := o.r.h
+	o.link.Observe(m)
 	h.progress.note(m, time.Now())
 	h.warnings.note(m.GetEndpointState())
-	h.cfg.Ports.Handle(o.p, m)
+	h.cfg.Ports.Handle(o.link, m)
 	if h.cfg.Exchange != nil {
-		h.cfg.Exchange.Handle(o.p, m)
+		h.cfg.Exchange.Handle(o.link, m)
 	}
 }
 
@@ -198,6 +201,7 @@ func (o *openEndpoints) open(spec Endpoint) {
 func (o *openEndpoints) requestOpen(ctx context.Context, e Endpoint) error {
 	ctx, cancel := context.WithTimeout(ctx, o.r.h.startTimeout())
 	defer cancel()
+	e.ExplicitReads = o.r.explicitReads.Load()
 	resolved, err := o.r.spec.Resolve(ctx, e)
 	if err != nil {
 		return err
@@ -242,7 +246,7 @@ func (o *openEndpoints) close(ctx context.Context, e *openEndpoint) error {
 	o.mu.Unlock()
 	e.stopOpening()
 	if !e.Receive {
-		o.r.h.cfg.Ports.Retire(ctx, o.p, e.Name)
+		o.r.h.cfg.Ports.Retire(ctx, o.link, e.Name)
 	}
 	if err := o.requestClose(e); err != nil {
 		return fmt.Errorf("%w: endpoint %s did not close: %w", ErrRestartNeeded, e.Name, err)

@@ -9,6 +9,9 @@
 // node can handle. Stalled reports locations that are making no progress; the host does not know
 // whether another node could reach their source.
 //
+// An exit with messages in flight is charged to them; see package crashes. It counts against the
+// policy only once all of them have been retried without a crash.
+//
 // Update opens and closes individual endpoints of a running process, if its adapter supports that.
 //
 // Package ownership decides when a host may run, package placement decides where, and package
@@ -29,6 +32,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 	"github.com/fairlead-io/fairlead/runtime/handler"
+	"github.com/fairlead-io/fairlead/runtime/internal/crashes"
 	"github.com/fairlead-io/fairlead/sdk/bootclock"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -104,6 +108,9 @@ type Endpoint struct {
 	Paused func(time.Time) bool
 	// Fingerprint changes whenever the endpoint has to be reopened; see Host.Update.
 	Fingerprint string
+	// ExplicitReads keeps a pushed source from reading an item before it offers it. The host sets it
+	// after a crash, because it can charge a crash only to an item that it knows.
+	ExplicitReads bool
 }
 
 // Handler is one adapter of the host, with its endpoints.
@@ -167,6 +174,8 @@ type Config struct {
 	// another node. If no other node can take over, or if Failed is nil, the host keeps
 	// restarting the handler with backoff.
 	Failed func(reason string)
+	// Exited, if not nil, is called with the cause of every unplanned exit. It must not block.
+	Exited func(cause error)
 	// StallAfter is how long a location's source may be unreachable before Stalled reports the
 	// location. Default 1 minute, which allows for a server restart.
 	StallAfter time.Duration
@@ -222,6 +231,7 @@ func Start(cfg Config) *Host {
 	for _, spec := range cfg.Handlers {
 		r := &runner{h: h, spec: spec.withDeprecated(), log: cfg.Log.With("host", cfg.Name, "adapter", spec.Adapter), state: "starting", retry: make(chan struct{}, 1)}
 		r.endpoints = r.spec.Endpoints
+		r.crashes = crashes.NewTracker()
 		h.runners = append(h.runners, r)
 		h.tasks.Go(r.loop)
 	}

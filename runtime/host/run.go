@@ -6,10 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/handler"
+	"github.com/fairlead-io/fairlead/runtime/internal/crashes"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -19,7 +22,14 @@ type runner struct {
 	spec Handler
 	log  *slog.Logger
 	// retry interrupts a backoff. It has capacity 1.
-	retry chan struct{}
+	retry   chan struct{}
+	crashes *crashes.Tracker
+	// explicitReads is set after a crash; see Endpoint.ExplicitReads.
+	explicitReads atomic.Bool
+
+	// Only loop uses these. They omit the exits that are charged to a message.
+	window   restartWindow
+	failures int // since a process last ran for steadyAfter
 
 	mu sync.Mutex
 	// endpoints are used for the next process. open tracks those of the running process, and is
@@ -45,8 +55,7 @@ func (r *runner) loop() {
 	if !r.awaitPredecessor() {
 		return
 	}
-	var limits restartWindow
-	for failures := 0; ; failures++ {
+	for {
 		if !r.h.awaitPrecondition(r.h.entering, func(err error) { r.set("starting", err, 0) }) {
 			return
 		}
@@ -55,7 +64,7 @@ func (r *runner) loop() {
 			return // the host is stopping
 		}
 		began := time.Now()
-		err = r.runProcess(begun)
+		link, err := r.runProcess(begun)
 		if r.stopping() {
 			return
 		}
@@ -63,21 +72,10 @@ func (r *runner) loop() {
 			r.pause(preconditionInterval)
 			continue
 		}
-		now := time.Now()
-		if now.Sub(began) >= steadyAfter {
-			failures = 0
+		if time.Since(began) >= steadyAfter {
+			r.failures = 0
 		}
-		wait := backoff(failures)
-		r.set("failed", err, 0)
-		r.recordExit(now, err)
-		ends := 0
-		limits.policy = *r.h.restart.Load()
-		if !errors.Is(err, handler.ErrLeaseEnded) { // an expired lease is the node's failure, not the handler's
-			ends = limits.ended(now)
-		}
-		if reason := r.failure(limits.policy, ends, err); reason != "" && r.h.fail(reason) {
-			wait = max(wait, releaseDelay)
-		}
+		wait := r.handleExit(link, err)
 		r.log.Error("handler exited; restarting", "error", err, "again_in", wait)
 		if !r.pause(wait) || !r.awaitSurvivor() {
 			return
@@ -86,6 +84,44 @@ func (r *runner) loop() {
 		r.restarts++
 		r.mu.Unlock()
 	}
+}
+
+// handleExit charges an unplanned exit to the messages in flight, or else to the host. It returns the
+// delay before the restart. link is nil if the process did not start.
+func (r *runner) handleExit(link *crashes.Link, err error) time.Duration {
+	r.set("failed", err, 0)
+	r.recordExit(time.Now(), err)
+	exit, exited := errors.AsType[*handler.ExitError](err)
+	ran := link != nil || exited
+	if ran && r.h.cfg.Exited != nil {
+		r.h.cfg.Exited(err)
+	}
+	nodeAtFault := errors.Is(err, handler.ErrLeaseEnded) || errors.Is(err, ErrSurvives)
+	if !ran || nodeAtFault {
+		return r.countExit(err)
+	}
+	if !exited || !exit.Killed() { // explicit reads are slower, and a small item is no reason for a kill
+		r.explicitReads.Store(true)
+	}
+	if link != nil && r.crashes.Charge(link, err) {
+		return minBackoff
+	}
+	return r.countExit(err)
+}
+
+// countExit applies the restart policy to an exit, and returns the delay before a restart.
+func (r *runner) countExit(err error) time.Duration {
+	wait := backoff(r.failures)
+	r.failures++
+	ends := 0
+	r.window.policy = *r.h.restart.Load()
+	if !errors.Is(err, handler.ErrLeaseEnded) { // an expired lease is the node's failure, not the handler's
+		ends = r.window.ended(time.Now())
+	}
+	if reason := r.failure(r.window.policy, ends, err); reason != "" && r.h.fail(reason) {
+		return max(wait, releaseDelay)
+	}
+	return wait
 }
 
 // failure returns the reason why the host has failed on this node, or "". ends is the number of
@@ -190,8 +226,8 @@ func (r *runner) checkSurvivor() error {
 }
 
 // runProcess runs one process until it exits, and returns the reason. It calls begun once the
-// start has succeeded or failed.
-func (r *runner) runProcess(begun func()) error {
+// start has succeeded or failed. The link is nil if it has failed.
+func (r *runner) runProcess(begun func()) (*crashes.Link, error) {
 	defer begun()
 	timeout := r.h.startTimeout()
 	launch, cancel := context.WithTimeout(r.h.ctx, timeout)
@@ -199,8 +235,11 @@ func (r *runner) runProcess(begun func()) error {
 	// Hold back the process's messages until it is attached.
 	attached, failed := make(chan struct{}), make(chan struct{})
 	r.mu.Lock()
-	endpoints := r.endpoints
+	endpoints := slices.Clone(r.endpoints)
 	r.mu.Unlock()
+	for i := range endpoints {
+		endpoints[i].ExplicitReads = r.explicitReads.Load()
+	}
 	endpoints, deferred, refusal := r.admit(launch, endpoints)
 	var open *openEndpoints
 	p, err := r.spec.Start(launch, endpoints, func(m *adapterpb.FromAdapter) {
@@ -216,21 +255,21 @@ func (r *runner) runProcess(begun func()) error {
 			r.noteSurvivor(err, s.Again)
 		}
 		if errors.Is(launch.Err(), context.DeadlineExceeded) {
-			return fmt.Errorf("did not start within %v (start_timeout): %w", timeout, err)
+			return nil, fmt.Errorf("did not start within %v (start_timeout): %w", timeout, err)
 		}
-		return err
+		return nil, err
 	}
 	// An adapter notices an unmount only if it saw the mount when it opened its endpoints.
 	if r.h.precondition(r.h.entering) != nil {
 		close(failed)
-		return cmp.Or(r.kill(p), errPrecondition)
+		return nil, cmp.Or(r.kill(p), errPrecondition)
 	}
 	open = attachEndpoints(r, p, endpoints)
 	close(attached)
 	begun()
 	defer open.detach()
 	if refusal != nil && !open.reconfigurable { // only a new process can open the endpoints
-		return cmp.Or(r.kill(p), refusal)
+		return nil, cmp.Or(r.kill(p), refusal)
 	}
 	for _, e := range deferred {
 		open.open(e)
@@ -239,7 +278,7 @@ func (r *runner) runProcess(begun func()) error {
 	defer r.setOpen(nil)
 	r.set("running", nil, p.PID())
 	r.log.Info("handler started", "pid", p.PID())
-	return r.supervise(p)
+	return open.link, r.supervise(p, open.link)
 }
 
 // admit separates the endpoints that a process can start with from those that must wait, so that one
@@ -285,12 +324,14 @@ func (r *runner) enter() (begun func(), err error) {
 }
 
 // supervise renews the process's lease until the process exits or must be stopped.
-func (r *runner) supervise(p Process) error {
+func (r *runner) supervise(p Process, link *crashes.Link) error {
 	for {
 		extended := r.h.cfg.Lease.Extended()
 		p.Renew(r.h.cfg.Lease.Deadline())
 		select {
 		case <-extended:
+		case earlier := <-r.crashes.Unexplained():
+			r.countExit(earlier)
 		case <-p.Done():
 			// Kill also kills any remaining descendants.
 			if err := r.kill(p); err != nil {
@@ -300,7 +341,7 @@ func (r *runner) supervise(p Process) error {
 		case <-r.h.ctx.Done():
 			return r.kill(p)
 		case <-r.h.draining:
-			return r.stop(p)
+			return r.stop(p, link)
 		}
 	}
 }
@@ -312,10 +353,10 @@ func (r *runner) kill(p Process) error {
 }
 
 // stop drains and stops the process, renewing its lease in the meantime.
-func (r *runner) stop(p Process) error {
+func (r *runner) stop(p Process, link *crashes.Link) error {
 	stopped := make(chan error, 1)
 	go func() { // bounded by the context of Host.Stop
-		r.h.cfg.Ports.Retire(r.h.ctx, p)
+		r.h.cfg.Ports.Retire(r.h.ctx, link)
 		ctx, cancel := context.WithTimeout(r.h.ctx, stopTimeout)
 		defer cancel()
 		stopped <- p.Stop(ctx)

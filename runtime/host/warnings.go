@@ -6,7 +6,7 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// Warning is an adapter's warning about a working endpoint.
+// Warning is a warning about a working endpoint.
 type Warning struct {
 	Endpoint string
 	Receive  bool
@@ -44,6 +44,11 @@ func (w *warnings) forget(endpoint string, receive bool) {
 
 // Warnings returns the warnings of the open endpoints, in any order.
 func (h *Host) Warnings() (all []Warning) {
+	for _, r := range h.runners {
+		for location, text := range r.crashes.Unsettled() {
+			all = append(all, Warning{Endpoint: location, Receive: true, Text: text})
+		}
+	}
 	h.warnings.mu.Lock()
 	defer h.warnings.mu.Unlock()
 	for w, text := range h.warnings.texts {

@@ -144,7 +144,10 @@ func (l *Launcher) Resolve(ctx context.Context, h Handler, e host.Endpoint) (*ad
 	l.cfg.Ledger.View(func(s *pb.State) {
 		stopped, out.FormerNames = planning.EndpointStopped(s, e.Name, true), planning.FormerNames(s, e.Name)
 	})
-	out.OfferInlineMax, out.Paused = exchange.OfferInlineMax, stopped || e.Paused(time.Now())
+	out.Paused = stopped || e.Paused(time.Now())
+	if !e.ExplicitReads {
+		out.OfferInlineMax = exchange.OfferInlineMax
+	}
 	held := ""
 	if err := l.confirmSource(ctx, h, binary, e, properties); holdsLocation(err) {
 		held, out.Paused = err.Error(), true

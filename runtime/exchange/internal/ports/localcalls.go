@@ -2,10 +2,12 @@ package ports
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 	"time"
 
+	"github.com/fairlead-io/fairlead/runtime/internal/crashes"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -129,7 +131,7 @@ func (p *Local) ask(ctx context.Context, calls []call) {
 		c := &calls[i]
 		if err := link.Send(ctx, c.request.toAdapter(c.number)); err != nil {
 			p.release(c)
-			c.interrupt(err)
+			c.notSent(err)
 			continue
 		}
 		open++
@@ -203,6 +205,21 @@ func (p *Local) release(c *call) {
 	defer p.mu.Unlock()
 	delete(p.calls, c.number)
 	p.unlockMessageLocked(c.request.messageAtPort())
+}
+
+// notSent finishes a call that the link did not take.
+func (c *call) notSent(err error) {
+	_, refused := errors.AsType[*crashes.RefusedError](err)
+	switch {
+	case refused && c.request.Op == OpProbe: // in_doubt decides, as for a port that cannot probe
+		c.finish(Reply{Arrival: adapterpb.Arrival_ARRIVAL_UNKNOWN}, nil)
+	case refused:
+		c.finish(Reply{}, &AdapterError{Kind: adapterpb.Error_PERMANENT, Text: err.Error()})
+	case errors.Is(err, crashes.ErrNotSent):
+		c.finish(Reply{}, Unreachable("send port %s: %v", c.request.Port, err))
+	default:
+		c.interrupt(err)
+	}
 }
 
 func (c *call) interrupt(cause error) {

@@ -2,6 +2,7 @@ package sources
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync/atomic"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/spool"
+	"github.com/fairlead-io/fairlead/runtime/internal/crashes"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -146,7 +148,11 @@ func (s *Session) send(ctx context.Context, m *adapterpb.ToAdapter) error {
 	for len(s.replies) > 0 {
 		<-s.replies // a late answer to an earlier delivery of the item
 	}
-	if err := s.link.Send(ctx, m); err != nil {
+	err := s.link.Send(ctx, m)
+	if _, refused := errors.AsType[*crashes.RefusedError](err); refused {
+		return &ports.AdapterError{Kind: adapterpb.Error_PERMANENT, Text: err.Error()}
+	}
+	if err != nil {
 		return fmt.Errorf("source handler: %w: %w", ports.ErrInterrupted, err)
 	}
 	return nil

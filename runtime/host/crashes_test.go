@@ -1,0 +1,191 @@
+package host
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/fairlead-io/fairlead/internal/testkit/race"
+	"github.com/fairlead-io/fairlead/runtime/exchange"
+	"github.com/fairlead-io/fairlead/runtime/handler"
+	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
+)
+
+var errCrash = errors.New("exit status 2")
+
+// fragileProcess crashes on messages whose ID starts with "bad", at the end of the send.
+type fragileProcess struct {
+	*fakeProcess
+	sendTime time.Duration
+}
+
+func (p fragileProcess) Send(ctx context.Context, m *adapterpb.ToAdapter) error {
+	go func() {
+		select {
+		case <-p.done:
+			return
+		case <-time.After(p.sendTime):
+		}
+		if m.GetProbe() != nil || strings.HasPrefix(m.GetSend().GetMessage().GetId(), "bad") {
+			p.end(errCrash)
+			return
+		}
+		p.fakeProcess.Send(ctx, m)
+	}()
+	return nil
+}
+
+type fragileHost struct {
+	*Host
+	*failures
+	launcher launcher
+	exits    atomic.Int64
+}
+
+func startFragile(t *testing.T, sendTime time.Duration) *fragileHost {
+	h := &fragileHost{}
+	start := func(ctx context.Context, _ []Endpoint, receive func(*adapterpb.FromAdapter)) (Process, error) {
+		p, err := h.launcher.launch(ctx, receive)
+		return fragileProcess{p.(*fakeProcess), sendTime}, err
+	}
+	h.Host, h.failures = startWith(&h.launcher, func(cfg *Config) {
+		cfg.Exited = func(error) { h.exits.Add(1) }
+		cfg.Handlers = []Handler{{Adapter: "erp", Start: start, Endpoints: []Endpoint{{Name: "out", MaxInFlight: 16}}}}
+	})
+	t.Cleanup(func() { h.Kill() })
+	synctest.Wait()
+	return h
+}
+
+func (h *fragileHost) call(op exchange.Op, id string) error {
+	_, err := h.cfg.Ports.Call(context.Background(), exchange.Request{Op: op, Port: "out", Message: &exchange.Message{Id: id}})
+	return err
+}
+
+// retry repeats a call for as long as its failures cost no attempt.
+func (h *fragileHost) retry(op exchange.Op, id string) (err error) {
+	for range 1000 {
+		err = h.call(op, id)
+		if !errors.Is(err, exchange.ErrInterrupted) && !exchange.ToWire(err).GetUnreached() {
+			break
+		}
+		time.Sleep(time.Second)
+	}
+	return err
+}
+
+// interrupt ends the process while it sends a message, and waits for the next process.
+func (h *fragileHost) interrupt(id string, cause error) {
+	go h.call(exchange.OpSend, id)
+	synctest.Wait()
+	h.launcher.last().end(cause)
+	time.Sleep(2 * maxBackoff)
+}
+
+func TestOnlyCrashingMessagesFail(t *testing.T) {
+	for _, sendTime := range []time.Duration{time.Millisecond, 20 * time.Second} {
+		race.Synctest(t, func(t *testing.T) {
+			h := startFragile(t, sendTime)
+			var senders sync.WaitGroup
+			for i := range 20 {
+				senders.Go(func() {
+					if err := h.retry(exchange.OpSend, fmt.Sprint("good", i)); err != nil {
+						t.Errorf("good message: %v", err)
+					}
+				})
+				senders.Go(func() {
+					err := exchange.ToWire(h.retry(exchange.OpSend, fmt.Sprint("bad", i)))
+					if err.GetKind() != adapterpb.Error_PERMANENT || !strings.Contains(err.GetText(), errCrash.Error()) {
+						t.Errorf("bad message: got %v, want a permanent error with the cause", err)
+					}
+				})
+			}
+			senders.Wait()
+			if told := h.reasons(); len(told) > 0 {
+				t.Errorf("the host failed: %q", told)
+			}
+		})
+	}
+}
+
+func TestResumedMessageGetsNewTries(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
+		h := startFragile(t, time.Millisecond)
+		for _, want := range []int64{3, 6} {
+			h.retry(exchange.OpSend, "bad")
+			if got := h.exits.Load(); got != want {
+				t.Errorf("%d exits, want %d", got, want)
+			}
+		}
+	})
+}
+
+func TestCrashingProbeIsSkipped(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
+		h := startFragile(t, time.Millisecond)
+		for range 2 {
+			if err := h.retry(exchange.OpProbe, "bad"); err != nil || h.exits.Load() != 3 {
+				t.Errorf("error %v after %d exits, want an answer after 3", err, h.exits.Load())
+			}
+		}
+	})
+}
+
+func TestExitCountsOnceItsMessagesSucceed(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
+		h := startFragile(t, time.Millisecond)
+		for want, id := range []string{"first", "second"} {
+			h.interrupt(id, errors.New("signal: killed"))
+			if err := h.call(exchange.OpSend, id); err != nil {
+				t.Fatal(err)
+			}
+			synctest.Wait()
+			if told := h.reasons(); len(told) != want {
+				t.Errorf("failures after the %s kill: %q, want %d", id, told, want)
+			}
+		}
+	})
+}
+
+func TestLostLeaseIsNotChargedToMessage(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
+		h := startFragile(t, time.Millisecond)
+		for range 3 {
+			h.interrupt("good", handler.ErrLeaseEnded)
+		}
+		if err := h.call(exchange.OpSend, "good"); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+func TestMessageBehindSuspectIsNotInDoubt(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
+		h := startFragile(t, time.Millisecond)
+		h.interrupt("bad", errCrash)
+		go h.call(exchange.OpSend, "bad")
+		synctest.Wait()
+		if err := h.call(exchange.OpSend, "good"); !exchange.ToWire(err).GetUnreached() {
+			t.Errorf("got %v, want an error that rules out an arrival", err)
+		}
+	})
+}
+
+func TestSlowSuspectDoesNotBlockOthers(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
+		h := startFragile(t, time.Minute)
+		h.interrupt("slow", errCrash)
+		go h.call(exchange.OpSend, "slow")
+		synctest.Wait()
+		began := time.Now() // simulated
+		if err := h.call(exchange.OpSend, "other"); err != nil || time.Since(began) > time.Minute+2*time.Second {
+			t.Errorf("error %v after %v, want a delay of at most 2s", err, time.Since(began))
+		}
+	})
+}

@@ -1,0 +1,148 @@
+// Package crashes finds the message that crashes an adapter process.
+//
+// The rule is that of processing steps: the requests in flight at an exit are suspects, and each is
+// retried alone. A suspect that gets an answer is cleared. One that keeps crashing the process is
+// refused with a [RefusedError]. Unlike a step, an endpoint cannot be open in a second process, so a
+// [Link] isolates a suspect by delaying the other requests.
+//
+// The package never retries anything, and keeps its findings in memory. The exchange decides what a
+// refusal means for a message, and package host what an unexplained exit means for the host.
+package crashes
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"sync"
+	"time"
+)
+
+const (
+	// maxAlone is how often a suspect may crash the process alone. A step gets one try, but an adapter
+	// also has work of its own, such as listings, so one exit proves less.
+	maxAlone = 2
+	// forgetAfter is how long a suspect is remembered after its last crash.
+	forgetAfter = time.Hour
+	// maxUnexplained limits the unexplained exits that the host has yet to count.
+	maxUnexplained = 64
+)
+
+// ErrNotSent means that a request was still waiting when its process exited or its caller gave up.
+var ErrNotSent = errors.New("the request was waiting for the adapter to recover from a crash")
+
+// RefusedError means that a request was not sent because it crashes the process.
+type RefusedError struct {
+	action action
+	exits  int
+	last   error
+}
+
+func (e *RefusedError) Error() string {
+	return fmt.Sprintf("the adapter's process exited %d times while %s this message, even with no other message in flight; last exit: %v",
+		e.exits, e.action, e.last)
+}
+
+// Tracker follows the suspects of one handler from process to process. Safe for concurrent use.
+type Tracker struct {
+	unexplainedCh chan error // never closed
+
+	mu       sync.Mutex // also guards the links
+	suspects map[subject]*suspect
+}
+
+type suspect struct {
+	exits  []*exit // at which it was in flight
+	alone  int     // how many of them happened while it was isolated
+	lastAt time.Time
+}
+
+type exit struct {
+	cause     error
+	uncleared int // suspects
+}
+
+// NewTracker returns a Tracker without suspects.
+func NewTracker() *Tracker {
+	return &Tracker{unexplainedCh: make(chan error, maxUnexplained), suspects: map[subject]*suspect{}}
+}
+
+// Unexplained delivers the cause of a charged exit once all its suspects are cleared.
+func (t *Tracker) Unexplained() <-chan error { return t.unexplainedCh }
+
+// Charge makes suspects of the requests in flight at a process's exit, and reports whether there were any.
+func (t *Tracker) Charge(l *Link, cause error) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	e := &exit{cause: cause, uncleared: len(l.inFlight)}
+	for _, about := range l.inFlight {
+		s := t.suspects[about]
+		if s == nil {
+			s = &suspect{}
+			t.suspects[about] = s
+		} else if len(l.inFlight) == 1 {
+			s.alone++
+		}
+		s.exits = append(s.exits, e)
+		s.lastAt = time.Now()
+	}
+	maps.DeleteFunc(t.suspects, func(_ subject, s *suspect) bool { return s.isExpired() })
+	return e.uncleared > 0
+}
+
+// Unsettled returns a warning for each location with an item that cannot be settled. Such an item is
+// not suspended, so nothing else would alert an operator.
+func (t *Tracker) Unsettled() map[string]string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	warnings := map[string]string{}
+	for about, s := range t.suspects {
+		refused := s.alone >= maxAlone && !s.isExpired()
+		if refused && about.action == settling {
+			text := fmt.Sprintf("item %q remains at its source: %v", about.message, s.refusal(settling))
+			warnings[about.endpoint] = max(warnings[about.endpoint], text) // the same example each time
+		}
+	}
+	return warnings
+}
+
+func (s *suspect) isExpired() bool { return time.Since(s.lastAt) > forgetAfter }
+
+// suspectLocked returns the record of a subject, or nil.
+func (t *Tracker) suspectLocked(about subject) *suspect {
+	s := t.suspects[about]
+	if s != nil && s.isExpired() {
+		delete(t.suspects, about)
+		return nil
+	}
+	return s
+}
+
+// refuseLocked returns the error for a suspect that has used up its tries.
+func (t *Tracker) refuseLocked(about subject, s *suspect) error {
+	if about.action.failsMessage() { // the next request follows a resume, and starts over
+		delete(t.suspects, about)
+	}
+	return s.refusal(about.action)
+}
+
+func (s *suspect) refusal(a action) error {
+	return &RefusedError{action: a, exits: len(s.exits), last: s.exits[len(s.exits)-1].cause}
+}
+
+func (t *Tracker) clearLocked(about subject) {
+	s := t.suspects[about]
+	if s == nil {
+		return
+	}
+	delete(t.suspects, about)
+	for _, e := range s.exits {
+		e.uncleared--
+		if e.uncleared > 0 {
+			continue
+		}
+		select {
+		case t.unexplainedCh <- e.cause:
+		default:
+		}
+	}
+}

@@ -1,0 +1,185 @@
+package crashes
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/fairlead-io/fairlead/internal/lib/pause"
+	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
+)
+
+const (
+	// minWait is how long the isolation of a new suspect may delay a request. It is short, because most
+	// suspects are innocent, and the request in the way may be slow or depend on the one that waits.
+	minWait = 2 * time.Second
+	// lastTryAfter is how long a process must have run before a suspect gets its last try. Other messages
+	// move in that time, and a process that crashes by itself does so without the suspect.
+	lastTryAfter = time.Second
+)
+
+// Process is a running adapter process.
+type Process interface {
+	Send(ctx context.Context, m *adapterpb.ToAdapter) error
+	// Done is closed when the process has exited.
+	Done() <-chan struct{}
+}
+
+// Link passes requests to one process, and knows which are in flight. Safe for concurrent use.
+type Link struct {
+	Process
+	tracker *Tracker
+	started time.Time
+
+	inFlight map[requestID]subject
+	// isolated has the suspects in flight, with how long each may delay a request.
+	isolated map[requestID]time.Duration
+	waiting  []*waiter // oldest first
+}
+
+// waiter is a request that is about to be sent.
+type waiter struct {
+	id      requestID
+	about   subject
+	since   time.Time
+	maxWait time.Duration // 0 unless it is a suspect
+	wakeCh  chan struct{} // capacity 1
+}
+
+// Link returns the link to a new process. Every message of the process must be passed to Observe.
+func (t *Tracker) Link(p Process) *Link {
+	return &Link{
+		Process: p, tracker: t, started: time.Now(),
+		inFlight: map[requestID]subject{}, isolated: map[requestID]time.Duration{},
+	}
+}
+
+// Send sends m to the process, after any wait that isolates a suspect. After ErrNotSent or a
+// *RefusedError, the process has not seen m.
+func (l *Link) Send(ctx context.Context, m *adapterpb.ToAdapter) error {
+	id, about := requestOf(m)
+	if about.action == "" {
+		return l.Process.Send(ctx, m)
+	}
+	if err := l.begin(ctx, id, about); err != nil {
+		return err
+	}
+	err := l.Process.Send(ctx, m)
+	if err != nil {
+		l.end(id, false)
+	}
+	return err
+}
+
+// Observe ends the request that m answers, if any. It does not block.
+func (l *Link) Observe(m *adapterpb.FromAdapter) {
+	if id, failure, ok := answerOf(m); ok {
+		kind := failure.GetKind()
+		postponed := kind == adapterpb.Error_DISCONNECTED || kind == adapterpb.Error_BUSY
+		l.end(id, !postponed)
+	}
+}
+
+// begin waits for a request's turn, and records it as in flight.
+func (l *Link) begin(ctx context.Context, id requestID, about subject) error {
+	l.tracker.mu.Lock()
+	defer l.tracker.mu.Unlock()
+	if l.hasExited() {
+		return ErrNotSent
+	}
+	s := l.tracker.suspectLocked(about)
+	isolating := len(l.isolated) > 0 || len(l.waiting) > 0
+	if s == nil && !isolating {
+		l.inFlight[id] = about
+		return nil
+	}
+	w := &waiter{id: id, about: about, wakeCh: make(chan struct{}, 1)}
+	if s != nil {
+		if s.alone >= maxAlone {
+			return l.tracker.refuseLocked(about, s)
+		}
+		// The limit quadruples with each exit, so that even a slow suspect ends up alone.
+		w.maxWait = pause.Doubling(minWait, forgetAfter, 2*(len(s.exits)-1))
+		isLastTry := s.alone == maxAlone-1
+		if isLastTry && !l.sleepLocked(ctx, w, lastTryAfter-time.Since(l.started)) {
+			return ErrNotSent
+		}
+	}
+	return l.queueLocked(ctx, w)
+}
+
+func (l *Link) queueLocked(ctx context.Context, w *waiter) error {
+	w.since = time.Now()
+	l.waiting = append(l.waiting, w)
+	defer func() {
+		l.waiting = slices.DeleteFunc(l.waiting, func(other *waiter) bool { return other == w })
+		l.wakeLocked()
+	}()
+	for left := l.waitLeftLocked(w); left > 0; left = l.waitLeftLocked(w) {
+		if !l.sleepLocked(ctx, w, left) {
+			return ErrNotSent
+		}
+	}
+	l.inFlight[w.id] = w.about
+	if w.maxWait > 0 {
+		l.isolated[w.id] = w.maxWait
+	}
+	return nil
+}
+
+// waitLeftLocked returns how much longer a request has to wait, unless it is woken.
+func (l *Link) waitLeftLocked(w *waiter) time.Duration {
+	if l.waiting[0] != w {
+		return forgetAfter // it is woken when it is first
+	}
+	if len(l.inFlight) == 0 {
+		return 0
+	}
+	limit := w.maxWait
+	for _, other := range l.isolated {
+		limit = max(limit, other)
+	}
+	return limit - time.Since(w.since)
+}
+
+// sleepLocked releases the lock until w is woken or d has passed. It reports whether w can still be sent.
+func (l *Link) sleepLocked(ctx context.Context, w *waiter, d time.Duration) bool {
+	timer := time.NewTimer(d)
+	defer timer.Stop()
+	l.tracker.mu.Unlock()
+	select {
+	case <-w.wakeCh:
+	case <-timer.C:
+	case <-ctx.Done():
+	case <-l.Done():
+	}
+	l.tracker.mu.Lock()
+	return ctx.Err() == nil && !l.hasExited()
+}
+
+func (l *Link) wakeLocked() {
+	if len(l.waiting) > 0 && len(l.waiting[0].wakeCh) == 0 {
+		l.waiting[0].wakeCh <- struct{}{}
+	}
+}
+
+// end removes a request. survived means that the process has worked on it without crashing.
+func (l *Link) end(id requestID, survived bool) {
+	l.tracker.mu.Lock()
+	defer l.tracker.mu.Unlock()
+	if survived {
+		l.tracker.clearLocked(l.inFlight[id])
+	}
+	delete(l.inFlight, id)
+	delete(l.isolated, id)
+	l.wakeLocked()
+}
+
+func (l *Link) hasExited() bool {
+	select {
+	case <-l.Done():
+		return true
+	default:
+		return false
+	}
+}
