@@ -229,7 +229,7 @@ func renderEvent(p *page, e api.Event) {
 
 func eventStyle(kind string) style {
 	switch kind {
-	case "node-expired", "group-unowned", "group-failed", "item-suspended", "items-discarded", api.NoticePossibleDuplicate, api.NoticeFileReplaced, api.NoticeResponseLost:
+	case "node-expired", "group-unowned", "group-failed", "adapter-exited", "item-suspended", "items-discarded", api.NoticePossibleDuplicate, api.NoticeFileReplaced, api.NoticeResponseLost:
 		return warn
 	default:
 		return plain

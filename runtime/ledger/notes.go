@@ -2,11 +2,12 @@ package ledger
 
 import (
 	"fmt"
+	"strings"
 
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// Kinds of notes. A note records an operator's command that leaves no other trace in the ledger.
+// Kinds of notes. A note records an operator's command, or an incident, that leaves no other trace in the ledger.
 const (
 	NoteBackup = "backup-made"
 	NoteExport = "secrets-exported"
@@ -27,7 +28,12 @@ const (
 	NoteContentRead = "content-read"
 	// NoteBatchClosed needs version 6, as a deployment with batches does.
 	NoteBatchClosed = "batch-closed"
+	// NoteExited needs VersionOfExits.
+	NoteExited = "adapter-exited"
 )
+
+// VersionOfExits is the first version that records the exits of adapter processes.
+const VersionOfExits = 7
 
 // VersionOfResend is the first version in which every node can deliver a resent message.
 const VersionOfResend = 5
@@ -38,6 +44,11 @@ const VersionOfDrafts = 5
 // maxNote is the maximum length of a note's text, in bytes.
 const maxNote = 1000
 
+// TruncateNote shortens text to the length that a note may have.
+func TruncateNote(text string) string {
+	return strings.ToValidUTF8(text[:min(len(text), maxNote)], "")
+}
+
 // note records an operator's command as an event. Polls and queue puts go to the item events, so
 // that a busy script does not evict the ownership history.
 func (m *Machine) note(o *pb.Note) error {
@@ -47,7 +58,7 @@ func (m *Machine) note(o *pb.Note) error {
 	switch o.GetKind() {
 	case NoteQueuePurged, NoteQueueDeleted, NoteBackup, NoteExport, NoteTested, NotePosition, NoteAdapterUploaded:
 		m.event(&pb.Event{Kind: o.GetKind(), GapMs: -1, Text: o.GetText()})
-	case NotePoll, NoteQueuePut, NoteResent, NoteContentRead, NoteBatchClosed:
+	case NotePoll, NoteQueuePut, NoteResent, NoteContentRead, NoteBatchClosed, NoteExited:
 		m.itemEvent(&pb.Event{Kind: o.GetKind(), GapMs: -1, Text: o.GetText()})
 	case NoteAcknowledged:
 		return m.acknowledgeNotices(o.GetText())

@@ -472,7 +472,7 @@ type Event struct {
 var EventKinds = []string{
 	"node-registered", "node-expired", "node-left", "node-drained", "node-paused", "node-resumed", "node-removed",
 	"group-owned", "group-unowned", "group-moving", "group-failed", "group-reset", "group-resumed",
-	"drill-passed", "drill-failed", "dependency-met", "dependency-failed",
+	"drill-passed", "drill-failed", "dependency-met", "dependency-failed", "adapter-exited",
 	"host-started", "host-stopped", "deployed", "location-moved",
 	// Operator commands. Text has the endpoint's name.
 	"location-started", "location-stopped", "port-started", "port-stopped",

@@ -93,6 +93,7 @@ type Groups struct {
 	renewals  *renewal.Watcher
 	flowCache flowCache
 	trails    overlap.Trails
+	exits     exitLog
 	// leaving is closed by StopSharing.
 	leaving     chan struct{}
 	leavingOnce sync.Once
@@ -109,12 +110,13 @@ func New(cfg Config) *Groups {
 }
 
 // Run runs the background tasks shared by all groups until ctx is done: it kills stuck processes
-// again, records long-waiting items, watches certificate files, and sheds groups when the node is
+// again, records long-waiting items and exits, watches certificate files, and sheds groups when the node is
 // overloaded.
 func (gs *Groups) Run(ctx context.Context) {
 	var tasks sync.WaitGroup
 	tasks.Go(func() { gs.survivors.Run(ctx, gs.cfg.Log) })
 	tasks.Go(func() { gs.reportWaiting(ctx) })
+	tasks.Go(func() { gs.reportExits(ctx) })
 	tasks.Go(func() { gs.watchOverload(ctx) })
 	tasks.Go(func() { gs.renewals.Run(ctx) })
 	tasks.Wait()

@@ -2,6 +2,7 @@ package groups
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 
@@ -39,6 +40,7 @@ func (g *group) launchSteps(ctx context.Context, plugin string, s *planning.Step
 	}
 	process := &stepProcess{Prepared: p, group: g, host: s.Host, plugin: plugin}
 	g.stepProcesses.Store(process, nil)
+	go process.reportFailure() // ends with the process
 	return process, nil
 }
 
@@ -49,12 +51,18 @@ type stepProcess struct {
 	host, plugin string
 }
 
+// reportFailure waits for the process to exit, and reports an unplanned exit.
+func (p *stepProcess) reportFailure() {
+	<-p.Done()
+	if cause := p.Failure(); cause != nil {
+		p.group.log.Warn("step process exited", "adapter", p.plugin, "pid", p.PID(), "reason", cause.Error())
+		p.group.exits.add(handlerID{p.host, p.plugin}, fmt.Errorf("step process: %w", cause))
+	}
+}
+
 // Close stops the process, and tracks it if it does not exit.
 func (p *stepProcess) Close() error {
 	p.group.stepProcesses.Delete(p)
-	if exit := p.Exit(); exit != nil {
-		p.group.log.Warn("step process exited", "adapter", p.plugin, "pid", p.PID(), "reason", exit.Error())
-	}
 	err := p.Prepared.Close()
 	if err != nil {
 		p.group.survivors.AddProcess(p.group.tenure.Group, p.host, p.PID(), host.Survivor{Adapter: p.plugin, Err: err, Kill: p.Kill})

@@ -48,7 +48,7 @@ func ownsEvent(own api.ApplicationSet, e *api.Event) bool {
 	case "location-started", "location-stopped", "location-polled", "location-released", "position-set",
 		"port-started", "port-stopped", "port-acknowledged", "batch-closed":
 		subject = bareSubject.FindStringSubmatch(e.Text)
-	case "item-suspended", "items-resumed", "items-discarded", "message-resent", "content-read", "attention-needed", "attention-over",
+	case "item-suspended", "items-resumed", "items-discarded", "message-resent", "content-read", "attention-needed", "attention-over", "adapter-exited",
 		apitypes.NoticePossibleDuplicate, apitypes.NoticeFileReplaced, apitypes.NoticeDeliveryInferred, apitypes.NoticeResponseLost:
 		subject = labeledSubject.FindStringSubmatch(e.Text)
 	}
