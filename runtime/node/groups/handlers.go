@@ -54,6 +54,7 @@ func (g *group) startHandler(id handlerID, p *plan) {
 		Lease: g.lease, Gate: g.cfg.Gate, First: g.plan != nil || g.tenure.Group == ownership.Local, Log: g.log, Restart: spec.Restart,
 		StartTimeout: spec.StartTimeout, Precondition: func(ctx context.Context) error { return g.cfg.Dependencies.Check(ctx, id.host) },
 		Failed: func(reason string) { failed <- reason }, // called once
+		Exited: func(cause error) { g.exits.add(id, cause) },
 	})
 	if g.tenure.Group != ownership.Local { // unclustered hosts cannot fail over
 		h.tasks.Go(func() { g.watchStalls(ctx, h) })
