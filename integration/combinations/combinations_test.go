@@ -27,6 +27,9 @@ const (
 )
 
 func TestMain(m *testing.M) {
+	if serveFragile() {
+		return
+	}
 	_ = flag.Set("test.parallel", defaultParallel)
 	flag.Parse()
 	os.Exit(m.Run())

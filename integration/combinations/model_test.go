@@ -109,6 +109,7 @@ func targetsOf(d tree, id string, in *input, way target) (targets []target) {
 		t.paused = t.paused || t.port["window"] == closedWindow
 		if adapterOf(text(t.port, "at")) != "queue" {
 			t.refused = in.size == badSize && refuses(text(t.port, "at")) && t.backup == nil
+			t.refused = t.refused || crashesSource(in)
 			targets = append(targets, t)
 			continue
 		}

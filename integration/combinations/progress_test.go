@@ -22,7 +22,7 @@ func isBad(data []byte) bool {
 
 // refuses reports whether a place refuses bad inputs. A folder does so by lacking their subdirectory.
 func refuses(place string) bool {
-	return slices.Contains([]string{"sql", "http", "mllp", "smtp"}, adapterOf(place)) || sectionOf(place) == customerSection
+	return slices.Contains([]string{"sql", "http", "mllp", "smtp", fragile}, adapterOf(place)) || sectionOf(place) == customerSection
 }
 
 // awaitProgress requires that every input with a clear path arrives. Unlike in settle, an alert is

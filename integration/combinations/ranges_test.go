@@ -17,6 +17,7 @@ const (
 	batchSeeds       = 15000
 	applicationSeeds = 16000
 	objectSeeds      = 18000
+	crashSeeds       = 30000
 )
 
 // seedRange is a run of consecutive seeds that generate one kind of scenario.
@@ -80,6 +81,13 @@ var seedRanges = []seedRange{
 		first:    objectSeeds,
 		generate: generateObjects,
 		sample:   []uint64{0, 1},
+	},
+	{
+		name:     "crashes",
+		about:    "messages crash a custom adapter while it stages, publishes or reads them, on one or three nodes",
+		first:    crashSeeds,
+		generate: generateCrashes,
+		sample:   []uint64{8, 11}, // one crashes a port, and the other a broker's location
 	},
 }
 

@@ -104,8 +104,9 @@ func locationDefaults(l tree) {
 	case "queue":
 		setDefault(l, "endpoint.retry_delay", "200ms")
 		return
-	case "http", "mllp":
+	case "http", "mllp", fragileBroker:
 		return
+	case fragile:
 	case "http-poll":
 		setDefaults(l, tree{"records": "data", "key": list("id")})
 	case "sql":
@@ -174,7 +175,7 @@ func substitute(v any, symbols map[string]string) any {
 // addressOf returns the properties that lead to a place, given its directory and its server.
 func addressOf(place, dir, server string) tree {
 	switch adapterOf(place) {
-	case "file":
+	case "file", fragile, fragileBroker:
 		return tree{"directory": dir}
 	case "ftp":
 		return tree{"address": server, "user": user, "password": password, "directory": "/" + dataDir}

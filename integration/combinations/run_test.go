@@ -164,6 +164,9 @@ func (r *run) startCluster() error {
 	if err != nil {
 		return err
 	}
+	if err := installFragile(build.Adapters, source); err != nil {
+		return err
+	}
 	nodes := max(r.s.Nodes, 1)
 	r.cluster, err = testcluster.Launch(build, r.dir, nodes, func(cfg *cluster.Config) {
 		cfg.Join, cfg.QueueServers = nodes > 1, usesQueueServer(r.s.Deployment)

@@ -132,6 +132,7 @@ func (r *run) noteEvents(events []api.Event) {
 			continue // it was read before the restore
 		}
 		r.events = append(r.events, e)
+		r.checkHostSurvives(e)
 		if e.Cause == "lease" || e.Cause == "death" || e.Kind == "node-dead" {
 			r.logf("event %s: %s", e.Kind, e.Text)
 			r.noteCrash(e.At)

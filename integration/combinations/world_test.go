@@ -86,6 +86,8 @@ func (w *world) open(name string) (p place, err error) {
 		return nil, nil
 	case "file", "ftp", "sftp":
 		p, err = newFolder(filepath.Join(w.root, name), adapter, w.step)
+	case fragile, fragileBroker:
+		p, err = newFolder(filepath.Join(w.root, name), "file", w.step)
 	case "s3", "azureblob":
 		p, err = newBucket(w.stores[adapter], filepath.Base(w.root)+"/"+name, w.step)
 	case "imap":
