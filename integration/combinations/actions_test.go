@@ -38,6 +38,7 @@ var actions = map[string]func(*run, event) error{
 	"deploy":   func(r *run, e event) error { return r.deploy(edited(r.deployment(), e.Set), 0) },
 	"rollback": (*run).rollback,
 	"neighbor": (*run).deployNeighbor,
+	"push":     (*run).push,
 	"secret":   (*run).changeSecret,
 	"stop":     func(r *run, e event) error { return r.setStopped(e.At, true) },
 	"start":    func(r *run, e event) error { return r.setStopped(e.At, false) },

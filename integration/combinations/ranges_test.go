@@ -18,6 +18,7 @@ const (
 	applicationSeeds = 16000
 	objectSeeds      = 18000
 	crashSeeds       = 30000
+	pushSeeds        = 32000
 )
 
 // seedRange is a run of consecutive seeds that generate one kind of scenario.
@@ -88,6 +89,13 @@ var seedRanges = []seedRange{
 		first:    crashSeeds,
 		generate: generateCrashes,
 		sample:   []uint64{8, 11}, // one crashes a port, and the other a broker's location
+	},
+	{
+		name:     "pushes",
+		about:    "the adapters of a basic or network scenario are upgraded and rolled back under its traffic",
+		first:    pushSeeds,
+		generate: generatePushes,
+		sample:   []uint64{0},
 	},
 }
 

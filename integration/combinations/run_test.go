@@ -174,7 +174,7 @@ func (r *run) startCluster() error {
 			testcluster.Failover(cfg)
 		}
 		cfg.Wrap = func(node int, command []string) []string {
-			return append([]string{"env", nodeIPVariable + "=" + nodeIP(node)}, command...)
+			return append([]string{"env", "FAIRLEAD_NODE__ADAPTER_PUSH=true", nodeIPVariable + "=" + nodeIP(node)}, command...)
 		}
 	})
 	if err != nil {

@@ -115,6 +115,9 @@ func TestEachRoleOnEachRoute(t *testing.T) {
 				r := httptest.NewRequestWithContext(t.Context(), method, request, nil)
 				r.Header.Set("Authorization", "Bearer "+role)
 				r.Header.Set("Content-Type", "application/json")
+				if s.router.routeFor(r).Upload {
+					r.Header.Set("Content-Type", binaryType)
+				}
 				r.TLS = &tls.ConnectionState{}
 				if _, refusal := s.admit(r); (refusal != nil) != (i < slices.Index(Roles, least)) {
 					t.Errorf("%s %s with the role %s: %v", method, path, role, refusal)
