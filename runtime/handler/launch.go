@@ -198,20 +198,33 @@ func (i *instance) waitClosed(d time.Duration) bool {
 // the process's exit error, if it has exited.
 func (i *instance) explain(err error, exited *ExitError) error {
 	name, path := i.spec.name, i.spec.path
-	handshake := ""
+	var handshake, stray string
 	select {
 	case <-i.proc.handshakeCh:
 		handshake = i.proc.handshake
+		stray = i.proc.firstStray
 	default:
 	}
+	if len(stray) > 80 {
+		stray = strings.ToValidUTF8(stray[:80], "") + "..."
+	}
+	onlyStrays := handshake == "" && stray != ""
+	exitedItself := exited != nil && !i.proc.killedByUs()
+	crashed := exitedItself && exited.Code != 0
 	switch {
+	case errors.Is(err, ErrStartTimeout) && onlyStrays: // a slow adapter, or another program
+		return reasonf(errors.Join(ErrStartTimeout, ErrNotPlugin), "adapter %s: %s did not respond within %v of starting: "+
+			"it printed %q instead of a handshake; check that it is an adapter and that the machine is not overloaded", name, path, i.spec.timeout, stray)
 	case errors.Is(err, ErrStartTimeout):
 		return reasonf(ErrStartTimeout, "adapter %s: %s did not respond within %v of starting; check that it is an adapter and that the machine is not overloaded", name, path, i.spec.timeout)
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
 		return fmt.Errorf("adapter %s: start: %w", name, err)
 	case i.proc.pid() == 0:
 		return err // the error of start is already complete
-	case handshake == "" && exited != nil && !i.proc.killedByUs():
+	case onlyStrays && !crashed:
+		return reasonf(ErrNotPlugin, "adapter %s: %s is not a fairlead adapter: "+
+			"it printed %q instead of a handshake, which must follow within %d lines", name, path, stray, maxStrayLines)
+	case handshake == "" && exitedItself:
 		return exited
 	case handshake == "":
 		return reasonf(ErrNotPlugin, "adapter %s: %s is not a fairlead adapter: "+
@@ -220,29 +233,21 @@ func (i *instance) explain(err error, exited *ExitError) error {
 	if _, e := i.checkHandshake(handshake); e != nil {
 		return e
 	}
-	if exited != nil && !i.proc.killedByUs() {
+	if exitedItself {
 		return exited
 	}
 	return fmt.Errorf("adapter %s: start %s: %w", name, path, err)
 }
 
-// checkHandshake validates a handshake line and returns its protocol version.
+// checkHandshake validates a line that matches handshakeLine, and returns its protocol version.
 func (i *instance) checkHandshake(handshake string) (version int, err error) {
 	parts := strings.Split(strings.TrimSpace(handshake), "|")
-	core, err := strconv.Atoi(parts[0])
-	if err != nil || len(parts) < 5 {
-		line := printable([]byte(handshake))
-		if len(line) > 80 {
-			line = strings.ToValidUTF8(line[:80], "") + "..."
-		}
-		return 0, reasonf(ErrNotPlugin, "adapter %s: %s is not a fairlead adapter: it printed %q instead of a handshake",
-			i.spec.name, i.spec.path, line)
-	}
 	version, err = strconv.Atoi(parts[1])
 	if err == nil && version == 0 { // go-plugin's default
 		return 0, reasonf(ErrProtocol, "adapter %s: %s declares no protocol version; in its plugin.ServeConfig, replace Plugins with VersionedPlugins: wire.ServerPlugins(server), or call sdk.Serve", i.spec.name, i.spec.path)
 	}
-	if err != nil || core != plugin.CoreProtocolVersion || version < 1 || version > protocol.ProtocolVersion {
+	supported := err == nil && version <= protocol.ProtocolVersion
+	if !supported || parts[0] != strconv.Itoa(plugin.CoreProtocolVersion) {
 		return 0, reasonf(ErrProtocol, "adapter %s: %s uses protocol version %s, but this version of fairlead supports 1 to %d; install an adapter built with a compatible SDK", i.spec.name, i.spec.path, parts[1], protocol.ProtocolVersion)
 	}
 	if parts[4] != string(plugin.ProtocolGRPC) {

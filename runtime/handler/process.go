@@ -6,6 +6,7 @@ import (
 	"io"
 	"log/slog"
 	"os"
+	"regexp"
 	"runtime"
 	"strings"
 	"sync"
@@ -18,6 +19,12 @@ import (
 // descendant that still holds them must not delay the runtime.
 const pipesGrace = 200 * time.Millisecond
 
+// maxStrayLines is the number of other lines that a process may print before its handshake.
+const maxStrayLines = 100
+
+// handshakeLine matches the first five fields of a handshake, of any version.
+var handshakeLine = regexp.MustCompile(`^\s*\d+\|\d+\|\w+\|.*\|`)
+
 // process is one plugin process with its group and pipes. It is started at most once.
 type process struct {
 	name, path, sha256 string
@@ -29,9 +36,10 @@ type process struct {
 	killFuncs          killFuncs
 
 	// handshake has the handshake line, completed with the certificate if that was announced
-	// before it. handshakeCh is closed when the line has been read, or standard output has ended
-	// without one.
+	// before it. firstStray is the first other line before it. Both are valid once handshakeCh is
+	// closed: at the handshake, after too many other lines, or at the end of standard output.
 	handshake   string
+	firstStray  string
 	handshakeCh chan struct{}
 	last        *tail
 
@@ -224,24 +232,37 @@ func (p *process) drain(pp *pipes) {
 	close(p.drained)
 }
 
+// readStdout finds the handshake and logs all other lines. Some may precede it, because libraries
+// print when they are loaded.
 func (p *process) readStdout(r io.Reader) {
-	first, announced := true, ""
-	eachLine(r, func(line []byte, cut bool) {
-		if !first {
-			logLine(p.log, line, cut, "stdout")
-			return
-		}
-		if cert, ok := strings.CutPrefix(string(line), plugincert.AnnouncePrefix); ok && announced == "" {
-			announced = cert
-			return
-		}
-		first = false
-		p.handshake = string(line) + announced // the certificate is the last field
+	waiting := true
+	stopWaiting := sync.OnceFunc(func() {
+		waiting = false
 		close(p.handshakeCh)
 	})
-	if first {
-		close(p.handshakeCh)
-	}
+	defer stopWaiting()
+	announced := ""
+	strays := 0
+	eachLine(r, func(line []byte, cut bool) {
+		cert, isCert := strings.CutPrefix(string(line), plugincert.AnnouncePrefix)
+		switch {
+		case !waiting:
+			logLine(p.log, line, cut, "stdout")
+		case isCert && announced == "":
+			announced = cert
+		case handshakeLine.Match(line):
+			p.handshake = string(line) + announced // the certificate is the last field
+			stopWaiting()
+		default:
+			logLine(p.log, line, cut, "stdout")
+			if strays == 0 {
+				p.firstStray = printable(line)
+			}
+			if strays++; strays > maxStrayLines {
+				stopWaiting()
+			}
+		}
+	})
 }
 
 func (p *process) readStderr(r io.Reader) {

@@ -107,6 +107,10 @@ func playAdapter(role string) {
 	case "starter":
 		sdk.Serve(starter)
 		return
+	case "chatty":
+		fmt.Print(strings.Repeat("2026|library loaded\n", maxStrayLines))
+	case "garrulous":
+		fmt.Print(strings.Repeat("library loaded\n", maxStrayLines+1))
 	case "attack":
 		attack(os.Stderr)
 	case "holder":

@@ -41,7 +41,13 @@ func TestStartErrors(t *testing.T) {
 			change: func(t *testing.T, s *Spec) { replace(t, s, "#!/bin/sh\necho welcome\n") },
 			want:   []string{`is not a fairlead adapter: it printed "welcome" instead of a handshake`}},
 		{name: "program printing rubbish", role: "rubbish", is: ErrNotPlugin,
-			want: []string{`it printed "Hello, what would you like`}},
+			change: func(t *testing.T, s *Spec) { s.times.start = 5 * time.Second },
+			want:   []string{`it printed "Hello, what would you like`}},
+		{name: "too many lines before the handshake", role: "garrulous", is: ErrNotPlugin,
+			want: []string{`it printed "library loaded"`, "within 100 lines"}},
+		{name: "dies after printing", role: "good",
+			change: func(t *testing.T, s *Spec) { replace(t, s, "#!/bin/sh\necho welcome\necho no license >&2\nexit 4\n") },
+			want:   []string{"exit status 4", "no license"}},
 		{name: "closes its output", role: "mutest", is: ErrNotPlugin,
 			want: []string{"it closed its standard output without a handshake"}},
 		{name: "other protocol version", role: "future", is: ErrProtocol,
@@ -94,6 +100,14 @@ func TestStartErrors(t *testing.T) {
 			}
 			wantText(t, err.Error(), r.want...)
 		})
+	}
+}
+
+func TestOutputBeforeTheHandshakeIsLogged(t *testing.T) {
+	s, _, log := spec(t, "chatty")
+	start(t, s)
+	if got := strings.Count(log.String(), "library loaded"); got != maxStrayLines {
+		t.Errorf("logged %d lines, want %d", got, maxStrayLines)
 	}
 }
 
