@@ -175,7 +175,7 @@ func (p *process) fork(file *os.File, pp *pipes) error {
 		Dir: "/", Env: p.env, Files: files, Sys: sysProcAttr(),
 	})
 	if err != nil {
-		return p.explainFork(err)
+		return p.explainFork(file, err)
 	}
 	if err := contain(proc, p.dir); err != nil {
 		_ = proc.Kill() // it has not run yet
@@ -197,7 +197,7 @@ func (p *process) lowerPriority() {
 	}
 }
 
-func (p *process) explainFork(err error) error {
+func (p *process) explainFork(file *os.File, err error) error {
 	var pe *os.PathError
 	if errors.As(err, &pe) {
 		err = pe.Err // its path is that of the open descriptor, not of the file
@@ -206,7 +206,26 @@ func (p *process) explainFork(err error) error {
 		return reasonf(ErrNotPlugin, "adapter %s: %s is not an executable for %s/%s; install a build for this platform",
 			p.name, p.path, runtime.GOOS, runtime.GOARCH)
 	}
+	// The file is open, so it is not the one that is missing.
+	if interpreter := interpreterOf(file); interpreter != "" && errors.Is(err, os.ErrNotExist) {
+		return reasonf(err, "adapter %s: %s needs the interpreter %q, which does not exist on this machine; install it, or rebuild the adapter for another interpreter",
+			p.name, p.path, interpreter)
+	}
 	return fmt.Errorf("adapter %s: start %s: %w", p.name, p.path, err)
+}
+
+// shebang matches the first line of a script. As in the kernel, a carriage return is part of the path.
+var shebang = regexp.MustCompile(`^#![ \t]*([^ \t\n]+)`)
+
+// interpreterOf returns the program that runs a script, or "" if the file is not a script.
+func interpreterOf(file io.ReaderAt) string {
+	head := make([]byte, 512)
+	n, _ := file.ReadAt(head, 0) // the file may be shorter
+	match := shebang.FindSubmatch(head[:n])
+	if match == nil {
+		return ""
+	}
+	return string(match[1])
 }
 
 // drain reads the process's output until all ends of the pipes are closed, or shortly after
