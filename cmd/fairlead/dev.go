@@ -18,14 +18,14 @@ import (
 )
 
 func newDevCommand(c *cli) *cobra.Command {
-	var app localApp
+	app := localApp{reloads: true}
 	var console string
 	cmd := &cobra.Command{
 		Use:   "dev [FILE|DIR]...",
 		Short: "Run an application on this machine and reload it on save",
 		Long: `Run an application (default: the current directory) on a local node, without a node file or root.
 Each message is printed, and each saved change is deployed. An invalid change leaves the previous
-version running.
+version running. Adapters in ./adapters are reloaded when you rebuild them.
 
 Relative paths start at the application's directory instead of base_directory. Such directories are
 created, and polled four times a second unless they have a cron schedule.
@@ -95,7 +95,7 @@ func (c *cli) runDev(ctx context.Context, app *localApp, console string) (err er
 }
 
 var devStyles = map[string]style{
-	devmode.Deployed: command, devmode.Watching: command, devmode.Delivered: good, devmode.Resolved: good,
+	devmode.Deployed: command, devmode.Reloaded: command, devmode.Watching: command, devmode.Delivered: good, devmode.Resolved: good,
 	devmode.Retrying: warn, devmode.Warning: warn, devmode.Suspended: bad, devmode.Error: bad,
 }
 

@@ -3,21 +3,28 @@ package main
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/fairlead-io/fairlead/internal/authoring/scaffold"
 )
 
+// projectAdapters is the directory into which an adapter's project builds.
+const projectAdapters = "adapters"
+
 // localApp is an application that dev or test runs on this machine.
 type localApp struct {
 	over              overlays
 	secrets, adapters []string
 	commandDir        string
+	// reloads means that the command also finds adapters that are built while it runs.
+	reloads bool
 
 	paths []string
 	// dir is the directory of the first path, and absDir its absolute form.
@@ -29,7 +36,7 @@ func (a *localApp) flags(cmd *cobra.Command) {
 	a.over.applicationFlag(cmd)
 	f := cmd.Flags()
 	f.StringArrayVar(&a.secrets, "secret", nil, "read the value of ${secret:NAME} from a file, as `NAME=FILE`; repeatable")
-	f.StringSliceVar(&a.adapters, "adapters", nil, "directories that contain the adapters")
+	f.StringSliceVar(&a.adapters, "adapters", nil, "directories to search before ./adapters and the bundled adapters")
 	f.StringVar(&a.commandDir, "command-dir", "", "`directory` with the programs that steps may run (default: commands in the application's directory)")
 }
 
@@ -51,14 +58,40 @@ func (a *localApp) locate(c *cli, args []string) error {
 	if a.dir = a.paths[0]; !info.IsDir() {
 		a.dir = filepath.Dir(a.dir)
 	}
-	if a.adapters = c.adapterDirs(a.adapters); !hasAdapters(a.adapters) {
-		return &usageError{errors.New("no adapters are installed: run `" + installHint() + "`, or set --adapters")}
+	if a.adapters, err = a.adapterDirs(c); err != nil {
+		return err
 	}
 	if a.absDir, err = filepath.Abs(a.dir); err != nil {
 		return err
 	}
 	a.commandDir, err = filepath.Abs(cmp.Or(a.commandDir, filepath.Join(a.dir, scaffold.CommandDir)))
 	return err
+}
+
+// adapterDirs returns the directories to search, in order: those of --adapters, the project's, and
+// the bundled ones.
+func (a *localApp) adapterDirs(c *cli) ([]string, error) {
+	if len(a.adapters) > 0 && !hasAdapters(a.adapters) {
+		return nil, &usageError{fmt.Errorf("no adapters in %s: build one there, or omit --adapters", strings.Join(a.adapters, ", "))}
+	}
+	project := []string{projectAdapters}
+	if !a.reloads && !hasAdapters(project) {
+		project = nil
+	}
+	var dirs []string
+	for _, dir := range slices.Concat(a.adapters, project, c.adapterDirs(nil)) {
+		abs, err := filepath.Abs(dir)
+		if err != nil {
+			return nil, err
+		}
+		if !slices.Contains(dirs, abs) {
+			dirs = append(dirs, abs)
+		}
+	}
+	if !hasAdapters(dirs) {
+		return nil, &usageError{errors.New("no adapters are installed: run `" + installHint() + "`, or set --adapters")}
+	}
+	return dirs, nil
 }
 
 // read reads the files with the application's directory as their base_directory. The user's --set

@@ -24,6 +24,33 @@ type reloader struct {
 	// running is the name of the deployed application, or empty.
 	running string
 	inboxes []string
+	// failed means that the latest deployment was refused.
+	failed bool
+	// builds has the checksums of the node's usable adapters. It is nil until they are first listed.
+	builds map[string]bool
+}
+
+// reportRebuilt prints the adapters that the node has loaded since the previous call.
+func (r *reloader) reportRebuilt(ctx context.Context) {
+	adapters, err := r.Client.Adapters(ctx)
+	if err != nil {
+		return
+	}
+	builds := map[string]bool{}
+	for _, a := range adapters {
+		if a.Error != "" {
+			continue
+		}
+		builds[a.SHA256] = true
+		if r.builds == nil || r.builds[a.SHA256] {
+			continue
+		}
+		r.Print.printf(Reloaded, "adapter %s %s (%.12s)", a.Name, a.Version, a.SHA256)
+		if r.failed {
+			r.tried = "" // the new build may accept the files
+		}
+	}
+	r.builds = builds
 }
 
 func (r *reloader) check(ctx context.Context) {
@@ -45,7 +72,8 @@ func (r *reloader) check(ctx context.Context) {
 	if r.tried = sum; err == nil {
 		err = r.deploy(ctx)
 	}
-	if err != nil && !errors.Is(ctx.Err(), context.Canceled) {
+	r.failed = err != nil
+	if r.failed && !errors.Is(ctx.Err(), context.Canceled) {
 		r.reportFailure(err)
 	}
 }

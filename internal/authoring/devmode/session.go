@@ -21,6 +21,7 @@ const (
 // Kinds of [Line].
 const (
 	Deployed  = "deployed"
+	Reloaded  = "reloaded"
 	Watching  = "watching"
 	Delivered = "delivered"
 	Dropped   = "dropped"
@@ -65,6 +66,7 @@ func (s Session) Run(ctx context.Context) error {
 	}
 	for again := ctx.Err() == nil; again; again = pause.For(ctx, interval) {
 		call, cancel := context.WithTimeout(ctx, callTimeout)
+		r.reportRebuilt(call)
 		if r.check(call); r.running != "" {
 			f.reportMessages(call)
 			f.reportAlerts(call)
