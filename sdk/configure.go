@@ -150,11 +150,12 @@ func (s *session) callOpen(o *opening) (l location, p *port, err error) {
 	c := s.config
 	ec := o.config
 	e := newEndpoint(o.scope, s.log, ec)
+	e.debug = c.GetDebug()
 	o.endpoint = e
 	env := Env{Endpoint: ec.GetName(), Host: c.GetHost(), Node: c.GetNode(), Log: e.log,
 		Cluster: c.GetCluster(), Epoch: c.GetEpoch(), FormerNames: ec.GetFormerNames(), GrantedDirectories: ec.GetGrantedDirectories(),
 		Ordered: ec.GetReceive() && ec.GetOrdered(), MaxInFlight: int(max(1, ec.GetMaxInFlight())), note: e.note, warn: e.warn, reportError: e.reportError, reportFull: e.reportFull}
-	ctx, cancel := context.WithTimeout(o.scope.ctx, openEndpointTimeout)
+	ctx, cancel := context.WithTimeout(o.scope.ctx, e.timeout(openEndpointTimeout))
 	defer cancel()
 	ctx, o.watches = withWatchList(ctx)
 	if ec.GetReceive() {

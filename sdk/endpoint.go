@@ -16,6 +16,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/lib/confine"
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
+	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
 // Timeouts for adapter methods. Keep them in sync with the interface documentation.
@@ -44,6 +45,9 @@ type endpoint struct {
 	// slots enforces the max_in_flight limit promised to adapters. The runtime has its own
 	// limit, but does not count deliveries that are waiting for a retry, so it may request more.
 	slots *semaphore.Weighted
+
+	// debug means that a debugger may stop the process; see timeout.
+	debug bool
 
 	// confinedPaths must resolve to locations inside grantedDirectories; see Env.GrantedDirectories.
 	grantedDirectories, confinedPaths []string
@@ -205,6 +209,14 @@ func acquire(ctx context.Context, slots *semaphore.Weighted) (release func(), er
 	return func() { slots.Release(1) }, nil
 }
 
+// timeout returns the time limit for adapter code, which is lifted under a debugger.
+func (e *endpoint) timeout(usual time.Duration) time.Duration {
+	if e.debug {
+		return protocol.DebugTimeout
+	}
+	return usual
+}
+
 // call runs an adapter method with a timeout, provided the lease is valid. A panic becomes a
 // plain error, which means that the method may or may not have taken effect.
 func (e *endpoint) call(ctx context.Context, what string, limit time.Duration, f func(context.Context) error) error {
@@ -214,6 +226,7 @@ func (e *endpoint) call(ctx context.Context, what string, limit time.Duration, f
 	if err := e.s.lease.check(); err != nil {
 		return err
 	}
+	limit = e.timeout(limit)
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, &timeoutError{what, limit})
 	defer cancel()
 	err := e.recoverPanic(what, func() error { return withCause(ctx, f(ctx)) })

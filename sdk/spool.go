@@ -54,7 +54,7 @@ func (e *endpoint) read(ctx context.Context, request readRequest, open func(cont
 		defer cancel(nil)
 		ctx = context.WithValue(ctx, spoolerKey{}, sp)
 		sp.ctx = ctx
-		defer sp.watch(cancel)()
+		defer sp.watch(e.timeout(stallTimeout), cancel)()
 
 		c, err := open(ctx)
 		if err != nil {
@@ -108,7 +108,7 @@ type spooler struct {
 
 // watch cancels the read if it stalls. It checks progress only when the timer fires, which is
 // cheaper than resetting the timer on every Read.
-func (s *spooler) watch(cancel context.CancelCauseFunc) (stop func()) {
+func (s *spooler) watch(limit time.Duration, cancel context.CancelCauseFunc) (stop func()) {
 	s.began = time.Now()
 	var mu sync.Mutex
 	var timer *time.Timer
@@ -116,17 +116,17 @@ func (s *spooler) watch(cancel context.CancelCauseFunc) (stop func()) {
 	checkStall := func() {
 		mu.Lock()
 		defer mu.Unlock()
-		left := stallTimeout - (time.Since(s.began) - time.Duration(s.progress.Load()))
+		left := limit - (time.Since(s.began) - time.Duration(s.progress.Load()))
 		switch {
 		case stopped:
 		case left > 0:
 			timer.Reset(left)
 		default:
-			cancel(fmt.Errorf("read made no progress for %s", stallTimeout))
+			cancel(fmt.Errorf("read made no progress for %s", limit))
 		}
 	}
 	mu.Lock()
-	timer = time.AfterFunc(stallTimeout, checkStall)
+	timer = time.AfterFunc(limit, checkStall)
 	mu.Unlock()
 	return func() {
 		mu.Lock()

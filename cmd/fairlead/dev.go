@@ -19,7 +19,7 @@ import (
 
 func newDevCommand(c *cli) *cobra.Command {
 	app := localApp{reloads: true}
-	var console string
+	var console, debugged string
 	cmd := &cobra.Command{
 		Use:   "dev [FILE|DIR]...",
 		Short: "Run an application on this machine and reload it on save",
@@ -39,16 +39,22 @@ while dev is stopped. Any user of this machine can control the node through the 
 			if err := app.locate(c, args); err != nil {
 				return err
 			}
-			return c.runDev(cmd.Context(), &app, console)
+			return c.runDev(cmd.Context(), &app, console, debugged)
 		},
 	}
 	app.flags(cmd)
 	cmd.Flags().StringVar(&console, "listen", "", "loopback `address` of the web console (default: "+devmode.DefaultConsole+", or a free port)")
+	cmd.Flags().StringVar(&debugged, "debug", "", "let a debugger stop this `adapter` or step plugin: print its process IDs and lift its timeouts")
 	return cmd
 }
 
-func (c *cli) runDev(ctx context.Context, app *localApp, console string) (err error) {
-	session := devmode.Session{Dir: app.dir, Print: c.printDevLine, Load: func(set ...string) (*config.Merged, error) {
+func (c *cli) runDev(ctx context.Context, app *localApp, console, debugged string) (err error) {
+	printLine := devmode.Printer(c.printDevLine).Serialized()
+	debug, err := devmode.Debugging(debugged, app.adapters, printLine)
+	if err != nil {
+		return &usageError{err}
+	}
+	session := devmode.Session{Dir: app.dir, Print: printLine, Load: func(set ...string) (*config.Merged, error) {
 		d, err := app.read(c, set...)
 		if err != nil {
 			return nil, err
@@ -78,7 +84,7 @@ func (c *cli) runDev(ctx context.Context, app *localApp, console string) (err er
 	}
 	defer session.Client.Close()
 	// The previous run's deployment may have another environment's values, so it must not start.
-	n, err := newNode(w.Node, log, attachments{Lock: w.Lock, AwaitDeploy: true})
+	n, err := newNode(w.Node, log, attachments{Lock: w.Lock, AwaitDeploy: true, Debug: debug})
 	if err != nil {
 		return fmt.Errorf("set up the node: %w", err)
 	}
@@ -95,7 +101,8 @@ func (c *cli) runDev(ctx context.Context, app *localApp, console string) (err er
 }
 
 var devStyles = map[string]style{
-	devmode.Deployed: command, devmode.Reloaded: command, devmode.Watching: command, devmode.Delivered: good, devmode.Resolved: good,
+	devmode.Deployed: command, devmode.Reloaded: command, devmode.Watching: command, devmode.Debug: command,
+	devmode.Delivered: good, devmode.Resolved: good,
 	devmode.Retrying: warn, devmode.Warning: warn, devmode.Suspended: bad, devmode.Error: bad,
 }
 

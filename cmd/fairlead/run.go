@@ -20,6 +20,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/datadir"
 	"github.com/fairlead-io/fairlead/runtime/guardian"
 	"github.com/fairlead-io/fairlead/runtime/handler"
+	"github.com/fairlead-io/fairlead/runtime/node/processes"
 	"github.com/fairlead-io/fairlead/runtime/telemetry"
 )
 
@@ -44,8 +45,9 @@ type attachments struct {
 	// Link is nil without a guardian. The methods of a nil Link do nothing.
 	Link *guardian.Link
 	Lock *datadir.Lock
-	// AwaitDeploy is as in node.Config.
+	// AwaitDeploy and Debug are as in node.Config.
 	AwaitDeploy bool
+	Debug       processes.Debug
 }
 
 // nodeFactory creates a node from its configuration. Tests supply a fake.

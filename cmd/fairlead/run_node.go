@@ -16,6 +16,6 @@ func newNode(file *config.Node, log *slog.Logger, a attachments) (daemon, error)
 	return node.New(node.Config{
 		File: file, Version: buildVersion().Version, Log: log,
 		Certifier: a.Link.Certifier(), Peers: a.Link.SetPeers,
-		Lock: a.Lock.File(), LockID: a.Lock.ID(), AwaitDeploy: a.AwaitDeploy,
+		Lock: a.Lock.File(), LockID: a.Lock.ID(), AwaitDeploy: a.AwaitDeploy, Debug: a.Debug,
 	})
 }

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -26,16 +27,34 @@ func TestMain(m *testing.M) {
 			env.Log.Info("opened by version " + version)
 			return erp{env}, nil
 		}),
+		Steps: []sdk.StepType{sdk.NewStep(
+			sdk.StepInfo{Name: "unhurried", Summary: "Fails unless it has hours to finish."},
+			func(context.Context, struct{}, sdk.StepEnv) (sdk.Step, error) { return unhurried{}, nil },
+		)},
 	})
 }
 
 type erp struct{ env sdk.Env }
 
-func (e erp) Send(context.Context, *sdk.Message) error {
-	return nil
+func (e erp) Send(ctx context.Context, _ *sdk.Message) error {
+	return requireHours(ctx)
 }
 
 func (erp) Close() error { return nil }
+
+type unhurried struct{}
+
+func (unhurried) Process(ctx context.Context, _ *sdk.StepInput, _ *sdk.StepOutput) error {
+	return requireHours(ctx)
+}
+
+// requireHours fails unless the call's timeout has been lifted.
+func requireHours(ctx context.Context) error {
+	if deadline, _ := ctx.Deadline(); time.Until(deadline) < 2*time.Hour {
+		return fmt.Errorf("the call times out at %v", deadline)
+	}
+	return nil
+}
 
 const toERP = `
 receive_locations:
@@ -75,4 +94,18 @@ func TestAdaptersFlagComesFirstAndHidesNothing(t *testing.T) {
 	p.build("other", "2.0.0")
 	p.dev("--adapters other")
 	p.await(".fairlead/node.log", "opened by version 2.0.0")
+}
+
+func TestDebuggingAnAdapterAndItsStep(t *testing.T) {
+	skipIfShort(t)
+	p := newProject(t)
+	p.write("app.yaml", toERP)
+	p.edit("app.yaml", "to:", "steps: [{step: unhurried}], to:")
+	p.run("dev --debug erp", 2, "fairlead-adapter-erp not found")
+	p.build("adapters", "1.0.0")
+	p.write("in/order", "pencils")
+	p.dev("--debug erp")
+	p.await("dev.log", "erp endpoints of host main: pid ")
+	p.await("dev.log", "erp steps of host main: pid ")
+	p.await("dev.log", "delivered  inbox/order")
 }

@@ -64,6 +64,9 @@ type Spec struct {
 	// Prepared, if set, is used instead of launching a new process, provided that it is alive
 	// and runs the same binary. Start always either consumes or closes it.
 	Prepared *Prepared
+	// Debug lets a debugger stop the process: it need not answer pings, and its copy of the lease is
+	// extended. Only the runtime then enforces the lease, so Debug is not safe in a cluster.
+	Debug bool
 
 	// times and killFuncs are replaced in tests; zero fields get the defaults.
 	times     times
@@ -204,6 +207,9 @@ func (s *Spec) prepare() error {
 		s.times.start, s.times.ready = s.StartTimeout, s.StartTimeout
 	}
 	s.times = s.times.orDefault()
+	if s.Debug {
+		s.times.pongWithin = protocol.DebugTimeout
+	}
 	if s.KillWithin <= 0 {
 		s.KillWithin = KillWithin
 	}
@@ -258,7 +264,7 @@ func open(inst *instance, s Spec) (*Handler, error) {
 func (h *Handler) configuration() *adapterpb.ToAdapter {
 	return &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Configure{Configure: &adapterpb.Configure{
 		Host: h.spec.Host, Node: h.spec.Node, Cluster: h.spec.Cluster, Epoch: h.spec.Epoch, Endpoints: h.spec.Endpoints,
-		TruncatedListings: true, Listeners: h.spec.Listeners,
+		TruncatedListings: true, Listeners: h.spec.Listeners, Debug: h.spec.Debug,
 	}}}
 }
 

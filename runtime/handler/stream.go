@@ -91,6 +91,9 @@ func (h *Handler) exited() error {
 // if several deadlines are pending, the adapter gets only the latest. A deadline earlier than
 // the current one is ignored.
 func (h *Handler) Renew(deadline bootclock.Time) {
+	if h.spec.Debug { // a stopped process reads no renewals
+		deadline = deadline.Add(protocol.DebugTimeout)
+	}
 	for {
 		old := h.lease.Load()
 		if int64(deadline) <= old {

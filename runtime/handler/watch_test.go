@@ -10,6 +10,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/sdk/bootclock"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
+	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
 // frequentPings leaves a healthy adapter time to respond on a busy machine, despite its low priority.
@@ -136,6 +137,31 @@ func TestLeaseExitStatusIsRecognized(t *testing.T) {
 	s, _, _ := spec(t, "good")
 	h := start(t, s)
 	poll(t, h, "exit-lease")
+	await(t, h.Done(), "the end of the handler")
+	if err := h.Err(); !errors.Is(err, ErrLeaseEnded) {
+		t.Errorf("got %v, want ErrLeaseEnded", err)
+	}
+}
+
+func TestDebuggedProcessMayStopUntilTheNodesLeaseEnds(t *testing.T) {
+	s, heard, _ := spec(t, "good")
+	s.Debug = true
+	s.times = times{pingEvery: time.Millisecond, pongWithin: time.Nanosecond}
+	deadline := bootclock.Now().Add(time.Hour)
+	var lease, checks atomic.Int64
+	lease.Store(int64(deadline))
+	s.Lease = func() bootclock.Time {
+		checks.Add(1)
+		return bootclock.Time(lease.Load())
+	}
+	h := start(t, s)
+	if got, want := heard.state(t, "lease"), sprint(deadline.Add(protocol.DebugTimeout)); got != want {
+		t.Errorf("lease %s, want %s", got, want)
+	}
+	freeze(t, h.PID())
+	checks.Store(0)
+	eventually(t, "the stopped process is checked twice", func() bool { return checks.Load() >= 2 })
+	lease.Store(0)
 	await(t, h.Done(), "the end of the handler")
 	if err := h.Err(); !errors.Is(err, ErrLeaseEnded) {
 		t.Errorf("got %v, want ErrLeaseEnded", err)

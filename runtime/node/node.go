@@ -66,6 +66,9 @@ type Config struct {
 	// AwaitDeploy keeps stored deployments from running until this node has accepted a deployment.
 	// It is for a single node.
 	AwaitDeploy bool
+	// Debug lets a debugger stop an adapter's processes. They no longer enforce the lease themselves,
+	// so New refuses it unless the node is standalone.
+	Debug processes.Debug
 	// Steps, if not nil, is called at every step of every message. It is for tests.
 	Steps func(exchange.Failpoint)
 	// Peers, if not nil, receives the other nodes' cluster addresses after each change, the
@@ -156,6 +159,9 @@ type Node struct {
 func New(cfg Config) (*Node, error) {
 	if _, err := settings.ProfileOf(cfg.File.Cluster.Profile); err != nil {
 		return nil, err
+	}
+	if cfg.Debug.Adapter != "" && !cfg.File.IsStandalone() {
+		return nil, errors.New("an adapter can be debugged only on a standalone node; use `fairlead dev --debug`")
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	log := mask.Logger(cfg.Log)

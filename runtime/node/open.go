@@ -257,7 +257,7 @@ func (n *Node) openGroups() {
 	}
 	n.launcher = processes.New(processes.Config{
 		Node: n.name, Ledger: n.ledger, Deployed: n.deployed, Peers: n.peers, Adapters: n.adapters, Succession: n.succession,
-		Resolver: n.resolver(), Commands: n.cfg.File.Secrets,
+		Resolver: n.resolver(), Commands: n.cfg.File.Secrets, Debug: n.cfg.Debug,
 		RuntimeDir: n.runDir(), Inherit: inherit, Env: n.queues.Env(), QueueServer: n.queues.Runs, Log: n.log,
 	})
 	n.onStop(func(context.Context) error { n.launcher.Close(); return nil })

@@ -2510,8 +2510,11 @@ type Configure struct {
 	// The runtime supports Listing.truncated.
 	TruncatedListings bool       `protobuf:"varint,6,opt,name=truncated_listings,json=truncatedListings,proto3" json:"truncated_listings,omitempty"`
 	Listeners         *Listeners `protobuf:"bytes,9,opt,name=listeners,proto3" json:"listeners,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// A debugger may stop the process, so the adapter should lift its own timeouts.
+	// Never set in a cluster.
+	Debug         bool `protobuf:"varint,10,opt,name=debug,proto3" json:"debug,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Configure) Reset() {
@@ -2591,6 +2594,13 @@ func (x *Configure) GetListeners() *Listeners {
 		return x.Listeners
 	}
 	return nil
+}
+
+func (x *Configure) GetDebug() bool {
+	if x != nil {
+		return x.Debug
+	}
+	return false
 }
 
 // Listeners lists the host's deployed locations of a listening adapter, including those that are
@@ -6959,7 +6969,7 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"sourceFull\x12B\n" +
 	"\vsender_left\x18\x1e \x01(\v2\x1f.fairlead.adapter.v1.SenderLeftH\x00R\n" +
 	"senderLeftB\x06\n" +
-	"\x04kind\"\x8d\x02\n" +
+	"\x04kind\"\xa3\x02\n" +
 	"\tConfigure\x12\x12\n" +
 	"\x04host\x18\x01 \x01(\tR\x04host\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12;\n" +
@@ -6967,7 +6977,9 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\acluster\x18\x04 \x01(\tR\acluster\x12\x14\n" +
 	"\x05epoch\x18\x05 \x01(\x04R\x05epoch\x12-\n" +
 	"\x12truncated_listings\x18\x06 \x01(\bR\x11truncatedListings\x12<\n" +
-	"\tlisteners\x18\t \x01(\v2\x1e.fairlead.adapter.v1.ListenersR\tlisteners\"F\n" +
+	"\tlisteners\x18\t \x01(\v2\x1e.fairlead.adapter.v1.ListenersR\tlisteners\x12\x14\n" +
+	"\x05debug\x18\n" +
+	" \x01(\bR\x05debug\"F\n" +
 	"\tListeners\x129\n" +
 	"\bdeployed\x18\x01 \x03(\v2\x1d.fairlead.adapter.v1.ListenerR\bdeployed\"6\n" +
 	"\bListener\x12\x16\n" +

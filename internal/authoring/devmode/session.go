@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"sync"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
@@ -22,6 +23,7 @@ const (
 const (
 	Deployed  = "deployed"
 	Reloaded  = "reloaded"
+	Debug     = "debug"
 	Watching  = "watching"
 	Delivered = "delivered"
 	Dropped   = "dropped"
@@ -42,6 +44,16 @@ type Line struct {
 
 // Printer shows a line to the user.
 type Printer func(Line)
+
+// Serialized returns a Printer that is safe for concurrent use.
+func (p Printer) Serialized() Printer {
+	var mu sync.Mutex
+	return func(l Line) {
+		mu.Lock()
+		defer mu.Unlock()
+		p(l)
+	}
+}
 
 func (p Printer) printf(kind, format string, args ...any) {
 	p(Line{time.Now(), kind, fmt.Sprintf(format, args...)})

@@ -47,6 +47,7 @@ type Config struct {
 	// QueueServer reports whether the node's queue server runs, and describes its state.
 	QueueServer func() (runs bool, state string)
 	Log         *slog.Logger
+	Debug       Debug
 }
 
 // Launcher starts processes. Safe for concurrent use.
@@ -101,10 +102,12 @@ func (l *Launcher) Launch(ctx context.Context, h Handler, receive func(*adapterp
 		Binary: binary, Host: h.Host.Name, Node: l.cfg.Node, Cluster: cluster, Epoch: h.Tenure.Epoch, Endpoints: endpoints, Log: l.cfg.Log,
 		RuntimeDir: l.cfg.RuntimeDir, Inherit: l.cfg.Inherit, Env: l.cfg.Env, Lease: h.Lease.Deadline, Receive: receive,
 		Memory: h.Host.Memory, StartTimeout: h.Host.StartTimeout, Prepared: l.prepared(h.Host, binary), Listeners: h.Listeners,
+		Debug: l.cfg.Debug.covers(h.Adapter),
 	})
 	if err != nil {
 		return nil, err // not p: a nil pointer in an interface is not nil
 	}
+	l.cfg.Debug.announce(h.Adapter, Debuggee{PID: p.PID(), Path: binary.Path, Host: h.Host.Name, Runs: "endpoints"})
 	return p, nil
 }
 

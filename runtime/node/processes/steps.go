@@ -10,6 +10,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/handler"
 	"github.com/fairlead-io/fairlead/runtime/planning"
+	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
 // LaunchSteps starts a process of a plugin that provides steps, within the limits of s.
@@ -18,9 +19,13 @@ func (l *Launcher) LaunchSteps(ctx context.Context, plugin string, s *planning.S
 	if err != nil {
 		return nil, err
 	}
-	return handler.Prepare(ctx, handler.PrepareSpec{
+	p, err := handler.Prepare(ctx, handler.PrepareSpec{
 		Binary: binary, RuntimeDir: l.cfg.RuntimeDir, Inherit: l.cfg.Inherit, Env: l.cfg.Env, Log: log, Host: s.Host, Memory: s.Memory,
 	})
+	if err == nil && s.Host != "" { // without a host, the steps are only examined
+		l.cfg.Debug.announce(plugin, Debuggee{PID: p.PID(), Path: binary.Path, Host: s.Host, Runs: "steps"})
+	}
+	return p, err
 }
 
 // NewRunner is RunnerFor for the steps of the default application.
@@ -31,7 +36,11 @@ func (l *Launcher) NewRunner(launch func(ctx context.Context, plugin string) (pi
 // RunnerFor returns a runner for steps with the plugins of s, which starts its processes with launch.
 func (l *Launcher) RunnerFor(s *planning.Steps, launch func(ctx context.Context, plugin string) (pipeline.Process, error)) *pipeline.Runner {
 	pluginOf := func(step string) (string, error) { return l.pluginOf(s, step) }
-	return pipeline.NewRunner(pipeline.Config{PluginOf: pluginOf, Launch: launch, CommandDir: l.cfg.Commands.CommandDir})
+	cfg := pipeline.Config{PluginOf: pluginOf, Launch: launch, CommandDir: l.cfg.Commands.CommandDir}
+	if l.cfg.Debug.Adapter != "" {
+		cfg.OpenTimeout = protocol.DebugTimeout // it also limits the periodic checks of open steps
+	}
+	return pipeline.NewRunner(cfg)
 }
 
 // pluginOf returns the plugin that provides a step. It prefers the one that the deployment was
@@ -68,6 +77,9 @@ func (l *Launcher) BuildSteps(s *planning.Steps) ([]pipeline.Step, error) {
 	built, err := stepconfig.Build(s.List, env)
 	for i := range built {
 		l.confineStep(s, s.List[i], &built[i])
+		if l.cfg.Debug.covers(l.deployment().StepAdapters[built[i].Name]) {
+			built[i].Timeout = protocol.DebugTimeout
+		}
 	}
 	return built, err
 }

@@ -117,8 +117,9 @@ class Closed(_message.Message):
     def __init__(self, endpoint: _Optional[str] = ..., receive: bool = ...) -> None: ...
 
 class Configure(_message.Message):
-    __slots__ = ["cluster", "endpoints", "epoch", "host", "listeners", "node", "truncated_listings"]
+    __slots__ = ["cluster", "debug", "endpoints", "epoch", "host", "listeners", "node", "truncated_listings"]
     CLUSTER_FIELD_NUMBER: _ClassVar[int]
+    DEBUG_FIELD_NUMBER: _ClassVar[int]
     ENDPOINTS_FIELD_NUMBER: _ClassVar[int]
     EPOCH_FIELD_NUMBER: _ClassVar[int]
     HOST_FIELD_NUMBER: _ClassVar[int]
@@ -126,13 +127,14 @@ class Configure(_message.Message):
     NODE_FIELD_NUMBER: _ClassVar[int]
     TRUNCATED_LISTINGS_FIELD_NUMBER: _ClassVar[int]
     cluster: str
+    debug: bool
     endpoints: _containers.RepeatedCompositeFieldContainer[Endpoint]
     epoch: int
     host: str
     listeners: Listeners
     node: str
     truncated_listings: bool
-    def __init__(self, host: _Optional[str] = ..., node: _Optional[str] = ..., endpoints: _Optional[_Iterable[_Union[Endpoint, _Mapping]]] = ..., cluster: _Optional[str] = ..., epoch: _Optional[int] = ..., truncated_listings: bool = ..., listeners: _Optional[_Union[Listeners, _Mapping]] = ...) -> None: ...
+    def __init__(self, host: _Optional[str] = ..., node: _Optional[str] = ..., endpoints: _Optional[_Iterable[_Union[Endpoint, _Mapping]]] = ..., cluster: _Optional[str] = ..., epoch: _Optional[int] = ..., truncated_listings: bool = ..., listeners: _Optional[_Union[Listeners, _Mapping]] = ..., debug: bool = ...) -> None: ...
 
 class Content(_message.Message):
     __slots__ = ["context", "digest", "dropped", "gone", "key", "location", "parts"]
