@@ -127,6 +127,7 @@ type Env struct {
 	listeners   *atomic.Pointer[[]DeployedListener]
 	reportError func(err error)
 	reportFull  func(full bool)
+	metrics     *metricSet
 	checkpoints *endpoint // nil outside a running receive location
 }
 

@@ -19,6 +19,8 @@ type scope struct {
 	workers *workers.Pool // for operations
 	// checkpoints is used only in the root, so that IDs stay unique when an endpoint is reopened.
 	checkpoints checkpointCalls
+	// metrics is used only in an endpoint's scope.
+	metrics metricSet
 
 	// ctx is canceled when the scope ends. accepting is also canceled when a drain begins.
 	ctx           context.Context

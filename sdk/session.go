@@ -135,7 +135,7 @@ func (s *session) handle(m *adapterpb.ToAdapter) error {
 		s.lease.renew(bootclock.Time(k.Lease.GetDeadlineNs()))
 	case *adapterpb.ToAdapter_Ping:
 		s.out.putUrgent(&adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Pong{
-			Pong: &adapterpb.Pong{Number: k.Ping.GetNumber()}}})
+			Pong: &adapterpb.Pong{Number: k.Ping.GetNumber(), Metrics: s.currentMetrics()}}})
 	case *adapterpb.ToAdapter_Drain:
 		s.drain()
 	case *adapterpb.ToAdapter_Poll:

@@ -5,11 +5,16 @@ package develop
 import (
 	"context"
 	"fmt"
+	"io"
+	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/testkit/await"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -25,7 +30,8 @@ func TestMain(m *testing.M) {
 		Name: "erp", Version: version, Summary: "Discards messages.",
 		Send: sdk.Sends(func(_ context.Context, _ struct{}, env sdk.Env) (sdk.Sink, error) {
 			env.Log.Info("opened by version " + version)
-			return erp{env}, nil
+			env.AddCounter("logins", 1)
+			return erp{}, nil
 		}),
 		Steps: []sdk.StepType{sdk.NewStep(
 			sdk.StepInfo{Name: "unhurried", Summary: "Fails unless it has hours to finish."},
@@ -34,9 +40,9 @@ func TestMain(m *testing.M) {
 	})
 }
 
-type erp struct{ env sdk.Env }
+type erp struct{}
 
-func (e erp) Send(ctx context.Context, _ *sdk.Message) error {
+func (erp) Send(ctx context.Context, _ *sdk.Message) error {
 	return requireHours(ctx)
 }
 
@@ -86,16 +92,6 @@ func TestDevFindsAndReloadsTheProjectsAdapter(t *testing.T) {
 	}
 }
 
-func TestAdaptersFlagComesFirstAndHidesNothing(t *testing.T) {
-	skipIfShort(t)
-	p := newProject(t)
-	p.write("app.yaml", toERP)
-	p.build("adapters", "1.0.0")
-	p.build("other", "2.0.0")
-	p.dev("--adapters other")
-	p.await(".fairlead/node.log", "opened by version 2.0.0")
-}
-
 func TestDebuggingAnAdapterAndItsStep(t *testing.T) {
 	skipIfShort(t)
 	p := newProject(t)
@@ -104,8 +100,37 @@ func TestDebuggingAnAdapterAndItsStep(t *testing.T) {
 	p.run("dev --debug erp", 2, "fairlead-adapter-erp not found")
 	p.build("adapters", "1.0.0")
 	p.write("in/order", "pencils")
-	p.dev("--debug erp")
+	p.build("other", "2.0.0")
+	p.dev("--debug erp --adapters other") // which comes first, and does not hide the file adapter
+	p.await(".fairlead/node.log", "opened by version 2.0.0")
 	p.await("dev.log", "erp endpoints of host main: pid ")
 	p.await("dev.log", "erp steps of host main: pid ")
 	p.await("dev.log", "delivered  inbox/order")
+}
+
+func TestAdapterMetricsLastAsLongAsTheProcess(t *testing.T) {
+	skipIfShort(t)
+	p := newProject(t)
+	p.write("app.yaml", toERP)
+	p.build("adapters", "1.0.0")
+	p.dev("")
+	console := regexp.MustCompile(`http://\S+`).FindString(p.read("dev.log"))
+	const series = `fairlead_adapter_events_total{adapter="erp",endpoint="orders",host="main",metric="logins",side="send"} 1`
+	awaitSeries := func(want bool) {
+		await.Success(t, time.Minute, func() error {
+			response, err := http.Get(console + "/metrics")
+			if err != nil {
+				return err
+			}
+			defer response.Body.Close()
+			page, err := io.ReadAll(response.Body)
+			if got := strings.Contains(string(page), series); got != want {
+				return fmt.Errorf("series is exported: %t, want %t:\n%s", got, want, page)
+			}
+			return err
+		})
+	}
+	awaitSeries(true)
+	p.edit("app.yaml", "erp, endpoint: {}", "file, endpoint: {directory: out}")
+	awaitSeries(false)
 }

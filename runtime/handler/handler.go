@@ -138,9 +138,13 @@ type Handler struct {
 	stopping  atomic.Bool
 	streamErr error // valid after recvDone
 
+	warnMetrics sync.Once
+
 	mu    sync.Mutex
 	cause error // why the runtime killed the process, if it did
 	err   error // why the process exited; set before done is closed
+	// metrics is replaced by each Pong.
+	metrics []*adapterpb.Metric
 }
 
 // Start launches the process, verifies that its description matches the one found by Scan,

@@ -187,6 +187,7 @@ func (h *Handler) receiveLoop() {
 		switch k := m.GetKind().(type) {
 		case *adapterpb.FromAdapter_Pong:
 			h.notePong()
+			h.setMetrics(k.Pong.GetMetrics())
 		case *adapterpb.FromAdapter_Ready:
 			if h.isReady.Load() {
 				continue

@@ -38,6 +38,7 @@ func (n *Node) snapshot() telemetry.Snapshot {
 		Node: n.name, Leader: n.ledger.Leading(), Quorum: n.backend.Ready(n.ctx) == nil,
 		LeaseSeconds:  max(0, n.leaseHolder.Lease().Left().Seconds()),
 		LeaseRenewals: counts.Renewals, LeaseRenewalFailures: counts.RenewalFailures, LeaseLost: counts.Lost,
+		Adapters: n.launcher.Metrics(),
 	}
 	if end, _ := n.credentials.Expiry(now); end != nil {
 		snap.CertificateEnds = float64(end.Unix())

@@ -48,6 +48,9 @@ func (c *collector) Collect(ch chan<- prometheus.Metric) {
 		out.add(portNotices, float64(n.PossibleDuplicates), n.Port, api.NoticePossibleDuplicate)
 		out.add(portNotices, float64(n.ReplacedFiles), n.Port, api.NoticeFileReplaced)
 	}
+	for _, a := range s.Adapters {
+		out.adapter(a)
+	}
 	out.queueServer(s.QueueServer)
 	for location, n := range s.Missing {
 		out.add(locationMissing, float64(n), location)
@@ -69,6 +72,18 @@ func (p emitter) add(m metric, value float64, labels ...string) {
 		sample = prometheus.NewInvalidMetric(m.desc, err)
 	}
 	p.ch <- sample
+}
+
+func (p emitter) adapter(s AdapterSample) {
+	family := adapterValue
+	if s.Counter {
+		family = adapterEvents
+	}
+	side := "send"
+	if s.Receive {
+		side = "receive"
+	}
+	p.add(family, s.Value, s.Host, s.Adapter, s.Endpoint, side, s.Name)
 }
 
 func (p emitter) queueServer(s *QueueServerSample) {

@@ -151,6 +151,12 @@ var (
 		"Messages that this node sent although the port may already have had them.", "port")
 	portNotices = gauge("port_unacknowledged_notices",
 		"Messages with an unacknowledged notice from the last 24 hours, by kind: possible-duplicate or file-replaced. Every node reports the same value.", "port", "kind")
+
+	// An adapter chooses only a label's value, so its names cannot collide with a family.
+	adapterEvents = counter("adapter_events_total",
+		"A counter that an adapter publishes, named by the metric label. It restarts when the endpoint is reopened.", "host", "adapter", "endpoint", "side", "metric")
+	adapterValue = gauge("adapter_value",
+		"A gauge that an adapter publishes, named by the metric label.", "host", "adapter", "endpoint", "side", "metric")
 )
 
 // families lists all metric families.
@@ -159,6 +165,6 @@ var families = []metric{
 	groupOwners, groupOwnerInfo, groupActing, groupEpoch, groupUnowned, groupChanges, groupFailed, groupPlanned, groupTakeover, hostDependency,
 	locationState, locationReceived, locationInFlight, locationInDoubt, locationSuspended, locationHeld, locationSettling,
 	locationUndelivered, locationUndeliveredAge, locationMissing, attention,
-	portSent, portRetrying, portDown, portDuplicates, portNotices,
+	portSent, portRetrying, portDown, portDuplicates, portNotices, adapterEvents, adapterValue,
 	queueServerUp, queueServerMessages, queueServerBytes, queueServerMaxBytes, queueWaiting,
 }

@@ -38,6 +38,10 @@ func busy() Snapshot {
 		Locations: []api.LocationStatus{
 			{Name: "supplier-orders", State: "backing-off", Received: 812, InFlight: 3, InDoubt: 2, Suspended: 1, Held: 7, Settling: 5, Undelivered: 9, UndeliveredSince: api.Time(noon.Add(-time.Hour))},
 		},
+		Adapters: []AdapterSample{
+			{Host: "intake", Adapter: "redis", Endpoint: "erp", Name: "logins", Counter: true, Value: 3},
+			{Host: "intake", Adapter: "redis", Endpoint: "supplier-orders", Receive: true, Name: "lag_seconds", Value: 1.5},
+		},
 		Ports:   []api.PortStatus{{Name: "erp", Sent: 811, Retrying: 4, Down: true}},
 		Notices: []NoticeSample{{Port: "erp", Resent: 3, PossibleDuplicates: 2, ReplacedFiles: 1}},
 		Missing: map[string]int{"supplier-orders": 1}, Concerns: []ConcernSample{{"port", "erp", 1}},

@@ -36,6 +36,8 @@ type Snapshot struct {
 	Locations []api.LocationStatus
 	// Ports are the send ports of this node.
 	Ports []api.PortStatus
+	// Adapters are the metrics that this node's adapters publish.
+	Adapters []AdapterSample
 	// Notices has a sample for every deployed port. The counter must exist on every node before a
 	// failover, or Prometheus would not see its first increase.
 	Notices []NoticeSample
@@ -103,4 +105,13 @@ type QueueServerSample struct {
 type DependencySample struct {
 	Host, Name string
 	Met        bool
+}
+
+// AdapterSample is a counter or gauge that an adapter publishes for one of its endpoints.
+type AdapterSample struct {
+	Host, Adapter, Endpoint string
+	Receive                 bool
+	Name                    string
+	Counter                 bool
+	Value                   float64
 }

@@ -44,11 +44,12 @@
 package adapterpb
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -421,7 +422,7 @@ func (x Error_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Error_Kind.Descriptor instead.
 func (Error_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{74, 0}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{75, 0}
 }
 
 type Error_Check int32
@@ -470,7 +471,7 @@ func (x Error_Check) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Error_Check.Descriptor instead.
 func (Error_Check) EnumDescriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{74, 1}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{75, 1}
 }
 
 type DescribeRequest struct {
@@ -6314,8 +6315,11 @@ func (x *Ping) GetNumber() uint64 {
 }
 
 type Pong struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Number        uint64                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Number uint64                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`
+	// The current values of all of the adapter's own metrics. They replace those of the
+	// previous Pong. The runtime keeps at most 32 per endpoint and 4,096 per process.
+	Metrics       []*Metric `protobuf:"bytes,2,rep,name=metrics,proto3" json:"metrics,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6357,6 +6361,93 @@ func (x *Pong) GetNumber() uint64 {
 	return 0
 }
 
+func (x *Pong) GetMetrics() []*Metric {
+	if x != nil {
+		return x.Metrics
+	}
+	return nil
+}
+
+// Metric is a counter or gauge of an endpoint. The runtime ignores invalid and repeated ones.
+type Metric struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Endpoint string                 `protobuf:"bytes,1,opt,name=endpoint,proto3" json:"endpoint,omitempty"`
+	Receive  bool                   `protobuf:"varint,2,opt,name=receive,proto3" json:"receive,omitempty"`
+	// Matches [a-z][a-z0-9_]{0,63}.
+	Name string `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
+	// The metric is a counter rather than a gauge.
+	Counter bool `protobuf:"varint,4,opt,name=counter,proto3" json:"counter,omitempty"`
+	// Finite. For a counter, the total since the endpoint was opened, which is not negative.
+	Value         float64 `protobuf:"fixed64,5,opt,name=value,proto3" json:"value,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Metric) Reset() {
+	*x = Metric{}
+	mi := &file_sdk_proto_adapter_proto_msgTypes[74]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Metric) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Metric) ProtoMessage() {}
+
+func (x *Metric) ProtoReflect() protoreflect.Message {
+	mi := &file_sdk_proto_adapter_proto_msgTypes[74]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Metric.ProtoReflect.Descriptor instead.
+func (*Metric) Descriptor() ([]byte, []int) {
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{74}
+}
+
+func (x *Metric) GetEndpoint() string {
+	if x != nil {
+		return x.Endpoint
+	}
+	return ""
+}
+
+func (x *Metric) GetReceive() bool {
+	if x != nil {
+		return x.Receive
+	}
+	return false
+}
+
+func (x *Metric) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *Metric) GetCounter() bool {
+	if x != nil {
+		return x.Counter
+	}
+	return false
+}
+
+func (x *Metric) GetValue() float64 {
+	if x != nil {
+		return x.Value
+	}
+	return 0
+}
+
 type Error struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Kind  Error_Kind             `protobuf:"varint,1,opt,name=kind,proto3,enum=fairlead.adapter.v1.Error_Kind" json:"kind,omitempty"`
@@ -6382,7 +6473,7 @@ type Error struct {
 
 func (x *Error) Reset() {
 	*x = Error{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[74]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6394,7 +6485,7 @@ func (x *Error) String() string {
 func (*Error) ProtoMessage() {}
 
 func (x *Error) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[74]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6407,7 +6498,7 @@ func (x *Error) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Error.ProtoReflect.Descriptor instead.
 func (*Error) Descriptor() ([]byte, []int) {
-	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{74}
+	return file_sdk_proto_adapter_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *Error) GetKind() Error_Kind {
@@ -6477,7 +6568,7 @@ type CheckResponse_Problem struct {
 
 func (x *CheckResponse_Problem) Reset() {
 	*x = CheckResponse_Problem{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[77]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6489,7 +6580,7 @@ func (x *CheckResponse_Problem) String() string {
 func (*CheckResponse_Problem) ProtoMessage() {}
 
 func (x *CheckResponse_Problem) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[77]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6533,7 +6624,7 @@ type Examination_Step struct {
 
 func (x *Examination_Step) Reset() {
 	*x = Examination_Step{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[78]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6545,7 +6636,7 @@ func (x *Examination_Step) String() string {
 func (*Examination_Step) ProtoMessage() {}
 
 func (x *Examination_Step) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[78]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6595,7 +6686,7 @@ type Examination_Item struct {
 
 func (x *Examination_Item) Reset() {
 	*x = Examination_Item{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[79]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6607,7 +6698,7 @@ func (x *Examination_Item) String() string {
 func (*Examination_Item) ProtoMessage() {}
 
 func (x *Examination_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[79]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6655,7 +6746,7 @@ type Examination_Rejected struct {
 
 func (x *Examination_Rejected) Reset() {
 	*x = Examination_Rejected{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[80]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6667,7 +6758,7 @@ func (x *Examination_Rejected) String() string {
 func (*Examination_Rejected) ProtoMessage() {}
 
 func (x *Examination_Rejected) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[80]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6721,7 +6812,7 @@ type LeftOut_Group struct {
 
 func (x *LeftOut_Group) Reset() {
 	*x = LeftOut_Group{}
-	mi := &file_sdk_proto_adapter_proto_msgTypes[84]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6733,7 +6824,7 @@ func (x *LeftOut_Group) String() string {
 func (*LeftOut_Group) ProtoMessage() {}
 
 func (x *LeftOut_Group) ProtoReflect() protoreflect.Message {
-	mi := &file_sdk_proto_adapter_proto_msgTypes[84]
+	mi := &file_sdk_proto_adapter_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7290,9 +7381,16 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\x05Drain\"\t\n" +
 	"\aDrained\"\x1e\n" +
 	"\x04Ping\x12\x16\n" +
-	"\x06number\x18\x01 \x01(\x04R\x06number\"\x1e\n" +
+	"\x06number\x18\x01 \x01(\x04R\x06number\"U\n" +
 	"\x04Pong\x12\x16\n" +
-	"\x06number\x18\x01 \x01(\x04R\x06number\"\xa2\x03\n" +
+	"\x06number\x18\x01 \x01(\x04R\x06number\x125\n" +
+	"\ametrics\x18\x02 \x03(\v2\x1b.fairlead.adapter.v1.MetricR\ametrics\"\x82\x01\n" +
+	"\x06Metric\x12\x1a\n" +
+	"\bendpoint\x18\x01 \x01(\tR\bendpoint\x12\x18\n" +
+	"\areceive\x18\x02 \x01(\bR\areceive\x12\x12\n" +
+	"\x04name\x18\x03 \x01(\tR\x04name\x12\x18\n" +
+	"\acounter\x18\x04 \x01(\bR\acounter\x12\x14\n" +
+	"\x05value\x18\x05 \x01(\x01R\x05value\"\xa2\x03\n" +
 	"\x05Error\x123\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1f.fairlead.adapter.v1.Error.KindR\x04kind\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x18\n" +
@@ -7353,7 +7451,7 @@ func file_sdk_proto_adapter_proto_rawDescGZIP() []byte {
 }
 
 var file_sdk_proto_adapter_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
-var file_sdk_proto_adapter_proto_msgTypes = make([]protoimpl.MessageInfo, 88)
+var file_sdk_proto_adapter_proto_msgTypes = make([]protoimpl.MessageInfo, 89)
 var file_sdk_proto_adapter_proto_goTypes = []any{
 	(Verdict)(0),                  // 0: fairlead.adapter.v1.Verdict
 	(Arrival)(0),                  // 1: fairlead.adapter.v1.Arrival
@@ -7436,39 +7534,40 @@ var file_sdk_proto_adapter_proto_goTypes = []any{
 	(*Drained)(nil),               // 78: fairlead.adapter.v1.Drained
 	(*Ping)(nil),                  // 79: fairlead.adapter.v1.Ping
 	(*Pong)(nil),                  // 80: fairlead.adapter.v1.Pong
-	(*Error)(nil),                 // 81: fairlead.adapter.v1.Error
-	nil,                           // 82: fairlead.adapter.v1.StepConfig.FilesEntry
-	nil,                           // 83: fairlead.adapter.v1.StepResult.ContextEntry
-	(*CheckResponse_Problem)(nil), // 84: fairlead.adapter.v1.CheckResponse.Problem
-	(*Examination_Step)(nil),      // 85: fairlead.adapter.v1.Examination.Step
-	(*Examination_Item)(nil),      // 86: fairlead.adapter.v1.Examination.Item
-	(*Examination_Rejected)(nil),  // 87: fairlead.adapter.v1.Examination.Rejected
-	nil,                           // 88: fairlead.adapter.v1.Item.ContextEntry
-	nil,                           // 89: fairlead.adapter.v1.Response.ContextEntry
-	nil,                           // 90: fairlead.adapter.v1.Response.SummaryEntry
-	(*LeftOut_Group)(nil),         // 91: fairlead.adapter.v1.LeftOut.Group
-	nil,                           // 92: fairlead.adapter.v1.Content.ContextEntry
-	nil,                           // 93: fairlead.adapter.v1.Reading.ContextEntry
-	nil,                           // 94: fairlead.adapter.v1.Message.ContextEntry
+	(*Metric)(nil),                // 81: fairlead.adapter.v1.Metric
+	(*Error)(nil),                 // 82: fairlead.adapter.v1.Error
+	nil,                           // 83: fairlead.adapter.v1.StepConfig.FilesEntry
+	nil,                           // 84: fairlead.adapter.v1.StepResult.ContextEntry
+	(*CheckResponse_Problem)(nil), // 85: fairlead.adapter.v1.CheckResponse.Problem
+	(*Examination_Step)(nil),      // 86: fairlead.adapter.v1.Examination.Step
+	(*Examination_Item)(nil),      // 87: fairlead.adapter.v1.Examination.Item
+	(*Examination_Rejected)(nil),  // 88: fairlead.adapter.v1.Examination.Rejected
+	nil,                           // 89: fairlead.adapter.v1.Item.ContextEntry
+	nil,                           // 90: fairlead.adapter.v1.Response.ContextEntry
+	nil,                           // 91: fairlead.adapter.v1.Response.SummaryEntry
+	(*LeftOut_Group)(nil),         // 92: fairlead.adapter.v1.LeftOut.Group
+	nil,                           // 93: fairlead.adapter.v1.Content.ContextEntry
+	nil,                           // 94: fairlead.adapter.v1.Reading.ContextEntry
+	nil,                           // 95: fairlead.adapter.v1.Message.ContextEntry
 }
 var file_sdk_proto_adapter_proto_depIdxs = []int32{
 	19,  // 0: fairlead.adapter.v1.Description.receive:type_name -> fairlead.adapter.v1.Side
 	19,  // 1: fairlead.adapter.v1.Description.send:type_name -> fairlead.adapter.v1.Side
 	9,   // 2: fairlead.adapter.v1.Description.steps:type_name -> fairlead.adapter.v1.StepDescription
-	82,  // 3: fairlead.adapter.v1.StepConfig.files:type_name -> fairlead.adapter.v1.StepConfig.FilesEntry
-	81,  // 4: fairlead.adapter.v1.StepState.error:type_name -> fairlead.adapter.v1.Error
+	83,  // 3: fairlead.adapter.v1.StepConfig.files:type_name -> fairlead.adapter.v1.StepConfig.FilesEntry
+	82,  // 4: fairlead.adapter.v1.StepState.error:type_name -> fairlead.adapter.v1.Error
 	64,  // 5: fairlead.adapter.v1.ProcessRequest.inputs:type_name -> fairlead.adapter.v1.Message
 	16,  // 6: fairlead.adapter.v1.ProcessResponse.results:type_name -> fairlead.adapter.v1.StepResult
 	2,   // 7: fairlead.adapter.v1.StepResult.kind:type_name -> fairlead.adapter.v1.StepResult.Kind
 	59,  // 8: fairlead.adapter.v1.StepResult.content:type_name -> fairlead.adapter.v1.Part
-	83,  // 9: fairlead.adapter.v1.StepResult.context:type_name -> fairlead.adapter.v1.StepResult.ContextEntry
+	84,  // 9: fairlead.adapter.v1.StepResult.context:type_name -> fairlead.adapter.v1.StepResult.ContextEntry
 	17,  // 10: fairlead.adapter.v1.StepResult.format:type_name -> fairlead.adapter.v1.Format
 	18,  // 11: fairlead.adapter.v1.StepResult.records:type_name -> fairlead.adapter.v1.RecordCounts
-	84,  // 12: fairlead.adapter.v1.CheckResponse.problems:type_name -> fairlead.adapter.v1.CheckResponse.Problem
+	85,  // 12: fairlead.adapter.v1.CheckResponse.problems:type_name -> fairlead.adapter.v1.CheckResponse.Problem
 	31,  // 13: fairlead.adapter.v1.ExamineRequest.endpoint:type_name -> fairlead.adapter.v1.Endpoint
-	85,  // 14: fairlead.adapter.v1.Examination.steps:type_name -> fairlead.adapter.v1.Examination.Step
-	86,  // 15: fairlead.adapter.v1.Examination.items:type_name -> fairlead.adapter.v1.Examination.Item
-	87,  // 16: fairlead.adapter.v1.Examination.rejected:type_name -> fairlead.adapter.v1.Examination.Rejected
+	86,  // 14: fairlead.adapter.v1.Examination.steps:type_name -> fairlead.adapter.v1.Examination.Step
+	87,  // 15: fairlead.adapter.v1.Examination.items:type_name -> fairlead.adapter.v1.Examination.Item
+	88,  // 16: fairlead.adapter.v1.Examination.rejected:type_name -> fairlead.adapter.v1.Examination.Rejected
 	28,  // 17: fairlead.adapter.v1.ToAdapter.configure:type_name -> fairlead.adapter.v1.Configure
 	37,  // 18: fairlead.adapter.v1.ToAdapter.lease:type_name -> fairlead.adapter.v1.Lease
 	38,  // 19: fairlead.adapter.v1.ToAdapter.poll:type_name -> fairlead.adapter.v1.Poll
@@ -7520,71 +7619,72 @@ var file_sdk_proto_adapter_proto_depIdxs = []int32{
 	76,  // 65: fairlead.adapter.v1.Ready.rejected:type_name -> fairlead.adapter.v1.EndpointState
 	31,  // 66: fairlead.adapter.v1.Open.endpoint:type_name -> fairlead.adapter.v1.Endpoint
 	32,  // 67: fairlead.adapter.v1.Opened.ready:type_name -> fairlead.adapter.v1.Ready
-	81,  // 68: fairlead.adapter.v1.Recalled.error:type_name -> fairlead.adapter.v1.Error
-	88,  // 69: fairlead.adapter.v1.Item.context:type_name -> fairlead.adapter.v1.Item.ContextEntry
+	82,  // 68: fairlead.adapter.v1.Recalled.error:type_name -> fairlead.adapter.v1.Error
+	89,  // 69: fairlead.adapter.v1.Item.context:type_name -> fairlead.adapter.v1.Item.ContextEntry
 	43,  // 70: fairlead.adapter.v1.Item.request:type_name -> fairlead.adapter.v1.Request
-	89,  // 71: fairlead.adapter.v1.Response.context:type_name -> fairlead.adapter.v1.Response.ContextEntry
+	90,  // 71: fairlead.adapter.v1.Response.context:type_name -> fairlead.adapter.v1.Response.ContextEntry
 	59,  // 72: fairlead.adapter.v1.Response.spooled:type_name -> fairlead.adapter.v1.Part
-	90,  // 73: fairlead.adapter.v1.Response.summary:type_name -> fairlead.adapter.v1.Response.SummaryEntry
+	91,  // 73: fairlead.adapter.v1.Response.summary:type_name -> fairlead.adapter.v1.Response.SummaryEntry
 	42,  // 74: fairlead.adapter.v1.Listing.items:type_name -> fairlead.adapter.v1.Item
 	42,  // 75: fairlead.adapter.v1.Listing.held_back:type_name -> fairlead.adapter.v1.Item
-	81,  // 76: fairlead.adapter.v1.Checkpointed.error:type_name -> fairlead.adapter.v1.Error
-	81,  // 77: fairlead.adapter.v1.PositionSet.error:type_name -> fairlead.adapter.v1.Error
-	91,  // 78: fairlead.adapter.v1.LeftOut.groups:type_name -> fairlead.adapter.v1.LeftOut.Group
+	82,  // 76: fairlead.adapter.v1.Checkpointed.error:type_name -> fairlead.adapter.v1.Error
+	82,  // 77: fairlead.adapter.v1.PositionSet.error:type_name -> fairlead.adapter.v1.Error
+	92,  // 78: fairlead.adapter.v1.LeftOut.groups:type_name -> fairlead.adapter.v1.LeftOut.Group
 	42,  // 79: fairlead.adapter.v1.Offer.item:type_name -> fairlead.adapter.v1.Item
 	56,  // 80: fairlead.adapter.v1.Offer.content:type_name -> fairlead.adapter.v1.Content
-	92,  // 81: fairlead.adapter.v1.Content.context:type_name -> fairlead.adapter.v1.Content.ContextEntry
+	93,  // 81: fairlead.adapter.v1.Content.context:type_name -> fairlead.adapter.v1.Content.ContextEntry
 	59,  // 82: fairlead.adapter.v1.Content.parts:type_name -> fairlead.adapter.v1.Part
 	57,  // 83: fairlead.adapter.v1.Content.dropped:type_name -> fairlead.adapter.v1.Dropped
-	93,  // 84: fairlead.adapter.v1.Reading.context:type_name -> fairlead.adapter.v1.Reading.ContextEntry
+	94,  // 84: fairlead.adapter.v1.Reading.context:type_name -> fairlead.adapter.v1.Reading.ContextEntry
 	59,  // 85: fairlead.adapter.v1.Reading.part:type_name -> fairlead.adapter.v1.Part
 	17,  // 86: fairlead.adapter.v1.Part.format:type_name -> fairlead.adapter.v1.Format
-	81,  // 87: fairlead.adapter.v1.ReadFailed.error:type_name -> fairlead.adapter.v1.Error
+	82,  // 87: fairlead.adapter.v1.ReadFailed.error:type_name -> fairlead.adapter.v1.Error
 	0,   // 88: fairlead.adapter.v1.Settle.verdict:type_name -> fairlead.adapter.v1.Verdict
 	62,  // 89: fairlead.adapter.v1.Settle.answer:type_name -> fairlead.adapter.v1.Answer
 	45,  // 90: fairlead.adapter.v1.Answer.response:type_name -> fairlead.adapter.v1.Response
-	81,  // 91: fairlead.adapter.v1.Settled.error:type_name -> fairlead.adapter.v1.Error
-	94,  // 92: fairlead.adapter.v1.Message.context:type_name -> fairlead.adapter.v1.Message.ContextEntry
+	82,  // 91: fairlead.adapter.v1.Settled.error:type_name -> fairlead.adapter.v1.Error
+	95,  // 92: fairlead.adapter.v1.Message.context:type_name -> fairlead.adapter.v1.Message.ContextEntry
 	59,  // 93: fairlead.adapter.v1.Message.parts:type_name -> fairlead.adapter.v1.Part
 	69,  // 94: fairlead.adapter.v1.Message.staging:type_name -> fairlead.adapter.v1.Staging
 	64,  // 95: fairlead.adapter.v1.Send.message:type_name -> fairlead.adapter.v1.Message
 	64,  // 96: fairlead.adapter.v1.Publish.message:type_name -> fairlead.adapter.v1.Message
 	3,   // 97: fairlead.adapter.v1.Mark.action:type_name -> fairlead.adapter.v1.Mark.Action
 	1,   // 98: fairlead.adapter.v1.Resolved.arrival:type_name -> fairlead.adapter.v1.Arrival
-	81,  // 99: fairlead.adapter.v1.Resolved.error:type_name -> fairlead.adapter.v1.Error
-	81,  // 100: fairlead.adapter.v1.Sent.error:type_name -> fairlead.adapter.v1.Error
+	82,  // 99: fairlead.adapter.v1.Resolved.error:type_name -> fairlead.adapter.v1.Error
+	82,  // 100: fairlead.adapter.v1.Sent.error:type_name -> fairlead.adapter.v1.Error
 	57,  // 101: fairlead.adapter.v1.Sent.dropped:type_name -> fairlead.adapter.v1.Dropped
 	45,  // 102: fairlead.adapter.v1.Sent.response:type_name -> fairlead.adapter.v1.Response
 	64,  // 103: fairlead.adapter.v1.Probe.message:type_name -> fairlead.adapter.v1.Message
 	1,   // 104: fairlead.adapter.v1.Probed.arrival:type_name -> fairlead.adapter.v1.Arrival
-	81,  // 105: fairlead.adapter.v1.Probed.error:type_name -> fairlead.adapter.v1.Error
+	82,  // 105: fairlead.adapter.v1.Probed.error:type_name -> fairlead.adapter.v1.Error
 	4,   // 106: fairlead.adapter.v1.EndpointState.state:type_name -> fairlead.adapter.v1.EndpointState.State
-	81,  // 107: fairlead.adapter.v1.EndpointState.error:type_name -> fairlead.adapter.v1.Error
-	5,   // 108: fairlead.adapter.v1.Error.kind:type_name -> fairlead.adapter.v1.Error.Kind
-	6,   // 109: fairlead.adapter.v1.Error.check:type_name -> fairlead.adapter.v1.Error.Check
-	7,   // 110: fairlead.adapter.v1.Adapter.Describe:input_type -> fairlead.adapter.v1.DescribeRequest
-	20,  // 111: fairlead.adapter.v1.Adapter.Check:input_type -> fairlead.adapter.v1.CheckRequest
-	22,  // 112: fairlead.adapter.v1.Adapter.Examine:input_type -> fairlead.adapter.v1.ExamineRequest
-	24,  // 113: fairlead.adapter.v1.Adapter.Run:input_type -> fairlead.adapter.v1.ToAdapter
-	25,  // 114: fairlead.adapter.v1.Adapter.RunFramed:input_type -> fairlead.adapter.v1.ToAdapterFrame
-	10,  // 115: fairlead.adapter.v1.Steps.CheckStep:input_type -> fairlead.adapter.v1.StepConfig
-	10,  // 116: fairlead.adapter.v1.Steps.OpenStep:input_type -> fairlead.adapter.v1.StepConfig
-	12,  // 117: fairlead.adapter.v1.Steps.CloseStep:input_type -> fairlead.adapter.v1.CloseStepRequest
-	14,  // 118: fairlead.adapter.v1.Steps.Process:input_type -> fairlead.adapter.v1.ProcessRequest
-	8,   // 119: fairlead.adapter.v1.Adapter.Describe:output_type -> fairlead.adapter.v1.Description
-	21,  // 120: fairlead.adapter.v1.Adapter.Check:output_type -> fairlead.adapter.v1.CheckResponse
-	23,  // 121: fairlead.adapter.v1.Adapter.Examine:output_type -> fairlead.adapter.v1.Examination
-	27,  // 122: fairlead.adapter.v1.Adapter.Run:output_type -> fairlead.adapter.v1.FromAdapter
-	26,  // 123: fairlead.adapter.v1.Adapter.RunFramed:output_type -> fairlead.adapter.v1.FromAdapterFrame
-	21,  // 124: fairlead.adapter.v1.Steps.CheckStep:output_type -> fairlead.adapter.v1.CheckResponse
-	11,  // 125: fairlead.adapter.v1.Steps.OpenStep:output_type -> fairlead.adapter.v1.StepState
-	13,  // 126: fairlead.adapter.v1.Steps.CloseStep:output_type -> fairlead.adapter.v1.CloseStepResponse
-	15,  // 127: fairlead.adapter.v1.Steps.Process:output_type -> fairlead.adapter.v1.ProcessResponse
-	119, // [119:128] is the sub-list for method output_type
-	110, // [110:119] is the sub-list for method input_type
-	110, // [110:110] is the sub-list for extension type_name
-	110, // [110:110] is the sub-list for extension extendee
-	0,   // [0:110] is the sub-list for field type_name
+	82,  // 107: fairlead.adapter.v1.EndpointState.error:type_name -> fairlead.adapter.v1.Error
+	81,  // 108: fairlead.adapter.v1.Pong.metrics:type_name -> fairlead.adapter.v1.Metric
+	5,   // 109: fairlead.adapter.v1.Error.kind:type_name -> fairlead.adapter.v1.Error.Kind
+	6,   // 110: fairlead.adapter.v1.Error.check:type_name -> fairlead.adapter.v1.Error.Check
+	7,   // 111: fairlead.adapter.v1.Adapter.Describe:input_type -> fairlead.adapter.v1.DescribeRequest
+	20,  // 112: fairlead.adapter.v1.Adapter.Check:input_type -> fairlead.adapter.v1.CheckRequest
+	22,  // 113: fairlead.adapter.v1.Adapter.Examine:input_type -> fairlead.adapter.v1.ExamineRequest
+	24,  // 114: fairlead.adapter.v1.Adapter.Run:input_type -> fairlead.adapter.v1.ToAdapter
+	25,  // 115: fairlead.adapter.v1.Adapter.RunFramed:input_type -> fairlead.adapter.v1.ToAdapterFrame
+	10,  // 116: fairlead.adapter.v1.Steps.CheckStep:input_type -> fairlead.adapter.v1.StepConfig
+	10,  // 117: fairlead.adapter.v1.Steps.OpenStep:input_type -> fairlead.adapter.v1.StepConfig
+	12,  // 118: fairlead.adapter.v1.Steps.CloseStep:input_type -> fairlead.adapter.v1.CloseStepRequest
+	14,  // 119: fairlead.adapter.v1.Steps.Process:input_type -> fairlead.adapter.v1.ProcessRequest
+	8,   // 120: fairlead.adapter.v1.Adapter.Describe:output_type -> fairlead.adapter.v1.Description
+	21,  // 121: fairlead.adapter.v1.Adapter.Check:output_type -> fairlead.adapter.v1.CheckResponse
+	23,  // 122: fairlead.adapter.v1.Adapter.Examine:output_type -> fairlead.adapter.v1.Examination
+	27,  // 123: fairlead.adapter.v1.Adapter.Run:output_type -> fairlead.adapter.v1.FromAdapter
+	26,  // 124: fairlead.adapter.v1.Adapter.RunFramed:output_type -> fairlead.adapter.v1.FromAdapterFrame
+	21,  // 125: fairlead.adapter.v1.Steps.CheckStep:output_type -> fairlead.adapter.v1.CheckResponse
+	11,  // 126: fairlead.adapter.v1.Steps.OpenStep:output_type -> fairlead.adapter.v1.StepState
+	13,  // 127: fairlead.adapter.v1.Steps.CloseStep:output_type -> fairlead.adapter.v1.CloseStepResponse
+	15,  // 128: fairlead.adapter.v1.Steps.Process:output_type -> fairlead.adapter.v1.ProcessResponse
+	120, // [120:129] is the sub-list for method output_type
+	111, // [111:120] is the sub-list for method input_type
+	111, // [111:111] is the sub-list for extension type_name
+	111, // [111:111] is the sub-list for extension extendee
+	0,   // [0:111] is the sub-list for field type_name
 }
 
 func init() { file_sdk_proto_adapter_proto_init() }
@@ -7649,7 +7749,7 @@ func file_sdk_proto_adapter_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sdk_proto_adapter_proto_rawDesc), len(file_sdk_proto_adapter_proto_rawDesc)),
 			NumEnums:      7,
-			NumMessages:   88,
+			NumMessages:   89,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

@@ -173,6 +173,7 @@ func eachField(m protoreflect.Message, text string, visit func(name protoreflect
 				protoreflect.Uint32Kind:  protoreflect.ValueOfUint32(1 << 31),
 				protoreflect.Uint64Kind:  protoreflect.ValueOfUint64(1 << 63),
 				protoreflect.Fixed64Kind: protoreflect.ValueOfUint64(1 << 63),
+				protoreflect.DoubleKind:  protoreflect.ValueOfFloat64(1.5),
 			}[f.Kind()])
 			visit(f.FullName(), f.Kind() == protoreflect.StringKind)
 		}

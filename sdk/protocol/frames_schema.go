@@ -71,7 +71,7 @@ func (f *schemaField) consume(wireType protowire.Type, data []byte) int {
 			_, n := protowire.ConsumeVarint(data)
 			return n
 		}
-	case protoreflect.Fixed64Kind:
+	case protoreflect.Fixed64Kind, protoreflect.DoubleKind:
 		if wireType == protowire.Fixed64Type {
 			_, n := protowire.ConsumeFixed64(data)
 			return n

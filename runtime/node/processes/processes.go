@@ -56,6 +56,7 @@ type Launcher struct {
 	pool *handler.Pool // processes of warm standbys
 	// examining has an element for each running endpoint check of a drill.
 	examining chan struct{}
+	handlers  handlerSet
 }
 
 // New returns a Launcher. Call Close when done.
@@ -107,6 +108,7 @@ func (l *Launcher) Launch(ctx context.Context, h Handler, receive func(*adapterp
 	if err != nil {
 		return nil, err // not p: a nil pointer in an interface is not nil
 	}
+	l.handlers.add(handlerID{h.Host.Name, h.Adapter}, p)
 	l.cfg.Debug.announce(h.Adapter, Debuggee{PID: p.PID(), Path: binary.Path, Host: h.Host.Name, Runs: "endpoints"})
 	return p, nil
 }

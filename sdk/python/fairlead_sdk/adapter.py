@@ -44,6 +44,11 @@ class Env:
     report_error: Callable[[Optional[BaseException]], None] = lambda err: None
     """Shows an error that stops progress and that no method raises, such as a failure of background work.
     The endpoint counts as failing, which raises an alert, until this is called with None."""
+    add_counter: Callable[[str, float], None] = lambda name, n: None
+    """Adds to a counter in the node's /metrics. A name matches [a-z][a-z0-9_]{0,63}, and an endpoint can
+    have 32 metrics. Invalid calls are ignored, and the first one is logged."""
+    set_gauge: Callable[[str, float], None] = lambda name, value: None
+    """Sets a gauge in the node's /metrics. Names and limits are as for add_counter."""
 
 
 @dataclass(frozen=True)

@@ -536,6 +536,20 @@ class Message(_message.Message):
     staging: Staging
     def __init__(self, id: _Optional[str] = ..., context: _Optional[_Mapping[str, str]] = ..., parts: _Optional[_Iterable[_Union[Part, _Mapping]]] = ..., redelivered: bool = ..., attempted: bool = ..., delivery_id: _Optional[str] = ..., staging: _Optional[_Union[Staging, _Mapping]] = ...) -> None: ...
 
+class Metric(_message.Message):
+    __slots__ = ["counter", "endpoint", "name", "receive", "value"]
+    COUNTER_FIELD_NUMBER: _ClassVar[int]
+    ENDPOINT_FIELD_NUMBER: _ClassVar[int]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    RECEIVE_FIELD_NUMBER: _ClassVar[int]
+    VALUE_FIELD_NUMBER: _ClassVar[int]
+    counter: bool
+    endpoint: str
+    name: str
+    receive: bool
+    value: float
+    def __init__(self, endpoint: _Optional[str] = ..., receive: bool = ..., name: _Optional[str] = ..., counter: bool = ..., value: _Optional[float] = ...) -> None: ...
+
 class Offer(_message.Message):
     __slots__ = ["content", "former_key", "fresh", "item", "location", "timeout_ms", "widens"]
     CONTENT_FIELD_NUMBER: _ClassVar[int]
@@ -611,10 +625,12 @@ class Poll(_message.Message):
     def __init__(self, location: _Optional[str] = ...) -> None: ...
 
 class Pong(_message.Message):
-    __slots__ = ["number"]
+    __slots__ = ["metrics", "number"]
+    METRICS_FIELD_NUMBER: _ClassVar[int]
     NUMBER_FIELD_NUMBER: _ClassVar[int]
+    metrics: _containers.RepeatedCompositeFieldContainer[Metric]
     number: int
-    def __init__(self, number: _Optional[int] = ...) -> None: ...
+    def __init__(self, number: _Optional[int] = ..., metrics: _Optional[_Iterable[_Union[Metric, _Mapping]]] = ...) -> None: ...
 
 class PositionSet(_message.Message):
     __slots__ = ["error", "id", "location"]

@@ -12,6 +12,7 @@ from .endpoint import BackgroundError, Location
 from .errors import Disconnected
 from .lease import Lease
 from .logs import logger
+from .metrics import MAX_PROCESS_METRICS, Metrics
 from .polling import PolledLocation
 from .port import Port
 from .properties import decode
@@ -33,6 +34,7 @@ class Session(Scope):
         self._configured = False
         self._locations: dict[str, Location] = {}
         self._ports: dict[str, Port] = {}
+        self._metrics: list[Metrics] = []
 
     def serve(self, messages: Iterable[pb.ToAdapter]) -> Iterator[list[pb.FromAdapter]]:
         """Yields batches of messages to send, until the session ends."""
@@ -53,7 +55,7 @@ class Session(Scope):
     def _handle(self, m: pb.ToAdapter) -> None:
         kind = m.WhichOneof("kind")
         if kind == "ping":
-            self.out.urgent(pb.FromAdapter(pong=pb.Pong(number=m.ping.number)))
+            self.out.urgent(pb.FromAdapter(pong=pb.Pong(number=m.ping.number, metrics=self._current_metrics())))
         elif kind == "lease":
             self.lease.renew(m.lease.deadline_ns)
         elif kind == "configure":
@@ -69,6 +71,11 @@ class Session(Scope):
             self._handle_location_request(kind, m)
         elif kind != "growth":  # only for streaming ports, which this SDK does not support
             self._log.warning("ignoring message of unknown kind; the runtime may be newer than the adapter")
+
+    def _current_metrics(self) -> list[pb.Metric]:
+        current = [metric for metrics in self._metrics for metric in metrics.current()]
+        # One more than the limit makes the runtime log that some are missing.
+        return current[: MAX_PROCESS_METRICS + 1]
 
     def _handle_port_request(self, kind: str, m: pb.ToAdapter) -> None:
         request = getattr(m, kind)
@@ -143,8 +150,11 @@ class Session(Scope):
             raise ValueError(f"adapter {self._adapter.name} cannot {'receive' if e.receive else 'send'}")
         opened: Optional[Union[Location, Port]] = None
         background = BackgroundError()
+        log = logger(endpoint=e.name, side="receive" if e.receive else "send")
+        metrics = Metrics(e, log)
+        self._metrics.append(metrics)
         env = Env(
-            endpoint=e.name, log=logger(endpoint=e.name, side="receive" if e.receive else "send"),
+            endpoint=e.name, log=log, add_counter=metrics.add_counter, set_gauge=metrics.set_gauge,
             host=c.host, node=c.node, cluster=c.cluster, epoch=c.epoch, ordered=e.receive and e.ordered,
             max_in_flight=max(1, e.max_in_flight), former_names=tuple(e.former_names),
             note=lambda text: opened.note(text) if opened else None,
