@@ -20,6 +20,9 @@ const (
 	overlap = 10 * time.Second
 	// maxListed is the API's limit.
 	maxListed = 10000
+	// startGrace is how long hosts may take to start, as after every reload, without a warning.
+	startGrace   = 5 * time.Second
+	hostStarting = "host-starting"
 )
 
 // feed prints changes of messages and alerts. After an error, the next round catches up.
@@ -33,6 +36,8 @@ type feed struct {
 	truncated bool
 	// alerts has the titles of the current alerts, by key.
 	alerts map[string]string
+	// startingSince is when hosts were first seen starting, or zero if none is.
+	startingSince time.Time
 }
 
 // progress is what was last reported about a message.
@@ -102,6 +107,9 @@ func (f *feed) report(ctx context.Context, id string, was progress) {
 		}
 		return
 	}
+	if m.State == api.MessageSettled && !hasOutcome(m) {
+		return
+	}
 	p, name := progressOf(m), appname.Local(m.Location)+"/"+cmp.Or(m.Name, m.ID)
 	switch f.messages[id] = p; {
 	case p == was || p.kind == "":
@@ -111,6 +119,18 @@ func (f *feed) report(ctx context.Context, id string, was progress) {
 	default:
 		f.print.printf(p.kind, "%s: %s", name, p.reason)
 	}
+}
+
+// hasOutcome reports whether the history records what became of a message. Its state is not enough:
+// a message in a slow step is not in the ledger yet, and so is listed as settled.
+func hasOutcome(m *api.Message) bool {
+	outcomes := []string{api.StepSent, api.StepSplit, api.StepDropped, api.StepFailed, api.StepDiscarded}
+	for _, s := range m.History {
+		if slices.Contains(outcomes, s.Kind) {
+			return true
+		}
+	}
+	return m.Settled != nil
 }
 
 // outcome describes where a finished message went.
@@ -147,7 +167,7 @@ func (f *feed) reportAlerts(ctx context.Context) {
 		return
 	}
 	now := map[string]string{}
-	for _, a := range status.Attention {
+	for _, a := range f.withoutBriefStart(status.Attention, time.Now()) {
 		if now[a.Key] = a.Title; f.alerts[a.Key] == "" {
 			f.print.printf(Warning, "%s", a.Text)
 		}
@@ -158,4 +178,18 @@ func (f *feed) reportAlerts(ctx context.Context) {
 		}
 	}
 	f.alerts = now
+}
+
+// withoutBriefStart removes the alert about starting hosts until it has lasted for startGrace.
+func (f *feed) withoutBriefStart(alerts []api.Attention, now time.Time) []api.Attention {
+	isStarting := func(a api.Attention) bool { return a.Type == hostStarting }
+	if !slices.ContainsFunc(alerts, isStarting) {
+		f.startingSince = time.Time{}
+		return alerts
+	}
+	f.startingSince = cmp.Or(f.startingSince, now)
+	if now.Sub(f.startingSince) < startGrace {
+		return slices.DeleteFunc(alerts, isStarting)
+	}
+	return alerts
 }

@@ -1,0 +1,49 @@
+package devmode
+
+import (
+	"encoding/json"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/fairlead-io/fairlead/runtime/api"
+)
+
+func TestMessageInASlowStepIsNotReportedAsDropped(t *testing.T) {
+	latest := make(chan string, 1)
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		json.NewEncoder(w).Encode(map[string]any{"state": api.MessageSettled, "history": []map[string]string{{"kind": <-latest}}})
+	}))
+	defer server.Close()
+	client, err := api.Dial(server.URL)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	var got []string
+	f := newFeed(client, func(l Line) { got = append(got, l.Kind) })
+	for _, step := range []string{api.StepReceived, api.StepSent} {
+		latest <- step
+		f.report(t.Context(), "1", f.messages["1"])
+	}
+	if want := []string{Delivered}; !slices.Equal(got, want) {
+		t.Errorf("printed %q, want %q", got, want)
+	}
+}
+
+func TestOnlyASlowStartIsAWarning(t *testing.T) {
+	var f feed
+	now := time.Now()
+	for i, round := range []struct {
+		alert string
+		want  int
+	}{{hostStarting, 0}, {hostStarting, 1}, {"port-down", 1}, {hostStarting, 0}} {
+		now = now.Add(startGrace)
+		if got := f.withoutBriefStart([]api.Attention{{Type: round.alert}}, now); len(got) != round.want {
+			t.Errorf("round %d: got %v, want %d alerts", i, got, round.want)
+		}
+	}
+}
