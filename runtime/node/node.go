@@ -52,15 +52,21 @@ import (
 // Config configures a Node.
 type Config struct {
 	// File is the validated node file.
-	File    *config.Node
+	File *config.Node
+	// Version is the Fairlead version that the node reports to the cluster.
 	Version string
 	Log     *slog.Logger
 	// Certifier is the SHA-256 of the proof that this process's guardian presents once it has
-	// confirmed that the node and its adapter processes are dead. It is empty if there is no
-	// guardian.
+	// confirmed that the node and its adapter processes are dead.
+	//
+	// Leave it empty in an embedded node, which has no guardian. Delivery guarantees are the same,
+	// but failover after a crash is slower: other nodes wait for the lease to expire. Nothing
+	// restarts a node that crashes or hangs, so run the program under a service manager, and exit
+	// when [Node.Done] is closed.
 	Certifier []byte
 	// Lock is the data directory's lock, which every adapter process inherits. LockID identifies
-	// it; see package datadir. Both are zero if there is no lock.
+	// it; see package datadir. If Lock is nil, Start takes the lock and Stop releases it. Start
+	// fails if another node still holds it after 30 seconds.
 	Lock   *os.File
 	LockID string
 	// AwaitDeploy keeps stored deployments from running until this node has accepted a deployment.
@@ -82,6 +88,7 @@ type Config struct {
 type Node struct {
 	cfg  Config
 	name string
+	lock directoryLock
 	// disk identifies the storage of this node's ledger, and queueDisk that of its queues.
 	disk, queueDisk string
 	newDisk         bool // the node started without a ledger
@@ -185,6 +192,7 @@ func (n *Node) Start(ctx context.Context) (err error) {
 		}
 	}()
 	for _, open := range []func(context.Context) error{
+		n.lockDirectory,
 		n.openStores, n.openTracing, n.openTransport, n.openLedger, n.openMonitor, n.openMembership, n.openOwnership, n.openBackend, n.openAPI,
 	} {
 		if err := open(ctx); err != nil {
@@ -310,6 +318,8 @@ func (n *Node) closeAll(ctx context.Context) error {
 	if n.traffic != nil {
 		n.traffic.Save()
 	}
+	// The tasks write to the directory until they end, so the lock outlasts the closers.
+	errs = append(errs, n.lock.release())
 	return errors.Join(errs...)
 }
 

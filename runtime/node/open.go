@@ -251,10 +251,7 @@ func (n *Node) openGroups() {
 	n.onStop(n.queues.Start())
 	n.keptServers = kept.NewServers(kept.ServersConfig{Access: n.queues.Access, Problem: n.queues.Problem, Log: n.log})
 	n.onStop(func(context.Context) error { n.keptServers.Close(); return nil })
-	var inherit []*os.File
-	if n.cfg.Lock != nil {
-		inherit = append(inherit, n.cfg.Lock)
-	}
+	inherit := []*os.File{n.lock.file}
 	n.launcher = processes.New(processes.Config{
 		Node: n.name, Ledger: n.ledger, Deployed: n.deployed, Peers: n.peers, Adapters: n.adapters, Succession: n.succession,
 		Resolver: n.resolver(), Commands: n.cfg.File.Secrets, Debug: n.cfg.Debug,
@@ -292,7 +289,7 @@ func (n *Node) openGroups() {
 func (n *Node) session(incarnation string) *pb.Session {
 	s := &pb.Session{
 		Incarnation: incarnation, Node: n.name, Role: n.cfg.File.Node.Role, Version: n.cfg.Version,
-		Certifier: n.cfg.Certifier, Lock: n.cfg.LockID, Machine: ledger.MachineVersion,
+		Certifier: n.cfg.Certifier, Lock: n.lock.id, Machine: ledger.MachineVersion,
 		Recipient: n.identity.Recipient(), Profile: n.settings.Start().Name, FileProfile: n.cfg.File.Cluster.Profile,
 		FileSettings: n.settings.FileSettings(), AddressRefusal: floatingip.Refusal(),
 	}
