@@ -9,10 +9,35 @@ into that file makes the checksum cover them too.
 from __future__ import annotations
 
 import argparse
+import os
 import pathlib
 import shutil
+import stat
 import tempfile
-import zipapp
+import zipfile
+
+
+def _write_archive(root: pathlib.Path, output: pathlib.Path, python: str) -> None:
+    """Writes a zip application that depends only on the files' names and content.
+
+    zipapp would record times and permissions, so a pinned checksum could not be reproduced.
+    """
+    with output.open("wb") as file:
+        file.write(b"#!" + os.fsencode(python) + b"\n")
+        with zipfile.ZipFile(file, "w") as archive:
+            for name in sorted(path.relative_to(root).as_posix() for path in root.rglob("*")):
+                path = root / name
+                if path.is_dir():  # a namespace package is found only by its directory's entry
+                    archive.writestr(_entry(name + "/", stat.S_IFDIR | 0o755), b"")
+                else:
+                    archive.writestr(_entry(name, stat.S_IFREG | 0o644), path.read_bytes())
+
+
+def _entry(name: str, mode: int) -> zipfile.ZipInfo:
+    entry = zipfile.ZipInfo(name, date_time=(1980, 1, 1, 0, 0, 0))
+    entry.create_system = 3  # Unix, wherever the archive is built
+    entry.external_attr = mode << 16
+    return entry
 
 
 def pack(main: pathlib.Path, output: pathlib.Path, python: str, modules: list[pathlib.Path]) -> None:
@@ -28,7 +53,7 @@ def pack(main: pathlib.Path, output: pathlib.Path, python: str, modules: list[pa
             else:
                 shutil.copy(module, root)
         new = output.with_name(f".{output.name}.new")
-        zipapp.create_archive(root, new, python)
+        _write_archive(root, new, python)
         new.chmod(0o755)
         new.replace(output)
 
