@@ -72,7 +72,7 @@ type Adapter struct {
 	Version string
 	// Summary is one sentence for `fairlead adapter list`.
 	Summary string
-	// Receive is the result of Polled or Pushed.
+	// Receive is the result of Polled, Pulled or Pushed.
 	Receive Receiver
 	// Send is the result of Sends.
 	Send Sender
@@ -165,7 +165,7 @@ func (e Env) Changed() {
 	}
 }
 
-// Receiver is the receiving side of an adapter. Create one with [Polled], [Pushed] or
+// Receiver is the receiving side of an adapter. Create one with [Polled], [Pulled], [Pushed] or
 // [PolledOrPushed].
 type Receiver interface{ receiver() *receiverKind }
 
@@ -178,6 +178,7 @@ type Option func(*options)
 type options struct {
 	exclusive, probes, onePart bool
 	listens, responds          bool
+	unlimitedRedelivery        bool
 	suspendedAt                []string
 }
 

@@ -15,7 +15,7 @@ import (
 
 // outboxProperties are the settings under `endpoint:` in a deployment.
 type outboxProperties struct {
-	Directory string       `json:"directory" jsonschema:"required" jsonschema_description:"Absolute path of the folder."`
+	Directory string       `json:"directory" jsonschema:"required" source:"true" destination:"path" jsonschema_description:"Absolute path of the folder."`
 	StableFor sdk.Duration `json:"stable_for" jsonschema:"default=2s" jsonschema_description:"How long a file must stay unchanged before it is picked up."`
 }
 

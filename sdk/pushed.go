@@ -23,7 +23,8 @@ type pushed struct {
 	inlineMax atomic.Int64
 	ordered   bool
 	window    *offerWindow
-	widener   Widener // src, or nil
+	widener   func(extra int) // nil unless the source widens
+	recaller  recaller        // nil unless the source can recall
 	// recallSlots limits the suspended items that are being fetched again; see Recaller.
 	recallSlots *semaphore.Weighted
 	// deliveries tracks deliveries across all calls to Run.
@@ -65,12 +66,13 @@ func newPushed(e *endpoint, src PushedSource, c *adapterpb.Endpoint) *pushed {
 		recallSlots: semaphore.NewWeighted(int64(max(1, c.GetMaxInFlight()))),
 	}
 	l.inlineMax.Store(min(c.GetOfferInlineMax(), inlineCap))
+	l.recaller, _ = implementation(src).(recaller)
 	l.ordered = c.GetOrdered()
 	if l.ordered {
 		l.window = newOfferWindow(1) // keeps the order even if the source delivers concurrently
 	} else {
 		l.window = newOfferWindow(int(max(1, c.GetMaxInFlight())))
-		l.widener, _ = src.(Widener)
+		l.widener = widenerOf(src)
 	}
 	return l
 }

@@ -133,14 +133,28 @@ func (r *pushRun) deliver(ctx context.Context, d Delivery) (Verdict, error) {
 		return 0, err
 	}
 	defer r.end()
-	if d.Item.Key == "" || d.Open == nil || d.Settle == nil {
-		return 0, Permanent(errors.New("adapter bug: a Delivery needs Item.Key, Open and Settle"))
+	if err := d.check(); err != nil {
+		return 0, err
 	}
 	release, err := r.slot(ctx, d.request)
 	if err != nil {
 		return 0, err
 	}
 	defer release()
+	return r.deliverInSlot(ctx, d)
+}
+
+// check rejects an incomplete delivery.
+func (d Delivery) check() error {
+	hasFunctions := d.Open != nil && d.Settle != nil
+	if d.Item.Key == "" || !hasFunctions {
+		return Permanent(errors.New("adapter bug: a Delivery needs Item.Key, Open and Settle"))
+	}
+	return nil
+}
+
+// deliverInSlot delivers an item for which the caller holds a slot.
+func (r *pushRun) deliverInSlot(ctx context.Context, d Delivery) (Verdict, error) {
 	if err := r.l.s.lease.check(); err != nil {
 		return 0, err
 	}

@@ -16,6 +16,11 @@ const (
 	maxRecalls = 4096
 )
 
+// recaller is the method that Recaller and RecallingQueue share.
+type recaller interface {
+	Recall(ctx context.Context, key string) (Delivery, error)
+}
+
 func recalled(location, key string, err error) *adapterpb.FromAdapter {
 	return &adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Recalled{Recalled: &adapterpb.Recalled{
 		Location: location, Key: key, Error: wireError(err)}}}
@@ -44,7 +49,7 @@ func (l *pushed) recall(m *adapterpb.Recall) {
 }
 
 func (l *pushed) beginRecall(key string) (inProgress bool, err error) {
-	if _, ok := l.src.(Recaller); !ok {
+	if l.recaller == nil {
 		return false, Permanent(errors.New("this adapter cannot recall suspended items; discard the suspended message, then submit the item again"))
 	}
 	if err := l.s.notDraining(); err != nil {
@@ -108,7 +113,7 @@ func (l *pushed) find(key string) (d Delivery, err error) {
 		return d, err
 	}
 	err = l.call(l.s.ctx, "recall", recallTimeout, func(ctx context.Context) (err error) {
-		d, err = l.src.(Recaller).Recall(ctx, own)
+		d, err = l.recaller.Recall(ctx, own)
 		return err
 	})
 	switch {

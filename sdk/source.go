@@ -161,10 +161,11 @@ func Body(r io.ReadCloser) *Content {
 	}
 }
 
-// PushedSource is a source that receives its items, such as a queue's consumer.
+// PushedSource is a source that receives its items, such as a listener, and runs its own
+// goroutines. For a broker, [Queue] is simpler.
 type PushedSource interface {
 	// Run receives items until ctx is done and calls deliver for each one, from any number of
-	// goroutines. deliver blocks while max_in_flight items are in flight; see also [Widener].
+	// goroutines. deliver blocks while max_in_flight items are in flight.
 	//
 	// ctx is canceled when a drain or pause begins, and Run may then return before its
 	// deliveries do. After a pause, Run is called again, possibly while earlier deliveries are
@@ -203,7 +204,7 @@ type Recaller interface {
 // flight fails.
 type Deliver func(ctx context.Context, d Delivery) (Verdict, error)
 
-// Delivery is an item of a pushed source, with the functions to read and settle it.
+// Delivery is an item of a [Queue] or [PushedSource], with the functions to read and settle it.
 type Delivery struct {
 	Item Item
 	// Open reads the content, like PolledSource.Open. It is called at most once, and not at all

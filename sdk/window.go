@@ -19,7 +19,19 @@ type Widener interface {
 	Widen(extra int)
 }
 
-// ReportFull reports whether a [Widener] cannot receive until an item is settled, because of its own
+// widenerOf returns the function that notifies a source of extra slots, or nil if it gets none.
+func widenerOf(src PushedSource) func(extra int) {
+	if w, ok := implementation(src).(interface{ Widen(extra int) }); ok {
+		return w.Widen
+	}
+	if p, ok := src.(*pulled); ok && p.widens {
+		return func(int) {} // its Run waits for the slots themselves
+	}
+	return nil
+}
+
+// ReportFull is for a source that may exceed max_in_flight; see [UnlimitedRedelivery]. It
+// reports whether the source cannot receive until an item is settled, because of its own
 // limit or its broker's. The runtime raises an alert if waiting items then block other routes. Call
 // it about once a second; the SDK forwards only changes.
 func (e Env) ReportFull(full bool) {
@@ -52,7 +64,7 @@ func (s *session) widen(m *adapterpb.Widen) {
 		return
 	}
 	_ = l.recoverPanic("widen", func() error { // a panic is logged
-		l.widener.Widen(extra)
+		l.widener(extra)
 		return nil
 	})
 }
