@@ -189,7 +189,7 @@ func (s *server) openAny(ctx context.Context, e *adapterpb.Endpoint, env Env) (o
 		if err := checkOpened(err, src == nil); err != nil {
 			return nil, nil, err
 		}
-		return src, src.Close, nil
+		return implementation(src), src.Close, nil
 	}
 	src, err := k.openPolled(ctx, e.GetProperties(), env)
 	if err := checkOpened(err, src == nil); err != nil {
