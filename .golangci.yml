@@ -303,6 +303,9 @@ linters:
       # gosec runs only on packages that handle keys or untrusted input. Add new packages here.
       - linters: [gosec]
         path-except: runtime/(authority|secrets|signin|transport|doctor|membership)/
+      # The sdk marks these names only so that pkg.go.dev folds them away for adapter authors.
+      - linters: [staticcheck]
+        text: "SA1019: .* is deprecated: For Fairlead's own use\\."
       # Allow doc comments of the form "Name: description".
       - linters: [revive]
         text: should be of the form

@@ -32,6 +32,8 @@ func (e Env) LoadCheckpoint(ctx context.Context) ([]byte, error) {
 
 // ClusterUpgraded reports whether every node has been upgraded to 0.4.0 or later. Until
 // then, a node with an earlier release of a bundled adapter may take over the receive location.
+//
+// Deprecated: For Fairlead's own use.
 func (e Env) ClusterUpgraded(ctx context.Context) (bool, error) {
 	if e.checkpoints == nil {
 		return false, nil

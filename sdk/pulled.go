@@ -54,7 +54,7 @@ func Pulled[P any](open func(ctx context.Context, p P, env Env) (Queue, error), 
 
 // UnlimitedRedelivery declares that the broker of a [Queue] never drops or dead-letters a message
 // because of how often it was delivered. While messages wait for a port or a retry, the SDK then
-// takes up to 1,000 beyond max_in_flight, so that other routes continue. Without this option, the
+// receives up to 1,000 beyond max_in_flight, so that other routes continue. Without this option, the
 // location stops receiving when max_in_flight messages are waiting.
 func UnlimitedRedelivery() Option { return func(o *options) { o.unlimitedRedelivery = true } }
 

@@ -164,6 +164,8 @@ type Message struct {
 func (m *Message) DeliveryID() string { return cmp.Or(m.deliveryID, m.ID) }
 
 // WithDeliveryID returns a copy of the message with another delivery ID, for tests of a sink.
+//
+// Deprecated: For Fairlead's own use.
 func (m *Message) WithDeliveryID(id string) *Message {
 	other := *m
 	other.deliveryID = id

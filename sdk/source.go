@@ -226,6 +226,8 @@ type Delivery struct {
 
 	// FormerKey is the key that earlier versions of the adapter gave the item, if it differs. It
 	// keeps an item that is in flight during an upgrade from being duplicated; see [UseFormerKey].
+	//
+	// Deprecated: For Fairlead's own use.
 	FormerKey string
 	// Fresh means that the source has never handed out this item before, so it is not a
 	// redelivery, and any delivery state under FormerKey belongs to another item.
@@ -255,5 +257,7 @@ const (
 	Retry
 	// UseFormerKey means that the item is known by its [Delivery].FormerKey: keep it, and deliver it
 	// again with that as its Key and no FormerKey. Other deliveries never get this verdict.
+	//
+	// Deprecated: For Fairlead's own use.
 	UseFormerKey
 )

@@ -12,6 +12,8 @@ import (
 // AheadStager is a [StagingSink] that can stage the next messages of an ordered flow while earlier
 // ones are still being published. Consumers may sort by modification time, so the SDK calls Stage
 // only after the previous message's Stage has returned or called [Message.ReportStored].
+//
+// Deprecated: For Fairlead's own use.
 type AheadStager interface {
 	StagingSink
 	// StagesAhead is called once, after opening. Return false if overlapping calls would need
@@ -25,6 +27,8 @@ type AheadStager interface {
 func (m *Message) InSequence() bool { return m.inSequence }
 
 // SetInSequence is for tests that call a sink directly.
+//
+// Deprecated: For Fairlead's own use.
 func (m *Message) SetInSequence() { m.inSequence = true }
 
 // ReportStored lets the next message of an ordered flow be staged. Call it in Stage as soon as the

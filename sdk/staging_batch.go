@@ -14,6 +14,8 @@ import (
 // before it calls Mark, passes it to Stage and Publish as [Message.Marker], and calls Unmark after the
 // batch's last message. It takes a message out of its batch before it calls Abort. Each method has a
 // timeout of one minute.
+//
+// Deprecated: For Fairlead's own use.
 type BatchStager interface {
 	StagingSink
 	// SharesMarkers reports whether this endpoint, as configured, supports the other methods. It is
@@ -33,6 +35,8 @@ type BatchStager interface {
 func (m *Message) Marker() string { return m.marker }
 
 // SetMarker is for tests that call a [BatchStager] directly.
+//
+// Deprecated: For Fairlead's own use.
 func (m *Message) SetMarker(id string) { m.marker = id }
 
 func (s *session) mark(m *adapterpb.Mark) {

@@ -78,6 +78,8 @@ func ParseTemplate(text string) (Template, error) { return parseTemplate(text, f
 // ParseSecretTemplate is like ParseTemplate, but for text that may contain a secret, such as a URL
 // or an HTTP header. Its errors quote only placeholders. Expand the result with
 // [Template.ExpandFunc], and do not log it.
+//
+// Deprecated: For Fairlead's own use.
 func ParseSecretTemplate(text string) (Template, error) { return parseTemplate(text, true) }
 
 func parseTemplate(text string, secret bool) (Template, error) {
@@ -275,6 +277,8 @@ func (t Template) Properties() (names []string) {
 
 // Foreign returns the template's properties that no built-in adapter sets. The runtime checks
 // whether a third-party adapter does.
+//
+// Deprecated: For Fairlead's own use.
 func (t Template) Foreign() []string {
 	return slices.DeleteFunc(t.Properties(), func(name string) bool { return !isForeign(name) })
 }

@@ -19,6 +19,8 @@ const watchInterval = 10 * time.Second
 // one with the same name.
 //
 // Call Watch from the endpoint's open function, with its context. Otherwise it does nothing.
+//
+// Deprecated: For Fairlead's own use.
 func Watch(ctx context.Context, name string, check func() (warning string)) {
 	if w, ok := ctx.Value(watchKey{}).(*watchList); ok {
 		w.mu.Lock()

@@ -11,6 +11,8 @@ import (
 
 // Widener is a PushedSource that can have more than max_in_flight items in flight. Items that wait
 // for a port or a retry then do not block the others. An ordered location is never widened.
+//
+// Deprecated: For Fairlead's own use. Other adapters use [UnlimitedRedelivery].
 type Widener interface {
 	PushedSource
 	// Widen reports that deliver now admits extra items beyond max_in_flight, at most 1,000. The

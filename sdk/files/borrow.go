@@ -91,6 +91,8 @@ func (c *Connections) borrow(ctx context.Context, wait bool) (*Borrowed, error) 
 }
 
 // ConnectionStats describes the state of a pool.
+//
+// Deprecated: For Fairlead's own use.
 type ConnectionStats struct {
 	// Operations is the number of operations that have a connection or are about to get one.
 	// Waiting is the number of those that wait for another connection to be released or closed.
@@ -100,6 +102,8 @@ type ConnectionStats struct {
 }
 
 // Stats returns the current state of the pool.
+//
+// Deprecated: For Fairlead's own use.
 func (c *Connections) Stats() ConnectionStats {
 	c.account.mu.Lock()
 	defer c.account.mu.Unlock()

@@ -11,6 +11,8 @@ import (
 
 // TransferChecker is a [FileSystem] whose transfers need more than its other requests do, such as
 // FTP's data connection.
+//
+// Deprecated: For Fairlead's own use.
 type TransferChecker interface {
 	// CheckTransfer returns an error if no file can be transferred, or [errors.ErrUnsupported] if it
 	// cannot tell. It must not write anything.

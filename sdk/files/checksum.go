@@ -44,6 +44,8 @@ type Sums struct {
 }
 
 // NewSums returns Sums with the named checksums and SHA-256; "" and "none" are ignored.
+//
+// Deprecated: For Fairlead's own use.
 func NewSums(algorithms ...string) *Sums {
 	s := &Sums{by: map[string]hash.Hash{SumSHA256: sha256.New()}}
 	for _, a := range algorithms {
@@ -98,6 +100,8 @@ func (s *Sums) Check(part *sdk.MessagePart) error {
 
 // CheckContent reads a part and verifies its size and checksum. Call it before a write that
 // cannot be undone. A mismatch is [sdk.Permanent]; other errors are [sdk.Disconnected].
+//
+// Deprecated: For Fairlead's own use.
 func CheckContent(part *sdk.MessagePart) error {
 	content, err := part.Open()
 	if err != nil {

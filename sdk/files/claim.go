@@ -48,6 +48,8 @@ const (
 // is repeated (see [ListConsistently]).
 //
 // Create Claims with [NewClaims]. It is safe for concurrent use.
+//
+// Deprecated: For Fairlead's own use.
 type Claims struct {
 	location string
 	// former are the location's tags under its earlier names. Their claims are adopted at any
@@ -77,6 +79,8 @@ type Claims struct {
 const claimsMax = 100_000
 
 // NewClaims returns the claims of one receive location under one owner.
+//
+// Deprecated: For Fairlead's own use.
 func NewClaims(env sdk.Env) *Claims {
 	c := &Claims{location: locationTag(env.Cluster, env.Endpoint), vacant: locationTag(env.Cluster, ""), epoch: env.Epoch, made: map[string]bool{}}
 	if c.epoch == 0 {
@@ -186,6 +190,8 @@ func (c *Claims) Hold(names iter.Seq[string], name, key string) bool {
 // ListConsistently calls list, and merges in a second call if this is the first listing or
 // previously seen files are missing. A listing that races with a rename may contain neither the
 // old name nor the new one.
+//
+// Deprecated: For Fairlead's own use.
 func ListConsistently[T any](c *Claims, list func() ([]T, error), of func(T) File) ([]T, error) {
 	listed, err := list()
 	if err != nil || !c.misses(pathsOf(listed, of)) {

@@ -25,6 +25,8 @@ type Conditional interface {
 
 // Unreadable is a listed entry that a location reports and skips, such as an archived object. Its
 // mode must be [fs.ModeIrregular] or [fs.ModeDir].
+//
+// Deprecated: For Fairlead's own use.
 type Unreadable struct {
 	fs.FileInfo
 	// Reason has the cause and the remedy. Entries are grouped by it.

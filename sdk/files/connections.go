@@ -63,6 +63,8 @@ type Limits struct {
 
 // Quitter is a pooled connection that can log out. [Connections] calls Quit before Close if it needs
 // the connection's place on the server for another one.
+//
+// Deprecated: For Fairlead's own use.
 type Quitter interface {
 	// Quit logs out and waits, for a few seconds at most, until the server closes the connection.
 	Quit()

@@ -11,6 +11,8 @@ const dirCacheMax = 1000
 
 // DirCache caches directories known to exist, so that they are not checked for every message.
 // The zero value is ready to use and safe for concurrent use.
+//
+// Deprecated: For Fairlead's own use.
 type DirCache struct {
 	mu    sync.Mutex
 	known *simplelru.LRU[string, struct{}]

@@ -57,6 +57,8 @@ func (f *Filter) reject(name, reason string) string {
 
 // Fixed returns the part of a directory path that precedes the first element with a placeholder.
 // That part is the same for every message.
+//
+// Deprecated: For Fairlead's own use.
 func Fixed(directory sdk.Template) string {
 	fixed, _, varies := strings.Cut(directory.String(), "{{")
 	if varies {
@@ -68,6 +70,8 @@ func Fixed(directory sdk.Template) string {
 // WriteTest writes a small file to the uploads directory, renames it into the final directory
 // and removes it, if the operator requested a write test. The callbacks receive full paths. Both
 // names are temporary names, which receive locations ignore.
+//
+// Deprecated: For Fairlead's own use.
 func WriteTest(x *sdk.Examination, uploads, final string, write func(path string) error, rename func(from, to string) error, remove func(path string) error) error {
 	if !x.WriteTest() {
 		return nil

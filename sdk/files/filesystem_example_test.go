@@ -89,7 +89,7 @@ func (f folder) Close() error { return nil }
 type receiveProperties struct {
 	files.Selection
 	files.PickupOptions
-	Root string `json:"root" jsonschema:"required" jsonschema_description:"The folder."`
+	Root string `json:"root" jsonschema:"required" source:"true" jsonschema_description:"The folder."`
 }
 
 // Validate implements sdk.Properties.

@@ -7,6 +7,8 @@ import (
 
 // KeyedMutex serializes operations on the same file. The zero value is ready to use and safe for
 // concurrent use.
+//
+// Deprecated: For Fairlead's own use.
 type KeyedMutex struct {
 	mu    sync.Mutex
 	files map[string]*keyLock

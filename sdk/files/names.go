@@ -23,6 +23,8 @@ const (
 )
 
 // IsTemporary reports whether name is one of the hidden temporary names that adapters write to.
+//
+// Deprecated: For Fairlead's own use.
 func IsTemporary(name string) bool {
 	return strings.HasPrefix(name, TemporaryPrefix) && strings.HasSuffix(name, temporarySuffix)
 }
@@ -30,6 +32,8 @@ func IsTemporary(name string) bool {
 // AttemptName returns a unique temporary name for one attempt to write a message. A later
 // attempt fences an earlier one by removing its file, so a process that was frozen just before
 // its rename has nothing to rename.
+//
+// Deprecated: For Fairlead's own use.
 func AttemptName(id string) string { return TemporaryPrefix + id + "." + newSalt() + temporarySuffix }
 
 func newSalt() string {
@@ -47,23 +51,31 @@ const linkingSuffix = ".linking" + temporarySuffix
 // LinkingName returns the name of a temporary file while it is being hard-linked to its final
 // name. The file briefly has both names, and an ordinary temporary name would wrongly prove that
 // the message has not arrived.
+//
+// Deprecated: For Fairlead's own use.
 func LinkingName(temp string) string {
 	return strings.TrimSuffix(temp, temporarySuffix) + linkingSuffix
 }
 
 // IsAttemptOf reports whether name has the form that AttemptName returns for id.
+//
+// Deprecated: For Fairlead's own use.
 func IsAttemptOf(name, id string) bool {
 	return strings.HasPrefix(name, TemporaryPrefix+id+".") && strings.HasSuffix(name, temporarySuffix)
 }
 
 // TakenAway returns the error for a confirmed upload that disappeared before its rename. The
 // consumer probably picks up files regardless of their names, so the message may have arrived.
+//
+// Deprecated: For Fairlead's own use.
 func TakenAway(temp string) error {
 	return fmt.Errorf("%s was uploaded completely but disappeared before its rename, so the receiver may already have it, and may have taken empty marker files too; make the receiver and cleanup jobs ignore names that start with %s, or set temporary_directory; if this user cannot see uploaded files (FTP needs SIZE), set write_only", temp, TemporaryPrefix)
 }
 
 // FinalName returns the file name for a message. It is the same on every attempt, because `now`
 // is the timestamp in the message ID. Errors are [sdk.Permanent].
+//
+// Deprecated: For Fairlead's own use.
 func FinalName(t sdk.Template, m *sdk.Message) (string, error) {
 	made, err := IDTime(m.ID)
 	if err != nil {
@@ -81,6 +93,8 @@ func FinalName(t sdk.Template, m *sdk.Message) (string, error) {
 
 // CheckName rejects final names that would escape the directory, break a protocol command, or
 // look like a temporary file. Part of the name may come from an untrusted sender.
+//
+// Deprecated: For Fairlead's own use.
 func CheckName(name string) error {
 	switch {
 	case name == "" || name == "." || name == "..":
@@ -99,6 +113,8 @@ func CheckName(name string) error {
 
 // IDTime returns the creation time of a message ID, to the millisecond. IDs are UUIDv7 (RFC
 // 9562, section 5.7).
+//
+// Deprecated: For Fairlead's own use.
 func IDTime(id string) (time.Time, error) {
 	u, err := uuid.Parse(id)
 	if err != nil {

@@ -14,6 +14,8 @@ import (
 // Without them, files are transferred one at a time.
 
 // Sessions is a [FileSystem] that can run a sequence of calls on one connection.
+//
+// Deprecated: For Fairlead's own use.
 type Sessions interface {
 	// Session calls do with exclusive use of a connection. If the connection breaks and do
 	// returned again as true, Session retries do on another connection. If listing is set and no
@@ -33,6 +35,8 @@ func session(ctx context.Context, server FileSystem, listing bool, do func(on Fi
 
 // Batcher is a [FileSystem] that can operate on many files in one call. Both methods return one
 // error per path, in order. If any error is not a refusal, the outcome is unknown for all files.
+//
+// Deprecated: For Fairlead's own use.
 type Batcher interface {
 	// StatAll is Stat for several files.
 	StatAll(ctx context.Context, paths []string) ([]fs.FileInfo, []error)
@@ -65,6 +69,8 @@ func removeAll(ctx context.Context, on FileSystem, paths []string) []error {
 }
 
 // SizedRenamer is a [FileSystem] that can combine a size check with a rename.
+//
+// Deprecated: For Fairlead's own use.
 type SizedRenamer interface {
 	// RenameSized is Rename with replace, provided that the file has the given size. Otherwise
 	// it does nothing and returns [ErrOtherSize].
@@ -72,6 +78,8 @@ type SizedRenamer interface {
 }
 
 // ErrOtherSize reports that a file was not renamed because its size is wrong or unknown.
+//
+// Deprecated: For Fairlead's own use.
 var ErrOtherSize = errors.New("the file does not have the expected size")
 
 func renameSized(ctx context.Context, on FileSystem, from, to string, size int64) error {
@@ -82,6 +90,8 @@ func renameSized(ctx context.Context, on FileSystem, from, to string, size int64
 }
 
 // Putter is a [FileSystem] whose client uploads from an io.Reader.
+//
+// Deprecated: For Fairlead's own use.
 type Putter interface {
 	// Put writes all of content to a file starting at offset, and replaces the file if offset is
 	// 0. Like Close on the result of Create, it returns nil only after the server has all the
@@ -124,6 +134,8 @@ func checkName(on FileSystem, path string) error {
 }
 
 // Measurer is a [FileSystem] that can determine sizes more accurately than its listings do.
+//
+// Deprecated: For Fairlead's own use.
 type Measurer interface {
 	// Measure is called when the number of bytes read from a file differs from its listed size.
 	// It returns nil only if the file was read completely.
@@ -131,6 +143,8 @@ type Measurer interface {
 }
 
 // Finisher is a [FileSystem] that needs to know when a message's file has its final name.
+//
+// Deprecated: For Fairlead's own use.
 type Finisher interface {
 	// Finish cannot fail, because the message has already arrived.
 	Finish(ctx context.Context)
@@ -144,6 +158,8 @@ func finish(ctx context.Context, on FileSystem) {
 
 // SelfExaminer is a [FileSystem] that reports more detail than a [Describer] when an operator
 // examines an endpoint.
+//
+// Deprecated: For Fairlead's own use.
 type SelfExaminer interface {
 	// ExamineServer records which server the endpoint is connected to.
 	ExamineServer(ctx context.Context, x *sdk.Examination) error

@@ -86,6 +86,8 @@ func (t PickupOptions) Problems(directory string) []error {
 // Identity returns the key of a file's item. If all versions share that key, it also returns the
 // version. path is the file's path, and versioned is the path with the attributes that identify
 // this version.
+//
+// Deprecated: For Fairlead's own use.
 func (t PickupOptions) Identity(path, versioned string, now time.Time) (key, version string) {
 	key = versioned
 	if t.Retake == RetakeNever {
@@ -99,6 +101,8 @@ func (t PickupOptions) Identity(path, versioned string, now time.Time) (key, ver
 
 // Archive returns the fixed part of move_to, resolved against directory, or "" if move_to is not
 // set. Files under it are never picked up.
+//
+// Deprecated: For Fairlead's own use.
 func (t PickupOptions) Archive(directory string) string {
 	to := t.MoveTo.String()
 	if to == "" {
@@ -125,6 +129,8 @@ func resolvePath(directory, to string) string {
 // path relative to the location's directory. A delivered file must always have a target, so
 // invalid characters become underscores, and the file keeps its own name if move_name still
 // yields an invalid one.
+//
+// Deprecated: For Fairlead's own use.
 func (t PickupOptions) Target(directory, name string, item sdk.Item, now time.Time) (dir, base string) {
 	m := &sdk.Message{Context: item.Context}
 	below, base := path.Split(name)
@@ -155,6 +161,8 @@ func usable(r rune) rune {
 // Marked returns the fallback name for a file whose name already exists in move_to. The suffix
 // is derived from the key, so it is the same on every attempt. For example, orders.csv becomes
 // orders.3f0a9c1b72de.csv. A very long name is truncated to fit.
+//
+// Deprecated: For Fairlead's own use.
 func Marked(base, key string) string {
 	return insertMark(base, "."+markOf(key), filename.Ext(base), nameMax)
 }
@@ -163,4 +171,6 @@ func Marked(base, key string) string {
 func formerMarked(base, key string) string { return insertMark(base, "."+markOf(key), "", nameMax) }
 
 // ErrTaken reports that both a name and its [Marked] form exist.
+//
+// Deprecated: For Fairlead's own use.
 var ErrTaken = errors.New("both the name and its suffixed fallback already exist; remove one of them")

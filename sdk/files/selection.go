@@ -1,7 +1,18 @@
 // Package files implements the behavior shared by file-based adapters. An adapter implements
 // [FileSystem] for its protocol. This package selects, claims, reads and settles files for
 // receive locations, and writes files atomically for send ports. The file, ftp, sftp and smb
-// adapters are built on it.
+// adapters are built on it. See the example for a complete adapter.
+//
+//   - To receive, embed [Selection] and [PickupOptions] in the properties, return [Reads] from
+//     their Reads method, and call [NewSource] with a [Location].
+//   - To send, embed [Placement], return [Writes], and call [NewSink] with a [Port].
+//   - [NewConnections] pools connections. [Info] and [Piped] adapt a client library.
+//   - [Refused], [InUse] and [NoSpace] mark errors after which the server has done nothing.
+//   - Optional features are separate interfaces, such as [Appender], [Resumer], [TimeSetter],
+//     [DirectorySyncer] and [Conditional].
+//
+// Names marked "For Fairlead's own use" serve the bundled adapters. They keep working, and are
+// deprecated only so that documentation folds them away.
 package files
 
 import (
@@ -44,6 +55,8 @@ type Selection struct {
 }
 
 // File describes a file in a listing.
+//
+// Deprecated: For Fairlead's own use.
 type File struct {
 	// Name is the path relative to the location's directory. Patterns match its last element.
 	Name string
@@ -60,6 +73,8 @@ var partialSuffixes = []string{".part", ".tmp", ".filepart"}
 
 // Filter applies a Selection to files. Create one with [Selection.Filter]. It is safe for
 // concurrent use.
+//
+// Deprecated: For Fairlead's own use.
 type Filter struct {
 	selection Selection
 	pattern   string
@@ -155,6 +170,8 @@ func (s Selection) compile() (*regexp.Regexp, error) {
 }
 
 // Filter compiles the selection. It fails if Problems reports any errors.
+//
+// Deprecated: For Fairlead's own use.
 func (s Selection) Filter() (*Filter, error) {
 	if err := errors.Join(s.Problems()...); err != nil {
 		return nil, err
@@ -253,6 +270,8 @@ func (f *Filter) Limit() int64 { return f.selection.MaxSize }
 // Sort sorts listed into pickup order; of returns the File for an element. If two files are
 // otherwise equal, the claimed one comes first, because it must be removed before the other can
 // be claimed.
+//
+// Deprecated: For Fairlead's own use.
 func Sort[T any](f *Filter, listed []T, of func(T) File) {
 	slices.SortStableFunc(listed, func(x, y T) int {
 		a, b := of(x), of(y)

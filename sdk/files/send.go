@@ -66,6 +66,8 @@ func (p Placement) WithAppend(property string) error {
 }
 
 // FileMode returns the value of the mode property. set is false if it is not configured.
+//
+// Deprecated: For Fairlead's own use.
 func (p Placement) FileMode() (mode fs.FileMode, set bool) {
 	mode, err := ParseMode(p.Mode)
 	return mode, p.Mode != "" && err == nil
@@ -73,6 +75,8 @@ func (p Placement) FileMode() (mode fs.FileMode, set bool) {
 
 // TimeFor returns the modification time for the message's file. set is false if the file should
 // keep the time at which it is written.
+//
+// Deprecated: For Fairlead's own use.
 func (p Placement) TimeFor(m *sdk.Message) (t time.Time, set bool) {
 	if !p.KeepTime {
 		return time.Time{}, false
@@ -99,6 +103,8 @@ func DirectoryProblem(property string, t sdk.Template) error {
 
 // FinalDirectory returns the directory for a message, which is the same on every attempt. Errors
 // are [sdk.Permanent].
+//
+// Deprecated: For Fairlead's own use.
 func FinalDirectory(t sdk.Template, m *sdk.Message) (string, error) {
 	made, err := IDTime(m.ID)
 	if err != nil {
@@ -109,6 +115,8 @@ func FinalDirectory(t sdk.Template, m *sdk.Message) (string, error) {
 
 // Target is the destination of one message. It is the same on every attempt and every node, so a
 // probe can find what an earlier owner wrote.
+//
+// Deprecated: For Fairlead's own use.
 type Target struct {
 	Directory string
 	Name      string
@@ -129,6 +137,8 @@ func (t *Target) addFallback(id string) {
 
 // Target expands the templates. It rejects a multipart message, because a file would hold only
 // the first part. Errors are [sdk.Permanent].
+//
+// Deprecated: For Fairlead's own use.
 func (p Placement) Target(directory, name sdk.Template, m *sdk.Message) (Target, error) {
 	if n := len(m.Parts); n > 1 {
 		return Target{}, sdk.Permanent(fmt.Errorf("message has %d parts, but a file holds only one; to receive a mail as a single part, set content: raw on its receive location", n))
@@ -167,6 +177,8 @@ func (t Target) Names() []string {
 // MarkedName returns the fallback name for a message whose usual name exists. It inserts a
 // suffix derived from the delivery ID, so the result is unique to the delivery and the same on
 // every attempt. For example, orders.csv.gz becomes orders-3f0a9c1b72de.csv.gz.
+//
+// Deprecated: For Fairlead's own use.
 func MarkedName(name, id string) string {
 	return insertMark(name, "-"+markOf(id), filename.Ext(name), nameMax-sidecarMax)
 }
@@ -200,6 +212,8 @@ const timePrecision = 2 * time.Second
 // message: it is not older than the message ID, or it has the time that keep_time sets. An older
 // file with the same content belongs to an earlier message. precision is the resolution of
 // modified.
+//
+// Deprecated: For Fairlead's own use.
 func (p Placement) MadeFor(m *sdk.Message, modified time.Time, precision time.Duration) bool {
 	if kept, ok := p.TimeFor(m); ok && modified.Sub(kept).Abs() < timePrecision {
 		return true
@@ -211,6 +225,8 @@ func (p Placement) MadeFor(m *sdk.Message, modified time.Time, precision time.Du
 // MakeDirectory creates a directory and its missing parents using a protocol's own operations:
 // is reports whether a directory exists, and mk creates one. It tolerates other processes
 // creating the same directories concurrently.
+//
+// Deprecated: For Fairlead's own use.
 func MakeDirectory(dir string, is func(dir string) (bool, error), mk func(dir string) error) error {
 	var missing []string
 	// Start at the leaf, because the account may not be allowed to see the parents.
@@ -236,6 +252,8 @@ func MakeDirectory(dir string, is func(dir string) (bool, error), mk func(dir st
 }
 
 // ParseMode parses octal permissions, as accepted by chmod(1).
+//
+// Deprecated: For Fairlead's own use.
 func ParseMode(text string) (fs.FileMode, error) {
 	mode, err := strconv.ParseUint(text, 8, 32)
 	if err != nil || mode > 0o777 {

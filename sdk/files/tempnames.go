@@ -69,6 +69,8 @@ var short = regexp.MustCompile(`^FL[A-Z2-7]{6}\.TMP$`)
 
 // Short converts a temporary name to an 8.3 name, for servers such as mainframes. The result is
 // a hash of the input, so all attempts for a message get the same name.
+//
+// Deprecated: For Fairlead's own use.
 func Short(name string) string {
 	dir, base := path.Split(name)
 	if !strings.HasPrefix(base, TemporaryPrefix) {
@@ -79,6 +81,8 @@ func Short(name string) string {
 }
 
 // Visible removes the leading dot from a temporary name, for servers that reject dotfiles.
+//
+// Deprecated: For Fairlead's own use.
 func Visible(name string) string {
 	dir, base := path.Split(name)
 	if strings.HasPrefix(base, TemporaryPrefix) {

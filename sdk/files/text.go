@@ -17,6 +17,8 @@ var escaped = regexp.MustCompile(`%(?:25)*[89A-F][0-9A-F]`)
 // another: M\xfcller becomes M%FCller, so a file really named M%FCller becomes M%25FCller.
 //
 // Text is not idempotent. Apply it once, to the raw name.
+//
+// Deprecated: For Fairlead's own use.
 func Text(name string) string {
 	if !utf8.ValidString(name) {
 		return escape(name)
@@ -62,6 +64,8 @@ func unescape(text string) string {
 
 // Quoted is an older path encoding that some adapters still use for item keys. A path that is
 // not valid UTF-8 becomes a Go string literal.
+//
+// Deprecated: For Fairlead's own use.
 func Quoted(path string) string {
 	if utf8.ValidString(path) {
 		return path

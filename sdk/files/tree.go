@@ -12,6 +12,8 @@ import (
 const directoriesMax = 10_000
 
 // Name is the result of [Filter.Sift] for one file.
+//
+// Deprecated: For Fairlead's own use.
 type Name struct {
 	// Path is the file's original path in the location's directory.
 	Path string
