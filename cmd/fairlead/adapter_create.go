@@ -19,6 +19,8 @@ import (
 	"text/template"
 
 	"github.com/spf13/cobra"
+
+	"github.com/fairlead-io/fairlead/internal/contract/product"
 )
 
 // starter holds the project templates. A project combines the directories all, LANGUAGE, KIND
@@ -30,7 +32,7 @@ var starter embed.FS
 // starterKinds maps each kind of adapter to a description of the generated example.
 var starterKinds = map[string]string{
 	"polled": "polls a folder for files",
-	"pushed": "pushes the files in a folder as they appear, like a queue",
+	"pushed": "receives the files in a folder as they appear, like a queue",
 	"sink":   "writes messages to a folder",
 	"files":  "reads files from a folder and writes files to a folder",
 }
@@ -51,7 +53,11 @@ type project struct {
 	Dir, Adapters string
 	// SDK is the path of a Fairlead checkout. If it is empty, the published module is used.
 	SDK string
-	Go  string
+	// Module is this program's published module version, if it has one. Tag is its release's Git tag.
+	Module, Tag string
+	// Program is the fairlead command for the Makefile.
+	Program string
+	Go      string
 }
 
 func newAdapterCreateCommand(c *cli) *cobra.Command {
@@ -84,7 +90,7 @@ func (p *project) flags(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.StringVar(&p.Language, "language", "go", "programming language: "+strings.Join(starterLanguages, " or "))
 	f.StringVar(&p.Dir, "dir", "", "directory to create (default: fairlead-adapter-NAME)")
-	f.StringVar(&p.SDK, "sdk", "", "Fairlead checkout to build against (default: the published module)")
+	f.StringVar(&p.SDK, "sdk", "", "Fairlead checkout to build against (default: the checkout that contains this binary or the current directory, or else the published module)")
 	must(cmd.RegisterFlagCompletionFunc("language", cobra.FixedCompletions(starterLanguages, cobra.ShellCompDirectiveNoFileComp)))
 }
 
@@ -100,18 +106,55 @@ func (c *cli) createProject(p project, kind string) error {
 	if dirs := c.adapterDirs(nil); len(dirs) > 0 {
 		p.Adapters = dirs[0]
 	}
+	p.locateSDK(c.env.executable)
 	files, err := p.write(kind)
 	if err != nil {
 		return err
 	}
 	return c.print(files, func(out *page) {
 		out.linef(good, "Created %s with %s", p.Dir, strings.Join(files, ", "))
+		switch {
+		case p.SDK != "":
+			out.linef(plain, "It uses the SDK in %s", p.SDK)
+		case p.Module == "":
+			out.linef(plain, "No Fairlead checkout was found, and this version may not be published. If the SDK cannot be downloaded, create the project again with --sdk PATH_TO_CHECKOUT.")
+		}
 		first := ""
 		if p.Language == "go" {
 			first = "go mod tidy && "
 		}
 		out.linef(plain, "Next: cd %s && %smake test", p.Dir, first)
 	})
+}
+
+// locateSDK chooses the SDK that matches this program, unless --sdk is set. A build with -trimpath
+// does not record its source directory, so the checkout is found from the program's location.
+func (p *project) locateSDK(executable string) {
+	p.Module = moduleVersion()
+	p.Tag = "v" + product.Version
+	p.Program = "fairlead"
+	if resolved, err := filepath.EvalSymlinks(executable); err == nil {
+		executable = resolved
+	}
+	own := enclosingCheckout(executable)
+	if own != "" {
+		p.Program = executable // a checkout's bin directory is rarely in $PATH
+	}
+	current, _ := os.Getwd() // without it, only the other places count
+	p.SDK = cmp.Or(p.SDK, own, enclosingCheckout(current))
+}
+
+var fairleadModuleLine = regexp.MustCompile(`(?m)^module github\.com/fairlead-io/fairlead\s*$`)
+
+// enclosingCheckout returns the root of the Fairlead checkout that contains an absolute path, or "".
+func enclosingCheckout(name string) string {
+	for ; name != filepath.Dir(name); name = filepath.Dir(name) {
+		module, err := os.ReadFile(filepath.Join(name, "go.mod"))
+		if err == nil && fairleadModuleLine.Match(module) {
+			return name
+		}
+	}
+	return ""
 }
 
 func sortedKinds() []string { return slices.Sorted(maps.Keys(starterKinds)) }

@@ -6,9 +6,12 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/contract/product"
 )
 
 // newProject writes a project that uses this checkout.
@@ -166,5 +169,35 @@ func TestAdapterCreateRejectsInvalidArguments(t *testing.T) {
 		if r := fairleadIn(t, env, append([]string{"adapter", "create"}, args...)...); r.code != 2 {
 			t.Errorf("%q: exit status %d, want 2", args, r.code)
 		}
+	}
+}
+
+func TestProjectsFindTheirSDK(t *testing.T) {
+	checkout, err := filepath.Abs("../..")
+	if err != nil {
+		t.Fatal(err)
+	}
+	outside := t.TempDir()
+	built := filepath.Join(checkout, "not-built", "fairlead")
+	installed := filepath.Join(outside, "fairlead")
+	for name, c := range map[string]struct{ executable, current, command, file, want string }{
+		"binary in a checkout": {built, outside, "adapter create", "go.mod", "=> " + strconv.Quote(checkout)},
+		"binary not in PATH":   {built, outside, "step new", "Makefile", "FAIRLEAD ?= " + built},
+		"run in a checkout":    {installed, checkout, "step new --language python", "Makefile", "SDK ?= " + checkout},
+		"flag wins":            {built, checkout, "adapter create --sdk sdk", "go.mod", strconv.Quote(filepath.Join(checkout, "sdk"))},
+		"release tag":          {installed, outside, "adapter create --language python", "Makefile", "--branch v" + product.Version},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Chdir(c.current)
+			dir := filepath.Join(t.TempDir(), "project")
+			args := append(strings.Fields(c.command), "orders", "--dir", dir)
+			if r := fairleadIn(t, environment{executable: c.executable}, args...); r.code != 0 {
+				t.Fatalf("%d %s", r.code, r.err)
+			}
+			text, err := os.ReadFile(filepath.Join(dir, c.file))
+			if err != nil || !strings.Contains(string(text), c.want) {
+				t.Errorf("%s lacks %q (%v):\n%s", c.file, c.want, err, text)
+			}
+		})
 	}
 }

@@ -126,7 +126,7 @@ var flagCases = []flagCase{
 	{command: "adapter install", args: "--source=. --dir=bin", effects: map[string]string{"--source=checkout": "built in checkout", "--dir=other": "file other/fairlead-adapter-ftp"}},
 	{command: "adapter list", effects: map[string]string{"--adapters=.": "!GET /v1/adapters"}},
 	{command: "adapter create", args: "webdav", effects: map[string]string{
-		"--language=python": ".py\n", "--kind=pushed": "sdk.Pushed", "--dir=elsewhere": "file elsewhere/", "--sdk=${REPO}": "replace github.com/fairlead-io/fairlead",
+		"--language=python": ".py\n", "--kind=pushed": "sdk.Pulled", "--dir=elsewhere": "file elsewhere/", "--sdk=${REPO}": "replace github.com/fairlead-io/fairlead",
 	}},
 	{command: "adapter test", args: "missing", effects: map[string]string{"--case=other.yaml": "other.yaml"}},
 	{command: "adapter test", args: "${ADAPTERS}/fairlead-adapter-file --case=${CASE} --only=nothing-matches", setup: withFileAdapter,

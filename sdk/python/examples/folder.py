@@ -12,7 +12,7 @@ import fairlead_sdk as sdk
 
 @dataclass(frozen=True)
 class Folder:
-    directory: Annotated[str, "Absolute path of the folder."]
+    directory: Annotated[str, "Absolute path of the folder.", sdk.SOURCE]
     stable_for: Annotated[sdk.Duration, "How long a file must stay unchanged before pickup."] = sdk.Duration("2s")
 
     def validate(self) -> Iterator[sdk.PropertyError]:
