@@ -135,9 +135,13 @@ func Union(all []*Deployment) *Deployment {
 	for _, d := range all {
 		u.Routes = append(u.Routes, d.Routes...)
 		for name, pin := range d.Adapters {
-			sums := slices.Concat(u.Adapters[name].SHA256, pin.SHA256)
-			slices.Sort(sums)
-			u.Adapters[name] = AdapterPin{SHA256: slices.Compact(sums)}
+			sums := u.Adapters[name].SHA256
+			for _, sum := range pin.SHA256 { // their order chooses the binary
+				if !slices.Contains(sums, sum) {
+					sums = append(sums, sum)
+				}
+			}
+			u.Adapters[name] = AdapterPin{SHA256: sums}
 		}
 	}
 	return u

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
-	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/node/adapters"
 	"github.com/fairlead-io/fairlead/runtime/node/internal/distribution"
 )
@@ -28,10 +27,6 @@ func (n *Node) openDistributor() {
 // adaptersOf returns the adapters that describe a host's endpoints.
 func (n *Node) adaptersOf(host string) *adapters.Binaries {
 	return n.adapters.With(n.deployed.Newest().PinsOf(host))
-}
-
-func (n *Node) adapterFacts(pins config.Pins) (facts config.Facts, end func()) {
-	return n.adapters.With(pins).Facts()
 }
 
 // Adapters implements api.Backend.

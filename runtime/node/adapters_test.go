@@ -15,6 +15,8 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/handler"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
+	"github.com/fairlead-io/fairlead/runtime/node/adapters"
+	"github.com/fairlead-io/fairlead/runtime/node/internal/distribution"
 )
 
 // buildVariable makes the tray and stamps adapters add its value to what they write.
@@ -241,5 +243,30 @@ func TestUnusedBinariesAreRemoved(t *testing.T) {
 				t.Errorf("after %d days, %q: got %v, want kept: %t", days, b.content, err, want)
 			}
 		}
+	}
+}
+
+func TestPushThroughAWitnessIsTestedOnAMember(t *testing.T) {
+	t.Parallel()
+	b := newBuild(t, "tray", "")
+	nodes := startPrepared(t, func(n *Node) {
+		n.cfg.File.Node.AdapterPush = true
+		if n.name == "node-b" {
+			n.cfg.File.Node.Role = "witness"
+		}
+	}, longLease, longLease)
+	until(t, "the member has the binary", func() bool {
+		v, err := nodes[1].backend.PushAdapter(t.Context(), b.upload())
+		return err == nil && slices.Equal(v.Nodes, []string{"node-a"})
+	})
+
+	// At its next start, the member uses the binary only if it still allows pushes.
+	section := nodes[0].cfg.File.Node
+	for _, section.AdapterPush = range []bool{false, true} {
+		binaries := adapters.Of()
+		until(t, fmt.Sprintf("the store follows adapter_push: %t", section.AdapterPush), func() bool {
+			_, err := distribution.OpenStore(t.Context(), section, binaries, nodes[0].log)
+			return err == nil && (len(binaries.Stored()) > 0) == section.AdapterPush
+		})
 	}
 }

@@ -50,12 +50,12 @@ func (b *backend) Configuration(context.Context) (*api.Configuration, error) {
 func (n *Node) withoutSecrets(now *deployed.Version) *config.Deployment {
 	alike := map[string][]*config.Deployment{} // redacted together, because compiling schemas is slow
 	for _, d := range now.Applications() {
-		binaries := n.adapters.With(d.Adapters).Fingerprint()
+		binaries := n.adapters.WithOnly(d.Adapters).Fingerprint()
 		alike[binaries] = append(alike[binaries], d)
 	}
 	var parts []*config.Deployment
 	for _, applications := range alike {
-		facts, end := n.adapterFacts(applications[0].Adapters)
+		facts, end := n.adapters.WithOnly(applications[0].Adapters).Facts()
 		end() // redacting does not run the adapters
 		parts = append(parts, config.Union(applications).WithAdapterDefaults(facts.Adapters).WithoutSecrets(facts.Adapters))
 	}

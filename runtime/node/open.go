@@ -83,7 +83,7 @@ func (n *Node) openStores(ctx context.Context) (err error) {
 		n.onStop(func(context.Context) error { n.copies.Close(); return nil })
 		n.adapters.SaveCopies(n.copies)
 	}
-	n.adapterStore, err = distribution.OpenStore(ctx, filepath.Join(dir, "adapter-store"), n.adapters, n.log)
+	n.adapterStore, err = distribution.OpenStore(ctx, n.cfg.File.Node, n.adapters, n.log)
 	return err
 }
 

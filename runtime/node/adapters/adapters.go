@@ -106,16 +106,21 @@ func (b *Binaries) Changes() (count uint64, next <-chan struct{}) {
 	return b.changes, b.changedCh
 }
 
-// EachChange calls do after the binaries have changed, until ctx is done.
-func (b *Binaries) EachChange(ctx context.Context, do func()) {
+// EachArrival calls do after a binary was added or rebuilt, until ctx is done.
+func (b *Binaries) EachArrival(ctx context.Context, do func()) {
 	_, next := b.Changes()
+	stored := len(b.Stored())
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-next:
 			_, next = b.Changes()
-			do()
+			before := stored
+			stored = len(b.Stored())
+			if stored >= before {
+				do()
+			}
 		}
 	}
 }

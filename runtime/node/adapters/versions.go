@@ -71,6 +71,20 @@ func (b *Binaries) With(pins config.Pins) *Binaries {
 	return &Binaries{dirs: b.dirs, log: b.log, found: found, stored: b.Stored(), pins: pins}
 }
 
+// WithOnly is like With, but omits an adapter whose pinned binary the node lacks. Use it to decide
+// what is secret or permitted, on which versions may disagree.
+func (b *Binaries) WithOnly(pins config.Pins) *Binaries {
+	if len(pins) == 0 {
+		return b
+	}
+	only := b.With(pins)
+	only.found = slices.DeleteFunc(only.found, func(binary handler.Binary) bool {
+		pin, pinned := pins[binary.Name]
+		return pinned && !slices.Contains(pin.SHA256, binary.SHA256)
+	})
+	return only
+}
+
 // WithAll is like With, but adds the newest stored binary of each adapter that is neither pinned
 // nor installed.
 func (b *Binaries) WithAll(pins config.Pins) *Binaries {

@@ -30,7 +30,7 @@ func (dp *Deployer) FollowFile(ctx context.Context, path string) {
 		}
 	}
 	again.Go(func() { dp.cfg.Secrets.EachChange(ctx, retry) })
-	again.Go(func() { dp.cfg.Adapters.EachChange(ctx, retry) })
+	again.Go(func() { dp.cfg.Adapters.EachArrival(ctx, retry) })
 	err := watch(ctx, path, func(data watched) {
 		deploying.Lock()
 		defer deploying.Unlock()

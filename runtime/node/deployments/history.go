@@ -111,9 +111,9 @@ func (dp *Deployer) differences(before []byte, after *config.Deployment) ([]stri
 			return nil, api.Conflict("cannot compare with the previous deployment: %v", err)
 		}
 	}
-	old, endOld := dp.cfg.Adapters.With(config.DecodePins(before)).Facts()
+	old, endOld := dp.cfg.Adapters.WithOnly(config.DecodePins(before)).Facts()
 	defer endOld()
-	facts, end := dp.cfg.Adapters.With(after.Adapters).Facts()
+	facts, end := dp.cfg.Adapters.WithOnly(after.Adapters).Facts()
 	defer end()
 	// Versions may disagree on what is secret, so values are shown only where the schemas are equal.
 	shown := maps.Clone(facts.Adapters)

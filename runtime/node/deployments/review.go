@@ -66,14 +66,8 @@ func (dp *Deployer) Review(ctx context.Context) {
 }
 
 func (dp *Deployer) examine(d *pb.Deployment) {
-	pins := config.DecodePins(d.GetParsed())
-	facts, end := dp.cfg.Adapters.With(pins).Facts()
+	facts, end := dp.cfg.Adapters.WithOnly(config.DecodePins(d.GetParsed())).Facts()
 	defer end()
-	for adapter, pin := range pins {
-		if _, err := dp.cfg.Adapters.Choose(adapter, pin.SHA256...); err != nil {
-			delete(facts.Adapters, adapter) // the rules of another version do not apply
-		}
-	}
 	found, err := config.Reconsider(d.GetName(), d.GetSource(), facts)
 	if err != nil {
 		dp.cfg.Log.Debug("cannot revalidate the running deployment", "deployment", d.GetVersion(), "error", err)

@@ -49,7 +49,7 @@ func (d *Distributor) cluster() (c cluster) {
 }
 
 func (c cluster) members() []node {
-	return slices.DeleteFunc(slices.Clone(c.nodes), func(n node) bool { return n.GetRole() == "witness" })
+	return slices.DeleteFunc(slices.Clone(c.nodes), node.isWitness)
 }
 
 // pushOf returns the record of a binary's push, or nil.
@@ -61,6 +61,8 @@ func (c cluster) pushOf(k key) *pb.PushedAdapter {
 	}
 	return nil
 }
+
+func (n node) isWitness() bool { return n.GetRole() == "witness" }
 
 func (n node) has(k key) bool { return ledger.AdapterOn(n.Session, k.name, []string{k.sum}) != nil }
 

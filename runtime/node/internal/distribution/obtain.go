@@ -29,7 +29,7 @@ var errNoSource = errors.New("the binary is neither in an adapter directory nor 
 func (d *Distributor) obtain(ctx context.Context, k key) error {
 	store := d.cfg.Store
 	local := d.findLocal(k)
-	if !hasChecksum(store.path(k), k.sum) {
+	if !store.mayRun(k) || !hasChecksum(store.path(k), k.sum) {
 		var err error
 		if local != "" {
 			err = d.copyLocal(k, local)
@@ -82,7 +82,7 @@ func (d *Distributor) copyLocal(k key, path string) error {
 	if err != nil {
 		return err
 	}
-	return d.cfg.Store.put(k, info.Size(), f)
+	return d.cfg.Store.put(k, info.Size(), f, false)
 }
 
 // fetch copies a pushed binary from the first node that has it intact.
@@ -97,7 +97,7 @@ func (d *Distributor) fetch(ctx context.Context, k key) error {
 		if n.GetNode() == d.cfg.Node.Name || !n.stores(k) {
 			continue
 		}
-		err := d.cfg.Store.put(k, push.GetSize(), d.readFrom(ctx, n.GetNode(), k.sum))
+		err := d.cfg.Store.put(k, push.GetSize(), d.readFrom(ctx, n.GetNode(), k.sum), true)
 		if err == nil {
 			return nil
 		}
@@ -116,11 +116,19 @@ func (d *Distributor) Prepare(ctx context.Context, pins config.Pins) {
 	ctx, cancel := context.WithTimeout(ctx, prepareWithin)
 	defer cancel()
 	keys := keysOf(pins)
-	d.obtainEverywhere(ctx, keys[:min(len(keys), maxRequested)])
+	d.obtainEverywhere(ctx, keys[:min(len(keys), maxRequested)], func(n node) bool {
+		for adapter, pin := range pins {
+			if ledger.AdapterOn(n.Session, adapter, pin.SHA256) == nil {
+				return true
+			}
+		}
+		return false
+	})
 }
 
-// obtainEverywhere returns when this node's replica shows the result of each running node's attempt.
-func (d *Distributor) obtainEverywhere(ctx context.Context, keys []key) {
+// obtainEverywhere asks this node and the members that lack something. It returns when this node's
+// replica shows their results.
+func (d *Distributor) obtainEverywhere(ctx context.Context, keys []key, lacks func(node) bool) {
 	c := d.cluster()
 	r := &peerpb.ObtainAdaptersRequest{After: c.event}
 	for _, k := range keys {
@@ -129,6 +137,10 @@ func (d *Distributor) obtainEverywhere(ctx context.Context, keys []key) {
 	var asking sync.WaitGroup
 	defer asking.Wait()
 	for _, n := range c.nodes {
+		waiting := !n.isWitness() && lacks(n)
+		if !waiting && n.GetNode() != d.cfg.Node.Name {
+			continue
+		}
 		asking.Go(func() {
 			if err := d.obtainOn(ctx, n.GetNode(), r); err != nil {
 				d.cfg.Log.Warn("a node has not confirmed its adapter binaries", "peer", n.GetNode(), "error", err)

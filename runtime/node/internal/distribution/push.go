@@ -46,7 +46,7 @@ func (d *Distributor) PushAdapter(ctx context.Context, upload api.AdapterUpload)
 		return nil, api.Unavailable("cannot record the push: %v; push the file again", err)
 	}
 	k := keyOfPushed(push)
-	d.obtainEverywhere(ctx, []key{k})
+	d.obtainEverywhere(ctx, []key{k}, func(n node) bool { return !n.stores(k) })
 	version := d.inventory().describe(k)
 	return &version, nil
 }
@@ -82,13 +82,19 @@ func (d *Distributor) admit(ctx context.Context, upload api.AdapterUpload) (*pb.
 		}
 		refusals = append(refusals, fmt.Sprintf("on %s: %s", name, status.Convert(err).Message()))
 	}
+	if len(refusals) == 0 {
+		return nil, api.Conflict("no running member accepts pushed adapters; for each, %s", allowPushes)
+	}
 	return nil, api.BadRequest("the file does not start, so nothing was changed; %s", strings.Join(refusals, "; "))
 }
 
-// testers returns this node, and one member for each other platform.
-func (d *Distributor) testers() []string {
-	names := []string{d.cfg.Node.Name}
-	platforms := []string{d.platform}
+// testers returns one member of each platform that accepts pushes, starting with this node.
+func (d *Distributor) testers() (names []string) {
+	var platforms []string
+	if d.cfg.Node.Role != "witness" {
+		names = append(names, d.cfg.Node.Name)
+		platforms = append(platforms, d.platform)
+	}
 	for _, n := range d.cluster().members() {
 		store := n.GetAdapterStore()
 		if store.GetAcceptsPushes() && !slices.Contains(platforms, store.GetPlatform()) {
@@ -125,11 +131,11 @@ func (d *Distributor) accept(ctx context.Context, received, sum string) (*peerpb
 		reply.Platform = scriptPlatform
 	}
 	d.request(k)
-	if err := d.cfg.Store.keep(k, received); err != nil {
+	if err := d.cfg.Store.keep(k, received, true); err != nil {
 		return nil, err
 	}
 	if err := d.cfg.Store.load(ctx, k, d.cfg.Store.path(k)); err != nil {
-		return nil, errors.Join(err, d.cfg.Store.remove(k))
+		return nil, err
 	}
 	d.record(k, time.Now(), nil)
 	_ = d.publish(ctx) // Run retries

@@ -21,6 +21,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/lib/durable"
 	"github.com/fairlead-io/fairlead/internal/lib/humanize"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
+	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/datadir"
 	"github.com/fairlead-io/fairlead/runtime/handler"
 	"github.com/fairlead-io/fairlead/runtime/node/adapters"
@@ -33,6 +34,8 @@ const (
 	loadWithin = 5 * time.Second
 	// incomingDir holds files until they are verified.
 	incomingDir = "incoming"
+	// pushedMarker is an empty file beside a binary that came over the network.
+	pushedMarker = "pushed"
 )
 
 // Names and checksums become paths.
@@ -61,10 +64,11 @@ func executableName(name string) string {
 // Store keeps binaries as DIR/SHA256/fairlead-adapter-NAME, and adds those that have started to the
 // node's adapters. Safe for concurrent use.
 type Store struct {
-	dir      string
-	adapters *adapters.Binaries
-	log      *slog.Logger
-	space    func(dir string) (free, total uint64, ok bool)
+	dir        string
+	runsPushed bool
+	adapters   *adapters.Binaries
+	log        *slog.Logger
+	space      func(dir string) (free, total uint64, ok bool)
 
 	mu sync.Mutex
 	// loaded has the state of each usable binary's file when it was verified.
@@ -73,20 +77,23 @@ type Store struct {
 	incoming map[string]string
 }
 
-// OpenStore opens the store in dir, and loads its newest binaries.
-func OpenStore(ctx context.Context, dir string, to *adapters.Binaries, log *slog.Logger) (*Store, error) {
-	dir, err := filepath.Abs(dir)
+// OpenStore opens a node's store, and loads its newest binaries.
+func OpenStore(ctx context.Context, node config.NodeSection, to *adapters.Binaries, log *slog.Logger) (*Store, error) {
+	dir, err := filepath.Abs(filepath.Join(node.DataDir, "adapter-store"))
 	if err != nil {
 		return nil, err
 	}
-	s := &Store{dir: dir, adapters: to, log: log, space: datadir.Space, loaded: map[key]fs.FileInfo{}, incoming: map[string]string{}}
+	s := &Store{
+		dir: dir, runsPushed: node.AdapterPush, adapters: to, log: log, space: datadir.Space,
+		loaded: map[key]fs.FileInfo{}, incoming: map[string]string{},
+	}
 	if err := os.RemoveAll(filepath.Join(dir, incomingDir)); err != nil {
 		log.Warn("cannot remove incomplete adapter binaries", "error", err)
 	}
 	ctx, cancel := context.WithTimeout(ctx, loadWithin)
 	defer cancel()
 	for _, k := range s.files() {
-		if ctx.Err() == nil {
+		if ctx.Err() == nil && s.mayRun(k) {
 			_ = s.load(ctx, k, s.path(k)) // the Distributor retries, and reports the error
 		}
 	}
@@ -109,6 +116,12 @@ func (s *Store) files() (all []key) {
 	}
 	slices.SortFunc(all, func(a, b key) int { return written[b].Compare(written[a]) })
 	return all
+}
+
+// mayRun reports whether the node file allows a stored file to run.
+func (s *Store) mayRun(k key) bool {
+	_, err := os.Stat(filepath.Join(s.dir, k.sum, pushedMarker))
+	return s.runsPushed || errors.Is(err, fs.ErrNotExist)
 }
 
 // has reports whether a binary is usable.
@@ -173,7 +186,7 @@ func (s *Store) discard(path string) {
 }
 
 // keep moves a received file to its place.
-func (s *Store) keep(k key, received string) error {
+func (s *Store) keep(k key, received string, pushed bool) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.loaded[k] != nil {
@@ -183,6 +196,11 @@ func (s *Store) keep(k key, received string) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
+	if pushed {
+		if err := os.WriteFile(filepath.Join(dir, pushedMarker), nil, 0o600); err != nil {
+			return err
+		}
+	}
 	if err := os.Rename(received, s.path(k)); err != nil {
 		return err
 	}
@@ -190,18 +208,21 @@ func (s *Store) keep(k key, received string) error {
 }
 
 // put stores a binary without loading it.
-func (s *Store) put(k key, size int64, content io.Reader) error {
+func (s *Store) put(k key, size int64, content io.Reader, pushed bool) error {
 	received, err := s.receive(k.fileName(), k.sum, size, content)
 	if err != nil {
 		return err
 	}
 	defer s.discard(received)
-	return s.keep(k, received)
+	return s.keep(k, received, pushed)
 }
 
 // load starts a stored binary to describe it, and makes it usable. It runs from path while that
 // file is unchanged, because a program in an adapter directory may need the files beside it.
 func (s *Store) load(ctx context.Context, k key, path string) error {
+	if s.has(k) {
+		return nil
+	}
 	b, err := handler.Describe(ctx, path, k.sum, s.log)
 	if err != nil {
 		return err
@@ -255,7 +276,9 @@ func (s *Store) remove(k key) error {
 	if err := os.Remove(s.path(k)); err != nil {
 		return err
 	}
-	_ = os.Remove(filepath.Dir(s.path(k))) // it may hold the same file under another name
+	if otherNames, _ := fs.Glob(os.DirFS(s.dir), k.sum+"/"+handler.Prefix+"*"); len(otherNames) == 0 {
+		_ = os.RemoveAll(filepath.Join(s.dir, k.sum))
+	}
 	s.unloadLocked(k)
 	return nil
 }

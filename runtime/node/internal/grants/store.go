@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -16,6 +17,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/deployed"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+	"github.com/fairlead-io/fairlead/runtime/node/adapters"
 	"github.com/fairlead-io/fairlead/runtime/node/peers"
 )
 
@@ -23,8 +25,7 @@ import (
 type Store struct {
 	Deployed *deployed.Cache
 	Peers    *peers.Peers
-	// AdapterFacts returns the schemas of the adapters that a deployment with these pins uses.
-	AdapterFacts func(config.Pins) (facts config.Facts, end func())
+	Adapters *adapters.Binaries
 }
 
 // GrantedTo returns the combined grants of the applications.
@@ -47,7 +48,7 @@ func (st *Store) Authorize(ctx context.Context, application string, d *config.De
 	if api.ApplicationsWith(ctx, appname.Deploy).All && (application == appname.Default || len(granted) == 0) {
 		return nil
 	}
-	var findings []string
+	findings := st.unknownPins(d)
 	for _, u := range st.missing(d, granted) {
 		remedy := fmt.Sprintf("ask an admin to run: fairlead grant add %s %s", application, humanize.ShellWord(u.resource()))
 		if u.kind == Node {
@@ -61,13 +62,46 @@ func (st *Store) Authorize(ctx context.Context, application string, d *config.De
 	return nil
 }
 
-func (st *Store) missing(d *config.Deployment, granted Set) []use {
+// unknownPins returns a finding for each adapter whose pinned schema this node cannot read.
+func (st *Store) unknownPins(d *config.Deployment) (findings []string) {
+	for _, adapter := range slices.Sorted(maps.Keys(d.Adapters)) {
+		if _, err := st.Adapters.Choose(adapter, d.Adapters[adapter].SHA256...); err != nil {
+			findings = append(findings, "adapters."+adapter+": cannot check the grants without the pinned binary; deploy through a node that has it")
+		}
+	}
+	return findings
+}
+
+// missing returns what d uses without a grant, with any of the versions that it allows.
+func (st *Store) missing(d *config.Deployment, granted Set) (all []use) {
 	if d == nil {
 		return nil
 	}
-	facts, end := st.AdapterFacts(d.Adapters)
-	defer end()
-	return slices.DeleteFunc(usesOf(d, facts.Adapters), func(u use) bool { return granted.Allows(u.kind, u.value) })
+	reported := map[use]bool{}
+	for _, pins := range st.alternatives(d.Adapters) {
+		facts, end := st.Adapters.With(pins).Facts()
+		end() // only the schemas are needed
+		for _, u := range usesOf(d, facts.Adapters) {
+			if !reported[u] && !granted.Allows(u.kind, u.value) {
+				reported[u] = true
+				all = append(all, u)
+			}
+		}
+	}
+	return all
+}
+
+// alternatives returns the pins, and a variant that selects each other binary that the node has.
+func (st *Store) alternatives(pins config.Pins) []config.Pins {
+	all := []config.Pins{pins}
+	for _, stored := range st.Adapters.Stored() {
+		if allowed := pins[stored.Name].SHA256; len(allowed) > 1 && slices.Contains(allowed, stored.SHA256) {
+			variant := maps.Clone(pins)
+			variant[stored.Name] = config.AdapterPin{SHA256: []string{stored.SHA256}}
+			all = append(all, variant)
+		}
+	}
+	return all
 }
 
 func (st *Store) running(application string) (d *config.Deployment) {
