@@ -8,10 +8,27 @@ import (
 	"os"
 	"sync/atomic"
 	"time"
+
+	"github.com/fairlead-io/fairlead/sdk/internal/inproc"
 )
 
-// leaseKey is the context key of the process's lease.
+// leaseKey is the context key of a session's lease. Tests run several sessions in one process.
 type leaseKey struct{}
+
+// processLease is the lease of the session that [Serve] runs. It stays nil in a process that only
+// validates, examines or runs steps.
+var processLease atomic.Pointer[lease]
+
+// fenceProcess makes a session's lease apply to every context.
+func fenceProcess(session context.Context) { processLease.Store(leaseOf(session)) }
+
+// leaseOf returns the lease that applies to a context, or nil.
+func leaseOf(ctx context.Context) *lease {
+	if l, ok := ctx.Value(leaseKey{}).(*lease); ok {
+		return l
+	}
+	return processLease.Load()
+}
 
 // Guard fences a connection with the lease. Every Write checks the lease first; once it has
 // expired, nothing more is written and the process exits. Wrap every connection that an adapter
@@ -25,11 +42,12 @@ type leaseKey struct{}
 // Unless the adapter sets its own write deadline, a write fails if the peer accepts no data for
 // two minutes. Guard sets no read deadline; that is up to the adapter.
 //
-// ctx must be the context passed to the adapter's method, or derived from it. With any other
-// context, such as in a unit test, Guard returns c unchanged.
+// The lease belongs to the process, so ctx may be any context, including a client library's own.
+// Guard returns c unchanged where there is no lease: in unit tests, in steps, and while an endpoint
+// is examined.
 func Guard(ctx context.Context, c net.Conn) net.Conn {
-	l, ok := ctx.Value(leaseKey{}).(*lease)
-	if !ok {
+	l := cmp.Or(leaseOf(ctx), leaseOf(inproc.Guarding(c)))
+	if l == nil {
 		return c
 	}
 	g := &guarded{Conn: c, lease: l}
@@ -39,9 +57,9 @@ func Guard(ctx context.Context, c net.Conn) net.Conn {
 
 // CheckLease returns an error if the lease has expired, in which case the process also exits.
 // Call it before each side effect that does not go through a guarded connection, such as
-// renaming a local file. ctx must meet the same condition as for [Guard].
+// renaming a local file. As with [Guard], ctx may be any context.
 func CheckLease(ctx context.Context) error {
-	if l, ok := ctx.Value(leaseKey{}).(*lease); ok {
+	if l := leaseOf(ctx); l != nil {
 		return l.check()
 	}
 	return nil

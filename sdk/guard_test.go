@@ -3,10 +3,12 @@ package sdk
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -14,6 +16,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
 	"github.com/fairlead-io/fairlead/sdk/bootclock"
+	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
 // manualClock is safe for concurrent use, because the lease's timer reads it too.
@@ -187,4 +190,34 @@ func TestGuardFlushesOnClose(t *testing.T) {
 	if got, err := io.Copy(io.Discard, peer); err != nil || got != int64(written) {
 		t.Errorf("the peer got %d of %d bytes, and %v", got, written, err)
 	}
+}
+
+// fencedAdapter lists one item, whose key says whether a context of its own was fenced while the
+// endpoint opened, which is before the first lease.
+func fencedAdapter() Adapter {
+	a := processAdapter()
+	a.Receive = Polled(func(context.Context, struct{}, Env) (PolledSource, error) {
+		conn, _ := net.Pipe()
+		guarded := Guard(context.Background(), conn) != conn
+		checked := CheckLease(context.Background()) != nil
+		return listing(fmt.Sprintf("guarded=%v,checked=%v", guarded, checked)), nil
+	})
+	return a
+}
+
+func TestLeaseAppliesToAnyContextUnlessExamining(t *testing.T) {
+	c := startChildAs(t, "fenced")
+	found, err := c.client.Examine(t.Context(), &adapterpb.ExamineRequest{Endpoint: &adapterpb.Endpoint{Receive: true}, Most: 1})
+	if err != nil || !strings.Contains(found.String(), "guarded=false,checked=false") {
+		t.Errorf("examination: %v, %v; want no fence", found, err)
+	}
+	c.run()
+	c.lease(time.Hour)
+	c.await("the item", func(m *adapterpb.FromAdapter) bool {
+		listed := strings.Contains(m.String(), "guarded=")
+		if listed && !strings.Contains(m.String(), "guarded=true,checked=true") {
+			t.Errorf("session: %v; want a fence", m)
+		}
+		return listed
+	})
 }

@@ -37,7 +37,7 @@ func (l *guardedListener) Close() error {
 // Accept implements net.Listener. Clients wait in the backlog until the lease is first granted,
 // because nothing could be written to them.
 func (l *guardedListener) Accept() (net.Conn, error) {
-	if lease, ok := l.ctx.Value(leaseKey{}).(*lease); ok {
+	if lease := leaseOf(l.ctx); lease != nil {
 		select {
 		case <-lease.granted:
 		case <-l.closedCh:

@@ -31,6 +31,8 @@ func TestMain(m *testing.M) {
 	switch os.Getenv(roleEnv) {
 	case "adapter":
 		Serve(processAdapter())
+	case "fenced":
+		Serve(fencedAdapter())
 	case "wrong":
 		Serve(Adapter{Name: "Wrong Name"})
 	default:
@@ -66,12 +68,17 @@ const exitWait = time.Minute
 
 func startChild(t *testing.T) *child {
 	t.Helper()
+	return startChildAs(t, "adapter")
+}
+
+func startChildAs(t *testing.T, role string) *child {
+	t.Helper()
 	c := &child{t: t, exitedCh: make(chan struct{})}
 	// Killing a hung child ends every read from it.
 	ctx, cancel := context.WithTimeout(t.Context(), 2*exitWait)
 	t.Cleanup(cancel)
 	c.cmd = exec.CommandContext(ctx, os.Args[0])
-	c.cmd.Env = append(os.Environ(), roleEnv+"=adapter", "PLUGIN_PROTOCOL_VERSIONS=1",
+	c.cmd.Env = append(os.Environ(), roleEnv+"="+role, "PLUGIN_PROTOCOL_VERSIONS=1",
 		protocol.Cookie+"="+protocol.CookieValue)
 	c.cmd.Stderr = &c.stderr
 	var err error

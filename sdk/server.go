@@ -30,7 +30,7 @@ func init() {
 		if err := validate(a); err != nil {
 			return nil, err
 		}
-		return newServer(a, hooks{now: bootclock.Now, exit: o.Exit, log: o.Log}), nil
+		return newServer(a, hooks{now: bootclock.Now, exit: o.Exit, log: o.Log, started: o.Started}), nil
 	}
 }
 
@@ -144,6 +144,9 @@ func (s *server) Run(stream grpc.BidiStreamingServer[adapterpb.ToAdapter, adapte
 	s.session = se
 	s.mu.Unlock()
 	defer close(s.doneCh)
+	if s.hooks.started != nil {
+		s.hooks.started(se.ctx)
+	}
 	if err := se.serve(stream); err != nil {
 		return status.Error(codes.Aborted, errorText(err))
 	}

@@ -26,6 +26,8 @@ type hooks struct {
 	// exit ends the process immediately.
 	exit func(code int)
 	log  *slog.Logger
+	// started, if set, gets the session's context before any endpoint is opened.
+	started func(session context.Context)
 }
 
 // runStream is the stream of Run.

@@ -3,6 +3,7 @@
 package inproc
 
 import (
+	"context"
 	"log/slog"
 
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
@@ -13,6 +14,8 @@ type Options struct {
 	// Exit is called in place of os.Exit. The session is canceled right after it returns.
 	Exit func(code int)
 	Log  *slog.Logger
+	// Started, if set, gets the session's context, which carries its lease.
+	Started func(session context.Context)
 }
 
 // NewServer is set by package sdk. adapter must be an sdk.Adapter. Each server represents one
