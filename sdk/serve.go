@@ -54,7 +54,7 @@ func Serve(a Adapter) {
 		os.Exit(1)
 	}
 	tuneScheduler()
-	srv := newServer(a, hooks{now: bootclock.Now, exit: os.Exit, log: log})
+	srv := newServer(a, hooks{now: bootclock.Now, exit: os.Exit, log: log, started: fenceProcess})
 	srv.described = described
 	watchStdin(os.Stdin, os.Exit)
 	watchSignals(srv)
