@@ -26,6 +26,9 @@ var identityTags = []struct {
 // markIdentities writes the identity tags of t into its schema.
 func markIdentities(s *jsonschema.Schema, t reflect.Type) error {
 	for _, f := range reflect.VisibleFields(t) {
+		if err := checkSourceTag(f); err != nil {
+			return fmt.Errorf("source tag in %s.%s: %w", t, f.Name, err)
+		}
 		for _, id := range identityTags {
 			value, ok := id.values[f.Tag.Get(id.tag)]
 			if !ok {
@@ -40,6 +43,30 @@ func markIdentities(s *jsonschema.Schema, t reflect.Type) error {
 				at.Extras = map[string]any{}
 			}
 			at.Extras[id.keyword] = value
+		}
+	}
+	return nil
+}
+
+// checkSourceTag refuses a source tag in a nested struct, which the runtime would ignore.
+func checkSourceTag(f reflect.StructField) error {
+	name := f.Tag.Get("json")
+	if name == "" || name == "-" {
+		return nil
+	}
+	t := f.Type
+	if t.Kind() == reflect.Pointer {
+		t = t.Elem()
+	}
+	if t.Kind() != reflect.Struct || f.Tag.Get("source") == "true" {
+		return nil
+	}
+	for _, nested := range reflect.VisibleFields(t) {
+		if nested.Tag.Get("source") == "true" {
+			return fmt.Errorf("only a top-level property can identify a source; move %s there", nested.Name)
+		}
+		if err := checkSourceTag(nested); err != nil {
+			return err
 		}
 	}
 	return nil

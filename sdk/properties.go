@@ -32,6 +32,9 @@ import (
 // github.com/invopop/jsonschema. The jsonschema_description tag documents the property; include
 // its unit. Unknown properties are rejected.
 //
+// Defaults also apply in nested structs, including those in lists and maps. A pointer to a struct
+// stays nil unless the deployment sets it.
+//
 // # Server addresses
 //
 // The reach tag marks the property that holds the server's address: a host, host:port or URL, or
@@ -47,8 +50,10 @@ import (
 // # Source and destination identity
 //
 // The tag source:"true" marks the properties that identify a source. Different sources may use
-// the same keys, so delivery state never carries over from one source to another. The default is
-// the properties with a reach tag plus the property "user", which suits servers with accounts.
+// the same keys, so delivery state never carries over from one source to another. Tag all of
+// them, including the address; they must be at the top level. Without tags, the identity is the
+// properties with a reach tag plus the property "user". A deployment that changes any other
+// property, except a secret or duration, must then say whether the source is still the same.
 // If a property selects part of the source, name it "directory", "mailbox" or "consumer": when
 // locations are renamed, delivery state follows the value of that property.
 //
@@ -170,23 +175,25 @@ func decodeInto(p any, data []byte) error {
 	if err != nil {
 		return err
 	}
-	if err := decodeDefaults(p, schema); err != nil {
-		return err
-	}
 	given := map[string]json.RawMessage{}
 	if len(bytes.TrimSpace(data)) > 0 {
 		if err := json.Unmarshal(data, &given); err != nil {
 			return fmt.Errorf("properties must be a JSON object: %w", err)
 		}
 	}
+	t := reflect.TypeOf(p).Elem()
+	if err := json.Unmarshal(withDefaults([]byte("{}"), t, schema), reflect.New(t).Interface()); err != nil {
+		return fmt.Errorf("invalid default in the struct tags of %T: %w", p, err)
+	}
+	values := fieldsWithDefaults(given, t, schema)
 	known := propertyNames(schema)
 	var problems []error
-	for _, name := range slices.Sorted(maps.Keys(given)) {
+	for _, name := range slices.Sorted(maps.Keys(values)) {
 		if !slices.Contains(known, name) {
 			problems = append(problems, unknownProperty(name, known))
 			continue
 		}
-		if err := decodeOne(p, name, given[name]); err != nil {
+		if err := decodeOne(p, name, values[name]); err != nil {
 			problems = append(problems, err)
 		}
 	}
@@ -268,25 +275,6 @@ func unknownProperty(name string, known []string) error {
 		problem = fmt.Sprintf("is unknown; did you mean %s?", near)
 	}
 	return &PropertyError{name, problem}
-}
-
-// decodeDefaults sets the fields of *p to the defaults in their schema, so that the reference
-// documentation always matches the behavior. It does not set fields of nested structs.
-func decodeDefaults(p any, s *jsonschema.Schema) error {
-	defaults := map[string]any{}
-	for at := s.Properties.Oldest(); at != nil; at = at.Next() {
-		if at.Value.Default != nil {
-			defaults[at.Key] = at.Value.Default
-		}
-	}
-	data, err := json.Marshal(defaults)
-	if err != nil {
-		return err
-	}
-	if err := json.Unmarshal(data, p); err != nil {
-		return fmt.Errorf("invalid default in the struct tags of %T: %w", p, err)
-	}
-	return nil
 }
 
 // Secret is a sensitive property. It is printed, logged and marshaled as ***. Do not print a

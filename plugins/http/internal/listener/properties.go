@@ -63,10 +63,10 @@ type Caller struct {
 
 // Signature describes webhook signatures.
 type Signature struct {
-	Header    string       `json:"header,omitempty" jsonschema:"default=X-Hub-Signature-256" jsonschema_description:"For hmac: header with the signature. A prefix that names the algorithm, such as sha256=, is optional."`
-	Algorithm string       `json:"algorithm,omitempty" jsonschema:"enum=sha1,enum=sha256,enum=sha512,default=sha256" jsonschema_description:"For hmac: hash function."`
-	Encoding  string       `json:"encoding,omitempty" jsonschema:"enum=hex,enum=base64,default=hex" jsonschema_description:"For hmac: encoding of the signature."`
-	Tolerance sdk.Duration `json:"tolerance,omitempty" jsonschema:"default=5m" jsonschema_description:"For all but hmac: maximum difference between the signed timestamp and the node's clock."`
+	Header    string       `json:"header,omitempty" jsonschema_description:"For hmac: header with the signature. A prefix that names the algorithm, such as sha256=, is optional. The default is X-Hub-Signature-256."`
+	Algorithm string       `json:"algorithm,omitempty" jsonschema:"enum=sha1,enum=sha256,enum=sha512" jsonschema_description:"For hmac: hash function. The default is sha256."`
+	Encoding  string       `json:"encoding,omitempty" jsonschema:"enum=hex,enum=base64" jsonschema_description:"For hmac: encoding of the signature. The default is hex."`
+	Tolerance sdk.Duration `json:"tolerance,omitempty" jsonschema_description:"For all but hmac: maximum difference between the signed timestamp and the node's clock. The default is 5m."`
 }
 
 // TokenIn names the place of an API key.

@@ -20,8 +20,8 @@ type signatureProperties struct {
 	Secret         sdk.Secret `json:"secret" jsonschema:"required" jsonschema_description:"Signing secret. For standard_webhooks and svix it is base64, optionally after whsec_."`
 	PreviousSecret sdk.Secret `json:"previous_secret,omitempty" jsonschema_description:"Secret for a second signature during a rotation. Not for slack and hmac."`
 	Header         string     `json:"header,omitempty" jsonschema_description:"For hmac: header for the signature. Default: X-Hub-Signature-256. Only X-Hub-Signature headers get a prefix such as sha256=."`
-	Algorithm      string     `json:"algorithm,omitempty" jsonschema:"enum=sha1,enum=sha256,enum=sha512,default=sha256" jsonschema_description:"For hmac: hash function."`
-	Encoding       string     `json:"encoding,omitempty" jsonschema:"enum=hex,enum=base64,default=hex" jsonschema_description:"For hmac: encoding of the signature."`
+	Algorithm      string     `json:"algorithm,omitempty" jsonschema:"enum=sha1,enum=sha256,enum=sha512" jsonschema_description:"For hmac: hash function. The default is sha256."`
+	Encoding       string     `json:"encoding,omitempty" jsonschema:"enum=hex,enum=base64" jsonschema_description:"For hmac: encoding of the signature. The default is hex."`
 }
 
 // signer adds webhook signatures to requests.

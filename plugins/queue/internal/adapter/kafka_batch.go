@@ -1,10 +1,7 @@
 package adapter
 
 import (
-	"bytes"
-	"encoding/json"
 	"fmt"
-	"time"
 
 	"github.com/invopop/jsonschema"
 
@@ -36,32 +33,6 @@ func addLineFeed(s *jsonschema.Schema) {
 	if separator, ok := s.Properties.Get("separator"); ok {
 		separator.Default = "\n"
 	}
-}
-
-// UnmarshalJSON implements json.Unmarshaler. It applies defaults, which the SDK does not do for
-// nested properties.
-func (b *batch) UnmarshalJSON(data []byte) error {
-	type plain batch
-	read := plain{Messages: 500, Bytes: 250_000, Wait: sdk.Duration(time.Second), Separator: "\n"}
-	err := decodeStrict(data, &read)
-	*b = batch(read)
-	return err
-}
-
-// UnmarshalJSON implements json.Unmarshaler.
-func (s *split) UnmarshalJSON(data []byte) error {
-	type plain split
-	read := plain{Separator: "\n"}
-	err := decodeStrict(data, &read)
-	*s = split(read)
-	return err
-}
-
-// decodeStrict decodes JSON and rejects unknown fields.
-func decodeStrict(data []byte, value any) error {
-	d := json.NewDecoder(bytes.NewReader(data))
-	d.DisallowUnknownFields()
-	return d.Decode(value)
 }
 
 func (b *batch) check() []error {
