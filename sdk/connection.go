@@ -29,6 +29,8 @@ type ConnectionChecker interface {
 	// within max_in_flight. After an error, nothing is sent until a check passes, so it must not fail
 	// for lack of a permission that sending does not need. Return [errors.ErrUnsupported] if the
 	// endpoint cannot be tested. The timeout is 30 seconds.
+	//
+	// It is also called, without a lease, to examine a sink that is not an [Examiner].
 	CheckConnection(ctx context.Context) error
 }
 

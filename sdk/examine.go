@@ -2,6 +2,7 @@ package sdk
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -18,8 +19,8 @@ import (
 
 // Examiner is an optional interface for a [PolledSource], [PushedSource] or [Sink]. It lets
 // `fairlead validate --live` inspect the server and report the findings before the endpoint is
-// deployed. Without it, the report shows only the result of opening the endpoint and, for a
-// polled source, of List.
+// deployed. Without it, the report shows only the result of opening the endpoint, and of List
+// for a polled source or of CheckConnection for a [ConnectionChecker].
 //
 // Examine is called once, right after the endpoint is opened, and is followed only by Close.
 // Other nodes may be using the same endpoint concurrently. Examine must not change anything on
@@ -51,7 +52,7 @@ func newExamination(maxItems int) *Examination {
 func (x *Examination) WriteTest() bool { return x.writeTest }
 
 // Step records a step, such as "log in", and its result, such as the server's greeting. Neither
-// may contain a secret.
+// may contain a secret. An empty source is reported as such only after a step named "list".
 func (x *Examination) Step(name, detail string) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -160,8 +161,11 @@ func (s *server) examine(ctx context.Context, x *Examination, e *adapterpb.Endpo
 	case PolledSource:
 		step = "list"
 		err = examineList(ctx, at, x)
+	case ConnectionChecker:
+		step = connectionStep
+		err = examineConnection(ctx, at, x)
 	default:
-		x.Warn("the endpoint opened successfully; the adapter cannot check more without receiving or sending")
+		x.Warn(notExamined)
 	}
 	if err != nil {
 		x.fail(step, err)
@@ -209,6 +213,26 @@ func examineList(ctx context.Context, src PolledSource, x *Examination) error {
 		x.Take(item.Key, item.Size, time.Time{})
 	}
 	return nil
+}
+
+const (
+	connectionStep = "check the connection"
+	notExamined    = "the connection was not tested: the adapter cannot check more than its settings without receiving or sending"
+)
+
+// examineConnection reports the result of CheckConnection for sinks that do not implement Examiner.
+func examineConnection(ctx context.Context, sink ConnectionChecker, x *Examination) error {
+	ctx, cancel := context.WithTimeout(ctx, connectionCheckTimeout)
+	defer cancel()
+	err := sink.CheckConnection(ctx)
+	if errors.Is(err, errors.ErrUnsupported) {
+		x.Warn(notExamined)
+		return nil
+	}
+	if err == nil {
+		x.Step(connectionStep, "passed")
+	}
+	return err
 }
 
 // warningHandler is a log handler that adds warnings to the examination.

@@ -113,3 +113,22 @@ func TestExaminerPanicIsReported(t *testing.T) {
 		t.Errorf("steps %v", s)
 	}
 }
+
+// onlyChecks is a sink whose connection check returns err.
+type onlyChecks struct {
+	Sink
+	err error
+}
+
+func (s onlyChecks) CheckConnection(context.Context) error { return s.err }
+func (onlyChecks) Close() error                            { return nil }
+
+func TestExamineFallsBackToConnectionCheck(t *testing.T) {
+	for want, result := range map[string]error{"passed": nil, "wrong password": errors.New("wrong password"), "not tested": errors.ErrUnsupported} {
+		open := func(context.Context, struct{}, Env) (Sink, error) { return onlyChecks{err: result}, nil }
+		found, err := newServer(Adapter{Send: Sends(open)}, hooks{}).Examine(t.Context(), &adapterpb.ExamineRequest{})
+		if err != nil || !strings.Contains(found.String(), want) {
+			t.Errorf("found %v, %v; want %q", found, err, want)
+		}
+	}
+}

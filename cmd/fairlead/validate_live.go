@@ -58,6 +58,12 @@ type endpointResult struct {
 
 func (e endpointResult) failed() bool { return e.Problem != "" }
 
+// listed reports whether the adapter has listed the source. Otherwise Count means nothing.
+func (e endpointResult) listed() bool {
+	sawItems := e.Count > 0 || len(e.Rejected) > 0
+	return sawItems || slices.ContainsFunc(e.Steps, func(s liveStep) bool { return s.Name == "list" })
+}
+
 // key returns the path of the endpoint's properties in the deployment.
 func (e endpointResult) key() string {
 	if e.Side == locationSide {
@@ -205,7 +211,9 @@ func renderLive(p *page, all []endpointResult) {
 }
 
 func renderItems(p *page, e endpointResult) {
-	p.linef(plain, "  would be picked up: %d", e.Count)
+	if e.listed() {
+		p.linef(plain, "  would be picked up: %d", e.Count)
+	}
 	for _, i := range e.Items {
 		about := "unknown size"
 		if i.Size >= 0 {

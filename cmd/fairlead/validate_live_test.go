@@ -159,3 +159,11 @@ func TestValidateLiveNeverReadsSecretsFromAnotherNode(t *testing.T) {
 		t.Errorf("got error %v and %d exports from the other node", err, other.exports.Load())
 	}
 }
+
+func TestLiveCountNeedsAListing(t *testing.T) {
+	for step, want := range map[string]bool{"list": true, "log in": false} {
+		if got := (endpointResult{Steps: []liveStep{{Name: step}}}).listed(); got != want {
+			t.Errorf("after the step %q, listed is %v, want %v", step, got, want)
+		}
+	}
+}
