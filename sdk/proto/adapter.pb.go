@@ -44,12 +44,11 @@
 package adapterpb
 
 import (
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
-
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -2858,7 +2857,10 @@ type Ready struct {
 	// Stagers whose messages can share a marker; see Mark.
 	BatchStagers []string `protobuf:"bytes,5,rep,name=batch_stagers,json=batchStagers,proto3" json:"batch_stagers,omitempty"`
 	// Stagers that honor Staging.after. They get the messages of an ordered flow before their turn.
-	AheadStagers  []string `protobuf:"bytes,6,rep,name=ahead_stagers,json=aheadStagers,proto3" json:"ahead_stagers,omitempty"`
+	AheadStagers []string `protobuf:"bytes,6,rep,name=ahead_stagers,json=aheadStagers,proto3" json:"ahead_stagers,omitempty"`
+	// Optional, and only shown to the adapter's author: the SDK interfaces that any of these endpoints
+	// implements, such as Sink and Prober.
+	Interfaces    []string `protobuf:"bytes,7,rep,name=interfaces,proto3" json:"interfaces,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2931,6 +2933,13 @@ func (x *Ready) GetBatchStagers() []string {
 func (x *Ready) GetAheadStagers() []string {
 	if x != nil {
 		return x.AheadStagers
+	}
+	return nil
+}
+
+func (x *Ready) GetInterfaces() []string {
+	if x != nil {
+		return x.Interfaces
 	}
 	return nil
 }
@@ -7090,14 +7099,17 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\fformer_names\x18\t \x03(\tR\vformerNames\x12/\n" +
 	"\x13granted_directories\x18\n" +
 	" \x03(\tR\x12grantedDirectories\x12%\n" +
-	"\x0econfined_paths\x18\v \x03(\tR\rconfinedPaths\"\xf1\x01\n" +
+	"\x0econfined_paths\x18\v \x03(\tR\rconfinedPaths\"\x91\x02\n" +
 	"\x05Ready\x12>\n" +
 	"\brejected\x18\x01 \x03(\v2\".fairlead.adapter.v1.EndpointStateR\brejected\x12\x1c\n" +
 	"\tfollowers\x18\x02 \x03(\tR\tfollowers\x12\x18\n" +
 	"\astagers\x18\x03 \x03(\tR\astagers\x12&\n" +
 	"\x0ereconfigurable\x18\x04 \x01(\bR\x0ereconfigurable\x12#\n" +
 	"\rbatch_stagers\x18\x05 \x03(\tR\fbatchStagers\x12#\n" +
-	"\rahead_stagers\x18\x06 \x03(\tR\faheadStagers\"A\n" +
+	"\rahead_stagers\x18\x06 \x03(\tR\faheadStagers\x12\x1e\n" +
+	"\n" +
+	"interfaces\x18\a \x03(\tR\n" +
+	"interfaces\"A\n" +
 	"\x04Open\x129\n" +
 	"\bendpoint\x18\x01 \x01(\v2\x1d.fairlead.adapter.v1.EndpointR\bendpoint\"p\n" +
 	"\x06Opened\x12\x1a\n" +

@@ -732,20 +732,22 @@ class Reading(_message.Message):
     def __init__(self, location: _Optional[str] = ..., key: _Optional[str] = ..., context: _Optional[_Mapping[str, str]] = ..., part: _Optional[_Union[Part, _Mapping]] = ..., available: _Optional[int] = ...) -> None: ...
 
 class Ready(_message.Message):
-    __slots__ = ["ahead_stagers", "batch_stagers", "followers", "reconfigurable", "rejected", "stagers"]
+    __slots__ = ["ahead_stagers", "batch_stagers", "followers", "interfaces", "reconfigurable", "rejected", "stagers"]
     AHEAD_STAGERS_FIELD_NUMBER: _ClassVar[int]
     BATCH_STAGERS_FIELD_NUMBER: _ClassVar[int]
     FOLLOWERS_FIELD_NUMBER: _ClassVar[int]
+    INTERFACES_FIELD_NUMBER: _ClassVar[int]
     RECONFIGURABLE_FIELD_NUMBER: _ClassVar[int]
     REJECTED_FIELD_NUMBER: _ClassVar[int]
     STAGERS_FIELD_NUMBER: _ClassVar[int]
     ahead_stagers: _containers.RepeatedScalarFieldContainer[str]
     batch_stagers: _containers.RepeatedScalarFieldContainer[str]
     followers: _containers.RepeatedScalarFieldContainer[str]
+    interfaces: _containers.RepeatedScalarFieldContainer[str]
     reconfigurable: bool
     rejected: _containers.RepeatedCompositeFieldContainer[EndpointState]
     stagers: _containers.RepeatedScalarFieldContainer[str]
-    def __init__(self, rejected: _Optional[_Iterable[_Union[EndpointState, _Mapping]]] = ..., followers: _Optional[_Iterable[str]] = ..., stagers: _Optional[_Iterable[str]] = ..., reconfigurable: bool = ..., batch_stagers: _Optional[_Iterable[str]] = ..., ahead_stagers: _Optional[_Iterable[str]] = ...) -> None: ...
+    def __init__(self, rejected: _Optional[_Iterable[_Union[EndpointState, _Mapping]]] = ..., followers: _Optional[_Iterable[str]] = ..., stagers: _Optional[_Iterable[str]] = ..., reconfigurable: bool = ..., batch_stagers: _Optional[_Iterable[str]] = ..., ahead_stagers: _Optional[_Iterable[str]] = ..., interfaces: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class Recall(_message.Message):
     __slots__ = ["key", "location"]
