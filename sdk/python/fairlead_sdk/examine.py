@@ -10,9 +10,14 @@ from . import adapter_pb2 as pb
 from .adapter import Adapter, Env
 from .logs import Log
 from .properties import decode
+from .sink import ConnectionChecker
 from .wire import clean, error_text
 
 _MAX_REASONS = 50
+_CONNECTION_STEP = "check the connection"
+_NOT_EXAMINED = (
+    "the connection was not tested: the adapter cannot check more than its settings without receiving or sending"
+)
 
 
 class Examination:
@@ -107,10 +112,22 @@ def examine(adapter: Adapter, request: pb.ExamineRequest) -> pb.Examination:
             x.step("list", f"{len(items)} items")
             for item in items:
                 x.take(item.key, item.size)
+        elif isinstance(endpoint, ConnectionChecker):
+            step = _CONNECTION_STEP
+            _examine_connection(endpoint, x)
         else:
-            x.warn("the endpoint opened successfully; the adapter cannot check more without receiving or sending")
+            x.warn(_NOT_EXAMINED)
     except Exception as err:
         x.fail(step, err)
     finally:
         endpoint.close()
     return x.found
+
+
+def _examine_connection(sink: ConnectionChecker, x: Examination) -> None:
+    try:
+        sink.check_connection()
+    except NotImplementedError:
+        x.warn(_NOT_EXAMINED)
+    else:
+        x.step(_CONNECTION_STEP, "passed")

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+import contextlib
 import os
 import signal
 import socket
 import struct
 import threading
 import time
-from typing import Any, Callable, Optional, TypeVar
+from typing import Any, Callable, Iterator, Optional, TypeVar
 
 from .errors import Disconnected
 
@@ -108,6 +109,17 @@ _current: Optional[Lease] = None
 def use(lease: Optional[Lease]) -> None:
     global _current
     _current = lease
+
+
+@contextlib.contextmanager
+def unfenced() -> Iterator[None]:
+    """Lets guarded sockets write while an endpoint is examined. No session may start meanwhile."""
+    before = _current
+    use(None)
+    try:
+        yield
+    finally:
+        use(before)
 
 
 def check_lease() -> None:

@@ -116,7 +116,9 @@ def reach(port: str, *ports: str, instead: bool = False) -> Keywords:
 
 SOURCE = Keywords({"x-fairlead-source": True})
 """Marks the properties that identify a source, because different sources may use the same item keys.
-The default is the properties marked with reach plus the property "user"."""
+Mark all of them, including the address. The default is the properties marked with reach plus the property
+"user"; a deployment that changes any other, except a secret or duration, must then say whether the source
+is still the same."""
 
 DESTINATION = Keywords({"x-fairlead-destination": True})
 """Marks the send port properties that determine where messages go, in addition to those marked with
@@ -144,12 +146,23 @@ def schema(properties: type[Any]) -> dict[str, Any]:
         if default is dataclasses.MISSING:
             required.append(field.name)
         elif default not in (None, "", [], {}) and not isinstance(default, Secret):
-            at["default"] = str(default) if isinstance(default, Duration) else default
+            at["default"] = _as_json(default)
         fields[field.name] = at
     of: dict[str, Any] = {"type": "object", "properties": fields, "additionalProperties": False}
     if required:
         of["required"] = required
     return of
+
+
+def _as_json(default: Any) -> Any:
+    """Returns a default as a deployment would write it, without its secrets."""
+    if dataclasses.is_dataclass(default):
+        default = {field.name: getattr(default, field.name) for field in dataclasses.fields(default)}
+    if isinstance(default, dict):
+        return {name: _as_json(v) for name, v in default.items() if v is not None and not isinstance(v, Secret)}
+    if isinstance(default, list):
+        return [_as_json(v) for v in default if not isinstance(v, Secret)]
+    return str(default) if isinstance(default, Duration) else default
 
 
 def _default(field: dataclasses.Field[Any]) -> Any:
@@ -195,6 +208,8 @@ def _schema_of(hint: Any) -> dict[str, Any]:
         at = {"type": "object", "additionalProperties": _schema_of(args[1])}
     elif isinstance(hint, type) and dataclasses.is_dataclass(hint):
         at = schema(hint)
+        if SOURCE not in notes and any(nested.get("x-fairlead-source") for nested in at["properties"].values()):
+            raise TypeError(f"SOURCE in {hint.__name__}: only a top-level property can identify a source")
     else:
         raise TypeError(f"{hint}: unsupported property type")
     for note in notes:

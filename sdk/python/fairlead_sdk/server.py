@@ -12,7 +12,7 @@ import grpc
 from . import adapter_pb2 as pb
 from .adapter import Adapter
 from .examine import examine
-from .lease import Lease
+from .lease import Lease, unfenced
 from .properties import decode
 from .session import Session
 from .step_server import StepServer
@@ -53,11 +53,12 @@ class Server:
         return check_response(request.properties, functools.partial(decode, side.properties, request.properties))
 
     def examine(self, request: pb.ExamineRequest, context: Any) -> pb.Examination:
-        if self.session is not None:
-            context.abort(
-                grpc.StatusCode.FAILED_PRECONDITION, "cannot call Examine after Run: this process is serving endpoints"
-            )
-        return examine(self.adapter, request)
+        with self._lock:
+            if self.session is not None:
+                problem = "cannot call Examine after Run: this process is serving endpoints"
+                context.abort(grpc.StatusCode.FAILED_PRECONDITION, problem)
+            with unfenced():
+                return examine(self.adapter, request)
 
     def run(self, messages: Iterator[pb.ToAdapter], context: Any) -> Iterator[pb.FromAdapter]:
         """Serves protocol 1, which has no frames."""

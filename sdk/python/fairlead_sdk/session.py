@@ -10,6 +10,7 @@ from . import adapter_pb2 as pb
 from .adapter import Adapter, Env
 from .endpoint import BackgroundError, Location
 from .errors import Disconnected
+from .examine import Examiner
 from .lease import Lease
 from .logs import logger
 from .metrics import MAX_PROCESS_METRICS, Metrics
@@ -18,11 +19,18 @@ from .port import Port
 from .properties import decode
 from .pushing import PushedLocation
 from .scope import Scope
-from .sink import Prober
+from .sink import ConnectionChecker, Prober, StagingSink
+from .source import Omitter, Recaller
 from .wire import error_text, wire_error
 
 # Timeout for the endpoints to finish their work and close.
 _CLEANUP_TIMEOUT = 5.0
+# The required and the optional interfaces of each kind of endpoint.
+_INTERFACES: dict[type, tuple[str, tuple[type, ...]]] = {
+    PolledLocation: ("PolledSource", (Examiner, Omitter)),
+    PushedLocation: ("PushedSource", (Examiner, Recaller)),
+    Port: ("Sink", (Examiner, Prober, ConnectionChecker, StagingSink)),
+}
 
 
 class Session(Scope):
@@ -35,6 +43,7 @@ class Session(Scope):
         self._locations: dict[str, Location] = {}
         self._ports: dict[str, Port] = {}
         self._metrics: list[Metrics] = []
+        self._interfaces: set[str] = set()
 
     def serve(self, messages: Iterable[pb.ToAdapter]) -> Iterator[list[pb.FromAdapter]]:
         """Yields batches of messages to send, until the session ends."""
@@ -140,6 +149,7 @@ class Session(Scope):
         for thread in threads:
             thread.join()
         ready.stagers.extend(name for name, port in self._ports.items() if port.stager is not None)
+        ready.interfaces.extend(sorted(self._interfaces))
         self.out.urgent(pb.FromAdapter(ready=ready))
         for location in list(self._locations.values()):
             location.start()
@@ -176,6 +186,8 @@ class Session(Scope):
                                 "pass probes=True to sends")  # fmt: skip
             opened = self._ports[e.name] = Port(self, e, endpoint)
         if opened is not None:
+            required, optional = _INTERFACES[type(opened)]
+            self._interfaces.update([required], [one.__name__ for one in optional if isinstance(endpoint, one)])
             background.attach(opened)
 
     # Shutdown.
