@@ -25,13 +25,18 @@ func (b Binary) Destination(properties map[string]any) map[string]any {
 		return maps.Clone(properties)
 	}
 	schema := b.Send.properties()
-	value := schema.valuesOf(properties)
-	declared := slices.ContainsFunc(schema, property.marksDestination)
+	return schema.place(properties, slices.ContainsFunc(schema, property.marksDestination))
+}
+
+// place returns, in canonical form, the properties that may determine which place an endpoint uses.
+// declared means that the schema marks them.
+func (s schemaProperties) place(properties map[string]any, declared bool) map[string]any {
+	value := s.valuesOf(properties)
 	identity := map[string]any{}
 	if !declared {
 		maps.Copy(identity, properties) // a schema may allow properties that it does not list
 	}
-	for _, p := range schema {
+	for _, p := range s {
 		delete(identity, p.name)
 		v := value(p.name)
 		text, isText := v.(string)

@@ -15,6 +15,7 @@ import (
 type property struct {
 	name           string
 	defaultValue   any
+	required       bool
 	source         bool
 	destination    any // the value of protocol.DestinationKeyword
 	secret         bool
@@ -61,6 +62,7 @@ func (s *Side) parse() {
 	s.once.Do(func() {
 		var schema struct {
 			Properties  map[string]json.RawMessage `json:"properties"`
+			Required    json.RawMessage            `json:"required"`
 			SuspendedAt json.RawMessage            `json:"x-fairlead-suspended-at"`
 			Reads       json.RawMessage            `json:"x-fairlead-reads"`
 			Listens     json.RawMessage            `json:"x-fairlead-listens"`
@@ -74,8 +76,12 @@ func (s *Side) parse() {
 		s.roles = propertyrole.Parse(s.Schema)
 		s.cursor = reads.Cursor
 		s.listens = string(schema.Listens) == "true"
+		var required []string
+		_ = json.Unmarshal(schema.Required, &required)
 		for _, name := range slices.Sorted(maps.Keys(schema.Properties)) {
-			s.read = append(s.read, readProperty(name, schema.Properties[name]))
+			p := readProperty(name, schema.Properties[name])
+			p.required = slices.Contains(required, name)
+			s.read = append(s.read, p)
 		}
 	})
 }

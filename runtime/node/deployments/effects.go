@@ -65,11 +65,11 @@ func (dp *Deployer) addSources(ctx context.Context, c *pb.Deploy, d *config.Depl
 	return slices.Concat(effects, notes, e.changedSteps(before)), nil
 }
 
-// limitInheritance keeps a deployment from the records of other applications that it may not have.
+// limitInheritance keeps a deployment from the records of other applications and sources.
 func (dp *Deployer) limitInheritance(ctx context.Context, c *pb.Deploy, d *config.Deployment) (notes []string, err error) {
 	var records *inheritance.Records
 	dp.cfg.Ledger.View(func(s *pb.State) { records = inheritance.RecordsOf(s) })
-	decision := inheritance.Decide(records, inheritance.Request{
+	decision := inheritance.Plan(records, inheritance.Request{
 		Deployment: d, Command: c, MayDeploy: api.ApplicationsWith(ctx, appname.Deploy).Has, Adapter: dp.cfg.Adapters.With(d.Adapters).Lookup,
 	})
 	if len(decision.Refusals) > 0 {

@@ -1,4 +1,5 @@
-// Package inheritance decides which delivery records may pass from one application to another.
+// Package inheritance decides which delivery records may pass from one application to another,
+// and from one endpoint or adapter version to the next.
 //
 // The ledger gives a new location any unused record with the same source identity, whichever
 // application it belongs to. All replicas and releases must agree on that, so the decision is

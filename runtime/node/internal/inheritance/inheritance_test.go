@@ -23,13 +23,15 @@ var binaries = adapters.Of(
 // cluster applies deployments to a real state machine.
 type cluster struct {
 	*testing.T
-	machine *ledger.Machine
+	machine  *ledger.Machine
+	binaries *adapters.Binaries
+	decide   func(*Records, Request) Decision
 }
 
 func newCluster(t *testing.T) cluster {
 	m := ledger.NewMachine()
 	m.State().Version = ledger.MachineVersion
-	return cluster{t, m}
+	return cluster{t, m, binaries, Decide}
 }
 
 func (c cluster) must(err error) {
@@ -53,15 +55,15 @@ func (c cluster) deploy(application string, admin bool, locations ...string) Dec
 	command := &pb.Deploy{Version: uint64(len(s.Deployments) + 1), Application: d.Application, Locations: d.LocationGroups(), Renamed: map[string]string{}}
 	command.Parsed, err = written.Encode()
 	c.must(err)
-	command.Sources, err = binaries.Sources(d)
+	command.Sources, err = c.binaries.Sources(d)
 	c.must(err)
 	for name, l := range d.ReceiveLocations {
 		if l.Was != "" {
 			command.Renamed[name] = l.Was
 		}
 	}
-	decision := Decide(RecordsOf(s), Request{
-		Deployment: d, Command: command, Adapter: binaries.Lookup, MayDeploy: func(name string) bool { return admin || name == application },
+	decision := c.decide(RecordsOf(s), Request{
+		Deployment: d, Command: command, Adapter: c.binaries.Lookup, MayDeploy: func(name string) bool { return admin || name == application },
 	})
 	if len(decision.Refusals) == 0 {
 		c.must(c.machine.Apply(s.Index+1, &pb.Command{Kind: &pb.Command_Deploy{Deploy: command}}))

@@ -18,7 +18,9 @@ type Records struct {
 	unused, scoped []string
 	// hasItems is set for the unused records that know of items.
 	hasItems map[string]bool
-	decoded  map[uint64]*config.Deployment // by version
+	// used is set for the records whose location has picked up items.
+	used    map[string]bool
+	decoded map[uint64]*config.Deployment // by version
 }
 
 // RecordsOf copies the records of a state.
@@ -26,11 +28,14 @@ func RecordsOf(s *pb.State) *Records {
 	all := &Records{
 		state:    &pb.State{Version: s.GetVersion(), Deployments: slices.Clone(s.GetDeployments()), Records: map[string]*pb.Record{}},
 		hasItems: map[string]bool{},
+		used:     map[string]bool{},
 		decoded:  map[uint64]*config.Deployment{},
 	}
 	for _, key := range slices.Sorted(maps.Keys(s.GetRecords())) {
 		r := s.GetRecords()[key]
 		all.state.Records[key] = withSource(r, r.GetSource())
+		remembers := len(s.GetLocations()[key].GetFates()) > 0 || r.GetCheckpoint() != nil
+		all.used[key] = remembers || r.GetTakenMs() != 0
 		if _, unused := ledger.LocationOf(s, key); unused {
 			all.unused = append(all.unused, key)
 			all.hasItems[key] = hasItems(s, key)
@@ -97,17 +102,22 @@ func (all *Records) hasSource(r *pb.Record, source *pb.Source) bool {
 
 // endpointOf returns the last endpoint of a record's location, or nil if the history lacks it.
 func (all *Records) endpointOf(r *pb.Record) map[string]any {
+	return all.locationOf(r).Endpoint
+}
+
+// locationOf returns a record's location as it was last deployed. It is empty if the history lacks it.
+func (all *Records) locationOf(r *pb.Record) config.ReceiveLocation {
 	stored := ledger.CurrentAt(all.state, appname.Of(r.GetLocation()), r.GetDeployment())
 	if source := stored.GetSources()[r.GetLocation()]; source == nil || source.GetSettings() != r.GetSettings() {
-		return nil
+		return config.ReceiveLocation{}
 	}
 	d := all.decoded[stored.GetVersion()]
 	if d == nil {
 		var err error
 		if d, err = config.DecodeDeployment(stored.GetParsed()); err != nil {
-			return nil
+			return config.ReceiveLocation{}
 		}
 		all.decoded[stored.GetVersion()] = d
 	}
-	return d.ReceiveLocations[appname.Local(r.GetLocation())].Endpoint
+	return d.ReceiveLocations[appname.Local(r.GetLocation())]
 }
