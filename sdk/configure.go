@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -113,6 +114,7 @@ func readyOf(all ...*opening) *adapterpb.Ready {
 				Endpoint: name, Receive: o.config.GetReceive(), State: adapterpb.EndpointState_REJECTED, Error: wireError(o.err),
 			})
 		}
+		r.Interfaces = append(r.Interfaces, o.interfaces()...)
 		if o.port != nil && o.port.streams {
 			r.Followers = append(r.Followers, name)
 		}
@@ -126,6 +128,8 @@ func readyOf(all ...*opening) *adapterpb.Ready {
 			r.AheadStagers = append(r.AheadStagers, name)
 		}
 	}
+	slices.Sort(r.Interfaces)
+	r.Interfaces = slices.Compact(r.Interfaces)
 	return r
 }
 

@@ -137,16 +137,18 @@ func (c *cli) runChecks(ctx context.Context, plugin string, all []sideCheck, onl
 			}
 		}
 	}
-	failed, skipped := 0, 0
+	var failed, skipped, partial int
 	for _, o := range outcomes {
 		if len(o.Problems) > 0 {
 			failed++
 		} else if o.Skipped != "" {
 			skipped++
+		} else if len(o.Gaps) > 0 {
+			partial++
 		}
 	}
 	if err := c.print(outcomes, func(p *page) {
-		p.linef(plain, "%s: %s, %d failed, %d skipped", plugin, plural(len(outcomes), "check"), failed, skipped)
+		p.linef(plain, "%s: %s, %d failed, %d skipped, %d partial", plugin, plural(len(outcomes), "check"), failed, skipped, partial)
 	}); err != nil {
 		return err
 	}
@@ -173,6 +175,10 @@ func renderOutcome(p *page, o outcome) {
 		}
 	case o.Skipped != "":
 		p.linef(dim, "-       %s: %s (%s)", o.Side, o.Check, o.Skipped)
+	case len(o.Gaps) > 0:
+		p.linef(warn, "partial %s: %s (not tested: %s)", o.Side, o.Check, strings.Join(o.Gaps, "; "))
+	case len(o.Implements) > 0:
+		p.linef(good, "ok      %s: implements %s", o.Side, strings.Join(o.Implements, ", "))
 	default:
 		p.linef(good, "ok      %s: %s", o.Side, o.Check)
 	}

@@ -33,8 +33,9 @@ func TestSourceConformance(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			adaptertest.Source(t, adaptertest.SourceCase{
-				Concurrent: true,
-				Adapter:    adapter(),
+				SingleProcess: true, // plugins/file covers these keys
+				Concurrent:    true,
+				Adapter:       adapter(),
 				New: func(t testing.TB) adaptertest.SourceFixture {
 					s, p := startProxied(t)
 					return adaptertest.SourceFixture{

@@ -44,9 +44,12 @@
 // A skip message starts with "not applicable: " if the check does not apply to the adapter, and
 // with "not tested: " if the fixture lacks something that the check needs.
 //
-// All in-process handlers share one process, so keys or names that depend on the process ID or on
-// package variables pass here. `fairlead adapter test` finds them. The kit does not cover
-// adapter-specific behavior, such as file naming or the handling of slow peers.
+// A check that is made only in part logs each gap with "not tested: ". Run go test -v to see the
+// gaps, and the optional interfaces that the SDK found.
+//
+// To find keys that depend on the process, one check starts the test binary again, which repeats the
+// test up to that check; see [SourceCase].SingleProcess. The kit does not cover adapter-specific
+// behavior, such as file naming or the handling of slow peers.
 package adaptertest
 
 import (
@@ -115,6 +118,9 @@ type SourceCase struct {
 	Local bool
 	// Immutable declares that an item never changes, like an email, so the fixture needs no Replace.
 	Immutable bool
+	// SingleProcess skips the check that reads the source from a second test process. Set it if the
+	// source exists only in this process's memory, or if the test's setup must not run twice.
+	SingleProcess bool
 }
 
 // SourceFixture gives the checks control of a real source. Properties, Put and Remaining are

@@ -295,21 +295,24 @@ func sourceFixture(more map[string]any) func(testing.TB) adaptertest.SourceFixtu
 
 func TestPolledSource(t *testing.T) {
 	adaptertest.Source(t, adaptertest.SourceCase{
-		Concurrent: true, Local: true,
+		SingleProcess: true,
+		Concurrent:    true, Local: true,
 		Adapter: memory, New: sourceFixture(nil), NameProperty: "custom.name",
 	})
 }
 
 func TestSourceThatKeepsItems(t *testing.T) {
 	adaptertest.Source(t, adaptertest.SourceCase{
-		Concurrent: true, Local: true,
+		SingleProcess: true,
+		Concurrent:    true, Local: true,
 		Adapter: memory, New: sourceFixture(map[string]any{"keep": true}), Kept: true,
 	})
 }
 
 func TestBatcher(t *testing.T) {
 	adaptertest.Source(t, adaptertest.SourceCase{
-		Concurrent: true, Local: true,
+		SingleProcess: true,
+		Concurrent:    true, Local: true,
 		Adapter: memory, New: sourceFixture(map[string]any{"batch": true}),
 	})
 }

@@ -31,6 +31,10 @@ func TestBroken(t *testing.T) {
 		adaptertest.Sink(t, sink)
 		return
 	}
+	if side == "process" {
+		adaptertest.Source(t, sourceWithStartTimeInKeys())
+		return
+	}
 	if side == "queue" {
 		adaptertest.Source(t, adaptertest.SourceCase{
 			Adapter: memoryQueue, New: brokenQueue(what), Timeout: 2 * time.Second, Ordered: true,
@@ -50,6 +54,7 @@ func TestKitFindsBrokenAdapters(t *testing.T) {
 		{"source:no sizes", "delivers_every_size_whole"},
 		{"source:blind open", "delivers_no_other_version_than_was_listed"},
 		{"source:unstable keys", "keys_outlive_a_restart"},
+		{"process:start time", "keys_are_the_same_in_a_new_process"},
 		{"source:no settle", "settle_takes_only_what_was_delivered"},
 		{"source:blind settle", "settle_spares_an_item_that_changed"},
 		{"source:leak", "leaves_no_goroutines"},

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -53,6 +54,21 @@ func checkProperties(t testing.TB, h *Handler, receive bool, properties []byte) 
 		t.Fatalf("check: %v", err)
 	}
 	return r.GetProblems()
+}
+
+const (
+	interfacesCheck = "lists its interfaces"
+	interfacesDuty  = "The endpoint must open before it has a lease, so connect on first use."
+)
+
+// logInterfaces shows which interfaces the SDK has found.
+func (h *Handler) logInterfaces() {
+	h.t.Helper()
+	found := h.ready.GetInterfaces()
+	if len(found) == 0 {
+		h.t.Skip(notApplicable + "the adapter does not report its interfaces")
+	}
+	h.t.Log(implements + strings.Join(found, ", "))
 }
 
 // noLeaks runs f and verifies that it leaks no goroutines.

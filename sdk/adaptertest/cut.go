@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"sync"
+	"testing"
 	"time"
 )
 
@@ -102,6 +103,14 @@ func (p *Proxy) cutEverywhere(offsets []int, prepare func() trial) {
 	}
 }
 
+// skipUnlessCut keeps a check from passing although no connection broke.
+func (p *Proxy) skipUnlessCut(t testing.TB) {
+	t.Helper()
+	if !p.wasCut.Load() && !t.Failed() {
+		t.Skip(notTested + "the call sent nothing through the fixture's Proxy")
+	}
+}
+
 // firstByteTimeout is how long to wait for a request that an adapter has left in transit.
 const firstByteTimeout = time.Second
 
@@ -123,6 +132,7 @@ func (p *Proxy) try(c *cut, t trial) bool {
 	c.mu.Unlock()
 	fault := "over an intact connection"
 	if hit {
+		p.wasCut.Store(true)
 		what := map[bool]string{true: "request", false: "reply"}[toServer]
 		fault = fmt.Sprintf("when its connection broke after %d bytes of a %s (transmission %d of the call)", c.offset, what, c.turn)
 	}

@@ -18,6 +18,7 @@ func (c *sinkCheck) separatesDeliveries() {
 		c.release(second, receiptB)
 		c.arrived(a, b)
 		if c.f.Take == nil {
+			c.t.Log(notTested + "sends without staging, because the fixture has no Take")
 			return
 		}
 		c.f.Take(c.t) // frees the name

@@ -125,10 +125,10 @@ func (p *pooled) ask(ctx context.Context, q query) (rows []row, err error) {
 		if err != nil {
 			return nil, sdk.Disconnected(err)
 		}
-		if p.Broken == "guards with another context" {
-			ctx = context.Background()
+		p.conn = conn
+		if p.Broken != "does not guard" {
+			p.conn = sdk.Guard(context.Background(), conn)
 		}
-		p.conn = sdk.Guard(ctx, conn)
 		p.in = json.NewDecoder(p.conn)
 	}
 	for err = json.NewEncoder(p.conn).Encode(q); err == nil; {
@@ -465,7 +465,7 @@ func TestKitFindsPlantedBugs(t *testing.T) {
 		{"queue", "any recall error is gone", cutSettles, "recall returned Gone"},
 		{"sink", "records the ID first", cutSends, "arrived 0 times"},
 		{"sink", "resends under a new name", cutSends, "arrived 2 times"},
-		{"sink", "guards with another context", "stops in the middle when the lease ends", "should not have arrived"},
+		{"sink", "does not guard", "stops in the middle when the lease ends", "should not have arrived"},
 		{"sink", "any probe error is arrived", probe, "probe returned Arrived"},
 		{"sink", "any probe error is absent", probe, "probe returned Absent"},
 		{"sink", "stage ignores errors", staging, "arrived 0 times"},
@@ -486,7 +486,7 @@ func TestKitFindsPlantedBugs(t *testing.T) {
 			return checks[slices.IndexFunc(checks, func(k adaptertest.Check) bool { return k.Name == c.check })].Try(t.Context())
 		}
 		t.Run(c.bug+"/"+c.check, func(t *testing.T) {
-			if runtime.GOOS == "windows" && c.bug == "guards with another context" {
+			if runtime.GOOS == "windows" && c.bug == "does not guard" {
 				t.Skip("the check needs named pipes")
 			}
 			t.Parallel()

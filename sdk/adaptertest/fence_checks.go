@@ -5,16 +5,19 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/fairlead-io/fairlead/sdk/internal/inproc"
 )
 
 const (
 	fenceCheck = "connections stop when the lease ends"
 	fenceDuty  = "A process can freeze while it waits for a reply, and resume after another node has taken over. " +
-		"Guard every connection, with the context that the SDK passed in, and leave no connection to a child process."
+		"Guard every connection, and leave no connection to a child process."
 )
 
 func (c *sinkCheck) fencesConnections() {
 	h := c.startWithoutLease()
+	first := h.fence(c.f.Proxy)
 	send := func() {
 		n := h.number()
 		h.allowReply("send", "", fmt.Sprint(n))
@@ -24,16 +27,24 @@ func (c *sinkCheck) fencesConnections() {
 		h.Lease(time.Hour)
 		send()
 	})
-	h = c.start()
+	h = c.startWithoutLease()
+	second := h.fence(c.f.Proxy)
+	h.Lease(time.Hour)
 	c.send(h, c.newMessage(500))
 	h.expireDuring(c.f.Proxy, "a later send", send)
+	h.skipUnlessGuarded(first, second)
 }
 
 func (c *sourceCheck) fencesConnections() {
 	c.addSome()
 	h := c.startWithoutLease()
+	first := h.fence(c.f.Proxy)
 	h.expireDuring(c.f.Proxy, "startup", func() { h.Lease(time.Hour) })
-	h = c.startOnDemand() // the reply to a periodic listing would be taken for that of the settle
+	e := c.endpoint()
+	e.PollEvery = 0 // the reply to a periodic listing would be taken for that of the settle
+	h = c.startEndpoint(e)
+	second := h.fence(c.f.Proxy)
+	h.Lease(time.Hour)
 	items := c.take(h, len(c.put))
 	h.expireDuring(c.f.Proxy, "a settle", func() {
 		for _, it := range items {
@@ -41,6 +52,35 @@ func (c *sourceCheck) fencesConnections() {
 			h.send(settleMessage(it.Key))
 		}
 	})
+	h.skipUnlessGuarded(first, second)
+}
+
+// fence applies an in-process adapter's lease to its guarded connections to the proxy, whatever
+// their context, until the handler stops. Call it before granting the lease.
+func (h *Handler) fence(p *Proxy) *inproc.Fence {
+	if h.process != nil || p == nil {
+		return nil
+	}
+	f := &inproc.Fence{Address: p.Addr, Session: h.session}
+	deactivate := f.Activate()
+	stop := h.stop
+	h.stop = func() {
+		stop()
+		deactivate()
+	}
+	return f
+}
+
+// skipUnlessGuarded keeps the check from passing merely because the adapter had nothing more to write.
+func (h *Handler) skipUnlessGuarded(first, second *inproc.Fence) {
+	h.t.Helper()
+	switch {
+	case h.t.Failed():
+	case h.process != nil:
+		h.t.Skip(notTested + "a binary exits before it can use an unguarded connection; only Go tests can find one")
+	case !first.Used.Load() && !second.Used.Load():
+		h.t.Skip(notTested + "the adapter wrote nothing late, but passed no connection to the fixture's Proxy to sdk.Guard")
+	}
 }
 
 // expireDuring ends the lease while a call waits for the server, and verifies that the reply leads

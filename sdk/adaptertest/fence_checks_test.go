@@ -17,8 +17,8 @@ import (
 // twoStepClient makes a second request after each send and settle.
 type twoStepClient struct {
 	client
-	// guardContext returns the context with which that request's connection is guarded.
-	guardContext func(context.Context) context.Context
+	// guard wraps that request's connection.
+	guard func(context.Context, net.Conn) net.Conn
 }
 
 func (c twoStepClient) Send(ctx context.Context, m *sdk.Message) error {
@@ -38,7 +38,7 @@ func (c twoStepClient) finish(ctx context.Context, err error) error {
 		return err
 	}
 	defer conn.Close()
-	if _, err := io.WriteString(sdk.Guard(c.guardContext(ctx), conn), "DEL marker\n"); err != nil {
+	if _, err := io.WriteString(c.guard(ctx, conn), "DEL marker\n"); err != nil {
 		return err
 	}
 	return c.confirmed(conn, bufio.NewReader(conn))
@@ -55,18 +55,22 @@ func wantOutcome(t *testing.T, checks []adaptertest.Check, name, problem string)
 
 func TestKitFindsUnguardedConnections(t *testing.T) {
 	t.Parallel()
-	for problem, guardContext := range map[string]func(context.Context) context.Context{
-		"":                        context.WithoutCancel,
-		"after its lease expired": func(context.Context) context.Context { return context.Background() },
+	for _, c := range []struct {
+		problem string
+		guard   func(context.Context, net.Conn) net.Conn
+	}{
+		{"", sdk.Guard},
+		{"", func(_ context.Context, c net.Conn) net.Conn { return sdk.Guard(context.Background(), c) }},
+		{"after its lease expired", func(_ context.Context, c net.Conn) net.Conn { return c }},
 	} {
 		source, sink := tcpSource(""), tcpSink("")
 		source.Adapter.Receive = sdk.Polled(func(_ context.Context, p properties, _ sdk.Env) (sdk.PolledSource, error) {
-			return twoStepClient{client{p}, guardContext}, nil
+			return twoStepClient{client{p}, c.guard}, nil
 		})
 		sink.Adapter.Send = sdk.Sends(func(_ context.Context, p properties, _ sdk.Env) (sdk.Sink, error) {
-			return twoStepClient{client{p}, guardContext}, nil
+			return twoStepClient{client{p}, c.guard}, nil
 		})
-		wantOutcome(t, adaptertest.SourceChecks(source), "connections stop when the lease ends", problem)
-		wantOutcome(t, adaptertest.SinkChecks(sink), "connections stop when the lease ends", problem)
+		wantOutcome(t, adaptertest.SourceChecks(source), "connections stop when the lease ends", c.problem)
+		wantOutcome(t, adaptertest.SinkChecks(sink), "connections stop when the lease ends", c.problem)
 	}
 }

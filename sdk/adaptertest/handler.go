@@ -77,6 +77,7 @@ type Handler struct {
 	// changedCh is closed, and replaced, whenever anything below changes.
 	changedCh chan struct{}
 	ready     *adapterpb.Ready
+	session   context.Context // of an in-process adapter
 	drained   bool
 	pongs     map[uint64]bool
 	exit      *int

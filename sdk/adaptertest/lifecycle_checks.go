@@ -129,6 +129,9 @@ func (c *sourceCheck) offersContent() {
 	}
 	c.settle(h, items)
 	c.remainsAfterSettle()
+	if h.polls(location) {
+		c.t.Skip(notApplicable + "a polled source makes no offers")
+	}
 }
 
 func (c *sourceCheck) recalls() {
@@ -141,7 +144,7 @@ func (c *sourceCheck) recalls() {
 		if err := h.Recall(location, key+"-of-another"); !sdk.IsPermanent(err) {
 			c.t.Errorf("recall returned %v; want a permanent error from a source that cannot recall items (if it can, set Recalls in the case)", err)
 		}
-		return
+		c.t.Skip(notApplicable + "the source cannot recall items")
 	}
 	if err := c.applyVerdict(h, key, sdk.Suspended); err != nil {
 		c.t.Fatalf("settle %s as suspended: %v", name, err)

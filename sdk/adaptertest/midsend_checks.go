@@ -101,7 +101,9 @@ func (c *sinkCheck) showsNothingPartial() {
 // stopsHalfway expires the lease in the middle of a send, as happens to a process that was
 // frozen. The send must not complete.
 func (c *sinkCheck) stopsHalfway() {
-	h := c.start()
+	h := c.startWithoutLease()
+	h.fence(c.f.Proxy)
+	h.Lease(time.Hour)
 	first := c.newMessage(500)
 	c.send(h, first) // a pooled connection outlives the canceled context, so only its guard stops the send
 	s := c.sendHalf(h, c.newMessage(slowSize))
@@ -116,6 +118,7 @@ func (c *sinkCheck) stopsHalfway() {
 	h.Kill()
 	c.f.Left = nil // the next owner cleans up
 	c.arrived(first)
+	gapIf(c.t, h.process != nil, "lease checks between the steps of a send, because a binary exits first")
 }
 
 // survivesKills kills the process at each step of a send, then recovers the way the runtime does.
@@ -143,6 +146,7 @@ func (c *sinkCheck) survivesKills() {
 		all = append(all, m)
 	}
 	c.arrived(all...)
+	gapIf(c.t, c.f.Left == nil, noLeft)
 }
 
 // distinguishesSameName verifies that a probe does not confuse two messages with the same name.

@@ -9,6 +9,27 @@ import (
 // skip is a gap in the fixture.
 const notApplicable = "not applicable: "
 
+// notTested starts the skip message of a check that could not be made, or a log line about a part
+// that could not. implements starts the log line that lists an endpoint's interfaces.
+const (
+	notTested  = "not tested: "
+	implements = "implements: "
+)
+
+// Gaps that several checks have.
+const (
+	noLeft = "leftovers, because the fixture has no Left"
+	noTake = "messages that a consumer has removed, because the fixture has no Take"
+)
+
+// gapIf reports that a part of a check was not made.
+func gapIf(t testing.TB, missing bool, what string) {
+	t.Helper()
+	if missing {
+		t.Log(notTested + what)
+	}
+}
+
 // A need is a precondition of a check. It returns the reason to skip the check, or "".
 type need[F any] func(fixture F) string
 

@@ -1,6 +1,7 @@
 package adaptertest
 
 import (
+	"context"
 	"net"
 	"os"
 	"path/filepath"
@@ -49,11 +50,10 @@ type inProcess struct {
 	doneCh chan struct{} // closed when the server has ended
 }
 
-// serve serves the adapter on a Unix socket and connects to it. exited is called in place of
-// os.Exit.
-func serve(t testing.TB, a sdk.Adapter, exited func(code int)) *inProcess {
+// serve serves the adapter on a Unix socket and connects to it.
+func serve(t testing.TB, a sdk.Adapter, o inproc.Options) *inProcess {
 	t.Helper()
-	srv, err := inproc.NewServer(a, inproc.Options{Exit: exited, Log: testLogger(t)})
+	srv, err := inproc.NewServer(a, o)
 	if err != nil {
 		t.Fatalf("invalid adapter declaration: %v", err)
 	}
@@ -124,7 +124,8 @@ func connect(t testing.TB, a subject) *Handler {
 		requests: map[string][]*adapterpb.Offer{},
 	}
 	if a.launch == nil {
-		s := serve(t, a.adapter, h.exited)
+		started := func(session context.Context) { h.change(func() { h.session = session }) }
+		s := serve(t, a.adapter, inproc.Options{Exit: h.exited, Started: started, Log: testLogger(t)})
 		h.client = s.client()
 		h.stop = sync.OnceFunc(func() {
 			h.hangUp()

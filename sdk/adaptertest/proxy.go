@@ -22,6 +22,7 @@ type Proxy struct {
 	serving sync.WaitGroup
 	cut     atomic.Pointer[cut] // set while a check runs a trial
 	stall   atomic.Pointer[stall]
+	wasCut  atomic.Bool // a trial has reached its cut
 
 	mu sync.Mutex
 	// to and from limit the bytes that each new connection carries to and from the server; a

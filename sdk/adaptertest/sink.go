@@ -50,8 +50,9 @@ func SinkChecks(c SinkCase) []Check {
 	}
 	add("describes itself", "Users and `fairlead validate` rely on the schema. "+
 		"Give every property a description, and reject unknown properties.", (*sinkCheck).describes)
+	add(interfacesCheck, interfacesDuty, func(c *sinkCheck) { c.startWithoutLease().logInterfaces() })
 	add("sends every size whole and once", "Every message must arrive intact and exactly once, including empty messages and those too large to hold in memory.",
-		(*sinkCheck).sendsSizes)
+		(*sinkCheck).sendsSizes, declared[SinkFixture]("the case has no Sizes", len(c.Sizes) > 0))
 	add("sends many at once", "The sink must be safe for concurrent use, because the runtime sends several messages at a time.", (*sinkCheck).sendsMany)
 	add("the same message twice arrives once", "The runtime resends a message that may have arrived, with the same ID. "+
 		"Make the send idempotent by using the delivery ID as the name or key at the destination.", (*sinkCheck).deduplicates, declared[SinkFixture]("the case does not set Deduplicates", c.Deduplicates))
@@ -247,6 +248,7 @@ func (c *sinkCheck) probes() {
 	h = c.start()
 	c.probe(h, "after a failover", m, true)
 	if c.f.Take == nil {
+		c.t.Log(notTested + noTake)
 		return
 	}
 	c.f.Take(c.t)

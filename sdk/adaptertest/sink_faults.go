@@ -36,6 +36,7 @@ func (c *sinkCheck) survivesCuts() {
 		return s.sending()
 	})
 	c.arrived(s.want...)
+	c.f.Proxy.skipUnlessCut(c.t)
 }
 
 func (c *sinkCheck) probesDuringFaults() {
@@ -55,7 +56,8 @@ func (s *sinkTrials) underFaults(all ...func() trial) {
 			s.f.Proxy.cutEverywhere(betweenTurns, prepare)
 		}
 	}
-	if s.f.Down != nil && s.f.Up != nil {
+	hasOutage := s.f.Down != nil && s.f.Up != nil
+	if hasOutage {
 		var trials []trial
 		for _, prepare := range all {
 			trials = append(trials, prepare())
@@ -71,6 +73,12 @@ func (s *sinkTrials) underFaults(all ...func() trial) {
 		}
 	}
 	s.arrived(s.want...)
+	if !hasOutage {
+		s.f.Proxy.skipUnlessCut(s.t)
+	}
+	wasCut := s.f.Proxy != nil && s.f.Proxy.wasCut.Load()
+	gapIf(s.t, !wasCut && !s.Local, "broken connections, because no call went through a Proxy")
+	gapIf(s.t, !hasOutage, "outages, because the fixture has no Down and Up")
 }
 
 // expect creates a message that must have arrived exactly once by the end of the check.

@@ -47,8 +47,9 @@ func SourceChecks(c SourceCase) []Check {
 	}
 	add("describes itself", "Users and `fairlead validate` rely on the schema. "+
 		"Give every property a description, and reject unknown properties.", (*sourceCheck).describes)
+	add(interfacesCheck, interfacesDuty, func(c *sourceCheck) { c.startWithoutLease().logInterfaces() })
 	add("delivers every size whole", "Every item must be read intact, including empty items and those too large to hold in memory.",
-		(*sourceCheck).deliversSizes)
+		(*sourceCheck).deliversSizes, declared[SourceFixture]("the case has no Sizes", len(c.Sizes) > 0))
 	add("delivers odd names", "Names are untrusted input. Treat them as plain text, and escape them in commands, paths and patterns.",
 		(*sourceCheck).deliversNames, declared[SourceFixture]("the case has no Names", len(c.Names) > 0))
 	add("delivers many at once", "The source must be safe for concurrent use, because the runtime reads and settles several items at a time.",
@@ -98,6 +99,7 @@ func SourceChecks(c SourceCase) []Check {
 			"Every unsettled item must still be intact and have the same key.", (*sourceCheck).survivesKills)
 		add("ends with its session", endsDuty, func(c *sourceCheck) { c.start().ends() })
 	} else {
+		checks = append(checks, newProcessCheck(c, all))
 		add(leakCheck, "Closing an endpoint must stop every goroutine that it started.", (*sourceCheck).leavesNothing)
 	}
 	return checks

@@ -24,6 +24,7 @@ func (c *sourceCheck) deliversSizes() {
 }
 
 func (c *sourceCheck) deliversNames() {
+	gapIf(c.t, c.NameProperty == "", "the reported names, because the case has no NameProperty")
 	for i, name := range c.Names {
 		c.add(name, 20+i)
 	}
@@ -106,6 +107,9 @@ func (c *sourceCheck) keysStable() {
 	h := c.start()
 	before := c.take(h, len(c.put))
 	h.Kill()
+	if c.Launch != nil {
+		h.awaitNextSecond()
+	}
 	c.node = "other-node"
 	after := c.take(c.start(), len(c.put))
 	for name, it := range before {
@@ -152,7 +156,7 @@ func (c *sourceCheck) settleIsExact() {
 	items := c.take(h, len(c.put))
 	if c.Kept {
 		c.remains(names(c.put)...)
-		return
+		c.t.Skip(notApplicable + "the source keeps its items")
 	}
 	c.settle(h, map[string]Item{"item-1.txt": items["item-1.txt"]})
 	c.remains("item-0.txt", "item-2.txt")

@@ -38,6 +38,7 @@ func (c *sourceCheck) survivesCuts() {
 	c.relist(h)
 	c.settle(h, c.take(h, len(c.put)))
 	c.remainsAfterSettle()
+	c.f.Proxy.skipUnlessCut(c.t)
 }
 
 // settlesOverCuts cuts the connection during settles, flushes and recalls. Each trial gets a new
@@ -60,6 +61,7 @@ func (c *sourceCheck) settlesOverCuts() {
 		return c.settling(h, name, it.Key, h.timeout)
 	})
 	if !c.Recalls || h.polls(location) {
+		c.f.Proxy.skipUnlessCut(c.t)
 		return
 	}
 	key := restart(name).Key
@@ -70,6 +72,7 @@ func (c *sourceCheck) settlesOverCuts() {
 		c.recallOne(h, name, key, sdk.Suspended) // opens a connection
 		return c.recalling(h, key, h.timeout)
 	})
+	c.f.Proxy.skipUnlessCut(c.t)
 }
 
 // reconnectShare is the factor by which the reply timeout is shortened for an in-process pushed
@@ -225,5 +228,6 @@ func (h *Handler) askWithin(d time.Duration, verb, key string, m *adapterpb.ToAd
 		reply = h.answers[id]
 		return reply != nil
 	})
+	gapIf(h.t, reply == nil, "the reply to a "+verb+" during a fault, because none came in time")
 	return reply
 }

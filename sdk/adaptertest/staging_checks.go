@@ -62,6 +62,7 @@ func (c *sinkCheck) failOver(h *Handler) *Handler {
 func (c *sinkCheck) nothingLeft(after string) {
 	c.t.Helper()
 	if c.f.Left == nil {
+		c.t.Log(notTested + noLeft)
 		return
 	}
 	if left := c.f.Left(c.t); len(left) > 0 {
@@ -108,6 +109,7 @@ func (c *sinkCheck) remembersPublishing(h *Handler) {
 	c.publish(h, m, receipt, false)
 	c.publish(h, aborted, abortedReceipt, false)
 	want := []Message{m, aborted}
+	gapIf(c.t, c.f.Take == nil, noTake)
 	if c.f.Take != nil {
 		c.f.Take(c.t)
 		want = nil
@@ -137,6 +139,7 @@ func (c *sinkCheck) neverGuessesArrival(h *Handler) {
 	}
 	c.nothingLeft("Abort")
 	c.checkRemoved(h, m, receipt, "Abort")
+	gapIf(c.t, c.f.CleanUp == nil, "cleanup jobs, because the fixture has no CleanUp")
 	if c.f.CleanUp != nil {
 		m = c.newMessage(1001)
 		receipt = c.stage(h, m)
@@ -162,6 +165,7 @@ func (c *sinkCheck) checkRemoved(h *Handler, m Message, receipt, by string) {
 }
 
 func (c *sinkCheck) restages(h *Handler) {
+	gapIf(c.t, c.f.Left == nil, noLeft)
 	m := c.newMessage(1000)
 	receipts := []string{c.stage(h, m)}
 	m.Attempted = true
@@ -172,6 +176,7 @@ func (c *sinkCheck) restages(h *Handler) {
 	c.release(h, last)
 	c.arrived(m)
 	want := []Message{m}
+	gapIf(c.t, c.f.Take == nil, noTake)
 	if c.f.Take != nil {
 		c.f.Take(c.t)
 		want = nil

@@ -2,6 +2,7 @@ package adaptertest
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -20,6 +21,10 @@ type Outcome struct {
 	// reason in Skipped.
 	Problems []string `json:"problems,omitempty"`
 	Skipped  string   `json:"skipped,omitempty"`
+	// Gaps lists the parts of the check that could not be made.
+	Gaps []string `json:"gaps,omitempty"`
+	// Implements lists the SDK interfaces of the endpoint. Only one check of each side sets it.
+	Implements []string `json:"implements,omitempty"`
 	// Duty and Log are set only on failure. They hold the check's Duty and the last lines of the
 	// adapter's log.
 	Duty string   `json:"duty,omitempty"`
@@ -35,6 +40,7 @@ func (c Check) Try(ctx context.Context) Outcome {
 	defer cancel()
 	t := &checkTB{name: c.Name, ctx: ctx}
 	t.runIsolated(func() { c.run(t) })
+	interrupted := ctx.Err() != nil // a wait for something that must not happen may have ended early
 	cancel()
 	for len(t.cleanups) > 0 { // last in, first out; a cleanup may register another
 		last := t.cleanups[len(t.cleanups)-1]
@@ -43,9 +49,12 @@ func (c Check) Try(ctx context.Context) Outcome {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	o := Outcome{Check: c.Name, Problems: t.problems}
+	o := Outcome{Check: c.Name, Problems: t.problems, Gaps: t.gaps, Implements: t.interfaces}
 	if len(o.Problems) == 0 {
 		o.Skipped = t.skipped
+		if interrupted {
+			o.Skipped = "interrupted"
+		}
 		return o
 	}
 	o.Duty = c.Duty
@@ -63,11 +72,13 @@ type checkTB struct {
 	name string
 	ctx  context.Context
 
-	mu       sync.Mutex
-	problems []string
-	skipped  string
-	log      bytes.Buffer
-	cleanups []func()
+	mu         sync.Mutex
+	problems   []string
+	skipped    string
+	gaps       []string
+	interfaces []string
+	log        bytes.Buffer
+	cleanups   []func()
 }
 
 // runIsolated runs f in a separate goroutine, so that FailNow and SkipNow can exit it.
@@ -103,7 +114,20 @@ func (l checkLog) Write(p []byte) (int, error) {
 	return l.t.log.Write(p)
 }
 
-func (t *checkTB) Log(args ...any)                 { fmt.Fprintln(t.Output(), args...) }
+// Log also collects the lines that belong in the check's Outcome.
+func (t *checkTB) Log(args ...any) {
+	fmt.Fprintln(t.Output(), args...)
+	line := fmt.Sprint(args...)
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if gap, ok := strings.CutPrefix(line, notTested); ok && !slices.Contains(t.gaps, gap) {
+		t.gaps = append(t.gaps, gap)
+	}
+	if list, ok := strings.CutPrefix(line, implements); ok {
+		t.interfaces = strings.Split(list, ", ")
+	}
+}
+
 func (t *checkTB) Logf(format string, args ...any) { t.Log(fmt.Sprintf(format, args...)) }
 
 func (t *checkTB) Error(args ...any) {
@@ -133,12 +157,12 @@ func (t *checkTB) Failed() bool {
 
 func (t *checkTB) Skip(args ...any) {
 	t.mu.Lock()
-	t.skipped = strings.TrimSpace(fmt.Sprintln(args...))
+	t.skipped = cmp.Or(strings.TrimSpace(fmt.Sprintln(args...)), "no reason given")
 	t.mu.Unlock()
 	runtime.Goexit()
 }
 func (t *checkTB) Skipf(format string, args ...any) { t.Skip(fmt.Sprintf(format, args...)) }
-func (t *checkTB) SkipNow()                         { t.Skip("no reason given") }
+func (t *checkTB) SkipNow()                         { t.Skip() }
 
 func (t *checkTB) Skipped() bool {
 	t.mu.Lock()

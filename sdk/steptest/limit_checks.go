@@ -10,6 +10,8 @@ import (
 // slowWork is how long the step works on Case.Slow before it is stopped.
 const slowWork = 100 * time.Millisecond
 
+const noSlowInput = "not tested: stopping in the middle of the work, because the case has no slow input"
+
 func stopsAtTimeout(d *driver) {
 	in := d.samples()[0]
 	want := d.run(in)
@@ -22,6 +24,8 @@ func stopsAtTimeout(d *driver) {
 	}
 	if d.Slow != nil {
 		d.timeOutSlowInput()
+	} else {
+		d.Log(noSlowInput)
 	}
 	d.compare(in, "after a timeout", d.run(in), want)
 }
@@ -56,6 +60,8 @@ func stopsWhenCanceled(d *driver) {
 	d.cancel(d.request(in, in, in), 0)
 	if d.Slow != nil {
 		d.cancel(d.request(d.slow()), slowWork)
+	} else {
+		d.Log(noSlowInput)
 	}
 	d.compare(in, "after a canceled call", d.run(in), want)
 }

@@ -26,6 +26,9 @@ func repeatsInSecondRun(d *driver) {
 }
 
 func repeatsInNewProcess(d *driver) {
+	if d.Launch == nil {
+		d.Log("not tested: package variables and the start time, because Go tests share one process; run fairlead step check")
+	}
 	other := start(d.TB, d.Case)
 	for _, in := range d.inputs() {
 		d.compare(in, "in a new process", other.run(in), d.run(in))

@@ -1,0 +1,43 @@
+package sdk
+
+import "reflect"
+
+// The interfaces that the SDK looks for in each kind of endpoint.
+var (
+	polledInterfaces = []reflect.Type{
+		reflect.TypeFor[PolledSource](), reflect.TypeFor[Examiner](), reflect.TypeFor[Batcher](),
+		reflect.TypeFor[Omitter](), reflect.TypeFor[Positioner](),
+	}
+	pushedInterfaces = []reflect.Type{
+		reflect.TypeFor[PushedSource](), reflect.TypeFor[Examiner](), reflect.TypeFor[Recaller](), reflect.TypeFor[Widener](),
+	}
+	sinkInterfaces = []reflect.Type{
+		reflect.TypeFor[Sink](), reflect.TypeFor[Examiner](), reflect.TypeFor[Prober](), reflect.TypeFor[ConnectionChecker](),
+		reflect.TypeFor[StreamingSink](), reflect.TypeFor[AsyncSink](), reflect.TypeFor[StagingSink](),
+		reflect.TypeFor[BatchStager](), reflect.TypeFor[AheadStager](),
+	}
+)
+
+// interfaces names the interfaces that an opened endpoint implements. The conformance kit shows
+// them, because a method with the wrong signature silently disables its interface.
+func (o *opening) interfaces() []string {
+	switch l := o.location.(type) {
+	case *polled:
+		return implemented(l.src, polledInterfaces)
+	case *pushed:
+		return implemented(l.src, pushedInterfaces)
+	}
+	if o.port == nil {
+		return nil
+	}
+	return implemented(o.port.sink, sinkInterfaces)
+}
+
+func implemented(endpoint any, candidates []reflect.Type) (names []string) {
+	for _, candidate := range candidates {
+		if reflect.TypeOf(endpoint).Implements(candidate) {
+			names = append(names, candidate.Name())
+		}
+	}
+	return names
+}
