@@ -25,7 +25,7 @@ var trayAdapter = sdk.Adapter{
 }
 
 type tray struct {
-	Root  string `json:"root"`
+	Root  string `json:"root" source:"true"`
 	Name  string `json:"name"`
 	Tag   string `json:"tag"`
 	Hangs bool   `json:"hangs"` // in Close
