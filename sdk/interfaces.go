@@ -9,7 +9,8 @@ var (
 		reflect.TypeFor[Omitter](), reflect.TypeFor[Positioner](),
 	}
 	pushedInterfaces = []reflect.Type{
-		reflect.TypeFor[PushedSource](), reflect.TypeFor[Examiner](), reflect.TypeFor[Recaller](), reflect.TypeFor[Widener](),
+		reflect.TypeFor[PushedSource](), reflect.TypeFor[Queue](), reflect.TypeFor[RecallingQueue](),
+		reflect.TypeFor[Examiner](), reflect.TypeFor[Recaller](), reflect.TypeFor[Widener](),
 	}
 	sinkInterfaces = []reflect.Type{
 		reflect.TypeFor[Sink](), reflect.TypeFor[Examiner](), reflect.TypeFor[Prober](), reflect.TypeFor[ConnectionChecker](),
@@ -25,7 +26,7 @@ func (o *opening) interfaces() []string {
 	case *polled:
 		return implemented(l.src, polledInterfaces)
 	case *pushed:
-		return implemented(l.src, pushedInterfaces)
+		return implemented(implementation(l.src), pushedInterfaces)
 	}
 	if o.port == nil {
 		return nil

@@ -23,9 +23,9 @@ func (b Binary) Source(properties map[string]any) string {
 	return b.sourceBy(property.namesAccount, properties)
 }
 
-// IsUnmarkedSource reports whether an endpoint had the identity before its adapter marked any property.
-func (b Binary) IsUnmarkedSource(identity string, properties map[string]any) bool {
-	return identity == b.sourceBy(property.namesAccount, properties)
+// UnmarkedSource returns the identity that an endpoint had before its adapter marked any property.
+func (b Binary) UnmarkedSource(properties map[string]any) string {
+	return b.sourceBy(property.namesAccount, properties)
 }
 
 func (p property) marksSource() bool { return p.source }

@@ -1,9 +1,11 @@
 package handler
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -45,6 +47,24 @@ func (b Binary) Listens() bool {
 	}
 	b.Receive.parse()
 	return b.Receive.listens
+}
+
+// ChangedDefaults returns the properties whose default differs from that in another version.
+func (b Binary) ChangedDefaults(other Binary, receive bool) (names []string) {
+	own, theirs := b.Send, other.Send
+	if receive {
+		own, theirs = b.Receive, other.Receive
+	}
+	if own == nil || own == theirs {
+		return nil
+	}
+	defaultOf := own.properties().valuesOf(nil)
+	for _, p := range cmp.Or(theirs, &Side{}).properties() {
+		if own.properties().has(p.name) && !reflect.DeepEqual(p.defaultValue, defaultOf(p.name)) {
+			names = append(names, p.name)
+		}
+	}
+	return names
 }
 
 // Roles returns the roles that the schema declares for its properties. A nil Side declares none.

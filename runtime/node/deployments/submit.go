@@ -85,6 +85,7 @@ func (dp *Deployer) prepare(ctx context.Context, ch *change, current *pb.Deploym
 	reply.Changed, reply.Version = true, newest+1
 	if before := now.Application(ch.written.ApplicationName()); before != nil {
 		reply.Removals = removals(before.Deployment, ch.qualified)
+		reply.Warnings = append(reply.Warnings, changedDefaults(dp.cfg.Adapters, before.Deployment, ch.qualified)...)
 	}
 	c := ch.command(reply.Version)
 	warnings, err := dp.addDestinations(ctx, c, ch.qualified)

@@ -40,7 +40,7 @@ func (l *Launcher) confirmSource(ctx context.Context, h Handler, binary handler.
 	identity := binary.Source(properties)
 	var err error
 	var record string
-	var was, is []byte
+	var was, is, unmarked []byte
 	known := false
 	l.cfg.Ledger.View(func(s *pb.State) {
 		record = ledger.RecordOf(s, e.Name)
@@ -48,6 +48,7 @@ func (l *Launcher) confirmSource(ctx context.Context, h Handler, binary handler.
 		was, known = r.GetResolved(), r != nil
 		if known {
 			is, err = inheritance.Resolved(s, record, identity, binary.Listens())
+			unmarked, _ = inheritance.Resolved(s, record, binary.UnmarkedSource(properties), binary.Listens())
 		}
 	})
 	switch {
@@ -56,6 +57,8 @@ func (l *Launcher) confirmSource(ctx context.Context, h Handler, binary handler.
 	case err != nil:
 		return err
 	case slices.Equal(was, is):
+		return nil
+	case len(was) > 0 && slices.Equal(was, unmarked): // recorded by a version of the adapter without source tags
 		return nil
 	case len(was) > 0:
 		return errOtherSource

@@ -131,7 +131,7 @@ func (p *processing) runEarlier(ctx context.Context, m *Message, fate *pb.Fate) 
 		}
 	}
 	return sent + ", but its steps now produce different parts, so continuing could lose or duplicate some; " +
-		"make the steps produce the same parts in every run and resume the message, or discard it and submit the missing parts again", nil
+		"roll back their plugin if it has changed, or make the steps produce the same parts in every run; then resume the message, or discard it and submit the missing parts again", nil
 }
 
 // reprocess returns the message by which a known item would be routed now, or nil if there is none.

@@ -71,7 +71,7 @@ func (p *plan) respell(r *pb.Record) bool {
 	was := p.records.locationOf(r)
 	binary, err := p.Adapter(was.Adapter)
 	// A declared source counts if it only repeats an identity that the adapter has derived.
-	named := was.Source != "" && !binary.IsUnmarkedSource(was.Source, was.Endpoint)
+	named := was.Source != "" && was.Source != binary.UnmarkedSource(was.Endpoint)
 	if err != nil || named {
 		return false
 	}
