@@ -19,7 +19,10 @@ func TestEveryRouteMatchesOpenAPI(t *testing.T) {
 	t.Parallel()
 	dir := withAdapter(t, "desk")
 	install := func(n *Node) { n.cfg.File.Node.AdapterDirs = []string{dir} }
-	nodes := startPrepared(t, install, longLease, longLease)
+	nodes := startPrepared(t, func(n *Node) {
+		install(n)
+		n.cfg.File.Node.AdapterPush = true
+	}, longLease, longLease)
 	c := openapitest.NewClient(t, nodes[0].cfg.File.Listen.Socket)
 	readAll(t, c, "") // an empty cluster is the most likely to return null lists
 
@@ -36,6 +39,8 @@ func TestEveryRouteMatchesOpenAPI(t *testing.T) {
 	c.Must("GET /v1/messages/"+first+"/content?part=0", "")
 	c.Must("POST /v1/secrets/bank", `{"value": "canary"}`)
 	c.Must("POST /v1/tokens/night", `{"role": "viewer"}`)
+	pushed := newBuild(t, "tray", "")
+	c.Must("POST /v1/adapter-versions/push?sha256="+pushed.sum, pushed.content)
 	readAll(t, c, first)
 	runCommands(t, c, first, second)
 	runSimpleCommands(c)

@@ -87,6 +87,9 @@ func (c *Client) roundTrip(request, body string) Exchange {
 		c.t.Fatal(err)
 	}
 	r.Header.Set("Content-Type", "application/json")
+	if r.URL.Path == "/v1/adapter-versions/push" {
+		r.Header.Set("Content-Type", "application/octet-stream")
+	}
 	client := http.Client{Timeout: requestLimit, Transport: &http.Transport{
 		DisableKeepAlives: true,
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {

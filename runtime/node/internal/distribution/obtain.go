@@ -28,10 +28,9 @@ var errNoSource = errors.New("the binary is neither in an adapter directory nor 
 // obtain makes a binary usable on this node.
 func (d *Distributor) obtain(ctx context.Context, k key) error {
 	store := d.cfg.Store
-	local := d.findLocal(k)
 	if !store.mayRun(k) || !hasChecksum(store.path(k), k.sum) {
 		var err error
-		if local != "" {
+		if local := d.findLocal(k); local != "" {
 			err = d.copyLocal(k, local)
 		} else {
 			err = d.fetch(ctx, k)
@@ -40,10 +39,7 @@ func (d *Distributor) obtain(ctx context.Context, k key) error {
 			return err
 		}
 	}
-	if filepath.Base(local) == k.fileName() {
-		return store.load(ctx, k, local)
-	}
-	return store.load(ctx, k, store.path(k))
+	return store.load(ctx, k)
 }
 
 // findLocal returns the path of a binary that an administrator has put on this machine, or "".

@@ -134,7 +134,7 @@ func (d *Distributor) accept(ctx context.Context, received, sum string) (*peerpb
 	if err := d.cfg.Store.keep(k, received, true); err != nil {
 		return nil, err
 	}
-	if err := d.cfg.Store.load(ctx, k, d.cfg.Store.path(k)); err != nil {
+	if err := d.cfg.Store.load(ctx, k); err != nil {
 		return nil, err
 	}
 	d.record(k, time.Now(), nil)

@@ -94,7 +94,7 @@ func OpenStore(ctx context.Context, node config.NodeSection, to *adapters.Binari
 	defer cancel()
 	for _, k := range s.files() {
 		if ctx.Err() == nil && s.mayRun(k) {
-			_ = s.load(ctx, k, s.path(k)) // the Distributor retries, and reports the error
+			_ = s.load(ctx, k) // the Distributor retries, and reports the error
 		}
 	}
 	return s, nil
@@ -217,12 +217,12 @@ func (s *Store) put(k key, size int64, content io.Reader, pushed bool) error {
 	return s.keep(k, received, pushed)
 }
 
-// load starts a stored binary to describe it, and makes it usable. It runs from path while that
-// file is unchanged, because a program in an adapter directory may need the files beside it.
-func (s *Store) load(ctx context.Context, k key, path string) error {
+// load starts a stored binary to describe it, and makes it usable.
+func (s *Store) load(ctx context.Context, k key) error {
 	if s.has(k) {
 		return nil
 	}
+	path := s.path(k)
 	b, err := handler.Describe(ctx, path, k.sum, s.log)
 	if err != nil {
 		return err
@@ -230,11 +230,10 @@ func (s *Store) load(ctx context.Context, k key, path string) error {
 	if b.Name != k.name {
 		return fmt.Errorf("%s is adapter %q, not %s; correct the pin or the file's name", path, b.Name, k.name)
 	}
-	b.Copy = s.path(k)
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	info, err := os.Stat(b.Copy)
+	info, err := os.Stat(path)
 	if err != nil || s.loaded[k] != nil {
 		return err
 	}
