@@ -72,6 +72,7 @@ func effects(all ...map[string]string) map[string]string {
 }
 
 var flagCases = []flagCase{
+	{command: "adapter push", args: "${REPO}/go.mod --address unix:none.sock", effects: map[string]string{"--sha256=00": "nothing was pushed"}},
 	{command: "status", effects: map[string]string{
 		"--address=unix:other.sock": "other.sock", "--output=json": `"cluster"`, "--timeout=1ns": "exit 3", "--cert=bad.pem": "exit 2",
 		"--config=other.yaml": "other.yaml", "--context=other": `no context "other"`, "--ca=bad.pem": "bad.pem",

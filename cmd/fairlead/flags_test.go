@@ -84,7 +84,7 @@ var flagsTestedElsewhere = []string{"fairlead step check --only", "fairlead run 
 
 // flagsTestedWithAdapters are covered by integration/develop and integration/migrate.
 var flagsTestedWithAdapters = map[string][]string{
-	"fairlead dev":  {"values", "set", "application", "secret", "adapters", "command-dir", "listen"},
+	"fairlead dev":  {"values", "set", "application", "secret", "adapters", "command-dir", "listen", "debug"},
 	"fairlead test": {"values", "set", "application", "secret", "adapters", "command-dir", "run", "update", "junit"},
 
 	"fairlead import bindings": {"culture", "unenlisted"}, // shared with import biztalk
