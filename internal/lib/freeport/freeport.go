@@ -13,8 +13,10 @@ import (
 	"math/rand/v2"
 	"net"
 	"os"
+	"runtime"
 	"strconv"
 	"sync"
+	"syscall"
 )
 
 const (
@@ -77,6 +79,12 @@ func span(read func(string) ([]byte, error)) (low, high int) {
 
 // allFree reports whether all of these ports are currently unused.
 func allFree(first, n int) bool {
+	// A process forked meanwhile would keep the ports in use until its exec. On other systems,
+	// package net may take this lock itself.
+	if runtime.GOOS == "linux" {
+		syscall.ForkLock.RLock()
+		defer syscall.ForkLock.RUnlock()
+	}
 	for port := first; port < first+n; port++ {
 		l, err := net.Listen("tcp", address(port))
 		if err != nil {
