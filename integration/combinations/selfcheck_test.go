@@ -34,11 +34,9 @@ func TestScenarioRoundTripsThroughFile(t *testing.T) {
 func TestEveryEventIsGenerated(t *testing.T) {
 	missing := keys(actions)
 	for seed := range uint64(200) {
-		missing = slices.DeleteFunc(missing, generate(seed).has)
-		missing = slices.DeleteFunc(missing, generate(applicationSeeds+seed).has)
-		missing = slices.DeleteFunc(missing, generate(partnerSeeds+seed).has)
-		missing = slices.DeleteFunc(missing, generate(callSeeds+seed).has)
-		missing = slices.DeleteFunc(missing, generate(batchSeeds+seed).has)
+		for _, r := range seedRanges {
+			missing = slices.DeleteFunc(missing, generate(r.first+seed).has)
+		}
 	}
 	if len(missing) > 0 {
 		t.Errorf("never generated: %v", missing)

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -69,14 +70,22 @@ func startFleet(t *testing.T, nodes int, b testcluster.Build, options ...testclu
 // slowStarts counts the adapters that a node has given up on because they started too slowly.
 func slowStarts(n *cluster.Node) int {
 	log, _ := os.ReadFile(n.LogFile()) // a node that has never run has none
-	return strings.Count(string(log), "did not respond within 10s of starting")
+	return len(slowStart.FindAll(log, -1))
 }
+
+// slowStart matches the wording of every release.
+var slowStart = regexp.MustCompile(`did not respond within \S+ of starting|was started but said nothing for`)
 
 // recoverAdapters restarts a node that has just started without one of its adapters, as an operator
 // would. The releases have a fixed timeout for that, which a busy test machine can exceed.
 func (f *fleet) recoverAdapters(t *testing.T, n *cluster.Node, slowBefore int) {
 	t.Helper()
-	if slowStarts(n) > slowBefore {
+	for range 3 {
+		slow := slowStarts(n)
+		if slow == slowBefore {
+			return
+		}
+		slowBefore = slow
 		t.Logf("restarting %s, because an adapter started too slowly", n.Name)
 		f.Restart(t, n)
 	}
