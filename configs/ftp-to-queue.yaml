@@ -236,7 +236,7 @@ send_ports:
     # true sends one message at a time, and requires ordered locations. Default: false.
     ordered: false
 
-# Pins adapter binaries by their SHA-256. A node with a different binary cannot own the hosts
-# that use the adapter. List several checksums during a rolling upgrade. Default: no pins.
+# Chooses adapter binaries by their SHA-256; see docs/how-to/adapters.md. A node that has none of
+# the listed binaries cannot own the hosts that use the adapter. Default: no pins.
 adapters: {}
 #   ftp: {sha256: [6b86b273ff34fce19d6b804eff5a3f5747ada4eaa22f1d49c01e52ddb7875b4b]}

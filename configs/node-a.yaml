@@ -24,6 +24,9 @@ node:
   # Default: /usr/lib/fairlead/adapters, and the adapters directory next to the fairlead binary.
   adapter_dirs: [/usr/lib/fairlead/adapters]
 
+  # Let admins install adapters on this node with `fairlead adapter push`. Default: false
+  adapter_push: false
+
   # Restart hosts when their adapter binaries change. For adapter development only. Default: false
   take_rebuilt: false
 
