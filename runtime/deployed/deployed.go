@@ -31,11 +31,13 @@ type Cache struct {
 	decoding   sync.Mutex // may be taken under the ledger's lock
 	newest     atomic.Pointer[Version]
 	earlier    atomic.Pointer[Version] // see FindRetained
-	retained   retainedPins
+	retained   *retainedPins
 }
 
 // New returns a cache for the given replica.
-func New(l Ledger, log *slog.Logger) *Cache { return &Cache{ledger: l, log: log} }
+func New(l Ledger, log *slog.Logger) *Cache {
+	return &Cache{ledger: l, log: log, retained: &retainedPins{}}
+}
 
 // Version is one version of an application, or the union of all applications, with qualified
 // names. It is shared and must not be modified.
