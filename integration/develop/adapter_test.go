@@ -82,14 +82,17 @@ func (p project) build(dir, version string) {
 func TestDevFindsAndReloadsTheProjectsAdapter(t *testing.T) {
 	skipIfShort(t)
 	p := newProject(t)
-	p.write("app.yaml", toERP)
+	p.write("app.yaml", toERP+"adapters: {erp: {sha256: ["+strings.Repeat("a", 64)+"]}}\n")
 	p.dev("")
+	p.await("dev.log", "ignores the pinned checksums")
 	p.await("dev.log", `there is no adapter "erp"`)
 	for _, version := range []string{"1.0.0", "1.1.0"} {
 		p.build("adapters", version)
 		p.await("dev.log", "reloaded   adapter erp "+version)
 		p.await(".fairlead/node.log", "opened by version "+version)
 	}
+	p.build("adapters", "; echo syntax error >&2; exit 1;")
+	p.await("dev.log", "this build cannot be used")
 }
 
 func TestDebuggingAnAdapterAndItsStep(t *testing.T) {

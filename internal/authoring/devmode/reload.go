@@ -26,11 +26,11 @@ type reloader struct {
 	inboxes []string
 	// failed means that the latest deployment was refused.
 	failed bool
-	// builds has the checksums of the node's usable adapters. It is nil until they are first listed.
+	// builds has the checksums of the node's adapters, and the errors of unusable ones. It is nil until they are first listed.
 	builds map[string]bool
 }
 
-// reportRebuilt prints the adapters that the node has loaded since the previous call.
+// reportRebuilt prints the adapters that the node has loaded or refused since the previous call.
 func (r *reloader) reportRebuilt(ctx context.Context) {
 	adapters, err := r.Client.Adapters(ctx)
 	if err != nil {
@@ -39,6 +39,10 @@ func (r *reloader) reportRebuilt(ctx context.Context) {
 	builds := map[string]bool{}
 	for _, a := range adapters {
 		if a.Error != "" {
+			builds[a.Error] = true
+			if !r.builds[a.Error] {
+				r.Print.printf(Error, "this build cannot be used: %s", a.Error)
+			}
 			continue
 		}
 		builds[a.SHA256] = true
@@ -100,6 +104,16 @@ func (r *reloader) deploy(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	var unpin []string
+	if len(config.PinsIn(m.Name, m.Data)) > 0 { // no local build would match
+		unpin = []string{"adapters={}"}
+		if m, request, err = r.read(unpin...); err != nil {
+			return err
+		}
+		if r.running == "" {
+			r.Print.printf(Warning, "dev ignores the pinned checksums, and runs the adapters on this machine")
+		}
+	}
 	var inboxes []string
 	// Without adapters, paths stay relative. If the files are invalid, the node has better errors.
 	if d, err := config.ParseDeployment(m.Name, m.Data, config.Facts{}); err == nil {
@@ -107,7 +121,7 @@ func (r *reloader) deploy(ctx context.Context) error {
 		if inboxes, set, err = r.prepareDirectories(d); err != nil {
 			return err
 		}
-		if faster, again, err := r.read(set...); err == nil { // fails if a variable supplies a whole schedule
+		if faster, again, err := r.read(slices.Concat(unpin, set)...); err == nil { // fails if a variable supplies a whole schedule
 			m, request = faster, again
 		}
 		if err := retry(ctx, func() error { return r.removePrevious(ctx, d.ApplicationName()) }); err != nil {

@@ -47,18 +47,22 @@ func filesIn(dirs []string) string {
 	return strings.Join(all, "\n")
 }
 
-// reload replaces the binaries that have changed and are usable.
+// reload replaces the binaries that have changed and are usable. An unusable one is listed after
+// the previous build, so that its author sees the error.
 func (b *Binaries) reload(ctx context.Context, pins map[string]config.AdapterPin) {
-	known, changed := slices.Clone(b.List()), false
+	known := slices.DeleteFunc(slices.Clone(b.List()), func(k handler.Binary) bool { return k.Err != nil })
+	changed := len(known) < len(b.List())
 	for _, found := range handler.Scan(ctx, b.dirs, b.log) {
 		i := slices.IndexFunc(known, func(k handler.Binary) bool { return k.Name == found.Name })
-		if i >= 0 && known[i].Err == nil && known[i].SHA256 == found.SHA256 {
+		if i >= 0 && known[i].SHA256 == found.SHA256 {
 			continue
 		}
 		_, pinned := pins[found.Name]
 		switch {
 		case found.Err != nil:
 			b.log.Warn("rebuilt adapter cannot be used; keeping the previous build", "path", found.Path, "error", found.Err)
+			known = append(known, found)
+			changed = true
 			continue
 		case pinned:
 			b.log.Warn("ignoring rebuilt adapter: the deployment pins its checksum", "path", found.Path)
