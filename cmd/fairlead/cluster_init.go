@@ -106,6 +106,7 @@ type nodeSetup struct {
 	file, dataDir, socket string
 	node, host            string
 	port                  int
+	adapterPush           bool
 }
 
 func newNodeSetup() *nodeSetup { return &nodeSetup{} }
@@ -119,6 +120,7 @@ func (p *nodeSetup) flags(cmd *cobra.Command) {
 	f.StringVar(&p.node, "node", "", "node name (default: the hostname)")
 	f.StringVar(&p.host, "host", "", "IP address or DNS name at which other nodes reach this machine")
 	f.IntVar(&p.port, "port", 7946, "first of three consecutive ports: gossip, cluster and HTTP")
+	f.BoolVar(&p.adapterPush, "adapter-push", false, "let admins install adapters on this node with 'fairlead adapter push'")
 	must(cmd.MarkFlagFilename("config", "yaml", "yml"))
 	must(cmd.MarkFlagDirname("data-dir"))
 }

@@ -37,6 +37,9 @@ node:
   role: witness
 {{- end}}
   data_dir: {{q .DataDir}}
+{{- if .AdapterPush}}
+  adapter_push: true
+{{- end}}
 listen:
   gossip: {{q .Gossip}}
   cluster: {{q .ClusterPort}}
@@ -86,7 +89,7 @@ func (p *nodeSetup) write(v nodeFileValues, c authority.Credentials) (*setupResu
 	address := func(i int) string { return net.JoinHostPort(p.host, strconv.Itoa(p.port+i)) }
 	var text bytes.Buffer
 	err := nodeFileText.Execute(&text, map[string]any{
-		"Values": v, "Node": p.node, "DataDir": p.dataDir, "Socket": p.socket, "Files": files,
+		"Values": v, "Node": p.node, "DataDir": p.dataDir, "Socket": p.socket, "Files": files, "AdapterPush": p.adapterPush,
 		"Gossip": address(0), "ClusterPort": address(1), "HTTP": net.JoinHostPort("127.0.0.1", strconv.Itoa(p.port+2)),
 		"GossipKey": "${file:" + files.GossipKey() + "}",
 	})
