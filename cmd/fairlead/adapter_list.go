@@ -58,14 +58,19 @@ func renderVersions(p *page, versions []apitypes.AdapterVersion) {
 		if len(v.Nodes) == 0 {
 			nodes = cell{"none", bad}
 		}
+		pushed := ""
+		if !v.Pushed.IsZero() {
+			pushed = localTime(&v.Pushed)
+		}
 		rows = append(rows, []cell{
-			{v.Name, bold}, {text: v.Version}, {text: fmt.Sprintf("%.12s", v.SHA256)}, {text: v.Platform}, {text: strings.Join(v.UsedBy, ", ")}, nodes,
+			{v.Name, bold}, {text: v.Version}, {text: fmt.Sprintf("%.12s", v.SHA256)}, {text: v.Platform},
+			{text: pushed}, {text: strings.Join(v.UsedBy, ", ")}, nodes,
 		})
 	}
 	if len(rows) == 0 {
 		return
 	}
-	p.section("VERSIONS", []string{"NAME", "VERSION", "SHA-256", "PLATFORM", "USED BY", "NODES"}, rows)
+	p.section("VERSIONS", []string{"NAME", "VERSION", "SHA-256", "PLATFORM", "PUSHED", "USED BY", "NODES"}, rows)
 	for _, v := range versions {
 		renderGaps(p, v)
 	}

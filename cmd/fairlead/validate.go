@@ -200,6 +200,10 @@ func (v *validator) validate(path string) (fileResult, error) {
 		if factsErr != nil {
 			return fileResult{}, factsErr
 		}
+		facts.Remedies = map[string]string{}
+		for adapter := range config.PinsIn(name, data) {
+			facts.Remedies["adapter "+adapter] = "name its directory with --adapters, or check against the cluster's binaries with `fairlead deploy --dry-run`"
+		}
 		if facts.Files = config.FilesBeside(name); v.parts != nil {
 			facts.Files = v.parts.files()
 		}

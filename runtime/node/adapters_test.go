@@ -270,3 +270,32 @@ func TestPushThroughAWitnessIsTestedOnAMember(t *testing.T) {
 		})
 	}
 }
+
+func TestDeploymentNamesTheBinaryThatAPinSelects(t *testing.T) {
+	dir := t.TempDir()
+	installed, next := newBuild(t, "tray", "/1"), newBuild(t, "tray", "/2")
+	installed.install(t, dir)
+	c := startStores(t, dir, true)
+	cluster := c.nodes[0].backend
+	c.deploy(pinnedTrays)
+	c.deploy(installed.pin() + pinnedTrays)
+
+	_, err := cluster.Deploy(t.Context(), api.DeployRequest{Source: c.expand(next.pin() + pinnedTrays)})
+	if err == nil || !strings.Contains(err.Error(), "push the file first") {
+		t.Errorf("before the push, got %v", err)
+	}
+	c.push(next)
+	for pin, want := range map[string]string{
+		next.pin(): "will run version 1.0.0 (" + next.sum[:12],
+		strings.Replace(next.pin(), "]", ", "+installed.sum+"]", 1): "stays at version 1.0.0 (" + installed.sum[:12],
+	} {
+		reply, err := cluster.Deploy(t.Context(), api.DeployRequest{Source: c.expand(pin + pinnedTrays), DryRun: true})
+		if err != nil || !strings.Contains(fmt.Sprint(reply.Differences), want) {
+			t.Errorf("got %+v, %v, want %q", reply, err, want)
+		}
+	}
+	reply, err := cluster.Restore(t.Context(), 1, false)
+	if err != nil || !strings.Contains(fmt.Sprint(reply.Warnings), "deployment 1 has no pin") {
+		t.Errorf("a rollback that keeps the binary: got %+v, %v, want a warning", reply, err)
+	}
+}

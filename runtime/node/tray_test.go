@@ -119,12 +119,15 @@ func startTrays(t *testing.T, nodes int) *trays {
 // deploy returns what is pending. In the source, @x begins the properties of the tray named x.
 func (c *trays) deploy(source string) []string {
 	c.t.Helper()
-	source = strings.ReplaceAll(source, "@", fmt.Sprintf("adapter: tray, endpoint: {root: %q, name: ", c.root))
-	reply, err := c.nodes[0].backend.Deploy(c.t.Context(), api.DeployRequest{Source: source})
+	reply, err := c.nodes[0].backend.Deploy(c.t.Context(), api.DeployRequest{Source: c.expand(source)})
 	if err != nil {
 		c.t.Fatal(err)
 	}
 	return reply.Pending
+}
+
+func (c *trays) expand(source string) string {
+	return strings.ReplaceAll(source, "@", fmt.Sprintf("adapter: tray, endpoint: {root: %q, name: ", c.root))
 }
 
 func (c *trays) setSecret(value string) {

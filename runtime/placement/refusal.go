@@ -83,13 +83,16 @@ func (need Need) lackedBy(n Node) string {
 	if len(have) == 0 {
 		return fmt.Sprintf("adapter %s is missing", need.Name)
 	}
-	a := slices.MinFunc(have, func(a, b Adapter) int { return strings.Compare(a.Version+a.SHA256, b.Version+b.SHA256) })
-	name := strings.TrimSpace(a.Name + " " + a.Version)
 	sums := make([]string, len(need.SHA256))
 	for i, sum := range need.SHA256 {
 		sums[i] = short(sum)
 	}
 	slices.Sort(sums)
+	if len(have) > 1 {
+		return fmt.Sprintf("adapter %s has no version with the required checksum %s", need.Name, strings.Join(sums, " or "))
+	}
+	a := have[0]
+	name := strings.TrimSpace(a.Name + " " + a.Version)
 	if a.SHA256 == "" {
 		return fmt.Sprintf("adapter %s has no checksum, but the deployment requires %s", name, strings.Join(sums, " or "))
 	}

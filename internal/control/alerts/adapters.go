@@ -8,7 +8,7 @@ import (
 )
 
 var gapActions = map[string]string{
-	apitypes.AdapterFetching:   "wait for the transfer",
+	apitypes.AdapterFetching:   "wait for the transfer, and check that the node is running",
 	apitypes.AdapterFailed:     "fix the cause; the node retries automatically",
 	apitypes.AdapterDisallowed: "set that key and restart the node, copy the file to its node.adapter_dirs, or leave it out of possible_owners",
 }

@@ -90,7 +90,7 @@ func (a *assessment) noSuccessor(g placement.Group, failed string) cause {
 			})
 		case why != "":
 			lacking = append(lacking, cause{
-				text: fmt.Sprintf("on node %s, %s", name, why), remedy: "install the adapter there and restart that node",
+				text: fmt.Sprintf("on node %s, %s", name, why), remedy: adapterRemedy(n, g.Adapters),
 				reported: len(n.Adapters) == 0,
 			})
 		case n.Leaving:
@@ -115,6 +115,15 @@ func (a *assessment) noSuccessor(g placement.Group, failed string) cause {
 		return cause{text: "possible_owners allows no other member", remedy: "add a second member to possible_owners and deploy again"}
 	}
 	return cause{text: "the cluster has only one member", remedy: "add a member with `fairlead cluster token`; a witness runs no hosts"}
+}
+
+// adapterRemedy explains how a node gets the adapters that it lacks. Pinned ones need no restart.
+func adapterRemedy(n placement.Node, needs []placement.Need) string {
+	unpinned := slices.DeleteFunc(slices.Clone(needs), func(need placement.Need) bool { return len(need.SHA256) > 0 })
+	if missingAdapter(n, unpinned) == "" {
+		return "push the pinned file or copy it to that node's node.adapter_dirs; `fairlead adapter list` shows transfers"
+	}
+	return "install the adapter there and restart that node"
 }
 
 // placed returns placement's view of a healthy node.

@@ -51,7 +51,7 @@ func (b *Binaries) Choose(adapter string, pinned ...string) (handler.Binary, err
 
 func lacksPinned(sums []string) string {
 	return fmt.Sprintf("this node does not have the pinned binary %.12s; check the checksum in `fairlead adapter list`, "+
-		"then push the file or copy it to node.adapter_dirs", sums[0])
+		"then copy the file to node.adapter_dirs, or push it and deploy through a node that sets node.adapter_push", sums[0])
 }
 
 // With returns a snapshot of the adapters that describe a deployment with the given pins. Where
@@ -67,7 +67,7 @@ func (b *Binaries) With(pins config.Pins) *Binaries {
 			found = append(found, chosen)
 		}
 	}
-	slices.SortFunc(found, func(a, b handler.Binary) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortStableFunc(found, func(a, b handler.Binary) int { return cmp.Compare(a.Name, b.Name) })
 	return &Binaries{dirs: b.dirs, log: b.log, found: found, stored: b.Stored(), pins: pins}
 }
 

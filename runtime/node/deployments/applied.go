@@ -132,10 +132,13 @@ func (m *member) await(ctx context.Context) []string {
 	known := []string{fmt.Sprintf("node %s did not confirm in time that it applied the deployment; see `fairlead status`", m.name)}
 	for polls := 0; ; polls++ {
 		missing, waits, err := m.ask(ctx)
+		deadline, limited := ctx.Deadline()
+		late := limited && !time.Now().Before(deadline) // gRPC can notice this before ctx does
+		ended := late || ctx.Err() != nil
 		switch {
 		case status.Code(err) == codes.Unimplemented:
 			return nil // older versions do not report progress
-		case err != nil && ctx.Err() != nil:
+		case err != nil && ended:
 			return known // the last request was canceled
 		case err != nil:
 			missing, waits = []string{fmt.Sprintf("node %s is not responding; it will apply the deployment when it is reachable again", m.name)}, true

@@ -35,6 +35,8 @@ type Config struct {
 	Members  func() []membership.Member
 	// PrepareAdapters has the nodes get the binaries that a file pins. Optional.
 	PrepareAdapters func(context.Context, config.Pins)
+	// AdapterPush is node.adapter_push.
+	AdapterPush bool
 	// NoLeader returns the error to report while the cluster has no leader.
 	NoLeader func() error
 	// Secrets are the cluster's secrets.

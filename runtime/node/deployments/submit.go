@@ -96,6 +96,9 @@ func (dp *Deployer) prepare(ctx context.Context, ch *change, current *pb.Deploym
 	if reply.Differences, err = dp.differences(current.GetParsed(), ch.written); err != nil { // they are only informational
 		dp.cfg.Log.Warn("cannot compute the deployment's differences", "error", err)
 	}
+	if err := dp.describePins(reply, config.DecodePins(current.GetParsed()), ch); err != nil {
+		return nil, nil, err
+	}
 	reply.Effects, err = dp.addSources(ctx, c, ch.qualified)
 	return reply, c, err
 }

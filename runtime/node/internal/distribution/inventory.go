@@ -117,10 +117,10 @@ func (c cluster) gapOn(n node, k key) (gap apitypes.AdapterGap, expected bool) {
 		gap.Reason = "its node file does not set node.adapter_push"
 	case slices.ContainsFunc(c.nodes, func(other node) bool { return other.has(k) }):
 		gap.State = apitypes.AdapterFetching
-		gap.Reason = "it is fetching the binary"
+		gap.Reason = "it has not fetched the binary yet"
 	default:
 		gap.State = apitypes.AdapterFailed
-		gap.Reason = "no running node has the binary; push it again"
+		gap.Reason = "no running node has the binary; push it again if it is still needed"
 	}
 	return gap, true
 }

@@ -85,6 +85,9 @@ func (d *Distributor) admit(ctx context.Context, upload api.AdapterUpload) (*pb.
 	if len(refusals) == 0 {
 		return nil, api.Conflict("no running member accepts pushed adapters; for each, %s", allowPushes)
 	}
+	if filepath.Ext(upload.FileName) == ".py" {
+		refusals = append(refusals, "pack a Python adapter with `python3 -m fairlead_sdk FILE -o OUTPUT`, and push the result")
+	}
 	return nil, api.BadRequest("the file does not start, so nothing was changed; %s", strings.Join(refusals, "; "))
 }
 
