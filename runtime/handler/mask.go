@@ -14,6 +14,10 @@ func maskMessage(m *adapterpb.FromAdapter) {
 	switch k := m.GetKind().(type) {
 	case *adapterpb.FromAdapter_Ready:
 		maskReady(k.Ready)
+	case *adapterpb.FromAdapter_Pong:
+		for _, metric := range k.Pong.GetMetrics() {
+			metric.Name = mask.Data(metric.GetName()) // a masked name is invalid, so it is never published
+		}
 	case *adapterpb.FromAdapter_Opened:
 		maskReady(k.Opened.GetReady())
 	case *adapterpb.FromAdapter_EndpointState:
@@ -56,6 +60,7 @@ func maskMessage(m *adapterpb.FromAdapter) {
 }
 
 func maskReady(r *adapterpb.Ready) {
+	maskEach(r.GetInterfaces(), mask.Data)
 	for _, state := range r.GetRejected() {
 		maskError(state.GetError())
 	}
