@@ -46,7 +46,7 @@ var probed = struct {
 // logged. The result is sorted by name.
 // Successful probes are cached by path, size and modification time.
 //
-// An unresponsive binary gets three attempts of up to twice StartTimeout each.
+// A silent binary gets three attempts of up to twice StartTimeout each.
 // Scan returns early if ctx is done.
 func Scan(ctx context.Context, dirs []string, log *slog.Logger) []Binary {
 	log = orDiscard(log)
@@ -154,11 +154,18 @@ func probe(ctx context.Context, name, path string, log *slog.Logger) Binary {
 // fill runs the binary and adds its description. The adapter must report name, unless that is empty.
 func (b *Binary) fill(ctx context.Context, name string, log *slog.Logger) (err error) {
 	for range probeAttempts {
-		if err = b.fillOnce(ctx, name, log); err == nil || ctx.Err() != nil {
+		if err = b.fillOnce(ctx, name, log); !worthRetrying(err) || ctx.Err() != nil {
 			break
 		}
 	}
 	return err
+}
+
+// worthRetrying reports whether a probe failed and should be repeated. A program that printed other
+// text until the timeout did get to run, and each further attempt would delay the scan as long.
+func worthRetrying(err error) bool {
+	otherProgram := errors.Is(err, ErrStartTimeout) && errors.Is(err, ErrNotPlugin)
+	return err != nil && !otherProgram
 }
 
 func (b *Binary) fillOnce(ctx context.Context, name string, log *slog.Logger) error {

@@ -46,9 +46,6 @@ func TestStartErrors(t *testing.T) {
 		{name: "script printing rubbish", role: "good", is: ErrNotPlugin,
 			change: func(t *testing.T, s *Spec) { replace(t, s, "#!/bin/sh\necho welcome\n") },
 			want:   []string{`is not a fairlead adapter: it printed "welcome" instead of a handshake`}},
-		{name: "program printing rubbish", role: "rubbish", is: ErrNotPlugin,
-			change: func(t *testing.T, s *Spec) { s.times.start = 5 * time.Second },
-			want:   []string{`it printed "Hello, what would you like`}},
 		{name: "too many lines before the handshake", role: "garrulous", is: ErrNotPlugin,
 			want: []string{`it printed "library loaded"`, "within 100 lines"}},
 		{name: "dies after printing", role: "good",
@@ -107,6 +104,26 @@ func TestStartErrors(t *testing.T) {
 			wantText(t, err.Error(), r.want...)
 		})
 	}
+}
+
+func TestProgramPrintingRubbishTimesOutOnce(t *testing.T) {
+	s, _, log := spec(t, "rubbish")
+	s.times.start = time.Hour // the test triggers the timeout
+	ctx, timeOut := context.WithCancelCause(t.Context())
+	defer timeOut(nil)
+	failed := make(chan error, 1)
+	go func() {
+		_, err := Start(ctx, s)
+		failed <- err
+	}()
+	eventually(t, "the program has printed", func() bool { return strings.Contains(log.String(), "Hello") })
+	timeOut(ErrStartTimeout)
+	err := await(t, failed, "the start to fail")
+	if !errors.Is(err, ErrNotPlugin) || worthRetrying(err) {
+		t.Fatalf("got %v, want ErrNotPlugin and no further attempt", err)
+	}
+	wantText(t, err.Error(), `it printed "Hello, what would you like`)
+	checkNothingLeft(t, s.RuntimeDir, 0)
 }
 
 func TestOutputBeforeTheHandshakeIsLogged(t *testing.T) {
