@@ -2,7 +2,10 @@ package sdk
 
 import (
 	"context"
+	"errors"
 	"sync"
+
+	"github.com/fairlead-io/fairlead/internal/contract/oncekey"
 )
 
 // Queue is a source that hands out one message at a time, such as a broker's consumer. Declare it
@@ -19,6 +22,8 @@ type Queue interface {
 	//
 	// A message can wait hours for its destination, so keep the broker from reclaiming it. A
 	// redelivery is not duplicated, but counts as in flight while it waits for the first copy.
+	//
+	// A redelivery must have the same key, so "once:" keys are refused. They need a [PushedSource].
 	//
 	// If [Env].Ordered is set, Next is called only after the previous Settle has returned. It must
 	// then return a redelivered message before any later one.
@@ -100,7 +105,7 @@ func (p *pulled) Run(ctx context.Context, _ Deliver) error {
 	return ctx.Err()
 }
 
-// next calls Next and checks the result.
+// next calls Next and checks the result. It returns an invalid message to the broker.
 func (p *pulled) next(ctx context.Context, l *pushed) (d Delivery, err error) {
 	if err := l.s.lease.check(); err != nil {
 		return d, err
@@ -115,30 +120,55 @@ func (p *pulled) next(ctx context.Context, l *pushed) (d Delivery, err error) {
 	if err != nil {
 		return d, err
 	}
-	return d, d.check()
+	err = d.check()
+	if oncekey.Is(d.Item.Key) {
+		err = errOnceKey
+	}
+	if err != nil && d.Settle != nil {
+		l.requeue(context.WithoutCancel(ctx), d)
+	}
+	return d, err
 }
+
+// errOnceKey refuses a key that changes on redelivery. A Queue cannot report that its broker has
+// reclaimed a message, so both copies would be delivered.
+var errOnceKey = Permanent(errors.New(`adapter bug: a Queue cannot use "once:" keys; use the message's ID, or implement PushedSource`))
 
 // deliver passes a message to the runtime, and returns it to the broker if it gets no verdict.
 func (p *pulled) deliver(ctx context.Context, r *pushRun, d Delivery) {
 	unlock := p.lockKey(d.Item.Key)
 	defer unlock()
 
-	settled := false
-	settle := d.Settle
-	d.Settle = func(ctx context.Context, v Verdict) error {
-		settled = true
-		return settle(ctx, v)
-	}
+	settled := trackSettle(&d)
 	if _, err := r.deliverInSlot(ctx, d); err != nil {
 		_ = sleep(r.accepting, backoffFirst) // the broker may redeliver immediately
 	}
-	for !settled && r.l.s.ctx.Err() == nil {
-		if _, err := r.l.callSettle(ctx, d, Retry); err != nil {
-			r.l.log.Warn("cannot return a message to its queue", "key", wireKey(d.Item.Key), "error", errorText(err))
+	if !settled() {
+		r.l.requeue(ctx, d)
+	}
+}
+
+// requeue calls Settle once with Retry, unless the session ends first.
+func (l *pushed) requeue(ctx context.Context, d Delivery) {
+	settled := trackSettle(&d)
+	for !settled() && l.s.ctx.Err() == nil {
+		if _, err := l.callSettle(ctx, d, Retry); err != nil {
+			l.log.Warn("cannot return a message to its queue", "key", wireKey(d.Item.Key), "error", errorText(err))
 			// The call may have been refused before it reached Settle.
-			_ = sleep(r.l.s.ctx, backoffFirst)
+			_ = sleep(l.s.ctx, backoffFirst)
 		}
 	}
+}
+
+// trackSettle wraps d.Settle, and returns a function that reports whether it has been called.
+func trackSettle(d *Delivery) func() bool {
+	called := false
+	settle := d.Settle
+	d.Settle = func(ctx context.Context, v Verdict) error {
+		called = true
+		return settle(ctx, v)
+	}
+	return func() bool { return called }
 }
 
 // lockKey waits for earlier deliveries of a key. A broker can redeliver a message before Settle

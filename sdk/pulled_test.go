@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/oncekey"
 	"github.com/fairlead-io/fairlead/internal/testkit/race"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -194,13 +195,29 @@ func TestPulledRedeliveryWaitsForTheFirstCopy(t *testing.T) {
 
 func TestPulledBacksOffAndContinuesAfterNextFails(t *testing.T) {
 	race.Synctest(t, func(t *testing.T) {
-		q := queueOf("error", "panic", "", "a")
+		q := queueOf("error", "panic", "a")
 		r := newSide(t, pulling(q), 1, "in")
 		defer r.end()
 		r.lease(time.Hour)
-		q.wantLeft(t, 3)
+		q.wantLeft(t, 2)
 		time.Sleep(time.Minute) // simulated time
 		r.settle("a")
 		q.wantVerdicts(t, delivered{key: "a", verdict: Delivered})
+	})
+}
+
+func TestPulledReturnsAndReportsMessagesWithInvalidKeys(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
+		for _, key := range []string{"", oncekey.New("x")} {
+			q := queueOf(key)
+			r := newSide(t, pulling(q), 1, "in")
+			r.lease(time.Hour)
+			q.wantVerdicts(t, delivered{key: key, verdict: Retry})
+			reportsBug := func(s *adapterpb.EndpointState) bool { return strings.Contains(s.GetError().GetText(), "adapter bug") }
+			if states := all(r, (*adapterpb.FromAdapter).GetEndpointState); !slices.ContainsFunc(states, reportsBug) {
+				t.Errorf("key %q: got the states %v, want an adapter bug", key, states)
+			}
+			r.end()
+		}
 	})
 }

@@ -16,7 +16,7 @@ type Item struct {
 	//
 	// If a broker's message has nothing that identifies it, use "once:UUID#FINGERPRINT", with a
 	// new UUIDv7 for each delivery by the broker and a hash of the content, and set [Delivery].Fresh.
-	// The runtime then reports a redelivery that may be a duplicate.
+	// The runtime then reports a redelivery that may be a duplicate. A [Queue] cannot use such keys.
 	Key string
 	// Context becomes the message's properties, such as "ftp.name".
 	Context map[string]string
