@@ -156,7 +156,7 @@ func SuspendedAt(texts ...string) Option { return func(o *options) { o.suspended
 func Polled[P any](open func(ctx context.Context, p P, env Env) (PolledSource, error), opts ...Option) Receiver {
 	k := newReceiverKind[P](opts)
 	k.openPolled = func(ctx context.Context, properties []byte, env Env) (PolledSource, error) {
-		p, err := DecodeProperties[P](properties)
+		p, err := decodeSource[P](properties, env)
 		if err != nil {
 			return nil, err
 		}
@@ -169,7 +169,7 @@ func Polled[P any](open func(ctx context.Context, p P, env Env) (PolledSource, e
 func Pushed[P any](open func(ctx context.Context, p P, env Env) (PushedSource, error), opts ...Option) Receiver {
 	k := newReceiverKind[P](opts)
 	k.openPushed = func(ctx context.Context, properties []byte, env Env) (PushedSource, error) {
-		p, err := DecodeProperties[P](properties)
+		p, err := decodeSource[P](properties, env)
 		if err != nil {
 			return nil, err
 		}

@@ -1,9 +1,12 @@
 package sdk
 
 import (
+	"context"
 	"encoding/json"
 	"strings"
 	"testing"
+
+	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
 func TestNestedDefaults(t *testing.T) {
@@ -38,13 +41,19 @@ func TestNestedDefaults(t *testing.T) {
 	}
 }
 
-func TestNestedSourceTagIsRefused(t *testing.T) {
+func TestNestedSourceTagOnlyCausesAWarning(t *testing.T) {
 	type properties struct {
 		Query struct {
 			Table string `json:"table" source:"true"`
 		} `json:"query"`
 	}
-	if _, err := Schema[properties](); err == nil || !strings.Contains(err.Error(), "top-level") {
-		t.Errorf("got %v, want an error about the nested tag", err)
+	open := func(context.Context, properties, Env) (Queue, error) { return capableQueue{queueOf()}, nil }
+	s := &server{adapter: Adapter{Receive: Pulled(open)}}
+	x := newExamination(1)
+	s.examine(t.Context(), x, &adapterpb.Endpoint{Name: "in", Receive: true, Properties: []byte("{}")})
+	for _, want := range []string{"examined by the queue", "nested source tag is ignored"} {
+		if got := x.found.String(); !strings.Contains(got, want) {
+			t.Errorf("got %s, want %q", got, want)
+		}
 	}
 }

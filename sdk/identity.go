@@ -3,6 +3,7 @@ package sdk
 import (
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 
 	"github.com/invopop/jsonschema"
@@ -26,9 +27,6 @@ var identityTags = []struct {
 // markIdentities writes the identity tags of t into its schema.
 func markIdentities(s *jsonschema.Schema, t reflect.Type) error {
 	for _, f := range reflect.VisibleFields(t) {
-		if err := checkSourceTag(f); err != nil {
-			return fmt.Errorf("source tag in %s.%s: %w", t, f.Name, err)
-		}
 		for _, id := range identityTags {
 			value, ok := id.values[f.Tag.Get(id.tag)]
 			if !ok {
@@ -48,26 +46,41 @@ func markIdentities(s *jsonschema.Schema, t reflect.Type) error {
 	return nil
 }
 
-// checkSourceTag refuses a source tag in a nested struct, which the runtime would ignore.
-func checkSourceTag(f reflect.StructField) error {
-	name := f.Tag.Get("json")
-	if name == "" || name == "-" {
-		return nil
+// decodeSource decodes the properties of a receive location, and warns about source tags without effect.
+func decodeSource[P any](properties []byte, env Env) (P, error) {
+	p, err := DecodeProperties[P](properties)
+	if err != nil {
+		return p, err
 	}
-	t := f.Type
+	for _, f := range propertyFields(reflect.TypeFor[P]()) {
+		if f.Tag.Get("source") != "true" && containsSourceTag(f.Type, map[reflect.Type]bool{}) {
+			env.Log.Warn("the adapter's nested source tag is ignored; if this property changes to select other items, "+
+				"set `source:` on the location to a new name", "property", f.Name)
+		}
+	}
+	return p, nil
+}
+
+func containsSourceTag(t reflect.Type, seen map[reflect.Type]bool) bool {
+	if seen[t] {
+		return false
+	}
+	seen[t] = true
+	return slices.ContainsFunc(propertyFields(t), func(f reflect.StructField) bool {
+		return f.Tag.Get("source") == "true" || containsSourceTag(f.Type, seen)
+	})
+}
+
+// propertyFields returns the fields with a JSON name, if t is a struct or points to one.
+func propertyFields(t reflect.Type) []reflect.StructField {
 	if t.Kind() == reflect.Pointer {
 		t = t.Elem()
 	}
-	if t.Kind() != reflect.Struct || f.Tag.Get("source") == "true" {
+	if t.Kind() != reflect.Struct {
 		return nil
 	}
-	for _, nested := range reflect.VisibleFields(t) {
-		if nested.Tag.Get("source") == "true" {
-			return fmt.Errorf("only a top-level property can identify a source; move %s there", nested.Name)
-		}
-		if err := checkSourceTag(nested); err != nil {
-			return err
-		}
-	}
-	return nil
+	return slices.DeleteFunc(reflect.VisibleFields(t), func(f reflect.StructField) bool {
+		name := f.Tag.Get("json")
+		return name == "" || name == "-"
+	})
 }

@@ -51,7 +51,7 @@ import (
 //
 // The tag source:"true" marks the properties that identify a source. Different sources may use
 // the same keys, so delivery state never carries over from one source to another. Tag all of
-// them, including the address; they must be at the top level. Without tags, the identity is the
+// them, including the address; nested tags are ignored. Without tags, the identity is the
 // properties with a reach tag plus the property "user". A deployment that changes any other
 // property, except a secret or duration, must then say whether the source is still the same.
 // If a property selects part of the source, name it "directory", "mailbox" or "consumer": when
