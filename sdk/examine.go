@@ -52,7 +52,7 @@ func newExamination(maxItems int) *Examination {
 func (x *Examination) WriteTest() bool { return x.writeTest }
 
 // Step records a step, such as "log in", and its result, such as the server's greeting. Neither
-// may contain a secret. An empty source is reported as such only after a step named "list".
+// may contain a secret. An empty source is reported as such only after at least one step.
 func (x *Examination) Step(name, detail string) {
 	x.mu.Lock()
 	defer x.mu.Unlock()

@@ -54,15 +54,12 @@ type endpointResult struct {
 	Count    int64          `json:"count"`
 	Items    []liveItem     `json:"items"`
 	Rejected []liveRejected `json:"rejected"`
+
+	// examined is false if the adapter only opened the endpoint. Count then means nothing.
+	examined bool
 }
 
 func (e endpointResult) failed() bool { return e.Problem != "" }
-
-// listed reports whether the adapter has listed the source. Otherwise Count means nothing.
-func (e endpointResult) listed() bool {
-	sawItems := e.Count > 0 || len(e.Rejected) > 0
-	return sawItems || slices.ContainsFunc(e.Steps, func(s liveStep) bool { return s.Name == "list" })
-}
 
 // key returns the path of the endpoint's properties in the deployment.
 func (e endpointResult) key() string {
@@ -177,6 +174,8 @@ func (e *endpointResult) fill(found *adapterpb.Examination) {
 	}
 	e.Warnings = append(e.Warnings, found.GetWarnings()...)
 	e.Count = found.GetCount()
+	sawItems := e.Count > 0 || len(found.GetRejected()) > 0
+	e.examined = sawItems || len(found.GetSteps()) > 0
 	for _, i := range found.GetItems() {
 		item := liveItem{Name: i.GetName(), Size: i.GetSize()}
 		if ms := i.GetModifiedMs(); ms != 0 {
@@ -211,7 +210,7 @@ func renderLive(p *page, all []endpointResult) {
 }
 
 func renderItems(p *page, e endpointResult) {
-	if e.listed() {
+	if e.examined {
 		p.linef(plain, "  would be picked up: %d", e.Count)
 	}
 	for _, i := range e.Items {

@@ -12,6 +12,8 @@ import (
 	"testing"
 
 	"github.com/spf13/cobra"
+
+	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
 // builtAdapters builds real adapters and returns their directory.
@@ -160,10 +162,16 @@ func TestValidateLiveNeverReadsSecretsFromAnotherNode(t *testing.T) {
 	}
 }
 
-func TestLiveCountNeedsAListing(t *testing.T) {
-	for step, want := range map[string]bool{"list": true, "log in": false} {
-		if got := (endpointResult{Steps: []liveStep{{Name: step}}}).listed(); got != want {
-			t.Errorf("after the step %q, listed is %v, want %v", step, got, want)
+func TestLiveCountIsOmittedOnlyIfNothingWasExamined(t *testing.T) {
+	for found, want := range map[*adapterpb.Examination]bool{
+		{Steps: []*adapterpb.Examination_Step{{Name: "query", Detail: "0 rows"}}}: true,
+		{Count: 1}: true,
+		{Warnings: []string{"the connection was not tested"}}: false,
+	} {
+		var e endpointResult
+		e.fill(found)
+		if e.examined != want {
+			t.Errorf("%v: examined is %t, want %t", found, e.examined, want)
 		}
 	}
 }
