@@ -148,7 +148,14 @@ func (p *plan) isDecided(l config.ReceiveLocation) bool {
 
 func (p *plan) askForSource(location string, r *pb.Record, change string) {
 	_, identity := splitScope(r.GetSource())
+	is := p.Deployment.ReceiveLocations[location]
+	binary, _ := p.Adapter(is.Adapter) // validation has found it
+	afterward := "leave it set"
+	// Without `source:`, the location finds its record only under an identity that can be derived.
+	if identity == binary.Source(is.Endpoint) || identity == binary.UnmarkedSource(is.Endpoint) {
+		afterward = "remove it after this deployment, so that later changes are checked"
+	}
 	p.refuse(location, "endpoint", "%s, and the adapter does not declare whether this is still the source that location %s read; "+
-		"set `source: %q` on the location to keep its delivery records, or set `source:` to a new name to treat all items as new",
-		change, r.GetLocation(), identity)
+		"to keep its delivery records, set `source: %q` on the location and %s; to treat all items as new, set `source:` to a new name",
+		change, r.GetLocation(), identity, afterward)
 }

@@ -1,6 +1,7 @@
 package inheritance
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -21,11 +22,11 @@ func rowsAdapter(schema string) *adapters.Binaries {
 	return adapters.Of(handler.Binary{Name: "rows", Receive: &handler.Side{Schema: []byte(schema)}})
 }
 
-// clusterWithRows has a location that has read table a with the unmarked adapter.
-func clusterWithRows(t *testing.T) cluster {
+// clusterWithRows has a location that has read table a with one version of the adapter.
+func clusterWithRows(t *testing.T, schema string) cluster {
 	c := newCluster(t)
 	c.decide = Plan
-	c.binaries = rowsAdapter(unmarked)
+	c.binaries = rowsAdapter(schema)
 	c.deploy("hr", true, "in: rows {table: a}")
 	c.receive("hr.in", "kept")
 	return c
@@ -56,7 +57,7 @@ func TestRecordsStayWithTheirSource(t *testing.T) {
 		{"new required property, declared", extended, []string{`in: rows {table: a, schema: s}, source: "rows://"`}, kept},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			c := clusterWithRows(t)
+			c := clusterWithRows(t, unmarked)
 			c.binaries = rowsAdapter(test.schema)
 			var last Decision
 			var name string
@@ -78,7 +79,7 @@ func TestRecordsStayWithTheirSource(t *testing.T) {
 }
 
 func TestDecidedChangeOfAnUnmarkedSourceIsReported(t *testing.T) {
-	c := clusterWithRows(t)
+	c := clusterWithRows(t, unmarked)
 	declared := c.deploy("hr", true, `in: rows {table: b}, source: "rows://"`)
 	c.decide = func(records *Records, r Request) Decision {
 		r.Command.RollbackTo = 1
@@ -88,5 +89,29 @@ func TestDecidedChangeOfAnUnmarkedSourceIsReported(t *testing.T) {
 		if len(got.Refusals) > 0 || !strings.Contains(strings.Join(got.Notes, ""), "table changed") {
 			t.Errorf("got %+v, want only a note about the table", got)
 		}
+	}
+}
+
+func TestRefusalSaysWhetherToRemoveTheSource(t *testing.T) {
+	for _, test := range []struct{ name, before, after, source, advice, onceRemoved string }{
+		{"unmarked", unmarked, unmarked, `source: "rows://"`, "remove it", "kept"},
+		{"first marks", unmarked, extended, `source: "rows://"`, "remove it", "kept"},
+		{"more marks", marked, extended, `source: "rows://a"`, "leave it set", ""},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			c := clusterWithRows(t, test.before)
+			c.binaries = rowsAdapter(test.after)
+			const changed = "in: rows {table: a, schema: s, batch: 5}"
+			got := fmt.Sprint(c.deploy("hr", true, changed).Refusals)
+			if !strings.Contains(got, test.source) || !strings.Contains(got, test.advice) {
+				t.Fatalf("got %s, want %s and %q", got, test.source, test.advice)
+			}
+			c.deploy("hr", true, changed+", "+test.source)
+			c.want("hr.in", "kept")
+			if refusals := c.deploy("hr", true, changed).Refusals; len(refusals) > 0 {
+				t.Fatal(refusals)
+			}
+			c.want("hr.in", test.onceRemoved)
+		})
 	}
 }
