@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync"
 	"syscall"
 	"time"
 
@@ -85,11 +86,32 @@ func advice(holders []Holder) string {
 // Option configures Open.
 type Option func(*options)
 
-type options struct{ log *slog.Logger }
+type options struct {
+	log     *slog.Logger
+	private bool
+}
 
 // WithLog makes Open log which processes it is waiting for, and warn if the lock cannot be
 // trusted. By default, Open logs nothing.
 func WithLog(log *slog.Logger) Option { return func(o *options) { o.log = log } }
+
+// Private takes the lock for one part of a program, so that [HeldByProgram] does not report it.
+func Private() Option { return func(o *options) { o.private = true } }
+
+// programLocks is the set of this process's locked files, except the private ones. The kernel does
+// not tell a process whether a lock is its own.
+var programLocks sync.Map
+
+// HeldByProgram reports whether this process holds a lock on dir from [Open].
+func HeldByProgram(dir string) bool {
+	for key := range programLocks.Range {
+		file, _ := key.(*os.File)
+		if same, _ := pathRefersTo(filepath.Join(dir, fileName), file); same {
+			return true
+		}
+	}
+	return false
+}
 
 // Lock is the lock on a data directory. Every process that inherits [Lock.File] holds the
 // lock, too. Safe for concurrent use.
@@ -111,6 +133,14 @@ func Open(ctx context.Context, dir string, opts ...Option) (*Lock, error) {
 	for _, set := range opts {
 		set(&o)
 	}
+	l, err := lockDirectory(ctx, dir, o)
+	if err == nil && !o.private {
+		programLocks.Store(l.file, true)
+	}
+	return l, err
+}
+
+func lockDirectory(ctx context.Context, dir string, o options) (*Lock, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, openError(err)
 	}
@@ -150,6 +180,7 @@ func (l *Lock) ID() string { return l.id }
 // Close closes this process's file. The lock is released once all processes that inherited the
 // file have closed it. Close may be called repeatedly.
 func (l *Lock) Close() error {
+	programLocks.Delete(l.file)
 	err := l.presence.close()
 	if closeErr := l.file.Close(); !errors.Is(closeErr, os.ErrClosed) {
 		err = errors.Join(err, closeErr)

@@ -13,20 +13,21 @@ const lockWait = 30 * time.Second
 
 // directoryLock is the lock on the data directory.
 type directoryLock struct {
-	file *os.File
+	file *os.File // nil if the caller holds the lock and has not passed it
 	id   string
 	own  *datadir.Lock // nil if the caller holds the lock
 }
 
 // lockDirectory locks the data directory, unless the caller has.
 func (n *Node) lockDirectory(ctx context.Context) error {
-	if n.cfg.Lock != nil {
+	dir := n.cfg.File.Node.DataDir
+	if n.cfg.Lock != nil || datadir.HeldByProgram(dir) {
 		n.lock = directoryLock{file: n.cfg.Lock, id: n.cfg.LockID}
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, lockWait)
 	defer cancel()
-	own, err := datadir.Open(ctx, n.cfg.File.Node.DataDir, datadir.WithLog(n.log))
+	own, err := datadir.Open(ctx, dir, datadir.WithLog(n.log), datadir.Private())
 	if err != nil {
 		return err
 	}

@@ -28,3 +28,20 @@ func TestEmbeddedNodeLocksItsDirectoryUntilItStops(t *testing.T) {
 	stop := startNode(t.Context(), t, first.cfg.File)
 	stop()
 }
+
+func TestProgramMayHoldTheLockWithoutPassingIt(t *testing.T) {
+	t.Parallel()
+	n := startPrepared(t, func(n *Node) {
+		lock, err := datadir.Open(t.Context(), n.cfg.File.Node.DataDir)
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { lock.Close() })
+	}, "local")[0]
+	if err := n.Stop(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if !datadir.HeldByProgram(n.cfg.File.Node.DataDir) {
+		t.Error("the node released the program's lock")
+	}
+}

@@ -65,8 +65,9 @@ type Config struct {
 	// when [Node.Done] is closed.
 	Certifier []byte
 	// Lock is the data directory's lock, which every adapter process inherits. LockID identifies
-	// it; see package datadir. If Lock is nil, Start takes the lock and Stop releases it. Start
-	// fails if another node still holds it after 30 seconds.
+	// it; see package datadir. If Lock is nil, Start takes the lock and Stop releases it, unless the
+	// program already holds it from datadir.Open. Start fails if another node still holds it after
+	// 30 seconds.
 	Lock   *os.File
 	LockID string
 	// AwaitDeploy keeps stored deployments from running until this node has accepted a deployment.

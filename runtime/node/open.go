@@ -251,7 +251,10 @@ func (n *Node) openGroups() {
 	n.onStop(n.queues.Start())
 	n.keptServers = kept.NewServers(kept.ServersConfig{Access: n.queues.Access, Problem: n.queues.Problem, Log: n.log})
 	n.onStop(func(context.Context) error { n.keptServers.Close(); return nil })
-	inherit := []*os.File{n.lock.file}
+	var inherit []*os.File
+	if n.lock.file != nil {
+		inherit = append(inherit, n.lock.file)
+	}
 	n.launcher = processes.New(processes.Config{
 		Node: n.name, Ledger: n.ledger, Deployed: n.deployed, Peers: n.peers, Adapters: n.adapters, Succession: n.succession,
 		Resolver: n.resolver(), Commands: n.cfg.File.Secrets, Debug: n.cfg.Debug,
