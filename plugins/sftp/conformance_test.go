@@ -33,9 +33,8 @@ func TestSourceConformance(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			adaptertest.Source(t, adaptertest.SourceCase{
-				SingleProcess: true, // plugins/file covers these keys
-				Concurrent:    true,
-				Adapter:       adapter(),
+				Concurrent: true,
+				Adapter:    adapter(),
 				New: func(t testing.TB) adaptertest.SourceFixture {
 					s, p := startProxied(t)
 					return adaptertest.SourceFixture{

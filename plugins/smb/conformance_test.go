@@ -110,8 +110,7 @@ func TestSourceConformance(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			server := startSamba(t)
 			adaptertest.Source(t, adaptertest.SourceCase{
-				SingleProcess: true, // a second process would start another server
-				Adapter:       adapter(), Concurrent: true,
+				Adapter: adapter(), Concurrent: true,
 				New:          func(t testing.TB) adaptertest.SourceFixture { return server.another(t).source(t, properties) },
 				NameProperty: "smb.name",
 				// Windows does not allow quotes in names, so Samba lists such files under

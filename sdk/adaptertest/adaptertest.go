@@ -47,9 +47,8 @@
 // A check that is made only in part logs each gap with "not tested: ". Run go test -v to see the
 // gaps, and the optional interfaces that the SDK found.
 //
-// To find keys that depend on the process, one check starts the test binary again, which repeats the
-// test up to that check; see [SourceCase].SingleProcess. The kit does not cover adapter-specific
-// behavior, such as file naming or the handling of slow peers.
+// To find keys that depend on the process, set [SourceCase].SecondProcess. The kit does not cover
+// adapter-specific behavior, such as file naming or the handling of slow peers.
 package adaptertest
 
 import (
@@ -118,9 +117,10 @@ type SourceCase struct {
 	Local bool
 	// Immutable declares that an item never changes, like an email, so the fixture needs no Replace.
 	Immutable bool
-	// SingleProcess skips the check that reads the source from a second test process. Set it if the
-	// source exists only in this process's memory, or if the test's setup must not run twice.
-	SingleProcess bool
+	// SecondProcess enables the check that keys are the same in a new process. It starts the test
+	// binary again, which repeats TestMain and this test's setup and teardown while the first process
+	// is still running. The source must be reachable from that process.
+	SecondProcess bool
 }
 
 // SourceFixture gives the checks control of a real source. Properties, Put and Remaining are

@@ -295,24 +295,21 @@ func sourceFixture(more map[string]any) func(testing.TB) adaptertest.SourceFixtu
 
 func TestPolledSource(t *testing.T) {
 	adaptertest.Source(t, adaptertest.SourceCase{
-		SingleProcess: true,
-		Concurrent:    true, Local: true,
+		Concurrent: true, Local: true,
 		Adapter: memory, New: sourceFixture(nil), NameProperty: "custom.name",
 	})
 }
 
 func TestSourceThatKeepsItems(t *testing.T) {
 	adaptertest.Source(t, adaptertest.SourceCase{
-		SingleProcess: true,
-		Concurrent:    true, Local: true,
+		Concurrent: true, Local: true,
 		Adapter: memory, New: sourceFixture(map[string]any{"keep": true}), Kept: true,
 	})
 }
 
 func TestBatcher(t *testing.T) {
 	adaptertest.Source(t, adaptertest.SourceCase{
-		SingleProcess: true,
-		Concurrent:    true, Local: true,
+		Concurrent: true, Local: true,
 		Adapter: memory, New: sourceFixture(map[string]any{"batch": true}),
 	})
 }

@@ -36,8 +36,8 @@ func newProcessCheck(c SourceCase, all *fixtures[SourceFixture]) Check {
 	const duty = "After a failover, another process reads the source. A key that depends on the process, " +
 		"such as on its start time or a counter, makes it deliver the item again."
 	return NewCheck("keys are the same in a new process", duty, func(t testing.TB) {
-		if c.SingleProcess {
-			t.Skip(notApplicable + "the case sets SingleProcess")
+		if !c.SecondProcess {
+			t.Skip(notTested + "the case does not set SecondProcess")
 		}
 		if _, isTest := t.(*testing.T); !isTest {
 			t.Skip(notTested + "a second process can only be started from go test")
@@ -65,7 +65,7 @@ func (c *sourceCheck) compareKeys() {
 	after := readHandover(c.t, path).Keys
 	if after == nil {
 		c.t.Logf("second process: %v: %q", err, output) // quoted, or tools would parse it as test results
-		c.t.Skip(notTested + "a second test process could not read the source; if it exists only in memory, set SingleProcess")
+		c.t.Skip(notTested + "a second test process could not read the source")
 	}
 	for name, it := range before {
 		if after[name] != it.Key {

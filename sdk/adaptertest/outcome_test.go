@@ -32,6 +32,7 @@ func (s timedKeys) Open(ctx context.Context, it sdk.Item) (*sdk.Content, error) 
 
 func sourceWithStartTimeInKeys() adaptertest.SourceCase {
 	c := tcpSource("")
+	c.SecondProcess = true
 	c.Adapter.Receive = sdk.Polled(func(_ context.Context, p properties, _ sdk.Env) (sdk.PolledSource, error) {
 		return timedKeys{client{p}}, nil
 	})
@@ -73,5 +74,12 @@ func TestInterruptedCheckDoesNotPass(t *testing.T) {
 	defer cancel()
 	if got := adaptertest.NewCheck("waits", "", func(testing.TB) { cancel() }).Try(ctx); got.Skipped != "interrupted" {
 		t.Errorf("got %+v, want it reported as interrupted", got)
+	}
+}
+
+func TestSecondProcessIsOptIn(t *testing.T) {
+	const want = "not tested: the case does not set SecondProcess"
+	if got := outcomeOf(t, adaptertest.SourceChecks(tcpSource("")), "keys are the same in a new process"); got.Skipped != want {
+		t.Errorf("got %+v, want %q", got, want)
 	}
 }

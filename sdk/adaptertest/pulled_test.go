@@ -63,7 +63,7 @@ func TestPulledSource(t *testing.T) {
 		return &puller{c: &consumer{b: b.(*broker)}}, nil
 	}, sdk.UnlimitedRedelivery())
 	adaptertest.Source(t, adaptertest.SourceCase{
-		Concurrent: true, Local: true, Immutable: true, SingleProcess: true,
+		Concurrent: true, Local: true, Immutable: true,
 		Adapter: adapter, New: queueFixture, NameProperty: "custom.name", Recalls: true, Ordered: true,
 	})
 }

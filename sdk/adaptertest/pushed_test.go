@@ -223,16 +223,14 @@ func newQueueFixture(t testing.TB, broken string) adaptertest.SourceFixture {
 
 func TestPushedSource(t *testing.T) {
 	adaptertest.Source(t, adaptertest.SourceCase{
-		SingleProcess: true,
-		Concurrent:    true, Local: true, Immutable: true,
+		Concurrent: true, Local: true, Immutable: true,
 		Adapter: memoryQueue, New: queueFixture, NameProperty: "custom.name", Recalls: true, Ordered: true,
 	})
 }
 
 func TestPushedSourceWithoutRecall(t *testing.T) {
 	adaptertest.Source(t, adaptertest.SourceCase{
-		SingleProcess: true,
-		Concurrent:    true, Local: true, Immutable: true,
+		Concurrent: true, Local: true, Immutable: true,
 		Adapter: memoryQueue, New: brokenQueue("no recaller"), NameProperty: "custom.name", Ordered: true,
 	})
 }

@@ -60,8 +60,7 @@ func TestConformance(t *testing.T) {
 		}
 		t.Run(name, func(t *testing.T) {
 			adaptertest.Source(t, adaptertest.SourceCase{
-				SingleProcess: true, // observers is in memory
-				Adapter:       adapter, New: fixture, Kept: !resume, Immutable: true, Ordered: true, Concurrent: true,
+				Adapter: adapter, New: fixture, Kept: !resume, Immutable: true, Ordered: true, Concurrent: true,
 				Content: func(_ testing.TB, parts []adaptertest.Part) []byte {
 					var r row
 					must(0, json.Unmarshal(parts[0].Content, &r))

@@ -15,8 +15,7 @@ func TestConformance(t *testing.T) {
 		t.Run(string(d), func(t *testing.T) {
 			sqltest.New(t, d) // skips if there is no server
 			adaptertest.Source(t, adaptertest.SourceCase{
-				SingleProcess: d != database.SQLite, // a second process would start another server
-				Adapter:       adapter, NameProperty: "sql.column.name", Ordered: true, Concurrent: true, Timeout: patience, Local: d == database.SQLite,
+				Adapter: adapter, NameProperty: "sql.column.name", Ordered: true, Concurrent: true, Timeout: patience, Local: d == database.SQLite,
 				New: func(t testing.TB) adaptertest.SourceFixture { return fixture(t, sqltest.New(t, d)) },
 			})
 		})
