@@ -4,6 +4,7 @@ An adapter connects Fairlead to one kind of endpoint, such as FTP or a message q
 single executable, fairlead-adapter-NAME, that calls serve. An adapter can receive, send, or both:
 
 - a PolledSource lists, opens and settles items;
+- a Queue hands out one message at a time;
 - a PushedSource receives items and passes each one to a deliver function;
 - a Sink sends messages. It is also a Prober if it can check whether a message arrived, and a
   StagingSink if it can store a message invisibly and publish it later.
@@ -16,7 +17,7 @@ content, lease enforcement and graceful shutdown. An exception in one endpoint d
 others; see the errors module for what each exception means.
 """
 
-from .adapter import Adapter, Env, polled, pushed, sends
+from .adapter import Adapter, Env, polled, pulled, pushed, sends
 from .dropped import Dropped
 from .errors import (
     AdapterError,
@@ -58,6 +59,7 @@ from .source import (
     Part,
     PolledSource,
     PushedSource,
+    Queue,
     Recaller,
     SizeKind,
     Verdict,
@@ -76,5 +78,5 @@ __all__ = [
     "Recaller", "SOURCE", "Secret", "Sink", "SizeKind", "Verdict", "body", "check_lease", "decode", "guard", "polled",
     "pushed", "reach", "schema", "sends", "serve", "several", "MAX_RECEIPT_BYTES", "Publication", "StagingSink",
     "MAX_STEP_PROPERTY_BYTES", "Step", "StepEnv", "StepError", "StepFileValidator", "StepInput", "StepOutput",
-    "StepType", "StepWarner", "Truncated", "step", "Format",
+    "StepType", "StepWarner", "Truncated", "step", "Format", "Queue", "pulled",
 ]  # fmt: skip

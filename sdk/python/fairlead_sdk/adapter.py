@@ -10,7 +10,7 @@ from typing import Any, Callable, Iterator, Optional, Sequence, TypeVar
 
 from . import properties as props
 from .sink import Sink
-from .source import PolledSource, PushedSource
+from .source import PolledSource, PushedSource, Queue
 from .steps import StepType
 
 _NAME = r"[a-z][a-z0-9]*(-[a-z0-9]+)*"
@@ -53,13 +53,14 @@ class Env:
 
 @dataclass(frozen=True)
 class Receiver:
-    """The receiving side of an adapter: the result of polled or pushed."""
+    """The receiving side of an adapter: the result of polled, pulled or pushed."""
 
     properties: type[Any]
     open: Callable[[Any, Env], Any]
     is_polled: bool
     exclusive: bool
     suspended_at: Sequence[str] = ()
+    is_pulled: bool = False
 
 
 @dataclass(frozen=True)
@@ -88,6 +89,18 @@ def polled(
     property, and {{item.key}} to the item's key. The first text whose properties are all set is used.
     """
     return Receiver(properties, open, True, exclusive, suspended_at)
+
+
+def pulled(
+    properties: type[P],
+    open: Callable[[P, Env], Queue],
+    *,
+    exclusive: bool = False,
+    suspended_at: Sequence[str] = (),
+) -> Receiver:
+    """Returns the receiving side for a Queue. The arguments are the same as for polled. The SDK runs the
+    deliveries concurrently or in order, and lets them finish during a pause or drain."""
+    return Receiver(properties, open, False, exclusive, suspended_at, is_pulled=True)
 
 
 def pushed(

@@ -118,7 +118,7 @@ SOURCE = Keywords({"x-fairlead-source": True})
 """Marks the properties that identify a source, because different sources may use the same item keys.
 Mark all of them, including the address. The default is the properties marked with reach plus the property
 "user"; a deployment that changes any other, except a secret or duration, must then say whether the source
-is still the same."""
+is still the same. Marks in nested dataclasses are ignored."""
 
 DESTINATION = Keywords({"x-fairlead-destination": True})
 """Marks the send port properties that determine where messages go, in addition to those marked with
@@ -152,6 +152,16 @@ def schema(properties: type[Any]) -> dict[str, Any]:
     if required:
         of["required"] = required
     return of
+
+
+def nested_sources(properties: type[Any]) -> list[str]:
+    """Returns the unmarked properties that contain a SOURCE mark, which the runtime ignores."""
+
+    def contains_mark(at: dict[str, Any]) -> bool:
+        return "x-fairlead-source" in at or any(map(contains_mark, at.get("properties", {}).values()))
+
+    fields = schema(properties)["properties"]
+    return [name for name, at in fields.items() if "x-fairlead-source" not in at and contains_mark(at)]
 
 
 def _as_json(default: Any) -> Any:
@@ -208,8 +218,6 @@ def _schema_of(hint: Any) -> dict[str, Any]:
         at = {"type": "object", "additionalProperties": _schema_of(args[1])}
     elif isinstance(hint, type) and dataclasses.is_dataclass(hint):
         at = schema(hint)
-        if SOURCE not in notes and any(nested.get("x-fairlead-source") for nested in at["properties"].values()):
-            raise TypeError(f"SOURCE in {hint.__name__}: only a top-level property can identify a source")
     else:
         raise TypeError(f"{hint}: unsupported property type")
     for note in notes:

@@ -1,21 +1,23 @@
-"""A receive location with a pushed source."""
+"""Receive locations that offer items one by one."""
 
 from __future__ import annotations
 
 import queue
 import threading
 import time
-from typing import Optional, Union
+from typing import Generic, Optional, TypeVar, Union
 
 from . import adapter_pb2 as pb
 from .endpoint import BACKING_OFF, IDLE, STOPPED, Backoff, Location
 from .errors import AdapterError, Disconnected, Gone, Permanent
 from .polling import wire_item
 from .scope import Scope
-from .source import Delivery, PushedSource, Recaller, Verdict
+from .source import Delivery, PushedSource, Queue, Recaller, Verdict
 from .spool import INLINE_CAP, Reading, ContentTooLarge
 from .wire import error_text, source_key, wire_key
 from .workers import Workers
+
+S = TypeVar("S", bound=Union[PushedSource, Queue])
 
 _MAX_RECALLS = 4096
 
@@ -62,8 +64,10 @@ def _not_held(key: str) -> Exception:
     return Disconnected(f"item {key!r} is not currently held; the source will redeliver it")
 
 
-class PushedLocation(Location):
-    def __init__(self, session: Scope, config: pb.Endpoint, source: PushedSource) -> None:
+class OfferingLocation(Location, Generic[S]):
+    """Offers, settles and recalls items. A subclass gets them from its source, in _consume."""
+
+    def __init__(self, session: Scope, config: pb.Endpoint, source: S) -> None:
         super().__init__(session, config)
         self._source = source
         # The maximum size of content sent with an offer. It drops to 0 once an item exceeds its declared size.
@@ -168,15 +172,8 @@ class PushedLocation(Location):
             return not self.session.draining.is_set()
 
     def _receive(self, retry: Backoff) -> Optional[Exception]:
-        """Calls run once. Returns the error that ended it, or None for a pause or drain."""
+        """Calls _consume once. Returns the error that ended it, or None for a pause or drain."""
         stop, self._settle_failed = self._stop, False
-
-        def deliver(delivery: Delivery) -> Verdict:
-            verdict = self._deliver(delivery, stop)
-            if not stop.is_set():
-                retry.reset()
-                self.report(IDLE)
-            return verdict
 
         # Delay the idle report, because a run that fails immediately was never connected.
         idle_timer = threading.Timer(1.0, lambda: None if stop.is_set() or self._settle_failed else self.report(IDLE))
@@ -184,7 +181,7 @@ class PushedLocation(Location):
         idle_timer.start()
         err: Exception = Exception("the source stopped unexpectedly")
         try:
-            self.call_unless_throttled("run", lambda: self._source.run(deliver, stop))
+            self._consume(stop, retry)
         except Exception as e:
             err = e
         idle_timer.cancel()
@@ -197,26 +194,34 @@ class PushedLocation(Location):
             stop.set()  # reject late deliveries
         return err
 
-    def _deliver(self, delivery: Delivery, stop: threading.Event) -> Verdict:
-        """Implements the deliver function passed to the adapter."""
-        if not delivery.item.key:
-            raise Permanent("adapter bug: a Delivery needs an item key")
+    def _consume(self, stop: threading.Event, retry: Backoff) -> None:
+        """Receives items until stop is set."""
+        raise NotImplementedError
+
+    def _take_slot(self, stop: threading.Event) -> None:
+        """Waits until the location may offer another item. Raises if stop is set first."""
         with self._cond:
             self._cond.wait_for(lambda: self._free > 0 or stop.is_set())
             if stop.is_set():
                 raise Disconnected("the location is not accepting new items")
             self._free -= 1
             self._in_flight[stop] = self._in_flight.get(stop, 0) + 1
-        try:
-            self.session.lease.check()
-            return self._offer(delivery, stop)
-        finally:
-            with self._cond:
-                self._free += 1
-                self._in_flight[stop] -= 1
-                if not self._in_flight[stop]:
-                    del self._in_flight[stop]
-                self._cond.notify_all()
+
+    def _release_slot(self, stop: threading.Event) -> None:
+        with self._cond:
+            self._free += 1
+            self._in_flight[stop] -= 1
+            if not self._in_flight[stop]:
+                del self._in_flight[stop]
+            self._cond.notify_all()
+
+    def _deliver_in_slot(self, delivery: Delivery, stop: threading.Event, retry: Backoff) -> Verdict:
+        self.session.lease.check()
+        verdict = self._offer(delivery, stop)
+        if not stop.is_set():
+            retry.reset()
+            self.report(IDLE)
+        return verdict
 
     def _offer(self, delivery: Delivery, stop: Optional[threading.Event]) -> Verdict:
         """Offers an item and serves the runtime's requests until it is settled. A pause or drain withdraws
@@ -369,3 +374,17 @@ class PushedLocation(Location):
             self._offer(delivery, None)
         except Exception as e:
             self.log.info("recalled item was not settled", extra={"key": key, "error": error_text(e)})
+
+
+class PushedLocation(OfferingLocation[PushedSource]):
+    def _consume(self, stop: threading.Event, retry: Backoff) -> None:
+        def deliver(delivery: Delivery) -> Verdict:
+            if not delivery.item.key:
+                raise Permanent("adapter bug: a Delivery needs an item key")
+            self._take_slot(stop)
+            try:
+                return self._deliver_in_slot(delivery, stop, retry)
+            finally:
+                self._release_slot(stop)
+
+        self.call_unless_throttled("run", lambda: self._source.run(deliver, stop))

@@ -16,7 +16,8 @@ from .logs import logger
 from .metrics import MAX_PROCESS_METRICS, Metrics
 from .polling import PolledLocation
 from .port import Port
-from .properties import decode
+from .properties import decode, nested_sources
+from .pulling import PulledLocation
 from .pushing import PushedLocation
 from .scope import Scope
 from .sink import ConnectionChecker, Prober, StagingSink
@@ -25,9 +26,14 @@ from .wire import error_text, wire_error
 
 # Timeout for the endpoints to finish their work and close.
 _CLEANUP_TIMEOUT = 5.0
+_NESTED_SOURCE = (
+    "the adapter's nested SOURCE mark is ignored; if this property changes to select other items, "
+    "set `source:` on the location to a new name"
+)
 # The required and the optional interfaces of each kind of endpoint.
 _INTERFACES: dict[type, tuple[str, tuple[type, ...]]] = {
     PolledLocation: ("PolledSource", (Examiner, Omitter)),
+    PulledLocation: ("Queue", (Examiner, Recaller)),
     PushedLocation: ("PushedSource", (Examiner, Recaller)),
     Port: ("Sink", (Examiner, Prober, ConnectionChecker, StagingSink)),
 }
@@ -175,8 +181,12 @@ class Session(Scope):
         if endpoint is None:
             raise TypeError("the adapter's open function returned None")
         if self._adapter.receive is side:
+            for name in nested_sources(side.properties):
+                log.warning(_NESTED_SOURCE, extra={"property": name})
             if self._adapter.receive.is_polled:
                 opened = PolledLocation(self, e, endpoint, may_truncate=c.truncated_listings and not e.ordered)
+            elif self._adapter.receive.is_pulled:
+                opened = PulledLocation(self, e, endpoint)
             else:
                 opened = PushedLocation(self, e, endpoint)
             self._locations[e.name] = opened

@@ -5,7 +5,7 @@ from __future__ import annotations
 import enum
 import threading
 from dataclasses import dataclass, field
-from typing import Any, Callable, Iterable, Mapping, Protocol, Sequence, Union, runtime_checkable
+from typing import Any, Callable, Iterable, Mapping, Optional, Protocol, Sequence, Union, runtime_checkable
 
 from .dropped import Dropped
 
@@ -148,7 +148,7 @@ class Verdict(enum.Enum):
 
 @dataclass
 class Delivery:
-    """An item from a pushed source, with the functions to read and settle it."""
+    """An item from a queue or pushed source, with the functions to read and settle it."""
 
     item: Item
     open: Callable[[], Content]
@@ -156,7 +156,7 @@ class Delivery:
     settle: Callable[[Verdict, str], None]
     """Passes the verdict, and the reason for a suspension, to the broker. Called at most once."""
     withdraw: Callable[[], None] = field(default=lambda: None, init=False)
-    """Call this when the broker reclaims the item. The pending deliver call then raises."""
+    """A PushedSource calls this when the broker reclaims the item. The pending deliver call then raises."""
 
 
 Deliver = Callable[[Delivery], Verdict]
@@ -164,8 +164,32 @@ Deliver = Callable[[Delivery], Verdict]
 settled and the broker must redeliver it. The call blocks while max_in_flight items are in flight."""
 
 
+class Queue(Protocol):
+    """A source that hands out one message at a time, such as a broker's consumer. Declare it with pulled.
+    It may also be a Recaller or an Examiner."""
+
+    def next(self, stop: threading.Event) -> Optional[Delivery]:
+        """Waits for a message. Returns None once stop is set, which happens when a pause or drain begins.
+        It may also return None after a short wait, and is then called again.
+
+        The SDK calls it whenever the location has room for another message, and never concurrently with
+        itself. After an exception, the SDK reports it, backs off and calls next again.
+
+        The SDK calls each delivery's settle once, concurrently with next and other deliveries. The verdict
+        is RETRY for a message that it could not pass on. If settle raises, or the location closes first,
+        the broker must redeliver the message, with the same key. A message can wait hours for its
+        destination, so keep the broker from reclaiming it.
+
+        If Env.ordered is set, next is called only after the previous settle has returned. It must then
+        return a redelivered message before any later one.
+        """
+
+    def close(self) -> None:
+        """Releases the queue's resources. Called once, after next has returned."""
+
+
 class PushedSource(Protocol):
-    """A source that receives its items, such as a queue consumer."""
+    """A source whose client library delivers items through callbacks. A Queue is simpler to write."""
 
     def run(self, deliver: Deliver, stop: threading.Event) -> None:
         """Receives items until stop is set, and calls deliver for each one, from any number of threads.
@@ -180,7 +204,7 @@ class PushedSource(Protocol):
 
 @runtime_checkable
 class Recaller(Protocol):
-    """A pushed source that can find its suspended items again."""
+    """A queue or pushed source that can find its suspended items again."""
 
     def recall(self, key: str) -> Delivery:
         """Finds the suspended item with this key. Settling it with DELIVERED removes it from where it is

@@ -8,7 +8,7 @@ from typing import Annotated
 import fairlead_sdk as sdk
 from fairlead_sdk import adapter_pb2 as pb
 from fairlead_sdk import lease
-from fairlead_sdk.properties import decode, schema
+from fairlead_sdk.properties import decode, nested_sources, schema
 from fairlead_sdk.server import Server
 
 from .test_connection import CheckedSink
@@ -47,8 +47,9 @@ class SafeDefaults(unittest.TestCase):
         for given in (b"{}", b'{"tls": {}}'):
             self.assertTrue(decode(Nested, given).tls.verify)
 
-    def test_nested_source_is_refused(self) -> None:
-        self.assertRaisesRegex(TypeError, "top-level", schema, NestedSource)
+    def test_nested_source_is_accepted_and_found(self) -> None:
+        self.assertEqual(nested_sources(NestedSource), ["query"])
+        self.assertEqual(nested_sources(Query), [])
 
     def test_examination_checks_the_connection_without_a_lease(self) -> None:
         own = lease.Lease(lambda: None)
