@@ -71,8 +71,8 @@ func (e *ExitError) Error() string {
 	return text
 }
 
-// Killed reports whether the process was ended by SIGKILL.
-func (e *ExitError) Killed() bool { return e.Code < 0 && e.Status == killedStatus }
+// Killed reports whether the process was killed. On Windows, exit status 1 looks the same.
+func (e *ExitError) Killed() bool { return e.Status == killedStatus }
 
 // Is matches ErrLeaseEnded if the adapter exited because the lease expired.
 func (e *ExitError) Is(target error) bool {

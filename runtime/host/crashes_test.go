@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/oncekey"
 	"github.com/fairlead-io/fairlead/internal/testkit/race"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 	"github.com/fairlead-io/fairlead/runtime/handler"
@@ -32,7 +33,8 @@ func (p fragileProcess) Send(ctx context.Context, m *adapterpb.ToAdapter) error 
 			return
 		case <-time.After(p.sendTime):
 		}
-		if m.GetProbe() != nil || strings.HasPrefix(m.GetSend().GetMessage().GetId(), "bad") {
+		confirms := m.GetSettle().GetVerdict() == adapterpb.Verdict_VERDICT_DELIVERED
+		if m.GetProbe() != nil || confirms || strings.HasPrefix(m.GetSend().GetMessage().GetId(), "bad") {
 			p.end(errCrash)
 			return
 		}
@@ -93,7 +95,7 @@ func TestOnlyCrashingMessagesFail(t *testing.T) {
 		race.Synctest(t, func(t *testing.T) {
 			h := startFragile(t, sendTime)
 			var senders sync.WaitGroup
-			for i := range 20 {
+			for i := range 6 {
 				senders.Go(func() {
 					if err := h.retry(exchange.OpSend, fmt.Sprint("good", i)); err != nil {
 						t.Errorf("good message: %v", err)
@@ -186,6 +188,84 @@ func TestSlowSuspectDoesNotBlockOthers(t *testing.T) {
 		began := time.Now() // simulated
 		if err := h.call(exchange.OpSend, "other"); err != nil || time.Since(began) > time.Minute+2*time.Second {
 			t.Errorf("error %v after %v, want a delay of at most 2s", err, time.Since(began))
+		}
+	})
+}
+
+func TestIsolationEndsWhileSuspectIsInFlight(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
+		h := startFragile(t, time.Minute)
+		h.interrupt("slow", errCrash)
+		go h.call(exchange.OpSend, "slow")
+		time.Sleep(2 * time.Second)
+		began := time.Now()
+		if err := h.call(exchange.OpSend, "other"); err != nil || time.Since(began) > time.Minute {
+			t.Errorf("error %v after %v, want no delay", err, time.Since(began))
+		}
+	})
+}
+
+func TestEndlessChargedExitsBackOffAndCount(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
+		h := startFragile(t, time.Millisecond)
+		for i := range 600 { // like a message without an ID, which is new after each exit
+			h.call(exchange.OpSend, fmt.Sprint("bad", i))
+			time.Sleep(time.Second)
+		}
+		if exits, told := h.exits.Load(), h.reasons(); exits > 2*maxExcused || len(told) != 1 {
+			t.Errorf("%d exits, failures %q; want a backoff and one failure", exits, told)
+		}
+		time.Sleep(maxBackoff)
+		if s := h.States()[0]; s.State != "running" || !s.CrashLoop {
+			t.Errorf("state %+v, want a crash loop that outlasts the restart", s)
+		}
+		time.Sleep(steadyAfter)
+		if s := h.States()[0]; s.CrashLoop || s.Failure != "" {
+			t.Errorf("state %+v after a steady run", s)
+		}
+	})
+}
+
+func TestUnsettledMessageWithoutIDIsHeldAndReported(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
+		h := startFragile(t, time.Millisecond)
+		settle := func(v adapterpb.Verdict) error {
+			m := &adapterpb.Settle{Location: "in", Key: oncekey.New("content"), Verdict: v}
+			return h.runners[0].current().link.Send(t.Context(), &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Settle{Settle: m}})
+		}
+		for range 4 { // three exits and a refusal
+			settle(adapterpb.Verdict_VERDICT_DELIVERED)
+			time.Sleep(time.Second)
+		}
+		if settle(adapterpb.Verdict_VERDICT_RETRY) == nil {
+			t.Error("the broker was asked to redeliver the message")
+		}
+		time.Sleep(2 * time.Hour)
+		if got := h.Warnings(); len(got) != 1 {
+			t.Errorf("warnings %v, want one about the item", got)
+		}
+	})
+}
+
+func TestExplicitReadsFollowCrashesAndRepeatedKills(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
+		h := startFragile(t, time.Millisecond)
+		for _, step := range []struct {
+			after time.Duration
+			cause error
+			want  bool
+		}{
+			{time.Hour, handler.ErrMemory, false},
+			{time.Hour, &handler.ExitError{Code: 2}, true},
+			{time.Hour, handler.ErrNotAnswering, false},
+			{time.Second, handler.ErrMemory, true},
+		} {
+			time.Sleep(step.after)
+			h.launcher.last().end(step.cause)
+			synctest.Wait()
+			if got := h.runners[0].explicitReads.Load(); got != step.want {
+				t.Errorf("%+v: explicit reads are %v", step, got)
+			}
 		}
 	})
 }

@@ -10,7 +10,7 @@
 // whether another node could reach their source.
 //
 // An exit with messages in flight is charged to them; see package crashes. It counts against the
-// policy only once all of them have been retried without a crash.
+// policy only once all of them have been retried without a crash, or if the process keeps exiting.
 //
 // Update opens and closes individual endpoints of a running process, if its adapter supports that.
 //
@@ -43,6 +43,10 @@ const (
 	minBackoff  = 200 * time.Millisecond
 	maxBackoff  = 30 * time.Second
 	steadyAfter = time.Minute
+	// maxExcused is how many consecutive exits can be blamed on messages alone. One message takes three.
+	maxExcused = 30
+	// crashLoopAfter is how many consecutive exits make a crash loop, if they also exceed the policy.
+	crashLoopAfter = 5
 	// launchTimeout is the default of Config.StartTimeout.
 	launchTimeout = 30 * time.Second
 	// predecessorCheckInterval and survivorCheckInterval are how often a handler checks whether
@@ -376,6 +380,10 @@ type HandlerState struct {
 	PID, Restarts         int
 	// LastEnd is the most recent unexpected exit, or zero if there was none.
 	LastEnd End
+	// Failure is set from when the handler exceeds its restart policy until a process has run for a minute.
+	Failure string
+	// CrashLoop means that processes start but keep exiting, so the state running is unlikely to last.
+	CrashLoop bool
 	// Waiting means that the handler is waiting at the Gate.
 	Waiting bool
 }
@@ -393,10 +401,7 @@ func (h *Host) States() []HandlerState {
 // Process returns the running process of an adapter, or nil.
 func (h *Host) Process(adapter string) Process {
 	for _, r := range h.runners {
-		r.mu.Lock()
-		open := r.open
-		r.mu.Unlock()
-		if r.spec.Adapter == adapter && open != nil {
+		if open := r.current(); r.spec.Adapter == adapter && open != nil {
 			return open.p
 		}
 	}

@@ -27,9 +27,10 @@ type runner struct {
 	// explicitReads is set after a crash; see Endpoint.ExplicitReads.
 	explicitReads atomic.Bool
 
-	// Only loop uses these. They omit the exits that are charged to a message.
-	window   restartWindow
-	failures int // since a process last ran for steadyAfter
+	// Only loop uses these. The counts start over when a process has run for steadyAfter.
+	exits    int           // of processes that ran
+	window   restartWindow // omits the exits that are blamed on a message
+	failures int           // likewise
 
 	mu sync.Mutex
 	// endpoints are used for the next process. open tracks those of the running process, and is
@@ -42,6 +43,9 @@ type runner struct {
 	restarts  int
 	lastEnd   End
 	waiting   bool // at the gate
+	// failed and crashLoop are HandlerState's Failure and CrashLoop.
+	failed    string
+	crashLoop bool
 	// killSurvivor kills a process that has survived SIGKILL again, and returns nil once it is
 	// gone. It is nil if there is no such process. survivor is the latest error about that
 	// process.
@@ -63,7 +67,6 @@ func (r *runner) loop() {
 		if err != nil {
 			return // the host is stopping
 		}
-		began := time.Now()
 		link, err := r.runProcess(begun)
 		if r.stopping() {
 			return
@@ -71,9 +74,6 @@ func (r *runner) loop() {
 		if errors.Is(err, errPrecondition) {
 			r.pause(preconditionInterval)
 			continue
-		}
-		if time.Since(began) >= steadyAfter {
-			r.failures = 0
 		}
 		wait := r.handleExit(link, err)
 		r.log.Error("handler exited; restarting", "error", err, "again_in", wait)
@@ -100,10 +100,12 @@ func (r *runner) handleExit(link *crashes.Link, err error) time.Duration {
 	if !ran || nodeAtFault {
 		return r.countExit(err)
 	}
-	if !exited || !exit.Killed() { // explicit reads are slower, and a small item is no reason for a kill
-		r.explicitReads.Store(true)
-	}
-	if link != nil && r.crashes.Charge(link, err) {
+	r.exits++
+	// Explicit reads are slower, and a small item is an unlikely reason for a single kill.
+	crashed := exited && !exit.Killed()
+	r.explicitReads.Store(crashed || r.exits > 1)
+	charged := link != nil && r.crashes.Charge(link, err)
+	if charged && r.exits <= maxExcused {
 		return minBackoff
 	}
 	return r.countExit(err)
@@ -118,10 +120,22 @@ func (r *runner) countExit(err error) time.Duration {
 	if !errors.Is(err, handler.ErrLeaseEnded) { // an expired lease is the node's failure, not the handler's
 		ends = r.window.ended(time.Now())
 	}
-	if reason := r.failure(r.window.policy, ends, err); reason != "" && r.h.fail(reason) {
+	reason := r.failure(r.window.policy, ends, err)
+	if reason == "" {
+		return wait
+	}
+	r.setFailure(reason)
+	if r.h.fail(reason) {
 		return max(wait, releaseDelay)
 	}
 	return wait
+}
+
+func (r *runner) setFailure(reason string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.failed = reason
+	r.crashLoop = r.exits >= crashLoopAfter
 }
 
 // failure returns the reason why the host has failed on this node, or "". ends is the number of
@@ -300,6 +314,13 @@ func (r *runner) admit(ctx context.Context, all []Endpoint) (admitted, deferred 
 	return admitted, deferred, refusal
 }
 
+// current returns the endpoints of the running process, or nil.
+func (r *runner) current() *openEndpoints {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.open
+}
+
 func (r *runner) setOpen(open *openEndpoints) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -325,13 +346,22 @@ func (r *runner) enter() (begun func(), err error) {
 
 // supervise renews the process's lease until the process exits or must be stopped.
 func (r *runner) supervise(p Process, link *crashes.Link) error {
+	steady := time.NewTimer(steadyAfter)
+	defer steady.Stop()
 	for {
 		extended := r.h.cfg.Lease.Extended()
 		p.Renew(r.h.cfg.Lease.Deadline())
 		select {
 		case <-extended:
 		case earlier := <-r.crashes.Unexplained():
-			r.countExit(earlier)
+			if r.exits <= maxExcused { // later exits are already counted
+				r.countExit(earlier)
+				steady.Reset(steadyAfter)
+			}
+		case <-steady.C:
+			r.exits = 0
+			r.failures = 0
+			r.setFailure("")
 		case <-p.Done():
 			// Kill also kills any remaining descendants.
 			if err := r.kill(p); err != nil {
@@ -414,5 +444,6 @@ func (r *runner) snapshot() HandlerState {
 	}
 	return HandlerState{
 		Adapter: r.spec.Adapter, State: state, Error: text, PID: r.pid, Restarts: r.restarts, LastEnd: r.lastEnd, Waiting: r.waiting,
+		Failure: r.failed, CrashLoop: r.crashLoop,
 	}
 }

@@ -60,10 +60,7 @@ type PendingEndpoint struct {
 // Pending returns the endpoints that have yet to be opened, sorted by name.
 func (h *Host) Pending() (all []PendingEndpoint) {
 	for _, r := range h.runners {
-		r.mu.Lock()
-		open := r.open
-		r.mu.Unlock()
-		if open != nil {
+		if open := r.current(); open != nil {
 			all = append(all, open.pending()...)
 		}
 	}

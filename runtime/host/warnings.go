@@ -45,7 +45,11 @@ func (w *warnings) forget(endpoint string, receive bool) {
 // Warnings returns the warnings of the open endpoints, in any order.
 func (h *Host) Warnings() (all []Warning) {
 	for _, r := range h.runners {
-		for location, text := range r.crashes.Unsettled() {
+		open := r.current()
+		if open == nil {
+			continue
+		}
+		for location, text := range open.link.Unsettled() {
 			all = append(all, Warning{Endpoint: location, Receive: true, Text: text})
 		}
 	}

@@ -89,22 +89,6 @@ func (t *Tracker) Charge(l *Link, cause error) bool {
 	return e.uncleared > 0
 }
 
-// Unsettled returns a warning for each location with an item that cannot be settled. Such an item is
-// not suspended, so nothing else would alert an operator.
-func (t *Tracker) Unsettled() map[string]string {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	warnings := map[string]string{}
-	for about, s := range t.suspects {
-		refused := s.alone >= maxAlone && !s.isExpired()
-		if refused && about.action == settling {
-			text := fmt.Sprintf("item %q remains at its source: %v", about.message, s.refusal(settling))
-			warnings[about.endpoint] = max(warnings[about.endpoint], text) // the same example each time
-		}
-	}
-	return warnings
-}
-
 func (s *suspect) isExpired() bool { return time.Since(s.lastAt) > forgetAfter }
 
 // suspectLocked returns the record of a subject, or nil.
@@ -122,11 +106,7 @@ func (t *Tracker) refuseLocked(about subject, s *suspect) error {
 	if about.action.failsMessage() { // the next request follows a resume, and starts over
 		delete(t.suspects, about)
 	}
-	return s.refusal(about.action)
-}
-
-func (s *suspect) refusal(a action) error {
-	return &RefusedError{action: a, exits: len(s.exits), last: s.exits[len(s.exits)-1].cause}
+	return &RefusedError{action: about.action, exits: len(s.exits), last: s.exits[len(s.exits)-1].cause}
 }
 
 func (t *Tracker) clearLocked(about subject) {

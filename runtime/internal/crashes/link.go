@@ -2,9 +2,11 @@ package crashes
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/oncekey"
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -32,9 +34,16 @@ type Link struct {
 	started time.Time
 
 	inFlight map[requestID]subject
-	// isolated has the suspects in flight, with how long each may delay a request.
-	isolated map[requestID]time.Duration
-	waiting  []*waiter // oldest first
+	isolated map[requestID]isolation // the suspects in flight
+	waiting  []*waiter               // oldest first
+	// unsettled has the refusal for each item that this process was not allowed to settle.
+	unsettled map[subject]error
+}
+
+// isolation limits how long a suspect in flight delays other requests.
+type isolation struct {
+	maxWait  time.Duration // for each request
+	deadline time.Time     // for all of them
 }
 
 // waiter is a request that is about to be sent.
@@ -50,7 +59,7 @@ type waiter struct {
 func (t *Tracker) Link(p Process) *Link {
 	return &Link{
 		Process: p, tracker: t, started: time.Now(),
-		inFlight: map[requestID]subject{}, isolated: map[requestID]time.Duration{},
+		inFlight: map[requestID]subject{}, isolated: map[requestID]isolation{}, unsettled: map[subject]error{},
 	}
 }
 
@@ -80,12 +89,31 @@ func (l *Link) Observe(m *adapterpb.FromAdapter) {
 	}
 }
 
+// Unsettled returns a warning for each location with an item that cannot be settled. Such an item is
+// not suspended, so nothing else would alert an operator.
+func (l *Link) Unsettled() map[string]string {
+	l.tracker.mu.Lock()
+	defer l.tracker.mu.Unlock()
+	warnings := map[string]string{}
+	for item, refusal := range l.unsettled {
+		text := fmt.Sprintf("item %q remains at its source: %v; fix the adapter, or remove the item and then stop and start the host",
+			item.message, refusal)
+		warnings[item.endpoint] = max(warnings[item.endpoint], text) // the same example each time
+	}
+	return warnings
+}
+
 // begin waits for a request's turn, and records it as in flight.
 func (l *Link) begin(ctx context.Context, id requestID, about subject) error {
 	l.tracker.mu.Lock()
 	defer l.tracker.mu.Unlock()
 	if l.hasExited() {
 		return ErrNotSent
+	}
+	// A broker would redeliver such an item immediately, and each copy would be sent as a new message.
+	returnsAsNew := about.verdict == adapterpb.Verdict_VERDICT_RETRY && oncekey.Is(id.key)
+	if returnsAsNew && l.unsettled[about.item()] != nil {
+		return l.unsettled[about.item()]
 	}
 	s := l.tracker.suspectLocked(about)
 	isolating := len(l.isolated) > 0 || len(l.waiting) > 0
@@ -96,7 +124,11 @@ func (l *Link) begin(ctx context.Context, id requestID, about subject) error {
 	w := &waiter{id: id, about: about, wakeCh: make(chan struct{}, 1)}
 	if s != nil {
 		if s.alone >= maxAlone {
-			return l.tracker.refuseLocked(about, s)
+			refusal := l.tracker.refuseLocked(about, s)
+			if about.action == settling {
+				l.unsettled[about.item()] = refusal
+			}
+			return refusal
 		}
 		// The limit quadruples with each exit, so that even a slow suspect ends up alone.
 		w.maxWait = pause.Doubling(minWait, forgetAfter, 2*(len(s.exits)-1))
@@ -122,7 +154,7 @@ func (l *Link) queueLocked(ctx context.Context, w *waiter) error {
 	}
 	l.inFlight[w.id] = w.about
 	if w.maxWait > 0 {
-		l.isolated[w.id] = w.maxWait
+		l.isolated[w.id] = isolation{maxWait: w.maxWait, deadline: time.Now().Add(w.maxWait)}
 	}
 	return nil
 }
@@ -137,7 +169,7 @@ func (l *Link) waitLeftLocked(w *waiter) time.Duration {
 	}
 	limit := w.maxWait
 	for _, other := range l.isolated {
-		limit = max(limit, other)
+		limit = max(limit, min(other.maxWait, other.deadline.Sub(w.since)))
 	}
 	return limit - time.Since(w.since)
 }
@@ -168,7 +200,11 @@ func (l *Link) end(id requestID, survived bool) {
 	l.tracker.mu.Lock()
 	defer l.tracker.mu.Unlock()
 	if survived {
-		l.tracker.clearLocked(l.inFlight[id])
+		about := l.inFlight[id]
+		l.tracker.clearLocked(about)
+		if about.verdict != adapterpb.Verdict_VERDICT_RETRY {
+			delete(l.unsettled, about.item())
+		}
 	}
 	delete(l.inFlight, id)
 	delete(l.isolated, id)

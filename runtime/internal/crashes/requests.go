@@ -30,6 +30,11 @@ type subject struct {
 	verdict           adapterpb.Verdict
 }
 
+// item identifies the item of a settle, whatever the verdict.
+func (s subject) item() subject {
+	return subject{action: s.action, endpoint: s.endpoint, message: s.message}
+}
+
 // requestID matches an answer to its request: by call for a port, and by the other fields for a location.
 type requestID struct {
 	call          uint64
