@@ -40,7 +40,7 @@ hosts:
     # Default: once in 15 minutes.
     restart: {max: 1, within: 15m}
 
-    # How often a failing group moves before it is marked as failed. It then has no owner for
+    # How often a failing group moves to another node. After that, it stays where it is for
     # retry_after, or until `fairlead host reset intake`. max defaults to the number of members
     # minus one; the other values are the defaults.
     failover: {max: 2, within: 6h, retry_after: 1h}

@@ -3987,10 +3987,10 @@ components:
         restarts: {type: integer}
         last_error:
           type: string
-          description: '`last_error` is why the handler is not running now. `last_end` is kept after it restarts.'
+          description: '`last_error` is why the handler is not running now, or keeps exiting. `last_end` is kept after it restarts.'
         last_end:
           $ref: '#/components/schemas/HandlerEnd'
-          description: '`last_error` is why the handler is not running now. `last_end` is kept after it restarts.'
+          description: '`last_error` is why the handler is not running now, or keeps exiting. `last_end` is kept after it restarts.'
       type: object
       required: [adapter, node, pid, state, restarts, last_error]
       description: HandlerStatus describes an adapter process of a running host.

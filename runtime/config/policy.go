@@ -41,12 +41,12 @@ type Restart struct {
 }
 
 // Failover bounds how often a group moves to another node because of failures. After that, the
-// group has failed and stays without an owner for some time.
+// group stays on its node for some time, and its working adapters keep running.
 type Failover struct {
 	// Max is [MembersLessOne] if it is not set.
 	Max        int          `json:"max" jsonschema:"minimum=0,maximum=60" jsonschema_description:"Maximum number of failovers caused by the group's own failures. Default: the number of members minus one."`
 	Within     sdk.Duration `json:"within" jsonschema:"default=6h" jsonschema_description:"Period in which failovers are counted."`
-	RetryAfter sdk.Duration `json:"retry_after" jsonschema:"default=1h" jsonschema_description:"How long a failed group waits before it is started again. To retry immediately, run fairlead host reset."`
+	RetryAfter sdk.Duration `json:"retry_after" jsonschema:"default=1h" jsonschema_description:"Minimum time between further failovers once max is reached. To retry immediately, run fairlead host reset."`
 }
 
 // MembersLessOne is the value of Failover.Max that means the number of members minus one.

@@ -60,6 +60,9 @@ func (p tray) opened(env sdk.Env) error {
 }
 
 func (p tray) List(context.Context) (items []sdk.Item, _ error) {
+	if p.Tag == "crashes" {
+		os.Exit(2)
+	}
 	files, err := filepath.Glob(filepath.Join(p.Root, p.Name+"-*"))
 	for _, file := range files {
 		items = append(items, sdk.Item{Key: filepath.Base(file), Context: map[string]string{"tray.name": filepath.Base(file)}})

@@ -99,7 +99,7 @@ var (
 	groupChanges = counter("group_changes_total",
 		"Changes of the group's owner seen by this node since it started, by cause: deploy, move, drain, leave, failback, balance, policy, failure, death, lease or start. Every node counts all changes, so aggregate with max, not sum.", "group", "cause")
 	groupFailed = gauge("group_failed",
-		"1 if the group has exceeded its failover limit. It does not run until it is retried or an operator resets it.", "group")
+		"1 if the group has exceeded its failover limit. While it has an owner, only that node reports 1, so aggregate with max.", "group")
 	groupPlanned = gauge("group_planned",
 		"1 if the group is unowned because of planned work: its hosts are stopped, or its node is drained or was shut down in the last 15 minutes.", "group")
 	groupTakeover = gauge("group_last_takeover_seconds",

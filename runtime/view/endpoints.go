@@ -93,7 +93,7 @@ func formerSources(state *pb.State, u ledger.Undecided) []api.FormerSource {
 	return list
 }
 
-// portState returns a port's state. runs is true if its host is running on any node.
+// portState returns a port's state. runs is true if its adapter is running on any node.
 func portState(st *api.PortStatus, p config.SendPort, runs bool, now time.Time) string {
 	w, err := p.Hours()
 	switch {
@@ -125,7 +125,8 @@ func (v *View) portStatuses(state *pb.State, d *config.Deployment, reports map[s
 		for _, node := range slices.Sorted(maps.Keys(reports)) {
 			st.LastError = cmp.Or(st.LastError, reports[node].PortNotes[name])
 			h, ok := reports[node].Hosts[p.Host]
-			runs = runs || ok && handlersState(h.Handlers) == "running"
+			down := slices.ContainsFunc(h.Handlers, func(d api.HandlerStatus) bool { return d.Adapter == p.Adapter && d.State != "running" })
+			runs = runs || ok && !down
 		}
 		st.Warning = warningOf(reports, name, false)
 		v.addRecentNotices(&st, state, p, time.Now())

@@ -154,7 +154,9 @@ func (v *View) AddTo(snap *telemetry.Snapshot, acting map[string]bool) {
 			}
 		}
 		for _, name := range slices.Sorted(maps.Keys(s.GetGroups())) {
-			snap.Groups = append(snap.Groups, v.groupSample(s, name, acting[name], now))
+			sample := v.groupSample(s, name, acting[name], now)
+			sample.Failed = sample.Failed || slices.Contains(own.FailedGroups, name)
+			snap.Groups = append(snap.Groups, sample)
 		}
 		snap.Concerns = alertSamples(s)
 		snap.Dependencies = dependencySamples(sessions[v.cfg.Node])

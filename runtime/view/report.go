@@ -18,6 +18,8 @@ type Report struct {
 	LeaseMS int64
 	// Unfit is the reason why the node cannot own groups even though it is connected.
 	Unfit string
+	// FailedGroups are the groups that fail on this node and stay because of their failover limit.
+	FailedGroups []string `json:"-"`
 	// Burden is the reason why the node is overloaded, or empty.
 	Burden    string `json:",omitempty"`
 	Hosts     map[string]HostReport

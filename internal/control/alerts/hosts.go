@@ -46,14 +46,37 @@ func stoppedByOperator(h *api.HostStatus) bool {
 	return h.State == "stopped" && (strings.Contains(h.Reason, "by an operator") || strings.Contains(h.Reason, "by order"))
 }
 
+// isFailing reports whether an adapter is down, or is between two exits of a crash loop.
+func isFailing(d api.HandlerStatus) bool {
+	crashLoop := d.State == "running" && d.Error != ""
+	return d.State == "failed" || crashLoop
+}
+
+// adapterAlert returns the alert for a host that stays on its node while one of its adapters fails.
+func adapterAlert(h *api.HostStatus, d api.HandlerStatus) alert {
+	a := alert{
+		typ: typeHostFailed, id: "failed", since: h.Since, title: "host " + h.Name + " is failed on " + d.Node,
+		cause:  d.Error + "; adapter " + d.Adapter + " restarts automatically",
+		action: "fix the cause or roll back the deployment; for details", command: "fairlead host show " + h.Name,
+	}
+	if slices.ContainsFunc(h.Handlers, func(other api.HandlerStatus) bool { return other.Adapter != d.Adapter }) {
+		a.cause += ", without stopping the host's other adapters"
+	}
+	return a
+}
+
 func (l *list) hosts() {
 	var starting []*api.HostStatus
 	for i := range l.s.Hosts {
 		h := &l.s.Hosts[i]
 		a := alert{id: h.State, since: h.Since, planned: h.Planned, title: hostTitle(h), cause: HostReason(h), command: "fairlead host show " + h.Name}
+		failing := slices.IndexFunc(h.Handlers, isFailing)
+		active := h.State == "running" || h.State == "failed"
 		switch blocked := l.dependencies(h); {
 		case blocked, l.isStuck(h.Name) && h.Owner != "":
 			continue
+		case active && failing >= 0:
+			a = adapterAlert(h, h.Handlers[failing])
 		case h.State == "failed":
 			a.typ, a.action, a.command = typeHostFailed, "fix the cause, then retry immediately", "fairlead host reset "+h.Name
 		case h.State == "unowned":

@@ -5,6 +5,7 @@ package health
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
@@ -169,14 +170,22 @@ func (x *Index) Host(h *apitypes.HostStatus) Health {
 var noQuorum = Health{Critical, "no quorum"}
 
 // endpoint adds what an endpoint inherits from its host and from the cluster.
-func (x *Index) endpoint(own Health, kind, name, host string) Health {
+func (x *Index) endpoint(own Health, kind, name, host, adapter string) Health {
 	if !x.quorum {
 		return noQuorum
 	}
-	if h := x.hosts[host]; h != nil && h.State != "running" && h.State != "draining" {
+	if h := x.hosts[host]; h != nil && !runsAdapter(h, adapter) {
 		own = Worst(Health{x.Host(h).Level, "host " + h.State}, own)
 	}
 	return x.with(own, kind, name)
+}
+
+// runsAdapter reports whether a host runs an adapter. A failed host still runs those that have not failed.
+func runsAdapter(h *apitypes.HostStatus, adapter string) bool {
+	if h.State == "failed" && len(h.Handlers) > 0 {
+		return !slices.ContainsFunc(h.Handlers, func(d apitypes.HandlerStatus) bool { return d.Adapter == adapter && d.State != "running" })
+	}
+	return h.State == "running" || h.State == "draining"
 }
 
 // Location returns a receive location's health.
@@ -196,7 +205,7 @@ func (x *Index) Location(l *apitypes.LocationStatus) Health {
 	case h.Level == OK:
 		h.Text = "healthy"
 	}
-	return x.endpoint(h, "location", l.Name, l.Host)
+	return x.endpoint(h, "location", l.Name, l.Host, l.Adapter)
 }
 
 // Port returns a send port's health.
@@ -214,7 +223,7 @@ func (x *Index) Port(p *apitypes.PortStatus) Health {
 	case h.Level == OK:
 		h.Text = "healthy"
 	}
-	return x.endpoint(h, "port", p.Name, p.Host)
+	return x.endpoint(h, "port", p.Name, p.Host, p.Adapter)
 }
 
 // Queue returns the health of an embedded queue. q is nil if no queue server reports it.

@@ -44,3 +44,13 @@ func TestPortIsHealthyOnlyAfterADelivery(t *testing.T) {
 		}
 	}
 }
+
+func TestFailedAdapterAffectsOnlyItsEndpoints(t *testing.T) {
+	handlers := []api.HandlerStatus{{Adapter: "erp", State: "failed"}, {Adapter: "file", State: "running"}}
+	x := NewIndex(&api.Status{Cluster: api.ClusterStatus{Quorum: true}, Hosts: []api.HostStatus{{Name: "h", State: "failed", Handlers: handlers}}})
+	for adapter, want := range map[string]Level{"erp": Critical, "file": OK} {
+		if got := x.Location(&api.LocationStatus{Host: "h", Adapter: adapter, State: "idle"}); got.Level != want {
+			t.Errorf("%s: got %v, want level %v", adapter, got, want)
+		}
+	}
+}

@@ -231,7 +231,7 @@ type HandlerStatus struct {
 	PID      int    `json:"pid"`
 	State    string `json:"state"`
 	Restarts int    `json:"restarts"`
-	// Error is why the handler is not running now. LastEnd is kept after it restarts.
+	// Error is why the handler is not running now, or keeps exiting. LastEnd is kept after it restarts.
 	Error   string      `json:"last_error"`
 	LastEnd *HandlerEnd `json:"last_end,omitempty"`
 }

@@ -39,7 +39,7 @@ func (g *group) markListenersForDrain(next *plan) (marked bool) {
 func (g *group) watchAddresses() {
 	for pause.For(g.ctx, addressGrace/6) {
 		if why := g.addresses.Failure(addressGrace); why != "" {
-			g.fail(g.ctx, why, func() bool { return g.addresses.Failure(addressGrace) != "" })
+			g.fail(g.ctx, why, func() string { return g.addresses.Failure(addressGrace) })
 			return
 		}
 	}

@@ -3,9 +3,12 @@ package groups
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	"github.com/fairlead-io/fairlead/runtime/host"
+	"github.com/fairlead-io/fairlead/runtime/ownership"
 	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
 )
 
@@ -29,8 +32,8 @@ func (g *group) watchStalls(ctx context.Context, h *runningHandler) {
 		case <-tick.C:
 		}
 		for _, s := range h.Stalled(time.Now()) {
-			if why := g.failoverReason(ctx, g.tenure.Group, s); why != "" {
-				g.fail(ctx, "host "+h.id.host+": "+why, func() bool { return len(h.Stalled(time.Now())) > 0 })
+			why := g.failoverReason(ctx, g.tenure.Group, s)
+			if why != "" && g.failOver("host "+h.id.host+": "+why) {
 				return
 			}
 		}
@@ -40,7 +43,7 @@ func (g *group) watchStalls(ctx context.Context, h *runningHandler) {
 // failoverReason explains why a stalled location would work better on another node, or returns
 // "" if it would not.
 func (gs *Groups) failoverReason(ctx context.Context, group string, s host.Stall) string {
-	next := gs.cfg.Succession.Elsewhere(group)
+	next := gs.cfg.Succession.AfterFailure(group)
 	if next == "" {
 		return ""
 	}
@@ -63,29 +66,45 @@ func (gs *Groups) failoverReason(ctx context.Context, group string, s host.Stall
 	return fmt.Sprintf("the source of location %s is unreachable from %s (%s) but reachable from %s", s.Location, gs.cfg.Node, s.Error, next)
 }
 
-// failEvery is how often a failed group that has no successor checks for one again.
+// failEvery is how often a failed group that cannot move checks again.
 const failEvery = 2 * time.Second
 
-// fail releases the group as soon as another node can take it, unless the failure has cleared by
-// then. ctx is the handler's context.
-func (g *group) fail(ctx context.Context, reason string, lasts func() bool) {
-	g.log.Error("group failed on this node", "reason", reason)
-	tick := time.NewTicker(failEvery)
-	defer tick.Stop()
-	for logged := false; g.cfg.Succession.Elsewhere(g.tenure.Group) == "" || logged && !lasts(); logged = true {
-		if !logged {
-			g.log.Warn("no other node can take over the group; retrying on this node")
-		}
-		select {
-		case <-ctx.Done():
+// fail moves the group to another node. Until that is possible the group keeps running here, and it
+// then moves only if current still returns a failure.
+func (g *group) fail(ctx context.Context, reason string, current func() string) {
+	if g.failOver(reason) {
+		return
+	}
+	g.log.Warn("the group has no other node or is at its failover limit; retrying on this node", "reason", reason)
+	for pause.For(ctx, failEvery) {
+		if reason := current(); reason != "" && g.failOver(reason) {
 			return
-		case <-tick.C:
 		}
 	}
+}
+
+// failOver releases the group if another node may take it, and reports whether it did.
+func (g *group) failOver(reason string) bool {
+	if g.cfg.Succession.AfterFailure(g.tenure.Group) == "" {
+		return false
+	}
+	g.log.Error("group failed on this node", "reason", reason)
 	select {
 	case g.failed <- reason:
 	default: // a failure is already reported
 	}
+	return true
+}
+
+// failsAtLimit reports whether a handler or an address fails, and only the failover limit keeps the group here.
+func (g *group) failsAtLimit() bool {
+	isFailing := func(h *runningHandler) bool { return h.failure() != "" || h.state().CrashLoop }
+	failing := slices.ContainsFunc(g.runningHandlers(), isFailing) || g.addresses.Failure(addressGrace) != ""
+	name := g.tenure.Group
+	if !failing || name == ownership.Local {
+		return false
+	}
+	return g.cfg.Succession.Elsewhere(name) != "" && g.cfg.Succession.AfterFailure(name) == ""
 }
 
 // fenced releases a group whose exchange has stopped because the ledger rejected a commit. Usually

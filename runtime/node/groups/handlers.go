@@ -62,7 +62,7 @@ func (g *group) startHandler(id handlerID, p *plan) {
 			select {
 			case <-ctx.Done():
 			case reason := <-failed:
-				g.fail(ctx, "host "+id.host+": "+reason, func() bool { return h.state().State != "running" })
+				g.fail(ctx, "host "+id.host+": "+reason, h.failure)
 			}
 		})
 	}
@@ -139,3 +139,12 @@ func (g *group) hostsOf(h *runningHandler) survivors.Hosts {
 }
 
 func (h *runningHandler) state() host.HandlerState { return h.States()[0] }
+
+// failure returns the reason if the handler has exceeded its restart policy and is down.
+func (h *runningHandler) failure() string {
+	st := h.state()
+	if st.Failure == "" || st.State == "running" {
+		return ""
+	}
+	return "host " + h.id.host + ": " + st.Failure
+}

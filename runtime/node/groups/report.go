@@ -20,6 +20,9 @@ func (gs *Groups) Report(to *view.Report) {
 		if p := g.appliedPlan(); p != nil {
 			running = append(running, g.report(to, p)...)
 			gs.reportLoops(to, p)
+			if g.failsAtLimit() {
+				to.FailedGroups = append(to.FailedGroups, g.tenure.Group)
+			}
 		}
 	}
 	for e, text := range gs.renewals.Warnings() {
@@ -40,6 +43,9 @@ func (g *group) report(to *view.Report, p *plan) (running []survivors.Hosts) {
 		st := h.state()
 		status := api.HandlerStatus{
 			Adapter: st.Adapter, Node: g.cfg.Node, PID: st.PID, State: st.State, Restarts: st.Restarts, Error: st.Error,
+		}
+		if st.CrashLoop && st.Error == "" { // keeps the alert up between two exits
+			status.Error = st.LastEnd.Reason
 		}
 		if end := st.LastEnd; !end.At.IsZero() {
 			status.LastEnd = &api.HandlerEnd{At: end.At.UTC(), Reason: end.Reason}

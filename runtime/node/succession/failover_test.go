@@ -10,7 +10,7 @@ import (
 var noon = time.Date(2026, 11, 23, 12, 0, 0, 0, time.UTC)
 
 func TestFailoversAreCountedWithinTheirWindow(t *testing.T) {
-	p := failoverPolicy{max: 2, within: time.Hour}
+	p := failoverPolicy{max: 2, within: time.Hour, retryAfter: 5 * time.Minute}
 	g := &pb.Group{}
 	for i, c := range []struct {
 		since time.Duration
@@ -20,6 +20,9 @@ func TestFailoversAreCountedWithinTheirWindow(t *testing.T) {
 		if p.exhausted(g, noon) != c.want {
 			t.Errorf("after failure %d: used up %v", i+1, !c.want)
 		}
+	}
+	if p.exhausted(g, noon.Add(p.retryAfter)) {
+		t.Error("no failover is allowed after retry_after")
 	}
 	if (failoverPolicy{max: 0, within: time.Hour}).exhausted(&pb.Group{}, noon) != true {
 		t.Error("none allowed, yet not used up")

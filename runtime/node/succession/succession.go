@@ -43,6 +43,16 @@ func (s *FailoverPlanner) Elsewhere(group string) (node string) {
 	return node
 }
 
+// AfterFailure is like Elsewhere, but also returns "" while the group is at its failover limit.
+func (s *FailoverPlanner) AfterFailure(group string) (node string) {
+	s.Deployed.View(func(state *pb.State) {
+		if !s.failoverPolicy(state, group).exhausted(state.GetGroups()[group], time.Now()) {
+			node = placement.Elsewhere(s.Cluster(state), group, s.Node).Node
+		}
+	})
+	return node
+}
+
 // Relief returns a node that can take over the group and is not overloaded itself. It returns ""
 // if there is none, if the group is already moving, or if it is pinned to this node.
 func (s *FailoverPlanner) Relief(group string) (node string) {
@@ -65,10 +75,8 @@ func (s *FailoverPlanner) Next(h ownership.Handover) (next *pb.Placement, failed
 	s.Deployed.View(func(state *pb.State) {
 		p := s.failoverPolicy(state, h.Group)
 		if h.Cause == causeFailure && p.exhausted(state.GetGroups()[h.Group], now) {
-			until := now.Add(p.retryAfter)
-			next = &pb.Placement{Group: h.Group, Reason: fmt.Sprintf("%s; the limit of %d failovers in %v is reached, retrying at %s",
-				h.Reason, p.max, p.within, until.UTC().Format(time.RFC3339))}
-			failedUntil = until.UnixMilli()
+			next = &pb.Placement{Group: h.Group, Reason: fmt.Sprintf("%s; the limit of %d failovers in %v is reached", h.Reason, p.max, p.within)}
+			failedUntil = now.Add(p.retryAfter).UnixMilli()
 			return
 		}
 		c := s.Cluster(state)
@@ -96,15 +104,21 @@ type failoverPolicy struct {
 	within, retryAfter time.Duration
 }
 
-// exhausted reports whether the policy allows no further failover.
+// exhausted reports whether the policy allows no failover now. Beyond max, it allows one per retryAfter.
 func (p failoverPolicy) exhausted(g *pb.Group, now time.Time) bool {
+	if p.max == 0 {
+		return true
+	}
 	count := 0
+	tooSoon := false
 	for _, f := range g.GetFailures() {
-		if now.Sub(time.UnixMilli(f.GetAtMs())) < p.within {
+		age := now.Sub(time.UnixMilli(f.GetAtMs()))
+		if age < p.within {
 			count++
 		}
+		tooSoon = tooSoon || age < p.retryAfter
 	}
-	return count >= p.max
+	return count >= p.max && tooSoon
 }
 
 // failoverPolicy returns the failover policy of a group's hosts.
