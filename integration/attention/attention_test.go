@@ -164,16 +164,12 @@ func TestEveryStallRaisesAlertWithFix(t *testing.T) {
 			if len(words) == 0 && !strings.Contains(line, "change ") && !strings.Contains(line, "automatically") {
 				t.Errorf("the alert suggests no fix: %s", line)
 			}
-			fixFirst := w.fix != nil && strings.Contains(line, "fix the cause, then retry immediately")
-			if fixFirst {
-				w.fix(p, folder)
-			}
 			if len(words) > 0 {
 				if out, status := p.run(words...); status != 0 {
 					t.Errorf("%v: exit status %d\n%s", words, status, out)
 				}
 			}
-			if w.fix != nil && !fixFirst {
+			if w.fix != nil {
 				w.fix(p, folder)
 			}
 			p.await(nothing)
