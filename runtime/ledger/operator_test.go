@@ -292,6 +292,19 @@ func TestFailedGroupIsRetriedAfterDeployOrRestart(t *testing.T) {
 	}
 }
 
+func TestDeploymentRestoresTheFailoverLimitOfARunningGroup(t *testing.T) {
+	m := NewMachine()
+	failure := release("g", "a1", 1, place("g", "b", "b1"))
+	failure.GetRelease().Cause = causeFailure
+	play(t, m, &pb.Command{Kind: &pb.Command_Upgrade{Upgrade: &pb.Upgrade{Version: MachineVersion}}}, deploy(1, "g"),
+		session(&pb.Session{Node: "a", Incarnation: "a1", Machine: MachineVersion}),
+		session(&pb.Session{Node: "b", Incarnation: "b1", Machine: MachineVersion}),
+		assign(place("g", "a", "a1"), 0), failure, deploy(2, "g"))
+	if g := m.State().GetGroups()["g"]; len(g.GetFailures()) > 0 {
+		t.Errorf("group %v still has failures", g)
+	}
+}
+
 func TestMoveToAnyNodeClearsPin(t *testing.T) {
 	m := NewMachine()
 	next := func(node, id string) *pb.Placement { return &pb.Placement{Group: "g", Node: node, Incarnation: id} }

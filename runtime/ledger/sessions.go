@@ -60,13 +60,17 @@ func (m *Machine) retry(node, why string) {
 	}
 	for _, name := range sortedKeys(m.s.Groups) {
 		g := m.s.Groups[name]
+		deployed := node == "" && appname.Of(name) == ApplicationOf(m.current())
+		if deployed && m.s.Version >= VersionOfAdapterStores {
+			g.Failures = nil // a group at its limit keeps running, so FailedUntilMs does not show it
+		}
 		if g.FailedUntilMs == 0 {
 			continue
 		}
 		if node != "" && !slices.ContainsFunc(g.Failures, func(f *pb.Failure) bool { return f.GetNode() == node }) {
 			continue
 		}
-		if node == "" && appname.Of(name) != ApplicationOf(m.current()) {
+		if node == "" && !deployed {
 			continue
 		}
 		g.FailedUntilMs = 0
