@@ -80,7 +80,7 @@ groups:
           summary: 'Node {{ $labels.node }} is {{ $labels.state }}'
           description: 'The cluster has less failover capacity. Run `fairlead status` for the cause and the fix.'
 
-      # A group has exceeded its failover limit. By default it is retried every hour.
+      # A group has exceeded its failover limit. By default it tries another node every hour.
       - alert: FairleadHostFailed
         expr: max by (job, group) (fairlead_group_failed) == 1
         labels: {severity: critical}

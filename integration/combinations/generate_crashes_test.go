@@ -79,7 +79,7 @@ func crashesSource(in *input) bool {
 
 // checkHostSurvives reports an event that shows that a bad input has failed its host.
 func (r *run) checkHostSurvives(e api.Event) {
-	if e.Kind == "group-failed" && strings.Contains(e.Text, crashOutput) {
+	if e.Cause == "failure" && strings.Contains(e.Text, crashOutput) {
 		r.report(failed, "a message has failed its host: %s", e.Text)
 	}
 }

@@ -95,7 +95,7 @@ func TestOnlyCrashingMessagesFail(t *testing.T) {
 		race.Synctest(t, func(t *testing.T) {
 			h := startFragile(t, sendTime)
 			var senders sync.WaitGroup
-			for i := range 6 {
+			for i := range 20 {
 				senders.Go(func() {
 					if err := h.retry(exchange.OpSend, fmt.Sprint("good", i)); err != nil {
 						t.Errorf("good message: %v", err)
@@ -212,7 +212,7 @@ func TestEndlessChargedExitsBackOffAndCount(t *testing.T) {
 			h.call(exchange.OpSend, fmt.Sprint("bad", i))
 			time.Sleep(time.Second)
 		}
-		if exits, told := h.exits.Load(), h.reasons(); exits > 2*maxExcused || len(told) != 1 {
+		if exits, told := h.exits.Load(), h.reasons(); exits > 60 || len(told) != 1 {
 			t.Errorf("%d exits, failures %q; want a backoff and one failure", exits, told)
 		}
 		time.Sleep(maxBackoff)
@@ -220,8 +220,23 @@ func TestEndlessChargedExitsBackOffAndCount(t *testing.T) {
 			t.Errorf("state %+v, want a crash loop that outlasts the restart", s)
 		}
 		time.Sleep(steadyAfter)
-		if s := h.States()[0]; s.CrashLoop || s.Failure != "" {
+		if s := h.States()[0]; s.CrashLoop || s.Failure != "" || !s.Proven {
 			t.Errorf("state %+v after a steady run", s)
+		}
+	})
+}
+
+func TestRefusingCopiesOfAMessageWithoutIDIsNoProgress(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
+		h := startFragile(t, time.Millisecond)
+		offer := &adapterpb.Offer{Item: &adapterpb.Item{Key: oncekey.New("content")}}
+		for i := 0; i < 60 && len(h.reasons()) == 0; i++ {
+			h.runners[0].current().link.Observe(&adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Offer{Offer: offer}})
+			h.call(exchange.OpSend, fmt.Sprint("bad", i/4)) // three exits and a refusal for each copy
+			time.Sleep(time.Second)
+		}
+		if len(h.reasons()) == 0 {
+			t.Errorf("%d exits were all excused", h.exits.Load())
 		}
 	})
 }

@@ -43,8 +43,6 @@ const (
 	minBackoff  = 200 * time.Millisecond
 	maxBackoff  = 30 * time.Second
 	steadyAfter = time.Minute
-	// maxExcused is how many consecutive exits can be blamed on messages alone. One message takes three.
-	maxExcused = 30
 	// crashLoopAfter is how many consecutive exits make a crash loop, if they also exceed the policy.
 	crashLoopAfter = 5
 	// launchTimeout is the default of Config.StartTimeout.
@@ -384,6 +382,8 @@ type HandlerState struct {
 	Failure string
 	// CrashLoop means that processes start but keep exiting, so the state running is unlikely to last.
 	CrashLoop bool
+	// Proven means that one of the handler's processes has run for a minute.
+	Proven bool
 	// Waiting means that the handler is waiting at the Gate.
 	Waiting bool
 }

@@ -26,6 +26,7 @@ type runner struct {
 	crashes *crashes.Tracker
 	// explicitReads is set after a crash; see Endpoint.ExplicitReads.
 	explicitReads atomic.Bool
+	proven        atomic.Bool // see HandlerState
 
 	// Only loop uses these. The counts start over when a process has run for steadyAfter.
 	exits    int           // of processes that ran
@@ -104,8 +105,7 @@ func (r *runner) handleExit(link *crashes.Link, err error) time.Duration {
 	// Explicit reads are slower, and a small item is an unlikely reason for a single kill.
 	crashed := exited && !exit.Killed()
 	r.explicitReads.Store(crashed || r.exits > 1)
-	charged := link != nil && r.crashes.Charge(link, err)
-	if charged && r.exits <= maxExcused {
+	if link != nil && r.crashes.Charge(link, err) {
 		return minBackoff
 	}
 	return r.countExit(err)
@@ -354,11 +354,11 @@ func (r *runner) supervise(p Process, link *crashes.Link) error {
 		select {
 		case <-extended:
 		case earlier := <-r.crashes.Unexplained():
-			if r.exits <= maxExcused { // later exits are already counted
-				r.countExit(earlier)
-				steady.Reset(steadyAfter)
-			}
+			r.countExit(earlier)
+			steady.Reset(steadyAfter)
 		case <-steady.C:
+			r.crashes.Recovered()
+			r.proven.Store(true)
 			r.exits = 0
 			r.failures = 0
 			r.setFailure("")
@@ -444,6 +444,6 @@ func (r *runner) snapshot() HandlerState {
 	}
 	return HandlerState{
 		Adapter: r.spec.Adapter, State: state, Error: text, PID: r.pid, Restarts: r.restarts, LastEnd: r.lastEnd, Waiting: r.waiting,
-		Failure: r.failed, CrashLoop: r.crashLoop,
+		Failure: r.failed, CrashLoop: r.crashLoop, Proven: r.proven.Load(),
 	}
 }

@@ -59,3 +59,24 @@ send_ports:
 		t.Errorf("epoch %d, want %d: the host has moved beyond its failover limit", got, epoch)
 	}
 }
+
+func TestCrashingUpgradeDoesNotMoveItsHost(t *testing.T) {
+	good, bad := newBuild(t, "tray", "/1"), newBuild(t, "tray", "crashes")
+	c := startStores(t, t.TempDir(), true, true)
+	c.push(good)
+	c.push(bad)
+	c.deploy(good.pin() + pinnedTrays)
+	c.stamped("/1")
+	c.deploy(bad.pin() + pinnedTrays)
+	var h *api.HostStatus
+	until(t, "the adapter is beyond its restart limit", func() bool {
+		var err error
+		h, err = c.nodes[0].backend.Host(t.Context(), "intake")
+		return err == nil && len(h.Handlers) == 1 && h.Handlers[0].Restarts >= 2
+	})
+	if h.Failures > 0 {
+		t.Errorf("the host has failed over: %s", h.Reason)
+	}
+	c.deploy(good.pin() + pinnedTrays)
+	c.stamped("/1")
+}

@@ -60,7 +60,7 @@ func (p tray) opened(env sdk.Env) error {
 }
 
 func (p tray) List(context.Context) (items []sdk.Item, _ error) {
-	if p.Tag == "crashes" {
+	if p.Tag == "crashes" || os.Getenv(buildVariable) == "crashes" {
 		os.Exit(2)
 	}
 	files, err := filepath.Glob(filepath.Join(p.Root, p.Name+"-*"))

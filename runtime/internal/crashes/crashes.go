@@ -23,6 +23,8 @@ const (
 	maxAlone = 2
 	// forgetAfter is how long a suspect is remembered after its last crash.
 	forgetAfter = time.Hour
+	// maxFruitless is how many exits in a row are excused although they bring no suspect closer to its refusal.
+	maxFruitless = 30
 	// maxUnexplained limits the unexplained exits that the host has yet to count.
 	maxUnexplained = 64
 )
@@ -48,6 +50,8 @@ type Tracker struct {
 
 	mu       sync.Mutex // also guards the links
 	suspects map[subject]*suspect
+	// fruitless counts toward maxFruitless.
+	fruitless int
 }
 
 type suspect struct {
@@ -59,6 +63,7 @@ type suspect struct {
 type exit struct {
 	cause     error
 	uncleared int // suspects
+	excused   bool
 }
 
 // NewTracker returns a Tracker without suspects.
@@ -66,14 +71,15 @@ func NewTracker() *Tracker {
 	return &Tracker{unexplainedCh: make(chan error, maxUnexplained), suspects: map[subject]*suspect{}}
 }
 
-// Unexplained delivers the cause of a charged exit once all its suspects are cleared.
+// Unexplained delivers the cause of an excused exit once all its suspects are cleared.
 func (t *Tracker) Unexplained() <-chan error { return t.unexplainedCh }
 
-// Charge makes suspects of the requests in flight at a process's exit, and reports whether there were any.
+// Charge makes suspects of the requests in flight at a process's exit, and reports whether they excuse it.
 func (t *Tracker) Charge(l *Link, cause error) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	e := &exit{cause: cause, uncleared: len(l.inFlight)}
+	t.fruitless++
 	for _, about := range l.inFlight {
 		s := t.suspects[about]
 		if s == nil {
@@ -81,12 +87,23 @@ func (t *Tracker) Charge(l *Link, cause error) bool {
 			t.suspects[about] = s
 		} else if len(l.inFlight) == 1 {
 			s.alone++
+			if !l.renewsMessages.Load() {
+				t.fruitless = 0
+			}
 		}
 		s.exits = append(s.exits, e)
 		s.lastAt = time.Now()
 	}
 	maps.DeleteFunc(t.suspects, func(_ subject, s *suspect) bool { return s.isExpired() })
-	return e.uncleared > 0
+	e.excused = e.uncleared > 0 && t.fruitless <= maxFruitless
+	return e.excused
+}
+
+// Recovered records that a process has run long enough to end a series of exits.
+func (t *Tracker) Recovered() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.fruitless = 0
 }
 
 func (s *suspect) isExpired() bool { return time.Since(s.lastAt) > forgetAfter }
@@ -117,7 +134,7 @@ func (t *Tracker) clearLocked(about subject) {
 	delete(t.suspects, about)
 	for _, e := range s.exits {
 		e.uncleared--
-		if e.uncleared > 0 {
+		if e.uncleared > 0 || !e.excused {
 			continue
 		}
 		select {

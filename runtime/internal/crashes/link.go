@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/oncekey"
@@ -32,6 +33,9 @@ type Link struct {
 	Process
 	tracker *Tracker
 	started time.Time
+	// renewsMessages is set once the process offers a message without an ID. Such a message is new
+	// after each exit, so refusing it does not end the exits.
+	renewsMessages atomic.Bool
 
 	inFlight map[requestID]subject
 	isolated map[requestID]isolation // the suspects in flight
@@ -82,6 +86,9 @@ func (l *Link) Send(ctx context.Context, m *adapterpb.ToAdapter) error {
 
 // Observe ends the request that m answers, if any. It does not block.
 func (l *Link) Observe(m *adapterpb.FromAdapter) {
+	if oncekey.Is(m.GetOffer().GetItem().GetKey()) {
+		l.renewsMessages.Store(true)
+	}
 	if id, failure, ok := answerOf(m); ok {
 		kind := failure.GetKind()
 		postponed := kind == adapterpb.Error_DISCONNECTED || kind == adapterpb.Error_BUSY

@@ -39,7 +39,9 @@ func (g *group) markListenersForDrain(next *plan) (marked bool) {
 func (g *group) watchAddresses() {
 	for pause.For(g.ctx, addressGrace/6) {
 		if why := g.addresses.Failure(addressGrace); why != "" {
-			g.fail(g.ctx, why, func() string { return g.addresses.Failure(addressGrace) })
+			if !g.failOver(why) {
+				g.failLater(g.ctx, why, func() string { return g.addresses.Failure(addressGrace) })
+			}
 			return
 		}
 	}

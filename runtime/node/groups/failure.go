@@ -69,13 +69,9 @@ func (gs *Groups) failoverReason(ctx context.Context, group string, s host.Stall
 // failEvery is how often a failed group that cannot move checks again.
 const failEvery = 2 * time.Second
 
-// fail moves the group to another node. Until that is possible the group keeps running here, and it
-// then moves only if current still returns a failure.
-func (g *group) fail(ctx context.Context, reason string, current func() string) {
-	if g.failOver(reason) {
-		return
-	}
-	g.log.Warn("the group has no other node or is at its failover limit; retrying on this node", "reason", reason)
+// failLater keeps the group running here, and moves it once that is possible and current returns a failure.
+func (g *group) failLater(ctx context.Context, reason string, current func() string) {
+	g.log.Warn("the group is not failing over now; retrying on this node", "reason", reason)
 	for pause.For(ctx, failEvery) {
 		if reason := current(); reason != "" && g.failOver(reason) {
 			return

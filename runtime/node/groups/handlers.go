@@ -28,6 +28,8 @@ type runningHandler struct {
 	*host.Host
 	id      handlerID
 	process string // see planning.Host.Process
+	// upgraded means that the handler replaced one with another binary.
+	upgraded bool
 	// planned is the latest plan whose endpoints were all applied to the handler.
 	planned atomic.Pointer[plan]
 	// listeners keeps the process informed about the deployed listeners.
@@ -47,6 +49,10 @@ func (g *group) startHandler(id handlerID, p *plan) {
 	ctx, cancel := context.WithCancel(g.ctx)
 	h := &runningHandler{id: id, process: spec.Process(id.adapter), endpoints: spec.Endpoints[id.adapter], cancel: cancel}
 	h.planned.Store(p)
+	if g.plan != nil {
+		previous, ran := g.plan.handlers[id]
+		h.upgraded = ran && previous.Binary(id.adapter) != spec.Binary(id.adapter)
+	}
 	h.listeners = &listenerFeed{resolve: g.cfg.Launcher.Listeners, wanted: p.listenPaths[id]}
 	failed := make(chan string, 1)
 	h.Host = host.Start(host.Config{
@@ -62,7 +68,9 @@ func (g *group) startHandler(id handlerID, p *plan) {
 			select {
 			case <-ctx.Done():
 			case reason := <-failed:
-				g.fail(ctx, "host "+id.host+": "+reason, h.failure)
+				if h.blamesVersion() || !g.failOver("host "+id.host+": "+reason) {
+					g.failLater(ctx, reason, h.failure)
+				}
 			}
 		})
 	}
@@ -140,10 +148,15 @@ func (g *group) hostsOf(h *runningHandler) survivors.Hosts {
 
 func (h *runningHandler) state() host.HandlerState { return h.States()[0] }
 
-// failure returns the reason if the handler has exceeded its restart policy and is down.
+// blamesVersion reports whether the handler has never run steadily since its binary changed. Moving
+// the group would then only interrupt its other adapters.
+func (h *runningHandler) blamesVersion() bool { return h.upgraded && !h.state().Proven }
+
+// failure returns the reason if the handler is down, and should be tried on another node.
 func (h *runningHandler) failure() string {
 	st := h.state()
-	if st.Failure == "" || st.State == "running" {
+	down := st.Failure != "" && st.State != "running"
+	if !down || h.blamesVersion() {
 		return ""
 	}
 	return "host " + h.id.host + ": " + st.Failure
