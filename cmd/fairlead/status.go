@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -204,7 +205,8 @@ func adapterNames(n api.NodeStatus) string {
 			names = append(names, a.Name+" "+a.Version)
 		}
 	}
-	return strings.Join(names, ", ")
+	slices.Sort(names)
+	return strings.Join(slices.Compact(names), ", ")
 }
 
 func orNone(s string) string {

@@ -17,7 +17,7 @@ const longestValue = 80
 
 // sectionNouns maps each section to the noun for its entries.
 var sectionNouns = map[string]string{
-	"hosts": "host", "receive_locations": "receive location", "send_ports": "send port", "adapters": "adapter",
+	"hosts": "host", "receive_locations": "receive location", "send_ports": "send port", "adapters": "pin of adapter",
 }
 
 // Difference describes each difference between two deployments in a line. It omits the values of

@@ -168,6 +168,14 @@ func TestPinPicksUpACopiedBinaryWithoutARestart(t *testing.T) {
 	c.deploy(two.pin() + pinnedTrays)
 	c.stamped("/2")
 
+	broken := buildOf("tray", "#!/bin/sh\necho no such library >&2; exit 3\n")
+	broken.install(t, dir)
+	reply, err := c.nodes[0].backend.Deploy(t.Context(), api.DeployRequest{Source: c.expand(broken.pin() + pinnedTrays)})
+	if err != nil || !strings.Contains(fmt.Sprint(reply.Warnings), "cannot use the binary") {
+		t.Errorf("pin a file that does not start: got %+v, %v", reply, err)
+	}
+	c.awaitAdapterAlert("pins it (node node-")
+
 	// A pin that comes before its file changes nothing until the file is there.
 	c.deploy(three.pin() + pinnedTrays)
 	c.awaitAdapterAlert("no running member has adapter tray")

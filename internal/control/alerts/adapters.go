@@ -2,6 +2,7 @@ package alerts
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
@@ -9,7 +10,7 @@ import (
 
 var gapActions = map[string]string{
 	apitypes.AdapterFetching:   "wait for the transfer, and check that the node is running",
-	apitypes.AdapterFailed:     "fix the cause; the node retries automatically",
+	apitypes.AdapterFailed:     "fix the cause or push the file again; the node retries automatically",
 	apitypes.AdapterDisallowed: "set that key and restart the node, copy the file to its node.adapter_dirs, or leave it out of possible_owners",
 }
 
@@ -19,9 +20,13 @@ func (l *list) missingAdapters() {
 		binary := fmt.Sprintf("adapter %s (SHA-256 %.12s)", strings.TrimSpace(m.Name+" "+m.Version), m.SHA256)
 		id := fmt.Sprintf("adapter %s %.12s of %s", m.Name, m.SHA256, m.Application)
 		if m.Everywhere {
+			cause := "application " + m.Application + " pins it"
+			if i := slices.IndexFunc(m.Gaps, func(gap apitypes.AdapterGap) bool { return gap.State == apitypes.AdapterFailed }); i >= 0 {
+				cause += fmt.Sprintf(" (node %s: %s)", m.Gaps[i].Node, m.Gaps[i].Reason)
+			}
 			l.add(l.clusterSubject(), alert{
 				typ: typeAdapterMissing, id: id,
-				title: "no running member has " + binary, cause: "application " + m.Application + " pins it",
+				title: "no running member has " + binary, cause: cause,
 				action: "push that file with `fairlead adapter push`, copy it to node.adapter_dirs, or correct the pin", command: "fairlead adapter list",
 			})
 			continue

@@ -50,7 +50,7 @@ func (b *Binaries) Choose(adapter string, pinned ...string) (handler.Binary, err
 }
 
 func lacksPinned(sums []string) string {
-	return fmt.Sprintf("this node does not have the pinned binary %.12s; check the checksum in `fairlead adapter list`, "+
+	return fmt.Sprintf("this node does not have the pinned binary %s; check the name and checksum in `fairlead adapter list --json`, "+
 		"then copy the file to node.adapter_dirs, or push it and deploy through a node that sets node.adapter_push", sums[0])
 }
 
@@ -124,6 +124,11 @@ func (b *Binaries) remedies() map[string]string {
 	}
 	for adapter, pin := range b.pins {
 		remedies["adapter "+adapter] = lacksPinned(pin.SHA256)
+		for _, other := range slices.Concat(b.List(), b.Stored()) {
+			if other.Name != adapter && slices.Contains(pin.SHA256, other.SHA256) {
+				remedies["adapter "+adapter] = "the pinned checksum belongs to adapter " + other.Name + ", so correct the name or the checksum"
+			}
+		}
 	}
 	return remedies
 }

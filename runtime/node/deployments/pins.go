@@ -28,11 +28,10 @@ func (dp *Deployer) describePins(reply *api.DeployReply, before config.Pins, ch 
 		unpinnedRollback := ch.rollbackTo != 0 && len(pin) == 0
 		switch {
 		case missing && dp.cfg.AdapterPush:
-			return api.Invalid(fmt.Sprintf("adapters.%s.sha256: no running member has the binary %.12s; "+
-				"check the checksum in `fairlead adapter list`, or push the file first", adapter, pin[0]))
+			return api.Invalid(dp.whyMissing(adapter, pin[0], "push the file first"))
 		case missing: // without pushes, an upgrade may pin the file first and install it later
-			reply.Warnings = append(reply.Warnings, fmt.Sprintf("warning: adapters.%s.sha256: no running member has the binary %.12s, "+
-				"so its hosts can neither start nor fail over; copy the file to node.adapter_dirs, or correct the pin", adapter, pin[0]))
+			why := dp.whyMissing(adapter, pin[0], "copy the file to node.adapter_dirs")
+			reply.Warnings = append(reply.Warnings, "warning: "+why+"; until then, its hosts can neither start nor fail over")
 		case next == "": // adapterGaps reports it
 		case next != was:
 			reply.Differences = append(reply.Differences, fmt.Sprintf("adapter %s: will run %s", adapter, next))
@@ -58,4 +57,17 @@ func (dp *Deployer) selected(adapter string, pin []string) string {
 	})
 	slices.Sort(binaries)
 	return strings.Join(slices.Compact(binaries), " and ")
+}
+
+// whyMissing explains why no member has a pinned binary. supply tells how to provide the file.
+func (dp *Deployer) whyMissing(adapter, sum, supply string) string {
+	why := fmt.Sprintf("no running member has a binary of %s with checksum %s; compare it with `fairlead adapter list --json`, or %s", adapter, sum, supply)
+	dp.cfg.Ledger.View(func(s *pb.State) {
+		for node, session := range planning.NewestSessions(s) {
+			if problem := session.GetAdapterStore().GetProblems()[sum]; problem != "" {
+				why = fmt.Sprintf("node %s cannot use the binary: %s; fix the cause, or pin another binary", node, problem)
+			}
+		}
+	})
+	return "adapters." + adapter + ".sha256: " + why
 }

@@ -120,7 +120,7 @@ func (c cluster) gapOn(n node, k key) (gap apitypes.AdapterGap, expected bool) {
 		gap.Reason = "it has not fetched the binary yet"
 	default:
 		gap.State = apitypes.AdapterFailed
-		gap.Reason = "no running node has the binary; push it again if it is still needed"
+		gap.Reason = "no running node can supply the binary"
 	}
 	return gap, true
 }
