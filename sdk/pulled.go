@@ -18,7 +18,7 @@ type Queue interface {
 	//
 	// The SDK calls each delivery's Settle once, concurrently with Next and other deliveries. The
 	// verdict is [Retry] for a message that it could not pass on, as when a pause begins. If Settle
-	// fails, or the location closes first, the broker must redeliver the message.
+	// fails, or the process stops first, the broker must redeliver the message.
 	//
 	// A message can wait hours for its destination, so keep the broker from reclaiming it. A
 	// redelivery is not duplicated, but counts as in flight while it waits for the first copy.
@@ -157,6 +157,10 @@ func (l *pushed) requeue(ctx context.Context, d Delivery) {
 			// The call may have been refused before it reached Settle.
 			_ = sleep(l.s.ctx, backoffFirst)
 		}
+	}
+	// The process outlives a closed location, so a shared connection would keep the message reserved.
+	if !settled() && errors.Is(context.Cause(l.s.ctx), errClosed) {
+		_ = l.call(ctx, "settle", closeGracePeriod, func(ctx context.Context) error { return d.Settle(ctx, Retry) })
 	}
 }
 

@@ -221,3 +221,16 @@ func TestPulledReturnsAndReportsMessagesWithInvalidKeys(t *testing.T) {
 		}
 	})
 }
+
+func TestPulledReturnsItsMessagesWhenItsLocationCloses(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
+		q := queueOf("a")
+		r := newSide(t, pulling(q), 1, "in")
+		defer r.end()
+		r.lease(time.Hour)
+		q.wantLeft(t, 0)
+		r.closeEndpoint("in", true)
+		time.Sleep(2 * closeGracePeriod)
+		q.wantVerdicts(t, delivered{"a", Retry, nil})
+	})
+}
