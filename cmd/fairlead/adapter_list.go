@@ -46,12 +46,17 @@ func (c *cli) listAdapters(cmd *cobra.Command) error {
 	})
 }
 
-// renderVersions omits the installed binaries that nothing uses, which the first table covers.
+// renderVersions omits an adapter's only binary if it is installed and unused, which the first table covers.
 func renderVersions(p *page, versions []apitypes.AdapterVersion) {
 	var rows [][]cell
+	binaries := map[string]int{}
+	for _, v := range versions {
+		binaries[v.Name]++
+	}
 	for _, v := range versions {
 		idle := len(v.UsedBy) == 0 && v.Pushed.IsZero()
-		if v.Installed && idle {
+		onlyInstalled := v.Installed && binaries[v.Name] == 1
+		if onlyInstalled && idle {
 			continue
 		}
 		nodes := cell{text: strings.Join(v.Nodes, ", ")}

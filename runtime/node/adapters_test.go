@@ -109,7 +109,7 @@ func TestEachApplicationRunsThePushedVersionThatItPins(t *testing.T) {
 		t.Errorf("got %+v, want it on the nodes that allow pushes", v)
 	}
 	_, err := c.nodes[0].backend.Deploy(t.Context(), api.DeployRequest{Source: "send_ports: {out: {adapter: tray, endpoint: {}}}"})
-	if err == nil || !strings.Contains(err.Error(), strings.TrimSpace(one.pin())) {
+	if err == nil || !strings.Contains(err.Error(), "adapters: {tray: {sha256: [CHECKSUM]}}") {
 		t.Errorf("without a pin, got %v, want the pin to add", err)
 	}
 	c.deploy(one.pin() + pinnedTrays)

@@ -99,6 +99,9 @@ func (t *Trial) newRunner() *pipeline.Runner {
 
 func (t *Trial) pluginOf(step string) (string, error) {
 	b, _, err := handler.LookupStep(t.cfg.Binaries, step)
+	if errors.Is(err, handler.ErrNotFound) {
+		err = fmt.Errorf("%w; for a step that is only on the cluster, name a directory with its binary in --adapters", err)
+	}
 	return b.Name, err
 }
 

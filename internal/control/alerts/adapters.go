@@ -17,7 +17,7 @@ var gapActions = map[string]string{
 // missingAdapters adds the alerts for pinned binaries that nodes lack.
 func (l *list) missingAdapters() {
 	for _, m := range l.s.MissingAdapters {
-		binary := fmt.Sprintf("adapter %s (SHA-256 %.12s)", strings.TrimSpace(m.Name+" "+m.Version), m.SHA256)
+		binary := fmt.Sprintf("adapter %s (SHA-256 %s)", strings.TrimSpace(m.Name+" "+m.Version), m.SHA256)
 		id := fmt.Sprintf("adapter %s %.12s of %s", m.Name, m.SHA256, m.Application)
 		if m.Everywhere {
 			cause := "application " + m.Application + " pins it"

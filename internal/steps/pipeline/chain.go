@@ -124,7 +124,7 @@ func (c *Chain) Run(ctx context.Context, m *adapterpb.Message, o Options) (*Resu
 		return err
 	})
 	if errors.As(err, &crash) {
-		return nil, crash.step.failure("", "the step's process exited twice while it worked on this message; see the node's log: "+crash.text)
+		return nil, crash.step.failure("", "the step's process exited twice while it worked on this message; `fairlead events` has the cause: "+crash.text)
 	}
 	return result, err
 }

@@ -40,7 +40,7 @@ func TestOnlyTheMessageThatCrashesAProcessFails(t *testing.T) {
 		a, b := f.start(t.Context(), c, "a"), f.start(t.Context(), f.chain(f.step("slow", slow)), "b")
 		synctest.Wait()
 		equal(t, f.launches.Load(), 1)
-		f.expect(c, "crash", "failure: step 1 (slow): the step's process exited twice while it worked on this message; see the node's log: unexpected EOF")
+		f.expect(c, "crash", "failure: step 1 (slow): the step's process exited twice while it worked on this message; `fairlead events` has the cause: unexpected EOF")
 		equal(t, <-a, "A")
 		equal(t, <-b, "B")
 

@@ -82,7 +82,7 @@ func (c *Chain) requestOpen(ctx context.Context, s *openStep, limit time.Duratio
 		s.timeouts++
 		return nil, fmt.Errorf("did not open within %v; %s", deadline.Sub(start).Round(time.Second), slowOpenRemedy)
 	case err != nil:
-		return nil, fmt.Errorf("open: %s", mask.Text(status.Convert(err).Message()))
+		return nil, fmt.Errorf("open: the step's process did not answer (`fairlead events` has the cause if it exited): %s", mask.Text(status.Convert(err).Message()))
 	}
 	return nil, errors.New(mask.Text(state.GetError().GetText()))
 }

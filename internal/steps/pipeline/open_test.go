@@ -28,7 +28,7 @@ func TestASlowStepGetsMoreTimeToOpen(t *testing.T) {
 		f.expect(c, "a", "A")
 
 		// The step also opens in the process that isolates a message, and in the restarted one.
-		f.expect(c, "crash", "failure: step 1 (slow): the step's process exited twice while it worked on this message; see the node's log: unexpected EOF")
+		f.expect(c, "crash", "failure: step 1 (slow): the step's process exited twice while it worked on this message; `fairlead events` has the cause: unexpected EOF")
 		f.expect(c, "b", "B")
 	})
 }

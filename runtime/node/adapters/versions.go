@@ -111,7 +111,7 @@ func (b *Binaries) Fingerprint() string {
 func (b *Binaries) remedies() map[string]string {
 	remedies := map[string]string{}
 	for _, stored := range b.Stored() {
-		remedy := fmt.Sprintf("pin a version, such as %s with adapters: {%s: {sha256: [%s]}}", stored.Version, stored.Name, stored.SHA256)
+		remedy := fmt.Sprintf("pin a version by its full checksum from `fairlead adapter list --json`: adapters: {%s: {sha256: [CHECKSUM]}}", stored.Name)
 		if pin, pinned := b.pins[stored.Name]; pinned {
 			if _, err := b.Choose(stored.Name, pin.SHA256...); err != nil {
 				remedy = lacksPinned(pin.SHA256)

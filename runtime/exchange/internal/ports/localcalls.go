@@ -192,7 +192,7 @@ func (p *Local) releaseUnanswered(calls []call) {
 	for i := range calls {
 		if c := &calls[i]; !c.released {
 			p.release(c)
-			c.finish(Reply{}, fmt.Errorf("send port %s: handler exited: %w", c.request.Port, ErrInterrupted))
+			c.finish(Reply{}, fmt.Errorf("send port %s: its adapter exited (`fairlead events` has the cause): %w", c.request.Port, ErrInterrupted))
 		}
 	}
 }
