@@ -284,7 +284,7 @@ func TestDeploymentNamesTheBinaryThatAPinSelects(t *testing.T) {
 	installed, next := newBuild(t, "tray", "/1"), newBuild(t, "tray", "/2")
 	installed.install(t, dir)
 	c := startStores(t, dir, true)
-	cluster := c.nodes[0].backend
+	cluster := &c.nodes[0].backend
 	c.deploy(pinnedTrays)
 	c.deploy(installed.pin() + pinnedTrays)
 
