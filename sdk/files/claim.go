@@ -60,7 +60,7 @@ type Claims struct {
 	epoch  uint64
 	// process makes this process's names unique if the epoch does not. It is "" otherwise.
 	process string
-	// consumesDone means that claiming a file deletes its done file; see [doneGroup].
+	// consumesDone means that claiming a file deletes its done file; see [source.claimGroup].
 	consumesDone bool
 	// readsHandovers means that the source checks files against handovers; see [handoverLocation].
 	readsHandovers bool
@@ -107,8 +107,8 @@ func (c *Claims) owns(made claim) bool {
 // location has no claim on it.
 func (c *Claims) releasedName(n Name) string {
 	dir, base := path.Split(n.At)
-	made, ok := parseClaim(base)
-	if !ok || n.At == n.Path || made.location == c.vacant {
+	made, _ := parseClaim(base)
+	if n.At == n.Path || made.location == c.vacant {
 		return ""
 	}
 	made.location, made.epoch = c.vacant, 0
@@ -180,7 +180,8 @@ func (c *Claims) lost(name, key string) {
 func (c *Claims) Hold(names iter.Seq[string], name, key string) bool {
 	for there := range names {
 		made, ok := parseClaim(there)
-		if ok && c.owns(made) && made.version == versionOf(key) && made.name == path.Base(name) {
+		ours := ok && c.owns(made) && made.name == path.Base(name)
+		if ours && made.version == versionOf(key) {
 			return true
 		}
 	}
@@ -264,7 +265,7 @@ type claim struct {
 	version  string
 	process  string
 	name     string
-	// doneTag identifies the done file of a provisional claim; see [doneGroup].
+	// doneTag identifies the done file of a provisional claim; see [source.claimGroup].
 	doneTag string
 	// final means that the done file has been deleted. It is written as a leading zero in the
 	// epoch, which released versions ignore.
@@ -301,7 +302,8 @@ func parseClaim(base string) (c claim, ok bool) {
 	rest, begins := strings.CutPrefix(base, claimPrefix)
 	rest, ends := strings.CutSuffix(rest, claimSuffix)
 	fields := strings.SplitN(rest, "-", 4)
-	if !begins || !ends || len(fields) != 4 || fields[3] == "" {
+	wellFormed := begins && ends && len(fields) == 4
+	if !wellFormed || fields[3] == "" {
 		return claim{}, false
 	}
 	epoch, err := strconv.ParseUint(fields[1], 10, 64)

@@ -110,6 +110,8 @@ func TestDoneFileReleasesOneUpload(t *testing.T) {
 	d.upload(2, "a.xml")
 	d.list(src, 1)
 	d.upload(1, "a.ok") // a copy of the same done file, with its time preserved
+	d.list(src, 1)
+	d.upload(2, "a.ok")
 	d.drain(d.owner(2, nil), 2)
 }
 

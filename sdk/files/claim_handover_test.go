@@ -85,7 +85,8 @@ func TestClaimWaitsForEverySelectedFileOfTheDoneFile(t *testing.T) {
 	race.Synctest(t, func(t *testing.T) {
 		d := doneFolder{newDisk(t), t}
 		src := d.location("*", stableForASecond)
-		d.upload(1, "a.xml", "a.ok")
+		d.upload(1, "a.xml")
+		d.upload(5, "a.ok")
 		for minute := 2; minute < 5; minute++ {
 			d.upload(minute, "a.pdf")
 			if _, err := src.Open(t.Context(), d.list(src, 2)[0]); !sdk.IsBusy(err) {
@@ -97,14 +98,26 @@ func TestClaimWaitsForEverySelectedFileOfTheDoneFile(t *testing.T) {
 	})
 }
 
-func TestDoneFileIsHandedOverForAGrowingFile(t *testing.T) {
+func TestHandoverWaitsForAnOutdatedListing(t *testing.T) {
 	d := doneFolder{newDisk(t), t}
-	xml, pdf := d.location("xml", stableForASecond), d.location("pdf")
-	d.upload(1, "a.pdf", "a.xml", "a.ok")
+	xml := d.location("xml")
+	d.upload(1, "a.pdf", "a.xml")
+	d.upload(2, "a.ok")
+	item := d.list(xml, 1)[0]
+	d.upload(2, "a.pdf")
+	if _, err := xml.Open(t.Context(), item); !sdk.IsBusy(err) {
+		t.Fatalf("got %v, want a busy error", err)
+	}
 	d.deliver(xml)
-	d.upload(2, "a.pdf", "a.xml")
-	d.list(xml, 0)
+	d.drain(d.location("pdf"), 1)
+}
+
+// Release 0.4.0 wrote such a handover for a file that had not passed stable_for.
+func TestHandoverByNameReleasesOneUpload(t *testing.T) {
+	d := doneFolder{newDisk(t), t}
+	pdf := d.location("pdf")
+	d.upload(1, "a.pdf", "fairlead-claim-done-0-a7949e62.f0a034e2-a.ok.claim")
 	d.open(pdf, d.list(pdf, 1)[0])
-	d.upload(3, "a.pdf")
-	d.drain(pdf, 1, "a.pdf", "a.xml")
+	d.upload(0, "a.pdf")
+	d.drain(pdf, 1, "a.pdf")
 }

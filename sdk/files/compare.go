@@ -12,14 +12,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// claim renames the file to the claimed name, if it does not have that name yet.
-func (s *source) claim(ctx context.Context, l listed) error {
-	if l.group != nil {
-		return s.claimGroup(ctx, l)
-	}
-	return s.claimFile(ctx, l)
-}
-
+// claimFile renames the file to the claimed name, if it does not have that name yet.
 func (s *source) claimFile(ctx context.Context, l listed) error {
 	claimed, err := s.claims.Path(l.name, s.versioned(l))
 	if err != nil {

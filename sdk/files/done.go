@@ -21,17 +21,16 @@ type doneFiles struct {
 	before, behind string
 	ignoreCase     bool
 
-	mu sync.Mutex
-	// spelled holds, by directory and file, the done files in the last listing whose case
-	// differs from the property's.
-	spelled map[string]map[string]string
+	// spelled holds the last doneIndex of each directory in which the case of a done file may differ
+	// from the property's.
+	spelled sync.Map
 }
 
 func parseDone(text string, ignoreCase bool) *doneFiles {
 	if text == "" {
 		return nil
 	}
-	d := &doneFiles{text: text, ignoreCase: ignoreCase, spelled: map[string]map[string]string{}}
+	d := &doneFiles{text: text, ignoreCase: ignoreCase}
 	for _, placeholder := range []string{doneName, doneStem} {
 		if before, after, ok := strings.Cut(text, placeholder); ok {
 			d.own, d.before, d.behind = true, before, after
@@ -42,13 +41,19 @@ func parseDone(text string, ignoreCase bool) *doneFiles {
 
 // of returns the name of a file's done file, in the case that the property uses.
 func (d *doneFiles) of(base string) string {
-	stem := strings.TrimSuffix(base, path.Ext(base))
-	return strings.NewReplacer(doneName, base, doneStem, stem).Replace(d.text)
+	if strings.Contains(d.text, doneStem) {
+		return d.before + strings.TrimSuffix(base, path.Ext(base)) + d.behind
+	}
+	return strings.Replace(d.text, doneName, base, 1)
 }
 
 // missing returns the reason for rejecting a file that has no done file.
 func (d *doneFiles) missing(base string) string {
 	return fmt.Sprintf("done_file %q is missing", d.of(base))
+}
+
+func lacksDoneFile(reason string) bool {
+	return strings.HasPrefix(reason, "done_file") && strings.HasSuffix(reason, "is missing")
 }
 
 // is reports whether base names a done file, whether or not the matching data file exists.
@@ -125,25 +130,12 @@ func (r doneIndex) usedBy(base string) (names []string) {
 	return append(names, r.handovers[strings.ToLower(r.done.of(base))]...)
 }
 
-// remember records the spelling of a directory's done files so that they can be deleted after
-// delivery.
-func (d *doneFiles) remember(dir string, r doneIndex, files []Name) {
-	if !d.own || !d.ignoreCase {
-		return
-	}
-	spelled := map[string]string{}
-	for _, n := range files {
-		base := path.Base(n.Path)
-		if there, ok := r.by(base); ok && n.Rejected == "" && there != d.of(base) {
-			spelled[base] = there
-		}
-	}
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if len(spelled) == 0 {
-		delete(d.spelled, dir)
+// remember keeps a directory's index for [Filter.DoneFile].
+func (d *doneFiles) remember(dir string, r doneIndex) {
+	if len(r.folded) == 0 {
+		d.spelled.Delete(dir)
 	} else {
-		d.spelled[dir] = spelled
+		d.spelled.Store(dir, r)
 	}
 }
 
@@ -154,10 +146,10 @@ func (f *Filter) DoneFile(name string) string {
 		return ""
 	}
 	dir, base := path.Split(name)
-	f.done.mu.Lock()
-	defer f.done.mu.Unlock()
-	if there := f.done.spelled[strings.TrimSuffix(dir, "/")][base]; there != "" {
-		return dir + there
+	if index, ok := f.done.spelled.Load(strings.TrimSuffix(dir, "/")); ok {
+		if there, ok := index.(doneIndex).by(base); ok {
+			return dir + there
+		}
 	}
 	return dir + f.done.of(base)
 }

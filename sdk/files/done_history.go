@@ -1,145 +1,109 @@
 package files
 
 import (
-	"maps"
-	"path"
-	"slices"
+	"cmp"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
-// reasonStaleDone is the reason for skipping a file whose done file may be left over.
-const reasonStaleDone = "its done file may belong to an earlier upload; if the file is complete, write the done file again"
-
-// doneHistory remembers how done files have been used. A done file outlives a file that it released
-// if that file is overwritten, if others still need it, if it cannot be deleted, or after a crash.
-// It must not release the next upload of that name.
-// Only listings use doneHistory, and they do not overlap.
+// doneHistory remembers the file versions that each done file has released. That identifies a later
+// upload whose modification time is preserved, coarse or unknown. Only listings use it, and they do
+// not overlap.
 type doneHistory struct {
-	byName map[string]*doneUse
-	// listings counts the successful listings.
-	listings int
+	// current is from the listing in progress, and previous from the last successful one.
+	current, previous map[string]*doneUse
 }
 
-// doneUse is the history of one version of a done file.
-type doneUse struct {
-	// Only listings use these fields.
-	version  listed
-	listedIn int
-	sharers  int
-	// uncertain means that another process may have used the done file. Only modification times
-	// can then identify a later upload.
-	uncertain bool
-	// released holds the versions that the done file belongs to, by name. outdated means that one of
-	// them has been replaced.
-	released map[string]*releasedVersion
-	outdated bool
-
-	mu sync.Mutex
-	// taken holds the handoverTag of each file that this process has removed or claimed, by name.
-	taken map[string]string
-	// retired means that the done file has been deleted or renamed, and stuck that it cannot be.
-	retired, stuck bool
-}
-
-// listed records that a done file still exists. It reports whether its version is needed even if
-// it releases no selected file.
+// listed keeps the history of an entry that still exists, and reports whether it is a done file
+// that awaits retirement.
 func (h *doneHistory) listed(name string) bool {
-	u := h.byName[name]
+	u := cmp.Or(h.current[name], h.previous[name])
 	if u == nil {
-		return h.listings == 0
+		return false
 	}
-	u.listedIn = h.listings
+	h.current[name] = u
 	return u.awaitsRetirement()
 }
 
-// useOf returns the history of a done file that applies to the given number of files.
-func (h *doneHistory) useOf(done listed, sharers int) *doneUse {
-	if h.byName == nil {
-		h.byName = map[string]*doneUse{}
+// useOf returns the history of this version of a done file.
+func (h *doneHistory) useOf(done listed) *doneUse {
+	u := h.current[done.name]
+	known := u != nil && u.done.stamp == done.stamp && u.done.sameVersion(done)
+	if !known || u.retired.Load() {
+		u = &doneUse{done: done, released: map[string]*releasedVersion{}}
+		h.current[done.name] = u
 	}
-	u := h.byName[done.name]
-	switch {
-	case u == nil || u.isRetired() || handoverTag(u.version) != handoverTag(done):
-		u = &doneUse{version: done}
-	case u.version.stamp != done.stamp: // a copy with the same time, or only new attributes
-		u = &doneUse{version: done, uncertain: u.uncertain || u.outdated || len(u.takenNames()) > 0}
-	}
-	u.uncertain = u.uncertain || sharers+len(u.takenNames()) < u.sharers
-	u.listedIn, u.sharers = h.listings, max(u.sharers, sharers)
-	h.byName[done.name] = u
 	return u
 }
 
 // endListing forgets the done files that the listing did not have.
 func (h *doneHistory) endListing() {
-	maps.DeleteFunc(h.byName, func(_ string, u *doneUse) bool { return u.listedIn != h.listings })
-	h.listings++
+	*h = doneHistory{current: map[string]*doneUse{}, previous: h.current}
+}
+
+// doneUse is the history of one version of a done file.
+type doneUse struct {
+	done listed
+	// retired means that the done file has been deleted or renamed, and stuck that it cannot be.
+	retired, stuck atomic.Bool
+
+	mu       sync.Mutex
+	released map[string]*releasedVersion // by listed path
+}
+
+// releasedVersion is the version of a data file that a done file belongs to.
+type releasedVersion struct {
+	file  listed
+	since time.Time
+	// Until it is stable, the version may predate the done file, because listings are not atomic.
+	stable bool
+	// taken means that this process has claimed or removed the file.
+	taken bool
+}
+
+// observe records a listed file that is not newer than the done file. It returns how long the file
+// has been unchanged, and whether it replaces the version that the done file belongs to.
+func (u *doneUse) observe(l listed, now time.Time, stableFor time.Duration) (age time.Duration, replaced bool) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if v := u.released[l.at]; v != nil {
+		sameBytes := l.size == v.file.size && l.tag == v.file.tag
+		timeWasCached := sameBytes && l.modified.After(v.file.modified)
+		vagueTime := l.coarse || l.modified.IsZero()
+		switch {
+		case v.taken:
+			return now.Sub(v.since), !l.sameVersion(v.file)
+		case sameBytes && sameMoment(v.file.modified, l.modified):
+			v.stable = now.Sub(v.since) >= stableFor
+			return now.Sub(v.since), false
+		case v.stable && !timeWasCached, vagueTime && l.size < v.file.size:
+			return 0, true
+		}
+	}
+	u.released[l.at] = &releasedVersion{file: l, since: now}
+	return 0, false
 }
 
 func (u *doneUse) take(l listed) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	if u.taken == nil {
-		u.taken = map[string]string{}
+	u.released[l.at] = &releasedVersion{file: l, taken: true}
+}
+
+// taken returns the names of the taken files, by listed path.
+func (u *doneUse) taken() map[string]string {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	names := map[string]string{}
+	for at, v := range u.released {
+		if v.taken {
+			names[at] = v.file.name
+		}
 	}
-	u.taken[l.name] = handoverTag(l)
-}
-
-// tookEarlier reports whether the done file has released another version of the file.
-func (u *doneUse) tookEarlier(l listed) bool {
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	tag, ok := u.taken[l.name]
-	return ok && tag != handoverTag(l)
-}
-
-func (u *doneUse) takenNames() []string {
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	return slices.Collect(maps.Keys(u.taken))
-}
-
-func (u *doneUse) noteRetirement(err error) {
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	u.retired, u.stuck = err == nil, isLastingRefusal(err)
-}
-
-func (u *doneUse) isRetired() bool {
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	return u.retired
+	return names
 }
 
 func (u *doneUse) awaitsRetirement() bool {
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	return len(u.taken) > 0 && !u.retired && !u.stuck
-}
-
-// applyHistory looks up the history of a group's done file, and returns the files that are not later
-// uploads.
-func (s *source) applyHistory(g *doneGroup, sharing []listed, now time.Time) []listed {
-	g.use = s.doneHistory.useOf(g.done, len(sharing))
-	if _, handover := parseHandover(path.Base(g.done.name)); handover {
-		return sharing
-	}
-	// Claims survive a crash, but a group that is too large for a handover keeps its done file.
-	if !s.Taking.Claim && s.doneHistory.listings == 0 || !s.fitsHandover(g, len(sharing)-1) {
-		g.use.uncertain = true
-	}
-	// No file is delivered sooner than this after its done file, so an older one is not a later upload.
-	limit := g.done.modified.Add(max(s.Taking.StableFor.D(), time.Second))
-	// A kept file may have been delivered long ago, and omitting it would erase the record of that.
-	compareTimes := g.use.uncertain && s.Taking.AfterDelivery != AfterKeep
-	g.stale = map[string]bool{}
-	return slices.DeleteFunc(sharing, func(l listed) bool {
-		newer := !g.done.modified.IsZero() && l.modified.After(limit)
-		stableFor := max(s.stableFor(l), s.Selection.MinAge.D(), time.Second)
-		if l.at == l.name && (g.use.tookEarlier(l) || compareTimes && newer || g.use.observe(l, now, stableFor)) {
-			g.stale[l.at] = true
-		}
-		return g.stale[l.at]
-	})
+	return !u.retired.Load() && !u.stuck.Load() && len(u.taken()) > 0
 }

@@ -1,6 +1,8 @@
 package files_test
 
 import (
+	"context"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -38,7 +40,8 @@ func TestDoneFileDoesNotReleaseAnOverwrite(t *testing.T) {
 			"listed once":              {polls: 1, second: 30, size: 20},
 			"truncated immediately":    {polls: 1, second: 1, size: 5},
 			"listed during the upload": {polls: 1, size: 20, released: true},
-			"parallel upload":          {polls: 1, second: 1, size: 20, released: true},
+			"parallel upload":          {polls: 1, second: 1, size: 20},
+			"between two polls":        {second: 1, size: 20},
 			"cached time":              {polls: 2, size: 10, released: true},
 		} {
 			t.Run(mode+", "+name, func(t *testing.T) {
@@ -77,6 +80,12 @@ func TestDoneFileDoesNotReleaseAnOverwrite(t *testing.T) {
 
 func (d doneFolder) checkHeld(src sdk.PolledSource) {
 	d.t.Helper()
+	if items, _ := src.List(d.t.Context()); len(items) == 1 && items[0].Kept {
+		if _, err := src.Open(d.t.Context(), items[0]); !sdk.IsBusy(err) {
+			d.t.Errorf("opening the kept file returned %v, want a busy error", err)
+		}
+		return
+	}
 	d.list(src, 0)
 	omitted := slices.Collect(src.(sdk.Omitter).Omitted())
 	if !slices.ContainsFunc(omitted, func(o sdk.Omission) bool { return o.Name == "a.xml" && !o.Unwanted }) {
@@ -96,5 +105,48 @@ func TestDoneFileOfAnOverwriteOutlivesASibling(t *testing.T) {
 	if err := src.Settle(t.Context(), pdf); err != nil {
 		t.Fatal(err)
 	}
+	d.drain(src, 1)
+}
+
+// An unlisted file would lose the record of its delivery, and be sent again.
+func TestHeldFileStaysListedIfItIsKept(t *testing.T) {
+	for _, retake := range []string{files.RetakeChanged, files.RetakeNever} {
+		d := doneFolder{newDisk(t), t}
+		src := d.location("xml", keepFiles, func(l *files.Location) { l.Taking.Retake = retake })
+		d.upload(1, "a.ok")
+		d.upload(2, "a.xml")
+		d.list(src, 1)
+		d.checkHeld(src)
+		d.upload(2, "a.ok")
+		d.deliver(src)
+	}
+}
+
+// minuteFolder lists times to the minute, as an FTP server without MDTM does.
+type minuteFolder struct{ folder }
+
+func (f minuteFolder) List(ctx context.Context, dir string) ([]fs.FileInfo, error) {
+	entries, err := f.folder.List(ctx, dir)
+	for i, e := range entries {
+		entries[i] = files.Info{Base: e.Name(), Bytes: e.Size(), Modified: e.ModTime().Truncate(time.Minute), Minutes: true}
+	}
+	return entries, err
+}
+
+func TestDoneFileWithCoarseTimes(t *testing.T) {
+	d := doneFolder{newDisk(t), t}
+	l := files.Location{Protocol: "ftp", Directory: ".", Taking: files.PickupOptions{AfterDelivery: files.AfterDelete}}
+	l.Selection = files.Selection{Pattern: "*", DoneFile: "{{stem}}.ok"}
+	src, err := files.NewSource(l, minuteFolder{folder{d.dir}}, env(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+	d.upload(1, "a.xml", "a.ok")
+	d.list(src, 1)
+	d.writeXML(30, 1) // only the size shows the overwrite
+	d.checkHeld(src)
+	d.writeXML(60, 20)
+	d.checkHeld(src)
+	d.upload(2, "a.ok")
 	d.drain(src, 1)
 }

@@ -52,7 +52,8 @@ func (s *source) examineChanges(ctx context.Context, x *sdk.Examination, items [
 	before := make(map[string]listed, len(items))
 	for _, item := range items {
 		l, err := listedOf(item)
-		if err != nil || item.StableFor == 0 || l.modified.IsZero() {
+		unaffected := item.StableFor == 0 || l.modified.IsZero()
+		if err != nil || unaffected {
 			return err
 		}
 		if first.IsZero() || l.modified.Before(first) {
@@ -63,7 +64,8 @@ func (s *source) examineChanges(ctx context.Context, x *sdk.Examination, items [
 		}
 		before[l.name] = l
 	}
-	if len(items) == 0 || last.Sub(first) > clockSpread || time.Since(first).Abs() > zoneMax || !pause.For(ctx, relistDelay) {
+	realTimes := len(items) == 0 || last.Sub(first) > clockSpread || time.Since(first).Abs() > zoneMax
+	if realTimes || !pause.For(ctx, relistDelay) {
 		return context.Cause(ctx)
 	}
 	again, err := s.List(ctx)

@@ -78,7 +78,7 @@ func (f *Filter) kind(name, reason string) (same string, unwanted bool) {
 		}
 	}
 	switch {
-	case strings.HasPrefix(reason, "done_file") && strings.HasSuffix(reason, "is missing"):
+	case lacksDoneFile(reason):
 		return fmt.Sprintf("waiting for the done file (done_file %q)", f.selection.DoneFile), false
 	case strings.Contains(reason, "max_size is"):
 		return fmt.Sprintf("larger than max_size (%d bytes)", f.selection.MaxSize), false

@@ -63,7 +63,8 @@ func (r *fileReader) givenOnce(gone error) error {
 		if e == nil {
 			continue
 		}
-		if e.Name() == path.Base(r.path) || l.is(e) && !s.seen.before(dir, e.Name(), r.opened) {
+		renamed := l.is(e) && !s.seen.before(dir, e.Name(), r.opened)
+		if e.Name() == path.Base(r.path) || renamed {
 			return gone
 		}
 	}

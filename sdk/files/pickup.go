@@ -77,7 +77,7 @@ func (t PickupOptions) Problems(directory string) []error {
 	}
 	if !keep && t.RetakeInterval.D() != 0 {
 		problem("retake_interval", "has no effect with after_delivery: %s; set after_delivery: keep", t.AfterDelivery)
-	} else if d := t.RetakeInterval.D(); d < 0 || d > 0 && d < time.Second {
+	} else if d := t.RetakeInterval.D(); d != 0 && d < time.Second {
 		problem("retake_interval", "is %v; must be 0s (disabled) or at least 1s", d)
 	}
 	return errs
@@ -152,7 +152,7 @@ func (t PickupOptions) Target(directory, name string, item sdk.Item, now time.Ti
 }
 
 func usable(r rune) rune {
-	if r < ' ' || r == 0x7f || r == '/' || r == '\\' {
+	if r < ' ' || strings.ContainsRune("\x7f/\\", r) {
 		return '_'
 	}
 	return r

@@ -30,6 +30,9 @@ func (s *source) Open(ctx context.Context, item sdk.Item) (*sdk.Content, error) 
 	if err != nil {
 		return nil, err
 	}
+	if l.held {
+		return nil, sdk.Busy(errors.New(reasonStaleDone))
+	}
 	properties, err := s.doneContext(ctx, l)
 	if err != nil {
 		return nil, err
@@ -73,12 +76,14 @@ type fileReader struct {
 func (r *fileReader) open() error {
 	s, l := r.source, r.listed
 	if s.Taking.Claim {
-		if err := s.claim(r.ctx, l); err != nil {
+		if err := s.claimGroup(r.ctx, l); err != nil {
 			return err
 		}
 	}
 	// For a small file, the check after reading is enough.
-	if s.Near || !s.Far && l.size > resumeFrom || r.n > 0 || s.Far && s.Taking.Claim {
+	worthwhile := s.Near || !s.Far && l.size > resumeFrom
+	required := r.n > 0 || s.Far && s.Taking.Claim
+	if worthwhile || required {
 		if err := s.checkUnchanged(r.ctx, l); err != nil {
 			return err
 		}
@@ -127,7 +132,8 @@ func (r *fileReader) Read(p []byte) (n int, err error) {
 // never be spliced.
 func (r *fileReader) resume(broke error) error {
 	changesUnseen := r.listed.coarse || r.listed.tag == "" && r.source.Taking.StableFor.D() < 2*r.source.TimePrecision
-	if isRefusal(broke) || r.n < resumeFrom || changesUnseen {
+	startsOver := r.n < resumeFrom || changesUnseen
+	if isRefusal(broke) || startsOver {
 		return broke
 	}
 	_ = r.file.Close() // already failed

@@ -248,8 +248,8 @@ func (f *Filter) rejects(file File, now time.Time) string {
 	if why := f.RejectsName(file.Name); why != "" {
 		return why
 	}
-	if most := f.selection.MaxSize; most > 0 && file.Size > most {
-		return fmt.Sprintf("size is %d bytes, and max_size is %d", file.Size, most)
+	if f.tooLarge(file.Size) {
+		return fmt.Sprintf("size is %d bytes, and max_size is %d", file.Size, f.Limit())
 	}
 	least := f.selection.MinAge.D()
 	if least == 0 {
@@ -263,6 +263,8 @@ func (f *Filter) rejects(file File, now time.Time) string {
 	}
 	return ""
 }
+
+func (f *Filter) tooLarge(size int64) bool { return f.Limit() > 0 && size > f.Limit() }
 
 // Limit returns the maximum number of bytes to read from one file, or 0 for no limit.
 func (f *Filter) Limit() int64 { return f.selection.MaxSize }

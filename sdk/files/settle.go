@@ -15,7 +15,8 @@ import (
 // at once, the call that gets a connection settles the files of all waiting calls.
 func (s *source) Settle(ctx context.Context, item sdk.Item) error {
 	l, err := listedOf(item)
-	if err == nil && s.Taking.Claim && l.group != nil && l.at != l.name {
+	provisional := l.group != nil && l.claimed()
+	if s.Taking.Claim && provisional {
 		err = s.claimGroup(ctx, l) // only the provisional claim shows that its done file is used up
 	}
 	if err != nil {
@@ -95,7 +96,10 @@ func (s *source) settle(ctx context.Context, work []*settlement) ([]error, error
 		if l := work[i].listed; outcomes[i] == nil {
 			s.claims.Forget(l.name, s.versioned(l))
 			s.reads.Remove(s.versioned(l))
-			s.removeDone(ctx, l, paths[i])
+			if l.group != nil && !isFinalClaim(paths[i]) { // a final claim has retired its done file
+				l.group.use.take(l)
+				s.retireIfUnused(ctx, l.group)
+			}
 		}
 	}
 	return outcomes, nil

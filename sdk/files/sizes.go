@@ -133,7 +133,8 @@ func (s *source) sizeOf(l listed, version string) int64 {
 	if end, known := s.sizes.of(version); known {
 		return end
 	}
-	if s.IgnoreSizes || l.size == 0 && s.SizeIs == sdk.Listed && !s.sized.Load() {
+	maybeUnknown := l.size == 0 && s.SizeIs == sdk.Listed && !s.sized.Load()
+	if s.IgnoreSizes || maybeUnknown {
 		return -1
 	}
 	return l.size
@@ -146,7 +147,9 @@ func (r *fileReader) check() error {
 		return nil // the read was conditional
 	}
 	asListed := r.n == l.size || l.size < 0 || s.SizeIs == sdk.Estimated
-	if s.Far && asListed && r.resumedAt == 0 && s.Taking.AfterDelivery != AfterKeep {
+	inOnePiece := asListed && r.resumedAt == 0
+	checkedLater := s.Far && s.Taking.AfterDelivery != AfterKeep
+	if inOnePiece && checkedLater {
 		return nil // Settle checks the file
 	}
 	if m, ok := s.server.(Measurer); ok && !asListed {
@@ -156,7 +159,8 @@ func (r *fileReader) check() error {
 	if sdk.IsGone(err) && r.source.GivesOnce {
 		return r.givenOnce(err)
 	}
-	if err != nil || r.n == r.listed.size || r.source.SizeIs != sdk.Listed {
+	endKnown := r.n == r.listed.size || r.source.SizeIs != sdk.Listed
+	if err != nil || endKnown {
 		return err // the SDK compares exact sizes
 	}
 	if r.n < r.listed.size && !r.source.IgnoreSizes {
@@ -203,7 +207,9 @@ func (s *source) sameEnd(ctx context.Context, l listed) error {
 // attempt reserves enough.
 func (r *fileReader) measure() {
 	s := r.source
-	if _, ok := s.server.(Measurer); ok || r.n <= r.listed.size || s.SizeIs != sdk.Listed || r.ctx.Err() != nil {
+	_, measured := s.server.(Measurer)
+	endKnown := measured || r.n <= r.listed.size || s.SizeIs != sdk.Listed
+	if endKnown || r.ctx.Err() != nil {
 		return
 	}
 	end, err := findEnd(r.ctx, s.server, s.path(r.listed), r.n)

@@ -106,10 +106,8 @@ type location struct {
 	settling *settleQueue
 	// archive has the known directories of move_to.
 	archive DirCache
-	// doneLocks serializes the claims of files that share a done file.
-	doneLocks KeyedMutex
-	siblings  siblingAges
-
+	// doneLocks serializes the work on files that share a done file.
+	doneLocks   KeyedMutex
 	doneHistory doneHistory
 }
 
@@ -136,6 +134,7 @@ func NewSource(l Location, server FileSystem, env sdk.Env) (sdk.PolledSource, er
 		l.Keys.Version = versionText
 	}
 	s := &source{location: &location{Location: l, env: env, filter: filter, claims: NewClaims(env), reads: newReadCache()}, server: server}
+	s.doneHistory.current = map[string]*doneUse{}
 	s.claims.readsHandovers = filter.done != nil && filter.done.own
 	s.claims.consumesDone = l.Taking.Claim && s.claims.readsHandovers
 	if _, ok := server.(Sessions); ok {
@@ -160,19 +159,32 @@ type listed struct {
 	stamp    uint64    // see [Stamped]; 0 if unknown
 	tag      string    // see [Tagged]
 	pending  bool      // see [sdk.Item]
+	held     bool      // its done file does not release it
 	// group is set if claiming or removing the file must delete a done file.
 	group *doneGroup
 }
 
+func newListed(name, at string, info fs.FileInfo) listed {
+	return listed{name: name, at: at, size: info.Size(), modified: info.ModTime(), coarse: isCoarse(info), stamp: stampOf(info), tag: tagOf(info)}
+}
+
+func (l listed) claimed() bool { return l.at != l.name }
+
+func (l listed) sameVersion(other listed) bool {
+	return l.size == other.size && l.tag == other.tag && l.modified.Equal(other.modified)
+}
+
 // file converts l for the filter.
 func (l listed) file() File {
-	return File{Name: l.name, Size: l.size, Modified: l.modified, Claimed: l.at != l.name}
+	return File{Name: l.name, Size: l.size, Modified: l.modified, Claimed: l.claimed()}
 }
 
 // is reports whether info still describes this version. Attributes that the server does not
 // report are ignored.
 func (l listed) is(info fs.FileInfo) bool {
-	if !info.Mode().IsRegular() || tagOf(info) != l.tag || info.Size() != l.size && info.Size() >= 0 && l.size >= 0 {
+	resized := info.Size() != l.size && info.Size() >= 0 && l.size >= 0
+	replaced := !info.Mode().IsRegular() || tagOf(info) != l.tag
+	if replaced || resized {
 		return false
 	}
 	now, was := info.ModTime(), l.modified
@@ -192,7 +204,8 @@ func (s *source) join(name string) string { return path.Join(s.Directory, name) 
 // its name.
 func (s *source) versioned(l listed) string {
 	modified := l.modified
-	if l.coarse && !modified.IsZero() && s.Taking.AfterDelivery == AfterKeep {
+	losesTimeOfDay := l.coarse && !modified.IsZero()
+	if losesTimeOfDay && s.Taking.AfterDelivery == AfterKeep {
 		// Use the date in the server's time zone, because a bare date parses as midnight there.
 		year, month, day := modified.Date()
 		modified = time.Date(year, month, day, 0, 0, 0, 0, time.UTC)
@@ -253,7 +266,9 @@ func (s *source) list(ctx context.Context) ([]sdk.Item, error) {
 // cachedItem returns the file's item from the last listing if the file is unchanged, which is
 // the common case with after_delivery: keep. Otherwise it builds a new item.
 func (s *source) cachedItem(l listed, now time.Time) sdk.Item {
-	if item, ok := s.last[l.name]; ok && item.Handle == l && s.Taking.RetakeInterval == 0 && item.Size == l.size && !s.sizes.any() {
+	item := s.last[l.name]
+	unchanged := item.Handle == l && item.Size == l.size && !s.sizes.any()
+	if unchanged && s.Taking.RetakeInterval == 0 {
 		return item
 	}
 	return s.item(l, now)
@@ -261,7 +276,6 @@ func (s *source) cachedItem(l listed, now time.Time) sdk.Item {
 
 // walk returns the files in the directory and its subdirectories that pass the filter.
 func (s *source) walk(ctx context.Context, now time.Time) (taken []listed, err error) {
-	s.siblings.startListing()
 	err = s.filter.Walk(ctx, func(ctx context.Context, dir string) ([]string, error) {
 		if archive, err := s.isArchive(ctx, dir); archive || err != nil {
 			return nil, err
@@ -271,20 +285,30 @@ func (s *source) walk(ctx context.Context, now time.Time) (taken []listed, err e
 			return nil, err
 		}
 		found, below, err := s.sift(ctx, dir, entries, now)
-		if err == nil && s.claims.consumesDone {
-			found, err = s.groupByDoneFile(ctx, dir, entries, found, now)
-		} else if err == nil && s.claims.readsHandovers {
-			found, err = s.attachDoneFiles(ctx, dir, entries, found, now)
+		if err == nil && s.claims.readsHandovers {
+			err = s.applyDoneFiles(ctx, dir, entries, found, now)
 		}
 		if err != nil {
 			return nil, err
 		}
-		found = slices.DeleteFunc(found, func(l listed) bool { return s.filter.Rejects(l.file(), now) != "" })
-		pending, err := s.pendingFiles(ctx, dir, entries, found)
-		taken = append(append(taken, found...), pending...)
-		return below, err
+		taken = slices.Grow(taken, len(found))
+		for _, l := range found {
+			l.pending = l.pending || s.filter.Rejects(l.file(), now) != ""
+			if !l.pending || s.keepsPlace(l) {
+				taken = append(taken, l)
+			}
+		}
+		return below, nil
 	}, func(string) bool { return false })
 	return taken, err
+}
+
+// keepsPlace reports whether a file that is not ready is listed anyway. An ordered location lists
+// those that only wait for their done file or for min_age.
+func (s *source) keepsPlace(l listed) bool {
+	neverOldEnough := s.Selection.MinAge > 0 && l.modified.IsZero()
+	waits := !l.claimed() && !neverOldEnough && !s.filter.tooLarge(l.size)
+	return waits && s.env.Ordered && !s.env.Examining
 }
 
 // isArchive reports whether dir is the move_to directory under any of its names. Files there
@@ -362,7 +386,8 @@ func (s *source) sift(ctx context.Context, dir string, entries []fs.FileInfo, no
 	var possible []Name
 	infos := regular[:0]
 	for i, n := range s.filter.Sift(dir, names, s.claims) {
-		if n.Rejected == "" {
+		waitsInOrder := s.env.Ordered && lacksDoneFile(n.Rejected)
+		if n.Rejected == "" || waitsInOrder {
 			possible, infos = append(possible, n), append(infos, regular[i])
 		} else if err := s.releaseClaim(ctx, n); err != nil {
 			s.filter.Skip(n.Path, "claimed under earlier settings, and the claim cannot be released; restore the file's original name manually")
@@ -384,7 +409,9 @@ func (s *source) sift(ctx context.Context, dir string, entries []fs.FileInfo, no
 		if info.Size() > 0 {
 			s.sized.Store(true)
 		}
-		taken = append(taken, listed{name: n.Path, at: n.At, size: info.Size(), modified: info.ModTime(), coarse: isCoarse(info), stamp: stampOf(info), tag: tagOf(info)})
+		l := newListed(n.Path, n.At, info)
+		l.pending = n.Rejected != ""
+		taken = append(taken, l)
 	}
 	return taken, below, nil
 }

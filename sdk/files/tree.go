@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"path"
+	"slices"
 	"strings"
 )
 
@@ -28,10 +29,12 @@ type Name struct {
 // caller can skip requesting the size and time of rejected files. claims may be nil for a
 // location that has never claimed files.
 func (f *Filter) Sift(dir string, names []string, claims *Claims) []Name {
-	var released doneIndex
+	var index doneIndex
 	if f.done != nil {
-		released = f.done.among(names)
+		index = f.done.among(names)
+		f.done.remember(dir, index)
 	}
+	readsHandovers := claims != nil && claims.readsHandovers
 	sifted := make([]Name, len(names))
 	prefix := ""
 	if dir != "" {
@@ -44,10 +47,11 @@ func (f *Filter) Sift(dir string, names []string, claims *Claims) []Name {
 			n.Rejected = f.RejectsName(original)
 		}
 		// A claimed file had its done file when it was claimed.
-		if n.Rejected == "" && f.done != nil && original == base {
-			_, ok := released.by(base)
-			if !ok && claims != nil && claims.readsHandovers {
-				ok = len(released.usedBy(base)) > 0 // the source checks the file's version
+		needsDone := f.done != nil && original == base
+		if n.Rejected == "" && needsDone {
+			_, ok := index.by(base)
+			if !ok && readsHandovers {
+				ok = len(index.usedBy(base)) > 0 // the source checks the file's version
 			}
 			if !ok {
 				n.Rejected = f.done.missing(base)
@@ -55,9 +59,6 @@ func (f *Filter) Sift(dir string, names []string, claims *Claims) []Name {
 		}
 		f.reject(n.Path, n.Rejected)
 		sifted[i] = n
-	}
-	if f.done != nil {
-		f.done.remember(dir, released, sifted)
 	}
 	return sifted
 }
@@ -108,10 +109,5 @@ func (f *Filter) rejectsDirectory(base string) bool {
 	if f.selection.IgnoreCase {
 		base = strings.ToLower(base)
 	}
-	for _, pattern := range f.excludeDirectories {
-		if matches(pattern, base) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(f.excludeDirectories, func(pattern string) bool { return matches(pattern, base) })
 }

@@ -38,9 +38,11 @@ func (s *source) unchangedItems(taken []listed) map[string]sdk.Item {
 					}
 				}
 			}
-			item, known = renamed[strings.ToLower(l.name)]
+			item = renamed[strings.ToLower(l.name)]
 		}
-		if was, ok := item.Handle.(listed); known && ok && l.tag == "" && was.size == l.size && sameMoment(was.modified, l.modified) {
+		was, ok := item.Handle.(listed)
+		alike := ok && l.tag == "" && was.size == l.size
+		if alike && sameMoment(was.modified, l.modified) {
 			item.Handle = l
 			found[l.name] = item
 		}
