@@ -8,8 +8,8 @@
 - case: ordered-with-stray-file
   releases: [0.1.0, 0.2.0, 0.3.0]
   open_regression: >-
-    A file that never gets a done file blocks every file behind it. No alert is raised until attention_after
-    has passed.
+    A file that never gets a done file blocks every file behind it. An alert names it once it is ten
+    minutes old.
   diff: |
     - out/1.txt #1: "order 1"
     - out/2.txt #2: "order 2"

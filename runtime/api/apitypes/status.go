@@ -317,6 +317,9 @@ type LocationStatus struct {
 	Steps *StepsStatus `json:"steps,omitempty"`
 }
 
+// ReasonSuffixStray ends the reason of items that wait behind an abandoned one in an ordered location.
+const ReasonSuffixStray = ", which is old and still not ready; complete it, remove it or add it to exclude"
+
 // Left is a group of items that remain at the source for the same reason.
 type Left struct {
 	Reason string `json:"reason"`

@@ -2,7 +2,10 @@ package intake
 
 import (
 	"strings"
+	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -27,6 +30,8 @@ type heldBack struct {
 	current, previous map[place]int
 	// oldest holds each lane's longest-held item so far in this listing.
 	oldest map[string]blocker
+	// stray holds the names of the held items that are unlikely to become ready.
+	stray map[string]bool
 }
 
 type blocker struct {
@@ -61,6 +66,7 @@ func (t *heldBack) firstListed(item place) int {
 	if t.current == nil {
 		t.current = map[place]int{}
 		t.oldest = map[string]blocker{}
+		t.stray = map[string]bool{}
 	}
 	first, ok := t.previous[item]
 	if !ok {
@@ -72,11 +78,24 @@ func (t *heldBack) firstListed(item place) int {
 
 const reasonSuffixNotReady = ", which is not ready yet"
 
+// strayAge is the time since its last modification after which a held item counts as abandoned.
+const strayAge = 10 * time.Minute
+
+func isOld(item *adapterpb.Item, now time.Time) bool {
+	text, _ := itemcontext.Find(item.GetContext(), "modified")
+	modified, err := time.Parse(time.RFC3339Nano, text)
+	return err == nil && now.Sub(modified) >= strayAge
+}
+
 // addHeld records the held-back items that precede the items of a chunk.
 func (s *listing) addHeld(l *adapterpb.Listing) {
+	// An item that only waits for stable_for becomes ready on its own, however old it is.
+	mayBeStuck := len(s.backlog.LeftOut()) > 0
 	for _, item := range l.GetHeldBack() {
 		if s.cfg.Ordered && !isDecided(s.fates.byKey[item.GetKey()]) {
-			s.order.Held(s.cfg.placeOf(item))
+			at := s.cfg.placeOf(item)
+			s.order.Held(at)
+			s.order.stray[at.Name] = mayBeStuck && isOld(item, s.backlog.now())
 		}
 	}
 }
@@ -96,9 +115,11 @@ func (s *listing) waitsForHeld(item *adapterpb.Item, a items.Action) bool {
 	blocker := s.order.Ready(s.cfg.placeOf(item))
 	switch i := s.backlog.items[item.GetKey()]; {
 	case i == nil:
+	case s.order.stray[blocker]:
+		s.backlog.setReason(i, "held behind "+blocker+apitypes.ReasonSuffixStray)
 	case blocker != "":
 		s.backlog.setReason(i, "held behind "+blocker+reasonSuffixNotReady)
-	case strings.HasSuffix(i.why, reasonSuffixNotReady):
+	case strings.HasSuffix(i.why, reasonSuffixNotReady), strings.HasSuffix(i.why, apitypes.ReasonSuffixStray):
 		s.backlog.setReason(i, "")
 	}
 	return blocker != ""
