@@ -35,19 +35,13 @@ const (
 // errReassigned means that a message number or UIDL now refers to another email.
 var errReassigned = errors.New("the server has renumbered its emails; deletion is retried after the next poll")
 
-// checkpointer is the part of [sdk.Env] that passes state to the next owner.
-type checkpointer interface {
-	LoadCheckpoint(ctx context.Context) ([]byte, error)
-	SaveCheckpoint(ctx context.Context, data []byte) error
-}
-
 // identities records which email each key refers to.
 type identities struct {
 	byKey map[string]identity
 	// reused means that the server reuses UIDLs.
 	reused bool
 
-	store         checkpointer
+	store         mail.Checkpointer
 	loaded, saved bool
 }
 
@@ -246,6 +240,9 @@ func (ids *identities) load(ctx context.Context) error {
 	data, err := ids.store.LoadCheckpoint(ctx)
 	if err != nil || len(data) == 0 {
 		return err
+	}
+	if mail.IsIndex(data) {
+		return nil
 	}
 	var c checkpoint
 	if err := json.Unmarshal(data, &c); err != nil {

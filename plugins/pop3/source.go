@@ -76,7 +76,8 @@ func openSource(ctx context.Context, p receiveProperties, env sdk.Env) (sdk.Poll
 	if err := p.Prepare(ctx, &p.Tokens); err != nil {
 		return nil, err
 	}
-	return p.Source(newSource(p, env, idleTimeout), env.Log), nil
+	s := newSource(p, env, idleTimeout)
+	return p.Source(s, s, env.Log), nil
 }
 
 func newSource(p receiveProperties, env sdk.Env, idle time.Duration) *source {

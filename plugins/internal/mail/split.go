@@ -45,11 +45,12 @@ type Mailbox interface {
 }
 
 // Source returns box itself or, with split, a source whose items are the selected parts.
-func (d PartOptions) Source(box Mailbox, log *slog.Logger) sdk.PolledSource {
+func (d PartOptions) Source(box Mailbox, store Checkpointer, log *slog.Logger) sdk.PolledSource {
 	if d.Split == SplitNone || d.Split == "" {
 		return box
 	}
 	s := &splitSource{PartOptions: d, box: box, log: log, mails: map[string]*mailState{}, removed: map[string]bool{}, cache: newMailCache()}
+	s.index = &partIndex{store: store, options: d, log: log}
 	if batcher, ok := box.(sdk.Batcher); ok {
 		return &splitBatchSource{s, batcher}
 	}
@@ -62,6 +63,7 @@ type splitSource struct {
 	box   Mailbox
 	log   *slog.Logger
 	cache *mailCache
+	index *partIndex
 
 	mu    sync.Mutex
 	mails map[string]*mailState // by email key
@@ -100,20 +102,26 @@ type mailState struct {
 	// readCh is a semaphore held while the email is read, so that it is read once for all parts.
 	readCh chan struct{}
 
-	mu    sync.Mutex
-	parts []part // wanted parts; nil until inspected
-	// identity holds the sender and subject, for items that are suspended without being read.
-	identity map[string]string
-	// whole, if not empty, is the reason why the email is delivered as a single item.
-	whole   string
+	mu sync.Mutex
+	outline
 	failed  int // number of failed reads
 	settled map[string]bool
 }
 
+// outline holds what a listing needs to know about an email.
+type outline struct {
+	Parts []part `json:"p"` // wanted parts; nil until inspected
+	// Identity holds the sender and subject, for items that are suspended without being read.
+	Identity map[string]string `json:"i,omitempty"`
+	// Whole, if not empty, is the reason why the email is delivered as a single item.
+	Whole string `json:"w,omitempty"`
+}
+
 // part holds what a listing needs to know about a part.
 type part struct {
-	number, name string
-	size         int64
+	Number string `json:"k"`
+	Name   string `json:"n"`
+	Size   int64  `json:"s"`
 }
 
 // handle locates an item's part. number is empty for the whole email.
@@ -129,9 +137,13 @@ func (d *splitSource) List(ctx context.Context) ([]sdk.Item, error) {
 	if err != nil {
 		return nil, err
 	}
+	d.recall(ctx, mails)
 	gone, err := d.inspectNew(ctx, mails)
 	if err != nil {
 		return nil, err
+	}
+	if d.index.isDue() {
+		d.index.save(ctx, indexWait)
 	}
 	if earlier && !d.isFresh() {
 		// Inspection may have taken a while. Emails that were settled in the meantime must not
@@ -156,6 +168,22 @@ func (d *splitSource) List(ctx context.Context) ([]sdk.Item, error) {
 		d.latest = nil
 	}
 	return items, nil
+}
+
+// recall takes the outlines of emails that an earlier process has read from the index.
+func (d *splitSource) recall(ctx context.Context, mails []sdk.Item) {
+	d.index.listed(ctx, mails)
+	for _, mail := range mails {
+		m := d.known(mail)
+		if m.isKnown() {
+			continue
+		}
+		if o, ok := d.index.find(ctx, d.box, mail); ok {
+			m.mu.Lock()
+			m.outline = o
+			m.mu.Unlock()
+		}
+	}
 }
 
 // inspectNew reads the emails whose parts are not known yet, for at most inspectTime, and
@@ -241,7 +269,7 @@ func (d *splitSource) known(mail sdk.Item) *mailState {
 func (m *mailState) isKnown() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.parts != nil || m.whole != "" || m.failed >= maxInspections
+	return m.Parts != nil || m.Whole != "" || m.failed >= maxInspections
 }
 
 // inspect reads an email and records its parts.
@@ -258,7 +286,8 @@ func (d *splitSource) inspect(ctx context.Context, mail sdk.Item, m *mailState) 
 		}
 		return err
 	}
-	d.learn(m, text.parsed)
+	o := d.learn(m, text.parsed)
+	d.index.add(ctx, d.box, mail, o)
 	return text.Close()
 }
 
@@ -311,24 +340,25 @@ func (d *splitSource) parse(text *bufferedMail) (parseResult, error) {
 }
 
 // learn records which parts of an email are wanted.
-func (d *splitSource) learn(m *mailState, taken parseResult) {
+func (d *splitSource) learn(m *mailState, taken parseResult) outline {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if taken.mail == nil {
-		m.whole = "the email cannot be parsed: " + taken.why
-		return
+		m.Whole = "the email cannot be parsed: " + taken.why
+		return m.outline
 	}
-	m.parts, m.identity = make([]part, len(taken.items)), identity(taken.mail.Header)
+	m.Parts, m.Identity = make([]part, len(taken.items)), identity(taken.mail.Header)
 	for i, l := range taken.items {
 		size := l.part().Size
 		if d.converts(l.part()) {
 			size *= 2 // an estimate; a few characters triple in size
 		}
-		m.parts[i] = part{l.number, l.name, size}
+		m.Parts[i] = part{l.number, l.name, size}
 	}
-	if len(m.parts) == 0 {
-		m.whole = unmatched
+	if len(m.Parts) == 0 {
+		m.Whole = unmatched
 	}
+	return m.outline
 }
 
 // unmatched is the reason for listing an email whole when it has no wanted part.
@@ -341,24 +371,24 @@ func (d *splitSource) itemsOf(m *mailState) []sdk.Item {
 	whole := m.mail
 	whole.Key, whole.Handle = mailKey(m.mail.Key), handle{mail: m}
 	whole.Context = map[string]string{"mail.uid": m.mail.Context["mail.uid"]}
-	maps.Copy(whole.Context, m.identity)
+	maps.Copy(whole.Context, m.Identity)
 	switch {
-	case m.whole == unmatched && d.Unmatched == UnmatchedLeave:
+	case m.Whole == unmatched && d.Unmatched == UnmatchedLeave:
 		return nil
-	case m.whole != "" || m.parts == nil && m.failed >= maxInspections:
+	case m.Whole != "" || m.Parts == nil && m.failed >= maxInspections:
 		return []sdk.Item{whole}
-	case m.parts == nil:
+	case m.Parts == nil:
 		whole.Unopened = true
 		return []sdk.Item{whole}
 	}
-	items := make([]sdk.Item, 0, len(m.parts))
-	for _, p := range m.parts {
+	items := make([]sdk.Item, 0, len(m.Parts))
+	for _, p := range m.Parts {
 		item := m.mail
-		item.Key = partKey(m.mail.Key, p.number)
+		item.Key = partKey(m.mail.Key, p.Number)
 		item.Context = maps.Clone(whole.Context)
-		item.Context["mail.attachment"], item.Context["mail.part"] = p.name, p.number
-		item.Size, item.SizeIs = p.size, sdk.Estimated // the whole email is buffered, so the size is not needed to detect truncation
-		item.Handle = handle{m, p.number}
+		item.Context["mail.attachment"], item.Context["mail.part"] = p.Name, p.Number
+		item.Size, item.SizeIs = p.Size, sdk.Estimated // the whole email is buffered, so the size is not needed to detect truncation
+		item.Handle = handle{m, p.Number}
 		items = append(items, item)
 	}
 	return items
@@ -382,7 +412,7 @@ func partKey(mail, number string) string { return mailKey(mail) + "/" + number }
 func (d *splitSource) Open(ctx context.Context, item sdk.Item) (*sdk.Content, error) {
 	h := item.Handle.(handle)
 	h.mail.mu.Lock()
-	mail, whole := h.mail.mail, h.mail.whole
+	mail, whole := h.mail.mail, h.mail.Whole
 	h.mail.mu.Unlock()
 	uid := mail.Context["mail.uid"]
 	if whole == unmatched && d.Unmatched == UnmatchedSuspend {
@@ -446,8 +476,8 @@ func (d *splitSource) Settle(ctx context.Context, item sdk.Item) error {
 		h.mail.settled[h.number] = true
 	}
 	left := 0
-	for _, p := range h.mail.parts {
-		if !h.mail.settled[p.number] {
+	for _, p := range h.mail.Parts {
+		if !h.mail.settled[p.Number] {
 			left++
 		}
 	}
@@ -470,6 +500,7 @@ func (d *splitSource) Settle(ctx context.Context, item sdk.Item) error {
 
 // Close implements [sdk.PolledSource].
 func (d *splitSource) Close() error {
+	d.index.save(context.Background(), indexCloseWait)
 	d.cache.close()
 	return d.box.Close()
 }

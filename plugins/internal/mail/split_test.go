@@ -17,17 +17,19 @@ import (
 
 // box is an in-memory mailbox.
 type box struct {
-	mails   map[string]string
-	reads   map[string]int
-	lists   int
-	settled []string
-	fail    func(key string) error
+	mails      map[string]string
+	reads      map[string]int
+	lists      int
+	keeps      bool
+	checkpoint []byte
+	settled    []string
+	fail       func(key string) error
 }
 
 func (b *box) List(context.Context) (items []sdk.Item, err error) {
 	b.lists++
 	for key := range b.mails {
-		items = append(items, sdk.Item{Key: key, Size: -1, Context: map[string]string{"mail.uid": key}, Handle: key})
+		items = append(items, sdk.Item{Key: key, Size: -1, Kept: b.keeps, Context: map[string]string{"mail.uid": key}, Handle: key})
 	}
 	slices.SortFunc(items, func(a, b sdk.Item) int { return strings.Compare(a.Key, b.Key) })
 	return items, nil
@@ -85,7 +87,7 @@ func newBox(mails ...string) *box {
 
 func newSplitSource(t *testing.T, b *box, d PartOptions) sdk.PolledSource {
 	t.Helper()
-	s := d.Source(b, slog.New(slog.NewTextHandler(io.Discard, nil)))
+	s := d.Source(b, b, slog.New(slog.NewTextHandler(io.Discard, nil)))
 	t.Cleanup(func() { _ = s.Close() })
 	return s
 }
