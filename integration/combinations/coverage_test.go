@@ -17,6 +17,9 @@ import (
 // excluded lists the keys that the generator never produces, by reason. Each entry is a regular
 // expression for whole keys. An adapter's keys start with ADAPTER.receive or ADAPTER.send.
 var excluded = map[string][]string{
+	"it acts only on items that predate the first deployment; integration/cluster tests it": {
+		`receive_locations\.\*\.start`,
+	},
 	"it only raises an alert at a time of day, and does not change what is delivered": {
 		`receive_locations\.\*\.expect(\..*)?`,
 	},

@@ -60,6 +60,9 @@ type Limits struct {
 	Memory int64 `json:"memory,omitempty" jsonschema:"minimum=33554432" jsonschema_description:"Maximum memory of each adapter or step process, in bytes or with a unit, such as 256MiB. A process that exceeds it is terminated, which counts as a restart. Requires Linux nodes, and disables standby: warm for the host."`
 }
 
+// StartNew is the value of [ReceiveLocation].Start that skips existing items.
+const StartNew = "new"
+
 // ReceiveLocation is one source endpoint.
 type ReceiveLocation struct {
 	Host        string         `json:"host" jsonschema:"minLength=1" jsonschema_description:"Host that runs the location. A deployment without hosts gets a clustered host named main. Default: main."`
@@ -67,6 +70,7 @@ type ReceiveLocation struct {
 	Endpoint    map[string]any `json:"endpoint" jsonschema:"required" jsonschema_description:"The adapter's properties, listed by fairlead adapter describe. Strings may contain ${secret:NAME}, ${env:NAME}, ${file:/path} and ${command:NAME}, which are resolved on the node that runs the location."`
 	Source      string         `json:"source,omitempty" jsonschema_description:"Identity under which the source's items are recorded. When a source moves to a new address, set this to its old identity. By default it is the server and account, such as ftp://orders@ftp.example:21."`
 	Was         string         `json:"was,omitempty" jsonschema_description:"Previous name of this location, whose item records are carried over. Needed when one deployment renames several locations of the same source. For a location that moves here from another application with a changed endpoint, use APPLICATION.NAME."`
+	Start       string         `json:"start,omitempty" jsonschema:"enum=all,enum=new" jsonschema_description:"With new, a new location skips the items that are already at its source, and leaves them there. This happens once, and requires a location that keeps its items after delivery. Default: all."`
 	Schedule    Schedule       `json:"schedule" jsonschema_description:"When the source is polled."`
 	To          []string       `json:"to,omitempty" jsonschema_description:"Send ports that each get every item. If this is not set, the routes apply."`
 	Claims      string         `json:"claims,omitempty" jsonschema_description:"Receive location that holds the files written by a port with claim_check. A claim is then replaced by its file's content, and the file is removed once every port has the message. The named location delivers nothing on its own."`

@@ -38,6 +38,8 @@ var keyVersions = []keyVersion{
 	{5, "receive_locations.*", "steps on_bad_part failed_to reply_from"},
 	{5, "receive_locations.*.steps.*", "step with when files timeout"},
 	{5, "receive_locations.*.on_bad_part", "fail_item fail_part"},
+	{7, "receive_locations.*", "start"},
+	{7, "receive_locations.*.start", "all new"},
 	{2, "receive_locations.*.schedule", "every cron window max_items max_bytes timezone"},
 	{2, "receive_locations.*.on_failure", "suspend hold"},
 	{2, "receive_locations.*.delivery", "exactly-once at-least-once"},

@@ -65,9 +65,18 @@ func (e *Exchange) SetRestored(location, reason string) {
 // Adopt marks every item currently at a location's source as delivered, and calls done once that
 // is committed. The location must be held by SetRestored. Only the first call has an effect.
 func (e *Exchange) Adopt(location string, done func(context.Context)) {
+	e.release(location, (*releaser).adopt, done)
+}
+
+// Skip is like Adopt, but the items are never removed from their source.
+func (e *Exchange) Skip(location string, done func(context.Context)) {
+	e.release(location, (*releaser).skip, done)
+}
+
+func (e *Exchange) release(location string, record func(*releaser, context.Context) bool, done func(context.Context)) {
 	if r := e.receivers.get(location); r != nil && !r.releaser.adopting.Swap(true) {
 		r.tasks.start(func(ctx context.Context) {
-			if r.releaser.adopt(ctx) {
+			if record(r.releaser, ctx) {
 				done(ctx)
 			}
 		})

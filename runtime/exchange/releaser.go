@@ -7,6 +7,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -32,13 +33,14 @@ const (
 // errNotHeld is returned by a survey of a location that has been released.
 var errNotHeld = errors.New("the location is not held")
 
-// releaser surveys and adopts the items of a location that is held after a restore.
+// releaser surveys and adopts the items of a held location.
 type releaser struct {
 	record  string
 	newID   func() string
 	intake  *guardedIntake
 	handler *sources.Handler
 	idle    *idleItems
+	log     *slog.Logger
 
 	adopting atomic.Bool
 	watchers sync.Map // channels of capacity 1 that each receive the next complete listing
@@ -125,28 +127,57 @@ func (r *releaser) preview(ctx context.Context, location string) (*apitypes.Rele
 	return preview, nil
 }
 
-// adopt returns false if ctx is done or the location is released before everything is committed.
+// adopt marks the items at the source as delivered.
+func (r *releaser) adopt(ctx context.Context) bool {
+	listed, err := r.survey(ctx)
+	return err == nil && r.commitAll(ctx, listed, false)
+}
+
+// skip marks the items at the source as skipped.
+func (r *releaser) skip(ctx context.Context) bool {
+	listed, err := r.nextListing(ctx)
+	if err != nil {
+		return false
+	}
+	// A source that expects its items to be settled, such as a cursor, could stall behind them.
+	if slices.ContainsFunc(listed, func(i intake.SourceItem) bool { return !i.StaysAtSource }) {
+		r.log.Error("location stays held: start: new requires a location that keeps all items after delivery")
+		return false
+	}
+	return r.commitAll(ctx, listed, true)
+}
+
+func (r *releaser) unskipped(listed []intake.SourceItem) []intake.SourceItem {
+	defer r.intake.unlock()
+	return r.intake.lock().Fates.Unskipped(listed)
+}
+
+// commitAll returns false if ctx is done or the location is released before everything is committed.
 //
 // The first listing determines which items are adopted. Unstable items are adopted once they
 // become stable. An item whose key changes in the meantime is still being written, so it counts
 // as new.
-func (r *releaser) adopt(ctx context.Context) bool {
-	listed, err := r.survey(ctx)
+func (r *releaser) commitAll(ctx context.Context, listed []intake.SourceItem, skip bool) bool {
+	remaining := r.undecided
+	if skip {
+		remaining = r.unskipped
+	}
 	first := make(map[string]bool, len(listed))
 	for _, item := range listed {
 		first[item.Key] = true
 	}
+	var err error
 	for ; err == nil; listed, err = r.nextListing(ctx) {
 		var changes []*pb.FateChange
 		unstable := false
-		for _, item := range r.undecided(listed) {
+		for _, item := range remaining(listed) {
 			switch {
 			case !first[item.Key] && !item.InFlight:
 			case item.HeldBack:
 				unstable = true
 			default:
-				changes = append(changes, &pb.FateChange{Location: r.record, Key: item.Key, Change: &pb.FateChange_Adopt{
-					Adopt: &pb.Adopt{MessageId: r.newID(), Likeness: item.MetadataHash},
+				changes = append(changes, &pb.FateChange{Location: r.record, Key: item.FateKey(), Change: &pb.FateChange_Adopt{
+					Adopt: &pb.Adopt{MessageId: r.newID(), Likeness: item.MetadataHash, Skipped: skip},
 				}})
 			}
 		}

@@ -39,7 +39,7 @@ func (e *Exchange) newReceiver(l *Location, fates map[string]*pb.Fate) *receiver
 	}
 	r.kept = &keptItems{ctx: e.ctx, store: store, node: cfg.Node, hasReplies: l.ReplyFrom != "", intake: in, idle: r.idle, log: log}
 	r.recaller = &recaller{location: l.Name, record: record, suspended: cfg.Suspended, intake: in, handler: r.handler}
-	r.releaser = &releaser{record: record, newID: cfg.NewID, intake: in, handler: r.handler, idle: r.idle}
+	r.releaser = &releaser{record: record, newID: cfg.NewID, intake: in, handler: r.handler, idle: r.idle, log: log}
 	r.checkpoint = &checkpointStore{
 		record: record, shared: l.Shared, incarnation: cfg.Tenure.Incarnation, replica: cfg.Checkpoint,
 		version: cfg.LedgerVersion, committer: e.committer, log: log,

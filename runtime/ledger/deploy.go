@@ -30,6 +30,7 @@ func (m *Machine) deploy(d *pb.Deploy) error {
 	}
 	inherited := RecordsFor(m.s, d.GetSources(), d.GetRenamed()) // before the new deployment is appended
 	successions := Successions(m.s, d, inherited)
+	starts := StartHolds(m.s, d, inherited, successions)
 	m.updateItemKeys(ApplicationOf(d), d.GetPreviousItemKeys())
 	m.appendDeployment(&pb.Deployment{
 		Version: d.GetVersion(), Name: d.GetName(), Source: d.GetSource(), Parsed: d.GetParsed(),
@@ -66,6 +67,7 @@ func (m *Machine) deploy(d *pb.Deploy) error {
 	m.assignRecords(d, inherited)
 	m.assignDestinations(d)
 	m.applySuccessions(d, successions)
+	m.holdForStart(starts)
 	// A location that another group still holds stays there until that group's owner yields it.
 	for location, group := range d.GetLocations() {
 		if m.s.Holders[location] == "" {

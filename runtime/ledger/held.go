@@ -19,10 +19,14 @@ func (m *Machine) hold(record string, backupMs int64) {
 	if backupMs == 0 {
 		return
 	}
+	m.setHold(record, &pb.Hold{BackupMs: backupMs, Start: m.s.Held[record].GetStart()})
+}
+
+func (m *Machine) setHold(record string, h *pb.Hold) {
 	if m.s.Held == nil {
 		m.s.Held = map[string]*pb.Hold{}
 	}
-	m.s.Held[record] = &pb.Hold{BackupMs: backupMs}
+	m.s.Held[record] = h
 }
 
 // heldSince returns the time of the backup that put a deployed location on hold, or 0 if there
@@ -52,11 +56,16 @@ func (m *Machine) holdAll(backupMs int64) {
 // delivered, the hold lasts until the owner has recorded them.
 func (m *Machine) releaseLocation(o *pb.ReleaseLocation) error {
 	if o.GetRecord() != "" { // the owner reports that it has recorded the items
-		if h := m.s.Held[o.GetRecord()]; !h.GetDelivered() {
+		h := m.s.Held[o.GetRecord()]
+		if !h.GetDelivered() {
 			return fmt.Errorf("release %s: %w", o.GetRecord(), ErrStale)
 		}
+		text := "existing items were marked as delivered"
+		if h.GetStart() {
+			text = m.skippedText(o.GetRecord())
+		}
 		delete(m.s.Held, o.GetRecord())
-		m.event(&pb.Event{Kind: "location-released", GapMs: -1, Text: m.locationOf(o.GetRecord()) + ": existing items were marked as delivered"})
+		m.event(&pb.Event{Kind: "location-released", GapMs: -1, Text: m.locationOf(o.GetRecord()) + ": " + text})
 		return nil
 	}
 	record := RecordOf(m.s, o.GetLocation())
@@ -67,7 +76,7 @@ func (m *Machine) releaseLocation(o *pb.ReleaseLocation) error {
 	text := "an operator chose to treat unknown items as new"
 	if o.GetDelivered() {
 		text = "an operator chose to treat existing items as delivered"
-		m.s.Held[record] = &pb.Hold{BackupMs: h.GetBackupMs(), Delivered: true, ItemKeys: h.GetItemKeys()}
+		m.s.Held[record] = &pb.Hold{BackupMs: h.GetBackupMs(), Delivered: true, ItemKeys: h.GetItemKeys(), Start: h.GetStart()}
 	} else {
 		delete(m.s.Held, record)
 	}
@@ -81,8 +90,16 @@ func HeldText(location string, h *pb.Hold) string {
 		return ""
 	}
 	at := time.UnixMilli(h.GetBackupMs()).UTC().Format(time.RFC3339)
+	if isSkipping(h) {
+		return "start: new is skipping the existing items, which requires a source that can be listed and a location that keeps all items after delivery; " +
+			"to send them instead, run `fairlead location release " + location + " --as new`"
+	}
 	if h.GetDelivered() {
 		return "the items at its source are being marked as delivered; if the source cannot be listed, such as a queue, run `fairlead location release " + location + " --as new`"
+	}
+	if h.GetStart() && h.GetBackupMs() == 0 {
+		return "it has start: new, but continues a flow that has already run, so its source may have undelivered items: `fairlead location release " + location +
+			" --as new` sends the existing items, `--as delivered` skips them"
 	}
 	if h.GetBackupMs() == 0 {
 		return "a deployment changed how its items are identified, so delivered items look new: `fairlead location release " + location +

@@ -259,6 +259,9 @@ func (m *Machine) inheritResolved(key string) {
 	was.Resolved = r.Resolved
 	m.markDeployed(earlier, &pb.Source{Settings: r.Settings, Folder: r.Folder}, r.Deployment, m.at)
 	delete(m.s.Records, key)
+	if m.s.Held[key].GetStart() { // the source is not new after all
+		delete(m.s.Held, key)
+	}
 }
 
 // handoverMs is how long, in ms, a group's owner may keep running the previous deployment. Items

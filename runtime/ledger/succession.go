@@ -110,6 +110,9 @@ func (p successionPlan) succession(own string, source *pb.Source, candidates []s
 		is.Predecessors = append(is.Predecessors, unrelated...)
 	}
 	h := p.s.Held[own]
+	if h.GetStart() { // it has delivered nothing under any key
+		return is
+	}
 	heldForKeys := h != nil && h.BackupMs == 0
 	if heldForKeys && !h.Delivered {
 		// The location has picked up nothing since its keys changed, so changing them back ends the hold.
@@ -191,13 +194,12 @@ func (m *Machine) applySuccessions(d *pb.Deploy, successions map[string]Successi
 func (m *Machine) holdForKeys(record string, is Succession) {
 	switch h := m.s.Held[record]; {
 	case h.GetBackupMs() != 0: // only an operator ends the hold after a restore
+	case h.GetStart():
 	case h.GetDelivered() && !is.Held: // the owner is still marking the items as delivered
 	case !is.Held:
 		delete(m.s.Held, record)
-	case m.s.Held == nil:
-		m.s.Held = map[string]*pb.Hold{record: {ItemKeys: is.ItemKeys}}
 	default:
-		m.s.Held[record] = &pb.Hold{ItemKeys: is.ItemKeys}
+		m.setHold(record, &pb.Hold{ItemKeys: is.ItemKeys})
 	}
 }
 

@@ -297,6 +297,9 @@ func adopted(now *pb.Fate, a *pb.Adopt, epoch uint64, atMs int64) *pb.Fate {
 	switch {
 	case now == nil:
 		f := &pb.Fate{State: pb.Fate_DISCARDED, MessageId: a.GetMessageId(), Epoch: epoch, IntendedAtMs: atMs}
+		if a.GetSkipped() {
+			f.Reason = reasonSkipped
+		}
 		if a.GetLikeness() != 0 {
 			f.SetDetails(&pb.FateDetails{Likeness: a.GetLikeness()})
 		}

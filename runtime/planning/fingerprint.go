@@ -55,6 +55,7 @@ func (g *Group) fingerprint(d *config.Deployment, secrets map[string]uint64, n N
 
 func locationFingerprint(l config.ReceiveLocation, planned *exchange.Location, secrets map[string]uint64, steps *Steps) string {
 	l.Attention, l.Expect, l.Was = 0, nil, "" // the running location does not use them
+	l.Start = ""
 	return hash(planned.Name, l, planned.Record, planned.HoldsClaims, secrets, steps.fingerprint())
 }
 

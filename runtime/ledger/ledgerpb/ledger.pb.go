@@ -2065,7 +2065,9 @@ type Source struct {
 	// The part of the source that is read, such as a folder (see Binary.Folder). Empty if unknown.
 	Folder string `protobuf:"bytes,3,opt,name=folder,proto3" json:"folder,omitempty"`
 	// Since version 5: the settings that item keys depend on. Empty for the defaults.
-	ItemKeys      string `protobuf:"bytes,4,opt,name=item_keys,json=itemKeys,proto3" json:"item_keys,omitempty"`
+	ItemKeys string `protobuf:"bytes,4,opt,name=item_keys,json=itemKeys,proto3" json:"item_keys,omitempty"`
+	// Since version 7: the location has start: new.
+	StartNew      bool `protobuf:"varint,5,opt,name=start_new,json=startNew,proto3" json:"start_new,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2126,6 +2128,13 @@ func (x *Source) GetItemKeys() string {
 		return x.ItemKeys
 	}
 	return ""
+}
+
+func (x *Source) GetStartNew() bool {
+	if x != nil {
+		return x.StartNew
+	}
+	return false
 }
 
 // ConfirmSource records how the first owner resolved the references in a source's identity. It is
@@ -5208,9 +5217,11 @@ func (x *Attempt) GetError() string {
 }
 
 type Adopt struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	MessageId     string                 `protobuf:"bytes,1,opt,name=message_id,json=messageId,proto3" json:"message_id,omitempty"` // used if the item was unknown
-	Likeness      uint64                 `protobuf:"fixed64,2,opt,name=likeness,proto3" json:"likeness,omitempty"`                  // see FateDetails
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	MessageId string                 `protobuf:"bytes,1,opt,name=message_id,json=messageId,proto3" json:"message_id,omitempty"` // used if the item was unknown
+	Likeness  uint64                 `protobuf:"fixed64,2,opt,name=likeness,proto3" json:"likeness,omitempty"`                  // see FateDetails
+	// Since version 7: the item predates its location, and is never settled.
+	Skipped       bool `protobuf:"varint,3,opt,name=skipped,proto3" json:"skipped,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5257,6 +5268,13 @@ func (x *Adopt) GetLikeness() uint64 {
 		return x.Likeness
 	}
 	return 0
+}
+
+func (x *Adopt) GetSkipped() bool {
+	if x != nil {
+		return x.Skipped
+	}
+	return false
 }
 
 type Settled struct {
@@ -5590,10 +5608,13 @@ func (x *ReleaseLocation) GetRecord() string {
 // Hold is the reason why a location picks up nothing. Either the ledger was restored from a backup
 // and later deliveries are unknown, or (since version 5) a deployment has changed the item keys.
 type Hold struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	BackupMs      int64                  `protobuf:"varint,1,opt,name=backup_ms,json=backupMs,proto3" json:"backup_ms,omitempty"` // 0 if the keys have changed
-	Delivered     bool                   `protobuf:"varint,2,opt,name=delivered,proto3" json:"delivered,omitempty"`               // see ReleaseLocation
-	ItemKeys      string                 `protobuf:"bytes,3,opt,name=item_keys,json=itemKeys,proto3" json:"item_keys,omitempty"`  // the settings of the known items; see Source
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	BackupMs  int64                  `protobuf:"varint,1,opt,name=backup_ms,json=backupMs,proto3" json:"backup_ms,omitempty"` // 0 if the keys have changed
+	Delivered bool                   `protobuf:"varint,2,opt,name=delivered,proto3" json:"delivered,omitempty"`               // see ReleaseLocation
+	ItemKeys  string                 `protobuf:"bytes,3,opt,name=item_keys,json=itemKeys,proto3" json:"item_keys,omitempty"`  // the settings of the known items; see Source
+	// Since version 7: the location has start: new and has not started. With delivered, the items
+	// are skipped; see Adopt.
+	Start         bool `protobuf:"varint,4,opt,name=start,proto3" json:"start,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5647,6 +5668,13 @@ func (x *Hold) GetItemKeys() string {
 		return x.ItemKeys
 	}
 	return ""
+}
+
+func (x *Hold) GetStart() bool {
+	if x != nil {
+		return x.Start
+	}
+	return false
 }
 
 // Backup is the content of a backup file, which is encrypted as a whole.
@@ -9687,12 +9715,13 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\asources\x18\x02 \x03(\v22.fairlead.ledger.v1.DeploymentSources.SourcesEntryR\asources\x1aV\n" +
 	"\fSourcesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x120\n" +
-	"\x05value\x18\x02 \x01(\v2\x1a.fairlead.ledger.v1.SourceR\x05value:\x028\x01\"u\n" +
+	"\x05value\x18\x02 \x01(\v2\x1a.fairlead.ledger.v1.SourceR\x05value:\x028\x01\"\x92\x01\n" +
 	"\x06Source\x12\x1a\n" +
 	"\bidentity\x18\x01 \x01(\tR\bidentity\x12\x1a\n" +
 	"\bsettings\x18\x02 \x01(\x06R\bsettings\x12\x16\n" +
 	"\x06folder\x18\x03 \x01(\tR\x06folder\x12\x1b\n" +
-	"\titem_keys\x18\x04 \x01(\tR\bitemKeys\"\x91\x01\n" +
+	"\titem_keys\x18\x04 \x01(\tR\bitemKeys\x12\x1b\n" +
+	"\tstart_new\x18\x05 \x01(\bR\bstartNew\"\x91\x01\n" +
 	"\rConfirmSource\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x14\n" +
@@ -9978,11 +10007,12 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\aAttempt\x12\x13\n" +
 	"\x05at_ms\x18\x01 \x01(\x03R\x04atMs\x12\x12\n" +
 	"\x04port\x18\x02 \x01(\tR\x04port\x12\x14\n" +
-	"\x05error\x18\x03 \x01(\tR\x05error\"B\n" +
+	"\x05error\x18\x03 \x01(\tR\x05error\"\\\n" +
 	"\x05Adopt\x12\x1d\n" +
 	"\n" +
 	"message_id\x18\x01 \x01(\tR\tmessageId\x12\x1a\n" +
-	"\blikeness\x18\x02 \x01(\x06R\blikeness\"\t\n" +
+	"\blikeness\x18\x02 \x01(\x06R\blikeness\x12\x18\n" +
+	"\askipped\x18\x03 \x01(\bR\askipped\"\t\n" +
 	"\aSettled\"\b\n" +
 	"\x06Forget\"\xd3\x01\n" +
 	"\n" +
@@ -10008,11 +10038,12 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x0fReleaseLocation\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12\x1c\n" +
 	"\tdelivered\x18\x02 \x01(\bR\tdelivered\x12\x16\n" +
-	"\x06record\x18\x03 \x01(\tR\x06record\"^\n" +
+	"\x06record\x18\x03 \x01(\tR\x06record\"t\n" +
 	"\x04Hold\x12\x1b\n" +
 	"\tbackup_ms\x18\x01 \x01(\x03R\bbackupMs\x12\x1c\n" +
 	"\tdelivered\x18\x02 \x01(\bR\tdelivered\x12\x1b\n" +
-	"\titem_keys\x18\x03 \x01(\tR\bitemKeys\"\xd8\x01\n" +
+	"\titem_keys\x18\x03 \x01(\tR\bitemKeys\x12\x14\n" +
+	"\x05start\x18\x04 \x01(\bR\x05start\"\xd8\x01\n" +
 	"\x06Backup\x12\x13\n" +
 	"\x05at_ms\x18\x01 \x01(\x03R\x04atMs\x12\x18\n" +
 	"\acluster\x18\x02 \x01(\tR\acluster\x12\x1a\n" +

@@ -37,6 +37,7 @@ func (b *Binaries) Sources(d *config.Deployment) (map[string]*pb.Source, error) 
 		sum := sha256.Sum256(settings)
 		sources[name] = &pb.Source{
 			Identity: b.sourceOf(l), Folder: b.known(l.Adapter).Folder(l.Endpoint), Settings: binary.BigEndian.Uint64(sum[:]),
+			StartNew: l.Start == config.StartNew,
 		}
 	}
 	return sources, nil

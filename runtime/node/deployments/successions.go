@@ -12,13 +12,37 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
+// starts reports the locations where start: new does not skip the existing items.
+func (e *redeployment) starts(s *pb.State, holds map[string]*pb.Hold) (effects []string) {
+	sources := e.command.GetSources()
+	for _, name := range slices.Sorted(maps.Keys(sources)) {
+		h := holds[name]
+		if !sources[name].GetStartNew() || h.GetDelivered() {
+			continue
+		}
+		if h != nil {
+			effects = append(effects, fmt.Sprintf("location %s is held: %s", name, ledger.HeldText(name, h)))
+			continue
+		}
+		record := e.records[name]
+		was := s.GetRecords()[record].GetLocation()
+		alreadySet := ledger.Current(s, appname.Of(was)).GetSources()[was].GetStartNew()
+		if !alreadySet && !s.GetHeld()[record].GetStart() {
+			effects = append(effects, fmt.Sprintf("location %s has been deployed on this source before, so start: new skips nothing now", name))
+		}
+	}
+	return effects
+}
+
 // successions reports the locations that inherit items from others, and those that are held
 // because their items get different keys.
 func (e *redeployment) successions(s *pb.State) (effects []string) {
 	all := ledger.Successions(s, e.command, e.records)
+	starts := ledger.StartHolds(s, e.command, e.records, all)
+	effects = e.starts(s, starts)
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		is, source := all[name], e.command.GetSources()[name]
-		if is.Held {
+		if is.Held && starts[name] == nil {
 			effects = append(effects, fmt.Sprintf("location %s is held: its items are identified differently (%s, was %s), so it would send the delivered ones again; "+
 				"roll back, or run `fairlead location release %s --as delivered` or `--as new`",
 				name, cmp.Or(source.GetItemKeys(), "defaults"), cmp.Or(is.ItemKeys, "defaults"), name))

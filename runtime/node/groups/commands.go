@@ -91,8 +91,12 @@ func (g *group) followCommands(ctx context.Context, locations []exchange.Locatio
 				g.exchange.SetRestored(name, ledger.HeldText(name, h))
 			}
 			for _, l := range locations {
+				adopt := g.exchange.Adopt
+				if held[l.Name].GetStart() {
+					adopt = g.exchange.Skip
+				}
 				if held[l.Name].GetDelivered() {
-					g.exchange.Adopt(l.Name, func(ctx context.Context) { g.endHold(ctx, cmp.Or(l.Record, l.Name)) })
+					adopt(l.Name, func(ctx context.Context) { g.endHold(ctx, cmp.Or(l.Record, l.Name)) })
 				}
 			}
 			for name, since := range since {

@@ -117,7 +117,7 @@ func (m *Machine) NextAction(c items.Candidate, fate *pb.Fate) items.Action {
 	case forgetting && c.Kind == items.Awaited:
 		return items.DeferItem
 	case c.Kind != items.Listed:
-	case forgetting:
+	case forgetting, m.Fates.skippedAs(c.Key()) != "": // it may have been queued during the hold
 		return items.NoAction
 	case c.Item.GetMutable() && m.Fates.hasLeft(c.Key()):
 		return items.DeliverAgain

@@ -28,7 +28,7 @@ func (h *holds) Hold(reason string) {
 	h.emit(Reschedule{})
 }
 
-// SetRestored is Hold for a restore from backup. Listings then cause a Surveyed effect.
+// SetRestored is Hold for a hold in the ledger, as after a restore. Listings then cause a Surveyed effect.
 func (h *holds) SetRestored(reason string) {
 	h.restored = reason
 	h.emit(Reschedule{})

@@ -128,6 +128,11 @@ func (m *Machine) listedItem(item *adapterpb.Item) {
 		k.listed = true
 		k.metadataHash = s.keys[key]
 	}
+	if skipped := m.Fates.skippedAs(key); skipped != "" {
+		s.addSkipped(skipped)
+		m.Backlog.remove(key)
+		return
+	}
 	var wanted, undelivered bool
 	var action items.Action
 	if m.cfg.isShared() {
