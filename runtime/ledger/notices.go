@@ -1,9 +1,13 @@
 package ledger
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
+	"slices"
 	"time"
+
+	"google.golang.org/protobuf/proto"
 
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
@@ -21,6 +25,8 @@ const (
 	maxNotices = 1000
 	// noticeRetention is how long a list is retained after its newest notice.
 	noticeRetention = 30 * 24 * time.Hour
+	// versionOfMovedNotices is the first version in which notices follow a renamed port.
+	versionOfMovedNotices = 7
 )
 
 // NoticesOf returns a port's notices of one kind, oldest first.
@@ -42,6 +48,45 @@ func (m *Machine) recordNotice(c *pb.FateChange) {
 	key := noticeKey(n.GetPort(), n.GetKind())
 	recorded := &pb.RecordedNotice{AtMs: m.at, Location: m.locationOf(c.GetLocation()), Key: c.GetKey(), Notice: n}
 	m.s.Notices[key] = &pb.Notices{Recorded: appendBounded(m.s.Notices[key].GetRecorded(), recorded, maxNotices)}
+	// An owner may still be finishing a send under the port's former name.
+	if name := PortsOf(m.s).Renames()[n.GetPort()]; name != "" {
+		m.renameNotices(n.GetPort(), name)
+	}
+}
+
+// moveNotices gives the notices of removed ports to the ports that replace them. A port that is
+// still deployed keeps its own.
+func (m *Machine) moveNotices(ports formerNames, deployed map[string]string) {
+	for _, name := range sortedKeys(ports) {
+		for _, old := range ports[name] {
+			if deployed[old] == "" {
+				m.renameNotices(old, name)
+			}
+		}
+	}
+}
+
+// renameNotices merges one port's notices into those of another.
+func (m *Machine) renameNotices(from, to string) {
+	if m.s.Version < versionOfMovedNotices {
+		return
+	}
+	for _, key := range sortedKeys(m.s.Notices) {
+		moved := m.s.Notices[key].Recorded
+		kind := moved[0].Notice.GetKind()
+		if key != noticeKey(from, kind) {
+			continue
+		}
+		delete(m.s.Notices, key)
+		all := slices.Clone(NoticesOf(m.s, to, kind))
+		for _, r := range moved {
+			r = proto.CloneOf(r) // readers may still hold the old value
+			r.Notice.Port = to
+			all = append(all, r)
+		}
+		slices.SortStableFunc(all, func(a, b *pb.RecordedNotice) int { return cmp.Compare(a.AtMs, b.AtMs) })
+		m.s.Notices[noticeKey(to, kind)] = &pb.Notices{Recorded: all[max(0, len(all)-maxNotices):]}
+	}
 }
 
 // acknowledgeNotices marks all of a port's current notices as acknowledged.

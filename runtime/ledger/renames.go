@@ -15,7 +15,7 @@ const versionOfRenames = 6
 // formerNames maps a name to the names that it replaces. There are several after a merge.
 type formerNames map[string][]string
 
-// followRenames applies operators' stops and pins to the new names in a deployment. The records and
+// followRenames applies stops, pins and notices to the new names in a deployment. The records and
 // ports must still be those of the previous deployment.
 func (m *Machine) followRenames(d *pb.Deploy, inherited map[string]string) {
 	if m.s.Version < versionOfRenames {
@@ -35,6 +35,7 @@ func (m *Machine) followRenames(d *pb.Deploy, inherited map[string]string) {
 		return m.retired(from) && !slices.Contains(earlierGroups, to)
 	})
 
+	m.moveNotices(ports, now.GetPortHosts())
 	copyStops(m.s.StoppedLocations, locations, was.GetLocationHosts())
 	copyStops(m.s.StoppedPorts, ports, was.GetPortHosts())
 	copyStops(m.s.Hosts, hosts, was.GetHostGroups())
