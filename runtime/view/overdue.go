@@ -25,7 +25,9 @@ func markOverdueItems(st *api.LocationStatus, l config.ReceiveLocation, taken bo
 		if strings.HasSuffix(g.Reason, apitypes.ReasonSuffixStray) {
 			after = min(after, strayGrace)
 		}
-		g.Late = after > 0 && now.Sub(g.Since) >= after && !(g.Unwanted && (taken || st.Received > 0))
+		overdue := g.Late || now.Sub(g.Since) >= after // the owner marks the items that it cannot read
+		ignored := g.Unwanted && (taken || st.Received > 0)
+		g.Late = after > 0 && overdue && !ignored
 	}
 }
 

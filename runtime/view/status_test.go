@@ -162,3 +162,14 @@ func TestAlertsGetStartTimes(t *testing.T) {
 		t.Errorf("alert with its own start time: %v", lines[2].Since)
 	}
 }
+
+func TestUnreadableItemsAreLateUnlessTheAlertIsDisabled(t *testing.T) {
+	now := time.Now()
+	for after, want := range map[time.Duration]bool{time.Hour: true, 0: false} {
+		st := &api.LocationStatus{Left: []api.Left{{Count: 1, Since: now, Late: true}}}
+		markOverdueItems(st, config.ReceiveLocation{Attention: sdk.Duration(after)}, true, now)
+		if got := st.Left[0].Late; got != want {
+			t.Errorf("attention_after %v: late is %t, want %t", after, got, want)
+		}
+	}
+}

@@ -329,7 +329,7 @@ type Left struct {
 	Since time.Time `json:"since"`
 	// Unwanted is true if the location's filters exclude the items.
 	Unwanted bool `json:"unwanted"`
-	// Late is true if the items have waited longer than attention_after.
+	// Late is true if the items have waited longer than attention_after, or repeatedly cannot be read.
 	Late bool `json:"late"`
 }
 

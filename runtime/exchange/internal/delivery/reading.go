@@ -11,6 +11,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/fairlead-io/fairlead/internal/contract/growing"
+	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/sources"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/spool"
@@ -215,14 +216,17 @@ func (d *Delivery) handleReadError(ctx context.Context, err error) error {
 	case adapterpb.Error_GONE:
 		return d.fate.handleGone(ctx, err)
 	case adapterpb.Error_PERMANENT:
-		return d.suspendFor(ctx, "cannot read the item: "+a.Text)
+		return d.suspendFor(ctx, items.UnreadablePrefix+a.Text)
 	case adapterpb.Error_RETRYABLE:
 		if n, giveUp := d.cfg.Source.ReadFailed(d.journal.key()); giveUp {
 			return d.suspendFor(ctx, fmt.Sprintf("reading the item failed %d times: %s", n, a.Text))
 		}
 	}
 	d.journal.countFailed()
-	return fmt.Errorf("read: %w", err)
+	if a.Kind == adapterpb.Error_BUSY { // for example, its writer still has it locked
+		return fmt.Errorf("read: %w", err)
+	}
+	return fmt.Errorf("%s%w", items.UnreadablePrefix, err)
 }
 
 // handleGone handles an item that has left its source before it was read.

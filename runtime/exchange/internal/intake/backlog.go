@@ -3,6 +3,7 @@ package intake
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/google/btree"
@@ -39,6 +40,8 @@ type backlogItem struct {
 	key, name     string
 	since, failed time.Time
 	why, group    string
+	// reads has the consecutive failed reads, including those that never lead to a suspension.
+	reads failedReads
 }
 
 func olderFirst(a, b *backlogItem) bool {
@@ -62,6 +65,11 @@ func (l *backlog) add(key string, item *adapterpb.Item) *backlogItem {
 
 // setReason records why an item has not been delivered.
 func (l *backlog) setReason(i *backlogItem, why string) {
+	if strings.HasPrefix(why, items.UnreadablePrefix) {
+		i.reads = i.reads.add(l.now())
+	} else {
+		i.reads = failedReads{}
+	}
 	if i.why != why {
 		l.groups[i.group].Delete(i)
 		i.why = why
@@ -129,6 +137,7 @@ func (l *backlog) summary() (all []apitypes.Left) {
 			if left.Names == nil {
 				left.Since = i.since.UTC()
 			}
+			left.Late = left.Late || i.isUnreadable()
 			left.Names = append(left.Names, i.name)
 			return len(left.Names) < maxLeftNames
 		})

@@ -46,3 +46,6 @@ func LacksContent(reason string) bool {
 func AwaitsContent(f *pb.Fate) bool {
 	return f.GetState() == pb.Fate_SUSPENDED && LacksContent(f.GetReason())
 }
+
+// UnreadablePrefix starts the reason of an item that its source has failed to read.
+const UnreadablePrefix = "cannot read the item: "
