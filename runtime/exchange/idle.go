@@ -12,8 +12,8 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// reasonRepeated explains why a request that lacked its content was resumed.
-const reasonRepeated = "resumed automatically: the sender has repeated the request"
+// reasonRepeated explains why a suspended request or broker message was resumed.
+const reasonRepeated = "resumed automatically: the sender has repeated the message"
 
 // idleItems changes the fates of items that no delivery is working on.
 type idleItems struct {
@@ -74,7 +74,7 @@ func (t *idleItems) apply(change *pb.FateChange) {
 	}
 }
 
-// resume resumes an item that was suspended only because its content was unavailable.
+// resume resumes a suspended item whose content has arrived again.
 func (t *idleItems) resume(ctx context.Context, key string, f *pb.Fate, reason string) {
 	order := &pb.OrderItems{Order: pb.OrderItems_RESUME, Reason: reason, Items: []*pb.ItemRef{{Location: t.record, Key: key, MessageId: f.GetMessageId()}}}
 	ctx, cancel := context.WithTimeout(ctx, commit.ProposeTimeout)

@@ -97,7 +97,7 @@ func (r *receiver) perform(effect intake.Effect) {
 		r.running[e.Key].Reclaim()
 	case intake.Inherit:
 		r.tasks.start(func(ctx context.Context) { r.locker.take(ctx, e.Key) })
-	case intake.ResumeRequest:
+	case intake.ResumeRepeated:
 		r.tasks.start(func(ctx context.Context) {
 			r.idle.resume(ctx, e.Key(), e.Fate, reasonRepeated)
 			r.intake.do(func(m *intake.Machine) { m.Enqueuer.Enqueue(e.Candidate) })

@@ -107,9 +107,16 @@ func (m *member) Send(ctx context.Context, to *adapterpb.ToAdapter) error {
 		answer = m.recall(k.Recall.GetKey())
 	}
 	m.w.mu.Unlock()
-	if answer != nil {
-		go m.e.Handle(m, answer)
+	if answer == nil {
+		return nil
 	}
+	go func() {
+		if answer.GetOffer() != nil { // an adapter confirms a recall before it offers the item
+			recalled := &adapterpb.Recalled{Location: "in", Key: to.GetRecall().GetKey()}
+			m.e.Handle(m, &adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Recalled{Recalled: recalled}})
+		}
+		m.e.Handle(m, answer)
+	}()
 	return nil
 }
 

@@ -437,7 +437,7 @@ func (s *source) settle(key string, v adapterpb.Verdict) *adapterpb.FromAdapter 
 		return offerOf(former, 3)
 	}
 	s.w.settles++
-	if v != adapterpb.Verdict_VERDICT_DELIVERED {
+	if v != adapterpb.Verdict_VERDICT_DELIVERED && !s.w.settleFails {
 		return &adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Settled{Settled: &adapterpb.Settled{Location: "in", Key: key}}}
 	}
 	if s.w.settleFails {

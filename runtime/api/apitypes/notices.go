@@ -11,7 +11,7 @@ const (
 	NoticeFileReplaced = "file-replaced"
 	// NoticeDeliveryInferred means that the staged file was missing after a failover, so the new
 	// owner concluded that it had been published and consumed. Without a port, it means that an identical
-	// item at the source counted as this message, whose removal was not confirmed.
+	// item at the source counted as this message.
 	NoticeDeliveryInferred = "delivery-inferred"
 	// NoticeResponseLost means that the message arrived, but the destination's response, which
 	// reply_from or response_to needs, is lost.

@@ -194,6 +194,11 @@ func (d *Delivery) perform(ctx context.Context, a items.Action) error {
 	switch a {
 	case items.DeliverNew, items.DeliverRest:
 		return d.transfer(ctx)
+	case items.ReplaceItem:
+		if err := d.forgetDiscarded(ctx); err != nil {
+			return fmt.Errorf("forget the discarded message with this key: %w", err)
+		}
+		return d.transfer(ctx)
 	case items.SettleItem:
 		return d.settle(ctx)
 	}

@@ -230,6 +230,19 @@ func (f *itemFate) unlock(ctx context.Context) {
 	}
 }
 
+// startOver forgets the key's earlier message, so that the item continues as a new one.
+func (f *itemFate) startOver(ctx context.Context) error {
+	f.store.Committer.Sync(ctx) // the earlier message's settlement must not apply to the new one
+	if err := f.commit(ctx, forgetChange()); err != nil {
+		return err
+	}
+	f.journal.id = ""
+	f.journal.fresh = true
+	f.journal.uncounted = true
+	f.journal.pickedUp = time.Now()
+	return nil
+}
+
 func forgetChange() *pb.FateChange {
 	return &pb.FateChange{Change: &pb.FateChange_Forget{Forget: &pb.Forget{}}}
 }

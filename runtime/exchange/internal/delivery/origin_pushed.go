@@ -11,6 +11,7 @@ import (
 // pushedItem is a broker's message. Every offer needs a verdict.
 type pushedItem struct {
 	wholeItem
+	job *items.Job
 	// original means that a verdict reaches the broker's own message, and not a recalled copy.
 	original bool
 }
@@ -20,16 +21,52 @@ func (o *pushedItem) Retains() bool { return true }
 func (o *pushedItem) Begin(ctx context.Context, a items.Action) (items.Action, error) {
 	switch a {
 	case items.RefuseItem:
-		return items.NoAction, o.verdict(ctx, adapterpb.Verdict_VERDICT_SUSPENDED, o.fate.current().GetReason())
+		return items.NoAction, o.refuse(ctx)
 	case items.ConfirmItem:
+		if err := o.reportRepeat(ctx); err != nil {
+			return items.NoAction, err
+		}
 		return items.NoAction, o.verdict(ctx, adapterpb.Verdict_VERDICT_DELIVERED, "")
 	}
 	return a, nil
 }
 
+// refuse makes the broker set aside an offer of a suspended message. The notice follows the verdict,
+// which the adapter asks for again and again while its dead-letter queue is down.
+func (o *pushedItem) refuse(ctx context.Context) error {
+	fate := o.fate.current()
+	if err := o.verdict(ctx, adapterpb.Verdict_VERDICT_SUSPENDED, fate.GetReason()); err != nil {
+		return err
+	}
+	if !o.original || !items.IsSetAside(fate) {
+		return nil
+	}
+	return o.fate.report(ctx, "delivery-inferred", "", "an identical message with the same ID arrived while this one was suspended, "+
+		"and was set aside as a repeat; resuming this message delivers it once, and discarding it delivers neither")
+}
+
+// reportRepeat records that an offer is about to be acknowledged without being delivered. That is a guess,
+// and needs a notice, unless a lost acknowledgment explains the offer.
+func (o *pushedItem) reportRepeat(ctx context.Context) error {
+	if o.job.Fresh || items.IsSetAside(o.fate.current()) {
+		return o.fate.report(ctx, "delivery-inferred", "", "an identical message with the same ID counts as a repeat of this one and is not delivered; "+
+			"if it was a separate message, have it sent again with a new ID")
+	}
+	o.journal.addEvent(Event{Kind: "settled", Text: "the broker delivered the message again; it was acknowledged and not sent again"})
+	return nil
+}
+
 func (o *pushedItem) Settle(ctx context.Context) error {
+	if o.job.Action == items.SettleItem && o.job.Fresh {
+		if err := o.reportRepeat(ctx); err != nil {
+			return err
+		}
+	}
 	if err := o.verdict(ctx, adapterpb.Verdict_VERDICT_DELIVERED, ""); err != nil {
 		return err
+	}
+	if o.job.Resubmitted && o.fate.current().GetRecall() {
+		return nil // the recall removes the dead letter, and settles the message
 	}
 	return o.wholeItem.Settle(ctx)
 }
@@ -59,4 +96,22 @@ func (o *pushedItem) verdict(ctx context.Context, v adapterpb.Verdict, reason st
 		o.fate.store.Table.ApplyCommand(o.journal.key()) // the commit may have replaced a command's result in the table
 	}
 	return settleError(refusal, err)
+}
+
+// forgetDiscarded ends a discarded message, so that the sender's new copy can use its key.
+func (d *Delivery) forgetDiscarded(ctx context.Context) error {
+	if err := d.sends.releaseAll(ctx); err != nil {
+		return err
+	}
+	if _, err := d.copy.discard(); err != nil {
+		return err
+	}
+	const text = "the sender has repeated this discarded message, and the copy is delivered as a new message"
+	for _, port := range d.fate.current().GetDelivered() {
+		if err := d.fate.report(ctx, "possible-duplicate", port, text); err != nil {
+			return err
+		}
+	}
+	d.journal.addEvent(Event{Kind: "settled", Text: text})
+	return d.fate.startOver(ctx)
 }

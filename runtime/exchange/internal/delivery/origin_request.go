@@ -88,18 +88,10 @@ func (o *request) failure(v adapterpb.Verdict, fate *pb.Fate) string {
 	case finished && key.GetDiscarded():
 		return "an operator has discarded the message; to send it again, use a new key"
 	case fate.GetState() != pb.Fate_SUSPENDED, items.AwaitsContent(fate):
-	case key.GetRefused(), o.activity.refused.Load(), !isInDoubt(fate):
+	case key.GetRefused(), o.activity.refused.Load(), !items.IsInDoubt(fate):
 		return fate.GetReason()
 	}
 	return ""
-}
-
-// isInDoubt reports whether a port that has not confirmed the item, or one of its parts, may have it.
-func isInDoubt(f *pb.Fate) bool {
-	if f.GetGap() != pb.FateDetails_NONE || f.GetRequest().GetMaybeSent() {
-		return true
-	}
-	return f.HasUnconfirmedSend()
 }
 
 // RepeatRefusal gives a repeat the request's negative reply, while another delivery serves its other ports.
@@ -190,15 +182,7 @@ func (o *awaitedRequest) replaceRefused(ctx context.Context) bool {
 	if !items.IsCorrectable(fate) || fate.GetRequest().GetFingerprint() == o.journal.item.GetRequest().GetFingerprint() {
 		return false
 	}
-	o.fate.store.Committer.Sync(ctx) // the earlier request's settlement must not apply to this one
-	if o.fate.commit(ctx, forgetChange()) != nil {
-		return false
-	}
-	o.journal.id = ""
-	o.journal.fresh = true
-	o.journal.uncounted = true
-	o.journal.pickedUp = time.Now()
-	return true
+	return o.fate.startOver(ctx) == nil
 }
 
 func (o *awaitedRequest) Reject(ctx context.Context, r rejection) error {

@@ -77,13 +77,14 @@ func (m *Machine) begin(c items.Candidate) bool {
 		job.InDoubt = m.cfg.Store.Has(key) && !m.Store.unsent[key] // a previous owner's intent may have committed without a reply
 	}
 	job.Action = m.NextAction(c, job.Fate)
+	job.Resubmitted = m.isResubmitted(c, job.Fate)
 	skipped := job.Action == items.NoAction || m.Reservations.byKey[key] || m.Parking.isParked(key)
 	if skipped || m.Recalls.deferOffer(c) { // the item is listed or queued again later
 		m.lanes.done(c.Lane)
 		return false
 	}
 	originals := m.redeliveries.originalsOf(c)
-	if m.deferRedelivery(c, originals) {
+	if m.deferRedelivery(job, originals) || m.resumeResubmitted(job) {
 		m.lanes.done(c.Lane)
 		return false
 	}
@@ -116,6 +117,8 @@ func (m *Machine) NextAction(c items.Candidate, fate *pb.Fate) items.Action {
 	switch forgetting := m.Expiries.forgetting[c.Key()]; {
 	case forgetting && c.Kind == items.Awaited:
 		return items.DeferItem
+	case m.isResubmitted(c, fate) && m.Fates.isDiscarded(c.Key()):
+		return items.ReplaceItem
 	case c.Kind != items.Listed:
 	case forgetting, m.Fates.skippedAs(c.Key()) != "": // it may have been queued during the hold
 		return items.NoAction

@@ -23,8 +23,8 @@ type (
 	Lock struct{ items.Candidate }
 	// StoreRequest writes a request to the shared store. Requests.RequestStored must follow.
 	StoreRequest struct{ items.Candidate }
-	// ResumeRequest resumes a suspended request that its sender has repeated. Enqueuer.Enqueue must follow.
-	ResumeRequest struct{ items.Job }
+	// ResumeRepeated resumes a suspended message that its sender has repeated. Enqueuer.Enqueue must follow.
+	ResumeRepeated struct{ items.Job }
 	// RepeatRefusal gives a repeated request its negative reply, without starting a delivery.
 	RepeatRefusal struct{ items.Job }
 	// ReportAmbiguous records a notice about a repeated request. Requests.Reported must follow, unless
@@ -73,7 +73,7 @@ type (
 func (Start) effect()           {}
 func (Lock) effect()            {}
 func (StoreRequest) effect()    {}
-func (ResumeRequest) effect()   {}
+func (ResumeRepeated) effect()  {}
 func (RepeatRefusal) effect()   {}
 func (ReportAmbiguous) effect() {}
 func (SenderLeft) effect()      {}

@@ -44,6 +44,7 @@ type knownItem struct {
 	metadataHash    uint64 // from the fate or the last listing
 	listed          bool   // the last complete listing has the item
 	left            bool   // a complete listing lacked the item after it was delivered
+	discarded       bool   // the fate is discarded, or was before it was settled
 	counted         countedAs
 }
 
@@ -79,6 +80,9 @@ func (t *fateTable) set(key string, f *pb.Fate, inDoubt bool, now time.Time) *kn
 	k.removalDeferred = k.removalDeferred && f.GetState() == pb.Fate_DELIVERED
 	k.verified = k.verified && f.GetState() == pb.Fate_DELIVERED
 	k.left = k.left && f.GetState() == pb.Fate_SETTLED
+	if f.GetState() != pb.Fate_SETTLED {
+		k.discarded = f.GetState() == pb.Fate_DISCARDED
+	}
 	k.metadataHash = cmp.Or(f.GetLikeness(), k.metadataHash)
 	t.indexPartial(key, f)
 	t.counts.update(key, k)

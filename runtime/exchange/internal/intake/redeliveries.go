@@ -141,11 +141,14 @@ func (r *redeliveries) isExpectedFromOtherNode(key string) bool {
 	return f != nil
 }
 
-// deferRedelivery holds back an offer without an ID that cannot start yet, and reports whether it did.
-func (m *Machine) deferRedelivery(c items.Candidate, originals []string) bool {
-	switch key := c.Key(); {
+// deferRedelivery holds back an offer that cannot start yet, and reports whether it did.
+func (m *Machine) deferRedelivery(job items.Job, originals []string) bool {
+	c := job.Candidate
+	key := c.Key()
+	mayBeNew := oncekey.Is(key) || job.Action == items.ReplaceItem
+	switch {
 	case c.Reclaimed:
-	case m.Expiries.forgetting[key] && oncekey.Is(key): // that commit could erase a new intent
+	case m.Expiries.forgetting[key] && mayBeNew: // that commit could erase a new intent
 		m.effects.emit(Send{items.Verdict(m.cfg.Name, key, adapterpb.Verdict_VERDICT_RETRY, "", nil)})
 	case slices.ContainsFunc(originals, m.flights.has):
 		m.flights.reoffered[key] = c

@@ -64,7 +64,7 @@ func (r *requests) admit(c items.Candidate, ambiguous bool) {
 		r.storing[key] = true
 		r.emit(StoreRequest{c})
 	case items.AwaitsContent(fate):
-		r.emit(ResumeRequest{items.Job{Candidate: c, Fate: fate}})
+		r.emit(ResumeRepeated{items.Job{Candidate: c, Fate: fate}})
 	default:
 		r.enqueuer.Enqueue(c)
 	}

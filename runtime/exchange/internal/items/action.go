@@ -20,6 +20,7 @@ const (
 	CheckRemoval               // listed after it was settled
 	DeferItem                  // a request whose key is just being forgotten: its sender must repeat it
 	DeliverAgain               // a mutable item that has left its source and returned: its fate is that of an earlier message
+	ReplaceItem                // sent again after it was discarded: it becomes a new message
 )
 
 // ActionFor chooses an item's next step from its fate.
@@ -59,6 +60,18 @@ func IsPartlySent(f *pb.Fate) bool {
 	partsUnknown := f.GetGap() != pb.FateDetails_NONE && f.GetParts().IsSplit()
 	return partsUnknown || f.GetRequest().GetMaybeSent()
 }
+
+// IsInDoubt reports whether a port that has not confirmed the item, or one of its parts, may have it.
+func IsInDoubt(f *pb.Fate) bool {
+	if f.GetGap() != pb.FateDetails_NONE || f.GetRequest().GetMaybeSent() {
+		return true
+	}
+	return f.HasUnconfirmedSend()
+}
+
+// IsSetAside reports whether an item has been suspended, and its broker has confirmed that. The broker
+// then has no reason to deliver it again, except as a recalled dead letter.
+func IsSetAside(f *pb.Fate) bool { return f.GetSuspensions() > 0 && !f.IsOutstanding() }
 
 // IsMovable reports whether a fate is unfinished and its content is at the source.
 func IsMovable(f *pb.Fate) bool {

@@ -33,6 +33,10 @@ type Candidate struct {
 	Lane    string // the value of order_by, or the feed of a stored request
 	// Recalled means that the offer follows a recall, so it may be a copy such as a dead letter.
 	Recalled bool
+	// Fresh means that the broker has never delivered this message before.
+	Fresh bool
+	// ResumeTried means that the offer has had its one attempt to resume a suspended message.
+	ResumeTried bool
 	// Reloaded means that the item was parked, and has had its wait.
 	Reloaded bool
 	// These are for an offer without an ID. MayRepeat means that its broker may have delivered it before,
@@ -81,6 +85,8 @@ type Job struct {
 	Attempts AttemptsBySend
 	// Originals are the fates of the earlier items that a message without an ID may repeat.
 	Originals []*pb.Fate
+	// Resubmitted means that the offer is the sender's new copy of a message that was set aside.
+	Resubmitted bool
 	// Backlog means that other items are waiting or in flight.
 	Backlog bool
 	// Sequenced means that the job may overlap with others in its lane. If it starts before its turn,

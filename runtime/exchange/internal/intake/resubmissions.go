@@ -1,0 +1,46 @@
+package intake
+
+import (
+	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
+	"github.com/fairlead-io/fairlead/runtime/ledger"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+)
+
+// A sender may publish an undelivered message again, which gives the copy the same key. That copy
+// resumes a suspended message, and replaces a discarded one. Any other copy counts as a repeat, which
+// its delivery reports.
+
+// isResubmitted reports whether an offer is the sender's new copy of a message that was set aside.
+// Fresh alone does not prove that, because an adapter repeats its offer until a verdict succeeds.
+func (m *Machine) isResubmitted(c items.Candidate, fate *pb.Fate) bool {
+	if !c.Fresh || !items.IsSetAside(fate) {
+		return false
+	}
+	return m.cfg.Version() >= ledger.VersionOfProgress // earlier versions mark no item as outstanding
+}
+
+// resumeResubmitted defers a job until its suspended message is resumed, and reports whether it did.
+func (m *Machine) resumeResubmitted(job items.Job) bool {
+	if !job.Resubmitted || job.Action != items.RefuseItem {
+		return false
+	}
+	needsOperator := items.IsInDoubt(job.Fate) || job.Fate.GetUnclear()
+	if needsOperator || job.ResumeTried {
+		return false
+	}
+	job.ResumeTried = true
+	m.effects.emit(ResumeRepeated{job})
+	return true
+}
+
+// isDiscarded reports whether an operator has discarded an item. A settled fate does not record that, so
+// another node can tell only if no port has the message.
+func (t *fateTable) isDiscarded(key string) bool {
+	k := t.byKey[key]
+	if k == nil {
+		return false
+	}
+	reachedNoPort := len(k.fate.GetDelivered()) == 0 && !k.fate.GetParts().IsSplit()
+	settledUnsent := k.fate.GetState() == pb.Fate_SETTLED && reachedNoPort
+	return k.discarded || settledUnsent
+}
