@@ -98,6 +98,8 @@ type queueRemoval struct {
 	c *cli
 	// describe returns what would be deleted, such as "3 waiting messages of queue orders".
 	describe func(*api.QueueDetail) (string, error)
+	// caveat, if set, prints what the command does not achieve.
+	caveat func(*page, *api.QueueDetail)
 	// remove deletes no more than the user has seen.
 	remove   func(context.Context, *api.Client, *api.QueueDetail) (*api.QueueDetail, error)
 	dry, yes bool
@@ -107,8 +109,13 @@ func newQueuePurgeCommand(c *cli) *cobra.Command {
 	r := &queueRemoval{
 		c: c,
 		describe: func(q *api.QueueDetail) (string, error) {
-			return plural(int(q.Waiting), "waiting message") + " of queue " + q.Name, nil
+			what := plural(int(q.Waiting), "waiting message") + " of queue " + q.Name
+			if q.InFlight > 0 {
+				what += fmt.Sprintf(", except for %d in flight", q.InFlight)
+			}
+			return what, nil
 		},
+		caveat: warnInFlight,
 		remove: func(ctx context.Context, n *api.Client, q *api.QueueDetail) (*api.QueueDetail, error) {
 			return n.PurgeQueue(ctx, q.Name, api.QueuePurge{LastSequence: q.LastSequence})
 		},
@@ -123,6 +130,17 @@ Dead letters and messages that arrive after the prompt are kept. Messages that a
 already received may still be delivered.`,
 		Example: "  fairlead queue purge orders --dry-run",
 	})
+}
+
+// warnInFlight explains how to discard the messages that a purge cannot take back.
+func warnInFlight(p *page, q *api.QueueDetail) {
+	if q.InFlight == 0 {
+		return
+	}
+	p.linef(warn, "a reader has already received %s, which may still be delivered", plural(int(q.InFlight), "message"))
+	for _, location := range q.Locations {
+		p.linef(plain, "to discard them, run `fairlead message list --location %s` and `fairlead message discard ID...` until none is left", location)
+	}
 }
 
 func newQueueDeleteCommand(c *cli) *cobra.Command {
@@ -190,7 +208,7 @@ func (r *queueRemoval) run(cmd *cobra.Command, args []string) error {
 		return err
 	}
 	if r.dry {
-		return r.c.print(shown, func(p *page) { p.linef(plain, "would delete %s", what) })
+		return r.print(shown, cell{"would delete " + what, plain})
 	}
 	if !r.yes {
 		if agreed, err := r.confirm(cmd.Context(), shown, what); err != nil || !agreed {
@@ -199,10 +217,24 @@ func (r *queueRemoval) run(cmd *cobra.Command, args []string) error {
 	}
 	ctx, cancel = r.c.withTimeout(cmd, changeTimeout)
 	defer cancel()
-	if _, err := r.remove(ctx, client, shown); err != nil {
+	latest, err := r.remove(ctx, client, shown)
+	if err != nil {
 		return err
 	}
-	return r.c.print(shown, func(p *page) { p.linef(good, "deleted %s", what) })
+	shown.InFlight = min(latest.InFlight, shown.Waiting) // a reader may have received more during the prompt
+	if what, err = r.describe(shown); err != nil {
+		return err
+	}
+	return r.print(shown, cell{"deleted " + what, good})
+}
+
+func (r *queueRemoval) print(q *api.QueueDetail, result cell) error {
+	return r.c.print(q, func(p *page) {
+		p.linef(result.style, "%s", result.text)
+		if r.caveat != nil {
+			r.caveat(p, q)
+		}
+	})
 }
 
 func (r *queueRemoval) confirm(ctx context.Context, q *api.QueueDetail, what string) (bool, error) {

@@ -74,6 +74,13 @@ func TestOperatorFixesAMisspelledQueueOnALoneNode(t *testing.T) {
 		s.prints("events --kind "+kind, kind)
 	}
 	s.checkQueueRoutes()
+
+	s.prints("queue show orders", "new 0 in use")
+	s.run("port stop out")
+	s.prints("port show out", "stopped")
+	s.run("queue put orders saved --id third")
+	s.prints("queue purge orders --dry-run", "except for 1 in flight")
+	s.prints("queue purge orders --yes", "fairlead message list --location from-orders")
 }
 
 func TestApplicationUsesQueuesUntilItsTokenIsRemoved(t *testing.T) {

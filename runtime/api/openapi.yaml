@@ -4104,7 +4104,7 @@ components:
           description: '`unwanted` is true if the location''s filters exclude the items.'
         late:
           type: boolean
-          description: '`late` is true if the items have waited longer than attention_after.'
+          description: '`late` is true if the items have waited longer than attention_after, or repeatedly cannot be read.'
       type: object
       required: [reason, count, names, since, unwanted, late]
       description: Left is a group of items that remain at the source for the same reason.
@@ -4669,6 +4669,10 @@ components:
           type: integer
           format: int64
           description: '`waiting` is the backlog of the slowest reader; without readers, all messages.'
+        in_flight:
+          type: integer
+          format: int64
+          description: '`in_flight` is the highest number of messages that one reader has received and not settled yet. A purge does not take them back.'
         oldest:
           type: string
           format: date-time

@@ -61,7 +61,7 @@ func queuePage(r *request) (string, any, error) {
 			return b.PeekQueue(ctx, name, 0, shownQueueMessages)
 		})
 		v.Actions = []action{command("Purge", "purgeQueue", name).with(api.QueuePurge{LastSequence: q.LastSequence}).dangerous().
-			asking("Delete the %d waiting messages of queue %s? They cannot be recovered.", q.Waiting, name)}
+			asking("Delete the %d waiting messages of queue %s? They cannot be recovered. Messages in flight (now %d) may still be delivered unless you discard them.", q.Waiting, name, q.InFlight)}
 	}
 	remove := command("Delete", "deleteQueue", name).dangerous()
 	if r.may.Admin {

@@ -13,6 +13,9 @@ type QueueDetail struct {
 	Problem string `json:"problem,omitempty"`
 	// Waiting is the backlog of the slowest reader; without readers, all messages.
 	Waiting uint64 `json:"waiting"`
+	// InFlight is the highest number of messages that one reader has received and not settled yet.
+	// A purge does not take them back.
+	InFlight uint64 `json:"in_flight,omitempty"`
 	// Oldest is when the oldest waiting message was stored.
 	Oldest *time.Time `json:"oldest,omitempty"`
 	// Messages and Bytes include the settled messages that are still stored.

@@ -116,6 +116,7 @@ func (c connection) describe(ctx context.Context, stream jetstream.Stream) (_ *a
 	for _, r := range readers {
 		q.Readers = append(q.Readers, api.QueueReader{Name: r.Name, Waiting: queuestore.Backlog(r), Abandoned: c.usage.abandoned(name, r.Name)})
 		q.Waiting, first = max(q.Waiting, queuestore.Backlog(r)), min(first, r.AckFloor.Stream+1)
+		q.InFlight = max(q.InFlight, uint64(r.NumAckPending))
 	}
 	slices.SortFunc(q.Readers, func(a, b api.QueueReader) int { return strings.Compare(a.Name, b.Name) })
 	first = max(first, state.FirstSeq, 1)
@@ -197,7 +198,7 @@ func (m *Manager) PurgeQueue(ctx context.Context, name string, r api.QueuePurge)
 		if last == 0 { // JetStream would purge everything
 			return nil
 		}
-		if err := m.record(ctx, ledger.NoteQueuePurged, "%s up to message %d, with %d waiting", name, last, q.Waiting); err != nil {
+		if err := m.record(ctx, ledger.NoteQueuePurged, "%s up to message %d, with %d waiting, %d of them in flight", name, last, q.Waiting, q.InFlight); err != nil {
 			return err
 		}
 		return stream.Purge(ctx, jetstream.WithPurgeSequence(last+1))
