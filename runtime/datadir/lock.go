@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/lib/acl"
+	"github.com/fairlead-io/fairlead/internal/lib/filelock"
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
 )
 
@@ -35,9 +36,6 @@ const (
 
 // ErrUnusable means that the configured directory cannot be used, and retrying will not help.
 var ErrUnusable = errors.New("the directory is unusable")
-
-// errHeld means that another open file holds the lock.
-var errHeld = errors.New("locked by another process")
 
 // HeldError is returned if ctx is done while other processes still hold the lock.
 type HeldError struct {
@@ -194,7 +192,7 @@ func waitForLock(ctx context.Context, path string, log *slog.Logger) (*os.File, 
 	nextWarning := warnAfter
 	for failures := 0; ; failures++ {
 		file, err := tryLock(path)
-		if !errors.Is(err, errHeld) {
+		if !errors.Is(err, filelock.ErrHeld) {
 			return file, err
 		}
 		if waited := time.Since(begun); waited >= nextWarning {
@@ -207,14 +205,14 @@ func waitForLock(ctx context.Context, path string, log *slog.Logger) (*os.File, 
 	}
 }
 
-// tryLock tries once to lock the file. The error is errHeld if another process has the lock.
+// tryLock tries once to lock the file. The error is filelock.ErrHeld if another process has the lock.
 func tryLock(path string) (*os.File, error) {
 	file, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
 		return nil, openError(err)
 	}
-	if err := lockFile(file); err != nil {
-		if !errors.Is(err, errHeld) {
+	if err := filelock.Try(file); err != nil {
+		if !errors.Is(err, filelock.ErrHeld) {
 			err = fmt.Errorf("lock %s: %w: node.data_dir must be on a file system that supports locks", path, err)
 		}
 		return nil, errors.Join(err, file.Close())
@@ -226,7 +224,7 @@ func tryLock(path string) (*os.File, error) {
 	if !same {
 		// The file was deleted or replaced between opening and locking, so this lock would
 		// not stop a process that opens the path now.
-		return nil, errors.Join(errHeld, file.Close())
+		return nil, errors.Join(filelock.ErrHeld, file.Close())
 	}
 	return file, nil
 }

@@ -43,10 +43,6 @@ func lowerPriority(p *os.Process) {
 	_ = syscall.Setpriority(syscall.PRIO_PGRP, p.Pid, min(niceness()+nicenessOffset, 19))
 }
 
-// lockFile locks the file, or fails if another open file has the lock. Closing the file
-// releases the lock.
-func lockFile(f *os.File) error { return syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) }
-
 // socketPair returns two connected sockets. Only this process and one that inherits a socket
 // can use them.
 func socketPair() (own, other *os.File, err error) {

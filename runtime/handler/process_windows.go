@@ -43,10 +43,5 @@ func lowerPriority(*os.Process) {}
 // killGroup kills the process; killDescendants kills the rest of its job.
 func killGroup(p *os.Process) { _ = p.Kill() }
 
-// lockFile locks the file, or fails if another open file has the lock.
-func lockFile(f *os.File) error {
-	return windows.LockFileEx(windows.Handle(f.Fd()), windows.LOCKFILE_EXCLUSIVE_LOCK|windows.LOCKFILE_FAIL_IMMEDIATELY, 0, 1, 0, &windows.Overlapped{})
-}
-
 // socketPair is not supported: on Windows processes inherit only their standard streams.
 func socketPair() (own, other *os.File, err error) { return nil, nil, errors.ErrUnsupported }

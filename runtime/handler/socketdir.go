@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/fairlead-io/fairlead/internal/lib/filelock"
 	"github.com/fairlead-io/fairlead/internal/lib/rmtree"
 )
 
@@ -71,7 +72,7 @@ func (d *socketDir) mark() (err error) {
 	if d.owner, err = dir.OpenFile(ownerFile+".new", os.O_RDWR|os.O_CREATE, 0o600); err != nil {
 		return err
 	}
-	if err := lockFile(d.owner); err != nil {
+	if err := filelock.Try(d.owner); err != nil {
 		if errors.Is(err, errors.ErrUnsupported) {
 			return nil // without locks, no directory is marked or removed
 		}
@@ -102,7 +103,7 @@ func removeAbandoned(parent string) {
 		if err != nil {
 			continue // another program's directory
 		}
-		abandoned := lockFile(f) == nil
+		abandoned := filelock.Try(f) == nil
 		f.Close() // Windows cannot remove it while it is open
 		if abandoned {
 			_ = rmtree.Remove(path)

@@ -1,6 +1,6 @@
 //go:build unix
 
-package datadir
+package filelock
 
 import (
 	"errors"
@@ -9,15 +9,15 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// lockFile locks the open file, or returns errHeld.
-func lockFile(f *os.File) error {
+// Try locks the open file, or returns ErrHeld.
+func Try(f *os.File) error {
 	for {
 		err := unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB)
 		switch {
 		case errors.Is(err, unix.EINTR):
 			continue
 		case errors.Is(err, unix.EWOULDBLOCK):
-			return errHeld
+			return ErrHeld
 		}
 		return err
 	}
