@@ -60,9 +60,12 @@ func TestReachTagInSchema(t *testing.T) {
 }
 
 func TestReachInsteadTagInSchema(t *testing.T) {
+	type Proxy struct {
+		Proxy string `json:"proxy" reach:"1080,instead"`
+	}
 	type byProxy struct {
 		reachDirect
-		Proxy string `json:"proxy" reach:"1080,instead"`
+		Proxy // hides its own field, as in package proxy
 	}
 	s, err := reflectSchema(reflect.TypeFor[byProxy]())
 	if err != nil {

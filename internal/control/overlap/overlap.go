@@ -42,7 +42,8 @@ func Of(endpointSchema []byte) Rules {
 	for name, property := range s.Properties {
 		if keywords, ok := property.(map[string]any); ok {
 			r.defaults[name] = keywords["default"]
-			if keywords[protocol.ReachKeyword] == true {
+			isProxy := keywords[protocol.ReachInsteadKeyword] == true
+			if keywords[protocol.ReachKeyword] == true && !isProxy {
 				r.addresses = append(r.addresses, name)
 			}
 		}
