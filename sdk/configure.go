@@ -88,7 +88,7 @@ func (s *session) reserve(ec *adapterpb.Endpoint) *opening {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.scopes[o.id()] == nil {
-		o.scope = s.child()
+		o.scope = s.child(ec.GetName(), ec.GetReceive())
 		s.scopes[o.id()] = o.scope
 	}
 	return o

@@ -14,6 +14,7 @@
 //   - [Env] gives an endpoint its log and limits.
 //   - [Guard] wraps every connection, so that a former owner cannot write to it.
 //   - [Disconnected], [Permanent] and [Gone] mark an outage, a bad message and a missing item.
+//   - [LogIn] wraps a login, so that a refused password does not lock the account.
 //
 // # Receive
 //

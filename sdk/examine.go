@@ -15,6 +15,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
+
+	"github.com/fairlead-io/fairlead/internal/contract/logins"
 )
 
 // Examiner is an optional interface for a [PolledSource], [PushedSource] or [Sink]. It lets
@@ -144,6 +146,7 @@ func (s *server) examine(ctx context.Context, x *Examination, e *adapterpb.Endpo
 		}
 	}()
 	env := Env{Endpoint: e.GetName(), MaxInFlight: max(int(e.GetMaxInFlight()), 1), Ordered: e.GetOrdered(), Examining: true, Log: slog.New(&warningHandler{x: x})}
+	ctx = logins.WithEndpoint(ctx, e.GetName(), e.GetReceive())
 	ctx, watches := withWatchList(ctx)
 	opened, closing, err := s.openAny(ctx, e, env)
 	if err != nil {

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/fairlead-io/fairlead/internal/contract/logins"
 	"github.com/fairlead-io/fairlead/internal/lib/workers"
 )
 
@@ -43,11 +44,11 @@ func newRootScope(ctx context.Context, cancel context.CancelCauseFunc, l *lease,
 	return s
 }
 
-// child returns a scope that drains and ends with s, or earlier.
-func (s *scope) child() *scope {
+// child returns an endpoint's scope, which drains and ends with s, or earlier.
+func (s *scope) child(name string, receive bool) *scope {
 	c := &scope{root: s, lease: s.lease, out: s.out, growths: s.growths, workers: s.workers, idleCh: make(chan struct{}, 1)}
-	ctx, cancel := context.WithCancelCause(s.ctx)
-	c.accepting, c.stopAccepting = context.WithCancelCause(s.accepting)
+	ctx, cancel := context.WithCancelCause(logins.WithEndpoint(s.ctx, name, receive))
+	c.accepting, c.stopAccepting = context.WithCancelCause(logins.WithEndpoint(s.accepting, name, receive))
 	c.ctx = ctx
 	c.cancel = func(cause error) {
 		c.stopAccepting(cause)

@@ -44,7 +44,8 @@ func newLocationCommand(c *cli) *cobra.Command {
 			},
 		},
 		newLocationActionCommand(c, api.LocationStart, "Start a stopped receive location",
-			`Start receiving again at a location that an operator stopped.`),
+			`Start receiving again at a location that an operator stopped.
+The command also retries a refused login, even if the endpoint is not stopped.`),
 		newLocationActionCommand(c, api.LocationStop, "Stop receiving at a location until it is started again",
 			`Stop picking up items from the location's source. Items in flight are delivered and settled. The
 location stays stopped across failovers, restarts and deployments until you start it.`),

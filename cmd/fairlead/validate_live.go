@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -12,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/fairlead-io/fairlead/internal/contract/logins"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/handler"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
@@ -105,6 +108,8 @@ func (v *validator) examine(d *config.Deployment) []endpointResult {
 		p := d.SendPorts[name]
 		all, properties = append(all, endpointResult{Name: name, Side: portSide, Adapter: p.Adapter}), append(properties, p.Endpoint)
 	}
+	env, remove := sharedLogins()
+	defer remove()
 	asked := make([]bool, len(all))
 	var group errgroup.Group
 	group.SetLimit(liveConcurrency)
@@ -114,7 +119,7 @@ func (v *validator) examine(d *config.Deployment) []endpointResult {
 		}
 		asked[i] = true
 		group.Go(func() error {
-			v.examineOne(&all[i], properties[i], all[i].Side == locationSide && d.ReceiveLocations[all[i].Name].Ordered)
+			v.examineOne(&all[i], env, properties[i], all[i].Side == locationSide && d.ReceiveLocations[all[i].Name].Ordered)
 			v.openSteps(&all[i], d)
 			return nil
 		})
@@ -134,7 +139,17 @@ func (v *validator) examine(d *config.Deployment) []endpointResult {
 	return chosen
 }
 
-func (v *validator) examineOne(e *endpointResult, properties map[string]any, ordered bool) {
+// sharedLogins returns the environment with which the checks of one run try a refused password only once.
+func sharedLogins() (env []string, remove func()) {
+	dir, err := os.MkdirTemp("", "fairlead-logins-")
+	if err != nil {
+		return nil, func() {} // starting an adapter fails too, and reports the cause
+	}
+	store, _ := logins.Create(filepath.Join(dir, "records")) // a refusal reports an unwritable store
+	return store.Env(), func() { _ = os.RemoveAll(dir) }
+}
+
+func (v *validator) examineOne(e *endpointResult, env []string, properties map[string]any, ordered bool) {
 	e.Steps, e.Warnings, e.Items, e.Rejected = []liveStep{}, []string{}, []liveItem{}, []liveRejected{}
 	binary, ok := v.binaries[e.Adapter]
 	if !ok {
@@ -151,9 +166,10 @@ func (v *validator) examineOne(e *endpointResult, properties map[string]any, ord
 	}
 	ctx, cancel := context.WithTimeout(v.cmd.Context(), v.live.timeout)
 	defer cancel()
-	found, err := handler.Examine(ctx, binary, &adapterpb.Endpoint{
+	endpoint := &adapterpb.Endpoint{
 		Name: e.Name, Receive: e.Side == locationSide, Properties: resolved, MaxInFlight: 1, Ordered: ordered,
-	}, v.live.items, v.live.write)
+	}
+	found, err := handler.ExamineWith(ctx, binary, env, &adapterpb.ExamineRequest{Endpoint: endpoint, Most: int32(v.live.items), WriteTest: v.live.write})
 	switch {
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
 		e.Problem = fmt.Sprintf("timed out after %v; increase --endpoint-timeout", v.live.timeout)
@@ -161,6 +177,7 @@ func (v *validator) examineOne(e *endpointResult, properties map[string]any, ord
 		e.Problem = err.Error()
 	default:
 		e.fill(found)
+		e.Problem = logins.WithoutPause(e.Problem)
 	}
 }
 

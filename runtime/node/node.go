@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/logins"
 	"github.com/fairlead-io/fairlead/internal/contract/mask"
 	"github.com/fairlead-io/fairlead/internal/lib/floatingip"
 	"github.com/fairlead-io/fairlead/runtime/config"
@@ -122,6 +123,7 @@ type Node struct {
 	distributor  *distribution.Distributor
 	copies       *bincopy.Store // nil with node.take_rebuilt
 	queues       *queues.Queues
+	logins       logins.Store
 	launcher     *processes.Launcher
 	selfCheck    *selfcheck.Checker
 	groups       *groups.Groups

@@ -11,6 +11,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/fairlead-io/fairlead/internal/contract/logins"
 	"github.com/fairlead-io/fairlead/internal/lib/floatingip"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
@@ -56,6 +57,10 @@ func (n *Node) openStores(ctx context.Context) (err error) {
 	dir := n.cfg.File.Node.DataDir
 	if err := os.MkdirAll(n.runDir(), 0o700); err != nil {
 		return fmt.Errorf("node.data_dir: %w", err)
+	}
+	if n.logins, err = logins.Create(filepath.Join(n.runDir(), "logins")); err != nil {
+		// A node must be able to start on a full disk.
+		n.log.Warn("cannot create the directory for refused logins", "error", err)
 	}
 	// This must precede registration, which tells the cluster that the previous process has no address.
 	if n.journal, err = floatingip.OpenJournal(dir, n.log); err != nil {
@@ -257,10 +262,11 @@ func (n *Node) openGroups() {
 	}
 	n.launcher = processes.New(processes.Config{
 		Node: n.name, Ledger: n.ledger, Deployed: n.deployed, Peers: n.peers, Adapters: n.adapters, Succession: n.succession,
-		Resolver: n.resolver(), Commands: n.cfg.File.Secrets, Debug: n.cfg.Debug,
+		Resolver: n.resolver(), Commands: n.cfg.File.Secrets, Debug: n.cfg.Debug, Logins: n.logins,
 		RuntimeDir: n.runDir(), Inherit: inherit, Env: n.queues.Env(), QueueServer: n.queues.Runs, Log: n.log,
 	})
 	n.onStop(func(context.Context) error { n.launcher.Close(); return nil })
+	n.onStop(n.launcher.FollowStarts())
 	n.addresses = addresses.New(addresses.Config{
 		Replica: n.ledger, Propose: n.peers.Propose, Incarnation: func() string { return n.leaseHolder.Incarnation() }, Journal: n.journal, Log: n.log,
 	})

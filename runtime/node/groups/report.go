@@ -89,6 +89,7 @@ func (gs *Groups) exchanges() (all []*exchange.Exchange) {
 // Poll polls a location's source now. It returns false if the location has no running handler on
 // this node.
 func (gs *Groups) Poll(ctx context.Context, location string) bool {
+	gs.cfg.Launcher.RetryLogin(location)
 	return slices.ContainsFunc(gs.exchanges(), func(e *exchange.Exchange) bool { return e.Poll(ctx, location) })
 }
 

@@ -7,8 +7,10 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"slices"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/logins"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
@@ -44,6 +46,8 @@ type Config struct {
 	Inherit []*os.File
 	// Env is added to the environment of the processes.
 	Env []string
+	// Logins has the state of the accounts that the processes log in to.
+	Logins logins.Store
 	// QueueServer reports whether the node's queue server runs, and describes its state.
 	QueueServer func() (runs bool, state string)
 	Log         *slog.Logger
@@ -61,6 +65,7 @@ type Launcher struct {
 
 // New returns a Launcher. Call Close when done.
 func New(cfg Config) *Launcher {
+	cfg.Env = slices.Concat(cfg.Env, cfg.Logins.Env())
 	return &Launcher{cfg: cfg, examining: make(chan struct{}, maxExaminations), pool: handler.NewPool(handler.PoolConfig{
 		RuntimeDir: cfg.RuntimeDir, Inherit: cfg.Inherit, Env: cfg.Env, Log: cfg.Log,
 	})}

@@ -25,6 +25,7 @@ from .errors import (
     Disconnected,
     GivenOnce,
     Gone,
+    LoginRefused,
     Permanent,
     PropertyError,
     PropertyErrors,
@@ -36,6 +37,7 @@ from .errors import (
 )
 from .examine import Examination, Examiner
 from .lease import check_lease, guard
+from .login import log_in
 from .properties import DESTINATION, DESTINATION_PATH, SOURCE, Duration, Keywords, Secret, decode, reach, schema, several
 from .process import serve
 from .sink import (
@@ -78,5 +80,5 @@ __all__ = [
     "Recaller", "SOURCE", "Secret", "Sink", "SizeKind", "Verdict", "body", "check_lease", "decode", "guard", "polled",
     "pushed", "reach", "schema", "sends", "serve", "several", "MAX_RECEIPT_BYTES", "Publication", "StagingSink",
     "MAX_STEP_PROPERTY_BYTES", "Step", "StepEnv", "StepError", "StepFileValidator", "StepInput", "StepOutput",
-    "StepType", "StepWarner", "Truncated", "step", "Format", "Queue", "pulled",
+    "StepType", "StepWarner", "Truncated", "step", "Format", "Queue", "pulled", "LoginRefused", "log_in",
 ]  # fmt: skip

@@ -19,6 +19,11 @@ class Disconnected(AdapterError):
     """The whole endpoint is unreachable. It backs off, and items wait without using up their attempts."""
 
 
+class LoginRefused(Disconnected):
+    """The server has rejected the credentials; see log_in. Do not raise it for a connection limit or a
+    temporary failure. Its text is stored on the node, and must not contain the secret."""
+
+
 # The longest pause that one reply can cause, so that a server's mistake cannot stop an endpoint for days.
 _MAX_THROTTLE = 15 * 60.0
 

@@ -10,7 +10,7 @@ from typing import Callable, Iterable, Mapping, Optional
 
 from . import adapter_pb2 as pb
 from .dropped import Dropped
-from .errors import AdapterError, Busy, Disconnected, Gone, Permanent, PropertyErrors, Throttled, is_unanswered
+from .errors import AdapterError, Busy, Disconnected, Gone, LoginRefused, Permanent, PropertyErrors, Throttled, is_unanswered
 
 MAX_KEY_BYTES = 1024
 MAX_ERROR_BYTES = 4096
@@ -87,7 +87,10 @@ def classify(err: BaseException) -> pb.Error:
     ):
         if isinstance(err, of):
             kind = its
-    return pb.Error(kind=kind, text=error_text(err), unanswered=is_unanswered(err), throttled=isinstance(err, Throttled))
+    error = pb.Error(kind=kind, text=error_text(err), unanswered=is_unanswered(err), throttled=isinstance(err, Throttled))
+    if isinstance(err, LoginRefused):
+        error.check = pb.Error.CHECK_FAILED  # no message is to blame
+    return error
 
 
 def check_response(properties: bytes, validate: Callable[[], object]) -> pb.CheckResponse:

@@ -1,0 +1,156 @@
+package logins
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/fairlead-io/fairlead/internal/lib/filelock"
+	"github.com/fairlead-io/fairlead/internal/lib/pause"
+)
+
+// waits has the wait after each failed login. The first is short, because a server may refuse a
+// correct password while its directory service restarts.
+var waits = []time.Duration{2 * time.Minute, 15 * time.Minute, 30 * time.Minute}
+
+const (
+	// trustedFor is how long logins may run concurrently after one has succeeded.
+	trustedFor = time.Second
+	// turnMax limits the wait for another login, which may hang. Dovecot delays a refusal by up to 15 s.
+	turnMax = 20 * time.Second
+	// turnCheck is the longest interval between tries for the lock.
+	turnCheck = 16 * time.Millisecond
+	// causeMax limits the stored text of a refusal, in bytes.
+	causeMax = 1000
+)
+
+// Account has the state of one set of credentials. The zero value never waits.
+type Account struct {
+	store Store
+	path  string
+}
+
+// Account returns the state for these credentials. A changed secret has a state of its own, so it is
+// tried immediately, and an endpoint with an outdated secret does not hold up the others.
+func (s Store) Account(server, user, secret, method string) Account {
+	if s.dir == "" || secret == "" {
+		return Account{}
+	}
+	return Account{store: s, path: s.path(strings.ToLower(server), user, secret, method)}
+}
+
+// LogIn calls login, unless the account is waiting after a refusal.
+func (a Account) LogIn(ctx context.Context, login func() error) error {
+	if a.path == "" {
+		return login()
+	}
+	defer a.awaitTurn(ctx)()
+	caller := endpointOf(ctx)
+	if last := read(a.path); a.mustWait(last, caller) {
+		return last.explain(Refused(errors.New(last.Cause), 1), caller)
+	}
+	err := login()
+	now := time.Now()
+	if err == nil {
+		_ = record{At: now.UnixMilli()}.write(a.path) // the connection is usable either way
+		return nil
+	}
+	refused, ok := errors.AsType[*refusal](err)
+	if !ok {
+		return err
+	}
+	r := read(a.path)
+	r.At = now.UnixMilli()
+	r.Failures += refused.failures
+	r.Until = now.Add(waits[min(r.Failures, len(waits))-1]).UnixMilli()
+	r.Cause = fmt.Sprintf("%.*s", causeMax, err)
+	if failed := r.write(a.path); failed != nil {
+		return fmt.Errorf("%w; cannot pause logins, so the server may lock the account: %v", err, failed)
+	}
+	return r.explain(err, caller)
+}
+
+// awaitTurn makes logins run one at a time until one succeeds. Otherwise a pool could lock the
+// account before the first refusal arrives.
+func (a Account) awaitTurn(ctx context.Context) (end func()) {
+	_ = os.Mkdir(a.store.dir, 0o700) // it is missing if the node started on a full disk
+	lock, err := os.OpenFile(a.path+".lock", os.O_RDWR|os.O_CREATE, 0o600)
+	if err != nil {
+		return func() {}
+	}
+	limit := turnMax
+	if deadline, ok := ctx.Deadline(); ok {
+		limit = min(limit, time.Until(deadline)/2) // leave time for the login itself
+	}
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	for tries := 0; !read(a.path).isTrusted(); tries++ {
+		held := errors.Is(filelock.Try(lock), filelock.ErrHeld)
+		if !held || !pause.For(ctx, pause.Doubling(time.Millisecond, turnCheck, tries)) {
+			break
+		}
+	}
+	return func() { _ = lock.Close() }
+}
+
+func (a Account) mustWait(last record, caller endpoint) bool {
+	now := time.Now().UnixMilli()
+	clockWasSetBack := now < last.At
+	if now >= last.Until || clockWasSetBack {
+		return false
+	}
+	return read(a.store.path("retry", caller.name)).At <= last.At
+}
+
+// LoggedOut shortens the wait to lag, once. Some servers refuse a second session just as they refuse
+// a wrong password, so the login may work now that the first session has ended.
+func (a Account) LoggedOut(lag time.Duration) {
+	r := read(a.path)
+	if r.Failures == 0 || r.Shortened {
+		return
+	}
+	r.Shortened = true
+	r.Until = min(r.Until, time.Now().Add(lag).UnixMilli())
+	_ = r.write(a.path) // the full wait then applies
+}
+
+func (r record) isTrusted() bool {
+	return r.Failures == 0 && time.Since(time.UnixMilli(r.At)).Abs() < trustedFor
+}
+
+const pauseText = "; logins are paused until "
+
+// WithoutPause removes the next attempt and the remedy from an error's text. They do not apply to a
+// store that lasts for one command.
+func WithoutPause(text string) string {
+	cause, _, _ := strings.Cut(text, pauseText)
+	return cause
+}
+
+// explain adds the next attempt and the remedy to a refusal.
+func (r record) explain(err error, caller endpoint) error {
+	return fmt.Errorf("%w"+pauseText+"%s UTC to avoid an account lockout; to retry sooner, %s",
+		err, time.UnixMilli(r.Until).UTC().Format(time.TimeOnly), caller.remedy())
+}
+
+type refusal struct {
+	error
+	failures int
+}
+
+func (r *refusal) Unwrap() error { return r.error }
+
+// Refused marks err as the server's rejection of the credentials. failures is how many failed logins
+// the server has seen, since a client may offer one password by several methods.
+func Refused(err error, failures int) error {
+	if err == nil {
+		return nil
+	}
+	return &refusal{err, max(failures, 1)}
+}
+
+// IsRefused reports whether err is marked by [Refused].
+func IsRefused(err error) bool { return errors.As(err, new(*refusal)) }
