@@ -28,6 +28,8 @@ type account struct {
 	// those among them that have left their pools.
 	open, closing int
 	waiting       []*waiter
+	// removed has the connections that the current update must close.
+	removed []*connection
 	// evicted is when a connection was last closed to make room for another.
 	evicted time.Time
 }
@@ -58,30 +60,34 @@ func joinAccount(name string, c *Connections) *account {
 }
 
 // update applies a change under the lock and serves the waiters. It then closes the connections
-// that change returned, and those that have expired or must make room.
-func (a *account) update(change func() (removed []*connection)) {
+// that have left their pools.
+func (a *account) update(change func()) {
 	a.mu.Lock()
-	removed := append(change(), a.dispatchLocked()...)
-	if a.name != "" && len(a.pools) == 0 && a.open == 0 && accounts.byName[a.name] == a {
+	change()
+	a.dispatchLocked()
+	removed := a.removed
+	a.removed = nil
+	unused := len(a.pools) == 0 && a.open == 0
+	registered := a.name != "" && accounts.byName[a.name] == a
+	if unused && registered {
 		delete(accounts.byName, a.name)
 	}
 	a.mu.Unlock()
 	for _, on := range removed {
 		on.end()
-		a.update(func() []*connection {
-			a.open, a.closing = a.open-1, a.closing-1
-			return nil
+		a.update(func() {
+			a.open--
+			a.closing--
 		})
 	}
 }
 
-// dispatchLocked gives connections to waiters. It returns the connections that it removed from
-// their pools, which the caller must close.
-func (a *account) dispatchLocked() (removed []*connection) {
+// dispatchLocked gives connections to waiters.
+func (a *account) dispatchLocked() {
 	blocked := 0
 	a.waiting = slices.DeleteFunc(a.waiting, func(w *waiter) bool {
 		c := w.pool
-		removed = append(removed, c.removeIdleLocked(time.Time{})...)
+		c.removeIdleLocked(time.Time{})
 		if w.on, w.is = c.chooseLocked(); w.on != nil {
 			close(w.grantedCh)
 			return true
@@ -89,37 +95,36 @@ func (a *account) dispatchLocked() (removed []*connection) {
 		if c.mayGrowLocked() {
 			// Evict now, or a later waiter would take the idle connection of its own pool.
 			blocked++
-			removed = append(removed, a.evictLocked(a.open-a.closing+blocked-c.limits.AccountConnections)...)
+			a.evictLocked(a.open - a.closing + blocked - c.limits.AccountConnections)
 		}
 		return false
 	})
-	return removed
-}
-
-// hasRoomLocked reports whether the pool may open another connection.
-func (a *account) hasRoomLocked(c *Connections) bool {
-	return c.limits.AccountConnections == 0 || a.open < c.limits.AccountConnections
 }
 
 // evictLocked removes up to n idle connections from their pools.
-func (a *account) evictLocked(n int) (evicted []*connection) {
+func (a *account) evictLocked(n int) {
 	for _, c := range a.pools {
 		for _, on := range slices.Clone(c.all) {
-			if len(evicted) < n && on.users == 0 && c.removeLocked(on) {
+			if n > 0 && on.users == 0 {
+				c.removeLocked(on)
 				on.evicted, a.evicted = true, time.Now()
-				evicted = append(evicted, on)
+				n--
 			}
 		}
 	}
-	return evicted
 }
 
 // disconnectLag is how long a server may take to notice that a client has disconnected.
 const disconnectLag = 5 * time.Second
 
-// justEvicted reports whether the server may still count a connection that was closed to make room.
-func (a *account) justEvicted() bool {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	return time.Since(a.evicted) < disconnectLag
+// makeRoom closes another pool's idle connection if a full server has refused c its only one. It reports
+// whether a connection was closed so recently that dialing again may succeed.
+func (a *account) makeRoom(c *Connections) (evicted bool) {
+	a.update(func() {
+		if len(c.all) == 1 {
+			a.evictLocked(1)
+		}
+		evicted = time.Since(a.evicted) < disconnectLag
+	})
+	return evicted
 }

@@ -78,7 +78,8 @@ func (c *Connections) borrow(ctx context.Context, wait bool) (*Borrowed, error) 
 			return nil, err
 		}
 		b := &Borrowed{Conn: on.FileSystem, Reused: is != connNew, pool: c, on: on}
-		if p, ok := b.Conn.(Pinger); !ok || is != connIdle || p.Ping(ctx) == nil {
+		p, ok := b.Conn.(Pinger)
+		if needsPing := ok && is == connIdle; !needsPing || p.Ping(ctx) == nil {
 			return b, nil
 		}
 		if ctx.Err() != nil {

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/logins"
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -59,6 +60,8 @@ type Limits struct {
 	// account has this many. It closes idle connections of other pools to make room, or waits.
 	// 0 means no limit.
 	AccountConnections int
+	// Login, if set, makes the pool dial through [sdk.LogIn].
+	Login sdk.Account
 }
 
 // Quitter is a pooled connection that can log out. [Connections] calls Quit before Close if it needs
@@ -107,6 +110,7 @@ type connection struct {
 	users            int
 	idle             time.Time // time of last use
 	dropped, evicted bool
+	lastOf           sdk.Account // set if its removal has emptied the pool
 }
 
 // NewConnections returns an empty pool. dial opens one connection and is subject to the timeout.
@@ -193,29 +197,24 @@ const (
 func (c *Connections) choose(ctx context.Context, wait bool) (*connection, connState, error) {
 	a, w := c.account, &waiter{pool: c, grantedCh: make(chan struct{})}
 	if !wait {
-		a.update(func() []*connection {
-			removed := c.removeIdleLocked(time.Time{})
+		a.update(func() {
+			c.removeIdleLocked(time.Time{})
 			w.on, w.is = c.chooseLocked()
-			return removed
 		})
 		if w.on == nil {
 			return nil, w.is, sdk.Busy(errAllBusy)
 		}
 		return w.on, w.is, nil
 	}
-	a.update(func() []*connection {
-		a.waiting = append(a.waiting, w)
-		return nil
-	})
+	a.update(func() { a.waiting = append(a.waiting, w) })
 	defer whileQueued(func() { sdk.Progressed(ctx) })()
 	select {
 	case <-w.grantedCh:
 		return w.on, w.is, nil
 	case <-ctx.Done():
 	}
-	a.update(func() []*connection {
+	a.update(func() {
 		a.waiting = slices.DeleteFunc(a.waiting, func(other *waiter) bool { return other == w })
-		return nil
 	})
 	if w.on != nil { // granted in the meantime
 		return w.on, w.is, nil
@@ -234,13 +233,15 @@ func (c *Connections) chooseLocked() (on *connection, is connState) {
 	for _, o := range c.all {
 		switch {
 		case o.users == c.limits.Shared, c.isOld(o):
-		case on == nil || o.users < on.users || o.users == on.users && o.idle.After(on.idle):
+		case on == nil, cmp.Or(cmp.Compare(o.users, on.users), on.idle.Compare(o.idle)) < 0:
 			on = o
 		}
 	}
 	wantsNew := on == nil || on.users > 0 && !c.frugal.Load()
+	accountHasRoom := c.limits.AccountConnections == 0 || c.account.open < c.limits.AccountConnections
+	mayDial := accountHasRoom && c.mayGrowLocked()
 	switch {
-	case wantsNew && c.mayGrowLocked() && c.account.hasRoomLocked(c):
+	case wantsNew && mayDial:
 		on, is = &connection{made: time.Now(), ready: make(chan struct{}), over: make(chan struct{})}, connNew
 		c.all = append(c.all, on)
 		c.account.open++
@@ -274,22 +275,22 @@ func (c *Connections) prepare(ctx context.Context, on *connection, is connState)
 func (c *Connections) connect(ctx context.Context, on *connection) error {
 	defer close(on.ready)
 	made, err := c.dialOnce(ctx)
-	for wait := redialFirst; wait <= redialMax && errors.Is(err, ErrTooManyClients) && c.account.justEvicted() && pause.For(ctx, wait); wait *= 2 {
+	for wait := redialFirst; wait <= redialMax && errors.Is(err, ErrTooManyClients); wait *= 2 {
+		if !c.account.makeRoom(c) || !pause.For(ctx, wait) {
+			break
+		}
 		made, err = c.dialOnce(ctx)
 	}
 	if err == nil {
 		on.FileSystem = made
 		return nil
 	}
-	if ctx.Err() == nil {
-		on.failed = err
-	}
-	c.account.update(func() []*connection {
-		if on.failed != nil {
+	c.account.update(func() {
+		if ctx.Err() == nil {
+			on.failed = err
 			c.dialFailedAt = time.Now()
 		}
 		c.removeLocked(on)
-		return []*connection{on}
 	})
 	return err
 }
@@ -301,7 +302,7 @@ func (c *Connections) dialOnce(ctx context.Context) (FileSystem, error) {
 		ctx, cancel = context.WithTimeoutCause(ctx, c.limits.Timeout, errTimeout)
 		defer cancel()
 	}
-	made, err := c.dial(ctx)
+	made, err := sdk.LogIn(ctx, c.limits.Login, c.dial)
 	if err == nil {
 		return made, nil
 	}
@@ -316,12 +317,7 @@ func (c *Connections) dialOnce(ctx context.Context) (FileSystem, error) {
 
 // drop removes a connection from the pool and reports whether it was still there.
 func (c *Connections) drop(on *connection) (was bool) {
-	c.account.update(func() []*connection {
-		if was = c.removeLocked(on); was {
-			return []*connection{on}
-		}
-		return nil
-	})
+	c.account.update(func() { was = c.removeLocked(on) })
 	return was
 }
 
@@ -332,9 +328,11 @@ func (c *Connections) removeLocked(on *connection) bool {
 	}
 	on.dropped = true
 	c.account.closing++
+	c.account.removed = append(c.account.removed, on)
 	c.all = slices.DeleteFunc(c.all, func(o *connection) bool { return o == on })
 	if len(c.all) == 0 {
 		c.dialFailedAt = time.Time{}
+		on.lastOf = c.limits.Login
 	}
 	return true
 }
@@ -347,64 +345,60 @@ func (on *connection) end() {
 	}
 	if on.FileSystem != nil {
 		_ = on.FileSystem.Close()
+		a := on.lastOf
+		logins.Inherited().Account(a.Server, a.User, a.Secret.Reveal(), a.Method).LoggedOut(disconnectLag)
 	}
 }
 
 func (c *Connections) leave(on *connection) {
-	c.account.update(func() []*connection {
+	c.account.update(func() {
 		on.users--
 		on.idle = time.Now()
 		if !c.closed && c.reaper == nil {
 			c.reaper = time.AfterFunc(c.limits.Idle, c.reap)
 		}
-		if on.users == 0 && (c.closed || c.isOld(on)) && c.removeLocked(on) {
-			return []*connection{on}
-		}
-		return nil
+		c.removeIdleLocked(time.Time{})
 	})
 }
 
 // CloseIdle closes the idle connections. Call it when a connection breaks, because the same failure
 // has probably broken those too.
 func (c *Connections) CloseIdle() {
-	c.account.update(func() []*connection { return c.removeIdleLocked(time.Now()) })
+	c.account.update(func() { c.removeIdleLocked(time.Now()) })
 }
 
 // removeIdleLocked removes the idle connections that have expired or were not used after broken.
-func (c *Connections) removeIdleLocked(broken time.Time) (removed []*connection) {
-	for _, o := range c.all {
-		if o.users == 0 && (c.closed || c.isOld(o) || time.Since(o.idle) >= c.limits.Idle || !o.idle.After(broken)) {
-			removed = append(removed, o)
+func (c *Connections) removeIdleLocked(broken time.Time) {
+	for _, o := range slices.Backward(c.all) { // a removal moves only the later elements
+		retired := c.closed || c.isOld(o)
+		stale := time.Since(o.idle) >= c.limits.Idle || !o.idle.After(broken)
+		if unwanted := retired || stale; unwanted && o.users == 0 {
+			c.removeLocked(o)
 		}
 	}
-	for _, o := range removed {
-		c.removeLocked(o)
-	}
-	return removed
 }
 
 // reap closes connections that were unused for too long. Otherwise they would stay open until the
 // next poll, which may be hours away.
 func (c *Connections) reap() {
-	c.account.update(func() []*connection {
-		removed := c.removeIdleLocked(time.Time{})
+	c.account.update(func() {
+		c.removeIdleLocked(time.Time{})
 		c.reaper = nil
 		if len(c.all) > 0 && !c.closed {
 			c.reaper = time.AfterFunc(c.limits.Idle/4, c.reap)
 		}
-		return removed
 	})
 }
 
 // Close implements [FileSystem]. Busy connections are closed when their operations finish.
 func (c *Connections) Close() error {
-	c.account.update(func() []*connection {
+	c.account.update(func() {
 		c.closed = true
 		if c.reaper != nil {
 			c.reaper.Stop()
 		}
 		c.account.pools = slices.DeleteFunc(c.account.pools, func(other *Connections) bool { return other == c })
-		return c.removeIdleLocked(time.Time{})
+		c.removeIdleLocked(time.Time{})
 	})
 	return nil
 }

@@ -207,3 +207,13 @@ func TestFailedDialUsesTheOpenConnection(t *testing.T) {
 		}
 	})
 }
+
+func TestIdlePoolYieldsTheOnlySessionWithoutAConfiguredLimit(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
+		s := &countingServer{limit: 1}
+		location, port := s.pool(t, 1), s.pool(t, 1)
+		port.limits.AccountConnections = 0
+		mustAcquire(t, location).Release()
+		mustAcquire(t, port).Release()
+	})
+}
