@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"net"
 	"strings"
@@ -72,5 +73,9 @@ func (e *endpoint) limits() files.Limits {
 	return files.Limits{
 		Connections: e.props.Connections, Shared: 1,
 		Account: e.props.User + "@" + strings.ToLower(e.addr), AccountConnections: e.props.ConnectionLimit,
+		Login: sdk.Account{
+			Server: e.addr, User: e.props.User, Secret: e.props.Password + e.props.Account,
+			Method: fmt.Sprintln(e.props.TLS, e.props.ClientCertificate),
+		},
 	}
 }

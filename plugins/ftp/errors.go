@@ -10,6 +10,7 @@ import (
 
 	ftpclient "github.com/jlaffaye/ftp"
 
+	"github.com/fairlead-io/fairlead/internal/contract/logins"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/files"
 	"github.com/fairlead-io/fairlead/sdk/netconf"
@@ -107,6 +108,7 @@ func isServerFull(text string) bool {
 // connectError explains why connecting failed, and adds the remedy.
 func (e *endpoint) connectError(step string, err error) error {
 	text := err.Error()
+	code := replyCode(err)
 	// A server may echo the refused command, including the password.
 	if hidden := redact(text, e.props.secrets()); hidden != text {
 		err = errors.New(hidden)
@@ -115,12 +117,15 @@ func (e *endpoint) connectError(step string, err error) error {
 	switch {
 	case strings.Contains(text, "remote error: tls:"):
 		hint = e.refusedTLS(text)
-	case replyCode(err) == ftpclient.StatusNotAvailable,
+	case code == ftpclient.StatusNotAvailable,
 		// The library drops the code from the reply to USER.
-		isServerFull(text) && (replyCode(err) != 0 || step == stepLogin):
+		isServerFull(text) && (code != 0 || step == stepLogin):
 		err = &serverFullError{err}
 		hint = "; the server is not accepting more clients; if this host opens too many connections, set connection_limit on all endpoints that use the server, or lower connections"
-	case replyCode(err) == ftpclient.StatusNotLoggedIn && step == stepLogin:
+	case code == ftpclient.StatusNotLoggedIn && step == stepLogin:
+		if !logins.SaysTemporary(text) {
+			err = sdk.LoginRefused(err)
+		}
 		if hint = "; check user and password"; e.props.User == anonymous {
 			hint = "; the login was anonymous: set user and password"
 		}

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/fairlead-io/fairlead/internal/contract/logins"
 	"github.com/fairlead-io/fairlead/plugins/internal/nettest"
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -127,6 +128,22 @@ func TestFailedDataConnectionIsNotTheFilesFault(t *testing.T) {
 		err := newSink(t, s.props()).Send(testContext(t), newMessage(t, []byte("five!")))
 		if !nettest.IsConnectFailed(err) {
 			t.Errorf("%s dial: got %v, want an error marked by ConnectFailed", name, err)
+		}
+	}
+}
+
+func TestOnlyRejectedCredentialsPauseLogins(t *testing.T) {
+	t.Parallel()
+	for reply, want := range map[string]bool{
+		"530 Login incorrect.": true,
+		"530 Sorry, the maximum number of clients (1) for this user are already connected.": false,
+		"530 Temporary authentication failure":                                              false,
+		"421 Service not available":                                                         false,
+	} {
+		s := startScripted(t, "SIZE", map[string]handler{"PASS": says(reply)})
+		err := newSink(t, s.props()).Send(testContext(t), newMessage(t, []byte("five!")))
+		if got := logins.IsRefused(err); got != want {
+			t.Errorf("%v: refused is %v, want %v", err, got, want)
 		}
 	}
 }

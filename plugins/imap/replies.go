@@ -52,9 +52,9 @@ func sanitize(p receiveProperties, err error) error {
 		text = strings.TrimSuffix(text, ".") + "; if this persists, check the credentials, and that the account may use IMAP and open this mailbox"
 	}
 	if isServerTrouble(e) {
-		return mail.Unavailable(errors.New(text))
+		return mail.Unavailable(mail.Redacted(err, text))
 	}
-	return errors.New(text)
+	return mail.Redacted(err, text)
 }
 
 // refusal returns an error that, like a NO response, leaves the connection usable.

@@ -17,6 +17,7 @@ import (
 	"github.com/emersion/go-sasl"
 
 	"github.com/fairlead-io/fairlead/plugins/internal/mail"
+	"github.com/fairlead-io/fairlead/sdk"
 )
 
 // session is an authenticated connection with a mailbox selected. One goroutine uses it at a
@@ -45,6 +46,12 @@ type session struct {
 // connect logs in and selects the mailbox. Its errors are marked as
 // [sdk.Disconnected].
 func connect(ctx context.Context, p receiveProperties, onNewMail func()) (*session, error) {
+	return sdk.LogIn(ctx, p.Account(ports, p.Auth), func(ctx context.Context) (*session, error) {
+		return openSession(ctx, p, onNewMail)
+	})
+}
+
+func openSession(ctx context.Context, p receiveProperties, onNewMail func()) (*session, error) {
 	conn, cfg, err := p.Dial(ctx, ports)
 	if err != nil {
 		return nil, p.ConnectError("connect to", mail.Ended(ctx, err))
@@ -150,7 +157,7 @@ func (se *session) login(ctx context.Context, p receiveProperties) error {
 	}
 	if isServerReply(err) && !isTemporary(err) && !isOverload(err) && !hasCode(err, imap.ResponseCodeServerBug) {
 		p.TokenRefused()
-		return mail.LoginError(err, "user and password")
+		return mail.LoginError(mail.MarkRefusal(err), "user and password")
 	}
 	return err
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/emersion/go-imap/v2"
 
+	"github.com/fairlead-io/fairlead/internal/contract/logins"
 	"github.com/fairlead-io/fairlead/plugins/internal/mail/mailtest"
 	"github.com/fairlead-io/fairlead/plugins/internal/nettest"
 	"github.com/fairlead-io/fairlead/sdk"
@@ -277,6 +278,9 @@ func TestWrongPasswordErrorIsClearAndRedacted(t *testing.T) {
 		t.Errorf("error %v is not marked as disconnected", err)
 	}
 	mailtest.Contains(t, err, "log in to", "check user and password")
+	if !logins.IsRefused(err) {
+		t.Errorf("error %v does not pause logins", err)
+	}
 	if strings.Contains(err.Error(), "wr0ng-Secret") {
 		t.Errorf("the secret is in %q", err)
 	}

@@ -19,6 +19,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/lib/neterr"
 	"github.com/fairlead-io/fairlead/plugins/internal/mail"
+	"github.com/fairlead-io/fairlead/sdk"
 )
 
 // disconnectTimeout is how long to wait for the server to close its side of the connection. Once
@@ -40,11 +41,13 @@ type client struct {
 
 // dial connects and logs in. Its errors are marked as [sdk.Disconnected].
 func dial(ctx context.Context, props receiveProperties) (*client, error) {
-	c, err := dialOnce(ctx, props, true)
-	if errors.Is(err, errHungUp) && ctx.Err() == nil {
-		return dialOnce(ctx, props, false)
-	}
-	return c, err
+	return sdk.LogIn(ctx, props.Account(ports, props.Auth), func(ctx context.Context) (*client, error) {
+		c, err := dialOnce(ctx, props, true)
+		if errors.Is(err, errHungUp) && ctx.Err() == nil {
+			return dialOnce(ctx, props, false)
+		}
+		return c, err
+	})
 }
 
 // errHungUp means that the server closed the connection in response to CAPA, as some old servers
@@ -241,7 +244,7 @@ func (c *client) login(ctx context.Context) error {
 		return err
 	}
 	c.props.TokenRefused()
-	return mail.LoginError(err, "user, password and auth")
+	return mail.LoginError(mail.MarkRefusal(err), "user, password and auth")
 }
 
 func (c *client) authenticate(ctx context.Context) error {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/fairlead-io/fairlead/demo/popd"
+	"github.com/fairlead-io/fairlead/internal/contract/logins"
 	"github.com/fairlead-io/fairlead/plugins/internal/mail/mailtest"
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -38,6 +39,9 @@ func TestWrongPasswordErrorIsClearAndRedacted(t *testing.T) {
 			t.Errorf("%s: error %v is not marked as disconnected", auth, err)
 		}
 		mailtest.Contains(t, err, "log in to", "check user, password")
+		if !logins.IsRefused(err) {
+			t.Errorf("error %v does not pause logins", err)
+		}
 		if strings.Contains(err.Error(), "wr0ng-Secret") {
 			t.Errorf("%s: the secret is in %q", auth, err)
 		}

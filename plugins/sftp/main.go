@@ -80,8 +80,12 @@ func (c connection) server(ctx context.Context, shared, channels int, env sdk.En
 	if c.InsecureIgnoreHostKey {
 		env.Log.Warn("insecure_ignore_host_key is set: an attacker on the network can impersonate the server and read or modify files", "server", c.Address)
 	}
+	login := sdk.Account{Server: e.addr, User: c.User, Secret: c.Password + c.PrivateKey + sdk.Secret(c.Agent)}
 	// No Timeout here, because each connection enforces its own.
-	return files.NewConnections(e.connect, files.Limits{Connections: c.Connections, Shared: shared, Age: c.MaxConnectionAge.D()}), nil
+	return files.NewConnections(e.connect, files.Limits{
+		Connections: c.Connections, Shared: shared, Age: c.MaxConnectionAge.D(),
+		Account: c.User + "@" + e.addr, Login: login,
+	}), nil
 }
 
 func main() { sdk.Serve(adapter()) }

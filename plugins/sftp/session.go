@@ -12,7 +12,7 @@ import (
 	"golang.org/x/crypto/ssh"
 	"golang.org/x/crypto/ssh/agent"
 
-	"github.com/fairlead-io/fairlead/internal/contract/credential"
+	"github.com/fairlead-io/fairlead/internal/contract/logins"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/files"
 	"github.com/fairlead-io/fairlead/sdk/netconf"
@@ -101,18 +101,24 @@ func (e *endpoint) connectWith(ctx context.Context, hostKeys []string) (*link, e
 }
 
 func (e *endpoint) logIn(l *link, hostKeys []string) error {
-	methods, done := e.methods()
+	var attempt loginAttempt
+	methods, done := e.methods(&attempt)
 	defer done()
+	check := func(host string, remote net.Addr, key ssh.PublicKey) error {
+		attempt.sawHostKey = true
+		return e.check(host, remote, key)
+	}
 	conn, channels, requests, err := ssh.NewClientConn(l.wire, e.addr, &ssh.ClientConfig{
 		Config:            e.props.algorithms(),
 		User:              e.props.User,
 		Auth:              methods,
-		HostKeyCallback:   e.check,
+		HostKeyCallback:   check,
 		HostKeyAlgorithms: hostKeys,
+		BannerCallback:    attempt.noteBanner,
 		ClientVersion:     "SSH-2.0-Fairlead",
 	})
 	if err != nil {
-		return fmt.Errorf("log in to %s: %w", e.addr, err)
+		return e.markRefusal(fmt.Errorf("log in to %s: %w", e.addr, err), attempt)
 	}
 	l.conn = ssh.NewClient(conn, channels, requests)
 	first, err := openChannel(l.conn, l.wire)
@@ -125,7 +131,7 @@ func (e *endpoint) logIn(l *link, hostKeys []string) error {
 
 // methods returns the login methods in the order in which they are tried. done releases their
 // resources.
-func (e *endpoint) methods() (methods []ssh.AuthMethod, done func()) {
+func (e *endpoint) methods(attempt *loginAttempt) (methods []ssh.AuthMethod, done func()) {
 	done = func() {}
 	signers := func() ([]ssh.Signer, error) { return e.keys, nil }
 	if e.props.Agent != "" {
@@ -153,7 +159,11 @@ func (e *endpoint) methods() (methods []ssh.AuthMethod, done func()) {
 		methods = append(methods, ssh.PublicKeysCallback(signers))
 	}
 	if password := e.props.Password.Reveal(); password != "" {
-		methods = append(methods, ssh.Password(password), ssh.KeyboardInteractive(
+		offer := func() (string, error) {
+			attempt.passwords++
+			return password, nil
+		}
+		methods = append(methods, ssh.PasswordCallback(offer), ssh.KeyboardInteractive(
 			// A single hidden prompt is assumed to ask for the password. Other prompts cannot be
 			// answered.
 			func(_, _ string, questions []string, echos []bool) ([]string, error) {
@@ -163,6 +173,7 @@ func (e *endpoint) methods() (methods []ssh.AuthMethod, done func()) {
 						return nil, fmt.Errorf("cannot answer the server's prompt %q: only a single password prompt is supported", questions[i])
 					}
 					answers[i] = password
+					attempt.passwords++
 				}
 				return answers, nil
 			}))
@@ -182,8 +193,8 @@ func (e *endpoint) explain(err error) error {
 	case errors.Is(err, errNoSubsystem):
 		hint = "; the server does not offer SFTP to this user"
 	}
-	if hidden := credential.Hide(text, e.props.Password.Reveal()); hidden != text {
-		err = errors.New(hidden)
+	if !logins.IsRefused(err) { // a refusal is already redacted, and must keep its mark
+		err = e.hidePassword(err)
 	}
 	if connectionLimitText.MatchString(text) {
 		return fmt.Errorf("%w: %w; lower connections", files.ErrTooManyClients, err)

@@ -11,6 +11,7 @@ import (
 	"github.com/cloudsoda/go-smb2"
 
 	"github.com/fairlead-io/fairlead/plugins/smb/internal/dfs"
+	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/netconf"
 )
 
@@ -142,7 +143,19 @@ type session struct {
 	address string
 }
 
+// account identifies the login at one server. Another target of a DFS link may still accept it.
+func (e *endpoint) account(server string) sdk.Account {
+	return sdk.Account{Server: net.JoinHostPort(server, e.port), User: e.user(), Secret: e.props.Password + e.props.Keytab}
+}
+
 func (e *endpoint) logIn(ctx context.Context, server string) (*session, error) {
+	return sdk.LogIn(ctx, e.account(server), func(ctx context.Context) (*session, error) {
+		s, err := e.openSession(ctx, server)
+		return s, markRefusal(err)
+	})
+}
+
+func (e *endpoint) openSession(ctx context.Context, server string) (*session, error) {
 	d, err := e.dial(ctx, server)
 	if err != nil {
 		return nil, err

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"regexp"
 	"strings"
 
 	"github.com/cloudsoda/go-smb2"
@@ -124,4 +125,18 @@ func explainLogin(err error, kerberos bool) error {
 		return fmt.Errorf("%w; the server rejected the Kerberos ticket; check that the service principal name belongs to this server, and that the clocks agree", err)
 	}
 	return explain(err)
+}
+
+var kdcRefusalText = regexp.MustCompile(`KDC_ERR_(PREAUTH_FAILED|CLIENT_REVOKED|KEY_EXPIRED|C_PRINCIPAL_UNKNOWN)`)
+
+// markRefusal marks a login's error if the server or the KDC has rejected the credentials.
+func markRefusal(err error) error {
+	switch statusOf(err) {
+	case logonFailure, accountDisabled, accountLocked, accountExpired, passwordExpired, passwordMustChange:
+		return sdk.LoginRefused(err)
+	}
+	if err != nil && kdcRefusalText.MatchString(err.Error()) {
+		return sdk.LoginRefused(err)
+	}
+	return err
 }

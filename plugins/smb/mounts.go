@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"github.com/fairlead-io/fairlead/plugins/smb/internal/dfs"
+	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
@@ -102,14 +103,17 @@ func (m *mounts) referral(ctx context.Context, p dfs.Path) (dfs.Referral, error)
 		client.Close()
 		discard(m, m.referrers, server)
 	}
-	d, err := m.dial(ctx, p.Server())
-	if err != nil {
-		return dfs.Referral{}, err
-	}
-	client, err := dfs.Connect(ctx, d.Conn, d.host, d.login)
-	if err == nil {
-		err = register(m, m.referrers, server, client, d.Conn)
-	}
+	client, err := sdk.LogIn(ctx, m.account(server), func(ctx context.Context) (*dfs.Client, error) {
+		d, err := m.dial(ctx, p.Server())
+		if err != nil {
+			return nil, markRefusal(err)
+		}
+		client, err := dfs.Connect(ctx, d.Conn, d.host, d.login)
+		if err != nil {
+			return nil, markRefusal(err)
+		}
+		return client, register(m, m.referrers, server, client, d.Conn)
+	})
 	if err != nil {
 		return dfs.Referral{}, err
 	}

@@ -36,6 +36,12 @@ type session struct {
 
 // connect logs in. Errors are marked as [sdk.Disconnected].
 func connect(ctx context.Context, p sendProperties) (*session, error) {
+	return sdk.LogIn(ctx, p.server().Account(ports, p.Auth), func(ctx context.Context) (*session, error) {
+		return openSession(ctx, p)
+	})
+}
+
+func openSession(ctx context.Context, p sendProperties) (*session, error) {
 	server := p.server()
 	conn, cfg, err := p.Dial(ctx, ports)
 	if err != nil {
@@ -51,7 +57,7 @@ func connect(ctx context.Context, p sendProperties) (*session, error) {
 			_ = conn.Close()
 			var reply *smtp.SMTPError
 			if errors.As(err, &reply) {
-				err = errors.New(server.Clean(strings.Replace(err.Error(), reply.Error(), fmt.Sprintf("server replied %d %s", reply.Code, reply.Message), 1)))
+				err = mail.Redacted(err, server.Clean(strings.Replace(err.Error(), reply.Error(), fmt.Sprintf("server replied %d %s", reply.Code, reply.Message), 1)))
 			}
 			err = p.ConnectError(step.name, mail.Ended(ctx, err))
 			if reply != nil && isSendingLimit(reply) || mail.IsOverload(err.Error()) {
@@ -119,8 +125,12 @@ func (se *session) login(ctx context.Context, p sendProperties, _ *tls.Config) e
 		return err
 	}
 	if err := se.client.Auth(client); err != nil {
-		if reply := (*smtp.SMTPError)(nil); !errors.As(err, &reply) || isSendingLimit(reply) {
+		reply, ok := errors.AsType[*smtp.SMTPError](err)
+		if !ok || isSendingLimit(reply) {
 			return err
+		}
+		if reply.Code/100 == 5 { // 454 is a temporary failure (RFC 4954, 6)
+			err = mail.MarkRefusal(err)
 		}
 		p.TokenRefused()
 		return mail.LoginError(err, "user, password and auth")

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	amqp "github.com/rabbitmq/amqp091-go"
+
+	"github.com/fairlead-io/fairlead/sdk"
 )
 
 const (
@@ -34,12 +36,17 @@ type conn struct {
 }
 
 func (b *broker) dial(ctx context.Context) (*conn, error) {
+	return sdk.LogIn(ctx, b.cfg.Servers.Account(b.cfg.User, b.cfg.Password), b.logIn)
+}
+
+func (b *broker) logIn(ctx context.Context) (*conn, error) {
 	c := &conn{lostCh: make(chan struct{}), note: b.cfg.Note}
 	user, password := b.cfg.User, b.cfg.Password
 	if user == "" {
 		user, password = "guest", "guest" // the conventional default for this protocol
 	}
-	logins := []amqp.Authentication{&amqp.PlainAuth{Username: user, Password: password}}
+	properties := amqp.Table{"product": "Fairlead", "connection_name": b.cfg.Name}
+	logins := []amqp.Authentication{&plainLogin{amqp.PlainAuth{Username: user, Password: password}, properties}}
 	if b.cfg.User == "" && b.cfg.Servers.HasClientCertificate() {
 		logins = []amqp.Authentication{&amqp.ExternalAuth{}}
 	}
@@ -49,14 +56,14 @@ func (b *broker) dial(ctx context.Context) (*conn, error) {
 			SASL:      logins,
 			Vhost:     b.cfg.VirtualHost,
 			Heartbeat: heartbeat, Locale: "en_US",
-			Properties: amqp.Table{"product": "Fairlead", "connection_name": b.cfg.Name},
+			Properties: properties,
 		})
 		if err != nil {
 			raw.Close()
 			if ctx.Err() != nil {
 				err = ctx.Err()
 			}
-			return err
+			return markRefusal(err)
 		}
 		c.c, c.raw = opened, raw
 		return nil
@@ -68,6 +75,31 @@ func (b *broker) dial(ctx context.Context) (*conn, error) {
 	blocked := c.c.NotifyBlocked(make(chan amqp.Blocking, 1))
 	go c.watch(closed, blocked)
 	return c, nil
+}
+
+// plainLogin asks RabbitMQ to report a refused login instead of just closing the connection.
+type plainLogin struct {
+	amqp.PlainAuth
+	properties amqp.Table
+}
+
+// Response implements [amqp.Authentication]. The library overwrites the client's capabilities, and this
+// is its only callback before it sends them.
+func (p *plainLogin) Response() string {
+	if capabilities, ok := p.properties["capabilities"].(amqp.Table); ok {
+		capabilities["authentication_failure_close"] = true
+	}
+	return p.PlainAuth.Response()
+}
+
+// markRefusal marks a handshake's error if the broker has rejected the credentials. The library
+// reports a lost connection with the same code, but not as the server's.
+func markRefusal(err error) error {
+	e, ok := errors.AsType[*amqp.Error](err)
+	if fromBroker := ok && e.Server; fromBroker && e.Code == amqp.AccessRefused {
+		return sdk.LoginRefused(fmt.Errorf("%w; check user and password", err))
+	}
+	return err
 }
 
 // watch tracks the connection's state until it closes.

@@ -25,6 +25,7 @@ import (
 	"github.com/Azure/go-amqp"
 
 	"github.com/fairlead-io/fairlead/plugins/queue/mq"
+	"github.com/fairlead-io/fairlead/sdk"
 )
 
 // Config configures New.
@@ -95,6 +96,10 @@ type conn struct {
 }
 
 func (b *broker) dial(ctx context.Context) (*conn, error) {
+	return sdk.LogIn(ctx, b.cfg.Servers.Account(b.cfg.User, b.cfg.Password), b.logIn)
+}
+
+func (b *broker) logIn(ctx context.Context) (*conn, error) {
 	c := &conn{}
 	err := b.cfg.Servers.Dial(ctx, func(raw net.Conn, host string) (err error) {
 		opts := &amqp.ConnOptions{HostName: host, IdleTimeout: idleTimeout, SASLType: amqp.SASLTypeAnonymous(),
@@ -111,7 +116,7 @@ func (b *broker) dial(ctx context.Context) (*conn, error) {
 		c.wire = newWire(raw)
 		if c.c, err = amqp.NewConn(ctx, c.wire, opts); err != nil {
 			raw.Close()
-			return err
+			return markRefusal(err)
 		}
 		if c.session, err = c.c.NewSession(ctx, nil); err != nil {
 			c.close()
@@ -128,6 +133,15 @@ func (b *broker) dial(ctx context.Context) (*conn, error) {
 		}
 	}
 	return c, nil
+}
+
+// markRefusal marks a handshake's error if its SASL outcome is "auth". The other outcomes are system
+// errors (AMQP 1.0, 5.3.3.6). The library reports the outcome only as text.
+func markRefusal(err error) error {
+	if strings.Contains(err.Error(), "auth failed with code 0x1:") {
+		return sdk.LoginRefused(err)
+	}
+	return err
 }
 
 // kill closes the connection without a handshake, which unblocks all pending calls.

@@ -23,6 +23,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl"
 
 	"github.com/fairlead-io/fairlead/plugins/queue/mq"
+	"github.com/fairlead-io/fairlead/sdk"
 )
 
 // Config configures New.
@@ -98,6 +99,15 @@ func (b *broker) client(ctx context.Context, topic string, more ...kgo.Opt) (*kg
 // connect is like client, with a monitor and a context that limits the client's lifetime. life must
 // carry the lease, which is checked on every write.
 func (b *broker) connect(ctx, life context.Context, m *monitor, topic string, more ...kgo.Opt) (*kgo.Client, error) {
+	account := b.cfg.Servers.Account(b.cfg.User, b.cfg.Password)
+	account.Method = b.cfg.Mechanism
+	return sdk.LogIn(ctx, account, func(ctx context.Context) (*kgo.Client, error) {
+		return b.tryLogins(ctx, life, m, topic, more)
+	})
+}
+
+// tryLogins tries each mechanism, starting with the one that worked last.
+func (b *broker) tryLogins(ctx, life context.Context, m *monitor, topic string, more []kgo.Opt) (*kgo.Client, error) {
 	logins, first := b.logins(), int(b.login.Load())
 	var failed []*loginError
 	for i := range logins {

@@ -7,10 +7,13 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/sasl"
 	"github.com/twmb/franz-go/pkg/sasl/oauth"
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
+
+	"github.com/fairlead-io/fairlead/internal/contract/logins"
 )
 
 // SASL mechanisms for Config.Mechanism.
@@ -75,7 +78,9 @@ func (b *broker) loginFailed(failed []*loginError) error {
 		names = append(names, one.mechanism)
 	}
 	cause := failed[0].err
-	if isHangup(cause) {
+	if errors.Is(cause, kerr.SaslAuthenticationFailed) {
+		cause = logins.Refused(cause, len(failed))
+	} else if isHangup(cause) {
 		cause = errors.New("the broker closed the connection")
 	}
 	return fmt.Errorf("log in as %q with %s: %w; check user, password and sasl_mechanism", b.cfg.User, strings.Join(names, " and "), cause)

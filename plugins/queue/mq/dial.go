@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/logins"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/netconf"
 )
@@ -64,7 +65,7 @@ func (s Servers) Dial(ctx context.Context, use func(c net.Conn, host string) err
 			}
 		}
 		errs = append(errs, fmt.Errorf("connect to %s: %w", address, err))
-		if ctx.Err() != nil {
+		if ctx.Err() != nil || logins.IsRefused(err) { // the other servers have the same accounts
 			break
 		}
 	}
@@ -72,6 +73,11 @@ func (s Servers) Dial(ctx context.Context, use func(c net.Conn, host string) err
 		return sdk.Unreached(errors.Join(errs...))
 	}
 	return errors.Join(errs...)
+}
+
+// Account identifies a login at the broker.
+func (s Servers) Account(user, password string) sdk.Account {
+	return sdk.Account{Server: strings.Join(s.Addresses, ","), User: user, Secret: sdk.Secret(password)}
 }
 
 // HasClientCertificate reports whether the broker can identify the client by its certificate.

@@ -154,7 +154,8 @@ func (l *link) connect(ctx context.Context) (*conn, error) {
 		}
 		return c, nil
 	}
-	c, err := l.dial(ctx)
+	account := sdk.Account{Server: l.cfg.Servers, User: l.cfg.User, Secret: l.cfg.Password + l.cfg.Token}
+	c, err := sdk.LogIn(ctx, account, l.dial)
 	if err != nil {
 		return nil, dialError(err)
 	}
@@ -217,6 +218,9 @@ func (l *link) dial(ctx context.Context) (*conn, error) {
 			close(c.closedCh)
 		}),
 	)...)
+	if errors.Is(err, nats.ErrAuthorization) {
+		err = sdk.LoginRefused(err)
+	}
 	if err != nil {
 		c.lost()
 		return nil, err

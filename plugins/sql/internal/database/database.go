@@ -83,7 +83,7 @@ func Open(ctx context.Context, c Connection, size int) (*DB, error) {
 	if err != nil {
 		return nil, fmt.Errorf("configure the connection to %s: %w", c.Target(), err)
 	}
-	db := &DB{Connection: c, connector: &markingConnector{Connector: connector}}
+	db := &DB{Connection: c, connector: &markingConnector{Connector: connector, to: c}}
 	db.DB = sql.OpenDB(db.connector)
 	if c.MaxConnections > 0 {
 		size = min(size, c.MaxConnections)
@@ -116,13 +116,14 @@ func (db *DB) ResetAfter(err error) bool {
 // markingConnector tags the errors of connecting, whatever their type.
 type markingConnector struct {
 	driver.Connector
+	to Connection
 	// connected, if set, inspects each new connection.
 	connected func(context.Context, driver.Conn)
 }
 
 // Connect implements [driver.Connector].
 func (m *markingConnector) Connect(ctx context.Context) (driver.Conn, error) {
-	conn, err := m.Connector.Connect(ctx)
+	conn, err := LogIn(ctx, m.to, m.Connector.Connect)
 	if err != nil {
 		return nil, &connectError{err}
 	}

@@ -83,7 +83,9 @@ func (n *notifications) listen(ctx context.Context) error {
 		defer cancel()
 		return do(ctx)
 	}
-	conn, err := pgx.ConnectConfig(ctx, cfg)
+	conn, err := database.LogIn(ctx, n.p.Connection, func(ctx context.Context) (*pgx.Conn, error) {
+		return pgx.ConnectConfig(ctx, cfg)
+	})
 	if err != nil {
 		return err
 	}
