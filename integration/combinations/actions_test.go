@@ -34,6 +34,10 @@ var actions = map[string]func(*run, event) error{
 	"up":      func(r *run, e event) error { return r.setFault(fault{place: e.At}, false) },
 	"reject":  func(r *run, e event) error { return r.setFault(fault{place: e.At, rejection: true}, true) },
 	"accept":  func(r *run, e event) error { return r.setFault(fault{place: e.At, rejection: true}, false) },
+	// Limits of partners' servers.
+	"expire":      (*run).expirePassword,
+	"one-session": (*run).allowOneSession,
+	"no-space":    (*run).fillPartnerDisk,
 	// Operators.
 	"deploy":   func(r *run, e event) error { return r.deploy(edited(r.deployment(), e.Set), 0) },
 	"rollback": (*run).rollback,

@@ -18,6 +18,8 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/spf13/afero"
+
 	"github.com/fairlead-io/fairlead/demo/ftpd"
 	"github.com/fairlead-io/fairlead/internal/lib/freeport"
 )
@@ -112,6 +114,9 @@ type folder struct {
 	release func()
 	ftp     *ftpd.Server
 	sftp    *tcpServer
+	account account
+	// disk, if set, replaces root when the FTP server next starts.
+	disk afero.Fs
 	// doneFile is the done_file of the locations that read the folder.
 	doneFile string
 
@@ -131,7 +136,7 @@ func newFolder(root, adapter string, onStep func(string)) (*folder, error) {
 		return f, err
 	}
 	if adapter == "sftp" {
-		if f.sftp, err = newSFTPServer(root); err == nil {
+		if f.sftp, err = newSFTPServer(root, &f.account); err == nil {
 			f.address, f.release = f.sftp.address, f.sftp.release
 		}
 		return f, err
@@ -180,7 +185,7 @@ func (f *folder) setDown(down bool) (err error) {
 	case down && f.ftp != nil:
 		err, f.ftp = f.ftp.Stop(), nil
 	case !down && f.ftp == nil:
-		f.ftp, err = ftpd.Start(ftpd.Config{Addr: f.address, Root: f.root, User: user, Password: password, Log: func(e ftpd.Event) {
+		f.ftp, err = ftpd.Start(ftpd.Config{Addr: f.address, Root: f.root, Fs: f.disk, User: user, Password: password, Log: func(e ftpd.Event) {
 			if e.Err == nil {
 				f.onStep(e.Command)
 			}

@@ -19,6 +19,7 @@ const (
 	objectSeeds      = 18000
 	crashSeeds       = 30000
 	pushSeeds        = 32000
+	accountSeeds     = 34000
 )
 
 // seedRange is a run of consecutive seeds that generate one kind of scenario.
@@ -95,6 +96,13 @@ var seedRanges = []seedRange{
 		about:    "the adapters of a basic or network scenario are upgraded and rolled back under its traffic",
 		first:    pushSeeds,
 		generate: generatePushes,
+		sample:   []uint64{0},
+	},
+	{
+		name:     "accounts",
+		about:    "a password expires on a locking account, and a partner's disk fills up; even seeds allow only one session",
+		first:    accountSeeds,
+		generate: generateAccounts,
 		sample:   []uint64{0},
 	},
 }

@@ -6,7 +6,6 @@ import (
 	"context"
 	"crypto/ed25519"
 	"crypto/rand"
-	"errors"
 	"net"
 	"sync"
 
@@ -18,7 +17,7 @@ import (
 var sftpPassword = rand.Text()
 
 // newSFTPServer starts a server whose login directory is root.
-func newSFTPServer(root string) (*tcpServer, error) {
+func newSFTPServer(root string, a *account) (*tcpServer, error) {
 	_, key, err := ed25519.GenerateKey(nil)
 	if err != nil {
 		return nil, err
@@ -28,13 +27,12 @@ func newSFTPServer(root string) (*tcpServer, error) {
 		return nil, err
 	}
 	cfg := &ssh.ServerConfig{PasswordCallback: func(_ ssh.ConnMetadata, given []byte) (*ssh.Permissions, error) {
-		if string(given) != sftpPassword {
-			return nil, errors.New("wrong password")
-		}
-		return nil, nil
+		return nil, a.logIn(string(given))
 	}}
 	cfg.AddHostKey(signer)
-	return newTCPServer(func(_ context.Context, conn net.Conn) { serveSFTP(conn, cfg, root) })
+	return newTCPServer(func(_ context.Context, conn net.Conn) {
+		a.serve(func() { serveSFTP(conn, cfg, root) })
+	})
 }
 
 func serveSFTP(conn net.Conn, cfg *ssh.ServerConfig, root string) {
