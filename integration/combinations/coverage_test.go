@@ -62,6 +62,7 @@ var excluded = map[string][]string{
 	},
 	"it changes how the service stores an object, which consumers do not notice": {
 		`(s3|azureblob)\.send\.(storage_class|encryption|kms_key_id|access_tier|encryption_scope)`,
+		`s3\.\w+\.acl`,
 	},
 	"a round of objects can take longer than the interval; scenarios use it with the file adapters": {
 		`(s3|azureblob)\.receive\.retake_interval`,

@@ -70,7 +70,7 @@ func (c connection) connect(ctx context.Context, storage storage) (*store, error
 		// Many compatible servers reject the SDK's default checksums. Uploads have Content-MD5 instead.
 		RequestChecksumCalculation: aws.RequestChecksumCalculationWhenRequired,
 		ResponseChecksumValidation: aws.ResponseChecksumValidationWhenRequired,
-	})
+	}, s3.WithAPIOptions(unsignAcceptEncoding))
 	return s, nil
 }
 

@@ -36,7 +36,7 @@ func (s *store) Copy(ctx context.Context, from objects.Object, to string) error 
 	if from.Size <= maxCopy {
 		return s.copyWhole(ctx, from, &s3.CopyObjectInput{
 			Bucket: s.bucket(), Key: &to, IfNoneMatch: new("*"), CopySource: source, CopySourceIfMatch: etag,
-			MetadataDirective: types.MetadataDirectiveReplace, Metadata: from.Metadata,
+			MetadataDirective: types.MetadataDirectiveReplace, Metadata: from.Metadata, ACL: s.acl(),
 			ContentType: o.ContentType, ContentEncoding: o.ContentEncoding, ContentDisposition: o.ContentDisposition,
 			ContentLanguage: o.ContentLanguage, CacheControl: o.CacheControl, ServerSideEncryption: o.ServerSideEncryption, SSEKMSKeyId: o.SSEKMSKeyId,
 		})

@@ -200,3 +200,31 @@ func TestNotFoundWithoutRequestIDIsConfirmed(t *testing.T) {
 	ot.Equal(t, sdk.IsUnanswered(err), true)
 	ot.Equal(t, sdk.IsUnanswered(s.Copy(t.Context(), objects.Object{Key: "exists", ETag: "v1"}, "to")), true)
 }
+
+func TestAcceptEncodingIsSentButNotSigned(t *testing.T) {
+	headers := make(chan http.Header, 1)
+	s := open(t, mock(t, func(_ http.ResponseWriter, r *http.Request) { headers <- r.Header }))
+	ot.Check(t, s.Delete(t.Context(), "a", ""))
+	h := <-headers
+	ot.Equal(t, h.Get("Accept-Encoding"), "identity")
+	ot.Equal(t, strings.Contains(h.Get("Authorization"), "accept-encoding"), false)
+}
+
+func TestEveryNewObjectHasTheACL(t *testing.T) {
+	const acl = "bucket-owner-full-control"
+	s := open(t, ot.With(mock(t, func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("X-Amz-Request-Id", "1")
+		w.Header().Set("ETag", `"v1"`)
+		switch {
+		case r.Method == http.MethodHead && r.URL.Path == "/edi/to":
+			w.WriteHeader(http.StatusNotFound)
+		case r.Method != http.MethodHead && r.Header.Get("X-Amz-Acl") != acl:
+			w.WriteHeader(http.StatusForbidden)
+		}
+		fmt.Fprint(w, "<R><UploadId>1</UploadId><ETag>x</ETag></R>")
+	}), properties{"acl": acl}))
+	ot.Check(t, s.Put(t.Context(), objects.Write{Key: "a"}, nil))
+	ot.Check(t, s.Copy(t.Context(), objects.Object{Key: "a"}, "to"))
+	_, err := s.Mark(t.Context(), "a")
+	ot.Check(t, err)
+}

@@ -20,6 +20,7 @@ type connection struct {
 	RoleARN         string     `json:"role_arn,omitempty" jsonschema_description:"Role to assume with the access key or platform_identity. Its credentials are renewed automatically."`
 	ExternalID      sdk.Secret `json:"external_id,omitempty" jsonschema_description:"External ID that the role's trust policy requires."`
 	STSURL          string     `json:"sts_url,omitempty" jsonschema_description:"URL of the token service for role_arn. Defaults to the region's service for AWS, and to url for other servers."`
+	ACL             string     `json:"acl,omitempty" jsonschema:"enum=private,enum=bucket-owner-read,enum=bucket-owner-full-control" jsonschema_description:"Canned ACL of each object that the endpoint writes or moves. A bucket in another account may require bucket-owner-full-control. By default, no ACL is sent."`
 	objects.Connection
 }
 

@@ -35,6 +35,8 @@ var errNoNextPage = errors.New("the server truncated a listing without naming th
 
 func (s *store) bucket() *string { return &s.connection.Bucket }
 
+func (s *store) acl() types.ObjectCannedACL { return types.ObjectCannedACL(s.connection.ACL) }
+
 func unquoted(etag *string) string { return objects.Unquoted(aws.ToString(etag)) }
 
 func (s *store) List(ctx context.Context, prefix string, each func(objects.Object)) error {

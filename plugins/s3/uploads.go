@@ -58,7 +58,7 @@ func (s *store) class(key string) types.StorageClass {
 
 func (s *store) Put(ctx context.Context, w objects.Write, content []byte) error {
 	o, err := s.api.PutObject(ctx, &s3.PutObjectInput{
-		Bucket: s.bucket(), Key: &w.Key, IfMatch: objects.Quoted(w.Replaces), IfNoneMatch: ifFree(w),
+		Bucket: s.bucket(), Key: &w.Key, ACL: s.acl(), IfMatch: objects.Quoted(w.Replaces), IfNoneMatch: ifFree(w),
 		Body: bytes.NewReader(content), ContentMD5: contentMD5(content),
 		ContentType: objects.Optional(w.ContentType), Metadata: w.Metadata, StorageClass: s.class(w.Key),
 		ServerSideEncryption: types.ServerSideEncryption(s.storage.Encryption), SSEKMSKeyId: objects.Optional(s.storage.KMSKeyID),
@@ -77,6 +77,7 @@ func (s *store) Begin(ctx context.Context, w objects.Write) (objects.Upload, err
 }
 
 func (s *store) begin(ctx context.Context, request *s3.CreateMultipartUploadInput) (objects.Upload, error) {
+	request.ACL = s.acl()
 	u, err := s.api.CreateMultipartUpload(ctx, request)
 	if err != nil {
 		return objects.Upload{}, s.convert(err)
