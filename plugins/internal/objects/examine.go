@@ -61,7 +61,7 @@ func (k *sink) Examine(ctx context.Context, x *sdk.Examination) error {
 	return nil
 }
 
-// testConditions replaces an object, and then makes requests that the server must refuse.
+// testConditions replaces an object, and then makes writes that the server must refuse.
 func (k *sink) testConditions(ctx context.Context, x *sdk.Examination, key string) error {
 	old, err := k.store.Stat(ctx, key)
 	if err != nil {
@@ -71,21 +71,15 @@ func (k *sink) testConditions(ctx context.Context, x *sdk.Examination, key strin
 	if err := k.testUpload(ctx, replace); err != nil {
 		return fmt.Errorf("replace %s: %w", key, err)
 	}
-	body, _, readErr := k.store.Get(ctx, key, old.ETag, 0)
-	if readErr == nil {
-		_ = body.Close()
-	}
 	var ignored []string
 	for _, test := range []struct {
 		name string
 		err  error
 	}{
-		{"If-Match on reads", readErr},
 		{"If-None-Match on writes", k.store.Put(ctx, create, []byte("third\n"))},
 		{"If-Match on writes", k.store.Put(ctx, replace, []byte("third\n"))},
 		{"If-None-Match on multipart uploads", k.testUpload(ctx, create)},
 		{"If-Match on multipart uploads", k.testUpload(ctx, replace)},
-		{"If-Match on deletes", k.store.Delete(ctx, key, old.ETag)},
 	} {
 		switch {
 		case test.err == nil:
@@ -97,7 +91,7 @@ func (k *sink) testConditions(ctx context.Context, x *sdk.Examination, key strin
 		}
 	}
 	if len(ignored) > 0 {
-		return fmt.Errorf("the server ignores conditions (%s), so objects can be overwritten or deleted unread; upgrade the server, or never reuse a name", strings.Join(ignored, ", "))
+		return fmt.Errorf("the server ignores conditions (%s), so objects can be overwritten unread; upgrade the server, or never reuse a name", strings.Join(ignored, ", "))
 	}
 	return nil
 }

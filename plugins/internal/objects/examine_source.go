@@ -10,6 +10,9 @@ import (
 	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
+var errUnconditionalDelete = errors.New("the server ignores conditions (If-Match on deletes), so an object that is replaced " +
+	"just before its delete is lost; have senders use unique names, or set after_delivery: keep")
+
 func (s source) Examine(ctx context.Context, x *sdk.Examination) error {
 	if err := s.fileSource.Examine(ctx, x); err != nil {
 		return err
@@ -45,6 +48,10 @@ func (s source) writeTest(ctx context.Context, x *sdk.Examination) error {
 	if err := store.Delete(ctx, key, ""); ignoreMissing(err) != nil {
 		x.Warn("cannot remove the write test object %s: %v", key, err)
 	}
+	if errors.Is(err, errUnconditionalDelete) {
+		x.Warn("%v", err)
+		return nil
+	}
 	if err != nil {
 		return fmt.Errorf("write test: %w", err)
 	}
@@ -66,7 +73,7 @@ func testDelete(ctx context.Context, store Store, key string) error {
 	}
 	switch err := store.Delete(ctx, key, old.ETag); {
 	case err == nil:
-		return errors.New("the server ignores conditions (If-Match on deletes), so a replaced object can be deleted unread; upgrade the server, set after_delivery: keep, or never reuse a name")
+		return errUnconditionalDelete
 	case !errors.Is(err, ErrConflict):
 		return fmt.Errorf("delete %s: %w", key, err)
 	}

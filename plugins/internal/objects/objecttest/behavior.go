@@ -270,7 +270,7 @@ func (f folder) writeTest(t *testing.T) {
 	}, sdk.Probes())
 	for want, report := range map[string]fmt.Stringer{
 		"enforces conditions": adaptertest.ExamineWriting(t, f.Adapter, f.properties(f.Address, nil)),
-		"(If-None-Match on multipart uploads, If-Match on multipart uploads, If-Match on deletes)": adaptertest.ExamineWriting(t, lax, Properties{"directory": f.prefix}),
+		"(If-None-Match on multipart uploads, If-Match on multipart uploads)": adaptertest.ExamineWriting(t, lax, Properties{"directory": f.prefix}),
 	} {
 		if !strings.Contains(report.String(), want) {
 			t.Errorf("the report is %v, want %q", report, want)

@@ -45,7 +45,11 @@ func (f folder) examineLocation(t *testing.T) {
 			Check(t, err)
 			return examinedSource{source.(sdk.Examiner), source}, nil
 		})
-		if report := adaptertest.ExamineWriting(t, a, Properties{"directory": f.prefix, "stable_for": "0s"}); !strings.Contains(report.String(), want) {
+		report := adaptertest.ExamineWriting(t, a, Properties{"directory": f.prefix, "stable_for": "0s"})
+		for _, step := range report.GetSteps() {
+			Equal(t, step.GetProblem(), "")
+		}
+		if !strings.Contains(report.String(), want) {
 			t.Errorf("the report is %v, want %q", report, want)
 		}
 	}
