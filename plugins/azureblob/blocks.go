@@ -8,6 +8,7 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"path"
 	"slices"
@@ -62,12 +63,24 @@ func (s *store) tier(key string) *blob.AccessTier {
 	return objects.Optional(blob.AccessTier(s.storage.AccessTier))
 }
 
+// put adds the blob's attributes to options, and writes it in one request.
+func (s *store) put(ctx context.Context, w objects.Write, content io.ReadSeeker, options *blockblob.UploadOptions) error {
+	options.HTTPHeaders = &blob.HTTPHeaders{BlobContentType: objects.Optional(w.ContentType)}
+	options.Metadata = toMetadata(w.Metadata)
+	options.Tier = s.tier(w.Key)
+	options.CPKScopeInfo = s.scope()
+	_, err := s.api.NewBlockBlobClient(w.Key).Upload(ctx, streaming.NopCloser(content), options)
+	return s.convert(err)
+}
+
+func (s *store) Overwrite(ctx context.Context, w objects.Write, content io.ReadSeeker, sum []byte) error {
+	return s.put(ctx, w, content, &blockblob.UploadOptions{TransactionalValidation: blob.TransferValidationTypeMD5(sum)})
+}
+
 func (s *store) Put(ctx context.Context, w objects.Write, content []byte) error {
-	_, err := s.api.NewBlockBlobClient(w.Key).Upload(ctx, streaming.NopCloser(bytes.NewReader(content)), &blockblob.UploadOptions{
-		AccessConditions: ifReplaces(w.Replaces), HTTPHeaders: &blob.HTTPHeaders{BlobContentType: objects.Optional(w.ContentType)},
-		Metadata: toMetadata(w.Metadata), Tier: s.tier(w.Key), CPKScopeInfo: s.scope(), TransactionalValidation: checksum(content),
-	})
-	if err = s.convert(err); w.Replaces != "" || !errors.Is(err, objects.ErrConflict) {
+	options := &blockblob.UploadOptions{AccessConditions: ifReplaces(w.Replaces), TransactionalValidation: checksum(content)}
+	err := s.put(ctx, w, bytes.NewReader(content), options)
+	if w.Replaces != "" || !errors.Is(err, objects.ErrConflict) {
 		return err
 	}
 	// Uncommitted blocks can make a name count as taken, except for a commit.

@@ -6,6 +6,7 @@ import (
 	"crypto/md5"
 	"encoding/base64"
 	"errors"
+	"io"
 	"path"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -39,8 +40,8 @@ func retryPart(number int) func(*s3.Options) {
 	}
 }
 
-// ifFree returns the If-None-Match header. Every write needs a condition: without one, S3 can confirm
-// an upload that a delete has overtaken, and never show the object.
+// ifFree returns the If-None-Match header. Without a condition, S3 can confirm a multipart
+// upload that a delete has overtaken, and never show the object.
 func ifFree(w objects.Write) *string {
 	if w.Replaces != "" {
 		return nil
@@ -57,12 +58,26 @@ func (s *store) class(key string) types.StorageClass {
 }
 
 func (s *store) Put(ctx context.Context, w objects.Write, content []byte) error {
-	o, err := s.api.PutObject(ctx, &s3.PutObjectInput{
-		Bucket: s.bucket(), Key: &w.Key, ACL: s.acl(), IfMatch: objects.Quoted(w.Replaces), IfNoneMatch: ifFree(w),
-		Body: bytes.NewReader(content), ContentMD5: contentMD5(content),
-		ContentType: objects.Optional(w.ContentType), Metadata: w.Metadata, StorageClass: s.class(w.Key),
-		ServerSideEncryption: types.ServerSideEncryption(s.storage.Encryption), SSEKMSKeyId: objects.Optional(s.storage.KMSKeyID),
-	}, hashOnce)
+	return s.put(ctx, w, &s3.PutObjectInput{
+		Body: bytes.NewReader(content), ContentMD5: contentMD5(content), IfMatch: objects.Quoted(w.Replaces), IfNoneMatch: ifFree(w),
+	})
+}
+
+func (s *store) Overwrite(ctx context.Context, w objects.Write, content io.ReadSeeker, sum []byte) error {
+	return s.put(ctx, w, &s3.PutObjectInput{Body: content, ContentMD5: new(base64.StdEncoding.EncodeToString(sum))})
+}
+
+// put adds the object's name and attributes to a request, and sends it.
+func (s *store) put(ctx context.Context, w objects.Write, request *s3.PutObjectInput) error {
+	request.Bucket = s.bucket()
+	request.Key = &w.Key
+	request.ACL = s.acl()
+	request.ContentType = objects.Optional(w.ContentType)
+	request.Metadata = w.Metadata
+	request.StorageClass = s.class(w.Key)
+	request.ServerSideEncryption = types.ServerSideEncryption(s.storage.Encryption)
+	request.SSEKMSKeyId = objects.Optional(s.storage.KMSKeyID)
+	o, err := s.api.PutObject(ctx, request, hashOnce)
 	if err == nil && o.ETag == nil {
 		return errUnconfirmed
 	}

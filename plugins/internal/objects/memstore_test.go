@@ -42,6 +42,8 @@ type memStore struct {
 	// before prevents the request. An error from after replaces its response.
 	before, after     map[string]func() error
 	ignoresConditions bool
+	denied            []string // methods
+	calls             []string
 }
 
 type memObject struct {
@@ -62,6 +64,13 @@ func newStore() *memStore {
 }
 
 func (s *memStore) fail(method string, err error) { s.before[method] = func() error { return err } }
+
+// deny replaces the bucket's policy.
+func (s *memStore) deny(methods ...string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.denied = methods
+}
 
 func (s *memStore) loseResponse(method string) { s.after[method] = func() error { return errLost } }
 
@@ -95,6 +104,10 @@ func (s *memStore) holds(t *testing.T, want ...string) {
 func (s *memStore) do(method string, request func() error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.calls = append(s.calls, method)
+	if slices.Contains(s.denied, method) {
+		return errDenied
+	}
 	steps := []func() error{s.before[method], request, s.after[method]}
 	delete(s.before, method)
 	delete(s.after, method)
@@ -196,6 +209,14 @@ func (s *memStore) Put(_ context.Context, w objects.Write, content []byte) error
 		}
 		s.set(w.Key, string(content), w.Metadata)
 		return nil
+	})
+}
+
+func (s *memStore) Overwrite(_ context.Context, w objects.Write, content io.ReadSeeker, _ []byte) error {
+	return s.do("Overwrite", func() error {
+		all, err := io.ReadAll(content)
+		s.set(w.Key, string(all), w.Metadata)
+		return err
 	})
 }
 

@@ -73,6 +73,7 @@ type Port struct {
 	Name        sdk.Template            `json:"name" destination:"true" jsonschema:"default={{fairlead.id}}" jsonschema_description:"Object name within directory. May contain {{filename}} (the original file name), {{fairlead.id}}, {{now:20060102T150405Z}} (when the message was received) and context properties. Including {{fairlead.id}} makes the name unique, which is faster and leaves fewer messages in doubt."`
 	IfExists    string                  `json:"if_exists" jsonschema:"enum=replace,enum=fail,enum=rename,default=replace" jsonschema_extras:"x-fairlead-replaces=replace" jsonschema_description:"What to do if the object already exists. replace overwrites it. fail retries the message later. rename keeps it and adds a suffix derived from the delivery ID before the new object's extension."`
 	LatestOnly  bool                    `json:"latest_only" jsonschema:"default=false" jsonschema_extras:"x-fairlead-latest-only=name if_exists=replace" jsonschema_description:"Confirm that only the latest message is wanted, so each message may overwrite the previous one. Required with if_exists: replace if name is the same for all messages."`
+	WriteOnly   bool                    `json:"write_only" jsonschema:"default=false" jsonschema_description:"Set if the credentials can write objects but cannot see them. Each message is then one plain upload of at most 5000 MiB. Arrival cannot be checked after a failure, so the port's in_doubt setting decides. Requires if_exists: replace."`
 	ContentType sdk.Template            `json:"content_type,omitzero" jsonschema_description:"Content type of each object. May contain placeholders. Defaults to the message's content type, or else application/octet-stream."`
 	Metadata    map[string]sdk.Template `json:"metadata,omitempty" jsonschema_description:"User metadata of each object, by lowercase name. Values may contain placeholders. A value that is not printable ASCII is encoded as in RFC 2047."`
 }
@@ -85,6 +86,9 @@ func (p Port) Problems(metadataName *regexp.Regexp) []error {
 	errs := []error{files.DirectoryProblem("directory", p.Directory), prefixProblem(p.Directory.String())}
 	if strings.ContainsAny(p.Name.String(), "/\\\x00") {
 		errs = append(errs, sdk.PropertyErrorf("name", "%q contains a slash, a backslash or a NUL; put the prefix in the directory property", p.Name))
+	}
+	if p.WriteOnly && p.IfExists != files.ExistsReplace {
+		errs = append(errs, sdk.PropertyErrorf("write_only", "conflicts with if_exists: %s, which needs to see existing objects; remove one of them", p.IfExists))
 	}
 	for _, name := range slices.Sorted(maps.Keys(p.Metadata)) {
 		if !metadataName.MatchString(name) || name == deliveryKey || name == CopyKey {

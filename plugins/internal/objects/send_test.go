@@ -1,6 +1,7 @@
 package objects_test
 
 import (
+	"fmt"
 	"net/http"
 	"strings"
 	"testing"
@@ -11,7 +12,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-func probe(t *testing.T, p port, m *sdk.Message, want sdk.Arrival) {
+func probe(t *testing.T, p sdk.Prober, m *sdk.Message, want sdk.Arrival) {
 	t.Helper()
 	got, err := p.Probe(t.Context(), m)
 	ot.Check(t, err)
@@ -139,4 +140,29 @@ func TestOnlyADefiniteRefusalRulesOutArrival(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestWriteOnlyPortLeavesALostResponseInDoubt(t *testing.T) {
+	withStore(t, func(t *testing.T, s *memStore) {
+		properties, err := ot.Decode[objects.Port](ot.Properties{"write_only": true})
+		ot.Check(t, err)
+		p := service.NewSink(properties, s, env).(sdk.Prober)
+		m := message("x")
+		m.Body().Size = 5001 << 20
+		wantKind(t, p.Send(t.Context(), m), "permanent")
+		m.Body().Size = 2
+		wantKind(t, p.Send(t.Context(), m), "retryable")
+		probe(t, p, m, sdk.Absent)
+
+		m.Body().Size = 1
+		s.loseResponse("Overwrite")
+		wantKind(t, p.Send(t.Context(), m), "retryable")
+		probe(t, p, m, sdk.Unknown)
+		ot.Equal(t, s.calls, "[List Overwrite]") // the listing checks the bucket's name
+	})
+}
+
+func TestWriteOnlyRequiresReplace(t *testing.T) {
+	p := objects.Port{WriteOnly: true, IfExists: "rename"}
+	ot.Equal(t, strings.Contains(fmt.Sprint(p.Problems(nil)), "conflicts with if_exists"), true)
 }

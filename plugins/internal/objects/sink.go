@@ -60,6 +60,9 @@ func (s Service) NewSink(p Port, store Store, env sdk.Env) sdk.Sink {
 	k := &sink{Port: p, service: s, store: store, env: env, buffers: make(chan struct{}, partsPerPort)}
 	k.latest, _ = lru.New[string, string](maxRemembered) // fails only for a size below 1
 	k.unsent, _ = lru.New[string, time.Time](maxRemembered)
+	if p.WriteOnly {
+		return writeOnlySink{k}
+	}
 	return k
 }
 
@@ -90,7 +93,14 @@ func (k *sink) Send(ctx context.Context, m *sdk.Message) error {
 			k.abandon(ctx, r)
 		}
 	}
-	if errors.Is(err, ErrConflict) || errors.Is(err, errNoUpload) || r.Replaces != "" && isMissing(err) {
+	return k.conclude(r, m, err)
+}
+
+// conclude returns the result of a send, given that of the request that makes the object visible.
+func (k *sink) conclude(r *receipt, m *sdk.Message, err error) error {
+	overtaken := errors.Is(err, ErrConflict) || errors.Is(err, errNoUpload)
+	targetDeleted := r.Replaces != "" && isMissing(err)
+	if overtaken || targetDeleted {
 		err = sdk.Busy(err) // the next attempt applies if_exists again
 	}
 	if isServerError(err) {
@@ -117,6 +127,9 @@ func (k *sink) explain(err error) error {
 		return err
 	}
 	err = fmt.Errorf("%w; check the credentials, and the permissions that the adapter's guide lists", err)
+	if !k.WriteOnly {
+		err = fmt.Errorf("%w; if only uploads are allowed, set write_only: true", err)
+	}
 	if len(k.Directory.Properties()) > 0 {
 		return err
 	}
@@ -266,8 +279,13 @@ func (k *sink) Probe(ctx context.Context, m *sdk.Message) (sdk.Arrival, error) {
 			return sdk.Arrived, k.explain(outage(k.removeAttempts(ctx, m, keys)))
 		}
 	}
+	return k.rememberedArrival(m), nil
+}
+
+// rememberedArrival returns Absent, once, if this process knows that the last attempt did not arrive.
+func (k *sink) rememberedArrival(m *sdk.Message) sdk.Arrival {
 	if at, _ := k.unsent.Peek(m.DeliveryID()); k.unsent.Remove(m.DeliveryID()) && time.Since(at) < unsentFor {
-		return sdk.Absent, nil
+		return sdk.Absent
 	}
-	return sdk.Unknown, nil
+	return sdk.Unknown
 }

@@ -33,6 +33,8 @@ type Store interface {
 	Copy(ctx context.Context, from Object, to string) error
 	// Put writes an object in one request.
 	Put(ctx context.Context, w Write, content []byte) error
+	// Overwrite writes an object in one request without a condition, so it ignores w.Replaces.
+	Overwrite(ctx context.Context, w Write, content io.ReadSeeker, md5 []byte) error
 
 	// Begin starts an upload.
 	Begin(ctx context.Context, w Write) (Upload, error)

@@ -59,7 +59,7 @@ func (s Suite) Behavior(t *testing.T) {
 		"cleanup": folder.cleanup, "write test": folder.writeTest, "replaced before its delete": folder.replacedLate,
 		"interrupted move": folder.interruptedMove, "identical upload": folder.identical, "done file": folder.doneFile,
 		"examine a location": folder.examineLocation, "move a sent object": folder.moveSent, "weak ETag": folder.weakETag,
-		"retried move with the time": folder.retriedMove,
+		"retried move with the time": folder.retriedMove, "write only": folder.writeOnly,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -248,6 +248,29 @@ func (f folder) intercept(t *testing.T, hook func(*http.Request) int) string {
 		}
 		proxy.ServeHTTP(w, r)
 	})
+}
+
+func (f folder) writeOnly(t *testing.T) {
+	var uploads atomic.Int32
+	address := f.intercept(t, func(r *http.Request) int {
+		if r.Method != http.MethodPut {
+			return http.StatusForbidden
+		}
+		uploads.Add(1)
+		return 0
+	})
+	more := With(fixedName, Properties{"write_only": true})
+	h := Start(t, f.Adapter, false, f.properties(address, more))
+	Equal(t, h.Stages(Endpoint), false)
+	for _, size := range []int{0, 8<<20 + 1, 1} {
+		content := strings.Repeat("x", size)
+		Check(t, h.Send(Endpoint, adaptertest.Message{ID: message("").ID, Parts: []adaptertest.Part{{Content: []byte(content), Spooled: size > 1}}}))
+		Equal(t, string(f.received(t)[0].Content) == content, true)
+		Equal(t, uploads.Swap(0), 1)
+	}
+	report := adaptertest.ExamineWriting(t, f.Adapter, f.properties(f.Address, more))
+	Equal(t, strings.Contains(report.String(), "started an upload"), true)
+	Equal(t, append(f.names(t), f.left(t)...), "[a.txt]")
 }
 
 // laxStore ignores the conditions of deletes and multipart uploads.
