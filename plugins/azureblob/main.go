@@ -14,7 +14,10 @@ import (
 // version is a variable so that a build can override it with -X main.version.
 var version = product.Version
 
-var service = objects.Service{Name: "azureblob", DiscardsUploads: true}
+var service = objects.Service{
+	Name: "azureblob", DiscardsUploads: true,
+	Permissions: objects.Permissions{Stat: "read", Parts: "read", Uploads: "list", Abort: "delete"},
+}
 
 func adapter() sdk.Adapter {
 	return sdk.Adapter{
@@ -40,7 +43,7 @@ func openSink(ctx context.Context, p sendProperties, env sdk.Env) (sdk.Sink, err
 	if err != nil {
 		return nil, err
 	}
-	return service.NewSink(p.Port, s, env), nil
+	return service.StartSink(ctx, p.Port, s, env), nil
 }
 
 func main() { sdk.Serve(adapter()) }

@@ -14,7 +14,15 @@ import (
 // version is a variable so that a build can override it with -X main.version.
 var version = product.Version
 
-var service = objects.Service{Name: "s3", ContentETags: true, CreatesBuckets: true}
+var service = objects.Service{
+	Name: "s3", ContentETags: true, CreatesBuckets: true,
+	Permissions: objects.Permissions{
+		Stat:    "s3:GetObject with s3:ListBucket",
+		Parts:   "s3:ListMultipartUploadParts",
+		Uploads: "s3:ListBucketMultipartUploads",
+		Abort:   "s3:AbortMultipartUpload",
+	},
+}
 
 func adapter() sdk.Adapter {
 	return sdk.Adapter{
@@ -40,7 +48,7 @@ func openSink(ctx context.Context, p sendProperties, env sdk.Env) (sdk.Sink, err
 	if err != nil {
 		return nil, err
 	}
-	return service.NewSink(p.Port, s, env), nil
+	return service.StartSink(ctx, p.Port, s, env), nil
 }
 
 func main() { sdk.Serve(adapter()) }

@@ -43,6 +43,11 @@ func (k *sink) Examine(ctx context.Context, x *sdk.Examination) error {
 		return k.explain(fmt.Errorf("list %s: %w", dir, err))
 	}
 	x.Step("connect and log in", "listed "+dir)
+	if warning, err := k.checkPermissions(ctx); err != nil {
+		x.Warn("cannot check the permissions: %v", err)
+	} else if warning != "" {
+		x.Warn("%s", warning)
+	}
 	if !x.WriteTest() {
 		return nil
 	}

@@ -45,6 +45,9 @@ type sink struct {
 	swept  atomic.Int64 // Unix time
 
 	bucketChecked atomic.Bool
+
+	stopWatching context.CancelFunc // nil unless the permissions are watched
+	watching     sync.WaitGroup
 }
 
 var (
@@ -66,7 +69,13 @@ func (s Service) NewSink(p Port, store Store, env sdk.Env) sdk.Sink {
 	return k
 }
 
-func (k *sink) Close() error { return k.store.Close() }
+func (k *sink) Close() error {
+	if k.stopWatching != nil {
+		k.stopWatching()
+	}
+	k.watching.Wait()
+	return k.store.Close()
+}
 
 func (k *sink) Follows() bool { return true }
 

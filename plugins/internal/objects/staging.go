@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
@@ -103,6 +102,7 @@ const (
 	pending                // can be completed
 	published              // the object is there
 	consumed               // only the marker is there
+	hidden                 // no object is there, and the port may not list uploads; comes with that error
 )
 
 // inspect returns the state of a receipt, and the parts of a pending one. batch may be empty. The order
@@ -116,8 +116,9 @@ func (k *sink) inspect(ctx context.Context, r *receipt, batch string) (_ state, 
 			err = k.explain(outage(fmt.Errorf("check the upload of %s: %w", r.Key, err)))
 		}
 	}()
-	if parts, err = k.store.Parts(ctx, r.Upload); ignoreMissing(err) != nil {
-		return lost, nil, err
+	parts, partsErr := k.store.Parts(ctx, r.Upload)
+	if ignoreMissing(partsErr) != nil && !isDenied(partsErr) {
+		return lost, nil, partsErr
 	}
 	o, err := k.store.Stat(ctx, r.Key)
 	free := isMissing(err)
@@ -126,8 +127,12 @@ func (k *sink) inspect(ctx context.Context, r *receipt, batch string) (_ state, 
 		return lost, nil, err
 	case o.Metadata[deliveryKey] == r.Delivery:
 		return published, nil, nil
+	case isDenied(partsErr):
+		return hidden, nil, partsErr
 	}
 	switch marked, err := k.isMarked(ctx, r, batch); {
+	case isDenied(err):
+		return hidden, nil, err
 	case err != nil:
 		return lost, nil, err
 	case len(parts) == r.Parts && (marked || r.Marker == nil):
@@ -155,7 +160,7 @@ func (k *sink) Publish(ctx context.Context, m *sdk.Message, text string, repeate
 			found, err = k.completeAgain(ctx, r, m, err)
 		}
 	}
-	if err != nil {
+	if err != nil && found != hidden { // waiting would not reveal a hidden upload
 		return result, err
 	}
 	if found == published || found == consumed && repeated {
@@ -163,11 +168,13 @@ func (k *sink) Publish(ctx context.Context, m *sdk.Message, text string, repeate
 		return sdk.Publication{Arrival: sdk.Arrived, Inferred: found == consumed}, nil
 	}
 	if r.Marker != nil { // beside a batch's marker, an aborted upload would look published
-		if err := k.discard(ctx, r); err != nil {
+		if err := k.discard(ctx, r); err != nil && !isDenied(err) {
 			return result, k.explain(outage(err))
 		}
 	}
-	if !repeated && found != pending && k.ownsName(m) {
+	gone := found == lost || found == consumed
+	removedByOthers := gone && !repeated
+	if removedByOthers && k.ownsName(m) {
 		return result, sdk.Permanent(fmt.Errorf("the upload of %s was removed before it was completed; make cleanup jobs skip recent uploads, and resume the message", r.Key))
 	}
 	if !repeated && fresh.receipt == text && !k.ownsName(m) {
@@ -258,7 +265,7 @@ func (k *sink) Release(ctx context.Context, text string) error {
 
 // releaseError keeps the runtime from retrying a denied cleanup, which would delay every message.
 func releaseError(err error) error {
-	if errors.Is(err, fs.ErrPermission) {
+	if isDenied(err) {
 		return sdk.Permanent(err)
 	}
 	return outage(err)

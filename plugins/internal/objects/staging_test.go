@@ -230,3 +230,49 @@ func TestServerErrorLeavesAnUnstagedSendUnanswered(t *testing.T) {
 		ot.Equal(t, sdk.IsUnanswered(newPort(t, s, nil).Send(t.Context(), message("x"))), true)
 	})
 }
+
+func TestUploadThatCannotBeListedIsInDoubt(t *testing.T) {
+	for _, denied := range [][]string{{"Parts"}, {"Uploads"}, {"Parts", "Uploads", "Abort"}} {
+		withStore(t, func(t *testing.T, s *memStore) {
+			s.deny(denied...)
+			p := newPort(t, s, nil)
+			m := stage(t, p, message("published"))
+			ot.Check(t, m.publish(t))
+			m.republish(t, p, arrived)
+
+			m = stage(t, p, message("pending"))
+			m.republish(t, p, inDoubt)
+			probe(t, p, m.message, sdk.Unknown)
+
+			m = stage(t, p, message("never attempted"))
+			m.port = newPort(t, s, nil)
+			ot.Check(t, m.publish(t))
+			probe(t, m.port, m.message, sdk.Absent)
+			s.holds(t, "published")
+		})
+	}
+}
+
+func TestRevokedAccessLeavesNoMessageInDoubt(t *testing.T) {
+	withStore(t, func(t *testing.T, s *memStore) {
+		m := stage(t, newPort(t, s, nil), message("x"))
+		s.deny("Parts", "Stat", "Uploads", "Abort")
+		_, err := m.port.Publish(t.Context(), m.message, m.receipt, true)
+		wantKind(t, err, "disconnected")
+		s.deny()
+		m.republish(t, m.port, arrived)
+	})
+}
+
+func TestPermissionAlertClearsAfterAGrant(t *testing.T) {
+	withStore(t, func(t *testing.T, s *memStore) {
+		s.deny("Abort")
+		warned := make(chan bool)
+		go objects.WatchPermissions(t.Context(), newPort(t, s, nil), func(text string) { warned <- text != "" })
+		ot.Equal(t, <-warned, true)
+		s.deny()
+		granted := time.Now()
+		ot.Equal(t, <-warned, false)
+		ot.Equal(t, time.Since(granted), 5*time.Minute)
+	})
+}

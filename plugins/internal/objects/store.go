@@ -65,6 +65,7 @@ type Service struct {
 	DiscardsUploads bool
 	// CreatesBuckets means that some servers create a missing bucket on the first write.
 	CreatesBuckets bool
+	Permissions    Permissions
 }
 
 // Object is one version of an object, or a directory.

@@ -59,7 +59,7 @@ func (s Suite) Behavior(t *testing.T) {
 		"cleanup": folder.cleanup, "write test": folder.writeTest, "replaced before its delete": folder.replacedLate,
 		"interrupted move": folder.interruptedMove, "identical upload": folder.identical, "done file": folder.doneFile,
 		"examine a location": folder.examineLocation, "move a sent object": folder.moveSent, "weak ETag": folder.weakETag,
-		"retried move with the time": folder.retriedMove, "write only": folder.writeOnly,
+		"retried move with the time": folder.retriedMove, "write only": folder.writeOnly, "missing permission": folder.missingPermission,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -271,6 +271,24 @@ func (f folder) writeOnly(t *testing.T) {
 	report := adaptertest.ExamineWriting(t, f.Adapter, f.properties(f.Address, more))
 	Equal(t, strings.Contains(report.String(), "started an upload"), true)
 	Equal(t, append(f.names(t), f.left(t)...), "[a.txt]")
+}
+
+func (f folder) missingPermission(t *testing.T) {
+	properties := f.properties(f.intercept(t, func(r *http.Request) int {
+		if r.Method == http.MethodDelete {
+			return http.StatusForbidden
+		}
+		return 0
+	}), nil)
+	h := Start(t, f.Adapter, false, properties)
+	want := "(" + f.Service.Permissions.Abort + ")"
+	for _, got := range []string{h.WaitNote(Endpoint), adaptertest.Examine(t, f.Adapter, false, properties).String()} {
+		if !strings.Contains(got, want) {
+			t.Errorf("got %q, want a warning with %q", got, want)
+		}
+	}
+	Check(t, h.Send(Endpoint, adaptertest.Message{ID: message("").ID, Parts: []adaptertest.Part{{Content: []byte("x")}}}))
+	f.has(t, "x")
 }
 
 // laxStore ignores the conditions of deletes and multipart uploads.

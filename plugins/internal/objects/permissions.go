@@ -1,0 +1,113 @@
+package objects
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/fairlead-io/fairlead/internal/lib/pause"
+	"github.com/fairlead-io/fairlead/sdk"
+	"github.com/fairlead-io/fairlead/sdk/files"
+)
+
+const (
+	// A port checks its permissions more often while one is missing, so that the alert clears soon.
+	checkPermissionsEvery = time.Hour
+	recheckDeniedEvery    = 5 * time.Minute
+	permissionsTimeout    = time.Minute
+	leasePoll             = 250 * time.Millisecond
+)
+
+// Permissions has a service's names for the permissions that a port needs besides writing.
+type Permissions struct {
+	Stat, Parts, Uploads, Abort string
+}
+
+func isDenied(err error) bool { return errors.Is(err, fs.ErrPermission) }
+
+// StartSink is like [Service.NewSink], but the sink also raises an alert while it lacks a permission.
+// Sending may work without them, so they would otherwise be missed only after a failure.
+func (s Service) StartSink(ctx context.Context, p Port, store Store, env sdk.Env) sdk.Sink {
+	opened := s.NewSink(p, store, env)
+	if k, stages := opened.(*sink); stages && !env.Examining {
+		ctx, k.stopWatching = context.WithCancel(context.WithoutCancel(ctx))
+		k.watching.Go(func() { k.watchPermissions(ctx, env.Warn) })
+	}
+	return opened
+}
+
+func (k *sink) watchPermissions(ctx context.Context, warn func(string)) {
+	for sdk.CheckLease(ctx) != nil { // a port opens before its first lease
+		if !pause.For(ctx, leasePoll) {
+			return
+		}
+	}
+	for {
+		warning, err := k.checkPermissions(ctx)
+		if err == nil { // sends report an outage themselves
+			warn(warning)
+		}
+		wait := checkPermissionsEvery
+		if warning != "" {
+			wait = recheckDeniedEvery
+		}
+		if !pause.For(ctx, wait) {
+			return
+		}
+	}
+}
+
+// permissionCheck is a request that changes nothing, and the permission that it needs.
+type permissionCheck struct {
+	permission string
+	request    func() error
+}
+
+// permissionChecks returns requests about an object and an upload that do not exist.
+func (k *sink) permissionChecks(ctx context.Context) []permissionCheck {
+	names := k.service.Permissions
+	u := Upload{Key: markerPrefix(files.Fixed(k.Directory), "check") + "part"}
+	if !k.service.DiscardsUploads { // otherwise, markers have no ID
+		u.ID = "none"
+	}
+	checks := []permissionCheck{{names.Uploads, func() error { return k.store.Uploads(ctx, u.Key, func(Upload) {}) }}}
+	if k.Directory.Varies() { // permissions on objects may cover only the messages' own directories
+		return checks
+	}
+	return append(checks,
+		permissionCheck{names.Stat, func() error {
+			_, err := k.store.Stat(ctx, u.Key)
+			return err
+		}},
+		permissionCheck{names.Parts, func() error {
+			_, err := k.store.Parts(ctx, u)
+			return err
+		}},
+		permissionCheck{names.Abort, func() error { return k.store.Abort(ctx, u) }},
+	)
+}
+
+// checkPermissions returns a warning that names the missing permissions, or "".
+func (k *sink) checkPermissions(ctx context.Context) (warning string, err error) {
+	ctx, cancel := context.WithTimeout(ctx, permissionsTimeout)
+	defer cancel()
+	var missing []string
+	for _, check := range k.permissionChecks(ctx) {
+		switch err := check.request(); {
+		case isDenied(err):
+			missing = append(missing, check.permission)
+		case isServerError(err): // some servers fail on an upload ID that they have not issued
+		case sdk.IsDisconnected(err) || sdk.IsUnanswered(err):
+			return "", err
+		}
+	}
+	if len(missing) == 0 {
+		return "", nil
+	}
+	return fmt.Sprintf("the credentials lack permissions (%s), so a failure can leave a message waiting or in doubt, and incomplete uploads can pile up; "+
+		"grant them, or set write_only: true for at-least-once delivery", strings.Join(slices.Compact(missing), ", ")), nil
+}
