@@ -20,6 +20,12 @@ import (
 // copyPoll is the interval at which a pending copy is checked.
 const copyPoll = time.Second
 
+var (
+	errNotNextPage = errors.New("the response is not the next page of a listing; check url")
+	// listingDetails identifies folders and unfinished copies.
+	listingDetails = container.ListBlobsInclude{Metadata: true, Copy: true}
+)
+
 // store implements [objects.Store] for a container.
 type store struct {
 	*objects.Client
@@ -67,7 +73,7 @@ func toMetadata(plain map[string]string) map[string]*string {
 }
 
 func (s *store) List(ctx context.Context, prefix string, each func(objects.Object)) error {
-	return s.list(ctx, prefix, container.ListBlobsInclude{Metadata: true, Copy: true}, each)
+	return s.list(ctx, prefix, listingDetails, each)
 }
 
 func (s *store) list(ctx context.Context, prefix string, include container.ListBlobsInclude, each func(objects.Object)) error {
@@ -78,24 +84,52 @@ func (s *store) list(ctx context.Context, prefix string, include container.ListB
 			return s.convert(err)
 		}
 		if page.Segment == nil || marker != "" && marker == value(page.NextMarker) {
-			return errors.New("the response is not the next page of a listing; check url")
+			return errNotNextPage
 		}
 		marker = value(page.NextMarker)
 		for _, p := range page.Segment.BlobPrefixes {
 			each(objects.Object{Key: value(p.Name), Directory: true})
 		}
 		for _, b := range page.Segment.BlobItems {
-			p := value(b.Properties)
-			folder := value(p.ContentLength) == 0 && strings.EqualFold(fromMetadata(b.Metadata)["hdi_isfolder"], "true")
-			if !folder {
-				each(objects.Object{
-					Key: value(b.Name), Size: value(p.ContentLength), Modified: value(p.LastModified), ETag: unquoted(p.ETag),
-					Archived: value(p.AccessTier) == blob.AccessTierArchive, Incomplete: p.CopyStatus != nil && *p.CopyStatus != blob.CopyStatusTypeSuccess,
-				})
+			if !isFolder(b) {
+				each(objectOf(b))
 			}
 		}
 	}
 	return nil
+}
+
+func (s *store) ListAll(ctx context.Context, prefix string, each func(objects.Object) bool) error {
+	pages := s.api.NewListBlobsFlatPager(&container.ListBlobsFlatOptions{Prefix: objects.Optional(prefix), Include: listingDetails})
+	for marker := ""; pages.More(); {
+		page, err := pages.NextPage(ctx)
+		if err != nil {
+			return s.convert(err)
+		}
+		repeated := marker != "" && marker == value(page.NextMarker)
+		if page.Segment == nil || repeated {
+			return errNotNextPage
+		}
+		marker = value(page.NextMarker)
+		for _, b := range page.Segment.BlobItems {
+			if !isFolder(b) && !each(objectOf(b)) {
+				return nil
+			}
+		}
+	}
+	return nil
+}
+
+func isFolder(b *container.BlobItem) bool {
+	return value(value(b.Properties).ContentLength) == 0 && strings.EqualFold(fromMetadata(b.Metadata)["hdi_isfolder"], "true")
+}
+
+func objectOf(b *container.BlobItem) objects.Object {
+	p := value(b.Properties)
+	return objects.Object{
+		Key: value(b.Name), Size: value(p.ContentLength), Modified: value(p.LastModified), ETag: unquoted(p.ETag),
+		Archived: value(p.AccessTier) == blob.AccessTierArchive, Incomplete: p.CopyStatus != nil && *p.CopyStatus != blob.CopyStatusTypeSuccess,
+	}
 }
 
 func (s *store) Stat(ctx context.Context, key string) (objects.Object, error) {

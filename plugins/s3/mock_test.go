@@ -57,7 +57,7 @@ func TestListingSkipsWhatCannotBeRead(t *testing.T) {
 			return
 		}
 		fmt.Fprint(w, `<R><IsTruncated>false</IsTruncated><EncodingType>url</EncodingType>
-			<CommonPrefixes><Prefix>in/../</Prefix></CommonPrefixes><CommonPrefixes><Prefix>in//</Prefix></CommonPrefixes>
+			<Contents><Key>in/../a</Key></Contents><Contents><Key>in//b</Key></Contents>
 			<Contents><Key>in/</Key></Contents><Contents><Key>in/cold</Key><StorageClass>GLACIER</StorageClass></Contents>
 			<Contents><Key>in/re+stored%2B</Key><StorageClass>GLACIER</StorageClass>
 			<RestoreStatus><RestoreExpiryDate>2040-01-01T00:00:00Z</RestoreExpiryDate></RestoreStatus></Contents></R>`)

@@ -40,8 +40,19 @@ func (s *store) acl() types.ObjectCannedACL { return types.ObjectCannedACL(s.con
 func unquoted(etag *string) string { return objects.Unquoted(aws.ToString(etag)) }
 
 func (s *store) List(ctx context.Context, prefix string, each func(objects.Object)) error {
+	return s.list(ctx, prefix, "/", func(o objects.Object) bool {
+		each(o)
+		return true
+	})
+}
+
+func (s *store) ListAll(ctx context.Context, prefix string, each func(objects.Object) bool) error {
+	return s.list(ctx, prefix, "", each)
+}
+
+func (s *store) list(ctx context.Context, prefix, delimiter string, each func(objects.Object) bool) error {
 	request := &s3.ListObjectsV2Input{
-		Bucket: s.bucket(), Prefix: &prefix, Delimiter: new("/"), EncodingType: types.EncodingTypeUrl, // XML cannot hold all keys
+		Bucket: s.bucket(), Prefix: &prefix, Delimiter: objects.Optional(delimiter), EncodingType: types.EncodingTypeUrl, // XML cannot hold all keys
 		OptionalObjectAttributes: []types.OptionalObjectAttributes{types.OptionalObjectAttributesRestoreStatus},
 	}
 	for {
@@ -57,10 +68,13 @@ func (s *store) List(ctx context.Context, prefix string, each func(objects.Objec
 		}
 		for _, o := range page.Contents {
 			cold := o.StorageClass == types.ObjectStorageClassGlacier || o.StorageClass == types.ObjectStorageClassDeepArchive
-			each(objects.Object{
+			more := each(objects.Object{
 				Key: decode(o.Key, page.EncodingType), Size: aws.ToInt64(o.Size), Modified: aws.ToTime(o.LastModified), ETag: unquoted(o.ETag),
 				Archived: cold && (o.RestoreStatus == nil || o.RestoreStatus.RestoreExpiryDate == nil),
 			})
+			if !more {
+				return nil
+			}
 		}
 		if !*page.IsTruncated {
 			return nil

@@ -175,7 +175,7 @@ func (k *sink) sweep(ctx context.Context) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, cleanupTimeout)
 	defer cancel()
-	old, prefix := marks{}, strings.TrimPrefix(keyOf(files.Fixed(k.Directory))+"/", "/")
+	old, prefix := marks{}, prefixOf(files.Fixed(k.Directory))
 	err := k.abortAll(ctx, prefix, func(u Upload) bool {
 		return u.Started.Unix() > 0 && time.Since(u.Started) > abandonedAfter && old.add(u)
 	})

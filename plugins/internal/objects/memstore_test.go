@@ -172,6 +172,17 @@ func (s *memStore) List(_ context.Context, prefix string, each func(objects.Obje
 	})
 }
 
+func (s *memStore) ListAll(_ context.Context, prefix string, each func(objects.Object) bool) error {
+	return s.do("ListAll", func() error {
+		for _, key := range slices.Sorted(maps.Keys(s.objects)) {
+			if strings.HasPrefix(key, prefix) && !each(s.objects[key].Object) {
+				break
+			}
+		}
+		return nil
+	})
+}
+
 func (s *memStore) Stat(_ context.Context, key string) (found objects.Object, err error) {
 	err = s.withObject("Stat", key, "", func(o memObject) { found = o.Object })
 	return found, err

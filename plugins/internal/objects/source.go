@@ -38,6 +38,10 @@ func (s Service) NewSource(ctx context.Context, l Location, store Store, env sdk
 	t := tree{store: store, objectsStay: l.AfterDelivery == files.AfterKeep, copies: &singleflight.Group{}}
 	t.open, t.stop = context.WithCancel(context.WithoutCancel(ctx))
 	t.targets, _ = lru.New[string, string](maxRemembered) // fails only for a size below 1
+	var err error
+	if t.lister, err = newLister(l, store); err != nil {
+		return nil, err
+	}
 	inner, err := files.NewSource(location, t, env)
 	if err != nil {
 		return nil, err
@@ -50,16 +54,21 @@ type fileSource interface {
 	sdk.Examiner
 }
 
-// source adds the checks for object storage to a file location's examination.
+// source adapts a file location's polls and examination to object storage.
 type source struct {
 	fileSource
 	tree                tree
 	protocol, directory string
 }
 
+func (s source) List(ctx context.Context) ([]sdk.Item, error) {
+	return s.fileSource.List(withSnapshot(ctx))
+}
+
 // tree presents a store as a [files.FileSystem] for receiving.
 type tree struct {
 	store       Store
+	lister      *lister
 	objectsStay bool
 	etag        string // see IfMatch
 
@@ -88,8 +97,8 @@ func (t tree) IfMatch(tag string) files.FileSystem {
 }
 
 func (t tree) List(ctx context.Context, dir string) (entries []fs.FileInfo, err error) {
-	prefix := strings.TrimPrefix(keyOf(dir)+"/", "/")
-	err = t.store.List(ctx, prefix, func(o Object) {
+	prefix := prefixOf(dir)
+	err = t.lister.list(ctx, prefix, func(o Object) {
 		rest := strings.TrimPrefix(o.Key, prefix)
 		name, kind := strings.TrimSuffix(rest, "/"), fs.ModeIrregular
 		if o.Directory {

@@ -78,6 +78,7 @@ func TestFailedListingIsNotAnEmptyOne(t *testing.T) {
 func TestFailedListingOfASubdirectoryIsNotAnEmptyOne(t *testing.T) {
 	withStore(t, func(t *testing.T, s *memStore) {
 		s.set("in/sub/a", "x", nil)
+		s.deny("ListAll") // each directory is then listed separately
 		s.after["List"] = func() error {
 			s.fail("List", errMissing)
 			return nil

@@ -23,6 +23,8 @@ const (
 type Store interface {
 	// List calls each for all objects and directories directly below prefix.
 	List(ctx context.Context, prefix string, each func(Object)) error
+	// ListAll calls each for the objects at any depth below prefix, until it returns false.
+	ListAll(ctx context.Context, prefix string, each func(Object) bool) error
 	Stat(ctx context.Context, key string) (Object, error)
 	// Get reads an object from offset, if it has the ETag or that is empty. It returns the actual ETag.
 	Get(ctx context.Context, key, etag string, offset int64) (io.ReadCloser, string, error)
@@ -100,6 +102,9 @@ type Upload struct {
 
 // keyOf joins path elements to a key, which has no leading slash.
 func keyOf(elements ...string) string { return path.Clean("/" + path.Join(elements...))[1:] }
+
+// prefixOf returns the prefix of the keys in a directory.
+func prefixOf(dir string) string { return strings.TrimPrefix(keyOf(dir)+"/", "/") }
 
 // Optional returns nil for an empty value, which makes the vendors' SDKs omit it.
 func Optional[T ~string](value T) *T {

@@ -60,6 +60,7 @@ func (s Suite) Behavior(t *testing.T) {
 		"interrupted move": folder.interruptedMove, "identical upload": folder.identical, "done file": folder.doneFile,
 		"examine a location": folder.examineLocation, "move a sent object": folder.moveSent, "weak ETag": folder.weakETag,
 		"retried move with the time": folder.retriedMove, "write only": folder.writeOnly, "missing permission": folder.missingPermission,
+		"deep prefix": folder.deepPrefix,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

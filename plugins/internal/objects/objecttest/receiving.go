@@ -93,3 +93,17 @@ func (f folder) weakETag(t *testing.T) {
 	}
 	f.moveOne(t, Mock(t, proxy.ServeHTTP), "x")
 }
+
+func (f folder) deepPrefix(t *testing.T) {
+	for _, name := range []string{"a", "2026/01/b", "2026/02/c", "2026/02/too deep/d"} {
+		f.put(t, name, []byte("x"))
+	}
+	h := Start(t, f.Adapter, true, f.properties(f.intercept(t, func(r *http.Request) int {
+		if r.URL.Query().Has("delimiter") {
+			t.Errorf("a directory was listed separately: %s", r.URL)
+		}
+		return 0
+	}), Properties{"max_depth": 2}))
+	h.Poll(Endpoint)
+	Equal(t, len(h.WaitItems(Endpoint, 3)), 3)
+}
