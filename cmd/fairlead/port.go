@@ -110,6 +110,9 @@ func renderPort(p *page, s *api.PortStatus) {
 	if n := s.ReplacedFiles; n != nil {
 		p.linef(warn, "%s: fairlead message list --notice %s --port %s", plural(n.Messages, "replaced file"), api.NoticeFileReplaced, s.Name)
 	}
+	if n := s.InferredDeliveries; n != nil {
+		p.linef(warn, "delivery inferred for %s: fairlead message list --notice %s --port %s", plural(n.Messages, "message"), api.NoticeDeliveryInferred, s.Name)
+	}
 	if n := s.LostResponses; n != nil {
 		p.linef(warn, "%s: fairlead message list --notice %s --port %s", plural(n.Messages, "lost response"), api.NoticeResponseLost, s.Name)
 	}

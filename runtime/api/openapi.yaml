@@ -4583,6 +4583,9 @@ components:
         lost_responses:
           $ref: '#/components/schemas/RecentNotices'
           description: '`lost_responses` summarizes the messages whose response is lost; absent if there are none.'
+        inferred_deliveries:
+          $ref: '#/components/schemas/RecentNotices'
+          description: '`inferred_deliveries` summarizes the messages whose arrival only a marker shows; absent if there are none.'
         warning:
           type: string
           description: '`warning` is the adapter''s warning about the port, which raises an alert.'

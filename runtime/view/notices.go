@@ -21,6 +21,7 @@ const incidentAlertPeriod = 24 * time.Hour
 func (v *View) addRecentNotices(st *api.PortStatus, s *pb.State, p config.SendPort, now time.Time) {
 	st.PossibleDuplicates = recentNotices(ledger.NoticesOf(s, st.Name, api.NoticePossibleDuplicate), now)
 	st.LostResponses = recentNotices(ledger.NoticesOf(s, st.Name, api.NoticeResponseLost), now)
+	st.InferredDeliveries = recentNotices(ledger.NoticesOf(s, st.Name, api.NoticeDeliveryInferred), now)
 	// A port that is configured to replace files, such as a price list, would alert forever.
 	if !v.replaces(p) {
 		st.ReplacedFiles = recentNotices(ledger.NoticesOf(s, st.Name, api.NoticeFileReplaced), now)

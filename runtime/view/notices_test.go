@@ -11,6 +11,19 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/node/adapters"
 )
 
+func TestInferredDeliveryAlertsUntilAcknowledged(t *testing.T) {
+	now := time.Now()
+	for _, acknowledged := range []bool{false, true} {
+		notice := &pb.RecordedNotice{AtMs: now.UnixMilli(), Acknowledged: acknowledged}
+		s := &pb.State{Notices: map[string]*pb.Notices{"erp/delivery-inferred": {Recorded: []*pb.RecordedNotice{notice}}}}
+		st := api.PortStatus{Name: "erp"}
+		new(View).addRecentNotices(&st, s, config.SendPort{}, now)
+		if alerted := st.InferredDeliveries != nil; alerted == acknowledged {
+			t.Errorf("alert is %v for a notice with acknowledged=%v", alerted, acknowledged)
+		}
+	}
+}
+
 func TestReplacedFileAlert(t *testing.T) {
 	at := time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC)
 	s := &pb.State{Notices: map[string]*pb.Notices{

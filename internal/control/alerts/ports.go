@@ -50,8 +50,8 @@ func (l *list) port(p *api.PortStatus) {
 // example because its backup port has taken them all.
 func isDownAndIdle(p *api.PortStatus) bool { return p.DownSince != nil && p.Retrying == 0 }
 
-// notices adds the alerts about a port's recent possible duplicates, replaced files and lost
-// responses.
+// notices adds the alerts about a port's recent possible duplicates, replaced files, inferred
+// deliveries and lost responses.
 func (l *list) notices(p *api.PortStatus) {
 	add := func(typ, notice string, n *api.RecentNotices, title, check string) {
 		l.add(subject{"port", p.Name}, alert{
@@ -68,6 +68,10 @@ func (l *list) notices(p *api.PortStatus) {
 	if n := p.ReplacedFiles; n != nil {
 		add(typeFileReplaced, api.NoticeFileReplaced, n, "has overwritten "+Count(n.Messages, "unconsumed file"),
 			"check which files were lost and set if_exists or use unique names")
+	}
+	if n := p.InferredDeliveries; n != nil {
+		add(typeDeliveryInferred, api.NoticeDeliveryInferred, n, "has inferred the delivery of "+Count(n.Messages, "message"),
+			"check that a consumer took each one, and not a cleanup job")
 	}
 	if n := p.LostResponses; n != nil {
 		add(typeResponseLost, api.NoticeResponseLost, n, "has lost the response to "+Count(n.Messages, "message"),

@@ -55,6 +55,7 @@ const (
 	typePortFailing       = "port-failing"
 	typePossibleDuplicate = "possible-duplicate"
 	typeResponseLost      = "response-lost"
+	typeDeliveryInferred  = "delivery-inferred"
 	typeFileReplaced      = "file-replaced"
 
 	typeEndpointWarning = "endpoint-warning"

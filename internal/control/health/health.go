@@ -52,7 +52,7 @@ var byAlert = map[string]Health{
 	"items-undelivered": {Warning, "items waiting"}, "items-excluded": {Warning, "skips all items"}, "items-held": {Warning, "items held"},
 	"items-orphaned": {Warning, "items left behind"}, "items-not-removed": {Warning, "items not removed"}, "messages-in-doubt": {Warning, "messages in doubt"},
 	"port-failing": {Critical, "failing"}, "possible-duplicate": {Warning, "possible duplicate"}, "file-replaced": {Warning, "file overwritten"},
-	"response-lost": {Warning, "response lost"}, "endpoint-warning": {Warning, "adapter warning"},
+	"response-lost": {Warning, "response lost"}, "delivery-inferred": {Warning, "delivery inferred"}, "endpoint-warning": {Warning, "adapter warning"},
 	"step-failing": {Critical, "step failing"}, "step-warning": {Warning, "step warning"},
 	"node-dead": {Critical, "dead"}, "disk-unwritable": {Critical, "disk unwritable"}, "disk-low": {Warning, "disk low"},
 	"host-failed": {Critical, "failed"}, "host-unowned": {Critical, "unowned"}, "host-not-running": {Critical, "not running"},

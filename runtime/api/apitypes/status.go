@@ -381,6 +381,8 @@ type PortStatus struct {
 	ReplacedFiles      *RecentNotices `json:"replaced_files,omitempty"`
 	// LostResponses summarizes the messages whose response is lost; nil if there are none.
 	LostResponses *RecentNotices `json:"lost_responses,omitempty"`
+	// InferredDeliveries summarizes the messages whose arrival only a marker shows; nil if there are none.
+	InferredDeliveries *RecentNotices `json:"inferred_deliveries,omitempty"`
 	// Warning is the adapter's warning about the port, which raises an alert.
 	Warning string `json:"warning,omitempty"`
 	// Steps describes the problems with the port's steps; nil if there are none.
