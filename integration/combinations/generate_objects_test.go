@@ -46,6 +46,9 @@ func (g *generator) addObjectPort(f *flow, adapter string) string {
 	if isBucket(adapter) {
 		g.maybe(30, p, "endpoint.content_type", "text/plain")
 		g.maybe(30, p, "endpoint.metadata.origin", "{{filename}}")
+		if onConflict(p) == "" { // a write-only port does not report what it replaces
+			g.maybe(20, p, "endpoint.write_only", true)
+		}
 	}
 	if g.chance(25) {
 		g.s.Lazy = append(g.s.Lazy, text(p, "at"))

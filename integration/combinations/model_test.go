@@ -158,7 +158,7 @@ func canDuplicate(port tree) bool {
 	if hasListener(adapter) {
 		return !get[bool](port, "endpoint", "idempotent")
 	}
-	if isBucket(adapter) { // see docs/reference/objects.md
+	if isBucket(adapter) && !get[bool](port, "endpoint", "write_only") { // see docs/reference/objects.md
 		return adapter == "azureblob" && onConflict(port) != ""
 	}
 	return adapter == "smtp" || text(port, "endpoint", "if_exists") == "append" || get[bool](port, "endpoint", "write_only")
