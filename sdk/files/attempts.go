@@ -60,7 +60,7 @@ func (k *sink) cleanUp(ctx context.Context, at place, id string) {
 // whose attempts all use the same names. Unless always is set, it first checks for the marker,
 // so a plain send pays for only one request.
 func (k *sink) removeSharedStaging(ctx context.Context, at place, id string, always bool) error {
-	if !k.Stages() {
+	if !k.OneTemporary || !k.Stages() {
 		return nil
 	}
 	s := &staged{place: at, id: id, attempt: sharedAttempt, names: k.Placement.TemporaryNames}
@@ -74,6 +74,7 @@ func (k *sink) removeSharedStaging(ctx context.Context, at place, id string, alw
 			return nil
 		}
 	}
+	k.disownMarker(id)
 	names := append(s.markers(), s.scratch(), s.path)
 	if k.Near {
 		names = append(names, s.linking())
@@ -92,7 +93,6 @@ func (k *sink) removeLeftovers(ctx context.Context, names ...string) error {
 		if err := sdk.CheckLease(ctx); err != nil {
 			return err
 		}
-		k.taken.unwatch(names[0])
 		err := k.server.Remove(ctx, names[0])
 		if err != nil && !isRefusal(err) {
 			return fmt.Errorf("clean up after an earlier attempt: %w", err)
@@ -113,20 +113,18 @@ func (k *sink) discard(ctx context.Context, temp, id string) {
 	}
 }
 
-func (k *sink) hasLeftovers(id string) bool {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	return k.leftovers[id]
-}
-
-func (k *sink) setLeftovers(id string, left bool) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	if left {
-		k.leftovers[id] = true
-	} else {
-		delete(k.leftovers, id)
+// removeUnplaced removes the earlier attempts of a message that can no longer be given a name, for
+// example because only its ID is still known.
+func (k *sink) removeUnplaced(ctx context.Context, m *sdk.Message) error {
+	dir, fixed := k.fixedTemporary()
+	if _, invalid := k.placeOf(m); invalid == nil || !fixed {
+		return nil
 	}
+	at := place{Target: Target{Directory: dir, Name: m.ID}, temporary: dir}
+	if err := k.removeSharedStaging(ctx, at, m.DeliveryID(), true); err != nil {
+		return err
+	}
+	return k.removeTemps(ctx, at, m.DeliveryID())
 }
 
 // attempt is a temporary file of a message.
@@ -197,6 +195,7 @@ func (k *sink) unmarkedTemps(ctx context.Context, at place, id string) ([]attemp
 		err = sdk.CheckLease(ctx) // the listing may already include a successor's files
 	}
 	if err == nil {
+		k.disownMarker(id)
 		err = k.removeLeftovers(ctx, companions...)
 	}
 	return temps, err
@@ -205,10 +204,8 @@ func (k *sink) unmarkedTemps(ctx context.Context, at place, id string) ([]attemp
 // removeTemps removes the temporary files of earlier attempts and restores any file that they
 // moved aside to replace.
 func (k *sink) removeTemps(ctx context.Context, at place, id string) error {
-	if k.OneTemporary {
-		if err := k.removeSharedStaging(ctx, at, id, false); err != nil {
-			return err
-		}
+	if err := k.removeSharedStaging(ctx, at, id, false); err != nil {
+		return err
 	}
 	temps, err := k.unmarkedTemps(ctx, at, id)
 	if err != nil {

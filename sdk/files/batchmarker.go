@@ -1,15 +1,8 @@
 package files
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"io/fs"
-	"strings"
-	"sync"
-
-	"github.com/hashicorp/golang-lru/v2/simplelru"
 
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -21,7 +14,8 @@ import (
 // SharesMarkers implements [sdk.BatchStager]. A marker must be in the same directory as its files, and
 // must not be newer than any of them. Short names could collide.
 func (k *sink) SharesMarkers() bool {
-	return (k.TemporaryDirectory != "" || !k.Directory.Varies()) && !k.Placement.KeepTime && k.Placement.TemporaryNames != NamesShort
+	_, fixed := k.fixedTemporary()
+	return fixed && !k.Placement.KeepTime && k.Placement.TemporaryNames != NamesShort
 }
 
 // batchAt returns a batch as a message that has a marker and no file.
@@ -34,7 +28,8 @@ func batchAt(id, dir, names string) (*staged, error) {
 }
 
 func (k *sink) newBatch(id string) (*staged, error) {
-	return batchAt(id, cmp.Or(k.TemporaryDirectory, k.Directory.String()), k.Placement.TemporaryNames)
+	dir, _ := k.fixedTemporary()
+	return batchAt(id, dir, k.Placement.TemporaryNames)
 }
 
 // join makes a batch's marker count for a receipt that has none of its own. id may be empty.
@@ -48,7 +43,8 @@ func (s *staged) join(id string) (err error) {
 // joinIfRecent is join for a message that is about to be written. A cleanup job may have removed an
 // old marker, and another process may have put it elsewhere.
 func (k *sink) joinIfRecent(s *staged, m *sdk.Message) bool {
-	if s.join(m.Marker()) != nil || s.batch != nil && !k.taken.isRecent(s.batch.marker()) {
+	joined := s.join(m.Marker()) == nil && s.batch != nil
+	if joined && !k.records.get(s.batch.id).hasMarker(s.batch.marker(), safeAge/2) {
 		s.batch = nil
 	}
 	return s.batch != nil
@@ -96,41 +92,14 @@ func (k *sink) Unmark(ctx context.Context, marker, receipt string) error {
 	if err != nil || k.refusedReleases.Load() >= maxRefusedReleases { // then Mark has created none
 		return err
 	}
+	defer k.records.remove(b.id)
 	return k.releaseMarker(ctx, b)
 }
 
-// createNote creates an empty file for a message that has no marker of its own to rename.
-func (k *sink) createNote(ctx context.Context, name string) error {
-	err := k.upload(ctx, upload{temp: name, content: strings.NewReader(""), check: func() error { return nil }, unmeasured: true, unsynced: true})
-	if errors.Is(err, fs.ErrExist) {
-		return nil
-	}
-	return err
-}
-
-// removeNotes removes the files that createNote may have left.
+// removeNotes removes the empty files that a message creates if it has no marker of its own to rename.
 func (k *sink) removeNotes(ctx context.Context, s *staged) error {
 	if s.state != stateUnmarked || s.names == NamesShort {
 		return nil
 	}
 	return k.removeLeftovers(ctx, s.markers()...)
-}
-
-// cleanPublishes remembers the deliveries that have left no file behind, so that Release needs no
-// request. The zero value is ready to use.
-type cleanPublishes struct {
-	mu  sync.Mutex
-	ids *simplelru.LRU[string, struct{}]
-}
-
-func (c *cleanPublishes) add(id string) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	lazyLRU(&c.ids, maxWatched).Add(id, struct{}{})
-}
-
-func (c *cleanPublishes) take(id string) bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return lazyLRU(&c.ids, maxWatched).Remove(id)
 }

@@ -154,19 +154,19 @@ func TestThrottledDialKeepsItsWait(t *testing.T) {
 
 func TestFullCachesKeepRecentEntries(t *testing.T) {
 	var dirs DirCache
-	var writers latestWriters
+	var writers lruMap[string]
 	checks := 0
-	writers.note("hot", "2")
-	for i := range 2 * latestWritersMax {
+	writers.update("hot", func(id *string) { *id = "2" })
+	for i := range 2 * lruMax {
 		_ = dirs.Ensure("hot", func() error { checks++; return nil })
 		_ = dirs.Ensure(fmt.Sprint(i), func() error { return nil })
-		writers.note(fmt.Sprint(i), "1")
-		if !writers.after("hot", "1") {
+		writers.update(fmt.Sprint(i), func(id *string) { *id = "1" })
+		if writers.get("hot") != "2" {
 			t.Fatalf("the newest writer of a name in use was forgotten after %d other names", i)
 		}
 	}
-	if checks != 1 || dirs.known.Len() != dirCacheMax || writers.ids.Len() != latestWritersMax {
-		t.Errorf("%d checks of a directory in use; %d directories and %d names cached", checks, dirs.known.Len(), writers.ids.Len())
+	if checks != 1 || dirs.known.entries.Len() != lruMax || writers.entries.Len() != lruMax {
+		t.Errorf("%d checks of a directory in use; %d directories and %d names cached", checks, dirs.known.entries.Len(), writers.entries.Len())
 	}
 }
 

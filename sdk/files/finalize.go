@@ -9,6 +9,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -117,9 +118,9 @@ func (k *sink) explainTaken(at place, err error) error {
 	case !errors.Is(err, fs.ErrExist):
 		return err
 	case at.Second != "":
-		return fmt.Errorf("files %s and %s already exist in %s; remove one of them", at.Name, at.Second, at.Directory)
+		return sdk.NotSent(fmt.Errorf("files %s and %s already exist in %s; remove one of them", at.Name, at.Second, at.Directory))
 	}
-	return fmt.Errorf("file %s already exists in %s; remove it, or set if_exists to replace or rename", at.Name, at.Directory)
+	return sdk.NotSent(fmt.Errorf("file %s already exists in %s; remove it, or set if_exists to replace or rename", at.Name, at.Directory))
 }
 
 // tryRename renames the file to one candidate name. It returns fs.ErrExist if that name exists
@@ -199,7 +200,7 @@ func (k *sink) refused(ctx context.Context, s *staged, err error) error {
 	}
 	if s.batch != nil {
 		s.noted = true
-		_ = k.createNote(ctx, temp) // without it, the test proves nothing
+		_ = k.uploadEmpty(ctx, temp, time.Time{}) // without it, the test proves nothing
 	}
 	proof := renameAside(ctx, k.server, temp, other)
 	switch {

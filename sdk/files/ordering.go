@@ -4,40 +4,10 @@ import (
 	"context"
 	"fmt"
 	"strings"
-	"sync"
-
-	"github.com/hashicorp/golang-lru/v2/simplelru"
+	"time"
 
 	"github.com/fairlead-io/fairlead/sdk"
 )
-
-// latestWritersMax limits the size of latestWriters. Once a name is evicted, an older message
-// may overwrite a newer one.
-const latestWritersMax = 10_000
-
-// latestWriters tracks the newest message written to each shared name. After an outage, an older
-// message may be retried after a newer one. The zero value is ready to use.
-type latestWriters struct {
-	locks KeyedMutex
-
-	mu  sync.Mutex
-	ids *simplelru.LRU[string, string]
-}
-
-// after reports whether a newer message than id has been written to target.
-func (n *latestWriters) after(target, id string) bool {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	latest, _ := lazyLRU(&n.ids, latestWritersMax).Get(target)
-	return latest > id // IDs sort by time
-}
-
-func (n *latestWriters) note(target, id string) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	latest, _ := lazyLRU(&n.ids, latestWritersMax).Peek(target)
-	n.ids.Add(target, max(latest, id))
-}
 
 // renameLocks serializes this process's renames to a name that must not exist. FTP can only
 // check first and then rename, and the rename overwrites. It also lets a port notice that it
@@ -60,7 +30,7 @@ func (k *sink) inOrder(ctx context.Context, s *staged, target string, m *sdk.Mes
 	if k.Placement.IfExists != ExistsReplace {
 		return rename()
 	}
-	done, err := k.newest.locks.Lock(ctx, target)
+	done, err := k.locks.Lock(ctx, target)
 	if err != nil {
 		return sdk.Disconnected(err)
 	}
@@ -77,14 +47,15 @@ func (k *sink) inOrder(ctx context.Context, s *staged, target string, m *sdk.Mes
 	}
 	if replaces && s.batch != nil {
 		s.noted = true
-		if err := k.createNote(ctx, s.replacedMarker()); err != nil && !isRefusal(err) {
+		if err := k.uploadEmpty(ctx, s.replacedMarker(), time.Time{}); err != nil && !isRefusal(err) {
 			return beforeArrival(err)
 		}
 	}
-	if replaces && !m.InSequence() && k.newest.after(target, m.ID) {
+	superseded := !m.InSequence() && k.newest.get(target) > m.ID // IDs sort by time
+	if replaces && superseded {
 		err = k.drop(ctx, s, target)
 	} else if err = rename(); err == nil {
-		k.newest.note(target, m.ID)
+		k.newest.update(target, func(id *string) { *id = max(*id, m.ID) })
 	}
 	if replaces && err == nil {
 		m.ReportReplaced(target)

@@ -27,7 +27,9 @@ import (
 //     ID. Then the file's size decides.
 func (k *sink) Probe(ctx context.Context, m *sdk.Message) (sdk.Arrival, error) {
 	at, err := k.placeOf(m)
-	if err != nil || (k.OneTemporary || k.sent.wasIsolated(m)) && k.sent.knownAbsent(m) {
+	known := k.records.get(m.DeliveryID())
+	absent := known.absent && (k.OneTemporary || known.isolated)
+	if err != nil || absent {
 		return sdk.Absent, nil // either Send rejects the message with a reason, or every attempt failed before it could arrive
 	}
 	if k.Placement.IfExists != ExistsAppend && k.Placement.WriteOnly {

@@ -28,7 +28,7 @@ func (k *sink) Publish(ctx context.Context, m *sdk.Message, receipt string, repe
 	if err := s.join(m.Marker()); err != nil {
 		return sdk.Publication{}, err
 	}
-	k.sent.forget(m.DeliveryID())
+	k.note(m.DeliveryID(), func(r *record) { r.history = history{} }) // another process may have staged it
 	first := !repeated && !m.Attempted
 	var result sdk.Publication
 	err = k.withReceipt(ctx, s, func(k *sink) (err error) {
@@ -40,9 +40,8 @@ func (k *sink) Publish(ctx context.Context, m *sdk.Message, receipt string, repe
 		k.setLeftovers(s.id, err != nil)
 		return err
 	})
-	if first && err == nil && s.state == stateUnmarked && !s.noted {
-		k.clean.add(s.id)
-	}
+	smooth := first && err == nil
+	k.note(s.id, func(r *record) { r.clean = smooth && !s.noted })
 	k.retryUnlock(ctx, s)
 	return result, err
 }
@@ -283,6 +282,7 @@ func (k *sink) Abort(ctx context.Context, receipt string) (sdk.Arrival, error) {
 	if err != nil {
 		return sdk.Unknown, explainRemoval("abort", s, err)
 	}
+	k.records.remove(s.id)
 	return arrival, nil
 }
 
@@ -331,27 +331,27 @@ func (k *sink) Release(ctx context.Context, receipt string) error {
 		return err
 	}
 	defer k.unreserve(s)
+	defer k.records.remove(s.id)
 	switch {
 	case s.state == stateMarked:
 		return k.releaseMarker(ctx, s)
-	case s.state == stateArrived || k.clean.take(s.id):
+	case s.state == stateArrived || k.records.get(s.id).clean:
 		return nil
 	}
 	return beforeArrival(k.withReceipt(ctx, s, func(k *sink) error { return k.removeNotes(ctx, s) }))
 }
 
-func (k *sink) releaseMarker(ctx context.Context, s *staged) (err error) {
-	switch err = k.release(ctx, s); {
+func (k *sink) releaseMarker(ctx context.Context, s *staged) error {
+	err := k.withReceipt(ctx, s, func(k *sink) error { return k.removeMarkers(ctx, s) })
+	switch {
 	case err == nil:
-		k.unreleased.remove(s.id)
-		k.releaseOverdue(ctx)
 		if k.refusedReleases.Swap(0) >= maxRefusedReleases {
 			k.env.Warn("")
 		}
 		return nil
-	case sdk.IsDisconnected(err) || !isRefusal(err):
-		k.unreleased.add(s)
-	case !sdk.IsBusy(err) && !sdk.IsNotSent(err) && (!k.Near || errors.Is(err, fs.ErrPermission)) && k.refusedReleases.Add(1) >= maxRefusedReleases:
+	case sdk.IsDisconnected(err), !isRefusal(err), sdk.IsBusy(err), sdk.IsNotSent(err):
+	case k.Near && !errors.Is(err, fs.ErrPermission): // a local file system reports every failure as a refusal
+	case k.refusedReleases.Add(1) >= maxRefusedReleases:
 		k.env.Warn("exactly-once delivery is off: the server does not allow this user to delete marker files, so the port has stopped creating them; after a crash, a message " +
 			"that a consumer has already taken will be in doubt; allow deletes in " + Text(s.temporary) + ", then restart the host")
 	}
@@ -373,13 +373,14 @@ func (k *sink) removeMarkers(ctx context.Context, s *staged) error {
 	if s.state != stateMarked {
 		return nil
 	}
-	// A retry can overlap with releaseOverdue, and must not mistake that removal for a consumer's.
-	unlock, err := k.taken.locks.Lock(ctx, s.marker())
+	// Two removals can overlap, and neither must mistake the other for a consumer's.
+	unlock, err := k.locks.Lock(ctx, s.marker())
 	if err != nil {
 		return sdk.Disconnected(err)
 	}
 	defer unlock()
-	recent := k.taken.unwatch(s.marker())
+	recent := k.records.get(s.id).hasMarker(s.marker(), safeAge)
+	k.disownMarker(s.id)
 	for _, marker := range s.markers() { // at most one exists
 		if err := k.removeChecked(ctx, marker); !errors.Is(err, fs.ErrNotExist) {
 			return err
@@ -388,7 +389,7 @@ func (k *sink) removeMarkers(ctx context.Context, s *staged) error {
 	err = k.checkDirectory(ctx, s.temporary) // the marker may be on a share that is not mounted
 	if err == nil && recent {
 		if _, err := statDirectory(ctx, k.server, s.temporary); err == nil { // a consumer may take a whole directory
-			k.taken.pause(s, s.marker())
+			k.pause(s, s.marker())
 		}
 	}
 	return err

@@ -30,7 +30,7 @@ type staged struct {
 	// checksum and sum are the algorithm and the value for the checksum file, if there is one.
 	checksum string
 	sum      []byte
-	// batch is set if a batch's marker counts for the file. noted means that createNote was called.
+	// batch is set if a batch's marker counts for the file. noted means that removeNotes has work to do.
 	batch *staged
 	noted bool
 	// markerErr is why the server refused the marker. It is not part of the receipt.

@@ -2,9 +2,7 @@ package files
 
 import (
 	"fmt"
-	"maps"
 	"path"
-	"sync"
 	"time"
 
 	"github.com/fairlead-io/fairlead/sdk"
@@ -14,13 +12,8 @@ import (
 // exceeds the combined timeouts of Stage and Publish.
 const reservationLimit = 3 * time.Hour
 
-// reservations serializes messages whose short temporary names collide. The names have only 30
-// bits, and a staged file outlives the call that wrote it. The zero value is ready to use.
-type reservations struct {
-	mu     sync.Mutex
-	byName map[string]reservation
-}
-
+// reservation serializes messages whose short temporary names collide. The names have only 30
+// bits, and a staged file outlives the call that wrote it.
 type reservation struct {
 	id    string
 	until time.Time
@@ -43,35 +36,24 @@ func shortNames(s *staged) []string {
 
 // reserve returns an error that is [sdk.Busy] while another message uses one of the names. It does
 // not wait, because the other message may need this call's slot to finish.
-func (k *sink) reserve(s *staged) error {
-	names := shortNames(s)
-	if names == nil {
-		return nil
+func (k *sink) reserve(s *staged) (err error) {
+	for _, name := range shortNames(s) {
+		k.reserved.update(name, func(held *reservation) {
+			if held.id != s.id && time.Now().Before(held.until) {
+				err = sdk.Busy(fmt.Errorf("message %s is using the temporary name %s", held.id, name))
+				return
+			}
+			*held = reservation{s.id, time.Now().Add(reservationLimit)}
+		})
 	}
-	r, now := &k.reserved, time.Now()
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	maps.DeleteFunc(r.byName, func(_ string, held reservation) bool { return now.After(held.until) })
-	for _, name := range names {
-		if held, ok := r.byName[name]; ok && held.id != s.id {
-			return sdk.Busy(fmt.Errorf("message %s is using the temporary name %s", held.id, name))
-		}
-	}
-	if r.byName == nil {
-		r.byName = map[string]reservation{}
-	}
-	for _, name := range names {
-		r.byName[name] = reservation{s.id, now.Add(reservationLimit)}
-	}
-	return nil
+	return err
 }
 
+// unreserve frees the names that reserve has taken, even if it failed.
 func (k *sink) unreserve(s *staged) {
 	for _, name := range shortNames(s) {
-		k.reserved.mu.Lock()
-		if k.reserved.byName[name].id == s.id {
-			delete(k.reserved.byName, name)
+		if k.reserved.get(name).id == s.id {
+			k.reserved.remove(name)
 		}
-		k.reserved.mu.Unlock()
 	}
 }

@@ -80,11 +80,11 @@ func TestDirCacheChecksOnceUntilForgotten(t *testing.T) {
 	if n != 3 {
 		t.Errorf("asked %d times, want 3", n)
 	}
-	for i := range 3 * dirCacheMax {
+	for i := range 3 * lruMax {
 		_ = k.Ensure(fmt.Sprint(i), count)
 	}
-	if k.known.Len() > dirCacheMax {
-		t.Errorf("%d directories are remembered", k.known.Len())
+	if k.known.entries.Len() > lruMax {
+		t.Errorf("%d directories are remembered", k.known.entries.Len())
 	}
 }
 

@@ -65,9 +65,13 @@ type port struct {
 	// raw is the server without the translation of temporary names.
 	raw  FileSystem
 	dirs DirCache
-	sent sendHistory
-	// newest orders the messages that have the same file name.
-	newest latestWriters
+	// records has the unfinished deliveries, by ID.
+	records lruMap[record]
+	// newest has the ID of the newest message that was written to each shared name. After an outage, an
+	// older one may be retried later. Once a name is evicted, that message overwrites the newer one.
+	newest lruMap[string]
+	// locks serializes the work on a final name, a marker or a paused directory.
+	locks KeyedMutex
 	// noTimes and noSums limit the warnings about unsupported timestamps and checksums to one
 	// each. noHash is set after a checksum request times out.
 	noTimes, noSums sync.Once
@@ -78,16 +82,13 @@ type port struct {
 	// consecutive markers that it has refused to delete.
 	markerRefused   atomic.Bool
 	refusedReleases atomic.Int64
-	reserved        reservations
-	unreleased      unreleased
-	listings        tempListings
-	taken           takenFiles
-	clean           cleanPublishes
-
-	mu sync.Mutex
-	// leftovers holds the IDs of messages that may have temporary files from earlier attempts.
-	// Finding those files takes a listing, which other messages skip.
-	leftovers map[string]bool
+	// reserved has the short temporary names that are in use.
+	reserved lruMap[reservation]
+	listings tempListings
+	// paused has the directories in which a consumer takes temporary files. lostUploads counts the
+	// lost uploads of plain sends since the last pause.
+	paused      lruMap[*pausedDirectory]
+	lostUploads atomic.Int64
 }
 
 var (
@@ -107,7 +108,7 @@ func NewSink(p Port, server FileSystem, env sdk.Env) sdk.Sink {
 		// same name to find its file.
 		p.OneTemporary = true
 	}
-	return &sink{&port{Port: p, env: env, raw: server, leftovers: map[string]bool{}}, withNames(server, p.Placement.TemporaryNames)}
+	return &sink{&port{Port: p, env: env, raw: server}, withNames(server, p.Placement.TemporaryNames)}
 }
 
 // on returns a view of the port that uses a single connection.
@@ -141,6 +142,11 @@ func (k *sink) placeOf(m *sdk.Message) (place, error) {
 	return place{Target: target, temporary: cmp.Or(k.TemporaryDirectory, target.Directory)}, err
 }
 
+// fixedTemporary returns the directory for temporary files, and whether all messages share it.
+func (k *sink) fixedTemporary() (dir string, fixed bool) {
+	return cmp.Or(k.TemporaryDirectory, k.Directory.String()), k.TemporaryDirectory != "" || !k.Directory.Varies()
+}
+
 // hasSiblings reports whether other ports also send the message. One of them may write to the same
 // path, even if the name contains the message ID.
 func hasSiblings(m *sdk.Message) bool { return m.DeliveryID() != m.ID }
@@ -168,6 +174,9 @@ func (k *sink) Send(ctx context.Context, m *sdk.Message) error {
 	if s != nil {
 		k.retryUnlock(ctx, s)
 	}
+	if err == nil {
+		k.records.remove(m.DeliveryID())
+	}
 	return err
 }
 
@@ -180,15 +189,9 @@ func (k *sink) attempt(ctx context.Context, m *sdk.Message, do func(k *sink, at 
 	if pool, ok := k.raw.(*Connections); ok {
 		pool.frugal.Store(m.InSequence())
 	}
-	defer k.listings.invalidate(at.temporary, m.DeliveryID())
-	k.sent.begin(m)
-	open := true // stays set if the code below panics
-	defer func() {
-		k.sent.end(m, err == nil, open)
-		if sdk.IsNotSent(err) {
-			k.sent.setIsolated(m)
-		}
-	}()
+	k.note(m.DeliveryID(), func(r *record) { r.begin(m.Redelivered) })
+	err = inDoubt(errors.New("panic")) // recorded if the session does not return
+	defer k.note(m.DeliveryID(), func(r *record) { r.end(err) })
 	var admitted admission
 	defer admitted.end()
 	err = session(admitted.request(ctx, m.Body().Size), k.server, false, func(on FileSystem) (bool, error) {
@@ -202,7 +205,7 @@ func (k *sink) attempt(ctx context.Context, m *sdk.Message, do func(k *sink, at 
 		}
 		return !isInDoubt(err), k.isolate(ctx, at, err)
 	})
-	if open = isInDoubt(err); err != nil && !open {
+	if err != nil && !isInDoubt(err) {
 		k.cleanUp(ctx, at, m.DeliveryID())
 	}
 	return err
@@ -242,17 +245,6 @@ func (k *sink) makeDirectories(ctx context.Context, at place) error {
 }
 
 func (k *sink) put(ctx context.Context, m *sdk.Message, s *staged) error {
-	if s.names == NamesShort {
-		// Two messages may have the same short name.
-		done, err := k.newest.locks.Lock(ctx, Short(s.path))
-		if err != nil {
-			return sdk.Disconnected(err)
-		}
-		defer done()
-	}
-	if err := k.reserve(s); err != nil {
-		return err
-	}
 	defer k.unreserve(s)
 	if err := k.stage(ctx, s, m); err != nil || s.state == stateArrived {
 		return err

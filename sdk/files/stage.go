@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"path"
-	"strings"
+	"time"
 
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -21,15 +21,16 @@ func (k *sink) StagesAhead() bool { return k.Port.StagesAhead && !k.OneTemporary
 // Stage implements [sdk.StagingSink]. It creates a marker, unless the message's batch has one, and then
 // writes the file.
 func (k *sink) Stage(ctx context.Context, m *sdk.Message) (receipt string, err error) {
+	if m.Attempted {
+		if err := k.removeUnplaced(ctx, m); err != nil && !isRefusal(err) {
+			return "", beforeArrival(err)
+		}
+	}
 	err = k.attempt(ctx, m, func(k *sink, at place) error {
 		s := k.newStaged(m, at, true)
-		k.unreleased.remove(m.DeliveryID()) // the new marker may have the same name
 		if n := len(s.receipt()) + receiptGrowth; n > sdk.MaxReceiptBytes {
 			return sdk.Permanent(fmt.Errorf("the paths of %s are %d bytes too long for a staged send; use shorter directory names",
 				at.Name, n-sdk.MaxReceiptBytes))
-		}
-		if err := k.reserve(s); err != nil {
-			return err
 		}
 		if err := k.stage(ctx, s, m); err != nil {
 			k.unreserve(s)
@@ -72,6 +73,9 @@ func (k *sink) newStaged(m *sdk.Message, at place, twoStep bool) *staged {
 // stage is the first half of every send that does not append. Afterward the complete file is at
 // s.path, unless an earlier attempt turns out to have delivered the message.
 func (k *sink) stage(ctx context.Context, s *staged, m *sdk.Message) error {
+	if err := k.reserve(s); err != nil {
+		return err
+	}
 	offset, err := k.prepare(ctx, s, m)
 	if err != nil || s.state == stateArrived {
 		return err
@@ -103,15 +107,18 @@ func (k *sink) prepare(ctx context.Context, s *staged, m *sdk.Message) (offset i
 	// Remove earlier attempts before checking for an arrived file, so that the check is final:
 	// an attempt that was frozen before its rename then has nothing to rename. A leftover
 	// temporary file would also be mistaken for proof that the message has not arrived.
-	again := m.Redelivered || m.Attempted && (s.hasReceipt() || k.sent.isFirst(m)) || k.hasLeftovers(m.DeliveryID())
-	if again && k.OneTemporary {
+	known := k.records.get(s.id)
+	suspect := m.Redelivered || known.leftovers
+	untracked := s.hasReceipt() || known.attempts <= 1
+	again := suspect || m.Attempted && untracked
+	if again {
 		if err := k.removeSharedStaging(ctx, s.place, m.DeliveryID(), s.hasReceipt()); err != nil {
 			return 0, beforeArrival(err)
 		}
 	}
 	if again || k.OneTemporary && k.Resume {
 		at := s.place
-		if !m.Redelivered && !k.hasLeftovers(s.id) {
+		if !suspect {
 			at.cleanupOf = s.id
 		}
 		if offset, err = k.adoptUpload(ctx, at, s.path, m); err != nil {
@@ -151,15 +158,15 @@ func (k *sink) mark(ctx context.Context, s *staged, m *sdk.Message) error {
 	if k.refusedReleases.Load() >= maxRefusedReleases {
 		return nil
 	}
-	up := upload{temp: s.marker(), content: strings.NewReader(""), check: func() error { return nil }, unmeasured: true, unsynced: true}
-	if t, ok := k.Placement.TimeFor(m); ok {
-		up.modified = t
-	}
+	modified, _ := k.Placement.TimeFor(m)
 	s.state = stateMarked
-	err := k.upload(ctx, up)
+	err := k.uploadEmpty(ctx, s.marker(), modified)
 	switch {
 	case err == nil:
-		k.taken.watch(s.marker())
+		k.note(s.id, func(r *record) {
+			r.marker = s.marker()
+			r.markedAt = time.Now()
+		})
 		return nil
 	case !isRefusal(err), sdk.IsBusy(err):
 		return fmt.Errorf("upload to %s: %w", s.temporary, err)
@@ -192,9 +199,7 @@ func (k *sink) write(ctx context.Context, s *staged, offset int64, m *sdk.Messag
 		},
 		unmeasured: hash == "" && k.defersSizeCheck(s),
 	}
-	if t, ok := k.Placement.TimeFor(m); ok {
-		up.modified = t
-	}
+	up.modified, _ = k.Placement.TimeFor(m)
 	if err := k.upload(ctx, up); err != nil {
 		return fmt.Errorf("upload to %s: %w", s.temporary, err)
 	}
@@ -225,8 +230,8 @@ func (k *sink) endAttempt(ctx context.Context, s *staged, err error) {
 			_ = k.removeMarkers(ctx, s.batch) // pauses the uploads
 		}
 		// A virus scanner also removes uploads, so a port without markers waits for a second loss.
-		if gone && !s.hasReceipt() && k.taken.lostUploads.Add(1) > 1 {
-			k.taken.pause(s, s.path)
+		if gone && !s.hasReceipt() && k.lostUploads.Add(1) > 1 {
+			k.pause(s, s.path)
 		}
 		if !keep {
 			k.discard(ctx, s.path, s.id)

@@ -202,29 +202,6 @@ func TestUnavailableDirectoryLeavesOutcomeOpen(t *testing.T) {
 	}
 }
 
-func TestNextReleaseRemovesMarkersLeftByOutage(t *testing.T) {
-	p := &process{memory: newMemory()}
-	k := p.open(t, files.Port{})
-	publish := func(content string) string {
-		m := newMessage(t, content)
-		receipt := mustStage(t, k, m)
-		if _, err := k.Publish(t.Context(), m, receipt, false); err != nil {
-			t.Fatal(err)
-		}
-		return receipt
-	}
-	first, mounted := publish("first"), p.memory
-	p.memory = newMemory()
-	p.dirs["out"] = false
-	if err := k.Release(t.Context(), first); !sdk.IsDisconnected(err) {
-		t.Fatalf("release during the outage: %v, want Disconnected", err)
-	}
-	p.memory = mounted
-	if err := k.Release(t.Context(), publish("second")); err != nil || slices.ContainsFunc(p.names(), isMarker) {
-		t.Errorf("after the outage: %v with files %q, want no marker", err, p.names())
-	}
-}
-
 // Finding out why a rename was refused takes a trial rename, which a crash may interrupt.
 func TestRefusedRenameNeverMovesTheStagedFile(t *testing.T) {
 	p := &process{memory: newMemory()}
@@ -397,6 +374,30 @@ func TestAppendAndWriteOnlyPortsDoNotStage(t *testing.T) {
 	for _, placement := range []files.Placement{{IfExists: files.ExistsAppend}, {WriteOnly: true}} {
 		if (&process{memory: newMemory()}).open(t, files.Port{Placement: placement}).Stages() {
 			t.Errorf("a port with %+v stages", placement)
+		}
+	}
+}
+
+func TestTakenNameLeavesNoDoubt(t *testing.T) {
+	p := &process{memory: newMemory()}
+	p.put("out/order.xml", "another order")
+	k := p.open(t, files.Port{Placement: files.Placement{IfExists: files.ExistsFail}})
+	if err := k.Send(t.Context(), newMessage(t, "order")); !sdk.IsNotSent(err) {
+		t.Errorf("got %v, want NotSent", err)
+	}
+}
+
+func TestEarlierAttemptsAreRemovedByIDAlone(t *testing.T) {
+	for _, shared := range []bool{false, true} {
+		p := &process{memory: newMemory()}
+		port := files.Port{Name: template(t, "{{file.name}}"), OneTemporary: shared}
+		m := newMessage(t, "order")
+		m.Context = map[string]string{"file.name": "order.xml"}
+		mustStage(t, p.open(t, port), m)
+		m.Context = nil
+		m.Attempted = true
+		if _, err := p.open(t, port).Stage(t.Context(), m); !sdk.IsPermanent(err) || len(p.files) > 0 {
+			t.Errorf("shared names %v: got %v and the files %q, want a permanent error and none", shared, err, p.names())
 		}
 	}
 }

@@ -1,42 +1,25 @@
 package files
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"path"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/google/uuid"
-	"github.com/hashicorp/golang-lru/v2/simplelru"
 
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-const (
-	// safeAge is how long a temporary file must survive. A cleanup job may remove older ones.
-	safeAge = time.Minute
-	// maxWatched limits the number of markers and of directories that a port watches.
-	maxWatched = 4096
-)
+// safeAge is how long a temporary file must survive. A cleanup job may remove older ones.
+const safeAge = time.Minute
 
-// takenFiles detects a consumer that takes temporary files, and would get empty and partial files.
+// pausedDirectory has a consumer that takes temporary files, and would get empty and partial files.
 // The first loss pauses uploads to the directory. They resume if an empty test file survives, so
-// that a one-time cleanup does not stop the port. The zero value is ready to use.
-type takenFiles struct {
-	locks KeyedMutex // by directory or marker
-	// lostUploads counts the lost uploads of plain sends since the last pause.
-	lostUploads atomic.Int64
-
-	mu      sync.Mutex
-	markers *simplelru.LRU[string, time.Time] // creation times, by path
-	paused  *simplelru.LRU[string, *pausedDirectory]
-}
-
-// pausedDirectory is guarded by the directory's lock.
+// that a one-time cleanup does not stop the port. The directory's lock guards it.
 type pausedDirectory struct {
 	taken     string // the first file
 	testFile  string
@@ -44,70 +27,30 @@ type pausedDirectory struct {
 	confirmed bool      // testFile was taken too
 }
 
-func (t *takenFiles) watch(marker string) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	lazyLRU(&t.markers, maxWatched).Add(marker, time.Now())
-}
-
-// isRecent reports whether this process created the marker so recently that it will last for a while.
-func (t *takenFiles) isRecent(marker string) bool {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	created, ok := lazyLRU(&t.markers, maxWatched).Peek(marker)
-	return ok && time.Since(created) < safeAge/2
-}
-
-// unwatch reports whether this process created the marker recently and has not tried to remove it.
-func (t *takenFiles) unwatch(marker string) bool {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	created, ok := lazyLRU(&t.markers, maxWatched).Peek(marker)
-	t.markers.Remove(marker)
-	return ok && time.Since(created) < safeAge
-}
-
 // pause records that another program has taken a file of s.
-func (t *takenFiles) pause(s *staged, name string) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if !lazyLRU(&t.paused, maxWatched).Contains(s.temporary) {
-		test := path.Join(s.temporary, sharedName(uuid.NewString()))
-		t.paused.Add(s.temporary, &pausedDirectory{taken: serverName(s.names, name), testFile: test})
-	}
-}
-
-func (t *takenFiles) get(dir string) *pausedDirectory {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	p, _ := lazyLRU(&t.paused, maxWatched).Get(dir)
-	return p
-}
-
-func (t *takenFiles) resume(dir string) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.paused.Remove(dir)
-	t.lostUploads.Store(0)
+func (k *sink) pause(s *staged, name string) {
+	first := &pausedDirectory{taken: serverName(s.names, name), testFile: path.Join(s.temporary, sharedName(uuid.NewString()))}
+	k.paused.update(s.temporary, func(p **pausedDirectory) { *p = cmp.Or(*p, first) })
 }
 
 // checkNotTaken returns an error while uploads to dir are paused.
 func (k *sink) checkNotTaken(ctx context.Context, dir string) error {
-	if k.taken.get(dir) == nil {
+	if k.paused.get(dir) == nil {
 		return nil
 	}
-	done, err := k.taken.locks.Lock(ctx, dir)
+	done, err := k.locks.Lock(ctx, dir)
 	if err != nil {
 		return sdk.Disconnected(err)
 	}
 	defer done()
-	p := k.taken.get(dir)
+	p := k.paused.get(dir)
 	if p == nil {
 		return nil
 	}
 	survived, err := k.testSurvival(ctx, p)
 	if survived {
-		k.taken.resume(dir)
+		k.paused.remove(dir)
+		k.lostUploads.Store(0)
 	}
 	if survived || err != nil {
 		return beforeArrival(err)

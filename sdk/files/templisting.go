@@ -4,11 +4,8 @@ import (
 	"context"
 	"io/fs"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
-
-	"github.com/hashicorp/golang-lru/v2/simplelru"
 )
 
 const (
@@ -16,23 +13,18 @@ const (
 	// listingReuse.
 	largeDirectory = 500
 	listingReuse   = time.Minute
-	// maxTempListings limits the number of directories that a port remembers, and maxChanged the
-	// number of deliveries that it tracks for each.
-	maxTempListings = 16
-	maxChanged      = 10_000
 )
 
 // tempListings shares listings between the deliveries that search a directory for their temporary
 // files. After a crash, every open delivery does. The zero value is ready to use.
 type tempListings struct {
-	locks   KeyedMutex
-	started atomic.Uint64 // number of listings so far
-
-	mu    sync.Mutex
-	byDir *simplelru.LRU[string, *tempListing]
+	locks    KeyedMutex
+	started  atomic.Uint64 // number of listings so far
+	outdated atomic.Uint64 // listings up to this number are not reused
+	byDir    lruMap[tempListing]
 }
 
-// tempListing holds the temporary files of one directory. The directory's lock guards it.
+// tempListing holds the temporary files of one directory.
 type tempListing struct {
 	number  uint64
 	began   time.Time
@@ -40,8 +32,6 @@ type tempListing struct {
 	mapped  bool      // the names were translated
 	entries []fs.FileInfo
 	err     error
-	// changed holds the deliveries that were attempted since began. tempListings.mu guards it.
-	changed map[string]bool
 }
 
 // listTemps returns the temporary files in dir, from a listing that began after the call. The
@@ -58,49 +48,33 @@ func (k *sink) listTemps(ctx context.Context, dir, cleanupOf string) ([]fs.FileI
 	}
 	defer done()
 	_, mapped := k.server.(nameMapper)
-	if l, reusable := all.get(dir, cleanupOf); l != nil && l.mapped == mapped && (reusable || l.number > before) {
+	l := all.byDir.get(dir)
+	if usable := l.number > before || k.canReuse(l, cleanupOf); usable && l.mapped == mapped {
 		return l.entries, l.err
 	}
-	l := &tempListing{began: time.Now(), mapped: mapped, changed: map[string]bool{}}
-	all.add(dir, l)
-	number := all.started.Add(1)
+	l = tempListing{began: time.Now(), mapped: mapped, number: all.started.Add(1)}
 	entries, err := k.server.List(ctx, dir)
 	for _, e := range entries {
 		if name := strings.ToLower(e.Name()); strings.HasSuffix(name, temporarySuffix) || strings.HasSuffix(name, ".tmp") {
 			l.entries = append(l.entries, e)
 		}
 	}
-	if ctx.Err() == nil { // a canceled listing is not shared
-		l.number, l.err = number, err
-	}
+	l.err = err
 	if err == nil && len(entries) >= largeDirectory {
 		l.expires = time.Now().Add(listingReuse)
+	}
+	if ctx.Err() == nil { // a canceled listing is not shared
+		all.byDir.update(dir, func(latest *tempListing) { *latest = l })
 	}
 	return l.entries, err
 }
 
-// get returns the latest listing of dir, or nil, and whether it can be reused to clean up id.
-func (t *tempListings) get(dir, id string) (l *tempListing, reusable bool) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	l, ok := lazyLRU(&t.byDir, maxTempListings).Get(dir)
+// canReuse reports whether a listing is recent enough to clean up after a delivery.
+func (k *sink) canReuse(l tempListing, id string) bool {
 	created, err := IDTime(id)
-	return l, ok && err == nil && created.Before(l.began) && time.Now().Before(l.expires) && !l.changed[id]
-}
-
-func (t *tempListings) add(dir string, l *tempListing) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	lazyLRU(&t.byDir, maxTempListings).Add(dir, l)
-}
-
-// invalidate records that a delivery's files may have changed.
-func (t *tempListings) invalidate(dir, id string) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if l, ok := lazyLRU(&t.byDir, maxTempListings).Peek(dir); ok {
-		if l.changed[id] = true; len(l.changed) > maxChanged {
-			t.byDir.Remove(dir)
-		}
+	current := time.Now().Before(l.expires) && l.number > k.listings.outdated.Load()
+	if err != nil || !current {
+		return false
 	}
+	return created.Before(l.began) && k.records.get(id).attemptedAt.Before(l.began)
 }

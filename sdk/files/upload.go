@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"strings"
 	"time"
 
 	"github.com/fairlead-io/fairlead/sdk"
@@ -42,6 +43,11 @@ func (k *sink) upload(ctx context.Context, u upload) error {
 		return k.inTemporaryDirectory(err)
 	}
 	return k.measure(ctx, u.temp, u.size)
+}
+
+// uploadEmpty writes a marker or a note, which need not be durable.
+func (k *sink) uploadEmpty(ctx context.Context, name string, modified time.Time) error {
+	return k.upload(ctx, upload{temp: name, content: strings.NewReader(""), check: func() error { return nil }, modified: modified, unmeasured: true, unsynced: true})
 }
 
 // measure verifies the size of an uploaded file. Some servers confirm a truncated upload.
@@ -114,7 +120,7 @@ func (k *sink) uploadByPut(ctx context.Context, u upload) error {
 	if err := u.check(); err != nil {
 		return err
 	}
-	return beforeArrival(applyAttributes(k.attributes(ctx, u, nil)))
+	return beforeArrival(k.setAttributes(ctx, u, nil, func() error { return nil }))
 }
 
 // putReader skips the first bytes of the content. It discards them only on the first read,
@@ -173,7 +179,11 @@ func (k *sink) store(ctx context.Context, u upload) error {
 		_ = file.Close() // the earlier error matters more
 		return err
 	}
-	return beforeArrival(k.close(ctx, u, file))
+	closeFile := file.Close
+	if u.unsynced {
+		closeFile = func() error { return closeUnsynced(file) }
+	}
+	return beforeArrival(k.setAttributes(ctx, u, file, closeFile))
 }
 
 // create opens a new file, or resumes one with offset bytes. A file that cannot be resumed is
@@ -221,71 +231,34 @@ func copyAll(file io.Writer, content io.Reader, size int64) error {
 	}
 }
 
-// attribute is a property of a file besides its content, such as its time. It is set while the file
-// is open if the server supports that, so that it is as durable as the content, and otherwise after
-// closing.
-type attribute struct {
-	open, closed func() error
-	judge        func(error) error
-}
-
-func (k *sink) attributes(ctx context.Context, u upload, file io.Writer) (all []attribute) {
-	if mode, ok := k.Placement.FileMode(); ok {
-		all = append(all, attribute{
-			open: func() error {
-				if f, can := file.(FileModeSetter); can {
-					return f.SetFileMode(mode)
-				}
-				return errors.ErrUnsupported
-			},
-			closed: func() error { return setMode(ctx, k.server, u.temp, mode) },
-			judge:  k.explainMode,
-		})
-	}
-	if !u.modified.IsZero() {
-		all = append(all, attribute{
-			open: func() error {
-				if f, can := file.(FileTimeSetter); can {
-					return f.SetFileTime(u.modified)
-				}
-				return errors.ErrUnsupported
-			},
-			closed: func() error { return setTime(ctx, k.server, u.temp, u.modified) },
-			judge:  k.ignoreTimeRefusal,
-		})
-	}
-	return all
-}
-
-// close sets the attributes of a completely written file and closes it.
-func (k *sink) close(ctx context.Context, u upload, file io.WriteCloser) error {
-	var later []attribute
-	for _, a := range k.attributes(ctx, u, file) {
-		err := a.open()
-		if errors.Is(err, errors.ErrUnsupported) {
-			later = append(later, a)
-		} else if err = a.judge(err); err != nil {
-			return errors.Join(err, file.Close())
+// setAttributes sets the mode and time of a completely written file, and closes it. Each is set while the
+// file is open if the server supports that, so that it is as durable as the content, and otherwise after
+// closing. file may be nil.
+func (k *sink) setAttributes(ctx context.Context, u upload, file io.Writer, closeFile func() error) error {
+	mode, needsMode := k.Placement.FileMode()
+	needsTime := !u.modified.IsZero()
+	var modeErr, timeErr error
+	if f, can := file.(FileModeSetter); can && needsMode {
+		if err := f.SetFileMode(mode); !errors.Is(err, errors.ErrUnsupported) {
+			needsMode = false
+			modeErr = k.explainMode(err)
 		}
 	}
-	closeFile := file.Close
-	if u.unsynced {
-		closeFile = func() error { return closeUnsynced(file) }
+	if f, can := file.(FileTimeSetter); can && needsTime {
+		timeErr = f.SetFileTime(u.modified)
+		needsTime = errors.Is(timeErr, errors.ErrUnsupported)
 	}
-	if err := closeFile(); err != nil {
+	err := errors.Join(modeErr, closeFile())
+	if err == nil && needsMode {
+		err = k.explainMode(setMode(ctx, k.server, u.temp, mode))
+	}
+	if err != nil {
 		return err
 	}
-	return applyAttributes(later)
-}
-
-// applyAttributes sets the attributes that require a closed file.
-func applyAttributes(all []attribute) error {
-	for _, a := range all {
-		if err := a.judge(a.closed()); err != nil {
-			return err
-		}
+	if needsTime {
+		timeErr = setTime(ctx, k.server, u.temp, u.modified)
 	}
-	return nil
+	return k.ignoreTimeRefusal(timeErr)
 }
 
 func (k *sink) explainMode(err error) error {
