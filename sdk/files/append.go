@@ -43,7 +43,7 @@ func (k *sink) appendTo(ctx context.Context, m *sdk.Message, target string) erro
 	}
 	exists := err == nil
 	if exists && k.Name.Unique() {
-		if hasSiblings(m) && !m.Attempted && !m.Redelivered {
+		if hasSiblings(m) && isFirstAttempt(m) {
 			return sdk.Permanent(fmt.Errorf("another send port has already written this message to %s; give each port its own directory or name before you resume it", target))
 		}
 		// An earlier attempt created this message's file. Writes are sequential, so the right
@@ -61,7 +61,8 @@ func (k *sink) appendTo(ctx context.Context, m *sdk.Message, target string) erro
 		size = 0
 	}
 	file, err := openToAppend(ctx, k.server, target, size)
-	if exists && errors.Is(err, fs.ErrPermission) && len(k.Name.Properties()) > 0 {
+	readOnly := exists && errors.Is(err, fs.ErrPermission)
+	if readOnly && len(k.Name.Properties()) > 0 {
 		return isolated(fmt.Errorf("append to %s: %w; check the user's permissions on the file", target, err))
 	}
 	if err != nil {

@@ -37,7 +37,8 @@ func (k *sink) temporarySidecar(id string) string {
 // broke. It applies only when all attempts share one name, because other names need a listing to
 // find. If it fails, the next attempt overwrites the file.
 func (k *sink) cleanUp(ctx context.Context, at place, id string) {
-	if !k.OneTemporary || k.Resume || !k.hasLeftovers(id) || ctx.Err() != nil {
+	removable := k.OneTemporary && !k.Resume && k.hasLeftovers(id)
+	if !removable || ctx.Err() != nil {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, cleanUpMax)
@@ -98,7 +99,8 @@ func (k *sink) removeLeftovers(ctx context.Context, names ...string) error {
 			return fmt.Errorf("clean up after an earlier attempt: %w", err)
 		}
 		// A file stays open until the server notices that its connection has broken.
-		if !sdk.IsBusy(err) || time.Now().After(deadline) || !pause.For(ctx, inUseDelay) {
+		mayClose := sdk.IsBusy(err) && !time.Now().After(deadline)
+		if !mayClose || !pause.For(ctx, inUseDelay) {
 			names = names[1:]
 		}
 	}
@@ -238,7 +240,8 @@ func (k *sink) removeAll(ctx context.Context, at place, id string, temps []attem
 // left to rename. If it was frozen with the file still open, it can only write the same bytes at
 // the same offsets.
 func (k *sink) adoptUpload(ctx context.Context, at place, temp string, m *sdk.Message) (good int64, err error) {
-	if k.OneTemporary && (m.Redelivered || k.hasLeftovers(m.DeliveryID())) {
+	interrupted := m.Redelivered || k.hasLeftovers(m.DeliveryID())
+	if k.OneTemporary && interrupted {
 		if err := k.restoreOriginals(ctx, at, m.DeliveryID()); err != nil {
 			return 0, err
 		}

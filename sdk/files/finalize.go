@@ -32,13 +32,15 @@ func (k *sink) renameToFinal(ctx context.Context, s *staged, m *sdk.Message, rep
 		if name == s.former {
 			break // only for finding earlier attempts
 		}
-		if name == s.Second && repeated && s.former != "" {
+		mayHaveFormer := repeated && s.former != ""
+		if name == s.Second && mayHaveFormer {
 			// An earlier release may have linked the file to that name, and failed to unlink it.
 			if done, err := k.isOwnFile(ctx, s, s.former, m); done || err != nil {
 				return err
 			}
 		}
-		if name == s.Second && m.Redelivered && !s.hasReceipt() {
+		resent := m.Redelivered && !s.hasReceipt()
+		if name == s.Second && resent {
 			// An earlier attempt's rename may have been executed since the last check.
 			there, err := k.hasContent(ctx, path.Join(s.Directory, s.Name), k.Name.Unique(), m)
 			if there {
@@ -80,7 +82,8 @@ func (k *sink) renameToFinal(ctx context.Context, s *staged, m *sdk.Message, rep
 // an FTP server would overwrite a file if the directory returned just before the rename. A temporary
 // file in the same directory has already shown that it exists.
 func (k *sink) checkNamesVisible(ctx context.Context, s *staged) error {
-	if s.temporary == s.Directory || k.Placement.IfExists == ExistsReplace || k.Placement.WriteOnly || k.Name.Unique() {
+	mayOverwrite := k.Placement.IfExists == ExistsReplace || k.Placement.WriteOnly || k.Name.Unique()
+	if s.temporary == s.Directory || mayOverwrite {
 		return nil
 	}
 	_, err := statDirectory(ctx, k.server, s.Directory)
@@ -190,7 +193,8 @@ func (k *sink) refused(ctx context.Context, s *staged, err error) error {
 		}
 		return beforeArrival(err) // the directory is missing
 	}
-	if s.temporary != s.Directory && k.isUnusable(ctx, s.Directory) && !k.isUnusable(ctx, s.temporary) {
+	finalUnusable := s.temporary != s.Directory && k.isUnusable(ctx, s.Directory)
+	if finalUnusable && !k.isUnusable(ctx, s.temporary) {
 		return beforeArrival(fmt.Errorf("%w%s", err, remedy(fs.ErrNotExist))) // FTP has no distinct reply for this
 	}
 	temp, other := s.path, path.Join(s.temporary, AttemptName(s.id))

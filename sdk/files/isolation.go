@@ -24,7 +24,9 @@ func (k *sink) hasOwnDirectories() bool { return len(k.Directory.Properties()) >
 // isolate turns an outage into a failure of one message, if only that message's directory is at
 // fault. The fixed part of the directory must be available.
 func (k *sink) isolate(ctx context.Context, at place, err error) error {
-	if !sdk.IsDisconnected(err) || sdk.IsThrottled(err) || !isRefusal(err) || isInDoubt(err) || !k.hasOwnDirectories() {
+	outage := sdk.IsDisconnected(err) && !sdk.IsThrottled(err)
+	refused := outage && isRefusal(err) && !isInDoubt(err)
+	if !refused || !k.hasOwnDirectories() {
 		return err
 	}
 	if _, ok := errors.AsType[portWideError](err); ok {

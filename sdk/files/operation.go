@@ -42,7 +42,10 @@ func (c *Connections) begin(ctx context.Context, mayRepeat bool, do func(context
 		if o.notSent {
 			err = sdk.Disconnected(err)
 		}
-		if !o.broke || !first || !mayRepeat && !o.notSent || o.fresh && !o.brokenByOther || ctx.Err() != nil {
+		stale := o.broke && (!o.fresh || o.brokenByOther)
+		repeatable := mayRepeat || o.notSent
+		again := first && stale && repeatable
+		if !again || ctx.Err() != nil {
 			return nil, err
 		}
 		c.CloseIdle()
@@ -85,7 +88,8 @@ func (o *operation) step(do func() error) error {
 	}
 	stop := context.AfterFunc(o.ctx, func() { o.c.drop(o.on) })
 	err := do()
-	if stop() && (err == nil || isRefusal(err)) {
+	answered := err == nil || isRefusal(err)
+	if stop() && answered {
 		return err
 	}
 	o.broke = true

@@ -17,7 +17,7 @@ var renameLocks KeyedMutex
 // inOrder renames a file that may replace another, and reports the replacement. If the other file is
 // from a newer message, the older message is dropped and counts as replaced.
 func (k *sink) inOrder(ctx context.Context, s *staged, target string, m *sdk.Message, rename func() error) error {
-	if k.Name.Unique() && !hasSiblings(m) || k.Placement.WriteOnly {
+	if k.ownsName(m) || k.Placement.WriteOnly {
 		return rename()
 	}
 	if k.Placement.IfExists != ExistsReplace || hasSiblings(m) {

@@ -9,7 +9,8 @@ import (
 // before they are stale.
 func (k *sink) ownLocks(at place) (locks []string) {
 	for _, name := range at.Names() {
-		if k.Placement.IfExists != ExistsReplace && (k.Name.Unique() || name != at.Name) {
+		unique := k.Name.Unique() || name != at.Name
+		if unique && k.Placement.IfExists != ExistsReplace {
 			locks = append(locks, lockName(path.Join(at.Directory, name)))
 		}
 	}

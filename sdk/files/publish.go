@@ -140,8 +140,10 @@ func (k *sink) locate(ctx context.Context, s *staged) (evidence, error) {
 		means evidence
 	}{{cmp.Or(s.batch, s).marker(), foundMarker}, {s.replacedMarker(), foundReplaced}, {s.linking(), foundLinking}, {s.path, foundStaged}} {
 		// In a batch, the second name is newer than the file, so it counts only beside the batch's marker.
-		ignored := c.means == foundMarker && s.batch == nil || c.means == foundReplaced && found != foundMarker
-		if ignored && s.state != stateMarked || c.means == foundLinking && !k.mayLink(s.names) {
+		ownMarker := c.means == foundMarker && s.batch == nil || c.means == foundReplaced && found != foundMarker
+		neverMarked := ownMarker && s.state != stateMarked
+		neverLinked := c.means == foundLinking && !k.mayLink(s.names)
+		if neverMarked || neverLinked {
 			continue
 		}
 		there, err := k.exists(ctx, c.path)
@@ -174,14 +176,11 @@ func (k *sink) checkUnlisted(ctx context.Context, s *staged) error {
 }
 
 func (k *sink) exists(ctx context.Context, name string) (bool, error) {
-	err := isFree(ctx, k.server, name)
-	if errors.Is(err, fs.ErrExist) {
-		return true, nil
+	_, err := k.server.Stat(ctx, name)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return false, fmt.Errorf("stat %s: %w", name, err)
 	}
-	if err != nil {
-		err = fmt.Errorf("stat %s: %w", name, err)
-	}
-	return false, err
+	return err == nil, nil
 }
 
 // explainGone determines the outcome for a message whose staged file is missing.

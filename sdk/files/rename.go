@@ -77,7 +77,8 @@ func createEmpty(ctx context.Context, server FileSystem, name string) error {
 // createLock creates a lock, or replaces a stale one. It returns fs.ErrExist if the lock is held.
 func createLock(ctx context.Context, server FileSystem, lock string, depth int) error {
 	err := createEmpty(ctx, server, lock)
-	if errors.Is(err, fs.ErrExist) && depth > 0 && removeStaleLock(ctx, server, lock, depth-1) {
+	mayReplace := errors.Is(err, fs.ErrExist) && depth > 0
+	if mayReplace && removeStaleLock(ctx, server, lock, depth-1) {
 		return createEmpty(ctx, server, lock)
 	}
 	return err

@@ -147,6 +147,11 @@ func (k *sink) fixedTemporary() (dir string, fixed bool) {
 	return cmp.Or(k.TemporaryDirectory, k.Directory.String()), k.TemporaryDirectory != "" || !k.Directory.Varies()
 }
 
+func isFirstAttempt(m *sdk.Message) bool { return !m.Attempted && !m.Redelivered }
+
+// ownsName reports whether no other delivery can have the message's file name.
+func (k *sink) ownsName(m *sdk.Message) bool { return k.Name.Unique() && !hasSiblings(m) }
+
 // hasSiblings reports whether other ports also send the message. One of them may write to the same
 // path, even if the name contains the message ID.
 func hasSiblings(m *sdk.Message) bool { return m.DeliveryID() != m.ID }
@@ -215,7 +220,8 @@ func (k *sink) attempt(ctx context.Context, m *sdk.Message, do func(k *sink, at 
 // waits for its server, unless the error affects only this file. Do not use it for errors from
 // reading the content.
 func beforeArrival(err error) error {
-	if err == nil || sdk.IsBusy(err) || sdk.IsPermanent(err) || isCounted(err) {
+	ofOneFile := sdk.IsBusy(err) || sdk.IsPermanent(err) || isCounted(err)
+	if err == nil || ofOneFile {
 		return err
 	}
 	return sdk.Disconnected(err)

@@ -64,7 +64,8 @@ func (k *sink) newStaged(m *sdk.Message, at place, twoStep bool) *staged {
 	// If attempts share their names, an earlier owner's late rename of the staged name would publish
 	// whatever is there. So only the first attempt writes to that name, and later ones rename the
 	// complete file to it.
-	if !k.OneTemporary || !m.Attempted && !m.Redelivered && !k.Resume {
+	direct := isFirstAttempt(m) && !k.Resume
+	if !k.OneTemporary || direct {
 		s.path = s.stagedPath()
 	}
 	return s
@@ -86,7 +87,8 @@ func (k *sink) stage(ctx context.Context, s *staged, m *sdk.Message) error {
 	if err == nil {
 		err = k.write(ctx, s, offset, m)
 	}
-	if err == nil && s.hasReceipt() && s.path != s.stagedPath() {
+	needsRename := s.hasReceipt() && s.path != s.stagedPath()
+	if err == nil && needsRename {
 		if err = beforeArrival(renameAside(ctx, k.server, s.path, s.stagedPath())); err == nil {
 			s.path = s.stagedPath()
 		} else if errors.Is(err, fs.ErrNotExist) && isFree(ctx, k.server, s.path) == nil {
@@ -116,7 +118,8 @@ func (k *sink) prepare(ctx context.Context, s *staged, m *sdk.Message) (offset i
 			return 0, beforeArrival(err)
 		}
 	}
-	if again || k.OneTemporary && k.Resume {
+	resumesInPlace := k.OneTemporary && k.Resume
+	if again || resumesInPlace {
 		at := s.place
 		if !suspect {
 			at.cleanupOf = s.id
@@ -127,9 +130,11 @@ func (k *sink) prepare(ctx context.Context, s *staged, m *sdk.Message) (offset i
 	}
 	// A name that contains the message ID belongs to this message, and earlier attempts gave it
 	// only to complete files. Any other name may belong to another message.
-	if m.Redelivered || k.Near && k.Name.Unique() && !hasSiblings(m) {
+	cheapToCheck := k.Near && k.ownsName(m)
+	if m.Redelivered || cheapToCheck {
 		there, err := k.arrived(ctx, s.place, m, true)
-		if there && (offset > 0 || k.OneTemporary) {
+		uploadRemains := offset > 0 || k.OneTemporary
+		if there && uploadRemains {
 			err = k.removeTemps(ctx, s.place, m.DeliveryID())
 		}
 		if there {
@@ -226,11 +231,13 @@ func (k *sink) endAttempt(ctx context.Context, s *staged, err error) {
 			k.setLeftovers(s.id, true)
 		}
 		_, gone := errors.AsType[*goneError](err)
-		if gone && s.batch != nil && isFree(ctx, k.server, s.batch.marker()) == nil {
+		lostInBatch := gone && s.batch != nil
+		if lostInBatch && isFree(ctx, k.server, s.batch.marker()) == nil {
 			_ = k.removeMarkers(ctx, s.batch) // pauses the uploads
 		}
 		// A virus scanner also removes uploads, so a port without markers waits for a second loss.
-		if gone && !s.hasReceipt() && k.lostUploads.Add(1) > 1 {
+		lostUnmarked := gone && !s.hasReceipt()
+		if lostUnmarked && k.lostUploads.Add(1) > 1 {
 			k.pause(s, s.path)
 		}
 		if !keep {
@@ -272,7 +279,8 @@ func (k *sink) checkDirectory(ctx context.Context, dir string) error {
 		return err
 	}
 	_, err := statDirectory(ctx, k.server, dir)
-	if err == nil || k.Placement.CreateDirectories && errors.Is(err, fs.ErrNotExist) {
+	createdLater := k.Placement.CreateDirectories && errors.Is(err, fs.ErrNotExist)
+	if err == nil || createdLater {
 		return nil
 	}
 	return sdk.Disconnected(fmt.Errorf("check directory %s: %w%s", Text(dir), err, remedy(err)))

@@ -80,7 +80,8 @@ func (k *sink) explainUnseen(ctx context.Context, temp string) error {
 
 // createRemedy returns the remedy for a temporary file that cannot be created.
 func (k *sink) createRemedy(err error) string {
-	if !isRefusal(err) || sdk.IsDisconnected(err) || sdk.IsBusy(err) {
+	transient := sdk.IsDisconnected(err) || sdk.IsBusy(err)
+	if transient || !isRefusal(err) {
 		return ""
 	}
 	return remedy(err) + k.namesRemedy()
@@ -105,7 +106,10 @@ func (k *sink) uploadByPut(ctx context.Context, u upload) error {
 		return err
 	}
 	// A file of an earlier attempt may be neither resumable nor writable.
-	if _, moded := k.Placement.FileMode(); err != nil && !content.begun && (moded || u.offset > 0) {
+	_, moded := k.Placement.FileMode()
+	mayBeInTheWay := moded || u.offset > 0
+	unopened := err != nil && !content.begun
+	if unopened && mayBeInTheWay {
 		if k.server.Remove(ctx, u.temp) == nil {
 			content.skip = 0
 			err = put(ctx, k.server, u.temp, content, 0)

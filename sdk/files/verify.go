@@ -35,7 +35,8 @@ func hashesOf(ctx context.Context, on FileSystem) ([]string, error) {
 // connection.
 func (k *sink) hashFor(ctx context.Context, resumed bool) (string, error) {
 	must := k.Verify == VerifyHash
-	if !must && (k.Verify != VerifyAuto && !resumed || k.noHash.Load()) {
+	should := (k.Verify == VerifyAuto || resumed) && !k.noHash.Load()
+	if !must && !should {
 		return "", nil
 	}
 	hashes, err := hashesOf(ctx, k.server)
