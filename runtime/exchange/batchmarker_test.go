@@ -136,3 +136,17 @@ func TestAbortedMessageIsNotInferredFromItsBatch(t *testing.T) {
 		})
 	}
 }
+
+func TestMarkersAreNotSharedWhileAMemberHasAnOldAdapter(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
+		f, keys := newBatchWorld(t, 10)
+		f.configure = func(c *Config) {
+			c.Caller = f
+			c.IgnoresDeliveryID = func(string) bool { return true }
+		}
+		f.term(0, map[string]PortPolicy{"out": {}})
+		if len(f.arrivals("out")) != len(keys) || f.created > 0 {
+			t.Errorf("%d arrivals with %d shared markers, want %d with none", len(f.arrivals("out")), f.created, len(keys))
+		}
+	})
+}

@@ -7,6 +7,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/lib/workers"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/commit"
+	"github.com/fairlead-io/fairlead/runtime/exchange/internal/delivery"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/intake"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -24,6 +25,7 @@ type Exchange struct {
 	workers   *workers.Pool // for deliveries; tasks include the workers
 	sendPorts *ports.Set
 	locks     commit.Locks
+	leftovers *delivery.Leftovers
 }
 
 // New starts an exchange. Its locations are idle until Attach gives them handlers.
@@ -41,7 +43,7 @@ func New(cfg Config) *Exchange {
 	ctx, cancel := context.WithCancel(context.Background())
 	e := &Exchange{
 		cfg: cfg, ctx: ctx, cancel: cancel, workers: workers.New(),
-		sendPorts: ports.NewSet(cfg.Ports),
+		sendPorts: ports.NewSet(cfg.Ports), leftovers: delivery.NewLeftovers(),
 	}
 	// The receivers copy the fates. Drop this reference, or all fates would stay in memory for
 	// the whole tenure.
@@ -61,6 +63,7 @@ func New(cfg Config) *Exchange {
 	if cfg.View != nil {
 		e.tasks.Go(func() { e.locks.Run(ctx) })
 	}
+	e.tasks.Go(func() { e.leftovers.Run(ctx) })
 	for _, l := range cfg.Locations {
 		e.Add(l, fates[l.Name])
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/commit"
+	"github.com/fairlead-io/fairlead/runtime/exchange/internal/delivery"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/intake"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
@@ -20,6 +21,7 @@ type janitor struct {
 	recaller  *recaller
 	scheduler *scheduler
 	locker    *locker // may be nil
+	delivery  *delivery.Config
 }
 
 func (j *janitor) run(ctx context.Context) {
@@ -34,6 +36,7 @@ func (j *janitor) run(ctx context.Context) {
 		j.recaller.request(ctx)
 		j.kept.check(ctx)
 		if j.kept.store.Unavailable() == "" { // otherwise the store's contents are unknown
+			j.withdraw(ctx)
 			j.cleanUp(ctx, ask(j.intake, func(m *intake.Machine) []*pb.FateChange { return m.Expired(now) }))
 			j.cleanUp(ctx, ask(j.intake, func(m *intake.Machine) []*pb.FateChange { return m.Absent(now) }))
 		}
@@ -47,4 +50,15 @@ func (j *janitor) cleanUp(ctx context.Context, changes []*pb.FateChange) {
 		j.idle.commit(ctx, group)
 	}
 	j.intake.do(func(m *intake.Machine) { m.Expiries.CleanedUp() })
+}
+
+// withdraw takes back the files that were staged ahead for items that have left their source.
+func (j *janitor) withdraw(ctx context.Context) {
+	defer j.intake.do(func(m *intake.Machine) { m.Expiries.CleanedUp() })
+	for key, fate := range ask(j.intake, (*intake.Machine).Withdrawn) {
+		if err := delivery.Withdraw(ctx, j.delivery, key, fate); err != nil {
+			j.idle.log.Info("cannot withdraw a message that was staged ahead; will retry", "item", key, "error", err)
+			return // the others would probably wait for the same port
+		}
+	}
 }

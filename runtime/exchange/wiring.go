@@ -71,8 +71,8 @@ func (e *Exchange) newReceiver(l *Location, fates map[string]*pb.Fate) *receiver
 	in.machine = intake.New(settings, intake.Inherited{
 		Fates: fates, Poll: l.Poll, Waiting: l.Waiting, LookingSince: l.LookingSince, Stopped: l.Stopped, Restored: l.Restored,
 	})
-	r.janitor = &janitor{intake: in, idle: r.idle, kept: r.kept, recaller: r.recaller, scheduler: r.scheduler, locker: r.locker}
 	r.delivery = e.deliveryConfig(l, in, r.kept, log)
+	r.janitor = &janitor{intake: in, idle: r.idle, kept: r.kept, recaller: r.recaller, scheduler: r.scheduler, locker: r.locker, delivery: r.delivery}
 	r.runner = delivery.NewRunner(r.tasks.ctx, r.delivery)
 	if l.Ordered {
 		r.delivery.Newest = new(delivery.NewestID)
@@ -97,7 +97,7 @@ func (e *Exchange) deliveryConfig(l *Location, in *guardedIntake, kept *keptItem
 			Record: l.record(), Epoch: cfg.Tenure.Epoch, Committer: e.committer, Locks: &e.locks, Releasing: new(sync.Map),
 			Replica: cfg.Fate, Version: cfg.LedgerVersion, Table: in, All: cfg.AllFates, Suspended: cfg.Suspended,
 		},
-		Ports:  delivery.Ports{Set: e.sendPorts, Caller: cfg.BatchCaller, Tenure: cfg.Tenure, IgnoresDeliveryID: cfg.IgnoresDeliveryID},
+		Ports:  delivery.Ports{Set: e.sendPorts, Caller: cfg.BatchCaller, Tenure: cfg.Tenure, Leftovers: e.leftovers, IgnoresDeliveryID: cfg.IgnoresDeliveryID},
 		Store:  delivery.Store{Store: kept.store, Node: cfg.Node, Replicated: l.KeepShared, Add: kept.add, Drop: kept.drop},
 		Claims: delivery.Claims{Location: l.Claims, Files: func() *sources.ClaimFiles { return others.claimFiles(l.Claims) }},
 		Observers: delivery.Observers{

@@ -94,9 +94,10 @@ type FateTable interface {
 // Ports are the send ports as one tenure sees them.
 type Ports struct {
 	*ports.Set
-	Caller  ports.Caller
-	Tenure  ownership.Tenure
-	Markers *Markers
+	Caller    ports.Caller
+	Tenure    ownership.Tenure
+	Markers   *Markers
+	Leftovers *Leftovers
 	// IgnoresDeliveryID, if not nil, reports whether some node's adapter predates delivery IDs.
 	IgnoresDeliveryID func(port string) bool
 }

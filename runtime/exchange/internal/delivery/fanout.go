@@ -148,6 +148,7 @@ func (f *fanOut) reroute(ctx context.Context, b *branch, s *portSend, err error)
 		b.inDoubt = s.doubt.open
 		return true, nil
 	}
+	b.leftovers = append(b.leftovers, s.leftovers()...)
 	sends, err := f.redirect(ctx, s, next, given)
 	if err != nil {
 		return false, err
@@ -263,6 +264,7 @@ func (f *fanOut) newSend(port string, m *Message, stream *stream, inDoubt bool) 
 	}
 	s.doubt = doubt{open: inDoubt, inherited: inDoubt, permitted: s.state == pb.Progress_RESUMED, repeat: f.repeatsOriginal(port)}
 	s.tried = s.tried || inDoubt
+	s.unrecorded = s.tried && s.state == pb.Progress_UNSENT
 	s.output.recorded = cmp.Or(p.GetOutput(), fate.GetOutput())
 	s.output.lost = inDoubt && s.receipt == "" && p.GetOutput() == nil && f.fate.gap() != pb.FateDetails_NONE
 	return s

@@ -68,7 +68,7 @@ func scenario(t *testing.T, to string, deployed policies, test func(*fixture)) {
 				Replica: func(string, string) *pb.Fate { return f.ledger.current() },
 				Version: func() uint32 { return math.MaxUint32 },
 			},
-			Ports:     Ports{Set: ports.NewSet(deployed), Caller: &f.port, Markers: NewMarkers(nil)},
+			Ports:     Ports{Set: ports.NewSet(deployed), Caller: &f.port, Markers: NewMarkers(nil), Leftovers: NewLeftovers()},
 			Store:     Store{Drop: func(string) {}},
 			Observers: Observers{Location: "in", Log: log, Status: quietLocation{}, Traffic: quietLocation{}, NewID: newID},
 			Spool:     space, Scheduler: &f.scheduler, Source: quietLocation{}, Go: f.spawn,

@@ -200,24 +200,23 @@ func (f *fanOut) sharesMarkers(ctx context.Context, name string) bool {
 	if f.ports.Markers == nil || f.ports.ifOpen(name) == nil {
 		return false
 	}
-	return f.fate.store.Version() >= ledger.VersionOfMarkers && f.ports.Caller.Capabilities(ctx, name).SharesMarkers
+	if f.fate.store.Version() < ledger.VersionOfMarkers || !f.ports.Caller.Capabilities(ctx, name).SharesMarkers {
+		return false
+	}
+	// Any member may take over. Adapters have read shared markers since the release that added delivery IDs.
+	return f.ports.IgnoresDeliveryID == nil || !f.ports.IgnoresDeliveryID(name)
 }
 
 func markerRequest(op ports.Op, port, marker, receipt string) ports.Request {
 	return ports.Request{Op: op, Port: port, Message: &Message{Id: marker, Staging: &adapterpb.Staging{Marker: marker}}, Receipt: receipt}
 }
 
-// leaveMarker is for a message that no longer needs the marker as evidence. A failure only leaves an empty file.
+// leaveMarker is for a message that no longer needs the marker as evidence.
 func (c *portCaller) leaveMarker(ctx context.Context, port, marker, receipt string) {
-	err := c.ports.Markers.leave(marker, c.journal.id, func() error {
-		ctx, cancel := context.WithTimeout(ctx, cleanUpTimeout)
-		defer cancel()
-		_, err := c.call(ctx, markerRequest(ports.OpUnmark, port, marker, c.ports.Markers.locate(marker, receipt)))
-		return err
+	_ = c.ports.Markers.leave(marker, c.journal.id, func() error { // fails only if the delivery is canceled
+		c.removeSoon(ctx, markerRequest(ports.OpUnmark, port, marker, c.ports.Markers.locate(marker, receipt)))
+		return ctx.Err()
 	})
-	if err != nil && ctx.Err() == nil {
-		c.journal.log().Info("cannot remove a marker file from the destination", "port", port, "error", err)
-	}
 }
 
 // leaveUnusedMarker is called when a send has ended. A message that is still staged keeps its marker.

@@ -2,6 +2,7 @@ package delivery
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
@@ -17,7 +18,7 @@ func RemoveOrphans(ctx context.Context, cfg *Config, key string, was *pb.Fate) {
 	job := items.Job{Candidate: items.Candidate{Item: &adapterpb.Item{Key: key}}, Fate: was}
 	d := newDelivery(cfg, job, newHalt(), nil)
 	for _, p := range was.GetProgress() {
-		r := ports.Request{Op: ports.OpAbort, Port: p.GetPort(), Message: &Message{Id: was.GetMessageId()}, Receipt: p.GetReceipt()}
+		r := d.caller.abortRequest(p.GetPort(), p.GetReceipt())
 		if slices.Contains(was.GetDelivered(), r.Port) {
 			r.Op = ports.OpRelease
 		}
@@ -26,6 +27,46 @@ func RemoveOrphans(ctx context.Context, cfg *Config, key string, was *pb.Fate) {
 				return
 			}
 		}
+		if items.IsEarly(was) { // a crash may have interrupted its upload
+			m := &Message{Id: was.GetMessageId(), Context: map[string]string{"fairlead.id": was.GetMessageId()}}
+			d.caller.removeLater(emptyAttempt(r.Port, m))
+		}
 		d.caller.leaveMarker(ctx, r.Port, p.GetMarker(), r.Receipt)
 	}
+}
+
+// Withdraw aborts what an earlier owner staged ahead for an item that has since left its source, and commits
+// what each port reports. If none has published it, the fate is early again; see items.IsEarly. No delivery
+// of the item may run meanwhile.
+func Withdraw(ctx context.Context, cfg *Config, key string, fate *pb.Fate) error {
+	job := items.Job{Candidate: items.Candidate{Item: &adapterpb.Item{Key: key}}, Fate: fate, InDoubt: true}
+	d := newDelivery(cfg, job, newHalt(), nil)
+	for _, port := range fate.GetPending() {
+		s := d.sends.newSend(port, nil, nil, true)
+		s.withdrawing = true
+		if s.receipt != "" && cfg.Ports.ifOpen(port) == nil {
+			return ports.Unreachable("send port %s is paused or unreachable", port)
+		}
+		if s.abort(ctx) {
+			return d.sends.commitPublished(ctx, s)
+		}
+		if s.receipt != "" {
+			return ports.Unreachable("send port %s did not remove the staged message", port)
+		}
+		if err := s.recordDoubt(ctx); err != nil || s.doubt.open {
+			return err
+		}
+	}
+	return nil
+}
+
+// commitPublished records that a marker has shown the arrival of a message whose content is gone.
+func (f *fanOut) commitPublished(ctx context.Context, s *portSend) error {
+	if err := f.fate.report(ctx, "delivery-inferred", s.port, "delivery inferred from the marker: the message was published before it left its source"); err != nil {
+		return err
+	}
+	if err := f.fate.commit(ctx, f.ports.DeliveredTo(s.port)); err != nil {
+		return fmt.Errorf("commit delivery: %w", err)
+	}
+	return f.release(ctx, s.port)
 }

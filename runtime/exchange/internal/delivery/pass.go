@@ -46,6 +46,8 @@ type branch struct {
 	joined *pb.Progress
 	send   *portSend // nil until the current port's send has begun
 	err    error
+	// leftovers are at the ports that gave up. Until it is delivered, the message may return to them.
+	leftovers []*leftover
 }
 
 // beginPass creates a branch for each pending port. Reading the rest of a streamed item is one more task.
@@ -140,6 +142,11 @@ func (p *pass) end(ctx context.Context) error {
 	d.journal.countReceived(&d.fate, d.m)
 	if d.fate.current().GetState() == pb.Fate_DELIVERED {
 		d.journal.countCompleted()
+		for i := range p.branches {
+			for _, l := range p.branches[i].leftovers {
+				d.cfg.Ports.Leftovers.add(l)
+			}
+		}
 		return nil
 	}
 	d.fate.markInDoubt()

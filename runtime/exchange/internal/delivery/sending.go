@@ -43,6 +43,10 @@ type portSend struct {
 	// staged with it, and left that it never will be.
 	marker       string
 	marked, left bool
+	// unrecorded means that an interrupted attempt may have staged something without a receipt.
+	unrecorded bool
+	// withdrawing means that the send only takes back what was staged ahead; see Withdraw.
+	withdrawing bool
 	// failedAhead is a permanent error from staging before the message's turn.
 	failedAhead error
 	// tried means that an earlier attempt may have left something at the destination.
@@ -254,7 +258,7 @@ func (s *portSend) recordOutput(ctx context.Context, state pb.Progress_State, re
 		change := s.fate.progress(s.port, state, receipt)
 		change.GetProgress().Output = output
 		change.GetProgress().Marker = marker
-		change.GetProgress().Early = state == pb.Progress_UNSENT && s.turn.isAhead()
+		change.GetProgress().Early = s.withdrawing || s.turn.isAhead()
 		if receipt != "" {
 			change.GetProgress().Destination = s.stagedAt
 		}

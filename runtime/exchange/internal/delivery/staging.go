@@ -24,8 +24,8 @@ import (
 const (
 	// maxReceipt is the protocol's limit for a receipt, in bytes.
 	maxReceipt = 2048
-	// cleanUpTimeout limits the time spent aborting or releasing one receipt. Giving up only
-	// leaves temporary files at the destination.
+	// cleanUpTimeout limits the time spent aborting or releasing one receipt. After that,
+	// Leftovers takes over.
 	cleanUpTimeout    = 10 * time.Second
 	cleanUpRetryDelay = 200 * time.Millisecond
 )
@@ -55,8 +55,10 @@ func (s *portSend) stage(ctx context.Context) error {
 	}
 	reply, err := s.write(ctx, ports.OpStage, staging)
 	if err != nil {
+		s.unrecorded = s.unrecorded || isPassing(err)
 		return err
 	}
+	s.unrecorded = false
 	if n := len(reply.Receipt); n == 0 || n > maxReceipt {
 		return &ports.AdapterError{Kind: adapterpb.Error_PERMANENT, Text: fmt.Sprintf("the adapter returned a receipt of %d bytes; the protocol allows 1 to %d", n, maxReceipt)}
 	}
@@ -67,7 +69,7 @@ func (s *portSend) stage(ctx context.Context) error {
 	s.journal.at(AtStored)
 	if previous != nil { // a new owner must not stage an earlier message after this one
 		if err := s.turn.after(ctx, previous.committed); err != nil {
-			s.discardStaged(ctx, reply.Receipt)
+			s.caller.removeSoon(ctx, s.caller.abortRequest(s.port, reply.Receipt))
 			return err
 		}
 	}
@@ -139,12 +141,12 @@ func (s *portSend) abort(ctx context.Context) (arrived bool) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, cleanUpTimeout)
 	defer cancel()
-	reply, err := s.caller.call(ctx, ports.Request{Op: ports.OpAbort, Port: s.port, Message: &Message{Id: s.journal.id}, Receipt: s.receipt})
+	reply, err := s.caller.call(ctx, s.caller.abortRequest(s.port, s.receipt))
 	switch {
 	case err != nil && s.doubt.open:
 		return false // the receipt is the only way to find out later
 	case err != nil:
-		s.journal.log().Warn("cannot remove staged message from the destination", "port", s.port, "error", err)
+		s.caller.removeLater(s.caller.abortRequest(s.port, s.receipt))
 	case reply.Arrival == adapterpb.Arrival_ARRIVAL_ARRIVED && s.doubt.open:
 		s.last = reply
 		return true
@@ -171,7 +173,7 @@ func (f *fanOut) releaseAll(ctx context.Context) error {
 // evidence of a published message or a staged message that is no longer needed.
 func (f *fanOut) release(ctx context.Context, port string) error {
 	fate := f.fate.current()
-	r := ports.Request{Op: ports.OpAbort, Port: port, Message: &Message{Id: f.journal.id}, Receipt: fate.ProgressAt(port).GetReceipt()}
+	r := f.caller.abortRequest(port, fate.ProgressAt(port).GetReceipt())
 	if f.isReleased(r.Receipt) {
 		return nil
 	}
@@ -182,10 +184,10 @@ func (f *fanOut) release(ctx context.Context, port string) error {
 	if err != nil || r.Receipt == "" {
 		return err
 	}
-	if safe {
-		if _, err := f.cleanUp(ctx, r); err != nil {
-			return err
-		}
+	if !safe {
+		f.caller.removeLater(r)
+	} else if _, err := f.cleanUp(ctx, r); err != nil {
+		return err
 	}
 	if f.fate.isDelivered() && !f.journal.item.GetKept() { // "settled" will remove the receipt from the ledger
 		f.mu.Lock()
@@ -221,7 +223,7 @@ func (f *fanOut) cleanUp(ctx context.Context, r ports.Request) (done bool, _ err
 		case errors.Is(f.halt.err(), items.ErrDraining) && isDeployed:
 			return false, items.ErrDraining
 		default:
-			f.journal.log().Warn("cannot clean up staged message; temporary files remain at the destination", "port", r.Port, "error", err)
+			f.caller.removeLater(r)
 			return false, nil
 		}
 	}

@@ -201,15 +201,6 @@ func (s *portSend) stageAhead(ctx context.Context) error {
 	if err := s.record(ctx, pb.Progress_UNSENT, ""); err != nil {
 		return err
 	}
-	s.discardStaged(ctx, receipt)
+	s.caller.removeSoon(ctx, s.caller.abortRequest(s.port, receipt))
 	return halted
-}
-
-// discardStaged aborts a receipt that the ledger does not have. If that fails, the next attempt cleans up.
-func (s *portSend) discardStaged(ctx context.Context, receipt string) {
-	ctx, cancel := context.WithTimeout(ctx, cleanUpTimeout)
-	defer cancel()
-	if _, err := s.caller.call(ctx, ports.Request{Op: ports.OpAbort, Port: s.port, Message: &Message{Id: s.journal.id}, Receipt: receipt}); err != nil {
-		s.journal.log().Info("cannot remove a message that was staged ahead", "port", s.port, "error", err)
-	}
 }

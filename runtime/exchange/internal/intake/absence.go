@@ -25,12 +25,15 @@ const (
 	noteBack
 )
 
+// confirmingListings is the number of complete listings that must lack an item.
+const confirmingListings = 2
+
 // absent decides what to do about an item that has been missing for the given number of complete
 // listings and the given time. One listing is not enough to forget a fate, because the items of
 // a briefly unavailable directory must not become new. removes means that settling removes items
 // from this source, so a missing delivered item must have been settled.
 func absent(f *pb.Fate, removes bool, listings int, since, grace time.Duration) absence {
-	confirmed := listings >= 2
+	confirmed := listings >= confirmingListings
 	switch f.GetState() {
 	case pb.Fate_DELIVERED, pb.Fate_DISCARDED:
 		if removes {
@@ -41,7 +44,8 @@ func absent(f *pb.Fate, removes bool, listings int, since, grace time.Duration) 
 			grace = 0 // no port has it, so it may become new
 			break
 		}
-		if confirmed {
+		withdrawing := isStagedAhead(f) && since < grace
+		if confirmed && !withdrawing {
 			return suspendFate
 		}
 		return leaveFate
@@ -57,6 +61,44 @@ func absent(f *pb.Fate, removes bool, listings int, since, grace time.Duration) 
 		return forgetFate
 	}
 	return leaveFate
+}
+
+// isStagedAhead reports whether an item would be early if its staged messages were aborted. After a
+// restore, an abort does not prove that a message was never sent.
+func isStagedAhead(f *pb.Fate) bool {
+	untouched := len(f.GetDelivered()) == 0 && f.GetSuspensions() == 0
+	onlyAtSource := f.GetState() == pb.Fate_INTENDED && f.GetKeptOn() == ""
+	if !untouched || !onlyAtSource {
+		return false
+	}
+	for _, port := range f.GetPending() {
+		p := f.ProgressAt(port)
+		traceable := p.GetState() == pb.Progress_UNSENT || p.GetState() == pb.Progress_STAGED
+		if !traceable || !p.GetEarly() {
+			return false
+		}
+	}
+	return items.HasReceipts(f) && f.GetGap() == pb.FateDetails_NONE
+}
+
+// Withdrawn returns the fates of the items that were staged ahead and have left their source. None of them
+// is picked up until CleanedUp, which must follow.
+func (m *Machine) Withdrawn() map[string]*pb.Fate {
+	if !m.cfg.Ordered {
+		return nil
+	}
+	fates := map[string]*pb.Fate{}
+	m.Expiries.forgetting = map[string]bool{}
+	for key, k := range m.Fates.byKey {
+		if k.absent < confirmingListings || !isStagedAhead(k.fate) {
+			continue
+		}
+		if !m.flights.has(key) && !m.cfg.Store.Has(key) {
+			fates[key] = k.fate
+			m.Expiries.forgetting[key] = true
+		}
+	}
+	return fates
 }
 
 func isNotedAsGone(reason string) bool {
@@ -92,6 +134,7 @@ func (m *Machine) Absent(now time.Time) []*pb.FateChange {
 		case k.absent > 0:
 			if what := absent(k.fate, m.Listing.removes, k.absent, age, AbsentGrace); what != leaveFate {
 				due[key] = what
+				m.Expiries.forgetting[key] = items.IsEarly(k.fate) // its temporary files are removed next
 			}
 		case k.listed && state == pb.Fate_SUSPENDED && strings.HasSuffix(k.fate.GetReason(), items.ReasonSuffixGone):
 			due[key] = noteBack
