@@ -75,7 +75,7 @@ func (k *sink) renameToFinal(ctx context.Context, s *staged, m *sdk.Message, rep
 			}
 		}
 	}
-	return k.explainTaken(s.place, fs.ErrExist)
+	return k.explainTaken(s.place) // in doubt: a rename by link may have taken the name and then failed
 }
 
 // checkNamesVisible fails while the final directory is missing. Every name in it looks free then, and
@@ -114,16 +114,13 @@ func (k *sink) isOwnFile(ctx context.Context, s *staged, name string, m *sdk.Mes
 	return false, beforeArrival(err)
 }
 
-// explainTaken adds the remedy to an error about an existing name. The message is retried under
+// explainTaken returns the error for an existing name. The message is retried under
 // the port's policy and does not block others.
-func (k *sink) explainTaken(at place, err error) error {
-	switch {
-	case !errors.Is(err, fs.ErrExist):
-		return err
-	case at.Second != "":
-		return sdk.NotSent(fmt.Errorf("files %s and %s already exist in %s; remove one of them", at.Name, at.Second, at.Directory))
+func (k *sink) explainTaken(at place) error {
+	if at.Second != "" {
+		return fmt.Errorf("files %s and %s already exist in %s; remove one of them", at.Name, at.Second, at.Directory)
 	}
-	return sdk.NotSent(fmt.Errorf("file %s already exists in %s; remove it, or set if_exists to replace or rename", at.Name, at.Directory))
+	return fmt.Errorf("file %s already exists in %s; remove it, or set if_exists to replace or rename", at.Name, at.Directory)
 }
 
 // tryRename renames the file to one candidate name. It returns fs.ErrExist if that name exists
@@ -228,8 +225,10 @@ func (k *sink) writeSidecar(ctx context.Context, s *staged, name string) error {
 		return nil
 	}
 	if k.Placement.IfExists != ExistsReplace {
-		if err := isFree(ctx, k.server, path.Join(at.Directory, name)); err != nil {
-			return existsOrOutage(err)
+		if err := isFree(ctx, k.server, path.Join(at.Directory, name)); errors.Is(err, fs.ErrExist) {
+			return err
+		} else if err != nil {
+			return beforeArrival(err)
 		}
 	}
 	// The checksum file uses one of the attempt's temporary names. It is therefore cleaned up
@@ -248,14 +247,6 @@ func (k *sink) writeSidecar(ctx context.Context, s *staged, name string) error {
 		return beforeArrival(fmt.Errorf("write checksum file %s: %w", sidecar, err))
 	}
 	return nil
-}
-
-// existsOrOutage returns fs.ErrExist unchanged and passes other errors to beforeArrival.
-func existsOrOutage(err error) error {
-	if errors.Is(err, fs.ErrExist) {
-		return err
-	}
-	return beforeArrival(err)
 }
 
 // isFree returns fs.ErrExist if name exists.

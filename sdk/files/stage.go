@@ -147,11 +147,12 @@ func (k *sink) prepare(ctx context.Context, s *staged, m *sdk.Message) (offset i
 	}
 	if k.Placement.IfExists == ExistsFail {
 		// Check now to avoid a wasted upload.
-		if err := isFree(ctx, k.server, path.Join(s.Directory, s.Name)); err != nil {
-			return 0, k.explainTaken(s.place, existsOrOutage(err))
-		}
+		err = isFree(ctx, k.server, path.Join(s.Directory, s.Name))
 	}
-	return offset, nil
+	if errors.Is(err, fs.ErrExist) {
+		return 0, sdk.NotSent(k.explainTaken(s.place))
+	}
+	return offset, beforeArrival(err)
 }
 
 // mark creates the marker. It has the prefix, suffix and mode of the staged file and is never newer,
