@@ -12,7 +12,7 @@ func TestDiscardingAWithdrawnFileRemovesWhatWasStaged(t *testing.T) {
 	race.Synctest(t, func(t *testing.T) {
 		f, keys := newBatchWorld(t, 7)
 		f.location = oneLane
-		ports, withdrawn := map[string]PortPolicy{"out": {}}, keys[5]
+		ports, withdrawn := map[string]PortPolicy{"out": {}}, keys[0] // staged in its turn
 		f.delay = func(r Request) time.Duration {
 			if r.Op == OpPublish {
 				return time.Second
@@ -21,7 +21,7 @@ func TestDiscardingAWithdrawnFileRemovesWhatWasStaged(t *testing.T) {
 		}
 		e, s := f.owner(ports)
 		s.list()
-		time.Sleep(2500 * time.Millisecond)
+		time.Sleep(500 * time.Millisecond)
 		e.Close()
 		f.mu.Lock()
 		delete(f.items, withdrawn)

@@ -15,13 +15,14 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// deliveryGoroutines counts the goroutines of the caller's bubble that are in package delivery.
+// deliveryGoroutines counts the goroutines of the caller's bubble that work on a message.
 func deliveryGoroutines() (n int) {
 	bubble := regexp.MustCompile(`synctest bubble \d+\]`).FindString(string(debug.Stack()))
 	stacks := make([]byte, 16<<20)
 	stacks = stacks[:runtime.Stack(stacks, true)]
 	for stack := range strings.SplitSeq(string(stacks), "\n\n") {
-		if strings.Contains(stack, bubble) && strings.Contains(stack, "internal/delivery.") {
+		delivers := strings.Contains(stack, "internal/delivery.") && !strings.Contains(stack, "(*Leftovers).Run")
+		if delivers && strings.Contains(stack, bubble) {
 			n++
 		}
 	}
