@@ -56,7 +56,7 @@ func (r *record) end(err error) {
 	}
 	r.attempts = max(r.attempts, 1)
 	r.absent = !r.open
-	r.isolated = sdk.IsNotSent(err)
+	r.isolated = sdk.IsNotSent(err) && isRefusal(err)
 }
 
 // hasMarker reports whether this process created the marker less than maxAge ago.
