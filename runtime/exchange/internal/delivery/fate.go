@@ -138,7 +138,7 @@ func (f *itemFate) markInDoubt() {
 	f.shareLocked()
 }
 
-// clearDoubt is for an item whose unsent fate has been forgotten.
+// clearDoubt is for an item that has provably reached no port.
 func (f *itemFate) clearDoubt() {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -57,6 +57,9 @@ func (d *Delivery) plan(ctx context.Context, ports, unsent []string, early bool)
 		d.journal.recordRouted(ports)
 	}
 	d.choice.routed = true
+	if d.wasNeverRouted() {
+		d.fate.clearDoubt()
+	}
 	changes = append(changes, d.intent(ports, unsent))
 	for _, port := range unsent {
 		marker := ""
@@ -77,6 +80,23 @@ func (d *Delivery) plan(ctx context.Context, ports, unsent []string, early bool)
 		changes = append(changes, d.cfg.Ports.DeliveredTo(port))
 	}
 	return changes, recorded, nil
+}
+
+// wasNeverRouted reports whether the message's fate proves that it has never had a port, for example
+// because it was suspended as unreadable.
+func (d *Delivery) wasNeverRouted() bool {
+	fate := d.fate.current()
+	switch {
+	case fate == nil:
+		return false
+	case d.cfg.AtLeastOnce, d.fate.gap() != pb.FateDetails_NONE: // the ledger may lack a send
+		return false
+	case fate.GetKeptOn() != "": // stored content can outlive an earlier fate
+		return false
+	case fate.GetParts().IsSplit(), len(d.predecessors.fates()) > 0: // other fates record the sends
+		return false
+	}
+	return len(fate.GetPending())+len(fate.GetDelivered())+len(fate.GetProgress()) == 0
 }
 
 // withdrawEarlyIntent forgets an intent from before the item's turn if its routes have changed since.
