@@ -4584,7 +4584,7 @@ type Progress struct {
 	Output *Output `protobuf:"bytes,6,opt,name=output,proto3" json:"output,omitempty"`
 	// The marker of the message's batch, which may exist at the destination. It is evidence only with STAGED.
 	Marker string `protobuf:"bytes,7,opt,name=marker,proto3" json:"marker,omitempty"`
-	// With UNSENT or STAGED: the message was prepared before its turn in an ordered flow, and has not been tried.
+	// With UNSENT or STAGED: the message was prepared before its turn in an ordered flow. With STAGED, it may have been published since.
 	Early         bool `protobuf:"varint,8,opt,name=early,proto3" json:"early,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
