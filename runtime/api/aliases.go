@@ -145,6 +145,7 @@ const (
 	NodeResume              = apitypes.NodeResume
 	NoticeDeliveryInferred  = apitypes.NoticeDeliveryInferred
 	NoticeResponseLost      = apitypes.NoticeResponseLost
+	NoticeCleanupPostponed  = apitypes.NoticeCleanupPostponed
 	NoticeFileReplaced      = apitypes.NoticeFileReplaced
 	NoticePossibleDuplicate = apitypes.NoticePossibleDuplicate
 	PeriodDay               = apitypes.PeriodDay

@@ -1536,7 +1536,7 @@ paths:
           schema: {type: string}
         - name: notice
           in: query
-          description: '`notice` is one of `possible-duplicate`, `file-replaced`, `delivery-inferred`, `response-lost`, and implies `history`. Together with `port`, the notice must be about that port.'
+          description: '`notice` is one of `possible-duplicate`, `file-replaced`, `delivery-inferred`, `response-lost`, `cleanup-postponed`, and implies `history`. Together with `port`, the notice must be about that port.'
           schema: {type: string}
         - name: id
           in: query
@@ -1613,7 +1613,7 @@ paths:
           schema: {type: string}
         - name: notice
           in: query
-          description: '`notice` is one of `possible-duplicate`, `file-replaced`, `delivery-inferred`, `response-lost`, and implies `history`. Together with `port`, the notice must be about that port.'
+          description: '`notice` is one of `possible-duplicate`, `file-replaced`, `delivery-inferred`, `response-lost`, `cleanup-postponed`, and implies `history`. Together with `port`, the notice must be about that port.'
           schema: {type: string}
         - name: id
           in: query
@@ -3879,7 +3879,7 @@ components:
           format: date-time
         kind:
           type: string
-          description: '`kind` is one of `node-registered`, `node-expired`, `node-left`, `node-drained`, `node-paused`, `node-resumed`, `node-removed`, `group-owned`, `group-unowned`, `group-moving`, `group-failed`, `group-reset`, `group-resumed`, `drill-passed`, `drill-failed`, `dependency-met`, `dependency-failed`, `adapter-exited`, `host-started`, `host-stopped`, `deployed`, `location-moved`, `location-started`, `location-stopped`, `port-started`, `port-stopped`, `item-suspended`, `items-resumed`, `items-discarded`, `fates-ended`, `possible-duplicate`, `file-replaced`, `delivery-inferred`, `response-lost`, `port-acknowledged`, `secret-set`, `secret-removed`, `key-changed`, `key-shared`, `token-made`, `token-removed`, `node-admitted`, `location-released`, `cluster-restored`, `cluster-set`, `location-polled`, `backup-made`, `secrets-exported`, `queue-put`, `queue-purged`, `queue-deleted`, `message-resent`, `endpoint-tested`, `position-set`, `batch-closed`, `attention-needed`, `attention-over`, `grants-changed`, `content-read`, `adapter-uploaded`, `adapter-pushed`, `adapter-stored`, `adapter-refused`, `cluster-founded`, `cluster-recovered`, `upgraded`.'
+          description: '`kind` is one of `node-registered`, `node-expired`, `node-left`, `node-drained`, `node-paused`, `node-resumed`, `node-removed`, `group-owned`, `group-unowned`, `group-moving`, `group-failed`, `group-reset`, `group-resumed`, `drill-passed`, `drill-failed`, `dependency-met`, `dependency-failed`, `adapter-exited`, `host-started`, `host-stopped`, `deployed`, `location-moved`, `location-started`, `location-stopped`, `port-started`, `port-stopped`, `item-suspended`, `items-resumed`, `items-discarded`, `fates-ended`, `possible-duplicate`, `file-replaced`, `delivery-inferred`, `response-lost`, `cleanup-postponed`, `port-acknowledged`, `secret-set`, `secret-removed`, `key-changed`, `key-shared`, `token-made`, `token-removed`, `node-admitted`, `location-released`, `cluster-restored`, `cluster-set`, `location-polled`, `backup-made`, `secrets-exported`, `queue-put`, `queue-purged`, `queue-deleted`, `message-resent`, `endpoint-tested`, `position-set`, `batch-closed`, `attention-needed`, `attention-over`, `grants-changed`, `content-read`, `adapter-uploaded`, `adapter-pushed`, `adapter-stored`, `adapter-refused`, `cluster-founded`, `cluster-recovered`, `upgraded`.'
         node: {type: string}
         group: {type: string}
         host: {type: string}
@@ -4304,7 +4304,7 @@ components:
           description: '`port` is a send port that the message is routed to, was delivered to, or was attempted at.'
         notice:
           type: string
-          description: '`notice` is one of `possible-duplicate`, `file-replaced`, `delivery-inferred`, `response-lost`, and implies `history`. Together with `port`, the notice must be about that port.'
+          description: '`notice` is one of `possible-duplicate`, `file-replaced`, `delivery-inferred`, `response-lost`, `cleanup-postponed`, and implies `history`. Together with `port`, the notice must be about that port.'
         id:
           type: string
           description: '`id` matches the messages whose IDs start with it.'
@@ -4513,7 +4513,7 @@ components:
           format: date-time
         kind:
           type: string
-          description: '`kind` is one of `possible-duplicate`, `file-replaced`, `delivery-inferred`, `response-lost`.'
+          description: '`kind` is one of `possible-duplicate`, `file-replaced`, `delivery-inferred`, `response-lost`, `cleanup-postponed`.'
         port: {type: string}
         text: {type: string}
       type: object
@@ -5159,7 +5159,7 @@ components:
           format: date-time
         kind:
           type: string
-          description: '`kind` is `received`, `taken-again`, `asked`, `split`, `routed`, `sent`, `responded`, `dropped`, `failed`, `counted`, `processed`, `suspended`, `resumed`, `discarded`, `settled`, or one of `possible-duplicate`, `file-replaced`, `delivery-inferred`, `response-lost`.'
+          description: '`kind` is `received`, `taken-again`, `asked`, `split`, `routed`, `sent`, `responded`, `dropped`, `failed`, `counted`, `processed`, `suspended`, `resumed`, `discarded`, `settled`, or one of `possible-duplicate`, `file-replaced`, `delivery-inferred`, `response-lost`, `cleanup-postponed`.'
         node:
           type: string
           description: '`node` is the node that performed the step.'

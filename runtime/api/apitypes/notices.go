@@ -16,10 +16,12 @@ const (
 	// NoticeResponseLost means that the message arrived, but the destination's response, which
 	// reply_from or response_to needs, is lost.
 	NoticeResponseLost = "response-lost"
+	// NoticeCleanupPostponed means that temporary files may remain at a port's destination.
+	NoticeCleanupPostponed = "cleanup-postponed"
 )
 
 // NoticeKinds are the kinds that GET /v1/messages filters by.
-var NoticeKinds = []string{NoticePossibleDuplicate, NoticeFileReplaced, NoticeDeliveryInferred, NoticeResponseLost}
+var NoticeKinds = []string{NoticePossibleDuplicate, NoticeFileReplaced, NoticeDeliveryInferred, NoticeResponseLost, NoticeCleanupPostponed}
 
 // Notice records something unusual about a message's delivery to one port.
 type Notice struct {

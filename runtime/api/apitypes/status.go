@@ -484,7 +484,7 @@ var EventKinds = []string{
 	// An item suspended by its location's policy, or several items changed by one command.
 	"item-suspended", "items-resumed", "items-discarded", "fates-ended",
 	// Notices about one message at one port, and an operator's acknowledgment of a port's notices.
-	NoticePossibleDuplicate, NoticeFileReplaced, NoticeDeliveryInferred, NoticeResponseLost, "port-acknowledged",
+	NoticePossibleDuplicate, NoticeFileReplaced, NoticeDeliveryInferred, NoticeResponseLost, NoticeCleanupPostponed, "port-acknowledged",
 	// Operator commands that change stored cluster data.
 	"secret-set", "secret-removed", "key-changed", "key-shared", "token-made", "token-removed", "node-admitted",
 	"location-released", "cluster-restored", "cluster-set",

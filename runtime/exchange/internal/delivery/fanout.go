@@ -148,7 +148,7 @@ func (f *fanOut) reroute(ctx context.Context, b *branch, s *portSend, err error)
 		b.inDoubt = s.doubt.open
 		return true, nil
 	}
-	b.leftovers = append(b.leftovers, s.leftovers()...)
+	b.leftovers = append(b.leftovers, s.leftovers(ctx)...)
 	sends, err := f.redirect(ctx, s, next, given)
 	if err != nil {
 		return false, err

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"log/slog"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
@@ -15,16 +16,25 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// maxLeftovers limits the number of removals that an owner postpones, and maxLeftoverAge how long it
-// repeats one.
 const (
+	// maxLeftovers limits the number of removals that an owner postpones, and maxLeftoverAge how long it
+	// keeps one.
 	maxLeftovers   = 4096
 	maxLeftoverAge = 24 * time.Hour
+	// replicaGrace is how long an abort waits for a lagging replica to show its message.
+	replicaGrace = 30 * time.Second
+	// leftoverNoticeInterval keeps the notices of one outage from displacing other events.
+	leftoverNoticeInterval = time.Hour
 )
 
 // Leftovers removes temporary files once their port is reachable again, so that no message has to wait
-// for that. It outlives deployments and adapter processes. Safe for concurrent use.
-type Leftovers struct{ queue chan *leftover }
+// for that. It outlives deployments and adapter processes, but not its owner. Safe for concurrent use.
+type Leftovers struct {
+	queue chan *leftover
+
+	mu       sync.Mutex
+	reported map[string]time.Time // the last notice, by port
+}
 
 // leftover is one postponed removal.
 type leftover struct {
@@ -32,18 +42,21 @@ type leftover struct {
 	request     ports.Request
 	destination uint64
 	since       time.Time
-	// location and key identify the message's item.
-	location, key string
-	ports         *Ports
-	fates         *Fates
-	log           *slog.Logger
+	// location, key and itemID identify the message's item.
+	location, key, itemID string
+	ports                 *Ports
+	fates                 *Fates
+	log                   *slog.Logger
 }
 
 // NewLeftovers returns an empty Leftovers. It removes nothing until Run is called.
-func NewLeftovers() *Leftovers { return &Leftovers{queue: make(chan *leftover, maxLeftovers)} }
+func NewLeftovers() *Leftovers {
+	return &Leftovers{queue: make(chan *leftover, maxLeftovers), reported: map[string]time.Time{}}
+}
 
 // Run removes leftovers until ctx is canceled.
 func (all *Leftovers) Run(ctx context.Context) {
+	defer all.abandon()
 	for {
 		select {
 		case l := <-all.queue:
@@ -60,6 +73,25 @@ func (all *Leftovers) Run(ctx context.Context) {
 	}
 }
 
+// abandon logs the removals that are still waiting.
+func (all *Leftovers) abandon() {
+	for range len(all.queue) {
+		l := <-all.queue
+		l.giveUp(errors.New("the host has stopped on this node"))
+	}
+}
+
+// claimNotice reports whether a port is due for a notice, which the caller must then commit.
+func (all *Leftovers) claimNotice(port string) bool {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	if time.Since(all.reported[port]) < leftoverNoticeInterval {
+		return false
+	}
+	all.reported[port] = time.Now()
+	return true
+}
+
 func (all *Leftovers) add(l *leftover) {
 	select {
 	case all.queue <- l:
@@ -73,13 +105,17 @@ func (all *Leftovers) removeDue(ctx context.Context) {
 	failed := map[string]*leftover{}
 	for range len(all.queue) {
 		l := <-all.queue
+		if time.Since(l.since) > maxLeftoverAge {
+			l.giveUp(errors.New("the removal has waited for a day"))
+			continue
+		}
 		if failed[l.request.Port] != nil || l.mustWait() {
 			all.add(l)
 			continue
 		}
 		switch err := l.remove(ctx); {
 		case err == nil:
-		case isPassing(err) && time.Since(l.since) < maxLeftoverAge:
+		case isPassing(err):
 			failed[l.request.Port] = l
 		default:
 			l.giveUp(err)
@@ -96,15 +132,27 @@ func isPassing(err error) bool {
 	return !answered || a.Kind == adapterpb.Error_DISCONNECTED || a.Kind == adapterpb.Error_BUSY
 }
 
-// mustWait reports whether the port is paused or may stage the message again, possibly under the same names.
+// mustWait reports whether the port is paused, or the message may still need the files: another
+// attempt can have the same names.
 func (l *leftover) mustWait() bool {
 	name := l.portName()
 	if port := l.ports.Get(name); port != nil && port.IsPaused(time.Now()) {
 		return true
 	}
+	if l.request.Op == ports.OpUnmark { // a batch's marker is never created again
+		return false
+	}
+	aborts := l.request.Op == ports.OpAbort
 	f := l.fates.Replica(l.fates.Record, l.key)
-	unfinished := f.GetState() == pb.Fate_INTENDED || f.GetState() == pb.Fate_SUSPENDED
-	if !unfinished || l.request.Op == ports.OpUnmark { // a batch's marker is never created again
+	if f.GetMessageId() != l.itemID {
+		return aborts && time.Since(l.since) < replicaGrace
+	}
+	p := f.ProgressAt(l.request.Port)
+	inBatch := p.GetMarker() != "" && p.GetReceipt() == l.request.Receipt
+	if aborts && inBatch { // rule 3 in markers.go
+		return true
+	}
+	if f.GetState() != pb.Fate_INTENDED && f.GetState() != pb.Fate_SUSPENDED {
 		return false
 	}
 	pending := slices.Contains(f.GetPending(), l.request.Port) || slices.Contains(f.GetPending(), name)
@@ -149,7 +197,7 @@ func (l *leftover) remove(ctx context.Context) error {
 }
 
 func (l *leftover) giveUp(err error) {
-	l.log.Warn("cannot clean up staged message; temporary files remain at the destination", "port", l.request.Port, "error", err)
+	l.log.Warn("cannot clean up staged message; temporary files may remain at the destination", "port", l.request.Port, "error", err)
 }
 
 // emptyAttempt returns the request that removes what was staged without a committed receipt. Only another
@@ -173,30 +221,45 @@ func (c *portCaller) leftover(r ports.Request) *leftover {
 	r.Message = withDeliveryID(r.Message, fate, r.Port)
 	l := &leftover{
 		request: r, since: time.Now(), location: c.journal.to.Location, key: c.journal.sourceItem.GetKey(),
-		ports: c.ports, fates: c.fate.store, log: c.journal.log(),
+		ports: c.ports, fates: c.fate.store, log: c.journal.log(), itemID: cmp.Or(c.journal.partOf, c.journal.id),
 	}
 	l.destination = cmp.Or(fate.ProgressAt(r.Port).GetDestination(), c.ports.Policy(l.portName()).Destination.ID)
 	return l
 }
 
-// removeLater leaves a removal to Leftovers.
-func (c *portCaller) removeLater(r ports.Request) { c.ports.Leftovers.add(c.leftover(r)) }
+// removeLater leaves a failed removal to Leftovers.
+func (c *portCaller) removeLater(ctx context.Context, r ports.Request) {
+	c.reportLeftovers(ctx, r.Port)
+	c.ports.Leftovers.add(c.leftover(r))
+}
+
+// reportLeftovers reports a removal when it is postponed, because a crash would lose it without a trace.
+func (c *portCaller) reportLeftovers(ctx context.Context, port string) {
+	if ctx.Err() != nil || !c.ports.Leftovers.claimNotice(port) {
+		return
+	}
+	text := "temporary files of this and other messages may remain at the destination; their removal is retried for a day, unless the host moves or restarts"
+	_ = c.fate.report(ctx, "cleanup-postponed", port, text) // it is logged in any case
+}
 
 // removeSoon tries a removal once, and leaves it to Leftovers if that fails.
 func (c *portCaller) removeSoon(ctx context.Context, r ports.Request) {
-	ctx, cancel := context.WithTimeout(ctx, cleanUpTimeout)
+	limited, cancel := context.WithTimeout(ctx, cleanUpTimeout)
 	defer cancel()
-	if _, err := c.call(ctx, r); err != nil {
-		c.removeLater(r)
+	if _, err := c.call(limited, r); err != nil {
+		c.removeLater(ctx, r)
 	}
 }
 
 // leftovers returns the removals that a send needs after it has given up.
-func (s *portSend) leftovers() []*leftover {
+func (s *portSend) leftovers(ctx context.Context) []*leftover {
 	switch {
 	case s.receipt != "":
 		return []*leftover{s.caller.leftover(s.caller.abortRequest(s.port, s.receipt))}
 	case s.unrecorded:
+		if s.ports.Caller.Capabilities(ctx, s.port).Stages {
+			s.caller.reportLeftovers(ctx, s.port)
+		}
 		return []*leftover{s.caller.leftover(emptyAttempt(s.port, s.m))}
 	}
 	return nil

@@ -243,11 +243,19 @@ func (f *fanOut) releaseMarker(ctx context.Context, p *pb.Progress, aborts bool)
 	if !aborts { // an abort must remove the marker beside its own file
 		receipt = f.ports.Markers.locate(p.GetMarker(), receipt)
 	}
+	unmark := markerRequest(ports.OpUnmark, p.GetPort(), p.GetMarker(), receipt)
 	remove := sync.OnceValue(func() (err error) {
-		removed, err = f.cleanUp(ctx, markerRequest(ports.OpUnmark, p.GetPort(), p.GetMarker(), receipt))
+		removed, err = f.tryCleanUp(ctx, unmark)
 		return err
 	})
-	err = f.ports.Markers.leave(p.GetMarker(), f.journal.id, remove)
+	// Only the last member may postpone the removal. After an outage, the others need the marker as evidence.
+	err = f.ports.Markers.leave(p.GetMarker(), f.journal.id, func() error {
+		if err := remove(); removed || err != nil {
+			return err
+		}
+		f.caller.removeLater(ctx, unmark)
+		return nil
+	})
 	if aborts {
 		err = remove()
 	}

@@ -23,13 +23,13 @@ func RemoveOrphans(ctx context.Context, cfg *Config, key string, was *pb.Fate) {
 			r.Op = ports.OpRelease
 		}
 		if r.Receipt != "" {
-			if _, err := d.sends.cleanUp(ctx, r); err != nil {
+			if err := d.sends.cleanUp(ctx, r); err != nil {
 				return
 			}
 		}
 		if items.IsEarly(was) { // a crash may have interrupted its upload
 			m := &Message{Id: was.GetMessageId(), Context: map[string]string{"fairlead.id": was.GetMessageId()}}
-			d.caller.removeLater(emptyAttempt(r.Port, m))
+			cfg.Ports.Leftovers.add(d.caller.leftover(emptyAttempt(r.Port, m)))
 		}
 		d.caller.leaveMarker(ctx, r.Port, p.GetMarker(), r.Receipt)
 	}

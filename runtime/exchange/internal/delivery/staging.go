@@ -139,14 +139,14 @@ func (s *portSend) abort(ctx context.Context) (arrived bool) {
 			return arrived
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, cleanUpTimeout)
+	limited, cancel := context.WithTimeout(ctx, cleanUpTimeout)
 	defer cancel()
-	reply, err := s.caller.call(ctx, s.caller.abortRequest(s.port, s.receipt))
+	reply, err := s.caller.call(limited, s.caller.abortRequest(s.port, s.receipt))
 	switch {
 	case err != nil && s.doubt.open:
 		return false // the receipt is the only way to find out later
 	case err != nil:
-		s.caller.removeLater(s.caller.abortRequest(s.port, s.receipt))
+		s.caller.removeLater(ctx, s.caller.abortRequest(s.port, s.receipt))
 	case reply.Arrival == adapterpb.Arrival_ARRIVAL_ARRIVED && s.doubt.open:
 		s.last = reply
 		return true
@@ -185,8 +185,8 @@ func (f *fanOut) release(ctx context.Context, port string) error {
 		return err
 	}
 	if !safe {
-		f.caller.removeLater(r)
-	} else if _, err := f.cleanUp(ctx, r); err != nil {
+		f.caller.removeLater(ctx, r)
+	} else if err := f.cleanUp(ctx, r); err != nil {
 		return err
 	}
 	if f.fate.isDelivered() && !f.journal.item.GetKept() { // "settled" will remove the receipt from the ledger
@@ -204,9 +204,18 @@ func (f *fanOut) isReleased(receipt string) bool {
 	return slices.Contains(f.released, receipt)
 }
 
-// cleanUp retries a request for a while, because the port's handler may be restarting. It fails
+// cleanUp is tryCleanUp, but leaves an unfinished removal to Leftovers.
+func (f *fanOut) cleanUp(ctx context.Context, r ports.Request) error {
+	done, err := f.tryCleanUp(ctx, r)
+	if !done && err == nil {
+		f.caller.removeLater(ctx, r)
+	}
+	return err
+}
+
+// tryCleanUp retries a request for a while, because the port's handler may be restarting. It fails
 // only if the delivery ends first, in which case the next delivery continues the cleanup.
-func (f *fanOut) cleanUp(ctx context.Context, r ports.Request) (done bool, _ error) {
+func (f *fanOut) tryCleanUp(ctx context.Context, r ports.Request) (done bool, _ error) {
 	limited, cancel := context.WithTimeout(ctx, cleanUpTimeout)
 	defer cancel()
 	for {
@@ -223,7 +232,6 @@ func (f *fanOut) cleanUp(ctx context.Context, r ports.Request) (done bool, _ err
 		case errors.Is(f.halt.err(), items.ErrDraining) && isDeployed:
 			return false, items.ErrDraining
 		default:
-			f.caller.removeLater(r)
 			return false, nil
 		}
 	}

@@ -49,7 +49,8 @@ func ownsEvent(own api.ApplicationSet, e *api.Event) bool {
 		"port-started", "port-stopped", "port-acknowledged", "batch-closed":
 		subject = bareSubject.FindStringSubmatch(e.Text)
 	case "item-suspended", "items-resumed", "items-discarded", "message-resent", "content-read", "attention-needed", "attention-over", "adapter-exited",
-		apitypes.NoticePossibleDuplicate, apitypes.NoticeFileReplaced, apitypes.NoticeDeliveryInferred, apitypes.NoticeResponseLost:
+		apitypes.NoticePossibleDuplicate, apitypes.NoticeFileReplaced, apitypes.NoticeDeliveryInferred, apitypes.NoticeResponseLost,
+		apitypes.NoticeCleanupPostponed:
 		subject = labeledSubject.FindStringSubmatch(e.Text)
 	}
 	return subject != nil && own.Owns(subject[1])
