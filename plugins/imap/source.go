@@ -70,7 +70,7 @@ func openSource(ctx context.Context, p receiveProperties, env sdk.Env) (sdk.Poll
 		s.watch = newWatch()
 		s.watch.running.Go(s.watchIdle)
 	}
-	return p.Source(s, env, env.Log), nil
+	return p.Source(s, env, env), nil
 }
 
 // acquire waits for the connection to be free.

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/fairlead-io/fairlead/plugins/internal/mail"
+	"github.com/fairlead-io/fairlead/sdk"
 )
 
 func TestReusedUIDLsAreDetectedForIndexedEmails(t *testing.T) {
@@ -11,7 +12,7 @@ func TestReusedUIDLsAreDetectedForIndexedEmails(t *testing.T) {
 	start := func() *source {
 		s := owner()
 		s.props.AfterDelivery = afterKeep
-		split := mail.PartOptions{Split: mail.SplitParts}.Source(s, s, s.log)
+		split := mail.PartOptions{Split: mail.SplitParts}.Source(s, s, sdk.Env{Log: s.log})
 		if _, err := split.List(testContext(t)); err != nil {
 			t.Fatal(err)
 		}

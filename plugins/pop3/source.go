@@ -77,7 +77,7 @@ func openSource(ctx context.Context, p receiveProperties, env sdk.Env) (sdk.Poll
 		return nil, err
 	}
 	s := newSource(p, env, idleTimeout)
-	return p.Source(s, s, env.Log), nil
+	return p.Source(s, s, env), nil
 }
 
 func newSource(p receiveProperties, env sdk.Env, idle time.Duration) *source {

@@ -50,16 +50,21 @@ type Fingerprinter interface {
 func IsIndex(checkpoint []byte) bool { return bytes.HasPrefix(checkpoint, []byte(indexPrefix)) }
 
 // partIndex saves the outlines of kept emails in the location's checkpoint, so that the next owner
-// can list their parts without downloading them. It is only a cache: the listing is the same
+// can list their parts without downloading them. It is only a cache: the keys are the same
 // without it, and the ledger alone decides what is delivered. Only List and Close use it.
+//
+// An adapter never learns which kept items are finished, so any indexed part may be undelivered. Its
+// name and size must be listed, because the runtime uses them to recognize a restored mailbox.
 type partIndex struct {
 	store   Checkpointer // nil if the index cannot be saved
 	options PartOptions
+	ordered bool
 	log     *slog.Logger
 
 	entries  map[string]indexEntry // by ID; nil until loaded
 	order    []string              // the IDs in the latest listing, oldest first
 	unsaved  int
+	saved    []byte // the current checkpoint
 	nextSave time.Time
 }
 
@@ -79,7 +84,9 @@ func indexID(mail sdk.Item) string { return shortHash(fmt.Sprintf("%d %s", mail.
 
 func shortHash(s string) string { return fmt.Sprintf("%.8x", sha256.Sum256([]byte(s))) }
 
-func (x *partIndex) optionsID() string { return shortHash(fmt.Sprintf("%#v", x.options)) }
+func (x *partIndex) optionsID() string {
+	return shortHash(fmt.Sprintf("%#v %t", x.options, x.ordered))
+}
 
 // listed drops the emails that the mailbox no longer keeps. It loads the index when first needed.
 func (x *partIndex) listed(ctx context.Context, mails []sdk.Item) {
@@ -117,6 +124,7 @@ func (x *partIndex) load(ctx context.Context) error {
 	if !IsIndex(data) {
 		return errors.New("the location's checkpoint holds other data")
 	}
+	x.saved = data
 	var saved savedIndex
 	text := flate.NewReader(bytes.NewReader(data[len(indexPrefix):]))
 	if err := json.NewDecoder(io.LimitReader(text, indexMemory)).Decode(&saved); err != nil {
@@ -150,6 +158,9 @@ func (x *partIndex) add(ctx context.Context, box Mailbox, mail sdk.Item, o outli
 	if !mail.Kept || x.store == nil {
 		return
 	}
+	if !x.ordered {
+		o.Identity = nil // only order_by needs the sender and subject before the email is read
+	}
 	e := indexEntry{ID: indexID(mail), outline: o}
 	if f, ok := box.(Fingerprinter); ok {
 		var err error
@@ -169,7 +180,7 @@ func (x *partIndex) save(ctx context.Context, within time.Duration) {
 		return
 	}
 	data, err := x.encode()
-	if err == nil {
+	if err == nil && !bytes.Equal(data, x.saved) { // reading old emails does not change a full index
 		ctx, cancel := context.WithTimeout(ctx, within)
 		defer cancel()
 		err = x.store.SaveCheckpoint(ctx, data)
@@ -179,7 +190,9 @@ func (x *partIndex) save(ctx context.Context, within time.Duration) {
 	if err != nil {
 		x.unsaved = 1 // retry after the pause
 		x.log.Warn("cannot save the index of kept emails; a restart downloads the latest ones again", "error", err)
+		return
 	}
+	x.saved = data
 }
 
 // encode leaves out the oldest emails if the index does not fit in a checkpoint.
@@ -191,6 +204,7 @@ func (x *partIndex) encode() ([]byte, error) {
 		}
 	}
 	all := len(saved.Entries)
+	limit := len(x.order) // so that the cut does not depend on how many old emails have been read
 	for {
 		text, err := json.Marshal(saved)
 		if err != nil {
@@ -198,7 +212,10 @@ func (x *partIndex) encode() ([]byte, error) {
 		}
 		data := compressIndex(text)
 		if len(data) > sdk.MaxCheckpoint || len(text) > indexMemory {
-			saved.Entries = saved.Entries[:len(saved.Entries)*4/5]
+			for limit >= len(saved.Entries) {
+				limit = limit * 4 / 5
+			}
+			saved.Entries = saved.Entries[:limit]
 			continue
 		}
 		if omitted := all - len(saved.Entries); omitted > 0 {

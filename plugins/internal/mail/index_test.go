@@ -32,6 +32,8 @@ func TestNextOwnerListsKeptEmailsWithoutReadingThem(t *testing.T) {
 		t.Fatalf("read %v and listed %s, want no reads and %s", b.reads, keys(got), keys(want))
 	}
 	for i := range got {
+		delete(want[i].Context, "mail.from")
+		delete(want[i].Context, "mail.subject")
 		if got[i].Size != want[i].Size || !reflect.DeepEqual(got[i].Context, want[i].Context) {
 			t.Errorf("listed %+v, want %+v", got[i], want[i])
 		}
@@ -89,6 +91,28 @@ func TestFullIndexKeepsTheNewestEmails(t *testing.T) {
 	for _, mail := range mails[5000:] {
 		if _, found := x.find(t.Context(), b, mail); !found {
 			t.Fatalf("the index lacks email %s", mail.Key)
+		}
+	}
+	b.checkpoint = nil
+	for _, mail := range mails {
+		if _, found := x.find(t.Context(), b, mail); !found {
+			x.add(t.Context(), b, mail, outline{Parts: []part{{"1", rand.Text() + rand.Text(), 1}}})
+		}
+	}
+	x.save(t.Context(), indexWait)
+	if b.checkpoint != nil {
+		t.Error("reading the oldest emails again rewrote the checkpoint")
+	}
+}
+
+func TestIndexKeepsTheSubjectForOrderBy(t *testing.T) {
+	b := newBox(orderMail)
+	b.keeps = true
+	for _, ordered := range []bool{false, true, true} {
+		s := PartOptions{Split: SplitAttachments}.Source(b, b, sdk.Env{Ordered: ordered, Log: slog.New(slog.DiscardHandler)})
+		t.Cleanup(func() { s.Close() })
+		if item := list(t, s)[0]; item.Context["mail.subject"] == "" {
+			t.Errorf("listed %v, want a subject", item.Context)
 		}
 	}
 }

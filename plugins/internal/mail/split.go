@@ -45,12 +45,12 @@ type Mailbox interface {
 }
 
 // Source returns box itself or, with split, a source whose items are the selected parts.
-func (d PartOptions) Source(box Mailbox, store Checkpointer, log *slog.Logger) sdk.PolledSource {
+func (d PartOptions) Source(box Mailbox, store Checkpointer, env sdk.Env) sdk.PolledSource {
 	if d.Split == SplitNone || d.Split == "" {
 		return box
 	}
-	s := &splitSource{PartOptions: d, box: box, log: log, mails: map[string]*mailState{}, removed: map[string]bool{}, cache: newMailCache()}
-	s.index = &partIndex{store: store, options: d, log: log}
+	s := &splitSource{PartOptions: d, box: box, log: env.Log, mails: map[string]*mailState{}, removed: map[string]bool{}, cache: newMailCache()}
+	s.index = &partIndex{store: store, options: d, ordered: env.Ordered, log: env.Log}
 	if batcher, ok := box.(sdk.Batcher); ok {
 		return &splitBatchSource{s, batcher}
 	}

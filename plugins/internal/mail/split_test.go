@@ -87,7 +87,7 @@ func newBox(mails ...string) *box {
 
 func newSplitSource(t *testing.T, b *box, d PartOptions) sdk.PolledSource {
 	t.Helper()
-	s := d.Source(b, b, slog.New(slog.NewTextHandler(io.Discard, nil)))
+	s := d.Source(b, b, sdk.Env{Log: slog.New(slog.DiscardHandler)})
 	t.Cleanup(func() { _ = s.Close() })
 	return s
 }
