@@ -31,13 +31,15 @@ func newLocationReleaseCommand(c *cli) *cobra.Command {
 	r := &locationRelease{c: c}
 	cmd := &cobra.Command{
 		Use:   "release [LOCATION...]",
-		Short: "Release locations that are held after a restore",
-		Long: `Release locations that are held after a restore. A backup has no record of later deliveries, so
-you must decide how to treat the unknown items at each source:
+		Short: "Release held locations",
+		Long: `Release held locations. A location is held when Fairlead cannot tell which items at its source
+have been delivered: after a restore, after a deployment changes how its items are identified, or
+until start: new has skipped the old items. Decide how to treat the unknown items:
 
-  --as new        Send them. Use this if nothing was delivered since the backup, or if
+  --as new        Send them. Use this if none of them has been delivered, or if
                   delivered items are gone from the source.
   --as delivered  Do not send them. They are deleted, moved or kept, as after a delivery.
+                  A location held by start: new always keeps them.
                   Items that arrive later are sent.
 
 Treating items as delivered cannot be undone, so the command lists them first. On a terminal it
