@@ -81,7 +81,9 @@ func TestFreshCopyOfADeliveredMessageIsReported(t *testing.T) {
 		offer(true)
 		offer(false)
 		w.wantRepeats(1, 0)
-		offer(true)
+		for range 3 {
+			offer(true)
+		}
 		w.wantRepeats(1, 1)
 	})
 }
@@ -133,4 +135,33 @@ func TestFreshCopyOfAPartlyDeliveredMessage(t *testing.T) {
 			w.wantAt("b", 1, 0)
 		})
 	}
+}
+
+func TestFreshCopyOfAMessageDiscardedInDoubtIsReported(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.probe = func(string, *Message) adapterpb.Arrival { return adapterpb.Arrival_ARRIVAL_UNKNOWN }
+		w.setFail(func(string, *Message) error { return ErrInterrupted })
+		e, s := w.owner(map[string]PortPolicy{"out": {SuspendInDoubt: true}})
+		defer e.Close()
+		brokerOf(s).offer("x", "order", true)
+		time.Sleep(time.Minute)
+		w.setFail(nil)
+		w.command(e, pb.OrderItems_DISCARD, "", "x")
+		waitIdle()
+		brokerOf(s).offer("x", "order", true)
+		w.wantNoFates()
+		w.wantAt("out", 1, 1)
+	})
+}
+
+func TestDeadLetterThatIsMovedBackIsDeliveredOnce(t *testing.T) {
+	atEachBrokerLocation(t, func(w *world, _ *Exchange, offer func(bool)) {
+		w.setFail(portRefuses)
+		offer(true)
+		w.setFail(nil)
+		offer(true) // a recall finds no dead letter
+		w.wantNoFates()
+		w.wantRepeats(1, 0)
+	})
 }

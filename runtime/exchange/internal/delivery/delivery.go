@@ -51,6 +51,8 @@ type Delivery struct {
 	// afterPass continues the delivery with the result of send, once that has returned errHandedOver.
 	afterPass func(error)
 	finished  func(items.Outcome)
+
+	repeatNoticed bool // see items.Outcome
 }
 
 // New returns the delivery for a job. session must stay open until the delivery has finished.
@@ -130,7 +132,10 @@ func (d *Delivery) end(ctx context.Context, err error) items.Outcome {
 	d.fate.unlock(ctx)
 	delayed := d.failures > 0 || d.halt.waited.Load()
 	smooth := err == nil && d.reader.stayed && !delayed
-	return items.Outcome{Delivered: d.fate.isDelivered(), Attempts: d.activity.attempts, Smooth: smooth, Confirmed: err == nil}
+	return items.Outcome{
+		Delivered: d.fate.isDelivered(), Attempts: d.activity.attempts, Smooth: smooth, Confirmed: err == nil,
+		RepeatNoticed: d.repeatNoticed,
+	}
 }
 
 // retryInLane handles the result of perform. After an error, the item is retried on the next listing or

@@ -11,7 +11,8 @@ import (
 // pushedItem is a broker's message. Every offer needs a verdict.
 type pushedItem struct {
 	wholeItem
-	job *items.Job
+	job     *items.Job
+	noticed *bool // set by noticeRepeat
 	// original means that a verdict reaches the broker's own message, and not a recalled copy.
 	original bool
 }
@@ -41,7 +42,7 @@ func (o *pushedItem) refuse(ctx context.Context) error {
 	if !o.original || !items.IsSetAside(fate) {
 		return nil
 	}
-	return o.fate.report(ctx, "delivery-inferred", "", "an identical message with the same ID arrived while this one was suspended, "+
+	return o.noticeRepeat(ctx, "an identical message with the same ID arrived while this one was suspended, "+
 		"and was set aside as a repeat; resuming this message delivers it once, and discarding it delivers neither")
 }
 
@@ -49,11 +50,23 @@ func (o *pushedItem) refuse(ctx context.Context) error {
 // and needs a notice, unless a lost acknowledgment explains the offer.
 func (o *pushedItem) reportRepeat(ctx context.Context) error {
 	if o.job.Fresh || items.IsSetAside(o.fate.current()) {
-		return o.fate.report(ctx, "delivery-inferred", "", "an identical message with the same ID counts as a repeat of this one and is not delivered; "+
+		return o.noticeRepeat(ctx, "an identical message with the same ID counts as a repeat of this one and is not delivered; "+
 			"if it was a separate message, have it sent again with a new ID")
 	}
 	o.journal.addEvent(Event{Kind: "settled", Text: "the broker delivered the message again; it was acknowledged and not sent again"})
 	return nil
+}
+
+// noticeRepeat gives only the first repeat a notice, so that a looping sender cannot push other
+// notices and events out of the ledger.
+func (o *pushedItem) noticeRepeat(ctx context.Context, text string) error {
+	if o.job.RepeatNoticed {
+		o.journal.addEvent(Event{Kind: "delivery-inferred", Text: text})
+		return nil
+	}
+	err := o.fate.report(ctx, "delivery-inferred", "", text)
+	*o.noticed = err == nil
+	return err
 }
 
 func (o *pushedItem) Settle(ctx context.Context) error {
@@ -107,7 +120,7 @@ func (d *Delivery) forgetDiscarded(ctx context.Context) error {
 		return err
 	}
 	const text = "the sender has repeated this discarded message, and the copy is delivered as a new message"
-	for _, port := range d.fate.current().GetDelivered() {
+	for _, port := range d.job.Reached {
 		if err := d.fate.report(ctx, "possible-duplicate", port, text); err != nil {
 			return err
 		}

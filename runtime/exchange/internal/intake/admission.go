@@ -73,6 +73,7 @@ func (m *Machine) begin(c items.Candidate) bool {
 	if k := m.Fates.byKey[key]; k != nil {
 		job.Fate = k.fate
 		job.InDoubt = k.inDoubt
+		job.RepeatNoticed = k.repeatNoticed
 	} else {
 		job.InDoubt = m.cfg.Store.Has(key) && !m.Store.unsent[key] // a previous owner's intent may have committed without a reply
 	}
@@ -90,6 +91,9 @@ func (m *Machine) begin(c items.Candidate) bool {
 	}
 	for _, original := range originals {
 		job.Originals = append(job.Originals, m.Fates.ofAnyNode(original))
+	}
+	if job.Action == items.ReplaceItem {
+		job.Reached = m.reachedBy(m.Fates.byKey[key])
 	}
 	newlyListed := job.Action == items.DeliverNew && c.Kind == items.Listed
 	limited := newlyListed && !m.reads.has(key)
@@ -142,6 +146,9 @@ func (m *Machine) Finished(key string, o items.Outcome) {
 	if k != nil && k.unsent {
 		k.unsent = !k.fate.HasUnconfirmedSend()
 		m.Fates.counts.update(key, k)
+	}
+	if k != nil && o.RepeatNoticed {
+		k.repeatNoticed = true
 	}
 	awaited := f.Kind == items.Awaited
 	refused := awaited && k == nil && !m.cfg.Store.Has(key)

@@ -40,11 +40,13 @@ type knownItem struct {
 	// removalDeferred means that the source was told to remove the item and will do so in a
 	// later batch. This cannot be undone.
 	removalDeferred bool
-	verified        bool   // see Fates.Verified
-	metadataHash    uint64 // from the fate or the last listing
-	listed          bool   // the last complete listing has the item
-	left            bool   // a complete listing lacked the item after it was delivered
-	discarded       bool   // the fate is discarded, or was before it was settled
+	verified        bool     // see Fates.Verified
+	metadataHash    uint64   // from the fate or the last listing
+	listed          bool     // the last complete listing has the item
+	left            bool     // a complete listing lacked the item after it was delivered
+	discarded       bool     // the fate is discarded, or was before it was settled
+	repeatNoticed   bool     // a repeat has had a notice since the fate's state last changed
+	beforeDiscard   *pb.Fate // the previous fate of a discarded item, if this node has seen it
 	counted         countedAs
 }
 
@@ -72,6 +74,7 @@ func (t *fateTable) set(key string, f *pb.Fate, inDoubt bool, now time.Time) *kn
 		k = &knownItem{}
 		t.byKey[key] = k
 	}
+	k.noteState(f.GetState())
 	k.fate = f
 	k.inDoubt = inDoubt
 	k.absent = 0
@@ -80,9 +83,6 @@ func (t *fateTable) set(key string, f *pb.Fate, inDoubt bool, now time.Time) *kn
 	k.removalDeferred = k.removalDeferred && f.GetState() == pb.Fate_DELIVERED
 	k.verified = k.verified && f.GetState() == pb.Fate_DELIVERED
 	k.left = k.left && f.GetState() == pb.Fate_SETTLED
-	if f.GetState() != pb.Fate_SETTLED {
-		k.discarded = f.GetState() == pb.Fate_DISCARDED
-	}
 	k.metadataHash = cmp.Or(f.GetLikeness(), k.metadataHash)
 	t.indexPartial(key, f)
 	t.counts.update(key, k)

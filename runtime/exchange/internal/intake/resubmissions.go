@@ -1,6 +1,8 @@
 package intake
 
 import (
+	"slices"
+
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -43,4 +45,39 @@ func (t *fateTable) isDiscarded(key string) bool {
 	reachedNoPort := len(k.fate.GetDelivered()) == 0 && !k.fate.GetParts().IsSplit()
 	settledUnsent := k.fate.GetState() == pb.Fate_SETTLED && reachedNoPort
 	return k.discarded || settledUnsent
+}
+
+// noteState is called before an item's fate is replaced. It keeps what the ledger drops from a discarded one.
+func (k *knownItem) noteState(next pb.Fate_State) {
+	if next == k.fate.GetState() {
+		return
+	}
+	k.repeatNoticed = false
+	if next == pb.Fate_SETTLED {
+		return
+	}
+	k.discarded = next == pb.Fate_DISCARDED
+	k.beforeDiscard = nil
+	if k.discarded {
+		k.beforeDiscard = k.fate
+	}
+}
+
+// reachedBy returns the ports that may have a discarded message. An empty name stands for unknown ports.
+func (m *Machine) reachedBy(k *knownItem) []string {
+	ports := slices.Clone(k.fate.GetDelivered())
+	switch {
+	case k.beforeDiscard != nil:
+		for _, port := range k.beforeDiscard.GetPending() {
+			if items.MayHaveReached(k.beforeDiscard, port) {
+				ports = append(ports, port)
+			}
+		}
+	case m.cfg.Routed:
+		ports = append(ports, "")
+	default:
+		ports = append(ports, m.cfg.Ports...)
+	}
+	slices.Sort(ports)
+	return slices.Compact(ports)
 }

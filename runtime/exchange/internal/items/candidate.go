@@ -87,6 +87,10 @@ type Job struct {
 	Originals []*pb.Fate
 	// Resubmitted means that the offer is the sender's new copy of a message that was set aside.
 	Resubmitted bool
+	// Reached lists the ports that may have the discarded message that ReplaceItem replaces.
+	Reached []string
+	// RepeatNoticed means that a repeat of the message has a notice, so further ones need none.
+	RepeatNoticed bool
 	// Backlog means that other items are waiting or in flight.
 	Backlog bool
 	// Sequenced means that the job may overlap with others in its lane. If it starts before its turn,
@@ -104,6 +108,8 @@ type Outcome struct {
 	Smooth bool
 	// Confirmed means that the job ran to its end, so a broker has confirmed the verdict.
 	Confirmed bool
+	// RepeatNoticed means that the job has reported a repeat in a notice.
+	RepeatNoticed bool
 }
 
 // ErrDraining ends the waits of a location that is stopping.
