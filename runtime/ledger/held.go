@@ -98,7 +98,7 @@ func HeldText(location string, h *pb.Hold) string {
 		return "the items at its source are being marked as delivered; if the source cannot be listed, such as a queue, run `fairlead location release " + location + " --as new`"
 	}
 	if h.GetStart() && h.GetBackupMs() == 0 {
-		return "it has start: new, but continues a flow that has already run, so its source may have undelivered items: `fairlead location release " + location +
+		return "start: new was interrupted, or the location continues a flow that has already run, so its source may have undelivered items: `fairlead location release " + location +
 			" --as new` sends the existing items, `--as delivered` skips them"
 	}
 	if h.GetBackupMs() == 0 {

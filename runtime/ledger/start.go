@@ -32,9 +32,11 @@ func StartHolds(s *pb.State, d *pb.Deploy, inherited map[string]string, successi
 	for location, source := range d.GetSources() {
 		record := inherited[location]
 		_, returning := LocationOf(s, record)
-		starts := source.GetStartNew() && record == ""
-		startsLate := returning && isSkipping(s.Held[record])
-		if starts || startsLate {
+		interrupted := returning || !source.GetStartNew()
+		switch {
+		case interrupted && isSkipping(s.Held[record]):
+			holds[location] = &pb.Hold{Start: true}
+		case source.GetStartNew() && record == "":
 			// The items may be the backlog of a running flow, which only an operator may skip.
 			continues := continuesFlow(s, d, location, successions[location].Predecessors)
 			holds[location] = &pb.Hold{Start: true, Delivered: !continues}

@@ -8,7 +8,7 @@ import (
 )
 
 func TestStartNewSkipsOnlyOnce(t *testing.T) {
-	// A step deploys LOCATION@SOURCE, finishes skipping, or restores a backup.
+	// A step deploys LOCATION@SOURCE, finishes skipping, or restores a backup. "!" omits start: new.
 	for steps, want := range map[string]string{
 		"a@x":                "skipping",
 		"a@x a@x":            "skipping",
@@ -20,6 +20,8 @@ func TestStartNewSkipsOnlyOnce(t *testing.T) {
 		"a@x finish a@y":     "held",
 		"a@x finish a@y a@x": "running",
 		"a@x a@y finish a@x": "held",
+		"a@x b@y a@x":        "held",
+		"a@x a@x!":           "held",
 		"a@x restore a@x":    "held",
 		"a@x finish restore": "held",
 		"b@y restore a@x":    "held",
@@ -36,7 +38,8 @@ func TestStartNewSkipsOnlyOnce(t *testing.T) {
 				m.holdAll(7)
 			default:
 				c := deployOf(m.version()+1, location)
-				c.GetDeploy().Sources[location] = &pb.Source{Identity: source, StartNew: true}
+				identity, startAll := strings.CutSuffix(source, "!")
+				c.GetDeploy().Sources[location] = &pb.Source{Identity: identity, StartNew: !startAll}
 				err = m.Apply(m.s.Index+1, c)
 				record = RecordOf(m.s, location)
 			}

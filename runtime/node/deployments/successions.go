@@ -12,16 +12,21 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// starts reports the locations where start: new does not skip the existing items.
+// starts reports what start: new does at each location.
 func (e *redeployment) starts(s *pb.State, holds map[string]*pb.Hold) (effects []string) {
 	sources := e.command.GetSources()
 	for _, name := range slices.Sorted(maps.Keys(sources)) {
 		h := holds[name]
-		if !sources[name].GetStartNew() || h.GetDelivered() {
+		if h.GetDelivered() {
+			effects = append(effects, fmt.Sprintf("location %s skips the items that are now at its source, because of start: new; "+
+				"it stays held unless it keeps its items after delivery", name))
 			continue
 		}
 		if h != nil {
 			effects = append(effects, fmt.Sprintf("location %s is held: %s", name, ledger.HeldText(name, h)))
+			continue
+		}
+		if !sources[name].GetStartNew() {
 			continue
 		}
 		record := e.records[name]
