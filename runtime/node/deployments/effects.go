@@ -40,7 +40,9 @@ func (dp *Deployer) addSources(ctx context.Context, c *pb.Deploy, d *config.Depl
 		}
 	})
 	if before == nil {
-		return nil, nil
+		first := redeployment{command: c}
+		dp.cfg.Ledger.View(func(s *pb.State) { effects = first.starts(s, ledger.StartHolds(s, c, nil, nil)) })
+		return effects, nil
 	}
 	binaries.KeepIdentities(c.Sources, d, before, known)
 	c.Renamed = earlierNames(d, before)
