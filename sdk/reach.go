@@ -13,7 +13,7 @@ import (
 
 // markReach writes the reach tags of t into its schema: see [Properties].
 func markReach(s *jsonschema.Schema, t reflect.Type) error {
-	for _, f := range unhiddenFields(s, t) {
+	for _, f := range reflect.VisibleFields(t) {
 		tag, ok := f.Tag.Lookup("reach")
 		if !ok {
 			continue
@@ -58,22 +58,4 @@ func markReach(s *jsonschema.Schema, t reflect.Type) error {
 		}
 	}
 	return nil
-}
-
-// unhiddenFields is like [reflect.VisibleFields], but includes a field that is hidden only by the name
-// of its own embedded struct, such as Proxy.Proxy. JSON does not hide such a field.
-func unhiddenFields(s *jsonschema.Schema, t reflect.Type) []reflect.StructField {
-	fields := reflect.VisibleFields(t)
-	for _, outer := range fields {
-		inlined := outer.Anonymous && outer.Tag.Get("json") == ""
-		if !inlined || outer.Type.Kind() != reflect.Struct {
-			continue
-		}
-		inner, _ := outer.Type.FieldByName(outer.Name)
-		name, _, _ := strings.Cut(inner.Tag.Get("json"), ",")
-		if _, isTopLevel := s.Properties.Get(name); isTopLevel {
-			fields = append(fields, inner)
-		}
-	}
-	return fields
 }

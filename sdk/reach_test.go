@@ -60,12 +60,9 @@ func TestReachTagInSchema(t *testing.T) {
 }
 
 func TestReachInsteadTagInSchema(t *testing.T) {
-	type Proxy struct {
-		Proxy string `json:"proxy" reach:"1080,instead"`
-	}
 	type byProxy struct {
 		reachDirect
-		Proxy // hides its own field, as in package proxy
+		Proxy string `json:"proxy" reach:"1080,instead"`
 	}
 	s, err := reflectSchema(reflect.TypeFor[byProxy]())
 	if err != nil {

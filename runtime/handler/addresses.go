@@ -21,7 +21,7 @@ func (b Binary) Addresses(receive bool, properties map[string]any) []string {
 	if side == nil {
 		return nil
 	}
-	schema := side.properties()
+	schema := side.properties().withProxyMarked()
 	value := schema.valuesOf(properties)
 	var found []string
 	byProxy := false
@@ -45,6 +45,23 @@ func (b Binary) Addresses(receive bool, properties map[string]any) []string {
 		}
 	}
 	return found
+}
+
+// withProxyMarked marks the address of package sdk/proxy, whose tag is hidden when its struct is
+// embedded. A mark in the schema itself would change the [Binary.Destination] of deployed ports.
+func (s schemaProperties) withProxyMarked() schemaProperties {
+	if !s.has("proxy", "proxy_user", "proxy_password") {
+		return s
+	}
+	marked := slices.Clone(s)
+	for i, p := range marked {
+		if p.name == "proxy" && !p.address {
+			marked[i].address = true
+			marked[i].replacesOthers = true
+			marked[i].ports = map[string]string{"": "1080"}
+		}
+	}
+	return marked
 }
 
 func isWebURL(text string) bool {

@@ -8,6 +8,7 @@ import (
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
 	"github.com/fairlead-io/fairlead/sdk"
+	"github.com/fairlead-io/fairlead/sdk/proxy"
 )
 
 type reachProperties struct {
@@ -95,5 +96,24 @@ func TestValidationIgnoresFairleadSchemaKeywords(t *testing.T) {
 	}
 	if schema.Validate(map[string]any{"address": 21}) == nil {
 		t.Error("a number was accepted as an address")
+	}
+}
+
+func TestEmbeddedProxyIsReachedAndKeepsTheReleasedDestination(t *testing.T) {
+	type properties struct {
+		Address string `json:"address" reach:"21"`
+		proxy.Proxy
+	}
+	schema, err := sdk.Schema[properties]()
+	if err != nil {
+		t.Fatal(err)
+	}
+	b := Binary{Send: &Side{Schema: schema}}
+	endpoint := map[string]any{"address": "a", "proxy": "socks5://p"}
+	if got, want := fmt.Sprint(b.Addresses(false, endpoint)), "[p:1080]"; got != want {
+		t.Errorf("addresses: got %s, want %s", got, want)
+	}
+	if got, want := fmt.Sprint(b.Destination(endpoint)), "map[address:a:21 proxy:socks5://p]"; got != want {
+		t.Errorf("destination: got %s, want %s", got, want)
 	}
 }

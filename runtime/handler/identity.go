@@ -30,9 +30,10 @@ func (b Binary) UnmarkedSource(properties map[string]any) string {
 
 func (p property) marksSource() bool { return p.source }
 
-func (p property) namesServer() bool { return p.address && !p.replacesOthers }
-
-func (p property) namesAccount() bool { return p.namesServer() || p.name == "user" }
+func (p property) namesAccount() bool {
+	isServer := p.address && !p.replacesOthers
+	return isServer || p.name == "user"
+}
 
 // sourceBy returns the identity that consists of the selected properties.
 func (b Binary) sourceBy(of func(property) bool, properties map[string]any) string {

@@ -58,11 +58,7 @@ func (b Binary) SourceProperties(properties map[string]any) map[string]any {
 		return source
 	}
 	for _, p := range b.Receive.properties() {
-		if p.name == b.Receive.cursor {
-			continue
-		}
-		identifies := p.namesServer() || p.source
-		if v, set := properties[p.name]; set && identifies {
+		if v, set := properties[p.name]; set && (p.address || p.source) && p.name != b.Receive.cursor {
 			source[p.name] = v
 		}
 	}

@@ -42,8 +42,7 @@ func Of(endpointSchema []byte) Rules {
 	for name, property := range s.Properties {
 		if keywords, ok := property.(map[string]any); ok {
 			r.defaults[name] = keywords["default"]
-			isProxy := keywords[protocol.ReachInsteadKeyword] == true
-			if keywords[protocol.ReachKeyword] == true && !isProxy {
+			if keywords[protocol.ReachKeyword] == true {
 				r.addresses = append(r.addresses, name)
 			}
 		}
