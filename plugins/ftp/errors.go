@@ -102,7 +102,8 @@ const anonymous = "anonymous"
 // isServerFull reports whether a login was refused because of a client limit. RFC 959 has no
 // code for this; servers use 421 or 530.
 func isServerFull(text string) bool {
-	return clientLimitWords.MatchString(text) && !failedLogins.MatchString(text)
+	hintsAtLimit := clientLimitWords.MatchString(text) && !failedLogins.MatchString(text)
+	return hintsAtLimit || logins.SaysLimit(text)
 }
 
 // connectError explains why connecting failed, and adds the remedy.

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"io"
 	"maps"
 	"net"
@@ -11,6 +12,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/contract/logins"
 	"github.com/fairlead-io/fairlead/plugins/internal/nettest"
 	"github.com/fairlead-io/fairlead/sdk"
+	"github.com/fairlead-io/fairlead/sdk/files"
 )
 
 var outageReplies = []string{
@@ -144,6 +146,17 @@ func TestOnlyRejectedCredentialsPauseLogins(t *testing.T) {
 		err := newSink(t, s.props()).Send(testContext(t), newMessage(t, []byte("five!")))
 		if got := logins.IsRefused(err); got != want {
 			t.Errorf("%v: refused is %v, want %v", err, got, want)
+		}
+	}
+}
+
+func TestRefusedSecondSessionMeansThatTheServerIsFull(t *testing.T) {
+	t.Parallel()
+	for _, reply := range []string{"530 User already logged in", "530 Login failed: too many connections"} {
+		s := startScripted(t, "SIZE", map[string]handler{"PASS": says(reply)})
+		err := newSink(t, s.props()).Send(testContext(t), newMessage(t, []byte("five!")))
+		if !errors.Is(err, files.ErrTooManyClients) || logins.IsRefused(err) {
+			t.Errorf("got %v, want ErrTooManyClients", err)
 		}
 	}
 }

@@ -16,16 +16,21 @@ import (
 // disconnect for that reason (RFC 4253, 11.1), and its demand for a new password (RFC 4252, 8).
 var refusedText = regexp.MustCompile(`(?i)unable to authenticate|disconnect, reason 1[45]\b|too many authentication failures|unexpected message type (51|60)\b`)
 
+// rebootText matches the banner of pam_nologin, which refuses correct credentials during a reboot.
+var rebootText = regexp.MustCompile(`(?i)system is (booting up|going down)`)
+
 // loginAttempt records what happens during one login.
 type loginAttempt struct {
 	sawHostKey bool
 	passwords  int // how often the password was sent
 	// atLimit means that a banner has named a connection limit. An SSH refusal itself has no reason.
-	atLimit bool
+	atLimit   bool
+	rebooting bool
 }
 
 func (a *loginAttempt) noteBanner(text string) error {
 	a.atLimit = a.atLimit || connectionLimitText.MatchString(text)
+	a.rebooting = a.rebooting || rebootText.MatchString(text)
 	return nil
 }
 
@@ -36,6 +41,8 @@ func (e *endpoint) markRefusal(err error, a loginAttempt) error {
 	switch {
 	case atLimit:
 		return serverFullError{err}
+	case a.rebooting:
+		return fmt.Errorf("%w; the server is starting or shutting down", err)
 	case hungUp && !a.sawHostKey:
 		return serverFullError{fmt.Errorf("%w; the server closed the connection before the login: check its connection limit and IP allowlist", err)}
 	case refusedText.MatchString(err.Error()):

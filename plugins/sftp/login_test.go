@@ -16,6 +16,7 @@ import (
 	"golang.org/x/crypto/ssh/agent"
 	"golang.org/x/crypto/ssh/knownhosts"
 
+	"github.com/fairlead-io/fairlead/internal/contract/logins"
 	"github.com/fairlead-io/fairlead/plugins/internal/nettest"
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -253,5 +254,20 @@ func TestInvalidPropertiesAreRejected(t *testing.T) {
 				t.Errorf("%v; want one about %s that contains %q", err, c.property, c.want)
 			}
 		})
+	}
+}
+
+func TestRebootDoesNotPauseLogins(t *testing.T) {
+	for banner, want := range map[string]bool{
+		"Maintenance is on Sundays.":               true,
+		"System is booting up. See pam_nologin(8)": false,
+		"System is going down.":                    false,
+	} {
+		var attempt loginAttempt
+		attempt.noteBanner(banner)
+		err := new(endpoint).markRefusal(errors.New("ssh: unable to authenticate"), attempt)
+		if got := logins.IsRefused(err); got != want {
+			t.Errorf("%q: refused is %v, want %v", banner, got, want)
+		}
 	}
 }

@@ -48,11 +48,27 @@ func (a Account) LogIn(ctx context.Context, login func() error) error {
 		return login()
 	}
 	defer a.awaitTurn(ctx)()
+	if err := a.Paused(ctx); err != nil {
+		return err
+	}
+	return a.Record(ctx, login())
+}
+
+// Paused returns the last refusal while the account is waiting. With [Account.Record], it serves a
+// library that logs in on its own.
+func (a Account) Paused(ctx context.Context) error {
 	caller := endpointOf(ctx)
 	if last := read(a.path); a.mustWait(last, caller) {
 		return last.explain(Refused(errors.New(last.Cause), 1), caller)
 	}
-	err := login()
+	return nil
+}
+
+// Record stores the result of a login and returns it, with the end of the wait if it is a refusal.
+func (a Account) Record(ctx context.Context, err error) error {
+	if a.path == "" {
+		return err
+	}
 	now := time.Now()
 	if err == nil {
 		_ = record{At: now.UnixMilli()}.write(a.path) // the connection is usable either way
@@ -62,9 +78,14 @@ func (a Account) LogIn(ctx context.Context, login func() error) error {
 	if !ok {
 		return err
 	}
+	caller := endpointOf(ctx)
 	r := read(a.path)
+	if a.mustWait(r, caller) {
+		// This login overlapped the one that began the wait, so it does not show that the fault lasts.
+		return r.explain(err, caller)
+	}
 	r.At = now.UnixMilli()
-	r.Failures += refused.failures
+	r.Failures += min(refused.failures, len(waits)-1) // a first refusal never gets the longest wait
 	r.Until = now.Add(waits[min(r.Failures, len(waits))-1]).UnixMilli()
 	r.Cause = fmt.Sprintf("%.*s", causeMax, err)
 	if failed := r.write(a.path); failed != nil {
@@ -129,6 +150,9 @@ func WithoutPause(text string) string {
 	cause, _, _ := strings.Cut(text, pauseText)
 	return cause
 }
+
+// SaysPaused reports whether an error's text has the time of the next login.
+func SaysPaused(text string) bool { return strings.Contains(text, pauseText) }
 
 // explain adds the next attempt and the remedy to a refusal.
 func (r record) explain(err error, caller endpoint) error {

@@ -113,10 +113,46 @@ func TestSaysTemporary(t *testing.T) {
 		"Too many failed logins for this user, try again later":  false,
 		"Temporary authentication failure":                       true,
 		"Login failed: maximum number of connections is reached": true,
+		"Login failed: session limit reached":                    true,
+		"Concurrent logins are not allowed":                      true,
+		"Server is shutting down":                                true,
+		"Your temporary password has expired":                    false,
+		"Maximum login attempts exceeded for user":               false,
 		"User is already logged in":                              true,
 	} {
 		if got := SaysTemporary(reply); got != want {
 			t.Errorf("%q: got %v, want %v", reply, got, want)
 		}
 	}
+}
+
+func TestOneFaultDoesNotCauseTheLongestWait(t *testing.T) {
+	for methods, wait := range map[int]time.Duration{1: waits[0], 3: waits[1]} {
+		withServer(t, nil, func(t *testing.T, s *server) {
+			for range 4 { // overlapping logins
+				s.account("right").Record(t.Context(), Refused(errWrong, methods))
+			}
+			time.Sleep(wait)
+			if err := s.logIn("right"); err != nil {
+				t.Errorf("after %v: %v", wait, err)
+			}
+		})
+	}
+}
+
+func TestHungLoginDelaysOnlyItsAccountAndNotForLong(t *testing.T) {
+	withServer(t, nil, func(t *testing.T, s *server) {
+		defer s.account("hung").awaitTurn(t.Context())()
+		for secret, limit := range map[string]time.Duration{"other": 0, "hung": turnMax} {
+			start := time.Now()
+			var clients sync.WaitGroup
+			for range 8 {
+				clients.Go(func() { s.account(secret).LogIn(t.Context(), func() error { return nil }) })
+			}
+			clients.Wait()
+			if got := time.Since(start); got > limit+time.Second {
+				t.Errorf("%s: the logins took %v, want about %v", secret, got, limit)
+			}
+		}
+	})
 }

@@ -9,10 +9,16 @@ import (
 var (
 	temporaryText = sync.OnceValue(func() *regexp.Regexp {
 		return regexp.MustCompile(`(?i)temporar|try (again )?later|unavailable|maintenance|internal (server )?error|` +
-			`already (logged|connected)|(too many|maximum|only one)\b.{0,30}\b(connection|session|client|user)`)
+			`(starting|booting) up|(shutting|going) down|restarting|not ready|\bbusy\b`)
+	})
+	limitText = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`(?i)already (logged|connected|in use)|(connection|session|client|user)s? limit|` +
+			`(concurrent|simultaneous|another) (log[io]n|connection|session)|` +
+			`(too many|\bmax|maximum|only one)\b.{0,30}\b(connection|session|client|user)`)
 	})
 	lockoutText = sync.OnceValue(func() *regexp.Regexp {
-		return regexp.MustCompile(`(?i)\b(account|user)\b.{0,30}\b(b?locked|disabled)|too many (\w+ )?(fail|attempts)`)
+		return regexp.MustCompile(`(?i)\b(account|user)\b.{0,30}\b(b?locked|disabled)|password.{0,20}expired|` +
+			`(too many|\bmax|maximum) (\w+ ){0,3}(fail|attempts)`)
 	})
 )
 
@@ -20,5 +26,11 @@ var (
 // send those with the code for a wrong password. A temporary lockout does not count, because further
 // logins prolong it.
 func SaysTemporary(reply string) bool {
-	return temporaryText().MatchString(reply) && !lockoutText().MatchString(reply)
+	passing := temporaryText().MatchString(reply) && !lockoutText().MatchString(reply)
+	return passing || SaysLimit(reply)
+}
+
+// SaysLimit reports whether a reply to a login names a limit on sessions.
+func SaysLimit(reply string) bool {
+	return limitText().MatchString(reply) && !lockoutText().MatchString(reply)
 }

@@ -33,13 +33,15 @@ def log_in(env: Env, server: str, user: str, secret: Secret, connect: Callable[[
     path = _path(server.lower(), user, secret.reveal(), "")
     with _turn(path):
         last = _read(path)
-        retry_requested = _read(_path("retry", env.endpoint))["at"] > last["at"]
-        if last["at"] <= _now() < last["until"] and not retry_requested:
+        if _must_wait(last, env):
             raise _explain(last, env)
         try:
             connection = connect()
         except LoginRefused as err:
-            failures = _read(path)["failures"] + 1
+            last = _read(path)
+            if _must_wait(last, env):  # overlapping logins count as one
+                raise _explain(last, env) from err
+            failures = last["failures"] + 1
             minutes = _WAIT_MINUTES[min(failures, len(_WAIT_MINUTES)) - 1]
             record = {"at": _now(), "failures": failures, "until": _now() + minutes * 60_000, "cause": str(err)[:_CAUSE_MAX]}
             try:
@@ -50,6 +52,11 @@ def log_in(env: Env, server: str, user: str, secret: Secret, connect: Callable[[
         with contextlib.suppress(OSError):  # the connection is usable either way
             _write(path, {"at": _now()})
         return connection
+
+
+def _must_wait(last: dict[str, Any], env: Env) -> bool:
+    retry_requested = _read(_path("retry", env.endpoint))["at"] > last["at"]
+    return int(last["at"]) <= _now() < int(last["until"]) and not retry_requested
 
 
 def _explain(record: dict[str, Any], env: Env) -> LoginRefused:
