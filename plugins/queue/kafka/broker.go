@@ -117,6 +117,7 @@ func (b *broker) tryLogins(ctx, life context.Context, m *monitor, topic string, 
 		switch {
 		case err == nil:
 			b.login.Store(int64(n))
+			m.relogins.Store(&relogins{life: life, cfg: &b.cfg})
 			return c, nil
 		case ok && !slices.ContainsFunc(failed, func(e *loginError) bool { return e.mechanism == refused.mechanism }):
 			failed = append(failed, refused)
@@ -132,6 +133,9 @@ func (b *broker) options(life context.Context, m *monitor, login []sasl.Mechanis
 	opts := []kgo.Opt{
 		kgo.WithContext(life), kgo.WithHooks(m), kgo.SeedBrokers(b.cfg.Servers.Addresses...), kgo.ClientID(b.cfg.Name),
 		kgo.Dialer(func(ctx context.Context, network, address string) (net.Conn, error) {
+			if err := m.relogins.Load().paused(address); err != nil {
+				return nil, err
+			}
 			// A request's own context may lack the lease or a deadline.
 			dialing, cancel := context.WithTimeout(life, b.cfg.Servers.Timeout)
 			defer cancel()

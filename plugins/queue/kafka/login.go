@@ -86,6 +86,34 @@ func (b *broker) loginFailed(failed []*loginError) error {
 	return fmt.Errorf("log in as %q with %s: %w; check user, password and sasl_mechanism", b.cfg.User, strings.Join(names, " and "), cause)
 }
 
+// relogins pauses the logins that a connected client makes on its own. Each server has its own pause,
+// because one that is restarting must not hold up the others. A nil value does nothing.
+type relogins struct {
+	life context.Context
+	cfg  *Config
+}
+
+func (r *relogins) account(address string) logins.Account {
+	return logins.Inherited().Account(address, r.cfg.User, r.cfg.Password, r.cfg.Mechanism)
+}
+
+func (r *relogins) paused(address string) error {
+	if r == nil {
+		return nil
+	}
+	return r.account(address).Paused(r.life)
+}
+
+func (r *relogins) record(address string, err error) {
+	if r == nil {
+		return
+	}
+	if errors.Is(err, kerr.SaslAuthenticationFailed) {
+		err = logins.Refused(err, 1)
+	}
+	_ = r.account(address).Record(r.life, err) // the next dial reports the pause
+}
+
 // observedMechanism tells a monitor that a login has started.
 type observedMechanism struct {
 	sasl.Mechanism

@@ -24,6 +24,8 @@ type monitor struct {
 	produced, unanswered atomic.Int64
 	// throttleEnd is the end of the latest long throttle, or nil.
 	throttleEnd atomic.Pointer[time.Time]
+	// relogins is nil until the first login has succeeded.
+	relogins atomic.Pointer[relogins]
 
 	mu sync.Mutex
 	// logins holds the mechanism of the login in progress, and failures the error of the last
@@ -55,12 +57,14 @@ func (m *monitor) restart(onLoginError func(error)) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	clear(m.failures)
+	m.relogins.Store(nil)
 	m.onLoginError = onLoginError
 }
 
 // OnBrokerConnect implements kgo.HookBrokerConnect.
 func (m *monitor) OnBrokerConnect(b kgo.BrokerMetadata, _ time.Duration, _ net.Conn, err error) {
 	address := net.JoinHostPort(b.Host, strconv.Itoa(int(b.Port)))
+	m.relogins.Load().record(address, err)
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	mechanism := m.logins[address]

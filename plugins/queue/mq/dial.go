@@ -51,6 +51,7 @@ func ParseServers(broker, caFile string, timeout time.Duration) (Servers, error)
 // server was reached.
 func (s Servers) Dial(ctx context.Context, use func(c net.Conn, host string) error) error {
 	var errs []error
+	refusals := 0
 	reached := s.Dialer != nil && s.Dialer.Client().ProxyUser != "" // the proxy may count failed logins
 	for _, address := range s.Addresses {
 		host, _, err := net.SplitHostPort(address)
@@ -65,9 +66,15 @@ func (s Servers) Dial(ctx context.Context, use func(c net.Conn, host string) err
 			}
 		}
 		errs = append(errs, fmt.Errorf("connect to %s: %w", address, err))
-		if ctx.Err() != nil || logins.IsRefused(err) { // the other servers have the same accounts
+		if logins.IsRefused(err) {
+			refusals++ // a server that has just started may lack an account that the next one has
+		}
+		if ctx.Err() != nil {
 			break
 		}
+	}
+	if refusals > 0 {
+		return logins.Refused(errors.Join(errs...), refusals)
 	}
 	if !reached {
 		return sdk.Unreached(errors.Join(errs...))

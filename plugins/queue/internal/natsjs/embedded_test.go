@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/fairlead-io/fairlead/demo/natsd"
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
@@ -126,4 +127,19 @@ func TestMissingQueueServerErrorHasRemedy(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "is not running") {
 		t.Errorf("got %v", err)
 	}
+}
+
+func TestEmbeddedQueueNeverPausesLogins(t *testing.T) {
+	t.Setenv("FAIRLEAD_LOGINS", t.TempDir())
+	b := newQueueServer(t)
+	s := queuetest.NewStreamSink(t, "", toQueue)
+	sendWith := func(password string) error {
+		b.Config.Password = password
+		writeAccess(t, b)
+		return s.Send(t.Context(), queuetest.Message(queuetest.NewID(t), "an order"))
+	}
+	if err := sendWith("outdated"); !sdk.IsDisconnected(err) {
+		t.Fatalf("got %v, want Disconnected", err)
+	}
+	await.Success(t, time.Minute, func() error { return sendWith("first") })
 }

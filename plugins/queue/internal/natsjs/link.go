@@ -14,6 +14,7 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
+	"github.com/fairlead-io/fairlead/internal/contract/logins"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/netconf"
 	"github.com/fairlead-io/fairlead/sdk/protocol"
@@ -154,8 +155,7 @@ func (l *link) connect(ctx context.Context) (*conn, error) {
 		}
 		return c, nil
 	}
-	account := sdk.Account{Server: l.cfg.Servers, User: l.cfg.User, Secret: l.cfg.Password + l.cfg.Token}
-	c, err := sdk.LogIn(ctx, account, l.dial)
+	c, err := sdk.LogIn(ctx, l.account(), l.dial)
 	if err != nil {
 		return nil, dialError(err)
 	}
@@ -163,6 +163,11 @@ func (l *link) connect(ctx context.Context) (*conn, error) {
 	l.conn = c
 	l.mu.Unlock()
 	return c, nil
+}
+
+// account identifies the login. It has no secret for the embedded queue server, so that never waits.
+func (l *link) account() sdk.Account {
+	return sdk.Account{Server: l.cfg.Servers, User: l.cfg.User, Secret: l.cfg.Password + l.cfg.Token}
 }
 
 // dialError classifies the error from a failed dial.
@@ -199,9 +204,12 @@ func (l *link) dial(ctx context.Context) (*conn, error) {
 		nats.MaxReconnects(reconnects), nats.ReconnectWait(reconnectWait),
 		nats.ReconnectBufSize(-1),
 		nats.PingInterval(pingEvery), nats.MaxPingsOutstanding(pingsOut),
-		nats.ErrorHandler(func(_ *nats.Conn, _ *nats.Subscription, err error) {
+		nats.ErrorHandler(func(nc *nats.Conn, _ *nats.Subscription, err error) {
 			c.note(err)
 			l.log.Warn("broker reported an error", "error", err)
+			if errors.Is(err, nats.ErrAuthorization) && l.account().Secret != "" {
+				nc.Close() // the client's own reconnects would ignore a pause, unlike connect
+			}
 		}),
 		nats.DisconnectErrHandler(func(_ *nats.Conn, err error) {
 			c.lost()
@@ -219,7 +227,7 @@ func (l *link) dial(ctx context.Context) (*conn, error) {
 		}),
 	)...)
 	if errors.Is(err, nats.ErrAuthorization) {
-		err = sdk.LoginRefused(err)
+		err = logins.Refused(err, int(d.reached.Load())) // the client tries every server
 	}
 	if err != nil {
 		c.lost()
@@ -324,6 +332,8 @@ type dialer struct {
 	sockets *netconf.Dialer
 	// address, if set, overrides the address to dial.
 	address func() (string, error)
+	// reached counts the successful dials.
+	reached atomic.Int32
 
 	mu    sync.Mutex
 	first context.Context // nil after the first connect
@@ -351,5 +361,9 @@ func (d *dialer) Dial(network, address string) (net.Conn, error) {
 			return nil, err
 		}
 	}
-	return d.sockets.DialContext(ctx, network, address)
+	c, err := d.sockets.DialContext(ctx, network, address)
+	if err == nil {
+		d.reached.Add(1)
+	}
+	return c, err
 }
