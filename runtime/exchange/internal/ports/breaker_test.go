@@ -87,3 +87,14 @@ func (b *Breaker) Admit(a *Attempts, now time.Time) bool {
 	turn := b.Begin(a, now)
 	return turn.Wait == 0 && turn.Err == nil
 }
+
+func TestPausedLoginHasOnlyOneRetryTime(t *testing.T) {
+	p := NewSet(map[string]Policy{"out": {}}).Get("out")
+	p.Breaker.Report(&Attempts{}, ErrInterrupted, time.Now())
+	for text, want := range map[string]bool{"connection refused": true, "530; logins are paused until 12:00:00 UTC": false} {
+		p.lastError = text
+		if got := !p.State("out").RetryAt.IsZero(); got != want {
+			t.Errorf("%q: has a retry time: got %v, want %v", text, got, want)
+		}
+	}
+}

@@ -4,6 +4,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/contract/logins"
 )
 
 // State is the state of sending through one port, as seen by one exchange.
@@ -16,7 +18,7 @@ type State struct {
 	// Retrying is the number of messages waiting for a retry or for the port.
 	Retrying int
 	// Down means that the port is unreachable. Nothing is sent until RetryAt, and then a single
-	// message as a trial.
+	// message as a trial. RetryAt is zero while logins are paused.
 	Down               bool
 	DownSince, RetryAt time.Time
 	// Shut is the reason why sending is paused, or "".
@@ -114,6 +116,9 @@ func (p *Port) State(name string) State {
 	defer p.mu.Unlock()
 	s.Name = name
 	s.LastError = p.lastError
+	if logins.SaysPaused(s.LastError) {
+		s.RetryAt = time.Time{} // no trial reaches the server before the time in the error
+	}
 	s.Sent = p.sent.Load()
 	s.PossibleDuplicates = p.PossibleDuplicates.Load()
 	return s
