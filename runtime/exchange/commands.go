@@ -68,8 +68,12 @@ func (e *Exchange) Adopt(location string, done func(context.Context)) {
 	e.release(location, (*releaser).adopt, done)
 }
 
-// Skip is like Adopt, but the items are never removed from their source.
-func (e *Exchange) Skip(location string, done func(context.Context)) {
+// Skip is like Adopt, but the items are never removed from their source. It waits for a listing
+// that ends before until, which a later call may extend.
+func (e *Exchange) Skip(location string, until time.Time, done func(context.Context)) {
+	if r := e.receivers.get(location); r != nil {
+		r.releaser.skipUntilMs.Store(until.UnixMilli())
+	}
 	e.release(location, (*releaser).skip, done)
 }
 

@@ -42,8 +42,9 @@ type releaser struct {
 	idle    *idleItems
 	log     *slog.Logger
 
-	adopting atomic.Bool
-	watchers sync.Map // channels of capacity 1 that each receive the next complete listing
+	adopting    atomic.Bool
+	skipUntilMs atomic.Int64
+	watchers    sync.Map // channels of capacity 1 that each receive the next complete listing
 }
 
 // surveyed passes a complete listing to the watchers. It does not block.
@@ -135,7 +136,7 @@ func (r *releaser) adopt(ctx context.Context) bool {
 
 // skip marks the items at the source as skipped.
 func (r *releaser) skip(ctx context.Context) bool {
-	listed, err := r.nextListing(ctx)
+	listed, err := r.timelyListing(ctx)
 	if err != nil {
 		return false
 	}
@@ -145,6 +146,22 @@ func (r *releaser) skip(ctx context.Context) bool {
 		return false
 	}
 	return r.commitAll(ctx, listed, true)
+}
+
+// timelyListing returns the next listing that ends while the decision to skip is valid.
+func (r *releaser) timelyListing(ctx context.Context) ([]intake.SourceItem, error) {
+	expired := func() bool { return time.Now().UnixMilli() > r.skipUntilMs.Load() }
+	for {
+		for expired() && r.isHeld() {
+			if !pause.For(ctx, relistInterval) {
+				return nil, ctx.Err()
+			}
+		}
+		listed, err := r.nextListing(ctx)
+		if err != nil || !expired() {
+			return listed, err
+		}
+	}
 }
 
 func (r *releaser) unskipped(listed []intake.SourceItem) []intake.SourceItem {

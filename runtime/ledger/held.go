@@ -26,6 +26,9 @@ func (m *Machine) setHold(record string, h *pb.Hold) {
 	if m.s.Held == nil {
 		m.s.Held = map[string]*pb.Hold{}
 	}
+	if isSkipping(h) {
+		h.SkipUntilMs = m.at + skipWindow.Milliseconds()
+	}
 	m.s.Held[record] = h
 }
 
@@ -76,7 +79,7 @@ func (m *Machine) releaseLocation(o *pb.ReleaseLocation) error {
 	text := "an operator chose to treat unknown items as new"
 	if o.GetDelivered() {
 		text = "an operator chose to treat existing items as delivered"
-		m.s.Held[record] = &pb.Hold{BackupMs: h.GetBackupMs(), Delivered: true, ItemKeys: h.GetItemKeys(), Start: h.GetStart()}
+		m.setHold(record, &pb.Hold{BackupMs: h.GetBackupMs(), Delivered: true, ItemKeys: h.GetItemKeys(), Start: h.GetStart()})
 	} else {
 		delete(m.s.Held, record)
 	}
@@ -91,8 +94,9 @@ func HeldText(location string, h *pb.Hold) string {
 	}
 	at := time.UnixMilli(h.GetBackupMs()).UTC().Format(time.RFC3339)
 	if isSkipping(h) {
-		return "start: new is skipping the existing items, which requires a source that can be listed and a location that keeps all items after delivery; " +
-			"to send them instead, run `fairlead location release " + location + " --as new`"
+		until := time.UnixMilli(h.GetSkipUntilMs()).UTC().Format(time.RFC3339)
+		return "start: new skips the existing items if the source is listed by " + until + " and the location keeps all items after delivery; " +
+			"after that time, `fairlead location release " + location + " --as delivered` skips everything at the source, and `--as new` sends it"
 	}
 	if h.GetDelivered() {
 		return "the items at its source are being marked as delivered; if the source cannot be listed, such as a queue, run `fairlead location release " + location + " --as new`"

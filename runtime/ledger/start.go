@@ -3,6 +3,7 @@ package ledger
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
@@ -13,6 +14,10 @@ import (
 
 // versionOfStarts is the first version with Source.start_new.
 const versionOfStarts = 7
+
+// skipWindow is how long a decision to skip the existing items is valid. A later listing has items
+// that arrived in the meantime, so an operator must decide again.
+const skipWindow = 10 * time.Minute
 
 // reasonSkipped marks the fate of a skipped item. It is stored, so it must not change.
 const reasonSkipped = "skipped by start: new"

@@ -50,6 +50,9 @@ func TestStartNewSkipsOnlyOnce(t *testing.T) {
 		got := "running"
 		if h := m.s.Held[record]; isSkipping(h) {
 			got = "skipping"
+			if h.SkipUntilMs == 0 {
+				t.Errorf("after %s, the hold has no deadline", steps)
+			}
 		} else if h != nil {
 			got = "held"
 		}

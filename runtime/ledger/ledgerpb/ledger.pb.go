@@ -5614,7 +5614,9 @@ type Hold struct {
 	ItemKeys  string                 `protobuf:"bytes,3,opt,name=item_keys,json=itemKeys,proto3" json:"item_keys,omitempty"`  // the settings of the known items; see Source
 	// Since version 7: the location has start: new and has not started. With delivered, the items
 	// are skipped; see Adopt.
-	Start         bool `protobuf:"varint,4,opt,name=start,proto3" json:"start,omitempty"`
+	Start bool `protobuf:"varint,4,opt,name=start,proto3" json:"start,omitempty"`
+	// Since version 7: the items of a listing that ends after this wall time are not skipped.
+	SkipUntilMs   int64 `protobuf:"varint,5,opt,name=skip_until_ms,json=skipUntilMs,proto3" json:"skip_until_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5675,6 +5677,13 @@ func (x *Hold) GetStart() bool {
 		return x.Start
 	}
 	return false
+}
+
+func (x *Hold) GetSkipUntilMs() int64 {
+	if x != nil {
+		return x.SkipUntilMs
+	}
+	return 0
 }
 
 // Backup is the content of a backup file, which is encrypted as a whole.
@@ -10038,12 +10047,13 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x0fReleaseLocation\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12\x1c\n" +
 	"\tdelivered\x18\x02 \x01(\bR\tdelivered\x12\x16\n" +
-	"\x06record\x18\x03 \x01(\tR\x06record\"t\n" +
+	"\x06record\x18\x03 \x01(\tR\x06record\"\x98\x01\n" +
 	"\x04Hold\x12\x1b\n" +
 	"\tbackup_ms\x18\x01 \x01(\x03R\bbackupMs\x12\x1c\n" +
 	"\tdelivered\x18\x02 \x01(\bR\tdelivered\x12\x1b\n" +
 	"\titem_keys\x18\x03 \x01(\tR\bitemKeys\x12\x14\n" +
-	"\x05start\x18\x04 \x01(\bR\x05start\"\xd8\x01\n" +
+	"\x05start\x18\x04 \x01(\bR\x05start\x12\"\n" +
+	"\rskip_until_ms\x18\x05 \x01(\x03R\vskipUntilMs\"\xd8\x01\n" +
 	"\x06Backup\x12\x13\n" +
 	"\x05at_ms\x18\x01 \x01(\x03R\x04atMs\x12\x18\n" +
 	"\acluster\x18\x02 \x01(\tR\acluster\x12\x1a\n" +
