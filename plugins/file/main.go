@@ -43,7 +43,8 @@ func openSource(_ context.Context, p receiveProperties, env sdk.Env) (sdk.Polled
 	return files.NewSource(files.Location{
 		Protocol: "file", Directory: directory, Selection: p.Selection, Taking: p.PickupOptions, Marker: p.Marker,
 		SizeIs: sdk.Exact, Near: true, IgnoresCase: onWindows, NativePath: localpath.Native,
-		Keys: files.Keys{Path: keyPath(directory), Version: versionText},
+		Keys:       files.Keys{Path: keyPath(directory), Version: versionText},
+		ChangeTime: files.LocalChangeTime,
 	}, newFolder(native(directory), p.StableFor.D(), env), env)
 }
 

@@ -3,6 +3,7 @@ package main
 import (
 	"io/fs"
 	"math/bits"
+	"time"
 
 	"github.com/cloudsoda/go-smb2"
 
@@ -36,4 +37,12 @@ func (i fileInfo) Hidden() bool { return i.FileAttributes&(attributeHidden|attri
 // Stamp implements [files.Stamped]. The two times are often equal, so one is rotated.
 func (i fileInfo) Stamp() uint64 {
 	return bits.RotateLeft64(uint64(i.CreationTime.UnixNano()), 32) ^ uint64(i.ChangeTime.UnixNano())
+}
+
+// changeTime is the [files.Location.ChangeTime]. A copy on Windows gets only a new creation time.
+func changeTime(info fs.FileInfo) time.Time {
+	if i, ok := info.(fileInfo); ok {
+		return i.CreationTime
+	}
+	return time.Time{}
 }

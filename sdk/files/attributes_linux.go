@@ -3,6 +3,7 @@ package files
 import (
 	"io/fs"
 	"syscall"
+	"time"
 )
 
 // localStamp combines the inode and change time of a file that package os describes.
@@ -15,3 +16,12 @@ func localStamp(info fs.FileInfo) uint64 {
 }
 
 func isLocalHidden(fs.FileInfo) bool { return false }
+
+// LocalChangeTime is the [Location.ChangeTime] of files that package os describes.
+func LocalChangeTime(info fs.FileInfo) time.Time {
+	stat, ok := info.Sys().(*syscall.Stat_t)
+	if !ok {
+		return time.Time{}
+	}
+	return time.Unix(0, stat.Ctim.Nano())
+}

@@ -2,8 +2,14 @@
 
 package files
 
-import "io/fs"
+import (
+	"io/fs"
+	"time"
+)
 
 func localStamp(fs.FileInfo) uint64 { return 0 }
 
 func isLocalHidden(fs.FileInfo) bool { return false }
+
+// LocalChangeTime is the [Location.ChangeTime] of files that package os describes.
+func LocalChangeTime(fs.FileInfo) time.Time { return time.Time{} }

@@ -3,8 +3,8 @@ package files
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
+	"slices"
 
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -32,13 +32,7 @@ func (s *source) claimGroup(ctx context.Context, l listed) error {
 	if isFinalClaim(s.path(l)) {
 		return nil
 	}
-	for _, name := range g.unstable {
-		if name != l.name { // the SDK applies stable_for to l itself
-			return sdk.Busy(fmt.Errorf("waiting for %q to stop changing, because it shares the done file %q", Text(name), Text(g.done.name)))
-		}
-	}
-	// An earlier attempt or another location may have retired the done file, which is harmless.
-	if _, err := s.remains(ctx, g.done); err != nil {
+	if err := s.checkGroup(ctx, l); err != nil {
 		return err
 	}
 	var claimed []listed
@@ -66,6 +60,26 @@ func (s *source) claimGroup(ctx context.Context, l listed) error {
 		// Another file's claim is retried when that file is opened.
 		if err := s.claimFile(ctx, member); err != nil && s.versioned(member) == s.versioned(l) {
 			return err
+		}
+	}
+	return nil
+}
+
+// checkGroup returns an error if a file that would be claimed with l may be incomplete.
+func (s *source) checkGroup(ctx context.Context, l listed) error {
+	g := l.group
+	remains, err := s.remains(ctx, g.done)
+	if err != nil {
+		return err
+	}
+	for _, member := range g.mine {
+		switch {
+		case member.claimed(), s.filter.tooLarge(member.size):
+		case member.name != l.name && slices.Contains(g.unstable, member.name): // the SDK checks l itself
+			return g.waitFor(member)
+		case member.trailing && !remains:
+			// A slow listing may have seen both a done file that is now retired and the next upload.
+			return changedSinceListing(g.done)
 		}
 	}
 	return nil

@@ -51,10 +51,13 @@ func (d doneFolder) upload(minute int, names ...string) {
 	}
 }
 
-func (d doneFolder) owner(epoch uint64, before func() error) sdk.PolledSource {
+func (d doneFolder) owner(epoch uint64, before func() error, edits ...func(*files.Location)) sdk.PolledSource {
 	d.t.Helper()
 	l := files.Location{Protocol: "file", Directory: ".", Taking: files.PickupOptions{Claim: true, AfterDelivery: files.AfterDelete}}
 	l.Selection = files.Selection{Pattern: "*", DoneFile: "{{stem}}.ok", Sort: files.SortModified}
+	for _, edit := range edits {
+		edit(&l)
+	}
 	e := env(d.t)
 	e.Epoch = epoch
 	var server files.FileSystem = folder{d.dir}
@@ -110,9 +113,7 @@ func TestDoneFileReleasesOneUpload(t *testing.T) {
 	d.upload(2, "a.xml")
 	d.list(src, 1)
 	d.upload(1, "a.ok") // a copy of the same done file, with its time preserved
-	d.list(src, 1)
-	d.upload(2, "a.ok")
-	d.drain(d.owner(2, nil), 2)
+	d.drain(d.owner(2, nil, copiedAt(3)), 2)
 }
 
 func TestInterruptedClaimOfSharedDoneFile(t *testing.T) {

@@ -84,9 +84,8 @@ func stableForASecond(l *files.Location) { l.Taking.StableFor = sdk.Duration(tim
 func TestClaimWaitsForEverySelectedFileOfTheDoneFile(t *testing.T) {
 	race.Synctest(t, func(t *testing.T) {
 		d := doneFolder{newDisk(t), t}
-		src := d.location("*", stableForASecond)
-		d.upload(1, "a.xml")
-		d.upload(5, "a.ok")
+		src := d.location("*", stableForASecond, copiedAt(5))
+		d.upload(1, "a.xml", "a.ok")
 		for minute := 2; minute < 5; minute++ {
 			d.upload(minute, "a.pdf")
 			if _, err := src.Open(t.Context(), d.list(src, 2)[0]); !sdk.IsBusy(err) {
@@ -120,4 +119,16 @@ func TestHandoverByNameReleasesOneUpload(t *testing.T) {
 	d.open(pdf, d.list(pdf, 1)[0])
 	d.upload(0, "a.pdf")
 	d.drain(pdf, 1, "a.pdf")
+}
+
+func TestDoneFileIsHandedOverForAGrowingFile(t *testing.T) {
+	d := doneFolder{newDisk(t), t}
+	xml, pdf := d.location("xml", stableForASecond), d.location("pdf")
+	d.upload(1, "a.pdf", "a.xml", "a.ok")
+	d.deliver(xml)
+	d.upload(2, "a.pdf", "a.xml")
+	d.list(xml, 0)
+	d.open(pdf, d.list(pdf, 1)[0])
+	d.upload(3, "a.pdf")
+	d.drain(pdf, 1, "a.pdf", "a.xml")
 }

@@ -7,11 +7,20 @@ import (
 	"maps"
 	"path"
 	"slices"
+	"strings"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/contract/leftout"
 )
 
-// reasonStaleDone is the reason for holding a file that its done file does not release.
-const reasonStaleDone = "modified after its done file; if the file is complete, write the done file again with a later modification time"
+// Reasons for holding a file that its done file does not release.
+const (
+	reasonStaleDone = leftout.StaleDone
+	reasonRewriting = "still being written after its done file; waiting for a new done file"
+)
+
+// minTolerance is how much later than its done file a file may be modified if stable_for is shorter.
+const minTolerance = time.Second
 
 // doneGroup is a done file and its data files, as of one listing. A done file releases one version
 // of each file, and never one that is newer than itself. It is retired when the location has taken
@@ -23,7 +32,9 @@ type doneGroup struct {
 	// mine, and others need a handover. held names the rest.
 	files, mine, others []listed
 	held                []string
-	// unstable names those of mine that have not passed stable_for and min_age.
+	// waiting names the held files that this location selects.
+	waiting []string
+	// unstable names the released files that have not passed stable_for and min_age.
 	unstable []string
 }
 
@@ -32,13 +43,16 @@ func (g *doneGroup) tag() string {
 	return versionOf(versionText("", g.done.size, g.done.modified))
 }
 
-// newerThan compares modification times at the precision that both have.
-func (l listed) newerThan(done listed) bool {
-	modified := l.modified
-	if done.coarse {
-		modified = modified.Truncate(time.Minute)
+// isNewer reports whether a file was modified too long after the done file to be part of its upload.
+// The tolerance allows for writers that send both files together, in any order.
+func (s *source) isNewer(l listed, g *doneGroup) bool {
+	made, handover := parseHandover(path.Base(g.done.name))
+	// Without a claim, a handover by name can outlive its file and meet the next upload.
+	usedOnce := s.Taking.Claim || strings.Contains(made.version, handoverTag(l))
+	if handover && usedOnce {
+		return false // the location that wrote the handover has compared the times
 	}
-	return !done.modified.IsZero() && modified.After(done.modified)
+	return g.use.lag(l) > max(s.stableFor(l), minTolerance)
 }
 
 // claimedEarlier reports whether a provisional claim shows that the done file belongs to an earlier
@@ -49,7 +63,7 @@ func (g *doneGroup) claimedEarlier(l listed) bool {
 			return false
 		}
 		made, _ := parseClaim(path.Base(earlier.at))
-		return made.doneTag == g.tag() || g.done.modified.IsZero()
+		return made.doneTag == g.tag() || g.done.modified.IsZero() || g.use.lag(l) > 0
 	})
 }
 
@@ -77,7 +91,7 @@ func (s *source) applyDoneFiles(ctx context.Context, dir string, entries []fs.Fi
 			// Omitting a held file would erase the record of its delivery, so Open refuses it instead.
 			l.group = nil
 		case l.held:
-			s.filter.Skip(l.name, reasonStaleDone)
+			s.filter.Skip(l.name, l.group.use.holdReason(*l))
 			l.pending = true
 		}
 	}
@@ -88,10 +102,11 @@ func (s *source) applyDoneFiles(ctx context.Context, dir string, entries []fs.Fi
 func (s *source) releaseFiles(g *doneGroup, selected map[string]*listed, now time.Time) {
 	minAge := s.Selection.MinAge.D()
 	for _, l := range g.files {
-		held := !l.claimed() && (l.newerThan(g.done) || g.claimedEarlier(l))
+		l.trailing = g.use.lag(l) > 0
+		held := !l.claimed() && (s.isNewer(l, g) || g.claimedEarlier(l))
 		unstable := false
 		if !l.claimed() && !held {
-			age, replaced := g.use.observe(l, now, max(s.stableFor(l), minAge, time.Second))
+			age, replaced := g.use.observe(l, now, max(s.stableFor(l), minAge, minTolerance))
 			young := minAge > 0 && now.Sub(l.modified) < minAge
 			held = replaced
 			unstable = young || age < s.stableFor(l)
@@ -101,15 +116,19 @@ func (s *source) releaseFiles(g *doneGroup, selected map[string]*listed, now tim
 		if inGroup {
 			own.group = g
 			own.held = held
+			own.trailing = l.trailing
+		}
+		if unstable && !held {
+			g.unstable = append(g.unstable, l.name)
 		}
 		switch {
 		case held:
 			g.held = append(g.held, l.name)
+			if inGroup {
+				g.waiting = append(g.waiting, l.name)
+			}
 		case inGroup:
 			g.mine = append(g.mine, l)
-			if unstable {
-				g.unstable = append(g.unstable, l.name)
-			}
 		case own == nil && !l.claimed():
 			g.others = append(g.others, l)
 		}
@@ -163,7 +182,7 @@ func (s *source) doneGroups(ctx context.Context, dir string, entries []fs.FileIn
 		if done == nil {
 			continue
 		}
-		g := &doneGroup{done: *done, use: s.doneHistory.useOf(*done)}
+		g := &doneGroup{done: *done, use: s.doneHistory.useOf(*done, s.Taking.AfterDelivery == AfterKeep)}
 		for _, file := range sharing[base] {
 			if l := known[path.Join(dir, file)]; l != nil && doneCovers(base, *l) {
 				g.files = append(g.files, *l)
@@ -187,10 +206,21 @@ func (s *source) statEntries(ctx context.Context, dir string, entries []fs.FileI
 		}
 		at := path.Join(dir, entries[i].Name())
 		l := newListed(at, at, info)
+		if s.trustsChangeTimes() {
+			l.changed = s.ChangeTime(info)
+		}
 		if made, ok := parseClaim(entries[i].Name()); ok && made.location != handoverLocation {
 			l.name = path.Join(dir, made.name)
 		}
 		known[at] = &l
 	}
 	return known, nil
+}
+
+// trustsChangeTimes reports whether a done file that is new in this listing counts from its change
+// time. At startup, it may instead be left over from a crash between the removal of its file and its own.
+func (s *source) trustsChangeTimes() bool {
+	removesDoneLast := !s.Taking.Claim && s.Taking.AfterDelivery != AfterKeep
+	maybeUsed := removesDoneLast && s.doneHistory.previous == nil
+	return s.ChangeTime != nil && !maybeUsed
 }

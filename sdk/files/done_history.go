@@ -26,14 +26,18 @@ func (h *doneHistory) listed(name string) bool {
 	return u.awaitsRetirement()
 }
 
-// useOf returns the history of this version of a done file.
-func (h *doneHistory) useOf(done listed) *doneUse {
-	u := h.current[done.name]
-	known := u != nil && u.done.stamp == done.stamp && u.done.sameVersion(done)
-	if !known || u.retired.Load() {
-		u = &doneUse{done: done, released: map[string]*releasedVersion{}}
-		h.current[done.name] = u
+// useOf returns the history of this version of a done file. kept means that it is never retired.
+func (h *doneHistory) useOf(done listed, kept bool) *doneUse {
+	was := h.current[done.name]
+	alike := was != nil && !was.retired.Load() && was.done.sameVersion(done)
+	if alike && was.done.stamp == done.stamp {
+		return was
 	}
+	if alike && !kept {
+		done.changed = was.done.changed // a chmod must not release a file that would then be removed
+	}
+	u := &doneUse{done: done, released: map[string]*releasedVersion{}, held: map[string]listed{}}
+	h.current[done.name] = u
 	return u
 }
 
@@ -47,10 +51,41 @@ type doneUse struct {
 	done listed
 	// retired means that the done file has been deleted or renamed, and stuck that it cannot be.
 	retired, stuck atomic.Bool
+	// held has the last version of each held file, by name. Only listings use it.
+	held map[string]listed
 
 	mu       sync.Mutex
 	released map[string]*releasedVersion // by listed path
 }
+
+// lag returns how long after the done file was written a file was modified, or 0 if that is unknown.
+func (u *doneUse) lag(l listed) time.Duration {
+	written := u.done.modified
+	if u.done.changed.After(written) {
+		written = u.done.changed
+	}
+	switch {
+	case written.IsZero():
+		return 0
+	case u.done.coarse:
+		return l.modified.Truncate(time.Minute).Sub(written)
+	}
+	return l.modified.Sub(written)
+}
+
+// holdReason records a held file and returns why it waits. An upload in progress needs no early alert.
+func (u *doneUse) holdReason(l listed) string {
+	was, known := u.held[l.name]
+	u.held[l.name] = l
+	if known && !was.sameVersion(l) {
+		return reasonRewriting
+	}
+	return reasonStaleDone
+}
+
+// doneSlack is how long after its done file a write may still continue a version that was listed as
+// older than the done file. It covers timestamps in whole seconds.
+const doneSlack = 2 * time.Second
 
 // releasedVersion is the version of a data file that a done file belongs to.
 type releasedVersion struct {
@@ -69,15 +104,17 @@ func (u *doneUse) observe(l listed, now time.Time, stableFor time.Duration) (age
 	defer u.mu.Unlock()
 	if v := u.released[l.at]; v != nil {
 		sameBytes := l.size == v.file.size && l.tag == v.file.tag
-		timeWasCached := sameBytes && l.modified.After(v.file.modified)
+		timeWasCached := sameBytes && !l.trailing && l.modified.After(v.file.modified)
 		vagueTime := l.coarse || l.modified.IsZero()
+		truncated := l.size < v.file.size && (l.trailing || vagueTime)
+		reopened := !v.file.trailing && u.lag(l) > doneSlack
 		switch {
 		case v.taken:
 			return now.Sub(v.since), !l.sameVersion(v.file)
 		case sameBytes && sameMoment(v.file.modified, l.modified):
 			v.stable = now.Sub(v.since) >= stableFor
 			return now.Sub(v.since), false
-		case v.stable && !timeWasCached, vagueTime && l.size < v.file.size:
+		case v.stable && !timeWasCached, truncated, reopened:
 			return 0, true
 		}
 	}

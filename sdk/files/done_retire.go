@@ -20,6 +20,7 @@ import (
 //	fairlead-claim-done-0-VERSIONS-NAME.claim
 //
 // A handover is the done file of only those file versions, so it cannot release a later upload.
+// A file that is not stable yet is identified by its name until its location claims it.
 // Releases before 0.4.0 ignore it as another location's claim.
 const (
 	handoverLocation  = "done"
@@ -37,15 +38,16 @@ func handoverTag(l listed) string {
 	return versionOf(versionText(path.Base(l.name), l.size, l.modified) + l.tag)
 }
 
+func growingTag(l listed) string { return versionOf(path.Base(l.name)) }
+
 // tag identifies the done_file setting in a handover. A location with another setting cannot tell
 // which files still need it.
 func (d *doneFiles) tag() string { return versionOf(strings.ToLower(d.text)) }
 
-// doneCovers reports whether a done file or handover applies to this version of a file. Release
-// 0.4.0 identified a file that was not stable yet by its name alone.
+// doneCovers reports whether a done file or handover applies to this version of a file.
 func doneCovers(done string, l listed) bool {
 	made, ok := parseHandover(done)
-	return !ok || strings.Contains(made.version, handoverTag(l)) || strings.Contains(made.version, versionOf(path.Base(l.name)))
+	return !ok || strings.Contains(made.version, handoverTag(l)) || strings.Contains(made.version, growingTag(l))
 }
 
 func (s *source) handoverPath(g *doneGroup, tags ...string) string {
@@ -94,18 +96,13 @@ func (s *source) sweepDoneFile(ctx context.Context, g *doneGroup) {
 // retireDoneFile deletes or hands over the done file of taken files, unless the next upload has
 // rewritten it. The caller holds its lock.
 func (s *source) retireDoneFile(ctx context.Context, g *doneGroup) error {
-	if g.use.retired.Load() {
+	if g.use.retired.Load() || g.holdsSibling() {
 		return nil
 	}
-	var tags []string
-	for _, l := range g.others {
-		if remains, err := s.remains(ctx, l); err != nil {
-			return err
-		} else if remains {
-			tags = append(tags, handoverTag(l))
-		}
+	tags, err := s.handoverTags(ctx, g)
+	if err != nil {
+		return err
 	}
-	slices.Sort(tags)
 	if len(tags) > 0 && len(path.Base(s.handoverPath(g, tags...))) > nameMax {
 		return nil // the location that takes the last files deletes it
 	}
@@ -136,6 +133,38 @@ func (s *source) retireDoneFile(ctx context.Context, g *doneGroup) error {
 		return fmt.Errorf("delete done file %q: %w", Text(g.done.name), err)
 	}
 	return nil
+}
+
+// holdsSibling reports whether a selected file is held, and is not the next upload of a taken one.
+// The done file then stays: without it, that file would pass for an upload in progress.
+func (g *doneGroup) holdsSibling() bool {
+	taken := slices.Collect(maps.Values(g.use.taken()))
+	return slices.ContainsFunc(g.waiting, func(name string) bool { return !slices.Contains(taken, name) })
+}
+
+// handoverTags identifies the files that other locations have yet to take.
+func (s *source) handoverTags(ctx context.Context, g *doneGroup) (tags []string, err error) {
+	for _, l := range g.others {
+		unstable := slices.Contains(g.unstable, l.name)
+		if unstable && s.Taking.Claim {
+			tags = append(tags, growingTag(l))
+			continue
+		}
+		switch remains, err := s.remains(ctx, l); {
+		case err != nil:
+			return nil, err
+		case remains && unstable:
+			return nil, g.waitFor(l)
+		case remains:
+			tags = append(tags, handoverTag(l))
+		}
+	}
+	slices.Sort(tags)
+	return tags, nil
+}
+
+func (g *doneGroup) waitFor(l listed) error {
+	return sdk.Busy(fmt.Errorf("waiting for %q to stop changing, because it shares the done file %q", Text(l.name), Text(g.done.name)))
 }
 
 // handOver renames the done file to a handover for these versions, or deletes it if none is needed.

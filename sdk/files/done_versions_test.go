@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/leftout"
 	"github.com/fairlead-io/fairlead/internal/testkit/race"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/files"
@@ -40,8 +41,9 @@ func TestDoneFileDoesNotReleaseAnOverwrite(t *testing.T) {
 			"listed once":              {polls: 1, second: 30, size: 20},
 			"truncated immediately":    {polls: 1, second: 1, size: 5},
 			"listed during the upload": {polls: 1, size: 20, released: true},
-			"parallel upload":          {polls: 1, second: 1, size: 20},
-			"between two polls":        {second: 1, size: 20},
+			"parallel upload":          {polls: 1, second: 1, size: 20, released: true},
+			"between two polls":        {second: 2, size: 20},
+			"done file just before":    {second: 1, size: 20, released: true},
 			"cached time":              {polls: 2, size: 10, released: true},
 		} {
 			t.Run(mode+", "+name, func(t *testing.T) {
@@ -149,4 +151,54 @@ func TestDoneFileWithCoarseTimes(t *testing.T) {
 	d.checkHeld(src)
 	d.upload(2, "a.ok")
 	d.drain(src, 1)
+}
+
+// copiedAt makes the server report that done files were put in place at the given minute.
+func copiedAt(minute int) func(*files.Location) {
+	return func(l *files.Location) {
+		l.ChangeTime = func(fs.FileInfo) time.Time { return time.Date(2020, 1, 1, 0, minute, 0, 0, time.UTC) }
+	}
+}
+
+func TestCopiedDoneFileCountsFromItsArrival(t *testing.T) {
+	d := doneFolder{newDisk(t), t}
+	d.upload(0, "a.ok")
+	d.upload(2, "a.xml")
+	d.checkHeld(d.location("xml", copiedAt(1)))
+	d.checkHeld(d.location("xml", copiedAt(2), withoutClaim)) // it may be left over from a crash
+	d.drain(d.location("xml", copiedAt(2)), 1)
+}
+
+func TestFileWithinTheToleranceMustBeStable(t *testing.T) {
+	for stableFor, seconds := range map[time.Duration]int{0: 1, 10 * time.Second: 10} {
+		d := doneFolder{newDisk(t), t}
+		src := d.location("xml", func(l *files.Location) { l.Taking.StableFor = sdk.Duration(stableFor) })
+		d.upload(1, "a.ok")
+		d.writeXML(seconds, 10)
+		if got := d.list(src, 1)[0].StableFor; got != time.Duration(seconds)*time.Second {
+			t.Errorf("the file must be stable for %v, want %ds", got, seconds)
+		}
+		d.writeXML(seconds+1, 20)
+		d.checkHeld(src)
+	}
+}
+
+func TestHeldFileIsStaleWhileItIsUnchanged(t *testing.T) {
+	for _, claim := range []bool{false, true} {
+		d := doneFolder{newDisk(t), t}
+		src := d.location("*", func(l *files.Location) { l.Taking.Claim = claim })
+		d.upload(1, "a.ok", "a.pdf")
+		d.writeXML(10, 10)
+		d.deliver(src)
+		d.writeXML(20, 20)
+		for _, want := range []bool{false, true} {
+			d.list(src, 0)
+			omitted := slices.Collect(src.(sdk.Omitter).Omitted())
+			if slices.Contains(omitted, sdk.Omission{Name: "a.xml", Reason: leftout.StaleDone}) != want {
+				t.Errorf("claim %t: got %v, want stale to be %t", claim, omitted, want)
+			}
+		}
+		d.upload(2, "a.ok")
+		d.drain(src, 1)
+	}
 }

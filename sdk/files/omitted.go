@@ -87,10 +87,12 @@ func (f *Filter) kind(name, reason string) (same string, unwanted bool) {
 	case strings.HasPrefix(reason, "claimed under epoch"):
 		// A former owner stops within its lease, so if this persists, the ledger was rolled back.
 		return "claimed under a later epoch than the ledger's, which happens after a restore from backup; check the destination, then delete the file or restore its original name", false
+	case reason == reasonStaleDone, reason == reasonRewriting:
+		return reason, false
 	case reason == reasonHidden:
 		// The file may be a message that was hidden by accident, so it must not stay unnoticed.
 		return reason, false
-	case reason == reasonStaleDone, strings.Contains(reason, "cannot be read"), strings.HasPrefix(reason, "claimed under earlier settings"):
+	case strings.Contains(reason, "cannot be read"), strings.HasPrefix(reason, "claimed under earlier settings"):
 		return reason, false
 	}
 	return reason, true

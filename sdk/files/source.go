@@ -49,6 +49,9 @@ type Location struct {
 	// modified file can then have two versions with the same size and time, so an interrupted
 	// read is resumed only if stable_for rules that out.
 	TimePrecision time.Duration
+	// ChangeTime, if set, returns when a file was put in place, even if its writer preserved an older
+	// modification time. It returns the zero time if that is unknown. It is used for done files.
+	ChangeTime func(fs.FileInfo) time.Time
 	// Marker, if set, names a file that must exist in Directory. It guards against an unmounted
 	// file system.
 	Marker string
@@ -155,11 +158,13 @@ type listed struct {
 	at       string    // actual path, which differs if the file is claimed
 	size     int64     // -1 if unknown
 	modified time.Time // zero if unknown
+	changed  time.Time // see [Location.ChangeTime]; zero if unknown or not needed
 	coarse   bool      // modified is accurate only to the minute or day
 	stamp    uint64    // see [Stamped]; 0 if unknown
 	tag      string    // see [Tagged]
 	pending  bool      // see [sdk.Item]
 	held     bool      // its done file does not release it
+	trailing bool      // modified after its done file
 	// group is set if claiming or removing the file must delete a done file.
 	group *doneGroup
 }
@@ -471,6 +476,9 @@ func (s *source) stableFor(l listed) time.Duration {
 	stable := s.Taking.StableFor.D()
 	if l.coarse && stable > 0 {
 		stable = max(stable, minuteHold)
+	}
+	if l.trailing { // its done file does not show that it is complete
+		stable = max(stable, minTolerance)
 	}
 	if l.tag != "" && time.Since(l.modified) < 2*s.TimePrecision {
 		stable = max(stable, s.TimePrecision) // the next upload may have the same content and tag
