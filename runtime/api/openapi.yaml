@@ -4104,7 +4104,7 @@ components:
           description: '`unwanted` is true if the location''s filters exclude the items.'
         late:
           type: boolean
-          description: '`late` is true if the items have waited longer than attention_after, or repeatedly cannot be read.'
+          description: '`late` is true if the items have waited longer than attention_after, or are unlikely to move without an operator.'
       type: object
       required: [reason, count, names, since, unwanted, late]
       description: Left is a group of items that remain at the source for the same reason.

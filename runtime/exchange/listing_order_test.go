@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/testkit/race"
-	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/intake"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -50,7 +49,7 @@ func TestHeldBackItemBlocksItsLane(t *testing.T) {
 			leftOut := &adapterpb.LeftOut{Location: "in", Groups: []*adapterpb.LeftOut_Group{{Reason: c.reason, Count: 1}}}
 			e.Handle(s, &adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_LeftOut{LeftOut: leftOut}})
 			list("b1", []*adapterpb.Item{a1}, a2)
-			if got := backlogText(e); strings.Contains(got, apitypes.ReasonSuffixStray) != c.stray {
+			if got := backlogText(e); strings.Contains(got, "old and still not ready") != c.stray {
 				t.Errorf("%+v: the status shows %q", c, got)
 			}
 		}

@@ -1,19 +1,14 @@
 package view
 
 import (
-	"strings"
 	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
-	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
 	"github.com/fairlead-io/fairlead/runtime/expect"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
-
-// strayGrace allows for the done file of an upload that only looks old because its time was preserved.
-const strayGrace = 15 * time.Second
 
 // markOverdueItems counts a location's undelivered items and marks the overdue ones. Items that the
 // location's filters exclude count as overdue only if the location has never accepted any item.
@@ -22,10 +17,7 @@ func markOverdueItems(st *api.LocationStatus, l config.ReceiveLocation, taken bo
 	for i := range st.Left {
 		g := &st.Left[i]
 		after := time.Duration(l.Attention)
-		if strings.HasSuffix(g.Reason, apitypes.ReasonSuffixStray) {
-			after = min(after, strayGrace)
-		}
-		overdue := g.Late || now.Sub(g.Since) >= after // the owner marks the items that it cannot read
+		overdue := g.Late || now.Sub(g.Since) >= after // the owner marks the items that are stuck
 		ignored := g.Unwanted && (taken || st.Received > 0)
 		g.Late = after > 0 && overdue && !ignored
 	}

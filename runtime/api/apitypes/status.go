@@ -317,9 +317,6 @@ type LocationStatus struct {
 	Steps *StepsStatus `json:"steps,omitempty"`
 }
 
-// ReasonSuffixStray ends the reason of items that wait behind an abandoned one in an ordered location.
-const ReasonSuffixStray = ", which is old and still not ready; complete it, remove it or add it to exclude"
-
 // Left is a group of items that remain at the source for the same reason.
 type Left struct {
 	Reason string `json:"reason"`
@@ -329,7 +326,7 @@ type Left struct {
 	Since time.Time `json:"since"`
 	// Unwanted is true if the location's filters exclude the items.
 	Unwanted bool `json:"unwanted"`
-	// Late is true if the items have waited longer than attention_after, or repeatedly cannot be read.
+	// Late is true if the items have waited longer than attention_after, or are unlikely to move without an operator.
 	Late bool `json:"late"`
 }
 

@@ -30,6 +30,8 @@ type backlog struct {
 	// one group.
 	groups   map[string]*btree.BTreeG[*backlogItem]
 	reported []*adapterpb.LeftOut_Group
+	// staleDoneSince is since when every report has had a file with a stale done file.
+	staleDoneSince time.Time
 	// earlier holds the items that a previous owner saw and this one has not seen yet.
 	earlier map[string]time.Time
 	// unlisted holds the entries that the adapter excluded, by name.
@@ -137,7 +139,7 @@ func (l *backlog) summary() (all []apitypes.Left) {
 			if left.Names == nil {
 				left.Since = i.since.UTC()
 			}
-			left.Late = left.Late || i.isUnreadable()
+			left.Late = left.Late || l.isLate(i)
 			left.Names = append(left.Names, i.name)
 			return len(left.Names) < maxLeftNames
 		})
@@ -146,7 +148,9 @@ func (l *backlog) summary() (all []apitypes.Left) {
 		}
 	}
 	for _, g := range l.reported {
-		all = append(all, describeGroup(g))
+		left := describeGroup(g)
+		left.Late = l.isGroupLate(g)
+		all = append(all, left)
 	}
 	slices.SortFunc(all, func(a, b apitypes.Left) int { return cmp.Or(a.Since.Compare(b.Since), cmp.Compare(a.Reason, b.Reason)) })
 	return all

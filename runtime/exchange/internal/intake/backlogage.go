@@ -67,6 +67,7 @@ func (l *backlog) report(groups []*adapterpb.LeftOut_Group) {
 	}
 	maps.DeleteFunc(l.unlisted, func(_ string, e unlistedEntry) bool { return now.Sub(e.reportedAt) > unlistedFor })
 	l.reported = groups
+	l.noteStaleDone()
 }
 
 // Oldest returns up to maxWaiting entries that have been waiting since before the given time,

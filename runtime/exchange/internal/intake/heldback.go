@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
-	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -76,7 +75,10 @@ func (t *heldBack) firstListed(item place) int {
 	return first
 }
 
-const reasonSuffixNotReady = ", which is not ready yet"
+const (
+	reasonSuffixNotReady = ", which is not ready yet"
+	reasonSuffixStray    = ", which is old and still not ready; complete it, remove it or add it to exclude"
+)
 
 // strayAge is the time since its last modification after which a held item counts as abandoned.
 const strayAge = 10 * time.Minute
@@ -116,10 +118,10 @@ func (s *listing) waitsForHeld(item *adapterpb.Item, a items.Action) bool {
 	switch i := s.backlog.items[item.GetKey()]; {
 	case i == nil:
 	case s.order.stray[blocker]:
-		s.backlog.setReason(i, "held behind "+blocker+apitypes.ReasonSuffixStray)
+		s.backlog.setReason(i, "held behind "+blocker+reasonSuffixStray)
 	case blocker != "":
 		s.backlog.setReason(i, "held behind "+blocker+reasonSuffixNotReady)
-	case strings.HasSuffix(i.why, reasonSuffixNotReady), strings.HasSuffix(i.why, apitypes.ReasonSuffixStray):
+	case strings.HasSuffix(i.why, reasonSuffixNotReady), strings.HasSuffix(i.why, reasonSuffixStray):
 		s.backlog.setReason(i, "")
 	}
 	return blocker != ""
