@@ -18,6 +18,7 @@ const (
 	// A port checks its permissions more often while one is missing, so that the alert clears soon.
 	checkPermissionsEvery = time.Hour
 	recheckDeniedEvery    = 5 * time.Minute
+	recheckFailedEvery    = 30 * time.Second
 	permissionsTimeout    = time.Minute
 	leasePoll             = 250 * time.Millisecond
 )
@@ -52,7 +53,9 @@ func (k *sink) watchPermissions(ctx context.Context, warn func(string)) {
 			warn(warning)
 		}
 		wait := checkPermissionsEvery
-		if warning != "" {
+		if err != nil {
+			wait = recheckFailedEvery
+		} else if warning != "" {
 			wait = recheckDeniedEvery
 		}
 		if !pause.For(ctx, wait) {
@@ -85,10 +88,18 @@ func (k *sink) permissionChecks(ctx context.Context) []permissionCheck {
 		}},
 		permissionCheck{names.Parts, func() error {
 			_, err := k.store.Parts(ctx, u)
-			return err
+			return ignoreServerError(err)
 		}},
-		permissionCheck{names.Abort, func() error { return k.store.Abort(ctx, u) }},
+		permissionCheck{names.Abort, func() error { return ignoreServerError(k.store.Abort(ctx, u)) }},
 	)
+}
+
+// ignoreServerError allows for servers that fail on an upload ID that they have not issued.
+func ignoreServerError(err error) error {
+	if isServerError(err) {
+		return nil
+	}
+	return err
 }
 
 // checkPermissions returns a warning that names the missing permissions, or "".
@@ -100,8 +111,7 @@ func (k *sink) checkPermissions(ctx context.Context) (warning string, err error)
 		switch err := check.request(); {
 		case isDenied(err):
 			missing = append(missing, check.permission)
-		case isServerError(err): // some servers fail on an upload ID that they have not issued
-		case sdk.IsDisconnected(err) || sdk.IsUnanswered(err):
+		case sdk.IsDisconnected(outage(err)):
 			return "", err
 		}
 	}

@@ -276,3 +276,17 @@ func TestPermissionAlertClearsAfterAGrant(t *testing.T) {
 		ot.Equal(t, time.Since(granted), 5*time.Minute)
 	})
 }
+
+func TestPermissionsAreCheckedSoonAfterAnOutage(t *testing.T) {
+	for _, failure := range []error{errLost, response(http.StatusInternalServerError, 0)} {
+		withStore(t, func(t *testing.T, s *memStore) {
+			s.deny("Abort")
+			s.fail("Uploads", failure)
+			started := time.Now()
+			warned := make(chan bool)
+			go objects.WatchPermissions(t.Context(), newPort(t, s, nil), func(text string) { warned <- text != "" })
+			ot.Equal(t, <-warned, true)
+			ot.Equal(t, time.Since(started), 30*time.Second)
+		})
+	}
+}
