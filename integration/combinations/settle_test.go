@@ -306,7 +306,8 @@ func (r *run) settle() error {
 				return &violation{silent, fmt.Sprintf("%v has reached only %v; %s", in, r.placesWith(in), v)}, nil
 			}
 		}
-		if len(v.status.Attention) == 0 && v.suspended() > 0 {
+		hasAlert := slices.ContainsFunc(v.status.Attention, func(a api.Attention) bool { return a.Type != api.NoticeDeliveryInferred })
+		if !hasAlert && v.suspended() > 0 {
 			return &violation{silent, fmt.Sprintf("a message is suspended; %s", v)}, nil
 		}
 		return nil, nil

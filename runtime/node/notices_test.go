@@ -120,10 +120,11 @@ send_ports:
 	}
 
 	until(t, "the other node alerts", func() bool {
-		return slices.Equal(alertKeys(t, b, "port/"), []string{"port/erp/possible-duplicate", "port/erp/file-replaced", "port/mail/possible-duplicate"})
+		return slices.Equal(alertKeys(t, b, "port/"), []string{"port/erp/possible-duplicate", "port/erp/file-replaced", "port/mail/possible-duplicate", "port/mail/delivery-inferred"})
 	})
 	for _, want := range []string{
 		`fairlead_port_unacknowledged_notices{kind="possible-duplicate",port="erp"} 1`,
+		`fairlead_port_unacknowledged_notices{kind="delivery-inferred",port="mail"} 1`,
 		`fairlead_port_possible_duplicates_total{port="mail"} 0`,
 	} {
 		if !strings.Contains(metricsOf(t, b), want) {
@@ -133,7 +134,7 @@ send_ports:
 	if _, err := c.SetPort(t.Context(), "erp", api.PortAcknowledge); err != nil {
 		t.Fatal(err)
 	}
-	if got := alertKeys(t, a, "port/"); !slices.Equal(got, []string{"port/mail/possible-duplicate"}) {
+	if got := alertKeys(t, a, "port/"); !slices.Equal(got, []string{"port/mail/possible-duplicate", "port/mail/delivery-inferred"}) {
 		t.Errorf("alerts after acknowledging erp: %v", got)
 	}
 	wantListed(api.MessageFilter{Notice: api.NoticePossibleDuplicate, Port: "erp"}, idOf(1))

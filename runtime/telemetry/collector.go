@@ -47,6 +47,7 @@ func (c *collector) Collect(ch chan<- prometheus.Metric) {
 		out.add(portDuplicates, float64(n.Resent), n.Port)
 		out.add(portNotices, float64(n.PossibleDuplicates), n.Port, api.NoticePossibleDuplicate)
 		out.add(portNotices, float64(n.ReplacedFiles), n.Port, api.NoticeFileReplaced)
+		out.add(portNotices, float64(n.InferredDeliveries), n.Port, api.NoticeDeliveryInferred)
 	}
 	for _, a := range s.Adapters {
 		out.adapter(a)

@@ -150,7 +150,7 @@ var (
 	portDuplicates = counter("port_possible_duplicates_total",
 		"Messages that this node sent although the port may already have had them.", "port")
 	portNotices = gauge("port_unacknowledged_notices",
-		"Messages with an unacknowledged notice from the last 24 hours, by kind: possible-duplicate or file-replaced. Every node reports the same value.", "port", "kind")
+		"Messages with an unacknowledged notice from the last 24 hours, by kind: possible-duplicate, file-replaced or delivery-inferred. Every node reports the same value.", "port", "kind")
 
 	// An adapter chooses only a label's value, so its names cannot collide with a family.
 	adapterEvents = counter("adapter_events_total",

@@ -43,7 +43,7 @@ func busy() Snapshot {
 			{Host: "intake", Adapter: "redis", Endpoint: "supplier-orders", Receive: true, Name: "lag_seconds", Value: 1.5},
 		},
 		Ports:   []api.PortStatus{{Name: "erp", Sent: 811, Retrying: 4, Down: true}},
-		Notices: []NoticeSample{{Port: "erp", Resent: 3, PossibleDuplicates: 2, ReplacedFiles: 1}},
+		Notices: []NoticeSample{{Port: "erp", Resent: 3, PossibleDuplicates: 2, ReplacedFiles: 1, InferredDeliveries: 4}},
 		Missing: map[string]int{"supplier-orders": 1}, Concerns: []ConcernSample{{"port", "erp", 1}},
 		QueueServer:   &QueueServerSample{Running: true, Messages: 5000, Bytes: 1 << 20, MaxBytes: 10 << 30, Waiting: map[string]uint64{"orders": 12}},
 		LeaseRenewals: 1000, LeaseRenewalFailures: 2, LeaseLost: 1,

@@ -81,8 +81,8 @@ type NoticeSample struct {
 	Port string
 	// Resent counts this node's sends of messages that the port may already have had.
 	Resent uint64
-	// PossibleDuplicates and ReplacedFiles count the messages in the port's current alerts.
-	PossibleDuplicates, ReplacedFiles int
+	// PossibleDuplicates, ReplacedFiles and InferredDeliveries count the messages in the port's current alerts.
+	PossibleDuplicates, ReplacedFiles, InferredDeliveries int
 }
 
 // ConcernSample counts the open alerts for one object. It excludes planned alerts and those that

@@ -101,6 +101,9 @@ func noticeSample(p *api.PortStatus, resent uint64) telemetry.NoticeSample {
 	if p.ReplacedFiles != nil {
 		s.ReplacedFiles = p.ReplacedFiles.Messages
 	}
+	if p.InferredDeliveries != nil {
+		s.InferredDeliveries = p.InferredDeliveries.Messages
+	}
 	return s
 }
 

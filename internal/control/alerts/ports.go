@@ -70,8 +70,9 @@ func (l *list) notices(p *api.PortStatus) {
 			"check which files were lost and set if_exists or use unique names")
 	}
 	if n := p.InferredDeliveries; n != nil {
-		add(typeDeliveryInferred, api.NoticeDeliveryInferred, n, "has inferred the delivery of "+Count(n.Messages, "message"),
-			"check that a consumer took each one, and not a cleanup job")
+		add(typeDeliveryInferred, api.NoticeDeliveryInferred, n, "has probably delivered "+Count(n.Messages, "message")+", but could not confirm it after an interruption",
+			"this is normal if the receiver picks up files quickly, and delivery continues; "+
+				"if a person or a cleanup job removes temporary files or uploads there, have any missing messages sent again")
 	}
 	if n := p.LostResponses; n != nil {
 		add(typeResponseLost, api.NoticeResponseLost, n, "has lost the response to "+Count(n.Messages, "message"),
