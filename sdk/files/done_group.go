@@ -32,8 +32,6 @@ type doneGroup struct {
 	// mine, and others need a handover. held names the rest.
 	files, mine, others []listed
 	held                []string
-	// waiting names the held files that this location selects.
-	waiting []string
 	// unstable names the released files that have not passed stable_for and min_age.
 	unstable []string
 }
@@ -85,13 +83,17 @@ func (s *source) applyDoneFiles(ctx context.Context, dir string, entries []fs.Fi
 	for i := range selected {
 		switch l := &selected[i]; {
 		case l.group == nil && !l.claimed():
-			s.filter.Skip(l.name, s.filter.done.missing(path.Base(l.name)))
+			reason := s.filter.done.missing(path.Base(l.name))
+			if s.doneHistory.wasHeld(l.name) { // its done file was retired with a sibling
+				reason = s.doneHistory.hold(*l)
+			}
+			s.filter.Skip(l.name, reason)
 			l.pending = true
 		case s.Taking.AfterDelivery == AfterKeep && !s.env.Examining:
 			// Omitting a held file would erase the record of its delivery, so Open refuses it instead.
 			l.group = nil
 		case l.held:
-			s.filter.Skip(l.name, l.group.use.holdReason(*l))
+			s.filter.Skip(l.name, s.doneHistory.hold(*l))
 			l.pending = true
 		}
 	}
@@ -124,9 +126,6 @@ func (s *source) releaseFiles(g *doneGroup, selected map[string]*listed, now tim
 		switch {
 		case held:
 			g.held = append(g.held, l.name)
-			if inGroup {
-				g.waiting = append(g.waiting, l.name)
-			}
 		case inGroup:
 			g.mine = append(g.mine, l)
 		case own == nil && !l.claimed():

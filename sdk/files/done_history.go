@@ -13,6 +13,8 @@ import (
 type doneHistory struct {
 	// current is from the listing in progress, and previous from the last successful one.
 	current, previous map[string]*doneUse
+	// held and heldBefore have the held files of those two listings, by name.
+	held, heldBefore map[string]listed
 }
 
 // listed keeps the history of an entry that still exists, and reports whether it is a done file
@@ -36,14 +38,28 @@ func (h *doneHistory) useOf(done listed, kept bool) *doneUse {
 	if alike && !kept {
 		done.changed = was.done.changed // a chmod must not release a file that would then be removed
 	}
-	u := &doneUse{done: done, released: map[string]*releasedVersion{}, held: map[string]listed{}}
+	u := &doneUse{done: done, released: map[string]*releasedVersion{}}
 	h.current[done.name] = u
 	return u
 }
 
+// hold records a held file and returns why it waits. An upload in progress needs no early alert.
+func (h *doneHistory) hold(l listed) string {
+	h.held[l.name] = l
+	if was, known := h.heldBefore[l.name]; known && !was.sameVersion(l) {
+		return reasonRewriting
+	}
+	return reasonStaleDone
+}
+
+func (h *doneHistory) wasHeld(name string) bool {
+	_, held := h.heldBefore[name]
+	return held
+}
+
 // endListing forgets the done files that the listing did not have.
 func (h *doneHistory) endListing() {
-	*h = doneHistory{current: map[string]*doneUse{}, previous: h.current}
+	*h = doneHistory{current: map[string]*doneUse{}, previous: h.current, held: map[string]listed{}, heldBefore: h.held}
 }
 
 // doneUse is the history of one version of a done file.
@@ -51,8 +67,6 @@ type doneUse struct {
 	done listed
 	// retired means that the done file has been deleted or renamed, and stuck that it cannot be.
 	retired, stuck atomic.Bool
-	// held has the last version of each held file, by name. Only listings use it.
-	held map[string]listed
 
 	mu       sync.Mutex
 	released map[string]*releasedVersion // by listed path
@@ -71,16 +85,6 @@ func (u *doneUse) lag(l listed) time.Duration {
 		return l.modified.Truncate(time.Minute).Sub(written)
 	}
 	return l.modified.Sub(written)
-}
-
-// holdReason records a held file and returns why it waits. An upload in progress needs no early alert.
-func (u *doneUse) holdReason(l listed) string {
-	was, known := u.held[l.name]
-	u.held[l.name] = l
-	if known && !was.sameVersion(l) {
-		return reasonRewriting
-	}
-	return reasonStaleDone
 }
 
 // doneSlack is how long after its done file a write may still continue a version that was listed as

@@ -96,7 +96,7 @@ func (s *source) sweepDoneFile(ctx context.Context, g *doneGroup) {
 // retireDoneFile deletes or hands over the done file of taken files, unless the next upload has
 // rewritten it. The caller holds its lock.
 func (s *source) retireDoneFile(ctx context.Context, g *doneGroup) error {
-	if g.use.retired.Load() || g.holdsSibling() {
+	if g.use.retired.Load() {
 		return nil
 	}
 	tags, err := s.handoverTags(ctx, g)
@@ -133,13 +133,6 @@ func (s *source) retireDoneFile(ctx context.Context, g *doneGroup) error {
 		return fmt.Errorf("delete done file %q: %w", Text(g.done.name), err)
 	}
 	return nil
-}
-
-// holdsSibling reports whether a selected file is held, and is not the next upload of a taken one.
-// The done file then stays: without it, that file would pass for an upload in progress.
-func (g *doneGroup) holdsSibling() bool {
-	taken := slices.Collect(maps.Values(g.use.taken()))
-	return slices.ContainsFunc(g.waiting, func(name string) bool { return !slices.Contains(taken, name) })
 }
 
 // handoverTags identifies the files that other locations have yet to take.

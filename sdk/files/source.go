@@ -137,7 +137,7 @@ func NewSource(l Location, server FileSystem, env sdk.Env) (sdk.PolledSource, er
 		l.Keys.Version = versionText
 	}
 	s := &source{location: &location{Location: l, env: env, filter: filter, claims: NewClaims(env), reads: newReadCache()}, server: server}
-	s.doneHistory.current = map[string]*doneUse{}
+	s.doneHistory = doneHistory{current: map[string]*doneUse{}, held: map[string]listed{}}
 	s.claims.readsHandovers = filter.done != nil && filter.done.own
 	s.claims.consumesDone = l.Taking.Claim && s.claims.readsHandovers
 	if _, ok := server.(Sessions); ok {
@@ -391,8 +391,8 @@ func (s *source) sift(ctx context.Context, dir string, entries []fs.FileInfo, no
 	var possible []Name
 	infos := regular[:0]
 	for i, n := range s.filter.Sift(dir, names, s.claims) {
-		waitsInOrder := s.env.Ordered && lacksDoneFile(n.Rejected)
-		if n.Rejected == "" || waitsInOrder {
+		watched := lacksDoneFile(n.Rejected) && (s.env.Ordered || s.doneHistory.wasHeld(n.Path))
+		if n.Rejected == "" || watched {
 			possible, infos = append(possible, n), append(infos, regular[i])
 		} else if err := s.releaseClaim(ctx, n); err != nil {
 			s.filter.Skip(n.Path, "claimed under earlier settings, and the claim cannot be released; restore the file's original name manually")
