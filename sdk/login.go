@@ -22,8 +22,8 @@ type Account struct {
 // from a context that the SDK has passed to the adapter.
 //
 // After connect has returned a [LoginRefused] error, LogIn repeats that error without calling connect
-// for 2 minutes, then 15, then 30, or until an operator asks for a retry. Other errors are returned
-// unchanged. Calls for one account run one at a time, unless one has just succeeded.
+// for 15 seconds, then 2, 15 and 30 minutes, or until an operator asks for a retry. Other errors are
+// returned unchanged. Calls for one account run one at a time, unless one has just succeeded.
 func LogIn[T any](ctx context.Context, a Account, connect func(context.Context) (T, error)) (T, error) {
 	var conn T
 	state := logins.Inherited().Account(a.Server, a.User, a.Secret.Reveal(), a.Method)

@@ -38,8 +38,9 @@ func generateAccounts(seed uint64) scenario {
 	g.maybe(30, l, "ordered", true)
 	if seed%2 == 0 {
 		g.emit(event{Do: "one-session", At: account})
-	} else {
-		second["host"] = "second" // hosts share refused logins, but not connections
+	}
+	if seed%4 != 0 {
+		second["host"] = "second"
 	}
 	g.s.Deployment = clone(g.d)
 	events := []event{

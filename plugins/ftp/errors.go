@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net/textproto"
-	"regexp"
 	"strings"
 
 	ftpclient "github.com/jlaffaye/ftp"
@@ -91,19 +90,18 @@ func (f *serverFullError) Unwrap() error { return f.error }
 // Is implements the interface of [errors.Is].
 func (f *serverFullError) Is(target error) bool { return target == files.ErrTooManyClients }
 
-var (
-	clientLimitWords = regexp.MustCompile(`(?i)\b(too many|max|maximum|limit|already connected|try (again )?later)\b`)
-	failedLogins     = regexp.MustCompile(`(?i)fail|attempt|password|incorrect|locked`)
-)
-
 // anonymous is the user if none is set.
 const anonymous = "anonymous"
 
-// isServerFull reports whether a login was refused because of a client limit. RFC 959 has no
-// code for this; servers use 421 or 530.
-func isServerFull(text string) bool {
-	hintsAtLimit := clientLimitWords.MatchString(text) && !failedLogins.MatchString(text)
-	return hintsAtLimit || logins.SaysLimit(text)
+// isServerFull reports whether a connection was refused because of a client limit. RFC 959 has no
+// code for this. Servers use 421 or 530, and use both for a locked account too.
+func isServerFull(step string, code int, text string) bool {
+	if code == 0 {
+		return false
+	}
+	lockedOut := step == stepLogin && logins.BlamesAccount(text)
+	unavailable := code == ftpclient.StatusNotAvailable && !lockedOut
+	return unavailable || logins.SaysFull(text)
 }
 
 // connectError explains why connecting failed, and adds the remedy.
@@ -115,18 +113,15 @@ func (e *endpoint) connectError(step string, err error) error {
 		err = errors.New(hidden)
 	}
 	hint := netconf.Hint(err)
+	denied := code == ftpclient.StatusNotLoggedIn || code == ftpclient.StatusNotAvailable
 	switch {
 	case strings.Contains(text, "remote error: tls:"):
 		hint = e.refusedTLS(text)
-	case code == ftpclient.StatusNotAvailable,
-		// The library drops the code from the reply to USER.
-		isServerFull(text) && (code != 0 || step == stepLogin):
+	case isServerFull(step, code, text):
 		err = &serverFullError{err}
 		hint = "; the server is not accepting more clients; if this host opens too many connections, set connection_limit on all endpoints that use the server, or lower connections"
-	case code == ftpclient.StatusNotLoggedIn && step == stepLogin:
-		if !logins.SaysTemporary(text) {
-			err = sdk.LoginRefused(err)
-		}
+	case denied && step == stepLogin:
+		err = sdk.LoginRefused(err)
 		if hint = "; check user and password"; e.props.User == anonymous {
 			hint = "; the login was anonymous: set user and password"
 		}

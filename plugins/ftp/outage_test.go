@@ -139,7 +139,12 @@ func TestOnlyRejectedCredentialsPauseLogins(t *testing.T) {
 	for reply, want := range map[string]bool{
 		"530 Login incorrect.": true,
 		"530 Sorry, the maximum number of clients (1) for this user are already connected.": false,
-		"530 Temporary authentication failure":                                              false,
+		"530 Sorry, you have exceeded the number of connections.":                           false,
+		"530 Login failed. Please try again later.":                                         true,
+		"530 Your temporary password has expired":                                           true,
+		"530 Account temporarily suspended":                                                 true,
+		"530 Maximum login attempts exceeded":                                               true,
+		"421 Too many failed login attempts":                                                true,
 		"421 Service not available":                                                         false,
 	} {
 		s := startScripted(t, "SIZE", map[string]handler{"PASS": says(reply)})

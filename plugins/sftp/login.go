@@ -28,6 +28,15 @@ type loginAttempt struct {
 	rebooting bool
 }
 
+// notePassword counts a password. A banner before the first one is shown to every client, so it does
+// not explain why the password is refused.
+func (a *loginAttempt) notePassword() {
+	if a.passwords == 0 {
+		a.atLimit = false
+	}
+	a.passwords++
+}
+
 func (a *loginAttempt) noteBanner(text string) error {
 	a.atLimit = a.atLimit || connectionLimitText.MatchString(text)
 	a.rebooting = a.rebooting || rebootText.MatchString(text)

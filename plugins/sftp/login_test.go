@@ -271,3 +271,15 @@ func TestRebootDoesNotPauseLogins(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyBannerAfterPasswordNamesALimit(t *testing.T) {
+	var attempt loginAttempt
+	for _, want := range []bool{true, false} {
+		attempt.noteBanner("Too many connections")
+		attempt.notePassword()
+		err := new(endpoint).markRefusal(errors.New("ssh: unable to authenticate"), attempt)
+		if got := logins.IsRefused(err); got != want {
+			t.Errorf("after %d passwords: refused is %v, want %v", attempt.passwords, got, want)
+		}
+	}
+}

@@ -160,7 +160,7 @@ func (e *endpoint) methods(attempt *loginAttempt) (methods []ssh.AuthMethod, don
 	}
 	if password := e.props.Password.Reveal(); password != "" {
 		offer := func() (string, error) {
-			attempt.passwords++
+			attempt.notePassword()
 			return password, nil
 		}
 		methods = append(methods, ssh.PasswordCallback(offer), ssh.KeyboardInteractive(
@@ -173,7 +173,7 @@ func (e *endpoint) methods(attempt *loginAttempt) (methods []ssh.AuthMethod, don
 						return nil, fmt.Errorf("cannot answer the server's prompt %q: only a single password prompt is supported", questions[i])
 					}
 					answers[i] = password
-					attempt.passwords++
+					attempt.notePassword()
 				}
 				return answers, nil
 			}))

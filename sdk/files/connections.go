@@ -22,6 +22,10 @@ const (
 	idleTrusted = 5 * time.Second
 	// growthPause is how long a pool uses only its open connections after a failed dial.
 	growthPause = time.Minute
+	// sweepEvery is how often a pool checks its idle connections.
+	sweepEvery = time.Second
+	// idleWanted replaces Limits.Idle and sweepEvery while an endpoint of the node lacks a session.
+	idleWanted = 100 * time.Millisecond
 )
 
 // A server may still count a connection just after it was closed (vsftpd does until its process
@@ -86,6 +90,8 @@ type Connections struct {
 	// transfers is a semaphore of the same size for large transfers; see [admission].
 	transfers chan struct{}
 	account   *account
+	// login is the state that the pool shares with the other hosts of the node.
+	login logins.Account
 	// frugal makes operations fill the open connections before another is dialed. Servers that allow
 	// one login rely on that for ordered flows.
 	frugal atomic.Bool
@@ -110,7 +116,7 @@ type connection struct {
 	users            int
 	idle             time.Time // time of last use
 	dropped, evicted bool
-	lastOf           sdk.Account // set if its removal has emptied the pool
+	lastOf           logins.Account // set if its removal has emptied the pool
 }
 
 // NewConnections returns an empty pool. dial opens one connection and is subject to the timeout.
@@ -118,6 +124,7 @@ func NewConnections(dial func(context.Context) (FileSystem, error), l Limits) *C
 	l.Idle, l.CheckAfter = cmp.Or(l.Idle, idleMax), cmp.Or(l.CheckAfter, idleTrusted)
 	c := &Connections{dial: dial, limits: l, slots: make(chan struct{}, l.Connections*l.Shared)}
 	c.transfers = make(chan struct{}, cap(c.slots))
+	c.login = logins.Inherited().Account(l.Login.Server, l.Login.User, l.Login.Secret.Reveal(), l.Login.Method)
 	c.account = joinAccount(l.Account, c)
 	return c
 }
@@ -154,9 +161,17 @@ func (c *Connections) obtain(ctx context.Context, wait bool) (*connection, connS
 		if err == nil {
 			continue // another operation canceled its dial, which does not mean that the server is down
 		}
-		if !wait || !c.hasOpenConnection(ctx) {
+		if !wait {
 			return nil, is, err
 		}
+		if c.hasOpenConnection(ctx) {
+			continue
+		}
+		// Some servers refuse a second session just as they refuse a wrong password.
+		if errors.Is(err, ErrTooManyClients) || logins.IsRefused(err) {
+			c.login.WantSession()
+		}
+		return nil, is, err
 	}
 }
 
@@ -332,7 +347,7 @@ func (c *Connections) removeLocked(on *connection) bool {
 	c.all = slices.DeleteFunc(c.all, func(o *connection) bool { return o == on })
 	if len(c.all) == 0 {
 		c.dialFailedAt = time.Time{}
-		on.lastOf = c.limits.Login
+		on.lastOf = c.login
 	}
 	return true
 }
@@ -345,8 +360,7 @@ func (on *connection) end() {
 	}
 	if on.FileSystem != nil {
 		_ = on.FileSystem.Close()
-		a := on.lastOf
-		logins.Inherited().Account(a.Server, a.User, a.Secret.Reveal(), a.Method).LoggedOut(disconnectLag)
+		on.lastOf.LoggedOut(disconnectLag)
 	}
 }
 
@@ -355,7 +369,7 @@ func (c *Connections) leave(on *connection) {
 		on.users--
 		on.idle = time.Now()
 		if !c.closed && c.reaper == nil {
-			c.reaper = time.AfterFunc(c.limits.Idle, c.reap)
+			c.reaper = time.AfterFunc(idleWanted, c.reap)
 		}
 		c.removeIdleLocked(time.Time{})
 	})
@@ -367,11 +381,11 @@ func (c *Connections) CloseIdle() {
 	c.account.update(func() { c.removeIdleLocked(time.Now()) })
 }
 
-// removeIdleLocked removes the idle connections that have expired or were not used after broken.
-func (c *Connections) removeIdleLocked(broken time.Time) {
+// removeIdleLocked removes the idle connections that have expired or were not used after cutoff.
+func (c *Connections) removeIdleLocked(cutoff time.Time) {
 	for _, o := range slices.Backward(c.all) { // a removal moves only the later elements
 		retired := c.closed || c.isOld(o)
-		stale := time.Since(o.idle) >= c.limits.Idle || !o.idle.After(broken)
+		stale := time.Since(o.idle) >= c.limits.Idle || !o.idle.After(cutoff)
 		if unwanted := retired || stale; unwanted && o.users == 0 {
 			c.removeLocked(o)
 		}
@@ -379,13 +393,19 @@ func (c *Connections) removeIdleLocked(broken time.Time) {
 }
 
 // reap closes connections that were unused for too long. Otherwise they would stay open until the
-// next poll, which may be hours away.
+// next poll, which may be hours away, and could keep another host from logging in.
 func (c *Connections) reap() {
+	idle := c.limits.Idle
+	next := min(idle/4, sweepEvery)
+	if c.login.IsSessionWanted() {
+		idle = idleWanted
+		next = idleWanted
+	}
 	c.account.update(func() {
-		c.removeIdleLocked(time.Time{})
+		c.removeIdleLocked(time.Now().Add(-idle))
 		c.reaper = nil
 		if len(c.all) > 0 && !c.closed {
-			c.reaper = time.AfterFunc(c.limits.Idle/4, c.reap)
+			c.reaper = time.AfterFunc(next, c.reap)
 		}
 	})
 }

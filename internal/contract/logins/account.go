@@ -12,9 +12,9 @@ import (
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
 )
 
-// waits has the wait after each failed login. The first is short, because a server may refuse a
-// correct password while its directory service restarts.
-var waits = []time.Duration{2 * time.Minute, 15 * time.Minute, 30 * time.Minute}
+// waits has the wait after each failed login, and allows three in 15 minutes. The first are short,
+// because a server may refuse a correct password while it is full or its directory service restarts.
+var waits = []time.Duration{15 * time.Second, 2 * time.Minute, 15 * time.Minute, 30 * time.Minute}
 
 const (
 	// trustedFor is how long logins may run concurrently after one has succeeded.
@@ -23,6 +23,8 @@ const (
 	turnMax = 20 * time.Second
 	// turnCheck is the longest interval between tries for the lock.
 	turnCheck = 16 * time.Millisecond
+	// wantedFor is how long a request for a session lasts. It covers the backoff of the refused endpoint.
+	wantedFor = time.Minute
 	// causeMax limits the stored text of a refusal, in bytes.
 	causeMax = 1000
 )
@@ -85,8 +87,11 @@ func (a Account) Record(ctx context.Context, err error) error {
 		return r.explain(err, caller)
 	}
 	r.At = now.UnixMilli()
-	r.Failures += min(refused.failures, len(waits)-1) // a first refusal never gets the longest wait
-	r.Until = now.Add(waits[min(r.Failures, len(waits))-1]).UnixMilli()
+	cost := min(refused.failures, 2) // a first refusal never gets the longest wait
+	r.Failures += cost
+	// The next login may fail as often as this one, so it waits as long as its last failure would.
+	step := min(r.Failures+cost-1, len(waits))
+	r.Until = now.Add(waits[step-1]).UnixMilli()
 	r.Cause = fmt.Sprintf("%.*s", causeMax, err)
 	if failed := r.write(a.path); failed != nil {
 		return fmt.Errorf("%w; cannot pause logins, so the server may lock the account: %v", err, failed)
@@ -136,6 +141,19 @@ func (a Account) LoggedOut(lag time.Duration) {
 	r.Shortened = true
 	r.Until = min(r.Until, time.Now().Add(lag).UnixMilli())
 	_ = r.write(a.path) // the full wait then applies
+}
+
+// WantSession asks the node's endpoints to close their idle sessions, because the server has left the
+// caller without one.
+func (a Account) WantSession() {
+	if a.path != "" {
+		_ = record{At: time.Now().UnixMilli()}.write(a.path + ".wanted") // the next refusal asks again
+	}
+}
+
+// IsSessionWanted reports whether an endpoint has recently called [Account.WantSession].
+func (a Account) IsSessionWanted() bool {
+	return a.path != "" && time.Since(time.UnixMilli(read(a.path+".wanted").At)).Abs() < wantedFor
 }
 
 func (r record) isTrusted() bool {

@@ -48,7 +48,7 @@ func (s *server) wantLogins(t *testing.T, want int32) {
 }
 
 func TestExpiredPasswordFailsAtMostThreeTimesIn15Minutes(t *testing.T) {
-	for methods, want := range map[int]int32{1: 2, 2: 1, 3: 1} {
+	for methods, want := range map[int]int32{1: 3, 2: 1, 3: 1} {
 		withServer(t, nil, func(t *testing.T, s *server) {
 			s.logIn("old")
 			s.logins.Store(0)
@@ -74,7 +74,7 @@ func TestWaitEndsForNewSecretOrOperator(t *testing.T) {
 		s.store.RequestRetry("unrelated")
 		err := s.logIn("old")
 		s.wantLogins(t, 1)
-		for _, want := range []string{"530 Login incorrect", "until 00:02:01 UTC", "fairlead port start out"} {
+		for _, want := range []string{"530 Login incorrect", "until 00:00:16 UTC", "fairlead port start out"} {
 			if !strings.Contains(err.Error(), want) {
 				t.Errorf("%q lacks %q", err, want)
 			}
@@ -106,28 +106,30 @@ func TestLogoutShortensOnlyOneWait(t *testing.T) {
 	})
 }
 
-func TestSaysTemporary(t *testing.T) {
+func TestSaysFull(t *testing.T) {
 	for reply, want := range map[string]bool{
 		"Login incorrect.":                                       false,
 		"Account temporarily locked":                             false,
 		"Too many failed logins for this user, try again later":  false,
-		"Temporary authentication failure":                       true,
+		"Login failed. Please try again later.":                  false,
+		"Account temporarily suspended":                          false,
+		"Please try again later":                                 true,
+		"Sorry, you have exceeded the number of connections.":    true,
 		"Login failed: maximum number of connections is reached": true,
 		"Login failed: session limit reached":                    true,
 		"Concurrent logins are not allowed":                      true,
-		"Server is shutting down":                                true,
 		"Your temporary password has expired":                    false,
 		"Maximum login attempts exceeded for user":               false,
 		"User is already logged in":                              true,
 	} {
-		if got := SaysTemporary(reply); got != want {
+		if got := SaysFull(reply); got != want {
 			t.Errorf("%q: got %v, want %v", reply, got, want)
 		}
 	}
 }
 
 func TestOneFaultDoesNotCauseTheLongestWait(t *testing.T) {
-	for methods, wait := range map[int]time.Duration{1: waits[0], 3: waits[1]} {
+	for methods, wait := range map[int]time.Duration{1: waits[0], 3: waits[2]} {
 		withServer(t, nil, func(t *testing.T, s *server) {
 			for range 4 { // overlapping logins
 				s.account("right").Record(t.Context(), Refused(errWrong, methods))

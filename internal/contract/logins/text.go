@@ -5,32 +5,28 @@ import (
 	"sync"
 )
 
-// The patterns are compiled on first use, because every adapter links this package.
+// A negative reply to a password is a failed login, unless its code is temporary. The text matters only
+// because FTP and mail servers have no reliable code for a full server or a locked account.
 var (
-	temporaryText = sync.OnceValue(func() *regexp.Regexp {
-		return regexp.MustCompile(`(?i)temporar|try (again )?later|unavailable|maintenance|internal (server )?error|` +
-			`(starting|booting) up|(shutting|going) down|restarting|not ready|\bbusy\b`)
-	})
-	limitText = sync.OnceValue(func() *regexp.Regexp {
-		return regexp.MustCompile(`(?i)already (logged|connected|in use)|(connection|session|client|user)s? limit|` +
-			`(concurrent|simultaneous|another) (log[io]n|connection|session)|` +
-			`(too many|\bmax|maximum|only one)\b.{0,30}\b(connection|session|client|user)`)
-	})
-	lockoutText = sync.OnceValue(func() *regexp.Regexp {
-		return regexp.MustCompile(`(?i)\b(account|user)\b.{0,30}\b(b?locked|disabled)|password.{0,20}expired|` +
-			`(too many|\bmax|maximum) (\w+ ){0,3}(fail|attempts)`)
-	})
+	sessionLimitText = pattern(`already (logged|connected|in use)|(connection|session|client|user)s? limit|` +
+		`(concurrent|simultaneous|another) (log[io]n|connection|session)|` +
+		`(too many|\bmax|maximum|only one|number of|no more) (\S+ )?(connections?|sessions?|clients?|users)\b`)
+	busyText  = pattern(`\b(too many|max|maximum|limit|exceeded|busy|later)\b`)
+	blameText = pattern(`(log[io]n|authentication) failed|failed (log|auth)|` +
+		`\b(failures|attempts|password|incorrect|invalid|b?locked|banned|suspended|disabled)\b`)
 )
 
-// SaysTemporary reports whether a reply to a login names a limit or a passing fault. Many servers
-// send those with the code for a wrong password. A temporary lockout does not count, because further
-// logins prolong it.
-func SaysTemporary(reply string) bool {
-	passing := temporaryText().MatchString(reply) && !lockoutText().MatchString(reply)
-	return passing || SaysLimit(reply)
+// pattern compiles on first use, because every adapter links this package.
+func pattern(expr string) func() *regexp.Regexp {
+	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile("(?i)" + expr) })
 }
 
-// SaysLimit reports whether a reply to a login names a limit on sessions.
-func SaysLimit(reply string) bool {
-	return limitText().MatchString(reply) && !lockoutText().MatchString(reply)
+// SaysFull reports whether a reply to a login names a limit on sessions, or says only that the server
+// is busy.
+func SaysFull(reply string) bool {
+	onlyBusy := busyText().MatchString(reply) && !BlamesAccount(reply)
+	return onlyBusy || sessionLimitText().MatchString(reply)
 }
+
+// BlamesAccount reports whether a reply names failed logins, the credentials or a lockout.
+func BlamesAccount(reply string) bool { return blameText().MatchString(reply) }

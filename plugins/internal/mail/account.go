@@ -14,9 +14,10 @@ func (s Server) Account(ports Ports, auth string) sdk.Account {
 	return sdk.Account{Server: s.Address, User: s.User, Secret: s.Password, Method: fmt.Sprintln(ports, auth, s.TLS, s.ClientCertificate)}
 }
 
-// MarkRefusal marks a negative reply to a login as a refusal, unless its text says that it is temporary.
+// MarkRefusal marks a negative reply to a login as a refusal, unless it says that the server is full.
+// The caller has ruled out the temporary codes of its protocol.
 func MarkRefusal(err error) error {
-	if logins.SaysTemporary(err.Error()) || IsOverload(err.Error()) {
+	if logins.SaysFull(err.Error()) || IsOverload(err.Error()) {
 		return err
 	}
 	return logins.Refused(err, 1)

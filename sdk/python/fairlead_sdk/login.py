@@ -16,7 +16,7 @@ from .properties import Secret
 
 T = TypeVar("T")
 
-_WAIT_MINUTES = (2, 15, 30)  # after each failed login
+_WAIT_SECONDS = (15, 2 * 60, 15 * 60, 30 * 60)  # after each failed login
 _TRUSTED_MS = 1000  # how long logins may run concurrently after one has succeeded
 _TURN_MAX = 20.0  # the longest wait for another login, which may hang
 _CAUSE_MAX = 1000
@@ -26,7 +26,7 @@ def log_in(env: Env, server: str, user: str, secret: Secret, connect: Callable[[
     """Calls connect, which dials and logs in, and returns its result.
 
     After connect has raised LoginRefused, every endpoint on the node with these credentials gets that
-    error without a login for 2 minutes, then 15, then 30, or until an operator asks for a retry.
+    error without a login for 15 seconds, then 2, 15 and 30 minutes, or until an operator asks for a retry.
     """
     if not os.environ.get("FAIRLEAD_LOGINS") or not secret.reveal():
         return connect()
@@ -42,8 +42,8 @@ def log_in(env: Env, server: str, user: str, secret: Secret, connect: Callable[[
             if _must_wait(last, env):  # overlapping logins count as one
                 raise _explain(last, env) from err
             failures = last["failures"] + 1
-            minutes = _WAIT_MINUTES[min(failures, len(_WAIT_MINUTES)) - 1]
-            record = {"at": _now(), "failures": failures, "until": _now() + minutes * 60_000, "cause": str(err)[:_CAUSE_MAX]}
+            seconds = _WAIT_SECONDS[min(failures, len(_WAIT_SECONDS)) - 1]
+            record = {"at": _now(), "failures": failures, "until": _now() + seconds * 1000, "cause": str(err)[:_CAUSE_MAX]}
             try:
                 _write(path, record)
             except OSError as failed:
