@@ -65,25 +65,28 @@ func (e *Exchange) SetRestored(location, reason string) {
 // Adopt marks every item currently at a location's source as delivered, and calls done once that
 // is committed. The location must be held by SetRestored. Only the first call has an effect.
 func (e *Exchange) Adopt(location string, done func(context.Context)) {
-	e.release(location, (*releaser).adopt, done)
+	e.release(location, func(ctx context.Context, r *releaser) {
+		if r.adopt(ctx) {
+			done(ctx)
+		}
+	})
 }
 
 // Skip is like Adopt, but the items are never removed from their source. It waits for a listing
-// that ends before until, which a later call may extend.
-func (e *Exchange) Skip(location string, until time.Time, done func(context.Context)) {
-	if r := e.receivers.get(location); r != nil {
-		r.releaser.skipUntilMs.Store(until.UnixMilli())
-	}
-	e.release(location, (*releaser).skip, done)
+// that ends before until, which a later call may extend. done gets a description of the items
+// that were not skipped.
+func (e *Exchange) Skip(location string, until time.Time, done func(ctx context.Context, notSkipped string)) {
+	e.update(location, func(m *intake.Machine) { m.Holds.SkipUntil(until) })
+	e.release(location, func(ctx context.Context, r *releaser) {
+		if notSkipped, ok := r.skip(ctx); ok {
+			done(ctx, notSkipped)
+		}
+	})
 }
 
-func (e *Exchange) release(location string, record func(*releaser, context.Context) bool, done func(context.Context)) {
+func (e *Exchange) release(location string, run func(context.Context, *releaser)) {
 	if r := e.receivers.get(location); r != nil && !r.releaser.adopting.Swap(true) {
-		r.tasks.start(func(ctx context.Context) {
-			if record(r.releaser, ctx) {
-				done(ctx)
-			}
-		})
+		r.tasks.start(func(ctx context.Context) { run(ctx, r.releaser) })
 	}
 }
 

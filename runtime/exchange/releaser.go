@@ -28,6 +28,8 @@ const (
 	openPause = 100 * time.Millisecond
 	// adoptPause is the time between listings while items are not stable enough to adopt.
 	adoptPause = time.Second
+	// omissionsWait limits the wait for an adapter's report of the entries that it did not list.
+	omissionsWait = 5 * time.Second
 )
 
 // errNotHeld is returned by a survey of a location that has been released.
@@ -42,9 +44,8 @@ type releaser struct {
 	idle    *idleItems
 	log     *slog.Logger
 
-	adopting    atomic.Bool
-	skipUntilMs atomic.Int64
-	watchers    sync.Map // channels of capacity 1 that each receive the next complete listing
+	adopting atomic.Bool
+	watchers sync.Map // channels of capacity 1 that each receive the next complete listing
 }
 
 // surveyed passes a complete listing to the watchers. It does not block.
@@ -131,26 +132,45 @@ func (r *releaser) preview(ctx context.Context, location string) (*apitypes.Rele
 // adopt marks the items at the source as delivered.
 func (r *releaser) adopt(ctx context.Context) bool {
 	listed, err := r.survey(ctx)
-	return err == nil && r.commitAll(ctx, listed, false)
-}
-
-// skip marks the items at the source as skipped.
-func (r *releaser) skip(ctx context.Context) bool {
-	listed, err := r.timelyListing(ctx)
 	if err != nil {
 		return false
+	}
+	_, ok := r.commitAll(ctx, listed, false)
+	return ok
+}
+
+// skip marks the items at the source as skipped, and describes those that were not ready. No other
+// system is known to have processed these, so skipping them could lose them.
+func (r *releaser) skip(ctx context.Context) (notSkipped string, ok bool) {
+	listed, err := r.timelyListing(ctx)
+	if err != nil {
+		return "", false
 	}
 	// A source that expects its items to be settled, such as a cursor, could stall behind them.
 	if slices.ContainsFunc(listed, func(i intake.SourceItem) bool { return !i.StaysAtSource }) {
 		r.log.Error("location stays held: start: new requires a location that keeps all items after delivery")
-		return false
+		r.intake.do(func(m *intake.Machine) {
+			m.Holds.RefuseSkip("it removes items after delivery, so change it to keep them")
+		})
+		return "", false
 	}
-	return r.commitAll(ctx, listed, true)
+	if listed, ok = r.commitAll(ctx, listed, true); !ok {
+		return "", false
+	}
+	// An adapter reports what a listing omits after that listing, and before the next one.
+	wait, cancel := context.WithTimeout(ctx, omissionsWait)
+	defer cancel()
+	if next, err := r.nextListing(wait); err == nil {
+		listed = next
+	}
+	return ask(r.intake, func(m *intake.Machine) string { return m.DescribeUnskipped(listed) }), ctx.Err() == nil
 }
 
 // timelyListing returns the next listing that ends while the decision to skip is valid.
 func (r *releaser) timelyListing(ctx context.Context) ([]intake.SourceItem, error) {
-	expired := func() bool { return time.Now().UnixMilli() > r.skipUntilMs.Load() }
+	expired := func() bool {
+		return !ask(r.intake, func(m *intake.Machine) bool { return m.Holds.MaySkip() })
+	}
 	for {
 		for expired() && r.isHeld() {
 			if !pause.For(ctx, relistInterval) {
@@ -169,12 +189,13 @@ func (r *releaser) unskipped(listed []intake.SourceItem) []intake.SourceItem {
 	return r.intake.lock().Fates.Unskipped(listed)
 }
 
-// commitAll returns false if ctx is done or the location is released before everything is committed.
+// commitAll returns the last listing, or false if ctx is done or the location is released
+// before everything is committed.
 //
 // The first listing determines which items are adopted. Unstable items are adopted once they
 // become stable. An item whose key changes in the meantime is still being written, so it counts
 // as new.
-func (r *releaser) commitAll(ctx context.Context, listed []intake.SourceItem, skip bool) bool {
+func (r *releaser) commitAll(ctx context.Context, listed []intake.SourceItem, skip bool) ([]intake.SourceItem, bool) {
 	remaining := r.undecided
 	if skip {
 		remaining = r.unskipped
@@ -202,8 +223,8 @@ func (r *releaser) commitAll(ctx context.Context, listed []intake.SourceItem, sk
 			r.idle.commit(ctx, group)
 		}
 		if !unstable || !pause.For(ctx, adoptPause) {
-			return ctx.Err() == nil
+			return listed, ctx.Err() == nil
 		}
 	}
-	return false
+	return nil, false
 }

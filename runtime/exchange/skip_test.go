@@ -17,10 +17,12 @@ func TestLateListingIsSkippedOnlyAfterANewDecision(t *testing.T) {
 		e.SetRestored("in", "starting")
 		var finished atomic.Bool
 		for _, window := range []time.Duration{-time.Second, time.Minute} {
-			e.Skip("in", time.Now().Add(window), func(context.Context) { finished.Store(true) })
+			e.Skip("in", time.Now().Add(window), func(context.Context, string) { finished.Store(true) })
 			time.Sleep(2 * relistInterval)
-			s.list()
-			waitIdle()
+			for range 2 {
+				s.list()
+				waitIdle()
+			}
 			if got, want := finished.Load(), window > 0; got != want {
 				t.Errorf("with %v left, finished is %v, want %v", window, got, want)
 			}

@@ -65,7 +65,7 @@ func (m *Machine) releaseLocation(o *pb.ReleaseLocation) error {
 		}
 		text := "existing items were marked as delivered"
 		if h.GetStart() {
-			text = m.skippedText(o.GetRecord())
+			text = m.skippedText(o)
 		}
 		delete(m.s.Held, o.GetRecord())
 		m.event(&pb.Event{Kind: "location-released", GapMs: -1, Text: m.locationOf(o.GetRecord()) + ": " + text})

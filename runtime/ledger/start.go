@@ -81,13 +81,17 @@ func (m *Machine) holdForStart(holds map[string]*pb.Hold) {
 	}
 }
 
-// skippedText reports the items that all owners of a record have skipped.
-func (m *Machine) skippedText(record string) string {
+// skippedText reports the items that all owners of a record have skipped, and those that remain.
+func (m *Machine) skippedText(o *pb.ReleaseLocation) string {
 	skipped := 0
-	for _, f := range m.s.Locations[record].GetFates() {
+	for _, f := range m.s.Locations[o.GetRecord()].GetFates() {
 		if IsSkipped(f) {
 			skipped++
 		}
 	}
-	return fmt.Sprintf("skipped %s because of start: new", countOf(skipped, "existing item"))
+	text := fmt.Sprintf("skipped %s because of start: new", countOf(skipped, "existing item"))
+	if rest := o.GetNotSkipped(); rest != "" {
+		text += "; not skipped, and will be delivered when ready: " + rest
+	}
+	return text
 }

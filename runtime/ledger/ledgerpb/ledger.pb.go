@@ -5548,8 +5548,10 @@ type ReleaseLocation struct {
 	Location string                 `protobuf:"bytes,1,opt,name=location,proto3" json:"location,omitempty"`
 	// Treat the items now at the source as delivered. The hold then lasts until the owner has
 	// recorded them, which it reports with record set. Otherwise, unknown items are treated as new.
-	Delivered     bool   `protobuf:"varint,2,opt,name=delivered,proto3" json:"delivered,omitempty"`
-	Record        string `protobuf:"bytes,3,opt,name=record,proto3" json:"record,omitempty"`
+	Delivered bool   `protobuf:"varint,2,opt,name=delivered,proto3" json:"delivered,omitempty"`
+	Record    string `protobuf:"bytes,3,opt,name=record,proto3" json:"record,omitempty"`
+	// Since version 7: describes the items that start: new found but did not skip, for the event.
+	NotSkipped    string `protobuf:"bytes,4,opt,name=not_skipped,json=notSkipped,proto3" json:"not_skipped,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5601,6 +5603,13 @@ func (x *ReleaseLocation) GetDelivered() bool {
 func (x *ReleaseLocation) GetRecord() string {
 	if x != nil {
 		return x.Record
+	}
+	return ""
+}
+
+func (x *ReleaseLocation) GetNotSkipped() string {
+	if x != nil {
+		return x.NotSkipped
 	}
 	return ""
 }
@@ -10043,11 +10052,13 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\vSetEndpoint\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\areceive\x18\x02 \x01(\bR\areceive\x12\x18\n" +
-	"\astopped\x18\x03 \x01(\bR\astopped\"c\n" +
+	"\astopped\x18\x03 \x01(\bR\astopped\"\x84\x01\n" +
 	"\x0fReleaseLocation\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12\x1c\n" +
 	"\tdelivered\x18\x02 \x01(\bR\tdelivered\x12\x16\n" +
-	"\x06record\x18\x03 \x01(\tR\x06record\"\x98\x01\n" +
+	"\x06record\x18\x03 \x01(\tR\x06record\x12\x1f\n" +
+	"\vnot_skipped\x18\x04 \x01(\tR\n" +
+	"notSkipped\"\x98\x01\n" +
 	"\x04Hold\x12\x1b\n" +
 	"\tbackup_ms\x18\x01 \x01(\x03R\bbackupMs\x12\x1c\n" +
 	"\tdelivered\x18\x02 \x01(\bR\tdelivered\x12\x1b\n" +

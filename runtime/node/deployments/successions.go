@@ -19,6 +19,7 @@ func (e *redeployment) starts(s *pb.State, holds map[string]*pb.Hold) (effects [
 		h := holds[name]
 		if h.GetDelivered() {
 			effects = append(effects, fmt.Sprintf("location %s skips the items that are now at its source, because of start: new; "+
+				"items that are not ready yet, such as files younger than min_age, will be delivered; "+
 				"it stays held unless it keeps its items after delivery", name))
 			continue
 		}

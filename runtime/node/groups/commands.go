@@ -91,12 +91,12 @@ func (g *group) followCommands(ctx context.Context, locations []exchange.Locatio
 				g.exchange.SetRestored(name, ledger.HeldText(name, h))
 			}
 			for _, l := range locations {
-				done := func(ctx context.Context) { g.endHold(ctx, cmp.Or(l.Record, l.Name)) }
+				done := func(ctx context.Context, notSkipped string) { g.endHold(ctx, cmp.Or(l.Record, l.Name), notSkipped) }
 				switch h := held[l.Name]; {
 				case h.GetStart(): // a hold that waits for an operator has a deadline of 0, so nothing is skipped
 					g.exchange.Skip(l.Name, time.UnixMilli(h.GetSkipUntilMs()), done)
 				case h.GetDelivered():
-					g.exchange.Adopt(l.Name, done)
+					g.exchange.Adopt(l.Name, func(ctx context.Context) { done(ctx, "") })
 				}
 			}
 			for name, since := range since {

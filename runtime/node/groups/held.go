@@ -20,8 +20,8 @@ const (
 
 // endHold releases a held record after the items at its source were marked as delivered. It
 // retries until ctx is done.
-func (gs *Groups) endHold(ctx context.Context, record string) {
-	c := &pb.ReleaseLocation{Record: record}
+func (gs *Groups) endHold(ctx context.Context, record, notSkipped string) {
+	c := &pb.ReleaseLocation{Record: record, NotSkipped: notSkipped}
 	for {
 		attempt, cancel := context.WithTimeout(ctx, endHoldWithin)
 		err := gs.cfg.Peers.Propose(attempt, &pb.Command{Kind: &pb.Command_ReleaseLocation{ReleaseLocation: c}})

@@ -3,6 +3,7 @@ package intake
 import (
 	"cmp"
 	"fmt"
+	"time"
 )
 
 // holds has the reasons why a location may not pick up items.
@@ -15,6 +16,9 @@ type holds struct {
 	draining bool
 	heldFor  string
 	restored string
+
+	skipUntil   time.Time // when the decision to skip the existing items expires
+	skipRefusal string    // why they cannot be skipped
 }
 
 // reason returns why the location is held, or "". A stop by an operator is not a hold.
@@ -31,7 +35,26 @@ func (h *holds) Hold(reason string) {
 // SetRestored is Hold for a hold in the ledger, as after a restore. Listings then cause a Surveyed effect.
 func (h *holds) SetRestored(reason string) {
 	h.restored = reason
+	if reason == "" {
+		h.skipUntil = time.Time{}
+		h.skipRefusal = ""
+	}
 	h.emit(Reschedule{})
+}
+
+// SkipUntil allows the existing items to be skipped until a deadline.
+func (h *holds) SkipUntil(deadline time.Time) { h.skipUntil = deadline }
+
+// RefuseSkip records why the existing items cannot be skipped.
+func (h *holds) RefuseSkip(reason string) { h.skipRefusal = reason }
+
+// MaySkip reports whether the decision to skip the existing items is still valid.
+func (h *holds) MaySkip() bool { return !h.cfg.Now().After(h.skipUntil) }
+
+// isSkipping reports whether the hold ends without an operator once the source has been listed.
+func (h *holds) isSkipping() bool {
+	possible := h.skipRefusal == "" && !h.source.pushed
+	return possible && h.IsRestored() && h.MaySkip()
 }
 
 // SetStopped stops or starts the location at an operator's request.

@@ -1,8 +1,10 @@
 package intake
 
 import (
+	"fmt"
 	"strings"
 
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 )
 
@@ -36,6 +38,28 @@ func (t *fateTable) Unskipped(listed []SourceItem) (unskipped []SourceItem) {
 		}
 	}
 	return unskipped
+}
+
+// DescribeUnskipped counts and names the items that the location will deliver once it is released:
+// those that the adapter does not list yet, and the listed ones that were not skipped.
+func (m *Machine) DescribeUnskipped(listed []SourceItem) string {
+	groups := m.Backlog.LeftOut()
+	if late := m.Fates.Unskipped(listed); len(late) > 0 {
+		g := apitypes.Left{Count: len(late), Reason: "added, changed or ready only after the first listing"}
+		for _, item := range late[:min(len(late), maxLeftNames)] {
+			g.Names = append(g.Names, item.Name)
+		}
+		groups = append(groups, g)
+	}
+	texts := make([]string, len(groups))
+	for i, g := range groups {
+		names := strings.Join(g.Names, ", ")
+		if g.Count > len(g.Names) {
+			names += ", ..."
+		}
+		texts[i] = fmt.Sprintf("%d (%s) %s", g.Count, names, g.Reason)
+	}
+	return strings.Join(texts, "; ")
 }
 
 // FateKey returns the key under which the item is adopted.

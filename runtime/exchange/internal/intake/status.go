@@ -112,6 +112,8 @@ func (m *Machine) Status() apitypes.LocationStatus {
 		s.LastError = lastError
 	}
 	switch held := m.Holds.reason(); {
+	case m.Holds.IsRestored():
+		s.State, s.LastError = m.describeHold()
 	case held != "":
 		s.State = "stopped"
 		s.LastError = held
@@ -125,6 +127,24 @@ func (m *Machine) Status() apitypes.LocationStatus {
 		s.State = "idle" // waiting for its next scheduled poll
 	}
 	return s
+}
+
+// describeHold returns the state and the error of a location that is held in the ledger.
+func (m *Machine) describeHold() (state, lastError string) {
+	h := m.Holds
+	problem := cmp.Or(h.skipRefusal, m.Progress.lastError)
+	switch {
+	case !h.isSkipping() && problem != "":
+		return "stopped", problem + "; " + h.restored
+	case !h.isSkipping():
+		return "stopped", h.restored
+	case !m.Source.attached || h.stopped:
+		return "stopped", problem
+	case problem != "":
+		deadline := h.skipUntil.UTC().Format(time.RFC3339)
+		return "backing-off", problem + "; start: new skips the existing items if this is fixed by " + deadline
+	}
+	return "polling", "start: new is recording the existing items"
 }
 
 // settling returns the number of delivered items that the source has yet to remove.
