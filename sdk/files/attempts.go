@@ -36,7 +36,8 @@ func (k *sink) temporarySidecar(id string) string {
 // cleanUp makes a brief attempt to remove the temporary file of an upload whose connection
 // broke. It applies only when all attempts share one name, because other names need a listing to
 // find. If it fails, the next attempt overwrites the file.
-func (k *sink) cleanUp(ctx context.Context, at place, id string) {
+func (k *sink) cleanUp(ctx context.Context, at place, m *sdk.Message) {
+	id := m.DeliveryID()
 	removable := k.OneTemporary && !k.Resume && k.hasLeftovers(id)
 	if !removable || ctx.Err() != nil {
 		return
@@ -52,7 +53,8 @@ func (k *sink) cleanUp(ctx context.Context, at place, id string) {
 			return
 		}
 	}
-	if k.removeSharedStaging(ctx, at, id, false) == nil {
+	inBatch := m.Marker() != "" // then the staged file has no marker of its own
+	if k.removeSharedStaging(ctx, at, id, inBatch) == nil {
 		k.setLeftovers(id, false)
 	}
 }

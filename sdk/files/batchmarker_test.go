@@ -113,3 +113,22 @@ func TestOverlappingRemovalsOfAMarkerDoNotPauseUploads(t *testing.T) {
 	}
 	mustStage(t, k, newMessage(t, "order"))
 }
+
+func TestBrokenUploadInABatchIsRemoved(t *testing.T) {
+	p := &process{memory: newMemory(), intercept: func(call, _ string, do func() error) error {
+		if call == "write" {
+			return errBroke
+		}
+		return do()
+	}}
+	k := p.open(t, files.Port{OneTemporary: true}).(sdk.BatchStager)
+	m := newMessage(t, "order")
+	m.SetMarker(newMessage(t, "").ID)
+	if err := k.Mark(t.Context(), m.Marker()); err != nil {
+		t.Fatal(err)
+	}
+	want := p.names()
+	if _, err := k.Stage(t.Context(), m); err == nil || !slices.Equal(p.names(), want) {
+		t.Errorf("error %v left %q, want only the batch's marker", err, p.names())
+	}
+}

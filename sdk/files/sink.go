@@ -211,7 +211,7 @@ func (k *sink) attempt(ctx context.Context, m *sdk.Message, do func(k *sink, at 
 		return !isInDoubt(err), k.isolate(ctx, at, err)
 	})
 	if err != nil && !isInDoubt(err) {
-		k.cleanUp(ctx, at, m.DeliveryID())
+		k.cleanUp(ctx, at, m)
 	}
 	return err
 }
