@@ -34,16 +34,23 @@ func classify(err error) error {
 	return files.Refused(err)
 }
 
-// classifyTransfer is classify for uploads. An aborted transfer uses up an attempt, because the
-// file may be the cause.
+// classifyTransfer is classify for uploads. A failed write is an outage. Any other aborted transfer
+// uses up an attempt, because the file may be the cause.
 func classifyTransfer(err error) error {
-	switch replyCode(err) {
-	case ftpclient.StatusTransfertAborted, ftpclient.StatusActionAborted:
-		if outage(err) == nil {
-			return files.Counted(err)
-		}
+	code := replyCode(err)
+	aborted := code == ftpclient.StatusTransfertAborted || code == ftpclient.StatusActionAborted
+	if !aborted || outage(err) != nil {
+		return classifyCreate(err)
 	}
-	return classifyCreate(err)
+	if !isFailedWrite(err) {
+		return files.Counted(err)
+	}
+	// Unlike NoSpace, this lets the runtime blame a file that is too large while others arrive.
+	failed := sdk.Disconnected(fmt.Errorf("%w; the server could not store the file: check its free space and the user's quota", err))
+	if isRefusal(err) {
+		return files.Refused(failed)
+	}
+	return failed
 }
 
 // classifyCreate is classify for commands that create a file or directory.

@@ -21,9 +21,18 @@ var (
 	aboutOneFile  = regexp.MustCompile(`(?i)no such file|not found|not exist|permission denied|access (is )?denied`)
 )
 
-// vsftpdWriteFailed is how vsftpd reports any failed write to its disk. Other servers also use its code,
-// 451, for content that they reject.
-const vsftpdWriteFailed = "Failure writing to local file."
+// rejectedText matches a reply that blames the file's content.
+var rejectedText = regexp.MustCompile(`(?i)\b(virus|malware|infected|rejected)\b`)
+
+// isFailedWrite reports whether the server could not store an upload. RFC 959 defines 451 as an error
+// local to the server. vsftpd, ProFTPD and Pure-FTPd send it when the disk fills up, without saying so.
+func isFailedWrite(err error) bool {
+	reply, ok := errors.AsType[*textproto.Error](err)
+	if !ok || reply.Code != ftpclient.StatusActionAborted {
+		return false
+	}
+	return !rejectedText.MatchString(reply.Msg) && !aboutOneFile.MatchString(reply.Msg)
+}
 
 // endsSession reports whether the server is closing the connection (421) or no longer considers the
 // user logged in (530).
@@ -49,9 +58,6 @@ func outage(err error) error {
 		return sdk.Disconnected(err)
 	case reply.Code == ftpclient.Status452, reply.Code == ftpclient.StatusExceededStorage, says(noSpaceText):
 		return files.NoSpace(err)
-	case reply.Code == ftpclient.StatusActionAborted && reply.Msg == vsftpdWriteFailed:
-		// Unlike NoSpace, this lets the runtime blame a file that is too large while others arrive.
-		return sdk.Disconnected(fmt.Errorf("%w; check the server's free space and the user's quota", err))
 	case says(rateLimitText):
 		return sdk.Throttled(err, 0)
 	case reply.Code == ftpclient.StatusStorNeedAccount:

@@ -80,7 +80,12 @@ func TestProblemWithOneFileIsNoOutage(t *testing.T) {
 func TestFailedWriteIsAnOutageButRejectedContentIsNot(t *testing.T) {
 	t.Parallel()
 	const content = "an order that the server cannot store"
-	for reply, full := range map[string]bool{"451 Failure writing to local file.": true, "451 Rejected by the virus scanner": false} {
+	for reply, full := range map[string]bool{
+		"451 Failure writing to local file.":                     true,
+		"451 Transfer aborted. Input/output error":               true,
+		"451-Error during write to file\r\n451 Transfer aborted": true,
+		"451 Rejected by the virus scanner":                      false,
+	} {
 		var stored sync.Map
 		s := startScripted(t, "SIZE", map[string]handler{
 			"STOR": func(c *scriptedConn, name string) {
