@@ -17,6 +17,7 @@ var version = product.Version
 var service = objects.Service{
 	Name: "s3", ContentETags: true, CreatesBuckets: true,
 	Permissions: objects.Permissions{
+		Write:   "s3:PutObject",
 		Stat:    "s3:GetObject with s3:ListBucket",
 		Parts:   "s3:ListMultipartUploadParts",
 		Uploads: "s3:ListBucketMultipartUploads",

@@ -15,6 +15,7 @@ import (
 	"github.com/fairlead-io/fairlead/plugins/internal/objects"
 	ot "github.com/fairlead-io/fairlead/plugins/internal/objects/objecttest"
 	"github.com/fairlead-io/fairlead/sdk"
+	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
 
 func mock(t *testing.T, handler http.HandlerFunc) properties {
@@ -23,6 +24,9 @@ func mock(t *testing.T, handler http.HandlerFunc) properties {
 
 func TestCompleteIsSentOnceAndClassified(t *testing.T) {
 	inDoubt := func(err error) bool { return err != nil && !sdk.IsDisconnected(err) && !sdk.IsPermanent(err) }
+	full := func(err error) bool {
+		return sdk.IsDisconnected(err) && !sdk.IsThrottled(err) && strings.Contains(err.Error(), "free some space")
+	}
 	for _, c := range []struct {
 		status int
 		code   string
@@ -31,6 +35,8 @@ func TestCompleteIsSentOnceAndClassified(t *testing.T) {
 		{503, "SlowDown", func(err error) bool { return sdk.RetryAfter(err) == 7*time.Second }},
 		{400, "ExpiredToken", nettest.IsConnectFailed},
 		{403, "SignatureDoesNotMatch", func(err error) bool { return sdk.IsDisconnected(err) && !nettest.IsConnectFailed(err) }},
+		{400, "XMinioAdminBucketQuotaExceeded", full}, {403, "QuotaExceeded", full},
+		{507, "XMinioStorageFull", full}, {200, "XMinioStorageFull", full}, {507, "Other", full},
 		{404, "NoSuchBucket", sdk.IsDisconnected},
 		{409, "ConditionalRequestConflict", func(err error) bool { return errors.Is(err, objects.ErrConflict) }},
 		{200, "InternalError", inDoubt}, {200, "", inDoubt}, {503, "", inDoubt},
@@ -227,4 +233,25 @@ func TestEveryNewObjectHasTheACL(t *testing.T) {
 	ot.Check(t, s.Copy(t.Context(), objects.Object{Key: "a"}, "to"))
 	_, err := s.Mark(t.Context(), "a")
 	ot.Check(t, err)
+}
+
+func TestWritePermissionIsCheckedWithoutWriting(t *testing.T) {
+	for _, denied := range []bool{false, true} {
+		p := mock(t, func(w http.ResponseWriter, r *http.Request) {
+			ofUpload := r.URL.Query().Has("uploadId")
+			switch {
+			case ofUpload && denied && r.Method == http.MethodPut:
+				http.Error(w, "<Error><Code>AccessDenied</Code></Error>", http.StatusForbidden)
+			case ofUpload, r.Method == http.MethodHead:
+				w.Header().Set("X-Amz-Request-Id", "1")
+				http.Error(w, "<Error><Code>NoSuchUpload</Code></Error>", http.StatusNotFound)
+			case r.Method == http.MethodGet:
+				fmt.Fprint(w, "<R><IsTruncated>false</IsTruncated></R>")
+			default:
+				t.Errorf("%s %s could change the bucket", r.Method, r.URL)
+			}
+		})
+		report := adaptertest.Examine(t, adapter(), false, p).String()
+		ot.Equal(t, strings.Contains(report, "(s3:PutObject), so the port cannot send"), denied)
+	}
 }

@@ -36,6 +36,8 @@ const (
 	// BadSignature is like BadLogin, but one object's name or metadata can also cause it.
 	BadSignature
 	BadEndpoint
+	// Full means that the server has refused a write for lack of space or quota.
+	Full
 )
 
 // RefusesCredentials reports whether new credentials may help.
@@ -48,6 +50,7 @@ var causeByStatus = map[int]Cause{
 	http.StatusNotFound: Missing, http.StatusPreconditionFailed: Conflict, http.StatusForbidden: Denied,
 	http.StatusTooManyRequests: Throttled, http.StatusUnauthorized: BadLogin,
 	http.StatusMovedPermanently: BadEndpoint, http.StatusTemporaryRedirect: BadEndpoint,
+	http.StatusInsufficientStorage: Full,
 }
 
 // serverError is a response that leaves open whether the request took effect.
@@ -82,6 +85,8 @@ func ResponseError(resp *http.Response, cause Cause, text string) error {
 		return sdk.Permanent(err)
 	case Throttled:
 		return sdk.Throttled(err, netconf.RetryAfter(resp.Header, time.Now()))
+	case Full: // not Throttled, so that the runtime can blame an object that is too large while others arrive
+		return sdk.Disconnected(fmt.Errorf("%w; the storage is full or its quota is exhausted; free some space or raise the quota", err))
 	case BadLogin:
 		return sdk.ConnectFailed(fmt.Errorf("%w; %s", err, loginRemedy))
 	case BadSignature:

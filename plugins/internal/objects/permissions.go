@@ -23,9 +23,12 @@ const (
 	leasePoll             = 250 * time.Millisecond
 )
 
-// Permissions has a service's names for the permissions that a port needs besides writing.
+// Permissions has a service's names for the permissions that a port needs.
 type Permissions struct {
 	Stat, Parts, Uploads, Abort string
+	// Write is checked with a part for an upload that does not exist. It must be empty if the service
+	// would store that part.
+	Write string
 }
 
 func isDenied(err error) bool { return errors.Is(err, fs.ErrPermission) }
@@ -81,6 +84,12 @@ func (k *sink) permissionChecks(ctx context.Context) []permissionCheck {
 	if k.Directory.Varies() { // permissions on objects may cover only the messages' own directories
 		return checks
 	}
+	if names.Write != "" {
+		checks = append(checks, permissionCheck{names.Write, func() error {
+			_, err := k.store.PutPart(ctx, u, 1, nil)
+			return ignoreServerError(err)
+		}})
+	}
 	return append(checks,
 		permissionCheck{names.Stat, func() error {
 			_, err := k.store.Stat(ctx, u.Key)
@@ -118,6 +127,10 @@ func (k *sink) checkPermissions(ctx context.Context) (warning string, err error)
 	if len(missing) == 0 {
 		return "", nil
 	}
+	names := strings.Join(slices.Compact(missing), ", ")
+	if write := k.service.Permissions.Write; write != "" && slices.Contains(missing, write) {
+		return fmt.Sprintf("the credentials lack permissions (%s), so the port cannot send; grant them", names), nil
+	}
 	return fmt.Sprintf("the credentials lack permissions (%s), so a failure can leave a message waiting or in doubt, and incomplete uploads can pile up; "+
-		"grant them, or set write_only: true for at-least-once delivery", strings.Join(slices.Compact(missing), ", ")), nil
+		"grant them, or set write_only: true for at-least-once delivery", names), nil
 }
