@@ -1,6 +1,8 @@
 package main
 
 import (
+	"fmt"
+	"strings"
 	"sync"
 	"testing"
 
@@ -54,7 +56,9 @@ func TestInteropFullServerBacksOff(t *testing.T) {
 	t.Parallel()
 	crowdedServers(t, func(t *testing.T, s *realServer, holder *source) {
 		list(t, holder)
-		_, err := newSource(t, s.props).List(testContext(t))
+		// Under another name, it is another account, to which the holder does not yield its session.
+		address := strings.Replace(fmt.Sprint(s.props["address"]), "127.0.0.1", "localhost", 1)
+		_, err := newSource(t, with(s.props, "address", address)).List(testContext(t))
 		if !sdk.IsDisconnected(err) {
 			t.Errorf("%v is not Disconnected", err)
 		}
