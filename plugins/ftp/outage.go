@@ -21,17 +21,17 @@ var (
 	aboutOneFile  = regexp.MustCompile(`(?i)no such file|not found|not exist|permission denied|access (is )?denied`)
 )
 
-// rejectedText matches a reply that blames the file's content.
-var rejectedText = regexp.MustCompile(`(?i)\b(virus|malware|infected|rejected)\b`)
+// failedWriteText is how vsftpd, Pure-FTPd and ProFTPD report a failed write to their disk. Other
+// servers use the same code, 451, for content that they reject.
+var failedWriteText = regexp.MustCompile(`Failure writing to local file|Error during write to file|Transfer aborted\. Input/output error`)
 
-// isFailedWrite reports whether the server could not store an upload. RFC 959 defines 451 as an error
-// local to the server. vsftpd, ProFTPD and Pure-FTPd send it when the disk fills up, without saying so.
+// isFailedWrite reports whether the server could not store an upload.
 func isFailedWrite(err error) bool {
 	reply, ok := errors.AsType[*textproto.Error](err)
 	if !ok || reply.Code != ftpclient.StatusActionAborted {
 		return false
 	}
-	return !rejectedText.MatchString(reply.Msg) && !aboutOneFile.MatchString(reply.Msg)
+	return failedWriteText.MatchString(reply.Msg)
 }
 
 // endsSession reports whether the server is closing the connection (421) or no longer considers the

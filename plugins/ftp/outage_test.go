@@ -84,6 +84,7 @@ func TestFailedWriteIsAnOutageButRejectedContentIsNot(t *testing.T) {
 		"451 Failure writing to local file.":                     true,
 		"451 Transfer aborted. Input/output error":               true,
 		"451-Error during write to file\r\n451 Transfer aborted": true,
+		"451 Local error in processing":                          false,
 		"451 Rejected by the virus scanner":                      false,
 	} {
 		var stored sync.Map
