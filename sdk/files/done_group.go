@@ -187,6 +187,9 @@ func (s *source) doneGroups(ctx context.Context, dir string, entries []fs.FileIn
 				g.files = append(g.files, *l)
 			}
 		}
+		if _, handover := parseHandover(base); !handover {
+			s.doneHistory.allowPreservedTimes(g)
+		}
 		groups = append(groups, g)
 	}
 	return groups, nil

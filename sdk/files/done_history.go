@@ -2,6 +2,7 @@ package files
 
 import (
 	"cmp"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -15,11 +16,16 @@ type doneHistory struct {
 	current, previous map[string]*doneUse
 	// held and heldBefore have the held files of those two listings, by name.
 	held, heldBefore map[string]listed
+	// names and namesBefore have all their entries.
+	names, namesBefore map[string]bool
+	// previousAt is when the previous listing began, or zero unless it was complete.
+	previousAt time.Time
 }
 
 // listed keeps the history of an entry that still exists, and reports whether it is a done file
 // that awaits retirement.
 func (h *doneHistory) listed(name string) bool {
+	h.names[name] = true
 	u := cmp.Or(h.current[name], h.previous[name])
 	if u == nil {
 		return false
@@ -43,6 +49,25 @@ func (h *doneHistory) useOf(done listed, kept bool) *doneUse {
 	return u
 }
 
+// listingLag is how long a server's caches may hide a new file from listings.
+const listingLag = 10 * time.Minute
+
+// allowPreservedTimes makes a new done file count from the newest of its files, if their times are
+// further apart than the done file has existed. No write since its arrival can explain that, so the
+// sender has set one of the times.
+func (h *doneHistory) allowPreservedTimes(g *doneGroup) {
+	was := h.previous[g.done.name]
+	replaced := was != nil && was.retired.Load()
+	arrived := replaced || !h.namesBefore[g.done.name]
+	if !arrived || h.previousAt.IsZero() {
+		return
+	}
+	maxAge := time.Since(h.previousAt) + listingLag
+	if slices.ContainsFunc(g.files, func(l listed) bool { return g.use.lag(l) > maxAge }) {
+		g.use.done.changed = slices.MaxFunc(g.files, func(a, b listed) int { return a.modified.Compare(b.modified) }).modified
+	}
+}
+
 // hold records a held file and returns why it waits. An upload in progress needs no early alert.
 func (h *doneHistory) hold(l listed) string {
 	h.held[l.name] = l
@@ -59,7 +84,11 @@ func (h *doneHistory) wasHeld(name string) bool {
 
 // endListing forgets the done files that the listing did not have.
 func (h *doneHistory) endListing() {
-	*h = doneHistory{current: map[string]*doneUse{}, previous: h.current, held: map[string]listed{}, heldBefore: h.held}
+	*h = doneHistory{
+		current: map[string]*doneUse{}, previous: h.current,
+		held: map[string]listed{}, heldBefore: h.held,
+		names: map[string]bool{}, namesBefore: h.names,
+	}
 }
 
 // doneUse is the history of one version of a done file.

@@ -202,3 +202,22 @@ func TestHeldFileIsStaleWhileItIsUnchanged(t *testing.T) {
 		d.drain(src, 1)
 	}
 }
+
+func TestNewDoneFileReleasesAFileWithAPreservedTime(t *testing.T) {
+	for _, claim := range []bool{false, true} {
+		d := doneFolder{newDisk(t), t}
+		src := d.location("xml", func(l *files.Location) { l.Taking.Claim = claim })
+		d.list(src, 0)
+		for hour := 1; hour <= 2; hour++ {
+			d.upload(60*hour, "a.xml")
+			d.upload(0, "a.ok")
+			d.drain(src, 1)
+		}
+
+		// A done file that was there before the upload may be left over.
+		d.upload(0, "a.ok")
+		d.list(src, 0)
+		d.upload(180, "a.xml")
+		d.checkHeld(src)
+	}
+}

@@ -137,7 +137,7 @@ func NewSource(l Location, server FileSystem, env sdk.Env) (sdk.PolledSource, er
 		l.Keys.Version = versionText
 	}
 	s := &source{location: &location{Location: l, env: env, filter: filter, claims: NewClaims(env), reads: newReadCache()}, server: server}
-	s.doneHistory = doneHistory{current: map[string]*doneUse{}, held: map[string]listed{}}
+	s.doneHistory = doneHistory{current: map[string]*doneUse{}, held: map[string]listed{}, names: map[string]bool{}}
 	s.claims.readsHandovers = filter.done != nil && filter.done.own
 	s.claims.consumesDone = l.Taking.Claim && s.claims.readsHandovers
 	if _, ok := server.(Sessions); ok {
@@ -248,6 +248,7 @@ func (s *source) list(ctx context.Context) ([]sdk.Item, error) {
 	}
 	s.doneHistory.endListing()
 	if s.truncation == nil {
+		s.doneHistory.previousAt = now
 		s.sizes.keep(taken, s.versioned)
 	}
 	Sort(s.filter, taken, listed.file)
