@@ -109,9 +109,9 @@ func newQueuePurgeCommand(c *cli) *cobra.Command {
 	r := &queueRemoval{
 		c: c,
 		describe: func(q *api.QueueDetail) (string, error) {
-			what := plural(int(q.Waiting), "waiting message") + " of queue " + q.Name
+			what := plural(max(0, int(q.Waiting)-int(q.InFlight)), "waiting message") + " of queue " + q.Name
 			if q.InFlight > 0 {
-				what += fmt.Sprintf(", except for %d in flight", q.InFlight)
+				what += fmt.Sprintf(", but not the %d in flight", q.InFlight)
 			}
 			return what, nil
 		},

@@ -79,7 +79,7 @@ func TestOperatorFixesAMisspelledQueueOnALoneNode(t *testing.T) {
 	s.run("port stop out")
 	s.prints("port show out", "stopped")
 	s.run("queue put orders saved --id third")
-	s.prints("queue purge orders --dry-run", "except for 1 in flight")
+	s.prints("queue purge orders --dry-run", "but not the 1 in flight")
 	s.prints("queue purge orders --yes", "fairlead message list --location from-orders")
 }
 
