@@ -88,3 +88,28 @@ send_ports:
 		t.Errorf("%d logins and %d listings, want at most %d", n["AUTH"], n["LIST"], most)
 	}
 }
+
+func TestChangingSplitHoldsAKeptMailbox(t *testing.T) {
+	t.Parallel()
+	server, err := popd.Start(popd.Config{User: "tester", Password: "secret"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = server.Stop() })
+	server.Deliver([]byte("From: a@example.org\r\nSubject: old\r\n\r\nan old order\r\n"))
+	out := t.TempDir()
+	c := testcluster.Start(t, 1, testcluster.Adapters(t, "file", "pop3"))
+	cli := c.CLI(t, c.Nodes[0])
+	deploy := func(split string) {
+		c.MustDeploy(t, fmt.Sprintf(`
+receive_locations:
+  mails: {adapter: pop3, start: new, to: [files], endpoint: {address: %q, user: tester, password: secret, after_delivery: keep, split: %s}}
+send_ports:
+  files: {adapter: file, endpoint: {directory: %q}}
+`, server.Addr(), split, out))
+	}
+	deploy("none")
+	cli.AwaitOutput("skipped 1 existing item", "events")
+	deploy("parts")
+	cli.AwaitOutput("--as delivered", "location", "show", "mails")
+}

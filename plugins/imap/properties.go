@@ -52,6 +52,7 @@ func (receiveProperties) Reads() sdk.Reads {
 	return sdk.Reads{
 		Members: []string{"mailbox", "mailboxes"},
 		Equal:   []string{"search_from", "search_subject", "search_flag", "search_days"},
+		Keys:    []string{"split"},
 		Problem: "reads the same mailbox as {{other}}, so emails may be delivered twice",
 		Remedy:  "use a single location that lists all send ports in to",
 	}

@@ -61,6 +61,9 @@ func openSource(ctx context.Context, p receiveProperties, env sdk.Env) (sdk.Poll
 	if err := p.Prepare(ctx, &p.Tokens); err != nil {
 		return nil, err
 	}
+	if p.AfterDelivery == afterKeep && p.Search != searchAll {
+		env.Log.Warn("emails that another client reads first are not received; set search: all if the mailbox is shared")
+	}
 	s := &source{
 		props: p, log: env.Log, onNewMail: env.Changed, reportError: env.ReportError,
 		busyCh: make(chan struct{}, 1), sizeBatch: fetchMax, copied: map[ref]bool{}, matches: map[ref]bool{},

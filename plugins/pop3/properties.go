@@ -38,6 +38,7 @@ type receiveProperties struct {
 func (receiveProperties) Reads() sdk.Reads {
 	return sdk.Reads{
 		Lock: "session_lock=true", Competing: "session_lock=true",
+		Keys:    []string{"split"},
 		Problem: "reads the same mailbox as {{other}}, so emails may be delivered twice",
 		Remedy:  "use a single location that lists all send ports in to, or set session_lock: true on both if the server allows only one session at a time",
 	}

@@ -18,7 +18,7 @@ func (e *redeployment) starts(s *pb.State, holds map[string]*pb.Hold) (effects [
 	for _, name := range slices.Sorted(maps.Keys(sources)) {
 		h := holds[name]
 		if h.GetDelivered() {
-			effects = append(effects, fmt.Sprintf("location %s skips the items that are now at its source, because of start: new; "+
+			effects = append(effects, fmt.Sprintf("location %s skips the items in its first successful listing, because of start: new; "+
 				"items that are not ready yet, such as files younger than min_age, will be delivered; "+
 				"it stays held unless it keeps its items after delivery", name))
 			continue
