@@ -25,6 +25,12 @@ type Attention struct {
 	// Kind is cluster, node, host, location or port. Name is the name of that object.
 	Kind string `json:"kind"`
 	Name string `json:"name"`
+	// Applications lists the applications that the alert concerns. It is nil if the alert is only
+	// for the cluster's operators, and in responses from older nodes.
+	Applications *Audience `json:"applications,omitempty"`
+	// LastFailure is the time of the newest failure in an alert that counts failures, such as
+	// suspended messages. A later time than before means that something new has failed.
+	LastFailure *time.Time `json:"last_failure,omitempty"`
 	// Text is the whole alert on one line: Title, Cause, Action and Order.
 	Text string `json:"text"`
 	// Order is the command that resolves the alert or shows details. It is empty if no command
