@@ -39,6 +39,8 @@ type Attention struct {
 	Since *time.Time `json:"since,omitempty"`
 	// Planned is true if an operator caused the condition. Such alerts send no notification.
 	Planned bool `json:"planned"`
+	// Muted is the mute that covers the alert, if any. A muted alert sends no notification.
+	Muted *Mute `json:"muted,omitempty"`
 	// Type names the condition, such as "node-dead". docs/reference/alerts.md has an entry for
 	// each type. Type, Title, Cause and Action are empty in responses from older nodes: show Text then.
 	Type string `json:"type,omitempty"`
