@@ -3130,9 +3130,14 @@ type Telling struct {
 	Way   string                 `protobuf:"bytes,1,opt,name=way,proto3" json:"way,omitempty"`
 	Node  string                 `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`
 	// The keys of the raised and the resolved alerts.
-	Begun         []string `protobuf:"bytes,3,rep,name=begun,proto3" json:"begun,omitempty"`
-	Over          []string `protobuf:"bytes,4,rep,name=over,proto3" json:"over,omitempty"`
-	Done          bool     `protobuf:"varint,5,opt,name=done,proto3" json:"done,omitempty"`
+	Begun []string `protobuf:"bytes,3,rep,name=begun,proto3" json:"begun,omitempty"`
+	Over  []string `protobuf:"bytes,4,rep,name=over,proto3" json:"over,omitempty"`
+	Done  bool     `protobuf:"varint,5,opt,name=done,proto3" json:"done,omitempty"`
+	// Version 7: the node sent nothing, and releases its claim.
+	Released bool `protobuf:"varint,730,opt,name=released,proto3" json:"released,omitempty"`
+	// Version 7, with done: the revision of each raised alert that was sent, and Told.recipients.
+	Revisions     map[string]uint64 `protobuf:"bytes,731,rep,name=revisions,proto3" json:"revisions,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	Recipients    string            `protobuf:"bytes,732,opt,name=recipients,proto3" json:"recipients,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3202,6 +3207,27 @@ func (x *Telling) GetDone() bool {
 	return false
 }
 
+func (x *Telling) GetReleased() bool {
+	if x != nil {
+		return x.Released
+	}
+	return false
+}
+
+func (x *Telling) GetRevisions() map[string]uint64 {
+	if x != nil {
+		return x.Revisions
+	}
+	return nil
+}
+
+func (x *Telling) GetRecipients() string {
+	if x != nil {
+		return x.Recipients
+	}
+	return ""
+}
+
 // Concern is an alert.
 type Concern struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -3211,8 +3237,16 @@ type Concern struct {
 	Text    string                 `protobuf:"bytes,4,opt,name=text,proto3" json:"text,omitempty"`
 	SinceMs int64                  `protobuf:"varint,5,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"`
 	// Nonzero if the alert is resolved but that has not been notified yet.
-	EndedMs       int64            `protobuf:"varint,7,opt,name=ended_ms,json=endedMs,proto3" json:"ended_ms,omitempty"`
-	Told          map[string]*Told `protobuf:"bytes,8,rep,name=told,proto3" json:"told,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // by notification channel
+	EndedMs int64            `protobuf:"varint,7,opt,name=ended_ms,json=endedMs,proto3" json:"ended_ms,omitempty"`
+	Told    map[string]*Told `protobuf:"bytes,8,rep,name=told,proto3" json:"told,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // by notification channel
+	// The applications that the alert concerns. "*" means all.
+	Applications []string `protobuf:"bytes,730,rep,name=applications,proto3" json:"applications,omitempty"`
+	Type         string   `protobuf:"bytes,731,opt,name=type,proto3" json:"type,omitempty"`
+	Muted        bool     `protobuf:"varint,732,opt,name=muted,proto3" json:"muted,omitempty"`
+	// The time of the latest failure that the alert has counted. It never decreases.
+	LastFailureMs int64 `protobuf:"varint,733,opt,name=last_failure_ms,json=lastFailureMs,proto3" json:"last_failure_ms,omitempty"`
+	// The ledger increases the revision when the alert must be sent again.
+	Revision      uint64 `protobuf:"varint,734,opt,name=revision,proto3" json:"revision,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3296,13 +3330,56 @@ func (x *Concern) GetTold() map[string]*Told {
 	return nil
 }
 
+func (x *Concern) GetApplications() []string {
+	if x != nil {
+		return x.Applications
+	}
+	return nil
+}
+
+func (x *Concern) GetType() string {
+	if x != nil {
+		return x.Type
+	}
+	return ""
+}
+
+func (x *Concern) GetMuted() bool {
+	if x != nil {
+		return x.Muted
+	}
+	return false
+}
+
+func (x *Concern) GetLastFailureMs() int64 {
+	if x != nil {
+		return x.LastFailureMs
+	}
+	return 0
+}
+
+func (x *Concern) GetRevision() uint64 {
+	if x != nil {
+		return x.Revision
+	}
+	return 0
+}
+
 // Told tracks whether an alert has been notified through one channel.
 type Told struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Begun bool                   `protobuf:"varint,1,opt,name=begun,proto3" json:"begun,omitempty"`
 	// The node that has claimed the notification, if any, and when it did.
-	Teller        string `protobuf:"bytes,2,opt,name=teller,proto3" json:"teller,omitempty"`
-	TellerMs      int64  `protobuf:"varint,3,opt,name=teller_ms,json=tellerMs,proto3" json:"teller_ms,omitempty"`
+	Teller   string `protobuf:"bytes,2,opt,name=teller,proto3" json:"teller,omitempty"`
+	TellerMs int64  `protobuf:"varint,3,opt,name=teller_ms,json=tellerMs,proto3" json:"teller_ms,omitempty"`
+	// The last claim was released, so any node may try immediately.
+	Released bool `protobuf:"varint,730,opt,name=released,proto3" json:"released,omitempty"`
+	// The revision that was last sent, when, and a hash of its recipients.
+	Revision   uint64 `protobuf:"varint,731,opt,name=revision,proto3" json:"revision,omitempty"`
+	SentMs     int64  `protobuf:"varint,732,opt,name=sent_ms,json=sentMs,proto3" json:"sent_ms,omitempty"`
+	Recipients string `protobuf:"bytes,733,opt,name=recipients,proto3" json:"recipients,omitempty"`
+	// The number of notifications after the first.
+	Updates       uint32 `protobuf:"varint,734,opt,name=updates,proto3" json:"updates,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3354,6 +3431,41 @@ func (x *Told) GetTeller() string {
 func (x *Told) GetTellerMs() int64 {
 	if x != nil {
 		return x.TellerMs
+	}
+	return 0
+}
+
+func (x *Told) GetReleased() bool {
+	if x != nil {
+		return x.Released
+	}
+	return false
+}
+
+func (x *Told) GetRevision() uint64 {
+	if x != nil {
+		return x.Revision
+	}
+	return 0
+}
+
+func (x *Told) GetSentMs() int64 {
+	if x != nil {
+		return x.SentMs
+	}
+	return 0
+}
+
+func (x *Told) GetRecipients() string {
+	if x != nil {
+		return x.Recipients
+	}
+	return ""
+}
+
+func (x *Told) GetUpdates() uint32 {
+	if x != nil {
+		return x.Updates
 	}
 	return 0
 }
@@ -8097,11 +8209,13 @@ type Event struct {
 	Cause string `protobuf:"bytes,9,opt,name=cause,proto3" json:"cause,omitempty"`
 	// The length of the outage: from the previous owner's last grant (or its release) to the new
 	// owner's assignment. -1 if there was no previous owner.
-	GapMs         int64  `protobuf:"varint,10,opt,name=gap_ms,json=gapMs,proto3" json:"gap_ms,omitempty"`
-	Text          string `protobuf:"bytes,11,opt,name=text,proto3" json:"text,omitempty"`
-	Host          string `protobuf:"bytes,12,opt,name=host,proto3" json:"host,omitempty"`
-	By            string `protobuf:"bytes,30,opt,name=by,proto3" json:"by,omitempty"`                    // see Command.by
-	Application   string `protobuf:"bytes,160,opt,name=application,proto3" json:"application,omitempty"` // of a deployment; empty for the default one
+	GapMs       int64  `protobuf:"varint,10,opt,name=gap_ms,json=gapMs,proto3" json:"gap_ms,omitempty"`
+	Text        string `protobuf:"bytes,11,opt,name=text,proto3" json:"text,omitempty"`
+	Host        string `protobuf:"bytes,12,opt,name=host,proto3" json:"host,omitempty"`
+	By          string `protobuf:"bytes,30,opt,name=by,proto3" json:"by,omitempty"`                    // see Command.by
+	Application string `protobuf:"bytes,160,opt,name=application,proto3" json:"application,omitempty"` // of a deployment; empty for the default one
+	// Version 7: Concern.applications, in the events of an alert.
+	Applications  []string `protobuf:"bytes,161,rep,name=applications,proto3" json:"applications,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -8232,6 +8346,13 @@ func (x *Event) GetApplication() string {
 		return x.Application
 	}
 	return ""
+}
+
+func (x *Event) GetApplications() []string {
+	if x != nil {
+		return x.Applications
+	}
+	return nil
 }
 
 type Session struct {
@@ -10308,7 +10429,7 @@ type DeliverySeeds_Override struct {
 
 func (x *DeliverySeeds_Override) Reset() {
 	*x = DeliverySeeds_Override{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[172]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10320,7 +10441,7 @@ func (x *DeliverySeeds_Override) String() string {
 func (*DeliverySeeds_Override) ProtoMessage() {}
 
 func (x *DeliverySeeds_Override) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[172]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10601,13 +10722,21 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x06Attend\x121\n" +
 	"\x05begin\x18\x01 \x03(\v2\x1b.fairlead.ledger.v1.ConcernR\x05begin\x12\x10\n" +
 	"\x03end\x18\x02 \x03(\tR\x03end\x125\n" +
-	"\atelling\x18\x04 \x01(\v2\x1b.fairlead.ledger.v1.TellingR\atelling\"m\n" +
+	"\atelling\x18\x04 \x01(\v2\x1b.fairlead.ledger.v1.TellingR\atelling\"\xb4\x02\n" +
 	"\aTelling\x12\x10\n" +
 	"\x03way\x18\x01 \x01(\tR\x03way\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x14\n" +
 	"\x05begun\x18\x03 \x03(\tR\x05begun\x12\x12\n" +
 	"\x04over\x18\x04 \x03(\tR\x04over\x12\x12\n" +
-	"\x04done\x18\x05 \x01(\bR\x04done\"\x9b\x02\n" +
+	"\x04done\x18\x05 \x01(\bR\x04done\x12\x1b\n" +
+	"\breleased\x18\xda\x05 \x01(\bR\breleased\x12I\n" +
+	"\trevisions\x18\xdb\x05 \x03(\v2*.fairlead.ledger.v1.Telling.RevisionsEntryR\trevisions\x12\x1f\n" +
+	"\n" +
+	"recipients\x18\xdc\x05 \x01(\tR\n" +
+	"recipients\x1a<\n" +
+	"\x0eRevisionsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01\"\xb2\x03\n" +
 	"\aConcern\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x12\n" +
@@ -10615,14 +10744,26 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x04text\x18\x04 \x01(\tR\x04text\x12\x19\n" +
 	"\bsince_ms\x18\x05 \x01(\x03R\asinceMs\x12\x19\n" +
 	"\bended_ms\x18\a \x01(\x03R\aendedMs\x129\n" +
-	"\x04told\x18\b \x03(\v2%.fairlead.ledger.v1.Concern.ToldEntryR\x04told\x1aQ\n" +
+	"\x04told\x18\b \x03(\v2%.fairlead.ledger.v1.Concern.ToldEntryR\x04told\x12#\n" +
+	"\fapplications\x18\xda\x05 \x03(\tR\fapplications\x12\x13\n" +
+	"\x04type\x18\xdb\x05 \x01(\tR\x04type\x12\x15\n" +
+	"\x05muted\x18\xdc\x05 \x01(\bR\x05muted\x12'\n" +
+	"\x0flast_failure_ms\x18\xdd\x05 \x01(\x03R\rlastFailureMs\x12\x1b\n" +
+	"\brevision\x18\xde\x05 \x01(\x04R\brevision\x1aQ\n" +
 	"\tToldEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12.\n" +
-	"\x05value\x18\x02 \x01(\v2\x18.fairlead.ledger.v1.ToldR\x05value:\x028\x01\"Q\n" +
+	"\x05value\x18\x02 \x01(\v2\x18.fairlead.ledger.v1.ToldR\x05value:\x028\x01\"\xe1\x01\n" +
 	"\x04Told\x12\x14\n" +
 	"\x05begun\x18\x01 \x01(\bR\x05begun\x12\x16\n" +
 	"\x06teller\x18\x02 \x01(\tR\x06teller\x12\x1b\n" +
-	"\tteller_ms\x18\x03 \x01(\x03R\btellerMs\"o\n" +
+	"\tteller_ms\x18\x03 \x01(\x03R\btellerMs\x12\x1b\n" +
+	"\breleased\x18\xda\x05 \x01(\bR\breleased\x12\x1b\n" +
+	"\brevision\x18\xdb\x05 \x01(\x04R\brevision\x12\x18\n" +
+	"\asent_ms\x18\xdc\x05 \x01(\x03R\x06sentMs\x12\x1f\n" +
+	"\n" +
+	"recipients\x18\xdd\x05 \x01(\tR\n" +
+	"recipients\x12\x19\n" +
+	"\aupdates\x18\xde\x05 \x01(\rR\aupdates\"o\n" +
 	"\x05Yield\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x14\n" +
@@ -11108,7 +11249,7 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x05Drill\x12\x13\n" +
 	"\x05at_ms\x18\x01 \x01(\x03R\x04atMs\x12\x16\n" +
 	"\x06passed\x18\x02 \x01(\bR\x06passed\x12\x18\n" +
-	"\asummary\x18\x03 \x01(\tR\asummary\"\xb2\x02\n" +
+	"\asummary\x18\x03 \x01(\tR\asummary\"\xd7\x02\n" +
 	"\x05Event\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x13\n" +
 	"\x05at_ms\x18\x02 \x01(\x03R\x04atMs\x12\x12\n" +
@@ -11124,7 +11265,8 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x04text\x18\v \x01(\tR\x04text\x12\x12\n" +
 	"\x04host\x18\f \x01(\tR\x04host\x12\x0e\n" +
 	"\x02by\x18\x1e \x01(\tR\x02by\x12!\n" +
-	"\vapplication\x18\xa0\x01 \x01(\tR\vapplication\"\xe9\b\n" +
+	"\vapplication\x18\xa0\x01 \x01(\tR\vapplication\x12#\n" +
+	"\fapplications\x18\xa1\x01 \x03(\tR\fapplications\"\xe9\b\n" +
 	"\aSession\x12 \n" +
 	"\vincarnation\x18\x01 \x01(\tR\vincarnation\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x12\n" +
@@ -11384,7 +11526,7 @@ func file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP() []byte {
 }
 
 var file_runtime_ledger_ledgerpb_ledger_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
-var file_runtime_ledger_ledgerpb_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 175)
+var file_runtime_ledger_ledgerpb_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 176)
 var file_runtime_ledger_ledgerpb_ledger_proto_goTypes = []any{
 	(Locking)(0),                   // 0: fairlead.ledger.v1.Locking
 	(SetNode_Order)(0),             // 1: fairlead.ledger.v1.SetNode.Order
@@ -11525,49 +11667,50 @@ var file_runtime_ledger_ledgerpb_ledger_proto_goTypes = []any{
 	nil,                            // 136: fairlead.ledger.v1.Layout.LocationHostsEntry
 	nil,                            // 137: fairlead.ledger.v1.Layout.PortHostsEntry
 	nil,                            // 138: fairlead.ledger.v1.Layout.HostGroupsEntry
-	nil,                            // 139: fairlead.ledger.v1.Concern.ToldEntry
-	nil,                            // 140: fairlead.ledger.v1.Reply.SummaryEntry
-	nil,                            // 141: fairlead.ledger.v1.Suspend.ContextEntry
-	nil,                            // 142: fairlead.ledger.v1.BackupSource.SettingsEntry
-	nil,                            // 143: fairlead.ledger.v1.SetKey.SharesEntry
-	nil,                            // 144: fairlead.ledger.v1.SetKey.SealedEntry
-	nil,                            // 145: fairlead.ledger.v1.ShareKey.SharesEntry
-	nil,                            // 146: fairlead.ledger.v1.Vault.SharesEntry
-	nil,                            // 147: fairlead.ledger.v1.Vault.SecretsEntry
-	nil,                            // 148: fairlead.ledger.v1.State.SessionsEntry
-	nil,                            // 149: fairlead.ledger.v1.State.GroupsEntry
-	nil,                            // 150: fairlead.ledger.v1.State.LocationsEntry
-	nil,                            // 151: fairlead.ledger.v1.State.NodesEntry
-	nil,                            // 152: fairlead.ledger.v1.State.HostsEntry
-	nil,                            // 153: fairlead.ledger.v1.State.HoldersEntry
-	nil,                            // 154: fairlead.ledger.v1.State.StoppedLocationsEntry
-	nil,                            // 155: fairlead.ledger.v1.State.StoppedPortsEntry
-	nil,                            // 156: fairlead.ledger.v1.State.RevokedMsEntry
-	nil,                            // 157: fairlead.ledger.v1.State.HeldEntry
-	nil,                            // 158: fairlead.ledger.v1.State.RecordsEntry
-	nil,                            // 159: fairlead.ledger.v1.State.ExpectingEntry
-	nil,                            // 160: fairlead.ledger.v1.State.ConcernsEntry
-	nil,                            // 161: fairlead.ledger.v1.State.DrillsEntry
-	nil,                            // 162: fairlead.ledger.v1.State.AddressesEntry
-	nil,                            // 163: fairlead.ledger.v1.State.GrantsEntry
-	nil,                            // 164: fairlead.ledger.v1.State.CountersEntry
-	nil,                            // 165: fairlead.ledger.v1.State.TokensEntry
-	nil,                            // 166: fairlead.ledger.v1.State.PortsEntry
-	nil,                            // 167: fairlead.ledger.v1.State.NoticesEntry
-	nil,                            // 168: fairlead.ledger.v1.State.LocksEntry
-	nil,                            // 169: fairlead.ledger.v1.ItemLocks.ByKeyEntry
-	nil,                            // 170: fairlead.ledger.v1.Expecting.ByTextEntry
-	nil,                            // 171: fairlead.ledger.v1.Session.FileSettingsEntry
-	nil,                            // 172: fairlead.ledger.v1.Session.DependenciesEntry
-	nil,                            // 173: fairlead.ledger.v1.AdapterStore.ProblemsEntry
-	nil,                            // 174: fairlead.ledger.v1.SetAddresses.ReleaseEntry
-	nil,                            // 175: fairlead.ledger.v1.Deployment.LocationsEntry
-	nil,                            // 176: fairlead.ledger.v1.Deployment.SourcesEntry
-	nil,                            // 177: fairlead.ledger.v1.Location.FatesEntry
-	nil,                            // 178: fairlead.ledger.v1.FateDetails.ContextEntry
-	(*DeliverySeeds_Override)(nil), // 179: fairlead.ledger.v1.DeliverySeeds.Override
-	nil,                            // 180: fairlead.ledger.v1.SetDependencies.DependenciesEntry
-	nil,                            // 181: fairlead.ledger.v1.Counter.NextEntry
+	nil,                            // 139: fairlead.ledger.v1.Telling.RevisionsEntry
+	nil,                            // 140: fairlead.ledger.v1.Concern.ToldEntry
+	nil,                            // 141: fairlead.ledger.v1.Reply.SummaryEntry
+	nil,                            // 142: fairlead.ledger.v1.Suspend.ContextEntry
+	nil,                            // 143: fairlead.ledger.v1.BackupSource.SettingsEntry
+	nil,                            // 144: fairlead.ledger.v1.SetKey.SharesEntry
+	nil,                            // 145: fairlead.ledger.v1.SetKey.SealedEntry
+	nil,                            // 146: fairlead.ledger.v1.ShareKey.SharesEntry
+	nil,                            // 147: fairlead.ledger.v1.Vault.SharesEntry
+	nil,                            // 148: fairlead.ledger.v1.Vault.SecretsEntry
+	nil,                            // 149: fairlead.ledger.v1.State.SessionsEntry
+	nil,                            // 150: fairlead.ledger.v1.State.GroupsEntry
+	nil,                            // 151: fairlead.ledger.v1.State.LocationsEntry
+	nil,                            // 152: fairlead.ledger.v1.State.NodesEntry
+	nil,                            // 153: fairlead.ledger.v1.State.HostsEntry
+	nil,                            // 154: fairlead.ledger.v1.State.HoldersEntry
+	nil,                            // 155: fairlead.ledger.v1.State.StoppedLocationsEntry
+	nil,                            // 156: fairlead.ledger.v1.State.StoppedPortsEntry
+	nil,                            // 157: fairlead.ledger.v1.State.RevokedMsEntry
+	nil,                            // 158: fairlead.ledger.v1.State.HeldEntry
+	nil,                            // 159: fairlead.ledger.v1.State.RecordsEntry
+	nil,                            // 160: fairlead.ledger.v1.State.ExpectingEntry
+	nil,                            // 161: fairlead.ledger.v1.State.ConcernsEntry
+	nil,                            // 162: fairlead.ledger.v1.State.DrillsEntry
+	nil,                            // 163: fairlead.ledger.v1.State.AddressesEntry
+	nil,                            // 164: fairlead.ledger.v1.State.GrantsEntry
+	nil,                            // 165: fairlead.ledger.v1.State.CountersEntry
+	nil,                            // 166: fairlead.ledger.v1.State.TokensEntry
+	nil,                            // 167: fairlead.ledger.v1.State.PortsEntry
+	nil,                            // 168: fairlead.ledger.v1.State.NoticesEntry
+	nil,                            // 169: fairlead.ledger.v1.State.LocksEntry
+	nil,                            // 170: fairlead.ledger.v1.ItemLocks.ByKeyEntry
+	nil,                            // 171: fairlead.ledger.v1.Expecting.ByTextEntry
+	nil,                            // 172: fairlead.ledger.v1.Session.FileSettingsEntry
+	nil,                            // 173: fairlead.ledger.v1.Session.DependenciesEntry
+	nil,                            // 174: fairlead.ledger.v1.AdapterStore.ProblemsEntry
+	nil,                            // 175: fairlead.ledger.v1.SetAddresses.ReleaseEntry
+	nil,                            // 176: fairlead.ledger.v1.Deployment.LocationsEntry
+	nil,                            // 177: fairlead.ledger.v1.Deployment.SourcesEntry
+	nil,                            // 178: fairlead.ledger.v1.Location.FatesEntry
+	nil,                            // 179: fairlead.ledger.v1.FateDetails.ContextEntry
+	(*DeliverySeeds_Override)(nil), // 180: fairlead.ledger.v1.DeliverySeeds.Override
+	nil,                            // 181: fairlead.ledger.v1.SetDependencies.DependenciesEntry
+	nil,                            // 182: fairlead.ledger.v1.Counter.NextEntry
 }
 var file_runtime_ledger_ledgerpb_ledger_proto_depIdxs = []int32{
 	8,   // 0: fairlead.ledger.v1.Command.register:type_name -> fairlead.ledger.v1.Register
@@ -11636,158 +11779,159 @@ var file_runtime_ledger_ledgerpb_ledger_proto_depIdxs = []int32{
 	35,  // 63: fairlead.ledger.v1.Waiting.items:type_name -> fairlead.ledger.v1.WaitingItem
 	39,  // 64: fairlead.ledger.v1.Attend.begin:type_name -> fairlead.ledger.v1.Concern
 	38,  // 65: fairlead.ledger.v1.Attend.telling:type_name -> fairlead.ledger.v1.Telling
-	139, // 66: fairlead.ledger.v1.Concern.told:type_name -> fairlead.ledger.v1.Concern.ToldEntry
-	43,  // 67: fairlead.ledger.v1.FateBatch.changes:type_name -> fairlead.ledger.v1.FateChange
-	47,  // 68: fairlead.ledger.v1.FateChange.intend:type_name -> fairlead.ledger.v1.Intend
-	59,  // 69: fairlead.ledger.v1.FateChange.delivered:type_name -> fairlead.ledger.v1.Delivered
-	61,  // 70: fairlead.ledger.v1.FateChange.suspend:type_name -> fairlead.ledger.v1.Suspend
-	65,  // 71: fairlead.ledger.v1.FateChange.settled:type_name -> fairlead.ledger.v1.Settled
-	66,  // 72: fairlead.ledger.v1.FateChange.forget:type_name -> fairlead.ledger.v1.Forget
-	58,  // 73: fairlead.ledger.v1.FateChange.redirect:type_name -> fairlead.ledger.v1.Redirect
-	55,  // 74: fairlead.ledger.v1.FateChange.progress:type_name -> fairlead.ledger.v1.Progress
-	57,  // 75: fairlead.ledger.v1.FateChange.notice:type_name -> fairlead.ledger.v1.Notice
-	46,  // 76: fairlead.ledger.v1.FateChange.poll:type_name -> fairlead.ledger.v1.Poll
-	56,  // 77: fairlead.ledger.v1.FateChange.take_over:type_name -> fairlead.ledger.v1.TakeOver
-	54,  // 78: fairlead.ledger.v1.FateChange.parts:type_name -> fairlead.ledger.v1.PartsChange
-	45,  // 79: fairlead.ledger.v1.FateChange.checkpoint:type_name -> fairlead.ledger.v1.Checkpoint
-	62,  // 80: fairlead.ledger.v1.FateChange.acknowledged:type_name -> fairlead.ledger.v1.Acknowledged
-	64,  // 81: fairlead.ledger.v1.FateChange.adopt:type_name -> fairlead.ledger.v1.Adopt
-	0,   // 82: fairlead.ledger.v1.FateChange.locking:type_name -> fairlead.ledger.v1.Locking
-	123, // 83: fairlead.ledger.v1.FateChange.draw:type_name -> fairlead.ledger.v1.Draw
-	44,  // 84: fairlead.ledger.v1.FateChange.more:type_name -> fairlead.ledger.v1.MoreItems
-	50,  // 85: fairlead.ledger.v1.Intend.output:type_name -> fairlead.ledger.v1.Output
-	51,  // 86: fairlead.ledger.v1.Intend.failure:type_name -> fairlead.ledger.v1.MessageFailure
-	48,  // 87: fairlead.ledger.v1.Intend.request:type_name -> fairlead.ledger.v1.RequestKey
-	116, // 88: fairlead.ledger.v1.Intend.seeds:type_name -> fairlead.ledger.v1.DeliverySeeds
-	49,  // 89: fairlead.ledger.v1.RequestKey.reply:type_name -> fairlead.ledger.v1.Reply
-	140, // 90: fairlead.ledger.v1.Reply.summary:type_name -> fairlead.ledger.v1.Reply.SummaryEntry
-	53,  // 91: fairlead.ledger.v1.Parts.open:type_name -> fairlead.ledger.v1.OpenPart
-	114, // 92: fairlead.ledger.v1.OpenPart.fate:type_name -> fairlead.ledger.v1.Fate
-	52,  // 93: fairlead.ledger.v1.PartsChange.parts:type_name -> fairlead.ledger.v1.Parts
-	2,   // 94: fairlead.ledger.v1.Progress.state:type_name -> fairlead.ledger.v1.Progress.State
-	50,  // 95: fairlead.ledger.v1.Progress.output:type_name -> fairlead.ledger.v1.Output
-	114, // 96: fairlead.ledger.v1.TakeOver.fate:type_name -> fairlead.ledger.v1.Fate
-	51,  // 97: fairlead.ledger.v1.Redirect.failure:type_name -> fairlead.ledger.v1.MessageFailure
-	49,  // 98: fairlead.ledger.v1.Delivered.reply:type_name -> fairlead.ledger.v1.Reply
-	141, // 99: fairlead.ledger.v1.Suspend.context:type_name -> fairlead.ledger.v1.Suspend.ContextEntry
-	63,  // 100: fairlead.ledger.v1.Suspend.attempts:type_name -> fairlead.ledger.v1.Attempt
-	3,   // 101: fairlead.ledger.v1.OrderItems.order:type_name -> fairlead.ledger.v1.OrderItems.Order
-	68,  // 102: fairlead.ledger.v1.OrderItems.items:type_name -> fairlead.ledger.v1.ItemRef
-	77,  // 103: fairlead.ledger.v1.Backup.source:type_name -> fairlead.ledger.v1.BackupSource
-	142, // 104: fairlead.ledger.v1.BackupSource.settings:type_name -> fairlead.ledger.v1.BackupSource.SettingsEntry
-	143, // 105: fairlead.ledger.v1.SetKey.shares:type_name -> fairlead.ledger.v1.SetKey.SharesEntry
-	144, // 106: fairlead.ledger.v1.SetKey.sealed:type_name -> fairlead.ledger.v1.SetKey.SealedEntry
-	145, // 107: fairlead.ledger.v1.ShareKey.shares:type_name -> fairlead.ledger.v1.ShareKey.SharesEntry
-	83,  // 108: fairlead.ledger.v1.SetToken.token:type_name -> fairlead.ledger.v1.Token
-	146, // 109: fairlead.ledger.v1.Vault.shares:type_name -> fairlead.ledger.v1.Vault.SharesEntry
-	147, // 110: fairlead.ledger.v1.Vault.secrets:type_name -> fairlead.ledger.v1.Vault.SecretsEntry
-	148, // 111: fairlead.ledger.v1.State.sessions:type_name -> fairlead.ledger.v1.State.SessionsEntry
-	149, // 112: fairlead.ledger.v1.State.groups:type_name -> fairlead.ledger.v1.State.GroupsEntry
-	150, // 113: fairlead.ledger.v1.State.locations:type_name -> fairlead.ledger.v1.State.LocationsEntry
-	112, // 114: fairlead.ledger.v1.State.deployments:type_name -> fairlead.ledger.v1.Deployment
-	151, // 115: fairlead.ledger.v1.State.nodes:type_name -> fairlead.ledger.v1.State.NodesEntry
-	152, // 116: fairlead.ledger.v1.State.hosts:type_name -> fairlead.ledger.v1.State.HostsEntry
-	102, // 117: fairlead.ledger.v1.State.events:type_name -> fairlead.ledger.v1.Event
-	102, // 118: fairlead.ledger.v1.State.item_events:type_name -> fairlead.ledger.v1.Event
-	153, // 119: fairlead.ledger.v1.State.holders:type_name -> fairlead.ledger.v1.State.HoldersEntry
-	154, // 120: fairlead.ledger.v1.State.stopped_locations:type_name -> fairlead.ledger.v1.State.StoppedLocationsEntry
-	155, // 121: fairlead.ledger.v1.State.stopped_ports:type_name -> fairlead.ledger.v1.State.StoppedPortsEntry
-	156, // 122: fairlead.ledger.v1.State.revoked_ms:type_name -> fairlead.ledger.v1.State.RevokedMsEntry
-	157, // 123: fairlead.ledger.v1.State.held:type_name -> fairlead.ledger.v1.State.HeldEntry
-	158, // 124: fairlead.ledger.v1.State.records:type_name -> fairlead.ledger.v1.State.RecordsEntry
-	96,  // 125: fairlead.ledger.v1.State.draft:type_name -> fairlead.ledger.v1.Draft
-	159, // 126: fairlead.ledger.v1.State.expecting:type_name -> fairlead.ledger.v1.State.ExpectingEntry
-	160, // 127: fairlead.ledger.v1.State.concerns:type_name -> fairlead.ledger.v1.State.ConcernsEntry
-	161, // 128: fairlead.ledger.v1.State.drills:type_name -> fairlead.ledger.v1.State.DrillsEntry
-	162, // 129: fairlead.ledger.v1.State.addresses:type_name -> fairlead.ledger.v1.State.AddressesEntry
-	86,  // 130: fairlead.ledger.v1.State.vault:type_name -> fairlead.ledger.v1.Vault
-	74,  // 131: fairlead.ledger.v1.State.queue_import:type_name -> fairlead.ledger.v1.QueueImport
-	163, // 132: fairlead.ledger.v1.State.grants:type_name -> fairlead.ledger.v1.State.GrantsEntry
-	105, // 133: fairlead.ledger.v1.State.pushed_adapters:type_name -> fairlead.ledger.v1.PushedAdapter
-	164, // 134: fairlead.ledger.v1.State.counters:type_name -> fairlead.ledger.v1.State.CountersEntry
-	165, // 135: fairlead.ledger.v1.State.tokens:type_name -> fairlead.ledger.v1.State.TokensEntry
-	12,  // 136: fairlead.ledger.v1.State.settings:type_name -> fairlead.ledger.v1.Settings
-	166, // 137: fairlead.ledger.v1.State.ports:type_name -> fairlead.ledger.v1.State.PortsEntry
-	167, // 138: fairlead.ledger.v1.State.notices:type_name -> fairlead.ledger.v1.State.NoticesEntry
-	168, // 139: fairlead.ledger.v1.State.locks:type_name -> fairlead.ledger.v1.State.LocksEntry
-	169, // 140: fairlead.ledger.v1.ItemLocks.by_key:type_name -> fairlead.ledger.v1.ItemLocks.ByKeyEntry
-	93,  // 141: fairlead.ledger.v1.Notices.recorded:type_name -> fairlead.ledger.v1.RecordedNotice
-	57,  // 142: fairlead.ledger.v1.RecordedNotice.notice:type_name -> fairlead.ledger.v1.Notice
-	170, // 143: fairlead.ledger.v1.Expecting.by_text:type_name -> fairlead.ledger.v1.Expecting.ByTextEntry
-	35,  // 144: fairlead.ledger.v1.Record.waiting:type_name -> fairlead.ledger.v1.WaitingItem
-	46,  // 145: fairlead.ledger.v1.Record.poll:type_name -> fairlead.ledger.v1.Poll
-	45,  // 146: fairlead.ledger.v1.Record.checkpoint:type_name -> fairlead.ledger.v1.Checkpoint
-	1,   // 147: fairlead.ledger.v1.Node.order:type_name -> fairlead.ledger.v1.SetNode.Order
-	107, // 148: fairlead.ledger.v1.Session.adapters:type_name -> fairlead.ledger.v1.AdapterInfo
-	171, // 149: fairlead.ledger.v1.Session.file_settings:type_name -> fairlead.ledger.v1.Session.FileSettingsEntry
-	172, // 150: fairlead.ledger.v1.Session.dependencies:type_name -> fairlead.ledger.v1.Session.DependenciesEntry
-	104, // 151: fairlead.ledger.v1.Session.adapter_store:type_name -> fairlead.ledger.v1.AdapterStore
-	107, // 152: fairlead.ledger.v1.AdapterStore.binaries:type_name -> fairlead.ledger.v1.AdapterInfo
-	173, // 153: fairlead.ledger.v1.AdapterStore.problems:type_name -> fairlead.ledger.v1.AdapterStore.ProblemsEntry
-	105, // 154: fairlead.ledger.v1.PushAdapter.adapter:type_name -> fairlead.ledger.v1.PushedAdapter
-	111, // 155: fairlead.ledger.v1.Group.failures:type_name -> fairlead.ledger.v1.Failure
-	174, // 156: fairlead.ledger.v1.SetAddresses.release:type_name -> fairlead.ledger.v1.SetAddresses.ReleaseEntry
-	175, // 157: fairlead.ledger.v1.Deployment.locations:type_name -> fairlead.ledger.v1.Deployment.LocationsEntry
-	176, // 158: fairlead.ledger.v1.Deployment.sources:type_name -> fairlead.ledger.v1.Deployment.SourcesEntry
-	177, // 159: fairlead.ledger.v1.Location.fates:type_name -> fairlead.ledger.v1.Location.FatesEntry
-	4,   // 160: fairlead.ledger.v1.Fate.state:type_name -> fairlead.ledger.v1.Fate.State
-	178, // 161: fairlead.ledger.v1.FateDetails.context:type_name -> fairlead.ledger.v1.FateDetails.ContextEntry
-	63,  // 162: fairlead.ledger.v1.FateDetails.attempts:type_name -> fairlead.ledger.v1.Attempt
-	55,  // 163: fairlead.ledger.v1.FateDetails.progress:type_name -> fairlead.ledger.v1.Progress
-	60,  // 164: fairlead.ledger.v1.FateDetails.deliveries:type_name -> fairlead.ledger.v1.Delivery
-	50,  // 165: fairlead.ledger.v1.FateDetails.output:type_name -> fairlead.ledger.v1.Output
-	117, // 166: fairlead.ledger.v1.FateDetails.before_redirect:type_name -> fairlead.ledger.v1.BeforeRedirect
-	51,  // 167: fairlead.ledger.v1.FateDetails.failures:type_name -> fairlead.ledger.v1.MessageFailure
-	52,  // 168: fairlead.ledger.v1.FateDetails.parts:type_name -> fairlead.ledger.v1.Parts
-	48,  // 169: fairlead.ledger.v1.FateDetails.request:type_name -> fairlead.ledger.v1.RequestKey
-	116, // 170: fairlead.ledger.v1.FateDetails.seeds:type_name -> fairlead.ledger.v1.DeliverySeeds
-	5,   // 171: fairlead.ledger.v1.FateDetails.gap:type_name -> fairlead.ledger.v1.FateDetails.Gap
-	122, // 172: fairlead.ledger.v1.FateDetails.numbers:type_name -> fairlead.ledger.v1.Number
-	179, // 173: fairlead.ledger.v1.DeliverySeeds.overrides:type_name -> fairlead.ledger.v1.DeliverySeeds.Override
-	180, // 174: fairlead.ledger.v1.SetDependencies.dependencies:type_name -> fairlead.ledger.v1.SetDependencies.DependenciesEntry
-	121, // 175: fairlead.ledger.v1.Counter.settings:type_name -> fairlead.ledger.v1.CounterSettings
-	181, // 176: fairlead.ledger.v1.Counter.next:type_name -> fairlead.ledger.v1.Counter.NextEntry
-	122, // 177: fairlead.ledger.v1.Draw.numbers:type_name -> fairlead.ledger.v1.Number
-	6,   // 178: fairlead.ledger.v1.EditCounter.action:type_name -> fairlead.ledger.v1.EditCounter.Action
-	25,  // 179: fairlead.ledger.v1.DeploymentSources.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	25,  // 180: fairlead.ledger.v1.Deploy.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	32,  // 181: fairlead.ledger.v1.Deploy.ExpectedEntry.value:type_name -> fairlead.ledger.v1.Expectations
-	30,  // 182: fairlead.ledger.v1.Deploy.DestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
-	30,  // 183: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
-	121, // 184: fairlead.ledger.v1.Deploy.CountersEntry.value:type_name -> fairlead.ledger.v1.CounterSettings
-	40,  // 185: fairlead.ledger.v1.Concern.ToldEntry.value:type_name -> fairlead.ledger.v1.Told
-	87,  // 186: fairlead.ledger.v1.SetKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	87,  // 187: fairlead.ledger.v1.ShareKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	87,  // 188: fairlead.ledger.v1.Vault.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	88,  // 189: fairlead.ledger.v1.Vault.SecretsEntry.value:type_name -> fairlead.ledger.v1.Secret
-	103, // 190: fairlead.ledger.v1.State.SessionsEntry.value:type_name -> fairlead.ledger.v1.Session
-	108, // 191: fairlead.ledger.v1.State.GroupsEntry.value:type_name -> fairlead.ledger.v1.Group
-	113, // 192: fairlead.ledger.v1.State.LocationsEntry.value:type_name -> fairlead.ledger.v1.Location
-	98,  // 193: fairlead.ledger.v1.State.NodesEntry.value:type_name -> fairlead.ledger.v1.Node
-	99,  // 194: fairlead.ledger.v1.State.HostsEntry.value:type_name -> fairlead.ledger.v1.Host
-	71,  // 195: fairlead.ledger.v1.State.HeldEntry.value:type_name -> fairlead.ledger.v1.Hold
-	97,  // 196: fairlead.ledger.v1.State.RecordsEntry.value:type_name -> fairlead.ledger.v1.Record
-	94,  // 197: fairlead.ledger.v1.State.ExpectingEntry.value:type_name -> fairlead.ledger.v1.Expecting
-	39,  // 198: fairlead.ledger.v1.State.ConcernsEntry.value:type_name -> fairlead.ledger.v1.Concern
-	101, // 199: fairlead.ledger.v1.State.DrillsEntry.value:type_name -> fairlead.ledger.v1.Drill
-	110, // 200: fairlead.ledger.v1.State.AddressesEntry.value:type_name -> fairlead.ledger.v1.AddressClaim
-	85,  // 201: fairlead.ledger.v1.State.GrantsEntry.value:type_name -> fairlead.ledger.v1.ApplicationGrants
-	120, // 202: fairlead.ledger.v1.State.CountersEntry.value:type_name -> fairlead.ledger.v1.Counter
-	83,  // 203: fairlead.ledger.v1.State.TokensEntry.value:type_name -> fairlead.ledger.v1.Token
-	31,  // 204: fairlead.ledger.v1.State.PortsEntry.value:type_name -> fairlead.ledger.v1.Port
-	92,  // 205: fairlead.ledger.v1.State.NoticesEntry.value:type_name -> fairlead.ledger.v1.Notices
-	90,  // 206: fairlead.ledger.v1.State.LocksEntry.value:type_name -> fairlead.ledger.v1.ItemLocks
-	91,  // 207: fairlead.ledger.v1.ItemLocks.ByKeyEntry.value:type_name -> fairlead.ledger.v1.ItemLock
-	95,  // 208: fairlead.ledger.v1.Expecting.ByTextEntry.value:type_name -> fairlead.ledger.v1.Expected
-	119, // 209: fairlead.ledger.v1.Session.DependenciesEntry.value:type_name -> fairlead.ledger.v1.DependencyState
-	25,  // 210: fairlead.ledger.v1.Deployment.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	114, // 211: fairlead.ledger.v1.Location.FatesEntry.value:type_name -> fairlead.ledger.v1.Fate
-	119, // 212: fairlead.ledger.v1.SetDependencies.DependenciesEntry.value:type_name -> fairlead.ledger.v1.DependencyState
-	213, // [213:213] is the sub-list for method output_type
-	213, // [213:213] is the sub-list for method input_type
-	213, // [213:213] is the sub-list for extension type_name
-	213, // [213:213] is the sub-list for extension extendee
-	0,   // [0:213] is the sub-list for field type_name
+	139, // 66: fairlead.ledger.v1.Telling.revisions:type_name -> fairlead.ledger.v1.Telling.RevisionsEntry
+	140, // 67: fairlead.ledger.v1.Concern.told:type_name -> fairlead.ledger.v1.Concern.ToldEntry
+	43,  // 68: fairlead.ledger.v1.FateBatch.changes:type_name -> fairlead.ledger.v1.FateChange
+	47,  // 69: fairlead.ledger.v1.FateChange.intend:type_name -> fairlead.ledger.v1.Intend
+	59,  // 70: fairlead.ledger.v1.FateChange.delivered:type_name -> fairlead.ledger.v1.Delivered
+	61,  // 71: fairlead.ledger.v1.FateChange.suspend:type_name -> fairlead.ledger.v1.Suspend
+	65,  // 72: fairlead.ledger.v1.FateChange.settled:type_name -> fairlead.ledger.v1.Settled
+	66,  // 73: fairlead.ledger.v1.FateChange.forget:type_name -> fairlead.ledger.v1.Forget
+	58,  // 74: fairlead.ledger.v1.FateChange.redirect:type_name -> fairlead.ledger.v1.Redirect
+	55,  // 75: fairlead.ledger.v1.FateChange.progress:type_name -> fairlead.ledger.v1.Progress
+	57,  // 76: fairlead.ledger.v1.FateChange.notice:type_name -> fairlead.ledger.v1.Notice
+	46,  // 77: fairlead.ledger.v1.FateChange.poll:type_name -> fairlead.ledger.v1.Poll
+	56,  // 78: fairlead.ledger.v1.FateChange.take_over:type_name -> fairlead.ledger.v1.TakeOver
+	54,  // 79: fairlead.ledger.v1.FateChange.parts:type_name -> fairlead.ledger.v1.PartsChange
+	45,  // 80: fairlead.ledger.v1.FateChange.checkpoint:type_name -> fairlead.ledger.v1.Checkpoint
+	62,  // 81: fairlead.ledger.v1.FateChange.acknowledged:type_name -> fairlead.ledger.v1.Acknowledged
+	64,  // 82: fairlead.ledger.v1.FateChange.adopt:type_name -> fairlead.ledger.v1.Adopt
+	0,   // 83: fairlead.ledger.v1.FateChange.locking:type_name -> fairlead.ledger.v1.Locking
+	123, // 84: fairlead.ledger.v1.FateChange.draw:type_name -> fairlead.ledger.v1.Draw
+	44,  // 85: fairlead.ledger.v1.FateChange.more:type_name -> fairlead.ledger.v1.MoreItems
+	50,  // 86: fairlead.ledger.v1.Intend.output:type_name -> fairlead.ledger.v1.Output
+	51,  // 87: fairlead.ledger.v1.Intend.failure:type_name -> fairlead.ledger.v1.MessageFailure
+	48,  // 88: fairlead.ledger.v1.Intend.request:type_name -> fairlead.ledger.v1.RequestKey
+	116, // 89: fairlead.ledger.v1.Intend.seeds:type_name -> fairlead.ledger.v1.DeliverySeeds
+	49,  // 90: fairlead.ledger.v1.RequestKey.reply:type_name -> fairlead.ledger.v1.Reply
+	141, // 91: fairlead.ledger.v1.Reply.summary:type_name -> fairlead.ledger.v1.Reply.SummaryEntry
+	53,  // 92: fairlead.ledger.v1.Parts.open:type_name -> fairlead.ledger.v1.OpenPart
+	114, // 93: fairlead.ledger.v1.OpenPart.fate:type_name -> fairlead.ledger.v1.Fate
+	52,  // 94: fairlead.ledger.v1.PartsChange.parts:type_name -> fairlead.ledger.v1.Parts
+	2,   // 95: fairlead.ledger.v1.Progress.state:type_name -> fairlead.ledger.v1.Progress.State
+	50,  // 96: fairlead.ledger.v1.Progress.output:type_name -> fairlead.ledger.v1.Output
+	114, // 97: fairlead.ledger.v1.TakeOver.fate:type_name -> fairlead.ledger.v1.Fate
+	51,  // 98: fairlead.ledger.v1.Redirect.failure:type_name -> fairlead.ledger.v1.MessageFailure
+	49,  // 99: fairlead.ledger.v1.Delivered.reply:type_name -> fairlead.ledger.v1.Reply
+	142, // 100: fairlead.ledger.v1.Suspend.context:type_name -> fairlead.ledger.v1.Suspend.ContextEntry
+	63,  // 101: fairlead.ledger.v1.Suspend.attempts:type_name -> fairlead.ledger.v1.Attempt
+	3,   // 102: fairlead.ledger.v1.OrderItems.order:type_name -> fairlead.ledger.v1.OrderItems.Order
+	68,  // 103: fairlead.ledger.v1.OrderItems.items:type_name -> fairlead.ledger.v1.ItemRef
+	77,  // 104: fairlead.ledger.v1.Backup.source:type_name -> fairlead.ledger.v1.BackupSource
+	143, // 105: fairlead.ledger.v1.BackupSource.settings:type_name -> fairlead.ledger.v1.BackupSource.SettingsEntry
+	144, // 106: fairlead.ledger.v1.SetKey.shares:type_name -> fairlead.ledger.v1.SetKey.SharesEntry
+	145, // 107: fairlead.ledger.v1.SetKey.sealed:type_name -> fairlead.ledger.v1.SetKey.SealedEntry
+	146, // 108: fairlead.ledger.v1.ShareKey.shares:type_name -> fairlead.ledger.v1.ShareKey.SharesEntry
+	83,  // 109: fairlead.ledger.v1.SetToken.token:type_name -> fairlead.ledger.v1.Token
+	147, // 110: fairlead.ledger.v1.Vault.shares:type_name -> fairlead.ledger.v1.Vault.SharesEntry
+	148, // 111: fairlead.ledger.v1.Vault.secrets:type_name -> fairlead.ledger.v1.Vault.SecretsEntry
+	149, // 112: fairlead.ledger.v1.State.sessions:type_name -> fairlead.ledger.v1.State.SessionsEntry
+	150, // 113: fairlead.ledger.v1.State.groups:type_name -> fairlead.ledger.v1.State.GroupsEntry
+	151, // 114: fairlead.ledger.v1.State.locations:type_name -> fairlead.ledger.v1.State.LocationsEntry
+	112, // 115: fairlead.ledger.v1.State.deployments:type_name -> fairlead.ledger.v1.Deployment
+	152, // 116: fairlead.ledger.v1.State.nodes:type_name -> fairlead.ledger.v1.State.NodesEntry
+	153, // 117: fairlead.ledger.v1.State.hosts:type_name -> fairlead.ledger.v1.State.HostsEntry
+	102, // 118: fairlead.ledger.v1.State.events:type_name -> fairlead.ledger.v1.Event
+	102, // 119: fairlead.ledger.v1.State.item_events:type_name -> fairlead.ledger.v1.Event
+	154, // 120: fairlead.ledger.v1.State.holders:type_name -> fairlead.ledger.v1.State.HoldersEntry
+	155, // 121: fairlead.ledger.v1.State.stopped_locations:type_name -> fairlead.ledger.v1.State.StoppedLocationsEntry
+	156, // 122: fairlead.ledger.v1.State.stopped_ports:type_name -> fairlead.ledger.v1.State.StoppedPortsEntry
+	157, // 123: fairlead.ledger.v1.State.revoked_ms:type_name -> fairlead.ledger.v1.State.RevokedMsEntry
+	158, // 124: fairlead.ledger.v1.State.held:type_name -> fairlead.ledger.v1.State.HeldEntry
+	159, // 125: fairlead.ledger.v1.State.records:type_name -> fairlead.ledger.v1.State.RecordsEntry
+	96,  // 126: fairlead.ledger.v1.State.draft:type_name -> fairlead.ledger.v1.Draft
+	160, // 127: fairlead.ledger.v1.State.expecting:type_name -> fairlead.ledger.v1.State.ExpectingEntry
+	161, // 128: fairlead.ledger.v1.State.concerns:type_name -> fairlead.ledger.v1.State.ConcernsEntry
+	162, // 129: fairlead.ledger.v1.State.drills:type_name -> fairlead.ledger.v1.State.DrillsEntry
+	163, // 130: fairlead.ledger.v1.State.addresses:type_name -> fairlead.ledger.v1.State.AddressesEntry
+	86,  // 131: fairlead.ledger.v1.State.vault:type_name -> fairlead.ledger.v1.Vault
+	74,  // 132: fairlead.ledger.v1.State.queue_import:type_name -> fairlead.ledger.v1.QueueImport
+	164, // 133: fairlead.ledger.v1.State.grants:type_name -> fairlead.ledger.v1.State.GrantsEntry
+	105, // 134: fairlead.ledger.v1.State.pushed_adapters:type_name -> fairlead.ledger.v1.PushedAdapter
+	165, // 135: fairlead.ledger.v1.State.counters:type_name -> fairlead.ledger.v1.State.CountersEntry
+	166, // 136: fairlead.ledger.v1.State.tokens:type_name -> fairlead.ledger.v1.State.TokensEntry
+	12,  // 137: fairlead.ledger.v1.State.settings:type_name -> fairlead.ledger.v1.Settings
+	167, // 138: fairlead.ledger.v1.State.ports:type_name -> fairlead.ledger.v1.State.PortsEntry
+	168, // 139: fairlead.ledger.v1.State.notices:type_name -> fairlead.ledger.v1.State.NoticesEntry
+	169, // 140: fairlead.ledger.v1.State.locks:type_name -> fairlead.ledger.v1.State.LocksEntry
+	170, // 141: fairlead.ledger.v1.ItemLocks.by_key:type_name -> fairlead.ledger.v1.ItemLocks.ByKeyEntry
+	93,  // 142: fairlead.ledger.v1.Notices.recorded:type_name -> fairlead.ledger.v1.RecordedNotice
+	57,  // 143: fairlead.ledger.v1.RecordedNotice.notice:type_name -> fairlead.ledger.v1.Notice
+	171, // 144: fairlead.ledger.v1.Expecting.by_text:type_name -> fairlead.ledger.v1.Expecting.ByTextEntry
+	35,  // 145: fairlead.ledger.v1.Record.waiting:type_name -> fairlead.ledger.v1.WaitingItem
+	46,  // 146: fairlead.ledger.v1.Record.poll:type_name -> fairlead.ledger.v1.Poll
+	45,  // 147: fairlead.ledger.v1.Record.checkpoint:type_name -> fairlead.ledger.v1.Checkpoint
+	1,   // 148: fairlead.ledger.v1.Node.order:type_name -> fairlead.ledger.v1.SetNode.Order
+	107, // 149: fairlead.ledger.v1.Session.adapters:type_name -> fairlead.ledger.v1.AdapterInfo
+	172, // 150: fairlead.ledger.v1.Session.file_settings:type_name -> fairlead.ledger.v1.Session.FileSettingsEntry
+	173, // 151: fairlead.ledger.v1.Session.dependencies:type_name -> fairlead.ledger.v1.Session.DependenciesEntry
+	104, // 152: fairlead.ledger.v1.Session.adapter_store:type_name -> fairlead.ledger.v1.AdapterStore
+	107, // 153: fairlead.ledger.v1.AdapterStore.binaries:type_name -> fairlead.ledger.v1.AdapterInfo
+	174, // 154: fairlead.ledger.v1.AdapterStore.problems:type_name -> fairlead.ledger.v1.AdapterStore.ProblemsEntry
+	105, // 155: fairlead.ledger.v1.PushAdapter.adapter:type_name -> fairlead.ledger.v1.PushedAdapter
+	111, // 156: fairlead.ledger.v1.Group.failures:type_name -> fairlead.ledger.v1.Failure
+	175, // 157: fairlead.ledger.v1.SetAddresses.release:type_name -> fairlead.ledger.v1.SetAddresses.ReleaseEntry
+	176, // 158: fairlead.ledger.v1.Deployment.locations:type_name -> fairlead.ledger.v1.Deployment.LocationsEntry
+	177, // 159: fairlead.ledger.v1.Deployment.sources:type_name -> fairlead.ledger.v1.Deployment.SourcesEntry
+	178, // 160: fairlead.ledger.v1.Location.fates:type_name -> fairlead.ledger.v1.Location.FatesEntry
+	4,   // 161: fairlead.ledger.v1.Fate.state:type_name -> fairlead.ledger.v1.Fate.State
+	179, // 162: fairlead.ledger.v1.FateDetails.context:type_name -> fairlead.ledger.v1.FateDetails.ContextEntry
+	63,  // 163: fairlead.ledger.v1.FateDetails.attempts:type_name -> fairlead.ledger.v1.Attempt
+	55,  // 164: fairlead.ledger.v1.FateDetails.progress:type_name -> fairlead.ledger.v1.Progress
+	60,  // 165: fairlead.ledger.v1.FateDetails.deliveries:type_name -> fairlead.ledger.v1.Delivery
+	50,  // 166: fairlead.ledger.v1.FateDetails.output:type_name -> fairlead.ledger.v1.Output
+	117, // 167: fairlead.ledger.v1.FateDetails.before_redirect:type_name -> fairlead.ledger.v1.BeforeRedirect
+	51,  // 168: fairlead.ledger.v1.FateDetails.failures:type_name -> fairlead.ledger.v1.MessageFailure
+	52,  // 169: fairlead.ledger.v1.FateDetails.parts:type_name -> fairlead.ledger.v1.Parts
+	48,  // 170: fairlead.ledger.v1.FateDetails.request:type_name -> fairlead.ledger.v1.RequestKey
+	116, // 171: fairlead.ledger.v1.FateDetails.seeds:type_name -> fairlead.ledger.v1.DeliverySeeds
+	5,   // 172: fairlead.ledger.v1.FateDetails.gap:type_name -> fairlead.ledger.v1.FateDetails.Gap
+	122, // 173: fairlead.ledger.v1.FateDetails.numbers:type_name -> fairlead.ledger.v1.Number
+	180, // 174: fairlead.ledger.v1.DeliverySeeds.overrides:type_name -> fairlead.ledger.v1.DeliverySeeds.Override
+	181, // 175: fairlead.ledger.v1.SetDependencies.dependencies:type_name -> fairlead.ledger.v1.SetDependencies.DependenciesEntry
+	121, // 176: fairlead.ledger.v1.Counter.settings:type_name -> fairlead.ledger.v1.CounterSettings
+	182, // 177: fairlead.ledger.v1.Counter.next:type_name -> fairlead.ledger.v1.Counter.NextEntry
+	122, // 178: fairlead.ledger.v1.Draw.numbers:type_name -> fairlead.ledger.v1.Number
+	6,   // 179: fairlead.ledger.v1.EditCounter.action:type_name -> fairlead.ledger.v1.EditCounter.Action
+	25,  // 180: fairlead.ledger.v1.DeploymentSources.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	25,  // 181: fairlead.ledger.v1.Deploy.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	32,  // 182: fairlead.ledger.v1.Deploy.ExpectedEntry.value:type_name -> fairlead.ledger.v1.Expectations
+	30,  // 183: fairlead.ledger.v1.Deploy.DestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
+	30,  // 184: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
+	121, // 185: fairlead.ledger.v1.Deploy.CountersEntry.value:type_name -> fairlead.ledger.v1.CounterSettings
+	40,  // 186: fairlead.ledger.v1.Concern.ToldEntry.value:type_name -> fairlead.ledger.v1.Told
+	87,  // 187: fairlead.ledger.v1.SetKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	87,  // 188: fairlead.ledger.v1.ShareKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	87,  // 189: fairlead.ledger.v1.Vault.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	88,  // 190: fairlead.ledger.v1.Vault.SecretsEntry.value:type_name -> fairlead.ledger.v1.Secret
+	103, // 191: fairlead.ledger.v1.State.SessionsEntry.value:type_name -> fairlead.ledger.v1.Session
+	108, // 192: fairlead.ledger.v1.State.GroupsEntry.value:type_name -> fairlead.ledger.v1.Group
+	113, // 193: fairlead.ledger.v1.State.LocationsEntry.value:type_name -> fairlead.ledger.v1.Location
+	98,  // 194: fairlead.ledger.v1.State.NodesEntry.value:type_name -> fairlead.ledger.v1.Node
+	99,  // 195: fairlead.ledger.v1.State.HostsEntry.value:type_name -> fairlead.ledger.v1.Host
+	71,  // 196: fairlead.ledger.v1.State.HeldEntry.value:type_name -> fairlead.ledger.v1.Hold
+	97,  // 197: fairlead.ledger.v1.State.RecordsEntry.value:type_name -> fairlead.ledger.v1.Record
+	94,  // 198: fairlead.ledger.v1.State.ExpectingEntry.value:type_name -> fairlead.ledger.v1.Expecting
+	39,  // 199: fairlead.ledger.v1.State.ConcernsEntry.value:type_name -> fairlead.ledger.v1.Concern
+	101, // 200: fairlead.ledger.v1.State.DrillsEntry.value:type_name -> fairlead.ledger.v1.Drill
+	110, // 201: fairlead.ledger.v1.State.AddressesEntry.value:type_name -> fairlead.ledger.v1.AddressClaim
+	85,  // 202: fairlead.ledger.v1.State.GrantsEntry.value:type_name -> fairlead.ledger.v1.ApplicationGrants
+	120, // 203: fairlead.ledger.v1.State.CountersEntry.value:type_name -> fairlead.ledger.v1.Counter
+	83,  // 204: fairlead.ledger.v1.State.TokensEntry.value:type_name -> fairlead.ledger.v1.Token
+	31,  // 205: fairlead.ledger.v1.State.PortsEntry.value:type_name -> fairlead.ledger.v1.Port
+	92,  // 206: fairlead.ledger.v1.State.NoticesEntry.value:type_name -> fairlead.ledger.v1.Notices
+	90,  // 207: fairlead.ledger.v1.State.LocksEntry.value:type_name -> fairlead.ledger.v1.ItemLocks
+	91,  // 208: fairlead.ledger.v1.ItemLocks.ByKeyEntry.value:type_name -> fairlead.ledger.v1.ItemLock
+	95,  // 209: fairlead.ledger.v1.Expecting.ByTextEntry.value:type_name -> fairlead.ledger.v1.Expected
+	119, // 210: fairlead.ledger.v1.Session.DependenciesEntry.value:type_name -> fairlead.ledger.v1.DependencyState
+	25,  // 211: fairlead.ledger.v1.Deployment.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	114, // 212: fairlead.ledger.v1.Location.FatesEntry.value:type_name -> fairlead.ledger.v1.Fate
+	119, // 213: fairlead.ledger.v1.SetDependencies.DependenciesEntry.value:type_name -> fairlead.ledger.v1.DependencyState
+	214, // [214:214] is the sub-list for method output_type
+	214, // [214:214] is the sub-list for method input_type
+	214, // [214:214] is the sub-list for extension type_name
+	214, // [214:214] is the sub-list for extension extendee
+	0,   // [0:214] is the sub-list for field type_name
 }
 
 func init() { file_runtime_ledger_ledgerpb_ledger_proto_init() }
@@ -11859,7 +12003,7 @@ func file_runtime_ledger_ledgerpb_ledger_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_runtime_ledger_ledgerpb_ledger_proto_rawDesc), len(file_runtime_ledger_ledgerpb_ledger_proto_rawDesc)),
 			NumEnums:      7,
-			NumMessages:   175,
+			NumMessages:   176,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
