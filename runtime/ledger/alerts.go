@@ -9,6 +9,9 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
+// VersionOfAlertUpdates is the first version that records an alert's applications and revisions.
+const VersionOfAlertUpdates = 7
+
 const (
 	// maxAlerts is the maximum number of alerts that the ledger stores.
 	maxAlerts = 1000
@@ -99,7 +102,7 @@ func (m *Machine) updateAlerts(a *pb.Attend) error {
 		if c == nil || c.EndedMs != 0 {
 			continue
 		}
-		m.itemEvent(&pb.Event{Kind: "attention-over", GapMs: -1, Text: c.Text})
+		m.itemEvent(&pb.Event{Kind: "attention-over", GapMs: -1, Text: c.Text, Applications: c.Applications})
 		c.EndedMs = m.at
 		m.pruneAlert(c)
 	}
@@ -111,6 +114,7 @@ func (m *Machine) updateAlerts(a *pb.Attend) error {
 	return nil
 }
 
+// raiseAlert records a new alert, or updates an open one.
 func (m *Machine) raiseAlert(c *pb.Concern) {
 	was := m.s.Concerns[c.Key]
 	if was == nil && len(m.s.Concerns) >= maxAlerts {
@@ -119,20 +123,46 @@ func (m *Machine) raiseAlert(c *pb.Concern) {
 	if m.s.Concerns == nil {
 		m.s.Concerns = map[string]*pb.Concern{}
 	}
-	m.s.Concerns[c.Key] = &pb.Concern{Key: c.Key, Kind: c.Kind, Name: c.Name, Text: c.Text, SinceMs: c.SinceMs, Told: was.GetTold()}
-	if was == nil || was.EndedMs != 0 {
-		m.itemEvent(&pb.Event{Kind: "attention-needed", GapMs: -1, Text: c.Text})
+	now := &pb.Concern{Key: c.Key, Kind: c.Kind, Name: c.Name, Text: c.Text, SinceMs: c.SinceMs, Told: was.GetTold()}
+	if m.s.Version >= VersionOfAlertUpdates {
+		now.Applications = c.Applications
+		now.Type = c.Type
+		now.Muted = c.Muted
+		now.LastFailureMs = max(c.LastFailureMs, was.GetLastFailureMs())
+		now.Revision = nextRevision(was, now)
 	}
+	m.s.Concerns[c.Key] = now
+	if was == nil || was.EndedMs != 0 {
+		m.itemEvent(&pb.Event{Kind: "attention-needed", GapMs: -1, Text: c.Text, Applications: now.Applications})
+	}
+}
+
+// nextRevision increases an alert's revision if something new has failed, or its mute has ended.
+func nextRevision(was, now *pb.Concern) uint64 {
+	if was == nil {
+		return 0
+	}
+	unmuted := was.Muted && !now.Muted
+	if unmuted || now.LastFailureMs > was.LastFailureMs {
+		return was.Revision + 1
+	}
+	return was.Revision
 }
 
 // pruneAlert removes a resolved alert, unless its resolution has yet to be notified.
 func (m *Machine) pruneAlert(c *pb.Concern) {
-	if c.EndedMs != 0 && len(c.Told) == 0 {
-		delete(m.s.Concerns, c.Key)
+	if c.EndedMs == 0 {
+		return
 	}
+	for _, told := range c.Told {
+		if told.GetBegun() || !told.GetReleased() {
+			return
+		}
+	}
+	delete(m.s.Concerns, c.Key)
 }
 
-// recordNotification records that a node has claimed or sent the notifications for some alerts.
+// recordNotification records that a node has claimed, sent or released some notifications.
 // t.Way is the notification channel; t.Begun and t.Over are the raised and the resolved alerts. A
 // node claims a notification before it sends it, so that two nodes do not both send it.
 func (m *Machine) recordNotification(t *pb.Telling) error {
@@ -156,16 +186,41 @@ func (m *Machine) recordNotification(t *pb.Telling) error {
 		if c.Told == nil {
 			c.Told = map[string]*pb.Told{}
 		}
-		begun := c.Told[t.GetWay()].GetBegun()
 		switch {
 		case !t.GetDone():
-			c.Told[t.GetWay()] = &pb.Told{Begun: begun, Teller: t.GetNode(), TellerMs: m.at}
+			c.Told[t.GetWay()] = m.afterClaim(c.Told[t.GetWay()], t)
 		case slices.Contains(t.GetOver(), key):
 			delete(c.Told, t.GetWay())
-			m.pruneAlert(c)
 		default:
-			c.Told[t.GetWay()] = &pb.Told{Begun: true}
+			c.Told[t.GetWay()] = m.afterSend(c.Told[t.GetWay()], t, key)
 		}
+		m.pruneAlert(c)
 	}
 	return nil
+}
+
+// afterClaim returns the state of a notification that a node has claimed or released.
+func (m *Machine) afterClaim(was *pb.Told, t *pb.Telling) *pb.Told {
+	now := &pb.Told{
+		Begun: was.GetBegun(), Revision: was.GetRevision(), SentMs: was.GetSentMs(),
+		Recipients: was.GetRecipients(), Updates: was.GetUpdates(),
+	}
+	now.Released = t.GetReleased() && m.s.Version >= VersionOfAlertUpdates
+	if !now.Released {
+		now.Teller = t.GetNode()
+		now.TellerMs = m.at
+	}
+	return now
+}
+
+// afterSend returns the state of a notification that a node has sent for an open alert.
+func (m *Machine) afterSend(was *pb.Told, t *pb.Telling, key string) *pb.Told {
+	if m.s.Version < VersionOfAlertUpdates {
+		return &pb.Told{Begun: true}
+	}
+	now := &pb.Told{Begun: true, Revision: t.GetRevisions()[key], SentMs: m.at, Recipients: t.GetRecipients()}
+	if was.GetBegun() {
+		now.Updates = was.GetUpdates() + 1
+	}
+	return now
 }

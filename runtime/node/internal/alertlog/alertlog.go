@@ -96,6 +96,7 @@ func (w *Watch) record(ctx context.Context) {
 		if err != nil || !s.Cluster.Quorum {
 			return
 		}
+		seen.updates = w.cfg.Peers.Version() >= ledger.VersionOfAlertUpdates
 		if change := seen.changes(s.Attention, w.Known(), time.Now()); change != nil {
 			if err := w.commit(ctx, change); err != nil {
 				w.cfg.Log.Debug("cannot record alerts; retrying", "error", err)

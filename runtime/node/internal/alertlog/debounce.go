@@ -12,6 +12,8 @@ import (
 type debouncer struct {
 	lasts      time.Duration
 	news, over map[string]time.Time
+	// updates is true if the ledger can record changes to open alerts.
+	updates bool
 }
 
 // changes returns the changes to record in the ledger, or nil if there are none.
@@ -27,6 +29,9 @@ func (g *debouncer) changes(now []api.Attention, known map[string]*pb.Concern, a
 		}
 		there[a.Key] = true
 		if c := known[a.Key]; c != nil && c.GetEndedMs() == 0 {
+			if current := concernOf(a, c.GetSinceMs()); g.updates && hasChanged(c, current) {
+				change.Begin = append(change.Begin, current)
+			}
 			continue
 		}
 		if news[a.Key] = at; !g.news[a.Key].IsZero() {
@@ -35,7 +40,7 @@ func (g *debouncer) changes(now []api.Attention, known map[string]*pb.Concern, a
 		if at.Sub(news[a.Key]) < g.lasts {
 			continue
 		}
-		c := &pb.Concern{Key: a.Key, Kind: a.Kind, Name: a.Name, Text: a.Text, SinceMs: news[a.Key].UnixMilli()}
+		c := concernOf(a, news[a.Key].UnixMilli())
 		if a.Since != nil {
 			c.SinceMs = a.Since.UnixMilli()
 		}
@@ -58,4 +63,23 @@ func (g *debouncer) changes(now []api.Attention, known map[string]*pb.Concern, a
 		return nil
 	}
 	return change
+}
+
+func concernOf(a api.Attention, sinceMs int64) *pb.Concern {
+	c := &pb.Concern{
+		Key: a.Key, Kind: a.Kind, Name: a.Name, Text: a.Text, SinceMs: sinceMs,
+		Type: a.Type, Applications: a.Applications.Names(), Muted: a.Muted != nil,
+	}
+	if a.LastFailure != nil {
+		c.LastFailureMs = a.LastFailure.UnixMilli()
+	}
+	return c
+}
+
+// hasChanged ignores the text, whose counts and durations can change with every check.
+func hasChanged(was, now *pb.Concern) bool {
+	return now.LastFailureMs > was.LastFailureMs ||
+		now.Muted != was.Muted ||
+		now.Type != was.Type ||
+		!slices.Equal(now.Applications, was.Applications)
 }
