@@ -3,6 +3,7 @@ package ledger
 import (
 	"iter"
 	"maps"
+	"slices"
 	"unique"
 
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -51,10 +52,12 @@ type Undecided struct {
 	byAge   *ageIndex
 	kept    *ageIndex        // items whose content is on a node's disk
 	tallies map[string]Tally // by record
+	// suspended has an index for each record with suspended items.
+	suspended map[string]*ageIndex
 }
 
 func newUndecided() Undecided {
-	return Undecided{byAge: newAgeIndex(), kept: newAgeIndex(), tallies: map[string]Tally{}}
+	return Undecided{byAge: newAgeIndex(), kept: newAgeIndex(), tallies: map[string]Tally{}, suspended: map[string]*ageIndex{}}
 }
 
 // UndecidedOf collects the undecided items of a state.
@@ -94,6 +97,7 @@ func (u Undecided) change(record, key string, was, is *pb.Fate) {
 			u.kept.add(indexEntry{of, key, is})
 		}
 	}
+	u.changeSuspended(indexEntry{of, key, was}, indexEntry{of, key, is})
 	before := u.tallies[record]
 	switch now := before.plus(was, -1).plus(is, 1); now {
 	case before:
@@ -102,6 +106,36 @@ func (u Undecided) change(record, key string, was, is *pb.Fate) {
 	default:
 		u.tallies[record] = now
 	}
+}
+
+func (u Undecided) changeSuspended(was, is indexEntry) {
+	record := is.record.Value()
+	if was.fate.GetState() == pb.Fate_SUSPENDED && u.suspended[record] != nil {
+		u.suspended[record].remove(was)
+		if len(u.suspended[record].chunks) == 0 {
+			delete(u.suspended, record)
+		}
+	}
+	if is.fate.GetState() == pb.Fate_SUSPENDED {
+		if u.suspended[record] == nil {
+			u.suspended[record] = newAgeIndex()
+		}
+		u.suspended[record].add(is)
+	}
+}
+
+// NewestSuspended returns up to limit suspended items of each record, a record's newest first.
+func (u Undecided) NewestSuspended(limit int) (items []Item) {
+	for _, record := range slices.Sorted(maps.Keys(u.suspended)) {
+		end := len(items) + limit
+		for i := range u.suspended[record].newestFirst() {
+			if len(items) == end {
+				break
+			}
+			items = append(items, i)
+		}
+	}
+	return items
 }
 
 // OldestFirst iterates over the items by age.
@@ -133,7 +167,11 @@ func (f *fsm) undecided() Undecided {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	u := f.machine.undecided
-	return Undecided{byAge: u.byAge.clone(), kept: u.kept.clone(), tallies: maps.Clone(u.tallies)}
+	suspended := make(map[string]*ageIndex, len(u.suspended))
+	for record, index := range u.suspended {
+		suspended[record] = index.clone()
+	}
+	return Undecided{byAge: u.byAge.clone(), kept: u.kept.clone(), tallies: maps.Clone(u.tallies), suspended: suspended}
 }
 
 // Fates iterates over all fates of a record in unspecified order. The ledger keeps applying

@@ -13,6 +13,9 @@ func sameUndecided(t interface{ Fatalf(string, ...any) }, got, want Undecided) {
 	if g, w := slices.Collect(got.OldestFirst()), slices.Collect(want.OldestFirst()); !slices.Equal(g, w) {
 		t.Fatalf("undecided items are %v, but recomputing gives %v", g, w)
 	}
+	if g, w := got.NewestSuspended(3), want.NewestSuspended(3); !slices.Equal(g, w) {
+		t.Fatalf("the newest suspended items are %v, but recomputing gives %v", g, w)
+	}
 	if !maps.Equal(got.tallies, want.tallies) {
 		t.Fatalf("tallies are %v, but recomputing gives %v", got.tallies, want.tallies)
 	}
