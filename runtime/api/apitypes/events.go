@@ -14,6 +14,8 @@ type Event struct {
 	Host  string `json:"host,omitempty"`
 	// Application is set for a change of grants, and for a deployment unless it is the default application's.
 	Application string `json:"application,omitempty"`
+	// Applications is set for an alert that concerns applications. "*" stands for all.
+	Applications *Audience `json:"applications,omitempty"`
 	// From and To are the old and new owner in a change of ownership.
 	From  string `json:"from,omitempty"`
 	To    string `json:"to,omitempty"`

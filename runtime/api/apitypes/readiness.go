@@ -31,6 +31,8 @@ type Risk struct {
 	// Cause explains it, such as "node-b has no adapter ftp". Risks with the same cause share an alert.
 	Cause  string `json:"cause"`
 	Remedy string `json:"remedy"`
+	// StoppedNode is set if the cause is that this node is shut down or not running.
+	StoppedNode string `json:"stopped_node,omitempty"`
 	// Alert is false if another alert already reports the cause, and in a cluster of one.
 	Alert bool `json:"alert"`
 	// Planned is true if the cause is a node that was shut down recently. No notification is

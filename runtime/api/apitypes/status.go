@@ -16,17 +16,19 @@ type Status struct {
 	// Attention lists the alerts, broadest impact first. It is nil if there are none, or if the
 	// node runs an older version that leaves computing them to the client.
 	Attention []Attention `json:"attention,omitempty"`
+	// AlertsListed is true if Attention has all of the caller's alerts, even if it is empty.
+	AlertsListed bool `json:"alerts_listed,omitempty"`
 }
 
 // Attention is an alert: a condition that an operator needs to know about.
 type Attention struct {
-	// Key identifies the alert and does not change while the condition lasts.
+	// Key identifies the alert and does not change while the condition lasts, even if Type does.
 	Key string `json:"key"`
 	// Kind is cluster, node, host, location or port. Name is the name of that object.
 	Kind string `json:"kind"`
 	Name string `json:"name"`
-	// Applications lists the applications that the alert concerns. It is nil if the alert is only
-	// for the cluster's operators, and in responses from older nodes.
+	// Applications lists the applications that the alert concerns. "*" stands for all. It is nil if
+	// the alert is only for the cluster's operators, and in responses from older nodes.
 	Applications *Audience `json:"applications,omitempty"`
 	// LastFailure is the time of the newest failure in an alert that counts failures, such as
 	// suspended messages. A later time than before means that something new has failed.
