@@ -8,13 +8,8 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// alertsOf returns the alerts in a status. Older nodes leave computing them to the client.
-func alertsOf(s *api.Status) []api.Attention {
-	if s.Attention == nil {
-		return alerts.Of(s)
-	}
-	return s.Attention
-}
+// alertsOf returns the alerts in a status.
+func alertsOf(s *api.Status) []api.Attention { return alerts.Listed(s) }
 
 // renderAlerts prints the headline and the alerts. Piped output has one line per alert, for grep.
 func renderAlerts(p *page, raised []api.Attention) {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
+	"github.com/fairlead-io/fairlead/internal/control/alerts"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -18,10 +19,7 @@ func (f statusFilter) get(ctx context.Context, client *api.Client) (*api.Status,
 		return s, err
 	}
 	isOther := func(name string) bool { return appname.Of(name) != f.application }
-	s.Attention = slices.DeleteFunc(alertsOf(s), func(a api.Attention) bool {
-		shared := nameKinds[a.Kind] == nil || a.Type == "host-starting" // one alert covers all starting hosts
-		return !shared && isOther(a.Name)
-	})
+	s.Attention = slices.DeleteFunc(alertsOf(s), func(a api.Attention) bool { return !alerts.Affects(a, f.application) })
 	s.Hosts = slices.DeleteFunc(s.Hosts, func(h api.HostStatus) bool { return isOther(h.Name) })
 	s.ReceiveLocations = slices.DeleteFunc(s.ReceiveLocations, func(l api.LocationStatus) bool { return isOther(l.Name) })
 	s.SendPorts = slices.DeleteFunc(s.SendPorts, func(p api.PortStatus) bool { return isOther(p.Name) })

@@ -51,12 +51,12 @@ var ways = []stall{
 	{"an unavailable source", func(p *site, f string) {
 		p.deploy(f)
 		p.rename(f+"/in", f+"/away")
-	}, "location in is backing-off", func(p *site, f string) { p.rename(f+"/away", f+"/in") }},
+	}, "location in is failing", func(p *site, f string) { p.rename(f+"/away", f+"/in") }},
 
 	{"an item that no route matches", func(p *site, f string) {
 		p.deploy(f, "to: [out]", "track: headers", "send_ports:", "routes: [{when: 'location == \"x\"', to: [out]}]\nsend_ports:")
 		p.put(f + "/in/a.edi")
-	}, "location in has 1 suspended message", func(p *site, _ string) { p.run("message", "discard", "--all", "--yes") }},
+	}, "location in has 1 suspended message: a.edi (", func(p *site, _ string) { p.run("message", "discard", "--all", "--yes") }},
 
 	{"items blocked by a suspended message", func(p *site, f string) {
 		p.deploy(f, "to: [out]", "ordered: true\n    on_failure: hold", "send_ports:",
@@ -82,7 +82,7 @@ var ways = []stall{
 		p.deploy(f)
 		p.rename(f+"/out", f+"/away")
 		p.put(f + "/in/a.edi")
-	}, "port out is", func(p *site, f string) { p.rename(f+"/away", f+"/out") }},
+	}, "as a result, location in has not delivered 1 item", func(p *site, f string) { p.rename(f+"/away", f+"/out") }},
 
 	{"a host that is stopped", func(p *site, f string) {
 		p.deploy(f)
@@ -108,7 +108,7 @@ var ways = []stall{
 		p.awaitInFlight("a.edi", true)
 		p.restart(0)
 		p.await("port out is") // the new owner has tried, too
-	}, "1 message in doubt", func(p *site, f string) {
+	}, "as a result, location in has 1 message in doubt", func(p *site, f string) {
 		p.rename(f+"/away", f+"/out")
 		p.await("may have delivered")
 		p.mustRun("port", "acknowledge", "out")
@@ -136,7 +136,7 @@ var ways = []stall{
 
 	{"a host whose secret is missing", func(p *site, f string) {
 		p.deploy(f, "clustered: true", restarted, `pattern: "*.edi"`, `pattern: "${file:`+p.path(f+"/pattern")+`}"`)
-	}, "host h is failed", func(p *site, f string) {
+	}, "host h has failed", func(p *site, f string) {
 		if err := os.WriteFile(p.path(f+"/pattern"), []byte("*.edi"), 0o600); err != nil {
 			p.t.Fatal(err)
 		}

@@ -54,7 +54,7 @@ send_ports:
 
 	cli.AwaitOutput("is recording the existing items", "location", "show", "unstable")
 	cli.AwaitOutput("check the directory property", "location", "show", "missing")
-	cli.AwaitOutput("location missing is backing-off", "status")
+	cli.AwaitOutput("location missing is failing", "status")
 	if out, _ := cli.Try("status"); strings.Contains(out, "is not receiving") {
 		t.Errorf("a location that starts automatically is reported as blocked:\n%s", out)
 	}

@@ -286,6 +286,11 @@ func (r *run) alerted(v view, in *input, p plan) bool {
 		if a.Kind != "location" && a.Kind != "port" {
 			return true
 		}
+		_, symptoms, _ := strings.Cut(a.Cause, "as a result, ")
+		isSymptom := func(p plan) bool { return strings.Contains(symptoms, nameOf(r.deployment(), locations, p.id)+" ") }
+		if slices.ContainsFunc(r.allPlans(in), isSymptom) {
+			return true
+		}
 		// Messages for another port can fill the location, and a mail waits for all its parts.
 		return slices.ContainsFunc(keys(get[tree](r.deployment(), ports)), func(id string) bool {
 			return p.location["to"] == nil && a.Name == nameOf(r.deployment(), ports, id)

@@ -99,7 +99,7 @@ func (n *Node) openBackend(context.Context) error {
 		SuspendedAt: func(l config.ReceiveLocation, key string) string {
 			return n.adaptersOf(l.Host).SuspendedAt(l.Adapter, l.Endpoint, key)
 		},
-		Totals: n.traffic, LastReceived: n.traffic.LastReceived,
+		Totals: n.traffic, LastReceived: n.traffic.LastReceived, QueueUsers: n.queues.Users,
 		InFlight: n.groups.Describe, HideCredentials: n.settings.HideCredentials, Replicas: n.replicas.Stores, Lifetime: n.ctx, Log: n.log,
 	})
 	b.Runner = commands.New(commands.Config{

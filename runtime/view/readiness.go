@@ -13,6 +13,7 @@ import (
 // addReadiness adds to each node's status the impact of its failure.
 func (v *View) addReadiness(s *api.Status, c placement.Cluster, reports map[string]Report) {
 	facts := readiness.Facts{Status: s, Placement: c, Obstacles: map[string][]readiness.Obstacle{}, Restarting: map[string]bool{}}
+	facts.Removed = v.removedNodes()
 	for node, r := range reports {
 		facts.Obstacles[node] = r.Obstacles
 	}

@@ -77,7 +77,8 @@ func (v *View) Status(ctx context.Context) (*api.Status, error) {
 		explainUnwritableDisks(s, quorum.Missing)
 		noteWorkingNodes(s, v.cfg.Node)
 	}
-	s.Attention = alerts.In(s, alerts.ZoneFrom(ctx))
+	s.AlertsListed = true
+	s.Attention = alerts.With(s, v.alertFacts(ctx, undecided))
 	setStartTimes(s.Attention, since)
 	return s, nil
 }

@@ -58,6 +58,8 @@ type Config struct {
 	InFlight func(location, key string) (api.Message, bool)
 	// HideCredentials, if not nil, returns message properties in the form that may be shown.
 	HideCredentials func(properties map[string]string) map[string]string
+	// QueueUsers, if not nil, returns one request's lookup of the applications that use a queue.
+	QueueUsers func() func(queue string) []string
 	// Findings returns the errors that this version's validation finds in a running deployment.
 	Findings func(deployment uint64) []string
 	// Lifetime is canceled when the node stops.

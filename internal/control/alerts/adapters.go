@@ -25,7 +25,7 @@ func (l *list) missingAdapters() {
 				cause += fmt.Sprintf(" (node %s: %s)", m.Gaps[i].Node, m.Gaps[i].Reason)
 			}
 			l.add(l.clusterSubject(), alert{
-				typ: typeAdapterMissing, id: id,
+				typ: typeAdapterMissing, id: id, applications: []string{m.Application},
 				title: "no running member has " + binary, cause: cause,
 				action: "push that file with `fairlead adapter push`, copy it to node.adapter_dirs, or correct the pin", command: "fairlead adapter list",
 			})
@@ -33,7 +33,7 @@ func (l *list) missingAdapters() {
 		}
 		for _, gap := range m.Gaps {
 			l.add(subject{"node", gap.Node}, alert{
-				typ: typeAdapterMissing, id: id,
+				typ: typeAdapterMissing, id: id, applications: []string{m.Application},
 				title: fmt.Sprintf("node %s cannot take over for application %s without %s", gap.Node, m.Application, binary),
 				cause: gap.Reason, action: gapActions[gap.State], command: "fairlead adapter list",
 			})

@@ -2,14 +2,18 @@
 // short title, a cause, an action and, where one helps, a command to run.
 //
 // Alerts are a pure function of the status, which already records what is overdue and what an
-// operator has stopped.
+// operator has stopped, and of a few [Facts]. audience.go decides which applications an alert
+// concerns, and symptoms.go keeps one outage to one alert.
 package alerts
 
 import (
+	"cmp"
 	"fmt"
+	"regexp"
 	"strings"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -17,24 +21,65 @@ import (
 func Of(s *api.Status) []api.Attention { return In(s, time.Local) }
 
 // In returns the alerts for a status, with times in the given zone.
-func In(s *api.Status, zone *time.Location) []api.Attention {
-	l := &list{s: s, zone: zone, alerts: []api.Attention{}}
+func In(s *api.Status, zone *time.Location) []api.Attention { return With(s, Facts{Zone: zone}) }
+
+// Listed returns the alerts that a node sent with its status. It derives them only for an older
+// node, which may leave that to the client.
+func Listed(s *api.Status) []api.Attention {
+	if s.AlertsListed || s.Attention != nil {
+		return s.Attention
+	}
+	return Of(s)
+}
+
+// Facts holds what a node knows beyond the status. Every field is optional.
+type Facts struct {
+	Zone *time.Location
+	// Suspended has up to MaxFailures messages by location, the newest first.
+	Suspended map[string][]Failure
+	// Removed is the set of nodes that an operator has removed.
+	Removed map[string]bool
+	// QueueUsers returns the applications that use a queue.
+	QueueUsers func(queue string) []string
+	// PortsInDoubt returns the pending ports of a location's messages in doubt.
+	PortsInDoubt func(location string) []string
+}
+
+// With returns the alerts for a status and the node's facts.
+func With(s *api.Status, facts Facts) []api.Attention {
+	l := &list{
+		s: s, facts: facts, zone: cmp.Or(facts.Zone, time.Local), alerts: []api.Attention{},
+		outages: map[subject]string{}, symptoms: map[string]symptoms{},
+	}
+	l.collect()
+	for i := range l.alerts {
+		a := &l.alerts[i]
+		l.symptoms[a.Key].addTo(a)
+		a.Text = a.Title + because(a.Cause) + "; " + a.Action + because(a.Order)
+	}
+	return l.alerts
+}
+
+func (l *list) collect() {
+	s := l.s
 	l.cluster()
 	if s.Cluster.Refused {
-		return l.alerts // this node knows nothing about the others
+		return // this node knows nothing about the others
 	}
 	l.clones()
 	l.expiringCA()
 	for i := range s.Nodes {
 		l.node(&s.Nodes[i])
 	}
+	l.queues()
 	if !s.Cluster.Quorum {
-		return l.alerts // all other alerts would be symptoms
+		return // all other alerts would be symptoms
 	}
 	l.absentNodes()
 	l.expiringTokens()
 	l.missingAdapters()
 	l.hosts()
+	l.findPortOutages()
 	for i := range s.ReceiveLocations {
 		l.location(&s.ReceiveLocations[i])
 	}
@@ -47,9 +92,11 @@ func In(s *api.Status, zone *time.Location) []api.Attention {
 		l.counters(&s.SendPorts[i])
 	}
 	l.readiness()
+	for _, q := range queuesOf(s.Nodes) {
+		l.queueReplicas(q)
+	}
 	l.drills()
 	l.addresses()
-	return l.alerts
 }
 
 // list collects the alerts for one status.
@@ -57,6 +104,11 @@ type list struct {
 	s      *api.Status
 	zone   *time.Location
 	alerts []api.Attention
+	facts  Facts
+	// outages has, for each object that is down, the key of the alert that reports it. That alert
+	// must be fit to read for every application that can wait for the object.
+	outages  map[subject]string
+	symptoms map[string]symptoms // by key
 }
 
 // subject is the object that an alert is about.
@@ -74,14 +126,17 @@ type alert struct {
 	title, cause, action, command string
 	since                         *time.Time
 	planned                       bool
+	lastFailure                   *time.Time
+	// applications is the audience of an alert about the cluster or a node.
+	applications []string
 }
 
 func (l *list) add(of subject, a alert) {
-	text := a.title + because(a.cause) + "; " + a.action + because(a.command)
 	l.alerts = append(l.alerts, api.Attention{
 		Key: of.key(a.id), Kind: of.kind, Name: of.name, Type: a.typ,
-		Text: text, Title: a.title, Cause: a.cause, Action: a.action, Order: a.command,
-		Since: a.since, Planned: a.planned,
+		Title: a.title, Cause: a.cause, Action: a.action, Order: a.command,
+		Since: a.since, Planned: a.planned, LastFailure: a.lastFailure,
+		Applications: Audience(of.kind, of.name, a.applications),
 	})
 }
 
@@ -100,31 +155,45 @@ func (l *list) cluster() {
 	of := l.clusterSubject()
 	if c := l.s.Cluster; c.Refused {
 		l.add(of, alert{
-			typ: typeCertificateRejected, id: "quorum",
+			typ: typeCertificateRejected, id: "quorum", applications: everyone,
 			title:  "the other nodes reject this node's certificate",
 			cause:  "the node was removed from the cluster, or its certificate is not valid there",
 			action: "if it was removed, create a join token on another node with `fairlead cluster token create` and join this node again; with cluster.secret, restart it with an empty data directory instead",
 		})
 	} else if why := UnwritableVoters(l.s); !c.Quorum && why != "" {
 		l.add(of, alert{
-			typ: typeNoQuorum, id: "quorum", title: "no quorum",
+			typ: typeNoQuorum, id: "quorum", applications: everyone, title: "no quorum",
 			cause:  "the ledger cannot be written because " + why,
 			action: "free up space or repair the file system",
 		})
 	} else if !c.Quorum {
 		l.add(of, alert{
-			typ: typeNoQuorum, id: "quorum", title: "no quorum",
+			typ: typeNoQuorum, id: "quorum", applications: everyone, title: "no quorum",
 			cause:  "clustered hosts cannot run on this node until it reaches a majority of the voters",
 			action: "start or reconnect the missing nodes; to see which are missing", command: "fairlead node list",
 		})
 	}
-	for i, finding := range l.s.Cluster.Findings {
-		a := alert{
-			typ: typeDeploymentInvalid, id: fmt.Sprint("finding ", i),
-			title: "the running deployment is no longer valid", cause: finding,
-			action: "fix this before the next deployment; to print the current one", command: "fairlead application show",
+	l.findings()
+}
+
+// findingPrefix starts the findings of every application but the default one.
+var findingPrefix = regexp.MustCompile(`^application ([^ :]+): `)
+
+func (l *list) findings() {
+	count := map[string]int{}
+	for _, finding := range l.s.Cluster.Findings {
+		application := appname.Default
+		command := "fairlead application show"
+		if found := findingPrefix.FindStringSubmatch(finding); found != nil {
+			application = found[1]
+			command += " " + application
 		}
-		l.addNeedingQuorum(of, a, "fix this before the next deployment")
+		l.addNeedingQuorum(l.clusterSubject(), alert{
+			typ: typeDeploymentInvalid, id: appname.Qualify(application, fmt.Sprint("finding ", count[application])),
+			title: "the running deployment is no longer valid", cause: finding, applications: []string{application},
+			action: "fix this before the next deployment; to print the current one", command: command,
+		}, "fix this before the next deployment")
+		count[application]++
 	}
 }
 

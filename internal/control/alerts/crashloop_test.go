@@ -8,7 +8,7 @@ import (
 )
 
 func TestCrashLoopAlertLastsBetweenExits(t *testing.T) {
-	const want = "host h is failed on a: exit status 2; adapter erp restarts automatically, without stopping the host's other adapters"
+	const want = "host h has failed on a: exit status 2; adapter erp restarts automatically, without stopping the host's other adapters"
 	for _, state := range []string{"failed", "running"} {
 		h := api.HostStatus{Name: "h", State: state, Owner: "a", Handlers: []api.HandlerStatus{
 			{Adapter: "erp", Node: "a", State: state, Error: "exit status 2"}, {Adapter: "file", Node: "a", State: "running"},

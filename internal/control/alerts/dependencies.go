@@ -1,6 +1,7 @@
 package alerts
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -16,8 +17,8 @@ var dependencyRemedies = map[string]string{
 	"command": "run the command as the service user to see its output, and fix the cause",
 }
 
-// dependencies adds an alert for each failed dependency of a host. It reports whether they explain
-// why the host is not running.
+// dependencies adds an alert for each failed dependency of a host. If they explain why the host is
+// not running, it adds one alert for all of them and reports true.
 func (l *list) dependencies(h *api.HostStatus) (blocked bool) {
 	if stoppedByOperator(h) {
 		return false
@@ -29,6 +30,7 @@ func (l *list) dependencies(h *api.HostStatus) (blocked bool) {
 		}
 	}
 	blocked = len(failed) > 0 && (h.State == "stopped" || h.State == "unowned")
+	outage := alert{typ: typeHostBlocked, title: "host " + h.Name + " is not running", command: "fairlead host show " + h.Name}
 	for _, name := range slices.Sorted(maps.Keys(failed)) {
 		var nodes, causes []string
 		for _, d := range failed[name] {
@@ -44,10 +46,16 @@ func (l *list) dependencies(h *api.HostStatus) (blocked bool) {
 			cause:  "dependency " + name + " failed (" + strings.Join(causes, "; ") + ")",
 			action: dependencyRemedies[kind] + "; recovery is automatic; for details", command: "fairlead host show " + h.Name,
 		}
-		if blocked { // another key, so that the outage gets its own notification
-			a.typ, a.id, a.title, a.cause = typeHostBlocked, "blocked by "+name, "host "+h.Name+" is not running", a.cause+" on "+where
+		if !blocked {
+			l.add(subject{"host", h.Name}, a)
+			continue
 		}
-		l.add(subject{"host", h.Name}, a)
+		outage.since = cmp.Or(outage.since, a.since)
+		outage.cause = strings.TrimPrefix(outage.cause+"; "+a.cause+" on "+where, "; ")
+		outage.action = cmp.Or(outage.action, a.action)
+	}
+	if blocked {
+		l.addHostAlert(outage, h)
 	}
 	return blocked
 }

@@ -2,9 +2,11 @@ package alerts
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
+	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -55,7 +57,7 @@ func isFailing(d api.HandlerStatus) bool {
 // adapterAlert returns the alert for a host that stays on its node while one of its adapters fails.
 func adapterAlert(h *api.HostStatus, d api.HandlerStatus) alert {
 	a := alert{
-		typ: typeHostFailed, id: "failed", since: h.Since, title: "host " + h.Name + " is failed on " + d.Node,
+		typ: typeHostFailed, since: h.Since, title: "host " + h.Name + " has failed on " + d.Node,
 		cause:  d.Error + "; adapter " + d.Adapter + " restarts automatically",
 		action: "fix the cause or roll back the deployment; for details", command: "fairlead host show " + h.Name,
 	}
@@ -66,10 +68,10 @@ func adapterAlert(h *api.HostStatus, d api.HandlerStatus) alert {
 }
 
 func (l *list) hosts() {
-	var starting []*api.HostStatus
+	starting := map[string][]*api.HostStatus{} // by application
 	for i := range l.s.Hosts {
 		h := &l.s.Hosts[i]
-		a := alert{id: h.State, since: h.Since, planned: h.Planned, title: hostTitle(h), cause: hostReason(h, l.zone), command: "fairlead host show " + h.Name}
+		a := alert{since: h.Since, planned: h.Planned, title: hostTitle(h), cause: hostReason(h, l.zone), command: "fairlead host show " + h.Name}
 		failing := slices.IndexFunc(h.Handlers, isFailing)
 		active := h.State == "running" || h.State == "failed"
 		switch blocked := l.dependencies(h); {
@@ -78,6 +80,7 @@ func (l *list) hosts() {
 		case active && failing >= 0:
 			a = adapterAlert(h, h.Handlers[failing])
 		case h.State == "failed":
+			a.title = "host " + h.Name + " has failed"
 			a.typ, a.action, a.command = typeHostFailed, "fix the cause, then retry immediately", "fairlead host reset "+h.Name
 		case h.State == "unowned":
 			a.typ, a.action = typeHostUnowned, "see why each node cannot own it"
@@ -88,25 +91,42 @@ func (l *list) hosts() {
 			a.cause = "no node is running it"
 			a.typ, a.action = typeHostNotRunning, "start a member that has its adapters; for details"
 		case h.State == "starting":
-			starting = append(starting, h)
+			application := appname.Of(h.Name)
+			starting[application] = append(starting[application], h)
 			continue
 		default:
 			continue
 		}
-		l.add(subject{"host", h.Name}, a)
+		l.addHostAlert(a, h)
 	}
-	if len(starting) == 0 {
+	for _, application := range slices.Sorted(maps.Keys(starting)) {
+		l.startingHosts(starting[application])
+	}
+}
+
+// addHostAlert adds one alert for hosts that are not running. Its subject is the first of them.
+func (l *list) addHostAlert(a alert, hosts ...*api.HostStatus) {
+	of := subject{"host", hosts[0].Name}
+	a.id = idHostOutage
+	l.add(of, a)
+	if a.planned {
 		return
 	}
+	for _, h := range hosts {
+		l.outages[subject{"host", h.Name}] = of.key(a.id)
+	}
+}
+
+func (l *list) startingHosts(starting []*api.HostStatus) {
 	h := starting[0]
 	title := "host " + h.Name + " is still starting"
 	if more := len(starting) - 1; more > 0 {
 		title = "host " + h.Name + " and " + Count(more, "other host") + " are still starting"
 	}
-	l.add(subject{"host", h.Name}, alert{
-		typ: typeHostStarting, id: "starting", title: title, cause: hostReason(h, l.zone),
+	l.addHostAlert(alert{
+		typ: typeHostStarting, title: title, cause: hostReason(h, l.zone),
 		action: "if this persists, see what it is waiting for", command: "fairlead host show " + h.Name,
-	})
+	}, starting...)
 }
 
 // addresses adds an alert for each floating address that its owner cannot add.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
@@ -19,17 +20,20 @@ func (l *list) location(s *api.LocationStatus) {
 		})
 	case s.State == "stopped" && s.LastError != "":
 		l.add(of, alert{
-			typ: typeLocationBlocked, id: "held", title: name + " is not receiving", cause: s.LastError,
+			typ: typeLocationBlocked, id: idLocationOutage, title: name + " is not receiving", cause: s.LastError,
 			action: "it stays stopped until the cause is fixed; for details", command: show,
 		})
 	case s.State == "waiting-for-spool":
 		l.add(of, alert{
-			typ: typeSpoolFull, id: s.State, title: name + " is waiting-for-spool", cause: "the node's spool is full",
+			typ: typeSpoolFull, id: s.State, title: name + " is waiting for spool space", cause: "the node's spool is full",
 			action: "it resumes automatically as other messages are delivered; for details", command: show,
 		})
 	case s.State == "backing-off", s.State == "rejected":
+		if l.attribute(name+" is not receiving", nil, awaitedPort(s, s.LastError)...) {
+			break
+		}
 		l.add(of, alert{
-			typ: typeLocationFailing, id: s.State, title: name + " is " + s.State, cause: s.LastError,
+			typ: typeLocationFailing, id: idLocationOutage, title: name + " is failing", cause: s.LastError,
 			action: "retrying automatically; for details", command: show,
 		})
 	}
@@ -68,15 +72,12 @@ func (l *list) messages(s *api.LocationStatus) {
 	of, name := subject{"location", s.Name}, "location "+s.Name
 	suspended := "fairlead message list --state suspended --location " + s.Name
 	if s.Suspended > 0 {
-		l.add(of, alert{
-			typ: typeMessagesSuspended, id: "suspended", title: name + " has " + Count(s.Suspended, "suspended message"),
-			cause:  "suspended messages are not retried",
-			action: "check the reason for each, then resume or discard it", command: suspended,
-		})
+		l.suspended(s, suspended)
 	}
-	if s.InDoubt > 0 {
+	inDoubt := name + " has " + Count(s.InDoubt, "message") + " in doubt"
+	if s.InDoubt > 0 && !l.attribute(inDoubt, nil, l.awaitedByDoubts(s)...) {
 		l.add(of, alert{
-			typ: typeMessagesInDoubt, id: "in doubt", title: name + " has " + Count(s.InDoubt, "message") + " in doubt",
+			typ: typeMessagesInDoubt, id: "in doubt", title: inDoubt,
 			cause:  "a send was interrupted or resumed, and its outcome is not known yet",
 			action: "delivery continues automatically when the destination responds; to list the messages", command: "fairlead message list --state in-doubt",
 		})
@@ -119,14 +120,22 @@ func (l *list) undelivered(s *api.LocationStatus) {
 	of, name, show := subject{"location", s.Name}, "location "+s.Name, "fairlead location show "+s.Name
 	var oldest, excluded *api.Left
 	count := 0
+	waiting := map[string]int{} // by the key of the outage
 	for i := range s.Left {
-		switch g := &s.Left[i]; {
+		g := &s.Left[i]
+		switch outages := l.outagesOf(awaitedByLateItems(s, g)); {
 		case !g.Late:
 		case g.Unwanted:
 			excluded = cmp.Or(excluded, g)
+		case s.Held > 0 && strings.HasSuffix(g.Reason, behindSuspended): // items-held reports them
+		case len(outages) > 0:
+			waiting[outages[0]] += g.Count
 		default:
 			oldest, count = cmp.Or(oldest, g), count+g.Count
 		}
+	}
+	for key, n := range waiting {
+		l.addSymptom(key, name+" has not delivered "+Count(n, "item"), nil)
 	}
 	if oldest != nil {
 		l.add(of, alert{

@@ -53,6 +53,8 @@ func (l *list) nodeState(n *api.NodeStatus) {
 	switch {
 	case n.State == "alive", n.State == "left":
 	case n.State == "dead":
+		a.id = idNodeOutage
+		l.outages[of] = of.key(a.id)
 		a.typ, a.action, a.command = typeNodeDead, "start it, or remove it permanently", "fairlead node remove "+n.Name
 		l.addNeedingQuorum(of, a, "start it or restore its network connection")
 	case n.State == "draining", n.State == "paused":
@@ -73,7 +75,8 @@ func (l *list) nodeState(n *api.NodeStatus) {
 		a.cause, _, _ = strings.Cut(n.Reason, ";")
 		a.typ, a.action = typeNodeOverloaded, "add CPUs to the node or nodes to the cluster"
 		l.add(of, a)
-	default:
+	default: // not in l.outages, because the reason is only for the cluster's operators
+		a.id = idNodeOutage
 		a.typ, a.action = typeNodeSuspect, "if this persists, check the node's log and run `fairlead doctor` on it"
 		l.add(of, a)
 	}

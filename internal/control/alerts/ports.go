@@ -3,9 +3,42 @@ package alerts
 import (
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
+
+// portStartGrace is how long a port may take to open after its first message has arrived.
+const portStartGrace = 10 * time.Second
+
+// isStarting reports whether a port is down only because a message reached it before it had opened.
+func isStarting(p *api.PortStatus) bool {
+	recent := p.DownSince != nil && time.Since(*p.DownSince) < portStartGrace
+	return recent && strings.Contains(p.LastError, "send port "+p.Name+" is not running")
+}
+
+// hostOutageOf returns the key of the host's alert that explains why a port runs nowhere, or "".
+func (l *list) hostOutageOf(p *api.PortStatus) string {
+	if p.State != "stopped" {
+		return ""
+	}
+	return l.outages[subject{"host", p.Host}]
+}
+
+// findPortOutages records the ports that are down, before the locations that wait for them are examined.
+func (l *list) findPortOutages() {
+	for i := range l.s.SendPorts {
+		p := &l.s.SendPorts[i]
+		of := subject{"port", p.Name}
+		switch {
+		case p.Stopped:
+		case l.hostOutageOf(p) != "":
+			l.outages[of] = l.hostOutageOf(p)
+		case p.State == "backing-off" && !isStarting(p):
+			l.outages[of] = of.key(idPortOutage)
+		}
+	}
+}
 
 func (l *list) port(p *api.PortStatus) {
 	of := subject{"port", p.Name}
@@ -25,10 +58,18 @@ func (l *list) port(p *api.PortStatus) {
 		})
 	case p.State == "ready" && p.Retrying == 0 && !p.Down, p.State == "outside-window":
 	case p.State == "stopped" && p.LastError == "" && p.Retrying == 0: // the host's alert covers it
+	case l.hostOutageOf(p) != "":
+		if p.Retrying > 0 {
+			l.attribute("port "+p.Name+" has "+Count(p.Retrying, "message")+" waiting", nil, of)
+		}
+	case isStarting(p):
 	default:
-		title := "port " + p.Name + " is " + p.State
-		if p.State == "ready" {
+		title := "port " + p.Name + " is failing"
+		switch p.State {
+		case "ready":
 			title = "port " + p.Name + " is retrying"
+		case "stopped":
+			title = "port " + p.Name + " is not running"
 		}
 		cause := Count(p.Retrying, "message") + " waiting"
 		action := "retrying automatically"
@@ -40,7 +81,7 @@ func (l *list) port(p *api.PortStatus) {
 			cause += downText(p, l.zone)
 		}
 		l.add(of, alert{
-			typ: typePortFailing, id: "down", since: p.DownSince, title: title, cause: strings.TrimPrefix(p.LastError+"; "+cause, "; "),
+			typ: typePortFailing, id: idPortOutage, since: p.DownSince, title: title, cause: strings.TrimPrefix(p.LastError+"; "+cause, "; "),
 			action: action + "; for details", command: "fairlead port show " + p.Name,
 		})
 	}
@@ -55,7 +96,7 @@ func isDownAndIdle(p *api.PortStatus) bool { return p.DownSince != nil && p.Retr
 func (l *list) notices(p *api.PortStatus) {
 	add := func(typ, notice string, n *api.RecentNotices, title, check string) {
 		l.add(subject{"port", p.Name}, alert{
-			typ: typ, id: notice, since: &n.First, title: "port " + p.Name + " " + title,
+			typ: typ, id: notice, since: &n.First, lastFailure: &n.Last, title: "port " + p.Name + " " + title,
 			cause:   fmt.Sprintf("counted since %s, most recently %s at %s", clock(n.First, l.zone), n.Example, clock(n.Last, l.zone)),
 			action:  check + ", then clear this alert with `fairlead port acknowledge " + p.Name + "`; to list the messages",
 			command: "fairlead message list --notice " + notice + " --port " + p.Name,

@@ -20,8 +20,12 @@ func (l *list) queueServer(n *api.NodeStatus) {
 	of, server := subject{"node", n.Name}, "the queue server of node "+n.Name
 	l.queueResets(q)
 	if q.State != "running" {
+		title := server + " is " + q.State
+		if q.State == "failed" {
+			title = server + " has failed"
+		}
 		l.add(of, alert{
-			typ: typeQueueServerDown, id: "queue server", title: server + " is " + q.State, cause: q.Reason,
+			typ: typeQueueServerDown, id: "queue server", title: title, cause: q.Reason,
 			action: "if this persists, check the node's log",
 		})
 		return
@@ -44,53 +48,95 @@ func (l *list) queueServer(n *api.NodeStatus) {
 			action: "check the node's queue_server settings and its log",
 		})
 	}
-	for _, queue := range q.Queues {
-		l.queueReaders(queue)
-		l.queueReplicas(of, queue)
+}
+
+// queuesOf returns each queue once. If servers disagree, the report that it is unavailable wins.
+func queuesOf(nodes []api.NodeStatus) (all []api.Queue) {
+	index := map[string]int{}
+	for _, n := range nodes {
+		if n.QueueServer == nil || n.QueueServer.State != "running" {
+			continue
+		}
+		for _, q := range n.QueueServer.Queues {
+			if i, seen := index[q.Name]; !seen {
+				index[q.Name] = len(all)
+				all = append(all, q)
+			} else if q.Unavailable {
+				all[i] = q
+			}
+		}
+	}
+	return all
+}
+
+// queues adds the alerts about queues whose messages do not move.
+func (l *list) queues() {
+	for _, q := range queuesOf(l.s.Nodes) {
+		l.queueReaders(q)
+		if q.Unavailable {
+			l.add(l.clusterSubject(), alert{
+				typ: typeQueueUnavailable, id: "leader of queue " + q.Name, applications: l.usersOf(q.Name),
+				title: "queue " + q.Name + " is unavailable", cause: "fewer than a majority of its replicas are running",
+				action: "start the nodes that store it, and keep their data directories; removing them can lose its newest messages",
+			})
+		}
 	}
 }
 
-// queueReplicas adds the alert about a queue with too few working replicas.
-func (l *list) queueReplicas(of subject, q api.Queue) {
-	if q.Unavailable {
-		l.add(l.clusterSubject(), alert{
-			typ: typeQueueUnavailable, id: "leader of queue " + q.Name,
-			title: "queue " + q.Name + " is unavailable", cause: "fewer than a majority of its replicas are running",
-			action: "start the nodes that store it, and keep their data directories; removing them can lose its newest messages",
-		})
-	} else if len(q.Missing) > 0 {
-		l.add(of, alert{
-			typ: typeQueueReplicaMissing, id: "queue " + q.Name,
-			title: "queue " + q.Name + " is missing its replica on " + strings.Join(q.Missing, ", "), cause: "the queue server there is offline or lagging",
-			action: "make sure that it is running; if the node is permanently lost, remove or replace it, and stop no other node until the replica has moved",
-		})
-	} else if q.Replicas > 0 && q.Replicas < queueserver.FullReplicas && len(l.s.Nodes) > 1 {
-		l.add(of, alert{
-			typ: typeQueueUnderReplicated, id: "replicas of queue " + q.Name,
-			title: fmt.Sprintf("queue %s has %d of %d replicas", q.Name, q.Replicas, queueserver.FullReplicas), cause: "it would not survive the loss of a node",
-			action: "run queue servers on three nodes, none with queue_server.servers: 1; replicas are then added automatically",
-		})
+// queueReplicas adds the alert about a working queue with too few replicas.
+func (l *list) queueReplicas(q api.Queue) {
+	tooFew := q.Replicas > 0 && q.Replicas < queueserver.FullReplicas
+	a := alert{id: "replicas of queue " + q.Name}
+	switch {
+	case q.Unavailable:
+		return
+	case len(q.Missing) > 0:
+		a.typ = typeQueueReplicaMissing
+		a.title = "queue " + q.Name + " is missing its replica on " + strings.Join(q.Missing, ", ")
+		a.cause, a.action = l.explainMissingReplicas(q.Missing)
+	case tooFew && len(l.s.Nodes) > 1:
+		a.typ = typeQueueUnderReplicated
+		a.title = fmt.Sprintf("queue %s has %d of %d replicas", q.Name, q.Replicas, queueserver.FullReplicas)
+		a.cause = "it would not survive the loss of a node"
+		a.action = "run queue servers on three nodes, none with queue_server.servers: 1; replicas are then added automatically"
+	default:
+		return
 	}
+	a.applications = l.usersOf(q.Name)
+	// Several applications read the node's alert, so it names no queue.
+	if !l.attribute("queues are missing a replica", a.applications, subjects("node", q.Missing)...) {
+		l.add(l.clusterSubject(), a)
+	}
+}
+
+func (l *list) explainMissingReplicas(nodes []string) (cause, action string) {
+	const caution = "stop no other node until the replica has moved"
+	isMember := func(node string) bool { return !l.facts.Removed[node] }
+	if slices.ContainsFunc(nodes, isMember) {
+		return "the queue server there is offline or lagging",
+			"make sure that it is running; if the node is permanently lost, remove or replace it, and " + caution
+	}
+	return "that node was removed", "make sure that three nodes run queue servers, and " + caution
 }
 
 // queueReaders adds the alerts about messages that no reader is going to consume.
 func (l *list) queueReaders(q api.Queue) {
 	if store, ok := batchstore.StoreOf(q.Name); ok && q.Unread {
 		l.add(l.clusterSubject(), alert{
-			typ: typeBatchesAbandoned, id: "batches of " + store,
+			typ: typeBatchesAbandoned, id: "batches of " + store, applications: l.usersOf(q.Name),
 			title: "the batches of " + store + " have no send port", cause: fmt.Sprintf("the port was removed or renamed, with %d undelivered", q.Waiting),
 			action: "give application " + appname.Of(store) + " a send port whose batch section has store: " + appname.Local(store),
 		})
 	} else if q.Unread {
 		l.add(l.clusterSubject(), alert{
-			typ: typeQueueUnread, id: "readers of queue " + q.Name,
+			typ: typeQueueUnread, id: "readers of queue " + q.Name, applications: l.usersOf(q.Name),
 			title: "queue " + q.Name + " has no reader", cause: fmt.Sprintf("its backlog is %d", q.Waiting),
 			action: "check its name in the deployment, or start the application that reads it; for details", command: "fairlead queue show " + q.Name,
 		})
 	}
 	for _, r := range q.Abandoned {
 		l.addNeedingQuorum(l.clusterSubject(), alert{
-			typ: typeQueueReaderAbandoned, id: "reader " + r.Name + " of queue " + q.Name,
+			typ: typeQueueReaderAbandoned, id: "reader " + r.Name + " of queue " + q.Name, applications: l.usersOf(q.Name),
 			title: fmt.Sprintf("queue %s keeps a backlog of %d for reader %s", q.Name, r.Waiting, r.Name), cause: "no receive location or token uses that reader",
 			action: "use the reader again, or delete it with its backlog", command: "fairlead queue delete " + q.Name + " --reader " + r.Name,
 		}, "use the reader again, or delete it after quorum is restored")
@@ -107,14 +153,15 @@ func (l *list) queueResets(q *api.QueueServer) {
 	}
 	for _, r := range q.Resets {
 		addOnce(alert{
-			typ: typeQueueReset, id: "reset of queue " + r.Queue, since: &r.Detected,
+			typ: typeQueueReset, id: "reset of queue " + r.Queue, since: &r.Detected, applications: l.usersOf(r.Queue),
 			title: "queue " + r.Queue + " came back empty", cause: "its storage was lost, along with any messages that were still waiting",
 			action: "ask the senders to resend those messages; this alert clears after 24 hours",
 		})
 	}
 	if q.RebuiltFrom != "" {
 		addOnce(alert{
-			typ: typeQueueReset, id: "rebuilt queues", title: "queues and batches may lack their newest messages",
+			typ: typeQueueReset, id: "rebuilt queues", applications: l.usersOfAnyQueue(),
+			title:  "queues and batches may lack their newest messages",
 			cause:  "they were rebuilt from node " + q.RebuiltFrom + " alone, which may have lagged behind the other nodes",
 			action: "check the last messages before the outage for gaps and duplicates; this alert clears after 24 hours",
 		})
@@ -124,14 +171,9 @@ func (l *list) queueResets(q *api.QueueServer) {
 // longest returns a clause that names the queue with the largest backlog.
 func longest(nodes []api.NodeStatus) string {
 	var largest api.Queue
-	for _, n := range nodes {
-		if n.QueueServer == nil {
-			continue
-		}
-		for _, q := range n.QueueServer.Queues {
-			if q.Waiting > largest.Waiting {
-				largest = q
-			}
+	for _, q := range queuesOf(nodes) {
+		if q.Waiting > largest.Waiting {
+			largest = q
 		}
 	}
 	if largest.Name == "" {

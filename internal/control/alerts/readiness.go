@@ -7,11 +7,13 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// failoverPrefix starts the last part of the key of every failover alert.
+// failoverPrefix starts the last part of the key of a failover alert, unless a node is down.
 const failoverPrefix = "failover: "
 
 // IsFailoverRisk reports whether the alert warns of a future failure rather than a current one.
-func IsFailoverRisk(a *api.Attention) bool { return strings.Contains(a.Key, "/"+failoverPrefix) }
+func IsFailoverRisk(a *api.Attention) bool {
+	return a.Type == typeFailoverRisk || strings.Contains(a.Key, "/"+failoverPrefix)
+}
 
 // readiness adds one alert for each cause of a failover risk that no other alert reports.
 func (l *list) readiness() {
@@ -33,10 +35,19 @@ func (l *list) readiness() {
 	}
 	for _, cause := range causes {
 		e := byCause[cause]
-		l.add(l.clusterSubject(), alert{
+		of := l.clusterSubject()
+		a := alert{
 			typ: typeFailoverRisk, id: failoverPrefix + cause, planned: e.first.Planned,
 			title: cause, cause: e.String(), action: e.first.Remedy,
-		})
+		}
+		if node := e.first.StoppedNode; node != "" {
+			of = subject{"node", node}
+			a.id = idNodeOutage
+			if len(e.quorum) > 0 { // otherwise the text names an application's host
+				l.outages[of] = of.key(a.id)
+			}
+		}
+		l.add(of, a)
 	}
 }
 

@@ -22,6 +22,8 @@ type Facts struct {
 	Obstacles map[string][]Obstacle
 	// Restarting is the set of nodes that were shut down recently and are expected back.
 	Restarting map[string]bool
+	// Removed is the set of nodes that an operator has removed. They remain voters for a moment.
+	Removed map[string]bool
 }
 
 // Obstacle is a reason why a node could not run some groups, although placement may choose it.
@@ -83,12 +85,13 @@ func (a *assessment) healthy(node string) bool {
 type cause struct {
 	text, remedy string
 	// reported is true if another alert already covers this cause.
-	reported bool
-	planned  bool
+	reported    bool
+	planned     bool
+	stoppedNode string
 }
 
 func (c cause) risk(kind, name, effect string) api.Risk {
-	return api.Risk{Kind: kind, Name: name, Effect: effect, Cause: c.text, Remedy: c.remedy, Alert: !c.reported, Planned: c.planned}
+	return api.Risk{Kind: kind, Name: name, Effect: effect, Cause: c.text, Remedy: c.remedy, Alert: !c.reported, Planned: c.planned, StoppedNode: c.stoppedNode}
 }
 
 var onlyNode = cause{
@@ -99,10 +102,12 @@ var onlyNode = cause{
 func (a *assessment) unavailable(node string) cause {
 	start := "start it, or remove it permanently with `fairlead node remove " + node + "`"
 	switch n := a.nodes[node]; {
+	case n == nil && a.Removed[node]:
+		return cause{text: "node " + node + " is being removed", remedy: "this takes a few seconds; if it persists, check the leader's log"}
 	case n == nil: // gossip has forgotten it, or has not seen it since this node started
-		return cause{text: "node " + node + " is not running", remedy: start}
+		return cause{text: "node " + node + " is not running", remedy: start, stoppedNode: node}
 	case n.State == "left":
-		return cause{text: "node " + node + " is shut down", remedy: start, planned: a.Restarting[node]}
+		return cause{text: "node " + node + " is shut down", remedy: start, planned: a.Restarting[node], stoppedNode: node}
 	case n.State == "dead":
 		return cause{text: "node " + node + " is dead", remedy: start, reported: true}
 	case !a.healthy(node):

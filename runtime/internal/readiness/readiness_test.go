@@ -90,6 +90,11 @@ func TestEachCauseRaisesOneAlert(t *testing.T) {
 			c.down(1, "dead")
 			c.Status.Nodes = slices.Delete(c.Status.Nodes, 1, 2)
 		}, "a:quorum a:host w:quorum", "node b is not running"},
+		"voter just removed": {"ABW", func(c *cluster) {
+			c.down(1, "dead")
+			c.Status.Nodes = slices.Delete(c.Status.Nodes, 1, 2)
+			c.Removed = map[string]bool{"b": true}
+		}, "a:quorum a:host w:quorum", "node b is being removed"},
 		"successor drained": {"ABW", func(c *cluster) {
 			c.Status.Nodes[1].State, c.Placement.Nodes[1].Draining = "draining", true
 		}, "a:host", "node b is draining"},

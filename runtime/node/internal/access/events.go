@@ -15,6 +15,9 @@ func (f *Filter) Events(ctx context.Context, after uint64) ([]api.Event, error) 
 	events, err := f.source.Events(ctx, after)
 	if own := visible(ctx); !own.All {
 		events = only(events, func(e api.Event) bool { return ownsEvent(own, &e) })
+		for i := range events {
+			events[i].Applications = ownPart(own, events[i].Applications)
+		}
 	}
 	return events, err
 }
@@ -24,6 +27,7 @@ func (f *Filter) FollowEvents(ctx context.Context, after uint64, each func(api.E
 	own := visible(ctx)
 	return f.source.FollowEvents(ctx, after, func(e api.Event) error {
 		if own.All || ownsEvent(own, &e) {
+			e.Applications = ownPart(own, e.Applications)
 			return each(e)
 		}
 		return nil
@@ -38,6 +42,9 @@ var (
 
 // ownsEvent hides the kinds that it does not know.
 func ownsEvent(own api.ApplicationSet, e *api.Event) bool {
+	if e.Applications != nil {
+		return ownPart(own, e.Applications) != nil
+	}
 	var subject []string
 	switch e.Kind {
 	case "deployed", "grants-changed":
@@ -48,7 +55,7 @@ func ownsEvent(own api.ApplicationSet, e *api.Event) bool {
 	case "location-started", "location-stopped", "location-polled", "location-released", "position-set",
 		"port-started", "port-stopped", "port-acknowledged", "batch-closed", "counter-set", "counter-released", "counter-forgotten":
 		subject = bareSubject.FindStringSubmatch(e.Text)
-	case "item-suspended", "items-resumed", "items-discarded", "message-resent", "content-read", "attention-needed", "attention-over", "adapter-exited",
+	case "item-suspended", "items-resumed", "items-discarded", "message-resent", "message-replaced", "content-read", "attention-needed", "attention-over", "adapter-exited",
 		apitypes.NoticePossibleDuplicate, apitypes.NoticeFileReplaced, apitypes.NoticeDeliveryInferred, apitypes.NoticeResponseLost,
 		apitypes.NoticeCleanupPostponed:
 		subject = labeledSubject.FindStringSubmatch(e.Text)

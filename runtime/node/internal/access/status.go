@@ -6,6 +6,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 )
 
 // Status implements api.Backend.
@@ -24,9 +25,12 @@ func (f *Filter) Status(ctx context.Context) (*api.Status, error) {
 		ReceiveLocations: only(s.ReceiveLocations, func(l api.LocationStatus) bool { return own.Owns(l.Name) }),
 		SendPorts:        only(s.SendPorts, func(p api.PortStatus) bool { return own.Owns(p.Name) }),
 		FormerSources:    only(s.FormerSources, func(l api.FormerSource) bool { return own.Owns(l.Location) }),
-		Attention: only(s.Attention, func(a api.Attention) bool {
-			return ownsSubject(own, a.Kind, a.Name) || a.Key == "cluster/"+c.Name+"/quorum"
-		}),
+		AlertsListed:     true,
+	}
+	for _, a := range s.Attention {
+		if a.Applications = ownPart(own, a.Applications); a.Applications != nil {
+			out.Attention = append(out.Attention, a)
+		}
 	}
 	seesQueue := f.queueFilter(own)
 	for _, n := range s.Nodes {
@@ -50,8 +54,16 @@ func (f *Filter) Status(ctx context.Context) (*api.Status, error) {
 	return out, nil
 }
 
-func ownsSubject(own api.ApplicationSet, kind, name string) bool {
-	return (kind == "host" || kind == "location" || kind == "port") && own.Owns(name)
+// ownPart returns the caller's part of an alert's audience, or nil if it may not see the alert.
+func ownPart(own api.ApplicationSet, audience *apitypes.Audience) *apitypes.Audience {
+	isOwn := func(name string) bool { return name == apitypes.EveryApplication || own.Has(name) }
+	return apitypes.AudienceOf(only(audience.Names(), isOwn)...)
+}
+
+// SeesAlert reports whether the caller may see an alert with the given audience.
+func SeesAlert(ctx context.Context, audience *apitypes.Audience) bool {
+	own := visible(ctx)
+	return own.All || ownPart(own, audience) != nil
 }
 
 // TrafficSummary implements api.TrafficReader.
@@ -108,6 +120,6 @@ func (f *Filter) Series(ctx context.Context) func(labels map[string]string) bool
 	seesQueue := f.queueFilter(own)
 	return func(labels map[string]string) bool {
 		return own.Owns(cmp.Or(labels["location"], labels["port"], labels["host"], labels["group"])) ||
-			ownsSubject(own, labels["kind"], labels["name"]) || labels["queue"] != "" && seesQueue(labels["queue"])
+			labels["queue"] != "" && seesQueue(labels["queue"])
 	}
 }

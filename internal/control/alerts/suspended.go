@@ -1,0 +1,60 @@
+package alerts
+
+import (
+	"strings"
+	"time"
+
+	"github.com/fairlead-io/fairlead/runtime/api"
+)
+
+// The ledger stores an alert's text, and chat services limit its length.
+const (
+	// MaxFailures is the number of suspended messages that an alert names.
+	MaxFailures     = 3
+	maxNameLength   = 100
+	maxReasonLength = 240
+)
+
+// Failure describes a suspended message. Its texts must already be masked.
+type Failure struct {
+	Name, Reason string
+	At           time.Time
+}
+
+func (l *list) suspended(s *api.LocationStatus, command string) {
+	a := alert{
+		typ: typeMessagesSuspended, id: "suspended", title: "location " + s.Name + " has " + Count(s.Suspended, "suspended message"),
+		cause:  "suspended messages are not retried",
+		action: "check the reason for each, then resume or discard it", command: command,
+	}
+	if newest := l.facts.Suspended[s.Name]; len(newest) > 0 {
+		a.lastFailure = &newest[0].At
+		a.cause = describeFailures(newest)
+		if s.Suspended > len(newest) {
+			a.cause = "most recently " + a.cause
+		}
+	}
+	l.add(subject{"location", s.Name}, a)
+}
+
+// describeFailures lists names and reasons. Neighbors with the same reason share it.
+func describeFailures(all []Failure) string {
+	parts := make([]string, len(all))
+	for i, f := range all {
+		parts[i] = shorten(f.Name, maxNameLength)
+		shared := i+1 < len(all) && all[i+1].Reason == f.Reason
+		if !shared && f.Reason != "" {
+			parts[i] += " (" + shorten(f.Reason, maxReasonLength) + ")"
+		}
+	}
+	return strings.Join(parts, ", ")
+}
+
+// shorten puts text on one line. It cuts the middle, because a wrapped error ends with its cause.
+func shorten(text string, limit int) string {
+	runes := []rune(strings.Join(strings.Fields(text), " "))
+	if len(runes) <= limit {
+		return string(runes)
+	}
+	return string(runes[:limit/2]) + "..." + string(runes[len(runes)-limit/2:])
+}

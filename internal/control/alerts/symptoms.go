@@ -1,0 +1,136 @@
+package alerts
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/fairlead-io/fairlead/internal/contract/appname"
+	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
+)
+
+// An object that only waits for another object's outage raises no alert of its own. The outage's
+// alert mentions it instead, and reaches its applications. Waiting must be known, never guessed
+// from two faults at the same time. A host or port that an operator stopped is not an outage,
+// because nothing else would report that it was forgotten.
+
+// An object's outage has one ID in all its states. The values are those that earlier versions used
+// for the most common state.
+const (
+	idNodeOutage     = "dead"
+	idHostOutage     = "failed"
+	idLocationOutage = "backing-off"
+	idPortOutage     = "down"
+)
+
+// maxEffects is the maximum number of symptoms that an alert names.
+const maxEffects = 5
+
+// symptoms are the effects of one outage, and the applications that they concern.
+type symptoms struct{ effects, applications []string }
+
+// outagesOf returns the keys of the objects' outages, or nil unless all of them have one.
+func (l *list) outagesOf(objects []subject) (keys []string) {
+	for _, of := range objects {
+		if l.outages[of] == "" {
+			return nil
+		}
+		keys = append(keys, l.outages[of])
+	}
+	return keys
+}
+
+// attribute records an effect as a symptom if all that it waits for is down, and reports whether it
+// did. applications is nil for an endpoint, which waits only for objects of its own application.
+func (l *list) attribute(effect string, applications []string, waitsFor ...subject) bool {
+	keys := l.outagesOf(waitsFor)
+	for _, key := range keys {
+		l.addSymptom(key, effect, applications)
+	}
+	return len(keys) > 0
+}
+
+func (l *list) addSymptom(key, effect string, applications []string) {
+	s := l.symptoms[key]
+	if !slices.Contains(s.effects, effect) {
+		s.effects = append(s.effects, effect)
+	}
+	s.applications = append(s.applications, applications...)
+	l.symptoms[key] = s
+}
+
+func (s symptoms) addTo(a *api.Attention) {
+	if len(s.effects) == 0 {
+		return
+	}
+	text := strings.Join(s.effects[:min(len(s.effects), maxEffects)], ", ")
+	if more := len(s.effects) - maxEffects; more > 0 {
+		text += fmt.Sprintf(", and %d more", more)
+	}
+	a.Cause = strings.TrimPrefix(a.Cause+"; as a result, "+text, "; ")
+	a.Applications = apitypes.AudienceOf(slices.Concat(a.Applications.Names(), s.applications)...)
+}
+
+func subjects(kind string, names []string) (all []subject) {
+	for _, name := range names {
+		all = append(all, subject{kind, name})
+	}
+	return all
+}
+
+// Package exchange words these reasons, and nodes of earlier versions report nothing else. A reason
+// that is not recognized keeps its own alert.
+var portWaits = []*regexp.Regexp{
+	regexp.MustCompile(`^(?:held behind a message that is )?waiting for send port (\S+)$`),
+	regexp.MustCompile(`^port (\S+) did not accept the message: `),
+	regexp.MustCompile(`^(?:on \S+: )?not receiving until send port (\S+) recovers`),
+}
+
+const (
+	waitsForTurn    = "waiting for their turn"
+	behindSuspended = ", which is suspended"
+)
+
+// awaitedPort returns the port that a location's reason or error waits for, if any. An adapter can
+// write any reason, so the ports of other applications do not count.
+func awaitedPort(s *api.LocationStatus, reason string) []subject {
+	for _, pattern := range portWaits {
+		found := pattern.FindStringSubmatch(reason)
+		if found != nil && appname.Of(found[1]) == appname.Of(s.Name) {
+			return subjects("port", found[1:])
+		}
+	}
+	return nil
+}
+
+// awaitedByLateItems returns the ports that a group of late items waits for. Items that wait for
+// their turn are behind the location's other late items.
+func awaitedByLateItems(s *api.LocationStatus, g *api.Left) (ports []subject) {
+	if g.Reason != waitsForTurn {
+		return awaitedPort(s, g.Reason)
+	}
+	for _, other := range s.Left {
+		if other.Late {
+			ports = append(ports, awaitedPort(s, other.Reason)...)
+		}
+	}
+	return ports
+}
+
+// awaitedByDoubts returns the objects that must work before a location can resolve its doubts.
+func (l *list) awaitedByDoubts(s *api.LocationStatus) []subject {
+	if s.State == "stopped" && !s.Stopped {
+		return []subject{{"host", s.Host}}
+	}
+	if l.facts.PortsInDoubt == nil || len(l.outages) == 0 {
+		return nil
+	}
+	ports := l.facts.PortsInDoubt(s.Name)
+	isForeign := func(port string) bool { return appname.Of(port) != appname.Of(s.Name) }
+	if slices.ContainsFunc(ports, isForeign) { // the location has moved between applications
+		return nil
+	}
+	return subjects("port", ports)
+}

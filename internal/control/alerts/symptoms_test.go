@@ -1,0 +1,179 @@
+package alerts
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/fairlead-io/fairlead/internal/queue/batchstore"
+	"github.com/fairlead-io/fairlead/runtime/api"
+)
+
+// site is a healthy cluster in which application hr has one flow, and shares queue q with billing.
+type site struct {
+	api.Status
+
+	facts Facts
+	host  *api.HostStatus
+	in    *api.LocationStatus
+	out   *api.PortStatus
+	queue *api.Queue
+}
+
+func newSite() *site {
+	queues := []api.Queue{{Name: "q", Replicas: 3}}
+	s := &site{Status: api.Status{
+		Cluster: api.ClusterStatus{Name: "edi", Quorum: true},
+		Nodes: []api.NodeStatus{
+			{Name: "a", State: "alive", QueueServer: &api.QueueServer{State: "running", Queues: queues}},
+			{Name: "b", State: "alive"},
+		},
+		Hosts:            []api.HostStatus{{Name: "hr.h", State: "running"}},
+		ReceiveLocations: []api.LocationStatus{{Name: "hr.in", Host: "hr.h", State: "idle"}},
+		SendPorts:        []api.PortStatus{{Name: "hr.out", Host: "hr.h", State: "ready"}},
+	}}
+	s.host, s.in, s.out, s.queue = &s.Hosts[0], &s.ReceiveLocations[0], &s.SendPorts[0], &queues[0]
+	s.facts.QueueUsers = func(string) []string { return []string{"hr", "billing", "hr"} }
+	return s
+}
+
+type fault = func(*site)
+
+func alertsAfter(faults ...fault) []api.Attention {
+	s := newSite()
+	for _, f := range faults {
+		f(s)
+	}
+	return With(&s.Status, s.facts)
+}
+
+func portDown(s *site)    { s.out.State, s.out.Down, s.out.Retrying = "backing-off", true, 2 }
+func portStopped(s *site) { s.out.State, s.out.Stopped = "stopped", true }
+func replicaLost(s *site) { s.queue.Missing = []string{"b"} }
+func queueUnread(s *site) { s.queue.Unread = true }
+
+func nodeIs(state string) fault { return func(s *site) { s.Nodes[1].State = state } }
+
+func hostIs(state, reason string) fault {
+	return func(s *site) { s.host.State, s.host.Reason, s.out.State = state, reason, "stopped" }
+}
+
+func locationIs(state, reason string) fault {
+	return func(s *site) { s.in.State, s.in.LastError = state, reason }
+}
+
+func late(reason string) fault {
+	return func(s *site) { s.in.Left = append(s.in.Left, api.Left{Reason: reason, Count: 2, Late: true}) }
+}
+
+func inDoubtAt(ports ...string) fault {
+	return func(s *site) {
+		s.in.InDoubt = 1
+		s.facts.PortsInDoubt = func(string) []string { return ports }
+	}
+}
+
+func shutDownRisks(kind string) fault {
+	return func(s *site) {
+		s.Nodes[0].Readiness = &api.Readiness{Risks: []api.Risk{{Kind: kind, Cause: "node b is shut down", StoppedNode: "b", Alert: true}}}
+	}
+}
+
+func notOpenFor(d time.Duration) fault {
+	return func(s *site) {
+		s.out.DownSince, s.out.LastError = api.Time(time.Now().Add(-d)), "send port hr.out is not running"
+	}
+}
+
+func TestOneAlertPerOutageReachesItsApplications(t *testing.T) {
+	waiting := late("waiting for send port hr.out")
+	const both = "items-undelivered[hr] port-failing[hr]"
+	for name, c := range map[string]struct {
+		faults     []fault
+		want, text string
+	}{
+		"items wait for a port":    {[]fault{portDown, waiting, late(waitsForTurn)}, "port-failing[hr]", "as a result, location hr.in has not delivered 4 items"},
+		"an unreadable file too":   {[]fault{portDown, waiting, late("permission denied")}, both, "has not delivered 2 items"},
+		"another port is slow":     {[]fault{portDown, late("waiting for send port hr.out2")}, both, ""},
+		"the location is slow":     {[]fault{portDown, late(waitsForTurn)}, both, ""},
+		"a forgotten port":         {[]fault{portDown, portStopped, waiting}, "items-undelivered[hr] port-stopped[hr]", ""},
+		"a forgotten host":         {[]fault{hostIs("stopped", "by an operator"), waiting}, "host-stopped[hr] items-undelivered[hr]", ""},
+		"doubt at that port":       {[]fault{portDown, inDoubtAt("hr.out")}, "port-failing[hr]", "1 message in doubt"},
+		"doubt at another port":    {[]fault{portDown, inDoubtAt("hr.out", "hr.out2")}, "messages-in-doubt[hr] port-failing[hr]", ""},
+		"a paused broker":          {[]fault{portDown, locationIs("backing-off", "not receiving until send port hr.out recovers, so")}, "port-failing[hr]", "hr.in is not receiving"},
+		"the source is down too":   {[]fault{portDown, locationIs("backing-off", "refused")}, "location-failing[hr] port-failing[hr]", "hr.in is failing"},
+		"the port's host is down":  {[]fault{portDown, hostIs("unowned", ""), waiting}, "host-unowned[hr]", "2 items, port hr.out has 2 messages waiting"},
+		"the port is opening":      {[]fault{portDown, notOpenFor(-time.Hour)}, "", ""},
+		"the port does not open":   {[]fault{portDown, notOpenFor(time.Hour)}, "port-failing[hr]", ""},
+		"a dead node":              {[]fault{nodeIs("dead")}, "node-dead[]", ""},
+		"a dead node with a queue": {[]fault{nodeIs("dead"), replicaLost}, "node-dead[billing hr]", "queues are missing a replica"},
+		"a node that is shut down": {[]fault{shutDownRisks(api.RiskQuorum), replicaLost}, "failover-risk[billing hr]", ""},
+		"a risk that names a host": {[]fault{shutDownRisks(api.RiskHost), replicaLost}, "failover-risk[] queue-replica-missing[billing hr]", ""},
+		"a removed node":           {[]fault{replicaLost, func(s *site) { s.facts.Removed = map[string]bool{"b": true} }}, "queue-replica-missing[billing hr]", "was removed"},
+		"an unread queue":          {[]fault{queueUnread}, "queue-unread[billing hr]", ""},
+		"abandoned batches":        {[]fault{queueUnread, func(s *site) { s.queue.Name = batchstore.StreamOf("tax.out") }}, "batches-abandoned[tax]", ""},
+		"no quorum":                {[]fault{func(s *site) { s.Cluster.Quorum = false }}, "no-quorum[*]", ""},
+		"findings": {
+			[]fault{func(s *site) { s.Cluster.Findings = []string{"application hr: a.yaml: x", "b.yaml: y"} }},
+			"deployment-invalid[hr] deployment-invalid[default]", "application show hr",
+		},
+		"two teams' hosts start": {
+			[]fault{hostIs("starting", ""), func(s *site) { s.Hosts = append(s.Hosts, api.HostStatus{Name: "tax.h", State: "starting"}) }},
+			"host-starting[hr] host-starting[tax]", "",
+		},
+	} {
+		raised := alertsAfter(c.faults...)
+		var got []string
+		for _, a := range raised {
+			got = append(got, fmt.Sprint(a.Type, a.Applications.Names()))
+		}
+		if strings.Join(got, " ") != c.want {
+			t.Errorf("%s: got %v, want %s", name, got, c.want)
+		} else if c.text != "" && !strings.Contains(raised[0].Text, c.text) {
+			t.Errorf("%s: got %q, want it to contain %q", name, raised[0].Text, c.text)
+		}
+	}
+}
+
+func TestOutageKeepsItsKeyInEveryState(t *testing.T) {
+	newLeader := func(s *site) {
+		s.queue.Replicas = 2
+		s.Nodes[0].Name = "c"
+	}
+	for _, states := range [][]fault{
+		{nodeIs("suspect"), nodeIs("dead"), shutDownRisks(api.RiskQuorum)},
+		{hostIs("starting", ""), hostIs("failed", ""), hostIs("unowned", ""), hostIs("stopped", "")},
+		{locationIs("backing-off", "x"), locationIs("stopped", "x")},
+		{replicaLost, newLeader},
+	} {
+		var keys []string
+		for _, state := range states {
+			keys = append(keys, alertsAfter(state)[0].Key)
+		}
+		if keys = slices.Compact(keys); len(keys) != 1 {
+			t.Errorf("got the keys %q, want one", keys)
+		}
+	}
+}
+
+func TestAlertsNameAndDateTheNewestFailure(t *testing.T) {
+	at := time.Now()
+	raised := alertsAfter(func(s *site) {
+		s.in.Suspended = 9
+		s.facts.Suspended = map[string][]Failure{"hr.in": {
+			{"c.csv", "no route", at}, {Name: "b.csv", Reason: "no route"}, {Name: "a.csv", Reason: strings.Repeat("é\n", 9000) + "the end"},
+		}}
+		s.out.PossibleDuplicates = &api.RecentNotices{Last: at}
+	})
+	cause := raised[0].Cause
+	if !strings.HasPrefix(cause, "most recently c.csv, b.csv (no route), a.csv (é é") || !strings.HasSuffix(cause, "the end)") || len(cause) > 500 {
+		t.Errorf("got %q", cause)
+	}
+	for _, a := range raised {
+		if a.LastFailure == nil || !a.LastFailure.Equal(at) {
+			t.Errorf("%s: got %v, want %v", a.Type, a.LastFailure, at)
+		}
+	}
+}

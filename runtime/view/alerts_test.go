@@ -1,0 +1,33 @@
+package view
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/fairlead-io/fairlead/runtime/config"
+	"github.com/fairlead-io/fairlead/runtime/ledger"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+)
+
+func TestAlertFactsComeFromTheLedger(t *testing.T) {
+	fates := map[string]*pb.Fate{
+		"resumed":   {State: pb.Fate_INTENDED, IntendedAtMs: 900, Recall: true, Pending: []string{"erp"}},
+		"in flight": {State: pb.Fate_INTENDED, Pending: []string{"archive"}},
+	}
+	for i := range int64(500) {
+		fates[fmt.Sprint(i, ".csv")] = &pb.Fate{State: pb.Fate_SUSPENDED, SuspendedAtMs: i, Reason: "no route"}
+	}
+	u := ledger.UndecidedOf(&pb.State{Locations: map[string]*pb.Location{"record": {Fates: fates}}})
+	v := New(Config{SuspendedAt: func(config.ReceiveLocation, string) string { return "" }})
+	x := &items{v: v, records: map[string]*recordFacts{"record": {name: "in"}}}
+	got := ""
+	for _, f := range x.newestFailures(u)["in"] {
+		got += fmt.Sprintln(f.Name, f.Reason, f.At.UnixMilli())
+	}
+	if want := "499.csv no route 499\n498.csv no route 498\n497.csv no route 497\n"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+	if got, want := fmt.Sprint(x.portsInDoubt(u)), "map[in:[erp]]"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
