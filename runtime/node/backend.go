@@ -126,6 +126,13 @@ func (n *Node) openBackend(context.Context) error {
 	return nil
 }
 
+// snapshotFor returns the metrics with only the caller's alerts.
+func (n *Node) snapshotFor(ctx context.Context) telemetry.Snapshot {
+	snap := n.snapshot()
+	snap.Concerns = n.backend.AlertSamples(access.AlertFilter(ctx))
+	return snap
+}
+
 // openAPI starts serving other nodes, join requests and API clients.
 func (n *Node) openAPI(context.Context) error {
 	joins := n.backend.JoinServer()
@@ -155,7 +162,7 @@ func (n *Node) openAPI(context.Context) error {
 	served := filteredBackend{access.New(&n.backend, n.peers, n.log), unfiltered{&n.backend}}
 	pages := &console{node: n, backend: served}
 	options := api.Options{
-		Log: n.log, Version: n.cfg.Version, Metrics: telemetry.NewFilteredMetrics(n.snapshot, served.Series),
+		Log: n.log, Version: n.cfg.Version, Metrics: telemetry.NewScopedMetrics(n.snapshot, served.Series, n.snapshotFor),
 		TLS: encrypted, CurrentTokensOnly: n.settings.RequiresToken, CurrentPeople: pages.authenticator,
 	}
 	if n.cfg.File.Listen.HTTP != "" && !n.settings.Current().RequiresAuthentication() {

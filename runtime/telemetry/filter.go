@@ -16,7 +16,13 @@ type SeriesFilter = func(labels map[string]string) bool
 // NewFilteredMetrics is like NewMetrics, but serves only the series that the request's filter
 // selects. A nil filter selects all.
 func NewFilteredMetrics(snapshot func() Snapshot, filterFor func(context.Context) SeriesFilter) http.Handler {
-	all, registry, slots := NewMetrics(snapshot), newRegistry(snapshot), make(chan struct{}, maxScrapes)
+	return NewScopedMetrics(snapshot, filterFor, func(context.Context) Snapshot { return snapshot() })
+}
+
+// NewScopedMetrics is like NewFilteredMetrics, but applies a filter to the request's own snapshot.
+// A series can then count only what the caller may see.
+func NewScopedMetrics(snapshot func() Snapshot, filterFor func(context.Context) SeriesFilter, snapshotFor func(context.Context) Snapshot) http.Handler {
+	all, slots := NewMetrics(snapshot), make(chan struct{}, maxScrapes)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		filter := filterFor(r.Context())
 		if filter == nil {
@@ -30,6 +36,7 @@ func NewFilteredMetrics(snapshot func() Snapshot, filterFor func(context.Context
 			http.Error(w, "too many concurrent scrapes; try again later", http.StatusServiceUnavailable)
 			return
 		}
+		registry := newRegistry(func() Snapshot { return snapshotFor(r.Context()) })
 		gather := prometheus.GathererFunc(func() ([]*dto.MetricFamily, error) {
 			gathered, _ := registry.Gather() // an error leaves the other series intact, and may name a hidden one
 			return selectSeries(gathered, filter), nil

@@ -4,10 +4,23 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
+
+func TestAlertMetricCountsOnlyVisibleAlerts(t *testing.T) {
+	s := &pb.State{Concerns: map[string]*pb.Concern{
+		"queue": {Kind: "cluster", Name: "edi", Applications: []string{"hr", "tax"}},
+		"token": {Kind: "cluster", Name: "edi"},
+		"port":  {Kind: "port", Name: "tax.out"},
+	}}
+	got := alertSamples(s, func(a *apitypes.Audience) bool { return a.Has("hr") })
+	if want := "[{cluster edi 1}]"; fmt.Sprint(got) != want {
+		t.Errorf("got %v, want %s", got, want)
+	}
+}
 
 func TestAlertFactsComeFromTheLedger(t *testing.T) {
 	fates := map[string]*pb.Fate{

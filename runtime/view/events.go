@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
@@ -29,8 +30,8 @@ func (v *View) eventsAfter(index uint64) []api.Event {
 
 func eventOf(e *pb.Event) api.Event {
 	out := api.Event{
-		Application: e.GetApplication(),
-		Index:       e.GetIndex(), At: time.UnixMilli(e.GetAtMs()).UTC(), Kind: e.GetKind(), Node: e.GetNode(),
+		Application: e.GetApplication(), Applications: apitypes.AudienceOf(e.GetApplications()...),
+		Index: e.GetIndex(), At: time.UnixMilli(e.GetAtMs()).UTC(), Kind: e.GetKind(), Node: e.GetNode(),
 		Group: e.GetGroup(), Host: e.GetHost(), From: e.GetFrom(), To: e.GetTo(), Epoch: e.GetEpoch(),
 		Cause: e.GetCause(), Text: e.GetText(), By: e.GetBy(),
 	}

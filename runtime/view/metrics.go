@@ -7,7 +7,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/control/alerts"
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -79,11 +81,18 @@ func (t *ownerChanges) takeovers() map[string]float64 {
 	return maps.Clone(t.takeover)
 }
 
-// alertSamples counts the active alerts.
-func alertSamples(s *pb.State) (samples []telemetry.ConcernSample) {
+// AlertSamples counts the active alerts for a caller who may not see all of them.
+func (v *View) AlertSamples(visible func(*apitypes.Audience) bool) (samples []telemetry.ConcernSample) {
+	v.cfg.Ledger.View(func(s *pb.State) { samples = alertSamples(s, visible) })
+	return samples
+}
+
+// alertSamples counts the active alerts whose audience is visible.
+func alertSamples(s *pb.State, visible func(*apitypes.Audience) bool) (samples []telemetry.ConcernSample) {
 	counts := map[[2]string]int{}
 	for _, c := range s.GetConcerns() {
-		if c.GetEndedMs() == 0 {
+		audience := alerts.Audience(c.GetKind(), c.GetName(), c.GetApplications())
+		if c.GetEndedMs() == 0 && visible(audience) {
 			counts[[2]string{c.GetKind(), c.GetName()}]++
 		}
 	}
@@ -161,7 +170,7 @@ func (v *View) AddTo(snap *telemetry.Snapshot, acting map[string]bool) {
 			sample.Failed = sample.Failed || slices.Contains(own.FailedGroups, name)
 			snap.Groups = append(snap.Groups, sample)
 		}
-		snap.Concerns = alertSamples(s)
+		snap.Concerns = alertSamples(s, func(*apitypes.Audience) bool { return true })
 		snap.Dependencies = dependencySamples(sessions[v.cfg.Node])
 		if newest := v.cfg.Deployed.Newest(); newest != nil {
 			snap.Missing = missing(newest, s, now)

@@ -60,10 +60,10 @@ func ownPart(own api.ApplicationSet, audience *apitypes.Audience) *apitypes.Audi
 	return apitypes.AudienceOf(only(audience.Names(), isOwn)...)
 }
 
-// SeesAlert reports whether the caller may see an alert with the given audience.
-func SeesAlert(ctx context.Context, audience *apitypes.Audience) bool {
+// AlertFilter selects the alerts that the caller may see, by their audience.
+func AlertFilter(ctx context.Context) func(*apitypes.Audience) bool {
 	own := visible(ctx)
-	return own.All || ownPart(own, audience) != nil
+	return func(audience *apitypes.Audience) bool { return own.All || ownPart(own, audience) != nil }
 }
 
 // TrafficSummary implements api.TrafficReader.
@@ -119,6 +119,9 @@ func (f *Filter) Series(ctx context.Context) func(labels map[string]string) bool
 	}
 	seesQueue := f.queueFilter(own)
 	return func(labels map[string]string) bool {
+		if labels["kind"] != "" && labels["name"] != "" {
+			return true // a count of alerts, to which AlertFilter has been applied
+		}
 		return own.Owns(cmp.Or(labels["location"], labels["port"], labels["host"], labels["group"])) ||
 			labels["queue"] != "" && seesQueue(labels["queue"])
 	}
