@@ -5,20 +5,20 @@
 package notify
 
 import (
-	"bytes"
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/json"
 	"fmt"
 	"strings"
-	"text/template"
 	"time"
+	"unicode"
 )
 
 // Report is the content of one email or webhook request.
 type Report struct {
 	Cluster string `json:"cluster"`
 	Node    string `json:"node"` // the sender
+	// Application is empty in a report for the cluster's recipients.
+	Application string `json:"application,omitempty"`
 	// Text is the whole report as plain text.
 	Text  string `json:"text"`
 	Begun []Line `json:"begun"`
@@ -31,20 +31,44 @@ type Line struct {
 	Name  string    `json:"name"`
 	Text  string    `json:"text"`
 	Since time.Time `json:"since"`
+	// Revision increases when something new fails, or a mute ends, while the alert is open.
+	Revision uint64 `json:"revision,omitempty"`
+	// Update is true if the recipients already have an earlier revision.
+	Update bool `json:"update,omitempty"`
 }
 
 // NewReport creates a report.
 func NewReport(cluster, node string, begun, over []Line) Report {
 	r := Report{Cluster: cluster, Node: node, Begun: append([]Line{}, begun...), Over: append([]Line{}, over...)}
+	return r.withTexts(oneLine).For("")
+}
+
+// oneLine keeps a file name from adding lines to a report.
+func oneLine(text string) string {
+	return strings.Map(func(c rune) rune {
+		if unicode.In(c, unicode.Cc, unicode.Zl, unicode.Zp, unicode.Bidi_Control) {
+			return ' '
+		}
+		return c
+	}, text)
+}
+
+// For addresses the report to an application's recipients, or to the cluster's if the name is empty.
+func (r Report) For(application string) Report {
+	r.Application = application
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s\n", r.Subject())
-	for _, l := range begun {
-		fmt.Fprintf(&b, "\n%s\n  since %s\n", l.Text, l.Since.UTC().Format("2006-01-02 15:04 MST"))
+	for _, l := range r.Begun {
+		b.WriteString("\n")
+		if l.Update {
+			b.WriteString("Update: ")
+		}
+		fmt.Fprintf(&b, "%s\n  since %s\n", l.Text, l.Since.UTC().Format("2006-01-02 15:04 MST"))
 	}
-	if len(over) > 0 {
+	if len(r.Over) > 0 {
 		b.WriteString("\nResolved:\n")
 	}
-	for _, l := range over {
+	for _, l := range r.Over {
 		fmt.Fprintf(&b, "\n%s\n", l.Text)
 	}
 	r.Text = b.String()
@@ -63,51 +87,26 @@ func (r Report) Subject() string {
 			what = "over: 1 thing needed attention"
 		}
 	}
+	if r.Application != "" {
+		what = r.Application + ": " + what
+	}
 	return fmt.Sprintf("fairlead %s: %s", r.Cluster, what)
 }
 
 // ID identifies the report's content. It is the same on every node and for every attempt.
 func (r Report) ID() string {
 	h := sha256.New()
+	h.Write([]byte(r.Application))
 	for _, part := range []struct {
 		name  string
 		lines []Line
 	}{{"begun", r.Begun}, {"over", r.Over}} {
 		for _, l := range part.lines {
 			fmt.Fprintf(h, "%s|%s|%s|%s|%d\n", part.name, r.Cluster, l.Kind, l.Name, l.Since.UnixMilli())
+			if l.Revision > 0 { // otherwise the ID is the one that earlier releases compute
+				fmt.Fprintf(h, "revision %d\n", l.Revision)
+			}
 		}
 	}
 	return hex.EncodeToString(h.Sum(nil)[:16])
-}
-
-func parse(text string) (*template.Template, error) {
-	return template.New("notify").Option("missingkey=error").Funcs(template.FuncMap{
-		"json": func(v any) (string, error) {
-			data, err := json.Marshal(v)
-			return string(data), err
-		},
-	}).Parse(text)
-}
-
-// CheckTemplate returns an error if a template cannot render a report.
-func CheckTemplate(text string) error {
-	line := []Line{{Kind: "port", Name: "erp", Text: "port erp is down"}}
-	_, err := render(text, NewReport("edi", "node-a", line, line))
-	return err
-}
-
-// render renders a report with a template, or as JSON if there is none.
-func render(text string, r Report) ([]byte, error) {
-	if text == "" {
-		return json.Marshal(r)
-	}
-	t, err := parse(text)
-	if err != nil {
-		return nil, err
-	}
-	var b bytes.Buffer
-	if err := t.Execute(&b, r); err != nil {
-		return nil, err
-	}
-	return b.Bytes(), nil
 }
