@@ -249,6 +249,14 @@ send_ports:
     # true sends one message at a time, and requires ordered locations. Default: false.
     ordered: false
 
+# Recipients of this application's alerts; see docs/how-to/notifications.md. Default: only the
+# cluster's recipients.
+notify: {}
+#   to: [orders-oncall@example.com]   # through the cluster's mail server
+#   url: https://chat.example/hooks/${secret:orders-hook}
+#   authorization: Bearer ${secret:orders-token}
+#   template: '{"content": {{json .Text}}}'
+
 # Chooses adapter binaries by their SHA-256; see docs/how-to/adapters.md. A node that has none of
 # the listed binaries cannot own the hosts that use the adapter. Default: no pins.
 adapters: {}

@@ -22,6 +22,9 @@ var excluded = map[string][]string{
 	"it acts only on items that predate the first deployment; integration/cluster tests it": {
 		`receive_locations\.\*\.start`,
 	},
+	"it only chooses who gets alerts; runtime/node tests it": {
+		`notify(\..*)?`,
+	},
 	"it is only displayed; runtime/planning tests that it restarts nothing": {
 		`(receive_locations|send_ports)\.\*\.description`,
 	},

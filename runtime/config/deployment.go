@@ -22,6 +22,7 @@ type Deployment struct {
 	Routes           []Route                    `json:"routes,omitempty" jsonschema_description:"Routing rules for receive locations that do not set to. All matching routes apply, and each port gets a message once. A message that matches no route is suspended."`
 	Counters         map[string]Counter         `json:"counters,omitempty" jsonschema_description:"Counters by name, for control numbers and file sequence numbers. Send ports list the ones that they use."`
 	Adapters         map[string]AdapterPin      `json:"adapters,omitempty" jsonschema_description:"Allowed binaries by adapter name. A node with a different binary cannot own a host that uses the adapter. Adapters that are not listed are not restricted."`
+	Notify           ApplicationNotify          `json:"notify,omitzero" jsonschema_description:"Recipients of this application's alerts: email addresses, a webhook, or both. The cluster's recipients also get these alerts. fairlead dev and fairlead test send nothing."`
 
 	// Variables and BaseDirectory exist only in the file. Parsing applies them and leaves them empty.
 	Variables     map[string]any `json:"variables,omitempty" jsonschema_description:"Variables by name, with their defaults. Any value except application can use one as ${var:NAME}. Override them with --values or --set; a variable without a default must be set that way."`

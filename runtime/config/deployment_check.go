@@ -114,6 +114,7 @@ func (c *deploymentCheck) formatPosition(p keyPath) string {
 
 func (c *deploymentCheck) rules() {
 	c.application()
+	c.notify()
 	for _, section := range []string{"hosts", "receive_locations", "send_ports", "counters", "adapters"} {
 		for _, name := range c.names(section) {
 			if !validName.MatchString(name) {

@@ -33,6 +33,8 @@ type Facts struct {
 	MemberOS map[string]string
 	// Secrets are the names of the cluster's secrets. nil: unknown.
 	Secrets []string
+	// NoNotifications means that the notify section will not be used, so its secrets need not exist.
+	NoNotifications bool
 	// Files provides the files that steps list. nil: they are not read, and Deployment.Files is empty.
 	Files FileSource
 }

@@ -48,6 +48,7 @@ func Difference(before, after *Deployment, adapters map[string]AdapterFacts) ([]
 		}
 	}
 	c.routes(routesByName(was["routes"]), routesByName(is["routes"]))
+	c.notify(object(was, notifyKey), object(is, notifyKey))
 	c.files(before, after)
 	return c.lines, nil
 }

@@ -42,9 +42,9 @@ func (c *nodeCheck) notify() {
 	c.mailAddress(at.with("from"), n.From)
 }
 
-func (c *nodeCheck) mailAddress(p keyPath, address string) {
+func (d *document) mailAddress(p keyPath, address string) {
 	if a, err := mail.ParseAddress(address); err != nil || a.Address != address {
-		c.errorf(p, "use a form such as edi@example.com", "%s is not an email address", quoted(address))
+		d.errorf(p, "use a form such as edi@example.com", "%s is not an email address", quoted(address))
 	}
 }
 
@@ -59,10 +59,13 @@ func (c *nodeCheck) webhook(at keyPath) {
 		}
 		n.URL = sdk.Secret(text)
 	}
-	if n.URL == "" {
-		return
+	if n.URL != "" {
+		c.webhookURL(at.with("url"), n.URL.Reveal())
 	}
-	if u, err := url.Parse(n.URL.Reveal()); err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
-		c.errorf(at.with("url"), "use a form such as https://host/path", "is not an HTTP or HTTPS URL")
+}
+
+func (d *document) webhookURL(p keyPath, text string) {
+	if u, err := url.Parse(text); err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
+		d.errorf(p, "use a form such as https://host/path", "is not an HTTP or HTTPS URL")
 	}
 }

@@ -40,6 +40,7 @@ func Redacted(name string, data []byte, adapters map[string]AdapterFacts) ([]byt
 			}
 		}
 	}
+	redactNotify(object(plain, notifyKey))
 	out, err := yaml.Marshal(redact(plain, map[string]any{}, nil))
 	if err != nil {
 		return nil, fmt.Errorf("redact %s: %w", name, err)
@@ -53,6 +54,7 @@ func (d *Deployment) WithoutSecrets(adapters map[string]AdapterFacts) *Deploymen
 	c := comparison{adapters: adapters, schemas: map[string]*schema{}}
 	out := *d
 	out.Files = nil // only admins may read them
+	out.Notify = ApplicationNotify{To: d.Notify.To}
 	out.ReceiveLocations, out.SendPorts = maps.Clone(d.ReceiveLocations), maps.Clone(d.SendPorts)
 	for name, l := range out.ReceiveLocations {
 		l.Endpoint, _ = c.redactEndpoint("receive_locations", l.Adapter, l.Endpoint).(map[string]any)

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
@@ -63,6 +64,9 @@ func (v *Vault) secretUsers(s *pb.State) map[string][]string {
 	}
 	for _, name := range slices.Sorted(maps.Keys(d.SendPorts)) {
 		add(name, d.SendPorts[name].Endpoint, d.SendPorts[name].AllSteps())
+	}
+	for _, application := range v.cfg.Deployed.Now(s).Applications() {
+		add(appname.Qualify(application.ApplicationName(), "notify"), application.Notify.Credentials(), nil)
 	}
 	return users
 }

@@ -48,6 +48,8 @@ func usesOf(d *config.Deployment, adapters map[string]config.AdapterFacts) []use
 		c.steps(key+".steps", p.Steps, d.Files)
 		c.steps(key+".response_steps", p.ResponseSteps, d.Files)
 	}
+	c.settings("notify", nil, d.Notify.Credentials(), "")
+	c.add("notify.url", Server, authority(d.Notify.URL))
 	return c.uses
 }
 
