@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 	"github.com/fairlead-io/fairlead/runtime/internal/readiness"
 	"github.com/fairlead-io/fairlead/runtime/membership"
@@ -29,6 +30,10 @@ type Report struct {
 	HasTotals bool `json:",omitempty"`
 	// NotifyWarning describes a certificate in the notify setting that expires soon or cannot be read.
 	NotifyWarning string `json:",omitempty"`
+	// NotifyFailures lists the applications that the node cannot notify.
+	NotifyFailures []apitypes.NotifyFailure `json:",omitempty"`
+	// MailsApplications means that the node has a mail server for the recipients of applications.
+	MailsApplications bool `json:",omitempty"`
 	// Mute is the error of the node's last failed notification.
 	Mute string `json:",omitempty"`
 	// Expires is the expiry time of the node's certificate. Late is true if its renewal is overdue.

@@ -44,6 +44,7 @@ func (v *View) Status(ctx context.Context) (*api.Status, error) {
 	undecided := v.cfg.Ledger.Undecided()
 	kept := keptOf(undecided, time.Now())
 	since := map[string]time.Time{}
+	s.NotifyFailures = notifyFailures(reports)
 	s.Cluster.Clones = clonesIn(reports)
 	var cluster placement.Cluster
 	v.cfg.Deployed.View(func(state *pb.State) {

@@ -82,6 +82,8 @@ func pageOf(a api.Attention) string {
 		return "/messages?" + q.Encode()
 	case a.Kind == "cluster":
 		return "/nodes"
+	case a.Kind == "application":
+		return "/deployments"
 	case a.Kind != "":
 		return pathOf(a.Kind, a.Name)
 	}

@@ -77,6 +77,7 @@ func (l *list) collect() {
 	}
 	l.absentNodes()
 	l.expiringTokens()
+	l.notifyFailures()
 	l.missingAdapters()
 	l.hosts()
 	l.findPortOutages()

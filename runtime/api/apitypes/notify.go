@@ -9,3 +9,14 @@ type NotifyResult struct {
 	// Error is empty if the server accepted the notification.
 	Error string `json:"error,omitempty"`
 }
+
+// NotifyFailure is a channel through which an application cannot be notified.
+type NotifyFailure struct {
+	Application string `json:"application"`
+	// Channel is mail or http.
+	Channel string `json:"channel"`
+	// Error describes the failure.
+	Error string `json:"error"`
+	// NoMailServer is true if the application has email recipients, but notify.smtp is not set.
+	NoMailServer bool `json:"no_mail_server,omitempty"`
+}

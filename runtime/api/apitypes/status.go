@@ -11,6 +11,8 @@ type Status struct {
 	SendPorts        []PortStatus     `json:"send_ports"`
 	// FormerSources have undelivered items that an operator must redeploy or discard.
 	FormerSources []FormerSource `json:"former_sources"`
+	// NotifyFailures lists the channels through which applications cannot be notified.
+	NotifyFailures []NotifyFailure `json:"notify_failures,omitempty"`
 	// MissingAdapters lists the pinned binaries that nodes lack.
 	MissingAdapters []MissingAdapter `json:"missing_adapters,omitempty"`
 	// Attention lists the alerts, broadest impact first. It is nil if there are none, or if the
@@ -24,7 +26,7 @@ type Status struct {
 type Attention struct {
 	// Key identifies the alert and does not change while the condition lasts, even if Type does.
 	Key string `json:"key"`
-	// Kind is cluster, node, host, location or port. Name is the name of that object.
+	// Kind is cluster, node, application, host, location or port. Name is the name of that object.
 	Kind string `json:"kind"`
 	Name string `json:"name"`
 	// Applications lists the applications that the alert concerns. "*" stands for all. It is nil if
