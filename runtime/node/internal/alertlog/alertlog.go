@@ -1,6 +1,6 @@
-// Package alertlog records alerts in the ledger, and sends one notification when an alert is
-// raised and one when it is resolved, even across leader changes. A concern is the ledger's
-// record of an alert.
+// Package alertlog records alerts in the ledger, and notifies the recipients of the cluster and of
+// each application: once when an alert is raised, again when something new fails, and once when it is
+// resolved, even across leader changes. A concern is the ledger's record of an alert.
 package alertlog
 
 import (
@@ -51,19 +51,28 @@ type Config struct {
 	// CurrentNotify, if not nil, replaces Notify. It returns the section that is in effect, and a
 	// function that resolves its references.
 	CurrentNotify func() (config.NotifySection, func(context.Context) (config.NotifySection, error))
-	Patience      Thresholds
-	Log           *slog.Logger
+	// Applications returns the deployed applications. If it is nil, this node does not notify them.
+	Applications func() []*config.Deployment
+	// Resolver resolves the references in their notify sections.
+	Resolver config.Resolver
+	Patience Thresholds
+	Log      *slog.Logger
 }
 
 // Watch records alerts and sends notifications on one node.
 type Watch struct {
-	cfg     Config
-	failure atomic.Pointer[string]
-	expiry  atomic.Value // see CertificateWarning
+	cfg          Config
+	channels     channelSet
+	mailSessions chan struct{} // a semaphore
+	expiry       atomic.Value  // see CertificateWarning
 }
 
 // New returns a Watch. Call Run to start it.
-func New(cfg Config) *Watch { return &Watch{cfg: cfg} }
+func New(cfg Config) *Watch {
+	w := &Watch{cfg: cfg, mailSessions: make(chan struct{}, maxMailSessions)}
+	w.channels.newChannel = func() *channel { return &channel{node: cfg.Node, out: w, log: cfg.Log} }
+	return w
+}
 
 // Run records alerts while this node is the leader, and sends notifications, until ctx is done.
 func (w *Watch) Run(ctx context.Context) {
@@ -73,15 +82,7 @@ func (w *Watch) Run(ctx context.Context) {
 	tasks.Wait()
 }
 
-// Failure returns the error of the last notification; empty after a success.
-func (w *Watch) Failure() string {
-	if why := w.failure.Load(); why != nil {
-		return *why
-	}
-	return ""
-}
-
-// record commits the start and end of every alert to the ledger while this node is the leader.
+// record commits each change to the alerts to the ledger while this node is the leader.
 // The next leader continues from there.
 func (w *Watch) record(ctx context.Context) {
 	seen := debouncer{lasts: w.cfg.Patience.Lasts}
@@ -108,7 +109,7 @@ func (w *Watch) record(ctx context.Context) {
 func (w *Watch) commit(ctx context.Context, change *pb.Attend) error {
 	ctx, cancel := context.WithTimeout(ctx, commitWithin)
 	defer cancel()
-	return w.cfg.Peers.Propose(ctx, &pb.Command{Kind: &pb.Command_Attend{Attend: change}})
+	return w.cfg.Peers.ProposeAndApply(ctx, &pb.Command{Kind: &pb.Command_Attend{Attend: change}})
 }
 
 // Known returns the alerts recorded in the ledger, or nil if the ledger's version does not

@@ -10,22 +10,40 @@ import (
 
 // TestNotify implements api.NotifyTester. It records nothing in the ledger, so it needs no quorum.
 func (w *Watch) TestNotify(ctx context.Context) ([]api.NotifyResult, error) {
-	channels := channelsOf(w.notifySection())
-	if len(channels) == 0 {
-		return nil, api.Conflict("notifications are not configured on node %s: set notify.url or notify.smtp with `fairlead cluster set`", w.cfg.Node)
-	}
-	report := notify.NewReport(w.cfg.Cluster, w.cfg.Node, []notify.Line{{
-		Kind: "node", Name: w.cfg.Node, Since: time.Now().UTC(),
-		Text: "Test notification from node " + w.cfg.Node + ". No action is needed.",
-	}}, nil)
-	results := make([]api.NotifyResult, len(channels))
-	for i, c := range channels {
-		results[i] = api.NotifyResult{Node: w.cfg.Node, Channel: c.name}
-		sendCtx, cancel := context.WithTimeout(ctx, notifyWithin)
-		if err := c.send(sendCtx, report); err != nil {
-			results[i].Error = err.Error()
-		}
-		cancel()
+	results := w.sendTest(ctx, "")
+	if len(results) == 0 {
+		return nil, api.Conflict("notifications are not configured on node %s: set notify.url or notify.smtp with `fairlead cluster set`, "+
+			"or use --application to test an application's recipients", w.cfg.Node)
 	}
 	return results, nil
+}
+
+// TestApplicationNotify implements api.ApplicationNotifyTester.
+func (w *Watch) TestApplicationNotify(ctx context.Context, application string) ([]api.NotifyResult, error) {
+	if w.cfg.Applications == nil {
+		return nil, api.Conflict("witnesses and `fairlead dev` do not notify applications; send the test through a member of the cluster")
+	}
+	results := w.sendTest(ctx, application)
+	if len(results) == 0 {
+		return nil, api.Conflict("application %q is not deployed or has no recipients: set notify.to or notify.url in its file, and deploy it", application)
+	}
+	return results, nil
+}
+
+func (w *Watch) sendTest(ctx context.Context, application string) (results []api.NotifyResult) {
+	test := []notify.Line{{
+		Kind: "node", Name: w.cfg.Node, Since: time.Now().UTC(),
+		Text: "Test notification from node " + w.cfg.Node + ". No action is needed.",
+	}}
+	for _, d := range w.destinations() {
+		if d.application != application {
+			continue
+		}
+		result := api.NotifyResult{Node: w.cfg.Node, Channel: d.method}
+		if err := w.send(ctx, d, test, nil); err != nil {
+			result.Error = err.Error()
+		}
+		results = append(results, result)
+	}
+	return results
 }

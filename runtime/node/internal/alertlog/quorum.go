@@ -1,0 +1,87 @@
+package alertlog
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/fairlead-io/fairlead/internal/control/alerts"
+	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/membership"
+	"github.com/fairlead-io/fairlead/runtime/notify"
+)
+
+// lostFor is how long the quorum must be lost before a notification is sent.
+const lostFor = time.Minute
+
+// quorumState describes a lost quorum, which the ledger cannot record.
+type quorumState struct {
+	lostAt time.Time // zero while there is a quorum
+	// forCluster and forApplications have the alert if this node must send it to them.
+	forCluster, forApplications []notify.Line
+}
+
+// checkQuorum returns the current state. On each side of a partition, the live node whose name sorts
+// first sends the alert.
+func (w *Watch) checkQuorum(ctx context.Context, was quorumState) (q quorumState) {
+	if w.cfg.Ledger.Leader() != "" {
+		return q
+	}
+	q.lostAt = was.lostAt
+	if q.lostAt.IsZero() {
+		q.lostAt = time.Now()
+	}
+	if time.Since(q.lostAt) < lostFor {
+		return q
+	}
+	q.forCluster = w.quorumAlert(ctx, q.lostAt)
+	q.forApplications = q.forCluster
+	for _, m := range w.cfg.Members() {
+		if m.State != membership.Alive || m.Name >= w.cfg.Node {
+			continue
+		}
+		q.forCluster = nil
+		if m.Role != "witness" { // a witness does not notify applications
+			q.forApplications = nil
+		}
+	}
+	return q
+}
+
+// quorumAlert returns the alert for a lost quorum, or nil if it is muted.
+func (w *Watch) quorumAlert(ctx context.Context, since time.Time) []notify.Line {
+	ctx, cancel := context.WithTimeout(ctx, commitWithin)
+	defer cancel()
+	advice := "clustered hosts cannot run on this node until it reaches a majority of the voters; start or reconnect the missing nodes"
+	if s, err := w.cfg.Status(ctx); err == nil {
+		if slices.ContainsFunc(s.Attention, func(a api.Attention) bool { return a.Type == "no-quorum" && a.Muted != nil }) {
+			return nil
+		}
+		if why := alerts.UnwritableVoters(s); why != "" {
+			advice = why + ": free up space or repair the file system"
+		}
+	}
+	return []notify.Line{{Kind: "cluster", Name: w.cfg.Cluster, Since: since.UTC(), Text: "no quorum, as seen by " + w.cfg.Node + ": " + advice}}
+}
+
+// reportQuorum sends the loss of the quorum once, and then its return.
+func (c *channel) reportQuorum(ctx context.Context, r round) {
+	var begun, over []notify.Line
+	switch {
+	case r.quorum.lostAt.IsZero():
+		over = c.lostQuorum
+	case c.lostQuorum != nil: // already sent
+	case c.to.application == "":
+		begun = r.quorum.forCluster
+	default:
+		begun = r.quorum.forApplications
+	}
+	if len(begun)+len(over) == 0 || r.at.Before(c.retryAt) {
+		return
+	}
+	if err := c.out.send(ctx, c.to, begun, over); err != nil {
+		c.fail(err, r)
+		return
+	}
+	c.lostQuorum = begun
+}
