@@ -86,6 +86,7 @@ var flagCases = []flagCase{
 	{command: "status", args: "--address=https://127.0.0.1:1 --cert=bad.pem", effects: map[string]string{"--key=other.key": "other.key"}},
 	{command: "status", args: "--interval=1ms", effects: map[string]string{"--watch": "at least 100ms"}},
 	{command: "status", effects: map[string]string{"--application=hr": "nothing is deployed in application"}},
+	{command: "notify test", effects: map[string]string{"--application=hr": "/v1/applications/hr/notify/test"}},
 	{command: "status", args: "--watch", limit: time.Second, effects: map[string]string{"--interval=100ms": strings.Repeat("GET /v1/status \n", 2)}},
 	{command: "demo", args: "--adapters=${DIR}", setup: withDemo, effects: map[string]string{
 		"--nodes=5": "nodes=5", "--items=7": "items=7", "--size=9": "size=9", "--rate=11": "rate=11", "--cause=stop": "cause=stop",

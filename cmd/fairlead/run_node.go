@@ -18,5 +18,6 @@ func newNode(file *config.Node, log *slog.Logger, a attachments) (daemon, error)
 		Certifier: a.Link.Certifier(), Peers: a.Link.SetPeers,
 		Waiting: a.Link.Ready, // otherwise `systemctl start` would block until the other nodes have started
 		Lock:    a.Lock.File(), LockID: a.Lock.ID(), AwaitDeploy: a.AwaitDeploy, Debug: a.Debug,
+		NoApplicationNotifications: a.Dev,
 	})
 }

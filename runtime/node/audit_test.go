@@ -196,6 +196,7 @@ func TestEveryCommandIsRecorded(t *testing.T) {
 		"/v1/drafts/edit":                           {nil, ""},               // returns the edited text
 		"/v1/routes/test":                           {nil, ""},               // changes nothing
 		"/v1/messages/resend-preview":               {nil, ""},
+		"/v1/applications/{name}/notify/test":       {nil, ""},
 		"/v1/notify/test":                           {nil, ""},
 	}
 	for route := range api.Rights() {

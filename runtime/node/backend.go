@@ -90,6 +90,7 @@ func (n *Node) openBackend(context.Context) error {
 		NoLeader: n.cluster.NoLeader, Secrets: n.vault, Commands: n.cfg.File.Secrets, CheckQueues: n.queues.Check, QueueWarnings: n.queues.Warnings,
 		AwaitApplied: n.groups.AwaitApplied, Hold: n.hold, Placement: n.succession.Cluster, Authorize: b.Store.Authorize, Log: n.log,
 		PrepareAdapters: n.distributor.Prepare, AdapterPush: n.cfg.File.Node.AdapterPush, Batches: n.queues,
+		NoNotifications: n.cfg.NoApplicationNotifications,
 	})
 	b.View = view.New(view.Config{
 		Node: n.name, Cluster: n.cfg.File.Cluster.Name, Ledger: n.ledger, Deployed: n.deployed, History: n.history,
@@ -118,6 +119,7 @@ func (n *Node) openBackend(context.Context) error {
 	n.alertLog = alertlog.New(alertlog.Config{
 		Node: n.name, Cluster: n.cfg.File.Cluster.Name, Ledger: n.ledger, Peers: n.peers, Status: b.Status,
 		Members: n.membership.Members, CurrentNotify: n.settings.Notify, Patience: n.thresholds, Log: n.log,
+		Applications: n.notifiedApplications(), Resolver: n.resolver(),
 	})
 	n.credentials.Serve(credentials.Config{
 		Ledger: n.ledger, Peers: n.peers, Membership: n.membership, Transport: n.transport, Vault: n.vault, Reports: b.Reports,

@@ -75,6 +75,8 @@ type Config struct {
 	// AwaitDeploy keeps stored deployments from running until this node has accepted a deployment.
 	// It is for a single node.
 	AwaitDeploy bool
+	// NoApplicationNotifications ignores the notify sections of deployments. It is for development.
+	NoApplicationNotifications bool
 	// Debug lets a debugger stop an adapter's processes. They no longer enforce the lease themselves,
 	// so New refuses it unless the node is standalone.
 	Debug processes.Debug

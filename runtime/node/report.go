@@ -20,6 +20,8 @@ func (n *Node) report() view.Report {
 		NotifyWarning: n.alertLog.CertificateWarning(),
 		DataDir:       n.dataDir(), Obstacles: n.selfCheck.Obstacles(), DeployFileError: n.backend.FileError(), HasTotals: true,
 	}
+	s.NotifyFailures = n.alertLog.ApplicationFailures()
+	s.MailsApplications = n.alertLog.MailsApplications()
 	s.GossipAddress = n.membership.Address()
 	for _, c := range n.membership.Clones() {
 		s.Clones = append(s.Clones, api.Clone(c))

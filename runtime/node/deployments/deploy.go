@@ -37,6 +37,8 @@ type Config struct {
 	PrepareAdapters func(context.Context, config.Pins)
 	// AdapterPush is node.adapter_push.
 	AdapterPush bool
+	// NoNotifications is as in config.Facts.
+	NoNotifications bool
 	// NoLeader returns the error to report while the cluster has no leader.
 	NoLeader func() error
 	// Secrets are the cluster's secrets.
@@ -230,6 +232,7 @@ func (dp *Deployer) parse(r api.DeployRequest, files config.FileSource) (*config
 			f.MemberOS[m.Name] = m.OS
 		}
 	}
+	f.NoNotifications = dp.cfg.NoNotifications
 	f.AddressRefusals = dp.addressRefusals()
 	f.Secrets, f.Files = dp.cfg.Secrets.Names(), files
 	d, err := config.ParseDeployment(r.Name, []byte(r.Source), f)
