@@ -52,6 +52,8 @@ func ownsEvent(own api.ApplicationSet, e *api.Event) bool {
 	case "group-owned", "group-unowned", "group-moving", "group-failed", "group-reset", "group-resumed",
 		"host-started", "host-stopped", "drill-passed", "drill-failed", "dependency-met", "dependency-failed":
 		return own.Owns(cmp.Or(e.Host, e.Group))
+	case "secret-set": // an admin's change has no application
+		return e.Application != "" && own.Has(e.Application)
 	case "location-started", "location-stopped", "location-polled", "location-released", "position-set",
 		"port-started", "port-stopped", "port-acknowledged", "batch-closed", "counter-set", "counter-released", "counter-forgotten":
 		subject = bareSubject.FindStringSubmatch(e.Text)
