@@ -5,11 +5,11 @@ import "slices"
 // EveryApplication is the only name in the audience of an alert that concerns all applications.
 const EveryApplication = "*"
 
-// Audience is the sorted list of applications that an alert concerns. Structs hold a pointer to
-// it, so that they stay comparable. A nil audience is empty.
+// Audience is the sorted list of applications that an alert concerns.
 type Audience []string
 
-// AudienceOf returns the audience with the given applications, or nil if there are none.
+// AudienceOf returns the audience with the given applications, or nil if there are none. It is a
+// pointer, so that the structs that hold it stay comparable.
 func AudienceOf(applications ...string) *Audience {
 	if len(applications) == 0 {
 		return nil

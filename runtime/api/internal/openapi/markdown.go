@@ -32,7 +32,11 @@ func (d *Document) Markdown() string {
 
 func writeType(b *strings.Builder, name string, s *jsonschema.Schema) {
 	// The prefix keeps a type's anchor apart from that of a section with the same name.
-	fmt.Fprintf(b, "\n### Type %s\n\n%s\n\n| Field | Type | Description |\n|---|---|---|\n", name, s.Description)
+	fmt.Fprintf(b, "\n### Type %s\n\n%s\n", name, s.Description)
+	if s.Type == "array" {
+		return
+	}
+	b.WriteString("\n| Field | Type | Description |\n|---|---|---|\n")
 	previous := ""
 	for p := s.Properties.Oldest(); p != nil; p = p.Next() {
 		field, description := "`"+p.Key+"`", p.Value.Description
