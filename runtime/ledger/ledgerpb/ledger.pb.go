@@ -392,7 +392,7 @@ func (x EditCounter_Action) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use EditCounter_Action.Descriptor instead.
 func (EditCounter_Action) EnumDescriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{117, 0}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{118, 0}
 }
 
 type Command struct {
@@ -434,6 +434,7 @@ type Command struct {
 	//	*Command_EditGrants
 	//	*Command_PushAdapter
 	//	*Command_EditCounter
+	//	*Command_SetMute
 	//	*Command_SetSettings
 	//	*Command_SetAddresses
 	//	*Command_SetDependencies
@@ -799,6 +800,15 @@ func (x *Command) GetEditCounter() *EditCounter {
 	return nil
 }
 
+func (x *Command) GetSetMute() *Mute {
+	if x != nil {
+		if x, ok := x.Kind.(*Command_SetMute); ok {
+			return x.SetMute
+		}
+	}
+	return nil
+}
+
 func (x *Command) GetSetSettings() *SetSettings {
 	if x != nil {
 		if x, ok := x.Kind.(*Command_SetSettings); ok {
@@ -984,6 +994,10 @@ type Command_EditCounter struct {
 	EditCounter *EditCounter `protobuf:"bytes,610,opt,name=edit_counter,json=editCounter,proto3,oneof"` // since version 7
 }
 
+type Command_SetMute struct {
+	SetMute *Mute `protobuf:"bytes,720,opt,name=set_mute,json=setMute,proto3,oneof"` // since version 7
+}
+
 type Command_SetSettings struct {
 	SetSettings *SetSettings `protobuf:"bytes,140,opt,name=set_settings,json=setSettings,proto3,oneof"` // since version 5
 }
@@ -1065,6 +1079,8 @@ func (*Command_EditGrants) isCommand_Kind() {}
 func (*Command_PushAdapter) isCommand_Kind() {}
 
 func (*Command_EditCounter) isCommand_Kind() {}
+
+func (*Command_SetMute) isCommand_Kind() {}
 
 func (*Command_SetSettings) isCommand_Kind() {}
 
@@ -7094,6 +7110,7 @@ type State struct {
 	Grants         map[string]*ApplicationGrants `protobuf:"bytes,230,rep,name=grants,proto3" json:"grants,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`     // by application; since version 6
 	PushedAdapters []*PushedAdapter              `protobuf:"bytes,400,rep,name=pushed_adapters,json=pushedAdapters,proto3" json:"pushed_adapters,omitempty"`                                         // oldest first; since version 7
 	Counters       map[string]*Counter           `protobuf:"bytes,610,rep,name=counters,proto3" json:"counters,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // by name; since version 7
+	Mutes          []*Mute                       `protobuf:"bytes,720,rep,name=mutes,proto3" json:"mutes,omitempty"`                                                                                 // may include expired ones; since version 7
 	Tokens         map[string]*Token             `protobuf:"bytes,51,rep,name=tokens,proto3" json:"tokens,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`      // by name; since version 3
 	Settings       *Settings                     `protobuf:"bytes,90,opt,name=settings,proto3" json:"settings,omitempty"`                                                                            // since version 4
 	Ports          map[string]*Port              `protobuf:"bytes,130,rep,name=ports,proto3" json:"ports,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`       // by name; since version 5
@@ -7319,6 +7336,13 @@ func (x *State) GetPushedAdapters() []*PushedAdapter {
 func (x *State) GetCounters() map[string]*Counter {
 	if x != nil {
 		return x.Counters
+	}
+	return nil
+}
+
+func (x *State) GetMutes() []*Mute {
+	if x != nil {
+		return x.Mutes
 	}
 	return nil
 }
@@ -10340,6 +10364,100 @@ func (x *Draw) GetNumbers() []*Number {
 	return nil
 }
 
+// Mute holds back the notifications about one object. As a command, it replaces the object's mute,
+// or ends it if until_ms is 0.
+type Mute struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Kind          string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Application   string                 `protobuf:"bytes,3,opt,name=application,proto3" json:"application,omitempty"` // empty for a node
+	Reason        string                 `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
+	By            string                 `protobuf:"bytes,5,opt,name=by,proto3" json:"by,omitempty"`
+	SinceMs       int64                  `protobuf:"varint,6,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"`
+	UntilMs       int64                  `protobuf:"varint,7,opt,name=until_ms,json=untilMs,proto3" json:"until_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Mute) Reset() {
+	*x = Mute{}
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[117]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Mute) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Mute) ProtoMessage() {}
+
+func (x *Mute) ProtoReflect() protoreflect.Message {
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[117]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Mute.ProtoReflect.Descriptor instead.
+func (*Mute) Descriptor() ([]byte, []int) {
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{117}
+}
+
+func (x *Mute) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *Mute) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *Mute) GetApplication() string {
+	if x != nil {
+		return x.Application
+	}
+	return ""
+}
+
+func (x *Mute) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *Mute) GetBy() string {
+	if x != nil {
+		return x.By
+	}
+	return ""
+}
+
+func (x *Mute) GetSinceMs() int64 {
+	if x != nil {
+		return x.SinceMs
+	}
+	return 0
+}
+
+func (x *Mute) GetUntilMs() int64 {
+	if x != nil {
+		return x.UntilMs
+	}
+	return 0
+}
+
 // EditCounter is an operator's command for a counter.
 type EditCounter struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -10355,7 +10473,7 @@ type EditCounter struct {
 
 func (x *EditCounter) Reset() {
 	*x = EditCounter{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[117]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10367,7 +10485,7 @@ func (x *EditCounter) String() string {
 func (*EditCounter) ProtoMessage() {}
 
 func (x *EditCounter) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[117]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10380,7 +10498,7 @@ func (x *EditCounter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditCounter.ProtoReflect.Descriptor instead.
 func (*EditCounter) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{117}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *EditCounter) GetAction() EditCounter_Action {
@@ -10429,7 +10547,7 @@ type DeliverySeeds_Override struct {
 
 func (x *DeliverySeeds_Override) Reset() {
 	*x = DeliverySeeds_Override{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[173]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10441,7 +10559,7 @@ func (x *DeliverySeeds_Override) String() string {
 func (*DeliverySeeds_Override) ProtoMessage() {}
 
 func (x *DeliverySeeds_Override) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[173]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10475,7 +10593,7 @@ var File_runtime_ledger_ledgerpb_ledger_proto protoreflect.FileDescriptor
 
 const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\n" +
-	"$runtime/ledger/ledgerpb/ledger.proto\x12\x12fairlead.ledger.v1\"\x8c\x13\n" +
+	"$runtime/ledger/ledgerpb/ledger.proto\x12\x12fairlead.ledger.v1\"\xc4\x13\n" +
 	"\aCommand\x12:\n" +
 	"\bregister\x18\x01 \x01(\v2\x1c.fairlead.ledger.v1.RegisterH\x00R\bregister\x121\n" +
 	"\x05grant\x18\x02 \x01(\v2\x19.fairlead.ledger.v1.GrantH\x00R\x05grant\x124\n" +
@@ -10517,7 +10635,8 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\vedit_grants\x18\xe6\x01 \x01(\v2\x1e.fairlead.ledger.v1.EditGrantsH\x00R\n" +
 	"editGrants\x12E\n" +
 	"\fpush_adapter\x18\x90\x03 \x01(\v2\x1f.fairlead.ledger.v1.PushAdapterH\x00R\vpushAdapter\x12E\n" +
-	"\fedit_counter\x18\xe2\x04 \x01(\v2\x1f.fairlead.ledger.v1.EditCounterH\x00R\veditCounter\x12E\n" +
+	"\fedit_counter\x18\xe2\x04 \x01(\v2\x1f.fairlead.ledger.v1.EditCounterH\x00R\veditCounter\x126\n" +
+	"\bset_mute\x18\xd0\x05 \x01(\v2\x18.fairlead.ledger.v1.MuteH\x00R\asetMute\x12E\n" +
 	"\fset_settings\x18\x8c\x01 \x01(\v2\x1f.fairlead.ledger.v1.SetSettingsH\x00R\vsetSettings\x12H\n" +
 	"\rset_addresses\x18\xb4\x01 \x01(\v2 .fairlead.ledger.v1.SetAddressesH\x00R\fsetAddresses\x12Q\n" +
 	"\x10set_dependencies\x18\xf0\x01 \x01(\v2#.fairlead.ledger.v1.SetDependenciesH\x00R\x0fsetDependencies\x12\x13\n" +
@@ -11073,7 +11192,7 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x06Secret\x12\x16\n" +
 	"\x06sealed\x18\x01 \x01(\fR\x06sealed\x12\x18\n" +
 	"\achanged\x18\x02 \x01(\x04R\achanged\x12\x13\n" +
-	"\x05at_ms\x18\x03 \x01(\x03R\x04atMs\"\xaa\x1d\n" +
+	"\x05at_ms\x18\x03 \x01(\x03R\x04atMs\"\xdb\x1d\n" +
 	"\x05State\x12C\n" +
 	"\bsessions\x18\x01 \x03(\v2'.fairlead.ledger.v1.State.SessionsEntryR\bsessions\x12=\n" +
 	"\x06groups\x18\x02 \x03(\v2%.fairlead.ledger.v1.State.GroupsEntryR\x06groups\x12F\n" +
@@ -11105,7 +11224,8 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\fqueue_import\x18\xd6\x03 \x01(\v2\x1f.fairlead.ledger.v1.QueueImportR\vqueueImport\x12>\n" +
 	"\x06grants\x18\xe6\x01 \x03(\v2%.fairlead.ledger.v1.State.GrantsEntryR\x06grants\x12K\n" +
 	"\x0fpushed_adapters\x18\x90\x03 \x03(\v2!.fairlead.ledger.v1.PushedAdapterR\x0epushedAdapters\x12D\n" +
-	"\bcounters\x18\xe2\x04 \x03(\v2'.fairlead.ledger.v1.State.CountersEntryR\bcounters\x12=\n" +
+	"\bcounters\x18\xe2\x04 \x03(\v2'.fairlead.ledger.v1.State.CountersEntryR\bcounters\x12/\n" +
+	"\x05mutes\x18\xd0\x05 \x03(\v2\x18.fairlead.ledger.v1.MuteR\x05mutes\x12=\n" +
 	"\x06tokens\x183 \x03(\v2%.fairlead.ledger.v1.State.TokensEntryR\x06tokens\x128\n" +
 	"\bsettings\x18Z \x01(\v2\x1c.fairlead.ledger.v1.SettingsR\bsettings\x12;\n" +
 	"\x05ports\x18\x82\x01 \x03(\v2$.fairlead.ledger.v1.State.PortsEntryR\x05ports\x12@\n" +
@@ -11493,7 +11613,15 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\n" +
 	"message_id\x18\x01 \x01(\tR\tmessageId\x12\x12\n" +
 	"\x04part\x18\x02 \x01(\rR\x04part\x124\n" +
-	"\anumbers\x18\x03 \x03(\v2\x1a.fairlead.ledger.v1.NumberR\anumbers\"\xd2\x01\n" +
+	"\anumbers\x18\x03 \x03(\v2\x1a.fairlead.ledger.v1.NumberR\anumbers\"\xae\x01\n" +
+	"\x04Mute\x12\x12\n" +
+	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12 \n" +
+	"\vapplication\x18\x03 \x01(\tR\vapplication\x12\x16\n" +
+	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x0e\n" +
+	"\x02by\x18\x05 \x01(\tR\x02by\x12\x19\n" +
+	"\bsince_ms\x18\x06 \x01(\x03R\asinceMs\x12\x19\n" +
+	"\buntil_ms\x18\a \x01(\x03R\auntilMs\"\xd2\x01\n" +
 	"\vEditCounter\x12>\n" +
 	"\x06action\x18\x01 \x01(\x0e2&.fairlead.ledger.v1.EditCounter.ActionR\x06action\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x10\n" +
@@ -11526,7 +11654,7 @@ func file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP() []byte {
 }
 
 var file_runtime_ledger_ledgerpb_ledger_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
-var file_runtime_ledger_ledgerpb_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 176)
+var file_runtime_ledger_ledgerpb_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 177)
 var file_runtime_ledger_ledgerpb_ledger_proto_goTypes = []any{
 	(Locking)(0),                   // 0: fairlead.ledger.v1.Locking
 	(SetNode_Order)(0),             // 1: fairlead.ledger.v1.SetNode.Order
@@ -11652,65 +11780,66 @@ var file_runtime_ledger_ledgerpb_ledger_proto_goTypes = []any{
 	(*CounterSettings)(nil),        // 121: fairlead.ledger.v1.CounterSettings
 	(*Number)(nil),                 // 122: fairlead.ledger.v1.Number
 	(*Draw)(nil),                   // 123: fairlead.ledger.v1.Draw
-	(*EditCounter)(nil),            // 124: fairlead.ledger.v1.EditCounter
-	nil,                            // 125: fairlead.ledger.v1.Settings.ValuesEntry
-	nil,                            // 126: fairlead.ledger.v1.SetSettings.ValuesEntry
-	nil,                            // 127: fairlead.ledger.v1.DeploymentSources.SourcesEntry
-	nil,                            // 128: fairlead.ledger.v1.Deploy.LocationsEntry
-	nil,                            // 129: fairlead.ledger.v1.Deploy.SourcesEntry
-	nil,                            // 130: fairlead.ledger.v1.Deploy.RenamedEntry
-	nil,                            // 131: fairlead.ledger.v1.Deploy.ExpectedEntry
-	nil,                            // 132: fairlead.ledger.v1.Deploy.DestinationsEntry
-	nil,                            // 133: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
-	nil,                            // 134: fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
-	nil,                            // 135: fairlead.ledger.v1.Deploy.CountersEntry
-	nil,                            // 136: fairlead.ledger.v1.Layout.LocationHostsEntry
-	nil,                            // 137: fairlead.ledger.v1.Layout.PortHostsEntry
-	nil,                            // 138: fairlead.ledger.v1.Layout.HostGroupsEntry
-	nil,                            // 139: fairlead.ledger.v1.Telling.RevisionsEntry
-	nil,                            // 140: fairlead.ledger.v1.Concern.ToldEntry
-	nil,                            // 141: fairlead.ledger.v1.Reply.SummaryEntry
-	nil,                            // 142: fairlead.ledger.v1.Suspend.ContextEntry
-	nil,                            // 143: fairlead.ledger.v1.BackupSource.SettingsEntry
-	nil,                            // 144: fairlead.ledger.v1.SetKey.SharesEntry
-	nil,                            // 145: fairlead.ledger.v1.SetKey.SealedEntry
-	nil,                            // 146: fairlead.ledger.v1.ShareKey.SharesEntry
-	nil,                            // 147: fairlead.ledger.v1.Vault.SharesEntry
-	nil,                            // 148: fairlead.ledger.v1.Vault.SecretsEntry
-	nil,                            // 149: fairlead.ledger.v1.State.SessionsEntry
-	nil,                            // 150: fairlead.ledger.v1.State.GroupsEntry
-	nil,                            // 151: fairlead.ledger.v1.State.LocationsEntry
-	nil,                            // 152: fairlead.ledger.v1.State.NodesEntry
-	nil,                            // 153: fairlead.ledger.v1.State.HostsEntry
-	nil,                            // 154: fairlead.ledger.v1.State.HoldersEntry
-	nil,                            // 155: fairlead.ledger.v1.State.StoppedLocationsEntry
-	nil,                            // 156: fairlead.ledger.v1.State.StoppedPortsEntry
-	nil,                            // 157: fairlead.ledger.v1.State.RevokedMsEntry
-	nil,                            // 158: fairlead.ledger.v1.State.HeldEntry
-	nil,                            // 159: fairlead.ledger.v1.State.RecordsEntry
-	nil,                            // 160: fairlead.ledger.v1.State.ExpectingEntry
-	nil,                            // 161: fairlead.ledger.v1.State.ConcernsEntry
-	nil,                            // 162: fairlead.ledger.v1.State.DrillsEntry
-	nil,                            // 163: fairlead.ledger.v1.State.AddressesEntry
-	nil,                            // 164: fairlead.ledger.v1.State.GrantsEntry
-	nil,                            // 165: fairlead.ledger.v1.State.CountersEntry
-	nil,                            // 166: fairlead.ledger.v1.State.TokensEntry
-	nil,                            // 167: fairlead.ledger.v1.State.PortsEntry
-	nil,                            // 168: fairlead.ledger.v1.State.NoticesEntry
-	nil,                            // 169: fairlead.ledger.v1.State.LocksEntry
-	nil,                            // 170: fairlead.ledger.v1.ItemLocks.ByKeyEntry
-	nil,                            // 171: fairlead.ledger.v1.Expecting.ByTextEntry
-	nil,                            // 172: fairlead.ledger.v1.Session.FileSettingsEntry
-	nil,                            // 173: fairlead.ledger.v1.Session.DependenciesEntry
-	nil,                            // 174: fairlead.ledger.v1.AdapterStore.ProblemsEntry
-	nil,                            // 175: fairlead.ledger.v1.SetAddresses.ReleaseEntry
-	nil,                            // 176: fairlead.ledger.v1.Deployment.LocationsEntry
-	nil,                            // 177: fairlead.ledger.v1.Deployment.SourcesEntry
-	nil,                            // 178: fairlead.ledger.v1.Location.FatesEntry
-	nil,                            // 179: fairlead.ledger.v1.FateDetails.ContextEntry
-	(*DeliverySeeds_Override)(nil), // 180: fairlead.ledger.v1.DeliverySeeds.Override
-	nil,                            // 181: fairlead.ledger.v1.SetDependencies.DependenciesEntry
-	nil,                            // 182: fairlead.ledger.v1.Counter.NextEntry
+	(*Mute)(nil),                   // 124: fairlead.ledger.v1.Mute
+	(*EditCounter)(nil),            // 125: fairlead.ledger.v1.EditCounter
+	nil,                            // 126: fairlead.ledger.v1.Settings.ValuesEntry
+	nil,                            // 127: fairlead.ledger.v1.SetSettings.ValuesEntry
+	nil,                            // 128: fairlead.ledger.v1.DeploymentSources.SourcesEntry
+	nil,                            // 129: fairlead.ledger.v1.Deploy.LocationsEntry
+	nil,                            // 130: fairlead.ledger.v1.Deploy.SourcesEntry
+	nil,                            // 131: fairlead.ledger.v1.Deploy.RenamedEntry
+	nil,                            // 132: fairlead.ledger.v1.Deploy.ExpectedEntry
+	nil,                            // 133: fairlead.ledger.v1.Deploy.DestinationsEntry
+	nil,                            // 134: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
+	nil,                            // 135: fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
+	nil,                            // 136: fairlead.ledger.v1.Deploy.CountersEntry
+	nil,                            // 137: fairlead.ledger.v1.Layout.LocationHostsEntry
+	nil,                            // 138: fairlead.ledger.v1.Layout.PortHostsEntry
+	nil,                            // 139: fairlead.ledger.v1.Layout.HostGroupsEntry
+	nil,                            // 140: fairlead.ledger.v1.Telling.RevisionsEntry
+	nil,                            // 141: fairlead.ledger.v1.Concern.ToldEntry
+	nil,                            // 142: fairlead.ledger.v1.Reply.SummaryEntry
+	nil,                            // 143: fairlead.ledger.v1.Suspend.ContextEntry
+	nil,                            // 144: fairlead.ledger.v1.BackupSource.SettingsEntry
+	nil,                            // 145: fairlead.ledger.v1.SetKey.SharesEntry
+	nil,                            // 146: fairlead.ledger.v1.SetKey.SealedEntry
+	nil,                            // 147: fairlead.ledger.v1.ShareKey.SharesEntry
+	nil,                            // 148: fairlead.ledger.v1.Vault.SharesEntry
+	nil,                            // 149: fairlead.ledger.v1.Vault.SecretsEntry
+	nil,                            // 150: fairlead.ledger.v1.State.SessionsEntry
+	nil,                            // 151: fairlead.ledger.v1.State.GroupsEntry
+	nil,                            // 152: fairlead.ledger.v1.State.LocationsEntry
+	nil,                            // 153: fairlead.ledger.v1.State.NodesEntry
+	nil,                            // 154: fairlead.ledger.v1.State.HostsEntry
+	nil,                            // 155: fairlead.ledger.v1.State.HoldersEntry
+	nil,                            // 156: fairlead.ledger.v1.State.StoppedLocationsEntry
+	nil,                            // 157: fairlead.ledger.v1.State.StoppedPortsEntry
+	nil,                            // 158: fairlead.ledger.v1.State.RevokedMsEntry
+	nil,                            // 159: fairlead.ledger.v1.State.HeldEntry
+	nil,                            // 160: fairlead.ledger.v1.State.RecordsEntry
+	nil,                            // 161: fairlead.ledger.v1.State.ExpectingEntry
+	nil,                            // 162: fairlead.ledger.v1.State.ConcernsEntry
+	nil,                            // 163: fairlead.ledger.v1.State.DrillsEntry
+	nil,                            // 164: fairlead.ledger.v1.State.AddressesEntry
+	nil,                            // 165: fairlead.ledger.v1.State.GrantsEntry
+	nil,                            // 166: fairlead.ledger.v1.State.CountersEntry
+	nil,                            // 167: fairlead.ledger.v1.State.TokensEntry
+	nil,                            // 168: fairlead.ledger.v1.State.PortsEntry
+	nil,                            // 169: fairlead.ledger.v1.State.NoticesEntry
+	nil,                            // 170: fairlead.ledger.v1.State.LocksEntry
+	nil,                            // 171: fairlead.ledger.v1.ItemLocks.ByKeyEntry
+	nil,                            // 172: fairlead.ledger.v1.Expecting.ByTextEntry
+	nil,                            // 173: fairlead.ledger.v1.Session.FileSettingsEntry
+	nil,                            // 174: fairlead.ledger.v1.Session.DependenciesEntry
+	nil,                            // 175: fairlead.ledger.v1.AdapterStore.ProblemsEntry
+	nil,                            // 176: fairlead.ledger.v1.SetAddresses.ReleaseEntry
+	nil,                            // 177: fairlead.ledger.v1.Deployment.LocationsEntry
+	nil,                            // 178: fairlead.ledger.v1.Deployment.SourcesEntry
+	nil,                            // 179: fairlead.ledger.v1.Location.FatesEntry
+	nil,                            // 180: fairlead.ledger.v1.FateDetails.ContextEntry
+	(*DeliverySeeds_Override)(nil), // 181: fairlead.ledger.v1.DeliverySeeds.Override
+	nil,                            // 182: fairlead.ledger.v1.SetDependencies.DependenciesEntry
+	nil,                            // 183: fairlead.ledger.v1.Counter.NextEntry
 }
 var file_runtime_ledger_ledgerpb_ledger_proto_depIdxs = []int32{
 	8,   // 0: fairlead.ledger.v1.Command.register:type_name -> fairlead.ledger.v1.Register
@@ -11747,191 +11876,193 @@ var file_runtime_ledger_ledgerpb_ledger_proto_depIdxs = []int32{
 	11,  // 31: fairlead.ledger.v1.Command.set_cluster:type_name -> fairlead.ledger.v1.SetCluster
 	84,  // 32: fairlead.ledger.v1.Command.edit_grants:type_name -> fairlead.ledger.v1.EditGrants
 	106, // 33: fairlead.ledger.v1.Command.push_adapter:type_name -> fairlead.ledger.v1.PushAdapter
-	124, // 34: fairlead.ledger.v1.Command.edit_counter:type_name -> fairlead.ledger.v1.EditCounter
-	13,  // 35: fairlead.ledger.v1.Command.set_settings:type_name -> fairlead.ledger.v1.SetSettings
-	109, // 36: fairlead.ledger.v1.Command.set_addresses:type_name -> fairlead.ledger.v1.SetAddresses
-	118, // 37: fairlead.ledger.v1.Command.set_dependencies:type_name -> fairlead.ledger.v1.SetDependencies
-	103, // 38: fairlead.ledger.v1.Register.session:type_name -> fairlead.ledger.v1.Session
-	14,  // 39: fairlead.ledger.v1.Expire.placements:type_name -> fairlead.ledger.v1.Placement
-	125, // 40: fairlead.ledger.v1.Settings.values:type_name -> fairlead.ledger.v1.Settings.ValuesEntry
-	126, // 41: fairlead.ledger.v1.SetSettings.values:type_name -> fairlead.ledger.v1.SetSettings.ValuesEntry
-	14,  // 42: fairlead.ledger.v1.Assign.placements:type_name -> fairlead.ledger.v1.Placement
-	14,  // 43: fairlead.ledger.v1.Release.next:type_name -> fairlead.ledger.v1.Placement
-	1,   // 44: fairlead.ledger.v1.SetNode.order:type_name -> fairlead.ledger.v1.SetNode.Order
-	24,  // 45: fairlead.ledger.v1.Upgrade.deployments:type_name -> fairlead.ledger.v1.DeploymentSources
-	127, // 46: fairlead.ledger.v1.DeploymentSources.sources:type_name -> fairlead.ledger.v1.DeploymentSources.SourcesEntry
-	128, // 47: fairlead.ledger.v1.Deploy.locations:type_name -> fairlead.ledger.v1.Deploy.LocationsEntry
-	129, // 48: fairlead.ledger.v1.Deploy.sources:type_name -> fairlead.ledger.v1.Deploy.SourcesEntry
-	130, // 49: fairlead.ledger.v1.Deploy.renamed:type_name -> fairlead.ledger.v1.Deploy.RenamedEntry
-	131, // 50: fairlead.ledger.v1.Deploy.expected:type_name -> fairlead.ledger.v1.Deploy.ExpectedEntry
-	132, // 51: fairlead.ledger.v1.Deploy.destinations:type_name -> fairlead.ledger.v1.Deploy.DestinationsEntry
-	133, // 52: fairlead.ledger.v1.Deploy.previous_destinations:type_name -> fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
-	134, // 53: fairlead.ledger.v1.Deploy.previous_item_keys:type_name -> fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
-	29,  // 54: fairlead.ledger.v1.Deploy.layout:type_name -> fairlead.ledger.v1.Layout
-	29,  // 55: fairlead.ledger.v1.Deploy.previous_layout:type_name -> fairlead.ledger.v1.Layout
-	135, // 56: fairlead.ledger.v1.Deploy.counters:type_name -> fairlead.ledger.v1.Deploy.CountersEntry
-	136, // 57: fairlead.ledger.v1.Layout.location_hosts:type_name -> fairlead.ledger.v1.Layout.LocationHostsEntry
-	137, // 58: fairlead.ledger.v1.Layout.port_hosts:type_name -> fairlead.ledger.v1.Layout.PortHostsEntry
-	138, // 59: fairlead.ledger.v1.Layout.host_groups:type_name -> fairlead.ledger.v1.Layout.HostGroupsEntry
-	30,  // 60: fairlead.ledger.v1.Port.latest:type_name -> fairlead.ledger.v1.Destination
-	36,  // 61: fairlead.ledger.v1.Arrived.arrivals:type_name -> fairlead.ledger.v1.Arrival
-	34,  // 62: fairlead.ledger.v1.Arrived.waiting:type_name -> fairlead.ledger.v1.Waiting
-	35,  // 63: fairlead.ledger.v1.Waiting.items:type_name -> fairlead.ledger.v1.WaitingItem
-	39,  // 64: fairlead.ledger.v1.Attend.begin:type_name -> fairlead.ledger.v1.Concern
-	38,  // 65: fairlead.ledger.v1.Attend.telling:type_name -> fairlead.ledger.v1.Telling
-	139, // 66: fairlead.ledger.v1.Telling.revisions:type_name -> fairlead.ledger.v1.Telling.RevisionsEntry
-	140, // 67: fairlead.ledger.v1.Concern.told:type_name -> fairlead.ledger.v1.Concern.ToldEntry
-	43,  // 68: fairlead.ledger.v1.FateBatch.changes:type_name -> fairlead.ledger.v1.FateChange
-	47,  // 69: fairlead.ledger.v1.FateChange.intend:type_name -> fairlead.ledger.v1.Intend
-	59,  // 70: fairlead.ledger.v1.FateChange.delivered:type_name -> fairlead.ledger.v1.Delivered
-	61,  // 71: fairlead.ledger.v1.FateChange.suspend:type_name -> fairlead.ledger.v1.Suspend
-	65,  // 72: fairlead.ledger.v1.FateChange.settled:type_name -> fairlead.ledger.v1.Settled
-	66,  // 73: fairlead.ledger.v1.FateChange.forget:type_name -> fairlead.ledger.v1.Forget
-	58,  // 74: fairlead.ledger.v1.FateChange.redirect:type_name -> fairlead.ledger.v1.Redirect
-	55,  // 75: fairlead.ledger.v1.FateChange.progress:type_name -> fairlead.ledger.v1.Progress
-	57,  // 76: fairlead.ledger.v1.FateChange.notice:type_name -> fairlead.ledger.v1.Notice
-	46,  // 77: fairlead.ledger.v1.FateChange.poll:type_name -> fairlead.ledger.v1.Poll
-	56,  // 78: fairlead.ledger.v1.FateChange.take_over:type_name -> fairlead.ledger.v1.TakeOver
-	54,  // 79: fairlead.ledger.v1.FateChange.parts:type_name -> fairlead.ledger.v1.PartsChange
-	45,  // 80: fairlead.ledger.v1.FateChange.checkpoint:type_name -> fairlead.ledger.v1.Checkpoint
-	62,  // 81: fairlead.ledger.v1.FateChange.acknowledged:type_name -> fairlead.ledger.v1.Acknowledged
-	64,  // 82: fairlead.ledger.v1.FateChange.adopt:type_name -> fairlead.ledger.v1.Adopt
-	0,   // 83: fairlead.ledger.v1.FateChange.locking:type_name -> fairlead.ledger.v1.Locking
-	123, // 84: fairlead.ledger.v1.FateChange.draw:type_name -> fairlead.ledger.v1.Draw
-	44,  // 85: fairlead.ledger.v1.FateChange.more:type_name -> fairlead.ledger.v1.MoreItems
-	50,  // 86: fairlead.ledger.v1.Intend.output:type_name -> fairlead.ledger.v1.Output
-	51,  // 87: fairlead.ledger.v1.Intend.failure:type_name -> fairlead.ledger.v1.MessageFailure
-	48,  // 88: fairlead.ledger.v1.Intend.request:type_name -> fairlead.ledger.v1.RequestKey
-	116, // 89: fairlead.ledger.v1.Intend.seeds:type_name -> fairlead.ledger.v1.DeliverySeeds
-	49,  // 90: fairlead.ledger.v1.RequestKey.reply:type_name -> fairlead.ledger.v1.Reply
-	141, // 91: fairlead.ledger.v1.Reply.summary:type_name -> fairlead.ledger.v1.Reply.SummaryEntry
-	53,  // 92: fairlead.ledger.v1.Parts.open:type_name -> fairlead.ledger.v1.OpenPart
-	114, // 93: fairlead.ledger.v1.OpenPart.fate:type_name -> fairlead.ledger.v1.Fate
-	52,  // 94: fairlead.ledger.v1.PartsChange.parts:type_name -> fairlead.ledger.v1.Parts
-	2,   // 95: fairlead.ledger.v1.Progress.state:type_name -> fairlead.ledger.v1.Progress.State
-	50,  // 96: fairlead.ledger.v1.Progress.output:type_name -> fairlead.ledger.v1.Output
-	114, // 97: fairlead.ledger.v1.TakeOver.fate:type_name -> fairlead.ledger.v1.Fate
-	51,  // 98: fairlead.ledger.v1.Redirect.failure:type_name -> fairlead.ledger.v1.MessageFailure
-	49,  // 99: fairlead.ledger.v1.Delivered.reply:type_name -> fairlead.ledger.v1.Reply
-	142, // 100: fairlead.ledger.v1.Suspend.context:type_name -> fairlead.ledger.v1.Suspend.ContextEntry
-	63,  // 101: fairlead.ledger.v1.Suspend.attempts:type_name -> fairlead.ledger.v1.Attempt
-	3,   // 102: fairlead.ledger.v1.OrderItems.order:type_name -> fairlead.ledger.v1.OrderItems.Order
-	68,  // 103: fairlead.ledger.v1.OrderItems.items:type_name -> fairlead.ledger.v1.ItemRef
-	77,  // 104: fairlead.ledger.v1.Backup.source:type_name -> fairlead.ledger.v1.BackupSource
-	143, // 105: fairlead.ledger.v1.BackupSource.settings:type_name -> fairlead.ledger.v1.BackupSource.SettingsEntry
-	144, // 106: fairlead.ledger.v1.SetKey.shares:type_name -> fairlead.ledger.v1.SetKey.SharesEntry
-	145, // 107: fairlead.ledger.v1.SetKey.sealed:type_name -> fairlead.ledger.v1.SetKey.SealedEntry
-	146, // 108: fairlead.ledger.v1.ShareKey.shares:type_name -> fairlead.ledger.v1.ShareKey.SharesEntry
-	83,  // 109: fairlead.ledger.v1.SetToken.token:type_name -> fairlead.ledger.v1.Token
-	147, // 110: fairlead.ledger.v1.Vault.shares:type_name -> fairlead.ledger.v1.Vault.SharesEntry
-	148, // 111: fairlead.ledger.v1.Vault.secrets:type_name -> fairlead.ledger.v1.Vault.SecretsEntry
-	149, // 112: fairlead.ledger.v1.State.sessions:type_name -> fairlead.ledger.v1.State.SessionsEntry
-	150, // 113: fairlead.ledger.v1.State.groups:type_name -> fairlead.ledger.v1.State.GroupsEntry
-	151, // 114: fairlead.ledger.v1.State.locations:type_name -> fairlead.ledger.v1.State.LocationsEntry
-	112, // 115: fairlead.ledger.v1.State.deployments:type_name -> fairlead.ledger.v1.Deployment
-	152, // 116: fairlead.ledger.v1.State.nodes:type_name -> fairlead.ledger.v1.State.NodesEntry
-	153, // 117: fairlead.ledger.v1.State.hosts:type_name -> fairlead.ledger.v1.State.HostsEntry
-	102, // 118: fairlead.ledger.v1.State.events:type_name -> fairlead.ledger.v1.Event
-	102, // 119: fairlead.ledger.v1.State.item_events:type_name -> fairlead.ledger.v1.Event
-	154, // 120: fairlead.ledger.v1.State.holders:type_name -> fairlead.ledger.v1.State.HoldersEntry
-	155, // 121: fairlead.ledger.v1.State.stopped_locations:type_name -> fairlead.ledger.v1.State.StoppedLocationsEntry
-	156, // 122: fairlead.ledger.v1.State.stopped_ports:type_name -> fairlead.ledger.v1.State.StoppedPortsEntry
-	157, // 123: fairlead.ledger.v1.State.revoked_ms:type_name -> fairlead.ledger.v1.State.RevokedMsEntry
-	158, // 124: fairlead.ledger.v1.State.held:type_name -> fairlead.ledger.v1.State.HeldEntry
-	159, // 125: fairlead.ledger.v1.State.records:type_name -> fairlead.ledger.v1.State.RecordsEntry
-	96,  // 126: fairlead.ledger.v1.State.draft:type_name -> fairlead.ledger.v1.Draft
-	160, // 127: fairlead.ledger.v1.State.expecting:type_name -> fairlead.ledger.v1.State.ExpectingEntry
-	161, // 128: fairlead.ledger.v1.State.concerns:type_name -> fairlead.ledger.v1.State.ConcernsEntry
-	162, // 129: fairlead.ledger.v1.State.drills:type_name -> fairlead.ledger.v1.State.DrillsEntry
-	163, // 130: fairlead.ledger.v1.State.addresses:type_name -> fairlead.ledger.v1.State.AddressesEntry
-	86,  // 131: fairlead.ledger.v1.State.vault:type_name -> fairlead.ledger.v1.Vault
-	74,  // 132: fairlead.ledger.v1.State.queue_import:type_name -> fairlead.ledger.v1.QueueImport
-	164, // 133: fairlead.ledger.v1.State.grants:type_name -> fairlead.ledger.v1.State.GrantsEntry
-	105, // 134: fairlead.ledger.v1.State.pushed_adapters:type_name -> fairlead.ledger.v1.PushedAdapter
-	165, // 135: fairlead.ledger.v1.State.counters:type_name -> fairlead.ledger.v1.State.CountersEntry
-	166, // 136: fairlead.ledger.v1.State.tokens:type_name -> fairlead.ledger.v1.State.TokensEntry
-	12,  // 137: fairlead.ledger.v1.State.settings:type_name -> fairlead.ledger.v1.Settings
-	167, // 138: fairlead.ledger.v1.State.ports:type_name -> fairlead.ledger.v1.State.PortsEntry
-	168, // 139: fairlead.ledger.v1.State.notices:type_name -> fairlead.ledger.v1.State.NoticesEntry
-	169, // 140: fairlead.ledger.v1.State.locks:type_name -> fairlead.ledger.v1.State.LocksEntry
-	170, // 141: fairlead.ledger.v1.ItemLocks.by_key:type_name -> fairlead.ledger.v1.ItemLocks.ByKeyEntry
-	93,  // 142: fairlead.ledger.v1.Notices.recorded:type_name -> fairlead.ledger.v1.RecordedNotice
-	57,  // 143: fairlead.ledger.v1.RecordedNotice.notice:type_name -> fairlead.ledger.v1.Notice
-	171, // 144: fairlead.ledger.v1.Expecting.by_text:type_name -> fairlead.ledger.v1.Expecting.ByTextEntry
-	35,  // 145: fairlead.ledger.v1.Record.waiting:type_name -> fairlead.ledger.v1.WaitingItem
-	46,  // 146: fairlead.ledger.v1.Record.poll:type_name -> fairlead.ledger.v1.Poll
-	45,  // 147: fairlead.ledger.v1.Record.checkpoint:type_name -> fairlead.ledger.v1.Checkpoint
-	1,   // 148: fairlead.ledger.v1.Node.order:type_name -> fairlead.ledger.v1.SetNode.Order
-	107, // 149: fairlead.ledger.v1.Session.adapters:type_name -> fairlead.ledger.v1.AdapterInfo
-	172, // 150: fairlead.ledger.v1.Session.file_settings:type_name -> fairlead.ledger.v1.Session.FileSettingsEntry
-	173, // 151: fairlead.ledger.v1.Session.dependencies:type_name -> fairlead.ledger.v1.Session.DependenciesEntry
-	104, // 152: fairlead.ledger.v1.Session.adapter_store:type_name -> fairlead.ledger.v1.AdapterStore
-	107, // 153: fairlead.ledger.v1.AdapterStore.binaries:type_name -> fairlead.ledger.v1.AdapterInfo
-	174, // 154: fairlead.ledger.v1.AdapterStore.problems:type_name -> fairlead.ledger.v1.AdapterStore.ProblemsEntry
-	105, // 155: fairlead.ledger.v1.PushAdapter.adapter:type_name -> fairlead.ledger.v1.PushedAdapter
-	111, // 156: fairlead.ledger.v1.Group.failures:type_name -> fairlead.ledger.v1.Failure
-	175, // 157: fairlead.ledger.v1.SetAddresses.release:type_name -> fairlead.ledger.v1.SetAddresses.ReleaseEntry
-	176, // 158: fairlead.ledger.v1.Deployment.locations:type_name -> fairlead.ledger.v1.Deployment.LocationsEntry
-	177, // 159: fairlead.ledger.v1.Deployment.sources:type_name -> fairlead.ledger.v1.Deployment.SourcesEntry
-	178, // 160: fairlead.ledger.v1.Location.fates:type_name -> fairlead.ledger.v1.Location.FatesEntry
-	4,   // 161: fairlead.ledger.v1.Fate.state:type_name -> fairlead.ledger.v1.Fate.State
-	179, // 162: fairlead.ledger.v1.FateDetails.context:type_name -> fairlead.ledger.v1.FateDetails.ContextEntry
-	63,  // 163: fairlead.ledger.v1.FateDetails.attempts:type_name -> fairlead.ledger.v1.Attempt
-	55,  // 164: fairlead.ledger.v1.FateDetails.progress:type_name -> fairlead.ledger.v1.Progress
-	60,  // 165: fairlead.ledger.v1.FateDetails.deliveries:type_name -> fairlead.ledger.v1.Delivery
-	50,  // 166: fairlead.ledger.v1.FateDetails.output:type_name -> fairlead.ledger.v1.Output
-	117, // 167: fairlead.ledger.v1.FateDetails.before_redirect:type_name -> fairlead.ledger.v1.BeforeRedirect
-	51,  // 168: fairlead.ledger.v1.FateDetails.failures:type_name -> fairlead.ledger.v1.MessageFailure
-	52,  // 169: fairlead.ledger.v1.FateDetails.parts:type_name -> fairlead.ledger.v1.Parts
-	48,  // 170: fairlead.ledger.v1.FateDetails.request:type_name -> fairlead.ledger.v1.RequestKey
-	116, // 171: fairlead.ledger.v1.FateDetails.seeds:type_name -> fairlead.ledger.v1.DeliverySeeds
-	5,   // 172: fairlead.ledger.v1.FateDetails.gap:type_name -> fairlead.ledger.v1.FateDetails.Gap
-	122, // 173: fairlead.ledger.v1.FateDetails.numbers:type_name -> fairlead.ledger.v1.Number
-	180, // 174: fairlead.ledger.v1.DeliverySeeds.overrides:type_name -> fairlead.ledger.v1.DeliverySeeds.Override
-	181, // 175: fairlead.ledger.v1.SetDependencies.dependencies:type_name -> fairlead.ledger.v1.SetDependencies.DependenciesEntry
-	121, // 176: fairlead.ledger.v1.Counter.settings:type_name -> fairlead.ledger.v1.CounterSettings
-	182, // 177: fairlead.ledger.v1.Counter.next:type_name -> fairlead.ledger.v1.Counter.NextEntry
-	122, // 178: fairlead.ledger.v1.Draw.numbers:type_name -> fairlead.ledger.v1.Number
-	6,   // 179: fairlead.ledger.v1.EditCounter.action:type_name -> fairlead.ledger.v1.EditCounter.Action
-	25,  // 180: fairlead.ledger.v1.DeploymentSources.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	25,  // 181: fairlead.ledger.v1.Deploy.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	32,  // 182: fairlead.ledger.v1.Deploy.ExpectedEntry.value:type_name -> fairlead.ledger.v1.Expectations
-	30,  // 183: fairlead.ledger.v1.Deploy.DestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
-	30,  // 184: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
-	121, // 185: fairlead.ledger.v1.Deploy.CountersEntry.value:type_name -> fairlead.ledger.v1.CounterSettings
-	40,  // 186: fairlead.ledger.v1.Concern.ToldEntry.value:type_name -> fairlead.ledger.v1.Told
-	87,  // 187: fairlead.ledger.v1.SetKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	87,  // 188: fairlead.ledger.v1.ShareKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	87,  // 189: fairlead.ledger.v1.Vault.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	88,  // 190: fairlead.ledger.v1.Vault.SecretsEntry.value:type_name -> fairlead.ledger.v1.Secret
-	103, // 191: fairlead.ledger.v1.State.SessionsEntry.value:type_name -> fairlead.ledger.v1.Session
-	108, // 192: fairlead.ledger.v1.State.GroupsEntry.value:type_name -> fairlead.ledger.v1.Group
-	113, // 193: fairlead.ledger.v1.State.LocationsEntry.value:type_name -> fairlead.ledger.v1.Location
-	98,  // 194: fairlead.ledger.v1.State.NodesEntry.value:type_name -> fairlead.ledger.v1.Node
-	99,  // 195: fairlead.ledger.v1.State.HostsEntry.value:type_name -> fairlead.ledger.v1.Host
-	71,  // 196: fairlead.ledger.v1.State.HeldEntry.value:type_name -> fairlead.ledger.v1.Hold
-	97,  // 197: fairlead.ledger.v1.State.RecordsEntry.value:type_name -> fairlead.ledger.v1.Record
-	94,  // 198: fairlead.ledger.v1.State.ExpectingEntry.value:type_name -> fairlead.ledger.v1.Expecting
-	39,  // 199: fairlead.ledger.v1.State.ConcernsEntry.value:type_name -> fairlead.ledger.v1.Concern
-	101, // 200: fairlead.ledger.v1.State.DrillsEntry.value:type_name -> fairlead.ledger.v1.Drill
-	110, // 201: fairlead.ledger.v1.State.AddressesEntry.value:type_name -> fairlead.ledger.v1.AddressClaim
-	85,  // 202: fairlead.ledger.v1.State.GrantsEntry.value:type_name -> fairlead.ledger.v1.ApplicationGrants
-	120, // 203: fairlead.ledger.v1.State.CountersEntry.value:type_name -> fairlead.ledger.v1.Counter
-	83,  // 204: fairlead.ledger.v1.State.TokensEntry.value:type_name -> fairlead.ledger.v1.Token
-	31,  // 205: fairlead.ledger.v1.State.PortsEntry.value:type_name -> fairlead.ledger.v1.Port
-	92,  // 206: fairlead.ledger.v1.State.NoticesEntry.value:type_name -> fairlead.ledger.v1.Notices
-	90,  // 207: fairlead.ledger.v1.State.LocksEntry.value:type_name -> fairlead.ledger.v1.ItemLocks
-	91,  // 208: fairlead.ledger.v1.ItemLocks.ByKeyEntry.value:type_name -> fairlead.ledger.v1.ItemLock
-	95,  // 209: fairlead.ledger.v1.Expecting.ByTextEntry.value:type_name -> fairlead.ledger.v1.Expected
-	119, // 210: fairlead.ledger.v1.Session.DependenciesEntry.value:type_name -> fairlead.ledger.v1.DependencyState
-	25,  // 211: fairlead.ledger.v1.Deployment.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	114, // 212: fairlead.ledger.v1.Location.FatesEntry.value:type_name -> fairlead.ledger.v1.Fate
-	119, // 213: fairlead.ledger.v1.SetDependencies.DependenciesEntry.value:type_name -> fairlead.ledger.v1.DependencyState
-	214, // [214:214] is the sub-list for method output_type
-	214, // [214:214] is the sub-list for method input_type
-	214, // [214:214] is the sub-list for extension type_name
-	214, // [214:214] is the sub-list for extension extendee
-	0,   // [0:214] is the sub-list for field type_name
+	125, // 34: fairlead.ledger.v1.Command.edit_counter:type_name -> fairlead.ledger.v1.EditCounter
+	124, // 35: fairlead.ledger.v1.Command.set_mute:type_name -> fairlead.ledger.v1.Mute
+	13,  // 36: fairlead.ledger.v1.Command.set_settings:type_name -> fairlead.ledger.v1.SetSettings
+	109, // 37: fairlead.ledger.v1.Command.set_addresses:type_name -> fairlead.ledger.v1.SetAddresses
+	118, // 38: fairlead.ledger.v1.Command.set_dependencies:type_name -> fairlead.ledger.v1.SetDependencies
+	103, // 39: fairlead.ledger.v1.Register.session:type_name -> fairlead.ledger.v1.Session
+	14,  // 40: fairlead.ledger.v1.Expire.placements:type_name -> fairlead.ledger.v1.Placement
+	126, // 41: fairlead.ledger.v1.Settings.values:type_name -> fairlead.ledger.v1.Settings.ValuesEntry
+	127, // 42: fairlead.ledger.v1.SetSettings.values:type_name -> fairlead.ledger.v1.SetSettings.ValuesEntry
+	14,  // 43: fairlead.ledger.v1.Assign.placements:type_name -> fairlead.ledger.v1.Placement
+	14,  // 44: fairlead.ledger.v1.Release.next:type_name -> fairlead.ledger.v1.Placement
+	1,   // 45: fairlead.ledger.v1.SetNode.order:type_name -> fairlead.ledger.v1.SetNode.Order
+	24,  // 46: fairlead.ledger.v1.Upgrade.deployments:type_name -> fairlead.ledger.v1.DeploymentSources
+	128, // 47: fairlead.ledger.v1.DeploymentSources.sources:type_name -> fairlead.ledger.v1.DeploymentSources.SourcesEntry
+	129, // 48: fairlead.ledger.v1.Deploy.locations:type_name -> fairlead.ledger.v1.Deploy.LocationsEntry
+	130, // 49: fairlead.ledger.v1.Deploy.sources:type_name -> fairlead.ledger.v1.Deploy.SourcesEntry
+	131, // 50: fairlead.ledger.v1.Deploy.renamed:type_name -> fairlead.ledger.v1.Deploy.RenamedEntry
+	132, // 51: fairlead.ledger.v1.Deploy.expected:type_name -> fairlead.ledger.v1.Deploy.ExpectedEntry
+	133, // 52: fairlead.ledger.v1.Deploy.destinations:type_name -> fairlead.ledger.v1.Deploy.DestinationsEntry
+	134, // 53: fairlead.ledger.v1.Deploy.previous_destinations:type_name -> fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
+	135, // 54: fairlead.ledger.v1.Deploy.previous_item_keys:type_name -> fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
+	29,  // 55: fairlead.ledger.v1.Deploy.layout:type_name -> fairlead.ledger.v1.Layout
+	29,  // 56: fairlead.ledger.v1.Deploy.previous_layout:type_name -> fairlead.ledger.v1.Layout
+	136, // 57: fairlead.ledger.v1.Deploy.counters:type_name -> fairlead.ledger.v1.Deploy.CountersEntry
+	137, // 58: fairlead.ledger.v1.Layout.location_hosts:type_name -> fairlead.ledger.v1.Layout.LocationHostsEntry
+	138, // 59: fairlead.ledger.v1.Layout.port_hosts:type_name -> fairlead.ledger.v1.Layout.PortHostsEntry
+	139, // 60: fairlead.ledger.v1.Layout.host_groups:type_name -> fairlead.ledger.v1.Layout.HostGroupsEntry
+	30,  // 61: fairlead.ledger.v1.Port.latest:type_name -> fairlead.ledger.v1.Destination
+	36,  // 62: fairlead.ledger.v1.Arrived.arrivals:type_name -> fairlead.ledger.v1.Arrival
+	34,  // 63: fairlead.ledger.v1.Arrived.waiting:type_name -> fairlead.ledger.v1.Waiting
+	35,  // 64: fairlead.ledger.v1.Waiting.items:type_name -> fairlead.ledger.v1.WaitingItem
+	39,  // 65: fairlead.ledger.v1.Attend.begin:type_name -> fairlead.ledger.v1.Concern
+	38,  // 66: fairlead.ledger.v1.Attend.telling:type_name -> fairlead.ledger.v1.Telling
+	140, // 67: fairlead.ledger.v1.Telling.revisions:type_name -> fairlead.ledger.v1.Telling.RevisionsEntry
+	141, // 68: fairlead.ledger.v1.Concern.told:type_name -> fairlead.ledger.v1.Concern.ToldEntry
+	43,  // 69: fairlead.ledger.v1.FateBatch.changes:type_name -> fairlead.ledger.v1.FateChange
+	47,  // 70: fairlead.ledger.v1.FateChange.intend:type_name -> fairlead.ledger.v1.Intend
+	59,  // 71: fairlead.ledger.v1.FateChange.delivered:type_name -> fairlead.ledger.v1.Delivered
+	61,  // 72: fairlead.ledger.v1.FateChange.suspend:type_name -> fairlead.ledger.v1.Suspend
+	65,  // 73: fairlead.ledger.v1.FateChange.settled:type_name -> fairlead.ledger.v1.Settled
+	66,  // 74: fairlead.ledger.v1.FateChange.forget:type_name -> fairlead.ledger.v1.Forget
+	58,  // 75: fairlead.ledger.v1.FateChange.redirect:type_name -> fairlead.ledger.v1.Redirect
+	55,  // 76: fairlead.ledger.v1.FateChange.progress:type_name -> fairlead.ledger.v1.Progress
+	57,  // 77: fairlead.ledger.v1.FateChange.notice:type_name -> fairlead.ledger.v1.Notice
+	46,  // 78: fairlead.ledger.v1.FateChange.poll:type_name -> fairlead.ledger.v1.Poll
+	56,  // 79: fairlead.ledger.v1.FateChange.take_over:type_name -> fairlead.ledger.v1.TakeOver
+	54,  // 80: fairlead.ledger.v1.FateChange.parts:type_name -> fairlead.ledger.v1.PartsChange
+	45,  // 81: fairlead.ledger.v1.FateChange.checkpoint:type_name -> fairlead.ledger.v1.Checkpoint
+	62,  // 82: fairlead.ledger.v1.FateChange.acknowledged:type_name -> fairlead.ledger.v1.Acknowledged
+	64,  // 83: fairlead.ledger.v1.FateChange.adopt:type_name -> fairlead.ledger.v1.Adopt
+	0,   // 84: fairlead.ledger.v1.FateChange.locking:type_name -> fairlead.ledger.v1.Locking
+	123, // 85: fairlead.ledger.v1.FateChange.draw:type_name -> fairlead.ledger.v1.Draw
+	44,  // 86: fairlead.ledger.v1.FateChange.more:type_name -> fairlead.ledger.v1.MoreItems
+	50,  // 87: fairlead.ledger.v1.Intend.output:type_name -> fairlead.ledger.v1.Output
+	51,  // 88: fairlead.ledger.v1.Intend.failure:type_name -> fairlead.ledger.v1.MessageFailure
+	48,  // 89: fairlead.ledger.v1.Intend.request:type_name -> fairlead.ledger.v1.RequestKey
+	116, // 90: fairlead.ledger.v1.Intend.seeds:type_name -> fairlead.ledger.v1.DeliverySeeds
+	49,  // 91: fairlead.ledger.v1.RequestKey.reply:type_name -> fairlead.ledger.v1.Reply
+	142, // 92: fairlead.ledger.v1.Reply.summary:type_name -> fairlead.ledger.v1.Reply.SummaryEntry
+	53,  // 93: fairlead.ledger.v1.Parts.open:type_name -> fairlead.ledger.v1.OpenPart
+	114, // 94: fairlead.ledger.v1.OpenPart.fate:type_name -> fairlead.ledger.v1.Fate
+	52,  // 95: fairlead.ledger.v1.PartsChange.parts:type_name -> fairlead.ledger.v1.Parts
+	2,   // 96: fairlead.ledger.v1.Progress.state:type_name -> fairlead.ledger.v1.Progress.State
+	50,  // 97: fairlead.ledger.v1.Progress.output:type_name -> fairlead.ledger.v1.Output
+	114, // 98: fairlead.ledger.v1.TakeOver.fate:type_name -> fairlead.ledger.v1.Fate
+	51,  // 99: fairlead.ledger.v1.Redirect.failure:type_name -> fairlead.ledger.v1.MessageFailure
+	49,  // 100: fairlead.ledger.v1.Delivered.reply:type_name -> fairlead.ledger.v1.Reply
+	143, // 101: fairlead.ledger.v1.Suspend.context:type_name -> fairlead.ledger.v1.Suspend.ContextEntry
+	63,  // 102: fairlead.ledger.v1.Suspend.attempts:type_name -> fairlead.ledger.v1.Attempt
+	3,   // 103: fairlead.ledger.v1.OrderItems.order:type_name -> fairlead.ledger.v1.OrderItems.Order
+	68,  // 104: fairlead.ledger.v1.OrderItems.items:type_name -> fairlead.ledger.v1.ItemRef
+	77,  // 105: fairlead.ledger.v1.Backup.source:type_name -> fairlead.ledger.v1.BackupSource
+	144, // 106: fairlead.ledger.v1.BackupSource.settings:type_name -> fairlead.ledger.v1.BackupSource.SettingsEntry
+	145, // 107: fairlead.ledger.v1.SetKey.shares:type_name -> fairlead.ledger.v1.SetKey.SharesEntry
+	146, // 108: fairlead.ledger.v1.SetKey.sealed:type_name -> fairlead.ledger.v1.SetKey.SealedEntry
+	147, // 109: fairlead.ledger.v1.ShareKey.shares:type_name -> fairlead.ledger.v1.ShareKey.SharesEntry
+	83,  // 110: fairlead.ledger.v1.SetToken.token:type_name -> fairlead.ledger.v1.Token
+	148, // 111: fairlead.ledger.v1.Vault.shares:type_name -> fairlead.ledger.v1.Vault.SharesEntry
+	149, // 112: fairlead.ledger.v1.Vault.secrets:type_name -> fairlead.ledger.v1.Vault.SecretsEntry
+	150, // 113: fairlead.ledger.v1.State.sessions:type_name -> fairlead.ledger.v1.State.SessionsEntry
+	151, // 114: fairlead.ledger.v1.State.groups:type_name -> fairlead.ledger.v1.State.GroupsEntry
+	152, // 115: fairlead.ledger.v1.State.locations:type_name -> fairlead.ledger.v1.State.LocationsEntry
+	112, // 116: fairlead.ledger.v1.State.deployments:type_name -> fairlead.ledger.v1.Deployment
+	153, // 117: fairlead.ledger.v1.State.nodes:type_name -> fairlead.ledger.v1.State.NodesEntry
+	154, // 118: fairlead.ledger.v1.State.hosts:type_name -> fairlead.ledger.v1.State.HostsEntry
+	102, // 119: fairlead.ledger.v1.State.events:type_name -> fairlead.ledger.v1.Event
+	102, // 120: fairlead.ledger.v1.State.item_events:type_name -> fairlead.ledger.v1.Event
+	155, // 121: fairlead.ledger.v1.State.holders:type_name -> fairlead.ledger.v1.State.HoldersEntry
+	156, // 122: fairlead.ledger.v1.State.stopped_locations:type_name -> fairlead.ledger.v1.State.StoppedLocationsEntry
+	157, // 123: fairlead.ledger.v1.State.stopped_ports:type_name -> fairlead.ledger.v1.State.StoppedPortsEntry
+	158, // 124: fairlead.ledger.v1.State.revoked_ms:type_name -> fairlead.ledger.v1.State.RevokedMsEntry
+	159, // 125: fairlead.ledger.v1.State.held:type_name -> fairlead.ledger.v1.State.HeldEntry
+	160, // 126: fairlead.ledger.v1.State.records:type_name -> fairlead.ledger.v1.State.RecordsEntry
+	96,  // 127: fairlead.ledger.v1.State.draft:type_name -> fairlead.ledger.v1.Draft
+	161, // 128: fairlead.ledger.v1.State.expecting:type_name -> fairlead.ledger.v1.State.ExpectingEntry
+	162, // 129: fairlead.ledger.v1.State.concerns:type_name -> fairlead.ledger.v1.State.ConcernsEntry
+	163, // 130: fairlead.ledger.v1.State.drills:type_name -> fairlead.ledger.v1.State.DrillsEntry
+	164, // 131: fairlead.ledger.v1.State.addresses:type_name -> fairlead.ledger.v1.State.AddressesEntry
+	86,  // 132: fairlead.ledger.v1.State.vault:type_name -> fairlead.ledger.v1.Vault
+	74,  // 133: fairlead.ledger.v1.State.queue_import:type_name -> fairlead.ledger.v1.QueueImport
+	165, // 134: fairlead.ledger.v1.State.grants:type_name -> fairlead.ledger.v1.State.GrantsEntry
+	105, // 135: fairlead.ledger.v1.State.pushed_adapters:type_name -> fairlead.ledger.v1.PushedAdapter
+	166, // 136: fairlead.ledger.v1.State.counters:type_name -> fairlead.ledger.v1.State.CountersEntry
+	124, // 137: fairlead.ledger.v1.State.mutes:type_name -> fairlead.ledger.v1.Mute
+	167, // 138: fairlead.ledger.v1.State.tokens:type_name -> fairlead.ledger.v1.State.TokensEntry
+	12,  // 139: fairlead.ledger.v1.State.settings:type_name -> fairlead.ledger.v1.Settings
+	168, // 140: fairlead.ledger.v1.State.ports:type_name -> fairlead.ledger.v1.State.PortsEntry
+	169, // 141: fairlead.ledger.v1.State.notices:type_name -> fairlead.ledger.v1.State.NoticesEntry
+	170, // 142: fairlead.ledger.v1.State.locks:type_name -> fairlead.ledger.v1.State.LocksEntry
+	171, // 143: fairlead.ledger.v1.ItemLocks.by_key:type_name -> fairlead.ledger.v1.ItemLocks.ByKeyEntry
+	93,  // 144: fairlead.ledger.v1.Notices.recorded:type_name -> fairlead.ledger.v1.RecordedNotice
+	57,  // 145: fairlead.ledger.v1.RecordedNotice.notice:type_name -> fairlead.ledger.v1.Notice
+	172, // 146: fairlead.ledger.v1.Expecting.by_text:type_name -> fairlead.ledger.v1.Expecting.ByTextEntry
+	35,  // 147: fairlead.ledger.v1.Record.waiting:type_name -> fairlead.ledger.v1.WaitingItem
+	46,  // 148: fairlead.ledger.v1.Record.poll:type_name -> fairlead.ledger.v1.Poll
+	45,  // 149: fairlead.ledger.v1.Record.checkpoint:type_name -> fairlead.ledger.v1.Checkpoint
+	1,   // 150: fairlead.ledger.v1.Node.order:type_name -> fairlead.ledger.v1.SetNode.Order
+	107, // 151: fairlead.ledger.v1.Session.adapters:type_name -> fairlead.ledger.v1.AdapterInfo
+	173, // 152: fairlead.ledger.v1.Session.file_settings:type_name -> fairlead.ledger.v1.Session.FileSettingsEntry
+	174, // 153: fairlead.ledger.v1.Session.dependencies:type_name -> fairlead.ledger.v1.Session.DependenciesEntry
+	104, // 154: fairlead.ledger.v1.Session.adapter_store:type_name -> fairlead.ledger.v1.AdapterStore
+	107, // 155: fairlead.ledger.v1.AdapterStore.binaries:type_name -> fairlead.ledger.v1.AdapterInfo
+	175, // 156: fairlead.ledger.v1.AdapterStore.problems:type_name -> fairlead.ledger.v1.AdapterStore.ProblemsEntry
+	105, // 157: fairlead.ledger.v1.PushAdapter.adapter:type_name -> fairlead.ledger.v1.PushedAdapter
+	111, // 158: fairlead.ledger.v1.Group.failures:type_name -> fairlead.ledger.v1.Failure
+	176, // 159: fairlead.ledger.v1.SetAddresses.release:type_name -> fairlead.ledger.v1.SetAddresses.ReleaseEntry
+	177, // 160: fairlead.ledger.v1.Deployment.locations:type_name -> fairlead.ledger.v1.Deployment.LocationsEntry
+	178, // 161: fairlead.ledger.v1.Deployment.sources:type_name -> fairlead.ledger.v1.Deployment.SourcesEntry
+	179, // 162: fairlead.ledger.v1.Location.fates:type_name -> fairlead.ledger.v1.Location.FatesEntry
+	4,   // 163: fairlead.ledger.v1.Fate.state:type_name -> fairlead.ledger.v1.Fate.State
+	180, // 164: fairlead.ledger.v1.FateDetails.context:type_name -> fairlead.ledger.v1.FateDetails.ContextEntry
+	63,  // 165: fairlead.ledger.v1.FateDetails.attempts:type_name -> fairlead.ledger.v1.Attempt
+	55,  // 166: fairlead.ledger.v1.FateDetails.progress:type_name -> fairlead.ledger.v1.Progress
+	60,  // 167: fairlead.ledger.v1.FateDetails.deliveries:type_name -> fairlead.ledger.v1.Delivery
+	50,  // 168: fairlead.ledger.v1.FateDetails.output:type_name -> fairlead.ledger.v1.Output
+	117, // 169: fairlead.ledger.v1.FateDetails.before_redirect:type_name -> fairlead.ledger.v1.BeforeRedirect
+	51,  // 170: fairlead.ledger.v1.FateDetails.failures:type_name -> fairlead.ledger.v1.MessageFailure
+	52,  // 171: fairlead.ledger.v1.FateDetails.parts:type_name -> fairlead.ledger.v1.Parts
+	48,  // 172: fairlead.ledger.v1.FateDetails.request:type_name -> fairlead.ledger.v1.RequestKey
+	116, // 173: fairlead.ledger.v1.FateDetails.seeds:type_name -> fairlead.ledger.v1.DeliverySeeds
+	5,   // 174: fairlead.ledger.v1.FateDetails.gap:type_name -> fairlead.ledger.v1.FateDetails.Gap
+	122, // 175: fairlead.ledger.v1.FateDetails.numbers:type_name -> fairlead.ledger.v1.Number
+	181, // 176: fairlead.ledger.v1.DeliverySeeds.overrides:type_name -> fairlead.ledger.v1.DeliverySeeds.Override
+	182, // 177: fairlead.ledger.v1.SetDependencies.dependencies:type_name -> fairlead.ledger.v1.SetDependencies.DependenciesEntry
+	121, // 178: fairlead.ledger.v1.Counter.settings:type_name -> fairlead.ledger.v1.CounterSettings
+	183, // 179: fairlead.ledger.v1.Counter.next:type_name -> fairlead.ledger.v1.Counter.NextEntry
+	122, // 180: fairlead.ledger.v1.Draw.numbers:type_name -> fairlead.ledger.v1.Number
+	6,   // 181: fairlead.ledger.v1.EditCounter.action:type_name -> fairlead.ledger.v1.EditCounter.Action
+	25,  // 182: fairlead.ledger.v1.DeploymentSources.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	25,  // 183: fairlead.ledger.v1.Deploy.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	32,  // 184: fairlead.ledger.v1.Deploy.ExpectedEntry.value:type_name -> fairlead.ledger.v1.Expectations
+	30,  // 185: fairlead.ledger.v1.Deploy.DestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
+	30,  // 186: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
+	121, // 187: fairlead.ledger.v1.Deploy.CountersEntry.value:type_name -> fairlead.ledger.v1.CounterSettings
+	40,  // 188: fairlead.ledger.v1.Concern.ToldEntry.value:type_name -> fairlead.ledger.v1.Told
+	87,  // 189: fairlead.ledger.v1.SetKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	87,  // 190: fairlead.ledger.v1.ShareKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	87,  // 191: fairlead.ledger.v1.Vault.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	88,  // 192: fairlead.ledger.v1.Vault.SecretsEntry.value:type_name -> fairlead.ledger.v1.Secret
+	103, // 193: fairlead.ledger.v1.State.SessionsEntry.value:type_name -> fairlead.ledger.v1.Session
+	108, // 194: fairlead.ledger.v1.State.GroupsEntry.value:type_name -> fairlead.ledger.v1.Group
+	113, // 195: fairlead.ledger.v1.State.LocationsEntry.value:type_name -> fairlead.ledger.v1.Location
+	98,  // 196: fairlead.ledger.v1.State.NodesEntry.value:type_name -> fairlead.ledger.v1.Node
+	99,  // 197: fairlead.ledger.v1.State.HostsEntry.value:type_name -> fairlead.ledger.v1.Host
+	71,  // 198: fairlead.ledger.v1.State.HeldEntry.value:type_name -> fairlead.ledger.v1.Hold
+	97,  // 199: fairlead.ledger.v1.State.RecordsEntry.value:type_name -> fairlead.ledger.v1.Record
+	94,  // 200: fairlead.ledger.v1.State.ExpectingEntry.value:type_name -> fairlead.ledger.v1.Expecting
+	39,  // 201: fairlead.ledger.v1.State.ConcernsEntry.value:type_name -> fairlead.ledger.v1.Concern
+	101, // 202: fairlead.ledger.v1.State.DrillsEntry.value:type_name -> fairlead.ledger.v1.Drill
+	110, // 203: fairlead.ledger.v1.State.AddressesEntry.value:type_name -> fairlead.ledger.v1.AddressClaim
+	85,  // 204: fairlead.ledger.v1.State.GrantsEntry.value:type_name -> fairlead.ledger.v1.ApplicationGrants
+	120, // 205: fairlead.ledger.v1.State.CountersEntry.value:type_name -> fairlead.ledger.v1.Counter
+	83,  // 206: fairlead.ledger.v1.State.TokensEntry.value:type_name -> fairlead.ledger.v1.Token
+	31,  // 207: fairlead.ledger.v1.State.PortsEntry.value:type_name -> fairlead.ledger.v1.Port
+	92,  // 208: fairlead.ledger.v1.State.NoticesEntry.value:type_name -> fairlead.ledger.v1.Notices
+	90,  // 209: fairlead.ledger.v1.State.LocksEntry.value:type_name -> fairlead.ledger.v1.ItemLocks
+	91,  // 210: fairlead.ledger.v1.ItemLocks.ByKeyEntry.value:type_name -> fairlead.ledger.v1.ItemLock
+	95,  // 211: fairlead.ledger.v1.Expecting.ByTextEntry.value:type_name -> fairlead.ledger.v1.Expected
+	119, // 212: fairlead.ledger.v1.Session.DependenciesEntry.value:type_name -> fairlead.ledger.v1.DependencyState
+	25,  // 213: fairlead.ledger.v1.Deployment.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	114, // 214: fairlead.ledger.v1.Location.FatesEntry.value:type_name -> fairlead.ledger.v1.Fate
+	119, // 215: fairlead.ledger.v1.SetDependencies.DependenciesEntry.value:type_name -> fairlead.ledger.v1.DependencyState
+	216, // [216:216] is the sub-list for method output_type
+	216, // [216:216] is the sub-list for method input_type
+	216, // [216:216] is the sub-list for extension type_name
+	216, // [216:216] is the sub-list for extension extendee
+	0,   // [0:216] is the sub-list for field type_name
 }
 
 func init() { file_runtime_ledger_ledgerpb_ledger_proto_init() }
@@ -11975,6 +12106,7 @@ func file_runtime_ledger_ledgerpb_ledger_proto_init() {
 		(*Command_EditGrants)(nil),
 		(*Command_PushAdapter)(nil),
 		(*Command_EditCounter)(nil),
+		(*Command_SetMute)(nil),
 		(*Command_SetSettings)(nil),
 		(*Command_SetAddresses)(nil),
 		(*Command_SetDependencies)(nil),
@@ -12003,7 +12135,7 @@ func file_runtime_ledger_ledgerpb_ledger_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_runtime_ledger_ledgerpb_ledger_proto_rawDesc), len(file_runtime_ledger_ledgerpb_ledger_proto_rawDesc)),
 			NumEnums:      7,
-			NumMessages:   176,
+			NumMessages:   177,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
