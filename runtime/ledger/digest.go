@@ -75,6 +75,9 @@ func (m *Machine) computeDigest() Digest {
 	for application, g := range m.s.GetGrants() {
 		sum ^= hash("grants", append([]string{application}, g.Entries...))
 	}
+	for _, mute := range m.s.GetMutes() {
+		sum ^= hash("mute", []string{mute.Kind, mute.Name}, uint64(mute.UntilMs))
+	}
 	for record, h := range m.s.GetHeld() {
 		sum ^= hash("held", []string{record}, boolToUint(h.Delivered))
 	}

@@ -126,6 +126,8 @@ func (m *Machine) Apply(index uint64, c *pb.Command) error {
 		return m.pushAdapter(k.PushAdapter)
 	case *pb.Command_EditCounter:
 		return m.editCounter(k.EditCounter)
+	case *pb.Command_SetMute:
+		return m.setMute(k.SetMute)
 	case *pb.Command_EditGrants:
 		return m.editGrants(k.EditGrants)
 	case *pb.Command_SetToken:

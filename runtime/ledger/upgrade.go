@@ -21,7 +21,7 @@ import (
 //	6  Intend.seeds; FateDetails.gap; SetDependencies
 //	   Parts.path; FateDetails.before_redirect; Deploy.layout: stops and pins follow renames
 //	7  FateChange.more; the fates' digest uses XXH64; PushAdapter, Session.adapter_store; NoteExited
-//	   notices follow renames; admitted nodes have a record; counters: Draw, EditCounter
+//	   notices follow renames; admitted nodes have a record; counters: Draw, EditCounter; Mute
 const MachineVersion = 7
 
 // VersionOfProgress is the first version in which the ledger records a message's progress at each
