@@ -30,7 +30,7 @@ var sections = []struct {
 	title  string
 	routes []*route
 }{
-	{"Status", slices.Concat(healthRoutes, statusRoutes)},
+	{"Status", slices.Concat(healthRoutes, statusRoutes, muteRoutes)},
 	{"Nodes and hosts", slices.Concat(nodeRoutes, hostRoutes)},
 	{"Locations and ports", slices.Concat(locationRoutes, portRoutes, counterRoutes)},
 	{"Traffic", trafficRoutes},

@@ -45,6 +45,8 @@ var EventKinds = []string{
 	"location-started", "location-stopped", "port-started", "port-stopped",
 	// Text starts with the counter's name.
 	"counter-set", "counter-released", "counter-forgotten",
+	// Text starts with the kind and name of the muted object.
+	"alerts-muted", "alerts-unmuted",
 	// An item suspended by its location's policy, or several items changed by one command.
 	"item-suspended", "items-resumed", "items-discarded", "fates-ended",
 	// Notices about one message at one port, and an operator's acknowledgment of a port's notices.
