@@ -28,6 +28,26 @@ tests:
       - {eval_time: 10m, alertname: FairleadPortDown}
       - {eval_time: 10m, alertname: FairleadLeaseLost}
 
+  - name: muted objects raise no alert
+    interval: 15s
+    input_series:
+      - {series: 'fairlead_cluster_quorum{job="edi", instance="a"}', values: '1x80'}
+      - {series: 'fairlead_cluster_quorum{job="edi", instance="b"}', values: '0x80'}
+      - {series: 'fairlead_node_info{job="edi", instance="b", node="b"}', values: '1x80'}
+      - {series: 'fairlead_node_state{job="edi", instance="a", node="b", state="dead"}', values: '1x80'}
+      - {series: 'fairlead_node_leases_lost_total{job="edi", instance="b"}', values: '0+1x80'}
+      - {series: 'fairlead_group_owners{job="edi", instance="a", group="in"}', values: '0x80'}
+      - {series: 'fairlead_group_failed{job="edi", instance="a", group="out"}', values: '1x80'}
+      - {series: 'fairlead_location_suspended{job="edi", instance="a", location="orders"}', values: '1x80'}
+      - {series: 'fairlead_location_missing{job="edi", instance="a", location="orders"}', values: '1x80'}
+      - {series: 'fairlead_port_down{job="edi", instance="a", port="bank"}', values: '1x80'}
+      - {series: 'fairlead_node_muted{job="edi", instance="a", node="b"}', values: '1x80'}
+      - {series: 'fairlead_group_muted{job="edi", instance="a", group="in"}', values: '1x80'}
+      - {series: 'fairlead_group_muted{job="edi", instance="a", group="out"}', values: '1x80'}
+      - {series: 'fairlead_location_muted{job="edi", instance="a", location="orders"}', values: '1x80'}
+      - {series: 'fairlead_port_muted{job="edi", instance="a", port="bank"}', values: '1x80'}
+    alert_rule_test: *silence
+
   - name: draining and restarting a group's only node raises no alert
     interval: 15s
     input_series:

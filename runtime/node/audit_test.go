@@ -178,6 +178,11 @@ func TestEveryCommandIsRecorded(t *testing.T) {
 			_, err := a.backend.TestDraft(api.WithCaller(ctx, "anna"), api.DraftTestRequest{Name: "a.yaml", Source: desks, Port: "out"})
 			return err
 		}, "endpoint-tested"},
+		"/v1/alerts/mute": {func() error { _, err := c.Mute(ctx, muteForAnHour("port", "out")); return err }, "alerts-muted"},
+		"/v1/alerts/unmute": {func() error {
+			_, err := c.Unmute(ctx, apitypes.UnmuteRequest{Kind: "port", Name: "out"})
+			return err
+		}, "alerts-unmuted"},
 		// These commands need a different cluster setup.
 		"/v1/locations/{name}/release-as-new":       {nil, "location-released"}, // covered by the ledger's tests of held locations
 		"/v1/locations/{name}/release-as-delivered": {nil, "location-released"},

@@ -163,6 +163,8 @@ func (c *teams) request(pattern string, a *team) (request, body string, aimed bo
 	body, aimed = map[string]string{
 		"POST /v1/deployments":      fmt.Sprintf(`{"source": %q}`, a.source("3s")),
 		"POST /v1/drafts/test":      fmt.Sprintf(`{"source": %q, "port": "%s-out"}`, a.source("3s"), a.mark),
+		"POST /v1/alerts/mute":      fmt.Sprintf(`{"kind": "port", "name": %q}`, a.name("out")),
+		"POST /v1/alerts/unmute":    fmt.Sprintf(`{"kind": "port", "name": %q}`, a.name("out")),
 		"POST /v1/routes/test":      fmt.Sprintf(`{"location": %q}`, a.name("in")),
 		"POST /v1/messages/resume":  fmt.Sprintf(`{"filter": {"application": %q}}`, a.application),
 		"POST /v1/messages/discard": fmt.Sprintf(`{"filter": {"application": %q}}`, a.application),
@@ -213,6 +215,7 @@ func TestNoRouteReachesAnotherApplication(t *testing.T) {
 		t.Errorf("requests for other applications had effects: %+v", events)
 	}
 	c.checkLevels()
+	c.checkMutes(deployer)
 	c.checkOwnReads(deployer)
 	c.checkOwnCommands(deployer)
 	c.checkEventStream(deployer)

@@ -53,6 +53,7 @@ func (c *collector) Collect(ch chan<- prometheus.Metric) {
 		out.adapter(a)
 	}
 	out.queueServer(s.QueueServer)
+	out.muted(s.Muted)
 	for location, n := range s.Missing {
 		out.add(locationMissing, float64(n), location)
 	}
@@ -97,6 +98,15 @@ func (p emitter) queueServer(s *QueueServerSample) {
 	p.add(queueServerMaxBytes, float64(s.MaxBytes))
 	for queue, n := range s.Waiting {
 		p.add(queueWaiting, float64(n), queue)
+	}
+}
+
+func (p emitter) muted(names map[string][]string) {
+	byKind := map[string]metric{"node": nodeMuted, "group": groupMuted, "location": locationMuted, "port": portMuted}
+	for kind, family := range byKind {
+		for _, name := range names[kind] {
+			p.add(family, 1, name)
+		}
 	}
 }
 

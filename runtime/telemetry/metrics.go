@@ -139,7 +139,7 @@ var (
 		"Messages in an embedded queue that at least one reader has not settled. Only the node with the leading queue server exports it.", "queue")
 
 	attention = gauge("attention",
-		"Number of alerts for a cluster, node, host, location or port, as shown by fairlead status. Counts only unplanned alerts that have lasted at least 30 seconds. Every node reports the same value.", "kind", "name")
+		"Number of alerts for a cluster, node, host, location or port, as shown by fairlead status. Counts only unplanned alerts that have lasted at least 30 seconds and are not muted. Every node reports the same value.", "kind", "name")
 
 	portSent = counter("port_sent_total",
 		"Messages that this node sent through the port and that the destination confirmed.", "port")
@@ -151,6 +151,15 @@ var (
 		"Messages that this node sent although the port may already have had them.", "port")
 	portNotices = gauge("port_unacknowledged_notices",
 		"Messages with an unacknowledged notice from the last 24 hours, by kind: possible-duplicate, file-replaced or delivery-inferred. Every node reports the same value.", "port", "kind")
+
+	nodeMuted = gauge("node_muted",
+		"1 while the node is muted; absent otherwise.", "node")
+	groupMuted = gauge("group_muted",
+		"1 while all hosts of the group are muted; absent otherwise.", "group")
+	locationMuted = gauge("location_muted",
+		"1 while the location, its host or its application is muted; absent otherwise.", "location")
+	portMuted = gauge("port_muted",
+		"1 while the port, its host or its application is muted; absent otherwise.", "port")
 
 	// An adapter chooses only a label's value, so its names cannot collide with a family.
 	adapterEvents = counter("adapter_events_total",
@@ -167,4 +176,5 @@ var families = []metric{
 	locationUndelivered, locationUndeliveredAge, locationMissing, attention,
 	portSent, portRetrying, portDown, portDuplicates, portNotices, adapterEvents, adapterValue,
 	queueServerUp, queueServerMessages, queueServerBytes, queueServerMaxBytes, queueWaiting,
+	nodeMuted, groupMuted, locationMuted, portMuted,
 }

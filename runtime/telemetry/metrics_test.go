@@ -45,6 +45,7 @@ func busy() Snapshot {
 		Ports:   []api.PortStatus{{Name: "erp", Sent: 811, Retrying: 4, Down: true}},
 		Notices: []NoticeSample{{Port: "erp", Resent: 3, PossibleDuplicates: 2, ReplacedFiles: 1, InferredDeliveries: 4}},
 		Missing: map[string]int{"supplier-orders": 1}, Concerns: []ConcernSample{{"port", "erp", 1}},
+		Muted:         map[string][]string{"node": {"node-c"}, "group": {"edi"}, "location": {"supplier-orders"}, "port": {"bank"}},
 		QueueServer:   &QueueServerSample{Running: true, Messages: 5000, Bytes: 1 << 20, MaxBytes: 10 << 30, Waiting: map[string]uint64{"orders": 12}},
 		LeaseRenewals: 1000, LeaseRenewalFailures: 2, LeaseLost: 1,
 		LastTakeoverSeconds: map[string]float64{"edi": 0.042},

@@ -45,6 +45,8 @@ type Snapshot struct {
 	Concerns []ConcernSample
 	// Missing counts, by location, the expected items that are overdue.
 	Missing map[string]int
+	// Muted has the names of the muted objects by kind: node, group, location or port.
+	Muted map[string][]string
 	// QueueServer is the state of this node's queue server; nil without one.
 	QueueServer *QueueServerSample
 	// LeaseRenewals and LeaseRenewalFailures count attempts to renew the lease.

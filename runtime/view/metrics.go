@@ -92,7 +92,7 @@ func alertSamples(s *pb.State, visible func(*apitypes.Audience) bool) (samples [
 	counts := map[[2]string]int{}
 	for _, c := range s.GetConcerns() {
 		audience := alerts.Audience(c.GetKind(), c.GetName(), c.GetApplications())
-		if c.GetEndedMs() == 0 && visible(audience) {
+		if c.GetEndedMs() == 0 && !c.GetMuted() && visible(audience) {
 			counts[[2]string{c.GetKind(), c.GetName()}]++
 		}
 	}
@@ -154,6 +154,7 @@ func (v *View) groupSample(state *pb.State, name string, acting bool, now time.T
 func (v *View) AddTo(snap *telemetry.Snapshot, acting map[string]bool) {
 	now, own := time.Now(), v.cfg.Report()
 	snap.Nodes, snap.LastTakeoverSeconds = map[string]string{}, v.tally.takeovers()
+	snap.Muted = v.mutedObjects()
 	if snap.Leader {
 		snap.FailoverRisks = v.risks.load(now)
 	}

@@ -81,6 +81,7 @@ func (v *View) Status(ctx context.Context) (*api.Status, error) {
 	s.AlertsListed = true
 	s.Attention = alerts.With(s, v.alertFacts(ctx, undecided))
 	setStartTimes(s.Attention, since)
+	v.mutes().Mark(s)
 	return s, nil
 }
 

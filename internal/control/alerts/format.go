@@ -8,12 +8,16 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// Line returns an alert on one line, including its start time.
+// Line returns an alert on one line, including its mute and start time.
 func Line(a *api.Attention) string {
-	if a.Since == nil || strings.Contains(a.Text, " since ") { // the text already has the time
-		return a.Text
+	line := a.Text
+	if a.Since != nil && !strings.Contains(a.Text, " since ") { // some texts already have the time
+		line = "since " + clock(*a.Since, time.Local) + ": " + line
 	}
-	return "since " + clock(*a.Since, time.Local) + ": " + a.Text
+	if a.Muted != nil {
+		line = "[" + MuteText(a.Muted) + "] " + line
+	}
+	return line
 }
 
 // HostLine describes a host's state, owner and reason on one line.

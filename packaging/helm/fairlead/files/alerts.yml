@@ -6,6 +6,9 @@
 # Rules about ownership use only nodes that have a quorum. A partitioned node reports
 # stale data.
 #
+# The rules stay quiet for objects muted with `fairlead alert mute`. Lost quorum and
+# conflicting owners always fire.
+#
 # See docs/how-to/troubleshooting.md for what to do about each alert.
 groups:
   - name: fairlead
@@ -17,6 +20,7 @@ groups:
           max by (job, group) (fairlead_group_owners and on (job, instance) fairlead_cluster_quorum == 1) == 0
             unless on (job, group) fairlead_group_failed == 1
             unless on (job, group) fairlead_group_planned == 1
+            unless on (job, group) fairlead_group_muted
         for: 30s
         labels: {severity: critical}
         annotations:
@@ -52,7 +56,9 @@ groups:
 
       # The rest of the cluster keeps running.
       - alert: FairleadNodeCutOff
-        expr: fairlead_cluster_quorum == 0 and on (job) max by (job) (fairlead_cluster_quorum) == 1
+        expr: |
+          fairlead_cluster_quorum == 0 and on (job) max by (job) (fairlead_cluster_quorum) == 1
+            unless on (job, instance) (fairlead_node_info and on (job, node) fairlead_node_muted)
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -68,7 +74,9 @@ groups:
           description: 'All nodes are down, or Prometheus cannot scrape them.'
 
       - alert: FairleadNodeNotAlive
-        expr: max by (job, node, state) (fairlead_node_state{state=~"dead|suspect|quarantined"} and on (job, instance) fairlead_cluster_quorum == 1) == 1
+        expr: |
+          max by (job, node, state) (fairlead_node_state{state=~"dead|suspect|quarantined"} and on (job, instance) fairlead_cluster_quorum == 1) == 1
+            unless on (job, node) fairlead_node_muted
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -77,14 +85,18 @@ groups:
 
       # A group has exceeded its failover limit. By default it tries another node every hour.
       - alert: FairleadHostFailed
-        expr: max by (job, group) (fairlead_group_failed) == 1
+        expr: |
+          max by (job, group) (fairlead_group_failed) == 1
+            unless on (job, group) fairlead_group_muted
         labels: {severity: critical}
         annotations:
           summary: 'The hosts of group {{ $labels.group }} have exceeded their failover limit'
           description: 'Run `fairlead host show HOST` for the cause, and `fairlead host reset HOST` to retry immediately.'
 
       - alert: FairleadItemsSuspended
-        expr: max by (job, location) (fairlead_location_suspended) > 0
+        expr: |
+          max by (job, location) (fairlead_location_suspended) > 0
+            unless on (job, location) fairlead_location_muted
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -93,7 +105,9 @@ groups:
 
       # Based on a location's `expect` rules. It clears when enough items arrive.
       - alert: FairleadExpectedMissing
-        expr: max by (job, location) (fairlead_location_missing and on (job, instance) fairlead_cluster_quorum == 1) > 0
+        expr: |
+          max by (job, location) (fairlead_location_missing and on (job, instance) fairlead_cluster_quorum == 1) > 0
+            unless on (job, location) fairlead_location_muted
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -111,7 +125,9 @@ groups:
           description: 'Run `fairlead status` for the cause and the fix.'
 
       - alert: FairleadPortDown
-        expr: max by (job, port) (fairlead_port_down) > 0
+        expr: |
+          max by (job, port) (fairlead_port_down) > 0
+            unless on (job, port) fairlead_port_muted
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -121,7 +137,9 @@ groups:
       # A healthy node never loses its lease. If nothing failed, the machine, disk or
       # network is too slow for the timeouts of cluster.profile.
       - alert: FairleadLeaseLost
-        expr: increase(fairlead_node_leases_lost_total[15m]) > 0
+        expr: |
+          increase(fairlead_node_leases_lost_total[15m]) > 0
+            unless on (job, instance) (fairlead_node_info and on (job, node) fairlead_node_muted)
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} has lost its lease'

@@ -26,6 +26,7 @@ type Source interface {
 	api.CounterReader
 	api.DeploymentStore
 	api.MessageExporter
+	api.MuteLister
 	api.QueueManager
 	api.ReleasePreviewer
 	api.Resender

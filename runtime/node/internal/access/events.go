@@ -49,6 +49,8 @@ func ownsEvent(own api.ApplicationSet, e *api.Event) bool {
 	switch e.Kind {
 	case "deployed", "grants-changed":
 		return own.Has(cmp.Or(e.Application, appname.Default))
+	case "alerts-muted", "alerts-unmuted":
+		return own.Has(e.Application) // empty for a node
 	case "group-owned", "group-unowned", "group-moving", "group-failed", "group-reset", "group-resumed",
 		"host-started", "host-stopped", "drill-passed", "drill-failed", "dependency-met", "dependency-failed":
 		return own.Owns(cmp.Or(e.Host, e.Group))

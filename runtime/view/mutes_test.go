@@ -1,0 +1,17 @@
+package view
+
+import (
+	"testing"
+
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+)
+
+func TestMutedAlertsAreNotCounted(t *testing.T) {
+	s := &pb.State{Concerns: map[string]*pb.Concern{
+		"port/bank/down": {Kind: "port", Name: "bank", Muted: true},
+		"port/erp/down":  {Kind: "port", Name: "erp"},
+	}}
+	if got := alertSamples(s); len(got) != 1 || got[0].Name != "erp" {
+		t.Errorf("got %v, want only port erp", got)
+	}
+}
