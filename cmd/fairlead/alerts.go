@@ -40,6 +40,7 @@ func renderAlert(p *page, a *api.Attention) {
 	}
 	p.WriteByte('\n')
 	p.paragraph(bold, "  ", title)
+	p.paragraph(warn, "    ", capitalize(alerts.MuteText(a.Muted)))
 	p.paragraph(plain, "    ", a.Cause)
 	if a.Order == "" {
 		p.paragraph(plain, "    ", capitalize(a.Action))

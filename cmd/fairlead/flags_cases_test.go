@@ -166,6 +166,8 @@ var flagCases = []flagCase{
 	{command: "message discard", args: "--all", effects: map[string]string{"--yes": "POST /v1/messages/discard"}},
 	{command: "location traffic", args: "supplier-orders", effects: trafficEffects},
 	{command: "port traffic", args: "erp", effects: trafficEffects},
+	{command: "alert mute", args: "port erp --reason=work", effects: map[string]string{"--for=1d": `"duration_ms":86400000`, "--until=2031-01-02T03:04:05Z": "2031-01-02"}},
+	{command: "alert mute", args: "port erp --for=1h", effects: map[string]string{"--reason=work": `"reason":"work"`}},
 	{command: "counter set", args: "file 7", effects: map[string]string{"--key=acme": `"key":"acme"`, "--force": `"force":true`}},
 	{command: "counter forget", args: "file", effects: map[string]string{"--key=acme": `"key":"acme"`}},
 	{command: "location release", args: "supplier-orders", effects: map[string]string{"--as=delivered": "release-as-delivered"}},

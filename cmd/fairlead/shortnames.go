@@ -74,6 +74,10 @@ func (r *nameResolver) resolveArguments(args []string) {
 		return
 	}
 	kind := strings.ToLower(strings.Trim(usage[1], "[.]"))
+	if kind == "kind" && len(args) > 1 { // as in "mute KIND NAME"
+		kind = args[0]
+		args = args[1:]
+	}
 	if nameKinds[kind] == nil {
 		return
 	}

@@ -45,6 +45,7 @@ func TestUniqueShortNamesAreResolved(t *testing.T) {
 		"location show acme":            "/locations/orders.acme",
 		"host move main main":           `"main"`,
 		"host stop main":                "/hosts/orders.main/stop",
+		"alert unmute port erp":         `"name":"orders.erp"`,
 		"counter show isa":              "/counters/orders.isa",
 		"message list --location acme":  "location=orders.acme",
 		"message resume --all --to erp": `"orders.erp"`,

@@ -9,6 +9,7 @@ import (
 // aliases lists the alternative names of commands. Most are names from earlier releases, which
 // scripts still use.
 var aliases = map[string][]string{
+	"fairlead alert":          {"alerts"},
 	"fairlead token create":   {"make"},
 	"fairlead token revoke":   {"delete", "remove"},
 	"fairlead secret delete":  {"remove"},

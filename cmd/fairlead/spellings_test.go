@@ -67,7 +67,7 @@ func TestHelpListsToolsSeparately(t *testing.T) {
 
 func TestGuessesLeadToTheRightCommand(t *testing.T) {
 	for line, want := range map[string]string{
-		"logs -f": "fairlead events", "alerts": "fairlead status", "retry": "fairlead message resume", "stop erp": "fairlead port stop",
+		"logs -f": "fairlead events", "silence": "fairlead alert mute", "retry": "fairlead message resume", "stop erp": "fairlead port stop",
 		"message retry --all": "fairlead message resume", "console": "listen.http", "rollback": "fairlead application rollback",
 		"port status": "mean:\n  fairlead port show", "messages": "fairlead message ", "port show erp --bogus": "unknown flag",
 	} {

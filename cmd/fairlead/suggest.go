@@ -13,7 +13,9 @@ var guesses = []struct {
 	words    string
 	commands []string
 }{
-	{"alert health ps top", []string{"status"}},
+	{"health ps top", []string{"status"}},
+	{"silence snooze maintenance", []string{"alert mute"}},
+	{"mutes silences", []string{"alert list"}},
 	{"log tail audit", []string{"events"}},
 	{"retry redrive requeue reprocess resume", []string{"message resume"}},
 	{"replay resubmit", []string{"message resend"}},

@@ -174,7 +174,7 @@ func emitted(t *testing.T, n *cluster.Node, cli testcluster.CLI) map[string]stri
 	}
 	bundle := filepath.Join(t.TempDir(), "bundle.zip")
 	for _, command := range []string{
-		"status", "status -o json", "events -o json", "host show main", "location list -o json", "location show feed -o json",
+		"status", "status -o json", "alert list -o json", "events -o json", "host show main", "location list -o json", "location show feed -o json",
 		"message list -o json", "message list --csv", "message show -o json " + messages.Messages[0].ID,
 		"doctor -c " + filepath.Join(n.Dir, "node.yaml") + " --log " + n.LogFile() + " --bundle " + bundle,
 	} {
