@@ -67,7 +67,7 @@ func TestApplicationsInTheConsole(t *testing.T) {
 	u.signIn(n, "admin")
 	u.awaitMessages("state=settled", 39)
 	u.awaitMessages("state=suspended", 1)
-	for _, step := range []func(user, *node){filtersByApplication, editsOneApplication, showsDestructiveSettings, explainsMessages, letsATeamEdit, editsImpliedSettings} {
+	for _, step := range []func(user, *node){filtersByApplication, mutesAnAlert, editsOneApplication, showsDestructiveSettings, explainsMessages, letsATeamEdit, editsImpliedSettings} {
 		step(u, n)
 	}
 }

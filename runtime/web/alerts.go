@@ -22,15 +22,29 @@ type alert struct {
 	// Advice is the alert's action, without the lead-in to a command that is not shown. Command is
 	// set if only a terminal can do what the alert advises.
 	Advice, Command string
+	// MuteLink leads to the form that mutes the alert, if the user can.
+	MuteLink string
 }
 
-func alertsPage(r *request) (string, any, error) { return "Alerts", r.alerts(r.status.Attention), nil }
+type alertsView struct {
+	Alerts []alert
+	Mutes  []muteRow
+	Form   muteForm
+}
 
-// alerts prepares alerts for display, the most severe first.
+func alertsPage(r *request) (string, any, error) {
+	return "Alerts", alertsView{Alerts: r.alerts(r.status.Attention), Mutes: r.muteRows(), Form: r.muteForm()}, nil
+}
+
+// alerts prepares alerts for display, the most severe first. Muted ones rank like planned ones.
 func (r *request) alerts(all []api.Attention) []alert {
 	out := make([]alert, len(all))
 	for i, a := range all {
 		out[i] = alert{Attention: a, Level: health.OfAlert(a).Level, Page: pageOf(a), Advice: a.Action, Command: a.Order}
+		out[i].MuteLink = r.muteLink(&a)
+		if a.Muted != nil {
+			out[i].Level = health.Off
+		}
 		post, verb := requestOf(a.Order)
 		if noticeIn.MatchString(a.Order) {
 			post, verb = apiPath("acknowledgePort", a.Name), api.PortAcknowledge
