@@ -57,10 +57,10 @@ func MuteTargets(s *api.Status, a *api.Attention) (targets []MuteTarget) {
 	case typeSpoolFull:
 		return nil // all applications share the spool
 	case typeQueueUnread, typeQueueReaderAbandoned, typeBatchesAbandoned:
-		for _, name := range a.Applications.Names() {
-			targets = append(targets, MuteTarget{Kind: "application", Name: name})
+		if users := a.Applications.Names(); len(users) == 1 {
+			return []MuteTarget{{Kind: "application", Name: users[0]}}
 		}
-		return targets
+		return nil
 	case typeHostStarting: // one alert covers all starting hosts of an application
 		for i := range s.Hosts {
 			if h := &s.Hosts[i]; h.State == "starting" && a.Applications.Has(appname.Of(h.Name)) {

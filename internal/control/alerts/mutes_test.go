@@ -67,7 +67,7 @@ func TestTeamCannotMuteSharedAlerts(t *testing.T) {
 	s := &api.Status{Cluster: api.ClusterStatus{Name: "edi"}}
 	s.Attention = append(Of(s), api.Attention{Kind: "port", Name: "a.bank", Applications: apitypes.AudienceOf("a", "b")})
 	s.Attention = append(s.Attention, api.Attention{Kind: "cluster", Type: typeQueueUnread, Applications: apitypes.AudienceOf("a", "b")})
-	if got := mutedTypes(s, "cluster edi, node edi, application default, application a, port a.bank"); len(got) > 0 {
+	if got := mutedTypes(s, "cluster edi, node edi, application default, application a, application b, port a.bank"); len(got) > 0 {
 		t.Errorf("muted %q, want none", got)
 	}
 }
