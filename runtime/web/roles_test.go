@@ -57,7 +57,7 @@ func TestEachRoleIsOfferedOnlyWhatItMayDo(t *testing.T) {
 	h := handlerOf(t, newEstate(0), api.Options{})
 	for _, user := range []struct{ token, offered, onlyOn string }{
 		{"", "", ""}, {"audit", "", ""}, {"night", "operator", ""}, {"anna", "admin operator", ""},
-		{"mail-team", "operator", "/(invoices|accounting|mail)/|/messages/"},
+		{"mail-team", "operator", "/(invoices|accounting|mail)/|/messages/|/alerts/mute"},
 	} {
 		var roles []string
 		for _, page := range estatePages {
