@@ -3,6 +3,7 @@ package view
 import (
 	"testing"
 
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
@@ -11,7 +12,8 @@ func TestMutedAlertsAreNotCounted(t *testing.T) {
 		"port/bank/down": {Kind: "port", Name: "bank", Muted: true},
 		"port/erp/down":  {Kind: "port", Name: "erp"},
 	}}
-	if got := alertSamples(s); len(got) != 1 || got[0].Name != "erp" {
+	all := func(*apitypes.Audience) bool { return true }
+	if got := alertSamples(s, all); len(got) != 1 || got[0].Name != "erp" {
 		t.Errorf("got %v, want only port erp", got)
 	}
 }
