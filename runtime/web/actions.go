@@ -17,16 +17,28 @@ type permissions struct {
 	Operate, OperateAll, Admin bool
 	// Edit covers deploying and rolling back. ReadOnly is true if a setting forbids that.
 	Edit, ReadOnly bool
+	// ReadQueues and Diagnose are the parts of OperateAll and Admin that work without a quorum.
+	ReadQueues, Diagnose bool
 }
 
 func permissionsOf(r *http.Request) permissions {
 	role, who := api.RoleOf(r), api.PrincipalFrom(r.Context())
 	operate := role == api.RoleOperator || role == api.RoleAdmin
 	inSome := func(right appname.Right) bool { return len(api.ApplicationsWith(r.Context(), right).Names) > 0 }
-	return permissions{
+	may := permissions{
 		Operate: operate || inSome(appname.Operate), OperateAll: operate && (who == nil || who.All()),
 		Admin: role == api.RoleAdmin, Edit: role == api.RoleAdmin || inSome(appname.Deploy),
 	}
+	may.ReadQueues = may.OperateAll
+	may.Diagnose = may.Admin
+	return may
+}
+
+// withoutQuorum removes the commands on the cluster, its nodes and its queues.
+func (may permissions) withoutQuorum() permissions {
+	may.OperateAll = false
+	may.Admin = false
+	return may
 }
 
 // mayOperate reports whether the user may run commands on a host, or on one of its locations.
@@ -122,12 +134,11 @@ func (r *request) hostActions(h *api.HostStatus) (all []action) {
 	return append(all, command("Stop", "stopHost", h.Name).asking("Stop host %s? Its locations and ports stop until you start it again.", h.Name))
 }
 
-// nodeActions returns nothing without a quorum, because every command needs one.
 func (r *request) nodeActions(n *api.NodeStatus) []action {
 	drain := command("Drain", "drainNode", n.Name).asking("Drain node %s? Its hosts move to other nodes.", n.Name)
 	uncordon := command("Uncordon", "resumeNode", n.Name)
 	switch gone := n.State == "dead" || n.State == "left"; {
-	case !r.may.OperateAll || !r.status.Cluster.Quorum || gone && !r.may.Admin:
+	case !r.may.OperateAll, gone && !r.may.Admin:
 		return nil
 	case gone:
 		return []action{command("Remove", "removeNode", n.Name).dangerous().asking("Remove node %s and revoke its certificate?", n.Name)}

@@ -54,7 +54,10 @@ func deploymentsPage(r *request) (string, any, error) {
 		if c.Compared && err == nil {
 			c.Differences, err = r.backend.Compare(r.Context(), all[i+1].Version, d.Version)
 		}
-		if application := cmp.Or(d.Application, appname.Default); i > 0 && !d.Removed && r.mayDeploy(application) {
+		application := cmp.Or(d.Application, appname.Default)
+		restorable := i > 0 && !d.Removed
+		allowed := r.status.Cluster.Quorum && r.mayDeploy(application)
+		if restorable && allowed {
 			c.Actions = []action{command("Roll back", "restoreDeployment", version).asking("Roll back application %s to version %s?", application, version)}
 		}
 	}

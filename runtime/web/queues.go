@@ -56,10 +56,12 @@ func queuePage(r *request) (string, any, error) {
 		row:   row[api.QueueDetail]{Of: q, Health: health.Queue(health.Queues(r.status)[name])},
 		Flows: r.diagram(flowgraph.Filter{Focus: flowgraph.Queue + "/" + name}),
 	}
-	if r.may.OperateAll {
+	if r.may.ReadQueues {
 		v.Messages = extra(r, func(b api.QueueManager, ctx context.Context) ([]api.QueueMessage, error) {
 			return b.PeekQueue(ctx, name, 0, shownQueueMessages)
 		})
+	}
+	if r.may.OperateAll {
 		v.Actions = []action{command("Purge", "purgeQueue", name).with(api.QueuePurge{LastSequence: q.LastSequence}).dangerous().
 			asking("Delete the %d waiting messages of queue %s? They cannot be recovered. Messages in flight (now %d) may still be delivered unless you discard them.", q.Waiting, name, q.InFlight)}
 	}

@@ -44,6 +44,9 @@ func (p *pages) newRequest(httpRequest *http.Request) (*request, error) {
 		r.filterStatus()
 		r.events, err = p.backend.Events(r.Context(), 0)
 	}
+	if !r.status.Cluster.Quorum {
+		r.may = r.may.withoutQuorum()
+	}
 	r.health = health.NewIndex(r.status)
 	return r, err
 }
