@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -37,6 +38,8 @@ type search struct {
 	Selectable bool
 	// Resend is the filter as JSON, if the user may resend its matches.
 	Resend string
+	// ResendPorts and RedirectPorts are the ports that the user can choose for these messages.
+	ResendPorts, RedirectPorts []api.PortStatus
 }
 
 // times lists the accepted time layouts: those of a browser's input field, and RFC 3339.
@@ -119,11 +122,27 @@ func messagesPage(r *request) (string, any, error) {
 	s.Truncated = list.Truncated
 	s.Messages, s.Pager = paginate(r, list.Messages, shownMessages)
 	mayOperate := func(m api.Message) bool { return r.mayOperate(r.health.HostOf("location", m.Location), m.Location) }
-	if !slices.ContainsFunc(only(list.Messages, isFinished), mayOperate) {
+	finished := only(only(list.Messages, isFinished), mayOperate)
+	if len(finished) == 0 {
 		s.Resend = ""
 	}
-	s.Selectable = slices.ContainsFunc(s.Messages, func(m api.Message) bool { return m.State == api.MessageSuspended && mayOperate(m) })
+	s.ResendPorts = r.portsFor(finished...)
+	suspended := only(s.Messages, func(m api.Message) bool { return m.State == api.MessageSuspended && mayOperate(m) })
+	s.Selectable = len(suspended) > 0
+	s.RedirectPorts = r.portsFor(suspended...)
 	return "Messages", s, nil
+}
+
+// portsFor returns the ports to which the user may send at least one of the messages. A message cannot
+// leave its application.
+func (r *request) portsFor(messages ...api.Message) []api.PortStatus {
+	applications := map[string]bool{}
+	for i := range messages {
+		applications[appname.Of(messages[i].Location)] = true
+	}
+	return only(r.status.SendPorts, func(p api.PortStatus) bool {
+		return applications[appname.Of(p.Name)] && r.mayOperate(p.Host, "")
+	})
 }
 
 func isFinished(m api.Message) bool {

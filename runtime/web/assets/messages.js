@@ -4,11 +4,13 @@ import { soon } from "./live.js";
 
 const plural = (n) => `${n} message${n === 1 ? "" : "s"}`;
 const text = (tag, textContent) => Object.assign(document.createElement(tag), { textContent });
+// The Swedish format matches the times that the node renders, such as 2026-03-29 14:30:00 CEST.
+const clock = new Intl.DateTimeFormat("sv-SE", { dateStyle: "short", timeStyle: "long" });
 
 function listOf(title, messages, open) {
   const list = document.createElement("ol");
   for (const m of messages) {
-    const facts = [m.location, m.received && new Date(m.received).toLocaleString(), m.reason ?? (m.resends > 0 && "resent before")];
+    const facts = [m.location, m.received && clock.format(new Date(m.received)), m.reason ?? (m.resends > 0 && "resent before")];
     list.appendChild(text("li", m.name)).append(text("small", facts.filter(Boolean).join(" · ")));
   }
   const details = Object.assign(document.createElement("details"), { open, hidden: messages.length === 0 });
@@ -17,10 +19,11 @@ function listOf(title, messages, open) {
 }
 
 // The dialog is outside main, so that live updates cannot change what the user confirms.
-function openResendDialog(filter) {
+function openResendDialog(filter, ports) {
   const dialog = document.importNode(document.querySelector("#resend-dialog").content.firstElementChild, true);
   const options = dialog.querySelector("fieldset");
   const [port, before] = options.elements;
+  port.append(...ports.map((name) => new Option(name)));
   const [send, close] = dialog.querySelectorAll("button");
   const lists = dialog.querySelector(".lists");
   const show = (textContent, className = "") => Object.assign(dialog.querySelector("[role=status]"), { textContent, className });
@@ -88,7 +91,7 @@ function openResendDialog(filter) {
 }
 
 document.addEventListener("click", ({ target }) => {
-  if (target.id === "resend-all") openResendDialog(JSON.parse(target.dataset.filter));
+  if (target.id === "resend-all") openResendDialog(JSON.parse(target.dataset.filter), target.dataset.ports.split(" ").filter(Boolean));
 });
 
 // A preset and a custom period replace each other.
