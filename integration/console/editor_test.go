@@ -22,7 +22,7 @@ func TestEditor(t *testing.T) {
 	for _, step := range []func(user, *node){
 		needsAnAdmin, createsAWorkingFlow, keepsTheRestOfTheFile, refusesAConcurrentChange, showsErrorsAtTheirLines,
 		editsRoutes, storesPasswordsAsSecrets, showsEveryKindOfProperty, obeysReadOnly, acceptsOneOfManyRacingDeployments,
-		storesTheFilesOfSteps, editsSteps, testsOnAPossibleOwner, keepsPastedLineBreaks,
+		storesTheFilesOfSteps, editsSteps, editsResponseSteps, testsOnAPossibleOwner, keepsPastedLineBreaks,
 	} {
 		step(u, n)
 	}

@@ -89,3 +89,26 @@ func editsSteps(u user, n *node) {
 	u.sees("No changes")
 	n.mustDeploy(handwritten(n, "9s", 8))
 }
+
+func editsResponseSteps(u user, n *node) {
+	source := handwritten(n, "9s", 8) + `  lookup:
+    host: main
+    adapter: http
+    endpoint: {url: "` + n.url + `/unused"}
+    response_to: [outbox]
+    response_steps:
+      - step: filter # agreed with the shop
+        with: {keep: "true"}
+`
+	n.mustDeploy(source)
+	u.Open(n.url + "/edit/ports/lookup")
+	u.fill(".step [name=keep]", "false")
+	u.Await(`[...document.querySelector(".step [name=step]").options].some((o) => o.text === "split")`)
+	u.inspect("response-steps")
+	u.click("Save to draft")
+	u.sees("The draft is valid")
+	u.Run(`[...document.querySelectorAll("button")].find((b) => b.textContent.startsWith("Deploy version")).click()`)
+	u.sees("is deployed.")
+	n.runs(strings.Replace(source, `"true"`, `"false"`, 1))
+	n.mustDeploy(handwritten(n, "9s", 8))
+}

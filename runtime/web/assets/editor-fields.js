@@ -248,7 +248,8 @@ export function place(f, text) {
 export function changesBetween(was, is, path = []) {
   // Steps that keep their places change one by one, so that their comments survive.
   const stepNames = (list) => Array.isArray(list) && list.map((item) => item?.step);
-  if (same(path, ["steps"]) && stepNames(was) && same(stepNames(was), stepNames(is))) return is.flatMap((step, i) => changesBetween(was[i], step, [...path, String(i)]));
+  const isStepList = ["steps", "response_steps", "batch.steps"].includes(path.join("."));
+  if (isStepList && stepNames(was) && same(stepNames(was), stepNames(is))) return is.flatMap((step, i) => changesBetween(was[i], step, [...path, String(i)]));
   if (!isObject(was) || !isObject(is)) return same(was, is) ? [] : [{ path, value: is }];
   const keys = new Set([...Object.keys(is), ...Object.keys(was)]);
   return [...keys].flatMap((key) => changesBetween(valueAt(was, [key]), valueAt(is, [key]), [...path, key]));

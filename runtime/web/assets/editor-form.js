@@ -48,16 +48,20 @@ export function entryForm({ kind, schema, entry, content, adapters, steps, first
     Object.assign(of, { endpoint: { field: endpoint }, adapter: { field: adapter }, host: { field: host } });
     const usable = steps.filter((s) => kind.side === "receive" || !s.splits);
     if (fitsStepsField(entry.steps)) of.steps = { field: stepsField(schema.properties.steps, entry.steps, usable) };
+    const responseSteps = schema.properties.response_steps;
+    if (responseSteps && fitsStepsField(entry.response_steps)) {
+      of.response_steps = { field: stepsField(responseSteps, entry.response_steps, steps, "Response steps") }; // a response may be split
+    }
     const batchSteps = schema.properties.batch?.properties.steps;
     if (batchSteps && fitsStepsField(entry.batch?.steps)) of.batch = { of: { steps: { field: stepsField(batchSteps, entry.batch?.steps, usable, "Batch steps") } } };
   }
   const form = properties(schema, entry, { of, first: [] });
   const general = ["name", "when", "host", "adapter", "to", "clustered"].filter((key) => form.fields.has(key));
-  const settings = [...form.fields].filter(([key]) => !general.includes(key) && key !== "endpoint" && !(key === "steps" && of.steps));
+  const cards = ["endpoint", "steps", "response_steps"].filter((key) => of[key]);
+  const settings = [...form.fields].filter(([key]) => !general.includes(key) && !cards.includes(key));
   const nodes = [
     card("General", element("div", { class: "form" }, first, general.map((key) => form.fields.get(key).node))),
-    endpoint?.node,
-    of.steps?.field.node,
+    ...cards.map((key) => of[key].field.node),
     settings.length > 0 && card("Settings", ...grid(settings, (key) => entry[key] !== undefined, "More settings")),
   ];
   const missing = (group) => (group?.required ?? []).map((key) => group.fields.get(key)).filter((f) => f.read() === undefined);
