@@ -7,6 +7,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
 	"github.com/fairlead-io/fairlead/runtime/expect"
+	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
@@ -23,7 +24,7 @@ func markOverdueItems(st *api.LocationStatus, l config.ReceiveLocation, taken bo
 	}
 }
 
-// countUndelivered totals the items left at a location's source, except for those that its
+// countUndelivered totals a location's undelivered items, except for those that its
 // filters exclude.
 func countUndelivered(st *api.LocationStatus) {
 	st.Undelivered, st.UndeliveredSince = 0, nil
@@ -36,6 +37,14 @@ func countUndelivered(st *api.LocationStatus) {
 		if st.UndeliveredSince == nil || g.Since.Before(*st.UndeliveredSince) {
 			st.UndeliveredSince = &g.Since
 		}
+	}
+}
+
+// countWhileStopped counts the messages that a location picked up before it stopped receiving. Such a
+// location reports no backlog. The ledger knows its parked messages, but may not know those in flight.
+func countWhileStopped(st *api.LocationStatus, tally ledger.Tally) {
+	if st.State == "stopped" || st.State == "outside-window" {
+		st.Undelivered = max(st.Undelivered, st.InFlight, tally.Intended)
 	}
 }
 

@@ -72,7 +72,7 @@ func (r *request) totals() totals {
 		}
 	}
 	for i, l := range s.ReceiveLocations {
-		t.Waiting += health.Waiting(&l)
+		t.Waiting += l.Undelivered
 		t.Suspended += l.Suspended
 		count(r.health.Location(&s.ReceiveLocations[i]))
 	}

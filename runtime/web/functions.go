@@ -18,7 +18,6 @@ var functions = template.FuncMap{
 	"state": health.OfState, "rate": humanize.Rate, "plural": humanize.Plural, "number": number, "size": size,
 	"text":        func(data []byte) string { return strings.ToValidUTF8(string(data), "\uFFFD") },
 	"batchSearch": batchSearch,
-	"waiting":     health.Waiting,
 	"apiPath":     apiPath,
 	"next":        func(i int) int { return i + 1 },
 	"last":        func(all []period) period { return all[len(all)-1] }, // never empty

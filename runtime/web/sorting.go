@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/fairlead-io/fairlead/internal/control/health"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -47,7 +46,7 @@ func (r row[T]) sortValue(key string) (number uint64, text string) {
 	var waiting, size, received uint64
 	switch of := any(r.Of).(type) {
 	case *api.LocationStatus:
-		name, waiting = of.Name, uint64(health.Waiting(of))
+		name, waiting = of.Name, uint64(of.Undelivered)
 		if of.LastReceived != nil {
 			received = uint64(of.LastReceived.Unix())
 		}

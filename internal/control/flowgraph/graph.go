@@ -140,7 +140,7 @@ func (b *builder) addEndpoints() {
 
 func (b *builder) undelivered(location string) int {
 	if l := b.locations[location]; l != nil {
-		return health.Waiting(l)
+		return l.Undelivered
 	}
 	return 0
 }

@@ -210,15 +210,6 @@ func (x *Index) Location(l *apitypes.LocationStatus) Health {
 	return x.endpoint(h, "location", l.Name, l.Host, l.Adapter)
 }
 
-// Waiting returns the number of a location's undelivered messages. A location that is not receiving
-// reports nothing about its source, but its messages in flight still wait.
-func Waiting(l *apitypes.LocationStatus) int {
-	if l.State == "stopped" || l.State == "outside-window" {
-		return max(l.Undelivered, l.InFlight)
-	}
-	return l.Undelivered
-}
-
 // Port returns a send port's health.
 func (x *Index) Port(p *apitypes.PortStatus) Health {
 	h := OfState(p.State)

@@ -63,9 +63,3 @@ func TestNoteIsNotAnError(t *testing.T) {
 		t.Errorf("got %v and %v, want both healthy", location, port)
 	}
 }
-
-func TestMessagesOfAStoppedLocationStillWait(t *testing.T) {
-	if got := Waiting(&api.LocationStatus{State: "stopped", InFlight: 3}); got != 3 {
-		t.Errorf("got %d, want 3", got)
-	}
-}
