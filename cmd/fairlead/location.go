@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -126,7 +127,7 @@ func renderLocations(p *page, locations []api.LocationStatus) {
 		l := &locations[i]
 		rows = append(rows, []cell{{l.Name, bold}, {text: l.Host}, {text: nodesOfLocation(l.Node, l.Nodes)}, state(l.State), count(l.Received, plain),
 			count(l.InFlight, plain), count(l.Settling, plain), count(l.InDoubt, warn), count(l.Suspended, warn), count(l.Held, warn),
-			{text: localTime(l.NextPoll)}, {text: localTime(l.LastReceived)}, {l.LastError, warn}})
+			{text: localTime(l.NextPoll)}, {text: localTime(l.LastReceived)}, {cmp.Or(l.LastError, l.Note), warn}})
 	}
 	p.table([]string{"NAME", "HOST", "NODE", "STATE", "RECEIVED", "IN-FLIGHT", "SETTLING", "IN-DOUBT", "SUSPENDED", "HELD",
 		"NEXT-POLL", "LAST-RECEIVED", "LAST-ERROR"}, rows)

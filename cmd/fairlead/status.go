@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -123,7 +124,7 @@ func renderStatus(p *page, s *api.Status) {
 	for _, l := range s.ReceiveLocations {
 		rows = append(rows, []cell{{l.Name, bold}, {text: l.Host}, {text: l.Adapter}, {text: nodesOfLocation(l.Node, l.Nodes)}, state(l.State),
 			count(l.Received, plain), count(l.InFlight, plain), count(l.InDoubt, warn), count(l.Suspended, warn),
-			{text: p.fit(l.LastItem, 32)}, {l.LastError, warn}, count(l.Undelivered, plain)})
+			{text: p.fit(l.LastItem, 32)}, {cmp.Or(l.LastError, l.Note), warn}, count(l.Undelivered, plain)})
 	}
 	p.section("RECEIVE LOCATIONS", []string{"NAME", "HOST", "ADAPTER", "NODE", "STATE", "RECEIVED", "IN-FLIGHT",
 		"IN-DOUBT", "SUSPENDED", "LAST-ITEM", "LAST-ERROR", "UNDELIVERED"}, rows)

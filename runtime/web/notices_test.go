@@ -57,3 +57,16 @@ func TestDrainAlertHasUncordonButton(t *testing.T) {
 		t.Errorf("%q becomes the button %q for %q", raised[0].Order, verb, path)
 	}
 }
+
+func TestStoppedLocationShowsItsNote(t *testing.T) {
+	e := newEstate(0)
+	l := &e.status.ReceiveLocations[0]
+	l.State = "stopped"
+	l.Note = "the server has no IDs"
+	h := handlerOf(t, e, api.Options{})
+	for _, page := range []string{"/locations", pathOf("location", l.Name)} {
+		if !strings.Contains(browse(t, h, "anna", page).Body.String(), l.Note) {
+			t.Errorf("%s does not show the note", page)
+		}
+	}
+}

@@ -32,3 +32,27 @@ func TestStatusTellsANoteFromAnError(t *testing.T) {
 		t.Errorf("got the note %q after an error", got)
 	}
 }
+
+func TestNoteLastsUntilTheHandlerWithdrawsIt(t *testing.T) {
+	s := newSimulation(t, false)
+	noted := &adapterpb.EndpointState{State: adapterpb.EndpointState_IDLE, Error: &adapterpb.Error{Text: "no IDs"}}
+	s.stateChanged(noted)
+	for _, want := range []struct {
+		state           adapterpb.EndpointState_State
+		note, lastError string
+	}{
+		{adapterpb.EndpointState_POLLING, "no IDs", "no IDs"},
+		{adapterpb.EndpointState_STOPPED, "no IDs", ""},
+		{adapterpb.EndpointState_IDLE, "", ""},
+	} {
+		s.stateChanged(&adapterpb.EndpointState{State: want.state})
+		if got := s.Status(); got.Note != want.note || got.LastError != want.lastError {
+			t.Errorf("got the note %q and the error %q, want %+v", got.Note, got.LastError, want)
+		}
+	}
+	s.stateChanged(noted)
+	s.Attached()
+	if got := s.Status().Note; got != "" {
+		t.Errorf("a new handler inherits the note %q", got)
+	}
+}

@@ -93,6 +93,7 @@ func (m *Machine) Attached() {
 	clear(m.flights.reoffered)
 	clear(m.Sharing.blocked)
 	m.Backlog.reported = nil
+	m.Progress.note = ""
 	for _, k := range m.Fates.byKey {
 		k.recalled = time.Time{}
 		k.verified = false

@@ -13,7 +13,7 @@ import (
 type status struct {
 	endpointState string // as the handler reported it
 	lastError     string
-	note          string // the last error that came with the state idle
+	note          string // the adapter's notice about a working source
 	lastItem      string
 	received      uint64
 	blockedSince  time.Time // since when waiting messages keep other ports from their turn
@@ -46,13 +46,12 @@ func (m *Machine) stateChanged(s *adapterpb.EndpointState) {
 	}
 	m.Progress.endpointState = state
 	m.Progress.lastError = s.GetError().GetText()
-	m.Progress.note = ""
-	if state == "idle" {
+	if state == "idle" { // only this state carries notes, so the others leave the note in place
 		m.Progress.note = m.Progress.lastError
+		m.Progress.lastError = ""
 	}
 	m.Source.connected = connected
-	failed := m.Progress.lastError != "" && state != "idle" // an idle source's error is a warning or a note
-	pollFailed := m.cfg.Timetable.Next != nil && failed
+	pollFailed := m.cfg.Timetable.Next != nil && m.Progress.lastError != ""
 	if pollFailed && !m.schedule.pollFailed {
 		m.schedule.pollFailed = true
 		m.effects.emit(Reschedule{})
@@ -133,8 +132,11 @@ func (m *Machine) Status() apitypes.LocationStatus {
 	case m.cfg.Timetable.Next != nil && s.State == "stopped":
 		s.State = "idle" // waiting for its next scheduled poll
 	}
-	if s.LastError == t.note {
+	if s.LastError == "" {
 		s.Note = t.note
+		if s.State != "stopped" { // a stopped location with an error counts as blocked
+			s.LastError = t.note
+		}
 	}
 	return s
 }
