@@ -166,7 +166,7 @@ func renderStepProblems(p *page, s *api.StepsStatus) {
 	}
 }
 
-// undelivered formats the number of undelivered items at the source and the age of the oldest.
+// undelivered formats the number of undelivered items and the age of the oldest.
 func undelivered(l *api.LocationStatus) string {
 	if l.UndeliveredSince == nil {
 		return fmt.Sprint(l.Undelivered)
@@ -174,7 +174,7 @@ func undelivered(l *api.LocationStatus) string {
 	return fmt.Sprintf("%d, oldest since %s", l.Undelivered, localTime(l.UndeliveredSince))
 }
 
-// renderBacklog shows why items remain at the source, and which items are expected.
+// renderBacklog shows why items are undelivered, and which items are expected.
 func renderBacklog(p *page, l *api.LocationStatus) {
 	rows := make([][]cell, 0, len(l.Left))
 	for _, g := range l.Left {
@@ -185,7 +185,7 @@ func renderBacklog(p *page, l *api.LocationStatus) {
 		rows = append(rows, []cell{count(g.Count, st), {text: localTime(&g.Since)}, {g.Reason, st}, {text: strings.Join(g.Names, ", ")}})
 	}
 	if len(rows) > 0 {
-		p.section("UNDELIVERED AT THE SOURCE", []string{"COUNT", "SINCE", "REASON", "EXAMPLES"}, rows)
+		p.section("UNDELIVERED", []string{"COUNT", "SINCE", "REASON", "EXAMPLES"}, rows)
 	}
 	if g := l.NotRemoved; g != nil {
 		p.section("DELIVERED, BUT STILL AT THE SOURCE", []string{"COUNT", "SINCE", "EXAMPLE"},

@@ -70,7 +70,7 @@ func TestHistoryRecordsWaitTimeAndReason(t *testing.T) {
 		waitIdle()
 		received := w.eventTexts("received")
 		if !slices.ContainsFunc(received, func(text string) bool {
-			return strings.Contains(text, "waiting at the source since") && strings.Contains(text, "another program has it open")
+			return strings.Contains(text, "waiting since") && strings.Contains(text, "another program has it open")
 		}) {
 			t.Errorf("received: %q", received)
 		}

@@ -30,13 +30,13 @@ func (j *journal) recordRetake(f *itemFate, shared bool) {
 	j.addEvent(Event{Kind: "taken-again", Text: why})
 }
 
-// waited describes how long and why an item waited at its source. It returns "" for a short wait.
+// waited describes how long and why an item waited to be picked up. It returns "" for a short wait.
 func (j *journal) waited() string {
 	since, why := j.to.Status.WaitingSince(j.key())
 	if since.IsZero() || time.Since(since) < minReportedWait {
 		return ""
 	}
-	text := "waiting at the source since " + since.UTC().Format(time.RFC3339)
+	text := "waiting since " + since.UTC().Format(time.RFC3339)
 	if why != "" {
 		text += ": " + why
 	}

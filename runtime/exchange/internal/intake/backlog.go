@@ -50,7 +50,7 @@ func olderFirst(a, b *backlogItem) bool {
 	return cmp.Or(a.since.Compare(b.since), cmp.Compare(a.key, b.key)) < 0
 }
 
-// add tracks an item that is listed and not delivered.
+// add tracks an item that is listed or stored, and not delivered.
 func (l *backlog) add(key string, item *adapterpb.Item) *backlogItem {
 	i := l.items[key]
 	if i == nil {
@@ -156,7 +156,7 @@ func (l *backlog) summary() (all []apitypes.Left) {
 	return all
 }
 
-// WaitingSince returns since when and why an item waits at its source, or the zero time.
+// WaitingSince returns since when and why an item waits, or the zero time.
 func (l *backlog) WaitingSince(key string) (since time.Time, why string) {
 	if i := l.items[key]; i != nil {
 		return i.since, i.why

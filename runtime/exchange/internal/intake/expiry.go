@@ -109,7 +109,8 @@ func (m *Machine) Tick(othersStalled bool) {
 				return false
 			}
 		}
-		return m.flights.has(key) || now.Sub(m.Backlog.items[key].failed) < PushedGrace
+		ours := m.flights.has(key) || m.cfg.Store.Has(key)
+		return ours || now.Sub(m.Backlog.items[key].failed) < PushedGrace
 	})
 }
 

@@ -229,6 +229,8 @@ func (m *Machine) noteMissing() {
 }
 
 func (s *listing) trimBacklog() {
-	s.backlog.dropMissing(func(key string) bool { return s.hasKey(key) || s.flights.has(key) })
+	s.backlog.dropMissing(func(key string) bool {
+		return s.hasKey(key) || s.flights.has(key) || s.cfg.Store.Has(key)
+	})
 	clear(s.backlog.earlier) // entries that only a previous owner saw are gone
 }

@@ -71,11 +71,10 @@ func (s *status) Note(name string, err error) {
 	}
 }
 
-// noteWaiting records that a source's item waits for a port. A broker's message that has not failed
+// noteWaiting records that an item waits for a port. A broker's message that has not failed
 // counts only while it is in flight, because another consumer may get it afterward.
 func (m *Machine) noteWaiting(c items.Candidate, port string) {
-	atSource := c.Kind == items.Listed || c.Kind == items.Pushed
-	if atSource && !isDecided(m.Fates.byKey[c.Key()]) {
+	if c.Kind != items.Awaited && !isDecided(m.Fates.byKey[c.Key()]) {
 		m.Backlog.setReason(m.Backlog.add(c.Key(), c.Item), "waiting for send port "+port)
 	}
 }

@@ -13,6 +13,7 @@ import (
 type storedItems struct {
 	cfg      *Config
 	source   *sourceState
+	backlog  *backlog
 	fates    *fateTable
 	holds    *holds
 	flights  *flights
@@ -92,6 +93,9 @@ func (s *storedItems) enqueue(stored kept.Item) {
 	c := items.FromStore(stored)
 	key := stored.Item.GetKey()
 	fate := s.fates.ofAnyNode(key)
+	if fate == nil || fate.GetState() == pb.Fate_INTENDED {
+		s.backlog.add(key, stored.Item)
+	}
 	taken := s.queued[key] || s.flights.has(key)
 	if s.holds.stopped || taken {
 		return

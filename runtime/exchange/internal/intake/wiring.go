@@ -59,8 +59,8 @@ func (m *Machine) connect(from Inherited) {
 	}
 	m.Store = &storedItems{
 		cfg: cfg, source: m.Source, fates: m.Fates, holds: m.Holds, flights: m.flights, parking: m.Parking,
-		enqueuer: m.Enqueuer,
-		queued:   map[string]bool{}, unsent: map[string]bool{},
+		backlog: m.Backlog, enqueuer: m.Enqueuer,
+		queued: map[string]bool{}, unsent: map[string]bool{},
 	}
 	m.Requests = &requests{
 		cfg: cfg, emit: emit, source: m.Source, lanes: m.lanes, fates: m.Fates, holds: m.Holds,
