@@ -3,6 +3,7 @@ package groups
 import (
 	"context"
 	"fmt"
+	"iter"
 	"slices"
 	"strings"
 	"time"
@@ -65,11 +66,7 @@ func (gs *Groups) shedGroups(ctx context.Context) {
 		}
 	}
 	slices.SortFunc(waiting, func(a, b *group) int { return strings.Compare(a.tenure.Group, b.tenure.Group) })
-	for _, g := range waiting[:(len(waiting)+3)/4] {
-		to := gs.cfg.Succession.Relief(g.tenure.Group)
-		if to == "" {
-			continue
-		}
+	for g, to := range groupsToShed(waiting, gs.cfg.Succession.Relief) {
 		within, cancel := context.WithTimeout(ctx, gs.cfg.Lease())
 		err := gs.cfg.Peers.Propose(within, &pb.Command{Kind: &pb.Command_Move{Move: &pb.Move{
 			Group: g.tenure.Group, To: to, Epoch: g.tenure.Epoch, Cause: placement.CauseBalance,
@@ -79,6 +76,32 @@ func (gs *Groups) shedGroups(ctx context.Context) {
 		if err != nil {
 			g.log.Debug("cannot hand over the group yet", "error", err)
 			return
+		}
+	}
+}
+
+// groupsToShed yields up to a quarter of the waiting groups, each with its next node. It skips groups
+// that cannot move, such as pinned ones. It is lazy, because each move affects the next choice of node.
+func groupsToShed(waiting []*group, relief func(group string) string) iter.Seq2[*group, string] {
+	return func(yield func(*group, string) bool) {
+		quota := (len(waiting) + 3) / 4
+		for _, g := range waiting {
+			if g.draining.Load() { // an earlier handover is still in progress
+				quota--
+			}
+		}
+		for _, g := range waiting {
+			if quota <= 0 {
+				return
+			}
+			to := relief(g.tenure.Group)
+			if to == "" {
+				continue
+			}
+			quota--
+			if !yield(g, to) {
+				return
+			}
 		}
 	}
 }
