@@ -53,7 +53,7 @@ canonically. The exit status is 1 if a test fails, and 2 if the application is i
 	return cmd
 }
 
-func (t *flowTests) run(c *cli, cmd *cobra.Command) (err error) {
+func (t *flowTests) run(c *cli, cmd *cobra.Command) error {
 	dirs, err := t.find()
 	if err != nil {
 		return &usageError{err}
@@ -63,7 +63,7 @@ func (t *flowTests) run(c *cli, cmd *cobra.Command) (err error) {
 		return err
 	}
 	runner := flowtest.NewRunner(cfg)
-	defer func() { err = errors.Join(err, runner.Close()) }()
+	defer runner.Close()
 	c.startProgress(cmd.Context(), "Running the tests", nil)
 	results := []flowtest.Result{}
 	counts := map[string]int{}

@@ -73,13 +73,13 @@ func captureFolders(flags []string) (all []flowtest.Folder) {
 	return all
 }
 
-func (i *captureImport) run(c *cli, cmd *cobra.Command) (err error) {
+func (i *captureImport) run(c *cli, cmd *cobra.Command) error {
 	cfg, err := i.tests.configure(c, cmd)
 	if err != nil {
 		return err
 	}
 	runner := flowtest.NewRunner(cfg)
-	defer func() { err = errors.Join(err, runner.Close()) }()
+	defer runner.Close()
 	c.startProgress(cmd.Context(), "Running the inputs", nil)
 	imported, err := runner.Import(cmd.Context(), i.name, i.capture)
 	if err != nil {

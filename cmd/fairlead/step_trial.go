@@ -102,11 +102,7 @@ func (t *stepTrial) run(c *cli, cmd *cobra.Command, path string) error {
 	if err != nil {
 		return &usageError{err}
 	}
-	defer func() {
-		if err := trial.Close(); err != nil {
-			c.warnf("warning: clean up after the test: %v", err)
-		}
-	}()
+	defer trial.Close()
 	r, err := newTrialReport(t, cfg, trial.Warnings)
 	if err != nil {
 		return err

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"maps"
 	"path/filepath"
@@ -70,11 +69,10 @@ func NewRunner(cfg steptrial.Config) *Runner {
 }
 
 // Close stops the plugins.
-func (r *Runner) Close() (err error) {
+func (r *Runner) Close() {
 	for _, t := range r.trials {
-		err = errors.Join(err, t.Close())
+		t.Close()
 	}
-	return err
 }
 
 // Run runs the test in a directory. With update, it replaces the expected files if the test fails.

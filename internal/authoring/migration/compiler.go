@@ -37,7 +37,7 @@ func Convert(ctx context.Context, export *bindings.Export, o bindings.Options, a
 		return nil, err
 	}
 	prober := steptrial.NewProber(steptrial.Config{Binaries: binaries, Resolver: config.Resolver{CommandDir: commandDir}})
-	defer func() { err = errors.Join(err, prober.Close()) }()
+	defer prober.Close()
 	c := compiler{prober, commandDir, map[string]error{}}
 	result, err := export.ValidatedDeployment(o, bindings.Checks{
 		Adapters: withoutCompilation(withOwnTimeouts(ctx, adapters)),

@@ -10,18 +10,18 @@ import (
 
 // Prober checks whether steps can be opened. It keeps their plugins running between checks.
 type Prober struct {
-	resolver config.Resolver
-	runner   *pipeline.Runner
+	cfg    Config
+	runner *pipeline.Runner
 }
 
 // NewProber needs no deployment in cfg. Call Close when done.
 func NewProber(cfg Config) *Prober {
-	return &Prober{cfg.Resolver, (&Trial{cfg: cfg}).newRunner()}
+	return &Prober{cfg, (&Trial{cfg: cfg}).newRunner()}
 }
 
 // Probe opens a step and closes it again.
 func (p *Prober) Probe(ctx context.Context, s config.Step, files map[string][]byte) error {
-	built, err := stepconfig.Build([]config.Step{s}, stepconfig.Env{Files: files, Resolver: p.resolver})
+	built, err := stepconfig.Build([]config.Step{s}, stepconfig.Env{Files: files, Resolver: p.cfg.Resolver})
 	if err != nil {
 		return err
 	}
@@ -32,4 +32,4 @@ func (p *Prober) Probe(ctx context.Context, s config.Step, files map[string][]by
 }
 
 // Close stops the plugins.
-func (p *Prober) Close() error { return p.runner.Close() }
+func (p *Prober) Close() { warnAboutCleanup(p.cfg.Log, p.runner.Close()) }

@@ -89,15 +89,24 @@ func Open(ctx context.Context, cfg Config) (*Trial, error) {
 	t.runner = t.newRunner()
 	t.chain = t.runner.Chain(name, built)
 	if t.Warnings, err = t.chain.Warnings(ctx); err != nil {
-		return nil, errors.Join(err, t.Close())
+		t.Close()
+		return nil, err
 	}
 	return t, nil
 }
 
 // Close stops the plugins and removes all temporary content.
-func (t *Trial) Close() error {
+func (t *Trial) Close() {
 	t.chain.Close()
-	return errors.Join(t.runner.Close(), os.RemoveAll(t.dir))
+	warnAboutCleanup(t.cfg.Log, errors.Join(t.runner.Close(), os.RemoveAll(t.dir)))
+}
+
+// warnAboutCleanup logs an error that does not affect the results. On a busy machine, for example, a
+// killed plugin can take too long to exit.
+func warnAboutCleanup(log *slog.Logger, err error) {
+	if err != nil && log != nil {
+		log.Warn("cannot clean up after running the steps", "error", err)
+	}
 }
 
 func (t *Trial) newRunner() *pipeline.Runner {
