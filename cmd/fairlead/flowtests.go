@@ -117,14 +117,10 @@ func (t *flowTests) configure(c *cli, cmd *cobra.Command) (cfg steptrial.Config,
 	}
 	v := &validator{c: c, cmd: cmd, dirs: t.app.adapters}
 	defer v.close()
-	facts, err := v.adapterFacts()
-	if err != nil {
+	if cfg.Deployment, err = v.parseWithUsedAdapters(source); err != nil {
 		return cfg, err
 	}
-	facts.Files, cfg.Binaries = source.files(), slices.Collect(maps.Values(v.binaries))
-	if cfg.Deployment, err = config.ParseDeployment(source.name, source.source, facts); err != nil {
-		return cfg, source.mapPositions(err)
-	}
+	cfg.Binaries = slices.Collect(maps.Values(v.binaries))
 	warnings := cfg.Deployment.Warnings
 	if source.merged != nil {
 		warnings = source.merged.Place(warnings)

@@ -249,17 +249,27 @@ func (v *validator) read(path string) (name string, data []byte, err error) {
 // adapterFacts returns the descriptions of the adapters. They are empty if there is no adapter
 // directory.
 func (v *validator) adapterFacts() (config.Facts, error) {
-	if v.facts != nil || len(v.dirs) == 0 {
-		if v.facts == nil {
-			v.facts = &config.Facts{}
-		}
+	if v.facts != nil {
 		return *v.facts, nil
 	}
-	found, err := v.c.scan(v.cmd, v.dirs)
-	if err != nil {
+	return v.addAdapters(func(handler.Binary) bool { return true })
+}
+
+// addAdapters starts the wanted adapters to get their descriptions, and returns all descriptions so far.
+func (v *validator) addAdapters(wanted func(handler.Binary) bool) (config.Facts, error) {
+	if len(v.dirs) == 0 {
+		return config.Facts{}, nil
+	}
+	ctx, cancel := v.c.withTimeout(v.cmd, changeTimeout)
+	defer cancel()
+	found := handler.ScanFunc(ctx, v.dirs, v.c.warningLog(), wanted)
+	if err := ctx.Err(); err != nil {
 		return config.Facts{}, fmt.Errorf("scan the adapters in %s: %w", strings.Join(v.dirs, ", "), err)
 	}
-	v.facts, v.binaries = &config.Facts{Adapters: map[string]config.AdapterFacts{}}, map[string]handler.Binary{}
+	if v.facts == nil {
+		v.facts = &config.Facts{Adapters: map[string]config.AdapterFacts{}}
+		v.binaries = map[string]handler.Binary{}
+	}
 	for _, b := range found {
 		if b.Err != nil {
 			v.c.warnf("warning: %v", b.Err)

@@ -35,11 +35,24 @@ func TestEveryRecipeHasAPassingTest(t *testing.T) {
 			}
 			p.run("init --recipe "+r.Name, 0, "app.yaml")
 			// A busy machine may postpone compilation until the test runs the step.
-			if out := p.withOwnAdapters().run("test", 0, "0 failed"); strings.Count(out, "warning") > strings.Count(out, "validation ran out of time") {
+			if out := p.run("test", 0, "0 failed"); strings.Count(out, "warning") > strings.Count(out, "validation ran out of time") {
 				t.Error(out)
 			}
 		})
 	}
+}
+
+func TestUnusedAdaptersStartOnlyToExplainErrors(t *testing.T) {
+	p := newProject(t)
+	p.run("init --recipe folder-to-folder", 0, "app.yaml")
+	dir := t.TempDir()
+	// Any attempt to start this file causes a warning with its name.
+	p.must(os.WriteFile(filepath.Join(dir, "fairlead-adapter-unused"), nil, 0o600))
+	if out := p.run("test --adapters "+dir, 0, "0 failed"); strings.Contains(out, "fairlead-adapter-unused") {
+		t.Error(out)
+	}
+	p.edit("app.yaml", "adapter: file", "adapter: fiel")
+	p.run("test --adapters "+dir, 2, "fairlead-adapter-unused")
 }
 
 func TestMisuseIsRefused(t *testing.T) {

@@ -29,7 +29,7 @@ func newProject(t *testing.T) project {
 	return project{t, t.TempDir(), testcluster.Current(t).Binary}
 }
 
-// withOwnAdapters uninstalls the adapters that app.yaml does not use, because each command starts them all.
+// withOwnAdapters uninstalls the adapters that app.yaml does not use, because dev starts them all.
 func (p project) withOwnAdapters() project {
 	names := []string{"steps", "fairlead-batch"} // used without being named
 	for _, match := range regexp.MustCompile(`adapter: ([\w-]+)`).FindAllStringSubmatch(p.read("app.yaml"), -1) {

@@ -50,8 +50,13 @@ var probed = struct {
 // A silent binary gets three attempts, the last with a longer timeout.
 // Scan returns early if ctx is done.
 func Scan(ctx context.Context, dirs []string, log *slog.Logger) []Binary {
+	return ScanFunc(ctx, dirs, log, func(Binary) bool { return true })
+}
+
+// ScanFunc is like [Scan], but runs and returns only the wanted binaries. wanted gets each Name and Path.
+func ScanFunc(ctx context.Context, dirs []string, log *slog.Logger, wanted func(Binary) bool) []Binary {
 	log = orDiscard(log)
-	found := list(dirs, log)
+	found := slices.DeleteFunc(list(dirs, log), func(b Binary) bool { return !wanted(b) })
 	var g errgroup.Group
 	g.SetLimit(maxConcurrentProbes)
 	for i := range found {

@@ -33,6 +33,13 @@ func AdapterOverrides(name, path string) bool {
 	if file, err := os.Stat(path); err != nil || !file.Mode().IsRegular() {
 		return false
 	}
+	return !isBuiltIn(name, path)
+}
+
+// MayHaveSteps reports whether a plugin could provide steps, without running it.
+func MayHaveSteps(name, path string) bool { return name == StepsPlugin || !isBuiltIn(name, path) }
+
+func isBuiltIn(name, path string) bool {
 	info, err := buildinfo.ReadFile(path)
-	return err != nil || info.Path != "github.com/fairlead-io/fairlead/plugins/"+name
+	return err == nil && info.Path == "github.com/fairlead-io/fairlead/plugins/"+name
 }
