@@ -10,7 +10,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
-// eventRow is an event with links to what it is about.
+// eventRow is an event with links to its object and message.
 type eventRow struct {
 	api.Event
 
@@ -18,11 +18,11 @@ type eventRow struct {
 	Object, Page string
 	// Message is the ID of the message that the event is about, if any.
 	Message string
-	// HasNodeTime is true for a stored alert with a time of day, whose zone was not recorded.
+	// HasNodeTime is true if an alert's text contains a time in the node's time zone, which is not recorded.
 	HasNodeTime bool
 }
 
-// Events have no field for an endpoint or a message, but the cluster starts their text with it.
+// Events have no endpoint or message field, so these patterns extract the names from the event's text.
 var (
 	labeledObject = regexp.MustCompile(`^(?:Message \S+ of )?(location|port|host|node) ([^ ,:]+)`)
 	bareObject    = regexp.MustCompile(`^[^ ,:]+`)
@@ -34,7 +34,7 @@ var timeOfDay = regexp.MustCompile(` \d\d:\d\d\b`)
 // objectOf returns the most specific object that an event names.
 func objectOf(e api.Event) (kind, name string) {
 	topic, _, _ := strings.Cut(e.Kind, "-")
-	// The text of a group's event is its cause, which may be another object.
+	// A group event's text describes the cause, so it may name a different object.
 	if found := labeledObject.FindStringSubmatch(e.Text); found != nil && topic != "group" {
 		return found[1], found[2]
 	}
@@ -63,7 +63,7 @@ func (r *request) eventRow(e api.Event) eventRow {
 	return row
 }
 
-// existingPage returns an object's page, or "" if it has none. A group has that of its first host.
+// existingPage returns an object's page, or "" if it has none. A group links to its first host.
 func (r *request) existingPage(kind, name string) string {
 	exists := false
 	switch kind {

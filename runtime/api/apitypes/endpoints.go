@@ -61,8 +61,9 @@ type LocationStatus struct {
 	// KeptOn counts, by node, the undelivered messages whose only copy is on that node because
 	// the source cannot redeliver them.
 	KeptOn map[string]int `json:"kept_on,omitempty"`
-	// Undelivered is the number of items at the source that are neither delivered nor suspended,
-	// not counting items that the location's filters exclude. UndeliveredSince is when the
+	// Undelivered is the number of items, at the source or stored by Fairlead, that are neither delivered
+	// nor suspended. It omits items that the location's filters exclude. A location that is not receiving
+	// counts only the messages that it has picked up. UndeliveredSince is when the
 	// oldest appeared, as far as the current owner knows.
 	Undelivered      int        `json:"undelivered"`
 	UndeliveredSince *time.Time `json:"undelivered_since,omitempty"`
@@ -77,7 +78,8 @@ type LocationStatus struct {
 	ListingSince *time.Time `json:"listing_since,omitempty"`
 	// Pushed is true if the source pushes its messages, so it cannot be polled or read again.
 	Pushed bool `json:"pushed,omitempty"`
-	// Note is set if LastError is no failure, but the adapter's notice about a working location.
+	// Note is the adapter's notice about a location that has no error. LastError repeats it, unless the
+	// location is stopped.
 	Note string `json:"note,omitempty"`
 	// Warning is the adapter's warning about the location, which raises an alert.
 	Warning string `json:"warning,omitempty"`
@@ -85,7 +87,7 @@ type LocationStatus struct {
 	Steps *StepsStatus `json:"steps,omitempty"`
 }
 
-// Left is a group of items that remain at the source for the same reason.
+// Left is a group of items that are undelivered for the same reason.
 type Left struct {
 	Reason string `json:"reason"`
 	Count  int    `json:"count"`
@@ -148,9 +150,9 @@ type PortStatus struct {
 	ReplacedFiles      *RecentNotices `json:"replaced_files,omitempty"`
 	// LostResponses summarizes the messages whose response is lost; nil if there are none.
 	LostResponses *RecentNotices `json:"lost_responses,omitempty"`
-	// InferredDeliveries summarizes the messages whose arrival only a marker shows; nil if there are none.
+	// InferredDeliveries summarizes the messages whose delivery was inferred from a marker; nil if there are none.
 	InferredDeliveries *RecentNotices `json:"inferred_deliveries,omitempty"`
-	// Note is set if LastError is no failure, but the adapter's notice about a working port.
+	// Note is the adapter's notice about a port that has no error. LastError repeats it.
 	Note string `json:"note,omitempty"`
 	// Warning is the adapter's warning about the port, which raises an alert.
 	Warning string `json:"warning,omitempty"`

@@ -21,7 +21,7 @@ import (
 
 var _ api.ResendPreviewer = (*Finder)(nil)
 
-// candidate is a previewed message with its position in the order of delivery.
+// candidate is a previewed message with its delivery time, by which the preview is sorted.
 type candidate struct {
 	apitypes.ResendCandidate
 
@@ -60,8 +60,8 @@ func (f *Finder) PreviewResend(ctx context.Context, r apitypes.ResendPreviewRequ
 
 // selection collects the matching messages that came from a source.
 type selection struct {
-	// byItem has the message to preview for each item's ID. If only parts of an item match, it is one
-	// of them, so that the preview reports it as skipped.
+	// byItem maps each item's ID to the message to preview. If only an item's parts match, it maps to
+	// the first of those parts, which the preview reports as skipped.
 	byItem map[string]string
 	// derived counts the copies, responses and parts.
 	derived int
@@ -145,8 +145,8 @@ func (f *Finder) obstacle(ctx context.Context, m *api.Message, r apitypes.Resend
 	return ""
 }
 
-// firstDelivery returns when a port first had the message, or else when it reached its state. The time
-// of receipt would not do, because an ordered location reads several items at once.
+// firstDelivery returns the time of a message's first delivery, or else of its last state change.
+// Receive times can be out of order, because an ordered location reads several items concurrently.
 func firstDelivery(m *api.Message) time.Time {
 	for _, step := range m.History {
 		if step.Kind == tracking.Sent {
