@@ -7,6 +7,8 @@ type Grants struct {
 	Granted []string `json:"granted"`
 	// Missing lists the resources that the running application uses without a grant.
 	Missing []string `json:"missing,omitempty"`
+	// Warnings explain which set-secret grants have no effect. Only callers with a cluster-wide role get them.
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 // GrantsEdit changes the grants of an application, which need not be deployed yet.

@@ -6371,7 +6371,9 @@ type SetSecret struct {
 	// Encrypted with the cluster's key. If it is empty, the secret is removed.
 	Sealed []byte `protobuf:"bytes,2,opt,name=sealed,proto3" json:"sealed,omitempty"`
 	// The public key. Rejected unless it is the cluster's current key.
-	Recipient     string `protobuf:"bytes,3,opt,name=recipient,proto3" json:"recipient,omitempty"`
+	Recipient string `protobuf:"bytes,3,opt,name=recipient,proto3" json:"recipient,omitempty"`
+	// The application whose set-secret grant allows the change, or empty for an admin. Since version 7.
+	Application   string `protobuf:"bytes,4,opt,name=application,proto3" json:"application,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6423,6 +6425,13 @@ func (x *SetSecret) GetSealed() []byte {
 func (x *SetSecret) GetRecipient() string {
 	if x != nil {
 		return x.Recipient
+	}
+	return ""
+}
+
+func (x *SetSecret) GetApplication() string {
+	if x != nil {
+		return x.Application
 	}
 	return ""
 }
@@ -11127,11 +11136,12 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\bsettings\x18\x03 \x03(\v2..fairlead.ledger.v1.BackupSource.SettingsEntryR\bsettings\x1a;\n" +
 	"\rSettingsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"U\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"w\n" +
 	"\tSetSecret\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06sealed\x18\x02 \x01(\fR\x06sealed\x12\x1c\n" +
-	"\trecipient\x18\x03 \x01(\tR\trecipient\"\xcb\x02\n" +
+	"\trecipient\x18\x03 \x01(\tR\trecipient\x12 \n" +
+	"\vapplication\x18\x04 \x01(\tR\vapplication\"\xcb\x02\n" +
 	"\x06SetKey\x12\x1c\n" +
 	"\trecipient\x18\x01 \x01(\tR\trecipient\x12>\n" +
 	"\x06shares\x18\x02 \x03(\v2&.fairlead.ledger.v1.SetKey.SharesEntryR\x06shares\x12>\n" +
