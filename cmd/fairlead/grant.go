@@ -17,6 +17,8 @@ func newGrantCommand(c *cli) *cobra.Command {
 env, file, directory, command, queue, server, listen, address, node or feature. A deployment that
 lacks a grant is refused, and the error names the grant.
 
+The grant set-secret:NAME lets users who can deploy the application set that secret.
+
 Admins can deploy the default application, and applications that have no grants, without this check.`,
 		Example: "  fairlead grant add billing directory:/srv/billing",
 	}
@@ -65,5 +67,8 @@ func renderGrants(p *page, g *apitypes.Grants) {
 	}
 	for _, resource := range g.Missing {
 		p.linef(warn, "In use without a grant: %s", resource)
+	}
+	for _, warning := range g.Warnings {
+		p.linef(warn, "%s", warning)
 	}
 }

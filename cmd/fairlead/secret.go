@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -34,7 +35,9 @@ func secretSet(c *cli) *cobra.Command {
 		Use:   "set NAME [FILE]",
 		Short: "Create or update a secret",
 		Long: `Set a secret from FILE or from standard input. On a terminal, the value is not echoed. One trailing
-newline is removed. Endpoints that use the secret are reopened with the new value.`,
+newline is removed. Endpoints that use the secret are reopened with the new value.
+
+You must be an admin, or have the right to deploy an application with the grant set-secret:NAME.`,
 		Example: "  fairlead secret set bank-sftp\n  fairlead secret set bank-key /root/id_ed25519\n  pass show bank | fairlead secret set bank-sftp",
 		Args:    cobra.RangeArgs(1, 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -93,15 +96,26 @@ func secretList(c *cli) *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return callNode(c, cmd, readTimeout,
 				func(ctx context.Context, n *api.Client) ([]api.Secret, error) { return n.Secrets(ctx) },
-				func(p *page, all []api.Secret) {
-					var rows [][]cell
-					for _, s := range all {
-						rows = append(rows, []cell{{text: s.Name}, {text: s.Changed.Local().Format(time.DateTime)}, {text: strings.Join(s.UsedBy, ", ")}})
-					}
-					p.section("SECRETS", []string{"NAME", "CHANGED", "USED BY"}, rows)
-				})
+				renderSecrets)
 		},
 	}
+}
+
+func renderSecrets(p *page, all []api.Secret) {
+	columns := []string{"NAME", "CHANGED", "USED BY"}
+	if slices.ContainsFunc(all, func(s api.Secret) bool { return s.Settable }) {
+		columns = append(columns, "SETTABLE")
+	}
+	var rows [][]cell
+	for _, s := range all {
+		changed := s.Changed.Local().Format(time.DateTime)
+		if s.Unset {
+			changed = "not set"
+		}
+		row := []cell{{text: s.Name}, {text: changed}, {text: strings.Join(s.UsedBy, ", ")}, {text: yesNo(s.Settable)}}
+		rows = append(rows, row[:len(columns)])
+	}
+	p.section("SECRETS", columns, rows)
 }
 
 func secretDelete(c *cli) *cobra.Command {

@@ -113,7 +113,7 @@ func checkNoOverwrite(ctx context.Context, n *api.Client, names []string, replac
 	}
 	var known []string
 	for _, s := range there {
-		if slices.Contains(names, s.Name) {
+		if !s.Unset && slices.Contains(names, s.Name) {
 			known = append(known, s.Name)
 		}
 	}

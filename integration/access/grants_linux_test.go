@@ -63,4 +63,5 @@ func TestEveryAdapterNeedsGrants(t *testing.T) {
 	if out := cli.Run("grant", "list", "billing"); strings.Contains(out, "secret:") || !strings.Contains(out, "server:"+p.ftp) {
 		t.Errorf("grant list printed %s", out)
 	}
+	t.Run("teams set only granted secrets", func(t *testing.T) { teamsSetOnlyGrantedSecrets(t, c.Nodes[0], c.CLI(t, c.Nodes[0])) })
 }

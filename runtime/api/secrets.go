@@ -34,8 +34,9 @@ var listSecrets = newRoute(routes.Route{
 }))
 
 var setSecret = newRoute(routes.Route{
-	Pattern: "POST /v1/secrets/{name}", ID: "setSecret", Role: RoleAdmin, Access: routes.Cluster,
+	Pattern: "POST /v1/secrets/{name}", ID: "setSecret", Role: RoleAdmin, Access: routes.Filtered,
 	Summary: "Create or update a secret.",
+	Details: "Without the admin role, the caller needs the right to deploy an application that has the grant `set-secret:NAME`.",
 	Body:    SecretValue{},
 }, change(withBody(maxSecretBody, func(r *http.Request, store SecretStore, v SecretValue) (any, error) {
 	name := r.PathValue("name")

@@ -14,6 +14,12 @@ import (
 // and with events for reading content.
 const VersionOfRights = 6
 
+// VersionOfTeamSecrets is the first version with grants of the kind GrantSetSecret.
+const VersionOfTeamSecrets = 7
+
+// GrantSetSecret is the kind of grant that lets an application set the secret that it names.
+const GrantSetSecret = "set-secret"
+
 const (
 	maxGrants              = 1000 // per application
 	maxGrantedApplications = 10_000
@@ -58,4 +64,10 @@ func EditedGrants(grants, add, remove []string) []string {
 	all := slices.DeleteFunc(slices.Concat(grants, add), func(g string) bool { return slices.Contains(remove, g) })
 	slices.Sort(all)
 	return slices.Compact(all)
+}
+
+// maySetSecret checks the grant again, because the proposer may not have applied its revocation yet.
+func (m *Machine) maySetSecret(o *pb.SetSecret) bool {
+	granted := m.s.Grants[o.GetApplication()].GetEntries()
+	return o.GetApplication() == "" || slices.Contains(granted, GrantSetSecret+":"+o.GetName())
 }

@@ -33,6 +33,8 @@ func (m *Machine) setSecret(o *pb.SetSecret) error {
 		return fmt.Errorf("secret %s: the cluster's key has changed: %w", o.GetName(), ErrStale)
 	case !secrets.ValidName(o.GetName()) && !secrets.Own(o.GetName()):
 		return fmt.Errorf("%w: invalid secret name %q", ErrIllegal, o.GetName())
+	case !m.maySetSecret(o):
+		return fmt.Errorf("%w: application %s has no grant to set secret %s", ErrIllegal, o.GetApplication(), o.GetName())
 	case len(o.GetSealed()) > maxSealedSecret:
 		return fmt.Errorf("%w: secret %s is too large (%d bytes)", ErrIllegal, o.GetName(), len(o.GetSealed()))
 	}
@@ -53,7 +55,7 @@ func (m *Machine) setSecret(o *pb.SetSecret) error {
 	}
 	v.Secrets[o.GetName()] = &pb.Secret{Sealed: o.GetSealed(), Changed: m.index, AtMs: m.at}
 	v.Changed = m.index
-	m.event(&pb.Event{Kind: "secret-set", Text: o.GetName() + ", by an operator"})
+	m.event(&pb.Event{Kind: "secret-set", Application: o.GetApplication(), Text: o.GetName() + ", by an operator"})
 	return nil
 }
 

@@ -139,3 +139,13 @@ func TestTokenCreateAndRevoke(t *testing.T) {
 		t.Errorf("the event is %v", e)
 	}
 }
+
+func TestARevokedGrantSetsNoSecret(t *testing.T) {
+	m := running(t)
+	set := setSecret("one", "bank", "x")
+	set.GetSetSecret().Application = "billing"
+	m.s.Grants = map[string]*pb.ApplicationGrants{"billing": {Entries: []string{"set-secret:bank"}}}
+	play(t, m, setKey("one", 0), set)
+	m.s.Grants["billing"].Entries = []string{"secret:bank"}
+	refuse(t, m, ErrIllegal, set)
+}

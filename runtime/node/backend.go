@@ -84,7 +84,7 @@ func (n *Node) openBackend(context.Context) error {
 	b := &n.backend
 	b.node, b.Distributor, b.Vault, b.Credentials, b.Cluster, b.Settings = n, n.distributor, n.vault, n.credentials, n.cluster, n.settings
 	b.TrafficReader = n.traffic
-	b.Store = &grants.Store{Deployed: n.deployed, Peers: n.peers, Adapters: n.adapters}
+	b.Store = &grants.Store{Deployed: n.deployed, Peers: n.peers, Adapters: n.adapters, SettingUsers: n.vault.SettingUsers}
 	b.Deployer = deployments.New(deployments.Config{
 		Node: n.name, Ledger: n.ledger, Deployed: n.deployed, Peers: n.peers, Adapters: n.adapters, Members: n.membership.Members,
 		NoLeader: n.cluster.NoLeader, Secrets: n.vault, Commands: n.cfg.File.Secrets, CheckQueues: n.queues.Check, QueueWarnings: n.queues.Warnings,

@@ -42,12 +42,14 @@ func TestGrantsLimitDeploymentsAndSurviveARestore(t *testing.T) {
 	c.expect(admin, deploy, file("default", bank, ""), ok, "")
 	c.expect(admin, "GET /v1/applications/default/grants", "", ok, `"missing":["secret:bank"]`)
 
+	c.expect(admin, edit, `{"add": ["set-secret:own"]}`, ok, "")
 	snapshot, err := c.node.ledger.Snapshot(t.Context())
 	c.must(snapshot, err)
 	restored := startWithHTTP(t, "tray", func(n *Node) {
 		f := n.cfg.File
 		c.must(ledger.Restore(ledger.Restored{Node: f.Node.Name, DataDir: f.Node.DataDir, Address: f.Listen.Cluster, Snapshot: snapshot, At: time.Now()}))
 	}, longLease)
+	restored.expect(ci, "GET /v1/secrets", "", ok, `"settable":true`)
 	restored.expect(ci, deploy, file("billing", "${env:BANK}", `, "dry_run": true`), ok, "")
 	restored.expect(ci, deploy, file("billing", "${env:OTHER}", ""), invalid, "env:OTHER")
 	restored.expect(ci, deploy, file("hr", "literal", ""), http.StatusForbidden, "")

@@ -85,7 +85,7 @@ func startTeams(t *testing.T) *teams {
 	c.others = []*team{{application: "billing" + foreign, mark: foreign + "1"}, {application: appname.Default, mark: foreign + "2"}}
 	for _, a := range append([]*team{c.own}, c.others...) {
 		c.must(nil, c.admin.SetSecret(ctx, a.mark+"-secret", "canary"))
-		c.must(c.admin.EditGrants(ctx, a.application, apitypes.GrantsEdit{Add: []string{"feature:source", "secret:" + a.mark + "-secret"}}))
+		c.must(c.admin.EditGrants(ctx, a.application, apitypes.GrantsEdit{Add: []string{"feature:source", "secret:" + a.mark + "-secret", "set-secret:" + a.mark + "-secret"}}))
 		for _, every := range []string{"2s", "1s"} {
 			reply, err := c.admin.Deploy(ctx, api.DeployRequest{Name: a.mark + ".yaml", Source: a.source(every)})
 			c.must(reply, err)
@@ -165,6 +165,7 @@ func (c *teams) request(pattern string, a *team) (request, body string, aimed bo
 		"POST /v1/drafts/test":      fmt.Sprintf(`{"source": %q, "port": "%s-out"}`, a.source("3s"), a.mark),
 		"POST /v1/alerts/mute":      fmt.Sprintf(`{"kind": "port", "name": %q}`, a.name("out")),
 		"POST /v1/alerts/unmute":    fmt.Sprintf(`{"kind": "port", "name": %q}`, a.name("out")),
+		"POST /v1/secrets/{name}":   `{"value": "canary"}`,
 		"POST /v1/routes/test":      fmt.Sprintf(`{"location": %q}`, a.name("in")),
 		"POST /v1/messages/resume":  fmt.Sprintf(`{"filter": {"application": %q}}`, a.application),
 		"POST /v1/messages/discard": fmt.Sprintf(`{"filter": {"application": %q}}`, a.application),

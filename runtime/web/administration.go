@@ -4,14 +4,28 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
+type secretsView struct {
+	list[api.Secret]
+
+	// Settable has the names that a user who is not an admin may set.
+	Settable []string
+}
+
 func secretsPage(r *request) (string, any, error) {
 	all, err := required(r, api.SecretStore.Secrets)
-	return "Secrets", listOf(r, all, func(s *api.Secret) (out row[api.Secret]) {
+	var v secretsView
+	for _, s := range all {
+		if s.Settable {
+			v.Settable = append(v.Settable, s.Name)
+		}
+	}
+	v.list = listOf(r, all, func(s *api.Secret) (out row[api.Secret]) {
 		if out.Of = s; r.may.Admin && len(s.UsedBy) == 0 {
 			out.Actions = []action{command("Delete", "removeSecret", s.Name).dangerous().asking("Delete secret %s? Its value cannot be recovered.", s.Name)}
 		}
 		return out
-	}, func(s *api.Secret) []string { return append([]string{s.Name}, s.UsedBy...) }), err
+	}, func(s *api.Secret) []string { return append([]string{s.Name}, s.UsedBy...) })
+	return "Secrets", v, err
 }
 
 func tokensPage(r *request) (string, any, error) {

@@ -35,9 +35,9 @@ func (v *Vault) Secrets(context.Context) ([]api.Secret, error) {
 	return list, nil
 }
 
-// settingUsers returns the settings that refer to each secret: cluster settings, and sign_in in
+// SettingUsers returns the settings that refer to each secret: cluster settings, and sign_in in
 // this node's file.
-func (v *Vault) settingUsers(s *pb.State) map[string][]string {
+func (v *Vault) SettingUsers(s *pb.State) map[string][]string {
 	users := config.ClusterValues(s.GetSettings().GetValues()).Secrets()
 	for _, secret := range config.SecretsIn(v.cfg.File.SignIn.ClientSecret.Reveal()) {
 		users[secret] = append(users[secret], "sign_in")
@@ -47,7 +47,7 @@ func (v *Vault) settingUsers(s *pb.State) map[string][]string {
 
 // secretUsers returns the settings and endpoints that refer to each secret.
 func (v *Vault) secretUsers(s *pb.State) map[string][]string {
-	users := v.settingUsers(s)
+	users := v.SettingUsers(s)
 	d := v.cfg.Deployed.Of(s)
 	if d == nil {
 		return users
@@ -99,6 +99,11 @@ const keyRaces = 10
 
 // SetSecret implements api.SecretStore.
 func (v *Vault) SetSecret(ctx context.Context, name, value string) error {
+	return v.SetSecretFor(ctx, "", name, value)
+}
+
+// SetSecretFor sets a secret under an application's grant, or as an admin if application is empty.
+func (v *Vault) SetSecretFor(ctx context.Context, application, name, value string) error {
 	if err := v.awaitSupport(ctx); err != nil {
 		return err
 	}
@@ -111,7 +116,7 @@ func (v *Vault) SetSecret(ctx context.Context, name, value string) error {
 		if err != nil {
 			return api.BadRequest("secret %s: %v", name, err)
 		}
-		err = v.proposeSecret(ctx, &pb.SetSecret{Name: name, Sealed: sealed, Recipient: recipient})
+		err = v.proposeSecret(ctx, &pb.SetSecret{Name: name, Sealed: sealed, Recipient: recipient, Application: application})
 		if !errors.Is(err, ledger.ErrStale) {
 			return secretError(name, err)
 		}

@@ -47,7 +47,7 @@ func (v *Vault) isWitness() bool { return v.cfg.File.Node.Role == "witness" }
 
 // witnessNeeds reports whether a secret is internal to the cluster or is used by a setting.
 func (v *Vault) witnessNeeds(s *pb.State, name string) bool {
-	return secrets.Own(name) || len(v.settingUsers(s)[name]) > 0
+	return secrets.Own(name) || len(v.SettingUsers(s)[name]) > 0
 }
 
 // borrow returns a secret from memory, or else from the first member that responds.
@@ -105,7 +105,7 @@ func (v *Vault) borrowAhead(ctx context.Context) {
 	for {
 		var names []string
 		v.cfg.Ledger.View(func(s *pb.State) {
-			used := v.settingUsers(s)
+			used := v.SettingUsers(s)
 			for name := range s.GetVault().GetSecrets() {
 				if v.shareIn(s) == nil && (secrets.Own(name) || len(used[name]) > 0) {
 					names = append(names, name)

@@ -31,7 +31,7 @@ type Source interface {
 	api.ReleasePreviewer
 	api.Resender
 	api.ResendPreviewer
-	api.SecretStore
+	secretSource
 	api.TrafficReader
 	BatchesIn(ctx context.Context, applications api.ApplicationSet, port string) (*apitypes.BatchList, error)
 	GrantedTo(applications ...string) grants.Set

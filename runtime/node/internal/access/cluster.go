@@ -27,14 +27,6 @@ func (f *Filter) DeleteQueue(ctx context.Context, name string, r api.QueueDelete
 	return f.source.DeleteQueue(ctx, name, r)
 }
 
-// SetSecret implements api.SecretStore.
-func (f *Filter) SetSecret(ctx context.Context, name, value string) error {
-	if !visible(ctx).All {
-		return errClusterOnly
-	}
-	return f.source.SetSecret(ctx, name, value)
-}
-
 // RemoveSecret implements api.SecretStore.
 func (f *Filter) RemoveSecret(ctx context.Context, name string) error {
 	if !visible(ctx).All {

@@ -7,7 +7,6 @@ import (
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
-	"github.com/fairlead-io/fairlead/runtime/node/internal/grants"
 )
 
 // Applications implements api.ApplicationStore.
@@ -94,19 +93,4 @@ func (f *Filter) TestRoute(ctx context.Context, r api.RouteRequest) (_ *api.Rout
 		return nil, err
 	}
 	return f.source.TestRoute(ctx, r)
-}
-
-// Secrets implements api.SecretStore.
-func (f *Filter) Secrets(ctx context.Context) ([]api.Secret, error) {
-	all, err := f.source.Secrets(ctx)
-	own := visible(ctx)
-	if own.All {
-		return all, err
-	}
-	granted := f.source.GrantedTo(own.Names...)
-	all = only(all, func(s api.Secret) bool { return granted.Allows(grants.Secret, s.Name) })
-	for i := range all {
-		all[i].UsedBy = only(all[i].UsedBy, own.Owns)
-	}
-	return all, err
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/lib/confine"
 	"github.com/fairlead-io/fairlead/internal/lib/localpath"
+	"github.com/fairlead-io/fairlead/runtime/secrets"
 )
 
 // The kinds of resources.
@@ -29,7 +30,7 @@ const (
 	Feature   = "feature"
 )
 
-var kinds = []string{Secret, Env, File, Directory, Command, Queue, Server, Listen, Address, Node, Feature}
+var kinds = []string{Secret, SetSecret, Env, File, Directory, Command, Queue, Server, Listen, Address, Node, Feature}
 
 // Features are settings that can reach resources which the deployment does not name.
 const (
@@ -54,6 +55,8 @@ func validate(grant string) error {
 		problem = "use KIND:VALUE, where KIND is one of " + strings.Join(kinds, ", ")
 	case len(grant) > maxGrant || strings.ContainsFunc(grant, unicode.IsControl):
 		problem = fmt.Sprintf("use at most %d bytes and no control characters", maxGrant)
+	case kind == SetSecret && !secrets.ValidName(value):
+		problem = "name each secret in a grant of its own, without *; the secret need not exist yet"
 	case value == "*" || isOpaque(value):
 	case kind == Feature && !slices.Contains(features, value):
 		problem = "use one of the features " + strings.Join(features, ", ")

@@ -26,6 +26,8 @@ type Store struct {
 	Deployed *deployed.Cache
 	Peers    *peers.Peers
 	Adapters *adapters.Binaries
+	// SettingUsers returns the settings that refer to each secret.
+	SettingUsers func(*pb.State) map[string][]string
 }
 
 // GrantedTo returns the combined grants of the applications.
@@ -110,7 +112,7 @@ func (st *Store) running(application string) (d *config.Deployment) {
 }
 
 // Grants implements api.GrantStore.
-func (st *Store) Grants(_ context.Context, application string) (*apitypes.Grants, error) {
+func (st *Store) Grants(ctx context.Context, application string) (*apitypes.Grants, error) {
 	g := &apitypes.Grants{Application: application, Granted: api.List(st.GrantedTo(application))}
 	for _, u := range st.missing(st.running(application), g.Granted) {
 		if u.kind == Command { // arguments may be passwords
@@ -122,6 +124,7 @@ func (st *Store) Grants(_ context.Context, application string) (*apitypes.Grants
 	}
 	slices.Sort(g.Missing)
 	g.Missing = slices.Compact(g.Missing)
+	g.Warnings = st.secretWarnings(ctx, g.Granted)
 	return g, nil
 }
 
@@ -133,6 +136,11 @@ func (st *Store) EditGrants(ctx context.Context, application string, e apitypes.
 	}
 	if err := st.Peers.AwaitVersion(ctx, ledger.VersionOfRights, "a grant"); err != nil {
 		return nil, err
+	}
+	if len(Set(e.Add).SecretsToSet()) > 0 {
+		if err := st.Peers.AwaitVersion(ctx, ledger.VersionOfTeamSecrets, "a set-secret grant"); err != nil {
+			return nil, err
+		}
 	}
 	edit := &pb.EditGrants{Application: application, Add: e.Add, Remove: e.Remove}
 	switch err := st.Peers.ProposeAndApply(ctx, &pb.Command{Kind: &pb.Command_EditGrants{EditGrants: edit}}); {
@@ -159,8 +167,12 @@ func (st *Store) checkEdit(application string, e apitypes.GrantsEdit) error {
 			return api.NotFound("application %s has no grant %q; see `fairlead grant list %[1]s`", application, grant)
 		}
 	}
+	after := ledger.EditedGrants(before, e.Add, e.Remove)
+	if err := st.checkSecretGrants(application, after, e.Add); err != nil {
+		return err
+	}
 	// A revocation does not stop an endpoint, so it must not appear to.
-	for _, u := range st.missing(st.running(application), ledger.EditedGrants(before, e.Add, e.Remove)) {
+	for _, u := range st.missing(st.running(application), after) {
 		if len(e.Remove) > 0 && before.Allows(u.kind, u.value) {
 			return api.Conflict("%s still needs a %s grant that this would revoke; first deploy application %s without it, or remove the application", u.key, u.kind, application)
 		}
