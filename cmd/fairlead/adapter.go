@@ -47,7 +47,7 @@ func newAdapterCommand(c *cli) *cobra.Command {
 			Example: "  fairlead adapter describe sftp\n  fairlead adapter describe redis@3f2a9c1e7b04\n  fairlead adapter describe sftp --adapters bin/adapters",
 			Args:    cobra.ExactArgs(1),
 			RunE: func(cmd *cobra.Command, args []string) error {
-				if len(dirs) == 0 {
+				if dirs = c.offlineAdapterDirs(dirs); len(dirs) == 0 {
 					return callNode(c, cmd, readTimeout,
 						func(ctx context.Context, n *api.Client) (*api.Adapter, error) { return n.Adapter(ctx, args[0]) },
 						renderAdapter)

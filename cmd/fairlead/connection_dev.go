@@ -39,3 +39,19 @@ func mayExist(path string) bool {
 	_, err := os.Lstat(path)
 	return !errors.Is(err, fs.ErrNotExist)
 }
+
+// offlineAdapterDirs returns the directories from which to describe adapters and steps, or none if
+// a node should. Without --adapters, those are the bundled ones if no node is selected or installed.
+func (c *cli) offlineAdapterDirs(given []string) []string {
+	if len(given) > 0 {
+		return given
+	}
+	isSelected := cmp.Or(c.flags.Address, c.flags.nodeFile, c.env.getenv(addressEnv)) != ""
+	if isSelected || slices.ContainsFunc(c.env.nodePaths, mayExist) {
+		return nil
+	}
+	if to, err := c.selectConnection(); err != nil || to.Address != defaultAddress {
+		return nil // a context or a `dev`; dial reports the error
+	}
+	return c.adapterDirs(nil)
+}

@@ -49,3 +49,18 @@ func TestDeployDoesNotChooseDev(t *testing.T) {
 	env := environment{getenv: func(string) string { return "" }}
 	fairleadIn(t, env, "deploy", ".", "--dry-run", "--timeout", "1s").expect(t, exitInvalid, "no node is selected")
 }
+
+func TestBundledAdaptersAreDescribedOnlyWithoutANode(t *testing.T) {
+	t.Chdir(t.TempDir())
+	must(os.Mkdir("adapters", 0o700))
+	for _, tt := range []struct {
+		address, nodePath string
+		want              int
+	}{{"", "missing", 1}, {"unix:own.sock", "missing", 0}, {"", ".", 0}} {
+		c := &cli{env: environment{executable: "fairlead", nodePaths: []string{tt.nodePath}, getenv: func(string) string { return "" }}}
+		c.flags.Address = tt.address
+		if got := c.offlineAdapterDirs(nil); len(got) != tt.want {
+			t.Errorf("%+v: got %q", tt, got)
+		}
+	}
+}

@@ -60,7 +60,7 @@ func showSteps[T any](c *cli, cmd *cobra.Command, dirs []string, choose func([]i
 		}
 		return choose(c.stepsOf(adapters))
 	}
-	if len(dirs) == 0 {
+	if dirs = c.offlineAdapterDirs(dirs); len(dirs) == 0 {
 		return callNode(c, cmd, readTimeout, func(ctx context.Context, n *api.Client) (T, error) { return from(n.Adapters(ctx)) }, render)
 	}
 	chosen, err := from(c.localAdapters(cmd, dirs))
