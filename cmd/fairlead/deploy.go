@@ -33,6 +33,7 @@ changes are printed. On a terminal, the command asks before it removes a locatio
 Multiple files, or the YAML and TOML files of a directory, are merged into one deployment.
 A directory's files without deployment keys, such as azure-pipelines.yml, are skipped with a note.
 Use --values and --set to override values, for example to use the same files in test and production.
+If the running version used a values file and you give none, the command warns, and asks on a terminal.
 
 The files that steps list, such as stylesheets, are read relative to the deployment file and stored
 with the deployment.`,
@@ -48,9 +49,22 @@ with the deployment.`,
 				d.base = &base
 			}
 			d.commit, d.note = commit, note
+			valuesChecked := len(over.values) > 0
 			return change.run(c, cmd, func(ctx context.Context, n *api.Client, dry bool, reviewed *uint64) (reply *api.DeployReply, err error) {
 				d.base = cmp.Or(d.base, reviewed)
-				err = retryUnreachable(ctx, func() error { reply, err = d.deploy(ctx, n, dry); return err })
+				err = retryUnreachable(ctx, func() error {
+					if err := d.checkEmptyFiles(ctx, n); err != nil {
+						return err
+					}
+					if !valuesChecked {
+						if change.question, err = c.warnWithoutValues(ctx, n, d); err != nil {
+							return err
+						}
+						valuesChecked = true
+					}
+					reply, err = d.deploy(ctx, n, dry)
+					return err
+				})
 				return reply, err
 			})
 		},

@@ -38,6 +38,8 @@ type deploymentSource struct {
 	name   string
 	source []byte
 	merged *config.Merged // nil for a single file without overrides
+	// empty has the empty files that were skipped in a directory.
+	empty []string
 	// base is the version that must be current, or nil.
 	base *uint64
 	// application, commit and note are as in api.DeployRequest.
@@ -46,7 +48,7 @@ type deploymentSource struct {
 
 // readDeployment reads a deployment's files and merges them if there are several.
 func (c *cli) readDeployment(files []string, over overlays) (*deploymentSource, error) {
-	files, err := c.expandDirectories(files, over.values...)
+	files, empty, err := c.expandDirectories(files, over.values...)
 	if err != nil {
 		return nil, err
 	}
@@ -59,13 +61,13 @@ func (c *cli) readDeployment(files []string, over overlays) (*deploymentSource, 
 		parts = append(parts, config.Part{Name: name, Data: data, Overlay: i >= len(files)})
 	}
 	if len(parts) == 1 && !over.given() {
-		return &deploymentSource{name: parts[0].Name, source: parts[0].Data}, nil
+		return &deploymentSource{name: parts[0].Name, source: parts[0].Data, empty: empty}, nil
 	}
 	merged, err := config.Merge(parts, over.set)
 	if err != nil {
 		return nil, err
 	}
-	return &deploymentSource{name: merged.Name, source: merged.Data, merged: merged}, nil
+	return &deploymentSource{name: merged.Name, source: merged.Data, merged: merged, empty: empty}, nil
 }
 
 // files returns the source of the files that steps list. For standard input, they are relative to
@@ -106,26 +108,53 @@ func (d *deploymentSource) deploy(ctx context.Context, n *api.Client, dry bool) 
 }
 
 // expandDirectories replaces each directory with its deployment files, except for values files.
-func (c *cli) expandDirectories(paths []string, values ...string) (all []string, err error) {
+// It also returns the empty files that it skipped.
+func (c *cli) expandDirectories(paths []string, values ...string) (all, empty []string, err error) {
 	for _, path := range paths {
 		files, err := config.DeploymentFiles(path)
 		if err != nil {
-			return nil, &usageError{err}
+			return nil, nil, &usageError{err}
 		}
 		if files[0] == path {
 			all = append(all, path)
 			continue
 		}
-		if files = slices.DeleteFunc(files, c.skipUnrelated); len(files) == 0 {
-			return nil, &usageError{fmt.Errorf("directory %s has no file with a deployment key; specify the application's directory or its files", path)}
-		}
+		skipped := 0
 		for _, file := range files {
-			if !slices.ContainsFunc(values, func(v string) bool { return isSameFile(v, file) }) {
+			switch {
+			case slices.ContainsFunc(values, func(v string) bool { return isSameFile(v, file) }):
+			case c.skipUnrelated(file):
+				skipped++
+			case c.skipEmpty(file):
+				skipped++
+				empty = append(empty, file)
+			default:
 				all = append(all, file)
 			}
 		}
+		if skipped == len(files) {
+			return nil, nil, &usageError{fmt.Errorf("directory %s has no file with a deployment key; specify the application's directory or its files", path)}
+		}
 	}
-	return all, nil
+	return all, empty, nil
+}
+
+// skipEmpty reports whether a file has been empty whenever this process read it. One that loses its
+// content while dev runs is being saved or was truncated, and stays an error.
+func (c *cli) skipEmpty(path string) bool {
+	wasEmpty, seen := c.alwaysEmpty[path]
+	if seen && !wasEmpty {
+		return false
+	}
+	isEmpty := config.IsEmptyFile(path)
+	if isEmpty && !seen {
+		c.warnf("note: skipping %s, which is empty", path)
+	}
+	if c.alwaysEmpty == nil {
+		c.alwaysEmpty = map[string]bool{}
+	}
+	c.alwaysEmpty[path] = isEmpty
+	return isEmpty
 }
 
 // fileVersion identifies the content of a file.

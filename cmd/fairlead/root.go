@@ -103,6 +103,8 @@ type cli struct {
 	nextClient *api.Client
 	// unrelated has the files that skipUnrelated has skipped.
 	unrelated []fileVersion
+	// alwaysEmpty has the results of skipEmpty, by path.
+	alwaysEmpty map[string]bool
 }
 
 var outputs = []string{"table", "json", "yaml", "wide"}

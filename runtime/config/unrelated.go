@@ -17,8 +17,8 @@ import (
 // maxUnrelatedBytes is large enough for lock files and API descriptions.
 const maxUnrelatedBytes = 16 << 20
 
-// entryKey matches a key of an endpoint or route. It finds entries that have lost their section's heading.
-var entryKey = regexp.MustCompile(`(?m)(^|[{,])[ \t-]*"?(adapter|to)"?[ \t]*[:=]`)
+// entryKey finds endpoints and routes that have lost their section's heading, and sections in a list.
+var entryKey = regexp.MustCompile(`(?m)(^|[{,])[ \t-]*"?(adapter|to|receive_locations|send_ports)"?[ \t]*[:=]`)
 
 // IsUnrelatedFile reports whether a file in an application's directory belongs to another tool, as
 // azure-pipelines.yml does. Skipping a deployment file would remove its endpoints, so the result is
@@ -43,6 +43,21 @@ func IsUnrelatedFile(path string) bool {
 	return len(keys) > 0 && !hasDeploymentKey && !entryKey.Match(data)
 }
 
+// IsEmptyFile reports whether a file has nothing but comments and white space. It may be a
+// placeholder or a truncated deployment file.
+func IsEmptyFile(path string) bool {
+	data, err := readFile(path)
+	if err != nil || !onlyComments.Match(data) {
+		return false
+	}
+	d := &document{file: path}
+	d.parse(data)
+	return d.failed() // in TOML, comments alone are a valid document
+}
+
+// listKey stands for a YAML list, such as an Ansible playbook, which has no top-level keys.
+const listKey = "(list)"
+
 // topLevelKeys returns nil for a malformed file. Unlike document.parse, it accepts several YAML
 // documents and custom tags.
 func topLevelKeys(path string, data []byte) (keys []string) {
@@ -63,6 +78,9 @@ func topLevelKeys(path string, data []byte) (keys []string) {
 			return keys
 		} else if err != nil {
 			return nil
+		}
+		if len(doc.Content) > 0 && doc.Content[0].Kind == yaml.SequenceNode {
+			keys = append(keys, listKey)
 		}
 		if len(doc.Content) == 0 || doc.Content[0].Kind != yaml.MappingNode {
 			continue

@@ -21,6 +21,10 @@ func TestOnlyOtherToolsFilesAreUnrelated(t *testing.T) {
 		{"misspelled.yaml", "recieve_locations: {}", false},
 		{"headless.yaml", "erp:\n  adapter: file", false},
 		{"rules.yaml", "forwarding:\n  - to: [erp]", false},
+		{"playbook.yaml", "- hosts: all\n  tasks: []", true},
+		{"partners.yaml", "[acme, initech]", true},
+		{"routes.yaml", "- name: all\n  to: [erp]", false},
+		{"bulleted.yaml", "- send_ports: {}", false},
 		{"malformed.yaml", "a: [", false},
 		{"empty.yaml", "", false},
 	} {
