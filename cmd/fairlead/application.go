@@ -89,7 +89,11 @@ func (c *cli) impliedApplication(names []string) (name string, ok bool) {
 }
 
 func severalApplications(names []string, command string) error {
-	return api.Conflict("there are several applications (%s); name one: `fairlead application %s`", strings.Join(names, ", "), command)
+	problem := api.NotFound // scripts rely on this exit status when default is missing
+	if slices.Contains(names, appname.Default) {
+		problem = api.Conflict
+	}
+	return problem("there are several applications (%s); name one: `fairlead application %s`", strings.Join(names, ", "), command)
 }
 
 // rollbackVersion returns the version to restore. Without a name there must be only one application,
@@ -104,10 +108,37 @@ func (s *applicationScope) rollbackVersion(ctx context.Context, n *api.Client, v
 		return 0, err
 	case len(names) > 1:
 		return 0, severalApplications(names, "rollback NAME [VERSION]")
-	case len(names) == 0 || version == 0: // the node also considers applications that were just removed
+	case len(names) == 0:
 		return version, nil
+	case version == 0:
+		return previousVersion(ctx, n, names[0])
 	}
 	return (&applicationScope{name: names[0]}).version(ctx, n, version, 1)
+}
+
+// previousVersion returns the version that rolls back the only application. That is normally 0, which
+// lets the node refuse if another application was just removed. On a 0.4 node, 0 always means default.
+func previousVersion(ctx context.Context, n *api.Client, application string) (uint64, error) {
+	if application == appname.Default {
+		return 0, nil
+	}
+	node, err := n.Version(ctx)
+	if err != nil || !strings.HasPrefix(strings.TrimPrefix(node.Version, "v"), "0.4.") {
+		return 0, err
+	}
+	status, err := n.Status(ctx)
+	if err != nil {
+		return 0, err
+	}
+	newest, err := n.DeploymentFile(ctx, status.Cluster.Deployment)
+	switch p, _ := errors.AsType[*api.Problem](err); {
+	case p != nil && p.Status == http.StatusForbidden: // another team's change
+	case err != nil:
+		return 0, err
+	case newest.Removed:
+		return 0, api.Conflict("the last change removed another application; nothing was changed: run `fairlead application rollback NAME`")
+	}
+	return (&applicationScope{name: application}).version(ctx, n, 0, 1)
 }
 
 // version checks that a version belongs to the application. For version 0, it counts back from the

@@ -40,6 +40,8 @@ func TestDeploymentCommandsWithoutAName(t *testing.T) {
 				must(json.NewEncoder(w).Encode(applications))
 			case "/v1/applications/orders/deployments":
 				fmt.Fprint(w, `[{"version": 7, "name": "orders.yaml"}, {"version": 6}]`)
+			case "/v1/version":
+				fmt.Fprint(w, `{"version": "0.5.0"}`)
 			case "/v1/deployments":
 				fmt.Fprint(w, `[{"version": 5}]`)
 			case "/v1/deployments/7":
@@ -55,5 +57,23 @@ func TestDeploymentCommandsWithoutAName(t *testing.T) {
 		if !strings.Contains(r.out+r.err, test.want) || restored.Load() != test.restores {
 			t.Errorf("%s with %s: restored %t, result %+v; want %q", test.command, test.applications, restored.Load(), r, test.want)
 		}
+	}
+}
+
+func TestRollbackWithoutANameOnAnOlderNode(t *testing.T) {
+	for newest, want := range map[string]int{`{}`: exitOK, `{"removed": true}`: exitFailed} {
+		node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			w.Header().Set("Content-Type", "application/json")
+			fmt.Fprint(w, map[string]string{
+				"/v1/version":                         `{"version": "0.4.0"}`,
+				"/v1/status":                          `{"cluster": {"deployment": 8}}`,
+				"/v1/applications":                    `[{"name": "orders"}]`,
+				"/v1/applications/orders/deployments": `[{"version": 7}, {"version": 6}]`,
+				"/v1/deployments/8":                   newest,
+				"/v1/deployments/6/restore":           `{}`,
+			}[r.URL.Path])
+		}))
+		fairlead(t, "application", "rollback", "--address", node.URL).expect(t, want)
+		node.Close()
 	}
 }

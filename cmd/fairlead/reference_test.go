@@ -54,8 +54,8 @@ name matches. The HTTP API takes only full names.
 
 If several applications have an 'erp', the 'message' commands choose the one that belongs with '--application' or '--location'.
 
-Short names are off if you can see the application 'default', even after it was removed. Its names have no prefix, so
-'erp' is the full name of its port. The command then suggests 'orders.erp' instead of using it.
+If you can see the application 'default', even after it was removed, 'erp' is also the full name of its port. If it has no
+such port, short names work only on a terminal: 'show' commands use 'orders.erp', and other commands ask first.
 
 ## Output
 

@@ -116,9 +116,7 @@ func (r *nameResolver) resolve(kind, name string) string {
 	if own := appname.Qualify(appname.Of(location), name); slices.Contains(matches, own) {
 		matches = []string{own}
 	}
-	// The name is a full name in the application default. A script that was written for it must
-	// not reach another application when the object is removed.
-	if len(matches) == 1 && !hasDefault {
+	if len(matches) == 1 && (!hasDefault || r.userMeans(kind, matches[0])) {
 		return matches[0]
 	}
 	if len(matches) > 0 {
@@ -132,6 +130,21 @@ func (r *nameResolver) resolve(kind, name string) string {
 		r.unresolved = fmt.Errorf("several of your applications have a %s %q", kind, name)
 	}
 	return name
+}
+
+// userMeans reports whether a short name stands for full, although it is also a valid name in the
+// application default. A script that was written for default must not reach another application when
+// its object is removed. Scripts can run on a terminal too, so only show commands do not ask.
+func (r *nameResolver) userMeans(kind, full string) bool {
+	if unattended, _ := r.cmd.Flags().GetBool("yes"); unattended || !r.c.canPrompt() {
+		return false
+	}
+	if r.cmd.Name() == "show" {
+		r.c.warnf("note: showing %s %s", kind, full)
+		return true
+	}
+	question := fmt.Sprintf("Application default has no %s %s. Use %s", kind, appname.Local(full), full)
+	return r.c.askYesNo(r.cmd.Context(), r.c.newPage(), question) == nil
 }
 
 // list returns the names that the caller can see, or none if no application has a prefix. hasDefault

@@ -12,6 +12,11 @@ import (
 // twoApplications returns a function that runs commands on a node with the applications hr and
 // orders. The node answers other requests with the status, and repeats them in its error.
 func twoApplications(t *testing.T, deploymentsOfDefault string, status int) func(line string) result {
+	address := serveTwoApplications(t, deploymentsOfDefault, status)
+	return func(line string) result { return fairlead(t, strings.Fields(line+" --address "+address)...) }
+}
+
+func serveTwoApplications(t *testing.T, deploymentsOfDefault string, status int) string {
 	answers := map[string]string{
 		"/v1/applications": `[{"name": "hr"}, {"name": "orders"}]`,
 		"/v1/deployments":  deploymentsOfDefault,
@@ -34,7 +39,7 @@ func twoApplications(t *testing.T, deploymentsOfDefault string, status int) func
 		fmt.Fprintf(w, `{"type": "test", "title": "test", "status": %d, "detail": %q}`, status, r.URL.String()+" "+string(body))
 	}))
 	t.Cleanup(node.Close)
-	return func(line string) result { return fairlead(t, strings.Fields(line+" --address "+node.URL)...) }
+	return node.URL
 }
 
 func TestUniqueShortNamesAreResolved(t *testing.T) {
@@ -90,7 +95,21 @@ func TestStatusOfOneApplication(t *testing.T) {
 func TestSeveralApplicationsNeedAName(t *testing.T) {
 	run := twoApplications(t, `[]`, http.StatusNotFound)
 	for _, verb := range []string{"show", "history", "rollback"} {
-		run("application "+verb).expect(t, exitFailed, "application "+verb+" NAME")
+		run("application "+verb).expect(t, exitNotFound, "application "+verb+" NAME")
 	}
 	fairlead(t, "application", "rollback", "").expect(t, exitInvalid, "invalid application name")
+}
+
+func TestATerminalAcceptsShortNamesBesideDefault(t *testing.T) {
+	address := serveTwoApplications(t, `[{"version": 3}]`, http.StatusNotFound)
+	for _, tt := range []struct{ line, answer, request string }{
+		{"location show acme", "", "/locations/orders.acme"},
+		{"port stop erp", "y", "/ports/orders.erp/stop"},
+		{"port stop erp", "", "/ports/erp/stop"},
+		{"port stop bank", "y", "/ports/bank/stop"},
+		{"message discard --all --yes --location acme", "y", `"acme"`},
+	} {
+		env := environment{in: strings.NewReader(tt.answer), terminal: true, keyboard: true}
+		fairleadIn(t, env, strings.Fields(tt.line+" --address "+address)...).expect(t, exitNotFound, tt.request)
+	}
 }
