@@ -122,10 +122,14 @@ func previousVersion(ctx context.Context, n *api.Client, application string) (ui
 	if application == appname.Default {
 		return 0, nil
 	}
-	node, err := n.Version(ctx)
-	if err != nil || !strings.HasPrefix(strings.TrimPrefix(node.Version, "v"), "0.4.") {
+	preview, err := n.Restore(ctx, 0, true)
+	if p, ok := errors.AsType[*api.Problem](err); ok && p.Status == http.StatusConflict {
 		return 0, err
 	}
+	if err == nil && preview.Application == application {
+		return 0, nil
+	}
+	// Choose as a newer node would. The rollback itself reports any other failure of the dry run.
 	status, err := n.Status(ctx)
 	if err != nil {
 		return 0, err

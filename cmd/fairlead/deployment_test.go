@@ -40,14 +40,14 @@ func TestDeploymentCommandsWithoutAName(t *testing.T) {
 				must(json.NewEncoder(w).Encode(applications))
 			case "/v1/applications/orders/deployments":
 				fmt.Fprint(w, `[{"version": 7, "name": "orders.yaml"}, {"version": 6}]`)
-			case "/v1/version":
-				fmt.Fprint(w, `{"version": "0.5.0"}`)
 			case "/v1/deployments":
 				fmt.Fprint(w, `[{"version": 5}]`)
 			case "/v1/deployments/7":
 				fmt.Fprint(w, `{"source": "the file of orders"}`)
 			default:
-				restored.Store(true)
+				var request api.DeployRequest
+				_ = json.NewDecoder(r.Body).Decode(&request)
+				restored.Store(!request.DryRun)
 				fmt.Fprintf(w, `{"version": 8, "changed": true, "application": %q}`, strings.TrimPrefix(test.applications, "default"))
 			}
 		}))
@@ -64,14 +64,17 @@ func TestRollbackWithoutANameOnAnOlderNode(t *testing.T) {
 	for newest, want := range map[string]int{`{}`: exitOK, `{"removed": true}`: exitFailed} {
 		node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			w.Header().Set("Content-Type", "application/json")
-			fmt.Fprint(w, map[string]string{
-				"/v1/version":                         `{"version": "0.4.0"}`,
+			answer, ok := map[string]string{
 				"/v1/status":                          `{"cluster": {"deployment": 8}}`,
 				"/v1/applications":                    `[{"name": "orders"}]`,
 				"/v1/applications/orders/deployments": `[{"version": 7}, {"version": 6}]`,
 				"/v1/deployments/8":                   newest,
 				"/v1/deployments/6/restore":           `{}`,
-			}[r.URL.Path])
+			}[r.URL.Path]
+			if !ok {
+				w.WriteHeader(http.StatusNotFound)
+			}
+			fmt.Fprint(w, answer)
 		}))
 		fairlead(t, "application", "rollback", "--address", node.URL).expect(t, want)
 		node.Close()
