@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
+	"github.com/fairlead-io/fairlead/internal/control/alerts"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -66,7 +67,7 @@ func (r *request) filterStatus() {
 	s.Hosts = only(s.Hosts, func(h api.HostStatus) bool { return r.shows(h.Name) })
 	s.ReceiveLocations = only(s.ReceiveLocations, func(l api.LocationStatus) bool { return r.shows(l.Name) })
 	s.SendPorts = only(s.SendPorts, func(p api.PortStatus) bool { return r.shows(p.Name) })
-	s.Attention = only(s.Attention, func(a api.Attention) bool { return a.Kind == "cluster" || a.Kind == "node" || r.shows(a.Name) })
+	s.Attention = only(s.Attention, func(a api.Attention) bool { return alerts.Affects(a, r.application()) })
 	r.status = &s
 }
 

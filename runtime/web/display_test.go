@@ -92,7 +92,7 @@ func TestTextIsWordedForPeople(t *testing.T) {
 	for text, want := range map[string]string{
 		"http://erp returned 500":                 "http://erp returned 500",
 		"a.csv has the date 2026-03-01T12:00:00Z": "a.csv has the date 2026-03-01T12:00:00Z",
-		"port erp is backing-off":                 "Port erp is failing",
+		"port erp is failing":                     "Port erp is failing",
 		"waiting since 2026-03-01T12:00:00Z":      "Waiting since 2026-03-01 13:00:00 CET",
 	} {
 		if got := capitalize(readable(text, time.FixedZone("CET", 3600))); got != want {

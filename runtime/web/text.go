@@ -12,8 +12,6 @@ var (
 	firstWord = regexp.MustCompile(`^[a-z][a-z-]*[,:;]?( |$)`)
 	// sinceUTC matches the times that nodes write. Other times in an error may be the message's data.
 	sinceUTC = regexp.MustCompile(`since \d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ`)
-	// stateNames replaces the states that read badly in a sentence.
-	stateNames = strings.NewReplacer(" is backing-off", " is failing", " is waiting-for-spool", " is waiting for spool space")
 )
 
 // capitalize starts a sentence. It leaves a URL or a file name unchanged.
@@ -26,7 +24,7 @@ func capitalize(text string) string {
 
 // readable prepares an error, alert or event for display.
 func readable(text string, zone *time.Location) string {
-	text = stateNames.Replace(errtext.Readable(text))
+	text = errtext.Readable(text)
 	return sinceUTC.ReplaceAllStringFunc(text, func(found string) string {
 		at, err := time.Parse("since "+time.RFC3339, found)
 		if err != nil {

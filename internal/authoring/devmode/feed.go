@@ -215,7 +215,9 @@ func skippedItems(l *api.LocationStatus) (lines []string) {
 func (f *feed) reportAlerts(status *api.Status) {
 	now := map[string]string{}
 	for _, a := range f.withoutBriefStart(status.Attention, time.Now()) {
-		if now[a.Key] = a.Title; f.alerts[a.Key] == "" {
+		// A host's alert keeps its key when a slow start turns into a failure.
+		changed := a.Kind == "host" && f.alerts[a.Key] != a.Title
+		if now[a.Key] = a.Title; f.alerts[a.Key] == "" || changed {
 			f.print.printf(Warning, "%s", a.Text)
 		}
 	}

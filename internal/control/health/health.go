@@ -202,6 +202,10 @@ func (x *Index) Location(l *apitypes.LocationStatus) Health {
 		h.Text = "disabled"
 	case h.Level == OK && failed:
 		h = Health{Warning, "error reported"}
+	case h.Level == OK && l.InDoubt > 0: // the alert may be that of a port
+		h = byAlert["messages-in-doubt"]
+	case h.Level == OK && slices.ContainsFunc(l.Left, func(g apitypes.Left) bool { return g.Late && !g.Unwanted }):
+		h = byAlert["items-undelivered"]
 	case h.Level == OK && l.NotPolled:
 		h = Health{Off, "not polled yet"}
 	case h.Level == OK:
