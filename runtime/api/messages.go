@@ -39,7 +39,7 @@ var listMessages = newRoute(routes.Route{
 	if err != nil {
 		return nil, err
 	}
-	result := MessageList{Messages: append([]Message{}, found.Messages...), Truncated: found.Truncated}
+	result := MessageList{Messages: append([]Message{}, found.Messages...), Truncated: found.Truncated, Warnings: found.Warnings}
 	for i := range result.Messages {
 		m := messageWithoutNulls(&result.Messages[i])
 		m.Summarize() // keeps long lists small

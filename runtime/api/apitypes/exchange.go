@@ -80,6 +80,8 @@ type MessageList struct {
 	Messages []Message `json:"messages"`
 	// Truncated is true if more messages match than the filter's limit allows.
 	Truncated bool `json:"truncated"`
+	// Warnings describe the names in the filter that are not deployed, if no message matches.
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 // MessageCommand is the body of POST /v1/messages/resume and POST /v1/messages/discard. It
