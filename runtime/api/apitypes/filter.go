@@ -34,11 +34,13 @@ const (
 	MessageDiscarded = "discarded"
 	// MessageSettled is complete. It appears only in the history.
 	MessageSettled = "settled"
+	// MessageUnknown is not being delivered, and its history has no outcome. It appears only in the history.
+	MessageUnknown = "unknown"
 )
 
 // MessageStates are the states GET /v1/messages filters by.
 var MessageStates = []string{MessageSuspended, MessageInDoubt, MessageHeld, MessageInFlight, MessageDelivered,
-	MessageDiscarded, MessageSettled}
+	MessageDiscarded, MessageSettled, MessageUnknown}
 
 const (
 	// defaultMessages is the default of MessageFilter.Limit.
@@ -64,11 +66,11 @@ type MessageFilter struct {
 	// In a word, * stands for any text and ? for one character. A phrase in double quotes is literal.
 	// It implies History, and is limited to 1024 bytes.
 	Search string `json:"search,omitempty"`
-	// State is one of MessageStates. MessageSettled implies History.
+	// State is one of MessageStates. MessageSettled and MessageUnknown imply History.
 	State string `json:"state,omitempty"`
 	// Application is the name of an application, or several names separated by commas.
 	Application string `json:"application,omitempty"`
-	// Location is the receive location's name.
+	// Location is the receive location's current name.
 	Location string `json:"location,omitempty"`
 	// Port is a send port that the message is routed to, was delivered to, or was attempted at.
 	Port string `json:"port,omitempty"`
@@ -126,14 +128,18 @@ func (f MessageFilter) Matcher() (*MessageMatcher, error) {
 	if f.Limit < 0 || f.Limit > MaxMessages {
 		return nil, BadRequest("invalid limit %d: must be between 1 and %d", f.Limit, MaxMessages)
 	}
-	if !f.Since.IsZero() && !f.Until.IsZero() && !f.Since.Before(f.Until) {
+	hasPeriod := !f.Since.IsZero() && !f.Until.IsZero()
+	if hasPeriod && !f.Since.Before(f.Until) {
 		return nil, BadRequest("since %s is not before until %s: nothing can match",
 			f.Since.Format(time.RFC3339), f.Until.Format(time.RFC3339))
 	}
 	if f.Limit == 0 {
 		f.Limit = defaultMessages
 	}
-	f.History = f.History || f.State == MessageSettled || f.Notice != "" || f.HasText()
+	searches := f.Notice != "" || f.HasText()
+	if searches || isHistoryState(f.State) {
+		f.History = true
+	}
 	f.ID = strings.ToLower(f.ID)
 	m := &MessageMatcher{Filter: f, text: strings.ToLower(f.Text), search: &query, applications: "," + f.Application + ","}
 	if f.Where == "" {
@@ -148,24 +154,11 @@ func (f MessageFilter) Matcher() (*MessageMatcher, error) {
 // if Text or Search is set, or Where refers to it. The caller applies Limit. An error means that the condition exceeded
 // its cost limit.
 func (m *MessageMatcher) Matches(msg *Message) (bool, error) {
-	f := &m.Filter
-	switch {
-	case f.State != "" && f.State != msg.State,
-		msg.State == MessageSettled && !f.History,
-		f.Application != "" && !strings.Contains(m.applications, ","+appname.Of(msg.Location)+","),
-		f.Location != "" && f.Location != msg.Location,
-		f.Port != "" && !msg.involves(f.Port),
-		f.Notice != "" && !msg.hasNotice(f.Notice, f.Port),
-		m.text != "" && !msg.contains(m.text),
-		f.Search != "" && !m.search.Matches(msg.searchFields()),
-		!strings.HasPrefix(msg.ID, f.ID):
+	inScope := m.matchesState(msg) && m.matchesEndpoints(msg)
+	if !inScope || !m.matchesPeriod(msg) {
 		return false, nil
 	}
-	at := msg.Since
-	if msg.Received != nil {
-		at = *msg.Received
-	}
-	if !f.Since.IsZero() && at.Before(f.Since) || !f.Until.IsZero() && !at.Before(f.Until) {
+	if !m.matchesText(msg) {
 		return false, nil
 	}
 	if m.where == nil {
@@ -174,10 +167,51 @@ func (m *MessageMatcher) Matches(msg *Message) (bool, error) {
 	return m.evalWhere(msg)
 }
 
+func isHistoryState(state string) bool { return state == MessageSettled || state == MessageUnknown }
+
+func (m *MessageMatcher) matchesState(msg *Message) bool {
+	f := &m.Filter
+	if isHistoryState(msg.State) && !f.History {
+		return false
+	}
+	inState := f.State == "" || f.State == msg.State
+	hasNotice := f.Notice == "" || msg.hasNotice(f.Notice, f.Port)
+	return inState && hasNotice
+}
+
+func (m *MessageMatcher) matchesEndpoints(msg *Message) bool {
+	f := &m.Filter
+	inApplication := f.Application == "" || strings.Contains(m.applications, ","+appname.Of(msg.Location)+",")
+	fromLocation := f.Location == "" || f.Location == msg.Location
+	atPort := f.Port == "" || msg.involves(f.Port)
+	return inApplication && fromLocation && atPort
+}
+
+func (m *MessageMatcher) matchesPeriod(msg *Message) bool {
+	f := &m.Filter
+	at := msg.Since
+	if msg.Received != nil {
+		at = *msg.Received
+	}
+	tooEarly := !f.Since.IsZero() && at.Before(f.Since)
+	tooLate := !f.Until.IsZero() && !at.Before(f.Until)
+	return !tooEarly && !tooLate
+}
+
+func (m *MessageMatcher) matchesText(msg *Message) bool {
+	if !strings.HasPrefix(msg.ID, m.Filter.ID) {
+		return false
+	}
+	hasText := m.text == "" || msg.contains(m.text)
+	hasWords := m.Filter.Search == "" || m.search.Matches(msg.searchFields())
+	return hasText && hasWords
+}
+
+// evalWhere evaluates the condition on the message as users see it. Its context is already masked.
 func (m *MessageMatcher) evalWhere(msg *Message) (bool, error) {
 	facts := map[string]any{
-		"id": msg.ID, "location": msg.Location, "key": msg.Key, "name": msg.Name, "state": msg.State,
-		"reason": msg.Reason, "node": msg.Node, "attempts": int64(len(msg.Attempts)),
+		"id": msg.ID, "location": msg.Location, "key": masked(msg.Key), "name": masked(msg.Name), "state": msg.State,
+		"reason": masked(msg.Reason), "node": msg.Node, "attempts": int64(len(msg.Attempts)),
 		"since": msg.Since, "pending": List(msg.Pending), "delivered": List(msg.Delivered), "context": msg.Context,
 	}
 	// Omit an unknown size, so that it does not compare equal to 0.
@@ -198,10 +232,13 @@ func (m *MessageMatcher) evalWhere(msg *Message) (bool, error) {
 
 // involves reports whether the message has anything to do with the port.
 func (m *Message) involves(port string) bool {
-	return slices.Contains(m.Pending, port) || slices.Contains(m.Delivered, port) ||
-		slices.ContainsFunc(m.Attempts, func(a Attempt) bool { return a.Port == port }) ||
-		slices.ContainsFunc(m.History, func(s Step) bool { return s.Port == port }) ||
-		slices.ContainsFunc(m.Notices, func(n Notice) bool { return n.Port == port })
+	if slices.Contains(m.Pending, port) || slices.Contains(m.Delivered, port) {
+		return true
+	}
+	attempted := slices.ContainsFunc(m.Attempts, func(a Attempt) bool { return a.Port == port })
+	inHistory := slices.ContainsFunc(m.History, func(s Step) bool { return s.Port == port })
+	noticed := slices.ContainsFunc(m.Notices, func(n Notice) bool { return n.Port == port })
+	return attempted || inHistory || noticed
 }
 
 // hasNotice reports whether the message has a notice of the kind. An empty port matches any.

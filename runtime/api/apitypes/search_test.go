@@ -39,3 +39,20 @@ func TestSearchCoversErrorsAndTextStaysLiteral(t *testing.T) {
 		t.Error("a search without words was accepted, and would select every message")
 	}
 }
+
+func TestWhereSeesOnlyMaskedValues(t *testing.T) {
+	mask.Secret("${secret:folder}", "swordfish-42")
+	const text = "https://erp/swordfish-42/a.csv?token=hunter2"
+	m := &Message{Key: text, Name: text, Reason: text}
+	for _, field := range []string{"key", "name", "reason"} {
+		for guess, want := range map[string]bool{"sword": false, "hunt": false, "a.csv": true} {
+			matcher, err := MessageFilter{Where: field + ".contains('" + guess + "')"}.Matcher()
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got, _ := matcher.Matches(m); got != want {
+				t.Errorf("%s: got %t, want %t", matcher.Filter.Where, got, want)
+			}
+		}
+	}
+}
