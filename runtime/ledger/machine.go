@@ -196,6 +196,9 @@ func (m *Machine) upgrade(u *pb.Upgrade) error {
 	if m.s.Version < VersionOfSettings {
 		m.forgetLeaseLengths()
 	}
+	if m.s.Version < versionOfNameSpans && u.GetVersion() >= versionOfNameSpans {
+		m.migrateToSpans()
+	}
 	m.s.Version = u.GetVersion()
 	// The migration may have replaced every fate, and their hash depends on the version.
 	m.fatesDigest = digestFates(m.s)

@@ -233,4 +233,5 @@ func (m *Machine) nameRecord(key, location string) {
 	r.Names = slices.DeleteFunc(slices.Clone(r.Names), func(name string) bool { return name == r.Location || name == location })
 	r.Names = appendBounded(r.Names, r.Location, retainedDeployments)
 	r.Location = location
+	m.renameSpans(key, location)
 }

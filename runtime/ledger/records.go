@@ -132,8 +132,10 @@ func (m *Machine) assignRecords(d *pb.Deploy, inherited map[string]string) {
 			r.Resolved = nil
 		}
 		m.markDeployed(key, source, d.GetVersion(), m.at)
+		m.openSpan(key)
 	}
 	m.pruneRecords()
+	m.trimSpans()
 }
 
 // pruneRecords drops the delivered and discarded items of sources that no retained deployment
@@ -158,6 +160,7 @@ func (m *Machine) pruneRecords() {
 		if len(m.s.Locations[key].GetFates()) == 0 {
 			delete(m.s.Records, key)
 			delete(m.s.Held, key)
+			m.reassignSpans(key, "")
 		}
 	}
 }
@@ -259,6 +262,7 @@ func (m *Machine) inheritResolved(key string) {
 	was.Resolved = r.Resolved
 	m.markDeployed(earlier, &pb.Source{Settings: r.Settings, Folder: r.Folder}, r.Deployment, m.at)
 	delete(m.s.Records, key)
+	m.reassignSpans(key, earlier)
 	if m.s.Held[key].GetStart() { // the source is not new after all
 		delete(m.s.Held, key)
 	}
