@@ -131,6 +131,8 @@ func TestSuspendedItemWithMissingContentStaysUntilDiscarded(t *testing.T) {
 		defer e.Close()
 		s.list()
 		waitIdle()
+		s.list()
+		waitIdle()
 		gone := w.items
 		w.items = map[string]string{}
 		listFor := func(d time.Duration) {
@@ -138,6 +140,10 @@ func TestSuspendedItemWithMissingContentStaysUntilDiscarded(t *testing.T) {
 				s.list()
 				time.Sleep(time.Minute)
 			}
+		}
+		listFor(2 * time.Minute)
+		if !strings.HasSuffix(w.reason("one"), items.ReasonSuffixGone) {
+			t.Errorf("two listings lack the item, and its reason is: %s", w.reason("one"))
 		}
 		listFor(2 * intake.AbsentGrace)
 		if w.fate("one") != pb.Fate_SUSPENDED || !strings.HasSuffix(w.reason("one"), items.ReasonSuffixGone) {

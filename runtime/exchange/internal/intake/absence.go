@@ -132,7 +132,7 @@ func (m *Machine) Absent(now time.Time) []*pb.FateChange {
 		case k.absent > 0 && state == pb.Fate_INTENDED && m.cfg.Store.Has(key):
 		case state == pb.Fate_SUSPENDED && k.fate.GetKeptOn() != "": // the content is on a node's disk, so the source is irrelevant
 		case k.absent > 0:
-			if what := absent(k.fate, m.Listing.removes, k.absent, age, AbsentGrace); what != leaveFate {
+			if what := absent(k.fate, m.Listing.removes, k.absent, age, m.graceOf(k)); what != leaveFate {
 				due[key] = what
 				m.Expiries.forgetting[key] = items.IsEarly(k.fate) // its temporary files are removed next
 			}
@@ -143,6 +143,18 @@ func (m *Machine) Absent(now time.Time) []*pb.FateChange {
 		}
 	}
 	return m.absenceChanges(due)
+}
+
+// graceOf returns how long an item must be missing before its fate changes. Noting that a suspended
+// item is gone can be undone, so it waits only if the current handler has never listed the item: a
+// new handler may still be checking whether the item is stable.
+func (m *Machine) graceOf(k *knownItem) time.Duration {
+	seenMs := max(k.listedMs, k.fate.GetIntendedAtMs())
+	seenByHandler := !m.Source.connected.IsZero() && seenMs >= m.Source.connected.UnixMilli()
+	if k.fate.GetState() == pb.Fate_SUSPENDED && seenByHandler {
+		return 0
+	}
+	return AbsentGrace
 }
 
 // mayBeLeftOut reports whether a delivered item that is no longer listed may still be at its

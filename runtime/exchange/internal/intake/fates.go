@@ -42,6 +42,7 @@ type knownItem struct {
 	removalDeferred bool
 	verified        bool     // see Fates.Verified
 	metadataHash    uint64   // from the fate or the last listing
+	listedMs        int64    // when a listing last had the item while it was suspended
 	listed          bool     // the last complete listing has the item
 	left            bool     // a complete listing lacked the item after it was delivered
 	discarded       bool     // the fate is discarded, or was before it was settled

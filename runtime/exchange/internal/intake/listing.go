@@ -127,6 +127,9 @@ func (m *Machine) listedItem(item *adapterpb.Item) {
 		k.absent = 0
 		k.listed = true
 		k.metadataHash = s.keys[key]
+		if k.fate.GetState() == pb.Fate_SUSPENDED {
+			k.listedMs = m.cfg.Now().UnixMilli()
+		}
 	}
 	if skipped := m.Fates.skippedAs(key); skipped != "" {
 		s.addSkipped(skipped)
