@@ -24,6 +24,7 @@ type finder struct {
 	s            *Store
 	q            Query
 	words        search.Query
+	locations    []string // empty selects all
 	parts        []part
 	since, until int64
 
@@ -48,7 +49,12 @@ func newFinder(s *Store, q Query, parts []part) *finder {
 		f.until = nanoseconds(q.Until)
 	}
 	// Names are stored truncated.
-	f.q.Message, f.q.Location = truncate(q.Message, maxName), truncate(q.Location, maxName)
+	f.q.Message = truncate(q.Message, maxName)
+	if q.Location != "" {
+		for _, name := range append([]string{q.Location}, q.FormerNames...) {
+			f.locations = append(f.locations, truncate(name, maxName))
+		}
+	}
 	f.q.Limit = q.limit()
 	return f
 }
@@ -108,11 +114,15 @@ func (f *finder) search(ctx context.Context, i int) (full bool, err error) {
 // candidates returns the offsets of the location's steps in ascending order. If there are many,
 // it loads the whole part into memory for the reads that follow.
 func (f *finder) candidates(p *part) (offsets []int64, err error) {
-	if f.q.Location != "" {
-		offsets, err = p.locations.find(hashOf(f.q.Location), nil, &f.block)
-		if err != nil || len(offsets) < fullReadThreshold {
-			return offsets, err
+	for _, name := range f.locations {
+		if offsets, err = p.locations.find(hashOf(name), offsets, &f.block); err != nil {
+			return nil, err
 		}
+	}
+	slices.Sort(offsets)
+	offsets = slices.Compact(offsets) // two names may have the same hash
+	if f.q.Location != "" && len(offsets) < fullReadThreshold {
+		return offsets, nil
 	}
 	if p.messages, err = p.messages.load(); err != nil {
 		return nil, err
@@ -164,7 +174,9 @@ func (f *finder) isNewest(message []byte, at position) (bool, error) {
 
 // wanted reports whether the step matches the query's location and time.
 func (f *finder) wanted(h head) bool {
-	return h.at >= f.since && h.at < f.until && (f.q.Location == "" || string(h.location) == f.q.Location)
+	inPeriod := h.at >= f.since && h.at < f.until
+	atLocation := len(f.locations) == 0 || slices.Contains(f.locations, string(h.location))
+	return inPeriod && atLocation
 }
 
 // gather collects the message's steps, and adds its record to the result if one of them

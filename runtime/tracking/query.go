@@ -26,6 +26,8 @@ const (
 type Query struct {
 	// Location is a receive location's name; empty selects all.
 	Location string
+	// FormerNames are further names that Location selects.
+	FormerNames []string
 	// Message is a message's ID; empty selects all.
 	Message string
 	// Text selects the messages whose ID, key, name, error or a property's value contains it, ignoring

@@ -100,22 +100,22 @@ func (e *export) fromHistory(ctx context.Context) error {
 		}
 		records := slices.DeleteFunc(page.Records, func(r tracking.Record) bool { return q.Position(&r).Before(next) })
 		slices.SortStableFunc(records, func(a, b tracking.Record) int { return q.Position(&b).Compare(q.Position(&a)) })
-		for i, m := range e.v.items().messagesOf(&e.matcher.Filter, records) {
+		for i, m := range e.v.items().messagesOf(ctx, &e.matcher.Filter, records) {
 			if err := e.offer(&m, records[i].MayRecur() || len(m.Notices) > 0); err != nil {
 				return err
 			}
 		}
 		if page.Horizon.IsZero() {
-			return e.fromNotices()
+			return e.fromNotices(ctx)
 		}
 		r.UntilNs = next.UnixNano()
 	}
 }
 
 // fromNotices emits the messages that are known only from a notice in the ledger.
-func (e *export) fromNotices() error {
+func (e *export) fromNotices(ctx context.Context) error {
 	x := e.v.items()
-	for _, m := range x.messagesOf(&e.matcher.Filter, x.noticedOnly(nil)) {
+	for _, m := range x.messagesOf(ctx, &e.matcher.Filter, x.noticedOnly(nil)) {
 		if err := e.offer(&m, false); err != nil {
 			return err
 		}

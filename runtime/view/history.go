@@ -9,7 +9,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/runtime/tracking"
 	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
 )
@@ -25,16 +24,6 @@ func queryOf(r *peerpb.HistoryRequest) tracking.Query {
 	if ns := r.GetUntilNs(); ns != 0 {
 		q.Until = time.Unix(0, ns)
 	}
-	if kind := r.GetStepKind(); kind != "" {
-		q.Match = func(r *tracking.Record) bool {
-			return slices.ContainsFunc(r.Steps, func(st tracking.Entry) bool { return st.Kind == kind })
-		}
-	}
-	if applications, other := r.GetApplications(), q.Match; len(applications) > 0 {
-		q.Match = func(r *tracking.Record) bool { // so that busy applications do not use up the limit
-			return (r.Location == "" || slices.Contains(applications, appname.Of(r.Location))) && (other == nil || other(r))
-		}
-	}
 	return q
 }
 
@@ -45,7 +34,8 @@ type clusterPage struct {
 	missing error
 }
 
-// histories merges the histories of all live nodes. It fails only if this node's history does.
+// histories merges the histories of all live nodes, under the current names of their locations.
+// It fails only if this node's history does.
 func (v *View) histories(ctx context.Context, r *peerpb.HistoryRequest) (merged clusterPage, err error) {
 	q := queryOf(r)
 	var mu sync.Mutex
@@ -71,6 +61,10 @@ func (v *View) histories(ctx context.Context, r *peerpb.HistoryRequest) (merged 
 	})
 	local.Wait()
 	merged.Page = tracking.MergePages(append(pages, here)...)
+	renames := v.renames()
+	for i := range merged.Records {
+		merged.Records[i].Location = currentLocation(&merged.Records[i], renames)
+	}
 	return merged, err
 }
 
@@ -93,7 +87,7 @@ func (v *View) HistoryHere(ctx context.Context, r *peerpb.HistoryRequest) (recor
 		records, err = v.describeHere(ctx, r.GetDescribe())
 		return records, false, err
 	}
-	q := queryOf(r)
+	q := v.localQuery(r)
 	page, err := v.eachStore(func(s *tracking.Store) (tracking.Page, error) {
 		records, truncated, err := s.Query(ctx, q)
 		return q.Page(records, truncated), err

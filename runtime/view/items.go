@@ -86,19 +86,34 @@ func (x *items) candidates(f *api.MessageFilter) (candidates iter.Seq[ledger.Ite
 	return x.v.cfg.Ledger.Undecided().OldestFirst(), true
 }
 
-// skips reports whether an item can be skipped without building its message: it is settled, it
-// is delivered or discarded and the filter does not ask for that, or it clearly does not match.
+// skips reports whether a scan of the ledger can skip an item without building its message.
 func (x *items) skips(f *api.MessageFilter, i ledger.Item) bool {
-	state := i.Fate.GetState()
-	switch {
-	case state == pb.Fate_SETTLED,
-		state == pb.Fate_DELIVERED && f.State != api.MessageDelivered && f.ID == "" && (!f.HasText() || f.State != ""),
-		state == pb.Fate_DISCARDED && f.State != api.MessageDiscarded && f.ID == "" && x.record(i.Record).former,
-		f.State == api.MessageSuspended && state != pb.Fate_SUSPENDED,
-		!strings.HasPrefix(i.Fate.GetMessageId(), f.ID):
+	if !x.listsState(f, i) {
 		return true
 	}
-	return f.Location != "" && f.Location != x.record(i.Record).name
+	otherID := !strings.HasPrefix(i.Fate.GetMessageId(), f.ID)
+	otherLocation := f.Location != "" && f.Location != x.record(i.Record).name
+	return otherID || otherLocation
+}
+
+// listsState reports whether a filter may list an item in its state. Finished items can stay in the
+// ledger indefinitely, so they are listed only on request.
+func (x *items) listsState(f *api.MessageFilter, i ledger.Item) bool {
+	state := i.Fate.GetState()
+	if f.State == api.MessageSuspended {
+		return state == pb.Fate_SUSPENDED
+	}
+	switch state {
+	case pb.Fate_DELIVERED:
+		requested := f.State == api.MessageDelivered || f.ID != ""
+		searchesAllStates := f.HasText() && f.State == ""
+		return requested || searchesAllStates
+	case pb.Fate_DISCARDED:
+		requested := f.State == api.MessageDiscarded || f.ID != ""
+		return requested || !x.record(i.Record).former
+	default:
+		return state != pb.Fate_SETTLED
+	}
 }
 
 // find returns the ledger's items for the given history records, by message ID.
@@ -160,9 +175,15 @@ func (x *items) message(i ledger.Item) api.Message {
 			x.v.cfg.SuspendedAt(r.location, i.Key),
 			propertyrole.UndeclaredSuspendedAt(r.location.Endpoint, m.Context, i.Key),
 		)
+		if strings.HasSuffix(m.Reason, reasonUnlisted) && !r.former {
+			m.Reason += adviceGone
+		}
 	case pb.Fate_INTENDED: // in flight on this owner, or started by an earlier one
 		m.State = api.MessageInDoubt
-		if r.owner != "" && (r.epoch == f.GetEpoch() || !f.HasUnconfirmedSend() && !f.GetRecall()) {
+		startedByOwner := r.epoch == f.GetEpoch()
+		needsCheck := f.HasUnconfirmedSend() || f.GetRecall()
+		certain := startedByOwner || !needsCheck
+		if r.owner != "" && certain {
 			m.State = api.MessageInFlight
 		}
 	case pb.Fate_DELIVERED:
@@ -190,14 +211,4 @@ func (x *items) message(i ledger.Item) api.Message {
 		m.Attempts = append(m.Attempts, api.Attempt{At: time.UnixMilli(a.GetAtMs()).UTC(), Port: a.GetPort(), Error: a.GetError()})
 	}
 	return m
-}
-
-// missingFromSource returns the content location of a suspended item whose reason says that it has
-// left its source, and "" otherwise. Every version writes these exact phrases to the ledger; see
-// package exchange.
-func missingFromSource(reason string) string {
-	if strings.Contains(reason, "it is not at the source any more") || strings.Contains(reason, "it is not listed at its source any more") {
-		return "no longer at its source; `fairlead message content` shows any stored copy"
-	}
-	return ""
 }

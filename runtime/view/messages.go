@@ -40,7 +40,11 @@ func (v *View) Messages(ctx context.Context, f api.MessageFilter) (*api.MessageL
 	for i := range s.found {
 		s.found[i].Summarize()
 	}
-	return &api.MessageList{Messages: s.found, Truncated: s.more}, nil
+	list := &api.MessageList{Messages: s.found, Truncated: s.more}
+	if len(s.found) == 0 {
+		list.Warnings = v.explainNames(ctx, filter)
+	}
+	return list, nil
 }
 
 // selectFromLedger adds the ledger's matching messages to s, except those with an ID in skip.
@@ -127,7 +131,7 @@ func (v *View) withHistory(ctx context.Context, matcher *api.MessageMatcher, x *
 		records := slices.Concat(page.Records, x.noticedOnly(page.Records))
 		s, seen = &selection{matcher: matcher, newest: true, more: !page.Horizon.IsZero()}, map[string]bool{}
 		certain := 0 // matches that no omitted record can precede
-		for i, m := range x.messagesOf(f, records) {
+		for i, m := range x.messagesOf(ctx, f, records) {
 			seen[m.ID] = true
 			if ok, err := s.add(m); err != nil {
 				return nil, nil, err
@@ -142,28 +146,41 @@ func (v *View) withHistory(ctx context.Context, matcher *api.MessageMatcher, x *
 }
 
 // messagesOf returns the message of each record, with its state in the ledger.
-func (x *items) messagesOf(f *api.MessageFilter, records []tracking.Record) []api.Message {
-	known, all := x.find(records), make([]api.Message, len(records))
+func (x *items) messagesOf(ctx context.Context, f *api.MessageFilter, records []tracking.Record) []api.Message {
+	known := x.find(records)
+	all := make([]api.Message, len(records))
 	for i := range records {
-		all[i] = x.fromHistory(&records[i])
-		if item, ok := known[all[i].ID]; ok && !x.skips(f, item) {
-			all[i] = x.message(item)
+		m := x.fromHistory(&records[i])
+		switch item, ok := known[m.ID]; {
+		case !ok:
+		case !listsAsSettled(f, item.Fate):
+			m = x.message(item)
+		case m.State != api.MessageDiscarded:
+			m.State = api.MessageSettled
 		}
-		x.enrich(&all[i], &records[i])
+		x.enrich(&m, &records[i])
+		all[i] = m
 	}
 	x.describeParts(all, records)
+	x.resolveUnknown(ctx, all, records)
 	return all
+}
+
+// listsAsSettled reports whether a fate proves that its message is finished. An item that stays at
+// its source never gets beyond delivered, so a filter for settled messages selects it too.
+func listsAsSettled(f *api.MessageFilter, fate *pb.Fate) bool {
+	if fate.GetState() == pb.Fate_DELIVERED && f.State == api.MessageSettled {
+		return fate.GetLikeness() != 0 // only such items have one
+	}
+	return fate.GetState() == pb.Fate_SETTLED
 }
 
 // messageIDLen is the length of a message ID.
 const messageIDLen = 36
 
-// fromHistory describes a message whose fate is no longer in the ledger.
+// fromHistory describes a message that has no fate in the ledger.
 func (x *items) fromHistory(r *tracking.Record) api.Message {
-	m := api.Message{ID: r.Message, Location: r.Location, Key: r.Key, State: api.MessageSettled, Since: r.Last.UTC(), Notices: x.noticesOf(r.Message)}
-	if r.State == tracking.StateDiscarded {
-		m.State = api.MessageDiscarded
-	}
+	m := api.Message{ID: r.Message, Location: r.Location, Key: r.Key, State: outcomeOf(r), Since: r.Last.UTC(), Notices: x.noticesOf(r.Message)}
 	for _, st := range slices.Backward(r.Steps) {
 		if !isResendStep(st.Kind) { // resending does not change the original
 			m.Since = st.At.UTC()
@@ -249,6 +266,7 @@ func (v *View) Message(ctx context.Context, id string) (*api.Message, error) {
 	if len(records) > 0 {
 		x.enrich(&one[0], &records[0])
 		x.describeParts(one, records[:1])
+		x.resolveUnknown(ctx, one, records[:1])
 	}
 	if err := v.describe(ctx, one); err != nil {
 		return nil, err

@@ -76,10 +76,12 @@ func (x *items) noticedOnly(records []tracking.Record) (missing []tracking.Recor
 	for i := range records {
 		have[records[i].Message] = true
 	}
+	renames := x.v.renames()
 	for id, notices := range x.notices {
 		if r := notices[len(notices)-1]; !have[id] {
+			at := time.UnixMilli(r.GetAtMs())
 			missing = append(missing, tracking.Record{
-				Message: id, Location: r.GetLocation(), Key: r.GetKey(), Name: r.GetNotice().GetName(), Last: time.UnixMilli(r.GetAtMs()),
+				Message: id, Location: renames.Follow(r.GetLocation(), at), Key: r.GetKey(), Name: r.GetNotice().GetName(), Last: at,
 			})
 		}
 	}

@@ -78,7 +78,8 @@ func (x *items) describeParts(messages []api.Message, records []tracking.Record)
 func (item splitItem) describePart(m *api.Message, index int, history string) {
 	i := slices.IndexFunc(item.parts.GetOpen(), func(p *pb.OpenPart) bool { return int(p.GetIndex()) == index })
 	if i < 0 && index < int(item.parts.GetNext()) {
-		return // it is finished
+		m.State = api.MessageSettled
+		return
 	}
 	if item.ID == "" {
 		if history == tracking.StateSuspended { // it never continued
@@ -92,6 +93,7 @@ func (item splitItem) describePart(m *api.Message, index int, history string) {
 	}
 	switch {
 	case fate.GetState() == pb.Fate_DELIVERED:
+		m.State = api.MessageSettled
 	case item.State == api.MessageDiscarded, item.State == api.MessageSettled:
 		m.State = api.MessageDiscarded
 	default:

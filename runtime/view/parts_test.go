@@ -34,7 +34,7 @@ func TestUndeliveredPartIsNotShownAsSettled(t *testing.T) {
 		if test.item != "" {
 			item = splitItem{api.Message{ID: "item", State: test.item}, threeParts()}
 		}
-		m := api.Message{State: api.MessageSettled}
+		m := api.Message{}
 		if item.describePart(&m, test.index, test.history); m.State != test.want {
 			t.Errorf("%+v: got %s", test, m.State)
 		}

@@ -4,9 +4,31 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
+
+// Every version writes these exact phrases to the ledger; see package exchange.
+const (
+	reasonGone     = "it is not at the source any more"
+	reasonLeftOut  = "it is not listed any more"
+	reasonUnlisted = "it is not listed at its source any more"
+)
+
+// adviceGone continues reasonUnlisted. The other reasons have their own advice.
+const adviceGone = ": it was removed or replaced. If it is still needed, have it sent again; then discard this message"
+
+// missingFromSource returns the content location of a suspended item whose reason says that it has
+// left its source, and "" otherwise.
+func missingFromSource(reason string) string {
+	for _, phrase := range []string{reasonGone, reasonLeftOut, reasonUnlisted} {
+		if strings.Contains(reason, phrase) {
+			return "no longer at its source; `fairlead message content` shows any stored copy"
+		}
+	}
+	return ""
+}
 
 // maxNamesakes limits the search for a message's replacement.
 const maxNamesakes = 100
@@ -26,6 +48,6 @@ func (v *View) noteReplacement(ctx context.Context, m *api.Message) {
 	}
 	if i := slices.IndexFunc(later.Messages, func(o api.Message) bool { return o.ID != m.ID && o.ID != "" && o.Name == m.Name }); i >= 0 {
 		m.Reason = fmt.Sprintf("replaced at the source by message %s (%s), which has the same name; discard this message if that one corrects it. Suspended because: %s",
-			later.Messages[i].ID, later.Messages[i].State, m.Reason)
+			later.Messages[i].ID, later.Messages[i].State, strings.TrimSuffix(m.Reason, "; "+reasonUnlisted+adviceGone))
 	}
 }

@@ -14,16 +14,30 @@ import (
 // AddWaits sets Waits in the messages that are queued at a port. Only the node that delivers a
 // message knows them, so they stay empty if that node is down, slow or of an earlier version.
 func (v *View) AddWaits(ctx context.Context, messages ...*api.Message) {
-	byNode := map[string][]*api.Message{}
+	var unfinished []*api.Message
 	for _, m := range messages {
 		if m.State == api.MessageInFlight || m.State == api.MessageInDoubt {
-			byNode[m.Node] = append(byNode[m.Node], m)
+			unfinished = append(unfinished, m)
 		}
+	}
+	v.eachInFlight(ctx, unfinished, func(m *api.Message, waits []apitypes.Wait) {
+		m.Waits = waits
+		if isOpenPart(m) {
+			m.Waits = waitsOfPart(waits, m.Pending)
+		}
+	})
+}
+
+// eachInFlight calls found, concurrently, for each message whose node is working on its item.
+func (v *View) eachInFlight(ctx context.Context, messages []*api.Message, found func(*api.Message, []apitypes.Wait)) {
+	byNode := map[string][]*api.Message{}
+	for _, m := range messages {
+		byNode[m.Node] = append(byNode[m.Node], m)
 	}
 	ctx, cancel := context.WithTimeout(ctx, describeTimeout)
 	defer cancel()
 	ask := func(node string) {
-		if err := v.addWaitsFrom(ctx, node, byNode[node]); err != nil {
+		if err := v.eachInFlightOn(ctx, node, byNode[node], found); err != nil {
 			v.cfg.Log.Debug("cannot fetch the reasons why messages are waiting", "of", node, "error", err)
 		}
 	}
@@ -33,7 +47,7 @@ func (v *View) AddWaits(ctx context.Context, messages ...*api.Message) {
 	local.Wait()
 }
 
-func (v *View) addWaitsFrom(ctx context.Context, node string, messages []*api.Message) error {
+func (v *View) eachInFlightOn(ctx context.Context, node string, messages []*api.Message, found func(*api.Message, []apitypes.Wait)) error {
 	for batch := range slices.Chunk(messages, describeBatchSize) {
 		refs := make([]*peerpb.MessageRef, len(batch))
 		for i, m := range batch {
@@ -44,9 +58,8 @@ func (v *View) addWaitsFrom(ctx context.Context, node string, messages []*api.Me
 			return err
 		}
 		for _, m := range batch {
-			m.Waits = waits[m.ID]
-			if isOpenPart(m) {
-				m.Waits = waitsOfPart(m.Waits, m.Pending)
+			if own, ok := waits[m.ID]; ok {
+				found(m, own)
 			}
 		}
 	}

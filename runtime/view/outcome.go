@@ -1,0 +1,106 @@
+package view
+
+import (
+	"context"
+	"time"
+
+	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
+	"github.com/fairlead-io/fairlead/runtime/tracking"
+	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
+)
+
+// A message that the ledger lacks need not be finished. It may still be in its steps, its location
+// may deliver without intents, or its node may have failed before the intent was committed.
+
+// activePeriod is how long after its last step an unfinished message counts as in flight without
+// its node's confirmation. The history, the ledger and that node are not read at the same instant.
+const activePeriod = 10 * time.Second
+
+const reasonUnknown = "its history has no outcome, for example because a node stopped. An undelivered item is received again " +
+	"as a new message, so search for its name, or check the destination"
+
+// outcomeOf returns the state that the history proves for a message that the ledger lacks.
+func outcomeOf(r *tracking.Record) string {
+	switch {
+	case r.State == tracking.StateDiscarded:
+		return api.MessageDiscarded
+	case r.State == tracking.StateSettled:
+		return api.MessageSettled
+	case len(r.Steps) == 0: // known from a notice, so the ledger has had the message and released it
+		return api.MessageSettled
+	case reachedEveryPort(r): // an item that stays at its source has no settled step
+		return api.MessageSettled
+	}
+	return apitypes.MessageUnknown
+}
+
+// reachedEveryPort reports whether each of a message's ports, or its substitute, is done with it.
+func reachedEveryPort(r *tracking.Record) bool {
+	routed := map[string]bool{}
+	done := map[string]bool{}
+	for _, step := range r.Steps {
+		switch {
+		case step.Port == "":
+		case step.Kind == tracking.Routed && step.Text == "": // a substitute's text names the port that it replaces
+			routed[step.Port] = true
+		case step.Kind == tracking.Sent, step.Kind == tracking.Dropped:
+			done[step.Port] = true
+		}
+	}
+	return len(routed) > 0 && len(done) >= len(routed)
+}
+
+// endedInSteps reports whether the location's steps split or dropped a message. Both are recorded
+// after the intent, which the ledger keeps until the message is finished.
+func endedInSteps(r *tracking.Record) bool {
+	dropped := hasStep(r, tracking.Dropped) && !hasStep(r, tracking.Routed)
+	return dropped || hasStep(r, tracking.Split)
+}
+
+// resolveUnknown looks for more evidence about the messages whose records have no outcome.
+func (x *items) resolveUnknown(ctx context.Context, messages []api.Message, records []tracking.Record) {
+	var unknown []*api.Message
+	recordOf := map[string]*tracking.Record{}
+	for i := range messages {
+		m := &messages[i]
+		r := &records[i]
+		switch {
+		case m.State != apitypes.MessageUnknown:
+		case r.State != "" && time.Since(r.Last) < activePeriod:
+			m.State = api.MessageInFlight
+		default:
+			unknown = append(unknown, m)
+			recordOf[m.ID] = r
+		}
+	}
+	if len(unknown) == 0 {
+		return
+	}
+	x.v.eachInFlight(ctx, unknown, func(m *api.Message, _ []apitypes.Wait) { m.State = api.MessageInFlight })
+	ctx, cancel := context.WithTimeout(ctx, describeTimeout)
+	defer cancel()
+	for _, m := range unknown {
+		switch {
+		case m.State == api.MessageInFlight:
+		case endedInSteps(recordOf[m.ID]):
+			m.State = api.MessageSettled
+		case ctx.Err() == nil:
+			x.reread(ctx, m)
+		}
+		if m.State == apitypes.MessageUnknown {
+			m.Reason = reasonUnknown
+		}
+	}
+}
+
+// reread rebuilds a message from its whole history. A search returns only the steps of the nodes on
+// which it matched, and another node may have finished the message.
+func (x *items) reread(ctx context.Context, m *api.Message) {
+	page, err := x.v.histories(ctx, &peerpb.HistoryRequest{Message: m.ID})
+	if err != nil || len(page.Records) == 0 {
+		return
+	}
+	*m = x.fromHistory(&page.Records[0])
+	x.enrich(m, &page.Records[0])
+}
