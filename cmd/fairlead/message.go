@@ -129,6 +129,7 @@ func (c *cli) listMessages(ctx context.Context, n *api.Client, f api.MessageFilt
 	if err != nil {
 		return nil, err
 	}
+	c.warnAboutNames(found)
 	if found.Truncated {
 		c.warnf("warning: showing only the first %d matches; narrow the search with --location, --since or --where", len(found.Messages))
 	}

@@ -149,6 +149,9 @@ func (o *messageAction) run(cmd *cobra.Command, ids []string) error {
 	if err != nil {
 		return o.c.explainNoQuorum(cmd.Context(), client, err)
 	}
+	if reply.Done == 0 && len(reply.Skipped) == 0 {
+		o.c.explainNoMatches(ctx, client, o.filter)
+	}
 	if err := o.c.print(reply, func(p *page) { o.render(p, reply) }); err != nil {
 		return err
 	}

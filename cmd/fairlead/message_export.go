@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -32,8 +33,20 @@ func (c *cli) exportMessages(cmd *cobra.Command, f api.MessageFilter) error {
 	}
 	defer func() { _ = body.Close() }()
 	c.stopProgress()
-	if _, err := io.Copy(c.env.out, body); err != nil {
+	var lines lineCount
+	if _, err := io.Copy(c.env.out, io.TeeReader(body, &lines)); err != nil {
 		return fmt.Errorf("the export is incomplete; see the node's log: %w", err)
 	}
+	if lines == 1 { // only the header
+		c.explainNoMatches(ctx, client, f)
+	}
 	return nil
+}
+
+// lineCount counts the lines that are written to it.
+type lineCount int
+
+func (n *lineCount) Write(p []byte) (int, error) {
+	*n += lineCount(bytes.Count(p, []byte("\n")))
+	return len(p), nil
 }

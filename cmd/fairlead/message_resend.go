@@ -113,6 +113,9 @@ func (o *resendCommand) runAll(cmd *cobra.Command) error {
 	if err != nil {
 		return o.c.explainNoQuorum(cmd.Context(), client, err)
 	}
+	if len(preview.Messages) == 0 && len(preview.Skipped) == 0 {
+		o.c.explainNoMatches(ctx, client, o.request.Filter)
+	}
 	if o.dry {
 		return o.c.print(preview, func(p *page) { o.renderPreview(p, preview) })
 	}

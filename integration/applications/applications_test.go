@@ -171,6 +171,13 @@ func TestLocationMovesWithoutResending(t *testing.T) {
 		a.deliver()
 		a.deliver()
 	}
+	wantText(t, cli.Run("message", "list", "--history", "--location", "hr.in"), a.sent...)
+	wantText(t, cli.Run("message", "list", "--history", "--application", "hr"), a.sent...)
+	for _, command := range []string{"list --history", "list --csv", "resume --all", "resend --all --yes"} {
+		out, err := cli.Try(strings.Fields("message " + command + " --location billing.in --port hr.otu")...)
+		must(t, err)
+		wantText(t, out, `"billing.in" is now hr.in`, "did you mean hr.out?")
+	}
 }
 
 func TestConcurrentDeploymentsOnDifferentNodes(t *testing.T) {
