@@ -392,7 +392,7 @@ func (x EditCounter_Action) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use EditCounter_Action.Descriptor instead.
 func (EditCounter_Action) EnumDescriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{119, 0}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{121, 0}
 }
 
 type Command struct {
@@ -415,6 +415,7 @@ type Command struct {
 	//	*Command_Upgrade
 	//	*Command_Yield
 	//	*Command_OrderItems
+	//	*Command_ReplaceItem
 	//	*Command_SetEndpoint
 	//	*Command_ConfirmSource
 	//	*Command_Piece
@@ -624,6 +625,15 @@ func (x *Command) GetOrderItems() *OrderItems {
 	if x != nil {
 		if x, ok := x.Kind.(*Command_OrderItems); ok {
 			return x.OrderItems
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetReplaceItem() *ReplaceItem {
+	if x != nil {
+		if x, ok := x.Kind.(*Command_ReplaceItem); ok {
+			return x.ReplaceItem
 		}
 	}
 	return nil
@@ -918,6 +928,10 @@ type Command_OrderItems struct {
 	OrderItems *OrderItems `protobuf:"bytes,17,opt,name=order_items,json=orderItems,proto3,oneof"` // since version 2
 }
 
+type Command_ReplaceItem struct {
+	ReplaceItem *ReplaceItem `protobuf:"bytes,740,opt,name=replace_item,json=replaceItem,proto3,oneof"` // since version 7
+}
+
 type Command_SetEndpoint struct {
 	SetEndpoint *SetEndpoint `protobuf:"bytes,18,opt,name=set_endpoint,json=setEndpoint,proto3,oneof"` // since version 2
 }
@@ -1041,6 +1055,8 @@ func (*Command_Upgrade) isCommand_Kind() {}
 func (*Command_Yield) isCommand_Kind() {}
 
 func (*Command_OrderItems) isCommand_Kind() {}
+
+func (*Command_ReplaceItem) isCommand_Kind() {}
 
 func (*Command_SetEndpoint) isCommand_Kind() {}
 
@@ -9795,7 +9811,9 @@ type FateDetails struct {
 	// the field and ignore it, so it must not affect the digest or which changes are legal.
 	Gap FateDetails_Gap `protobuf:"varint,33,opt,name=gap,proto3,enum=fairlead.ledger.v1.FateDetails_Gap" json:"gap,omitempty"`
 	// Since version 7. They are dropped once every port has the message.
-	Numbers       []*Number `protobuf:"bytes,35,rep,name=numbers,proto3" json:"numbers,omitempty"`
+	Numbers []*Number `protobuf:"bytes,35,rep,name=numbers,proto3" json:"numbers,omitempty"`
+	// Since version 7.
+	Correction    *Correction `protobuf:"bytes,36,opt,name=correction,proto3" json:"correction,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -9963,6 +9981,180 @@ func (x *FateDetails) GetNumbers() []*Number {
 	return nil
 }
 
+func (x *FateDetails) GetCorrection() *Correction {
+	if x != nil {
+		return x.Correction
+	}
+	return nil
+}
+
+// Correction links a message that an operator has replaced with its replacement.
+type Correction struct {
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	Replaces   string                 `protobuf:"bytes,1,opt,name=replaces,proto3" json:"replaces,omitempty"`                       // a message ID
+	ReplacedBy string                 `protobuf:"bytes,2,opt,name=replaced_by,json=replacedBy,proto3" json:"replaced_by,omitempty"` // a message ID
+	// The ports that have an earlier version of the message.
+	Served        []string `protobuf:"bytes,3,rep,name=served,proto3" json:"served,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Correction) Reset() {
+	*x = Correction{}
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[110]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Correction) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Correction) ProtoMessage() {}
+
+func (x *Correction) ProtoReflect() protoreflect.Message {
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[110]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Correction.ProtoReflect.Descriptor instead.
+func (*Correction) Descriptor() ([]byte, []int) {
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{110}
+}
+
+func (x *Correction) GetReplaces() string {
+	if x != nil {
+		return x.Replaces
+	}
+	return ""
+}
+
+func (x *Correction) GetReplacedBy() string {
+	if x != nil {
+		return x.ReplacedBy
+	}
+	return ""
+}
+
+func (x *Correction) GetServed() []string {
+	if x != nil {
+		return x.Served
+	}
+	return nil
+}
+
+// ReplaceItem discards a suspended item and creates the fate of its replacement, atomically.
+type ReplaceItem struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The proposer, which has stored the replacement's content.
+	Incarnation string   `protobuf:"bytes,1,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
+	Original    *ItemRef `protobuf:"bytes,2,opt,name=original,proto3" json:"original,omitempty"`
+	// The command is rejected unless the original's fate still has these values.
+	Suspensions uint32   `protobuf:"varint,3,opt,name=suspensions,proto3" json:"suspensions,omitempty"`
+	Delivered   []string `protobuf:"bytes,4,rep,name=delivered,proto3" json:"delivered,omitempty"`
+	// The replacement, in the same record.
+	Key  string `protobuf:"bytes,5,opt,name=key,proto3" json:"key,omitempty"`
+	Fate *Fate  `protobuf:"bytes,6,opt,name=fate,proto3" json:"fate,omitempty"`
+	// The checksums, for the event.
+	OriginalSha256 []byte `protobuf:"bytes,7,opt,name=original_sha256,json=originalSha256,proto3" json:"original_sha256,omitempty"`
+	Sha256         []byte `protobuf:"bytes,8,opt,name=sha256,proto3" json:"sha256,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *ReplaceItem) Reset() {
+	*x = ReplaceItem{}
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[111]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReplaceItem) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReplaceItem) ProtoMessage() {}
+
+func (x *ReplaceItem) ProtoReflect() protoreflect.Message {
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[111]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReplaceItem.ProtoReflect.Descriptor instead.
+func (*ReplaceItem) Descriptor() ([]byte, []int) {
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{111}
+}
+
+func (x *ReplaceItem) GetIncarnation() string {
+	if x != nil {
+		return x.Incarnation
+	}
+	return ""
+}
+
+func (x *ReplaceItem) GetOriginal() *ItemRef {
+	if x != nil {
+		return x.Original
+	}
+	return nil
+}
+
+func (x *ReplaceItem) GetSuspensions() uint32 {
+	if x != nil {
+		return x.Suspensions
+	}
+	return 0
+}
+
+func (x *ReplaceItem) GetDelivered() []string {
+	if x != nil {
+		return x.Delivered
+	}
+	return nil
+}
+
+func (x *ReplaceItem) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *ReplaceItem) GetFate() *Fate {
+	if x != nil {
+		return x.Fate
+	}
+	return nil
+}
+
+func (x *ReplaceItem) GetOriginalSha256() []byte {
+	if x != nil {
+		return x.OriginalSha256
+	}
+	return nil
+}
+
+func (x *ReplaceItem) GetSha256() []byte {
+	if x != nil {
+		return x.Sha256
+	}
+	return nil
+}
+
 // A delivery ID is derived from the message ID and a seed, which is the port's name by default.
 type DeliverySeeds struct {
 	state         protoimpl.MessageState    `protogen:"open.v1"`
@@ -9973,7 +10165,7 @@ type DeliverySeeds struct {
 
 func (x *DeliverySeeds) Reset() {
 	*x = DeliverySeeds{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[110]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9985,7 +10177,7 @@ func (x *DeliverySeeds) String() string {
 func (*DeliverySeeds) ProtoMessage() {}
 
 func (x *DeliverySeeds) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[110]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9998,7 +10190,7 @@ func (x *DeliverySeeds) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliverySeeds.ProtoReflect.Descriptor instead.
 func (*DeliverySeeds) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{110}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *DeliverySeeds) GetOverrides() []*DeliverySeeds_Override {
@@ -10023,7 +10215,7 @@ type BeforeRedirect struct {
 
 func (x *BeforeRedirect) Reset() {
 	*x = BeforeRedirect{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[111]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10035,7 +10227,7 @@ func (x *BeforeRedirect) String() string {
 func (*BeforeRedirect) ProtoMessage() {}
 
 func (x *BeforeRedirect) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[111]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10048,7 +10240,7 @@ func (x *BeforeRedirect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeforeRedirect.ProtoReflect.Descriptor instead.
 func (*BeforeRedirect) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{111}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *BeforeRedirect) GetPending() []string {
@@ -10090,7 +10282,7 @@ type SetDependencies struct {
 
 func (x *SetDependencies) Reset() {
 	*x = SetDependencies{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[112]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10102,7 +10294,7 @@ func (x *SetDependencies) String() string {
 func (*SetDependencies) ProtoMessage() {}
 
 func (x *SetDependencies) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[112]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10115,7 +10307,7 @@ func (x *SetDependencies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDependencies.ProtoReflect.Descriptor instead.
 func (*SetDependencies) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{112}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *SetDependencies) GetIncarnation() string {
@@ -10145,7 +10337,7 @@ type DependencyState struct {
 
 func (x *DependencyState) Reset() {
 	*x = DependencyState{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[113]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10157,7 +10349,7 @@ func (x *DependencyState) String() string {
 func (*DependencyState) ProtoMessage() {}
 
 func (x *DependencyState) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[113]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10170,7 +10362,7 @@ func (x *DependencyState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DependencyState.ProtoReflect.Descriptor instead.
 func (*DependencyState) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{113}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *DependencyState) GetHost() string {
@@ -10215,7 +10407,7 @@ type Counter struct {
 
 func (x *Counter) Reset() {
 	*x = Counter{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[114]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10227,7 +10419,7 @@ func (x *Counter) String() string {
 func (*Counter) ProtoMessage() {}
 
 func (x *Counter) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[114]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10240,7 +10432,7 @@ func (x *Counter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Counter.ProtoReflect.Descriptor instead.
 func (*Counter) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{114}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *Counter) GetSettings() *CounterSettings {
@@ -10283,7 +10475,7 @@ type CounterSettings struct {
 
 func (x *CounterSettings) Reset() {
 	*x = CounterSettings{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[115]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10295,7 +10487,7 @@ func (x *CounterSettings) String() string {
 func (*CounterSettings) ProtoMessage() {}
 
 func (x *CounterSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[115]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10308,7 +10500,7 @@ func (x *CounterSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CounterSettings.ProtoReflect.Descriptor instead.
 func (*CounterSettings) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{115}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *CounterSettings) GetPer() string {
@@ -10352,7 +10544,7 @@ type Number struct {
 
 func (x *Number) Reset() {
 	*x = Number{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[116]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10364,7 +10556,7 @@ func (x *Number) String() string {
 func (*Number) ProtoMessage() {}
 
 func (x *Number) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[116]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10377,7 +10569,7 @@ func (x *Number) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Number.ProtoReflect.Descriptor instead.
 func (*Number) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{116}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *Number) GetPort() string {
@@ -10421,7 +10613,7 @@ type Draw struct {
 
 func (x *Draw) Reset() {
 	*x = Draw{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[117]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10433,7 +10625,7 @@ func (x *Draw) String() string {
 func (*Draw) ProtoMessage() {}
 
 func (x *Draw) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[117]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10446,7 +10638,7 @@ func (x *Draw) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Draw.ProtoReflect.Descriptor instead.
 func (*Draw) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{117}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *Draw) GetMessageId() string {
@@ -10487,7 +10679,7 @@ type Mute struct {
 
 func (x *Mute) Reset() {
 	*x = Mute{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[118]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10499,7 +10691,7 @@ func (x *Mute) String() string {
 func (*Mute) ProtoMessage() {}
 
 func (x *Mute) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[118]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10512,7 +10704,7 @@ func (x *Mute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mute.ProtoReflect.Descriptor instead.
 func (*Mute) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{118}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *Mute) GetKind() string {
@@ -10579,7 +10771,7 @@ type EditCounter struct {
 
 func (x *EditCounter) Reset() {
 	*x = EditCounter{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[119]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10591,7 +10783,7 @@ func (x *EditCounter) String() string {
 func (*EditCounter) ProtoMessage() {}
 
 func (x *EditCounter) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[119]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10604,7 +10796,7 @@ func (x *EditCounter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditCounter.ProtoReflect.Descriptor instead.
 func (*EditCounter) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{119}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *EditCounter) GetAction() EditCounter_Action {
@@ -10653,7 +10845,7 @@ type DeliverySeeds_Override struct {
 
 func (x *DeliverySeeds_Override) Reset() {
 	*x = DeliverySeeds_Override{}
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[175]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10665,7 +10857,7 @@ func (x *DeliverySeeds_Override) String() string {
 func (*DeliverySeeds_Override) ProtoMessage() {}
 
 func (x *DeliverySeeds_Override) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[175]
+	mi := &file_runtime_ledger_ledgerpb_ledger_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10678,7 +10870,7 @@ func (x *DeliverySeeds_Override) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliverySeeds_Override.ProtoReflect.Descriptor instead.
 func (*DeliverySeeds_Override) Descriptor() ([]byte, []int) {
-	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{110, 0}
+	return file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP(), []int{112, 0}
 }
 
 func (x *DeliverySeeds_Override) GetPort() string {
@@ -10699,7 +10891,7 @@ var File_runtime_ledger_ledgerpb_ledger_proto protoreflect.FileDescriptor
 
 const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\n" +
-	"$runtime/ledger/ledgerpb/ledger.proto\x12\x12fairlead.ledger.v1\"\xc4\x13\n" +
+	"$runtime/ledger/ledgerpb/ledger.proto\x12\x12fairlead.ledger.v1\"\x8b\x14\n" +
 	"\aCommand\x12:\n" +
 	"\bregister\x18\x01 \x01(\v2\x1c.fairlead.ledger.v1.RegisterH\x00R\bregister\x121\n" +
 	"\x05grant\x18\x02 \x01(\v2\x19.fairlead.ledger.v1.GrantH\x00R\x05grant\x124\n" +
@@ -10718,7 +10910,8 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\aupgrade\x18\x0e \x01(\v2\x1b.fairlead.ledger.v1.UpgradeH\x00R\aupgrade\x121\n" +
 	"\x05yield\x18\x10 \x01(\v2\x19.fairlead.ledger.v1.YieldH\x00R\x05yield\x12A\n" +
 	"\vorder_items\x18\x11 \x01(\v2\x1e.fairlead.ledger.v1.OrderItemsH\x00R\n" +
-	"orderItems\x12D\n" +
+	"orderItems\x12E\n" +
+	"\freplace_item\x18\xe4\x05 \x01(\v2\x1f.fairlead.ledger.v1.ReplaceItemH\x00R\vreplaceItem\x12D\n" +
 	"\fset_endpoint\x18\x12 \x01(\v2\x1f.fairlead.ledger.v1.SetEndpointH\x00R\vsetEndpoint\x12J\n" +
 	"\x0econfirm_source\x18\x13 \x01(\v2!.fairlead.ledger.v1.ConfirmSourceH\x00R\rconfirmSource\x121\n" +
 	"\x05piece\x18\x14 \x01(\v2\x19.fairlead.ledger.v1.PieceH\x00R\x05piece\x127\n" +
@@ -11654,7 +11847,7 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\tDELIVERED\x10\x02\x12\r\n" +
 	"\tSUSPENDED\x10\x03\x12\v\n" +
 	"\aSETTLED\x10\x04\x12\r\n" +
-	"\tDISCARDED\x10\x05J\x04\b\b\x10\tJ\x04\b\v\x10\x10J\x04\b\x11\x10\x12\"\xf7\a\n" +
+	"\tDISCARDED\x10\x05J\x04\b\b\x10\tJ\x04\b\v\x10\x10J\x04\b\x11\x10\x12\"\xb7\b\n" +
 	"\vFateDetails\x12\x1b\n" +
 	"\torder_key\x18\b \x01(\tR\borderKey\x12\x12\n" +
 	"\x04name\x18\v \x01(\tR\x04name\x12F\n" +
@@ -11676,14 +11869,32 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\voutstanding\x18\x1f \x01(\bR\voutstanding\x127\n" +
 	"\x05seeds\x18  \x01(\v2!.fairlead.ledger.v1.DeliverySeedsR\x05seeds\x125\n" +
 	"\x03gap\x18! \x01(\x0e2#.fairlead.ledger.v1.FateDetails.GapR\x03gap\x124\n" +
-	"\anumbers\x18# \x03(\v2\x1a.fairlead.ledger.v1.NumberR\anumbers\x1a:\n" +
+	"\anumbers\x18# \x03(\v2\x1a.fairlead.ledger.v1.NumberR\anumbers\x12>\n" +
+	"\n" +
+	"correction\x18$ \x01(\v2\x1e.fairlead.ledger.v1.CorrectionR\n" +
+	"correction\x1a:\n" +
 	"\fContextEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"*\n" +
 	"\x03Gap\x12\b\n" +
 	"\x04NONE\x10\x00\x12\f\n" +
 	"\bIN_DOUBT\x10\x01\x12\v\n" +
-	"\aRESUMED\x10\x02\"\x8d\x01\n" +
+	"\aRESUMED\x10\x02\"a\n" +
+	"\n" +
+	"Correction\x12\x1a\n" +
+	"\breplaces\x18\x01 \x01(\tR\breplaces\x12\x1f\n" +
+	"\vreplaced_by\x18\x02 \x01(\tR\n" +
+	"replacedBy\x12\x16\n" +
+	"\x06served\x18\x03 \x03(\tR\x06served\"\xa9\x02\n" +
+	"\vReplaceItem\x12 \n" +
+	"\vincarnation\x18\x01 \x01(\tR\vincarnation\x127\n" +
+	"\boriginal\x18\x02 \x01(\v2\x1b.fairlead.ledger.v1.ItemRefR\boriginal\x12 \n" +
+	"\vsuspensions\x18\x03 \x01(\rR\vsuspensions\x12\x1c\n" +
+	"\tdelivered\x18\x04 \x03(\tR\tdelivered\x12\x10\n" +
+	"\x03key\x18\x05 \x01(\tR\x03key\x12,\n" +
+	"\x04fate\x18\x06 \x01(\v2\x18.fairlead.ledger.v1.FateR\x04fate\x12'\n" +
+	"\x0foriginal_sha256\x18\a \x01(\fR\x0eoriginalSha256\x12\x16\n" +
+	"\x06sha256\x18\b \x01(\fR\x06sha256\"\x8d\x01\n" +
 	"\rDeliverySeeds\x12H\n" +
 	"\toverrides\x18\x01 \x03(\v2*.fairlead.ledger.v1.DeliverySeeds.OverrideR\toverrides\x1a2\n" +
 	"\bOverride\x12\x12\n" +
@@ -11770,7 +11981,7 @@ func file_runtime_ledger_ledgerpb_ledger_proto_rawDescGZIP() []byte {
 }
 
 var file_runtime_ledger_ledgerpb_ledger_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
-var file_runtime_ledger_ledgerpb_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 178)
+var file_runtime_ledger_ledgerpb_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 180)
 var file_runtime_ledger_ledgerpb_ledger_proto_goTypes = []any{
 	(Locking)(0),                   // 0: fairlead.ledger.v1.Locking
 	(SetNode_Order)(0),             // 1: fairlead.ledger.v1.SetNode.Order
@@ -11889,74 +12100,76 @@ var file_runtime_ledger_ledgerpb_ledger_proto_goTypes = []any{
 	(*Location)(nil),               // 114: fairlead.ledger.v1.Location
 	(*Fate)(nil),                   // 115: fairlead.ledger.v1.Fate
 	(*FateDetails)(nil),            // 116: fairlead.ledger.v1.FateDetails
-	(*DeliverySeeds)(nil),          // 117: fairlead.ledger.v1.DeliverySeeds
-	(*BeforeRedirect)(nil),         // 118: fairlead.ledger.v1.BeforeRedirect
-	(*SetDependencies)(nil),        // 119: fairlead.ledger.v1.SetDependencies
-	(*DependencyState)(nil),        // 120: fairlead.ledger.v1.DependencyState
-	(*Counter)(nil),                // 121: fairlead.ledger.v1.Counter
-	(*CounterSettings)(nil),        // 122: fairlead.ledger.v1.CounterSettings
-	(*Number)(nil),                 // 123: fairlead.ledger.v1.Number
-	(*Draw)(nil),                   // 124: fairlead.ledger.v1.Draw
-	(*Mute)(nil),                   // 125: fairlead.ledger.v1.Mute
-	(*EditCounter)(nil),            // 126: fairlead.ledger.v1.EditCounter
-	nil,                            // 127: fairlead.ledger.v1.Settings.ValuesEntry
-	nil,                            // 128: fairlead.ledger.v1.SetSettings.ValuesEntry
-	nil,                            // 129: fairlead.ledger.v1.DeploymentSources.SourcesEntry
-	nil,                            // 130: fairlead.ledger.v1.Deploy.LocationsEntry
-	nil,                            // 131: fairlead.ledger.v1.Deploy.SourcesEntry
-	nil,                            // 132: fairlead.ledger.v1.Deploy.RenamedEntry
-	nil,                            // 133: fairlead.ledger.v1.Deploy.ExpectedEntry
-	nil,                            // 134: fairlead.ledger.v1.Deploy.DestinationsEntry
-	nil,                            // 135: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
-	nil,                            // 136: fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
-	nil,                            // 137: fairlead.ledger.v1.Deploy.CountersEntry
-	nil,                            // 138: fairlead.ledger.v1.Layout.LocationHostsEntry
-	nil,                            // 139: fairlead.ledger.v1.Layout.PortHostsEntry
-	nil,                            // 140: fairlead.ledger.v1.Layout.HostGroupsEntry
-	nil,                            // 141: fairlead.ledger.v1.Telling.RevisionsEntry
-	nil,                            // 142: fairlead.ledger.v1.Concern.ToldEntry
-	nil,                            // 143: fairlead.ledger.v1.Reply.SummaryEntry
-	nil,                            // 144: fairlead.ledger.v1.Suspend.ContextEntry
-	nil,                            // 145: fairlead.ledger.v1.BackupSource.SettingsEntry
-	nil,                            // 146: fairlead.ledger.v1.SetKey.SharesEntry
-	nil,                            // 147: fairlead.ledger.v1.SetKey.SealedEntry
-	nil,                            // 148: fairlead.ledger.v1.ShareKey.SharesEntry
-	nil,                            // 149: fairlead.ledger.v1.Vault.SharesEntry
-	nil,                            // 150: fairlead.ledger.v1.Vault.SecretsEntry
-	nil,                            // 151: fairlead.ledger.v1.State.SessionsEntry
-	nil,                            // 152: fairlead.ledger.v1.State.GroupsEntry
-	nil,                            // 153: fairlead.ledger.v1.State.LocationsEntry
-	nil,                            // 154: fairlead.ledger.v1.State.NodesEntry
-	nil,                            // 155: fairlead.ledger.v1.State.HostsEntry
-	nil,                            // 156: fairlead.ledger.v1.State.HoldersEntry
-	nil,                            // 157: fairlead.ledger.v1.State.StoppedLocationsEntry
-	nil,                            // 158: fairlead.ledger.v1.State.StoppedPortsEntry
-	nil,                            // 159: fairlead.ledger.v1.State.RevokedMsEntry
-	nil,                            // 160: fairlead.ledger.v1.State.HeldEntry
-	nil,                            // 161: fairlead.ledger.v1.State.RecordsEntry
-	nil,                            // 162: fairlead.ledger.v1.State.ExpectingEntry
-	nil,                            // 163: fairlead.ledger.v1.State.ConcernsEntry
-	nil,                            // 164: fairlead.ledger.v1.State.DrillsEntry
-	nil,                            // 165: fairlead.ledger.v1.State.AddressesEntry
-	nil,                            // 166: fairlead.ledger.v1.State.GrantsEntry
-	nil,                            // 167: fairlead.ledger.v1.State.CountersEntry
-	nil,                            // 168: fairlead.ledger.v1.State.TokensEntry
-	nil,                            // 169: fairlead.ledger.v1.State.PortsEntry
-	nil,                            // 170: fairlead.ledger.v1.State.NoticesEntry
-	nil,                            // 171: fairlead.ledger.v1.State.LocksEntry
-	nil,                            // 172: fairlead.ledger.v1.ItemLocks.ByKeyEntry
-	nil,                            // 173: fairlead.ledger.v1.Expecting.ByTextEntry
-	nil,                            // 174: fairlead.ledger.v1.Session.FileSettingsEntry
-	nil,                            // 175: fairlead.ledger.v1.Session.DependenciesEntry
-	nil,                            // 176: fairlead.ledger.v1.AdapterStore.ProblemsEntry
-	nil,                            // 177: fairlead.ledger.v1.SetAddresses.ReleaseEntry
-	nil,                            // 178: fairlead.ledger.v1.Deployment.LocationsEntry
-	nil,                            // 179: fairlead.ledger.v1.Deployment.SourcesEntry
-	nil,                            // 180: fairlead.ledger.v1.Location.FatesEntry
-	nil,                            // 181: fairlead.ledger.v1.FateDetails.ContextEntry
-	(*DeliverySeeds_Override)(nil), // 182: fairlead.ledger.v1.DeliverySeeds.Override
-	nil,                            // 183: fairlead.ledger.v1.SetDependencies.DependenciesEntry
-	nil,                            // 184: fairlead.ledger.v1.Counter.NextEntry
+	(*Correction)(nil),             // 117: fairlead.ledger.v1.Correction
+	(*ReplaceItem)(nil),            // 118: fairlead.ledger.v1.ReplaceItem
+	(*DeliverySeeds)(nil),          // 119: fairlead.ledger.v1.DeliverySeeds
+	(*BeforeRedirect)(nil),         // 120: fairlead.ledger.v1.BeforeRedirect
+	(*SetDependencies)(nil),        // 121: fairlead.ledger.v1.SetDependencies
+	(*DependencyState)(nil),        // 122: fairlead.ledger.v1.DependencyState
+	(*Counter)(nil),                // 123: fairlead.ledger.v1.Counter
+	(*CounterSettings)(nil),        // 124: fairlead.ledger.v1.CounterSettings
+	(*Number)(nil),                 // 125: fairlead.ledger.v1.Number
+	(*Draw)(nil),                   // 126: fairlead.ledger.v1.Draw
+	(*Mute)(nil),                   // 127: fairlead.ledger.v1.Mute
+	(*EditCounter)(nil),            // 128: fairlead.ledger.v1.EditCounter
+	nil,                            // 129: fairlead.ledger.v1.Settings.ValuesEntry
+	nil,                            // 130: fairlead.ledger.v1.SetSettings.ValuesEntry
+	nil,                            // 131: fairlead.ledger.v1.DeploymentSources.SourcesEntry
+	nil,                            // 132: fairlead.ledger.v1.Deploy.LocationsEntry
+	nil,                            // 133: fairlead.ledger.v1.Deploy.SourcesEntry
+	nil,                            // 134: fairlead.ledger.v1.Deploy.RenamedEntry
+	nil,                            // 135: fairlead.ledger.v1.Deploy.ExpectedEntry
+	nil,                            // 136: fairlead.ledger.v1.Deploy.DestinationsEntry
+	nil,                            // 137: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
+	nil,                            // 138: fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
+	nil,                            // 139: fairlead.ledger.v1.Deploy.CountersEntry
+	nil,                            // 140: fairlead.ledger.v1.Layout.LocationHostsEntry
+	nil,                            // 141: fairlead.ledger.v1.Layout.PortHostsEntry
+	nil,                            // 142: fairlead.ledger.v1.Layout.HostGroupsEntry
+	nil,                            // 143: fairlead.ledger.v1.Telling.RevisionsEntry
+	nil,                            // 144: fairlead.ledger.v1.Concern.ToldEntry
+	nil,                            // 145: fairlead.ledger.v1.Reply.SummaryEntry
+	nil,                            // 146: fairlead.ledger.v1.Suspend.ContextEntry
+	nil,                            // 147: fairlead.ledger.v1.BackupSource.SettingsEntry
+	nil,                            // 148: fairlead.ledger.v1.SetKey.SharesEntry
+	nil,                            // 149: fairlead.ledger.v1.SetKey.SealedEntry
+	nil,                            // 150: fairlead.ledger.v1.ShareKey.SharesEntry
+	nil,                            // 151: fairlead.ledger.v1.Vault.SharesEntry
+	nil,                            // 152: fairlead.ledger.v1.Vault.SecretsEntry
+	nil,                            // 153: fairlead.ledger.v1.State.SessionsEntry
+	nil,                            // 154: fairlead.ledger.v1.State.GroupsEntry
+	nil,                            // 155: fairlead.ledger.v1.State.LocationsEntry
+	nil,                            // 156: fairlead.ledger.v1.State.NodesEntry
+	nil,                            // 157: fairlead.ledger.v1.State.HostsEntry
+	nil,                            // 158: fairlead.ledger.v1.State.HoldersEntry
+	nil,                            // 159: fairlead.ledger.v1.State.StoppedLocationsEntry
+	nil,                            // 160: fairlead.ledger.v1.State.StoppedPortsEntry
+	nil,                            // 161: fairlead.ledger.v1.State.RevokedMsEntry
+	nil,                            // 162: fairlead.ledger.v1.State.HeldEntry
+	nil,                            // 163: fairlead.ledger.v1.State.RecordsEntry
+	nil,                            // 164: fairlead.ledger.v1.State.ExpectingEntry
+	nil,                            // 165: fairlead.ledger.v1.State.ConcernsEntry
+	nil,                            // 166: fairlead.ledger.v1.State.DrillsEntry
+	nil,                            // 167: fairlead.ledger.v1.State.AddressesEntry
+	nil,                            // 168: fairlead.ledger.v1.State.GrantsEntry
+	nil,                            // 169: fairlead.ledger.v1.State.CountersEntry
+	nil,                            // 170: fairlead.ledger.v1.State.TokensEntry
+	nil,                            // 171: fairlead.ledger.v1.State.PortsEntry
+	nil,                            // 172: fairlead.ledger.v1.State.NoticesEntry
+	nil,                            // 173: fairlead.ledger.v1.State.LocksEntry
+	nil,                            // 174: fairlead.ledger.v1.ItemLocks.ByKeyEntry
+	nil,                            // 175: fairlead.ledger.v1.Expecting.ByTextEntry
+	nil,                            // 176: fairlead.ledger.v1.Session.FileSettingsEntry
+	nil,                            // 177: fairlead.ledger.v1.Session.DependenciesEntry
+	nil,                            // 178: fairlead.ledger.v1.AdapterStore.ProblemsEntry
+	nil,                            // 179: fairlead.ledger.v1.SetAddresses.ReleaseEntry
+	nil,                            // 180: fairlead.ledger.v1.Deployment.LocationsEntry
+	nil,                            // 181: fairlead.ledger.v1.Deployment.SourcesEntry
+	nil,                            // 182: fairlead.ledger.v1.Location.FatesEntry
+	nil,                            // 183: fairlead.ledger.v1.FateDetails.ContextEntry
+	(*DeliverySeeds_Override)(nil), // 184: fairlead.ledger.v1.DeliverySeeds.Override
+	nil,                            // 185: fairlead.ledger.v1.SetDependencies.DependenciesEntry
+	nil,                            // 186: fairlead.ledger.v1.Counter.NextEntry
 }
 var file_runtime_ledger_ledgerpb_ledger_proto_depIdxs = []int32{
 	8,   // 0: fairlead.ledger.v1.Command.register:type_name -> fairlead.ledger.v1.Register
@@ -11975,212 +12188,216 @@ var file_runtime_ledger_ledgerpb_ledger_proto_depIdxs = []int32{
 	23,  // 13: fairlead.ledger.v1.Command.upgrade:type_name -> fairlead.ledger.v1.Upgrade
 	41,  // 14: fairlead.ledger.v1.Command.yield:type_name -> fairlead.ledger.v1.Yield
 	67,  // 15: fairlead.ledger.v1.Command.order_items:type_name -> fairlead.ledger.v1.OrderItems
-	69,  // 16: fairlead.ledger.v1.Command.set_endpoint:type_name -> fairlead.ledger.v1.SetEndpoint
-	26,  // 17: fairlead.ledger.v1.Command.confirm_source:type_name -> fairlead.ledger.v1.ConfirmSource
-	21,  // 18: fairlead.ledger.v1.Command.piece:type_name -> fairlead.ledger.v1.Piece
-	33,  // 19: fairlead.ledger.v1.Command.arrived:type_name -> fairlead.ledger.v1.Arrived
-	37,  // 20: fairlead.ledger.v1.Command.attend:type_name -> fairlead.ledger.v1.Attend
-	78,  // 21: fairlead.ledger.v1.Command.set_secret:type_name -> fairlead.ledger.v1.SetSecret
-	79,  // 22: fairlead.ledger.v1.Command.set_key:type_name -> fairlead.ledger.v1.SetKey
-	80,  // 23: fairlead.ledger.v1.Command.share_key:type_name -> fairlead.ledger.v1.ShareKey
-	82,  // 24: fairlead.ledger.v1.Command.set_token:type_name -> fairlead.ledger.v1.SetToken
-	70,  // 25: fairlead.ledger.v1.Command.release_location:type_name -> fairlead.ledger.v1.ReleaseLocation
-	101, // 26: fairlead.ledger.v1.Command.record_drill:type_name -> fairlead.ledger.v1.RecordDrill
-	73,  // 27: fairlead.ledger.v1.Command.pause_fates:type_name -> fairlead.ledger.v1.PauseFates
-	76,  // 28: fairlead.ledger.v1.Command.finish_queue_import:type_name -> fairlead.ledger.v1.FinishQueueImport
-	75,  // 29: fairlead.ledger.v1.Command.decide_queue_import:type_name -> fairlead.ledger.v1.DecideQueueImport
-	81,  // 30: fairlead.ledger.v1.Command.note:type_name -> fairlead.ledger.v1.Note
-	11,  // 31: fairlead.ledger.v1.Command.set_cluster:type_name -> fairlead.ledger.v1.SetCluster
-	84,  // 32: fairlead.ledger.v1.Command.edit_grants:type_name -> fairlead.ledger.v1.EditGrants
-	107, // 33: fairlead.ledger.v1.Command.push_adapter:type_name -> fairlead.ledger.v1.PushAdapter
-	126, // 34: fairlead.ledger.v1.Command.edit_counter:type_name -> fairlead.ledger.v1.EditCounter
-	125, // 35: fairlead.ledger.v1.Command.set_mute:type_name -> fairlead.ledger.v1.Mute
-	13,  // 36: fairlead.ledger.v1.Command.set_settings:type_name -> fairlead.ledger.v1.SetSettings
-	110, // 37: fairlead.ledger.v1.Command.set_addresses:type_name -> fairlead.ledger.v1.SetAddresses
-	119, // 38: fairlead.ledger.v1.Command.set_dependencies:type_name -> fairlead.ledger.v1.SetDependencies
-	104, // 39: fairlead.ledger.v1.Register.session:type_name -> fairlead.ledger.v1.Session
-	14,  // 40: fairlead.ledger.v1.Expire.placements:type_name -> fairlead.ledger.v1.Placement
-	127, // 41: fairlead.ledger.v1.Settings.values:type_name -> fairlead.ledger.v1.Settings.ValuesEntry
-	128, // 42: fairlead.ledger.v1.SetSettings.values:type_name -> fairlead.ledger.v1.SetSettings.ValuesEntry
-	14,  // 43: fairlead.ledger.v1.Assign.placements:type_name -> fairlead.ledger.v1.Placement
-	14,  // 44: fairlead.ledger.v1.Release.next:type_name -> fairlead.ledger.v1.Placement
-	1,   // 45: fairlead.ledger.v1.SetNode.order:type_name -> fairlead.ledger.v1.SetNode.Order
-	24,  // 46: fairlead.ledger.v1.Upgrade.deployments:type_name -> fairlead.ledger.v1.DeploymentSources
-	129, // 47: fairlead.ledger.v1.DeploymentSources.sources:type_name -> fairlead.ledger.v1.DeploymentSources.SourcesEntry
-	130, // 48: fairlead.ledger.v1.Deploy.locations:type_name -> fairlead.ledger.v1.Deploy.LocationsEntry
-	131, // 49: fairlead.ledger.v1.Deploy.sources:type_name -> fairlead.ledger.v1.Deploy.SourcesEntry
-	132, // 50: fairlead.ledger.v1.Deploy.renamed:type_name -> fairlead.ledger.v1.Deploy.RenamedEntry
-	133, // 51: fairlead.ledger.v1.Deploy.expected:type_name -> fairlead.ledger.v1.Deploy.ExpectedEntry
-	134, // 52: fairlead.ledger.v1.Deploy.destinations:type_name -> fairlead.ledger.v1.Deploy.DestinationsEntry
-	135, // 53: fairlead.ledger.v1.Deploy.previous_destinations:type_name -> fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
-	136, // 54: fairlead.ledger.v1.Deploy.previous_item_keys:type_name -> fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
-	29,  // 55: fairlead.ledger.v1.Deploy.layout:type_name -> fairlead.ledger.v1.Layout
-	29,  // 56: fairlead.ledger.v1.Deploy.previous_layout:type_name -> fairlead.ledger.v1.Layout
-	137, // 57: fairlead.ledger.v1.Deploy.counters:type_name -> fairlead.ledger.v1.Deploy.CountersEntry
-	138, // 58: fairlead.ledger.v1.Layout.location_hosts:type_name -> fairlead.ledger.v1.Layout.LocationHostsEntry
-	139, // 59: fairlead.ledger.v1.Layout.port_hosts:type_name -> fairlead.ledger.v1.Layout.PortHostsEntry
-	140, // 60: fairlead.ledger.v1.Layout.host_groups:type_name -> fairlead.ledger.v1.Layout.HostGroupsEntry
-	30,  // 61: fairlead.ledger.v1.Port.latest:type_name -> fairlead.ledger.v1.Destination
-	36,  // 62: fairlead.ledger.v1.Arrived.arrivals:type_name -> fairlead.ledger.v1.Arrival
-	34,  // 63: fairlead.ledger.v1.Arrived.waiting:type_name -> fairlead.ledger.v1.Waiting
-	35,  // 64: fairlead.ledger.v1.Waiting.items:type_name -> fairlead.ledger.v1.WaitingItem
-	39,  // 65: fairlead.ledger.v1.Attend.begin:type_name -> fairlead.ledger.v1.Concern
-	38,  // 66: fairlead.ledger.v1.Attend.telling:type_name -> fairlead.ledger.v1.Telling
-	141, // 67: fairlead.ledger.v1.Telling.revisions:type_name -> fairlead.ledger.v1.Telling.RevisionsEntry
-	142, // 68: fairlead.ledger.v1.Concern.told:type_name -> fairlead.ledger.v1.Concern.ToldEntry
-	43,  // 69: fairlead.ledger.v1.FateBatch.changes:type_name -> fairlead.ledger.v1.FateChange
-	47,  // 70: fairlead.ledger.v1.FateChange.intend:type_name -> fairlead.ledger.v1.Intend
-	59,  // 71: fairlead.ledger.v1.FateChange.delivered:type_name -> fairlead.ledger.v1.Delivered
-	61,  // 72: fairlead.ledger.v1.FateChange.suspend:type_name -> fairlead.ledger.v1.Suspend
-	65,  // 73: fairlead.ledger.v1.FateChange.settled:type_name -> fairlead.ledger.v1.Settled
-	66,  // 74: fairlead.ledger.v1.FateChange.forget:type_name -> fairlead.ledger.v1.Forget
-	58,  // 75: fairlead.ledger.v1.FateChange.redirect:type_name -> fairlead.ledger.v1.Redirect
-	55,  // 76: fairlead.ledger.v1.FateChange.progress:type_name -> fairlead.ledger.v1.Progress
-	57,  // 77: fairlead.ledger.v1.FateChange.notice:type_name -> fairlead.ledger.v1.Notice
-	46,  // 78: fairlead.ledger.v1.FateChange.poll:type_name -> fairlead.ledger.v1.Poll
-	56,  // 79: fairlead.ledger.v1.FateChange.take_over:type_name -> fairlead.ledger.v1.TakeOver
-	54,  // 80: fairlead.ledger.v1.FateChange.parts:type_name -> fairlead.ledger.v1.PartsChange
-	45,  // 81: fairlead.ledger.v1.FateChange.checkpoint:type_name -> fairlead.ledger.v1.Checkpoint
-	62,  // 82: fairlead.ledger.v1.FateChange.acknowledged:type_name -> fairlead.ledger.v1.Acknowledged
-	64,  // 83: fairlead.ledger.v1.FateChange.adopt:type_name -> fairlead.ledger.v1.Adopt
-	0,   // 84: fairlead.ledger.v1.FateChange.locking:type_name -> fairlead.ledger.v1.Locking
-	124, // 85: fairlead.ledger.v1.FateChange.draw:type_name -> fairlead.ledger.v1.Draw
-	44,  // 86: fairlead.ledger.v1.FateChange.more:type_name -> fairlead.ledger.v1.MoreItems
-	50,  // 87: fairlead.ledger.v1.Intend.output:type_name -> fairlead.ledger.v1.Output
-	51,  // 88: fairlead.ledger.v1.Intend.failure:type_name -> fairlead.ledger.v1.MessageFailure
-	48,  // 89: fairlead.ledger.v1.Intend.request:type_name -> fairlead.ledger.v1.RequestKey
-	117, // 90: fairlead.ledger.v1.Intend.seeds:type_name -> fairlead.ledger.v1.DeliverySeeds
-	49,  // 91: fairlead.ledger.v1.RequestKey.reply:type_name -> fairlead.ledger.v1.Reply
-	143, // 92: fairlead.ledger.v1.Reply.summary:type_name -> fairlead.ledger.v1.Reply.SummaryEntry
-	53,  // 93: fairlead.ledger.v1.Parts.open:type_name -> fairlead.ledger.v1.OpenPart
-	115, // 94: fairlead.ledger.v1.OpenPart.fate:type_name -> fairlead.ledger.v1.Fate
-	52,  // 95: fairlead.ledger.v1.PartsChange.parts:type_name -> fairlead.ledger.v1.Parts
-	2,   // 96: fairlead.ledger.v1.Progress.state:type_name -> fairlead.ledger.v1.Progress.State
-	50,  // 97: fairlead.ledger.v1.Progress.output:type_name -> fairlead.ledger.v1.Output
-	115, // 98: fairlead.ledger.v1.TakeOver.fate:type_name -> fairlead.ledger.v1.Fate
-	51,  // 99: fairlead.ledger.v1.Redirect.failure:type_name -> fairlead.ledger.v1.MessageFailure
-	49,  // 100: fairlead.ledger.v1.Delivered.reply:type_name -> fairlead.ledger.v1.Reply
-	144, // 101: fairlead.ledger.v1.Suspend.context:type_name -> fairlead.ledger.v1.Suspend.ContextEntry
-	63,  // 102: fairlead.ledger.v1.Suspend.attempts:type_name -> fairlead.ledger.v1.Attempt
-	3,   // 103: fairlead.ledger.v1.OrderItems.order:type_name -> fairlead.ledger.v1.OrderItems.Order
-	68,  // 104: fairlead.ledger.v1.OrderItems.items:type_name -> fairlead.ledger.v1.ItemRef
-	77,  // 105: fairlead.ledger.v1.Backup.source:type_name -> fairlead.ledger.v1.BackupSource
-	145, // 106: fairlead.ledger.v1.BackupSource.settings:type_name -> fairlead.ledger.v1.BackupSource.SettingsEntry
-	146, // 107: fairlead.ledger.v1.SetKey.shares:type_name -> fairlead.ledger.v1.SetKey.SharesEntry
-	147, // 108: fairlead.ledger.v1.SetKey.sealed:type_name -> fairlead.ledger.v1.SetKey.SealedEntry
-	148, // 109: fairlead.ledger.v1.ShareKey.shares:type_name -> fairlead.ledger.v1.ShareKey.SharesEntry
-	83,  // 110: fairlead.ledger.v1.SetToken.token:type_name -> fairlead.ledger.v1.Token
-	149, // 111: fairlead.ledger.v1.Vault.shares:type_name -> fairlead.ledger.v1.Vault.SharesEntry
-	150, // 112: fairlead.ledger.v1.Vault.secrets:type_name -> fairlead.ledger.v1.Vault.SecretsEntry
-	151, // 113: fairlead.ledger.v1.State.sessions:type_name -> fairlead.ledger.v1.State.SessionsEntry
-	152, // 114: fairlead.ledger.v1.State.groups:type_name -> fairlead.ledger.v1.State.GroupsEntry
-	153, // 115: fairlead.ledger.v1.State.locations:type_name -> fairlead.ledger.v1.State.LocationsEntry
-	113, // 116: fairlead.ledger.v1.State.deployments:type_name -> fairlead.ledger.v1.Deployment
-	154, // 117: fairlead.ledger.v1.State.nodes:type_name -> fairlead.ledger.v1.State.NodesEntry
-	155, // 118: fairlead.ledger.v1.State.hosts:type_name -> fairlead.ledger.v1.State.HostsEntry
-	103, // 119: fairlead.ledger.v1.State.events:type_name -> fairlead.ledger.v1.Event
-	103, // 120: fairlead.ledger.v1.State.item_events:type_name -> fairlead.ledger.v1.Event
-	156, // 121: fairlead.ledger.v1.State.holders:type_name -> fairlead.ledger.v1.State.HoldersEntry
-	157, // 122: fairlead.ledger.v1.State.stopped_locations:type_name -> fairlead.ledger.v1.State.StoppedLocationsEntry
-	158, // 123: fairlead.ledger.v1.State.stopped_ports:type_name -> fairlead.ledger.v1.State.StoppedPortsEntry
-	159, // 124: fairlead.ledger.v1.State.revoked_ms:type_name -> fairlead.ledger.v1.State.RevokedMsEntry
-	160, // 125: fairlead.ledger.v1.State.held:type_name -> fairlead.ledger.v1.State.HeldEntry
-	161, // 126: fairlead.ledger.v1.State.records:type_name -> fairlead.ledger.v1.State.RecordsEntry
-	96,  // 127: fairlead.ledger.v1.State.draft:type_name -> fairlead.ledger.v1.Draft
-	162, // 128: fairlead.ledger.v1.State.expecting:type_name -> fairlead.ledger.v1.State.ExpectingEntry
-	163, // 129: fairlead.ledger.v1.State.concerns:type_name -> fairlead.ledger.v1.State.ConcernsEntry
-	164, // 130: fairlead.ledger.v1.State.drills:type_name -> fairlead.ledger.v1.State.DrillsEntry
-	165, // 131: fairlead.ledger.v1.State.addresses:type_name -> fairlead.ledger.v1.State.AddressesEntry
-	86,  // 132: fairlead.ledger.v1.State.vault:type_name -> fairlead.ledger.v1.Vault
-	74,  // 133: fairlead.ledger.v1.State.queue_import:type_name -> fairlead.ledger.v1.QueueImport
-	166, // 134: fairlead.ledger.v1.State.grants:type_name -> fairlead.ledger.v1.State.GrantsEntry
-	106, // 135: fairlead.ledger.v1.State.pushed_adapters:type_name -> fairlead.ledger.v1.PushedAdapter
-	167, // 136: fairlead.ledger.v1.State.counters:type_name -> fairlead.ledger.v1.State.CountersEntry
-	125, // 137: fairlead.ledger.v1.State.mutes:type_name -> fairlead.ledger.v1.Mute
-	168, // 138: fairlead.ledger.v1.State.tokens:type_name -> fairlead.ledger.v1.State.TokensEntry
-	12,  // 139: fairlead.ledger.v1.State.settings:type_name -> fairlead.ledger.v1.Settings
-	98,  // 140: fairlead.ledger.v1.State.name_spans:type_name -> fairlead.ledger.v1.NameSpan
-	169, // 141: fairlead.ledger.v1.State.ports:type_name -> fairlead.ledger.v1.State.PortsEntry
-	170, // 142: fairlead.ledger.v1.State.notices:type_name -> fairlead.ledger.v1.State.NoticesEntry
-	171, // 143: fairlead.ledger.v1.State.locks:type_name -> fairlead.ledger.v1.State.LocksEntry
-	172, // 144: fairlead.ledger.v1.ItemLocks.by_key:type_name -> fairlead.ledger.v1.ItemLocks.ByKeyEntry
-	93,  // 145: fairlead.ledger.v1.Notices.recorded:type_name -> fairlead.ledger.v1.RecordedNotice
-	57,  // 146: fairlead.ledger.v1.RecordedNotice.notice:type_name -> fairlead.ledger.v1.Notice
-	173, // 147: fairlead.ledger.v1.Expecting.by_text:type_name -> fairlead.ledger.v1.Expecting.ByTextEntry
-	35,  // 148: fairlead.ledger.v1.Record.waiting:type_name -> fairlead.ledger.v1.WaitingItem
-	46,  // 149: fairlead.ledger.v1.Record.poll:type_name -> fairlead.ledger.v1.Poll
-	45,  // 150: fairlead.ledger.v1.Record.checkpoint:type_name -> fairlead.ledger.v1.Checkpoint
-	1,   // 151: fairlead.ledger.v1.Node.order:type_name -> fairlead.ledger.v1.SetNode.Order
-	108, // 152: fairlead.ledger.v1.Session.adapters:type_name -> fairlead.ledger.v1.AdapterInfo
-	174, // 153: fairlead.ledger.v1.Session.file_settings:type_name -> fairlead.ledger.v1.Session.FileSettingsEntry
-	175, // 154: fairlead.ledger.v1.Session.dependencies:type_name -> fairlead.ledger.v1.Session.DependenciesEntry
-	105, // 155: fairlead.ledger.v1.Session.adapter_store:type_name -> fairlead.ledger.v1.AdapterStore
-	108, // 156: fairlead.ledger.v1.AdapterStore.binaries:type_name -> fairlead.ledger.v1.AdapterInfo
-	176, // 157: fairlead.ledger.v1.AdapterStore.problems:type_name -> fairlead.ledger.v1.AdapterStore.ProblemsEntry
-	106, // 158: fairlead.ledger.v1.PushAdapter.adapter:type_name -> fairlead.ledger.v1.PushedAdapter
-	112, // 159: fairlead.ledger.v1.Group.failures:type_name -> fairlead.ledger.v1.Failure
-	177, // 160: fairlead.ledger.v1.SetAddresses.release:type_name -> fairlead.ledger.v1.SetAddresses.ReleaseEntry
-	178, // 161: fairlead.ledger.v1.Deployment.locations:type_name -> fairlead.ledger.v1.Deployment.LocationsEntry
-	179, // 162: fairlead.ledger.v1.Deployment.sources:type_name -> fairlead.ledger.v1.Deployment.SourcesEntry
-	180, // 163: fairlead.ledger.v1.Location.fates:type_name -> fairlead.ledger.v1.Location.FatesEntry
-	4,   // 164: fairlead.ledger.v1.Fate.state:type_name -> fairlead.ledger.v1.Fate.State
-	181, // 165: fairlead.ledger.v1.FateDetails.context:type_name -> fairlead.ledger.v1.FateDetails.ContextEntry
-	63,  // 166: fairlead.ledger.v1.FateDetails.attempts:type_name -> fairlead.ledger.v1.Attempt
-	55,  // 167: fairlead.ledger.v1.FateDetails.progress:type_name -> fairlead.ledger.v1.Progress
-	60,  // 168: fairlead.ledger.v1.FateDetails.deliveries:type_name -> fairlead.ledger.v1.Delivery
-	50,  // 169: fairlead.ledger.v1.FateDetails.output:type_name -> fairlead.ledger.v1.Output
-	118, // 170: fairlead.ledger.v1.FateDetails.before_redirect:type_name -> fairlead.ledger.v1.BeforeRedirect
-	51,  // 171: fairlead.ledger.v1.FateDetails.failures:type_name -> fairlead.ledger.v1.MessageFailure
-	52,  // 172: fairlead.ledger.v1.FateDetails.parts:type_name -> fairlead.ledger.v1.Parts
-	48,  // 173: fairlead.ledger.v1.FateDetails.request:type_name -> fairlead.ledger.v1.RequestKey
-	117, // 174: fairlead.ledger.v1.FateDetails.seeds:type_name -> fairlead.ledger.v1.DeliverySeeds
-	5,   // 175: fairlead.ledger.v1.FateDetails.gap:type_name -> fairlead.ledger.v1.FateDetails.Gap
-	123, // 176: fairlead.ledger.v1.FateDetails.numbers:type_name -> fairlead.ledger.v1.Number
-	182, // 177: fairlead.ledger.v1.DeliverySeeds.overrides:type_name -> fairlead.ledger.v1.DeliverySeeds.Override
-	183, // 178: fairlead.ledger.v1.SetDependencies.dependencies:type_name -> fairlead.ledger.v1.SetDependencies.DependenciesEntry
-	122, // 179: fairlead.ledger.v1.Counter.settings:type_name -> fairlead.ledger.v1.CounterSettings
-	184, // 180: fairlead.ledger.v1.Counter.next:type_name -> fairlead.ledger.v1.Counter.NextEntry
-	123, // 181: fairlead.ledger.v1.Draw.numbers:type_name -> fairlead.ledger.v1.Number
-	6,   // 182: fairlead.ledger.v1.EditCounter.action:type_name -> fairlead.ledger.v1.EditCounter.Action
-	25,  // 183: fairlead.ledger.v1.DeploymentSources.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	25,  // 184: fairlead.ledger.v1.Deploy.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	32,  // 185: fairlead.ledger.v1.Deploy.ExpectedEntry.value:type_name -> fairlead.ledger.v1.Expectations
-	30,  // 186: fairlead.ledger.v1.Deploy.DestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
-	30,  // 187: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
-	122, // 188: fairlead.ledger.v1.Deploy.CountersEntry.value:type_name -> fairlead.ledger.v1.CounterSettings
-	40,  // 189: fairlead.ledger.v1.Concern.ToldEntry.value:type_name -> fairlead.ledger.v1.Told
-	87,  // 190: fairlead.ledger.v1.SetKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	87,  // 191: fairlead.ledger.v1.ShareKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	87,  // 192: fairlead.ledger.v1.Vault.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
-	88,  // 193: fairlead.ledger.v1.Vault.SecretsEntry.value:type_name -> fairlead.ledger.v1.Secret
-	104, // 194: fairlead.ledger.v1.State.SessionsEntry.value:type_name -> fairlead.ledger.v1.Session
-	109, // 195: fairlead.ledger.v1.State.GroupsEntry.value:type_name -> fairlead.ledger.v1.Group
-	114, // 196: fairlead.ledger.v1.State.LocationsEntry.value:type_name -> fairlead.ledger.v1.Location
-	99,  // 197: fairlead.ledger.v1.State.NodesEntry.value:type_name -> fairlead.ledger.v1.Node
-	100, // 198: fairlead.ledger.v1.State.HostsEntry.value:type_name -> fairlead.ledger.v1.Host
-	71,  // 199: fairlead.ledger.v1.State.HeldEntry.value:type_name -> fairlead.ledger.v1.Hold
-	97,  // 200: fairlead.ledger.v1.State.RecordsEntry.value:type_name -> fairlead.ledger.v1.Record
-	94,  // 201: fairlead.ledger.v1.State.ExpectingEntry.value:type_name -> fairlead.ledger.v1.Expecting
-	39,  // 202: fairlead.ledger.v1.State.ConcernsEntry.value:type_name -> fairlead.ledger.v1.Concern
-	102, // 203: fairlead.ledger.v1.State.DrillsEntry.value:type_name -> fairlead.ledger.v1.Drill
-	111, // 204: fairlead.ledger.v1.State.AddressesEntry.value:type_name -> fairlead.ledger.v1.AddressClaim
-	85,  // 205: fairlead.ledger.v1.State.GrantsEntry.value:type_name -> fairlead.ledger.v1.ApplicationGrants
-	121, // 206: fairlead.ledger.v1.State.CountersEntry.value:type_name -> fairlead.ledger.v1.Counter
-	83,  // 207: fairlead.ledger.v1.State.TokensEntry.value:type_name -> fairlead.ledger.v1.Token
-	31,  // 208: fairlead.ledger.v1.State.PortsEntry.value:type_name -> fairlead.ledger.v1.Port
-	92,  // 209: fairlead.ledger.v1.State.NoticesEntry.value:type_name -> fairlead.ledger.v1.Notices
-	90,  // 210: fairlead.ledger.v1.State.LocksEntry.value:type_name -> fairlead.ledger.v1.ItemLocks
-	91,  // 211: fairlead.ledger.v1.ItemLocks.ByKeyEntry.value:type_name -> fairlead.ledger.v1.ItemLock
-	95,  // 212: fairlead.ledger.v1.Expecting.ByTextEntry.value:type_name -> fairlead.ledger.v1.Expected
-	120, // 213: fairlead.ledger.v1.Session.DependenciesEntry.value:type_name -> fairlead.ledger.v1.DependencyState
-	25,  // 214: fairlead.ledger.v1.Deployment.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
-	115, // 215: fairlead.ledger.v1.Location.FatesEntry.value:type_name -> fairlead.ledger.v1.Fate
-	120, // 216: fairlead.ledger.v1.SetDependencies.DependenciesEntry.value:type_name -> fairlead.ledger.v1.DependencyState
-	217, // [217:217] is the sub-list for method output_type
-	217, // [217:217] is the sub-list for method input_type
-	217, // [217:217] is the sub-list for extension type_name
-	217, // [217:217] is the sub-list for extension extendee
-	0,   // [0:217] is the sub-list for field type_name
+	118, // 16: fairlead.ledger.v1.Command.replace_item:type_name -> fairlead.ledger.v1.ReplaceItem
+	69,  // 17: fairlead.ledger.v1.Command.set_endpoint:type_name -> fairlead.ledger.v1.SetEndpoint
+	26,  // 18: fairlead.ledger.v1.Command.confirm_source:type_name -> fairlead.ledger.v1.ConfirmSource
+	21,  // 19: fairlead.ledger.v1.Command.piece:type_name -> fairlead.ledger.v1.Piece
+	33,  // 20: fairlead.ledger.v1.Command.arrived:type_name -> fairlead.ledger.v1.Arrived
+	37,  // 21: fairlead.ledger.v1.Command.attend:type_name -> fairlead.ledger.v1.Attend
+	78,  // 22: fairlead.ledger.v1.Command.set_secret:type_name -> fairlead.ledger.v1.SetSecret
+	79,  // 23: fairlead.ledger.v1.Command.set_key:type_name -> fairlead.ledger.v1.SetKey
+	80,  // 24: fairlead.ledger.v1.Command.share_key:type_name -> fairlead.ledger.v1.ShareKey
+	82,  // 25: fairlead.ledger.v1.Command.set_token:type_name -> fairlead.ledger.v1.SetToken
+	70,  // 26: fairlead.ledger.v1.Command.release_location:type_name -> fairlead.ledger.v1.ReleaseLocation
+	101, // 27: fairlead.ledger.v1.Command.record_drill:type_name -> fairlead.ledger.v1.RecordDrill
+	73,  // 28: fairlead.ledger.v1.Command.pause_fates:type_name -> fairlead.ledger.v1.PauseFates
+	76,  // 29: fairlead.ledger.v1.Command.finish_queue_import:type_name -> fairlead.ledger.v1.FinishQueueImport
+	75,  // 30: fairlead.ledger.v1.Command.decide_queue_import:type_name -> fairlead.ledger.v1.DecideQueueImport
+	81,  // 31: fairlead.ledger.v1.Command.note:type_name -> fairlead.ledger.v1.Note
+	11,  // 32: fairlead.ledger.v1.Command.set_cluster:type_name -> fairlead.ledger.v1.SetCluster
+	84,  // 33: fairlead.ledger.v1.Command.edit_grants:type_name -> fairlead.ledger.v1.EditGrants
+	107, // 34: fairlead.ledger.v1.Command.push_adapter:type_name -> fairlead.ledger.v1.PushAdapter
+	128, // 35: fairlead.ledger.v1.Command.edit_counter:type_name -> fairlead.ledger.v1.EditCounter
+	127, // 36: fairlead.ledger.v1.Command.set_mute:type_name -> fairlead.ledger.v1.Mute
+	13,  // 37: fairlead.ledger.v1.Command.set_settings:type_name -> fairlead.ledger.v1.SetSettings
+	110, // 38: fairlead.ledger.v1.Command.set_addresses:type_name -> fairlead.ledger.v1.SetAddresses
+	121, // 39: fairlead.ledger.v1.Command.set_dependencies:type_name -> fairlead.ledger.v1.SetDependencies
+	104, // 40: fairlead.ledger.v1.Register.session:type_name -> fairlead.ledger.v1.Session
+	14,  // 41: fairlead.ledger.v1.Expire.placements:type_name -> fairlead.ledger.v1.Placement
+	129, // 42: fairlead.ledger.v1.Settings.values:type_name -> fairlead.ledger.v1.Settings.ValuesEntry
+	130, // 43: fairlead.ledger.v1.SetSettings.values:type_name -> fairlead.ledger.v1.SetSettings.ValuesEntry
+	14,  // 44: fairlead.ledger.v1.Assign.placements:type_name -> fairlead.ledger.v1.Placement
+	14,  // 45: fairlead.ledger.v1.Release.next:type_name -> fairlead.ledger.v1.Placement
+	1,   // 46: fairlead.ledger.v1.SetNode.order:type_name -> fairlead.ledger.v1.SetNode.Order
+	24,  // 47: fairlead.ledger.v1.Upgrade.deployments:type_name -> fairlead.ledger.v1.DeploymentSources
+	131, // 48: fairlead.ledger.v1.DeploymentSources.sources:type_name -> fairlead.ledger.v1.DeploymentSources.SourcesEntry
+	132, // 49: fairlead.ledger.v1.Deploy.locations:type_name -> fairlead.ledger.v1.Deploy.LocationsEntry
+	133, // 50: fairlead.ledger.v1.Deploy.sources:type_name -> fairlead.ledger.v1.Deploy.SourcesEntry
+	134, // 51: fairlead.ledger.v1.Deploy.renamed:type_name -> fairlead.ledger.v1.Deploy.RenamedEntry
+	135, // 52: fairlead.ledger.v1.Deploy.expected:type_name -> fairlead.ledger.v1.Deploy.ExpectedEntry
+	136, // 53: fairlead.ledger.v1.Deploy.destinations:type_name -> fairlead.ledger.v1.Deploy.DestinationsEntry
+	137, // 54: fairlead.ledger.v1.Deploy.previous_destinations:type_name -> fairlead.ledger.v1.Deploy.PreviousDestinationsEntry
+	138, // 55: fairlead.ledger.v1.Deploy.previous_item_keys:type_name -> fairlead.ledger.v1.Deploy.PreviousItemKeysEntry
+	29,  // 56: fairlead.ledger.v1.Deploy.layout:type_name -> fairlead.ledger.v1.Layout
+	29,  // 57: fairlead.ledger.v1.Deploy.previous_layout:type_name -> fairlead.ledger.v1.Layout
+	139, // 58: fairlead.ledger.v1.Deploy.counters:type_name -> fairlead.ledger.v1.Deploy.CountersEntry
+	140, // 59: fairlead.ledger.v1.Layout.location_hosts:type_name -> fairlead.ledger.v1.Layout.LocationHostsEntry
+	141, // 60: fairlead.ledger.v1.Layout.port_hosts:type_name -> fairlead.ledger.v1.Layout.PortHostsEntry
+	142, // 61: fairlead.ledger.v1.Layout.host_groups:type_name -> fairlead.ledger.v1.Layout.HostGroupsEntry
+	30,  // 62: fairlead.ledger.v1.Port.latest:type_name -> fairlead.ledger.v1.Destination
+	36,  // 63: fairlead.ledger.v1.Arrived.arrivals:type_name -> fairlead.ledger.v1.Arrival
+	34,  // 64: fairlead.ledger.v1.Arrived.waiting:type_name -> fairlead.ledger.v1.Waiting
+	35,  // 65: fairlead.ledger.v1.Waiting.items:type_name -> fairlead.ledger.v1.WaitingItem
+	39,  // 66: fairlead.ledger.v1.Attend.begin:type_name -> fairlead.ledger.v1.Concern
+	38,  // 67: fairlead.ledger.v1.Attend.telling:type_name -> fairlead.ledger.v1.Telling
+	143, // 68: fairlead.ledger.v1.Telling.revisions:type_name -> fairlead.ledger.v1.Telling.RevisionsEntry
+	144, // 69: fairlead.ledger.v1.Concern.told:type_name -> fairlead.ledger.v1.Concern.ToldEntry
+	43,  // 70: fairlead.ledger.v1.FateBatch.changes:type_name -> fairlead.ledger.v1.FateChange
+	47,  // 71: fairlead.ledger.v1.FateChange.intend:type_name -> fairlead.ledger.v1.Intend
+	59,  // 72: fairlead.ledger.v1.FateChange.delivered:type_name -> fairlead.ledger.v1.Delivered
+	61,  // 73: fairlead.ledger.v1.FateChange.suspend:type_name -> fairlead.ledger.v1.Suspend
+	65,  // 74: fairlead.ledger.v1.FateChange.settled:type_name -> fairlead.ledger.v1.Settled
+	66,  // 75: fairlead.ledger.v1.FateChange.forget:type_name -> fairlead.ledger.v1.Forget
+	58,  // 76: fairlead.ledger.v1.FateChange.redirect:type_name -> fairlead.ledger.v1.Redirect
+	55,  // 77: fairlead.ledger.v1.FateChange.progress:type_name -> fairlead.ledger.v1.Progress
+	57,  // 78: fairlead.ledger.v1.FateChange.notice:type_name -> fairlead.ledger.v1.Notice
+	46,  // 79: fairlead.ledger.v1.FateChange.poll:type_name -> fairlead.ledger.v1.Poll
+	56,  // 80: fairlead.ledger.v1.FateChange.take_over:type_name -> fairlead.ledger.v1.TakeOver
+	54,  // 81: fairlead.ledger.v1.FateChange.parts:type_name -> fairlead.ledger.v1.PartsChange
+	45,  // 82: fairlead.ledger.v1.FateChange.checkpoint:type_name -> fairlead.ledger.v1.Checkpoint
+	62,  // 83: fairlead.ledger.v1.FateChange.acknowledged:type_name -> fairlead.ledger.v1.Acknowledged
+	64,  // 84: fairlead.ledger.v1.FateChange.adopt:type_name -> fairlead.ledger.v1.Adopt
+	0,   // 85: fairlead.ledger.v1.FateChange.locking:type_name -> fairlead.ledger.v1.Locking
+	126, // 86: fairlead.ledger.v1.FateChange.draw:type_name -> fairlead.ledger.v1.Draw
+	44,  // 87: fairlead.ledger.v1.FateChange.more:type_name -> fairlead.ledger.v1.MoreItems
+	50,  // 88: fairlead.ledger.v1.Intend.output:type_name -> fairlead.ledger.v1.Output
+	51,  // 89: fairlead.ledger.v1.Intend.failure:type_name -> fairlead.ledger.v1.MessageFailure
+	48,  // 90: fairlead.ledger.v1.Intend.request:type_name -> fairlead.ledger.v1.RequestKey
+	119, // 91: fairlead.ledger.v1.Intend.seeds:type_name -> fairlead.ledger.v1.DeliverySeeds
+	49,  // 92: fairlead.ledger.v1.RequestKey.reply:type_name -> fairlead.ledger.v1.Reply
+	145, // 93: fairlead.ledger.v1.Reply.summary:type_name -> fairlead.ledger.v1.Reply.SummaryEntry
+	53,  // 94: fairlead.ledger.v1.Parts.open:type_name -> fairlead.ledger.v1.OpenPart
+	115, // 95: fairlead.ledger.v1.OpenPart.fate:type_name -> fairlead.ledger.v1.Fate
+	52,  // 96: fairlead.ledger.v1.PartsChange.parts:type_name -> fairlead.ledger.v1.Parts
+	2,   // 97: fairlead.ledger.v1.Progress.state:type_name -> fairlead.ledger.v1.Progress.State
+	50,  // 98: fairlead.ledger.v1.Progress.output:type_name -> fairlead.ledger.v1.Output
+	115, // 99: fairlead.ledger.v1.TakeOver.fate:type_name -> fairlead.ledger.v1.Fate
+	51,  // 100: fairlead.ledger.v1.Redirect.failure:type_name -> fairlead.ledger.v1.MessageFailure
+	49,  // 101: fairlead.ledger.v1.Delivered.reply:type_name -> fairlead.ledger.v1.Reply
+	146, // 102: fairlead.ledger.v1.Suspend.context:type_name -> fairlead.ledger.v1.Suspend.ContextEntry
+	63,  // 103: fairlead.ledger.v1.Suspend.attempts:type_name -> fairlead.ledger.v1.Attempt
+	3,   // 104: fairlead.ledger.v1.OrderItems.order:type_name -> fairlead.ledger.v1.OrderItems.Order
+	68,  // 105: fairlead.ledger.v1.OrderItems.items:type_name -> fairlead.ledger.v1.ItemRef
+	77,  // 106: fairlead.ledger.v1.Backup.source:type_name -> fairlead.ledger.v1.BackupSource
+	147, // 107: fairlead.ledger.v1.BackupSource.settings:type_name -> fairlead.ledger.v1.BackupSource.SettingsEntry
+	148, // 108: fairlead.ledger.v1.SetKey.shares:type_name -> fairlead.ledger.v1.SetKey.SharesEntry
+	149, // 109: fairlead.ledger.v1.SetKey.sealed:type_name -> fairlead.ledger.v1.SetKey.SealedEntry
+	150, // 110: fairlead.ledger.v1.ShareKey.shares:type_name -> fairlead.ledger.v1.ShareKey.SharesEntry
+	83,  // 111: fairlead.ledger.v1.SetToken.token:type_name -> fairlead.ledger.v1.Token
+	151, // 112: fairlead.ledger.v1.Vault.shares:type_name -> fairlead.ledger.v1.Vault.SharesEntry
+	152, // 113: fairlead.ledger.v1.Vault.secrets:type_name -> fairlead.ledger.v1.Vault.SecretsEntry
+	153, // 114: fairlead.ledger.v1.State.sessions:type_name -> fairlead.ledger.v1.State.SessionsEntry
+	154, // 115: fairlead.ledger.v1.State.groups:type_name -> fairlead.ledger.v1.State.GroupsEntry
+	155, // 116: fairlead.ledger.v1.State.locations:type_name -> fairlead.ledger.v1.State.LocationsEntry
+	113, // 117: fairlead.ledger.v1.State.deployments:type_name -> fairlead.ledger.v1.Deployment
+	156, // 118: fairlead.ledger.v1.State.nodes:type_name -> fairlead.ledger.v1.State.NodesEntry
+	157, // 119: fairlead.ledger.v1.State.hosts:type_name -> fairlead.ledger.v1.State.HostsEntry
+	103, // 120: fairlead.ledger.v1.State.events:type_name -> fairlead.ledger.v1.Event
+	103, // 121: fairlead.ledger.v1.State.item_events:type_name -> fairlead.ledger.v1.Event
+	158, // 122: fairlead.ledger.v1.State.holders:type_name -> fairlead.ledger.v1.State.HoldersEntry
+	159, // 123: fairlead.ledger.v1.State.stopped_locations:type_name -> fairlead.ledger.v1.State.StoppedLocationsEntry
+	160, // 124: fairlead.ledger.v1.State.stopped_ports:type_name -> fairlead.ledger.v1.State.StoppedPortsEntry
+	161, // 125: fairlead.ledger.v1.State.revoked_ms:type_name -> fairlead.ledger.v1.State.RevokedMsEntry
+	162, // 126: fairlead.ledger.v1.State.held:type_name -> fairlead.ledger.v1.State.HeldEntry
+	163, // 127: fairlead.ledger.v1.State.records:type_name -> fairlead.ledger.v1.State.RecordsEntry
+	96,  // 128: fairlead.ledger.v1.State.draft:type_name -> fairlead.ledger.v1.Draft
+	164, // 129: fairlead.ledger.v1.State.expecting:type_name -> fairlead.ledger.v1.State.ExpectingEntry
+	165, // 130: fairlead.ledger.v1.State.concerns:type_name -> fairlead.ledger.v1.State.ConcernsEntry
+	166, // 131: fairlead.ledger.v1.State.drills:type_name -> fairlead.ledger.v1.State.DrillsEntry
+	167, // 132: fairlead.ledger.v1.State.addresses:type_name -> fairlead.ledger.v1.State.AddressesEntry
+	86,  // 133: fairlead.ledger.v1.State.vault:type_name -> fairlead.ledger.v1.Vault
+	74,  // 134: fairlead.ledger.v1.State.queue_import:type_name -> fairlead.ledger.v1.QueueImport
+	168, // 135: fairlead.ledger.v1.State.grants:type_name -> fairlead.ledger.v1.State.GrantsEntry
+	106, // 136: fairlead.ledger.v1.State.pushed_adapters:type_name -> fairlead.ledger.v1.PushedAdapter
+	169, // 137: fairlead.ledger.v1.State.counters:type_name -> fairlead.ledger.v1.State.CountersEntry
+	127, // 138: fairlead.ledger.v1.State.mutes:type_name -> fairlead.ledger.v1.Mute
+	170, // 139: fairlead.ledger.v1.State.tokens:type_name -> fairlead.ledger.v1.State.TokensEntry
+	12,  // 140: fairlead.ledger.v1.State.settings:type_name -> fairlead.ledger.v1.Settings
+	98,  // 141: fairlead.ledger.v1.State.name_spans:type_name -> fairlead.ledger.v1.NameSpan
+	171, // 142: fairlead.ledger.v1.State.ports:type_name -> fairlead.ledger.v1.State.PortsEntry
+	172, // 143: fairlead.ledger.v1.State.notices:type_name -> fairlead.ledger.v1.State.NoticesEntry
+	173, // 144: fairlead.ledger.v1.State.locks:type_name -> fairlead.ledger.v1.State.LocksEntry
+	174, // 145: fairlead.ledger.v1.ItemLocks.by_key:type_name -> fairlead.ledger.v1.ItemLocks.ByKeyEntry
+	93,  // 146: fairlead.ledger.v1.Notices.recorded:type_name -> fairlead.ledger.v1.RecordedNotice
+	57,  // 147: fairlead.ledger.v1.RecordedNotice.notice:type_name -> fairlead.ledger.v1.Notice
+	175, // 148: fairlead.ledger.v1.Expecting.by_text:type_name -> fairlead.ledger.v1.Expecting.ByTextEntry
+	35,  // 149: fairlead.ledger.v1.Record.waiting:type_name -> fairlead.ledger.v1.WaitingItem
+	46,  // 150: fairlead.ledger.v1.Record.poll:type_name -> fairlead.ledger.v1.Poll
+	45,  // 151: fairlead.ledger.v1.Record.checkpoint:type_name -> fairlead.ledger.v1.Checkpoint
+	1,   // 152: fairlead.ledger.v1.Node.order:type_name -> fairlead.ledger.v1.SetNode.Order
+	108, // 153: fairlead.ledger.v1.Session.adapters:type_name -> fairlead.ledger.v1.AdapterInfo
+	176, // 154: fairlead.ledger.v1.Session.file_settings:type_name -> fairlead.ledger.v1.Session.FileSettingsEntry
+	177, // 155: fairlead.ledger.v1.Session.dependencies:type_name -> fairlead.ledger.v1.Session.DependenciesEntry
+	105, // 156: fairlead.ledger.v1.Session.adapter_store:type_name -> fairlead.ledger.v1.AdapterStore
+	108, // 157: fairlead.ledger.v1.AdapterStore.binaries:type_name -> fairlead.ledger.v1.AdapterInfo
+	178, // 158: fairlead.ledger.v1.AdapterStore.problems:type_name -> fairlead.ledger.v1.AdapterStore.ProblemsEntry
+	106, // 159: fairlead.ledger.v1.PushAdapter.adapter:type_name -> fairlead.ledger.v1.PushedAdapter
+	112, // 160: fairlead.ledger.v1.Group.failures:type_name -> fairlead.ledger.v1.Failure
+	179, // 161: fairlead.ledger.v1.SetAddresses.release:type_name -> fairlead.ledger.v1.SetAddresses.ReleaseEntry
+	180, // 162: fairlead.ledger.v1.Deployment.locations:type_name -> fairlead.ledger.v1.Deployment.LocationsEntry
+	181, // 163: fairlead.ledger.v1.Deployment.sources:type_name -> fairlead.ledger.v1.Deployment.SourcesEntry
+	182, // 164: fairlead.ledger.v1.Location.fates:type_name -> fairlead.ledger.v1.Location.FatesEntry
+	4,   // 165: fairlead.ledger.v1.Fate.state:type_name -> fairlead.ledger.v1.Fate.State
+	183, // 166: fairlead.ledger.v1.FateDetails.context:type_name -> fairlead.ledger.v1.FateDetails.ContextEntry
+	63,  // 167: fairlead.ledger.v1.FateDetails.attempts:type_name -> fairlead.ledger.v1.Attempt
+	55,  // 168: fairlead.ledger.v1.FateDetails.progress:type_name -> fairlead.ledger.v1.Progress
+	60,  // 169: fairlead.ledger.v1.FateDetails.deliveries:type_name -> fairlead.ledger.v1.Delivery
+	50,  // 170: fairlead.ledger.v1.FateDetails.output:type_name -> fairlead.ledger.v1.Output
+	120, // 171: fairlead.ledger.v1.FateDetails.before_redirect:type_name -> fairlead.ledger.v1.BeforeRedirect
+	51,  // 172: fairlead.ledger.v1.FateDetails.failures:type_name -> fairlead.ledger.v1.MessageFailure
+	52,  // 173: fairlead.ledger.v1.FateDetails.parts:type_name -> fairlead.ledger.v1.Parts
+	48,  // 174: fairlead.ledger.v1.FateDetails.request:type_name -> fairlead.ledger.v1.RequestKey
+	119, // 175: fairlead.ledger.v1.FateDetails.seeds:type_name -> fairlead.ledger.v1.DeliverySeeds
+	5,   // 176: fairlead.ledger.v1.FateDetails.gap:type_name -> fairlead.ledger.v1.FateDetails.Gap
+	125, // 177: fairlead.ledger.v1.FateDetails.numbers:type_name -> fairlead.ledger.v1.Number
+	117, // 178: fairlead.ledger.v1.FateDetails.correction:type_name -> fairlead.ledger.v1.Correction
+	68,  // 179: fairlead.ledger.v1.ReplaceItem.original:type_name -> fairlead.ledger.v1.ItemRef
+	115, // 180: fairlead.ledger.v1.ReplaceItem.fate:type_name -> fairlead.ledger.v1.Fate
+	184, // 181: fairlead.ledger.v1.DeliverySeeds.overrides:type_name -> fairlead.ledger.v1.DeliverySeeds.Override
+	185, // 182: fairlead.ledger.v1.SetDependencies.dependencies:type_name -> fairlead.ledger.v1.SetDependencies.DependenciesEntry
+	124, // 183: fairlead.ledger.v1.Counter.settings:type_name -> fairlead.ledger.v1.CounterSettings
+	186, // 184: fairlead.ledger.v1.Counter.next:type_name -> fairlead.ledger.v1.Counter.NextEntry
+	125, // 185: fairlead.ledger.v1.Draw.numbers:type_name -> fairlead.ledger.v1.Number
+	6,   // 186: fairlead.ledger.v1.EditCounter.action:type_name -> fairlead.ledger.v1.EditCounter.Action
+	25,  // 187: fairlead.ledger.v1.DeploymentSources.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	25,  // 188: fairlead.ledger.v1.Deploy.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	32,  // 189: fairlead.ledger.v1.Deploy.ExpectedEntry.value:type_name -> fairlead.ledger.v1.Expectations
+	30,  // 190: fairlead.ledger.v1.Deploy.DestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
+	30,  // 191: fairlead.ledger.v1.Deploy.PreviousDestinationsEntry.value:type_name -> fairlead.ledger.v1.Destination
+	124, // 192: fairlead.ledger.v1.Deploy.CountersEntry.value:type_name -> fairlead.ledger.v1.CounterSettings
+	40,  // 193: fairlead.ledger.v1.Concern.ToldEntry.value:type_name -> fairlead.ledger.v1.Told
+	87,  // 194: fairlead.ledger.v1.SetKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	87,  // 195: fairlead.ledger.v1.ShareKey.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	87,  // 196: fairlead.ledger.v1.Vault.SharesEntry.value:type_name -> fairlead.ledger.v1.Share
+	88,  // 197: fairlead.ledger.v1.Vault.SecretsEntry.value:type_name -> fairlead.ledger.v1.Secret
+	104, // 198: fairlead.ledger.v1.State.SessionsEntry.value:type_name -> fairlead.ledger.v1.Session
+	109, // 199: fairlead.ledger.v1.State.GroupsEntry.value:type_name -> fairlead.ledger.v1.Group
+	114, // 200: fairlead.ledger.v1.State.LocationsEntry.value:type_name -> fairlead.ledger.v1.Location
+	99,  // 201: fairlead.ledger.v1.State.NodesEntry.value:type_name -> fairlead.ledger.v1.Node
+	100, // 202: fairlead.ledger.v1.State.HostsEntry.value:type_name -> fairlead.ledger.v1.Host
+	71,  // 203: fairlead.ledger.v1.State.HeldEntry.value:type_name -> fairlead.ledger.v1.Hold
+	97,  // 204: fairlead.ledger.v1.State.RecordsEntry.value:type_name -> fairlead.ledger.v1.Record
+	94,  // 205: fairlead.ledger.v1.State.ExpectingEntry.value:type_name -> fairlead.ledger.v1.Expecting
+	39,  // 206: fairlead.ledger.v1.State.ConcernsEntry.value:type_name -> fairlead.ledger.v1.Concern
+	102, // 207: fairlead.ledger.v1.State.DrillsEntry.value:type_name -> fairlead.ledger.v1.Drill
+	111, // 208: fairlead.ledger.v1.State.AddressesEntry.value:type_name -> fairlead.ledger.v1.AddressClaim
+	85,  // 209: fairlead.ledger.v1.State.GrantsEntry.value:type_name -> fairlead.ledger.v1.ApplicationGrants
+	123, // 210: fairlead.ledger.v1.State.CountersEntry.value:type_name -> fairlead.ledger.v1.Counter
+	83,  // 211: fairlead.ledger.v1.State.TokensEntry.value:type_name -> fairlead.ledger.v1.Token
+	31,  // 212: fairlead.ledger.v1.State.PortsEntry.value:type_name -> fairlead.ledger.v1.Port
+	92,  // 213: fairlead.ledger.v1.State.NoticesEntry.value:type_name -> fairlead.ledger.v1.Notices
+	90,  // 214: fairlead.ledger.v1.State.LocksEntry.value:type_name -> fairlead.ledger.v1.ItemLocks
+	91,  // 215: fairlead.ledger.v1.ItemLocks.ByKeyEntry.value:type_name -> fairlead.ledger.v1.ItemLock
+	95,  // 216: fairlead.ledger.v1.Expecting.ByTextEntry.value:type_name -> fairlead.ledger.v1.Expected
+	122, // 217: fairlead.ledger.v1.Session.DependenciesEntry.value:type_name -> fairlead.ledger.v1.DependencyState
+	25,  // 218: fairlead.ledger.v1.Deployment.SourcesEntry.value:type_name -> fairlead.ledger.v1.Source
+	115, // 219: fairlead.ledger.v1.Location.FatesEntry.value:type_name -> fairlead.ledger.v1.Fate
+	122, // 220: fairlead.ledger.v1.SetDependencies.DependenciesEntry.value:type_name -> fairlead.ledger.v1.DependencyState
+	221, // [221:221] is the sub-list for method output_type
+	221, // [221:221] is the sub-list for method input_type
+	221, // [221:221] is the sub-list for extension type_name
+	221, // [221:221] is the sub-list for extension extendee
+	0,   // [0:221] is the sub-list for field type_name
 }
 
 func init() { file_runtime_ledger_ledgerpb_ledger_proto_init() }
@@ -12205,6 +12422,7 @@ func file_runtime_ledger_ledgerpb_ledger_proto_init() {
 		(*Command_Upgrade)(nil),
 		(*Command_Yield)(nil),
 		(*Command_OrderItems)(nil),
+		(*Command_ReplaceItem)(nil),
 		(*Command_SetEndpoint)(nil),
 		(*Command_ConfirmSource)(nil),
 		(*Command_Piece)(nil),
@@ -12253,7 +12471,7 @@ func file_runtime_ledger_ledgerpb_ledger_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_runtime_ledger_ledgerpb_ledger_proto_rawDesc), len(file_runtime_ledger_ledgerpb_ledger_proto_rawDesc)),
 			NumEnums:      7,
-			NumMessages:   178,
+			NumMessages:   180,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -317,6 +317,223 @@ func (x *ResendReply) GetNoContent() bool {
 	return false
 }
 
+// The first request of a stream describes the replacement, and the others have only data.
+type ReplaceRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Original      string                 `protobuf:"bytes,1,opt,name=original,proto3" json:"original,omitempty"` // ID of the suspended message
+	Message       string                 `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`   // ID of the new message
+	Location      string                 `protobuf:"bytes,3,opt,name=location,proto3" json:"location,omitempty"`
+	Key           string                 `protobuf:"bytes,4,opt,name=key,proto3" json:"key,omitempty"`
+	Part          int32                  `protobuf:"varint,5,opt,name=part,proto3" json:"part,omitempty"`
+	By            string                 `protobuf:"bytes,6,opt,name=by,proto3" json:"by,omitempty"` // the caller, for the event
+	DryRun        bool                   `protobuf:"varint,7,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
+	CheckOnly     bool                   `protobuf:"varint,8,opt,name=check_only,json=checkOnly,proto3" json:"check_only,omitempty"` // there is no content; only report whether the message can be replaced
+	Size          int64                  `protobuf:"varint,9,opt,name=size,proto3" json:"size,omitempty"`
+	Data          []byte                 `protobuf:"bytes,10,opt,name=data,proto3" json:"data,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReplaceRequest) Reset() {
+	*x = ReplaceRequest{}
+	mi := &file_runtime_transport_peerpb_history_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReplaceRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReplaceRequest) ProtoMessage() {}
+
+func (x *ReplaceRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_runtime_transport_peerpb_history_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReplaceRequest.ProtoReflect.Descriptor instead.
+func (*ReplaceRequest) Descriptor() ([]byte, []int) {
+	return file_runtime_transport_peerpb_history_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *ReplaceRequest) GetOriginal() string {
+	if x != nil {
+		return x.Original
+	}
+	return ""
+}
+
+func (x *ReplaceRequest) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
+func (x *ReplaceRequest) GetLocation() string {
+	if x != nil {
+		return x.Location
+	}
+	return ""
+}
+
+func (x *ReplaceRequest) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *ReplaceRequest) GetPart() int32 {
+	if x != nil {
+		return x.Part
+	}
+	return 0
+}
+
+func (x *ReplaceRequest) GetBy() string {
+	if x != nil {
+		return x.By
+	}
+	return ""
+}
+
+func (x *ReplaceRequest) GetDryRun() bool {
+	if x != nil {
+		return x.DryRun
+	}
+	return false
+}
+
+func (x *ReplaceRequest) GetCheckOnly() bool {
+	if x != nil {
+		return x.CheckOnly
+	}
+	return false
+}
+
+func (x *ReplaceRequest) GetSize() int64 {
+	if x != nil {
+		return x.Size
+	}
+	return 0
+}
+
+func (x *ReplaceRequest) GetData() []byte {
+	if x != nil {
+		return x.Data
+	}
+	return nil
+}
+
+type ReplaceReply struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Refusal        string                 `protobuf:"bytes,1,opt,name=refusal,proto3" json:"refusal,omitempty"`         // why nothing has changed
+	Unconfirmed    string                 `protobuf:"bytes,2,opt,name=unconfirmed,proto3" json:"unconfirmed,omitempty"` // why the outcome is unknown
+	OriginalSha256 []byte                 `protobuf:"bytes,3,opt,name=original_sha256,json=originalSha256,proto3" json:"original_sha256,omitempty"`
+	Sha256         []byte                 `protobuf:"bytes,4,opt,name=sha256,proto3" json:"sha256,omitempty"`
+	Ports          []string               `protobuf:"bytes,5,rep,name=ports,proto3" json:"ports,omitempty"`
+	SkippedPorts   []string               `protobuf:"bytes,6,rep,name=skipped_ports,json=skippedPorts,proto3" json:"skipped_ports,omitempty"`
+	SkippedParts   int64                  `protobuf:"varint,7,opt,name=skipped_parts,json=skippedParts,proto3" json:"skipped_parts,omitempty"`
+	FailingParts   int64                  `protobuf:"varint,8,opt,name=failing_parts,json=failingParts,proto3" json:"failing_parts,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *ReplaceReply) Reset() {
+	*x = ReplaceReply{}
+	mi := &file_runtime_transport_peerpb_history_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReplaceReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReplaceReply) ProtoMessage() {}
+
+func (x *ReplaceReply) ProtoReflect() protoreflect.Message {
+	mi := &file_runtime_transport_peerpb_history_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReplaceReply.ProtoReflect.Descriptor instead.
+func (*ReplaceReply) Descriptor() ([]byte, []int) {
+	return file_runtime_transport_peerpb_history_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *ReplaceReply) GetRefusal() string {
+	if x != nil {
+		return x.Refusal
+	}
+	return ""
+}
+
+func (x *ReplaceReply) GetUnconfirmed() string {
+	if x != nil {
+		return x.Unconfirmed
+	}
+	return ""
+}
+
+func (x *ReplaceReply) GetOriginalSha256() []byte {
+	if x != nil {
+		return x.OriginalSha256
+	}
+	return nil
+}
+
+func (x *ReplaceReply) GetSha256() []byte {
+	if x != nil {
+		return x.Sha256
+	}
+	return nil
+}
+
+func (x *ReplaceReply) GetPorts() []string {
+	if x != nil {
+		return x.Ports
+	}
+	return nil
+}
+
+func (x *ReplaceReply) GetSkippedPorts() []string {
+	if x != nil {
+		return x.SkippedPorts
+	}
+	return nil
+}
+
+func (x *ReplaceReply) GetSkippedParts() int64 {
+	if x != nil {
+		return x.SkippedParts
+	}
+	return 0
+}
+
+func (x *ReplaceReply) GetFailingParts() int64 {
+	if x != nil {
+		return x.FailingParts
+	}
+	return 0
+}
+
 var File_runtime_transport_peerpb_history_proto protoreflect.FileDescriptor
 
 const file_runtime_transport_peerpb_history_proto_rawDesc = "" +
@@ -344,10 +561,33 @@ const file_runtime_transport_peerpb_history_proto_rawDesc = "" +
 	"\vResendReply\x12\x18\n" +
 	"\arefusal\x18\x01 \x01(\tR\arefusal\x12\x1d\n" +
 	"\n" +
-	"no_content\x18\x02 \x01(\bR\tnoContent2\xad\x01\n" +
+	"no_content\x18\x02 \x01(\bR\tnoContent\"\xf8\x01\n" +
+	"\x0eReplaceRequest\x12\x1a\n" +
+	"\boriginal\x18\x01 \x01(\tR\boriginal\x12\x18\n" +
+	"\amessage\x18\x02 \x01(\tR\amessage\x12\x1a\n" +
+	"\blocation\x18\x03 \x01(\tR\blocation\x12\x10\n" +
+	"\x03key\x18\x04 \x01(\tR\x03key\x12\x12\n" +
+	"\x04part\x18\x05 \x01(\x05R\x04part\x12\x0e\n" +
+	"\x02by\x18\x06 \x01(\tR\x02by\x12\x17\n" +
+	"\adry_run\x18\a \x01(\bR\x06dryRun\x12\x1d\n" +
+	"\n" +
+	"check_only\x18\b \x01(\bR\tcheckOnly\x12\x12\n" +
+	"\x04size\x18\t \x01(\x03R\x04size\x12\x12\n" +
+	"\x04data\x18\n" +
+	" \x01(\fR\x04data\"\x90\x02\n" +
+	"\fReplaceReply\x12\x18\n" +
+	"\arefusal\x18\x01 \x01(\tR\arefusal\x12 \n" +
+	"\vunconfirmed\x18\x02 \x01(\tR\vunconfirmed\x12'\n" +
+	"\x0foriginal_sha256\x18\x03 \x01(\fR\x0eoriginalSha256\x12\x16\n" +
+	"\x06sha256\x18\x04 \x01(\fR\x06sha256\x12\x14\n" +
+	"\x05ports\x18\x05 \x03(\tR\x05ports\x12#\n" +
+	"\rskipped_ports\x18\x06 \x03(\tR\fskippedPorts\x12#\n" +
+	"\rskipped_parts\x18\a \x01(\x03R\fskippedParts\x12#\n" +
+	"\rfailing_parts\x18\b \x01(\x03R\ffailingParts2\xfc\x01\n" +
 	"\x0eMessageHistory\x12Q\n" +
 	"\tReadSteps\x12\".fairlead.peer.v1.ReadStepsRequest\x1a .fairlead.peer.v1.ReadStepsReply\x12H\n" +
-	"\x06Resend\x12\x1f.fairlead.peer.v1.ResendRequest\x1a\x1d.fairlead.peer.v1.ResendReplyB:Z8github.com/fairlead-io/fairlead/runtime/transport/peerpbb\x06proto3"
+	"\x06Resend\x12\x1f.fairlead.peer.v1.ResendRequest\x1a\x1d.fairlead.peer.v1.ResendReply\x12M\n" +
+	"\aReplace\x12 .fairlead.peer.v1.ReplaceRequest\x1a\x1e.fairlead.peer.v1.ReplaceReply(\x01B:Z8github.com/fairlead-io/fairlead/runtime/transport/peerpbb\x06proto3"
 
 var (
 	file_runtime_transport_peerpb_history_proto_rawDescOnce sync.Once
@@ -361,23 +601,27 @@ func file_runtime_transport_peerpb_history_proto_rawDescGZIP() []byte {
 	return file_runtime_transport_peerpb_history_proto_rawDescData
 }
 
-var file_runtime_transport_peerpb_history_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
+var file_runtime_transport_peerpb_history_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
 var file_runtime_transport_peerpb_history_proto_goTypes = []any{
 	(*StepCursor)(nil),       // 0: fairlead.peer.v1.StepCursor
 	(*ReadStepsRequest)(nil), // 1: fairlead.peer.v1.ReadStepsRequest
 	(*ReadStepsReply)(nil),   // 2: fairlead.peer.v1.ReadStepsReply
 	(*ResendRequest)(nil),    // 3: fairlead.peer.v1.ResendRequest
 	(*ResendReply)(nil),      // 4: fairlead.peer.v1.ResendReply
+	(*ReplaceRequest)(nil),   // 5: fairlead.peer.v1.ReplaceRequest
+	(*ReplaceReply)(nil),     // 6: fairlead.peer.v1.ReplaceReply
 }
 var file_runtime_transport_peerpb_history_proto_depIdxs = []int32{
 	0, // 0: fairlead.peer.v1.ReadStepsRequest.after:type_name -> fairlead.peer.v1.StepCursor
 	0, // 1: fairlead.peer.v1.ReadStepsReply.last:type_name -> fairlead.peer.v1.StepCursor
 	1, // 2: fairlead.peer.v1.MessageHistory.ReadSteps:input_type -> fairlead.peer.v1.ReadStepsRequest
 	3, // 3: fairlead.peer.v1.MessageHistory.Resend:input_type -> fairlead.peer.v1.ResendRequest
-	2, // 4: fairlead.peer.v1.MessageHistory.ReadSteps:output_type -> fairlead.peer.v1.ReadStepsReply
-	4, // 5: fairlead.peer.v1.MessageHistory.Resend:output_type -> fairlead.peer.v1.ResendReply
-	4, // [4:6] is the sub-list for method output_type
-	2, // [2:4] is the sub-list for method input_type
+	5, // 4: fairlead.peer.v1.MessageHistory.Replace:input_type -> fairlead.peer.v1.ReplaceRequest
+	2, // 5: fairlead.peer.v1.MessageHistory.ReadSteps:output_type -> fairlead.peer.v1.ReadStepsReply
+	4, // 6: fairlead.peer.v1.MessageHistory.Resend:output_type -> fairlead.peer.v1.ResendReply
+	6, // 7: fairlead.peer.v1.MessageHistory.Replace:output_type -> fairlead.peer.v1.ReplaceReply
+	5, // [5:8] is the sub-list for method output_type
+	2, // [2:5] is the sub-list for method input_type
 	2, // [2:2] is the sub-list for extension type_name
 	2, // [2:2] is the sub-list for extension extendee
 	0, // [0:2] is the sub-list for field type_name
@@ -395,7 +639,7 @@ func file_runtime_transport_peerpb_history_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_runtime_transport_peerpb_history_proto_rawDesc), len(file_runtime_transport_peerpb_history_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   5,
+			NumMessages:   7,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -23,6 +23,7 @@ const _ = grpc.SupportPackageIsVersion9
 const (
 	MessageHistory_ReadSteps_FullMethodName = "/fairlead.peer.v1.MessageHistory/ReadSteps"
 	MessageHistory_Resend_FullMethodName    = "/fairlead.peer.v1.MessageHistory/Resend"
+	MessageHistory_Replace_FullMethodName   = "/fairlead.peer.v1.MessageHistory/Replace"
 )
 
 // MessageHistoryClient is the client API for MessageHistory service.
@@ -33,6 +34,8 @@ type MessageHistoryClient interface {
 	ReadSteps(ctx context.Context, in *ReadStepsRequest, opts ...grpc.CallOption) (*ReadStepsReply, error)
 	// Resend starts a new message from stored content, at a location that this node runs.
 	Resend(ctx context.Context, in *ResendRequest, opts ...grpc.CallOption) (*ResendReply, error)
+	// Replace replaces a suspended message at a location that this node runs. Since ledger version 7.
+	Replace(ctx context.Context, opts ...grpc.CallOption) (grpc.ClientStreamingClient[ReplaceRequest, ReplaceReply], error)
 }
 
 type messageHistoryClient struct {
@@ -63,6 +66,19 @@ func (c *messageHistoryClient) Resend(ctx context.Context, in *ResendRequest, op
 	return out, nil
 }
 
+func (c *messageHistoryClient) Replace(ctx context.Context, opts ...grpc.CallOption) (grpc.ClientStreamingClient[ReplaceRequest, ReplaceReply], error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	stream, err := c.cc.NewStream(ctx, &MessageHistory_ServiceDesc.Streams[0], MessageHistory_Replace_FullMethodName, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	x := &grpc.GenericClientStream[ReplaceRequest, ReplaceReply]{ClientStream: stream}
+	return x, nil
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type MessageHistory_ReplaceClient = grpc.ClientStreamingClient[ReplaceRequest, ReplaceReply]
+
 // MessageHistoryServer is the server API for MessageHistory service.
 // All implementations must embed UnimplementedMessageHistoryServer
 // for forward compatibility.
@@ -71,6 +87,8 @@ type MessageHistoryServer interface {
 	ReadSteps(context.Context, *ReadStepsRequest) (*ReadStepsReply, error)
 	// Resend starts a new message from stored content, at a location that this node runs.
 	Resend(context.Context, *ResendRequest) (*ResendReply, error)
+	// Replace replaces a suspended message at a location that this node runs. Since ledger version 7.
+	Replace(grpc.ClientStreamingServer[ReplaceRequest, ReplaceReply]) error
 	mustEmbedUnimplementedMessageHistoryServer()
 }
 
@@ -86,6 +104,9 @@ func (UnimplementedMessageHistoryServer) ReadSteps(context.Context, *ReadStepsRe
 }
 func (UnimplementedMessageHistoryServer) Resend(context.Context, *ResendRequest) (*ResendReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method Resend not implemented")
+}
+func (UnimplementedMessageHistoryServer) Replace(grpc.ClientStreamingServer[ReplaceRequest, ReplaceReply]) error {
+	return status.Error(codes.Unimplemented, "method Replace not implemented")
 }
 func (UnimplementedMessageHistoryServer) mustEmbedUnimplementedMessageHistoryServer() {}
 func (UnimplementedMessageHistoryServer) testEmbeddedByValue()                        {}
@@ -144,6 +165,13 @@ func _MessageHistory_Resend_Handler(srv interface{}, ctx context.Context, dec fu
 	return interceptor(ctx, in, info, handler)
 }
 
+func _MessageHistory_Replace_Handler(srv interface{}, stream grpc.ServerStream) error {
+	return srv.(MessageHistoryServer).Replace(&grpc.GenericServerStream[ReplaceRequest, ReplaceReply]{ServerStream: stream})
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type MessageHistory_ReplaceServer = grpc.ClientStreamingServer[ReplaceRequest, ReplaceReply]
+
 // MessageHistory_ServiceDesc is the grpc.ServiceDesc for MessageHistory service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -160,6 +188,12 @@ var MessageHistory_ServiceDesc = grpc.ServiceDesc{
 			Handler:    _MessageHistory_Resend_Handler,
 		},
 	},
-	Streams:  []grpc.StreamDesc{},
+	Streams: []grpc.StreamDesc{
+		{
+			StreamName:    "Replace",
+			Handler:       _MessageHistory_Replace_Handler,
+			ClientStreams: true,
+		},
+	},
 	Metadata: "runtime/transport/peerpb/history.proto",
 }
