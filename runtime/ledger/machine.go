@@ -106,6 +106,8 @@ func (m *Machine) Apply(index uint64, c *pb.Command) error {
 		return m.setGroup(k.SetGroup)
 	case *pb.Command_OrderItems:
 		return m.resumeOrDiscard(k.OrderItems)
+	case *pb.Command_ReplaceItem:
+		return m.replaceItem(k.ReplaceItem)
 	case *pb.Command_SetEndpoint:
 		return m.setEndpoint(k.SetEndpoint)
 	case *pb.Command_ConfirmSource:

@@ -35,6 +35,7 @@ const (
 	seedsNumber       = 32
 	gapNumber         = 33
 	numbersNumber     = 35
+	correctionNumber  = 36
 )
 
 // Details decodes the fate's details. Changing the result does not change the fate.
@@ -214,6 +215,14 @@ func (x *Fate) GetRequest() (r *RequestKey) {
 		r = decodeDetail(b, &RequestKey{})
 	}
 	return r
+}
+
+// GetCorrection returns nil unless the message is a replacement or was replaced.
+func (x *Fate) GetCorrection() (c *Correction) {
+	for b := range x.detail(correctionNumber) {
+		c = decodeDetail(b, &Correction{})
+	}
+	return c
 }
 
 // IsRequest is GetRequest() != nil without decoding.

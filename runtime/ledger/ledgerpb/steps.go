@@ -86,6 +86,7 @@ func (x *Parts) Finished() int { return int(x.GetNext()) - len(x.GetOpen()) }
 
 func (x *Parts) isUnsent() bool {
 	return x.Finished() == 0 && !slices.ContainsFunc(x.GetOpen(), func(p *OpenPart) bool {
-		return len(p.GetFate().GetDelivered()) > 0 || !p.GetFate().IsUnsent()
+		served := len(p.GetFate().GetDelivered()) + len(p.GetFate().GetCorrection().GetServed())
+		return served > 0 || !p.GetFate().IsUnsent()
 	})
 }
