@@ -18,7 +18,7 @@ const (
 
 var messageRoutes = []*route{
 	listMessages, exportMessages, getMessage, getMessageContent, resumeMessages, resendMessage, discardMessages,
-	previewResend, testRoute,
+	previewResend, replaceMessage, testRoute,
 }
 
 var listMessages = newRoute(routes.Route{

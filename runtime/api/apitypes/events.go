@@ -48,7 +48,7 @@ var EventKinds = []string{
 	// Text starts with the kind and name of the muted object.
 	"alerts-muted", "alerts-unmuted",
 	// An item suspended by its location's policy, or several items changed by one command.
-	"item-suspended", "items-resumed", "items-discarded", "fates-ended",
+	"item-suspended", "items-resumed", "items-discarded", "message-replaced", "fates-ended",
 	// Notices about one message at one port, and an operator's acknowledgment of a port's notices.
 	NoticePossibleDuplicate, NoticeFileReplaced, NoticeDeliveryInferred, NoticeResponseLost, NoticeCleanupPostponed, "port-acknowledged",
 	// Operator commands that change stored cluster data.

@@ -32,7 +32,7 @@ const (
 type Step struct {
 	At time.Time `json:"at"`
 	// Kind is StepReceived, StepTakenAgain, StepAsked, StepSplit, StepRouted, StepSent, StepResponded, StepReplied, StepDropped, StepFailed,
-	// StepCounted, StepProcessed, StepSuspended, StepResumed, StepDiscarded, StepSettled, or one of NoticeKinds.
+	// StepCounted, StepProcessed, StepSuspended, StepResumed, StepDiscarded, StepReplaced, StepSettled, or one of NoticeKinds.
 	Kind string `json:"kind"`
 	// Node is the node that performed the step.
 	Node string `json:"node"`

@@ -51,6 +51,10 @@ type Message struct {
 	Attempts []Attempt `json:"attempts"`
 	// Notices report possible duplicates, replaced files and inferred deliveries.
 	Notices []Notice `json:"notices,omitempty"`
+	// Replaces is the ID of the message that this one corrects, and ReplacedBy is the ID of its own
+	// correction. Both are returned only for a single message.
+	Replaces   string `json:"replaces,omitempty"`
+	ReplacedBy string `json:"replaced_by,omitempty"`
 	// Where describes where the content is stored, for display.
 	Where string `json:"where,omitempty"`
 	// Context holds the message's properties and History its steps, oldest first. Both are
