@@ -11,6 +11,7 @@ import (
 	"strconv"
 
 	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/intake"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
@@ -61,6 +62,7 @@ func (e *Exchange) Resend(ctx context.Context, m Resend) error {
 	properties := map[string]string{}
 	maps.Copy(properties, m.Original.GetContext())
 	properties[ResendOfProperty] = m.Original.GetId()
+	delete(properties, apitypes.ReplacesProperty)
 	if m.Port != "" {
 		properties[items.ResendToProperty] = m.Port
 	} else if properties[itemcontext.ResponseOf] == "" || properties[itemcontext.ResponseCall] != "" { // a plain response has no routes

@@ -56,8 +56,9 @@ func (e *Exchange) newReceiver(l *Location, fates map[string]*pb.Fate) *receiver
 		ReadsAhead: oneLane && !l.KeepShared && !limitsPolls,
 		Ports:      l.Ports, Routed: l.Route != nil, SeveralPorts: l.Route != nil || len(l.Ports) > 1,
 		StoresFirst: l.storesFirst(), HoldsClaims: l.HoldsClaims, CompleteLedger: l.CompleteLedger, Epoch: cfg.Tenure.Epoch,
+		SharesStore: l.KeepShared || l.SharedStore != nil, AtLeastOnce: l.AtLeastOnce,
 		Now: time.Now, Version: cfg.LedgerVersion, Store: store, Canceled: r.tasks.isStopped, Log: log,
-		Port: r.waker.view, Turn: r.waker.turn, Watch: r.waker.watch,
+		Port: r.waker.view, Turn: r.waker.turn, Watch: r.waker.watch, Replica: in.replica,
 	}
 	if !l.Ordered && !l.Shared {
 		settings.Replaces = e.sendPorts.Replaces

@@ -19,6 +19,9 @@ func (j *journal) recordRetake(f *itemFate, shared bool) {
 	}
 	why := "an earlier attempt did not finish"
 	switch {
+	case fate.GetSuspensions() == 0 && fate.GetCorrection() != nil:
+		j.recordCorrection(fate.GetCorrection().GetReplaces())
+		return
 	case fate.GetRecall():
 		why = "the message was resumed"
 	case !shared && fate.GetEpoch() != 0 && fate.GetEpoch() != f.store.Epoch:

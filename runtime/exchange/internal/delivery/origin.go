@@ -143,6 +143,7 @@ func (o *wholeItem) Reject(ctx context.Context, r rejection) error {
 		j.archiveContent(ctx, r.original)
 	}
 	item := items.Properties(j.to.Location, j.item)
+	delete(item, items.CorrectionProperty)
 	message := cmp.Or(r.processed, r.original).GetContext()
 	if hide := j.to.HideCredentials; hide != nil {
 		item = hide(item)

@@ -69,14 +69,11 @@ func (d *Delivery) sendParts(ctx context.Context) error {
 	s := &partSender{
 		cfg: d.cfg, item: &d.journal, halt: d.halt, lane: d.job.Lane, originals: d.job.Originals,
 		log: newPartLog(&d.fate, d.steps.parts, d.steps.id, committed), next: committed.GetNext(),
-		open: map[uint32]*pb.Fate{}, window: partsInFlight{activity: d.activity, finished: make(chan int64, PartWindow)}, ports: d.fate.current().GetPending(),
+		open: openParts(committed), window: partsInFlight{activity: d.activity, finished: make(chan int64, PartWindow)}, ports: d.fate.current().GetPending(),
 		catchingUp: committed.GetCatchingUp() && d.cfg.Router.HasRoutes(),
 	}
 	if len(s.ports) == 0 {
 		s.ports = d.choice.chosen
-	}
-	for _, p := range committed.GetOpen() {
-		s.open[p.GetIndex()] = p.GetFate()
 	}
 	err := s.run(ctx)
 	switch operator := (*suspension)(nil); {
@@ -304,5 +301,5 @@ func failedPartsReason(parts *pb.Parts) string {
 		failures = append(failures[:listedFailures], fmt.Sprintf("%d more", more))
 	}
 	return text + ": " + strings.Join(failures, "; ") + "; resume the message to retry the unfinished parts, or discard it to give them up" +
-		"; to correct their content, submit only those parts as a new item with another name, then discard this message"
+		"; to correct their content, use `fairlead message replace`"
 }

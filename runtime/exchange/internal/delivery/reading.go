@@ -194,6 +194,7 @@ func (r *reader) message(content *adapterpb.Content) *Message {
 	}
 	delete(properties, senderProperty)
 	delete(properties, items.LaneProperty)
+	delete(properties, items.CorrectionProperty)
 	properties["fairlead.id"] = r.journal.id
 	properties["fairlead.location"] = r.journal.to.Location
 	if id, err := uuid.Parse(r.journal.id); err == nil {

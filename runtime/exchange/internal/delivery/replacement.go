@@ -8,6 +8,9 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
+// reasonPrefixEdited starts the reason of a file that was edited after some of its parts were delivered.
+const reasonPrefixEdited = "this file replaces message "
+
 // path returns the hash by which a replacement of the item is recognized, or 0 if there can be none.
 func (d *Delivery) path() uint64 {
 	if !d.origin.Retains() {
@@ -53,7 +56,7 @@ func (d *Delivery) checkReplacement(ctx context.Context) error {
 		return nil
 	}
 	parts := was.GetParts()
-	text := fmt.Sprintf("this file replaces message %s, of which %d of %d parts are finished", was.GetMessageId(), parts.Finished(), parts.GetCount())
+	text := reasonPrefixEdited + fmt.Sprintf("%s, of which %d of %d parts are finished", was.GetMessageId(), parts.Finished(), parts.GetCount())
 	if d.fate.current() == nil {
 		return d.suspendFor(ctx, text+"; resume this message to send all of its parts, including any that were already delivered, "+
 			"or submit only the missing parts under another file name and discard this message; in both cases, discard the earlier message if it is still suspended")

@@ -89,11 +89,14 @@ func (d *Delivery) wasNeverRouted() bool {
 	switch {
 	case fate == nil:
 		return false
-	case d.cfg.AtLeastOnce, d.fate.gap() != pb.FateDetails_NONE: // the ledger may lack a send
+	case d.fate.gap() != pb.FateDetails_NONE, fate.GetParts().IsSplit(): // the fate may lack a send
+		return false
+	case items.IsCorrection(d.job.Item): // it has had this fate from the start
+	case d.cfg.AtLeastOnce: // the ledger may lack a send
 		return false
 	case fate.GetKeptOn() != "": // stored content can outlive an earlier fate
 		return false
-	case fate.GetParts().IsSplit(), len(d.predecessors.fates()) > 0: // other fates record the sends
+	case len(d.predecessors.fates()) > 0: // other fates record the sends
 		return false
 	}
 	return len(fate.GetPending())+len(fate.GetDelivered())+len(fate.GetProgress()) == 0

@@ -127,6 +127,8 @@ func (m *Machine) NextAction(c items.Candidate, fate *pb.Fate) items.Action {
 	switch forgetting := m.Expiries.forgetting[c.Key()]; {
 	case forgetting && c.Kind == items.Awaited:
 		return items.DeferItem
+	case fate == nil && items.IsCorrection(c.Item):
+		return items.NoAction
 	case m.isResubmitted(c, fate) && m.Fates.isDiscarded(c.Key()):
 		return items.ReplaceItem
 	case c.Kind != items.Listed:
@@ -155,6 +157,9 @@ func (m *Machine) Finished(key string, o items.Outcome) {
 	}
 	if k != nil && o.RepeatNoticed {
 		k.repeatNoticed = true
+	}
+	if f.Kind == items.Listed {
+		m.Fates.rememberEntry(f.Item)
 	}
 	awaited := f.Kind == items.Awaited
 	refused := awaited && k == nil && !m.cfg.Store.Has(key)

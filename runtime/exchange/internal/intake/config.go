@@ -40,6 +40,10 @@ type Config struct {
 	Watch func(port string)
 	// Replaces reports whether one of the ports, or any if none is named, overwrites files. It may be nil.
 	Replaces func(ports []string) bool
+	// Replica returns an item's fate in this node's replica, or nil.
+	Replica func(key string) *pb.Fate
+	// SharesStore means that the store is on the queue servers. AtLeastOnce means that items are sent without a fate.
+	SharesStore, AtLeastOnce bool
 	// View is nil unless other nodes run the location too.
 	View func(key string) ItemView
 	// Canceled reports whether the tenure or the location has ended.

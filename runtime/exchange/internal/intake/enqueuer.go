@@ -24,6 +24,8 @@ func (q *enqueuer) Enqueue(c items.Candidate) {
 	lane, inherited := c.Item.GetContext()[items.LaneProperty]
 	switch {
 	case oneLane:
+	case items.IsCorrection(c.Item):
+		c.Lane = q.fates.ofAnyNode(c.Key()).GetOrderKey()
 	case inherited && c.IsResponse():
 		c.Lane = lane
 	case q.cfg.Ordered:

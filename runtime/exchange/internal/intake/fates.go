@@ -7,6 +7,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
 // fateTable holds the committed fates of a location's items.
@@ -49,6 +50,8 @@ type knownItem struct {
 	repeatNoticed   bool     // a repeat has had a notice since the fate's state last changed
 	beforeDiscard   *pb.Fate // the previous fate of a discarded item, if this node has seen it
 	counted         countedAs
+	// entry is the listing entry of a suspended item; see rememberEntry.
+	entry *adapterpb.Item
 }
 
 // isDone reports whether an item only remains to be settled.
@@ -111,6 +114,10 @@ func (m *Machine) SetFate(key string, f *pb.Fate, inDoubt bool) {
 	m.redeliveries.track(key, f, was == nil)
 	m.Queues.trackRedirect(key, f)
 	m.lanes.holdSuspended(key, f, true)
+	if was.GetState() == pb.Fate_SUSPENDED && f.GetState() != pb.Fate_SUSPENDED {
+		k.entry = nil
+		m.adoptReplacement(f)
+	}
 	if isDecided(k) {
 		m.Backlog.remove(key)
 	}

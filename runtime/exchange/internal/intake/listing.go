@@ -130,6 +130,7 @@ func (m *Machine) listedItem(item *adapterpb.Item) {
 		if k.fate.GetState() == pb.Fate_SUSPENDED {
 			k.listedMs = m.cfg.Now().UnixMilli()
 		}
+		m.Fates.rememberEntry(item)
 	}
 	if skipped := m.Fates.skippedAs(key); skipped != "" {
 		s.addSkipped(skipped)

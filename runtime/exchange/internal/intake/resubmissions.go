@@ -39,7 +39,7 @@ func (m *Machine) resumeResubmitted(job items.Job) bool {
 // another node can tell only if no port has the message.
 func (t *fateTable) isDiscarded(key string) bool {
 	k := t.byKey[key]
-	if k == nil {
+	if k == nil || k.fate.GetCorrection().GetReplacedBy() != "" { // a copy would duplicate the replacement
 		return false
 	}
 	reachedNoPort := len(k.fate.GetDelivered()) == 0 && !k.fate.GetParts().IsSplit()

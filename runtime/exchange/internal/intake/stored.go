@@ -53,7 +53,7 @@ func (s *storedItems) CheckStored(stored kept.Item) (unneeded bool, resumable *p
 	case s.flights.has(key):
 	case isReply:
 		return fate == nil, nil
-	case fate == nil && stored.Known, isFinished(fate, stored.Item):
+	case fate == nil && stored.Known, isFinished(fate, stored.Item), s.isAbandoned(stored):
 		return true, nil
 	case items.AwaitsContent(fate):
 		return false, fate
@@ -103,6 +103,9 @@ func (s *storedItems) enqueue(stored kept.Item) {
 	if s.parking.isParked(key) || items.ActionFor(fate, c.Item.GetKept(), false) == items.NoAction {
 		return
 	}
+	if fate == nil && items.IsCorrection(c.Item) { // its lane is not known yet
+		return
+	}
 	if fate == nil && s.awaitsFirstIntent(c, stored.Direct) {
 		s.unsent[key] = true
 	}
@@ -113,9 +116,13 @@ func (s *storedItems) enqueue(stored kept.Item) {
 // awaitsFirstIntent reports whether no earlier owner can have sent a stored item that has no fate.
 // That holds for a request or response that went straight to the queue servers: its intent is committed
 // before any send, even with at-least-once delivery, and its fate outlives its content. It does not hold
-// for a resent message, which may have been sent without a fate. Nor does it hold for a response on a
-// node's disk: another owner may have obtained it again, delivered it and forgotten it.
+// for a response on a node's disk: another owner may have obtained it again, delivered it and forgotten it.
+// It holds for the only copy of a resent message, which a disk marks as known before any send.
 func (s *storedItems) awaitsFirstIntent(c items.Candidate, direct bool) bool {
+	if c.Kind == items.Stored && !c.IsResponse() {
+		onlyCopy := direct || !s.cfg.SharesStore
+		return onlyCopy && s.cfg.CompleteLedger && !s.cfg.AtLeastOnce
+	}
 	request := c.Kind == items.Accepted && s.cfg.StoresFirst
 	response := c.IsResponse() && direct
 	recorded := request || response
