@@ -196,10 +196,11 @@ func TestEveryCommandIsRecorded(t *testing.T) {
 		"/v1/queues/{name}/put":                     {nil, "queue-put"}, // integration/queues has all three
 		"/v1/queues/{name}/purge":                   {nil, "queue-purged"},
 		"/v1/queues/{name}/delete":                  {nil, "queue-deleted"},
-		"/v1/ports/{name}/batches/close":            {nil, "batch-closed"},   // see integration/batches
-		"/v1/messages/{id}/resend":                  {nil, "message-resent"}, // see TestResendAndHistoryAfterLosingANode
-		"/v1/drafts/edit":                           {nil, ""},               // returns the edited text
-		"/v1/routes/test":                           {nil, ""},               // changes nothing
+		"/v1/ports/{name}/batches/close":            {nil, "batch-closed"},     // see integration/batches
+		"/v1/messages/{id}/replace":                 {nil, "message-replaced"}, // see replaceLetter
+		"/v1/messages/{id}/resend":                  {nil, "message-resent"},   // see TestResendAndHistoryAfterLosingANode
+		"/v1/drafts/edit":                           {nil, ""},                 // returns the edited text
+		"/v1/routes/test":                           {nil, ""},                 // changes nothing
 		"/v1/messages/resend-preview":               {nil, ""},
 		"/v1/applications/{name}/notify/test":       {nil, ""},
 		"/v1/notify/test":                           {nil, ""},

@@ -54,3 +54,8 @@ func (s *historyServer) ReadSteps(_ context.Context, r *peerpb.ReadStepsRequest)
 func (s *historyServer) Resend(ctx context.Context, r *peerpb.ResendRequest) (*peerpb.ResendReply, error) {
 	return s.n.backend.ResendHere(ctx, r), nil
 }
+
+// Replace implements peerpb.MessageHistoryServer.
+func (s *historyServer) Replace(stream peerpb.MessageHistory_ReplaceServer) error {
+	return s.n.backend.ServeReplace(stream)
+}

@@ -43,6 +43,7 @@ func TestEveryRouteMatchesOpenAPI(t *testing.T) {
 	pushed := newBuild(t, "tray", "")
 	c.Must("POST /v1/adapter-versions/push?sha256="+pushed.sum, pushed.content)
 	readAll(t, c, first)
+	replaceLetter(t, c, nodes, first)
 	runCommands(t, c, first, second)
 	runSimpleCommands(c)
 	if e := c.Send("POST /v1/deployments", `{"source": "hosts: 1"}`); e.Status != http.StatusUnprocessableEntity {

@@ -272,6 +272,7 @@ func (v *View) Message(ctx context.Context, id string) (*api.Message, error) {
 		return nil, err
 	}
 	v.noteReplacement(ctx, &one[0])
+	linkCorrection(&one[0], item.Fate)
 	return &one[0], nil
 }
 

@@ -101,6 +101,8 @@ func (f *Finder) checkResend(ctx context.Context, m *api.Message, port string) (
 	switch parent, _ := pipeline.ParentOf(m.ID, m.Context); {
 	case parent != "":
 		return "", api.Conflict("message %s is a part, and parts are not stored; resending its item, %s, sends all parts again", m.ID, parent)
+	case m.ReplacedBy != "":
+		return "", api.Conflict("message %s was replaced; resend its replacement, %s, instead", m.ID, m.ReplacedBy)
 	case m.State != api.MessageSettled && m.State != api.MessageDelivered && m.State != api.MessageDiscarded:
 		return "", api.Conflict("message %s is %s; only a finished message can be resent, so resume it instead", m.ID, m.State)
 	case m.State == api.MessageSettled && m.Settled == nil && len(m.Delivered) == 0: // the ledger does not track at-least-once messages
@@ -151,13 +153,7 @@ func (f *Finder) explainNoCopy(ctx context.Context, m *api.Message) string {
 
 // ResendHere resends a message at a location that this node runs. The copy may be on any node.
 func (f *Finder) ResendHere(ctx context.Context, r *peerpb.ResendRequest) *peerpb.ResendReply {
-	open := func(part int) (io.ReadCloser, error) {
-		found, err := f.copyOf(ctx, &peerpb.ContentRequest{Message: r.GetOriginal(), Part: int32(part)})
-		if found == nil {
-			return nil, cmp.Or(err, errNoCopy)
-		}
-		return found.Body, nil
-	}
+	open := f.copyOpener(ctx, r.GetOriginal())
 	original, err := readManifest(open)
 	if err == nil {
 		err = f.cfg.Groups.Resend(ctx, exchange.Resend{
@@ -169,6 +165,17 @@ func (f *Finder) ResendHere(ctx context.Context, r *peerpb.ResendRequest) *peerp
 		return &peerpb.ResendReply{Refusal: strings.ToValidUTF8(err.Error(), "?"), NoContent: errors.Is(err, errNoCopy)}
 	}
 	return &peerpb.ResendReply{}
+}
+
+// copyOpener returns a function that opens the parts of a message's copy on any node.
+func (f *Finder) copyOpener(ctx context.Context, message string) func(part int) (io.ReadCloser, error) {
+	return func(part int) (io.ReadCloser, error) {
+		found, err := f.copyOf(ctx, &peerpb.ContentRequest{Message: message, Part: int32(part)})
+		if found == nil {
+			return nil, cmp.Or(err, errNoCopy)
+		}
+		return found.Body, nil
+	}
 }
 
 // awaitConditionalResend fails while a location's owner might ignore IfResends.

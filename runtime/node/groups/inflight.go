@@ -30,10 +30,27 @@ func (gs *Groups) Suspend(ctx context.Context, location, key, reason string) err
 
 // Resend starts a new message at a location that this node runs.
 func (gs *Groups) Resend(ctx context.Context, m exchange.Resend) error {
+	e, err := gs.exchangeRunning(m.Location)
+	if err != nil {
+		return err
+	}
+	return e.Resend(ctx, m)
+}
+
+// Replace replaces a suspended message at a location that this node runs.
+func (gs *Groups) Replace(ctx context.Context, m exchange.Replacement) (*exchange.Replaced, error) {
+	e, err := gs.exchangeRunning(m.Location)
+	if err != nil {
+		return nil, err
+	}
+	return e.Replace(ctx, m)
+}
+
+func (gs *Groups) exchangeRunning(location string) (*exchange.Exchange, error) {
 	for _, e := range gs.exchanges() {
-		if e.Runs(m.Location) {
-			return e.Resend(ctx, m)
+		if e.Runs(location) {
+			return e, nil
 		}
 	}
-	return fmt.Errorf("location %s is not running on %s; check `fairlead location show %[1]s`", m.Location, gs.cfg.Node)
+	return nil, fmt.Errorf("location %s is not running on %s; check `fairlead location show %[1]s`", location, gs.cfg.Node)
 }

@@ -29,6 +29,7 @@ type Source interface {
 	api.MuteLister
 	api.QueueManager
 	api.ReleasePreviewer
+	api.Replacer
 	api.Resender
 	api.ResendPreviewer
 	secretSource
