@@ -153,6 +153,8 @@ var flagCases = []flagCase{
 	{command: "route test", effects: map[string]string{"--message=" + suspendedID: suspendedID}},
 	{command: "message list", effects: effects(filterEffects, map[string]string{"--find=order": "text=order", "--search=order": "search=order", "--csv": "/v1/messages/export", "--state=settled": "state=settled", "--history": "history=", "--notice=file-replaced": "notice=file-replaced", "--limit=17": "limit=17"})},
 	{command: "message content", args: suspendedID, effects: map[string]string{"--part=3": "part=3", "--file=saved": "file saved\ncontent"}},
+	{command: "message replace", args: suspendedID + " node.log --yes", effects: map[string]string{"--part=3": `"part":3`, "--dry-run": "dry_run"}},
+	{command: "message replace", args: suspendedID + " node.log", effects: map[string]string{"--yes": "/replace"}},
 	{command: "message resend", args: suspendedID, effects: map[string]string{"--to=port2": "port2"}},
 	{command: "message resend", args: "--all --yes", effects: effects(filterEffects, map[string]string{
 		"--state=discarded": "discarded", "--notice=file-replaced": "file-replaced", "--resent-before=2021-01-02": "2021-01-02", "--dry-run": "!if_resends",

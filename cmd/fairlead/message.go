@@ -20,7 +20,7 @@ import (
 func newMessageCommand(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "message",
-		Short:   "Find, resume, resend and discard messages",
+		Short:   "Find, resume, resend, replace and discard messages",
 		Example: "  fairlead message list --state suspended",
 	}
 	groupOnly(cmd)
@@ -44,6 +44,7 @@ available for as long as their history is kept.`,
 		},
 		newResumeCommand(c),
 		newResendCommand(c),
+		newReplaceCommand(c),
 		newDiscardCommand(c),
 	)
 	return cmd
@@ -252,6 +253,12 @@ func renderMessage(p *page, m *api.Message) {
 	if m.From != "" {
 		facts = append(facts, fact{"from", m.From}, fact{"subject", m.Subject})
 	}
+	if m.Replaces != "" {
+		facts = append(facts, fact{"replaces", m.Replaces})
+	}
+	if m.ReplacedBy != "" {
+		facts = append(facts, fact{"replaced by", m.ReplacedBy})
+	}
 	p.facts(append(facts, []fact{
 		{"key", m.Key}, {"size", formatBytes(m.Size)}, {"node", m.Node},
 		{"received", localTime(m.Received)}, {"settled", localTime(m.Settled)},
@@ -263,6 +270,7 @@ func renderMessage(p *page, m *api.Message) {
 		p.linef(dim, "Item:     fairlead message show %s", parent)
 	case m.State == api.MessageSuspended:
 		p.linef(dim, "Retry:    fairlead message resume %s [--to PORT]", m.ID)
+		p.linef(dim, "Correct:  fairlead message replace %s FILE", m.ID)
 		p.linef(dim, "Discard:  fairlead message discard %s", m.ID)
 	case m.State == api.MessageInFlight, m.State == api.MessageInDoubt:
 		p.linef(dim, "Redirect: fairlead message resume %s --to PORT", m.ID)
