@@ -219,6 +219,7 @@ func TestEveryCommandInBrowser(t *testing.T) {
 		}
 	}
 	checkResendDialog(t, b, c, node)
+	checkReplaceDialog(t, b, c, node)
 }
 
 // All messages are reachable and can be found by name, sender and time. Their names are never

@@ -9,6 +9,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 )
 
 // messageView is a message with the commands that can work on it now.
@@ -18,6 +19,9 @@ type messageView struct {
 	CanResume, CanRedirect, CanDiscard, CanResend, CanRead bool
 	// Unavailable explains why the content cannot be read or resent.
 	Unavailable string
+	// CanReplace is set only for users with the right to deploy, and NotReplaceable tells them why not.
+	CanReplace     bool
+	NotReplaceable string
 	// Parent is the ID of a part's item, which takes the commands in its place.
 	Parent string
 	// Ports are those of the message's application.
@@ -26,6 +30,9 @@ type messageView struct {
 
 // Place returns where the content is, without the adapter's key for the item.
 func (v *messageView) Place() string { return strings.TrimSuffix(v.Where, ": "+v.Key) }
+
+// MaxReplacement returns the size limit of an upload.
+func (*messageView) MaxReplacement() int { return apitypes.MaxReplacement }
 
 func messagePage(r *request) (string, any, error) {
 	m, err := r.backend.Message(r.Context(), r.PathValue("id"))
@@ -52,6 +59,9 @@ func (r *request) offerCommands(v *messageView) {
 		v.CanDiscard = r.status.Cluster.Quorum
 		v.CanRedirect = v.CanDiscard && !v.Former
 		v.CanResume = v.CanRedirect && v.State == api.MessageSuspended
+		if v.CanResume && r.mayDeploy(appname.Of(v.Location)) {
+			r.offerReplace(v)
+		}
 		v.CanRead = stored.Found || r.isReadableAtSource(v.Message)
 		if !v.CanRead {
 			v.Unavailable = "The content cannot be shown now; to keep a copy for viewing, set track: content on location " + v.Location
@@ -62,6 +72,12 @@ func (r *request) offerCommands(v *messageView) {
 			v.Unavailable = "This message cannot be resent: " + stored.ResendRefusal
 		}
 	}
+}
+
+func (r *request) offerReplace(v *messageView) {
+	_, supported := r.backend.(api.Replacer)
+	v.NotReplaceable = extra(r, func(b api.Replacer, ctx context.Context) (string, error) { return b.CheckReplace(ctx, v.ID) })
+	v.CanReplace = supported && v.NotReplaceable == ""
 }
 
 // isReadableAtSource reports whether an undelivered message's location can read it on request.
