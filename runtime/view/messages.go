@@ -10,6 +10,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
+	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/tracking"
 	"github.com/fairlead-io/fairlead/runtime/transport/peerpb"
@@ -153,7 +154,7 @@ func (x *items) messagesOf(ctx context.Context, f *api.MessageFilter, records []
 		m := x.fromHistory(&records[i])
 		switch item, ok := known[m.ID]; {
 		case !ok:
-		case !listsAsSettled(f, item.Fate):
+		case !x.listsAsSettled(f, item):
 			m = x.message(item)
 		case m.State != api.MessageDiscarded:
 			m.State = api.MessageSettled
@@ -168,11 +169,13 @@ func (x *items) messagesOf(ctx context.Context, f *api.MessageFilter, records []
 
 // listsAsSettled reports whether a fate proves that its message is finished. An item that stays at
 // its source never gets beyond delivered, so a filter for settled messages selects it too.
-func listsAsSettled(f *api.MessageFilter, fate *pb.Fate) bool {
-	if fate.GetState() == pb.Fate_DELIVERED && f.State == api.MessageSettled {
-		return fate.GetLikeness() != 0 // only such items have one
+func (x *items) listsAsSettled(f *api.MessageFilter, i ledger.Item) bool {
+	state := i.Fate.GetState()
+	if state == pb.Fate_DELIVERED && f.State == api.MessageSettled {
+		// Only such items have a likeness, but version 0.1.0 recorded none.
+		return i.Fate.GetLikeness() != 0 || x.record(i.Record).location.Endpoint["after_delivery"] == "keep"
 	}
-	return fate.GetState() == pb.Fate_SETTLED
+	return state == pb.Fate_SETTLED
 }
 
 // messageIDLen is the length of a message ID.
