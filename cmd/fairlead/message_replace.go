@@ -33,7 +33,7 @@ only its unfinished parts are sent.
 
 The command checks the content, shows the ports, and asks for confirmation. It is safe to repeat.
 It needs the admin role, or the right to deploy the message's application.`,
-		Example: `  fairlead message content 0199a0b0-0000-7000 --file order.xml
+		Example: `  fairlead message replace 0199a0b0-0000-7000 order.xml --dry-run
   fairlead message replace 0199a0b0-0000-7000 order.xml`,
 		Args: cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error { return o.run(cmd, args[0], args[1]) },
