@@ -34,6 +34,8 @@ type search struct {
 	Export string
 	// Truncated is true if more messages match than Pager counts.
 	Truncated bool
+	// Warnings explain the wrong names in a search without matches.
+	Warnings []string
 	// Selectable is true if the page has messages that the user may resume or discard.
 	Selectable bool
 	// Resend is the filter as JSON, if the user may resend its matches.
@@ -120,6 +122,7 @@ func messagesPage(r *request) (string, any, error) {
 		slices.Reverse(list.Messages)
 	}
 	s.Truncated = list.Truncated
+	s.Warnings = list.Warnings
 	s.Messages, s.Pager = paginate(r, list.Messages, shownMessages)
 	mayOperate := func(m api.Message) bool { return r.mayOperate(r.health.HostOf("location", m.Location), m.Location) }
 	finished := only(only(list.Messages, isFinished), mayOperate)

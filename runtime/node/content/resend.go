@@ -16,6 +16,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
@@ -103,6 +104,8 @@ func (f *Finder) checkResend(ctx context.Context, m *api.Message, port string) (
 		return "", api.Conflict("message %s is a part, and parts are not stored; resending its item, %s, sends all parts again", m.ID, parent)
 	case m.ReplacedBy != "":
 		return "", api.Conflict("message %s was replaced; resend its replacement, %s, instead", m.ID, m.ReplacedBy)
+	case m.State == apitypes.MessageUnknown:
+		return "", api.Conflict("the outcome of message %s is unknown; check the destination, and download it with `fairlead message content` if it is missing", m.ID)
 	case m.State != api.MessageSettled && m.State != api.MessageDelivered && m.State != api.MessageDiscarded:
 		return "", api.Conflict("message %s is %s; only a finished message can be resent, so resume it instead", m.ID, m.State)
 	case m.State == api.MessageSettled && m.Settled == nil && len(m.Delivered) == 0: // the ledger does not track at-least-once messages
