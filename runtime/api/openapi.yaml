@@ -273,6 +273,95 @@ paths:
         "404": {$ref: '#/components/responses/NotFound'}
         "503": {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/Problem'}
+  /v1/alerts/mutes:
+    get:
+      operationId: listMutes
+      tags: [Status]
+      summary: List the mutes that are in force.
+      x-required-role: viewer
+      security:
+        - token: [viewer]
+        - certificate: [viewer]
+        - {}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/MuteList'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/alerts/mute:
+    post:
+      operationId: muteAlerts
+      tags: [Status]
+      summary: Mute the alerts of an application, host, location, port or node.
+      description: Replaces the object's current mute. Muted alerts stay in the status, but send no notifications.
+      x-required-role: operator
+      security:
+        - token: [operator]
+        - certificate: [operator]
+        - {}
+      parameters:
+        - {$ref: '#/components/parameters/timeout'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/MuteRequest'}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Mute'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "409": {$ref: '#/components/responses/Conflict'}
+        "422": {$ref: '#/components/responses/Invalid'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/alerts/unmute:
+    post:
+      operationId: unmuteAlerts
+      tags: [Status]
+      summary: End a mute early.
+      x-required-role: operator
+      security:
+        - token: [operator]
+        - certificate: [operator]
+        - {}
+      parameters:
+        - {$ref: '#/components/parameters/timeout'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/UnmuteRequest'}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Mute'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "409": {$ref: '#/components/responses/Conflict'}
+        "422": {$ref: '#/components/responses/Invalid'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
   /v1/nodes:
     get:
       operationId: listNodes
@@ -1715,7 +1804,7 @@ paths:
           schema: {type: string}
         - name: state
           in: query
-          description: '`state` is one of `suspended`, `in-doubt`, `held`, `in-flight`, `delivered`, `discarded`, `settled`. `settled` implies `history`.'
+          description: '`state` is one of `suspended`, `in-doubt`, `held`, `in-flight`, `delivered`, `discarded`, `settled`, `unknown`. `settled` and `unknown` imply `history`.'
           schema: {type: string}
         - name: application
           in: query
@@ -1723,7 +1812,7 @@ paths:
           schema: {type: string}
         - name: location
           in: query
-          description: '`location` is the receive location''s name.'
+          description: '`location` is the receive location''s current name.'
           schema: {type: string}
         - name: port
           in: query
@@ -1796,7 +1885,7 @@ paths:
           schema: {type: string}
         - name: state
           in: query
-          description: '`state` is one of `suspended`, `in-doubt`, `held`, `in-flight`, `delivered`, `discarded`, `settled`. `settled` implies `history`.'
+          description: '`state` is one of `suspended`, `in-doubt`, `held`, `in-flight`, `delivered`, `discarded`, `settled`, `unknown`. `settled` and `unknown` imply `history`.'
           schema: {type: string}
         - name: application
           in: query
@@ -1804,7 +1893,7 @@ paths:
           schema: {type: string}
         - name: location
           in: query
-          description: '`location` is the receive location''s name.'
+          description: '`location` is the receive location''s current name.'
           schema: {type: string}
         - name: port
           in: query
@@ -2065,6 +2154,46 @@ paths:
         "400": {$ref: '#/components/responses/BadRequest'}
         "401": {$ref: '#/components/responses/Unauthorized'}
         "403": {$ref: '#/components/responses/Forbidden'}
+        "409": {$ref: '#/components/responses/Conflict'}
+        "422": {$ref: '#/components/responses/Invalid'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/messages/{id}/replace:
+    post:
+      operationId: replaceMessage
+      tags: [Messages]
+      summary: Replace a suspended message with corrected content, as a new message.
+      description: A message is replaced at most once, so the request is safe to repeat. With status 409, it has changed nothing.
+      x-required-role: admin
+      security:
+        - token: [admin]
+        - certificate: [admin]
+        - {}
+      parameters:
+        - name: id
+          in: path
+          required: true
+          description: The message's ID, or a unique prefix of at least eight characters.
+          schema: {type: string}
+        - {$ref: '#/components/parameters/timeout'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/ReplaceRequest'}
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/ReplaceReply'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "404": {$ref: '#/components/responses/NotFound'}
         "409": {$ref: '#/components/responses/Conflict'}
         "422": {$ref: '#/components/responses/Invalid'}
         "503": {$ref: '#/components/responses/Unavailable'}
@@ -2886,6 +3015,49 @@ paths:
         "503": {$ref: '#/components/responses/Unavailable'}
         "504": {$ref: '#/components/responses/TimedOut'}
         default: {$ref: '#/components/responses/Problem'}
+  /v1/applications/{name}/notify/test:
+    post:
+      operationId: testApplicationNotification
+      tags: [Cluster administration]
+      summary: Send a test notification from this node to an application's recipients.
+      x-required-role: operator
+      security:
+        - token: [operator]
+        - certificate: [operator]
+        - {}
+      parameters:
+        - name: name
+          in: path
+          required: true
+          description: The application's name.
+          schema: {type: string}
+        - {$ref: '#/components/parameters/timeout'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              properties: {}
+              additionalProperties: false
+              type: object
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema:
+                items: {$ref: '#/components/schemas/NotifyResult'}
+                type: array
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "404": {$ref: '#/components/responses/NotFound'}
+        "409": {$ref: '#/components/responses/Conflict'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
   /v1/secrets:
     get:
       operationId: listSecrets
@@ -2915,6 +3087,7 @@ paths:
       operationId: setSecret
       tags: [Cluster administration]
       summary: Create or update a secret.
+      description: Without the admin role, the caller needs the right to deploy an application that has the grant `set-secret:NAME`.
       x-required-role: admin
       security:
         - token: [admin]
@@ -3560,13 +3733,20 @@ components:
       properties:
         key:
           type: string
-          description: '`key` identifies the alert and does not change while the condition lasts.'
+          description: '`key` identifies the alert and does not change while the condition lasts, even if `type` does.'
         kind:
           type: string
-          description: '`kind` is cluster, node, host, location or port. `name` is the name of that object.'
+          description: '`kind` is cluster, node, application, host, location or port. `name` is the name of that object.'
         name:
           type: string
-          description: '`kind` is cluster, node, host, location or port. `name` is the name of that object.'
+          description: '`kind` is cluster, node, application, host, location or port. `name` is the name of that object.'
+        applications:
+          $ref: '#/components/schemas/Audience'
+          description: '`applications` lists the applications that the alert concerns. "*" stands for all. It is absent if the alert is only for the cluster''s operators, and in responses from older nodes.'
+        last_failure:
+          type: string
+          format: date-time
+          description: '`last_failure` is the time of the newest failure in an alert that counts failures, such as suspended messages. A later time than before means that something new has failed.'
         text:
           type: string
           description: '`text` is the whole alert on one line: `title`, `cause`, `action` and `order`.'
@@ -3579,6 +3759,9 @@ components:
         planned:
           type: boolean
           description: '`planned` is true if an operator caused the condition. Such alerts send no notification.'
+        muted:
+          $ref: '#/components/schemas/Mute'
+          description: '`muted` is the mute that covers the alert, if any. A muted alert sends no notification.'
         type:
           type: string
           description: '`type` names the condition, such as "node-dead". docs/reference/alerts.md has an entry for each type. `type`, `title`, `cause` and `action` are empty in responses from older nodes: show `text` then.'
@@ -3594,6 +3777,10 @@ components:
       type: object
       required: [key, kind, name, text, order, planned]
       description: 'Attention is an alert: a condition that an operator needs to know about.'
+    Audience:
+      items: {type: string}
+      type: array
+      description: Audience is the sorted list of applications that an alert concerns.
     BackupRequest:
       properties:
         passphrase: {type: string}
@@ -4205,13 +4392,16 @@ components:
           format: date-time
         kind:
           type: string
-          description: '`kind` is one of `node-registered`, `node-expired`, `node-left`, `node-drained`, `node-paused`, `node-resumed`, `node-removed`, `group-owned`, `group-unowned`, `group-moving`, `group-failed`, `group-reset`, `group-resumed`, `drill-passed`, `drill-failed`, `dependency-met`, `dependency-failed`, `adapter-exited`, `host-started`, `host-stopped`, `deployed`, `location-moved`, `location-started`, `location-stopped`, `port-started`, `port-stopped`, `counter-set`, `counter-released`, `counter-forgotten`, `item-suspended`, `items-resumed`, `items-discarded`, `fates-ended`, `possible-duplicate`, `file-replaced`, `delivery-inferred`, `response-lost`, `cleanup-postponed`, `port-acknowledged`, `secret-set`, `secret-removed`, `key-changed`, `key-shared`, `token-made`, `token-removed`, `node-admitted`, `location-released`, `cluster-restored`, `cluster-set`, `location-polled`, `backup-made`, `secrets-exported`, `queue-put`, `queue-purged`, `queue-deleted`, `message-resent`, `endpoint-tested`, `position-set`, `batch-closed`, `attention-needed`, `attention-over`, `grants-changed`, `content-read`, `adapter-uploaded`, `adapter-pushed`, `adapter-stored`, `adapter-refused`, `cluster-founded`, `cluster-recovered`, `upgraded`.'
+          description: '`kind` is one of `node-registered`, `node-expired`, `node-left`, `node-drained`, `node-paused`, `node-resumed`, `node-removed`, `group-owned`, `group-unowned`, `group-moving`, `group-failed`, `group-reset`, `group-resumed`, `drill-passed`, `drill-failed`, `dependency-met`, `dependency-failed`, `adapter-exited`, `host-started`, `host-stopped`, `deployed`, `location-moved`, `location-started`, `location-stopped`, `port-started`, `port-stopped`, `counter-set`, `counter-released`, `counter-forgotten`, `alerts-muted`, `alerts-unmuted`, `item-suspended`, `items-resumed`, `items-discarded`, `message-replaced`, `fates-ended`, `possible-duplicate`, `file-replaced`, `delivery-inferred`, `response-lost`, `cleanup-postponed`, `port-acknowledged`, `secret-set`, `secret-removed`, `key-changed`, `key-shared`, `token-made`, `token-removed`, `node-admitted`, `location-released`, `cluster-restored`, `cluster-set`, `location-polled`, `backup-made`, `secrets-exported`, `queue-put`, `queue-purged`, `queue-deleted`, `message-resent`, `endpoint-tested`, `position-set`, `batch-closed`, `attention-needed`, `attention-over`, `grants-changed`, `content-read`, `adapter-uploaded`, `adapter-pushed`, `adapter-stored`, `adapter-refused`, `cluster-founded`, `cluster-recovered`, `upgraded`.'
         node: {type: string}
         group: {type: string}
         host: {type: string}
         application:
           type: string
           description: '`application` is set for a change of grants, and for a deployment unless it is the default application''s.'
+        applications:
+          $ref: '#/components/schemas/Audience'
+          description: '`applications` is set for an alert that concerns applications. "*" stands for all.'
         from:
           type: string
           description: '`from` and `to` are the old and new owner in a change of ownership.'
@@ -4288,6 +4478,10 @@ components:
           items: {type: string}
           type: array
           description: '`missing` lists the resources that the running application uses without a grant.'
+        warnings:
+          items: {type: string}
+          type: array
+          description: '`warnings` explain which set-secret grants have no effect. Only callers with a cluster-wide role get them.'
       type: object
       required: [application, granted]
       description: Grants lists the resources that an application may use.
@@ -4442,7 +4636,7 @@ components:
           description: '`late` is true if the items have waited longer than attention_after, or are unlikely to move without an operator.'
       type: object
       required: [reason, count, names, since, unwanted, late]
-      description: Left is a group of items that remain at the source for the same reason.
+      description: Left is a group of items that are undelivered for the same reason.
     LocationStatus:
       properties:
         name: {type: string}
@@ -4506,11 +4700,11 @@ components:
           description: '`kept_on` counts, by node, the undelivered messages whose only copy is on that node because the source cannot redeliver them.'
         undelivered:
           type: integer
-          description: '`undelivered` is the number of items at the source that are neither delivered nor suspended, not counting items that the location''s filters exclude. `undelivered_since` is when the oldest appeared, as far as the current owner knows.'
+          description: '`undelivered` is the number of items, at the source or stored by Fairlead, that are neither delivered nor suspended. It omits items that the location''s filters exclude. A location that is not receiving counts only the messages that it has picked up. `undelivered_since` is when the oldest appeared, as far as the current owner knows.'
         undelivered_since:
           type: string
           format: date-time
-          description: '`undelivered` is the number of items at the source that are neither delivered nor suspended, not counting items that the location''s filters exclude. `undelivered_since` is when the oldest appeared, as far as the current owner knows.'
+          description: '`undelivered` is the number of items, at the source or stored by Fairlead, that are neither delivered nor suspended. It omits items that the location''s filters exclude. A location that is not receiving counts only the messages that it has picked up. `undelivered_since` is when the oldest appeared, as far as the current owner knows.'
         left:
           items: {$ref: '#/components/schemas/Left'}
           type: array
@@ -4531,7 +4725,7 @@ components:
           description: '`pushed` is true if the source pushes its messages, so it cannot be polled or read again.'
         note:
           type: string
-          description: '`note` is set if `last_error` is no failure, but the adapter''s notice about a working location.'
+          description: '`note` is the adapter''s notice about a location that has no error. `last_error` repeats it, unless the location is stopped.'
         warning:
           type: string
           description: '`warning` is the adapter''s warning about the location, which raises an alert.'
@@ -4561,7 +4755,7 @@ components:
           description: '`from` and `subject` are the properties ADAPTER.from and ADAPTER.subject of a message that has a sender, such as an email.'
         state:
           type: string
-          description: '`state` is one of `suspended`, `in-doubt`, `held`, `in-flight`, `delivered`, `discarded`, `settled`.'
+          description: '`state` is one of `suspended`, `in-doubt`, `held`, `in-flight`, `delivered`, `discarded`, `settled`, `unknown`.'
         node:
           type: string
           description: '`node` is delivering the message, or was the last to do so. It is empty if delivery has not started.'
@@ -4604,6 +4798,12 @@ components:
           items: {$ref: '#/components/schemas/Notice'}
           type: array
           description: '`notices` report possible duplicates, replaced files and inferred deliveries.'
+        replaces:
+          type: string
+          description: '`replaces` is the `id` of the message that this one corrects, and `replaced_by` is the `id` of its own correction. Both are returned only for a single message.'
+        replaced_by:
+          type: string
+          description: '`replaces` is the `id` of the message that this one corrects, and `replaced_by` is the `id` of its own correction. Both are returned only for a single message.'
         where:
           type: string
           description: '`where` describes where the content is stored, for display.'
@@ -4647,13 +4847,13 @@ components:
           description: '`search` selects the messages that contain each of its words in the fields of `text` or in an error. In a word, * stands for any text and ? for one character. A phrase in double quotes is literal. It implies `history`, and is limited to 1024 bytes.'
         state:
           type: string
-          description: '`state` is one of `suspended`, `in-doubt`, `held`, `in-flight`, `delivered`, `discarded`, `settled`. `settled` implies `history`.'
+          description: '`state` is one of `suspended`, `in-doubt`, `held`, `in-flight`, `delivered`, `discarded`, `settled`, `unknown`. `settled` and `unknown` imply `history`.'
         application:
           type: string
           description: '`application` is the name of an application, or several names separated by commas.'
         location:
           type: string
-          description: '`location` is the receive location''s name.'
+          description: '`location` is the receive location''s current name.'
         port:
           type: string
           description: '`port` is a send port that the message is routed to, was delivered to, or was attempted at.'
@@ -4691,6 +4891,10 @@ components:
         truncated:
           type: boolean
           description: '`truncated` is true if more messages match than the filter''s limit allows.'
+        warnings:
+          items: {type: string}
+          type: array
+          description: '`warnings` describe the names in the filter that are not deployed, if no message matches.'
       type: object
       required: [messages, truncated]
       description: MessageList is the response of GET /v1/messages.
@@ -4728,6 +4932,57 @@ components:
       additionalProperties: false
       type: object
       description: MoveRequest is the body of POST /v1/hosts/{name}/move. If `to` is empty, the cluster chooses a node.
+    Mute:
+      properties:
+        kind:
+          type: string
+          description: '`kind` is application, host, location, port or node. `name` is the name of that object.'
+        name:
+          type: string
+          description: '`kind` is application, host, location, port or node. `name` is the name of that object.'
+        reason: {type: string}
+        by:
+          type: string
+          description: '`by` is the operator who set the mute.'
+        since:
+          type: string
+          format: date-time
+        until:
+          type: string
+          format: date-time
+      type: object
+      required: [kind, name, reason, by, since, until]
+      description: Mute stops the notifications about one subject during planned work. Its alerts stay in the status.
+    MuteList:
+      properties:
+        mutes:
+          items: {$ref: '#/components/schemas/Mute'}
+          type: array
+      type: object
+      required: [mutes]
+      description: MuteList has the mutes that are in force, in the order in which they end.
+    MuteRequest:
+      properties:
+        kind:
+          type: string
+          description: '`kind` is application, host, location, port or node. `name` is the full name of that object.'
+        name:
+          type: string
+          description: '`kind` is application, host, location, port or node. `name` is the full name of that object.'
+        reason:
+          type: string
+          description: '`reason` is one line of at most 200 characters. It is shown with each muted alert.'
+        duration_ms:
+          type: integer
+          format: int64
+          description: '`duration_ms` is at most 7 days.'
+        until:
+          type: string
+          format: date-time
+          description: '`until` is at most 7 days from now.'
+      additionalProperties: false
+      type: object
+      description: MuteRequest mutes the alerts of one object. It needs either a duration or an end time.
     NewToken:
       properties:
         name: {type: string}
@@ -4885,6 +5140,21 @@ components:
       type: object
       required: [at, kind, port, text]
       description: Notice records something unusual about a message's delivery to one port.
+    NotifyFailure:
+      properties:
+        application: {type: string}
+        channel:
+          type: string
+          description: '`channel` is mail or http.'
+        error:
+          type: string
+          description: '`error` describes the failure.'
+        no_mail_server:
+          type: boolean
+          description: '`no_mail_server` is true if the application has email recipients, but notify.smtp is not set.'
+      type: object
+      required: [application, channel, error]
+      description: NotifyFailure is a channel through which an application cannot be notified.
     NotifyResult:
       properties:
         node:
@@ -4954,10 +5224,10 @@ components:
           description: '`lost_responses` summarizes the messages whose response is lost; absent if there are none.'
         inferred_deliveries:
           $ref: '#/components/schemas/RecentNotices'
-          description: '`inferred_deliveries` summarizes the messages whose arrival only a marker shows; absent if there are none.'
+          description: '`inferred_deliveries` summarizes the messages whose delivery was inferred from a marker; absent if there are none.'
         note:
           type: string
-          description: '`note` is set if `last_error` is no failure, but the adapter''s notice about a working port.'
+          description: '`note` is the adapter''s notice about a port that has no error. `last_error` repeats it.'
         warning:
           type: string
           description: '`warning` is the adapter''s warning about the port, which raises an alert.'
@@ -5318,6 +5588,58 @@ components:
       additionalProperties: false
       type: object
       description: RemoveApplicationRequest is the body of POST /v1/applications/{name}/remove.
+    ReplaceReply:
+      properties:
+        id:
+          type: string
+          description: '`id` is the new message''s `id`. It is omitted for a dry run.'
+        original:
+          type: string
+          description: '`original` is the `id` of the suspended message.'
+        original_sha256:
+          type: string
+          description: '`original_sha256` and `sha256` are the checksums of the old and the new content, in hexadecimal.'
+        sha256:
+          type: string
+          description: '`original_sha256` and `sha256` are the checksums of the old and the new content, in hexadecimal.'
+        ports:
+          items: {type: string}
+          type: array
+          description: '`ports` receive the new message. `skipped_ports` already have the original, and do not.'
+        skipped_ports:
+          items: {type: string}
+          type: array
+          description: '`ports` receive the new message. `skipped_ports` already have the original, and do not.'
+        skipped_parts:
+          type: integer
+          format: int64
+          description: '`skipped_parts` counts the finished parts of a split item, which are not sent again.'
+        failing_parts:
+          type: integer
+          format: int64
+          description: '`failing_parts` counts the parts that still fail a step or match no route.'
+        summary:
+          type: string
+          description: '`summary` describes the result, for display.'
+      type: object
+      required: [original, original_sha256, sha256, summary]
+      description: ReplaceReply describes a replacement.
+    ReplaceRequest:
+      properties:
+        content:
+          type: string
+          contentEncoding: base64
+          description: '`content` is the content as the location should have received it, before any steps. The limit is 32 MiB.'
+        part:
+          type: integer
+          description: '`part` selects the part to replace, as for a download. The other parts are copied.'
+        dry_run:
+          type: boolean
+          description: '`dry_run` runs the location''s steps and routes, and changes nothing.'
+      additionalProperties: false
+      type: object
+      required: [content]
+      description: ReplaceRequest has the corrected content of a suspended message.
     ResendCandidate:
       properties:
         id: {type: string}
@@ -5421,6 +5743,9 @@ components:
           type: string
           description: '`cause` explains it, such as "node-b has no adapter ftp". Risks with the same cause share an alert.'
         remedy: {type: string}
+        stopped_node:
+          type: string
+          description: '`stopped_node` is set if the cause is that this node is shut down or not running.'
         alert:
           type: boolean
           description: '`alert` is false if another alert already reports the cause, and in a cluster of one.'
@@ -5500,6 +5825,12 @@ components:
           items: {type: string}
           type: array
           description: '`used_by` are the receive locations and send ports that refer to the secret.'
+        settable:
+          type: boolean
+          description: '`settable` is true if a set-secret grant lets the caller set the secret. It is absent for admins, who can set all.'
+        unset:
+          type: boolean
+          description: '`unset` is true for a settable secret that has no value yet.'
       type: object
       required: [name, changed, used_by]
       description: Secret is a secret's metadata.
@@ -5588,6 +5919,10 @@ components:
           items: {$ref: '#/components/schemas/FormerSource'}
           type: array
           description: '`former_sources` have undelivered items that an operator must redeploy or discard.'
+        notify_failures:
+          items: {$ref: '#/components/schemas/NotifyFailure'}
+          type: array
+          description: '`notify_failures` lists the channels through which applications cannot be notified.'
         missing_adapters:
           items: {$ref: '#/components/schemas/MissingAdapter'}
           type: array
@@ -5596,6 +5931,9 @@ components:
           items: {$ref: '#/components/schemas/Attention'}
           type: array
           description: '`attention` lists the alerts, broadest impact first. It is absent if there are none, or if the node runs an older version that leaves computing them to the client.'
+        alerts_listed:
+          type: boolean
+          description: '`alerts_listed` is true if `attention` has all of the caller''s alerts, even if it is empty.'
       type: object
       required: [cluster, nodes, hosts, receive_locations, send_ports, former_sources]
       description: Status is the response of GET /v1/status. Its fields are stable, because scripts rely on them.
@@ -5606,7 +5944,7 @@ components:
           format: date-time
         kind:
           type: string
-          description: '`kind` is `received`, `taken-again`, `asked`, `split`, `routed`, `sent`, `responded`, `replied`, `dropped`, `failed`, `counted`, `processed`, `suspended`, `resumed`, `discarded`, `settled`, or one of `possible-duplicate`, `file-replaced`, `delivery-inferred`, `response-lost`, `cleanup-postponed`.'
+          description: '`kind` is `received`, `taken-again`, `asked`, `split`, `routed`, `sent`, `responded`, `replied`, `dropped`, `failed`, `counted`, `processed`, `suspended`, `resumed`, `discarded`, `replaced`, `settled`, or one of `possible-duplicate`, `file-replaced`, `delivery-inferred`, `response-lost`, `cleanup-postponed`.'
         node:
           type: string
           description: '`node` is the node that performed the step.'
@@ -5847,6 +6185,13 @@ components:
       type: object
       required: [locations, ports, links]
       description: TrafficSummary is the recent traffic of all endpoints. It omits those without traffic in the last 24 hours.
+    UnmuteRequest:
+      properties:
+        kind: {type: string}
+        name: {type: string}
+      additionalProperties: false
+      type: object
+      description: UnmuteRequest ends the mute of one object.
     Version:
       properties:
         version: {type: string}
