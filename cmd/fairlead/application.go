@@ -96,10 +96,10 @@ func severalApplications(names []string, command string) error {
 	return problem("there are several applications (%s); name one: `fairlead application %s`", strings.Join(names, ", "), command)
 }
 
-// rollbackVersion returns the version to restore. Without a name there must be only one application,
-// even with a version: the numbers are shared, so a mistyped one would roll back another application.
+// rollbackVersion returns the version to restore. Version numbers are unique in the cluster, so a
+// version needs no name. Without either, there must be only one application.
 func (s *applicationScope) rollbackVersion(ctx context.Context, n *api.Client, version uint64) (uint64, error) {
-	if s.name != "" {
+	if s.name != "" || version != 0 {
 		return s.version(ctx, n, version, 1)
 	}
 	names, err := deployedApplications(ctx, n)
@@ -109,11 +109,9 @@ func (s *applicationScope) rollbackVersion(ctx context.Context, n *api.Client, v
 	case len(names) > 1:
 		return 0, severalApplications(names, "rollback NAME [VERSION]")
 	case len(names) == 0:
-		return version, nil
-	case version == 0:
-		return previousVersion(ctx, n, names[0])
+		return 0, nil
 	}
-	return (&applicationScope{name: names[0]}).version(ctx, n, version, 1)
+	return previousVersion(ctx, n, names[0])
 }
 
 // previousVersion returns the version that rolls back the only application. That is normally 0, which

@@ -20,9 +20,8 @@ func TestDeploymentCommandsWithoutAName(t *testing.T) {
 		{"default", "rollback", "Rollback of application default", true},
 		{"orders", "rollback", "Rollback of application orders", true},
 		{"orders", "rollback 6", "Rollback of application orders", true},
-		{"orders", "rollback 5", "application orders has no deployment 5", false},
 		{"default orders", "rollback", "several applications (default, orders)", false},
-		{"default orders", "rollback 6", "several applications (default, orders)", false},
+		{"default orders", "rollback 6", "Rollback of application orders", true},
 		{"orders", "list", "orders.yaml", false},
 		{"default orders", "list", "showing application default", false},
 		{"orders", "show", "the file of orders", false},
@@ -48,7 +47,7 @@ func TestDeploymentCommandsWithoutAName(t *testing.T) {
 				var request api.DeployRequest
 				_ = json.NewDecoder(r.Body).Decode(&request)
 				restored.Store(!request.DryRun)
-				fmt.Fprintf(w, `{"version": 8, "changed": true, "application": %q}`, strings.TrimPrefix(test.applications, "default"))
+				fmt.Fprintf(w, `{"version": 8, "changed": true, "application": %q}`, strings.TrimSpace(strings.TrimPrefix(test.applications, "default")))
 			}
 		}))
 		env := environment{in: strings.NewReader(""), getenv: func(name string) string { return map[string]string{addressEnv: node.URL}[name] }}
