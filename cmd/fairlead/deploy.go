@@ -33,7 +33,7 @@ changes are printed. On a terminal, the command asks before it removes a locatio
 Multiple files, or the YAML and TOML files of a directory, are merged into one deployment.
 A directory's files without deployment keys, such as azure-pipelines.yml, are skipped with a note.
 Use --values and --set to override values, for example to use the same files in test and production.
-If the running version used a values file and you give none, the command warns, and asks on a terminal.
+If the running version used a values file and you give none, the command prints a warning.
 
 The files that steps list, such as stylesheets, are read relative to the deployment file and stored
 with the deployment.`,
@@ -57,7 +57,7 @@ with the deployment.`,
 						return err
 					}
 					if !valuesChecked {
-						if change.question, err = c.warnWithoutValues(ctx, n, d); err != nil {
+						if err := c.warnWithoutValues(ctx, n, d); err != nil {
 							return err
 						}
 						valuesChecked = true

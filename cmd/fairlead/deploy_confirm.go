@@ -14,11 +14,7 @@ import (
 )
 
 // deployChange runs a deployment, a rollback or a removal.
-type deployChange struct {
-	dry, yes, rollback bool
-	// question, if the deployCall sets it, must be confirmed on a terminal.
-	question string
-}
+type deployChange struct{ dry, yes, rollback bool }
 
 // deployCall sends a change to a node. reviewed is the version against which the user has seen the
 // change, or nil.
@@ -26,7 +22,7 @@ type deployCall func(ctx context.Context, n *api.Client, dry bool, reviewed *uin
 
 func (o *deployChange) flags(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&o.dry, "dry-run", false, "validate and show the changes without applying them")
-	cmd.Flags().BoolVarP(&o.yes, "yes", "y", false, "do not ask for confirmation")
+	cmd.Flags().BoolVarP(&o.yes, "yes", "y", false, "do not ask before removing locations or ports")
 }
 
 func (o *deployChange) run(c *cli, cmd *cobra.Command, call deployCall) error {
@@ -37,11 +33,8 @@ func (o *deployChange) run(c *cli, cmd *cobra.Command, call deployCall) error {
 		if err != nil {
 			return err
 		}
-		question := o.questionAbout(preview)
-		if asked = question != ""; asked {
-			p := c.newPage()
-			renderChanges(p, preview)
-			if err := c.askYesNo(cmd.Context(), p, question); err != nil {
+		if asked = len(preview.Removals) > 0; asked {
+			if err := c.confirmRemovals(cmd.Context(), preview); err != nil {
 				return err
 			}
 			reviewed = new(preview.Version - 1)
@@ -77,20 +70,11 @@ func (c *cli) previewChange(cmd *cobra.Command, call deployCall) (*api.DeployRep
 	return reply, nil
 }
 
-// questionAbout returns what the user must confirm, or "".
-func (o *deployChange) questionAbout(preview *api.DeployReply) string {
-	switch {
-	case len(preview.Removals) > 0:
-		return fmt.Sprintf("Remove %s from application %s", plural(len(preview.Removals), "endpoint"), cmp.Or(preview.Application, appname.Default))
-	case preview.Changed:
-		return o.question
-	}
-	return ""
-}
-
-// askYesNo prints a page and a question. It returns an error unless the user agrees.
-func (c *cli) askYesNo(ctx context.Context, p *page, question string) error {
-	fmt.Fprintf(p, "%s? [y/N] ", sanitize(question))
+// confirmRemovals returns an error unless the user agrees.
+func (c *cli) confirmRemovals(ctx context.Context, r *api.DeployReply) error {
+	p := c.newPage()
+	renderChanges(p, r)
+	fmt.Fprintf(p, "Remove %s from application %s? [y/N] ", plural(len(r.Removals), "endpoint"), sanitize(cmp.Or(r.Application, appname.Default)))
 	if _, err := c.stderr().Write(p.Bytes()); err != nil {
 		return fmt.Errorf("ask for confirmation: %w", err)
 	}

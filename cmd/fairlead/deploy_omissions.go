@@ -94,22 +94,21 @@ func (d *deploymentSource) omittedFiles(ctx context.Context, n *api.Client) ([]s
 	return slices.DeleteFunc(running[1:], func(part string) bool { return hasPart(current, part) }), nil
 }
 
-// warnWithoutValues warns if a deployment without --values probably needs them. It returns a
-// question for the user if the running version has more files.
-func (c *cli) warnWithoutValues(ctx context.Context, n *api.Client, d *deploymentSource) (question string, err error) {
+// warnWithoutValues warns if a deployment without --values probably needs them.
+func (c *cli) warnWithoutValues(ctx context.Context, n *api.Client, d *deploymentSource) error {
 	omitted, err := d.omittedFiles(ctx, n)
 	if err != nil {
-		return "", err
+		return err
 	}
 	if len(omitted) > 0 {
 		files := strings.Join(omitted, ", ")
 		c.warnf("warning: this deployment omits %s, which the previous version used; to apply a values file, add --values FILE", files)
-		return "Deploy without " + files, nil
+		return nil
 	}
 	first, _, _ := strings.Cut(d.name, " + ")
 	dir := filepath.Join(filepath.Dir(first), "values")
 	if files, err := config.DeploymentFiles(dir); err == nil && files[0] != dir {
 		c.warnf("warning: this deployment uses the default values; to apply %s, add --values FILE", strings.Join(files, " or "))
 	}
-	return "", nil
+	return nil
 }

@@ -20,9 +20,7 @@ func TestDeployNoticesOmittedFiles(t *testing.T) {
 		deploys                                       bool
 	}{
 		"script":            {running: withValues, want: `omits ci\values\p.yaml,`, deploys: true},
-		"declined":          {running: withValues, answer: "n", want: "Deploy without"},
-		"confirmed":         {running: withValues, answer: "y", want: "Deploy without", deploys: true},
-		"unattended":        {running: withValues, answer: "n", flags: "--yes", want: "omits", deploys: true},
+		"terminal":          {running: withValues, answer: "n", want: "omits", deploys: true},
 		"values given":      {running: withValues, answer: "n", flags: "--values values/p.yaml", deploys: true},
 		"values never used": {running: "old.yaml", answer: "n", want: "uses the default values", deploys: true},
 		"placeholder":       {running: "app.yaml", empty: "todo.yaml", want: "skipping todo.yaml", deploys: true},

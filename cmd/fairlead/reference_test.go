@@ -55,7 +55,7 @@ name matches. The HTTP API takes only full names.
 If several applications have an 'erp', the 'message' commands choose the one that belongs with '--application' or '--location'.
 
 If you can see the application 'default', even after it was removed, 'erp' is also the full name of its port. If it has no
-such port, short names work only on a terminal: 'show' commands use 'orders.erp', and other commands ask first.
+such port, 'show' commands on a terminal use 'orders.erp'. Other commands only suggest that name.
 
 ## Output
 

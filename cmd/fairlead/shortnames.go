@@ -134,17 +134,13 @@ func (r *nameResolver) resolve(kind, name string) string {
 
 // userMeans reports whether a short name stands for full, although it is also a valid name in the
 // application default. A script that was written for default must not reach another application when
-// its object is removed. Scripts can run on a terminal too, so only show commands do not ask.
+// its object is removed. Scripts can run on a terminal too, so only show commands qualify.
 func (r *nameResolver) userMeans(kind, full string) bool {
-	if unattended, _ := r.cmd.Flags().GetBool("yes"); unattended || !r.c.canPrompt() {
+	if r.cmd.Name() != "show" || !r.c.canPrompt() {
 		return false
 	}
-	if r.cmd.Name() == "show" {
-		r.c.warnf("note: showing %s %s", kind, full)
-		return true
-	}
-	question := fmt.Sprintf("Application default has no %s %s. Use %s", kind, appname.Local(full), full)
-	return r.c.askYesNo(r.cmd.Context(), r.c.newPage(), question) == nil
+	r.c.warnf("note: showing %s %s", kind, full)
+	return true
 }
 
 // list returns the names that the caller can see, or none if no application has a prefix. hasDefault

@@ -100,12 +100,12 @@ func TestSeveralApplicationsNeedAName(t *testing.T) {
 	fairlead(t, "application", "rollback", "").expect(t, exitInvalid, "invalid application name")
 }
 
-func TestATerminalAcceptsShortNamesBesideDefault(t *testing.T) {
+func TestOnlyShowAcceptsShortNamesBesideDefault(t *testing.T) {
 	address := serveTwoApplications(t, `[{"version": 3}]`, http.StatusNotFound)
 	for _, tt := range []struct{ line, answer, request string }{
 		{"location show acme", "", "/locations/orders.acme"},
-		{"port stop erp", "y", "/ports/orders.erp/stop"},
-		{"port stop erp", "", "/ports/erp/stop"},
+		{"port stop erp", "y", "/ports/erp/stop"},
+		{"message list --history --location acme", "y", "location=acme"},
 		{"port stop bank", "y", "/ports/bank/stop"},
 		{"message discard --all --yes --location acme", "y", `"acme"`},
 	} {
