@@ -173,6 +173,13 @@ func TestLocationMovesWithoutResending(t *testing.T) {
 	}
 	wantText(t, cli.Run("message", "list", "--history", "--location", "hr.in"), a.sent...)
 	wantText(t, cli.Run("message", "list", "--history", "--application", "hr"), a.sent...)
+	for _, format := range []string{"--output=table", "--csv"} {
+		out := cli.Run("message", "list", "--history", "--location", "in", format)
+		wantText(t, out, a.sent[0])
+		if last := a.sent[len(a.sent)-1]; strings.Contains(out, last) {
+			t.Errorf("the former name selects %s, which arrived after the move:\n%s", last, out)
+		}
+	}
 	for _, command := range []string{"list --history", "list --csv", "resume --all", "resend --all --yes"} {
 		out, err := cli.Try(strings.Fields("message " + command + " --location billing.in --port hr.otu")...)
 		must(t, err)

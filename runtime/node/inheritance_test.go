@@ -27,7 +27,8 @@ func TestMovingALocationNeedsRightsInBothApplications(t *testing.T) {
 
 	c.expect(billing, "POST /v1/deployments", request("billing"), http.StatusUnprocessableEntity, "may deploy both applications")
 	c.expect(both, "POST /v1/deployments", request("billing"), http.StatusOK, "2 items are known")
-	c.expect(billing, "GET /v1/messages?history=true&location=hr.in", "", http.StatusOK, "is now billing.in")
+	c.expect(billing, "GET /v1/messages?history=true&location=hr.in", "", http.StatusOK, `"billing.in"`)
+	c.expect(billing, "GET /v1/messages?history=true&location=hr.in&state=suspended", "", http.StatusOK, "is now billing.in")
 	for _, location := range []string{"hr.in", "billing.in", "billing.im"} { // hr gets neither the messages nor their new name
 		c.expect(hr, "GET /v1/messages?history=true&location="+location, "", http.StatusOK, "not found; see")
 	}

@@ -123,18 +123,20 @@ func (v *View) withHistory(ctx context.Context, matcher *api.MessageMatcher, x *
 	f := &matcher.Filter
 	r := requestOf(f)
 	q := queryOf(r)
+	inHistory := v.historyMatcher(matcher)
 	for limit := f.Limit + 1; ; limit *= historyGrowth {
 		r.Limit = int32(min(limit, tracking.MaxLimit))
 		page, err := v.histories(ctx, r)
 		if err != nil {
 			return nil, nil, err
 		}
-		records := slices.Concat(page.Records, x.noticedOnly(page.Records))
+		noticed := slices.DeleteFunc(x.noticedOnly(page.Records), func(r tracking.Record) bool { return !selectsLocation(f.Location, nil, r.Location) })
+		records := slices.Concat(page.Records, noticed)
 		s, seen = &selection{matcher: matcher, newest: true, more: !page.Horizon.IsZero()}, map[string]bool{}
 		certain := 0 // matches that no omitted record can precede
 		for i, m := range x.messagesOf(ctx, f, records) {
 			seen[m.ID] = true
-			if ok, err := s.add(m); err != nil {
+			if ok, err := s.addIf(inHistory, m); err != nil {
 				return nil, nil, err
 			} else if ok && !q.Position(&records[i]).Before(page.Horizon) {
 				certain++

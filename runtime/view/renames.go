@@ -2,8 +2,10 @@ package view
 
 import (
 	"slices"
+	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
+	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/tracking"
@@ -30,31 +32,52 @@ func isCommandStep(kind string) bool {
 	return kind == tracking.Resumed || kind == tracking.Discarded || isResendStep(kind)
 }
 
+// isFormerName reports whether the last location with the name now has another one.
+func isFormerName(name string, renames ledger.Renames) bool {
+	return renames.Follow(name, time.Now()) != name
+}
+
+// historyMatcher returns the matcher for the messages that the nodes find in their histories. These
+// have their location's current name, so only the nodes can match a former one.
+func (v *View) historyMatcher(matcher *api.MessageMatcher) *api.MessageMatcher {
+	// Bulk commands select suspended messages, and must not follow a name into another application.
+	if matcher.Filter.State == api.MessageSuspended || !isFormerName(matcher.Filter.Location, v.renames()) {
+		return matcher
+	}
+	anyLocation := *matcher
+	anyLocation.Filter.Location = ""
+	return &anyLocation
+}
+
 // localQuery returns the query that answers a request from this node's stores. The caller filters
 // again, but the messages of other locations and applications must not use up the limit.
 func (v *View) localQuery(request *peerpb.HistoryRequest) tracking.Query {
 	renames := v.renames()
 	q := queryOf(request)
 	q.FormerNames = renames.FormerNames(q.Location)
+	wanted := q.Location
+	if isFormerName(wanted, renames) {
+		wanted = "" // the store selects the steps with that name
+	}
+	selects := func(location string) bool { return selectsLocation(wanted, request.GetApplications(), location) }
 	q.Match = func(r *tracking.Record) bool {
 		kind := request.GetStepKind()
 		if kind != "" && !hasStep(r, kind) {
 			return false
 		}
 		// This node may have only a command, which the caller merges with the other nodes' steps.
-		return selectsLocation(request, currentLocation(r, renames)) || selectsLocation(request, renames.Follow(r.Location, r.First))
+		return selects(currentLocation(r, renames)) || selects(renames.Follow(r.Location, r.First))
 	}
 	return q
 }
 
-func selectsLocation(request *peerpb.HistoryRequest, location string) bool {
+func selectsLocation(wanted string, applications []string, location string) bool {
 	if location == "" {
 		return true // another node may know it
 	}
-	if wanted := request.GetLocation(); wanted != "" && wanted != location {
+	if wanted != "" && wanted != location {
 		return false
 	}
-	applications := request.GetApplications()
 	return len(applications) == 0 || slices.Contains(applications, appname.Of(location))
 }
 

@@ -24,8 +24,11 @@ func outside(f *api.MessageFilter, ms int64) bool {
 }
 
 // add adds the message if it matches the filter, and reports whether it does.
-func (s *selection) add(m api.Message) (bool, error) {
-	ok, err := s.matcher.Matches(&m)
+func (s *selection) add(m api.Message) (bool, error) { return s.addIf(s.matcher, m) }
+
+// addIf is like add, with another matcher.
+func (s *selection) addIf(matcher *api.MessageMatcher, m api.Message) (bool, error) {
+	ok, err := matcher.Matches(&m)
 	if err != nil || !ok {
 		return false, err
 	}
