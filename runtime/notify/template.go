@@ -7,6 +7,7 @@ import (
 	"errors"
 	"regexp"
 	"slices"
+	"strings"
 	"text/template"
 	"text/template/parse"
 )
@@ -69,8 +70,10 @@ var simpleAction = regexp.MustCompile(`^(json \.\w+|\.\w+( \| json)?)$`)
 // render renders a report with a template, or as JSON if there is none.
 func render(text string, r Report) ([]byte, error) {
 	if text == "" {
+		r.Text = disableMarkup(r.Text) // the lists are for programs, and stay exact
 		return json.Marshal(r)
 	}
+	r = r.withTexts(disableMarkup)
 	t, err := parseTemplate(text)
 	if err != nil {
 		return nil, err
@@ -80,6 +83,19 @@ func render(text string, r Report) ([]byte, error) {
 		r = r.withTexts(escapeJSON)
 	}
 	return execute(t, r)
+}
+
+// chatMarkup matches the start of a mention or a labeled link, such as <!channel>, @here or [a](b).
+var chatMarkup = regexp.MustCompile(`<[!@#\w]|\B@\w|@(everyone|here)\b|\]\(`)
+
+var markupBreaks = strings.NewReplacer("<", "<\u200b", "@", "@\u200b", "]", "]\u200b")
+
+// disableMarkup breaks up markup with a zero-width space. Chat services have no escape syntax in
+// common, and other receivers would display one.
+func disableMarkup(text string) string {
+	return chatMarkup.ReplaceAllStringFunc(text, func(start string) string {
+		return markupBreaks.Replace(start)
+	})
 }
 
 func execute(t *template.Template, r Report) ([]byte, error) {

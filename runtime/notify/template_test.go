@@ -35,3 +35,20 @@ func TestApplicationTemplatesHaveNoLoops(t *testing.T) {
 		}
 	}
 }
+
+func TestChatMarkupIsDisabled(t *testing.T) {
+	const plain = "ops@example.com: 1 < 2 & a[0].csv"
+	for _, markup := range []string{"<!channel>", "<@U1>", "<https://a.example|bank>", "<users/all>", "@all", "a@everyone", "[bank](a)"} {
+		r := NewReport("edi", "a", []Line{{Text: markup + " " + plain}}, nil)
+		for _, text := range []string{"", `{"text": {{json .Text}}}`, `{"text": "{{range .Begun}}{{.Text}}{{end}}"}`} {
+			body, _ := render(text, r)
+			var got Report
+			if err := json.Unmarshal(body, &got); err != nil || strings.Contains(got.Text, markup) || !strings.Contains(got.Text, plain) {
+				t.Fatalf("%q rendered %s: %v", text, body, err)
+			}
+			if text == "" && got.Begun[0].Text != r.Begun[0].Text {
+				t.Errorf("got %q in the list, want the exact text", got.Begun[0].Text)
+			}
+		}
+	}
+}
