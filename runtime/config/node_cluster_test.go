@@ -44,6 +44,7 @@ func TestClusterValuesAreEditedByKeyEntryAndSection(t *testing.T) {
 		{ClusterEdit{Unset: []string{"sign_in"}}, map[string]string{"sign_in.issuer": "", "sign_in.client_id": "", "sign_in.roles": ""}},
 		{assignments("notify.url=https://chat.example/T0/key", "notify.authorization=${secret:chat}"),
 			map[string]string{"notify.url": "(hidden)", "notify.authorization": "${secret:chat}"}},
+		{assignments("notify.smtp=mail:25", "notify.from=a@example.com"), map[string]string{"notify.smtp": "mail:25", "notify.from": "a@example.com"}},
 		{ClusterEdit{File: []byte(`notify: {smtp: "mail:25", from: a@example.com, to: [b@example.com, c@example.com], password: "x${env:A}"}`)}, map[string]string{
 			"notify.url": "", "notify.authorization": "", "notify.smtp": "mail:25", "notify.from": "a@example.com",
 			"notify.to": "b@example.com,c@example.com", "notify.password": "(hidden)"}},

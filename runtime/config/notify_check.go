@@ -33,8 +33,8 @@ func (c *nodeCheck) notify() {
 	if _, port, err := net.SplitHostPort(n.SMTP); err != nil || port == "" {
 		c.errorf(at.with("smtp"), "use a form such as smtp.example:587", "%s is not host:port", quoted(n.SMTP))
 	}
-	if len(n.To) == 0 {
-		c.errorf(at, "set to: [address]", "has no recipients")
+	if len(n.To) == 0 && n.URL == "" { // with a webhook, the mail server may be only for applications
+		c.errorf(at, "set to: [address] or url, because applications do not get the alerts of nodes", "has no recipients")
 	}
 	for i, address := range n.To {
 		c.mailAddress(at.with("to", strconv.Itoa(i)), address)

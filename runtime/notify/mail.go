@@ -10,6 +10,7 @@ import (
 	"mime/quotedprintable"
 	"net"
 	"net/smtp"
+	"net/textproto"
 	"strings"
 	"time"
 
@@ -31,6 +32,10 @@ type Mail struct {
 	// Roots, if not nil, replaces the TLS settings of Connection.
 	Roots *tls.Config
 }
+
+// ErrPartial means that the server permanently rejected some recipients and accepted the mail for
+// the others, so a retry would only send duplicates.
+var ErrPartial = errors.New("the other recipients got the email")
 
 // Send returns nil when the server has accepted the mail for all recipients.
 func (m *Mail) Send(ctx context.Context, r Report) error {
@@ -95,10 +100,19 @@ func (m *Mail) transmit(c *smtp.Client, r Report) error {
 	if err := c.Mail(m.From); err != nil {
 		return err
 	}
+	var rejected []string
 	for _, to := range m.To {
-		if err := c.Rcpt(to); err != nil {
+		err := c.Rcpt(to)
+		var reply *textproto.Error
+		if errors.As(err, &reply) && reply.Code/100 == 5 {
+			rejected = append(rejected, fmt.Sprintf("to %s: %v", to, err))
+		} else if err != nil {
 			return fmt.Errorf("to %s: %w", to, err)
 		}
+	}
+	reasons := strings.Join(rejected, "; ")
+	if len(rejected) > 0 && len(rejected) == len(m.To) {
+		return errors.New(reasons)
 	}
 	w, err := c.Data()
 	if err != nil {
@@ -111,6 +125,9 @@ func (m *Mail) transmit(c *smtp.Client, r Report) error {
 		return err
 	}
 	_ = c.Quit() // the server has already accepted the mail
+	if len(rejected) > 0 {
+		return fmt.Errorf("%s; %w", reasons, ErrPartial)
+	}
 	return nil
 }
 

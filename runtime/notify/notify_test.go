@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/base64"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -67,6 +68,15 @@ func converse(conn net.Conn, cert *tls.Certificate) string {
 			say("220 go on")
 			conn = tls.Server(conn, &tls.Config{Certificates: []tls.Certificate{*cert}})
 			in, cert = bufio.NewReader(conn), nil
+		case "RCPT":
+			switch {
+			case strings.Contains(line, "gone@"):
+				say("550 no such user")
+			case strings.Contains(line, "busy@"):
+				say("451 try again")
+			default:
+				say("250 ok")
+			}
 		case "AUTH":
 			say("235 welcome")
 		case "DATA":
@@ -165,6 +175,18 @@ func TestCheckTemplateRejectsInvalidTemplates(t *testing.T) {
 	for _, text := range []string{"{{.Nothing}}", "{{", "{{index .Begun 7}}"} {
 		if CheckTemplate(text) == nil {
 			t.Errorf("%q is taken", text)
+		}
+	}
+}
+
+func TestRejectedAddressDoesNotBlockTheOthers(t *testing.T) {
+	for to, want := range map[string]bool{"gone@x a@x": true, "gone@x": false, "busy@x a@x": false} {
+		address, got := mailServer(t, nil)
+		m := Mail{Server: address, TLS: "none", From: "edi@x", To: strings.Fields(to)}
+		err := m.Send(t.Context(), report())
+		sent := strings.Contains(await.Receive(t, "the session", got), "port erp is down")
+		if err == nil || errors.Is(err, ErrPartial) != want || sent != want {
+			t.Errorf("to %s: got sent %v and error %v, want sent %v", to, sent, err, want)
 		}
 	}
 }

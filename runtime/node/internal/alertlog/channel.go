@@ -2,6 +2,7 @@ package alertlog
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"reflect"
 	"slices"
@@ -28,13 +29,20 @@ type round struct {
 	quorum quorumState
 }
 
+// failure is the error of an attempt. It is reported while notifications are pending, and at least
+// until keepUntil.
+type failure struct {
+	text      string
+	keepUntil time.Time
+}
+
 // channel sends this node's notifications to one destination.
 type channel struct {
 	node string
 	out  outbox
 	log  *slog.Logger
-	// failure is the error of the last attempt, while notifications are pending.
-	failure atomic.Pointer[string]
+	// failure is nil if the last attempt succeeded.
+	failure atomic.Pointer[failure]
 
 	// busy is set while a goroutine runs the channel. That goroutine owns the fields below.
 	busy atomic.Bool
@@ -58,7 +66,7 @@ func (c *channel) run(ctx context.Context, to destination, r round) {
 	c.reportQuorum(ctx, r)
 	if c.outcome == nil {
 		if notices := c.to.pending(r.known); c.isDue(notices, r) {
-			c.attempt(ctx, notices, r)
+			c.attempt(ctx, c.to.batch(notices), r)
 		}
 	}
 	if c.outcome != nil {
@@ -70,7 +78,9 @@ func (c *channel) run(ctx context.Context, to destination, r round) {
 func (c *channel) isDue(notices []notice, r round) bool {
 	if !slices.ContainsFunc(notices, func(n notice) bool { return !r.at.Before(n.notBefore) }) {
 		c.dueSince = time.Time{}
-		c.failure.Store(nil)
+		if f := c.failure.Load(); f != nil && r.at.After(f.keepUntil) {
+			c.failure.Store(nil)
+		}
 		return false
 	}
 	if c.dueSince.IsZero() {
@@ -92,21 +102,29 @@ func (c *channel) attempt(ctx context.Context, notices []notice, r round) {
 		return
 	}
 	begun, over := linesOf(notices)
-	if err := c.out.send(ctx, c.to, begun, over); err != nil {
-		c.fail(err, r)
+	if !c.send(ctx, begun, over, r) {
 		c.outcome.Released = true
 		return
 	}
-	c.failure.Store(nil)
 	c.outcome.Done = true
 	c.log.Info("alert notification sent", "way", c.to.way(), "begun", len(begun), "over", len(over))
 }
 
-func (c *channel) fail(err error, r round) {
-	why := err.Error()
-	c.failure.Store(&why)
-	c.retryAt = r.at.Add(notifyAgain)
+// send sends one notification, and returns false if it must be retried.
+func (c *channel) send(ctx context.Context, begun, over []notify.Line, r round) bool {
+	err := c.out.send(ctx, c.to, begun, over)
+	if err == nil {
+		c.failure.Store(nil)
+		return true
+	}
 	c.log.Warn("cannot send alert notification", "way", c.to.way(), "error", err)
+	if errors.Is(err, notify.ErrPartial) {
+		c.failure.Store(&failure{text: err.Error(), keepUntil: r.at.Add(rejectedFor)})
+		return true
+	}
+	c.failure.Store(&failure{text: err.Error()})
+	c.retryAt = r.at.Add(notifyAgain)
+	return false
 }
 
 // arePending checks the notices after the claim, because another node may have just sent them.

@@ -101,6 +101,9 @@ func (n siteNode) send(_ context.Context, d destination, begun, over []notify.Li
 	for _, l := range over {
 		n.got[d.way()] = append(n.got[d.way()], "over "+l.Text)
 	}
+	if slices.Contains(d.section.To, "gone@example.com") {
+		return maskedError{notify.ErrPartial}
+	}
 	return nil
 }
 
@@ -282,6 +285,65 @@ func TestLostQuorumReachesEveryDestinationOnce(t *testing.T) {
 		s.advance(time.Minute)
 		for way := range strings.FieldsSeq("http billing/http hr/http") {
 			s.expect(way, "quorum", "over quorum")
+		}
+	})
+}
+
+func TestRejectedAddressIsReportedButNotRetried(t *testing.T) {
+	simulate(t, ledger.MachineVersion, func(s *site) {
+		leader := s.nodes[0]
+		leader.cfg.Notify.SMTP = "mail:25"
+		s.applications[1].Notify = config.ApplicationNotify{To: []string{"hr@example.com", "gone@example.com"}}
+		s.raise("bank", "hr")
+		s.advance(10 * time.Minute)
+		s.expect("hr/mail", "bank")
+		s.expect("mail") // the cluster has no addresses
+		if got := leader.ApplicationFailures(); len(got) != 1 {
+			s.t.Errorf("got %v, want the rejected address", got)
+		}
+		s.applications[1].Notify.To = []string{"hr@example.com"}
+		s.advance(time.Minute)
+		if got := leader.ApplicationFailures(); len(got) > 0 {
+			s.t.Errorf("failures after the address was removed: %v", got)
+		}
+	})
+}
+
+func TestOutageOfManyApplicationsIsSentInBatches(t *testing.T) {
+	simulate(t, ledger.MachineVersion, func(s *site) {
+		var names []string
+		for i := range 100 {
+			name := fmt.Sprintf("app%02d", i)
+			names = append(names, name)
+			s.applications = append(s.applications, &config.Deployment{Application: name, Notify: config.ApplicationNotify{URL: "hook"}})
+			s.raise(name, name)
+		}
+		s.advance(40 * time.Second)
+		for _, name := range names {
+			s.expect(name+"/http", name)
+		}
+		s.expect("http", names[:maxWebhookNotices]...)
+		s.advance(time.Minute)
+		s.expect("http", names[maxWebhookNotices:]...)
+	})
+}
+
+func TestWaitingForAMailSessionDoesNotShortenIt(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
+		w := New(Config{})
+		for range maxMailSessions {
+			w.mailSessions <- struct{}{}
+		}
+		time.AfterFunc(45*time.Second, func() { <-w.mailSessions })
+		var left time.Duration
+		start := time.Now()
+		d := destination{"hr", byMail, config.NotifySection{SMTP: "mail:25"}, func(ctx context.Context) (config.NotifySection, error) {
+			deadline, _ := ctx.Deadline()
+			left = deadline.Sub(start) - 45*time.Second
+			return config.NotifySection{}, errors.New("stop before connecting")
+		}}
+		if err := w.send(t.Context(), d, nil, nil); left != notifyWithin {
+			t.Errorf("the session had %v, want %v: %v", left, notifyWithin, err)
 		}
 	})
 }

@@ -5,10 +5,10 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"path"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/mask"
 	"github.com/fairlead-io/fairlead/runtime/config"
@@ -20,6 +20,9 @@ const (
 	byWebhook = "http"
 	// maxMailSessions limits the applications' connections to the mail server, which they share.
 	maxMailSessions = 4
+	// mailSessionWithin limits the wait for one of them. Together with notifyWithin, it must be
+	// shorter than a claim in the ledger.
+	mailSessionWithin = time.Minute
 )
 
 var errNoMailServer = errors.New("notify.to is set, but the cluster has no mail server")
@@ -66,7 +69,7 @@ func (w *Watch) notifySection() (config.NotifySection, resolveNotify) {
 // destinations returns the destinations that this node sends to.
 func (w *Watch) destinations() (all []destination) {
 	cluster, resolveCluster := w.notifySection()
-	if cluster.SMTP != "" {
+	if cluster.SMTP != "" && len(cluster.To) > 0 {
 		all = append(all, destination{"", byMail, cluster, resolveCluster})
 	}
 	if cluster.URL != "" {
@@ -92,14 +95,30 @@ func (w *Watch) destinations() (all []destination) {
 
 // send sends one notification. Its error contains no secrets.
 func (w *Watch) send(ctx context.Context, d destination, begun, over []notify.Line) error {
+	if d.application != "" && d.method == byMail {
+		select {
+		case w.mailSessions <- struct{}{}:
+			defer func() { <-w.mailSessions }()
+		case <-time.After(mailSessionWithin):
+			return errors.New("timed out waiting for a connection to the mail server")
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
 	ctx, cancel := context.WithTimeout(ctx, notifyWithin)
 	defer cancel()
 	report := notify.NewReport(w.cfg.Cluster, w.cfg.Node, begun, over).For(d.application)
 	if err := w.transmit(ctx, d, report); err != nil {
-		return errors.New(mask.Text(err.Error()))
+		return maskedError{err}
 	}
 	return nil
 }
+
+// maskedError hides the secrets in an error's text.
+type maskedError struct{ cause error }
+
+func (e maskedError) Error() string { return mask.Text(e.cause.Error()) }
+func (e maskedError) Unwrap() error { return e.cause }
 
 func (w *Watch) transmit(ctx context.Context, d destination, r notify.Report) error {
 	if d.lacksMailServer() {
@@ -112,14 +131,6 @@ func (w *Watch) transmit(ctx context.Context, d destination, r notify.Report) er
 	if d.method == byWebhook {
 		webhook := notify.HTTP{URL: n.URL, Authorization: n.Authorization, Template: n.Template, Connection: n.WebhookConnection()}
 		return webhook.Send(ctx, r)
-	}
-	if d.application != "" {
-		select {
-		case w.mailSessions <- struct{}{}:
-			defer func() { <-w.mailSessions }()
-		case <-ctx.Done():
-			return fmt.Errorf("wait for a connection to the mail server: %w", ctx.Err())
-		}
 	}
 	mail := notify.Mail{
 		Server: n.SMTP, TLS: n.SMTPTLS, From: n.From, To: d.section.To,

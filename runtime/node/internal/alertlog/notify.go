@@ -16,6 +16,8 @@ const (
 	// notifyWithin is the timeout for one notification. notifyAgain is the delay before a retry.
 	notifyWithin = 30 * time.Second
 	notifyAgain  = time.Minute
+	// rejectedFor is how long a rejected email address is reported, unless a later email reaches it.
+	rejectedFor = 24 * time.Hour
 	// certificatesEvery is the time between two checks of the section's certificates.
 	certificatesEvery = time.Minute
 )
@@ -71,6 +73,15 @@ func (s *channelSet) run(ctx context.Context, destinations []destination, r roun
 	s.byWay = byWay
 }
 
+// clearFailure records that a test has reached the destination.
+func (s *channelSet) clearFailure(d destination) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if c := s.byWay[d.way()]; c != nil {
+		c.failure.Store(nil)
+	}
+}
+
 // failures returns the destinations that this node cannot send to.
 func (s *channelSet) failures() (all []apitypes.NotifyFailure) {
 	s.mu.Lock()
@@ -81,7 +92,7 @@ func (s *channelSet) failures() (all []apitypes.NotifyFailure) {
 		case f.NoMailServer:
 			f.Error = errNoMailServer.Error()
 		case why != nil:
-			f.Error = *why
+			f.Error = why.text
 		default:
 			continue
 		}

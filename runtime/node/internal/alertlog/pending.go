@@ -14,6 +14,9 @@ import (
 // repeats.
 var updateDelays = []time.Duration{0, time.Minute, 5 * time.Minute, 15 * time.Minute}
 
+// maxWebhookNotices limits the size of a request. Chat services reject or truncate large ones.
+const maxWebhookNotices = 20
+
 // notice is a change to an alert that a destination has not received.
 type notice struct {
 	key      string
@@ -34,6 +37,15 @@ func (d destination) pending(known map[string]*pb.Concern) (all []notice) {
 	}
 	slices.SortFunc(all, func(a, b notice) int { return cmp.Compare(a.key, b.key) })
 	return all
+}
+
+// batch returns the notices for one notification. If they do not all fit, updates come last.
+func (d destination) batch(notices []notice) []notice {
+	if d.method != byWebhook || len(notices) <= maxWebhookNotices {
+		return notices
+	}
+	slices.SortStableFunc(notices, func(a, b notice) int { return a.notBefore.Compare(b.notBefore) })
+	return notices[:maxWebhookNotices]
 }
 
 func (d destination) noticeOf(c *pb.Concern) (n notice, pending bool) {

@@ -79,9 +79,7 @@ func (c *channel) reportQuorum(ctx context.Context, r round) {
 	if len(begun)+len(over) == 0 || r.at.Before(c.retryAt) {
 		return
 	}
-	if err := c.out.send(ctx, c.to, begun, over); err != nil {
-		c.fail(err, r)
-		return
+	if c.send(ctx, begun, over, r) {
+		c.lostQuorum = begun
 	}
-	c.lostQuorum = begun
 }

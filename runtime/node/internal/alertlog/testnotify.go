@@ -42,6 +42,8 @@ func (w *Watch) sendTest(ctx context.Context, application string) (results []api
 		result := api.NotifyResult{Node: w.cfg.Node, Channel: d.method}
 		if err := w.send(ctx, d, test, nil); err != nil {
 			result.Error = err.Error()
+		} else {
+			w.channels.clearFailure(d)
 		}
 		results = append(results, result)
 	}
