@@ -100,6 +100,7 @@ func (b *groupBatch) add(c *pb.FateChange) error {
 		if next != nil && m.s.Version < VersionOfRecords {
 			next.Suspensions = 0 // nodes of earlier versions do not count them
 		}
+		m.keepSuspensionTime(now, next)
 		b.changed[at].fate = next
 		last = transition{from: now, to: next}
 	}

@@ -19,3 +19,13 @@ func (m *Machine) describeItem(c *pb.FateChange) string {
 	}
 	return fmt.Sprintf("message %s (%s)", f.GetMessageId(), cmp.Or(f.Details().GetName(), c.GetKey()))
 }
+
+// keepSuspensionTime keeps the time of an item that stays suspended. An amended reason, such as that
+// the item has left its source, is not a new failure.
+func (m *Machine) keepSuspensionTime(now, next *pb.Fate) {
+	staysSuspended := now.GetState() == pb.Fate_SUSPENDED && next.GetState() == pb.Fate_SUSPENDED
+	changed := next != now // a stored fate must not be written to
+	if staysSuspended && changed && m.s.Version >= VersionOfAlertUpdates {
+		next.SuspendedAtMs = now.SuspendedAtMs
+	}
+}

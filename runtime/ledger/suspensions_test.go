@@ -18,3 +18,20 @@ func TestSuspensionNamesItsMessageOnlyAfterTheUpgrade(t *testing.T) {
 		}
 	}
 }
+
+func TestAmendedReasonKeepsTheSuspensionTimeOnlyAfterTheUpgrade(t *testing.T) {
+	for version, want := range map[uint32]int64{6: 200, 7: 100} {
+		m := running(t)
+		m.s.Version = version
+		for _, at := range []int64{100, 200} {
+			c := fates("g", "a1", 1, suspended("k", "no route"))
+			c.AtMs = at
+			if err := m.Apply(m.s.Index+1, c); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if got := m.s.Locations["in"].Fates["k"].SuspendedAtMs; got != want {
+			t.Errorf("version %d: got %d, want %d", version, got, want)
+		}
+	}
+}
