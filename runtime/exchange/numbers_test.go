@@ -180,3 +180,19 @@ func TestMessageInDoubtIsNotRenumberedUntilResumed(t *testing.T) {
 		t.Error("no message was suspended")
 	}
 }
+
+func TestBacklogNamesThePortWhoseCounterIsHeld(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
+		r := recordNumbers(newWorld(t, "one"))
+		r.machine.State().Counters["n"].Hold = "a test"
+		e, s := r.owner(map[string]PortPolicy{"a": numberedPort})
+		defer e.Close()
+		synctest.Wait()
+		s.list()
+		time.Sleep(4 * time.Second)
+		synctest.Wait()
+		if got := backlogText(e); !strings.Contains(got, "waiting for send port a: counter n is on hold") {
+			t.Errorf("the backlog is %q", got)
+		}
+	})
+}

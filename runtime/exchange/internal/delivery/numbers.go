@@ -43,7 +43,6 @@ func (s *portSend) number(ctx context.Context) (finished bool, _ error) {
 		err = s.drawMissing(ctx, wanted)
 	}
 	if errors.As(err, new(counterUnavailable)) {
-		s.journal.noteUndelivered(err.Error())
 		s.halt.waited.Store(true)
 		return false, s.waitForSteps(err)
 	}

@@ -73,6 +73,7 @@ func (s *portSend) process(ctx context.Context, runner *stepRunner, source *Mess
 
 // waitForSteps queues a send whose steps cannot run. It continues with the steps that the port has by then.
 func (s *portSend) waitForSteps(cause error) error {
+	s.journal.noteUndelivered("waiting for send port " + s.port + ": " + cause.Error())
 	if s.ticket == nil {
 		s.attempts = &ports.Attempts{}
 		s.enlist().ForSteps = true
