@@ -269,7 +269,9 @@ func renderMessage(p *page, m *api.Message) {
 	case parent != "":
 		p.linef(dim, "Item:     fairlead message show %s", parent)
 	case m.State == api.MessageSuspended:
-		p.linef(dim, "Retry:    fairlead message resume %s [--to PORT]", m.ID)
+		if !strings.HasPrefix(m.Where, "no longer at its source") {
+			p.linef(dim, "Retry:    fairlead message resume %s [--to PORT]", m.ID)
+		}
 		p.linef(dim, "Correct:  fairlead message replace %s FILE", m.ID)
 		p.linef(dim, "Discard:  fairlead message discard %s", m.ID)
 	case m.State == api.MessageInFlight, m.State == api.MessageInDoubt:
