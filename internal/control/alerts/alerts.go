@@ -49,7 +49,7 @@ type Facts struct {
 func With(s *api.Status, facts Facts) []api.Attention {
 	l := &list{
 		s: s, facts: facts, zone: cmp.Or(facts.Zone, time.Local), alerts: []api.Attention{},
-		outages: map[subject]string{}, symptoms: map[string]symptoms{},
+		outages: map[subject]string{}, symptoms: map[string]symptoms{}, downSince: map[subject]*time.Time{},
 	}
 	l.collect()
 	for i := range l.alerts {
@@ -107,9 +107,10 @@ type list struct {
 	alerts []api.Attention
 	facts  Facts
 	// outages has, for each object that is down, the key of the alert that reports it. That alert
-	// must be fit to read for every application that can wait for the object.
-	outages  map[subject]string
-	symptoms map[string]symptoms // by key
+	// must be fit to read for every application that its symptoms add.
+	outages   map[subject]string
+	symptoms  map[string]symptoms    // by key
+	downSince map[subject]*time.Time // of the ports in outages
 }
 
 // subject is the object that an alert is about.

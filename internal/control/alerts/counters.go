@@ -15,13 +15,15 @@ func (l *list) counters(p *api.PortStatus) {
 	}
 	for _, c := range p.Numbering.Counters {
 		if a := counterAlert(c); a.typ != "" {
-			a.id = a.typ + "/" + c.Name
+			a.id = counterID(a.typ, c.Name)
 			a.title = "port " + p.Name + " uses counter " + c.Name + ", which " + a.title
 			a.command = "fairlead counter show " + c.Name
 			l.add(subject{"port", p.Name}, a)
 		}
 	}
 }
+
+func counterID(typ, name string) string { return typ + "/" + name }
 
 // counterAlert returns a counter's most urgent problem, or the zero value.
 func counterAlert(c apitypes.CounterStatus) alert {

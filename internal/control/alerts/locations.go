@@ -63,6 +63,9 @@ func (l *list) location(s *api.LocationStatus) {
 	}
 	l.warning(of, s.Warning)
 	l.steps(of, s.Steps)
+	if hasFailed(s.Steps) {
+		l.outages[subject{"steps", s.Name}] = of.key(idStepsOutage)
+	}
 	l.messages(s)
 	l.undelivered(s)
 }
@@ -123,7 +126,7 @@ func (l *list) undelivered(s *api.LocationStatus) {
 	waiting := map[string]int{} // by the key of the outage
 	for i := range s.Left {
 		g := &s.Left[i]
-		switch outages := l.outagesOf(awaitedByLateItems(s, g)); {
+		switch outages := l.outagesOf(l.awaitedByLateItems(s, g)); {
 		case !g.Late:
 		case g.Unwanted:
 			excluded = cmp.Or(excluded, g)

@@ -75,8 +75,9 @@ func (l *list) nodeState(n *api.NodeStatus) {
 		a.cause, _, _ = strings.Cut(n.Reason, ";")
 		a.typ, a.action = typeNodeOverloaded, "add CPUs to the node or nodes to the cluster"
 		l.add(of, a)
-	default: // not in l.outages, because the reason is only for the cluster's operators
+	default:
 		a.id = idNodeOutage
+		l.outages[subject{kindQueueServer, n.Name}] = of.key(a.id)
 		a.typ, a.action = typeNodeSuspect, "if this persists, check the node's log and run `fairlead doctor` on it"
 		l.add(of, a)
 	}

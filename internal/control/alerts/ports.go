@@ -25,6 +25,22 @@ func (l *list) hostOutageOf(p *api.PortStatus) string {
 	return l.outages[subject{"host", p.Host}]
 }
 
+// blockerOf returns the ID of the alert about the steps or counter that a port's messages wait for, or "".
+func blockerOf(p *api.PortStatus) string {
+	if hasFailed(p.Steps) {
+		return idStepsOutage
+	}
+	if p.Numbering == nil {
+		return ""
+	}
+	for _, c := range p.Numbering.Counters {
+		if c.Hold != "" {
+			return counterID(typeCounterHeld, c.Name)
+		}
+	}
+	return ""
+}
+
 // findPortOutages records the ports that are down, before the locations that wait for them are examined.
 func (l *list) findPortOutages() {
 	for i := range l.s.SendPorts {
@@ -36,6 +52,11 @@ func (l *list) findPortOutages() {
 			l.outages[of] = l.hostOutageOf(p)
 		case p.State == "backing-off" && !isStarting(p):
 			l.outages[of] = of.key(idPortOutage)
+			l.downSince[of] = p.DownSince
+		case blockerOf(p) != "":
+			l.outages[of] = of.key(blockerOf(p))
+		case p.State == "ready" && p.Retrying > 0 && !isStarting(p):
+			l.outages[subject{kindRetries, p.Name}] = of.key(idPortOutage)
 		}
 	}
 }
@@ -50,6 +71,7 @@ func (l *list) port(p *api.PortStatus) {
 			action: "check the port's credentials and destination, then ask the senders to repeat their requests", command: "fairlead port show " + p.Name,
 		})
 	}
+	onlyBlocked := p.State == "ready" && p.LastError == "" && blockerOf(p) != ""
 	switch {
 	case p.Stopped:
 		l.add(of, alert{
@@ -58,7 +80,7 @@ func (l *list) port(p *api.PortStatus) {
 		})
 	case p.State == "ready" && p.Retrying == 0 && !p.Down, p.State == "outside-window":
 	case p.State == "stopped" && p.LastError == "" && p.Retrying == 0: // the host's alert covers it
-	case l.hostOutageOf(p) != "":
+	case l.hostOutageOf(p) != "", onlyBlocked:
 		if p.Retrying > 0 {
 			l.attribute("port "+p.Name+" has "+Count(p.Retrying, "message")+" waiting", nil, of)
 		}

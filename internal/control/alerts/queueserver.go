@@ -11,6 +11,10 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/queueserver"
 )
 
+// kindQueueServer is the kind of the outages of a node that is still running. Their alerts are only for
+// the cluster's operators, because the cause can name anything on the node.
+const kindQueueServer = "queue server"
+
 // queueServer adds the alerts about a node's queue server.
 func (l *list) queueServer(n *api.NodeStatus) {
 	q := n.QueueServer
@@ -24,8 +28,10 @@ func (l *list) queueServer(n *api.NodeStatus) {
 		if q.State == "failed" {
 			title = server + " has failed"
 		}
+		const id = "queue server"
+		l.outages[subject{kindQueueServer, n.Name}] = of.key(id)
 		l.add(of, alert{
-			typ: typeQueueServerDown, id: "queue server", title: title, cause: q.Reason,
+			typ: typeQueueServerDown, id: id, title: title, cause: q.Reason,
 			action: "if this persists, check the node's log",
 		})
 		return
@@ -104,7 +110,11 @@ func (l *list) queueReplicas(q api.Queue) {
 	}
 	a.applications = l.usersOf(q.Name)
 	// Several applications read the node's alert, so it names no queue.
-	if !l.attribute("queues are missing a replica", a.applications, subjects("node", q.Missing)...) {
+	const effect = "queues are missing a replica"
+	switch {
+	case l.attribute(effect, a.applications, subjects("node", q.Missing)...):
+	case l.attribute(effect, nil, subjects(kindQueueServer, q.Missing)...):
+	default:
 		l.add(l.clusterSubject(), a)
 	}
 }

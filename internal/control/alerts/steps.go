@@ -7,15 +7,17 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
+func hasFailed(s *api.StepsStatus) bool { return s != nil && s.Error != "" }
+
 // steps adds the alerts about the steps of a location or port. s may be nil.
 func (l *list) steps(of subject, s *api.StepsStatus) {
 	if s == nil {
 		return
 	}
 	name, show := of.kind+" "+of.name, "fairlead "+of.kind+" show "+of.name
-	if s.Error != "" {
+	if hasFailed(s) {
 		l.add(of, alert{
-			typ: typeStepFailing, id: "steps", since: s.Since, title: name + " cannot open its steps on " + s.Node, cause: s.Error,
+			typ: typeStepFailing, id: idStepsOutage, since: s.Since, title: name + " cannot open its steps on " + s.Node, cause: s.Error,
 			action: "messages wait, and the node retries automatically; fix the step's settings, secret or plugin; for details", command: show,
 		})
 	}

@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/runtime/api"
@@ -23,7 +24,12 @@ const (
 	idHostOutage     = "failed"
 	idLocationOutage = "backing-off"
 	idPortOutage     = "down"
+	idStepsOutage    = "steps"
 )
+
+// briefOutage is how long an alert must last to be recorded. A shorter outage does not explain an older
+// backlog. Otherwise, the two alerts of a flapping port would alternate, and neither would be sent.
+const briefOutage = 30 * time.Second
 
 // maxEffects is the maximum number of symptoms that an alert names.
 const maxEffects = 5
@@ -83,10 +89,12 @@ func subjects(kind string, names []string) (all []subject) {
 // Package exchange words these reasons, and nodes of earlier versions report nothing else. A reason
 // that is not recognized keeps its own alert.
 var portWaits = []*regexp.Regexp{
-	regexp.MustCompile(`^(?:held behind a message that is )?waiting for send port (\S+)$`),
-	regexp.MustCompile(`^port (\S+) did not accept the message: `),
+	regexp.MustCompile(`^(?:held behind a message that is )?waiting for send port ([^ :]+)(?:$|: )`),
+	failedSend,
 	regexp.MustCompile(`^(?:on \S+: )?not receiving until send port (\S+) recovers`),
 }
+
+var failedSend = regexp.MustCompile(`^port (\S+) did not accept the message: `)
 
 const (
 	waitsForTurn    = "waiting for their turn"
@@ -105,18 +113,32 @@ func awaitedPort(s *api.LocationStatus, reason string) []subject {
 	return nil
 }
 
-// awaitedByLateItems returns the ports that a group of late items waits for. Items that wait for
+// awaitedByItems returns the steps or the port that a group of items waits for, if any.
+func (l *list) awaitedByItems(s *api.LocationStatus, g *api.Left) []subject {
+	if hasFailed(s.Steps) && g.Reason == s.Steps.Error {
+		return []subject{{"steps", s.Name}}
+	}
+	return slices.DeleteFunc(awaitedPort(s, g.Reason), func(port subject) bool {
+		down := l.downSince[port]
+		return down != nil && time.Since(*down) < briefOutage && down.Sub(g.Since) > briefOutage
+	})
+}
+
+// awaitedByLateItems returns the objects that a group of late items waits for. Items that wait for
 // their turn are behind the location's other late items.
-func awaitedByLateItems(s *api.LocationStatus, g *api.Left) (ports []subject) {
+func (l *list) awaitedByLateItems(s *api.LocationStatus, g *api.Left) (objects []subject) {
+	if failedSend.MatchString(g.Reason) {
+		return l.orRetries(l.awaitedByItems(s, g))
+	}
 	if g.Reason != waitsForTurn {
-		return awaitedPort(s, g.Reason)
+		return l.awaitedByItems(s, g)
 	}
 	for _, other := range s.Left {
 		if other.Late {
-			ports = append(ports, awaitedPort(s, other.Reason)...)
+			objects = append(objects, l.awaitedByItems(s, &other)...)
 		}
 	}
-	return ports
+	return objects
 }
 
 // awaitedByDoubts returns the objects that must work before a location can resolve its doubts.
@@ -132,5 +154,19 @@ func (l *list) awaitedByDoubts(s *api.LocationStatus) []subject {
 	if slices.ContainsFunc(ports, isForeign) { // the location has moved between applications
 		return nil
 	}
-	return subjects("port", ports)
+	return l.orRetries(subjects("port", ports))
+}
+
+// kindRetries is the kind of the outage of a port that is up but retrying. It explains the messages
+// whose sends have failed, but not a backlog behind them.
+const kindRetries = "retries"
+
+// orRetries replaces each port that is not down with its retries.
+func (l *list) orRetries(ports []subject) []subject {
+	for i, port := range ports {
+		if l.outages[port] == "" {
+			ports[i].kind = kindRetries
+		}
+	}
+	return ports
 }

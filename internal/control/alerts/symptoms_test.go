@@ -9,6 +9,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/queue/batchstore"
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 )
 
 // site is a healthy cluster in which application hr has one flow, and shares queue q with billing.
@@ -54,6 +55,19 @@ func portStopped(s *site) { s.out.State, s.out.Stopped = "stopped", true }
 func replicaLost(s *site) { s.queue.Missing = []string{"b"} }
 func queueUnread(s *site) { s.queue.Unread = true }
 
+func portRetries(s *site)       { s.out.Retrying = 2 }
+func portStepFails(s *site)     { s.out.Steps = &api.StepsStatus{Error: "no key"} }
+func locationStepFails(s *site) { s.in.Steps = &api.StepsStatus{Error: "no key"} }
+func queueServerFails(s *site)  { s.Nodes[1].QueueServer = &api.QueueServer{State: "failed"} }
+
+func counterHeld(s *site) {
+	s.out.Numbering = &apitypes.CounterList{Counters: []apitypes.CounterStatus{{Name: "hr.n", Hold: "restored"}}}
+}
+
+func downFor(d time.Duration) fault {
+	return func(s *site) { s.out.DownSince = api.Time(time.Now().Add(-d)) }
+}
+
 func nodeIs(state string) fault { return func(s *site) { s.Nodes[1].State = state } }
 
 func hostIs(state, reason string) fault {
@@ -89,6 +103,8 @@ func notOpenFor(d time.Duration) fault {
 
 func TestOneAlertPerOutageReachesItsApplications(t *testing.T) {
 	waiting := late("waiting for send port hr.out")
+	blocked := late("waiting for send port hr.out: no key")
+	failed := late("port hr.out did not accept the message: 500")
 	const both = "items-undelivered[hr] port-failing[hr]"
 	for name, c := range map[string]struct {
 		faults     []fault
@@ -107,6 +123,17 @@ func TestOneAlertPerOutageReachesItsApplications(t *testing.T) {
 		"the port's host is down":  {[]fault{portDown, hostIs("unowned", ""), waiting}, "host-unowned[hr]", "2 items, port hr.out has 2 messages waiting"},
 		"the port is opening":      {[]fault{portDown, notOpenFor(-time.Hour)}, "", ""},
 		"the port does not open":   {[]fault{portDown, notOpenFor(time.Hour)}, "port-failing[hr]", ""},
+		"a retrying port":          {[]fault{portRetries, failed, inDoubtAt("hr.out")}, "port-failing[hr]", "2 items"},
+		"a backlog behind retries": {[]fault{portRetries, failed, waiting, late(waitsForTurn)}, both, "4 items"},
+		"a flapping port":          {[]fault{portDown, downFor(-time.Hour), waiting}, both, ""},
+		"a lasting outage":         {[]fault{portDown, downFor(time.Hour), waiting}, "port-failing[hr]", ""},
+		"a location's step":        {[]fault{locationStepFails, late("no key"), late(waitsForTurn)}, "step-failing[hr]", "4 items"},
+		"a step and a locked file": {[]fault{locationStepFails, late("locked")}, "step-failing[hr] items-undelivered[hr]", ""},
+		"a port's step":            {[]fault{portStepFails, portRetries, blocked}, "step-failing[hr]", "2 items"},
+		"a step and a destination": {[]fault{portStepFails, portDown}, "step-failing[hr] port-failing[hr]", ""},
+		"a held counter":           {[]fault{counterHeld, portRetries, blocked}, "counter-held[hr]", "2 items"},
+		"a suspect node":           {[]fault{nodeIs("suspect"), replicaLost}, "node-suspect[]", "missing a replica"},
+		"a failed queue server":    {[]fault{queueServerFails, replicaLost}, "queue-server-down[]", "missing a replica"},
 		"a dead node":              {[]fault{nodeIs("dead")}, "node-dead[]", ""},
 		"a dead node with a queue": {[]fault{nodeIs("dead"), replicaLost}, "node-dead[billing hr]", "queues are missing a replica"},
 		"a node that is shut down": {[]fault{shutDownRisks(api.RiskQuorum), replicaLost}, "failover-risk[billing hr]", ""},
