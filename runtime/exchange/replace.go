@@ -163,7 +163,11 @@ func (c *replacer) readOriginal() (free func(), err error) {
 	free = func() {}
 	var session *sources.Session
 	job := c.job
-	if r.kept.store.Has(c.Key) {
+	onlyStored, err := c.isOnlyStored(r.tasks.ctx)
+	if err != nil {
+		return free, fmt.Errorf("read the original: %w", err)
+	}
+	if onlyStored {
 		job.Kind = items.Stored // whatever its origin, the source is not asked
 	} else {
 		r.intake.do(func(m *intake.Machine) { _, err = m.Reservations.BeginInspect(c.Key) })
@@ -176,6 +180,20 @@ func (c *replacer) readOriginal() (free func(), err error) {
 	}
 	c.original, free, err = delivery.ReadSuspended(r.tasks.ctx, r.delivery, job, session)
 	return free, err
+}
+
+// isOnlyStored reports whether no source is expected to have the original. A stored copy does not
+// prove that, because keep: cluster stores every item.
+func (c *replacer) isOnlyStored(ctx context.Context) (bool, error) {
+	store := &c.receiver.delivery.Store
+	if !store.Has(c.Key) {
+		return false, nil
+	}
+	if c.job.Kind != items.Listed || !store.Replicated {
+		return true, nil
+	}
+	_, content, err := store.Contents.Find(ctx, store.Record, c.Key)
+	return content.GetGone(), err
 }
 
 // correctedParts returns the original's parts with one replaced, and records the checksums.

@@ -15,6 +15,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/testkit/race"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/intake"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
+	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -238,6 +239,49 @@ func TestUnsafeReplacementsAreRefused(t *testing.T) {
 			}
 		})
 		c.wantRefusal("right", "routed to another port")
+	})
+}
+
+func TestReplacementChecksTheSourceOfAStoredItem(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
+		c := newReplacing(t, "bad", func(w *world) {
+			validatedInOrder(w)
+			w.keepShared()
+		})
+		c.items["one"] = "corrected by its sender"
+		c.wantRefusal("good", "changed or removed at its source")
+		delete(c.items, "one")
+		c.wantRefusal("good", "changed or removed at its source")
+		c.items["one"] = "bad"
+		c.mustReplace("one", "good")
+		c.wantFinished("good!", "next!")
+	})
+}
+
+func TestReadOnceItemCanBeReplaced(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
+		c := newReplacing(t, "wrong", func(w *world) {
+			bankRefuses(w)
+			w.keepShared()
+			w.once = true
+			w.tells = true
+		})
+		c.mustReplace("one", "right")
+		c.wantFinished("right")
+	})
+}
+
+func TestReplacementFollowsARenamedPort(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
+		c := newReplacing(t, "wrong", bankRefuses)
+		c.s.end()
+		c.e.Close()
+		renamed := PortPolicy{Destination: ledger.Destination{ID: 1, FirstOf: []string{"bank", "new"}, Renamed: []string{"bank"}}}
+		c.e, c.s = c.owner(map[string]PortPolicy{"archive": {}, "new": renamed})
+		c.poll()
+		c.mustReplace("one", "right")
+		c.want("after the rename", "new", "right")
+		c.want("after the rename", "archive", "wrong")
 	})
 }
 

@@ -41,13 +41,21 @@ func CheckCorrectable(cfg *Config, job items.Job) error {
 	return nil
 }
 
-// ReadSuspended reads a suspended item from its source or the store. The caller must call free, even
-// after an error.
+// ReadSuspended reads a suspended item from its source or the store. With a session, the source must
+// still have the same content. The caller must call free, even after an error.
 func ReadSuspended(ctx context.Context, cfg *Config, job items.Job, session *sources.Session) (m *Message, free func(), _ error) {
 	d := New(cfg, job, session)
 	free = func() { d.reader.room.Free() }
+	stored := cfg.Store.Has(job.Key())
 	err := d.reread(ctx)
 	recorded := job.Fate.GetContent()
+	current := d.reader.hash
+	if err == nil && stored && session != nil {
+		var atSource *adapterpb.Content
+		atSource, _, err = d.reader.take(ctx, nil)
+		recorded = d.reader.hash
+		current = d.fate.hashOf(atSource)
+	}
 	switch {
 	case ports.KindOf(err) == adapterpb.Error_GONE:
 		return nil, free, items.ErrChangedAtSource
@@ -55,7 +63,7 @@ func ReadSuspended(ctx context.Context, cfg *Config, job items.Job, session *sou
 		return nil, free, fmt.Errorf("read the original: %w", err)
 	case d.reader.file != "":
 		return nil, free, errors.New("it is a claim, whose content is at another location")
-	case recorded != 0 && recorded != d.reader.hash:
+	case recorded != 0 && recorded != current:
 		return nil, free, items.ErrChangedAtSource
 	}
 	return d.m, free, nil
@@ -219,7 +227,9 @@ func (p *correctionPlanner) planMessage(m *Message, was *pb.Fate) (*pb.Fate, err
 		if p.ports.HasMessage(was, port) {
 			continue
 		}
-		if !slices.Contains(was.GetPending(), port) { // two banks could execute the same payment
+		destination := p.ports.Policy(port).Destination
+		wasPending := slices.ContainsFunc(was.GetPending(), func(name string) bool { return destination.IsPort(name, port) })
+		if !wasPending { // two banks could execute the same payment
 			return nil, fmt.Errorf("the original was delivered to %s, and the corrected content is routed to another port, %s; discard the message and submit the content as a new item",
 				strings.Join(served, ", "), port)
 		}
