@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/credential"
+	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
 	"github.com/fairlead-io/fairlead/internal/contract/mask"
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	"github.com/fairlead-io/fairlead/runtime/api"
@@ -25,7 +26,8 @@ var _ api.ResendPreviewer = (*Finder)(nil)
 type candidate struct {
 	apitypes.ResendCandidate
 
-	delivered time.Time
+	delivered  time.Time
+	replacedBy string
 }
 
 // PreviewResend implements api.ResendPreviewer.
@@ -44,7 +46,9 @@ func (f *Finder) PreviewResend(ctx context.Context, r apitypes.ResendPreviewRequ
 		if err != nil {
 			return nil, err
 		}
-		all = append(all, c)
+		if selected.byItem[c.replacedBy] == "" { // a selected replacement stands for its original
+			all = append(all, c)
+		}
 	}
 	slices.SortFunc(all, func(a, b candidate) int { return cmp.Or(a.delivered.Compare(b.delivered), cmp.Compare(a.ID, b.ID)) })
 	preview := &apitypes.ResendPreview{Messages: []apitypes.ResendCandidate{}, Skipped: []apitypes.ResendCandidate{}, Derived: selected.derived}
@@ -58,7 +62,7 @@ func (f *Finder) PreviewResend(ctx context.Context, r apitypes.ResendPreviewRequ
 	return preview, nil
 }
 
-// selection collects the matching messages that came from a source.
+// selection collects the matching messages that came from a source, and their replacements.
 type selection struct {
 	// byItem maps each item's ID to the message to preview. If only an item's parts match, it maps to
 	// the first of those parts, which the preview reports as skipped.
@@ -71,7 +75,7 @@ func (s *selection) add(m *api.Message) error {
 	parent, _ := pipeline.ParentOf(m.ID, m.Context)
 	itemKey, _, _ := strings.Cut(m.Key, "#") // a part's key ends with its number
 	switch {
-	case exchange.IsResend(itemKey, cmp.Or(parent, m.ID)):
+	case exchange.IsResend(itemKey, cmp.Or(parent, m.ID)) && !replacesSourceItem(m):
 		s.derived++
 	case parent != "":
 		s.derived++
@@ -83,6 +87,12 @@ func (s *selection) add(m *api.Message) error {
 		return api.BadRequest("more than %d messages match; select a shorter period", api.MaxMessages)
 	}
 	return nil
+}
+
+// replacesSourceItem reports whether a message corrects one that came from a source.
+func replacesSourceItem(m *api.Message) bool {
+	derived := m.Context[exchange.ResendOfProperty] != "" || m.Context[itemcontext.ResponseOf] != ""
+	return m.Context[apitypes.ReplacesProperty] != "" && !derived
 }
 
 // inspect decides whether a message can be resent. It reads the message again, because a search
@@ -103,7 +113,7 @@ func (f *Finder) inspect(ctx context.Context, id string, r apitypes.ResendPrevie
 	if shown.Reason == "" {
 		shown.Reason = f.obstacle(ctx, m, r)
 	}
-	return candidate{shown, firstDelivery(m)}, ctx.Err()
+	return candidate{shown, firstDelivery(m), m.ReplacedBy}, ctx.Err()
 }
 
 // explainResent describes a message's last resend, or returns "" if it has none since the given time.

@@ -14,6 +14,8 @@ func TestSelectionKeepsAPartWhoseItemDoesNotMatch(t *testing.T) {
 	properties := map[string]string{itemcontext.ParentID: id, itemcontext.Part: "1"}
 	item := &api.Message{ID: id, Key: "a.csv"}
 	part := &api.Message{ID: pipeline.PartID(id, 0), Key: "a.csv#1", Context: properties}
+	replacement := &api.Message{ID: id, Key: "resend:" + id, Context: map[string]string{"fairlead.replaces": "a"}}
+	correctedCopy := &api.Message{ID: id, Key: "resend:" + id, Context: map[string]string{"fairlead.replaces": "a", "fairlead.resend_of": "b"}}
 	for name, test := range map[string]struct {
 		matches []*api.Message
 		want    map[string]string
@@ -21,6 +23,8 @@ func TestSelectionKeepsAPartWhoseItemDoesNotMatch(t *testing.T) {
 		"only the part":  {[]*api.Message{part}, map[string]string{id: part.ID}},
 		"part first":     {[]*api.Message{part, item}, map[string]string{id: id}},
 		"item first":     {[]*api.Message{item, part}, map[string]string{id: id}},
+		"replacement":    {[]*api.Message{replacement}, map[string]string{id: id}},
+		"corrected copy": {[]*api.Message{correctedCopy}, nil},
 		"copy":           {[]*api.Message{{ID: id, Key: "resend:" + id}}, nil},
 		"part of a copy": {[]*api.Message{{ID: part.ID, Key: "resend:" + id + "#1", Context: properties}}, nil},
 	} {
