@@ -6,7 +6,29 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/testkit/race"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
+
+func TestSupersededCommandsAreRecognized(t *testing.T) {
+	discarded := &pb.Fate{State: pb.Fate_DISCARDED, MessageId: "a"}
+	replaced := &pb.Fate{State: pb.Fate_SETTLED, MessageId: "a"}
+	replaced.SetDetails(&pb.FateDetails{Correction: &pb.Correction{ReplacedBy: "b"}})
+	for _, test := range []struct {
+		fate *pb.Fate
+		kind pb.OrderItems_Order
+		want bool
+	}{
+		{replaced, pb.OrderItems_RESUME, true},
+		{replaced, pb.OrderItems_DISCARD, true},
+		{discarded, pb.OrderItems_RESUME, true},
+		{discarded, pb.OrderItems_DISCARD, false},
+		{nil, pb.OrderItems_RESUME, false},
+	} {
+		if reason := whySuperseded(test.fate, "a", test.kind); (reason != "") != test.want {
+			t.Errorf("%v of %v: got %q, want superseded=%v", test.kind, test.fate, reason, test.want)
+		}
+	}
+}
 
 // A command may poll a host that cannot start until the command times out.
 func TestPollingBacksOff(t *testing.T) {

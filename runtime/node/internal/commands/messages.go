@@ -68,14 +68,35 @@ func (rn *Runner) messages(ctx context.Context, command api.MessageCommand, kind
 		for _, m := range batch {
 			items.Items = append(items.Items, &pb.ItemRef{Location: cmp.Or(m.Record, m.Location), Key: m.Key, MessageId: m.ID})
 		}
-		err := rn.cfg.Peers.Propose(ctx, &pb.Command{Kind: &pb.Command_OrderItems{OrderItems: items}})
+		err := rn.cfg.Peers.ProposeAndApply(ctx, &pb.Command{Kind: &pb.Command_OrderItems{OrderItems: items}})
 		if err != nil {
 			return nil, api.Unavailable("the command is committed for %d of %d messages: %v; it is safe to run it again", reply.Done, len(chosen), err)
 		}
+		batch = slices.DeleteFunc(batch, func(m api.Message) bool {
+			reason := whySuperseded(rn.fateOf(&m), m.ID, kind)
+			if reason != "" {
+				reply.Skipped = append(reply.Skipped, api.SkippedMessage{ID: m.ID, Reason: reason})
+			}
+			return reason != ""
+		})
 		reply.Done += len(batch)
 		rn.note(ctx, batch, kind, command.Port)
 	}
 	return reply, nil
+}
+
+// whySuperseded returns why a committed command had no effect on a message with the given fate, or "".
+// The ledger ignores a command that comes second.
+func whySuperseded(fate *pb.Fate, id string, kind pb.OrderItems_Order) string {
+	switch replacement := fate.GetCorrection().GetReplacedBy(); {
+	case fate.GetMessageId() != id:
+		return ""
+	case replacement != "":
+		return "it was replaced by message " + replacement + " in the meantime"
+	case kind == pb.OrderItems_RESUME && fate.GetState() == pb.Fate_DISCARDED:
+		return "it was discarded in the meantime"
+	}
+	return ""
 }
 
 // authorizedMessages drops the messages that are outside the caller's scope, and adds them to
