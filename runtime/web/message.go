@@ -24,7 +24,7 @@ type messageView struct {
 	NotReplaceable string
 	// Parent is the ID of a part's item, which takes the commands in its place.
 	Parent string
-	// Ports are those of the message's application.
+	// Ports are those to which the user may send the message.
 	Ports []api.PortStatus
 }
 
@@ -40,7 +40,7 @@ func messagePage(r *request) (string, any, error) {
 		return "", nil, err
 	}
 	v := &messageView{Message: m}
-	v.Ports = only(r.status.SendPorts, func(p api.PortStatus) bool { return appname.Of(p.Name) == appname.Of(m.Location) })
+	v.Ports = r.portsFor(*m)
 	v.Parent, _ = pipeline.ParentOf(m.ID, m.Context)
 	if v.Parent == "" && r.isOperatorOf(r.health.HostOf("location", m.Location), m.Location) {
 		r.offerCommands(v)
