@@ -150,6 +150,7 @@ func (n *Node) openAPI(context.Context) error {
 	peerpb.RegisterMessagesServer(n.transport.Server(), &messagesServer{n: n})
 	peerpb.RegisterMessageWaitsServer(n.transport.Server(), &waitsServer{n: n})
 	peerpb.RegisterMessageHistoryServer(n.transport.Server(), &historyServer{n: n})
+	peerpb.RegisterCorrectionsServer(n.transport.Server(), &historyServer{n: n})
 	peerpb.RegisterDrillsServer(n.transport.Server(), &drillsServer{n: n})
 	peerpb.RegisterDraftsServer(n.transport.Server(), &draftsServer{n: n})
 	peerpb.RegisterVaultServer(n.transport.Server(), vault.SecretServer{Vault: n.vault})

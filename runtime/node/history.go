@@ -42,6 +42,7 @@ func (n *Node) setRetention(h config.HistorySection) {
 // historyServer handles other nodes' requests about the message history.
 type historyServer struct {
 	peerpb.UnimplementedMessageHistoryServer
+	peerpb.UnimplementedCorrectionsServer
 	n *Node
 }
 
@@ -55,7 +56,7 @@ func (s *historyServer) Resend(ctx context.Context, r *peerpb.ResendRequest) (*p
 	return s.n.backend.ResendHere(ctx, r), nil
 }
 
-// Replace implements peerpb.MessageHistoryServer.
-func (s *historyServer) Replace(stream peerpb.MessageHistory_ReplaceServer) error {
+// Replace implements peerpb.CorrectionsServer.
+func (s *historyServer) Replace(stream peerpb.Corrections_ReplaceServer) error {
 	return s.n.backend.ServeReplace(stream)
 }

@@ -139,7 +139,7 @@ func (f *Finder) replaceOnOwner(ctx context.Context, m *api.Message, r *peerpb.R
 	if err != nil {
 		return nil, err
 	}
-	stream, err := peerpb.NewMessageHistoryClient(conn).Replace(ctx)
+	stream, err := peerpb.NewCorrectionsClient(conn).Replace(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -154,7 +154,7 @@ func (f *Finder) replaceOnOwner(ctx context.Context, m *api.Message, r *peerpb.R
 }
 
 // ServeReplace handles another node's request to replace a message.
-func (f *Finder) ServeReplace(stream peerpb.MessageHistory_ReplaceServer) error {
+func (f *Finder) ServeReplace(stream peerpb.Corrections_ReplaceServer) error {
 	r, err := stream.Recv()
 	if err != nil {
 		return err

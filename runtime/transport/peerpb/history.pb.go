@@ -583,10 +583,11 @@ const file_runtime_transport_peerpb_history_proto_rawDesc = "" +
 	"\x05ports\x18\x05 \x03(\tR\x05ports\x12#\n" +
 	"\rskipped_ports\x18\x06 \x03(\tR\fskippedPorts\x12#\n" +
 	"\rskipped_parts\x18\a \x01(\x03R\fskippedParts\x12#\n" +
-	"\rfailing_parts\x18\b \x01(\x03R\ffailingParts2\xfc\x01\n" +
+	"\rfailing_parts\x18\b \x01(\x03R\ffailingParts2\xad\x01\n" +
 	"\x0eMessageHistory\x12Q\n" +
 	"\tReadSteps\x12\".fairlead.peer.v1.ReadStepsRequest\x1a .fairlead.peer.v1.ReadStepsReply\x12H\n" +
-	"\x06Resend\x12\x1f.fairlead.peer.v1.ResendRequest\x1a\x1d.fairlead.peer.v1.ResendReply\x12M\n" +
+	"\x06Resend\x12\x1f.fairlead.peer.v1.ResendRequest\x1a\x1d.fairlead.peer.v1.ResendReply2\\\n" +
+	"\vCorrections\x12M\n" +
 	"\aReplace\x12 .fairlead.peer.v1.ReplaceRequest\x1a\x1e.fairlead.peer.v1.ReplaceReply(\x01B:Z8github.com/fairlead-io/fairlead/runtime/transport/peerpbb\x06proto3"
 
 var (
@@ -616,10 +617,10 @@ var file_runtime_transport_peerpb_history_proto_depIdxs = []int32{
 	0, // 1: fairlead.peer.v1.ReadStepsReply.last:type_name -> fairlead.peer.v1.StepCursor
 	1, // 2: fairlead.peer.v1.MessageHistory.ReadSteps:input_type -> fairlead.peer.v1.ReadStepsRequest
 	3, // 3: fairlead.peer.v1.MessageHistory.Resend:input_type -> fairlead.peer.v1.ResendRequest
-	5, // 4: fairlead.peer.v1.MessageHistory.Replace:input_type -> fairlead.peer.v1.ReplaceRequest
+	5, // 4: fairlead.peer.v1.Corrections.Replace:input_type -> fairlead.peer.v1.ReplaceRequest
 	2, // 5: fairlead.peer.v1.MessageHistory.ReadSteps:output_type -> fairlead.peer.v1.ReadStepsReply
 	4, // 6: fairlead.peer.v1.MessageHistory.Resend:output_type -> fairlead.peer.v1.ResendReply
-	6, // 7: fairlead.peer.v1.MessageHistory.Replace:output_type -> fairlead.peer.v1.ReplaceReply
+	6, // 7: fairlead.peer.v1.Corrections.Replace:output_type -> fairlead.peer.v1.ReplaceReply
 	5, // [5:8] is the sub-list for method output_type
 	2, // [2:5] is the sub-list for method input_type
 	2, // [2:2] is the sub-list for extension type_name
@@ -641,7 +642,7 @@ func file_runtime_transport_peerpb_history_proto_init() {
 			NumEnums:      0,
 			NumMessages:   7,
 			NumExtensions: 0,
-			NumServices:   1,
+			NumServices:   2,
 		},
 		GoTypes:           file_runtime_transport_peerpb_history_proto_goTypes,
 		DependencyIndexes: file_runtime_transport_peerpb_history_proto_depIdxs,

@@ -23,7 +23,6 @@ const _ = grpc.SupportPackageIsVersion9
 const (
 	MessageHistory_ReadSteps_FullMethodName = "/fairlead.peer.v1.MessageHistory/ReadSteps"
 	MessageHistory_Resend_FullMethodName    = "/fairlead.peer.v1.MessageHistory/Resend"
-	MessageHistory_Replace_FullMethodName   = "/fairlead.peer.v1.MessageHistory/Replace"
 )
 
 // MessageHistoryClient is the client API for MessageHistory service.
@@ -34,8 +33,6 @@ type MessageHistoryClient interface {
 	ReadSteps(ctx context.Context, in *ReadStepsRequest, opts ...grpc.CallOption) (*ReadStepsReply, error)
 	// Resend starts a new message from stored content, at a location that this node runs.
 	Resend(ctx context.Context, in *ResendRequest, opts ...grpc.CallOption) (*ResendReply, error)
-	// Replace replaces a suspended message at a location that this node runs. Since ledger version 7.
-	Replace(ctx context.Context, opts ...grpc.CallOption) (grpc.ClientStreamingClient[ReplaceRequest, ReplaceReply], error)
 }
 
 type messageHistoryClient struct {
@@ -66,19 +63,6 @@ func (c *messageHistoryClient) Resend(ctx context.Context, in *ResendRequest, op
 	return out, nil
 }
 
-func (c *messageHistoryClient) Replace(ctx context.Context, opts ...grpc.CallOption) (grpc.ClientStreamingClient[ReplaceRequest, ReplaceReply], error) {
-	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	stream, err := c.cc.NewStream(ctx, &MessageHistory_ServiceDesc.Streams[0], MessageHistory_Replace_FullMethodName, cOpts...)
-	if err != nil {
-		return nil, err
-	}
-	x := &grpc.GenericClientStream[ReplaceRequest, ReplaceReply]{ClientStream: stream}
-	return x, nil
-}
-
-// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
-type MessageHistory_ReplaceClient = grpc.ClientStreamingClient[ReplaceRequest, ReplaceReply]
-
 // MessageHistoryServer is the server API for MessageHistory service.
 // All implementations must embed UnimplementedMessageHistoryServer
 // for forward compatibility.
@@ -87,8 +71,6 @@ type MessageHistoryServer interface {
 	ReadSteps(context.Context, *ReadStepsRequest) (*ReadStepsReply, error)
 	// Resend starts a new message from stored content, at a location that this node runs.
 	Resend(context.Context, *ResendRequest) (*ResendReply, error)
-	// Replace replaces a suspended message at a location that this node runs. Since ledger version 7.
-	Replace(grpc.ClientStreamingServer[ReplaceRequest, ReplaceReply]) error
 	mustEmbedUnimplementedMessageHistoryServer()
 }
 
@@ -104,9 +86,6 @@ func (UnimplementedMessageHistoryServer) ReadSteps(context.Context, *ReadStepsRe
 }
 func (UnimplementedMessageHistoryServer) Resend(context.Context, *ResendRequest) (*ResendReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method Resend not implemented")
-}
-func (UnimplementedMessageHistoryServer) Replace(grpc.ClientStreamingServer[ReplaceRequest, ReplaceReply]) error {
-	return status.Error(codes.Unimplemented, "method Replace not implemented")
 }
 func (UnimplementedMessageHistoryServer) mustEmbedUnimplementedMessageHistoryServer() {}
 func (UnimplementedMessageHistoryServer) testEmbeddedByValue()                        {}
@@ -165,13 +144,6 @@ func _MessageHistory_Resend_Handler(srv interface{}, ctx context.Context, dec fu
 	return interceptor(ctx, in, info, handler)
 }
 
-func _MessageHistory_Replace_Handler(srv interface{}, stream grpc.ServerStream) error {
-	return srv.(MessageHistoryServer).Replace(&grpc.GenericServerStream[ReplaceRequest, ReplaceReply]{ServerStream: stream})
-}
-
-// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
-type MessageHistory_ReplaceServer = grpc.ClientStreamingServer[ReplaceRequest, ReplaceReply]
-
 // MessageHistory_ServiceDesc is the grpc.ServiceDesc for MessageHistory service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -188,10 +160,105 @@ var MessageHistory_ServiceDesc = grpc.ServiceDesc{
 			Handler:    _MessageHistory_Resend_Handler,
 		},
 	},
+	Streams:  []grpc.StreamDesc{},
+	Metadata: "runtime/transport/peerpb/history.proto",
+}
+
+const (
+	Corrections_Replace_FullMethodName = "/fairlead.peer.v1.Corrections/Replace"
+)
+
+// CorrectionsClient is the client API for Corrections service.
+//
+// For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
+//
+// Corrections is separate from MessageHistory, whose released Go interfaces cannot gain methods.
+type CorrectionsClient interface {
+	// Replace replaces a suspended message at a location that this node runs. Since ledger version 7.
+	Replace(ctx context.Context, opts ...grpc.CallOption) (grpc.ClientStreamingClient[ReplaceRequest, ReplaceReply], error)
+}
+
+type correctionsClient struct {
+	cc grpc.ClientConnInterface
+}
+
+func NewCorrectionsClient(cc grpc.ClientConnInterface) CorrectionsClient {
+	return &correctionsClient{cc}
+}
+
+func (c *correctionsClient) Replace(ctx context.Context, opts ...grpc.CallOption) (grpc.ClientStreamingClient[ReplaceRequest, ReplaceReply], error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	stream, err := c.cc.NewStream(ctx, &Corrections_ServiceDesc.Streams[0], Corrections_Replace_FullMethodName, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	x := &grpc.GenericClientStream[ReplaceRequest, ReplaceReply]{ClientStream: stream}
+	return x, nil
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Corrections_ReplaceClient = grpc.ClientStreamingClient[ReplaceRequest, ReplaceReply]
+
+// CorrectionsServer is the server API for Corrections service.
+// All implementations must embed UnimplementedCorrectionsServer
+// for forward compatibility.
+//
+// Corrections is separate from MessageHistory, whose released Go interfaces cannot gain methods.
+type CorrectionsServer interface {
+	// Replace replaces a suspended message at a location that this node runs. Since ledger version 7.
+	Replace(grpc.ClientStreamingServer[ReplaceRequest, ReplaceReply]) error
+	mustEmbedUnimplementedCorrectionsServer()
+}
+
+// UnimplementedCorrectionsServer must be embedded to have
+// forward compatible implementations.
+//
+// NOTE: this should be embedded by value instead of pointer to avoid a nil
+// pointer dereference when methods are called.
+type UnimplementedCorrectionsServer struct{}
+
+func (UnimplementedCorrectionsServer) Replace(grpc.ClientStreamingServer[ReplaceRequest, ReplaceReply]) error {
+	return status.Error(codes.Unimplemented, "method Replace not implemented")
+}
+func (UnimplementedCorrectionsServer) mustEmbedUnimplementedCorrectionsServer() {}
+func (UnimplementedCorrectionsServer) testEmbeddedByValue()                     {}
+
+// UnsafeCorrectionsServer may be embedded to opt out of forward compatibility for this service.
+// Use of this interface is not recommended, as added methods to CorrectionsServer will
+// result in compilation errors.
+type UnsafeCorrectionsServer interface {
+	mustEmbedUnimplementedCorrectionsServer()
+}
+
+func RegisterCorrectionsServer(s grpc.ServiceRegistrar, srv CorrectionsServer) {
+	// If the following call panics, it indicates UnimplementedCorrectionsServer was
+	// embedded by pointer and is nil.  This will cause panics if an
+	// unimplemented method is ever invoked, so we test this at initialization
+	// time to prevent it from happening at runtime later due to I/O.
+	if t, ok := srv.(interface{ testEmbeddedByValue() }); ok {
+		t.testEmbeddedByValue()
+	}
+	s.RegisterService(&Corrections_ServiceDesc, srv)
+}
+
+func _Corrections_Replace_Handler(srv interface{}, stream grpc.ServerStream) error {
+	return srv.(CorrectionsServer).Replace(&grpc.GenericServerStream[ReplaceRequest, ReplaceReply]{ServerStream: stream})
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Corrections_ReplaceServer = grpc.ClientStreamingServer[ReplaceRequest, ReplaceReply]
+
+// Corrections_ServiceDesc is the grpc.ServiceDesc for Corrections service.
+// It's only intended for direct use with grpc.RegisterService,
+// and not to be introspected or modified (even as a copy)
+var Corrections_ServiceDesc = grpc.ServiceDesc{
+	ServiceName: "fairlead.peer.v1.Corrections",
+	HandlerType: (*CorrectionsServer)(nil),
+	Methods:     []grpc.MethodDesc{},
 	Streams: []grpc.StreamDesc{
 		{
 			StreamName:    "Replace",
-			Handler:       _MessageHistory_Replace_Handler,
+			Handler:       _Corrections_Replace_Handler,
 			ClientStreams: true,
 		},
 	},
