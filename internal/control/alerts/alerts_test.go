@@ -111,7 +111,7 @@ func TestNoAdviceNeedsAMissingQuorum(t *testing.T) {
 func TestOnlyCopyOnTheOwnerNeedsNoMove(t *testing.T) {
 	got := Of(&api.Status{
 		Cluster:          api.ClusterStatus{Quorum: true},
-		ReceiveLocations: []api.LocationStatus{{Name: "in", Node: "a", State: "idle", KeptOn: map[string]int{"a": 1}}},
+		ReceiveLocations: []api.LocationStatus{{Name: "in", Node: "a", State: "stopped", KeptOn: map[string]int{"a": 1}}},
 	})
 	if len(got) != 1 || !strings.Contains(got[0].Text, "cannot fail over") || strings.Contains(got[0].Text, "host move") {
 		t.Errorf("got %+v", got)

@@ -86,7 +86,7 @@ func (l *list) messages(s *api.LocationStatus) {
 		})
 	}
 	for _, node := range slices.Sorted(maps.Keys(s.KeptOn)) {
-		if s.State != "stopped" && (node == s.Node || slices.Contains(s.Nodes, node)) {
+		if node == s.Node || slices.Contains(s.Nodes, node) {
 			l.add(of, alert{
 				typ: typeContentStranded, id: "kept on " + node, title: name + " has " + Count(s.KeptOn[node], "undelivered message") + " that cannot fail over",
 				cause:  "the only copy of the content is on the disk of node " + node,
