@@ -142,7 +142,7 @@ func (f *Finder) obstacle(ctx context.Context, m *api.Message, r apitypes.Resend
 	discarded := m.State == api.MessageDiscarded ||
 		slices.ContainsFunc(m.History, func(s api.Step) bool { return s.Kind == tracking.Discarded })
 	if discarded && r.Filter.State != api.MessageDiscarded {
-		return "discarded by an operator; to resend it, select the state discarded"
+		return "discarded or refused; to resend it, select the state discarded"
 	}
 	manifest, err := f.copyOf(ctx, &peerpb.ContentRequest{Message: m.ID, Part: tracking.ManifestPart})
 	if err != nil {

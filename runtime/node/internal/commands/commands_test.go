@@ -22,6 +22,9 @@ func TestSupersededCommandsAreRecognized(t *testing.T) {
 		{replaced, pb.OrderItems_DISCARD, true},
 		{discarded, pb.OrderItems_RESUME, true},
 		{discarded, pb.OrderItems_DISCARD, false},
+		{&pb.Fate{State: pb.Fate_INTENDED, MessageId: "a"}, pb.OrderItems_DISCARD, true},
+		{&pb.Fate{State: pb.Fate_DELIVERED, MessageId: "a"}, pb.OrderItems_DISCARD, true},
+		{&pb.Fate{State: pb.Fate_SETTLED, MessageId: "a"}, pb.OrderItems_DISCARD, false},
 		{nil, pb.OrderItems_RESUME, false},
 	} {
 		if reason := whySuperseded(test.fate, "a", test.kind); (reason != "") != test.want {

@@ -88,6 +88,7 @@ func (rn *Runner) messages(ctx context.Context, command api.MessageCommand, kind
 // whySuperseded returns why a committed command had no effect on a message with the given fate, or "".
 // The ledger ignores a command that comes second.
 func whySuperseded(fate *pb.Fate, id string, kind pb.OrderItems_Order) string {
+	mayBeDiscarded := fate.GetState() == pb.Fate_DISCARDED || fate.GetState() == pb.Fate_SETTLED
 	switch replacement := fate.GetCorrection().GetReplacedBy(); {
 	case fate.GetMessageId() != id:
 		return ""
@@ -95,6 +96,8 @@ func whySuperseded(fate *pb.Fate, id string, kind pb.OrderItems_Order) string {
 		return "it was replaced by message " + replacement + " in the meantime"
 	case kind == pb.OrderItems_RESUME && fate.GetState() == pb.Fate_DISCARDED:
 		return "it was discarded in the meantime"
+	case kind == pb.OrderItems_DISCARD && !mayBeDiscarded:
+		return "it was resumed in the meantime, and may have been delivered"
 	}
 	return ""
 }
