@@ -149,16 +149,46 @@ func TestReplacementHoldsItsLaneOnAnotherNode(t *testing.T) {
 			w.probe = inconclusive
 		})
 		c.intercept = func(propose func() error) error { return errors.Join(propose(), errBroken) }
-		if _, err := c.replace("one", "good"); !errors.Is(err, ErrUnconfirmed) {
+		key, err := c.replace("one", "good")
+		if !errors.Is(err, ErrUnconfirmed) {
 			t.Fatalf("got %v, want an unknown outcome", err)
 		}
 		c.node = "node-b"
 		c.restart()
+		if name := c.e.cfg.Fate("in", key).GetName(); name != "one" {
+			t.Errorf("the replacement is named %q, want the original's name", name)
+		}
 		c.want("without the content", "bank")
 		c.node = "node-a"
 		c.restart()
 		c.wantFinished("good!", "next!")
 	})
+}
+
+func TestBrokerMessageIsReplaceableBeforeTheFirstOffer(t *testing.T) {
+	for from, hand := range sourceKinds {
+		race.Synctest(t, func(t *testing.T) {
+			w := newWorld(t, "one")
+			w.fail = refusing
+			policies := map[string]PortPolicy{"out": retrying(0)}
+			e, s := w.owner(policies)
+			hand(s)
+			waitIdle()
+			s.end()
+			e.Close()
+
+			e, s = w.owner(policies)
+			defer func() { s.end(); e.Close() }()
+			waitIdle()
+			_, err := e.Replace(t.Context(), Replacement{
+				Location: "in", Key: "one", Original: e.cfg.Fate("in", "one").GetMessageId(), CheckOnly: true,
+				Archived: func() (*Message, error) { return &Message{}, nil },
+			})
+			if want := from == "a broker"; (err == nil) != want {
+				t.Errorf("from %s: got %v, want replaceable=%t", from, err, want)
+			}
+		})
+	}
 }
 
 func TestReplacementLosesToAnEarlierCommand(t *testing.T) {

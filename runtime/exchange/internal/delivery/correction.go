@@ -114,6 +114,7 @@ func PlanCorrection(ctx context.Context, cfg *Config, c Correction) (*Correction
 	}
 	details := p.Fate.Details()
 	details.Steps = d.steps.id
+	details.Name = c.Fate.GetName() // identifies the message if its content is lost
 	details.OrderKey = c.Fate.GetOrderKey()
 	details.Correction = &pb.Correction{Replaces: c.Fate.GetMessageId(), Served: servedPorts(c.Fate)}
 	p.Fate.SetDetails(details)

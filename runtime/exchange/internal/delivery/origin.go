@@ -40,6 +40,8 @@ type rejection struct {
 	original, processed *Message
 	// commit commits the suspension.
 	commit func() error
+	// pushed means that a broker offered the item.
+	pushed bool
 }
 
 // setOrigin connects a delivery to its origin. Nothing else in this package asks for an item's kind.
@@ -151,6 +153,9 @@ func (o *wholeItem) Reject(ctx context.Context, r rejection) error {
 	}
 	r.Name = j.name()
 	r.Context = boundedContext(item, message)
+	if r.pushed {
+		r.Context[items.PushedProperty] = "true"
+	}
 	r.Attempts = j.failedAttempts()
 	r.Outstanding = o.fate.hasProgress() && (r.Outstanding || o.fate.current().IsOutstanding())
 	if err := r.commit(); err != nil {

@@ -86,6 +86,7 @@ func (o *pushedItem) Settle(ctx context.Context) error {
 
 func (o *pushedItem) Reject(ctx context.Context, r rejection) error {
 	r.Outstanding = o.original
+	r.pushed = true
 	if err := o.wholeItem.Reject(ctx, r); err != nil {
 		return err
 	}

@@ -179,7 +179,7 @@ func (t *fateTable) absenceChange(key string, what absence, reason string) *pb.F
 			reason = items.ReasonLeftOut
 		}
 		t.cfg.Log.Error("item suspended", "item", key, "reason", reason)
-		change.Change = &pb.FateChange_Suspend{Suspend: &pb.Suspend{Reason: reason}}
+		change.Change = &pb.FateChange_Suspend{Suspend: &pb.Suspend{Reason: reason, Name: k.fate.GetName()}}
 	case noteGone, noteBack:
 		f := k.fate
 		reason := strings.TrimSuffix(f.GetReason(), items.ReasonSuffixGone)

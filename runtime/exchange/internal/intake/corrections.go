@@ -42,12 +42,12 @@ func (m *Machine) Correctable(key string) (none items.Candidate, _ error) {
 	}
 	switch k := m.Fates.byKey[key]; {
 	case k.fate.GetKeptOn() != "":
-		return none, errors.New("its content is on " + k.fate.GetKeptOn() + "; move its host there first")
+		return none, errors.New("its content was stored on node " + k.fate.GetKeptOn() + " and is unavailable; `fairlead message show` explains what to do")
 	case k.fate.IsRequest(), items.IsResend(key, k.fate.GetMessageId()):
 		return none, errors.New("its content is not stored")
 	case oncekey.Is(key) && k.fate.IsOutstanding():
 		return none, errors.New("its broker has not set it aside, and could deliver it again as a new message")
-	case m.Source.pushed:
+	case m.Source.pushed, k.fate.GetContext()[items.PushedProperty] != "":
 		return items.Candidate{Item: &adapterpb.Item{Key: key}, Kind: items.Pushed}, nil
 	case k.absent > 0:
 		return none, items.ErrChangedAtSource
@@ -56,7 +56,7 @@ func (m *Machine) Correctable(key string) (none items.Candidate, _ error) {
 	case m.Fates.Suspended() > maxCorrectable:
 		return none, errors.New("its location has too many suspended messages; resume or discard the others first")
 	}
-	return none, errors.New("its location has not listed it since starting; try again after the next poll")
+	return none, errors.New("its location has not listed it since starting; try again after the next poll, or resume it and replace it if it is suspended again")
 }
 
 // adoptReplacement adds a replacement to the fate table in the same event in which its original stops

@@ -10,6 +10,10 @@ import (
 // the property marks nothing.
 const CorrectionProperty = "fairlead.correction"
 
+// PushedProperty marks the fate of a broker's suspended message. A new owner cannot otherwise tell an
+// idle broker from a source that has not been listed yet.
+const PushedProperty = "fairlead.pushed"
+
 // ErrChangedAtSource refuses to replace an item that its sender may have corrected or withdrawn.
 var ErrChangedAtSource = errors.New("the item was changed or removed at its source, so a replacement could duplicate a newer version; check the source, then resume or discard the message")
 

@@ -33,7 +33,8 @@ func MissingReason(f *pb.Fate) string {
 	case f.GetKeptOn() == "":
 		return ReasonGone
 	}
-	return reasonPrefixKept + f.GetKeptOn() + ": delivery resumes automatically when that node owns the location again"
+	return reasonPrefixKept + f.GetKeptOn() + ": delivery resumes automatically when that node owns the location again; " +
+		"if its data directory was lost or restored from a backup, check the destinations, discard the message, and submit the content again"
 }
 
 // LacksContent reports whether missing content was the only reason for a suspension.
