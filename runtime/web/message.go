@@ -12,6 +12,9 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 )
 
+// leftSource appears in Message.Where if the source no longer has the item.
+const leftSource = "no longer at its source"
+
 // messageView is a message with the commands that can work on it now.
 type messageView struct {
 	*api.Message
@@ -28,8 +31,19 @@ type messageView struct {
 	Ports []api.PortStatus
 }
 
-// Place returns where the content is, without the adapter's key for the item.
-func (v *messageView) Place() string { return strings.TrimSuffix(v.Where, ": "+v.Key) }
+// Place returns where the content is, without the adapter's key for the item or advice for the CLI.
+func (v *messageView) Place() string {
+	if strings.HasPrefix(v.Where, leftSource) {
+		return leftSource
+	}
+	return strings.TrimSuffix(v.Where, ": "+v.Key)
+}
+
+// isGone reports whether a suspended message's item is missing from its source now. An item that
+// vanished during delivery does not count, because its reason stays the same when it returns.
+func (v *messageView) isGone() bool {
+	return v.Place() == leftSource && !strings.Contains(v.Reason, "not every port has confirmed it")
+}
 
 // MaxReplacement returns the size limit of an upload.
 func (*messageView) MaxReplacement() int { return apitypes.MaxReplacement }
@@ -57,9 +71,11 @@ func (r *request) offerCommands(v *messageView) {
 	switch v.State {
 	case api.MessageSuspended, api.MessageInFlight, api.MessageInDoubt:
 		v.CanDiscard = r.status.Cluster.Quorum
-		v.CanRedirect = v.CanDiscard && !v.Former
-		v.CanResume = v.CanRedirect && v.State == api.MessageSuspended
-		if v.CanResume && r.mayDeploy(appname.Of(v.Location)) {
+		canSend := v.CanDiscard && !v.Former
+		suspended := v.State == api.MessageSuspended
+		v.CanRedirect = canSend && !v.isGone()
+		v.CanResume = v.CanRedirect && suspended
+		if canSend && suspended && r.mayDeploy(appname.Of(v.Location)) {
 			r.offerReplace(v)
 		}
 		v.CanRead = stored.Found || r.isReadableAtSource(v.Message)
@@ -82,7 +98,7 @@ func (r *request) offerReplace(v *messageView) {
 
 // isReadableAtSource reports whether an undelivered message's location can read it on request.
 func (r *request) isReadableAtSource(m *api.Message) bool {
-	gone := m.Former || strings.Contains(m.Where, "no longer at its source")
+	gone := m.Former || strings.Contains(m.Where, leftSource)
 	if gone || m.State != api.MessageSuspended { // a delivery has exclusive use of its item
 		return false
 	}

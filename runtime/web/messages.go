@@ -36,8 +36,8 @@ type search struct {
 	Truncated bool
 	// Warnings explain the wrong names in a search without matches.
 	Warnings []string
-	// Selectable is true if the page has messages that the user may resume or discard.
-	Selectable bool
+	// Selectable has the IDs of the messages on the page that the user may resume or discard.
+	Selectable map[string]bool
 	// Resend is the filter as JSON, if the user may resend its matches.
 	Resend string
 	// ResendPorts and RedirectPorts are the ports that the user can choose for these messages.
@@ -131,7 +131,10 @@ func messagesPage(r *request) (string, any, error) {
 	}
 	s.ResendPorts = r.portsFor(finished...)
 	suspended := only(s.Messages, func(m api.Message) bool { return m.State == api.MessageSuspended && mayOperate(m) })
-	s.Selectable = len(suspended) > 0
+	s.Selectable = map[string]bool{}
+	for i := range suspended {
+		s.Selectable[suspended[i].ID] = true
+	}
 	s.RedirectPorts = r.portsFor(suspended...)
 	return "Messages", s, nil
 }
