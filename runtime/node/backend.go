@@ -117,7 +117,7 @@ func (n *Node) openBackend(context.Context) error {
 		Deployed: n.deployed, Profile: n.settings.Profile, Log: n.log,
 	})
 	n.alertLog = alertlog.New(alertlog.Config{
-		Node: n.name, Cluster: n.cfg.File.Cluster.Name, Ledger: n.ledger, Peers: n.peers, Status: b.Status,
+		Node: n.name, Cluster: n.cfg.File.Cluster.Name, Ledger: n.ledger, Peers: n.peers, Status: b.StatusWithSymptoms,
 		Members: n.membership.Members, CurrentNotify: n.settings.Notify, Patience: n.thresholds, Log: n.log,
 		Applications: n.notifiedApplications(), Resolver: n.resolver(),
 	})

@@ -139,7 +139,7 @@ var (
 		"Messages in an embedded queue that at least one reader has not settled. Only the node with the leading queue server exports it.", "queue")
 
 	attention = gauge("attention",
-		"Number of alerts for a cluster, node, host, location or port, as shown by fairlead status. Counts only unplanned alerts that have lasted at least 30 seconds and are not muted. Every node reports the same value.", "kind", "name")
+		"Number of alerts for a cluster, node, host, location or port, including those that fairlead status shows as part of an outage. Counts only unplanned alerts that have lasted at least 30 seconds and are not muted. Every node reports the same value.", "kind", "name")
 
 	portSent = counter("port_sent_total",
 		"Messages that this node sent through the port and that the destination confirmed.", "port")

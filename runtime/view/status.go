@@ -18,6 +18,24 @@ import (
 
 // Status implements api.Backend.
 func (v *View) Status(ctx context.Context) (*api.Status, error) {
+	s, _, err := v.status(ctx)
+	return s, err
+}
+
+// StatusWithSymptoms is like Status, but its alerts include those that outages have absorbed.
+func (v *View) StatusWithSymptoms(ctx context.Context) (*api.Status, error) {
+	s, symptoms, err := v.status(ctx)
+	if err != nil {
+		return nil, err
+	}
+	mutes := v.mutes()
+	for i := range symptoms {
+		s.Attention = append(s.Attention, symptoms[i].Record(s, mutes))
+	}
+	return s, nil
+}
+
+func (v *View) status(ctx context.Context) (*api.Status, []alerts.Symptom, error) {
 	reports := v.reportsAndTotals(ctx)
 	s := &api.Status{
 		Cluster:          api.ClusterStatus{Name: v.cfg.Cluster, Leader: v.cfg.Ledger.Leader()},
@@ -30,7 +48,7 @@ func (v *View) Status(ctx context.Context) (*api.Status, error) {
 	// Without a majority there is no leader, or no lease.
 	quorum, err := v.cfg.Quorum(func(node string) bool { _, answers := reports[node]; return answers })
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	s.Cluster.Quorum, s.Cluster.QuorumText, s.Cluster.Refused = quorum.OK, quorum.Text, quorum.Refused
 	if reports[v.cfg.Node].LeaseMS == 0 && quorum.OK && reports[v.cfg.Node].Unfit == "" {
@@ -38,7 +56,7 @@ func (v *View) Status(ctx context.Context) (*api.Status, error) {
 	}
 	voters, err := v.cfg.Ledger.Voters()
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	s.Cluster.Voters = voters
 	undecided := v.cfg.Ledger.Undecided()
@@ -79,10 +97,11 @@ func (v *View) Status(ctx context.Context) (*api.Status, error) {
 		noteWorkingNodes(s, v.cfg.Node)
 	}
 	s.AlertsListed = true
-	s.Attention = alerts.With(s, v.alertFacts(ctx, undecided))
+	var symptoms []alerts.Symptom
+	s.Attention, symptoms = alerts.WithSymptoms(s, v.alertFacts(ctx, undecided))
 	setStartTimes(s.Attention, since)
 	v.mutes().Mark(s)
-	return s, nil
+	return s, symptoms, nil
 }
 
 // setStartTimes sets the start time of alerts that have none to the time recorded in the ledger.

@@ -47,17 +47,27 @@ type Facts struct {
 
 // With returns the alerts for a status and the node's facts.
 func With(s *api.Status, facts Facts) []api.Attention {
+	raised, _ := WithSymptoms(s, facts)
+	return raised
+}
+
+// WithSymptoms is like [With], but also returns the alerts that outages have absorbed.
+func WithSymptoms(s *api.Status, facts Facts) ([]api.Attention, []Symptom) {
 	l := &list{
 		s: s, facts: facts, zone: cmp.Or(facts.Zone, time.Local), alerts: []api.Attention{},
-		outages: map[subject]string{}, symptoms: map[string]symptoms{}, downSince: map[subject]*time.Time{},
+		outages: map[subject]string{}, impacts: map[string]impact{}, downSince: map[subject]*time.Time{},
 	}
 	l.collect()
 	for i := range l.alerts {
 		a := &l.alerts[i]
-		l.symptoms[a.Key].addTo(a)
-		a.Text = a.Title + because(a.Cause) + "; " + a.Action + because(a.Order)
+		l.impacts[a.Key].addTo(a)
+		a.Text = fullText(a)
 	}
-	return l.alerts
+	return l.alerts, l.symptoms
+}
+
+func fullText(a *api.Attention) string {
+	return a.Title + because(a.Cause) + "; " + a.Action + because(a.Order)
 }
 
 func (l *list) collect() {
@@ -93,9 +103,7 @@ func (l *list) collect() {
 		l.counters(&s.SendPorts[i])
 	}
 	l.readiness()
-	for _, q := range queuesOf(s.Nodes) {
-		l.queueReplicas(q)
-	}
+	l.replicas()
 	l.drills()
 	l.addresses()
 }
@@ -109,7 +117,8 @@ type list struct {
 	// outages has, for each object that is down, the key of the alert that reports it. That alert
 	// must be fit to read for every application that its symptoms add.
 	outages   map[subject]string
-	symptoms  map[string]symptoms    // by key
+	symptoms  []Symptom
+	impacts   map[string]impact      // by the key of the outage
 	downSince map[subject]*time.Time // of the ports in outages
 }
 
@@ -131,15 +140,23 @@ type alert struct {
 	lastFailure                   *time.Time
 	// applications is the audience of an alert about the cluster or a node.
 	applications []string
+	// symptomOf has the keys of the outages that explain the alert, if any.
+	symptomOf []string
 }
 
 func (l *list) add(of subject, a alert) {
-	l.alerts = append(l.alerts, api.Attention{
+	raised := api.Attention{
 		Key: of.key(a.id), Kind: of.kind, Name: of.name, Type: a.typ,
 		Title: a.title, Cause: a.cause, Action: a.action, Order: a.command,
 		Since: a.since, Planned: a.planned, LastFailure: a.lastFailure,
 		Applications: Audience(of.kind, of.name, a.applications),
-	})
+	}
+	if len(a.symptomOf) == 0 {
+		l.alerts = append(l.alerts, raised)
+		return
+	}
+	raised.Text = fullText(&raised)
+	l.symptoms = append(l.symptoms, Symptom{alert: raised, outages: a.symptomOf})
 }
 
 // addNeedingQuorum adds an alert whose command needs a quorum. Without one it omits the command and

@@ -29,12 +29,10 @@ func (l *list) location(s *api.LocationStatus) {
 			action: "it resumes automatically as other messages are delivered; for details", command: show,
 		})
 	case s.State == "backing-off", s.State == "rejected":
-		if l.attribute(name+" is not receiving", nil, awaitedPort(s, s.LastError)...) {
-			break
-		}
 		l.add(of, alert{
 			typ: typeLocationFailing, id: idLocationOutage, title: name + " is failing", cause: s.LastError,
 			action: "retrying automatically; for details", command: show,
+			symptomOf: l.attribute(name+" is not receiving", nil, awaitedPort(s, s.LastError)...),
 		})
 	}
 	if s.ListingSince != nil {
@@ -78,11 +76,12 @@ func (l *list) messages(s *api.LocationStatus) {
 		l.suspended(s, suspended)
 	}
 	inDoubt := name + " has " + Count(s.InDoubt, "message") + " in doubt"
-	if s.InDoubt > 0 && !l.attribute(inDoubt, nil, l.awaitedByDoubts(s)...) {
+	if s.InDoubt > 0 {
 		l.add(of, alert{
 			typ: typeMessagesInDoubt, id: "in doubt", title: inDoubt,
 			cause:  "a send was interrupted or resumed, and its outcome is not known yet",
 			action: "delivery continues automatically when the destination responds; to list the messages", command: "fairlead message list --state in-doubt",
+			symptomOf: l.attribute(inDoubt, nil, l.awaitedByDoubts(s)...),
 		})
 	}
 	for _, node := range slices.Sorted(maps.Keys(s.KeptOn)) {
@@ -121,8 +120,8 @@ func (l *list) isRunning(node string) bool {
 // items that should have been delivered, and one for items that the location's filters exclude.
 func (l *list) undelivered(s *api.LocationStatus) {
 	of, name, show := subject{"location", s.Name}, "location "+s.Name, "fairlead location show "+s.Name
-	var oldest, excluded *api.Left
-	count := 0
+	var excluded *api.Left
+	var late, absorbed backlog
 	waiting := map[string]int{} // by the key of the outage
 	for i := range s.Left {
 		g := &s.Left[i]
@@ -133,18 +132,25 @@ func (l *list) undelivered(s *api.LocationStatus) {
 		case s.Held > 0 && strings.HasSuffix(g.Reason, behindSuspended): // items-held reports them
 		case len(outages) > 0:
 			waiting[outages[0]] += g.Count
+			absorbed.add(g)
 		default:
-			oldest, count = cmp.Or(oldest, g), count+g.Count
+			late.add(g)
 		}
 	}
 	for key, n := range waiting {
-		l.addSymptom(key, name+" has not delivered "+Count(n, "item"), nil)
+		l.addEffect(key, name+" has not delivered "+Count(n, "item"), nil)
 	}
-	if oldest != nil {
+	var symptomOf []string
+	if late.oldest == nil {
+		late = absorbed
+		symptomOf = slices.Collect(maps.Keys(waiting))
+	}
+	if oldest := late.oldest; oldest != nil {
 		l.add(of, alert{
-			typ: typeItemsUndelivered, id: "left", since: &oldest.Since, title: name + " has not delivered " + Count(count, "item"),
+			typ: typeItemsUndelivered, id: "left", since: &oldest.Since, title: name + " has not delivered " + Count(late.count, "item"),
 			cause:  fmt.Sprintf("%s has been waiting since %s (%s)", example(oldest), clock(oldest.Since, l.zone), oldest.Reason),
 			action: "items are picked up automatically once the cause is fixed; for details", command: show,
+			symptomOf: symptomOf,
 		})
 	}
 	if excluded != nil {
@@ -154,6 +160,17 @@ func (l *list) undelivered(s *api.LocationStatus) {
 			action: "change that setting, or list the items under exclude; for details", command: show,
 		})
 	}
+}
+
+// backlog sums up groups of items, which are added oldest first.
+type backlog struct {
+	oldest *api.Left
+	count  int
+}
+
+func (b *backlog) add(g *api.Left) {
+	b.oldest = cmp.Or(b.oldest, g)
+	b.count += g.Count
 }
 
 func example(g *api.Left) string {

@@ -77,7 +77,6 @@ func (l *list) nodeState(n *api.NodeStatus) {
 		l.add(of, a)
 	default:
 		a.id = idNodeOutage
-		l.outages[subject{kindQueueServer, n.Name}] = of.key(a.id)
 		a.typ, a.action = typeNodeSuspect, "if this persists, check the node's log and run `fairlead doctor` on it"
 		l.add(of, a)
 	}

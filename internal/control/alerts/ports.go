@@ -82,7 +82,11 @@ func (l *list) port(p *api.PortStatus) {
 	case p.State == "stopped" && p.LastError == "" && p.Retrying == 0: // the host's alert covers it
 	case l.hostOutageOf(p) != "", onlyBlocked:
 		if p.Retrying > 0 {
-			l.attribute("port "+p.Name+" has "+Count(p.Retrying, "message")+" waiting", nil, of)
+			title := "port " + p.Name + " has " + Count(p.Retrying, "message") + " waiting"
+			l.add(of, alert{
+				typ: typePortFailing, id: idPortOutage, title: title, action: "retrying automatically",
+				symptomOf: l.attribute(title, nil, of),
+			})
 		}
 	case isStarting(p):
 	default:

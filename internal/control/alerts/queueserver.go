@@ -1,6 +1,7 @@
 package alerts
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -11,9 +12,8 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/queueserver"
 )
 
-// kindQueueServer is the kind of the outages of a node that is still running. Their alerts are only for
-// the cluster's operators, because the cause can name anything on the node.
-const kindQueueServer = "queue server"
+// kindReplicas is the kind of the outage of all queue replicas on a node.
+const kindReplicas = "replicas"
 
 // queueServer adds the alerts about a node's queue server.
 func (l *list) queueServer(n *api.NodeStatus) {
@@ -28,10 +28,8 @@ func (l *list) queueServer(n *api.NodeStatus) {
 		if q.State == "failed" {
 			title = server + " has failed"
 		}
-		const id = "queue server"
-		l.outages[subject{kindQueueServer, n.Name}] = of.key(id)
 		l.add(of, alert{
-			typ: typeQueueServerDown, id: id, title: title, cause: q.Reason,
+			typ: typeQueueServerDown, id: "queue server", title: title, cause: q.Reason,
 			action: "if this persists, check the node's log",
 		})
 		return
@@ -89,13 +87,51 @@ func (l *list) queues() {
 	}
 }
 
+// replicas adds the alerts about missing replicas: one for each node that is down, and one for each
+// queue that those do not cover.
+func (l *list) replicas() {
+	queues := slices.DeleteFunc(queuesOf(l.s.Nodes), func(q api.Queue) bool { return q.Unavailable })
+	for _, n := range l.s.Nodes {
+		nodeDown := n.State == "suspect" || l.outages[subject{"node", n.Name}] != ""
+		serverDown := n.QueueServer != nil && n.QueueServer.State != "running"
+		if nodeDown || serverDown {
+			l.nodeReplicas(n.Name, queues)
+		}
+	}
+	for _, q := range queues {
+		l.queueReplicas(q)
+	}
+}
+
+// nodeReplicas adds the alert about the replicas on a node that is down. The alert of a suspect node or
+// a failed queue server cannot absorb it: teams may not read those, whose cause can name anything on the node.
+func (l *list) nodeReplicas(node string, queues []api.Queue) {
+	var users []string
+	missing := false
+	for _, q := range queues {
+		if slices.Contains(q.Missing, node) {
+			missing = true
+			users = append(users, l.usersOf(q.Name)...)
+		}
+	}
+	if !missing {
+		return
+	}
+	// Several applications read the alert, so it names no queue.
+	const effect = "queues are missing a replica"
+	of := subject{"node", node}
+	a := alert{typ: typeQueueReplicaMissing, id: "replicas", title: effect + " on node " + node, applications: users}
+	a.cause, a.action = l.explainMissingReplicas([]string{node})
+	a.symptomOf = l.attribute(effect, users, of)
+	l.outages[subject{kindReplicas, node}] = cmp.Or(l.outages[of], of.key(a.id))
+	l.add(of, a)
+}
+
 // queueReplicas adds the alert about a working queue with too few replicas.
 func (l *list) queueReplicas(q api.Queue) {
 	tooFew := q.Replicas > 0 && q.Replicas < queueserver.FullReplicas
 	a := alert{id: "replicas of queue " + q.Name}
 	switch {
-	case q.Unavailable:
-		return
 	case len(q.Missing) > 0:
 		a.typ = typeQueueReplicaMissing
 		a.title = "queue " + q.Name + " is missing its replica on " + strings.Join(q.Missing, ", ")
@@ -109,14 +145,8 @@ func (l *list) queueReplicas(q api.Queue) {
 		return
 	}
 	a.applications = l.usersOf(q.Name)
-	// Several applications read the node's alert, so it names no queue.
-	const effect = "queues are missing a replica"
-	switch {
-	case l.attribute(effect, a.applications, subjects("node", q.Missing)...):
-	case l.attribute(effect, nil, subjects(kindQueueServer, q.Missing)...):
-	default:
-		l.add(l.clusterSubject(), a)
-	}
+	a.symptomOf = l.outagesOf(subjects(kindReplicas, q.Missing))
+	l.add(l.clusterSubject(), a)
 }
 
 func (l *list) explainMissingReplicas(nodes []string) (cause, action string) {

@@ -1,6 +1,7 @@
 package alerts
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -34,8 +35,33 @@ const briefOutage = 30 * time.Second
 // maxEffects is the maximum number of symptoms that an alert names.
 const maxEffects = 5
 
-// symptoms are the effects of one outage, and the applications that they concern.
-type symptoms struct{ effects, applications []string }
+// TypeSymptom is the type of a [Symptom] in the ledger. It never appears in a status.
+const TypeSymptom = "symptom"
+
+// Symptom is an alert that an outage's alert has absorbed. It is neither listed nor sent, but the
+// ledger records it, so that it counts in metrics and is resolved only when its condition ends.
+type Symptom struct {
+	alert   api.Attention
+	outages []string // keys
+}
+
+// Record returns the alert to record. It is also muted or planned if one of its outages is, so the
+// status must have been through [Mutes.Mark].
+func (y *Symptom) Record(s *api.Status, mutes Mutes) api.Attention {
+	a := y.alert
+	a.Muted = mutes.CoveringAll(MuteTargets(s, &a))
+	for i := range s.Attention {
+		if outage := &s.Attention[i]; slices.Contains(y.outages, outage.Key) {
+			a.Muted = cmp.Or(a.Muted, outage.Muted)
+			a.Planned = a.Planned || outage.Planned
+		}
+	}
+	a.Type = TypeSymptom
+	return a
+}
+
+// impact holds the effects of one outage, and the applications that they concern.
+type impact struct{ effects, applications []string }
 
 // outagesOf returns the keys of the objects' outages, or nil unless all of them have one.
 func (l *list) outagesOf(objects []subject) (keys []string) {
@@ -48,26 +74,26 @@ func (l *list) outagesOf(objects []subject) (keys []string) {
 	return keys
 }
 
-// attribute records an effect as a symptom if all that it waits for is down, and reports whether it
-// did. applications is nil for an endpoint, which waits only for objects of its own application.
-func (l *list) attribute(effect string, applications []string, waitsFor ...subject) bool {
+// attribute adds an effect to the outages of the objects if all of them are down, and returns their
+// keys. applications is nil for an endpoint, which waits only for objects of its own application.
+func (l *list) attribute(effect string, applications []string, waitsFor ...subject) []string {
 	keys := l.outagesOf(waitsFor)
 	for _, key := range keys {
-		l.addSymptom(key, effect, applications)
+		l.addEffect(key, effect, applications)
 	}
-	return len(keys) > 0
+	return keys
 }
 
-func (l *list) addSymptom(key, effect string, applications []string) {
-	s := l.symptoms[key]
+func (l *list) addEffect(key, effect string, applications []string) {
+	s := l.impacts[key]
 	if !slices.Contains(s.effects, effect) {
 		s.effects = append(s.effects, effect)
 	}
 	s.applications = append(s.applications, applications...)
-	l.symptoms[key] = s
+	l.impacts[key] = s
 }
 
-func (s symptoms) addTo(a *api.Attention) {
+func (s impact) addTo(a *api.Attention) {
 	if len(s.effects) == 0 {
 		return
 	}

@@ -132,8 +132,8 @@ func TestOneAlertPerOutageReachesItsApplications(t *testing.T) {
 		"a port's step":            {[]fault{portStepFails, portRetries, blocked}, "step-failing[hr]", "2 items"},
 		"a step and a destination": {[]fault{portStepFails, portDown}, "step-failing[hr] port-failing[hr]", ""},
 		"a held counter":           {[]fault{counterHeld, portRetries, blocked}, "counter-held[hr]", "2 items"},
-		"a suspect node":           {[]fault{nodeIs("suspect"), replicaLost}, "node-suspect[]", "missing a replica"},
-		"a failed queue server":    {[]fault{queueServerFails, replicaLost}, "queue-server-down[]", "missing a replica"},
+		"a suspect node":           {[]fault{nodeIs("suspect"), replicaLost}, "node-suspect[] queue-replica-missing[billing hr]", ""},
+		"a failed queue server":    {[]fault{queueServerFails, replicaLost}, "queue-server-down[] queue-replica-missing[billing hr]", ""},
 		"a dead node":              {[]fault{nodeIs("dead")}, "node-dead[]", ""},
 		"a dead node with a queue": {[]fault{nodeIs("dead"), replicaLost}, "node-dead[billing hr]", "queues are missing a replica"},
 		"a node that is shut down": {[]fault{shutDownRisks(api.RiskQuorum), replicaLost}, "failover-risk[billing hr]", ""},
@@ -160,6 +160,39 @@ func TestOneAlertPerOutageReachesItsApplications(t *testing.T) {
 			t.Errorf("%s: got %v, want %s", name, got, c.want)
 		} else if c.text != "" && !strings.Contains(raised[0].Text, c.text) {
 			t.Errorf("%s: got %q, want it to contain %q", name, raised[0].Text, c.text)
+		}
+	}
+}
+
+func TestAbsorbedAlertKeepsItsKeyAndSharesTheOutagesMute(t *testing.T) {
+	mutes := Mutes{{Kind: "port", Name: "hr.out"}, {Kind: "node", Name: "b"}, {Kind: "host", Name: "hr.h"}}
+	for _, c := range []struct {
+		symptom, outage fault
+		mutes           Mutes
+	}{
+		{late("waiting for send port hr.out"), portDown, mutes[:1]},
+		{inDoubtAt("hr.out"), portDown, mutes[:1]},
+		{locationIs("backing-off", "not receiving until send port hr.out recovers"), portDown, mutes[:1]},
+		{portDown, hostIs("unowned", ""), mutes},
+		{replicaLost, nodeIs("dead"), mutes},
+		{replicaLost, queueServerFails, mutes},
+	} {
+		key := alertsAfter(c.symptom)[0].Key
+		s := newSite()
+		c.symptom(s)
+		c.outage(s)
+		var symptoms []Symptom
+		s.Attention, symptoms = WithSymptoms(&s.Status, s.facts)
+		i := slices.IndexFunc(symptoms, func(y Symptom) bool { return y.alert.Key == key })
+		if i < 0 {
+			t.Fatalf("%s is not among the symptoms %v", key, symptoms)
+		}
+		if a := symptoms[i].Record(&s.Status, nil); a.Type != TypeSymptom || a.Muted != nil {
+			t.Errorf("got %+v, want a symptom that is not muted", a)
+		}
+		c.mutes.Mark(&s.Status)
+		if symptoms[i].Record(&s.Status, c.mutes).Muted == nil {
+			t.Errorf("%s is not muted with its outage", key)
 		}
 	}
 }

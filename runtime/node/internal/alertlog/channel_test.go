@@ -14,6 +14,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/fairlead-io/fairlead/internal/control/alerts"
 	"github.com/fairlead-io/fairlead/internal/testkit/race"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
@@ -176,6 +177,28 @@ func TestApplicationsGetOnlyTheirOwnAlerts(t *testing.T) {
 		s.expect("http", "over bank", "over disk", "over queue")
 		s.expect("billing/http")
 		s.expect("hr/http")
+	})
+}
+
+func TestSymptomsAreRecordedButNotSent(t *testing.T) {
+	simulate(t, ledger.MachineVersion, func(s *site) {
+		s.raise("late", "hr")
+		phase := func(typ string, d time.Duration, want ...string) {
+			s.t.Helper()
+			s.alerts[0].Type = typ
+			s.advance(d)
+			s.expect("hr/http", want...)
+			if s.Known()["late"] == nil {
+				s.t.Error("the alert is not recorded")
+			}
+		}
+		phase(alerts.TypeSymptom, time.Minute)
+		phase("items-undelivered", 20*time.Second) // the backlog may still drain
+		phase("items-undelivered", time.Minute, "late")
+		phase(alerts.TypeSymptom, time.Minute)
+		s.alerts = nil
+		s.advance(time.Minute)
+		s.expect("hr/http", "over late")
 	})
 }
 

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/control/alerts"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
@@ -28,7 +29,7 @@ func (g *debouncer) changes(now []api.Attention, known map[string]*pb.Concern, a
 			continue
 		}
 		there[a.Key] = true
-		if c := known[a.Key]; c != nil && c.GetEndedMs() == 0 {
+		if c := known[a.Key]; isOpen(c, a) {
 			if current := concernOf(a, c.GetSinceMs()); g.updates && hasChanged(c, current) {
 				change.Begin = append(change.Begin, current)
 			}
@@ -63,6 +64,13 @@ func (g *debouncer) changes(now []api.Attention, known map[string]*pb.Concern, a
 		return nil
 	}
 	return change
+}
+
+// isOpen reports whether the ledger already records an alert. A symptom that outlasts its outage counts
+// as new, so that a backlog has time to drain before it is sent.
+func isOpen(c *pb.Concern, a api.Attention) bool {
+	outlasted := c.GetType() == alerts.TypeSymptom && a.Type != alerts.TypeSymptom
+	return c != nil && c.GetEndedMs() == 0 && !outlasted
 }
 
 func concernOf(a api.Attention, sinceMs int64) *pb.Concern {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/control/alerts"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/notify"
@@ -64,7 +65,7 @@ func (d destination) noticeOf(c *pb.Concern) (n notice, pending bool) {
 	case c.GetEndedMs() != 0: // even if it is muted, because a pager would keep its incident open
 		n.resolved = true
 		return n, told.GetBegun()
-	case c.GetMuted():
+	case c.GetMuted(), c.GetType() == alerts.TypeSymptom:
 		return n, false
 	case !told.GetBegun() || told.GetRecipients() != d.recipients():
 		return n, true
