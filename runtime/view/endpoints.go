@@ -80,8 +80,9 @@ func locationStatuses(state *pb.State, plan *deployed.Version, reports map[strin
 }
 
 // formerSources returns the sources that still have undelivered items but that no deployed
-// location reads. No node processes these items.
-func formerSources(state *pb.State, u ledger.Undecided) []api.FormerSource {
+// location reads. No node processes these items. It also returns their folders.
+func formerSources(state *pb.State, u ledger.Undecided) ([]api.FormerSource, map[api.FormerSource]string) {
+	folders := map[api.FormerSource]string{}
 	list := []api.FormerSource{}
 	for _, record := range slices.Sorted(maps.Keys(state.GetRecords())) {
 		location, former := ledger.LocationOf(state, record)
@@ -89,10 +90,12 @@ func formerSources(state *pb.State, u ledger.Undecided) []api.FormerSource {
 			continue
 		}
 		if left := u.Of(record); left != (ledger.Tally{}) {
-			list = append(list, api.FormerSource{Location: location, Source: state.GetRecords()[record].GetSource(), Undelivered: left.Intended + left.Suspended})
+			f := api.FormerSource{Location: location, Source: state.GetRecords()[record].GetSource(), Undelivered: left.Intended + left.Suspended}
+			list = append(list, f)
+			folders[f] = state.GetRecords()[record].GetFolder()
 		}
 	}
-	return list
+	return list, folders
 }
 
 // portState returns a port's state. runs is true if its adapter is running on any node.

@@ -64,6 +64,7 @@ func (v *View) status(ctx context.Context) (*api.Status, []alerts.Symptom, error
 	since := map[string]time.Time{}
 	s.NotifyFailures = notifyFailures(reports)
 	s.Cluster.Clones = clonesIn(reports)
+	facts := v.alertFacts(ctx, undecided)
 	var cluster placement.Cluster
 	v.cfg.Deployed.View(func(state *pb.State) {
 		since, cluster = alertStartTimes(state), v.cfg.Placement(state)
@@ -80,7 +81,7 @@ func (v *View) status(ctx context.Context) (*api.Status, []alerts.Symptom, error
 			s.Hosts = hostStatuses(state, d, cluster, reports)
 			s.ReceiveLocations = locationStatuses(state, v.cfg.Deployed.Now(state), reports, undecided, kept)
 			s.SendPorts = v.portStatuses(state, d, reports)
-			s.FormerSources = formerSources(state, undecided)
+			s.FormerSources, facts.FormerFolders = formerSources(state, undecided)
 		}
 	})
 	v.setTotals(s, reports)
@@ -98,7 +99,7 @@ func (v *View) status(ctx context.Context) (*api.Status, []alerts.Symptom, error
 	}
 	s.AlertsListed = true
 	var symptoms []alerts.Symptom
-	s.Attention, symptoms = alerts.WithSymptoms(s, v.alertFacts(ctx, undecided))
+	s.Attention, symptoms = alerts.WithSymptoms(s, facts)
 	setStartTimes(s.Attention, since)
 	v.mutes().Mark(s)
 	return s, symptoms, nil

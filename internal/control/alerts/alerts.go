@@ -39,6 +39,8 @@ type Facts struct {
 	Suspended map[string][]Failure
 	// Removed is the set of nodes that an operator has removed.
 	Removed map[string]bool
+	// FormerFolders has the folder that each former source was read from.
+	FormerFolders map[api.FormerSource]string
 	// QueueUsers returns the applications that use a queue.
 	QueueUsers func(queue string) []string
 	// PortsInDoubt returns the pending ports of a location's messages in doubt.

@@ -180,11 +180,22 @@ func example(g *api.Left) string {
 	return g.Names[0]
 }
 
+// SourceName describes a source by its identity, such as "sftp://bank:22", and its folder, if any.
+func SourceName(identity, folder string) string {
+	switch {
+	case folder == "":
+		return identity
+	case strings.HasSuffix(identity, "://"): // it has no server
+		return folder
+	}
+	return folder + " on " + identity
+}
+
 func (l *list) formerSource(f api.FormerSource) {
 	l.add(subject{"location", f.Location}, alert{
 		typ: typeItemsOrphaned, id: "former " + f.Source,
 		title:  "location " + f.Location + " left " + Count(f.Undelivered, "undelivered item") + " behind",
-		cause:  "no deployed location reads " + f.Source + " anymore",
+		cause:  "no deployed location reads " + SourceName(f.Source, l.facts.FormerFolders[f]) + " anymore",
 		action: "deploy a location for that source again, or discard the items; to list them", command: "fairlead message list --location " + f.Location,
 	})
 }

@@ -197,6 +197,18 @@ func TestAbsorbedAlertKeepsItsKeyAndSharesTheOutagesMute(t *testing.T) {
 	}
 }
 
+func TestOrphanedItemsAlertNamesTheFolder(t *testing.T) {
+	for identity, want := range map[string]string{"file://": "reads /in anymore", "sftp://bank": "reads /in on sftp://bank anymore"} {
+		raised := alertsAfter(func(s *site) {
+			s.FormerSources = []api.FormerSource{{Location: "hr.old", Source: identity, Undelivered: 1}}
+			s.facts.FormerFolders = map[api.FormerSource]string{s.FormerSources[0]: "/in"}
+		})
+		if got := raised[0].Cause; !strings.HasSuffix(got, want) {
+			t.Errorf("got %q, want it to end in %q", got, want)
+		}
+	}
+}
+
 func TestOutageKeepsItsKeyInEveryState(t *testing.T) {
 	newLeader := func(s *site) {
 		s.queue.Replicas = 2

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
+	"github.com/fairlead-io/fairlead/internal/control/alerts"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
@@ -127,6 +128,7 @@ func (e *redeployment) effects(s *pb.State) (effects []string) {
 		case strings.Contains(reads, "${") && len(known(records[name])) == 0:
 			add("location %s now reads %s: if that resolves to the same source, %s known", name, reads, itemsStay(len(fates)))
 		case reads == "":
+			had = alerts.SourceName(had, before[name].GetFolder())
 			add("location %s is removed; %s still known from %s%s", name, itemsAre(len(fates)), had, waiting(u.Of(record), name))
 		default:
 			add("location %s now reads %s, from which %s known; %s known from %s in case it is deployed again%s",
