@@ -147,7 +147,7 @@ func (s *site) expect(way string, want ...string) {
 }
 
 func (s *site) raise(name string, applications ...string) {
-	s.alerts = append(s.alerts, api.Attention{Key: name, Name: name, Text: name, Applications: apitypes.AudienceOf(applications...)})
+	s.alerts = append(s.alerts, api.Attention{Key: name, Kind: "cluster", Name: name, Text: name, Applications: apitypes.AudienceOf(applications...)})
 }
 
 func (s *site) failAgain(text string) {
@@ -168,7 +168,7 @@ func TestApplicationsGetOnlyTheirOwnAlerts(t *testing.T) {
 		s.alerts[0].Applications = apitypes.AudienceOf("billing")
 		s.applications[0].Notify.URL = "another"
 		s.advance(time.Minute)
-		s.expect("hr/http", "over an earlier alert no longer concerns this application")
+		s.expect("hr/http", "over an earlier alert about cluster queue no longer concerns this application")
 		s.expect("billing/http", "bank", "queue")
 
 		s.alerts = nil
@@ -177,6 +177,19 @@ func TestApplicationsGetOnlyTheirOwnAlerts(t *testing.T) {
 		s.expect("http", "over bank", "over disk", "over queue")
 		s.expect("billing/http")
 		s.expect("hr/http")
+	})
+}
+
+func TestRecoveryResolvesTheAlertThatATeamGot(t *testing.T) {
+	simulate(t, ledger.MachineVersion, func(s *site) {
+		s.raise("dead", "hr")
+		s.advance(time.Minute)
+		s.alerts[0].Text = "suspect"
+		s.alerts[0].Applications = nil
+		s.advance(20 * time.Second)
+		s.alerts = nil
+		s.advance(time.Minute)
+		s.expect("hr/http", "dead", "over dead")
 	})
 }
 
@@ -229,7 +242,7 @@ func TestOlderLedgerGetsNoUpdates(t *testing.T) {
 		s.advance(time.Hour)
 		s.expect("http", "first")
 		got := s.Known()["first"]
-		want := &pb.Concern{Key: "first", Name: "first", Text: "first", SinceMs: got.GetSinceMs(), Told: map[string]*pb.Told{"http": {Begun: true}}}
+		want := &pb.Concern{Key: "first", Kind: "cluster", Name: "first", Text: "first", SinceMs: got.GetSinceMs(), Told: map[string]*pb.Told{"http": {Begun: true}}}
 		if !proto.Equal(got, want) || s.machine.State().GetIndex() != index {
 			s.t.Errorf("got %v, want %v and no further commands", got, want)
 		}

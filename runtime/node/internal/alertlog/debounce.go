@@ -29,7 +29,7 @@ func (g *debouncer) changes(now []api.Attention, known map[string]*pb.Concern, a
 			continue
 		}
 		there[a.Key] = true
-		if c := known[a.Key]; isOpen(c, a) {
+		if c := known[a.Key]; canUpdate(c, a) {
 			if current := concernOf(a, c.GetSinceMs()); g.updates && hasChanged(c, current) {
 				change.Begin = append(change.Begin, current)
 			}
@@ -66,11 +66,14 @@ func (g *debouncer) changes(now []api.Attention, known map[string]*pb.Concern, a
 	return change
 }
 
-// isOpen reports whether the ledger already records an alert. A symptom that outlasts its outage counts
-// as new, so that a backlog has time to drain before it is sent.
-func isOpen(c *pb.Concern, a api.Attention) bool {
+// canUpdate reports whether an open alert's record can be updated immediately. Two changes are common
+// during recovery, so they must last as long as a new alert: a symptom outlasts its outage while the
+// backlog drains, and a dead node's alert loses its applications while the node starts.
+func canUpdate(c *pb.Concern, a api.Attention) bool {
+	open := c != nil && c.GetEndedMs() == 0
 	outlasted := c.GetType() == alerts.TypeSymptom && a.Type != alerts.TypeSymptom
-	return c != nil && c.GetEndedMs() == 0 && !outlasted
+	narrowed := slices.ContainsFunc(c.GetApplications(), func(name string) bool { return !a.Applications.Has(name) })
+	return open && !outlasted && !narrowed
 }
 
 func concernOf(a api.Attention, sinceMs int64) *pb.Concern {

@@ -59,7 +59,7 @@ func (d destination) noticeOf(c *pb.Concern) (n notice, pending bool) {
 	switch {
 	case d.application != "" && !audience.Has(d.application):
 		// The alert's text may now describe other applications.
-		n.line.Text = "an earlier alert no longer concerns this application"
+		n.line.Text = "an earlier alert about " + c.GetKind() + " " + c.GetName() + " no longer concerns this application"
 		n.resolved = true
 		return n, told.GetBegun()
 	case c.GetEndedMs() != 0: // even if it is muted, because a pager would keep its incident open
