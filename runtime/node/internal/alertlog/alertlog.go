@@ -64,12 +64,13 @@ type Watch struct {
 	cfg          Config
 	channels     channelSet
 	mailSessions chan struct{} // a semaphore
+	recorded     chan struct{} // wakes the sender after a commit
 	expiry       atomic.Value  // see CertificateWarning
 }
 
 // New returns a Watch. Call Run to start it.
 func New(cfg Config) *Watch {
-	w := &Watch{cfg: cfg, mailSessions: make(chan struct{}, maxMailSessions)}
+	w := &Watch{cfg: cfg, mailSessions: make(chan struct{}, maxMailSessions), recorded: make(chan struct{}, 1)}
 	w.channels.newChannel = func() *channel { return &channel{node: cfg.Node, out: w, log: cfg.Log} }
 	return w
 }
@@ -101,6 +102,11 @@ func (w *Watch) record(ctx context.Context) {
 		if change := seen.changes(s.Attention, w.Known(), time.Now()); change != nil {
 			if err := w.commit(ctx, change); err != nil {
 				w.cfg.Log.Debug("cannot record alerts; retrying", "error", err)
+				return
+			}
+			select {
+			case w.recorded <- struct{}{}:
+			default:
 			}
 		}
 	})

@@ -7,7 +7,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
@@ -29,7 +28,15 @@ func (w *Watch) notify(ctx context.Context) {
 	var section config.NotifySection
 	var checked time.Time
 	var quorum quorumState
-	pause.Every(ctx, w.cfg.Patience.Look, func() {
+	tick := time.NewTicker(w.cfg.Patience.Look)
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		case <-w.recorded:
+		}
 		if current, _ := w.notifySection(); !reflect.DeepEqual(current, section) || time.Since(checked) >= certificatesEvery {
 			section = current
 			checked = time.Now()
@@ -37,7 +44,7 @@ func (w *Watch) notify(ctx context.Context) {
 		}
 		quorum = w.checkQuorum(ctx, quorum)
 		w.channels.run(ctx, w.destinations(), round{at: time.Now(), known: w.Known(), turn: w.turn(), quorum: quorum})
-	})
+	}
 }
 
 // channelSet runs each destination's channel in its own goroutine, so that a slow server delays no
