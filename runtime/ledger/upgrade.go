@@ -22,6 +22,7 @@ import (
 //	   Parts.path; FateDetails.before_redirect; Deploy.layout: stops and pins follow renames
 //	7  FateChange.more; the fates' digest uses XXH64; PushAdapter, Session.adapter_store; NoteExited
 //	   notices follow renames; admitted nodes have a record; counters: Draw, EditCounter; Mute
+//	   ReplaceItem; NameSpan; SetSecret.application; alerts have applications and revisions
 const MachineVersion = 7
 
 // VersionOfProgress is the first version in which the ledger records a message's progress at each

@@ -126,7 +126,7 @@ func (f *feed) report(ctx context.Context, id string, was progress) {
 }
 
 // hasOutcome reports whether the history records what became of a message. Its state is not enough:
-// a message in a slow step is not in the ledger yet, and so is listed as settled.
+// the ledger may have settled the message after its history was read.
 func hasOutcome(m *api.Message) bool {
 	outcomes := []string{api.StepSent, api.StepSplit, api.StepDropped, api.StepFailed, api.StepDiscarded}
 	for _, s := range m.History {
