@@ -2,11 +2,9 @@ package alertlog
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/control/alerts"
-	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/membership"
 	"github.com/fairlead-io/fairlead/runtime/notify"
 )
@@ -48,15 +46,12 @@ func (w *Watch) checkQuorum(ctx context.Context, was quorumState) (q quorumState
 	return q
 }
 
-// quorumAlert returns the alert for a lost quorum, or nil if it is muted.
+// quorumAlert returns the alert for a lost quorum.
 func (w *Watch) quorumAlert(ctx context.Context, since time.Time) []notify.Line {
 	ctx, cancel := context.WithTimeout(ctx, commitWithin)
 	defer cancel()
 	advice := "clustered hosts cannot run on this node until it reaches a majority of the voters; start or reconnect the missing nodes"
 	if s, err := w.cfg.Status(ctx); err == nil {
-		if slices.ContainsFunc(s.Attention, func(a api.Attention) bool { return a.Type == "no-quorum" && a.Muted != nil }) {
-			return nil
-		}
 		if why := alerts.UnwritableVoters(s); why != "" {
 			advice = why + ": free up space or repair the file system"
 		}
