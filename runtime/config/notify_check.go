@@ -65,7 +65,9 @@ func (c *nodeCheck) webhook(at keyPath) {
 }
 
 func (d *document) webhookURL(p keyPath, text string) {
-	if u, err := url.Parse(text); err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
+	u, err := url.Parse(text)
+	isHTTP := err == nil && (u.Scheme == "http" || u.Scheme == "https")
+	if !isHTTP || u.Host == "" {
 		d.errorf(p, "use a form such as https://host/path", "is not an HTTP or HTTPS URL")
 	}
 }
