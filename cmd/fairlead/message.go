@@ -214,13 +214,24 @@ func renderMessages(p *page, messages []api.Message) {
 		highlight := levelStyle(reason.Level)
 		// Highlighted columns survive on a narrow terminal; see narrow.
 		row := []cell{{text: m.ID}, {text: m.Location}, {m.State, highlight}, {text: localTime(&m.Since)},
-			{text: strings.Join(m.Pending, ",")}, {p.fit(m.Name, 40), bold}, {text: p.fit(m.Key, 48)}, {reason.Summary(), highlight}}
+			{text: strings.Join(m.Pending, ",")}, {p.fit(m.Name, 40), bold}, {text: p.fit(m.Key, 48)}, {withOrigin(&m, reason.Summary()), highlight}}
 		if senders {
 			row = slices.Insert(row, senderColumn, cell{p.fit(m.From, 32), bold}, cell{p.fit(m.Subject, 40), bold})
 		}
 		rows = append(rows, row)
 	}
 	p.table(header, rows)
+}
+
+// withOrigin labels the reason of a replacement or a resent copy, which has its original's name.
+func withOrigin(m *api.Message, reason string) string {
+	switch {
+	case m.Replaces != "":
+		return strings.TrimSpace(reason + " (replacement)")
+	case m.ResendOf != "":
+		return strings.TrimSpace(reason + " (resent copy)")
+	}
+	return reason
 }
 
 func levelStyle(level health.Level) style {

@@ -20,3 +20,13 @@ func TestMessageListShowsSenderAndSubjectOnlyIfKnown(t *testing.T) {
 		}
 	}
 }
+
+func TestMessageListLabelsCopiesAndReplacements(t *testing.T) {
+	p := &page{}
+	renderMessages(p, []api.Message{{ID: "1"}, {ID: "2", ResendOf: "1"}, {ID: "3", ResendOf: "1", Replaces: "2"}})
+	for _, label := range []string{"(resent copy)", "(replacement)"} {
+		if strings.Count(p.String(), label) != 1 {
+			t.Errorf("want %q once, got:\n%s", label, p.String())
+		}
+	}
+}

@@ -280,3 +280,12 @@ func (c *replacer) commit(ctx context.Context, item *adapterpb.Item, content *ad
 	r.tasks.start(r.recaller.request)
 	return nil
 }
+
+// WithoutMarkers returns a fate's properties without those that only the exchange uses.
+func WithoutMarkers(properties map[string]string) map[string]string {
+	if _, marked := properties[items.PushedProperty]; marked {
+		properties = maps.Clone(properties)
+		delete(properties, items.PushedProperty)
+	}
+	return properties
+}

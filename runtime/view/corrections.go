@@ -6,6 +6,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
+	"github.com/fairlead-io/fairlead/runtime/exchange"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
@@ -19,4 +20,19 @@ func linkCorrection(m *api.Message, fate *pb.Fate) {
 			m.ReplacedBy = strings.TrimPrefix(step.Text, apitypes.ReplacedByPrefix)
 		}
 	}
+}
+
+// linkOriginal links a resent copy or a replacement to its original. It checks the key, because
+// other messages can inherit the properties.
+func linkOriginal(m *api.Message) {
+	if m.Context != nil && exchange.IsResend(m.Key, m.ID) {
+		m.ResendOf = m.Context[exchange.ResendOfProperty]
+		m.Replaces = m.Context[apitypes.ReplacesProperty]
+	}
+}
+
+// summarize prepares a message for a list.
+func summarize(m *api.Message) {
+	linkOriginal(m)
+	m.Summarize()
 }

@@ -18,7 +18,7 @@ var _ api.MessageExporter = (*View)(nil)
 // history's from the latest arrival to the earliest.
 func (v *View) ExportMessages(ctx context.Context, f api.MessageFilter, emit func(*api.Message) error) error {
 	return v.EachMessage(ctx, f, func(m *api.Message) error {
-		m.Summarize()
+		summarize(m)
 		return emit(m)
 	})
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
+	"github.com/fairlead-io/fairlead/runtime/exchange"
 	"github.com/fairlead-io/fairlead/runtime/internal/propertyrole"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -164,7 +165,7 @@ func (x *items) message(i ledger.Item) api.Message {
 	m := api.Message{
 		ID: f.GetMessageId(), Location: r.name, Record: i.Record, Key: i.Key, Name: cmp.Or(details.GetName(), i.Key), Node: r.owner,
 		Pending: slices.Clip(f.GetPending()), Delivered: slices.Clip(f.GetDelivered()), Reason: f.GetReason(),
-		Since: time.UnixMilli(i.SinceMs).UTC(), Context: x.v.hideCredentials(details.GetContext()), Notices: x.noticesOf(f.GetMessageId()),
+		Since: time.UnixMilli(i.SinceMs).UTC(), Context: x.v.hideCredentials(exchange.WithoutMarkers(details.GetContext())), Notices: x.noticesOf(f.GetMessageId()),
 	}
 	m.Size, _ = api.SizeIn(m.Context)
 	switch f.GetState() {

@@ -39,7 +39,7 @@ func (v *View) Messages(ctx context.Context, f api.MessageFilter) (*api.MessageL
 		}
 	}
 	for i := range s.found {
-		s.found[i].Summarize()
+		summarize(&s.found[i])
 	}
 	list := &api.MessageList{Messages: s.found, Truncated: s.more}
 	if len(s.found) == 0 {
@@ -216,7 +216,8 @@ func (x *items) enrich(m *api.Message, r *tracking.Record) {
 				m.Attempts = append(m.Attempts, api.Attempt{At: at, Port: st.Port, Error: st.Text})
 			}
 		case tracking.Sent:
-			if !slices.Contains(m.Delivered, st.Port) {
+			// A port is pending until the ledger has its confirmation, even if the history is ahead.
+			if !slices.Contains(m.Delivered, st.Port) && !slices.Contains(m.Pending, st.Port) {
 				m.Delivered = append(m.Delivered, st.Port)
 			}
 		}
@@ -276,7 +277,9 @@ func (v *View) Message(ctx context.Context, id string) (*api.Message, error) {
 	if err := v.describe(ctx, one); err != nil {
 		return nil, err
 	}
+	noteEarlierReason(&one[0])
 	v.noteReplacement(ctx, &one[0])
+	linkOriginal(&one[0])
 	linkCorrection(&one[0], item.Fate)
 	return &one[0], nil
 }

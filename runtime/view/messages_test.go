@@ -15,6 +15,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/membership"
 	"github.com/fairlead-io/fairlead/runtime/tracking"
 )
@@ -94,5 +95,47 @@ func TestClosestNames(t *testing.T) {
 		if got := closestNames(name, known); !slices.Equal(got, want) {
 			t.Errorf("%s: got %v, want %v", name, got, want)
 		}
+	}
+}
+
+func TestListLinksOnlyCopiesToTheirOriginals(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
+		v := viewOfHistory(t, openHistory(t))
+		properties := map[string]string{"fairlead.resend_of": "original", "fairlead.replaces": "original"}
+		for id, want := range map[string]string{"copy": "original", "downstream": ""} {
+			v.cfg.History.Note(tracking.Entry{At: time.Now(), Message: id, Key: "resend:copy", Name: id + ".csv", Location: "in", Kind: tracking.Received, Context: properties})
+			list, err := v.Messages(t.Context(), api.MessageFilter{Text: id + ".csv"})
+			check(t, err)
+			if got := list.Messages; len(got) != 1 || got[0].ResendOf != want || got[0].Replaces != want {
+				t.Errorf("%s: got %+v, want links to %q", id, got, want)
+			}
+		}
+	})
+}
+
+func TestFateIsMergedWithHistory(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
+		x := viewOfHistory(t, openHistory(t)).items()
+		fate := &pb.Fate{State: pb.Fate_INTENDED, Pending: []string{"bank"}}
+		fate.SetDetails(&pb.FateDetails{Context: map[string]string{"fairlead.pushed": "true"}})
+		m := x.message(ledger.Item{Fate: fate})
+		x.enrich(&m, &tracking.Record{Steps: []tracking.Entry{{Kind: tracking.Sent, Port: "bank"}, {Kind: tracking.Sent, Port: "archive"}}})
+		if !slices.Equal(m.Delivered, []string{"archive"}) {
+			t.Errorf("delivered to %v while %v is pending", m.Delivered, m.Pending)
+		}
+		if len(m.Context) != 0 || len(fate.GetContext()) != 1 {
+			t.Errorf("want the marker only in the fate; the message has %v, and the fate %v", m.Context, fate.GetContext())
+		}
+	})
+}
+
+func TestResumedMissingItemShowsEarlierReason(t *testing.T) {
+	m := api.Message{Reason: reasonGone}
+	for _, reason := range []string{"timeout", "rejected; " + reasonUnlisted, reasonGone, reasonGone} {
+		m.History = append(m.History, api.Step{Kind: tracking.Suspended, Text: reason})
+	}
+	noteEarlierReason(&m)
+	if want := reasonGone + ". Previously suspended because: rejected"; m.Reason != want {
+		t.Errorf("got %q, want %q", m.Reason, want)
 	}
 }

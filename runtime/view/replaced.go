@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
+	"github.com/fairlead-io/fairlead/runtime/tracking"
 )
 
 // Every version writes these exact phrases to the ledger; see package exchange.
@@ -28,6 +29,25 @@ func missingFromSource(reason string) string {
 		}
 	}
 	return ""
+}
+
+// noteEarlierReason adds the reason for the previous suspension, if a resumed item was not found at
+// its source. Resuming clears that reason in the ledger.
+func noteEarlierReason(m *api.Message) {
+	if !isOnlyMissing(m.Reason) {
+		return
+	}
+	for _, step := range slices.Backward(m.History) {
+		if step.Kind == tracking.Suspended && !isOnlyMissing(step.Text) {
+			m.Reason += ". Previously suspended because: " + strings.TrimSuffix(step.Text, "; "+reasonUnlisted)
+			return
+		}
+	}
+}
+
+// isOnlyMissing reports whether an item's absence is the whole reason for its suspension.
+func isOnlyMissing(reason string) bool {
+	return strings.HasPrefix(reason, reasonGone) || strings.HasPrefix(reason, reasonLeftOut)
 }
 
 // maxNamesakes limits the search for a message's replacement.

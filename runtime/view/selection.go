@@ -32,7 +32,7 @@ func (s *selection) addIf(matcher *api.MessageMatcher, m api.Message) (bool, err
 	if err != nil || !ok {
 		return false, err
 	}
-	m.Summarize()
+	summarize(&m)
 	if s.found = append(s.found, m); len(s.found) > 2*s.matcher.Filter.Limit {
 		s.cut()
 	}

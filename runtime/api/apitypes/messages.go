@@ -51,8 +51,10 @@ type Message struct {
 	Attempts []Attempt `json:"attempts"`
 	// Notices report possible duplicates, replaced files and inferred deliveries.
 	Notices []Notice `json:"notices,omitempty"`
+	// ResendOf is the ID of the message that this one is a resent copy of.
+	ResendOf string `json:"resend_of,omitempty"`
 	// Replaces is the ID of the message that this one corrects, and ReplacedBy is the ID of its own
-	// correction. Both are returned only for a single message.
+	// correction. ReplacedBy is returned only for a single message.
 	Replaces   string `json:"replaces,omitempty"`
 	ReplacedBy string `json:"replaced_by,omitempty"`
 	// Where describes where the content is stored, for display.
