@@ -196,6 +196,7 @@ func (p *page) facts(all []fact) {
 // Piped output has one line per row and truncates nothing. On a terminal the table is narrowed to
 // fit, and long errors are truncated and printed in full below it.
 func (p *page) table(header []string, rows [][]cell) {
+	unescapeErrors(header, rows)
 	for _, row := range rows {
 		for i := range row {
 			row[i].text = sanitize(row[i].text)

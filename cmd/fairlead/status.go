@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/fairlead-io/fairlead/internal/control/alerts"
+	"github.com/fairlead-io/fairlead/internal/lib/errtext"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -160,7 +161,7 @@ func withReason(reason string) string {
 	if reason == "" {
 		return ""
 	}
-	return ": " + reason
+	return ": " + errtext.Readable(reason)
 }
 
 func plural(n int, noun string) string { return alerts.Count(n, noun) }

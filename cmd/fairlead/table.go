@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/fairlead-io/fairlead/internal/lib/errtext"
 )
 
 const (
@@ -108,6 +110,18 @@ const (
 
 // errorColumns are the columns with free text of any length.
 var errorColumns = []string{"REASON", "ERROR", "LAST-ERROR", "PROBLEM"}
+
+// unescapeErrors makes the JSON and XML in the error columns readable.
+func unescapeErrors(header []string, rows [][]cell) {
+	for i, name := range header {
+		if !slices.Contains(errorColumns, name) {
+			continue
+		}
+		for _, row := range rows {
+			row[i].text = errtext.Readable(row[i].text)
+		}
+	}
+}
 
 // rowError is the full text in an error column, and the first cell of its row.
 type rowError struct{ row, text string }

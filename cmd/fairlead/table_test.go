@@ -81,3 +81,15 @@ func TestLongErrorDoesNotWidenTable(t *testing.T) {
 		t.Errorf("piped list: want one row that ends with the full error, got\n%s", out)
 	}
 }
+
+func TestTablesUnescapeOnlyErrors(t *testing.T) {
+	const quoted = `"{\"error\":\"expired\"}"`
+	p := &page{}
+	p.table([]string{"NAME", "LAST-ERROR"}, [][]cell{{{text: quoted}, {text: quoted}}})
+	if want := quoted + "  error: expired\n"; !strings.HasSuffix(p.String(), want) {
+		t.Errorf("got %q, want it to end in %q", p.String(), want)
+	}
+	if got, want := withReason(quoted), ": error: expired"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
