@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
+	"github.com/fairlead-io/fairlead/internal/lib/errtext"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -149,7 +150,7 @@ type alert struct {
 func (l *list) add(of subject, a alert) {
 	raised := api.Attention{
 		Key: of.key(a.id), Kind: of.kind, Name: of.name, Type: a.typ,
-		Title: a.title, Cause: a.cause, Action: a.action, Order: a.command,
+		Title: a.title, Cause: errtext.Readable(a.cause), Action: a.action, Order: a.command,
 		Since: a.since, Planned: a.planned, LastFailure: a.lastFailure,
 		Applications: Audience(of.kind, of.name, a.applications),
 	}

@@ -182,11 +182,16 @@ func example(g *api.Left) string {
 
 // SourceName describes a source by its identity, such as "sftp://bank:22", and its folder, if any.
 func SourceName(identity, folder string) string {
+	adapter, serverless := strings.CutSuffix(identity, "://")
 	switch {
+	case strings.HasPrefix(identity, "http:///"): // a listener is identified by its path
+		return "HTTP requests to " + strings.TrimPrefix(identity, "http://")
+	case serverless && folder == "":
+		return "its " + adapter + " source"
+	case serverless:
+		return folder
 	case folder == "":
 		return identity
-	case strings.HasSuffix(identity, "://"): // it has no server
-		return folder
 	}
 	return folder + " on " + identity
 }
