@@ -3,6 +3,7 @@ package view
 import (
 	"context"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -33,6 +34,7 @@ func (x *items) newestFailures(u ledger.Undecided) map[string][]alerts.Failure {
 	failures := map[string][]alerts.Failure{}
 	for _, i := range u.NewestSuspended(alerts.MaxFailures) {
 		if m := x.message(i); !m.Former {
+			m.Reason = strings.TrimSuffix(m.Reason, adviceGone) // an alert has its own action, and little room
 			reason := health.ReasonOf(&m, time.Now()).Summary()
 			failures[m.Location] = append(failures[m.Location], alerts.Failure{Name: m.Name, Reason: reason, At: m.Since})
 		}

@@ -44,3 +44,15 @@ func TestAlertFactsComeFromTheLedger(t *testing.T) {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
+
+// Alerts shorten a reason in the middle, so its end must say that the file is gone.
+func TestFailureOfAMissingFileEndsWithThatFact(t *testing.T) {
+	const reason = "no route; " + reasonUnlisted
+	fates := map[string]*pb.Fate{"a.csv": {State: pb.Fate_SUSPENDED, Reason: reason}}
+	u := ledger.UndecidedOf(&pb.State{Locations: map[string]*pb.Location{"record": {Fates: fates}}})
+	v := New(Config{SuspendedAt: func(config.ReceiveLocation, string) string { return "" }})
+	x := &items{v: v, records: map[string]*recordFacts{"record": {name: "in"}}}
+	if got := x.newestFailures(u)["in"][0].Reason; got != reason {
+		t.Errorf("got %q, want %q", got, reason)
+	}
+}
