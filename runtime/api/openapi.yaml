@@ -4798,12 +4798,15 @@ components:
           items: {$ref: '#/components/schemas/Notice'}
           type: array
           description: '`notices` report possible duplicates, replaced files and inferred deliveries.'
+        resend_of:
+          type: string
+          description: '`resend_of` is the `id` of the message that this one is a resent copy of.'
         replaces:
           type: string
-          description: '`replaces` is the `id` of the message that this one corrects, and `replaced_by` is the `id` of its own correction. Both are returned only for a single message.'
+          description: '`replaces` is the `id` of the message that this one corrects, and `replaced_by` is the `id` of its own correction. `replaced_by` is returned only for a single message.'
         replaced_by:
           type: string
-          description: '`replaces` is the `id` of the message that this one corrects, and `replaced_by` is the `id` of its own correction. Both are returned only for a single message.'
+          description: '`replaces` is the `id` of the message that this one corrects, and `replaced_by` is the `id` of its own correction. `replaced_by` is returned only for a single message.'
         where:
           type: string
           description: '`where` describes where the content is stored, for display.'
