@@ -121,6 +121,9 @@ func (d *download) Read(p []byte) (int, error) {
 	if d.ended {
 		return 0, io.EOF
 	}
+	if d.ctx.Err() != nil {
+		d.link.c.kill() // the goroutine that closes the connection may not have run yet
+	}
 	n, err := d.response.Read(p)
 	d.at += int64(n)
 	switch {
