@@ -57,6 +57,9 @@ func TestLimitedOperatorCannotTouchAnotherGroup(t *testing.T) {
 			if route == "POST /v1/messages/resend-preview" {
 				body = `{"filter": {"location": "bank"}}`
 			}
+			if strings.HasPrefix(route, "POST /v1/alerts/") {
+				body = `{"kind": "port", "name": "bank"}`
+			}
 			route = strings.NewReplacer("{name}", "bank", "{id}", foreign).Replace(route)
 			if status, reply := m.request(token, route, body); status != want || !strings.Contains(reply, "is limited to") {
 				t.Errorf("--%s shop: %s: got %d %s, want a refusal", scope, route, status, reply)
