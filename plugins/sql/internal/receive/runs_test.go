@@ -156,22 +156,25 @@ func TestReusedTransactionIDIsNotACommit(t *testing.T) {
 }
 
 func TestRepeatAfterACrashIsAmbiguous(t *testing.T) {
-	for _, mode := range []props{{}, {"key": []string{}, "message": "result"}} {
-		db := sqltest.New(t, database.SQLite)
-		createOrders(t, db, 1)
-		p := with(consuming(t, db), mode)
-		h := startEvery(t, db, p, 20*time.Millisecond)
-		h.Answer(h.NextRequest("in"), sdk.Answer{Outcome: sdk.Accepted})
-		insert(t, db, 2)
-		h.Answer(h.NextRequest("in"), sdk.Answer{Outcome: sdk.Unavailable})
-		if h.NextRequest("in").Ambiguous {
-			t.Errorf("%v: the repeat after a rollback is ambiguous", mode)
-		}
-		h.Kill()
-		h = startEvery(t, db, p, 20*time.Millisecond)
-		r := h.NextRequest("in")
-		if h.Answer(r, sdk.Answer{Outcome: sdk.Accepted}); !r.Ambiguous {
-			t.Errorf("%v: the repeat after a crash is not ambiguous", mode)
-		}
+	// Each mode is a subtest, because the handlers of one test share their checkpoint.
+	for name, mode := range map[string]props{"rows": {}, "result": {"key": []string{}, "message": "result"}} {
+		t.Run(name, func(t *testing.T) {
+			db := sqltest.New(t, database.SQLite)
+			createOrders(t, db, 1)
+			p := with(consuming(t, db), mode)
+			h := startEvery(t, db, p, 20*time.Millisecond)
+			h.Answer(h.NextRequest("in"), sdk.Answer{Outcome: sdk.Accepted})
+			insert(t, db, 2)
+			h.Answer(h.NextRequest("in"), sdk.Answer{Outcome: sdk.Unavailable})
+			if h.NextRequest("in").Ambiguous {
+				t.Errorf("%v: the repeat after a rollback is ambiguous", mode)
+			}
+			h.Kill()
+			h = startEvery(t, db, p, 20*time.Millisecond)
+			r := h.NextRequest("in")
+			if h.Answer(r, sdk.Answer{Outcome: sdk.Accepted}); !r.Ambiguous {
+				t.Errorf("%v: the repeat after a crash is not ambiguous", mode)
+			}
+		})
 	}
 }
