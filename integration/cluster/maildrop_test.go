@@ -11,13 +11,14 @@ import (
 	"github.com/fairlead-io/fairlead/demo/cluster"
 	"github.com/fairlead-io/fairlead/demo/popd"
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
+	"github.com/fairlead-io/fairlead/internal/testkit/solo"
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
 )
 
 // The server rate-limits logins, and another client initially holds the maildrop's lock. Every
 // email must arrive once, in few sessions, each of which lists the maildrop once.
 func TestLargeMaildropDrainsInFewSessions(t *testing.T) {
-	t.Parallel()
+	solo.Require(t) // pop3 holds a session for a minute, and then reads its emails again
 	const mails, delay = 5000, 2 * time.Second
 	server, err := popd.Start(popd.Config{User: "tester", Password: "secret", LoginDelay: delay})
 	if err != nil {

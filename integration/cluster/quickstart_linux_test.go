@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/testkit/solo"
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
 )
 
@@ -19,6 +20,7 @@ func TestReadmeFailoverExample(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs real nodes")
 	}
+	solo.Require(t) // the example's nodes have a short lease
 	if os.Getuid() != 0 || exec.Command("unshare", "--net", "--pid", "--fork", "--mount-proc", "true").Run() != nil {
 		if os.Getenv("FAIRLEAD_REQUIRE_NETNS") != "" {
 			t.Fatal("this machine does not permit network namespaces")

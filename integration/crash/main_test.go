@@ -23,10 +23,10 @@ func TestMain(m *testing.M) {
 		}
 		return
 	}
-	flag.Parse()
 	if err := flag.Set("test.parallel", strconv.Itoa(defaultParallel)); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
+	flag.Parse()
 	os.Exit(m.Run())
 }

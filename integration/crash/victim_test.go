@@ -17,6 +17,8 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/lib/freeport"
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
+	"github.com/fairlead-io/fairlead/internal/testkit/slots"
+	"github.com/fairlead-io/fairlead/internal/testkit/solo"
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
@@ -53,6 +55,10 @@ func newVictim(t testing.TB, adapters ...string) *victim {
 // newVictims writes the node files of a cluster and starts its nodes.
 func newVictims(t testing.TB, count int, adapters ...string) []*victim {
 	t.Helper()
+	if count > 1 { // a lone node gets its hosts back after a missed lease
+		solo.Require(t)
+	}
+	slots.Take(t)
 	installed := testcluster.AdapterDir(t, adapters...)
 	nodes, join, ports := make([]*victim, count), make([]string, count), make([]int, count)
 	for i := range nodes {
@@ -234,7 +240,7 @@ func (v *victim) deploy(source string) {
 // running waits until every host runs and returns the hosts.
 func (v *victim) running() (hosts map[string]api.HostStatus) {
 	v.t.Helper()
-	await.Success(v.t, answerWithin, func() error {
+	await.OrRetry(v.t, answerWithin, func() error {
 		s, err := v.status()
 		if err != nil {
 			return err

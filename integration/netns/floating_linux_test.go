@@ -24,6 +24,7 @@ import (
 	"github.com/fairlead-io/fairlead/integration/servers"
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
+	"github.com/fairlead-io/fairlead/internal/testkit/solo"
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
@@ -210,6 +211,7 @@ func (s *site) faults(t *testing.T) []ownerFault {
 
 func TestPartnersReachTheOwnerThroughFaults(t *testing.T) {
 	t.Parallel()
+	solo.Require(t) // the test in the namespaces cannot ask for itself
 	if !inOwnNamespaces(t) {
 		return
 	}

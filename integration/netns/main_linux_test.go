@@ -11,6 +11,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/fairlead-io/fairlead/internal/testkit/solo"
 )
 
 const (
@@ -55,6 +57,9 @@ func reexec(stdout, stderr io.Writer, tests string, args ...string) (int, error)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, stdout, stderr
 	cmd.WaitDelay = toolTimeout
 	cmd.Env = append(os.Environ(), insideEnv+"="+tests)
+	if tests == "all" {
+		cmd.Env = append(cmd.Env, solo.Inherit())
+	}
 	cmd.SysProcAttr = &syscall.SysProcAttr{
 		Cloneflags: syscall.CLONE_NEWNS | syscall.CLONE_NEWNET,
 		Pdeathsig:  syscall.SIGKILL,

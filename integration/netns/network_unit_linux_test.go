@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/fairlead-io/fairlead/internal/testkit/solo"
 )
 
 // dialFrom connects from node i's namespace.
@@ -131,6 +133,7 @@ func TestNetworkFaultsApplyAndHeal(t *testing.T) {
 
 func TestSlowLinkDelaysWithoutCorruption(t *testing.T) {
 	needNamespaces(t)
+	solo.Require(t) // it measures delays
 	n, err := newNetwork(2)
 	if err != nil {
 		t.Fatal(err)

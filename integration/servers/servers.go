@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/lib/freeport"
+	"github.com/fairlead-io/fairlead/internal/testkit/solo"
 )
 
 // SessionUID is the user ID of the servers' sessions when root starts them.
@@ -32,6 +33,9 @@ const (
 	// commandTimeout limits the other scripts.
 	commandTimeout = 2 * time.Minute
 )
+
+// exitTimeout is the exit status of a start script whose server did not become ready in time.
+const exitTimeout = 124
 
 // Server is a running server.
 type Server struct {
@@ -103,6 +107,10 @@ func (s *Server) Restart(t testing.TB) {
 	if err != nil {
 		if strings.Contains(said, "run ./install first") || strings.Contains(said, "needs root") {
 			t.Skipf("%s cannot be started here: %s", s.name, said)
+		}
+		var exit *exec.ExitError
+		if errors.As(err, &exit) && exit.ExitCode() == exitTimeout {
+			solo.Retry(t, fmt.Errorf("start %s: %s", s.name, said))
 		}
 		t.Fatalf("start %s: %v\n%s", s.name, err, said)
 	}

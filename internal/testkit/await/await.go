@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"testing"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/testkit/solo"
 )
 
 // Limit is the timeout of [Until], and suits any wait whose duration is not under test.
@@ -17,6 +19,15 @@ func Success(t testing.TB, timeout time.Duration, check func() error) {
 	t.Helper()
 	if err := Poll(context.Background(), timeout, check); err != nil {
 		t.Fatal(err)
+	}
+}
+
+// OrRetry is like [Success], but a test that times out runs once more, alone. It is for waits that
+// say nothing about messages, such as the wait for a node to start. See [solo.Retry].
+func OrRetry(t testing.TB, timeout time.Duration, check func() error) {
+	t.Helper()
+	if err := Poll(context.Background(), timeout, check); err != nil {
+		solo.Retry(t, err)
 	}
 }
 

@@ -2,8 +2,8 @@
 // cluster, a [Machine] is one node that the test sets up itself, and [CLI] runs commands.
 //
 // Every cluster has its own ports and directory, so tests can run in parallel, and every wait has
-// a deadline. The lease is long unless the test asks for [Failover]. [Start] and [NewMachine] skip
-// the test under -short.
+// a deadline. [Start] and [NewMachine] skip the test under -short, and wait for a slot on the machine.
+// The lease is long unless the test asks for [Failover], which makes it run alone.
 package testcluster
 
 import (
@@ -21,6 +21,8 @@ import (
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
+	"github.com/fairlead-io/fairlead/internal/testkit/slots"
+	"github.com/fairlead-io/fairlead/internal/testkit/solo"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -48,6 +50,7 @@ func Start(t testing.TB, nodes int, options ...Option) *Cluster {
 // StartEvenIfShort is like [Start], but does not skip the test under -short.
 func StartEvenIfShort(t testing.TB, nodes int, options ...Option) *Cluster {
 	t.Helper()
+	Reserve(t, options...)
 	c, err := Launch(Current(t), TempDir(t), nodes, options...)
 	must(t, err)
 	for _, n := range c.Nodes {
@@ -65,8 +68,22 @@ func StartEvenIfShort(t testing.TB, nodes int, options ...Option) *Cluster {
 	return c
 }
 
+// Reserve gives a test the share of the machine that a cluster with these options needs: a slot, and
+// the whole machine if its lease is short.
+func Reserve(t testing.TB, options ...Option) {
+	t.Helper()
+	cfg := cluster.Config{Profile: LongLeaseProfile}
+	for _, option := range options {
+		option(&cfg)
+	}
+	if cfg.Profile != LongLeaseProfile {
+		solo.Require(t)
+	}
+	slots.Take(t)
+}
+
 // Launch starts the processes of a cluster without waiting for them. It is for callers that handle
-// failures themselves, and that call Close.
+// failures themselves, and that call [Reserve] and Close.
 func Launch(b Build, dir string, nodes int, options ...Option) (*Cluster, error) {
 	cfg := cluster.Config{Binary: b.Binary, Adapters: b.Adapters, Dir: dir, Nodes: nodes, Profile: LongLeaseProfile}
 	for _, option := range options {
@@ -111,7 +128,7 @@ func (c *Cluster) SetBuild(t testing.TB, n *cluster.Node, b Build) {
 func (c *Cluster) Stop(t testing.TB, n *cluster.Node) {
 	t.Helper()
 	must(t, n.Signal(syscall.SIGTERM))
-	await.Success(t, Timeout, func() error {
+	await.OrRetry(t, Timeout, func() error {
 		if n.PID() != 0 {
 			return fmt.Errorf("%s is still running after SIGTERM", n.Name)
 		}
@@ -132,7 +149,7 @@ func (c *Cluster) Restart(t testing.TB, n *cluster.Node) {
 // AwaitReady waits until a node has a quorum and a lease.
 func (c *Cluster) AwaitReady(t testing.TB, n *cluster.Node) {
 	t.Helper()
-	await.Success(t, Timeout, func() error {
+	await.OrRetry(t, Timeout, func() error {
 		if n.PID() == 0 {
 			t.Fatalf("%s exited before it was ready", n.Name)
 		}
@@ -149,7 +166,7 @@ func (c *Cluster) AwaitVoters(t testing.TB) {
 	t.Helper()
 	want := min((len(c.Nodes)-1)|1, 5) // the ledger keeps the number odd, and at most 5
 	for _, n := range c.Nodes {
-		await.Success(t, Timeout, func() error {
+		await.OrRetry(t, Timeout, func() error {
 			s, err := n.Status(t.Context())
 			if err == nil && (!s.Cluster.Quorum || len(s.Cluster.Voters) < want) {
 				err = fmt.Errorf("%s reports quorum %t and voters %v, want %d voters", n.Name, s.Cluster.Quorum, s.Cluster.Voters, want)
@@ -162,24 +179,38 @@ func (c *Cluster) AwaitVoters(t testing.TB) {
 // AwaitStatus returns the first status that satisfies ok.
 func (c *Cluster) AwaitStatus(t testing.TB, what string, ok func(*api.Status) bool) *api.Status {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), Timeout)
-	defer cancel()
-	s, err := c.WaitStatus(ctx, what, ok)
+	s, err := c.waitStatus(t.Context(), what, ok)
 	must(t, err)
 	return s
+}
+
+// awaitStarted is like AwaitStatus, for a condition that says nothing about messages.
+func (c *Cluster) awaitStarted(t testing.TB, what string, ok func(*api.Status) bool) *api.Status {
+	t.Helper()
+	s, err := c.waitStatus(t.Context(), what, ok)
+	if err != nil {
+		solo.Retry(t, err)
+	}
+	return s
+}
+
+func (c *Cluster) waitStatus(ctx context.Context, what string, ok func(*api.Status) bool) (*api.Status, error) {
+	ctx, cancel := context.WithTimeout(ctx, Timeout)
+	defer cancel()
+	return c.WaitStatus(ctx, what, ok)
 }
 
 // AwaitOwner waits until a host runs on a node other than except, which may be empty, and returns
 // that node's name.
 func (c *Cluster) AwaitOwner(t testing.TB, host, except string) string {
 	t.Helper()
-	return cluster.Owner(c.AwaitStatus(t, fmt.Sprintf("%s runs on a node other than %q", host, except), cluster.OwnedBy(host, except)), host)
+	return cluster.Owner(c.awaitStarted(t, fmt.Sprintf("%s runs on a node other than %q", host, except), cluster.OwnedBy(host, except)), host)
 }
 
 // AwaitQueueServers waits until the queue server on every node accepts messages.
 func (c *Cluster) AwaitQueueServers(t testing.TB) {
 	t.Helper()
-	c.AwaitStatus(t, "every queue server runs", func(s *api.Status) bool {
+	c.awaitStarted(t, "every queue server runs", func(s *api.Status) bool {
 		running := 0
 		for _, n := range s.Nodes {
 			if n.QueueServer != nil && n.QueueServer.State == "running" {
@@ -196,7 +227,7 @@ func (c *Cluster) MustDeploy(t testing.TB, source string, hosts ...string) {
 	ctx, cancel := context.WithTimeout(t.Context(), Timeout)
 	defer cancel()
 	must(t, c.Deploy(ctx, "test.yaml", source))
-	c.AwaitStatus(t, "the hosts run", cluster.Running(hosts...))
+	c.awaitStarted(t, "the hosts run", cluster.Running(hosts...))
 }
 
 // CallAny calls the API of each running node in turn until one call succeeds.

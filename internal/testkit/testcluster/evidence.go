@@ -25,11 +25,11 @@ func TempDir(t testing.TB) string {
 	return dir
 }
 
-// LogOnFailure prints the end of a log file if the test fails.
+// LogOnFailure prints the end of a log file if the test fails, or skips itself after a timeout.
 func LogOnFailure(t testing.TB, file string) {
 	const maxLines = 60
 	t.Cleanup(func() {
-		if !t.Failed() {
+		if !t.Failed() && !t.Skipped() {
 			return
 		}
 		if data, err := os.ReadFile(file); err == nil {

@@ -31,6 +31,7 @@ type Machine struct {
 func NewMachine(t testing.TB) *Machine {
 	t.Helper()
 	skipIfShort(t)
+	Reserve(t)
 	port, release, err := freeport.Take(5)
 	must(t, err)
 	t.Cleanup(release)

@@ -15,7 +15,8 @@ const LongLeaseProfile = "wan"
 type Option = func(*cluster.Config)
 
 // Failover selects the product's default profile, with a 1.5 s lease. It is for tests that wait for
-// a lease to expire or for a new leader, and for those that restart nodes repeatedly.
+// a lease to expire or for a new leader, and for those that restart nodes repeatedly. Such a
+// test runs alone.
 func Failover(cfg *cluster.Config) { cfg.Profile = "lan" }
 
 // Profile selects a profile, for tests that depend on a specific one.

@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/testkit/solo"
 )
 
 // execCommand is the argument with which go test calls this program to start each test binary.
@@ -19,6 +21,7 @@ const execCommand = "exec"
 // execPlan tells those calls about the job.
 type execPlan struct {
 	Job, Root string
+	Round     solo.Round
 	Filters   map[string]string
 }
 
@@ -32,7 +35,7 @@ func execFlag(j job) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	plan, err := json.Marshal(execPlan{Job: j.name, Root: root, Filters: j.filters})
+	plan, err := json.Marshal(execPlan{Job: j.name, Root: root, Round: j.round, Filters: j.filters})
 	if err != nil {
 		return "", err
 	}
@@ -69,7 +72,7 @@ func runTestBinary(planFile string, command []string) error {
 	cmd := exec.Command(command[0], command[1:]...)
 	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
 	// Only the race detector needs cgo. Programs that tests build share make's compiled packages.
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
+	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", solo.Env+"="+string(plan.Round))
 	cmd.Env = slices.DeleteFunc(cmd.Env, func(v string) bool { return v == toolchainGC })
 	start := time.Now()
 	exit := runInSession(cmd)
@@ -81,7 +84,7 @@ func runTestBinary(planFile string, command []string) error {
 		return errors.Join(exit, err)
 	}
 	cpu := cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
-	_, err = fmt.Fprintf(times, "%6.1fs elapsed %6.1fs CPU  %-9s %s\n", time.Since(start).Seconds(), cpu.Seconds(), plan.Job, dir)
+	_, err = fmt.Fprintf(times, "%6.1fs elapsed %6.1fs CPU  %-15s %s\n", time.Since(start).Seconds(), cpu.Seconds(), plan.Job, dir)
 	return errors.Join(exit, err, times.Close())
 }
 

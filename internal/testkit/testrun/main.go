@@ -1,9 +1,10 @@
 // Command testrun chooses the tests for the Makefile's targets, and runs them with gotestsum.
 //
-//	testrun [flags] short|long|protocol1|affected ...
+//	testrun [flags] short|gate|long|protocol1|affected ...
 //
 // The passes run in order and continue after a failure. The long pass leaves out the tests that an
-// earlier pass completed, so that each test runs once. A failed test is never run again.
+// earlier pass completed, so that each test runs once. A failed test is never run again. Package
+// solo describes how a test asks to run alone, or once more after a timeout.
 package main
 
 import (
@@ -65,6 +66,8 @@ func run(o options, passes []string) error {
 		switch pass {
 		case "short":
 			err = shortPass(r, all, o.race)
+		case "gate":
+			err = gatePass(r, all)
 		case "long":
 			err = longPass(r, all)
 		case "protocol1":
@@ -72,7 +75,7 @@ func run(o options, passes []string) error {
 		case "affected":
 			err = affectedPass(r, all, o.base, o.count)
 		default:
-			err = fmt.Errorf("unknown pass %q; use short, long, protocol1 or affected", pass)
+			err = fmt.Errorf("unknown pass %q; use short, gate, long, protocol1 or affected", pass)
 		}
 		if err != nil {
 			return err

@@ -53,6 +53,10 @@ func (ps packages) dirs() []string {
 			dirs = append(dirs, p.dir())
 		}
 	}
+	return slowestFirst(dirs)
+}
+
+func slowestFirst(dirs []string) []string {
 	order := slices.Concat(slowest, dirs)
 	slices.SortFunc(dirs, func(a, b string) int { return slices.Index(order, a) - slices.Index(order, b) })
 	return dirs

@@ -3,10 +3,8 @@ package main
 import (
 	"errors"
 	"fmt"
-	"maps"
-	"runtime"
-	"slices"
-	"strings"
+
+	"github.com/fairlead-io/fairlead/internal/testkit/solo"
 )
 
 // slowest lists the packages to start first, so that none of them runs by itself at the end.
@@ -18,49 +16,28 @@ var slowest = []string{
 	"plugins/queue/kafka", "plugins/queue/internal/natsjs",
 }
 
-// exclusive lists, by package, the tests that need the machine to themselves: they saturate it on
-// purpose, or check a bound in real time.
-var exclusive = map[string][]string{
-	"integration/adapters": {"TestFrozenRuntimesPluginsExitBeforeTakeover"},
-	"integration/cluster": {
-		"TestNoOwnershipIsLostUnderFullLoad", "TestProfileChangeUnderTraffic", "TestFastProfileCausesNoFalseFailover",
-		"TestReadmeFailoverExample",
-		"TestLargeMaildropDrainsInFewSessions", // pop3 holds a session for a minute, and then reads its emails again
-	},
-	"integration/queues": {"TestOrderedFlowResumesSoonAfterNodeFails"},
-	"integration/many":   {"TestManyHostsCauseNoLeaseLoss"},
-	"integration/netns":  {"TestSlowLinkDelaysWithoutCorruption"},
-}
-
 // shortPass runs the short tests, the compatibility checks and one failover of real processes.
 func shortPass(r *runner, all packages, race bool) error {
+	failover := test{"integration/crash", "TestANewOwnerKnowsWhatWasDone"}
 	return errors.Join(
-		r.run(job{name: "short", dirs: all.unit().dirs(), race: race, flags: []string{"-short"}}),
-		r.run(job{name: "compat", dirs: []string{"integration/compat"}, flags: []string{"-short"}}),
-		r.run(job{name: "failover", dirs: []string{"integration/crash"}, flags: []string{"-run=^TestANewOwnerKnowsWhatWasDone$"}}),
+		r.run(job{name: "short", dirs: slowestFirst(append(all.unit().dirs(), "integration/compat")), race: race, flags: []string{"-short"}}),
+		r.require(job{name: "failover", round: solo.Alone}, []test{failover}),
 	)
 }
 
 // longPass runs, without -short, the tests that no earlier pass has completed.
 func longPass(r *runner, selected packages) error {
-	// These tests run whole clusters, so fewer packages fit on a core than in the short pass.
-	width := runtime.GOMAXPROCS(0) * 3 / 2
-	shared := job{name: "long", filters: map[string]string{}, flags: []string{fmt.Sprint("-p=", width), "-timeout=30m"}}
-	alone := job{name: "exclusive", filters: map[string]string{}, flags: []string{"-p=1", "-parallel=1"}}
+	long := job{name: "long", filters: map[string]string{}}
 	for _, dir := range selected.dirs() {
 		done, all := r.results.completed(dir)
-		// The short pass runs only a part of integration/.
+		// The earlier passes run only a part of integration/.
 		if all && !isIntegration(dir) {
 			continue
 		}
-		shared.dirs = append(shared.dirs, dir)
-		shared.filters[dir] = "-test.skip=" + pattern(append(done, exclusive[dir]...))
-		if tests := exclusive[dir]; len(tests) > 0 {
-			alone.filters[dir] = "-test.run=" + pattern(tests)
-		}
+		long.dirs = append(long.dirs, dir)
+		long.filters[dir] = "-test.skip=" + pattern(done)
 	}
-	alone.dirs = slices.Sorted(maps.Keys(alone.filters))
-	return errors.Join(r.run(shared), r.run(alone))
+	return r.run(long)
 }
 
 // protocol1Pass tests the boundary between runtime and adapters with version 1 of the protocol.
@@ -86,4 +63,4 @@ func affectedPass(r *runner, all packages, base string, count int) error {
 	)
 }
 
-func isIntegration(dir string) bool { return strings.HasPrefix(dir+"/", "integration/") }
+func isIntegration(dir string) bool { return within(dir, "integration") }

@@ -18,14 +18,13 @@ func testSource(t *testing.T, dir string) string {
 	return source.String()
 }
 
-// An exclusive test that was moved or renamed would silently run alongside the others.
-func TestExclusiveTestsExist(t *testing.T) {
-	for dir, names := range exclusive {
-		source := testSource(t, dir)
-		for _, name := range names {
-			if !strings.Contains(source, "\nfunc "+name+"(") {
-				t.Errorf("%s has no test %s; update exclusive in passes.go", dir, name)
-			}
+// The gate would report a moved or renamed test too, but only at its end.
+func TestGateTestsExist(t *testing.T) {
+	for _, listed := range gateTests {
+		name, _, _ := strings.Cut(listed.name, "/")
+		source := testSource(t, listed.dir)
+		if source == "" || name != "" && !strings.Contains(source, "\nfunc "+name+"(") {
+			t.Errorf("%s does not exist; update gateTests in gate.go", listed)
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fairlead-io/fairlead/internal/testkit/solo"
 	"github.com/fairlead-io/fairlead/internal/testkit/testsize"
 )
 
@@ -32,6 +33,8 @@ type result struct {
 	seconds float64
 	// tail has the last lines that come from test files, without the logs of nodes and servers.
 	tail []string
+	// solo is the reason for which the test asked for a later round, if it did.
+	solo string
 }
 
 // results combines the outcomes of several jobs.
@@ -41,10 +44,14 @@ type results struct {
 	tests   map[test]result
 	// broken lists the jobs that failed although none of their packages did.
 	broken []string
+	// waiting has the tests that asked for a later round, with their reasons.
+	waiting map[test]string
+	// timeouts has the output of each test that timed out, even if it passed later.
+	timeouts map[test][]string
 }
 
 func newResults(module string, allowed skipRules) *results {
-	return &results{module: module, allowed: allowed, tests: map[test]result{}}
+	return &results{module: module, allowed: allowed, tests: map[test]result{}, waiting: map[test]string{}, timeouts: map[test][]string{}}
 }
 
 const tailLines = 4
@@ -61,8 +68,8 @@ func (rs *results) read(file string) (started int, err error) {
 	running := map[test]*result{}
 	for d := json.NewDecoder(f); d.More(); {
 		var e struct {
-			Action, Package, Test, Output, Key string
-			Elapsed                            float64
+			Action, Package, Test, Output, Key, Value string
+			Elapsed                                   float64
 		}
 		if err := d.Decode(&e); err != nil {
 			return 0, fmt.Errorf("read %s: %w", file, err)
@@ -77,6 +84,8 @@ func (rs *results) read(file string) (started int, err error) {
 		case r == nil:
 		case e.Action == "attr" && e.Key == testsize.Shortened:
 			r.outcome = shortened
+		case e.Action == "attr" && e.Key == solo.Attr:
+			r.solo = e.Value
 		case e.Action == "output":
 			if m := logLine.FindStringSubmatch(e.Output); m != nil {
 				r.reason = m[1]
@@ -86,15 +95,47 @@ func (rs *results) read(file string) (started int, err error) {
 			}
 		default:
 			if o, ended := map[string]outcome{"pass": r.outcome, "skip": skipped, "fail": failed}[e.Action]; ended {
-				rs.add(t, result{o, r.reason, e.Elapsed, r.tail})
+				r.outcome, r.seconds = o, e.Elapsed
+				rs.end(t, *r)
 				delete(running, t)
 			}
 		}
 	}
 	for t := range running {
-		rs.add(t, result{outcome: failed})
+		rs.end(t, result{outcome: failed})
 	}
 	return started, nil
+}
+
+// end records one run of a test. A failed test is never run again, even if it asked for that.
+func (rs *results) end(t test, r result) {
+	if r.solo == "" || r.outcome == failed {
+		delete(rs.waiting, t)
+		rs.add(t, r)
+		return
+	}
+	rs.waiting[t] = r.solo
+	if r.solo == solo.TimedOut {
+		rs.timeouts[t] = r.tail
+	}
+}
+
+// postponed returns the tests that wait for a later round for this reason.
+func (rs *results) postponed(reason string) []test {
+	var tests []test
+	for t := range rs.waiting {
+		if rs.waiting[t] == reason {
+			tests = append(tests, t)
+		}
+	}
+	return sorted(tests)
+}
+
+// failPostponed fails the tests that their round did not run.
+func (rs *results) failPostponed() {
+	for t := range rs.waiting {
+		rs.end(t, result{outcome: failed, tail: []string{"was postponed and never ran; its name must be the same in every run"}})
+	}
 }
 
 func (rs *results) add(t test, r result) {
@@ -111,6 +152,10 @@ func (rs *results) with(outcomes ...outcome) []test {
 			tests = append(tests, t)
 		}
 	}
+	return sorted(tests)
+}
+
+func sorted(tests []test) []test {
 	slices.SortFunc(tests, func(a, b test) int { return strings.Compare(a.String(), b.String()) })
 	return tests
 }

@@ -5,17 +5,20 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"runtime"
 	"slices"
+
+	"github.com/fairlead-io/fairlead/internal/testkit/solo"
 )
 
 // toolchainGC lets the compiler and linker trade memory for time. Tests do not inherit it.
 const toolchainGC = "GOGC=400"
 
-// job is one run of go test.
+// job is a set of tests that run with the same flags.
 type job struct {
 	name             string
 	dirs, flags, env []string
@@ -23,6 +26,23 @@ type job struct {
 	// filters holds a flag for the test binary of each directory. The flags of go test itself
 	// would apply to all packages, which have tests of the same name.
 	filters map[string]string
+	// round is the first round to run, by default solo.Shared.
+	round solo.Round
+}
+
+// only narrows a job to some tests or whole packages.
+func (j job) only(tests []test) job {
+	names := map[string][]string{}
+	for _, t := range tests {
+		names[t.dir] = append(names[t.dir], t.name)
+	}
+	j.dirs, j.filters = slowestFirst(slices.Sorted(maps.Keys(names))), map[string]string{}
+	for dir := range names {
+		if !slices.Contains(names[dir], "") {
+			j.filters[dir] = "-test.run=" + pattern(names[dir])
+		}
+	}
+	return j
 }
 
 // runner runs jobs and collects their results, which it keeps in resultsDir.
@@ -51,8 +71,29 @@ func newRunner(out io.Writer, all packages, allowed skipRules, resume bool) (*ru
 	return r, os.MkdirAll(resultsDir, 0o755)
 }
 
-// run returns an error only if the job's results are unknown. Failed tests are results.
+// run runs a job's tests side by side. It then runs, one at a time, the tests that need the machine to
+// themselves, and last those that timed out. It returns an error only if results are unknown.
 func (r *runner) run(j job) error {
+	j.round = cmp.Or(j.round, solo.Shared)
+	if err := r.runRound(j); err != nil {
+		return err
+	}
+	alone := j.only(r.results.postponed(solo.Required))
+	alone.name, alone.round = j.name+"-alone", solo.Alone
+	if err := r.runRound(alone); err != nil {
+		return err
+	}
+	last := j.only(r.results.postponed(solo.TimedOut))
+	last.name, last.round = j.name+"-timeouts", solo.Last
+	if err := r.runRound(last); err != nil {
+		return err
+	}
+	r.results.failPostponed()
+	return nil
+}
+
+// runRound runs go test once.
+func (r *runner) runRound(j job) error {
 	if len(j.dirs) == 0 {
 		return nil
 	}
@@ -62,11 +103,15 @@ func (r *runner) run(j job) error {
 	if err != nil {
 		return err
 	}
-	// Most tests wait more than they compute, so more of them run than there are cores.
-	width := 2 * runtime.GOMAXPROCS(0)
 	args := []string{
 		"--format=pkgname", "--format-icons=text", "--format-hide-empty-pkg", "--hide-summary=skipped", "--jsonfile=" + events, "--raw-command", "--",
-		goTool(), "test", "-json", "-vet=off", "-count=1", "-timeout=20m", wrapper, fmt.Sprint("-p=", width), "-parallel=4",
+		goTool(), "test", "-json", "-vet=off", "-count=1", "-timeout=60m", wrapper,
+	}
+	if j.round == solo.Shared {
+		// Most tests wait more than they compute, so more of them run than there are cores.
+		args = append(args, fmt.Sprint("-p=", 2*runtime.GOMAXPROCS(0)), "-parallel=4")
+	} else {
+		args = append(args, "-p=1", "-parallel=1")
 	}
 	// Hundreds of nodes copying their adapters would stall the disk, and with it their leases.
 	env := slices.Concat(os.Environ(), j.env, []string{toolchainGC, "FAIRLEAD_ADAPTER_COPIES=off"})

@@ -134,11 +134,9 @@ func TestFails(t *testing.T) { record(t); t.Fail() }
 func TestMixed(t *testing.T) { t.Run("x/(y|[", record); t.Run("z", record); t.Run("z", slow) }
 func TestSized(t *testing.T) { if testing.Short() { t.Attr("shortened", "true") }; t.Run("sub", record) }`,
 		"b/p_test.go": recording + `
-func TestAlone(t *testing.T) { slow(t) }
+func TestAlone(t *testing.T) { if !testing.Short() && os.Getenv("FAIRLEAD_TEST_ROUND") == "shared" { t.Attr("solo", "required"); t.SkipNow() }; slow(t) }
 func TestA(t *testing.T)     { slow(t) }`,
 	})
-	exclusive["b"] = []string{"TestAlone"}
-	defer delete(exclusive, "b")
 	r, err := newRunner(t.Output(), all, nil, false)
 	must(t, err)
 	must(t, r.run(job{name: "short", dirs: all.dirs(), flags: []string{"-short"}}))

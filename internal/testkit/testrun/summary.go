@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -43,11 +44,15 @@ func summarize(out io.Writer, rs *results, strict bool, took time.Duration) erro
 		os.WriteFile(resultsDir+"/skipped.txt", []byte(skips.String()), 0o644),
 		os.WriteFile(resultsDir+"/slowest.txt", slowestTests(rs), 0o644),
 		os.WriteFile(resultsDir+"/failed.txt", failedTests(rs), 0o644),
+		os.WriteFile(resultsDir+"/timeouts.txt", timedOutTests(rs), 0o644),
 	)
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(out, "\nFinished in %v. Details are in %s: failed.txt, skipped.txt, slowest.txt and times.txt.\n", took.Round(time.Second), resultsDir)
+	if len(rs.timeouts) > 0 {
+		fmt.Fprintf(out, "\nThese tests timed out, and ran once more:\n%s", timedOutTests(rs))
+	}
+	fmt.Fprintf(out, "\nFinished in %v. Details are in %s: failed.txt, timeouts.txt, skipped.txt, slowest.txt and times.txt.\n", took.Round(time.Second), resultsDir)
 	for i, name := range failures {
 		if i == maxListed {
 			fmt.Fprintf(out, "  and %d more\n", len(failures)-i)
@@ -84,10 +89,22 @@ func slowestTests(rs *results) []byte {
 
 func failedTests(rs *results) (text []byte) {
 	for _, t := range rs.with(failed) {
-		text = fmt.Appendln(text, t)
-		for _, line := range rs.tests[t].tail {
-			text = fmt.Appendf(text, "    %.300s\n", strings.TrimSpace(line))
-		}
+		text = appendTest(text, t, rs.tests[t].tail)
+	}
+	return text
+}
+
+func timedOutTests(rs *results) (text []byte) {
+	for _, t := range sorted(slices.Collect(maps.Keys(rs.timeouts))) {
+		text = appendTest(text, t, rs.timeouts[t])
+	}
+	return text
+}
+
+func appendTest(text []byte, t test, output []string) []byte {
+	text = fmt.Appendln(text, t)
+	for _, line := range output {
+		text = fmt.Appendf(text, "    %.300s\n", strings.TrimSpace(line))
 	}
 	return text
 }
