@@ -9,9 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/fairlead-io/fairlead/internal/control/adapterinfo"
-	"github.com/fairlead-io/fairlead/internal/control/stepconfig"
 	"github.com/fairlead-io/fairlead/runtime/api"
-	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/handler"
 )
 
@@ -34,7 +32,7 @@ func newAdapterCommand(c *cli) *cobra.Command {
 				if len(dirs) == 0 {
 					return c.listAdapters(cmd)
 				}
-				adapters, err := c.localAdapters(cmd, dirs)
+				adapters, err := c.localAdapters(cmd, dirs, adapterinfo.All)
 				if err != nil {
 					return err
 				}
@@ -48,18 +46,16 @@ func newAdapterCommand(c *cli) *cobra.Command {
 			Args:    cobra.ExactArgs(1),
 			RunE: func(cmd *cobra.Command, args []string) error {
 				if dirs = c.offlineAdapterDirs(dirs); len(dirs) == 0 {
-					return callNode(c, cmd, readTimeout,
+					return callNode(c, cmd, changeTimeout,
 						func(ctx context.Context, n *api.Client) (*api.Adapter, error) { return n.Adapter(ctx, args[0]) },
 						renderAdapter)
 				}
-				adapters, err := c.localAdapters(cmd, dirs)
+				adapters, err := c.localAdapters(cmd, dirs, adapterinfo.Named(args[0]))
 				if err != nil {
 					return err
 				}
-				for i := range adapters {
-					if a := &adapters[i]; a.Name == args[0] {
-						return c.print(a, func(p *page) { renderAdapter(p, a) })
-					}
+				if len(adapters) > 0 {
+					return c.print(&adapters[0], func(p *page) { renderAdapter(p, &adapters[0]) })
 				}
 				return api.NotFound("no adapter %q in %s", args[0], strings.Join(dirs, ", "))
 			},
@@ -68,9 +64,9 @@ func newAdapterCommand(c *cli) *cobra.Command {
 	return cmd
 }
 
-// localAdapters starts the adapter binaries in dirs to describe them.
-func (c *cli) localAdapters(cmd *cobra.Command, dirs []string) ([]api.Adapter, error) {
-	found, err := c.scan(cmd, dirs)
+// localAdapters starts the wanted adapters in dirs to describe them.
+func (c *cli) localAdapters(cmd *cobra.Command, dirs []string, wanted adapterinfo.Selector) ([]api.Adapter, error) {
+	found, err := c.scan(cmd, dirs, wanted)
 	adapters := make([]api.Adapter, 0, len(found))
 	for _, b := range found {
 		adapters = append(adapters, adapterinfo.Describe(b))
@@ -78,34 +74,12 @@ func (c *cli) localAdapters(cmd *cobra.Command, dirs []string) ([]api.Adapter, e
 	return adapters, err
 }
 
-// scan finds the adapters in dirs. As on a node, a missing directory is only a warning.
-func (c *cli) scan(cmd *cobra.Command, dirs []string) ([]handler.Binary, error) {
+// scan loads the wanted adapters in dirs. As on a node, a missing directory is only a warning.
+func (c *cli) scan(cmd *cobra.Command, dirs []string, wanted adapterinfo.Selector) ([]handler.Binary, error) {
 	ctx, cancel := c.withTimeout(cmd, changeTimeout)
 	defer cancel()
-	found := handler.Scan(ctx, dirs, c.warningLog())
+	found := handler.ScanFunc(ctx, dirs, c.warningLog(), func(b handler.Binary) bool { return wanted(b.Name, b.Path) })
 	return found, ctx.Err()
-}
-
-// adapterFactsOf returns the adapter information that a deployment is validated against. checks runs
-// the binary's own validation.
-func adapterFactsOf(b handler.Binary, checks *handler.Checks) config.AdapterFacts {
-	facts := config.AdapterFacts{Version: b.Version, Source: b.Source}
-	if b.Receive != nil {
-		facts.ReceiveSchema, facts.Exclusive = b.Receive.Schema, b.Receive.Exclusive
-	}
-	if b.Send != nil {
-		facts.SendSchema, facts.Probes = b.Send.Schema, b.Send.Probes
-	}
-	facts.Check = func(ctx context.Context, receive bool, properties []byte) ([]config.Problem, error) {
-		found, err := checks.Check(ctx, receive, properties)
-		problems := make([]config.Problem, len(found))
-		for i, p := range found {
-			problems[i] = config.Problem(p)
-		}
-		return problems, err
-	}
-	stepconfig.AddFacts(&facts, b, checks)
-	return facts
 }
 
 // adapterDirs returns given, or else the default directories that exist: the one next to this

@@ -24,7 +24,8 @@ type listedAdapter struct {
 func (c *cli) listAdapters(cmd *cobra.Command) error {
 	var described []api.Adapter
 	var versions []apitypes.AdapterVersion
-	return callNode(c, cmd, readTimeout, func(ctx context.Context, n *api.Client) (_ []listedAdapter, err error) {
+	// A node that has just started loads its remaining adapters first.
+	return callNode(c, cmd, changeTimeout, func(ctx context.Context, n *api.Client) (_ []listedAdapter, err error) {
 		if described, err = n.Adapters(ctx); err != nil {
 			return nil, err
 		}

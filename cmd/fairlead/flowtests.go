@@ -3,7 +3,6 @@ package main
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -115,12 +114,13 @@ func (t *flowTests) configure(c *cli, cmd *cobra.Command) (cfg steptrial.Config,
 	if err != nil {
 		return cfg, err
 	}
-	v := &validator{c: c, cmd: cmd, dirs: t.app.adapters}
-	defer v.close()
-	if cfg.Deployment, err = v.parseWithUsedAdapters(source); err != nil {
-		return cfg, err
+	installed := c.findAdapters(cmd, t.app.adapters)
+	defer installed.close()
+	facts := config.Facts{Load: installed.Load, Files: source.files()}
+	if cfg.Deployment, err = config.ParseDeployment(source.name, source.source, facts); err != nil {
+		return cfg, source.mapPositions(err)
 	}
-	cfg.Binaries = slices.Collect(maps.Values(v.binaries))
+	cfg.Binaries = installed.Binaries()
 	warnings := cfg.Deployment.Warnings
 	if source.merged != nil {
 		warnings = source.merged.Place(warnings)

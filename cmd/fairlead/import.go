@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -89,13 +88,15 @@ func (c *cli) importBindings(cmd *cobra.Command, flags *bindingsOptions, paths [
 	if err != nil {
 		return &usageError{err}
 	}
-	v := &validator{c: c, cmd: cmd, dirs: c.adapterDirs(nil)}
-	defer v.close()
-	facts, err := v.adapterFacts()
-	if err != nil || len(facts.Adapters) == 0 {
+	var adapters migration.Adapters
+	if dirs := c.adapterDirs(nil); hasAdapters(dirs) {
+		installed := c.findAdapters(cmd, dirs)
+		defer installed.close()
+		adapters = installed
+	} else {
 		c.warnf("no adapters were found, so endpoints and maps were not checked; run fairlead validate on a node")
 	}
-	made, err := migration.Convert(ctx, export, options, facts.Adapters, slices.Collect(maps.Values(v.binaries)))
+	made, err := migration.Convert(ctx, export, options, adapters)
 	if err != nil {
 		return err
 	}

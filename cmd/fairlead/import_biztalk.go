@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -64,9 +63,8 @@ still written.`,
 
 func (i *biztalkImport) run(c *cli, cmd *cobra.Command, paths []string) error {
 	ctx := cmd.Context()
-	v := &validator{c: c, cmd: cmd, dirs: c.adapterDirs(i.adapters)}
-	defer v.close()
-	if !hasAdapters(v.dirs) {
+	dirs := c.adapterDirs(i.adapters)
+	if !hasAdapters(dirs) {
 		return &usageError{errors.New("the import needs the adapters to validate its result: run `" + installHint() + "`, or set --adapters")}
 	}
 	app, export, err := i.load(ctx, paths)
@@ -85,18 +83,16 @@ func (i *biztalkImport) run(c *cli, cmd *cobra.Command, paths []string) error {
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
-	facts, err := v.adapterFacts()
-	if err != nil {
-		return err
-	}
 	c.startProgress(ctx, "Converting and validating", nil)
-	result, err := migration.Convert(ctx, export, options, facts.Adapters, slices.Collect(maps.Values(v.binaries)))
+	installed := c.findAdapters(cmd, dirs)
+	defer installed.close()
+	result, err := migration.Convert(ctx, export, options, installed)
 	if err != nil {
 		return err
 	}
 	report := &migration.Report{Application: i.name, Result: result, Grants: []string{}, Problems: i.problems(app)}
 	if result.Parsed != nil {
-		report.Grants = append(report.Grants, node.RequiredGrants(result.Parsed, facts.Adapters)...)
+		report.Grants = append(report.Grants, node.RequiredGrants(result.Parsed, installed.facts)...)
 	}
 	return i.write(c, report)
 }

@@ -61,9 +61,9 @@ func showSteps[T any](c *cli, cmd *cobra.Command, dirs []string, choose func([]i
 		return choose(c.stepsOf(adapters))
 	}
 	if dirs = c.offlineAdapterDirs(dirs); len(dirs) == 0 {
-		return callNode(c, cmd, readTimeout, func(ctx context.Context, n *api.Client) (T, error) { return from(n.Adapters(ctx)) }, render)
+		return callNode(c, cmd, changeTimeout, func(ctx context.Context, n *api.Client) (T, error) { return from(n.Adapters(ctx)) }, render)
 	}
-	chosen, err := from(c.localAdapters(cmd, dirs))
+	chosen, err := from(c.localAdapters(cmd, dirs, builtin.MayHaveSteps))
 	if err != nil {
 		return err
 	}

@@ -15,9 +15,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/fairlead-io/fairlead/internal/authoring/steptrial"
+	"github.com/fairlead-io/fairlead/internal/control/adapterinfo"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
-	"github.com/fairlead-io/fairlead/runtime/handler"
 	"github.com/fairlead-io/fairlead/runtime/secrets"
 )
 
@@ -163,32 +163,26 @@ func (t *stepTrial) configure(c *cli, cmd *cobra.Command) (cfg steptrial.Config,
 	if cfg.Resolver.Secret, err = c.secretsFromFiles(t.secrets); err != nil {
 		return cfg, err
 	}
-	if cfg.Binaries, err = c.scan(cmd, c.adapterDirs(dirs)); err != nil {
-		return cfg, err
-	}
-	for _, b := range cfg.Binaries {
-		if b.Err != nil {
-			c.warnf("warning: %v", b.Err)
-		}
-	}
-	cfg.Deployment, err = t.deployment(c, cfg.Binaries)
+	installed := c.findAdapters(cmd, c.adapterDirs(dirs))
+	defer installed.close()
+	cfg.Deployment, err = t.deployment(c, installed)
+	cfg.Binaries = installed.Binaries()
 	return cfg, err
 }
 
 // deployment loads the deployment and validates the steps that are installed. The adapters of its
 // endpoints are not needed.
-func (t *stepTrial) deployment(c *cli, binaries []handler.Binary) (*config.Deployment, error) {
+func (t *stepTrial) deployment(c *cli, installed *installedAdapters) (*config.Deployment, error) {
 	source, err := c.readDeployment(t.files, t.over)
 	if err != nil {
 		return nil, err
 	}
-	facts := config.Facts{Adapters: map[string]config.AdapterFacts{}, Partial: true, Files: source.files()}
-	for _, b := range binaries {
-		if len(b.Steps.List()) > 0 {
-			checks := handler.NewChecks(b)
-			defer checks.Close()
-			facts.Adapters[b.Name] = adapterFactsOf(b, checks)
-		}
+	facts := config.Facts{Partial: true, Files: source.files()}
+	facts.Load = func(wanted adapterinfo.Selector) (map[string]config.AdapterFacts, error) {
+		loaded, err := installed.Load(wanted)
+		withSteps := maps.Clone(loaded)
+		maps.DeleteFunc(withSteps, func(_ string, a config.AdapterFacts) bool { return len(a.Steps) == 0 })
+		return withSteps, err
 	}
 	d, err := config.ParseDeployment(source.name, source.source, facts)
 	if err != nil {

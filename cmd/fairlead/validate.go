@@ -2,10 +2,10 @@ package main
 
 import (
 	"errors"
-	"fmt"
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -17,7 +17,6 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/doctor"
-	"github.com/fairlead-io/fairlead/runtime/handler"
 )
 
 // File kinds, as printed in the output.
@@ -34,6 +33,8 @@ type fileResult struct {
 	Findings config.Findings `json:"findings"`
 	// Live has the results of the --live checks.
 	Live []endpointResult `json:"live,omitempty"`
+	// runsWithDev means that the file's only errors are relative paths without a base_directory.
+	runsWithDev bool
 }
 
 func newValidateCommand(c *cli) *cobra.Command {
@@ -111,17 +112,15 @@ role or the node's socket, and is recorded as an event.`,
 	return cmd
 }
 
-// validator validates files against the adapters in dirs, which it scans at most once.
+// validator validates files against the adapters in dirs.
 type validator struct {
 	c     *cli
 	cmd   *cobra.Command
 	dirs  []string
-	facts *config.Facts
 	live  liveOptions
 	parts *deploymentSource // if not nil, validated instead of the files
-	// binaries maps adapter names to binaries, once dirs has been scanned.
-	binaries map[string]handler.Binary
-	checks   []*handler.Checks
+	// installed is nil until the first deployment is validated.
+	installed *installedAdapters
 	// inputs caches the files by path, because standard input can be read only once.
 	inputs map[string]input
 	// resolver resolves the references in endpoints for --live.
@@ -183,8 +182,8 @@ func (v *validator) findNodeFile(paths []string) (*config.Node, error) {
 
 // close stops the adapter processes.
 func (v *validator) close() {
-	for _, checks := range v.checks {
-		checks.Close()
+	if v.installed != nil {
+		v.installed.close()
 	}
 }
 
@@ -200,10 +199,7 @@ func (v *validator) validate(path string) (fileResult, error) {
 			found.Findings = n.Warnings
 		}
 	} else {
-		facts, factsErr := v.adapterFacts()
-		if factsErr != nil {
-			return fileResult{}, factsErr
-		}
+		facts := v.adapterFacts()
 		facts.Remedies = map[string]string{}
 		for adapter := range config.PinsIn(name, data) {
 			facts.Remedies["adapter "+adapter] = "name its directory with --adapters, or check against the cluster's binaries with `fairlead deploy --dry-run`"
@@ -212,12 +208,16 @@ func (v *validator) validate(path string) (fileResult, error) {
 			facts.Files = v.parts.files()
 		}
 		var d *config.Deployment
-		if d, err = config.ParseDeployment(name, data, facts); err == nil {
+		v.c.startProgress(v.cmd.Context(), progressLabel(v.cmd), nil)
+		d, err = config.ParseDeployment(name, data, facts)
+		v.c.stopProgress()
+		if err == nil {
 			found.Findings = d.Warnings
 			if v.live.on {
 				found.Live = v.examine(d)
 			}
 		}
+		found.runsWithDev = lacksOnlyBaseDirectory(name, data, facts, err)
 	}
 	if err != nil && !errors.As(err, &found.Findings) {
 		return fileResult{}, err
@@ -246,41 +246,39 @@ func (v *validator) read(path string) (name string, data []byte, err error) {
 	return in.name, in.data, nil
 }
 
-// adapterFacts returns the descriptions of the adapters. They are empty if there is no adapter
-// directory.
-func (v *validator) adapterFacts() (config.Facts, error) {
-	if v.facts != nil {
-		return *v.facts, nil
+// adapterFacts returns facts that load the adapters. They are empty if there is no adapter directory.
+func (v *validator) adapterFacts() config.Facts {
+	if v.installed == nil {
+		v.installed = v.c.findAdapters(v.cmd, v.dirs)
 	}
-	return v.addAdapters(func(handler.Binary) bool { return true })
+	if len(v.dirs) == 0 {
+		return config.Facts{}
+	}
+	return config.Facts{Load: v.installed.Load}
 }
 
-// addAdapters starts the wanted adapters to get their descriptions, and returns all descriptions so far.
-func (v *validator) addAdapters(wanted func(handler.Binary) bool) (config.Facts, error) {
-	if len(v.dirs) == 0 {
-		return config.Facts{}, nil
+// lacksOnlyBaseDirectory reports whether a deployment that failed with err is valid once it has a
+// base_directory, which dev supplies.
+func lacksOnlyBaseDirectory(name string, data []byte, facts config.Facts, err error) bool {
+	findings, failed := errors.AsType[config.Findings](err)
+	if !failed || slices.Contains(firstKeys(name, data), "base_directory") {
+		return false
 	}
-	ctx, cancel := v.c.withTimeout(v.cmd, changeTimeout)
-	defer cancel()
-	found := handler.ScanFunc(ctx, v.dirs, v.c.warningLog(), wanted)
-	if err := ctx.Err(); err != nil {
-		return config.Facts{}, fmt.Errorf("scan the adapters in %s: %w", strings.Join(v.dirs, ", "), err)
-	}
-	if v.facts == nil {
-		v.facts = &config.Facts{Adapters: map[string]config.AdapterFacts{}}
-		v.binaries = map[string]handler.Binary{}
-	}
-	for _, b := range found {
-		if b.Err != nil {
-			v.c.warnf("warning: %v", b.Err)
-			continue
+	for _, f := range findings {
+		if f.Severity == config.Error && !strings.Contains(f.Path, ".endpoint.") {
+			return false // saves validating the file twice
 		}
-		checks := handler.NewChecks(b)
-		v.checks = append(v.checks, checks)
-		v.facts.Adapters[b.Name] = adapterFactsOf(b, checks)
-		v.binaries[b.Name] = b
 	}
-	return *v.facts, nil
+	dir, err := filepath.Abs(filepath.Dir(name))
+	if err != nil {
+		return false
+	}
+	merged, err := config.Merge([]config.Part{{Name: name, Data: data}}, []string{"base_directory=" + strconv.Quote(dir)})
+	if err != nil {
+		return false
+	}
+	_, err = config.ParseDeployment(merged.Name, merged.Data, facts)
+	return err == nil
 }
 
 var (
@@ -352,6 +350,9 @@ func renderFileResults(p *page, verdicts []fileResult) {
 		}
 		if v.OK {
 			p.linef(good, "%s: ok (%s)", v.File, v.Kind)
+		}
+		if v.runsWithDev {
+			p.linef(warn, "%s: runs as it is with `fairlead dev`; for a cluster, add base_directory with the directory on the nodes that holds its relative paths", v.File)
 		}
 		renderLive(p, v.Live)
 	}

@@ -151,8 +151,8 @@ func sharedLogins() (env []string, remove func()) {
 
 func (v *validator) examineOne(e *endpointResult, env []string, properties map[string]any, ordered bool) {
 	e.Steps, e.Warnings, e.Items, e.Rejected = []liveStep{}, []string{}, []liveItem{}, []liveRejected{}
-	binary, ok := v.binaries[e.Adapter]
-	if !ok {
+	binary, err := handler.Lookup(v.installed.Binaries(), v.dirs, e.Adapter)
+	if err != nil {
 		e.Problem = fmt.Sprintf("adapter %s is not installed; specify its directory with --adapters", e.Adapter)
 		return
 	}

@@ -3,8 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"maps"
-	"slices"
 
 	"github.com/fairlead-io/fairlead/internal/authoring/steptrial"
 	"github.com/fairlead-io/fairlead/runtime/config"
@@ -12,7 +10,7 @@ import (
 
 // openSteps opens an endpoint's processing steps, which loads their keys and finds their programs.
 func (v *validator) openSteps(e *endpointResult, d *config.Deployment) {
-	cfg := steptrial.Config{Deployment: d, Binaries: slices.Collect(maps.Values(v.binaries)), Resolver: v.resolver}
+	cfg := steptrial.Config{Deployment: d, Binaries: v.installed.Binaries(), Resolver: v.resolver}
 	cfg.Resolver.CommandDir = v.commandDir
 	steps := d.SendPorts[e.Name].Steps
 	if e.Side == locationSide {

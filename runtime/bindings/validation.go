@@ -23,6 +23,8 @@ type rejected struct{ endpoint, step string }
 // Checks are the optional parts of validation.
 type Checks struct {
 	Adapters map[string]config.AdapterFacts
+	// Load is as in config.Facts.
+	Load func(wanted func(name, path string) bool) (map[string]config.AdapterFacts, error)
 	// Step checks a step that has passed validation. files has all files of the deployment.
 	Step func(s config.Step, files map[string][]byte) error
 }
@@ -32,7 +34,7 @@ type Checks struct {
 // invalid endpoint is omitted. If the result is still invalid, all flows are blocked.
 func (x *Export) ValidatedDeployment(o Options, checks Checks) (*Result, error) {
 	const maxRounds = 20
-	known, facts := rejections{}, config.Facts{Adapters: checks.Adapters, Partial: o.Name == ""}
+	known, facts := rejections{}, config.Facts{Adapters: checks.Adapters, Load: checks.Load, Partial: o.Name == ""}
 	for round := 1; ; round++ {
 		fresh, err := read(x.files, x.overrides)
 		if err != nil {

@@ -28,34 +28,53 @@ func (c *deploymentCheck) takesFiles(adapter string) bool {
 
 // undeclaredPlaceholders rejects placeholders for context properties that no adapter or step declares.
 func (e *endpointCheck) undeclaredPlaceholders(root map[string]any, values map[string]any, p keyPath) {
-	var known []string
-	silent := map[string]bool{} // adapters that declare no context properties
+	var known *declaredContext
 	eachText(root, root, values, p, func(s map[string]any, text string, at keyPath) {
 		if !takesPlaceholders(s) {
 			return
 		}
 		t, err := sdk.ParseTemplate(text)
-		if err != nil || len(t.Foreign()) == 0 {
+		if err != nil || e.facts.Partial {
 			return
 		}
-		if known == nil {
-			for adapter := range e.facts.Adapters {
-				context := e.declaredBy(adapter).Context
-				known, silent[adapter] = append(known, context...), len(context) == 0
-			}
-			known = append(known, e.stepContext()...)
-			known = append(known, counterProperties(e.names("counters"))...)
-			slices.Sort(known)
-			known = slices.Compact(known)
-		}
 		for _, name := range t.Foreign() {
-			adapter, _, _ := strings.Cut(name, ".")
-			if silent[adapter] || e.facts.Partial || declares(known, name) {
+			if known == nil {
+				known = e.declaredContext()
+			}
+			if !known.allows(name) && e.facts.Load != nil {
+				_ = e.loadAllAdapters() // if that fails, the loaded adapters decide
+				known = e.declaredContext()
+			}
+			if known.allows(name) {
 				continue
 			}
-			remedy := e.suggestion(name, known, "context properties", "install the adapter that sets it")
+			remedy := e.suggestion(name, known.names, "context properties", "install the adapter that sets it")
 			e.errorf(at, counterRemedy(name, "counters, and define it in the top-level counters section", remedy), "no installed adapter sets {{%s}}", name)
 			e.suspect(at)
 		}
 	})
+}
+
+// declaredContext has the context properties of all loaded adapters and steps, and of the counters.
+type declaredContext struct {
+	names  []string
+	silent map[string]bool // adapters that declare no context properties
+}
+
+func (c *deploymentCheck) declaredContext() *declaredContext {
+	known := &declaredContext{silent: map[string]bool{}}
+	for adapter := range c.facts.Adapters {
+		context := c.declaredBy(adapter).Context
+		known.names = append(known.names, context...)
+		known.silent[adapter] = len(context) == 0
+	}
+	known.names = slices.Concat(known.names, c.stepContext(), counterProperties(c.names("counters")))
+	slices.Sort(known.names)
+	known.names = slices.Compact(known.names)
+	return known
+}
+
+func (d *declaredContext) allows(property string) bool {
+	adapter, _, _ := strings.Cut(property, ".")
+	return d.silent[adapter] || declares(d.names, property)
 }

@@ -17,6 +17,10 @@ type Facts struct {
 	// Adapters by name. If it is nil, adapter names and properties are not checked, and a
 	// warning is added.
 	Adapters map[string]AdapterFacts
+	// Load, if not nil, replaces Adapters. It loads the installed adapters that wanted selects by name
+	// and path, and returns all that are loaded so far. Validation asks for an adapter that the file
+	// does not use only if it may provide a step, or to explain an unknown adapter or placeholder.
+	Load func(wanted func(name, path string) bool) (map[string]AdapterFacts, error)
 	// Remedies explain how to get something that Adapters lacks, by "adapter NAME" or "step NAME".
 	Remedies map[string]string
 	// Partial means that Adapters may be incomplete, so an unknown adapter or step is not an error.
@@ -94,6 +98,9 @@ func ParseDeployment(name string, data []byte, facts Facts) (*Deployment, error)
 	d := c.document
 	if d.root == nil {
 		return nil, d.findings.listed()
+	}
+	if err := c.loadUsedAdapters(); err != nil {
+		return nil, err
 	}
 	if err := c.shape(); err != nil {
 		return nil, err
@@ -187,13 +194,16 @@ func Reconsider(name string, data []byte, facts Facts) (Findings, error) {
 	if c.root == nil {
 		return nil, c.findings.listed()
 	}
+	if err := c.loadUsedAdapters(); err != nil {
+		return nil, err
+	}
 	c.findings, c.errors = nil, 0
 	e := newEndpointCheck(c)
 	for _, section := range []string{"receive_locations", "send_ports"} {
 		for _, endpoint := range c.names(section) {
 			values, ok := c.lookup(keyPath{section, endpoint, "endpoint"}).(map[string]any)
 			adapter := c.text(section, endpoint, "adapter")
-			if _, known := facts.Adapters[adapter]; !ok || !known {
+			if _, known := c.facts.Adapters[adapter]; !ok || !known {
 				continue
 			}
 			if s := e.schemaOf(section, endpoint, adapter); s != nil {

@@ -33,6 +33,9 @@ func ParseDraftEndpoint(file string, data []byte, facts Facts, name string, rece
 	if c.root == nil {
 		return nil, c.findings.listed()
 	}
+	if err := c.loadUsedAdapters(); err != nil {
+		return nil, err
+	}
 	section := "send_ports"
 	if receive {
 		section = "receive_locations"

@@ -20,12 +20,20 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/handler"
 )
 
-// Convert converts an export and validates the result with the given adapters, if there are any.
+// Adapters are the installed adapters.
+type Adapters interface {
+	// Load is as in config.Facts.
+	Load(wanted func(name, path string) bool) (map[string]config.AdapterFacts, error)
+	// Binaries returns those that are loaded so far.
+	Binaries() []handler.Binary
+}
+
+// Convert converts an export and validates the result with the adapters, unless they are nil.
 //
 // Ordinary validation accepts a map or schema when its engine is missing or slow. That is not enough
 // to call a flow ready, so Convert opens those steps instead. It passes them no message, so no script runs.
-func Convert(ctx context.Context, export *bindings.Export, o bindings.Options, adapters map[string]config.AdapterFacts, binaries []handler.Binary) (_ *bindings.Result, err error) {
-	if len(adapters) == 0 {
+func Convert(ctx context.Context, export *bindings.Export, o bindings.Options, adapters Adapters) (_ *bindings.Result, err error) {
+	if adapters == nil {
 		return export.ValidatedDeployment(o, bindings.Checks{})
 	}
 	commandDir, err := os.MkdirTemp("", "fairlead-import-")
@@ -36,11 +44,13 @@ func Convert(ctx context.Context, export *bindings.Export, o bindings.Options, a
 	if err := os.Mkdir(filepath.Join(commandDir, stylesheet.Permission), 0o700); err != nil {
 		return nil, err
 	}
-	prober := steptrial.NewProber(steptrial.Config{Binaries: binaries, Resolver: config.Resolver{CommandDir: commandDir}})
-	defer prober.Close()
-	c := compiler{prober, commandDir, map[string]error{}}
+	c := &compiler{adapters: adapters, commandDir: commandDir, results: map[string]error{}}
+	defer c.close()
 	result, err := export.ValidatedDeployment(o, bindings.Checks{
-		Adapters: withoutCompilation(withOwnTimeouts(ctx, adapters)),
+		Load: func(wanted func(name, path string) bool) (map[string]config.AdapterFacts, error) {
+			loaded, err := adapters.Load(wanted)
+			return withoutCompilation(withOwnTimeouts(ctx, loaded)), err
+		},
 		Step:     func(s config.Step, files map[string][]byte) error { return c.compile(ctx, s, files) },
 	})
 	return result, cmp.Or(ctx.Err(), err)
@@ -94,12 +104,19 @@ func withOwnTimeouts(ctx context.Context, adapters map[string]config.AdapterFact
 }
 
 type compiler struct {
-	prober     *steptrial.Prober
+	adapters   Adapters
+	prober     *steptrial.Prober // nil until validation has loaded the steps
 	commandDir string
 	results    map[string]error
 }
 
-func (c compiler) compile(ctx context.Context, s config.Step, files map[string][]byte) error {
+func (c *compiler) close() {
+	if c.prober != nil {
+		c.prober.Close()
+	}
+}
+
+func (c *compiler) compile(ctx context.Context, s config.Step, files map[string][]byte) error {
 	for _, need := range xmlengine.ForStep(s.Step, s.With, files) {
 		if missing := need.Check(c.commandDir); missing != nil {
 			return fmt.Errorf("%w, then import again", missing)
@@ -107,6 +124,9 @@ func (c compiler) compile(ctx context.Context, s config.Step, files map[string][
 	}
 	if !isProbed(s.Step, s.With) {
 		return nil
+	}
+	if c.prober == nil {
+		c.prober = steptrial.NewProber(steptrial.Config{Binaries: c.adapters.Binaries(), Resolver: config.Resolver{CommandDir: c.commandDir}})
 	}
 	key := fmt.Sprint(s.With, s.Files)
 	if _, done := c.results[key]; !done {

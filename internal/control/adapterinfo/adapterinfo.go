@@ -1,5 +1,5 @@
-// Package adapterinfo describes a plugin binary in the API's terms, for nodes and for commands that
-// read a directory of adapters themselves.
+// Package adapterinfo selects the plugin binaries to load, and describes them in the API's terms. It is
+// for nodes and for commands that read a directory of adapters themselves.
 package adapterinfo
 
 import (
