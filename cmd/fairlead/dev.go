@@ -91,6 +91,7 @@ func (c *cli) runDev(ctx context.Context, app *localApp, console, debugged strin
 	if err != nil {
 		return fmt.Errorf("set up the node: %w", err)
 	}
+	session.LoadedAdapters = n.LoadedAdapters
 	logFile, _ := filepath.Rel(app.absDir, w.Log.Name()) // both are absolute
 	c.warnf("Console:  http://%s", w.Node.Listen.HTTP)
 	c.warnf("CLI:      export %s=%q", addressEnv, "unix:"+w.Node.Listen.Socket)

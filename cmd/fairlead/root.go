@@ -162,7 +162,7 @@ func addCommands(root *cobra.Command, c *cli) {
 		}
 	}
 	group("develop", "Develop:", newInitCommand(c), newDevCommand(c), newTestCommand(c))
-	group("setup", "Set up:", newDemoCommand(c), newClusterCommand(c), newRunCommand(c, newNode), newAdapterCommand(c))
+	group("setup", "Set up:", newDemoCommand(c), newClusterCommand(c), newRunCommand(c, newDaemon), newAdapterCommand(c))
 	group("deploy", "Deploy:", newValidateCommand(c), newDeployCommand(c), newApplicationCommand(c), newStepCommand(c), newImportCommand(c))
 	group("monitor", "Monitor:", newStatusCommand(c), newAlertCommand(c), newEventsCommand(c), newDoctorCommand(c), newNotifyCommand(c))
 	group("operate", "Operate:", newNodeCommand(c), newHostCommand(c), newLocationCommand(c), newPortCommand(c), newMessageCommand(c), newCounterCommand(c), newQueueCommand(c))

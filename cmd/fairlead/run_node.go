@@ -8,8 +8,12 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/node"
 )
 
-// newNode creates the real node; tests substitute a fake.
-func newNode(file *config.Node, log *slog.Logger, a attachments) (daemon, error) {
+// newDaemon creates the real node; tests substitute a fake.
+func newDaemon(file *config.Node, log *slog.Logger, a attachments) (daemon, error) {
+	return newNode(file, log, a)
+}
+
+func newNode(file *config.Node, log *slog.Logger, a attachments) (*node.Node, error) {
 	if err := floatingip.WithholdCapabilities(); err != nil {
 		log.Warn("adapters inherit CAP_NET_ADMIN and CAP_NET_RAW; use a build without cgo, and do not run as root", "error", err)
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/authoring/scaffold"
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
+	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
 )
 
 func skipIfShort(t *testing.T) {
@@ -55,6 +56,36 @@ func TestUnusedAdaptersStartOnlyToExplainErrors(t *testing.T) {
 	p.run("test --adapters "+dir, 2, "fairlead-adapter-unused")
 }
 
+func TestCommandsDoNotLaunchUnusedAdapters(t *testing.T) {
+	p := newProject(t)
+	p.run("init --recipe folder-to-folder", 0, "app.yaml")
+	bundled, dir := testcluster.Current(t).Adapters, t.TempDir()
+	hangs := fmt.Sprintf("#!/bin/sh\necho launched > %q\nexec sleep 600\n", filepath.Join(p.dir, "unused.log"))
+	p.must(os.WriteFile(filepath.Join(dir, "fairlead-adapter-unused"), []byte(hangs), 0o700))
+	flag := " --adapters " + dir + "," + bundled
+	run := func(args string, status int, want string) {
+		t.Helper()
+		p.run(args+flag, status, want)
+		if p.read("unused.log") != "" {
+			t.Fatalf("%s launched the unused adapter", args)
+		}
+	}
+	run("validate", 0, "ok (deployment)")
+	run("validate --set receive_locations.inbox.to=[typo]", 2, "there is no send port")
+	run("test", 0, "0 failed")
+	run("adapter describe file", 0, "directory")
+	if testing.Short() {
+		return
+	}
+	stop := p.dev(flag)
+	p.write("in/order.csv", "pencils")
+	p.await("dev.log", "delivered  inbox/order.csv")
+	stop()
+	if log := p.read("dev.log"); p.read("unused.log") != "" || strings.Contains(log, "reloaded") {
+		t.Errorf("dev launched the unused adapter, or reported a first load as a rebuild:\n%s", log)
+	}
+}
+
 func TestMisuseIsRefused(t *testing.T) {
 	p := newProject(t)
 	p.run("dev", 2, "fairlead init")
@@ -77,6 +108,10 @@ func TestTheReadmesFirstFlow(t *testing.T) {
 	}
 	p.write("app.yaml", flow)
 	p.run("validate app.yaml", 2, "set base_directory")
+	p.run("validate", 2, "runs as it is with `fairlead dev`; for a cluster, add base_directory")
+	if out := p.run("validate --set send_ports.outbox.endpoint.typo=1", 2, "typo"); strings.Contains(out, "fairlead dev") {
+		t.Errorf("a file with another error is said to run:\n%s", out)
+	}
 	stop := p.dev("")
 	p.await("dev.log", "watching   inbox: drop files into in/")
 	socket := regexp.MustCompile(`unix:[^"]+`).FindString(p.read("dev.log"))
@@ -134,7 +169,6 @@ func TestANodeDeliversWhatTheTestExpects(t *testing.T) {
 	p := newProject(t)
 	const flags = " --application shop --values values/test.yaml --set variables.day=7 --secret key=tools/key --command-dir tools"
 	p.write("app.yaml", orders)
-	p = p.withOwnAdapters()
 	p.write("values/test.yaml", "variables: {prefix: acme}")
 	p.write("maps/edit.sed", "s/pen/ink/\n")
 	p.write("tools/key", "a long secret")

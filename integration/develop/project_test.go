@@ -7,7 +7,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"syscall"
 	"testing"
@@ -27,16 +26,6 @@ type project struct {
 func newProject(t *testing.T) project {
 	t.Parallel()
 	return project{t, t.TempDir(), testcluster.Current(t).Binary}
-}
-
-// withOwnAdapters uninstalls the adapters that app.yaml does not use, because dev starts them all.
-func (p project) withOwnAdapters() project {
-	names := []string{"steps", "fairlead-batch"} // used without being named
-	for _, match := range regexp.MustCompile(`adapter: ([\w-]+)`).FindAllStringSubmatch(p.read("app.yaml"), -1) {
-		names = append(names, match[1])
-	}
-	p.binary = testcluster.Current(p).BinaryWith(p, names...)
-	return p
 }
 
 func (p project) must(err error) {

@@ -64,7 +64,7 @@ func TestNodesRunTheLoadedProgramsAfterTheirFilesChange(t *testing.T) {
 
 	// Without the copies, the status has to say that a takeover would fail.
 	for _, n := range s.Nodes {
-		if err := os.RemoveAll(filepath.Join(n.Dir, "data", "adapter-copies")); err != nil {
+		if err := os.RemoveAll(filepath.Join(n.Dir, "data", "adapter-store")); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -3623,6 +3623,9 @@ components:
         needs_pin:
           type: boolean
           description: '`needs_pin` is true if the binary runs only for deployments that pin it.'
+        pending:
+          type: boolean
+          description: '`pending` is true if the node has not loaded the adapter yet, so that its version is empty.'
       type: object
       required: [name, version]
       description: AdapterStatus describes an adapter on a node.

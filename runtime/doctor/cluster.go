@@ -95,7 +95,9 @@ func adapters(s *api.Status) (findings []Finding) {
 			if having[a.Name] == nil {
 				having[a.Name] = map[string][]string{}
 			}
-			having[a.Name][a.Version] = append(having[a.Name][a.Version], n.Name)
+			if !a.Pending {
+				having[a.Name][a.Version] = append(having[a.Name][a.Version], n.Name)
+			}
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(having)) {

@@ -14,6 +14,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/handler"
+	"github.com/fairlead-io/fairlead/runtime/internal/bincopy"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/node/adapters"
@@ -283,11 +284,14 @@ func TestPushThroughAWitnessIsTestedOnAMember(t *testing.T) {
 
 	// At its next start, the member uses the binary only if it still allows pushes.
 	section := nodes[0].cfg.File.Node
-	for _, section.AdapterPush = range []bool{false, true} {
+	for _, section.AdapterPush = range []bool{true, false} {
 		binaries := adapters.Of()
 		until(t, fmt.Sprintf("the store follows adapter_push: %t", section.AdapterPush), func() bool {
-			_, err := distribution.OpenStore(t.Context(), section, nil, binaries, nodes[0].log)
-			return err == nil && (len(binaries.Stored()) > 0) == section.AdapterPush
+			n := nodes[0]
+			store := bincopy.New(filepath.Join(section.DataDir, "adapter-store"), n.log)
+			cfg := distribution.Config{Node: section, Store: store, Adapters: binaries, Ledger: n.ledger, Deployed: n.deployed, Log: n.log}
+			distribution.New(cfg).LoadStored(t.Context())
+			return (len(binaries.Stored()) > 0) == section.AdapterPush
 		})
 	}
 }

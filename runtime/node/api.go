@@ -2,8 +2,10 @@ package node
 
 import (
 	"context"
+	"slices"
 
 	"github.com/fairlead-io/fairlead/internal/contract/growing"
+	"github.com/fairlead-io/fairlead/internal/control/adapterinfo"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 	"github.com/fairlead-io/fairlead/runtime/ownership"
@@ -110,6 +112,21 @@ func (n *Node) Adapters(ctx context.Context) ([]api.Adapter, error) {
 		return nil, err
 	}
 	return n.backend.Adapters(ctx)
+}
+
+// LoadedAdapters is like Adapters, but loads nothing. An adapter that is not loaded yet has only a name.
+func (n *Node) LoadedAdapters(ctx context.Context) ([]api.Adapter, error) {
+	if err := n.checkStarted(); err != nil {
+		return nil, err
+	}
+	pending := n.adapters.Pending(adapterinfo.All) // first, so that none is missed while it loads
+	all, err := n.adapters.Adapters(ctx)
+	for _, name := range pending {
+		if !slices.ContainsFunc(all, func(a api.Adapter) bool { return a.Name == name }) {
+			all = append(all, api.Adapter{Name: name})
+		}
+	}
+	return all, err
 }
 
 // Adapter describes an adapter installed on this node.

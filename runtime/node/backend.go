@@ -225,6 +225,8 @@ func (b *backend) Ready(context.Context) error {
 	switch {
 	case !b.HasQuorum():
 		return api.Unavailable("%v", b.NoLeader())
+	case b.node.startupWait() != "": // anyone may read this, so it names none
+		return api.Unavailable("this node is loading its adapters; see `fairlead status`")
 	case !t.Lease().Valid() && t.Unfit() != nil:
 		return api.Unavailable("%v", t.Unfit())
 	case !t.Lease().Valid():

@@ -13,6 +13,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/internal/contract/logins"
 	"github.com/fairlead-io/fairlead/internal/contract/mask"
+	"github.com/fairlead-io/fairlead/internal/control/adapterinfo"
 	"github.com/fairlead-io/fairlead/internal/lib/floatingip"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/datadir"
@@ -125,31 +126,36 @@ type Node struct {
 	hurry       chan struct{} // see ownership.LeaseHolderConfig
 
 	// Running hosts.
-	adapters     *adapters.Binaries
-	adapterStore *distribution.Store
-	distributor  *distribution.Distributor
-	copies       *bincopy.Store // nil with node.take_rebuilt
-	queues       *queues.Queues
-	logins       logins.Store
-	launcher     *processes.Launcher
-	selfCheck    *selfcheck.Checker
-	groups       *groups.Groups
-	addresses    *addresses.Manager
-	journal      *floatingip.Journal
-	ports        *exchange.Ports
-	sender       *delivery.Sender
-	spool        *exchange.Spool
-	remoteSpool  *exchange.Spool
-	kept         *kept.Store
-	keptServers  *kept.Servers
-	history      *tracking.Store
-	replicas     *replicas.Set
-	traffic      *traffic.Store
-	tracer       *tracing.Tracer // nil unless the node file configures tracing
-	arrivals     *arrivals.Arrivals
-	monitor      *datadir.Monitor
+	adapters    *adapters.Binaries
+	programs    *bincopy.Store
+	distributor *distribution.Distributor
+	copies      *bincopy.Store // programs, or nil with node.take_rebuilt
+	queues      *queues.Queues
+	logins      logins.Store
+	launcher    *processes.Launcher
+	selfCheck   *selfcheck.Checker
+	groups      *groups.Groups
+	addresses   *addresses.Manager
+	journal     *floatingip.Journal
+	ports       *exchange.Ports
+	sender      *delivery.Sender
+	spool       *exchange.Spool
+	remoteSpool *exchange.Spool
+	kept        *kept.Store
+	keptServers *kept.Servers
+	history     *tracking.Store
+	replicas    *replicas.Set
+	traffic     *traffic.Store
+	tracer      *tracing.Tracer // nil unless the node file configures tracing
+	arrivals    *arrivals.Arrivals
+	monitor     *datadir.Monitor
 
 	dependencies *dependencies.Monitor
+
+	// Startup. prepared is closed when the node is ready to register. Until then, awaitedAdapters
+	// selects the adapters that it is loading, if any.
+	prepared        chan struct{}
+	awaitedAdapters atomic.Pointer[adapterinfo.Selector]
 
 	// API and alerts.
 	backend    backend
@@ -185,7 +191,7 @@ func New(cfg Config) (*Node, error) {
 	n := &Node{
 		cfg: cfg, name: cfg.File.Node.Name, log: log,
 		thresholds: alertlog.DefaultThresholds, ports: exchange.NewPorts(), hurry: make(chan struct{}, 1),
-		ctx: ctx, cancel: cancel, done: make(chan struct{}),
+		ctx: ctx, cancel: cancel, done: make(chan struct{}), prepared: make(chan struct{}),
 	}
 	if cfg.AwaitDeploy {
 		n.hold = make(chan struct{})
@@ -224,8 +230,8 @@ func (n *Node) onStop(f func(context.Context) error) { n.closers = append(n.clos
 func (n *Node) run() {
 	for _, task := range []func(context.Context){
 		n.coordinator.Run, n.cluster.Run, n.settings.Run, n.credentials.Run, n.vault.Run, n.groups.Run, n.launcher.KeepStandby, n.sweepKept, n.replicateHistory,
-		n.addresses.Run, n.traffic.Run, n.arrivals.Run, n.alertLog.Run, n.backend.View.Follow, n.backend.Deployer.Review, n.backend.Runner.RunDrills,
-		n.distributor.Run, n.serveEnrollments, n.watchAddress,
+		n.addresses.Run, n.traffic.Run, n.arrivals.Run, n.alertLog.Run, n.backend.View.Follow, n.backend.Runner.RunDrills,
+		n.distributor.Run, n.serveEnrollments, n.watchAddress, n.oncePrepared(n.backend.Deployer.Review), n.oncePrepared(n.loadDeployedAdapters),
 	} {
 		n.tasks.Go(func() { task(n.ctx) })
 	}
@@ -240,10 +246,16 @@ func (n *Node) run() {
 	}
 	if n.cfg.File.Node.TakeRebuilt {
 		n.tasks.Go(func() { n.adapters.FollowRebuilt(n.ctx, n.deployed.Pinned) })
+	} else { // a node for development has nothing to copy, so it loads adapters only on demand
+		n.tasks.Go(func() { n.oncePrepared(n.loadRemainingAdapters)(n.ctx) })
 	}
 	tenure, leave := context.WithCancel(context.Background())
 	n.leave = leave
-	n.tenure.Go(func() { n.leaseHolder.Run(tenure, leaveLimit) })
+	n.tenure.Go(func() {
+		if n.prepareToRegister(tenure) {
+			n.leaseHolder.Run(tenure, leaveLimit)
+		}
+	})
 }
 
 // leaveLimit is how long a stopping node may take to drain its groups. Stop's context may expire

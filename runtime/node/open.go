@@ -19,14 +19,12 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 	"github.com/fairlead-io/fairlead/runtime/handler"
 	"github.com/fairlead-io/fairlead/runtime/host"
-	"github.com/fairlead-io/fairlead/runtime/internal/bincopy"
 	"github.com/fairlead-io/fairlead/runtime/internal/enroll"
 	"github.com/fairlead-io/fairlead/runtime/internal/selfcheck"
 	"github.com/fairlead-io/fairlead/runtime/kept"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/membership"
-	"github.com/fairlead-io/fairlead/runtime/node/adapters"
 	"github.com/fairlead-io/fairlead/runtime/node/arrivals"
 	"github.com/fairlead-io/fairlead/runtime/node/cluster"
 	"github.com/fairlead-io/fairlead/runtime/node/credentials"
@@ -34,7 +32,6 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/node/groups"
 	"github.com/fairlead-io/fairlead/runtime/node/internal/addresses"
 	"github.com/fairlead-io/fairlead/runtime/node/internal/dependencies"
-	"github.com/fairlead-io/fairlead/runtime/node/internal/distribution"
 	"github.com/fairlead-io/fairlead/runtime/node/internal/sealed"
 	"github.com/fairlead-io/fairlead/runtime/node/peers"
 	"github.com/fairlead-io/fairlead/runtime/node/processes"
@@ -56,7 +53,7 @@ const spoolBudget = 4 << 30
 const keptBudget = 16 << 30
 
 // openStores opens the node's local stores and finds the adapters.
-func (n *Node) openStores(ctx context.Context) (err error) {
+func (n *Node) openStores(context.Context) (err error) {
 	dir := n.cfg.File.Node.DataDir
 	if err := os.MkdirAll(n.runDir(), 0o700); err != nil {
 		return fmt.Errorf("node.data_dir: %w", err)
@@ -88,15 +85,7 @@ func (n *Node) openStores(ctx context.Context) (err error) {
 	if err := n.openHistory(budget); err != nil {
 		return err
 	}
-	n.adapters = adapters.Open(ctx, n.cfg.File.Node.AdapterDirs, n.log)
-	// With take_rebuilt the node follows the installed files, so it needs no copies.
-	if !n.cfg.File.Node.TakeRebuilt {
-		n.copies = bincopy.New(filepath.Join(dir, "adapter-copies"), n.log)
-		n.onStop(func(context.Context) error { n.copies.Close(); return nil })
-		n.adapters.SaveCopies(n.copies)
-	}
-	n.adapterStore, err = distribution.OpenStore(ctx, n.cfg.File.Node, budget, n.adapters, n.log)
-	return err
+	return n.openAdapters(budget)
 }
 
 // runDir returns the directory for the sockets to the adapter processes.

@@ -26,6 +26,8 @@ func (n *Node) report() view.Report {
 	for _, c := range n.membership.Clones() {
 		s.Clones = append(s.Clones, api.Clone(c))
 	}
+	s.Adapters = n.adapters.Installed()
+	s.Unfit = n.startupWait()
 	if err := n.leaseHolder.Unfit(); err != nil {
 		s.Unfit = err.Error()
 	}

@@ -66,6 +66,8 @@ type Report struct {
 	Clones []api.Clone `json:",omitempty"`
 	// DeployFileError is the reason why the node's deploy file was not applied.
 	DeployFileError string `json:",omitempty"`
+	// Adapters names the installed adapters, including those that the node has not loaded yet.
+	Adapters []string `json:",omitempty"`
 	// PortNotes holds the adapters' notices, by port. The status shows one if the port has no error.
 	PortNotes map[string]string `json:"port_notes,omitempty"`
 	// Warnings holds the adapters' warnings, by warningKey.

@@ -160,6 +160,12 @@ func (v *View) nodeStatuses(state *pb.State, reports map[string]Report, voters [
 		for _, a := range session.GetAdapters() {
 			st.Adapters = append(st.Adapters, api.AdapterStatus{Name: a.GetName(), Version: a.GetVersion()})
 		}
+		for _, name := range reports[m.Name].Adapters {
+			if session != nil && ledger.AdapterOn(session, name, nil) == nil {
+				st.Adapters = append(st.Adapters, api.AdapterStatus{Name: name, Pending: true})
+			}
+		}
+		slices.SortStableFunc(st.Adapters, func(a, b api.AdapterStatus) int { return cmp.Compare(a.Name, b.Name) })
 		for _, a := range session.GetAdapterStore().GetBinaries() {
 			if ledger.AdapterOn(session, a.GetName(), nil).GetSha256() != a.GetSha256() {
 				st.Adapters = append(st.Adapters, api.AdapterStatus{Name: a.GetName(), Version: a.GetVersion(), NeedsPin: true})

@@ -27,13 +27,14 @@ type reloader struct {
 	inboxes []string
 	// failed means that the latest deployment was refused.
 	failed bool
-	// builds has the checksums of the node's adapters, and the errors of unusable ones. It is nil until they are first listed.
+	// builds has the checksums of the node's adapters, the errors of unusable ones, and the names of
+	// those that are not loaded yet. It is nil until they are first listed.
 	builds map[string]bool
 }
 
 // reportRebuilt prints the adapters that the node has loaded or refused since the previous call.
 func (r *reloader) reportRebuilt(ctx context.Context) {
-	adapters, err := r.Client.Adapters(ctx)
+	adapters, err := r.LoadedAdapters(ctx)
 	if err != nil {
 		return
 	}
@@ -46,8 +47,12 @@ func (r *reloader) reportRebuilt(ctx context.Context) {
 			}
 			continue
 		}
+		if a.SHA256 == "" {
+			builds[a.Name] = true
+			continue
+		}
 		builds[a.SHA256] = true
-		if r.builds == nil || r.builds[a.SHA256] {
+		if r.builds == nil || r.builds[a.SHA256] || r.builds[a.Name] {
 			continue
 		}
 		r.Print.printf(Reloaded, "adapter %s %s (%.12s)", a.Name, a.Version, a.SHA256)

@@ -63,6 +63,8 @@ func (p Printer) printf(kind, format string, args ...any) {
 // Session connects an application's files to a running node.
 type Session struct {
 	Client *api.Client
+	// LoadedAdapters is the node's method of that name. Asking Client would load all adapters.
+	LoadedAdapters func(context.Context) ([]api.Adapter, error)
 	// Dir is the application's directory.
 	Dir string
 	// Load reads the files, with overrides as in --set.

@@ -51,7 +51,7 @@ func Convert(ctx context.Context, export *bindings.Export, o bindings.Options, a
 			loaded, err := adapters.Load(wanted)
 			return withoutCompilation(withOwnTimeouts(ctx, loaded)), err
 		},
-		Step:     func(s config.Step, files map[string][]byte) error { return c.compile(ctx, s, files) },
+		Step: func(s config.Step, files map[string][]byte) error { return c.compile(ctx, s, files) },
 	})
 	return result, cmp.Or(ctx.Err(), err)
 }

@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// Adapters installs only the named adapters. At every start, a node hashes and runs each installed
-// adapter, which takes most of its startup time.
+// Adapters installs only the named adapters. A node loads the unused ones a few seconds after it
+// starts, which costs each node of a test about two seconds of CPU.
 func Adapters(t testing.TB, names ...string) Option {
 	t.Helper()
 	skipIfShort(t) // before Start would, so that a skipped test needs no programs

@@ -6,9 +6,9 @@ import (
 	"testing"
 )
 
-// BinaryWith returns a fairlead program that has only the named adapters next to it. Commands such as
-// fairlead test start every installed adapter, even with --adapters, which takes over a second of CPU.
-// It returns the original program if that cannot be linked.
+// BinaryWith returns a fairlead program that has only the named adapters next to it. Releases up to
+// 0.5.0 start every installed adapter for most commands, which takes over a second of CPU. It returns
+// the original program if that cannot be linked.
 func (b Build) BinaryWith(t testing.TB, adapters ...string) string {
 	t.Helper()
 	linked := BuildIn(t.TempDir())

@@ -69,4 +69,6 @@ type AdapterStatus struct {
 	Version string `json:"version"`
 	// NeedsPin is true if the binary runs only for deployments that pin it.
 	NeedsPin bool `json:"needs_pin,omitempty"`
+	// Pending is true if the node has not loaded the adapter yet, so that its version is empty.
+	Pending bool `json:"pending,omitempty"`
 }

@@ -1,6 +1,6 @@
-// Package adapters manages a node's adapter binaries: it finds them, reads what they declare
-// about themselves and their endpoints, saves copies of them, reloads those that are rebuilt, and
-// chooses the ones that a deployment pins.
+// Package adapters manages a node's adapter binaries: it finds them, loads them when they
+// are needed, reads what they declare about themselves and their endpoints, saves copies of them,
+// reloads those that are rebuilt, and chooses the ones that a deployment pins.
 package adapters
 
 import (
@@ -11,20 +11,24 @@ import (
 
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/handler"
+	"github.com/fairlead-io/fairlead/runtime/internal/bincopy"
 )
 
 // Binaries are the adapter binaries of a node. Safe for concurrent use.
 type Binaries struct {
-	dirs []string
-	log  *slog.Logger
-	pins config.Pins // set in the result of With
+	dirs   []string
+	copies *bincopy.Store // may be nil
+	log    *slog.Logger
+	pins   config.Pins // set in the result of With
 
 	mu     sync.Mutex
 	found  []handler.Binary
 	stored []handler.Binary
-	// saved has the adapters that SaveCopies has handled, by name.
+	// pending has the installed adapters that are not in found yet, by name.
+	pending map[string]*pendingAdapter
+	// saved has the loaded adapters that went through copies, by name.
 	saved map[string]*savedAdapter
-	// changes counts the reloads since startup. The next reload closes changedCh, which is
+	// changes counts the loads and reloads since startup. The next one closes changedCh, which is
 	// created lazily.
 	changes   uint64
 	changedCh chan struct{}
@@ -33,22 +37,11 @@ type Binaries struct {
 // Of returns a Binaries that holds the given binaries.
 func Of(found ...handler.Binary) *Binaries { return &Binaries{found: found} }
 
-// Open finds the binaries in the directories.
-func Open(ctx context.Context, dirs []string, log *slog.Logger) *Binaries {
-	b := &Binaries{dirs: dirs, log: log, found: handler.Scan(ctx, dirs, log)}
-	for _, a := range b.found {
-		if a.Err != nil {
-			log.Warn("adapter cannot be used", "path", a.Path, "error", a.Err)
-		}
-	}
-	return b
-}
-
-// List returns all binaries, including unusable ones. The caller must not modify the result.
+// List returns all loaded binaries, including unusable ones. The caller must not modify the result.
 func (b *Binaries) List() []handler.Binary {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.found // set replaces the slice instead of modifying it
+	return b.found // the slice is replaced, never modified
 }
 
 // Lookup returns the usable binary of an adapter. The error contains the remedy.
@@ -81,10 +74,9 @@ func (b *Binaries) Replaces(p config.SendPort) bool {
 	return b.known(p.Adapter).Send.Roles().Replaces(p.Endpoint)
 }
 
-func (b *Binaries) set(found []handler.Binary) {
+func (b *Binaries) announce() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.found = found
 	b.announceLocked()
 }
 
@@ -96,7 +88,7 @@ func (b *Binaries) announceLocked() {
 	}
 }
 
-// Changes returns the number of reloads so far, and a channel that the next reload closes.
+// Changes returns the number of loads and reloads so far, and a channel that the next one closes.
 func (b *Binaries) Changes() (count uint64, next <-chan struct{}) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

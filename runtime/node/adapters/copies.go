@@ -3,7 +3,6 @@ package adapters
 import (
 	"context"
 	"fmt"
-	"slices"
 	"sync"
 
 	"github.com/fairlead-io/fairlead/runtime/handler"
@@ -14,31 +13,6 @@ import (
 type savedAdapter struct {
 	program bincopy.Program
 	logOnce sync.Once
-}
-
-// SaveCopies copies the usable binaries, so that they can still be started after their files have
-// changed. It deletes the copies of earlier versions. Call it once, before any binary is started.
-func (b *Binaries) SaveCopies(store *bincopy.Store) {
-	found := slices.Clone(b.List())
-	var sums []string
-	for _, binary := range found {
-		sums = append(sums, binary.SHA256)
-	}
-	store.RemoveExcept(sums) // first, to make room
-
-	saved := map[string]*savedAdapter{}
-	for i, binary := range found {
-		if binary.Err != nil {
-			continue
-		}
-		program := store.Save(binary.Path, binary.SHA256)
-		found[i].Copy = program.Copy
-		saved[binary.Name] = &savedAdapter{program: program}
-	}
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.found = found
-	b.saved = saved
 }
 
 // CheckChanged returns an error if an adapter's file has changed and the loaded version no longer

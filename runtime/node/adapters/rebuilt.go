@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/control/adapterinfo"
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/handler"
@@ -48,11 +49,20 @@ func filesIn(dirs []string) string {
 }
 
 // reload replaces the binaries that have changed and are usable. An unusable one is listed after
-// the previous build, so that its author sees the error.
+// the previous build, so that its author sees the error. Pending adapters stay pending.
 func (b *Binaries) reload(ctx context.Context, pins map[string]config.AdapterPin) {
-	known := slices.DeleteFunc(slices.Clone(b.List()), func(k handler.Binary) bool { return k.Err != nil })
-	changed := len(known) < len(b.List())
-	for _, found := range handler.Scan(ctx, b.dirs, b.log) {
+	pendingPaths := map[string]bool{}
+	for _, a := range b.selectPending(adapterinfo.All) {
+		pendingPaths[a.path] = true
+	}
+	scanned := handler.ScanFunc(ctx, b.dirs, b.log, func(file handler.Binary) bool { return !pendingPaths[file.Path] })
+
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	// An adapter that was pending may have failed to load during the scan.
+	known := slices.DeleteFunc(slices.Clone(b.found), func(k handler.Binary) bool { return k.Err != nil && !pendingPaths[k.Path] })
+	changed := len(known) < len(b.found)
+	for _, found := range scanned {
 		i := slices.IndexFunc(known, func(k handler.Binary) bool { return k.Name == found.Name })
 		if i >= 0 && known[i].SHA256 == found.SHA256 {
 			continue
@@ -73,9 +83,11 @@ func (b *Binaries) reload(ctx context.Context, pins map[string]config.AdapterPin
 			known[i] = found
 		}
 		changed = true
+		delete(b.pending, found.Name) // an earlier directory now has an adapter of that name
 		b.log.Info("loaded rebuilt adapter", "adapter", found.Name, "version", found.Version, "sha256", found.SHA256)
 	}
 	if changed {
-		b.set(known)
+		b.found = known
+		b.announceLocked()
 	}
 }

@@ -33,7 +33,8 @@ type Config struct {
 	Peers    *peers.Peers
 	Adapters *adapters.Binaries
 	Members  func() []membership.Member
-	// PrepareAdapters has the nodes get the binaries that a file pins. Optional.
+	// PrepareAdapters has the nodes get the binaries that a file pins. A pin without checksums stands
+	// for the installed binary. Optional.
 	PrepareAdapters func(context.Context, config.Pins)
 	// AdapterPush is node.adapter_push.
 	AdapterPush bool
@@ -115,6 +116,10 @@ func (dp *Deployer) deploy(ctx context.Context, r api.DeployRequest, from origin
 	if err != nil {
 		return nil, err
 	}
+	if err := dp.loadRunningAdapters(ctx); err != nil {
+		return nil, err
+	}
+	dp.prepareUnpinned(ctx, d)
 	ch := &change{request: r, origin: from, written: d, qualified: d.Qualified()}
 	if err := dp.cfg.CheckQueues(d); err != nil {
 		return nil, err
@@ -166,7 +171,7 @@ func (dp *Deployer) admit(ctx context.Context, r api.DeployRequest, from origin)
 		from.files = dp.filesOf(application, r)
 	}
 	dp.prepareAdapters(ctx, config.PinsIn(r.Name, []byte(r.Source)))
-	d, err := dp.parse(r, from.files)
+	d, err := dp.parse(ctx, r, from.files)
 	if err != nil {
 		return nil, err
 	}
@@ -211,16 +216,10 @@ func (dp *Deployer) encode(ctx context.Context, d *config.Deployment) ([]byte, e
 	}
 }
 
-func (dp *Deployer) prepareAdapters(ctx context.Context, pins config.Pins) {
-	if dp.cfg.PrepareAdapters != nil {
-		dp.cfg.PrepareAdapters(ctx, pins)
-	}
-}
-
 // parse parses a deployment and validates it against this node's adapters and the cluster's
 // nodes and secrets.
-func (dp *Deployer) parse(r api.DeployRequest, files config.FileSource) (*config.Deployment, error) {
-	f, end := dp.cfg.Adapters.With(config.PinsIn(r.Name, []byte(r.Source))).Facts()
+func (dp *Deployer) parse(ctx context.Context, r api.DeployRequest, files config.FileSource) (*config.Deployment, error) {
+	f, end := dp.facts(ctx, dp.cfg.Adapters.With, config.PinsIn(r.Name, []byte(r.Source)))
 	defer end()
 	f.MemberOS, f.NodeAddresses = map[string]string{}, map[netip.Addr]string{}
 	for _, m := range dp.cfg.Members() {

@@ -109,7 +109,7 @@ func (dp *Deployer) DraftEndpoint(ctx context.Context, r api.DraftTestRequest) (
 	dp.cfg.Secrets.Await(ctx, r.Source)
 	pins := config.PinsIn(cmp.Or(r.Name, "deployment.yaml"), []byte(r.Source))
 	dp.prepareAdapters(ctx, pins)
-	f, end := dp.cfg.Adapters.With(pins).Facts()
+	f, end := dp.facts(ctx, dp.cfg.Adapters.With, pins)
 	defer end()
 	f.Secrets = dp.cfg.Secrets.Names()
 	e, err := config.ParseDraftEndpoint(cmp.Or(r.Name, "deployment.yaml"), []byte(r.Source), f, cmp.Or(r.Location, r.Port), r.Location != "")

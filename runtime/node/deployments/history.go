@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
+	"github.com/fairlead-io/fairlead/internal/control/adapterinfo"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
@@ -77,7 +78,7 @@ func (dp *Deployer) DeploymentFile(_ context.Context, version uint64) (*api.Depl
 }
 
 // Compare implements api.DeploymentStore.
-func (dp *Deployer) Compare(_ context.Context, before, after uint64) ([]string, error) {
+func (dp *Deployer) Compare(ctx context.Context, before, after uint64) ([]string, error) {
 	named, err := dp.storedDeployment(cmp.Or(before, after))
 	if err != nil {
 		return nil, err
@@ -98,18 +99,21 @@ func (dp *Deployer) Compare(_ context.Context, before, after uint64) ([]string, 
 	if err != nil {
 		return nil, api.Conflict("deployment %d: %v", to.GetVersion(), err)
 	}
-	return dp.differences(from.GetParsed(), d)
+	return dp.differences(ctx, from.GetParsed(), d)
 }
 
 // differences describes how a deployment differs from an encoded earlier one. before is nil if
 // there is no earlier one.
-func (dp *Deployer) differences(before []byte, after *config.Deployment) ([]string, error) {
+func (dp *Deployer) differences(ctx context.Context, before []byte, after *config.Deployment) ([]string, error) {
 	var was *config.Deployment
 	if before != nil {
 		var err error
 		if was, err = config.DecodeDeployment(before); err != nil {
 			return nil, api.Conflict("cannot compare with the previous deployment: %v", err)
 		}
+	}
+	if err := dp.loadAdapters(ctx, adapterinfo.UsedBy(was, after)); err != nil {
+		return nil, err
 	}
 	old, endOld := dp.cfg.Adapters.WithOnly(config.DecodePins(before)).Facts()
 	defer endOld()

@@ -55,7 +55,7 @@ func (dp *Deployer) Review(ctx context.Context) {
 				return
 			}
 			seen = d.GetVersion()
-			dp.examine(d)
+			dp.examine(ctx, d)
 		}
 		select {
 		case <-ctx.Done():
@@ -65,8 +65,8 @@ func (dp *Deployer) Review(ctx context.Context) {
 	}
 }
 
-func (dp *Deployer) examine(d *pb.Deployment) {
-	facts, end := dp.cfg.Adapters.WithOnly(config.DecodePins(d.GetParsed())).Facts()
+func (dp *Deployer) examine(ctx context.Context, d *pb.Deployment) {
+	facts, end := dp.facts(ctx, dp.cfg.Adapters.WithOnly, config.DecodePins(d.GetParsed()))
 	defer end()
 	found, err := config.Reconsider(d.GetName(), d.GetSource(), facts)
 	if err != nil {

@@ -20,14 +20,14 @@ send_ports: {out: {host: files, adapter: disk, endpoint: {name: NAME}}}
 func TestOutdatedDeploymentIsReportedNotRejected(t *testing.T) {
 	d := New(Config{Log: testlog.New(t), Adapters: adapters.Of(handler.Binary{Name: "disk", Send: &handler.Side{Schema: []byte(
 		`{"type": "object", "properties": {"name": {"type": "string", "examples": ["{{fairlead.id}}"]}}}`)}})})
-	d.examine(&pb.Deployment{Version: 3, Name: "app.yaml", Source: []byte(strings.Replace(running, "NAME", `"%SourceFileName%"`, 1))})
+	d.examine(t.Context(), &pb.Deployment{Version: 3, Name: "app.yaml", Source: []byte(strings.Replace(running, "NAME", `"%SourceFileName%"`, 1))})
 	if got := d.Findings(3); len(got) != 1 || !strings.Contains(got[0], "%SourceFileName% is not a Fairlead placeholder") {
 		t.Errorf("got findings %q, want only the one about the macro", got)
 	}
 	if got := d.Findings(4); got != nil {
 		t.Errorf("got findings %q for a deployment that was not reviewed", got)
 	}
-	d.examine(&pb.Deployment{Version: 4, Name: "app.yaml", Source: []byte(strings.Replace(running, "NAME", `"{{file.name}}"`, 1))})
+	d.examine(t.Context(), &pb.Deployment{Version: 4, Name: "app.yaml", Source: []byte(strings.Replace(running, "NAME", `"{{file.name}}"`, 1))})
 	if got := d.Findings(4); len(got) != 0 {
 		t.Errorf("got findings %q, want none", got)
 	}

@@ -14,8 +14,8 @@ import (
 )
 
 // TestRoute implements api.Exchange.
-func (dp *Deployer) TestRoute(_ context.Context, r api.RouteRequest) (*api.RouteReply, error) {
-	d, err := dp.deploymentOf(r)
+func (dp *Deployer) TestRoute(ctx context.Context, r api.RouteRequest) (*api.RouteReply, error) {
+	d, err := dp.deploymentOf(ctx, r)
 	if err != nil {
 		return nil, err
 	}
@@ -55,9 +55,9 @@ func (dp *Deployer) TestRoute(_ context.Context, r api.RouteRequest) (*api.Route
 }
 
 // deploymentOf returns the deployment in the request or, without one, the running deployment.
-func (dp *Deployer) deploymentOf(r api.RouteRequest) (d *config.Deployment, err error) {
+func (dp *Deployer) deploymentOf(ctx context.Context, r api.RouteRequest) (d *config.Deployment, err error) {
 	if r.Source != "" {
-		return dp.parse(api.DeployRequest{Name: r.Name, Source: r.Source}, nil)
+		return dp.parse(ctx, api.DeployRequest{Name: r.Name, Source: r.Source}, nil)
 	}
 	dp.cfg.Deployed.View(func(s *pb.State) { d = dp.cfg.Deployed.Of(s) })
 	if d == nil {

@@ -99,7 +99,7 @@ func (dp *Deployer) prepare(ctx context.Context, ch *change, current *pb.Deploym
 		return nil, nil, err
 	}
 	reply.Warnings = append(reply.Warnings, warnings...)
-	if reply.Differences, err = dp.differences(current.GetParsed(), ch.written); err != nil { // they are only informational
+	if reply.Differences, err = dp.differences(ctx, current.GetParsed(), ch.written); err != nil { // they are only informational
 		dp.cfg.Log.Warn("cannot compute the deployment's differences", "error", err)
 	}
 	if err := dp.describePins(reply, config.DecodePins(current.GetParsed()), ch); err != nil {

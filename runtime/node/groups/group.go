@@ -79,7 +79,7 @@ func (g *group) run() {
 	}
 	changes, stop := g.cfg.Ledger.Changes()
 	defer stop()
-	for p := g.planFor(g.tenure.Group, nil); p != nil; p = g.nextPlan(p, changes) {
+	for p := g.loadAndPlan(nil); p != nil; p = g.nextPlan(p, changes) {
 		g.apply(p)
 	}
 	select {

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fairlead-io/fairlead/internal/control/adapterinfo"
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
@@ -111,6 +112,22 @@ func (gs *Groups) planFor(group string, running chosenBinaries) *plan {
 	return next
 }
 
+// loadAndPlan is like planFor, but first waits for the deployment's adapters to load, so that none
+// appears to be missing. It returns nil if the group is drained or killed in the meantime.
+func (g *group) loadAndPlan(running chosenBinaries) *plan {
+	for len(g.cfg.Adapters.Pending(adapterinfo.All)) > 0 {
+		newest := g.cfg.Deployed.Newest()
+		used := adapterinfo.UsedBy(scopeOf(newest, g.tenure.Group).Applications()...)
+		if g.cfg.Adapters.Load(g.planning, used) != nil {
+			return nil
+		}
+		if p := g.planFor(g.tenure.Group, running); g.cfg.Deployed.Newest() == newest {
+			return p
+		}
+	}
+	return g.planFor(g.tenure.Group, running)
+}
+
 // reopenOnNewGrants makes the fingerprint of each confined endpoint depend on its granted
 // directories, because its adapter gets them only when it opens.
 func (gs *Groups) reopenOnNewGrants(p *planning.Group) {
@@ -183,7 +200,7 @@ func (g *group) nextPlan(p *plan, changes <-chan struct{}) *plan {
 		// A group that is no longer deployed is released by its owner.
 		rebuilt, nextRebuilt := g.cfg.Adapters.Changes()
 		if (affected || rebuilt != p.rebuilt) && deployed {
-			return g.planFor(group, p.binaries)
+			return g.loadAndPlan(p.binaries)
 		}
 		event = now
 		var renewed <-chan struct{}
@@ -195,9 +212,9 @@ func (g *group) nextPlan(p *plan, changes <-chan struct{}) *plan {
 		case <-changes:
 		case <-nextRebuilt:
 		case <-renewed:
-			return g.planFor(group, p.binaries)
+			return g.loadAndPlan(p.binaries)
 		case <-leaving:
-			return g.planFor(group, p.binaries)
+			return g.loadAndPlan(p.binaries)
 		}
 	}
 	return nil

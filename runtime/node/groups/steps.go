@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/fairlead-io/fairlead/internal/control/adapterinfo"
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
@@ -108,6 +109,7 @@ func (g *group) earlierSteps(id uint64) (exchange.Pipeline, func()) {
 	})
 	var steps *planning.Steps
 	if g.cfg.Deployed.FindRetainedIn(func(v *deployed.Version) bool {
+		_ = g.cfg.Adapters.Load(g.ctx, adapterinfo.UsedBy(v.Deployment)) // fails only if the group is killed
 		node := g.node()
 		node.Binary = chosenBinaries{}.chooser(g.cfg.Adapters, v, nil)
 		steps = planning.StepsWithID(id, facts, v, node)

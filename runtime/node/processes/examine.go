@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
+	"github.com/fairlead-io/fairlead/internal/control/adapterinfo"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
@@ -124,6 +125,9 @@ func examinationsOf(v *deployed.Version, hosts []string) (all []examination) {
 }
 
 func (l *Launcher) examine(ctx context.Context, e examination) (problem string, warnings []string) {
+	if err := l.cfg.Adapters.Load(ctx, adapterinfo.Named(e.adapter)); err != nil {
+		return err.Error(), nil
+	}
 	ctx, cancel := context.WithTimeout(ctx, examineTimeout)
 	defer cancel()
 	binary, err := l.cfg.Adapters.Choose(e.adapter, e.pinned...)

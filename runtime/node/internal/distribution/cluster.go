@@ -41,7 +41,7 @@ func (d *Distributor) cluster() (c cluster) {
 		for _, name := range slices.Sorted(maps.Keys(sessions)) {
 			from := sessions[name] // these fields are replaced, never modified
 			c.nodes = append(c.nodes, node{&pb.Session{
-				Node: name, Role: from.GetRole(), Adapters: from.GetAdapters(), AdapterStore: from.GetAdapterStore(),
+				Node: name, Role: from.GetRole(), Machine: from.GetMachine(), Adapters: from.GetAdapters(), AdapterStore: from.GetAdapterStore(),
 			}})
 		}
 	})
@@ -112,6 +112,20 @@ func infosOf(binaries []handler.Binary) (all []*pb.AdapterInfo) {
 	return all
 }
 
+// canUpdateSessions reports whether every replica applies the update of a session. A new cluster's
+// ledger has an early version until all its nodes have registered.
+func canUpdateSessions(s *pb.State) bool {
+	if s.GetVersion() >= ledger.VersionOfSettings {
+		return true
+	}
+	for _, session := range s.GetSessions() {
+		if session.GetMachine() < ledger.VersionOfSettings {
+			return false
+		}
+	}
+	return true
+}
+
 // publish updates the node's adapters in the ledger, where placement and the status read them.
 func (d *Distributor) publish(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, publishWithin)
@@ -123,17 +137,15 @@ func (d *Distributor) publish(ctx context.Context) error {
 		return ctx.Err()
 	}
 	incarnation := d.cfg.Incarnation()
-	if incarnation == "" || d.cfg.Peers.Version() < ledger.VersionOfSettings {
-		return nil
-	}
 	now := &pb.Session{}
 	d.Describe(now)
 	var recorded *pb.Session
 	d.cfg.Ledger.View(func(s *pb.State) {
-		session := s.GetSessions()[incarnation]
-		recorded = &pb.Session{Adapters: session.GetAdapters(), AdapterStore: session.GetAdapterStore()}
+		if session := s.GetSessions()[incarnation]; session != nil && !session.GetExpired() && canUpdateSessions(s) {
+			recorded = &pb.Session{Adapters: session.GetAdapters(), AdapterStore: session.GetAdapterStore()}
+		}
 	})
-	if proto.Equal(now, recorded) {
+	if recorded == nil || proto.Equal(now, recorded) {
 		return nil
 	}
 	now.Node = d.cfg.Node.Name

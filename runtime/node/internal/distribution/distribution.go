@@ -9,6 +9,7 @@ package distribution
 import (
 	"context"
 	"errors"
+	"io/fs"
 	"log/slog"
 	"maps"
 	"runtime"
@@ -21,6 +22,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
+	"github.com/fairlead-io/fairlead/runtime/internal/bincopy"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/node/adapters"
@@ -45,17 +47,18 @@ const (
 // Config configures a Distributor.
 type Config struct {
 	Node     config.NodeSection
-	Store    *Store
+	Store    *bincopy.Store
 	Adapters *adapters.Binaries
 	Ledger   *ledger.Ledger
 	Deployed *deployed.Cache
 	Peers    *peers.Peers
 	// Dial returns the connection to another node.
 	Dial func(node string) (grpc.ClientConnInterface, error)
-	// Incarnation returns the node's incarnation while it holds a lease, and otherwise "". Without
-	// a lease, the replica may be far behind.
+	// Incarnation returns the node's incarnation, or "" before the first.
 	Incarnation func() string
-	Log         *slog.Logger
+	// HasLease reports whether the node holds a lease. Without one, the replica may be far behind.
+	HasLease func() bool
+	Log      *slog.Logger
 }
 
 // Distributor keeps a node's store in line with the ledger. Safe for concurrent use.
@@ -67,6 +70,11 @@ type Distributor struct {
 	publishing chan struct{}
 	// uploading has an element for each push that this node is handling.
 	uploading chan struct{}
+
+	// storeMu guards loaded, and keeps a binary from being removed as it arrives. It is taken before mu.
+	storeMu sync.Mutex
+	// loaded has the state of each usable binary's file when it was verified.
+	loaded map[key]fs.FileInfo
 
 	mu        sync.Mutex
 	requested map[key]time.Time
@@ -85,7 +93,7 @@ func New(cfg Config) *Distributor {
 	return &Distributor{
 		cfg: cfg, platform: runtime.GOOS + "/" + runtime.GOARCH,
 		wake: make(chan struct{}, 1), publishing: make(chan struct{}, 1), uploading: make(chan struct{}, maxUploads),
-		requested: map[key]time.Time{}, failures: map[key]failure{},
+		loaded: map[key]fs.FileInfo{}, requested: map[key]time.Time{}, failures: map[key]failure{},
 	}
 }
 
@@ -114,13 +122,13 @@ func (d *Distributor) Run(ctx context.Context) {
 // review removes unneeded binaries, and tries to obtain the most urgent missing one. It returns
 // false if there was none to try.
 func (d *Distributor) review(ctx context.Context, now time.Time) bool {
-	if d.cfg.Incarnation() == "" || d.cfg.Peers.Version() < ledger.VersionOfAdapterStores {
+	if !d.cfg.HasLease() || d.cfg.Peers.Version() < ledger.VersionOfAdapterStores {
 		return false
 	}
-	d.cfg.Store.unloadChanged()
+	d.unloadChanged()
 	d.Sweep(now)
 	for _, k := range slices.Concat(d.requests(now), d.needed(now)) {
-		if !d.cfg.Store.has(k) && d.isDue(k, now) {
+		if !d.has(k) && d.isDue(k, now) {
 			began := time.Now()
 			d.record(k, began, d.obtain(ctx, k))
 			return true
@@ -131,13 +139,7 @@ func (d *Distributor) review(ctx context.Context, now time.Time) bool {
 
 // Sweep removes the binaries that are not needed at the given time.
 func (d *Distributor) Sweep(now time.Time) {
-	files := d.cfg.Store.files() // first, because a push requests its binary before it stores it
-	isNeeded := setOf(slices.Concat(d.requests(now), d.needed(now)))
-	for _, k := range files {
-		if !isNeeded[k] && d.cfg.Store.remove(k) == nil {
-			d.cfg.Log.Info("removed an adapter binary that no deployment uses", "adapter", k.name, "sha256", k.sum)
-		}
-	}
+	isNeeded := d.removeUnneeded(now)
 	d.mu.Lock()
 	maps.DeleteFunc(d.failures, func(k key, _ failure) bool { return !isNeeded[k] })
 	d.mu.Unlock()

@@ -8,6 +8,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
+	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/deployed"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -57,7 +58,12 @@ func (c cluster) chosen(adapter string, pinned []string) (sums []string) {
 }
 
 // AdapterVersions implements api.AdapterVersionLister.
-func (d *Distributor) AdapterVersions(context.Context) ([]apitypes.AdapterVersion, error) {
+func (d *Distributor) AdapterVersions(ctx context.Context) ([]apitypes.AdapterVersion, error) {
+	installed := config.Pins{}
+	for _, name := range d.cfg.Adapters.Installed() {
+		installed[name] = config.AdapterPin{}
+	}
+	d.Prepare(ctx, installed) // nodes that have just started do not list them all yet
 	inv := d.inventory()
 	listed := map[key]bool{}
 	for _, k := range d.needed(time.Now()) {

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/control/adapterinfo"
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/internal/bincopy"
@@ -27,8 +28,7 @@ var errNoSource = errors.New("the binary is neither in an adapter directory nor 
 
 // obtain makes a binary usable on this node.
 func (d *Distributor) obtain(ctx context.Context, k key) error {
-	store := d.cfg.Store
-	if !store.mayRun(k) || !hasChecksum(store.path(k), k.sum) {
+	if !d.mayRun(k) || !d.cfg.Store.Has(k.sum, k.fileName()) {
 		var err error
 		if local := d.findLocal(k); local != "" {
 			err = d.copyLocal(k, local)
@@ -39,7 +39,7 @@ func (d *Distributor) obtain(ctx context.Context, k key) error {
 			return err
 		}
 	}
-	return store.load(ctx, k)
+	return d.load(ctx, k)
 }
 
 // findLocal returns the path of a binary that an administrator has put on this machine, or "".
@@ -53,19 +53,11 @@ func (d *Distributor) findLocal(k key) string {
 		paths = append(paths, installed.Path, installed.Copy)
 	}
 	for _, path := range paths {
-		if hasChecksum(path, k.sum) {
+		if bincopy.HasChecksum(path, k.sum) {
 			return path
 		}
 	}
 	return ""
-}
-
-func hasChecksum(path, want string) bool {
-	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
-		return false // opening a FIFO would block
-	}
-	got, _ := bincopy.Checksum(path)
-	return got == want
 }
 
 func (d *Distributor) copyLocal(k key, path string) error {
@@ -78,7 +70,7 @@ func (d *Distributor) copyLocal(k key, path string) error {
 	if err != nil {
 		return err
 	}
-	return d.cfg.Store.put(k, info.Size(), f, false)
+	return d.put(k, info.Size(), f, false)
 }
 
 // fetch copies a pushed binary from the first node that has it intact.
@@ -93,7 +85,7 @@ func (d *Distributor) fetch(ctx context.Context, k key) error {
 		if n.GetNode() == d.cfg.Node.Name || !n.stores(k) {
 			continue
 		}
-		err := d.cfg.Store.put(k, push.GetSize(), d.readFrom(ctx, n.GetNode(), k.sum), true)
+		err := d.put(k, push.GetSize(), d.readFrom(ctx, n.GetNode(), k.sum), true)
 		if err == nil {
 			return nil
 		}
@@ -104,14 +96,22 @@ func (d *Distributor) fetch(ctx context.Context, k key) error {
 
 // Prepare asks the nodes to get the binaries of a deployment before it is validated and committed.
 // Otherwise an owner that is a moment slower than another node would lose its hosts. Validation
-// reports what is still missing.
+// reports what is still missing. A pin without checksums stands for the installed binary.
 func (d *Distributor) Prepare(ctx context.Context, pins config.Pins) {
-	if len(pins) == 0 || d.cfg.Peers.Version() < ledger.VersionOfAdapterStores {
+	var keys []key
+	if d.cfg.Peers.Version() >= ledger.VersionOfAdapterStores {
+		keys = keysOf(pins)
+	}
+	for adapter, pin := range pins {
+		if len(pin.SHA256) == 0 {
+			keys = append(keys, key{name: adapter})
+		}
+	}
+	if len(keys) == 0 {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, prepareWithin)
 	defer cancel()
-	keys := keysOf(pins)
 	d.obtainEverywhere(ctx, keys[:min(len(keys), maxRequested)], func(n node) bool {
 		for adapter, pin := range pins {
 			if ledger.AdapterOn(n.Session, adapter, pin.SHA256) == nil {
@@ -133,7 +133,7 @@ func (d *Distributor) obtainEverywhere(ctx context.Context, keys []key, lacks fu
 	var asking sync.WaitGroup
 	defer asking.Wait()
 	for _, n := range c.nodes {
-		waiting := !n.isWitness() && lacks(n)
+		waiting := !n.isWitness() && n.GetMachine() >= ledger.VersionOfAdapterStores && lacks(n)
 		if !waiting && n.GetNode() != d.cfg.Node.Name {
 			continue
 		}
@@ -160,9 +160,17 @@ func (d *Distributor) obtainOn(ctx context.Context, node string, r *peerpb.Obtai
 	return d.cfg.Ledger.WaitApplied(ctx, reply.GetIndex())
 }
 
-// obtainHere has Run try the binaries now, and waits for it.
+// obtainHere loads the installed adapters of the given names. It then has Run try the binaries that
+// have a checksum, and waits for it.
 func (d *Distributor) obtainHere(ctx context.Context, r *peerpb.ObtainAdaptersRequest) error {
 	if err := d.cfg.Ledger.WaitApplied(ctx, r.GetAfter()); err != nil {
+		return err
+	}
+	var names []string
+	for _, b := range r.GetBinaries() {
+		names = append(names, b.GetName())
+	}
+	if err := d.cfg.Adapters.Load(ctx, adapterinfo.Named(names...)); err != nil {
 		return err
 	}
 	var keys []key
@@ -186,7 +194,7 @@ func (d *Distributor) obtainHere(ctx context.Context, r *peerpb.ObtainAdaptersRe
 
 // isUntried reports whether a missing binary has had no attempt since it was last requested.
 func (d *Distributor) isUntried(k key) bool {
-	if d.cfg.Store.has(k) {
+	if d.has(k) {
 		return false
 	}
 	d.mu.Lock()

@@ -27,7 +27,7 @@ type Server struct {
 
 // Read implements peerpb.AdaptersServer.
 func (s Server) Read(_ context.Context, r *peerpb.ReadAdapterRequest) (*peerpb.ReadAdapterReply, error) {
-	f, err := s.Distributor.cfg.Store.open(r.GetSha256())
+	f, err := s.Distributor.open(r.GetSha256())
 	if err != nil {
 		return nil, err
 	}
@@ -46,11 +46,11 @@ func (s Server) Accept(ctx context.Context, r *peerpb.AcceptAdapterRequest) (*pe
 	if !d.cfg.Node.AdapterPush {
 		return nil, status.Error(codes.PermissionDenied, "the node does not accept pushed adapters; "+allowPushes)
 	}
-	received, err := d.cfg.Store.receive(r.GetFileName(), r.GetSha256(), r.GetSize(), d.readFrom(ctx, r.GetFrom(), r.GetSha256()))
+	received, err := d.receive(r.GetFileName(), r.GetSha256(), r.GetSize(), d.readFrom(ctx, r.GetFrom(), r.GetSha256()))
 	if err != nil {
 		return nil, err
 	}
-	defer d.cfg.Store.discard(received)
+	defer d.cfg.Store.Discard(received)
 	return d.accept(ctx, received, r.GetSha256())
 }
 

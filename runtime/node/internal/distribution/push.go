@@ -59,11 +59,11 @@ func (d *Distributor) admit(ctx context.Context, upload api.AdapterUpload) (*pb.
 	case <-ctx.Done():
 		return nil, api.Unavailable("timed out waiting for other pushes; nothing was changed: push the file again")
 	}
-	received, err := d.cfg.Store.receive(upload.FileName, upload.SHA256, upload.Size, upload.Content)
+	received, err := d.receive(upload.FileName, upload.SHA256, upload.Size, upload.Content)
 	if err != nil {
 		return nil, api.BadRequest("%v; nothing was changed", err)
 	}
-	defer d.cfg.Store.discard(received)
+	defer d.cfg.Store.Discard(received)
 	fileName := filepath.Base(received)
 
 	// Even a file that is refused has run, so record it first.
@@ -134,10 +134,10 @@ func (d *Distributor) accept(ctx context.Context, received, sum string) (*peerpb
 		reply.Platform = scriptPlatform
 	}
 	d.request(k)
-	if err := d.cfg.Store.keep(k, received, true); err != nil {
+	if err := d.keep(k, received, true); err != nil {
 		return nil, err
 	}
-	if err := d.cfg.Store.load(ctx, k); err != nil {
+	if err := d.load(ctx, k); err != nil {
 		return nil, err
 	}
 	d.record(k, time.Now(), nil)
