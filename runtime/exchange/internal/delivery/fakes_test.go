@@ -106,6 +106,8 @@ type fakePorts struct {
 
 	mu     sync.Mutex
 	script map[string][]func() error
+	// exited has the names of the ports whose adapter is not running.
+	exited sync.Map
 }
 
 var opNames = map[ports.Op]string{
@@ -136,7 +138,10 @@ func (p *fakePorts) nextAnswer(call string) func() error {
 	return answers[0]
 }
 
-func (p *fakePorts) Capabilities(context.Context, string) ports.Capabilities {
+func (p *fakePorts) Capabilities(_ context.Context, port string) ports.Capabilities {
+	if _, exited := p.exited.Load(port); exited {
+		return ports.Capabilities{}
+	}
 	return ports.Capabilities{Running: true, Stages: p.stages, SharesMarkers: p.markers}
 }
 

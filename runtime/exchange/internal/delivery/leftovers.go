@@ -257,7 +257,7 @@ func (s *portSend) leftovers(ctx context.Context) []*leftover {
 	case s.receipt != "":
 		return []*leftover{s.caller.leftover(s.caller.abortRequest(s.port, s.receipt))}
 	case s.unrecorded:
-		if s.ports.Caller.Capabilities(ctx, s.port).Stages {
+		if s.stages || s.ports.Caller.Capabilities(ctx, s.port).Stages { // an adapter that has exited has no capabilities
 			s.caller.reportLeftovers(ctx, s.port)
 		}
 		return []*leftover{s.caller.leftover(emptyAttempt(s.port, s.m))}

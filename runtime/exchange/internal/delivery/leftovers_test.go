@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
+	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
@@ -69,6 +70,20 @@ func TestAPostponedRemovalIsReportedAndSparesAMarkerInUse(t *testing.T) {
 		f.start()
 		f.expect("unmark a, CLEANUP-POSTPONED, settle, SETTLED")
 		f.expectRemovals("abort a")
+	})
+}
+
+func TestAnInterruptedUploadIsReportedWhileItsAdapterIsDown(t *testing.T) {
+	scenario(t, "a", policies{"a": {Backup: "b", BackupAfter: time.Nanosecond}, "b": {}}, func(f *fixture) {
+		f.port.stages = true
+		f.port.on("stage a", func() error {
+			f.port.exited.Store("a", true)
+			return ports.ErrInterrupted
+		})
+		f.start()
+		f.expect("read, INTEND, stage a")
+		f.scheduler.resume("a")
+		f.expect("CLEANUP-POSTPONED, REDIRECT, UNSENT, stage b, STAGED, publish b, DELIVERED, release b, settle, SETTLED")
 	})
 }
 

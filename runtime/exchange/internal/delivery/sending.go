@@ -48,6 +48,8 @@ type portSend struct {
 	marked, left bool
 	// unrecorded means that an interrupted attempt may have staged something without a receipt.
 	unrecorded bool
+	// stages means that this send has asked the port to stage the message.
+	stages bool
 	// withdrawing means that the send only takes back what was staged ahead; see Withdraw.
 	withdrawing bool
 	// failedAhead is a permanent error from staging before the message's turn.

@@ -53,6 +53,7 @@ func (s *portSend) stage(ctx context.Context) error {
 	if own != nil {
 		own.begun.fire()
 	}
+	s.stages = true
 	reply, err := s.write(ctx, ports.OpStage, staging)
 	if err != nil {
 		s.unrecorded = s.unrecorded || isPassing(err)
