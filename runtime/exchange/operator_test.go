@@ -324,6 +324,9 @@ func TestFailedOrMissedScheduledPollIsRepeated(t *testing.T) {
 		if got := told(); got != "poll" {
 			t.Errorf("after it failed: %s", got)
 		}
+		if locations, _ := e.States(); locations[0].State != "backing-off" { // which raises an alert
+			t.Errorf("after it failed, the location is %s", locations[0].State)
+		}
 		time.Sleep(time.Hour)
 		if got := strings.Count(told(), "poll"); got < 5 || got > 12 {
 			t.Errorf("%d more polls in an hour of failures", got)
@@ -332,6 +335,9 @@ func TestFailedOrMissedScheduledPollIsRepeated(t *testing.T) {
 		time.Sleep(4 * time.Hour)
 		if got := told(); got != "" {
 			t.Errorf("after it had been listed: %s", got)
+		}
+		if locations, _ := e.States(); locations[0].State != "idle" {
+			t.Errorf("after it had been listed, the location is %s", locations[0].State)
 		}
 		s.end()
 		e.Close()

@@ -128,6 +128,8 @@ func (m *Machine) Status() apitypes.LocationStatus {
 		s.State = "outside-window"
 	case m.Parking.spooling > 0:
 		s.State = "waiting-for-spool"
+	case m.schedule.pollFailed && s.LastError != "":
+		s.State = "backing-off" // between its scheduled polls, the handler is paused and reports "stopped"
 	case m.cfg.Timetable.Next != nil && s.State == "stopped":
 		s.State = "idle" // waiting for its next scheduled poll
 	}
