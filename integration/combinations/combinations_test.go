@@ -93,7 +93,8 @@ func check(t *testing.T, s scenario, o options) {
 }
 
 // seedsFromEnv returns FAIRLEAD_SEEDS consecutive seeds, starting FAIRLEAD_FROM seeds into the range
-// FAIRLEAD_RANGE. If none of these is set, it returns a sample of each range.
+// FAIRLEAD_RANGE. If none of these is set, it returns a sample of each range, to which
+// FAIRLEAD_FULL_SUITE=1 adds random seeds.
 func seedsFromEnv(t *testing.T) []uint64 {
 	t.Helper()
 	var seeds []uint64
@@ -101,6 +102,9 @@ func seedsFromEnv(t *testing.T) []uint64 {
 	if name+os.Getenv("FAIRLEAD_FROM")+os.Getenv("FAIRLEAD_SEEDS") == "" {
 		for _, r := range seedRanges {
 			seeds = append(seeds, r.sampleSeeds()...)
+			if os.Getenv("FAIRLEAD_FULL_SUITE") == "1" {
+				seeds = append(seeds, r.randomSeeds()...)
+			}
 		}
 		return seeds
 	}

@@ -4,6 +4,8 @@ package combinations
 
 import (
 	"fmt"
+	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -22,6 +24,13 @@ const (
 	crashSeeds       = 30000
 	pushSeeds        = 32000
 	accountSeeds     = 34000
+)
+
+const (
+	// lastRangeSize limits the random seeds of the last range, which has no end.
+	lastRangeSize = 2000
+	// randomSeedsPerRange is how many seeds the full suite adds to each sample.
+	randomSeedsPerRange = 3
 )
 
 // seedRange is a run of consecutive seeds that generate one kind of scenario.
@@ -155,6 +164,54 @@ func (r seedRange) sampleSeeds() []uint64 {
 		seeds = append(seeds, r.first+offset)
 	}
 	return seeds
+}
+
+// randomSeeds returns a few of the range's seeds that are not in its sample.
+func (r seedRange) randomSeeds() []uint64 {
+	var seeds []uint64
+	for len(seeds) < randomSeedsPerRange {
+		seed := r.first + rand.Uint64N(r.size())
+		if !slices.Contains(seeds, seed) && !slices.Contains(r.sampleSeeds(), seed) {
+			seeds = append(seeds, seed)
+		}
+	}
+	return seeds
+}
+
+// size returns the number of seeds in the range.
+func (r seedRange) size() uint64 {
+	for _, next := range seedRanges {
+		if next.first > r.first {
+			return next.first - r.first
+		}
+	}
+	return lastRangeSize
+}
+
+func TestFullSuiteAddsRandomSeedsOfEveryRange(t *testing.T) {
+	for _, name := range []string{"FAIRLEAD_RANGE", "FAIRLEAD_FROM", "FAIRLEAD_SEEDS", "FAIRLEAD_FULL_SUITE"} {
+		t.Setenv(name, "")
+	}
+	sample := seedsFromEnv(t)
+	t.Setenv("FAIRLEAD_FULL_SUITE", "1")
+	full := seedsFromEnv(t)
+	added := map[string]int{}
+	for _, seed := range full {
+		if !slices.Contains(sample, seed) {
+			added[rangeOf(seed).name]++
+		}
+	}
+	for _, r := range seedRanges {
+		if added[r.name] != randomSeedsPerRange {
+			t.Errorf("%s has %d seeds besides its sample, want %d", r.name, added[r.name], randomSeedsPerRange)
+		}
+	}
+	if want := len(sample) + randomSeedsPerRange*len(seedRanges); len(full) != want {
+		t.Errorf("got %d seeds, want %d", len(full), want)
+	}
+	if slices.Equal(full, seedsFromEnv(t)) {
+		t.Error("two runs chose the same seeds")
+	}
 }
 
 func TestRangesAreSelectedByName(t *testing.T) {

@@ -32,19 +32,33 @@ const (
 	pollEvery = 400 * time.Millisecond
 	// maxOutage ends an outage during which the application waits for a procedure's locks.
 	maxOutage = 3 * time.Second
+	// randomSeeds is how many seeds the full suite adds.
+	randomSeeds = 2
 )
 
 func TestChangingTables(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs real nodes and databases")
 	}
-	from, err := strconv.ParseUint(cmp.Or(os.Getenv("FAIRLEAD_FROM"), "0"), 10, 64)
-	must(t, err)
-	seeds, err := strconv.ParseUint(cmp.Or(os.Getenv("FAIRLEAD_SEEDS"), "1"), 10, 64)
-	must(t, err)
-	for seed := from; seed < from+seeds; seed++ {
+	for _, seed := range seedsFromEnv(t) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) { newRun(t, seed).play() })
 	}
+}
+
+func seedsFromEnv(t *testing.T) (seeds []uint64) {
+	from, err := strconv.ParseUint(cmp.Or(os.Getenv("FAIRLEAD_FROM"), "0"), 10, 64)
+	must(t, err)
+	count, err := strconv.ParseUint(cmp.Or(os.Getenv("FAIRLEAD_SEEDS"), "1"), 10, 64)
+	must(t, err)
+	for i := range count {
+		seeds = append(seeds, from+i)
+	}
+	if os.Getenv("FAIRLEAD_FULL_SUITE") == "1" {
+		for range randomSeeds {
+			seeds = append(seeds, uint64(rand.Uint32()))
+		}
+	}
+	return seeds
 }
 
 // run is one seed on one cluster.
