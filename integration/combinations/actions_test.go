@@ -393,14 +393,28 @@ func (r *run) restart(e event) error {
 		return nil
 	}
 	n := r.owner(e.At)
+	began := time.Now()
 	if err := n.Signal(syscall.SIGTERM); err != nil {
 		return err
 	}
 	if !await.Every(r.ctx, consumeEvery, commandWithin, func() bool { return n.PID() == 0 }) {
 		return fmt.Errorf("%s still runs %v after SIGTERM", n.Name, commandWithin)
 	}
+	if took := time.Since(began); r.exceedsDrainTimeout(took) { // machine load alone can cause this
+		r.logf("the shutdown took %v, so it may have cut off sends", took)
+		r.drainExpired = time.Now()
+	}
 	defer func() { r.restarted = time.Now() }()
 	return r.awaitNodes()
+}
+
+// exceedsDrainTimeout reports whether a duration is longer than the drain_timeout of any host.
+func (r *run) exceedsDrainTimeout(d time.Duration) bool {
+	all := get[tree](render(r.deployment(), r.world.address, nil), hosts)
+	return slices.ContainsFunc(keys(all), func(host string) bool {
+		limit, err := time.ParseDuration(text(all, host, "drain_timeout"))
+		return err == nil && d > limit
+	})
 }
 
 func (r *run) kill(e event) error {

@@ -130,12 +130,16 @@ func (b *broker) pauseEnd(data []byte) time.Time {
 	return b.pausedUntil
 }
 
-// pause makes a broker stop answering when it receives the next message.
+func (b *broker) pauseAtNextMessage(d time.Duration) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.nextPause = d
+}
+
+// pause makes a broker or a mail server stop answering when it receives the next message.
 func (r *run) pause(e event) error {
-	if b, ok := r.world.places[baseOf(e.At)].(*broker); ok {
-		b.mu.Lock()
-		defer b.mu.Unlock()
-		b.nextPause = time.Duration(e.Seconds) * time.Second
+	if p, ok := r.world.places[baseOf(e.At)].(interface{ pauseAtNextMessage(time.Duration) }); ok {
+		p.pauseAtNextMessage(time.Duration(e.Seconds) * time.Second)
 	}
 	return nil
 }

@@ -4,6 +4,7 @@ package combinations
 
 import (
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -14,6 +15,9 @@ import (
 
 const cleanupPostponed = "cleanup-postponed"
 
+// stagedName matches a port's temporary files under each value of temporary_names.
+var stagedName = regexp.MustCompile(`^\.?fairlead-.*\.part$|^FL\w{6}\.TMP$`)
+
 // withoutAbandoned drops the temporary files that docs/reference/files.md allows to remain at a place.
 func (h *history) withoutAbandoned(place string, files []string) []string {
 	return slices.DeleteFunc(files, func(file string) bool {
@@ -23,7 +27,7 @@ func (h *history) withoutAbandoned(place string, files []string) []string {
 }
 
 func (h *history) mayAbandon(place, name string, written time.Time) bool {
-	if !strings.HasPrefix(name, ".fairlead-") || !h.faultSince(written, interruptsAt(place)) {
+	if !stagedName.MatchString(name) || !h.faultSince(written, interruptsAt(place)) {
 		return false
 	}
 	return h.lostCleanup(place, written) || h.mayBeOfDiscardedRequest(place, name)
@@ -47,7 +51,8 @@ func (h *history) lostCleanup(place string, written time.Time) bool {
 // mayBeOfDiscardedRequest reports whether a file can be the upload of a request that no port had yet.
 // Such a request is left to its sender, whose repeat gets a new ID and so does not find the file.
 func (h *history) mayBeOfDiscardedRequest(place, name string) bool {
-	if slices.ContainsFunc(h.inputs, func(in *input) bool { return in.message != "" && strings.Contains(name, in.message) }) {
+	hasID := strings.Contains(name, "fairlead-")
+	if !hasID || slices.ContainsFunc(h.inputs, func(in *input) bool { return in.message != "" && strings.Contains(name, in.message) }) {
 		return false
 	}
 	return slices.ContainsFunc(h.inputs, func(in *input) bool {
@@ -83,6 +88,24 @@ func TestOracleExcusesOnlyAbandonedFiles(t *testing.T) {
 		}
 		if got := h.mayAbandon("file-out", ".fairlead-"+test.id+".part", test.written); got != test.want {
 			t.Errorf("%s: got %t, want %t", name, got, test.want)
+		}
+	}
+}
+
+func TestOracleKnowsEveryKindOfTemporaryName(t *testing.T) {
+	crash := time.Now()
+	before := crash.Add(-time.Second)
+	h := history{versions: []version{{deployment: tree{ports: tree{"out": tree{"at": "file-out"}}}}}, faults: []fault{{until: crash}}}
+	for name, temporary := range map[string]bool{
+		".fairlead-1.part": true, "fairlead-1.part": true, "FL2EHHGK.TMP": true, "fairlead-claim-1.claim": false, "order.TMP": false,
+	} {
+		h.events = nil
+		if h.mayAbandon("file-out", name, before) {
+			t.Errorf("%s may remain without a %s event", name, cleanupPostponed)
+		}
+		h.events = []api.Event{{Kind: cleanupPostponed, At: before, Text: "port out: temporary files may remain"}}
+		if got := h.mayAbandon("file-out", name, before); got != temporary {
+			t.Errorf("%s: got %t, want %t", name, got, temporary)
 		}
 	}
 }

@@ -14,6 +14,8 @@ import (
 	"net/mail"
 	"slices"
 	"sync"
+	"sync/atomic"
+	"time"
 
 	"github.com/emersion/go-imap/v2"
 	"github.com/emersion/go-imap/v2/imapserver"
@@ -154,6 +156,9 @@ type mailServer struct {
 	smtp     *smtp.Server
 	served   sync.WaitGroup
 	onStep   func(command string)
+	closedCh chan struct{} // closed by close
+	// nextPause delays the confirmation of the next mail.
+	nextPause atomic.Int64
 
 	mu              sync.Mutex
 	down, rejecting bool
@@ -166,7 +171,7 @@ func newMailServer(onStep func(string)) (*mailServer, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &mailServer{listener: l, onStep: onStep}
+	s := &mailServer{listener: l, onStep: onStep, closedCh: make(chan struct{})}
 	s.smtp = smtp.NewServer(smtp.BackendFunc(func(*smtp.Conn) (smtp.Session, error) { return mailSession{s}, nil }))
 	s.smtp.ErrorLog = discardLog{}
 	s.served.Go(func() { _ = s.smtp.Serve(l) })
@@ -181,7 +186,10 @@ func (discardLog) Println(...any)        {}
 func (s *mailServer) server() string        { return s.listener.Addr().String() }
 func (s *mailServer) announce(string) error { return nil }
 
+func (s *mailServer) pauseAtNextMessage(d time.Duration) { s.nextPause.Store(int64(d)) }
+
 func (s *mailServer) close() {
+	close(s.closedCh)
 	_ = s.smtp.Close()
 	_ = s.listener.Close()
 	s.served.Wait()
@@ -241,6 +249,10 @@ func (s mailSession) Data(r io.Reader) error {
 		return &smtp.SMTPError{Code: 554, Message: "message rejected"}
 	}
 	s.onStep("DATA")
+	select {
+	case <-time.After(time.Duration(s.nextPause.Swap(0))):
+	case <-s.closedCh:
+	}
 	return nil
 }
 

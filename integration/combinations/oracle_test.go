@@ -128,6 +128,10 @@ type history struct {
 	strict bool
 	// restoredAt is the time of the latest restore, if any.
 	restoredAt time.Time
+	// restarted is the end of the last planned work that can have restarted a host.
+	restarted time.Time
+	// drainExpired is the end of the last shutdown that outlasted a host's drain_timeout.
+	drainExpired time.Time
 }
 
 func (h *history) deployment() tree {
@@ -175,6 +179,10 @@ func isCrash(f fault) bool { return f.place == "" }
 // interruptsAt matches the faults that can cut off a send to a place.
 func interruptsAt(place string) func(fault) bool {
 	return func(f fault) bool { return isCrash(f) || f.place == baseOf(place) && !f.rejection }
+}
+
+func rejectsAt(place string) func(fault) bool {
+	return func(f fault) bool { return f.place == baseOf(place) && f.rejection }
 }
 
 // reports counts the events of a kind that name an input. Behind a queue an input has no name,
@@ -353,8 +361,8 @@ func (h *history) whyNoDuplicate(in *input, place string, n int, final bool) str
 	// A send that an outage cut off may have arrived when the backup takes over.
 	toBackup := n == 2 && len(h.arrivals[place][in.number]) == 1
 	switch {
-	case !h.faultSince(in.put, interruptsAt(place)):
-		return "without a crash or an outage"
+	case !h.faultSince(in.put, interruptsAt(place)) && !h.drainExpired.After(in.put):
+		return "without a crash, an outage or an expired drain_timeout"
 	case !toBackup && !here(func(t target) bool { return canDuplicate(t.port) }):
 		return "although the destination can prevent that"
 	case final && h.reports(possibleDuplicate, in) == 0:
@@ -453,7 +461,14 @@ func (h *history) maySuspend(in *input, since time.Time) bool {
 		// A crash or an outage fails a send, which may use up the port's attempts.
 		fragile := t.suspendsInDoubt || get[any](t.port, "retry", "attempts") != nil
 		return t.refused || onConflict(t.port) == "fail" && repeats ||
-			h.faultSince(since, func(f fault) bool { return f.place == baseOf(place) && f.rejection }) ||
-			fragile && h.faultSince(since, interruptsAt(place))
+			h.faultSince(since, rejectsAt(place)) || fragile && h.faultSince(since, interruptsAt(place)) ||
+			h.mayUseBackup(t, since) && h.faultSince(since, rejectsAt(text(t.backup, "at")))
 	})
+}
+
+// mayUseBackup reports whether backup_after can have diverted a message since a given time. A port is
+// also unreachable while its host moves or restarts.
+func (h *history) mayUseBackup(t target, since time.Time) bool {
+	unreachable := h.restarted.After(since) || h.faultSince(since, interruptsAt(text(t.port, "at")))
+	return t.port["backup_after"] != nil && unreachable
 }

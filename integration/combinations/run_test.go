@@ -74,8 +74,6 @@ type run struct {
 	resumes map[string]resume
 	// downSince has the start of each place's first outage.
 	downSince map[string]time.Time
-	// restarted is the end of the last planned work that can have restarted a host.
-	restarted time.Time
 	// smallDisk is the data directory if it is on a file system that can be filled.
 	smallDisk string
 	diskFull  bool

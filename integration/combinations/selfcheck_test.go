@@ -120,6 +120,7 @@ func TestOracleDetectsViolations(t *testing.T) {
 		// arrived and atSpare are input numbers in the order of their arrival.
 		arrived, atSpare          []int
 		sameName, crash, rejected bool
+		drainExpired              bool
 		event, want               string
 	}{
 		"delivered":                    {arrived: []int{2, 1}},
@@ -134,6 +135,9 @@ func TestOracleDetectsViolations(t *testing.T) {
 		"appended twice, reported":     {settings: appends, arrived: []int{1, 1, 2}, crash: true, event: possibleDuplicate},
 		"appended twice, not reported": {settings: appends, arrived: []int{1, 1, 2}, crash: true, want: duplicated},
 		"appended twice, no crash":     {settings: appends, arrived: []int{1, 1, 2}, event: possibleDuplicate, want: duplicated},
+		"drain expired, reported":      {settings: appends, arrived: []int{1, 1, 2}, drainExpired: true, event: possibleDuplicate},
+		"drain expired, not reported":  {settings: appends, arrived: []int{1, 1, 2}, drainExpired: true, want: duplicated},
+		"drain expired, file twice":    {arrived: []int{1, 1, 2}, drainExpired: true, event: possibleDuplicate, want: duplicated},
 		"idempotent request twice": {
 			settings: tree{out + "at": "http-out", out + "endpoint.idempotent": true},
 			arrived:  []int{1, 1, 2}, crash: true, event: possibleDuplicate, want: duplicated,
@@ -164,6 +168,9 @@ func TestOracleDetectsViolations(t *testing.T) {
 			}
 			if test.crash {
 				h.faults = []fault{{until: time.Now()}}
+			}
+			if test.drainExpired {
+				h.drainExpired = time.Now()
 			}
 			h.events = []api.Event{{Kind: test.event, Text: "a.csv at port out"}}
 			for place, numbers := range map[string][]int{text(h.versions[0].deployment, ports, "out", "at"): test.arrived, "file-spare": test.atSpare} {

@@ -173,7 +173,7 @@ func (r *run) inputsOf(m api.Message) (inputs []*input, exact bool) {
 		return inputs, true
 	}
 	for _, in := range r.inputs {
-		if r.anyTarget(in, func(t target) bool { return slices.Contains(t.names, m.Location) }) {
+		if r.passesThrough(in, m.Location) {
 			inputs = append(inputs, in)
 		}
 	}
@@ -295,7 +295,21 @@ func (r *run) alerted(v view, in *input, p plan) bool {
 		return slices.ContainsFunc(keys(get[tree](r.deployment(), ports)), func(id string) bool {
 			return p.location["to"] == nil && a.Name == nameOf(r.deployment(), ports, id)
 		}) || slices.ContainsFunc(r.allPlans(in), func(p plan) bool { return a.Name == nameOf(r.deployment(), locations, p.id) }) ||
-			r.anyTarget(in, func(t target) bool { return slices.Contains(t.names, a.Name) })
+			r.passesThrough(in, a.Name) || r.isBehindInputFor(in, a.Name)
+	})
+}
+
+// passesThrough reports whether one of an input's paths has the named location or port.
+func (h *history) passesThrough(in *input, name string) bool {
+	return h.anyTarget(in, func(t target) bool { return slices.Contains(t.names, name) })
+}
+
+// isBehindInputFor reports whether an ordered location holds an input back, because an older one
+// has yet to pass through the named location or port.
+func (h *history) isBehindInputFor(in *input, name string) bool {
+	p := h.currentPlan(in)
+	return get[bool](p.location, "ordered") && slices.ContainsFunc(h.inputs[:in.number-1], func(older *input) bool {
+		return h.currentPlan(older).id == p.id && h.passesThrough(older, name) && !h.delivered(older)
 	})
 }
 
@@ -375,6 +389,9 @@ func (r *run) decide(v view, discard bool) error {
 			p := r.currentPlan(in)
 			if in.put.Before(r.restoredAt) && !in.atSource {
 				return !r.delivered(in) // only the backup still lists it
+			}
+			if in.line > 0 && r.changedTargets(in) && r.delivered(in) {
+				return false // a finished part is not sent to a new destination, although its item stays
 			}
 			if in.resumed && r.changedTargets(in) && slices.ContainsFunc(p.targets, func(t target) bool { return t.refused }) {
 				in.discarded = exact // it never finishes, so it is never sent to its ports' new destinations
