@@ -14,7 +14,7 @@ import (
 // The package's example adapter must pass the conformance checks.
 func TestExampleSource(t *testing.T) {
 	adaptertest.Source(t, adaptertest.SourceCase{
-		Adapter: outbox, Local: true,
+		Adapter: outbox, Local: true, SecondProcess: true,
 		NameProperty: "file.name",
 		New: func(t testing.TB) adaptertest.SourceFixture {
 			dir := t.TempDir()

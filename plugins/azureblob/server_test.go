@@ -7,6 +7,7 @@ import (
 
 	"github.com/fairlead-io/fairlead/integration/servers"
 	"github.com/fairlead-io/fairlead/plugins/internal/objects/objecttest"
+	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
 
 type properties = objecttest.Properties
@@ -22,6 +23,10 @@ func open(t *testing.T, all properties) *store {
 }
 
 func TestAzurite(t *testing.T) {
+	if adaptertest.InSecondProcess() {
+		t.Run("conformance", objecttest.Suite{Adapter: adapter(), Service: service}.Conformance)
+		return
+	}
 	server := servers.StartAzurite(t, "IN_MEMORY=1")
 	login := func(address string) properties {
 		return properties{"url": "http://" + address + "/" + server.Info["user"], "container": servers.Bucket, "account_key": server.Info["key"]}

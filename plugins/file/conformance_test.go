@@ -83,7 +83,7 @@ func TestSourceConformance(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			adaptertest.Source(t, adaptertest.SourceCase{
-				Concurrent: true, Local: true, SecondProcess: name == "keep",
+				Concurrent: true, Local: true, SecondProcess: true,
 				Adapter:      adapter(),
 				New:          func(t testing.TB) adaptertest.SourceFixture { return newPlace(t).source(c.properties) },
 				NameProperty: "file.name",

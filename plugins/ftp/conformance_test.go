@@ -97,8 +97,8 @@ func TestConformance(t *testing.T) {
 						properties = []any{"after_delivery", after}
 					}
 					adaptertest.Source(t, adaptertest.SourceCase{
-						Concurrent: true,
-						Adapter:    adapter(), NameProperty: "ftp.name", Kept: after == files.AfterKeep,
+						Concurrent: true, SecondProcess: true,
+						Adapter: adapter(), NameProperty: "ftp.name", Kept: after == files.AfterKeep,
 						New: func(t testing.TB) adaptertest.SourceFixture {
 							s, p := startProxied(t, cfg)
 							return adaptertest.SourceFixture{

@@ -16,7 +16,7 @@ func TestConformance(t *testing.T) {
 	} {
 		t.Run(c.content+" "+c.split+" "+c.after, func(t *testing.T) {
 			adaptertest.Source(t, adaptertest.SourceCase{
-				Concurrent: true, Immutable: true,
+				Concurrent: true, Immutable: true, SecondProcess: true,
 				Adapter: adapter(),
 				New: func(t testing.TB) adaptertest.SourceFixture {
 					server := startServer(t, popd.Config{})

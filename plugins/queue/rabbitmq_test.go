@@ -153,6 +153,12 @@ func TestRabbitMQ4(t *testing.T) { testRabbitMQ(t, 4) }
 // may run beside them. Then both versions continue side by side: first all tests that have their
 // own queues and users, concurrently, and last those that load or disrupt the whole broker.
 func testRabbitMQ(t *testing.T, version int) {
+	if adaptertest.InSecondProcess() {
+		for _, scheme := range amqpSchemes {
+			t.Run(scheme+" receives", func(t *testing.T) { new(rabbit).receives(t, scheme) })
+		}
+		return
+	}
 	r := &rabbit{s: servers.Start(t, "rabbitmq", "START_TIMEOUT=300", fmt.Sprint("RABBITMQ=", version)), version: version}
 	t.Cleanup(func() { r.s.Kill(t) }) // faster than a shutdown
 	// The port opens during startup, when deleting a queue does not yet cancel its consumers.
@@ -299,6 +305,7 @@ func (r *rabbit) properties(p *queuetest.Proxy, scheme string, more map[string]a
 func (r *rabbit) receives(t *testing.T, scheme string) {
 	adaptertest.Source(t, adaptertest.SourceCase{
 		Adapter: queuetest.Adapter(), NameProperty: "file.name", Recalls: true, Concurrent: true, Ordered: scheme == "amqp", Immutable: true,
+		SecondProcess: true,
 		New: func(t testing.TB) adaptertest.SourceFixture {
 			cuts := adaptertest.NewProxy(t, r.s.Address(0))
 			p := queuetest.NewProxy(t, cuts.Addr)

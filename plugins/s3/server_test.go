@@ -9,6 +9,7 @@ import (
 	"github.com/fairlead-io/fairlead/integration/servers"
 	"github.com/fairlead-io/fairlead/plugins/internal/objects/objecttest"
 	"github.com/fairlead-io/fairlead/sdk"
+	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
 
 type properties = objecttest.Properties
@@ -24,6 +25,10 @@ func open(t *testing.T, all properties) *store {
 }
 
 func TestSeaweedFS(t *testing.T) {
+	if adaptertest.InSecondProcess() {
+		t.Run("conformance", objecttest.Suite{Adapter: adapter(), Service: service}.Conformance)
+		return
+	}
 	server := servers.StartSeaweedFS(t)
 	login := func(address string) properties {
 		return properties{"url": "http://" + address, "bucket": servers.Bucket, "access_key_id": server.Info["user"], "secret_access_key": server.Info["password"]}

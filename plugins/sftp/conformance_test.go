@@ -33,8 +33,8 @@ func TestSourceConformance(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			adaptertest.Source(t, adaptertest.SourceCase{
-				Concurrent: true,
-				Adapter:    adapter(),
+				Concurrent: true, SecondProcess: true,
+				Adapter: adapter(),
 				New: func(t testing.TB) adaptertest.SourceFixture {
 					s, p := startProxied(t)
 					return adaptertest.SourceFixture{

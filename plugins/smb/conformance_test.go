@@ -108,9 +108,12 @@ func TestSourceConformance(t *testing.T) {
 		"claim and move": {"stable_for": "0s", "claim": true, "after_delivery": "move", "move_to": "done/{{now:2006}}", "move_name": "{{smb.name}}.{{smb.size}}"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			server := startSamba(t)
+			var server samba
+			if !adaptertest.InSecondProcess() {
+				server = startSamba(t)
+			}
 			adaptertest.Source(t, adaptertest.SourceCase{
-				Adapter: adapter(), Concurrent: true,
+				Adapter: adapter(), Concurrent: true, SecondProcess: true,
 				New:          func(t testing.TB) adaptertest.SourceFixture { return server.another(t).source(t, properties) },
 				NameProperty: "smb.name",
 				// Windows does not allow quotes in names, so Samba lists such files under

@@ -119,7 +119,7 @@ type SourceCase struct {
 	Immutable bool
 	// SecondProcess enables the check that keys are the same in a new process. It starts the test
 	// binary again, which repeats TestMain and this test's setup and teardown while the first process
-	// is still running. The source must be reachable from that process.
+	// is still running; see [InSecondProcess]. The source must be reachable from that process.
 	SecondProcess bool
 }
 

@@ -32,6 +32,10 @@ type handover struct {
 	Keys  map[string]string
 }
 
+// InSecondProcess reports whether the kit started this process for [SourceCase].SecondProcess.
+// That process reads the first one's source and never calls New, so a test can skip starting its server.
+func InSecondProcess() bool { return os.Getenv(handoverEnv) != "" }
+
 func newProcessCheck(c SourceCase, all *fixtures[SourceFixture]) Check {
 	const duty = "After a failover, another process reads the source. A key that depends on the process, " +
 		"such as on its start time or a counter, makes it deliver the item again."
@@ -43,8 +47,8 @@ func newProcessCheck(c SourceCase, all *fixtures[SourceFixture]) Check {
 			t.Skip(notTested + "a second process can only be started from go test")
 		}
 		check := &sourceCheck{SourceCase: c, t: t, put: map[string][]byte{}}
-		if path := os.Getenv(handoverEnv); path != "" {
-			check.reportKeys(path)
+		if InSecondProcess() {
+			check.reportKeys(os.Getenv(handoverEnv))
 			return
 		}
 		check.f = all.get(t, nil)

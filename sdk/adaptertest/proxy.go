@@ -7,7 +7,9 @@ import (
 	"strconv"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"testing"
+	"time"
 
 	"github.com/fairlead-io/fairlead/internal/lib/freeport"
 )
@@ -76,7 +78,7 @@ func (p *Proxy) Up(t testing.TB) {
 	t.Helper()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	listener, err := net.Listen("tcp", p.Addr)
+	listener, err := listenAgain(p.Addr)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -91,6 +93,19 @@ func (p *Proxy) Up(t testing.TB) {
 			p.serving.Go(func() { p.serve(conn, p.backend, false) })
 		}
 	})
+}
+
+// listenAgain waits for an address that was just closed. A process that another check is starting
+// keeps the old listener open until its exec.
+func listenAgain(address string) (net.Listener, error) {
+	deadline := time.Now().Add(defaultTimeout)
+	for {
+		listener, err := net.Listen("tcp", address)
+		if !errors.Is(err, syscall.EADDRINUSE) || time.Now().After(deadline) {
+			return listener, err
+		}
+		time.Sleep(10 * time.Millisecond)
+	}
 }
 
 // CutAfter cuts all open connections, and cuts each new one after it has carried the given

@@ -56,6 +56,9 @@ func SourceChecks(c SourceCase) []Check {
 		(*sourceCheck).deliversMany)
 	add("keys outlive a restart", "An item must have the same key in every process and on every node. "+
 		"If its key changes, it is delivered again.", (*sourceCheck).keysStable)
+	if c.Launch == nil { // otherwise every restart is a new process
+		checks = append(checks, newProcessCheck(c, all))
+	}
 	add("keys change with the content", "A key identifies one version of an item, so include its modification time or version. "+
 		"Name and size are not enough.", (*sourceCheck).noticesRewrite, rewrite)
 	add("lists every item", "A listing must be complete, so fetch every page. The runtime treats a missing item as removed.", (*sourceCheck).listsEverything)
@@ -99,7 +102,6 @@ func SourceChecks(c SourceCase) []Check {
 			"Every unsettled item must still be intact and have the same key.", (*sourceCheck).survivesKills)
 		add("ends with its session", endsDuty, func(c *sourceCheck) { c.start().ends() })
 	} else {
-		checks = append(checks, newProcessCheck(c, all))
 		add(leakCheck, "Closing an endpoint must stop every goroutine that it started.", (*sourceCheck).leavesNothing)
 	}
 	return checks

@@ -101,7 +101,7 @@ func TestSourceConformance(t *testing.T) {
 		for manner, m := range map[string]renameStyle{"replaces": replaces, "refuses": refuses} {
 			t.Run(name+"/"+manner, func(t *testing.T) {
 				adaptertest.Source(t, adaptertest.SourceCase{
-					Concurrent: true, Local: true,
+					Concurrent: true, Local: true, SecondProcess: true,
 					Adapter:      adapterWith(m),
 					New:          func(t testing.TB) adaptertest.SourceFixture { return newDisk(t).source(properties) },
 					NameProperty: "file.name",

@@ -21,7 +21,7 @@ func nameOf(r *kgo.Record) string {
 
 func TestKafkaSourceConformance(t *testing.T) {
 	adaptertest.Source(t, adaptertest.SourceCase{
-		Concurrent: true, Immutable: true,
+		Concurrent: true, Immutable: true, SecondProcess: true,
 		Adapter: queuetest.Adapter(), NameProperty: "file.name", Recalls: true, Stored: true, Ordered: true, Timeout: 30 * time.Second, MaxInFlight: 32,
 		New: func(t testing.TB) adaptertest.SourceFixture {
 			// Use one partition per item, because a group stores only one offset per partition.

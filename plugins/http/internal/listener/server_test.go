@@ -2,6 +2,7 @@ package listener
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"os"
@@ -11,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
+	"github.com/fairlead-io/fairlead/plugins/internal/keytest"
 	"github.com/fairlead-io/fairlead/sdk"
 	"github.com/fairlead-io/fairlead/sdk/adaptertest"
 )
@@ -32,6 +34,23 @@ func TestConformance(t *testing.T) {
 	if outcome := checks[i].Try(t.Context()); outcome.Problems != nil || outcome.Skipped != "" {
 		t.Errorf("%+v", outcome)
 	}
+}
+
+// Not parallel, because a new process briefly inherits the other tests' listeners.
+func TestKeysSurviveARestart(t *testing.T) {
+	r := newRig(t)
+	keytest.Run(t, adaptertest.SourceCase{
+		Adapter: testAdapter(),
+		New: func(testing.TB) adaptertest.SourceFixture {
+			return adaptertest.SourceFixture{
+				Properties: r.endpoint("in", nil).Properties,
+				Put: func(t testing.TB, name string, content []byte) {
+					const request = "POST /in HTTP/1.1\r\nHost: x\r\nIdempotency-Key: %s\r\nContent-Length: %d\r\n\r\n%s"
+					keytest.Repeat(t, r.address, fmt.Sprintf(request, name, len(content), content))
+				},
+			}
+		},
+	})
 }
 
 func TestLongestPathWins(t *testing.T) {

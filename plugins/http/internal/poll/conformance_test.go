@@ -36,6 +36,9 @@ func TestConformance(t *testing.T) {
 	adapter := sdk.Adapter{Name: "http-poll", Version: "0.1.0", Summary: "Polls a URL.", Context: Context,
 		Receive: sdk.Polled(func(ctx context.Context, p properties, env sdk.Env) (sdk.PolledSource, error) {
 			s, err := open(ctx, p, env)
+			if adaptertest.InSecondProcess() { // it has no observers, and settles nothing
+				return s, err
+			}
 			settled, _ := observers.Load(p.URL)
 			return observed{s, settled.(func(string))}, err
 		})}
@@ -60,7 +63,7 @@ func TestConformance(t *testing.T) {
 		}
 		t.Run(name, func(t *testing.T) {
 			adaptertest.Source(t, adaptertest.SourceCase{
-				Adapter: adapter, New: fixture, Kept: !resume, Immutable: true, Ordered: true, Concurrent: true,
+				Adapter: adapter, New: fixture, Kept: !resume, Immutable: true, Ordered: true, Concurrent: true, SecondProcess: true,
 				Content: func(_ testing.TB, parts []adaptertest.Part) []byte {
 					var r row
 					must(0, json.Unmarshal(parts[0].Content, &r))

@@ -150,7 +150,8 @@ func (s Suite) Conformance(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := adaptertest.SourceCase{
 				Adapter: s.Adapter, Concurrent: true, Ordered: name == "move", NameProperty: s.Adapter.Name + ".name", Kept: name == "keep", Timeout: time.Minute,
-				Names: []string{"with space.txt", " leading.txt", "größe 中文.txt", "a+b&c=d.txt", "100%25.txt", "what?#.txt", "a..b"},
+				Names:         []string{"with space.txt", " leading.txt", "größe 中文.txt", "a+b&c=d.txt", "100%25.txt", "what?#.txt", "a..b"},
+				SecondProcess: true,
 				New: func(t testing.TB) adaptertest.SourceFixture {
 					f, p := s.folder(), adaptertest.NewProxy(t, s.Address)
 					put := f.put

@@ -15,7 +15,7 @@ import (
 
 func TestSourceConformance(t *testing.T) {
 	adaptertest.Source(t, adaptertest.SourceCase{
-		Concurrent: true, Immutable: true,
+		Concurrent: true, Immutable: true, SecondProcess: true,
 		Adapter:      queuetest.Adapter(),
 		New:          newSourceFixture,
 		NameProperty: "file.name",

@@ -13,10 +13,13 @@ import (
 func TestConformance(t *testing.T) {
 	for _, d := range sqltest.Drivers {
 		t.Run(string(d), func(t *testing.T) {
-			sqltest.New(t, d) // skips if there is no server
+			if !adaptertest.InSecondProcess() {
+				sqltest.New(t, d) // skips if there is no server
+			}
 			adaptertest.Source(t, adaptertest.SourceCase{
 				Adapter: adapter, NameProperty: "sql.column.name", Ordered: true, Concurrent: true, Timeout: patience, Local: d == database.SQLite,
-				New: func(t testing.TB) adaptertest.SourceFixture { return fixture(t, sqltest.New(t, d)) },
+				SecondProcess: true,
+				New:           func(t testing.TB) adaptertest.SourceFixture { return fixture(t, sqltest.New(t, d)) },
 			})
 		})
 	}
