@@ -121,8 +121,8 @@ func (b *Binaries) load(ctx context.Context, a *pendingAdapter) {
 	}
 }
 
-// describe describes the version that was installed when the node started. If that is gone or does
-// not work, it holds and describes the one that is installed now.
+// describe returns the version that was installed when the node started. If that version is gone or
+// does not work, it falls back to the current file.
 func (b *Binaries) describe(ctx context.Context, a *pendingAdapter) handler.Binary {
 	if held := a.program.Path(); held != a.path {
 		sum, _ := bincopy.Checksum(held) // Describe refuses an empty one

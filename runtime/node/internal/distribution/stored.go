@@ -142,8 +142,8 @@ func (d *Distributor) unloadChanged() {
 	}
 }
 
-// removeUnneeded unloads and deletes the binaries that are not needed at the given time, and returns
-// those that are.
+// removeUnneeded unloads and deletes the binaries that are not needed at the given time. It
+// returns the needed ones.
 func (d *Distributor) removeUnneeded(now time.Time) (isNeeded map[key]bool) {
 	d.storeMu.Lock() // first, because a push requests its binary before it stores it
 	defer d.storeMu.Unlock()
