@@ -400,7 +400,8 @@ func (r *run) restart(e event) error {
 	if !await.Every(r.ctx, consumeEvery, commandWithin, func() bool { return n.PID() == 0 }) {
 		return fmt.Errorf("%s still runs %v after SIGTERM", n.Name, commandWithin)
 	}
-	if took := time.Since(began); r.exceedsDrainTimeout(took) { // machine load alone can cause this
+	// Only a server that the scenario has paused may make a shutdown that slow.
+	if took := time.Since(began); r.s.has("pause") && r.exceedsDrainTimeout(took) {
 		r.logf("the shutdown took %v, so it may have cut off sends", took)
 		r.drainExpired = time.Now()
 	}

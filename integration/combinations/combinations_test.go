@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
+	"github.com/fairlead-io/fairlead/internal/testkit/testsize"
 )
 
 const (
@@ -72,6 +73,7 @@ func chosen(t *testing.T) (s scenario, ok bool) {
 // check runs a scenario, and keeps the evidence if it fails.
 func check(t *testing.T, s scenario, o options) {
 	t.Helper()
+	testcluster.Reserve(t, s.lease)
 	o.stores = startStores(t, s)
 	result := execute(t.Context(), s, o)
 	t.Log(result.summary)
@@ -94,16 +96,17 @@ func check(t *testing.T, s scenario, o options) {
 
 // seedsFromEnv returns FAIRLEAD_SEEDS consecutive seeds, starting FAIRLEAD_FROM seeds into the range
 // FAIRLEAD_RANGE. If none of these is set, it returns a sample of each range, to which
-// FAIRLEAD_FULL_SUITE=1 adds random seeds.
+// the full suite adds random seeds.
 func seedsFromEnv(t *testing.T) []uint64 {
 	t.Helper()
 	var seeds []uint64
 	name := os.Getenv("FAIRLEAD_RANGE")
 	if name+os.Getenv("FAIRLEAD_FROM")+os.Getenv("FAIRLEAD_SEEDS") == "" {
+		random := testsize.NewSeeds()
 		for _, r := range seedRanges {
 			seeds = append(seeds, r.sampleSeeds()...)
-			if os.Getenv("FAIRLEAD_FULL_SUITE") == "1" {
-				seeds = append(seeds, r.randomSeeds()...)
+			if random != nil {
+				seeds = append(seeds, r.randomSeeds(random)...)
 			}
 		}
 		return seeds

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/fairlead-io/fairlead/internal/testkit/testsize"
 )
 
 // The first seed of each range. A range ends where the next one starts.
@@ -167,10 +169,10 @@ func (r seedRange) sampleSeeds() []uint64 {
 }
 
 // randomSeeds returns a few of the range's seeds that are not in its sample.
-func (r seedRange) randomSeeds() []uint64 {
+func (r seedRange) randomSeeds(random *rand.Rand) []uint64 {
 	var seeds []uint64
 	for len(seeds) < randomSeedsPerRange {
-		seed := r.first + rand.Uint64N(r.size())
+		seed := r.first + random.Uint64N(r.size())
 		if !slices.Contains(seeds, seed) && !slices.Contains(r.sampleSeeds(), seed) {
 			seeds = append(seeds, seed)
 		}
@@ -189,11 +191,11 @@ func (r seedRange) size() uint64 {
 }
 
 func TestFullSuiteAddsRandomSeedsOfEveryRange(t *testing.T) {
-	for _, name := range []string{"FAIRLEAD_RANGE", "FAIRLEAD_FROM", "FAIRLEAD_SEEDS", "FAIRLEAD_FULL_SUITE"} {
+	for _, name := range []string{"FAIRLEAD_RANGE", "FAIRLEAD_FROM", "FAIRLEAD_SEEDS", testsize.SuiteSeedEnv} {
 		t.Setenv(name, "")
 	}
 	sample := seedsFromEnv(t)
-	t.Setenv("FAIRLEAD_FULL_SUITE", "1")
+	t.Setenv(testsize.SuiteSeedEnv, "1")
 	full := seedsFromEnv(t)
 	added := map[string]int{}
 	for _, seed := range full {
@@ -209,6 +211,10 @@ func TestFullSuiteAddsRandomSeedsOfEveryRange(t *testing.T) {
 	if want := len(sample) + randomSeedsPerRange*len(seedRanges); len(full) != want {
 		t.Errorf("got %d seeds, want %d", len(full), want)
 	}
+	if !slices.Equal(full, seedsFromEnv(t)) {
+		t.Error("two rounds of one run chose different seeds")
+	}
+	t.Setenv(testsize.SuiteSeedEnv, "2")
 	if slices.Equal(full, seedsFromEnv(t)) {
 		t.Error("two runs chose the same seeds")
 	}

@@ -166,11 +166,8 @@ func (r *run) startCluster() error {
 		return err
 	}
 	nodes := max(r.s.Nodes, 1)
-	r.cluster, err = testcluster.Launch(build, r.dir, nodes, func(cfg *cluster.Config) {
+	r.cluster, err = testcluster.Launch(build, r.dir, nodes, r.s.lease, func(cfg *cluster.Config) {
 		cfg.Join, cfg.QueueServers = nodes > 1, usesQueueServer(r.s.Deployment)
-		if r.s.has("kill") && !r.s.LowCPU || r.s.has("fill") { // a full disk also stops the ledger
-			testcluster.Failover(cfg)
-		}
 		cfg.Wrap = func(node int, command []string) []string {
 			return append([]string{"env", "FAIRLEAD_NODE__ADAPTER_PUSH=true", nodeIPVariable + "=" + nodeIP(node)}, command...)
 		}
@@ -182,6 +179,13 @@ func (r *run) startCluster() error {
 		return err
 	}
 	return r.changeSecret(event{})
+}
+
+// lease selects a short lease if the scenario waits for one to expire.
+func (s scenario) lease(cfg *cluster.Config) {
+	if s.has("kill") && !s.LowCPU || s.has("fill") { // a full disk also stops the ledger
+		testcluster.Failover(cfg)
+	}
 }
 
 // mountSmallDisk needs the right to mount. Without it, fill events have no effect.

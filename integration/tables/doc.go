@@ -12,7 +12,7 @@
 // version may arrive twice without a report. A row that is reset with the same content must arrive
 // again, unless a crash may have hidden the commit that consumed it and an event reports that.
 //
-// FAIRLEAD_SEEDS sets the number of seeds, and FAIRLEAD_FROM the first. FAIRLEAD_FULL_SUITE=1 adds random
+// FAIRLEAD_SEEDS sets the number of seeds, and FAIRLEAD_FROM the first. The full suite adds random
 // seeds. FAIRLEAD_TABLES is a regular expression that selects tables, such as outbox_sqlite. A seed does not
 // fix the timing.
 package tables

@@ -24,6 +24,7 @@ import (
 	"github.com/fairlead-io/fairlead/demo/cluster"
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
+	"github.com/fairlead-io/fairlead/internal/testkit/testsize"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -53,9 +54,9 @@ func seedsFromEnv(t *testing.T) (seeds []uint64) {
 	for i := range count {
 		seeds = append(seeds, from+i)
 	}
-	if os.Getenv("FAIRLEAD_FULL_SUITE") == "1" {
+	if random := testsize.NewSeeds(); random != nil {
 		for range randomSeeds {
-			seeds = append(seeds, uint64(rand.Uint32()))
+			seeds = append(seeds, uint64(random.Uint32()))
 		}
 	}
 	return seeds

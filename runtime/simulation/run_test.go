@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"os/exec"
 	"runtime"
@@ -176,7 +175,7 @@ func number(t *testing.T, name string) (n uint64, ok bool) {
 }
 
 // TestSchedules runs FAIRLEAD_SEEDS schedules (1000, with -short 50), beginning with seed
-// FAIRLEAD_FROM (0). FAIRLEAD_FULL_SUITE=1 adds as many again, from a random seed.
+// FAIRLEAD_FROM (0). The full suite adds as many again, from a random seed.
 func TestSchedules(t *testing.T) {
 	if _, ok := number(t, "FAIRLEAD_SEED"); ok {
 		t.Skip("FAIRLEAD_SEED is set, so only TestSeed runs")
@@ -187,8 +186,8 @@ func TestSchedules(t *testing.T) {
 	}
 	from, _ := number(t, "FAIRLEAD_FROM")
 	checkSchedules(t, from, n)
-	if os.Getenv("FAIRLEAD_FULL_SUITE") == "1" {
-		first := uint64(rand.Uint32())
+	if seeds := testsize.NewSeeds(); seeds != nil {
+		first := uint64(seeds.Uint32())
 		t.Run(fmt.Sprintf("%d-%d", first, first+n-1), func(t *testing.T) { checkSchedules(t, first, n) })
 	}
 }

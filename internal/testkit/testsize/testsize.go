@@ -1,4 +1,4 @@
-// Package testsize lets a test do less work under -short.
+// Package testsize lets a test do less work under -short, and more in the full suite.
 package testsize
 
 import "testing"
