@@ -64,6 +64,8 @@ func (a *arrivals) update() error {
 }
 
 // position returns 1 for the first file of its directory, and 0 if the file was not seen to arrive.
-func (a *arrivals) position(file string) int {
-	return slices.Index(a.names[filepath.Dir(file)], filepath.Base(file)) + 1
+// It reads the events first, because the file may have arrived only a moment ago.
+func (a *arrivals) position(file string) (int, error) {
+	err := a.update()
+	return slices.Index(a.names[filepath.Dir(file)], filepath.Base(file)) + 1, err
 }

@@ -5,6 +5,7 @@ package regression
 import (
 	"bytes"
 	"cmp"
+	"crypto/sha256"
 	"fmt"
 	"io/fs"
 	"os"
@@ -19,30 +20,37 @@ import (
 )
 
 // testCase is a configuration and its input, as a file in testdata describes them. The package
-// comment explains the keys.
+// comment explains the keys. They are omitted when empty, so that a new key changes no fingerprint.
 type testCase struct {
-	About string `yaml:"about"`
-	Since string `yaml:"since"`
-	Until string `yaml:"until"`
+	About string `yaml:"about,omitempty"`
+	Since string `yaml:"since,omitempty"`
+	Until string `yaml:"until,omitempty"`
 
-	Location    object            `yaml:"location"`
-	Port        object            `yaml:"port"`
-	Deployment  object            `yaml:"deployment"`
-	Example     string            `yaml:"example"`
-	Command     []string          `yaml:"command"`
-	ConfigFiles map[string]string `yaml:"config_files"`
+	Location    object            `yaml:"location,omitempty"`
+	Port        object            `yaml:"port,omitempty"`
+	Deployment  object            `yaml:"deployment,omitempty"`
+	Example     string            `yaml:"example,omitempty"`
+	Command     []string          `yaml:"command,omitempty"`
+	ConfigFiles map[string]string `yaml:"config_files,omitempty"`
 
-	Files    inputs              `yaml:"files"`
-	Stays    []string            `yaml:"stays"`
-	SQL      string              `yaml:"sql"`
-	Service  map[string]response `yaml:"service"`
-	Requests []request           `yaml:"requests"`
+	Files    inputs              `yaml:"files,omitempty"`
+	Stays    []string            `yaml:"stays,omitempty"`
+	SQL      string              `yaml:"sql,omitempty"`
+	Service  map[string]response `yaml:"service,omitempty"`
+	Requests []request           `yaml:"requests,omitempty"`
 
-	Mask   []string `yaml:"mask"`
-	Needs  []string `yaml:"needs"`
-	NotRun string   `yaml:"not_run"`
+	Mask   []string `yaml:"mask,omitempty"`
+	Needs  []string `yaml:"needs,omitempty"`
+	NotRun string   `yaml:"not_run,omitempty"`
 
 	Name string `yaml:"-"`
+}
+
+// fingerprint identifies the case's name and everything that can affect its outcome.
+func (c testCase) fingerprint(t *testing.T) string {
+	t.Helper()
+	c.About, c.Since, c.Until = "", "", ""
+	return fmt.Sprintf("%.5x", sha256.Sum256([]byte(c.Name+"\n"+format(t, c))))
 }
 
 // input is a file, email or queue message that exists before the case starts.

@@ -71,7 +71,7 @@ func prefixNames(d object, prefix string) {
 		}
 	}
 	for _, e := range endpoints(d) {
-		addPrefix(e, "to", "failed_to", "backup", "reply_from", "claims")
+		addPrefix(e, "to", "failed_to", "backup", "reply_from", "response_to", "claims")
 	}
 	for _, section := range []string{"receive_locations", "send_ports"} {
 		renamed := object{}
@@ -99,8 +99,11 @@ func prefixNames(d object, prefix string) {
 func adaptersOf(d object) (names []string) {
 	for _, e := range endpoints(d) {
 		names = append(names, text(e, "adapter"))
-		if e["steps"] != nil {
+		if e["steps"] != nil || e["response_steps"] != nil {
 			names = append(names, "steps")
+		}
+		if e["keep"] == "cluster" {
+			names = append(names, "queue")
 		}
 		if e["batch"] != nil {
 			names = append(names, "fairlead-batch", "queue")

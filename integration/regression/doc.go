@@ -1,7 +1,12 @@
-// Package regression runs the same configurations on each release and on main, and compares the
-// results: the names, content and number of the deliveries, their order if a location is ordered, and
-// what is left at the source. The configurations are each release's own examples and recipes, and the
-// cases in testdata/cases. A difference fails the test unless testdata/differences.yaml lists it.
+// Package regression runs configurations on main, and compares the results with those that each
+// release produced: the names, content and number of the deliveries, their order if a location is
+// ordered, and what is left at the source. The configurations are each release's own examples and
+// recipes, and the cases in testdata/cases. A difference fails the test unless
+// testdata/differences.yaml lists it.
+//
+// The releases' results are recorded in testdata/recorded, so the tests build no release. Main runs
+// each distinct case once. With FAIRLEAD_FULL_SUITE=1, TestRecordings also runs the cases on every
+// release, and confirms the recordings.
 //
 // # Add a case
 //
@@ -14,9 +19,14 @@
 //	files:
 //	  in/orders.csv: "id;qty\n17;2\n"
 //
-// Run it after make, and check that the release delivers what you meant to test:
+// Run make, and record the case. Do the same after you edit one:
 //
-//	go test -v -run MainDelivers ./integration/regression -cases NAME -patience 10s
+//	go test ./integration/regression -run TestRecordings -record all -cases NAME
+//
+// Check in the diff of testdata/recorded that the releases deliver what you meant to test. Then run
+// the case on main:
+//
+//	go test ./integration/regression -run MainDelivers -cases NAME -patience 10s
 //
 // Something must arrive on each release. To test a bad file, add a good one too.
 //
@@ -33,7 +43,7 @@
 //	              the content as a message, and a mailbox gets it as an attachment
 //	stays         the input files that may remain at the source without being suspended
 //	sql           statements that fill the SQLite database
-//	service       the HTTP service's responses by path: body, content_type, run and until
+//	service       the HTTP service's responses by path, with or without a query: body, content_type, run and until
 //	requests      POSTs to the case's HTTP listener: path, headers and body
 //	mask          regular expressions for text that varies; IDs and today's date are always masked
 //	needs         programs that must be installed
@@ -48,10 +58,16 @@
 // If an example needs more, testdata/examples/NAME.yaml has the same keys as a case. If it cannot
 // be run, not_run in that file gives the reason, and main only has to validate it.
 //
+// # Add a release
+//
+// Add it to internal/testkit/released, record all its cases, and commit the new file:
+//
+//	go test ./integration/regression -run TestRecordings -record VERSION
+//
 // # When a case fails
 //
 // The test prints the lines that only the release has (-) and those that only main has (+), and keeps
-// the nodes' files and logs. Repair main. If the release's result was wrong, copy the lines to
+// the node's files and logs. Repair main. If the release's result was wrong, copy the lines to
 // testdata/differences.yaml instead, and describe that result. The entry must match exactly, so it
 // fails again when the difference changes or disappears.
 package regression

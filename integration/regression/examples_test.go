@@ -25,6 +25,9 @@ const (
 	samplesDir040 = "internal/scaffold/samples"
 )
 
+// defaultRecipe is the one that fairlead init uses unless it is given another.
+const defaultRecipe = "folder-to-folder"
+
 func examplesOf(t *testing.T, r released.Release) fs.FS {
 	t.Helper()
 	return r.Files(t, "configs", "docs/recipes", samplesDir, samplesDir040)
@@ -151,7 +154,7 @@ func hasInit(t *testing.T, r released.Release) bool {
 
 // exampleCases returns a case for each of a release's examples, and one for the application that
 // its fairlead init creates by default.
-func exampleCases(t *testing.T, r released.Release, tree fs.FS) (cases []testCase) {
+func exampleCases(t *testing.T, r released.Release, tree fs.FS, rec recording) (cases []testCase) {
 	t.Helper()
 	samples := tree
 	if !hasInit(t, r) {
@@ -161,21 +164,25 @@ func exampleCases(t *testing.T, r released.Release, tree fs.FS) (cases []testCas
 		cases = append(cases, exampleCase(t, e, samples))
 	}
 	if hasInit(t, r) {
-		source := readFile(t, os.DirFS(initApplication(t, r, "folder-to-folder")), "app.yaml")
-		c := exampleCase(t, example{name: "recipe-folder-to-folder", source: source}, samples)
+		c := exampleCase(t, example{name: "recipe-" + defaultRecipe, source: rec.Applications[defaultRecipe]["app.yaml"]}, samples)
 		c.Name = "init"
 		cases = append(cases, c)
 	}
 	return cases
 }
 
-// initApplication runs a release's fairlead init, and returns the application's directory.
-func initApplication(t *testing.T, r released.Release, recipe string) string {
+// recipesWithoutStandIns returns the release's recipes that cannot be run, and whose own tests need
+// no other program.
+func recipesWithoutStandIns(t *testing.T, r released.Release) (recipes []string) {
 	t.Helper()
-	cli := testcluster.NewCLI(t, t.TempDir())
-	cli.Binary, _ = r.Programs(t)
-	cli.Run("init", "app", "--recipe", recipe)
-	return filepath.Join(cli.Dir, "app")
+	tree := examplesOf(t, r)
+	for _, e := range readExamples(t, tree) {
+		c := exampleCase(t, e, tree)
+		if recipe, isRecipe := strings.CutPrefix(e.name, "recipe-"); isRecipe && c.NotRun != "" && len(c.Needs) == 0 {
+			recipes = append(recipes, recipe)
+		}
+	}
+	return recipes
 }
 
 // missingProgram returns a program that the case needs and this machine lacks, or "".
@@ -237,20 +244,27 @@ func TestReleasedExamplesValidateOnMain(t *testing.T) {
 func TestRecipesWithoutStandInsPassTheirOwnTestsOnMain(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()
+	seen := map[string]bool{}
 	for _, r := range released.All {
 		if !hasInit(t, r) {
 			continue
 		}
-		tree := examplesOf(t, r)
-		for _, e := range readExamples(t, tree) {
-			c := exampleCase(t, e, tree)
-			recipe, isRecipe := strings.CutPrefix(e.name, "recipe-")
-			if !isRecipe || c.NotRun == "" || len(c.Needs) > 0 {
+		applications := readRecording(t, r).Applications
+		for _, recipe := range recipesWithoutStandIns(t, r) {
+			files := applications[recipe]
+			if files == nil {
+				t.Fatalf("%s lacks the application %s; record the release again", recordingFile(r), recipe)
+			}
+			if seen[format(t, files)] {
 				continue
 			}
+			seen[format(t, files)] = true
 			t.Run(recipe+"/"+r.Version, func(t *testing.T) {
-				cli := testcluster.NewCLI(t, initApplication(t, r, recipe))
-				cli.Binary = testcluster.Current(t).BinaryWith(t, adaptersOf(c.Deployment)...)
+				cli := testcluster.NewCLI(t, t.TempDir())
+				for name, content := range files {
+					writeFile(t, filepath.Join(cli.Dir, name), content)
+				}
+				cli.Binary = testcluster.Current(t).BinaryWith(t, adaptersOf(parse(t, files["app.yaml"]))...)
 				cli.Run("test")
 			})
 		}
@@ -266,6 +280,6 @@ func writeFile(t *testing.T, file, content string) {
 func skipIfShort(t *testing.T) {
 	t.Helper()
 	if testing.Short() {
-		t.Skip("runs the released programs")
+		t.Skip("needs the adapters in bin/ and the repository's history")
 	}
 }

@@ -38,8 +38,10 @@ func newNode(t *testing.T, version string, build testcluster.Build) *node {
 	return &node{version: version, build: build, dir: testcluster.TempDir(t), arrivals: newArrivals(t)}
 }
 
-// add returns the run with an ID, and creates it unless another release has the same case.
-func (n *node) add(id string, c testCase) *run {
+// add returns the run of a case, and creates it unless another release has the same case.
+func (n *node) add(t *testing.T, c testCase) *run {
+	t.Helper()
+	id := "case" + c.fingerprint(t)
 	i := slices.IndexFunc(n.runs, func(r *run) bool { return r.id == id })
 	if i >= 0 {
 		return n.runs[i]
@@ -52,6 +54,7 @@ func (n *node) add(id string, c testCase) *run {
 // launch prepares the runs, and starts the node with only what they need. It does not wait.
 func (n *node) launch(t *testing.T) {
 	t.Helper()
+	testcluster.Reserve(t)
 	var adapters, programs []string
 	var options []testcluster.Option
 	for _, r := range n.runs {
@@ -78,7 +81,7 @@ func (n *node) launch(t *testing.T) {
 
 func usesEmbeddedQueues(d object) bool {
 	return slices.ContainsFunc(endpoints(d), func(e object) bool {
-		return e["batch"] != nil || text(child(e, "endpoint"), "broker") == embeddedBroker
+		return e["batch"] != nil || e["keep"] == "cluster" || text(child(e, "endpoint"), "broker") == embeddedBroker
 	})
 }
 

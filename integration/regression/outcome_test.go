@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -38,26 +39,35 @@ type mask struct {
 var commonMasks = []mask{
 	{regexp.MustCompile(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`), "{id}"},
 	{regexp.MustCompile(`-[0-9a-f]{12}\b`), "-{suffix}"},
-	dateMask("2006-01-02", "{yyyy-mm-dd}"),
-	dateMask("2006/01/02", "{yyyy/mm/dd}"),
-	dateMask("20060102", "{yyyymmdd}"),
 }
 
-// dateMask matches today's date in any time zone, even if the test runs past midnight.
-func dateMask(layout, with string) mask {
-	var dates []string
+// dateLayouts maps each layout in which today's date is masked to its replacement.
+var dateLayouts = map[string]string{"2006-01-02": "{yyyy-mm-dd}", "2006/01/02": "{yyyy/mm/dd}", "20060102": "{yyyymmdd}"}
+
+// masksFor returns the masks of a case. They match today's date in any time zone, even if the test
+// runs past midnight. A date that the case itself contains is data, which must read the same on every day.
+func masksFor(t *testing.T, c testCase, now time.Time) []mask {
+	t.Helper()
+	masks, source := slices.Clone(commonMasks), format(t, c)
+	layouts := slices.Sorted(maps.Keys(dateLayouts))
 	for _, days := range []int{-1, 0, 1} {
-		dates = append(dates, time.Now().UTC().AddDate(0, 0, days).Format(layout))
+		day := now.UTC().AddDate(0, 0, days)
+		if slices.ContainsFunc(layouts, func(layout string) bool { return strings.Contains(source, day.Format(layout)) }) {
+			continue
+		}
+		for _, layout := range layouts {
+			masks = append(masks, mask{regexp.MustCompile(day.Format(layout)), dateLayouts[layout]})
+		}
 	}
-	return mask{regexp.MustCompile(strings.Join(dates, "|")), with}
+	for _, pattern := range c.Mask {
+		masks = append(masks, mask{regexp.MustCompile(pattern), "{masked}"})
+	}
+	return masks
 }
 
 // observe reads the run's files and stand-ins.
 func (r *run) observe() (outcome, error) {
-	o := outcome{ordered: r.isOrdered(), masks: slices.Clone(commonMasks)}
-	for _, pattern := range r.Mask {
-		o.masks = append(o.masks, mask{regexp.MustCompile(pattern), "{masked}"})
-	}
+	o := outcome{ordered: r.isOrdered(), masks: r.masks}
 	if r.refusal != "" {
 		o.add("the deployment is refused")
 		return o, nil
@@ -80,9 +90,6 @@ func (r *run) observe() (outcome, error) {
 }
 
 func (r *run) readFiles(o *outcome) error {
-	if err := r.node.arrivals.update(); err != nil {
-		return err
-	}
 	return filepath.WalkDir(r.dir, func(file string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
 			return err
@@ -98,7 +105,11 @@ func (r *run) readFiles(o *outcome) error {
 		case wasPlaced && content == original:
 			o.add("%s: untouched", name)
 		case isAtPort && !strings.HasPrefix(entry.Name(), "."):
-			o.addArrival(name, r.node.arrivals.position(file), content)
+			position, err := r.node.arrivals.position(file)
+			if err != nil {
+				return err
+			}
+			o.addArrival(name, position, content)
 		default:
 			o.add("%s: %s", name, o.describe(content))
 		}
@@ -144,7 +155,7 @@ func (o *outcome) describe(content string) string {
 }
 
 func TestDescriptionsDifferOnlyIfContentDoes(t *testing.T) {
-	o := outcome{masks: commonMasks}
+	o := outcome{masks: masksFor(t, testCase{}, time.Now())}
 	long := strings.Repeat("x", 1000)
 	for _, tt := range []struct {
 		a, b string
@@ -158,6 +169,19 @@ func TestDescriptionsDifferOnlyIfContentDoes(t *testing.T) {
 	} {
 		if a, b := o.describe(tt.a), o.describe(tt.b); (a == b) != tt.same {
 			t.Errorf("got %s and %s, want equal: %t", a, b, tt.same)
+		}
+	}
+}
+
+func TestDescriptionsAreTheSameOnEveryDay(t *testing.T) {
+	c := testCase{Files: inputs{{Content: "ordered 2026-03-04"}}}
+	const want = `"ordered 20260304, sent {yyyy-mm-dd}"`
+	for _, today := range []string{"2026-03-03", "2026-03-05", "2031-12-31"} {
+		now, err := time.Parse(time.DateOnly, today)
+		must(t, err)
+		o := outcome{masks: masksFor(t, c, now)}
+		if got := o.describe("ordered 20260304, sent " + today); got != want {
+			t.Errorf("on %s: got %s, want %s", today, got, want)
 		}
 	}
 }

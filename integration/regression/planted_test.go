@@ -6,15 +6,11 @@ import (
 	"strings"
 	"testing"
 
-	"go.yaml.in/yaml/v3"
+	"github.com/fairlead-io/fairlead/internal/testkit/released"
 )
 
-const plantedBase = `
-since: 0.4.0
-location: {ordered: true, endpoint: {sort: name}}
-port: {endpoint: {if_exists: rename}}
-files: {in/a: "1\n", in/b: "2"}
-`
+// plantedBase is the case that the faults are planted in.
+const plantedBase = "planted"
 
 // plantedFaults change main's deployment, each in one way that the suite claims to notice.
 var plantedFaults = []struct{ name, change, diff string }{
@@ -48,16 +44,14 @@ var plantedFaults = []struct{ name, change, diff string }{
 `},
 }
 
-// plantFaults proves on real nodes that the suite can fail: each fault must cause its difference.
-func (s *suite) plantFaults(t *testing.T, release *node) {
+// plantFaults proves on a real node that the suite can fail: each fault must cause its difference.
+func (s *suite) plantFaults(t *testing.T, r released.Release, sound testCase, recorded outcome) {
 	t.Helper()
 	for _, fault := range plantedFaults {
-		base := testCase{Name: "planted-" + fault.name}
-		must(t, yaml.Unmarshal([]byte(plantedBase), &base))
-		sound := base.complete(t, nil)
 		faulty := sound
+		faulty.Name += "-" + fault.name
 		faulty.Deployment = parse(t, format(t, sound.Deployment))
 		merge(faulty.Deployment, parse(t, fault.change))
-		s.add(t, release, sound, faulty, strings.TrimPrefix(fault.diff, "\n"))
+		s.add(t, r, faulty, recorded, strings.TrimPrefix(fault.diff, "\n"))
 	}
 }

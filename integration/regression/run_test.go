@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
 	"github.com/fairlead-io/fairlead/runtime/api"
@@ -19,7 +20,7 @@ import (
 type run struct {
 	testCase
 	node *node
-	// id starts the names of the run's endpoints. It is the same on every node.
+	// id starts the names of the run's endpoints. It is the same in every test run.
 	id string
 	// dir holds the run's files, whichever server serves them.
 	dir string
@@ -28,6 +29,7 @@ type run struct {
 	// refusal is why the node refused the deployment, or "".
 	refusal string
 
+	masks []mask
 	// placed has the content of the input files, by path.
 	placed map[string]string
 	// portDirs are the directories that send ports write to.
@@ -44,6 +46,7 @@ func (r *run) prepare(t *testing.T) {
 	t.Helper()
 	r.dir = filepath.Join(r.node.dir, "cases", r.id)
 	must(t, os.MkdirAll(r.dir, 0o755))
+	r.masks = masksFor(t, r.testCase, time.Now())
 	r.placed = map[string]string{}
 	r.deployment = parse(t, r.source(t))
 	if r.isApplication() {
@@ -100,10 +103,11 @@ func (r *run) source(t *testing.T) string {
 	return string(source)
 }
 
-// isApplication reports whether the run is deployed by itself. A deployment without hosts cannot be
-// combined with others, because it would lose its default host.
+// isApplication reports whether the run is deployed by itself. If it were combined with others, a
+// deployment without hosts would lose its default host, and one with counters would share them.
 func (r *run) isApplication() bool {
-	return r.refusal == "" && (r.deployment["application"] != nil || r.deployment["hosts"] == nil)
+	d := r.deployment
+	return r.refusal == "" && (d["application"] != nil || d["hosts"] == nil || d["counters"] != nil)
 }
 
 func (r *run) isOrdered() bool {

@@ -5,13 +5,15 @@ package regression
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
-	"net/url"
+	"regexp"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 
 	"github.com/fairlead-io/fairlead/internal/lib/freeport"
@@ -30,23 +32,37 @@ type response struct {
 	Body        string `yaml:"body"`
 }
 
-// useService points a send port or a polling location at the run's HTTP service.
+// origin matches the scheme and host of a URL, whose other parts may have placeholders.
+var origin = regexp.MustCompile(`^https?://[^/?]+`)
+
+// useService points a send port or a polling location at an HTTP service. The run's ports share one.
 func useService(t *testing.T, r *run, e endpoint) {
 	t.Helper()
-	if r.service == nil {
-		s := &service{t: t, run: r}
-		r.service = httptest.NewServer(s)
-		t.Cleanup(r.service.Close)
-		r.probes = append(r.probes, s.read)
+	server := r.service
+	if server == nil || !e.isPort {
+		s := &service{run: r}
+		server = httptest.NewServer(s)
+		t.Cleanup(server.Close)
+		if e.isPort { // polls are not deliveries, whatever their method
+			r.service = server
+			r.probes = append(r.probes, s.read)
+		}
 	}
-	address, err := url.Parse(text(e.properties, "url"))
-	must(t, err)
-	e.properties["url"] = r.service.URL + address.RequestURI()
+	e.properties["url"] = server.URL + origin.ReplaceAllString(text(e.properties, "url"), "")
+	if e.properties["token_url"] != nil {
+		tokens := httptest.NewServer(http.HandlerFunc(issueToken))
+		t.Cleanup(tokens.Close)
+		e.properties["token_url"] = tokens.URL
+	}
 }
 
-// service records every request except polls.
+func issueToken(w http.ResponseWriter, _ *http.Request) {
+	w.Header().Set("Content-Type", "application/json")
+	io.WriteString(w, `{"access_token": "token", "token_type": "Bearer", "expires_in": 3600}`)
+}
+
+// service answers with the case's responses, and records every request except GET.
 type service struct {
-	t   *testing.T
 	run *run
 
 	mu       sync.Mutex
@@ -64,7 +80,7 @@ func (s *service) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 		s.received = append(s.received, struct{ target, body string }{target, string(body)})
 		s.mu.Unlock()
 	}
-	answer := s.run.Service[req.RequestURI]
+	answer := cmp.Or(s.run.Service[req.RequestURI], s.run.Service[req.URL.Path])
 	if err := s.useDatabase(req.Context(), answer); err != nil {
 		http.Error(w, err.Error(), http.StatusInternalServerError)
 		return
@@ -108,7 +124,8 @@ func useCaller(t *testing.T, r *run, e endpoint) {
 	must(t, err)
 	t.Cleanup(release)
 	address := fmt.Sprintf("127.0.0.1:%d", port)
-	merge(e.properties, object{"listen": address, "tls": nil})
+	// With its default timeout, the listener of a busy node answers 504 and still delivers the message.
+	merge(e.properties, object{"listen": address, "tls": nil, "timeout": testcluster.Timeout.String()})
 	var statuses []int
 	r.backlogs = append(r.backlogs, func() (int, error) {
 		for _, req := range r.Requests[len(statuses):] {
@@ -126,7 +143,8 @@ func useCaller(t *testing.T, r *run, e endpoint) {
 	})
 }
 
-// send fails while the listener is closed, or answers that it is not ready.
+// send fails while the listener is closed, or answers that it is not ready. Only then is it safe to
+// repeat a request without a key, so any other failure is a result: status 0 means no response.
 func (r request) send(t *testing.T, address string) (status int, err error) {
 	req, err := http.NewRequestWithContext(t.Context(), http.MethodPost, "http://"+address+r.Path, strings.NewReader(r.Body))
 	must(t, err)
@@ -135,12 +153,31 @@ func (r request) send(t *testing.T, address string) (status int, err error) {
 		req.Header.Set(name, secretReference.ReplaceAllLiteralString(value, password))
 	}
 	resp, err := (&http.Client{Timeout: testcluster.Timeout}).Do(req)
-	if err != nil {
+	if errors.Is(err, syscall.ECONNREFUSED) {
 		return 0, err
 	}
+	if err != nil {
+		t.Logf("POST %s: %v", r.Path, err)
+		return 0, nil
+	}
 	resp.Body.Close()
-	if resp.StatusCode == http.StatusServiceUnavailable || resp.StatusCode == http.StatusGatewayTimeout {
+	if resp.StatusCode == http.StatusServiceUnavailable {
 		return 0, fmt.Errorf("POST %s: %s", r.Path, resp.Status)
 	}
 	return resp.StatusCode, nil
+}
+
+func TestARequestIsRepeatedOnlyIfItWasNotDelivered(t *testing.T) {
+	for status, wantRepeat := range map[int]bool{http.StatusServiceUnavailable: true, http.StatusGatewayTimeout: false, 0: false} {
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			if status == 0 {
+				panic(http.ErrAbortHandler) // breaks the connection
+			}
+			w.WriteHeader(status)
+		}))
+		if _, err := (request{Path: "/"}).send(t, server.Listener.Addr().String()); (err != nil) != wantRepeat {
+			t.Errorf("status %d: got error %v, want a repeat: %t", status, err, wantRepeat)
+		}
+		server.Close()
+	}
 }
