@@ -2,6 +2,7 @@ package compat
 
 import (
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -33,10 +34,11 @@ const Large = moved.Large`
 		user = `package b; import "m/a"; func Use(*a.Item) {}`
 	)
 	apicheck := buildAPICheck(t)
-	before := writeModule(t, map[string]string{"a": "package a" + declarations, "b": user, "internal/gone": "package gone; type T int"})
+	before := recordModule(t, apicheck, map[string]string{"a": "package a" + declarations, "b": user, "internal/gone": "package gone; type T int"})
 	for _, tt := range []struct{ name, from, to, want string }{
 		{"moved and renamed", "", "", ""},
 		{"field added", "Size int;", "Size, Count int;", ""},
+		{"private field added", "Name string", "Name string; tags []string", "./a.Item: old is comparable, new is not\n./a.Meta: old is comparable, new is not"},
 		{"field removed", "Size int;", "", "./a.Item.Size: removed"},
 		{"field changed", "Size int", "Size string", "./a.Item.Size: changed from int to string"},
 		{"promoted field removed", "Name string", "", "./a.Item.Name: removed\n./a.Meta.Name: removed"},
@@ -53,11 +55,53 @@ const Large = moved.Large`
 			for dir, source := range after {
 				after[dir] = strings.Replace(source, tt.from, tt.to, 1)
 			}
-			if got := strings.TrimSpace(released.Run(t, "", apicheck, before, writeModule(t, after))); got != tt.want {
+			changes := compareAPI(t, apicheck, writeModule(t, after), before)
+			if got := strings.ReplaceAll(strings.Join(changes.incompatible, "\n"), "1.0.0 ", ""); got != tt.want {
 				t.Errorf("got %q, want %q", got, tt.want)
 			}
 		})
 	}
+}
+
+func TestAPICheckRefusesUnlistedExportsUnderRuntime(t *testing.T) {
+	if testing.Short() {
+		t.Skip("builds apidiff")
+	}
+	t.Parallel()
+	apicheck := buildAPICheck(t)
+	before := recordModule(t, apicheck, map[string]string{"runtime/a": "package a; type Node struct{}"})
+	changes := compareAPI(t, apicheck, writeModule(t, map[string]string{
+		"runtime/a":            "package a; type Node struct{ Name string }; func (*Node) Stop() {}; func New() {}; func private() {}",
+		"runtime/b":            "package b; const Limit = 1",
+		"runtime/a/internal/c": "package c; func Hidden() {}",
+		"sdk":                  "package sdk; func Serve() {}",
+	}), before)
+	added := []string{
+		"1.0.0 ./runtime/a.(*Node).Stop: added", "1.0.0 ./runtime/a.New: added",
+		"1.0.0 ./runtime/a.Node.Name: added", "1.0.0 ./runtime/b.Limit: added",
+	}
+	check := func(listed ...string) []string {
+		list := writeTemporary(t, "list.txt", "# The reason.\n"+strings.Join(listed, "\n"))
+		return checkNewExports(t, changes, "1.0.0", list)
+	}
+	if problems := check(added...); len(problems) > 0 {
+		t.Errorf("every name is listed: got %q, want no problem", problems)
+	}
+	for i, name := range added {
+		problems := check(slices.Concat(added[:i], added[i+1:])...)
+		if len(problems) != 1 || !strings.HasSuffix(problems[0], name) {
+			t.Errorf("got %q, want a refusal of %s", problems, name)
+		}
+	}
+	if problems := check(append(added, "1.0.0 ./runtime/a.Gone: added")...); len(problems) != 1 {
+		t.Errorf("got %q, want a refusal of the obsolete entry", problems)
+	}
+}
+
+// recordModule records a module as version 1.0.0, and returns the file.
+func recordModule(t *testing.T, apicheck string, sources map[string]string) string {
+	t.Helper()
+	return writeTemporary(t, "1.0.0.txt", released.Run(t, "", apicheck, "record", writeModule(t, sources)))
 }
 
 // writeModule creates the module m from one source file per directory.

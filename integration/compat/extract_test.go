@@ -19,29 +19,43 @@ import (
 
 const checkout = "../.."
 
-// surfaceOf builds a source tree and returns its surface as sorted lines.
-func surfaceOf(t *testing.T, source string) []string {
+// buildProbe builds the fairlead program of a source tree, with testdata/probe.go added to it.
+func buildProbe(t *testing.T, source string) string {
 	t.Helper()
-	source, bin := absolute(t, source), t.TempDir()
-	overlay := filepath.Join(t.TempDir(), "overlay.json")
-	replace := fmt.Sprintf(`{"Replace": {%q: %q}}`, filepath.Join(source, "cmd/fairlead/zz_probe.go"), absolute(t, "testdata/probe.go"))
-	if err := os.WriteFile(overlay, []byte(replace), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	released.Run(t, source, "env", "GOGC=400", "go", "build", "-overlay", overlay, "-ldflags=-s -w", "-o", bin, "./cmd/fairlead", "./plugins/...")
-	fairlead := filepath.Join(bin, "fairlead")
+	replace := fmt.Sprintf(`{"Replace": {%q: %q}}`, filepath.Join(absolute(t, source), "cmd/fairlead/zz_probe.go"), absolute(t, "testdata/probe.go"))
+	overlay := writeTemporary(t, "overlay.json", replace)
+	fairlead := filepath.Join(t.TempDir(), "fairlead")
+	released.Run(t, source, "env", "GOGC=400", "go", "build", "-overlay", overlay, "-ldflags=-s -w", "-o", fairlead, "./cmd/fairlead")
+	return fairlead
+}
 
+// buildAdapters builds all adapters of a source tree, and returns their directory.
+func buildAdapters(t *testing.T, source string) string {
+	t.Helper()
+	bin := t.TempDir()
+	released.Run(t, source, "env", "GOGC=400", "go", "build", "-ldflags=-s -w", "-o", bin, "./plugins/...")
+	for _, main := range sourceFiles(t, source, "plugins/*/main.go") {
+		name := filepath.Base(filepath.Dir(main))
+		if err := os.Rename(filepath.Join(bin, name), filepath.Join(bin, "fairlead-adapter-"+name)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return bin
+}
+
+// programSurface returns the surface of a source tree, except for the adapters' keys. fairlead
+// comes from buildProbe.
+func programSurface(t *testing.T, source, fairlead string) []string {
+	t.Helper()
 	var probe struct {
 		Lines, Verbs     []string
 		Metrics          string
 		Node, Deployment map[string]any
 	}
-	decode(t, released.Run(t, bin, "env", "FAIRLEAD_PRINT_SURFACE=1", fairlead), &probe)
-	lines := slices.Concat(probe.Lines, metrics(probe.Metrics), jsonObjects(t, source),
+	decode(t, released.Run(t, filepath.Dir(fairlead), "env", "FAIRLEAD_PRINT_SURFACE=1", fairlead), &probe)
+	return slices.Concat(probe.Lines, metrics(probe.Metrics), jsonObjects(t, source),
 		schemaKeys("key node ", probe.Node, probe.Node), schemaKeys("key deployment ", probe.Deployment, probe.Deployment),
-		adapterKeys(t, source, bin), routes(t, fairlead, candidatePaths(t, source, probe.Verbs)))
-	slices.Sort(lines)
-	return slices.Compact(lines)
+		routes(t, fairlead, candidatePaths(t, source, probe.Verbs)))
 }
 
 func absolute(t *testing.T, path string) string {
@@ -60,6 +74,16 @@ func readFile(t *testing.T, path string) string {
 		t.Fatal(err)
 	}
 	return string(data)
+}
+
+// writeTemporary writes a file in a new temporary directory, and returns its path.
+func writeTemporary(t *testing.T, name, content string) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), name)
+	if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return path
 }
 
 func decode(t *testing.T, text string, into any) {
@@ -127,27 +151,24 @@ func schemaKeys(path string, node any, root map[string]any) (lines []string) {
 	return slices.Concat(lines, schemaKeys(path+".*", schema["additionalProperties"], root), schemaKeys(path+"[]", schema["items"], root))
 }
 
-// adapterKeys asks the adapters in bin for their endpoint properties.
-func adapterKeys(t *testing.T, source, bin string) (lines []string) {
+// adapterKeyPrefix starts the lines that adapterKeys returns.
+const adapterKeyPrefix = "key adapter "
+
+// adapterKeys asks the adapters in dir for their endpoint properties.
+func adapterKeys(t *testing.T, fairlead, dir string) (lines []string) {
 	t.Helper()
-	for _, main := range sourceFiles(t, source, "plugins/*/main.go") {
-		name := filepath.Base(filepath.Dir(main))
-		if err := os.Rename(filepath.Join(bin, name), filepath.Join(bin, "fairlead-adapter-"+name)); err != nil {
-			t.Fatal(err)
-		}
-	}
 	var adapters []struct {
 		Name, Error   string
 		Receive, Send struct{ Schema map[string]any }
 	}
-	decode(t, released.Run(t, bin, filepath.Join(bin, "fairlead"), "adapter", "list", "--adapters", bin, "--timeout", "1m", "-o", "json"), &adapters)
+	decode(t, released.Run(t, dir, fairlead, "adapter", "list", "--adapters", dir, "--timeout", "1m", "-o", "json"), &adapters)
 	for _, a := range adapters {
 		if a.Error != "" {
 			t.Fatalf("adapter %s: %s", a.Name, a.Error)
 		}
 		lines = slices.Concat(lines,
-			schemaKeys("key adapter "+a.Name+" receive ", a.Receive.Schema, a.Receive.Schema),
-			schemaKeys("key adapter "+a.Name+" send ", a.Send.Schema, a.Send.Schema))
+			schemaKeys(adapterKeyPrefix+a.Name+" receive ", a.Receive.Schema, a.Receive.Schema),
+			schemaKeys(adapterKeyPrefix+a.Name+" send ", a.Send.Schema, a.Send.Schema))
 	}
 	return lines
 }

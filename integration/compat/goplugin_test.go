@@ -1,29 +1,27 @@
 package compat
 
 import (
-	"debug/buildinfo"
 	"path/filepath"
-	"runtime/debug"
 	"slices"
+	"strings"
 	"testing"
+
+	"github.com/fairlead-io/fairlead/internal/testkit/released"
 )
 
 func TestEveryAdapterLinksGoPlugin(t *testing.T) {
-	mains, err := filepath.Glob("../../plugins/*/main.go")
-	if err != nil || len(mains) == 0 {
-		t.Fatalf("no adapters found: %v", err)
+	t.Parallel()
+	var adapters []string
+	for _, main := range sourceFiles(t, absolute(t, checkout), "plugins/*/main.go") {
+		adapters = append(adapters, filepath.Dir(main))
 	}
-	if built, _ := filepath.Glob("../../bin/adapters/*"); len(built) == 0 {
-		t.Skip("needs the binaries: run make")
+	if len(adapters) == 0 {
+		t.Fatal("no adapters found")
 	}
-	for _, main := range mains {
-		path := "../../bin/adapters/fairlead-adapter-" + filepath.Base(filepath.Dir(main))
-		info, err := buildinfo.ReadFile(path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if !slices.ContainsFunc(info.Deps, func(m *debug.Module) bool { return m.Path == "github.com/hashicorp/go-plugin" }) {
-			t.Errorf("%s does not link go-plugin", path)
+	list := append([]string{"list", "-f", `{{.ImportPath}} {{join .Deps " "}}`}, adapters...)
+	for line := range strings.Lines(released.Run(t, checkout, "go", list...)) {
+		if packages := strings.Fields(line); !slices.Contains(packages, "github.com/hashicorp/go-plugin") {
+			t.Errorf("%s does not link go-plugin", packages[0])
 		}
 	}
 }

@@ -1,29 +1,49 @@
 package compat
 
 import (
-	"flag"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/fairlead-io/fairlead/internal/testkit/released"
+	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
 )
 
-var record = flag.String("record", "", "record the surface of this released `version` instead of checking the current one")
+// surfaceOf builds a release, and returns the content of its surface file.
+func surfaceOf(t *testing.T, r released.Release) string {
+	t.Helper()
+	source := r.Source(t)
+	fairlead := buildProbe(t, source)
+	lines := append(programSurface(t, source, fairlead), adapterKeys(t, fairlead, buildAdapters(t, source))...)
+	slices.Sort(lines)
+	return "# Recorded from release " + r.Version + " with -record. Do not edit.\n" + strings.Join(slices.Compact(lines), "\n") + "\n"
+}
 
 func TestSurface(t *testing.T) {
 	t.Parallel()
-	if *record != "" {
-		recordSurface(t, *record)
-		return
+	current := programSurface(t, checkout, buildProbe(t, checkout))
+	wantReleasedLines(t, current, func(line string) bool { return !isAdapterKey(line) })
+}
+
+func TestAdapterKeys(t *testing.T) {
+	if testing.Short() {
+		t.Skip("needs every adapter in bin/")
 	}
-	current := surfaceOf(t, checkout)
+	t.Parallel()
+	build := testcluster.Current(t)
+	wantReleasedLines(t, adapterKeys(t, build.Binary, build.Adapters), isAdapterKey)
+}
+
+func isAdapterKey(line string) bool { return strings.HasPrefix(line, adapterKeyPrefix) }
+
+// wantReleasedLines checks that the current surface offers the selected lines of every release.
+func wantReleasedLines(t *testing.T, current []string, selected func(line string) bool) {
+	t.Helper()
 	for _, release := range released.All {
 		t.Run(release.Version, func(t *testing.T) {
 			for line := range strings.Lines(readFile(t, surfaceFile(release))) {
-				if line = strings.TrimSpace(line); !strings.HasPrefix(line, "#") && !offers(current, line) {
+				line = strings.TrimSpace(line)
+				if !strings.HasPrefix(line, "#") && selected(line) && !offers(current, line) {
 					t.Errorf("the release offers this, but the current tree does not: %s", line)
 				}
 			}
@@ -43,21 +63,4 @@ func offers(surface []string, line string) bool {
 		have := strings.Fields(candidate)
 		return have[0] == "json" && !slices.ContainsFunc(strings.Fields(line), func(field string) bool { return !slices.Contains(have, field) })
 	})
-}
-
-func surfaceFile(r released.Release) string {
-	return filepath.Join("testdata/surface", r.Version+".txt")
-}
-
-func recordSurface(t *testing.T, version string) {
-	t.Helper()
-	i := slices.IndexFunc(released.All, func(r released.Release) bool { return r.Version == version })
-	if i < 0 {
-		t.Fatalf("%s is not a release; add it to internal/testkit/released first", version)
-	}
-	lines := surfaceOf(t, released.All[i].Source(t))
-	text := "# Recorded from release " + version + " with -record. Do not edit.\n" + strings.Join(lines, "\n") + "\n"
-	if err := os.WriteFile(surfaceFile(released.All[i]), []byte(text), 0o644); err != nil {
-		t.Fatal(err)
-	}
 }

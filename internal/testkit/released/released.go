@@ -1,5 +1,6 @@
 // Package released lists Fairlead's releases, and builds them from the repository's history for the
-// compatibility, upgrade and regression tests.
+// compatibility, upgrade and regression tests. The compatibility and regression tests normally read
+// recordings instead, and build a release only to record it or to confirm its recording.
 //
 // Builds are cached by commit and Go version in fairlead/released under [os.UserCacheDir].
 // Concurrent processes may share the cache, and it is safe to delete between test runs.
@@ -45,8 +46,13 @@ var (
 		"plugins/pop3", "plugins/imap", "plugins/sftp", "plugins/http-poll", "plugins/fairlead-batch",
 	}}
 
-	All = []Release{First, Second, Third, Fourth}
+	Fifth = Release{Version: "0.5.0", Commit: "3b7c4c7", adapters: Fourth.adapters}
+
+	All = []Release{First, Second, Third, Fourth, Fifth}
 )
+
+// Latest returns the most recent release.
+func Latest() Release { return All[len(All)-1] }
 
 // Programs returns the release's fairlead binary and its adapter directory. Callers must not modify
 // them.

@@ -1,6 +1,10 @@
-// Command apicheck prints the incompatible API changes between two versions of a module:
+// Command apicheck records the API of a module, and compares a module with such recordings:
 //
-//	apicheck OLD_DIRECTORY NEW_DIRECTORY
+//	apicheck record DIRECTORY
+//	apicheck compare DIRECTORY RECORDING...
+//
+// compare prints one line for each change: the recording's file name without its extension,
+// "compatible" or "incompatible", and apidiff's message.
 //
 // apidiff follows an alias only within one package, so apicheck presents each version to it as a
 // single package. A type is then compared by its fields and methods, wherever it has moved.
@@ -9,94 +13,75 @@ package main
 import (
 	"errors"
 	"fmt"
-	"go/types"
 	"log"
 	"os"
-	"regexp"
+	"path/filepath"
 	"slices"
 	"strings"
-
-	"golang.org/x/exp/apidiff"
-	"golang.org/x/tools/go/packages"
 )
-
-// exported starts the merged name of each public object. apidiff requires a capital letter there.
-const exported = "Exported:"
-
-// method matches the start of a finding about a method, which names the package twice.
-var method = regexp.MustCompile(`^[^ (]+\.(\(\*)?(\./[^ .]*\.)`)
 
 func main() {
 	log.SetFlags(0)
-	if len(os.Args) != 3 {
-		log.Fatal("usage: apicheck OLD_DIRECTORY NEW_DIRECTORY")
+	var err error
+	switch {
+	case len(os.Args) == 3 && os.Args[1] == "record":
+		err = record(os.Args[2])
+	case len(os.Args) > 3 && os.Args[1] == "compare":
+		err = compare(os.Args[2], os.Args[3:])
+	default:
+		err = errors.New("usage: apicheck record DIRECTORY, or apicheck compare DIRECTORY RECORDING...")
 	}
-	before, errBefore := load(os.Args[1])
-	after, errAfter := load(os.Args[2])
-	if err := errors.Join(errBefore, errAfter); err != nil {
+	if err != nil {
 		log.Fatal(err)
 	}
-	for _, change := range apidiff.Changes(before, after).Changes {
-		if !change.Compatible {
-			fmt.Println(method.ReplaceAllString(strings.ReplaceAll(change.Message, exported, ""), "$2$1"))
-		}
-	}
 }
 
-// load merges the packages of the module in dir into one, with names such as ./sdk.Item.
-func load(dir string) (*types.Package, error) {
-	loaded, err := packages.Load(&packages.Config{Dir: dir, Mode: packages.NeedName | packages.NeedTypes | packages.NeedModule}, "./...")
+// record prints a recording, after checking that apidiff cannot tell it from the source.
+func record(dir string) error {
+	source, _, err := loadSource(dir, nil)
 	if err != nil {
-		return nil, fmt.Errorf("load %s: %w", dir, err)
+		return err
 	}
-	if packages.PrintErrors(loaded) > 0 || len(loaded) == 0 {
-		return nil, fmt.Errorf("load %s: the module is empty or does not compile", dir)
+	text := writeRecording(source)
+	_, dependencies, err := loadSource(dir, dependenciesOf(text))
+	if err != nil {
+		return err
 	}
-	merged := types.NewPackage("", "merged")
-	for _, p := range loaded {
-		path := "." + strings.TrimPrefix(p.PkgPath, p.Module.Path)
-		internal := slices.Contains(strings.Split(path, "/"), "internal")
-		for _, name := range p.Types.Scope().Names() {
-			object, qualified := p.Types.Scope().Lookup(name), path+"."+name
-			// Internal types count as unexported: they matter only where a public name exposes them.
-			if object.Exported() && !internal {
-				qualified = exported + qualified
-			}
-			move(object, merged, qualified)
-		}
+	recorded, err := readRecording(text, dependencies)
+	if err != nil {
+		return fmt.Errorf("read back the recording of %s: %w", dir, err)
 	}
-	return merged, nil
+	original, copied := source.merge(), recorded.merge()
+	if lost := slices.Concat(changes(original, copied), changes(copied, original)); len(lost) > 0 {
+		return fmt.Errorf("the recording differs from %s; extend write.go:\n%s", dir, strings.Join(lost, "\n"))
+	}
+	fmt.Print(text)
+	return nil
 }
 
-// move declares an object in another package, under a new name.
-func move(object types.Object, to *types.Package, name string) {
-	switch o := object.(type) {
-	case *types.TypeName:
-		// Overwrite the object, because every use of the type points to it.
-		*o = *types.NewTypeName(o.Pos(), to, name, resolveGenericAlias(o.Type()))
-	case *types.Const:
-		object = types.NewConst(o.Pos(), to, name, o.Type(), o.Val())
-	case *types.Var:
-		object = types.NewVar(o.Pos(), to, name, o.Type())
-	case *types.Func:
-		object = types.NewFunc(o.Pos(), to, name, o.Signature())
+func compare(dir string, files []string) error {
+	var texts []string
+	for _, file := range files {
+		data, err := os.ReadFile(file)
+		if err != nil {
+			return err
+		}
+		texts = append(texts, string(data))
 	}
-	to.Scope().Insert(object)
-}
-
-// resolveGenericAlias returns B for an alias such as A[T any] = B[T], which apidiff does not
-// resolve. It returns any other type unchanged.
-func resolveGenericAlias(t types.Type) types.Type {
-	alias, isAlias := t.(*types.Alias)
-	target, isNamed := types.Unalias(t).(*types.Named)
-	if !isAlias || !isNamed || alias.TypeParams().Len() != target.TypeArgs().Len() {
-		return t
+	source, dependencies, err := loadSource(dir, dependenciesOf(texts...))
+	if err != nil {
+		return err
 	}
-	for i := range alias.TypeParams().Len() {
-		param := alias.TypeParams().At(i)
-		if target.TypeArgs().At(i) != param || !types.Identical(param.Constraint(), target.TypeParams().At(i).Constraint()) {
-			return t
+	current := source.merge()
+	for i, file := range files {
+		recorded, err := readRecording(texts[i], dependencies)
+		if err != nil {
+			return fmt.Errorf("read %s: %w", file, err)
+		}
+		name := strings.TrimSuffix(filepath.Base(file), filepath.Ext(file))
+		for _, change := range changes(recorded.merge(), current) {
+			fmt.Println(name, change)
 		}
 	}
-	return target.Origin()
+	return nil
 }
