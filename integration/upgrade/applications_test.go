@@ -44,7 +44,7 @@ func TestApplicationsWaitForTheRollingUpgrade(t *testing.T) {
 // in a failover. A node can return to the release until the last one is upgraded.
 func TestRollingUpgradeWithApplicationsAndBatches(t *testing.T) {
 	adapters := append([]string{"fairlead-batch"}, workloadAdapters...)
-	eachRelease(t, only(released.Fourth), adapters, func(t *testing.T, before, now testcluster.Build) {
+	eachRelease(t, since(released.Fourth), adapters, func(t *testing.T, before, now testcluster.Build) {
 		f := startFleet(t, 3, before, testcluster.QueueServers)
 		a, b, c := f.Nodes[0], f.Nodes[1], f.Nodes[2]
 		w := startWorkload(t, f)

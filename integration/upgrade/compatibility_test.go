@@ -10,28 +10,23 @@ import (
 	"github.com/fairlead-io/fairlead/internal/testkit/released"
 )
 
-// Node files and deployments written for the released version must stay valid: no key or allowed
+// Node files and deployments written for a released version must stay valid: no key or allowed
 // value is removed, and no key becomes required.
 func TestReleasedConfigKeysExist(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs the repository's history")
 	}
-	for _, name := range []string{"node.json", "deployment.json"} {
-		path := "configs/schema/" + name
-		old := released.First.File(t, path)
-		current, err := os.ReadFile(filepath.Join("../..", path))
-		if err != nil {
-			t.Fatal(err)
-		}
-		var before, now keySchema
-		if err := json.Unmarshal(old, &before); err != nil {
-			t.Fatal(err)
-		}
-		if err := json.Unmarshal(current, &now); err != nil {
-			t.Fatal(err)
-		}
-		if compared := before.compare(t, name, &now); compared < 20 {
-			t.Errorf("%s: only %d keys were compared", name, compared)
+	for _, r := range released.All {
+		for _, name := range []string{"node.json", "deployment.json"} {
+			path := "configs/schema/" + name
+			current, err := os.ReadFile(filepath.Join("../..", path))
+			must(t, err)
+			var before, now keySchema
+			must(t, json.Unmarshal(r.File(t, path), &before))
+			must(t, json.Unmarshal(current, &now))
+			if compared := before.compare(t, r.Version+" "+name, &now); compared < 20 {
+				t.Errorf("%s of %s: only %d keys were compared", name, r.Version, compared)
+			}
 		}
 	}
 }

@@ -141,8 +141,13 @@ func awaitStatusCode(t *testing.T, n *cluster.Node, token, path string, want int
 	t.Helper()
 	file, err := config.LoadNode(filepath.Join(n.Dir, "node.yaml"))
 	must(t, err)
+	awaitStatusCodeAt(t, file.Listen.HTTP, token, path, want)
+}
+
+func awaitStatusCodeAt(t *testing.T, address, token, path string, want int) {
+	t.Helper()
 	await.Success(t, testcluster.Timeout, func() error {
-		req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+file.Listen.HTTP+path, nil)
+		req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+address+path, nil)
 		if err != nil {
 			return err
 		}
@@ -153,7 +158,7 @@ func awaitStatusCode(t *testing.T, n *cluster.Node, token, path string, want int
 		}
 		defer resp.Body.Close()
 		if resp.StatusCode != want {
-			return fmt.Errorf("GET %s on %s: got status %d, want %d", path, n.Name, resp.StatusCode, want)
+			return fmt.Errorf("GET %s on %s: got status %d, want %d", path, address, resp.StatusCode, want)
 		}
 		return nil
 	})

@@ -23,7 +23,7 @@ send_ports:
 `
 
 func TestRollingUpgradeWithRunsInFlight(t *testing.T) {
-	eachRelease(t, only(released.Fourth), []string{"file", "queue"}, func(t *testing.T, before, now testcluster.Build) {
+	eachRelease(t, since(released.Fourth), []string{"file", "queue"}, func(t *testing.T, before, now testcluster.Build) {
 		in, out := t.TempDir(), t.TempDir()
 		f := &queuedFleet{fleet: startFleet(t, 3, before, testcluster.QueueServers, testcluster.TLS)}
 		a, b, c := f.Nodes[0], f.Nodes[1], f.Nodes[2]
