@@ -3,6 +3,7 @@
 package slots
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -45,13 +46,10 @@ func (p *pool) take(t testing.TB) {
 	if p.holds(t.Name()) {
 		return
 	}
-	var slot *os.File
-	var err error
-	ended := await.Every(t.Context(), 100*time.Millisecond, p.timeout, func() bool {
-		slot, err = p.lockAny()
-		return !errors.Is(err, filelock.ErrHeld)
-	})
-	if !ended {
+	ctx, cancel := context.WithTimeout(t.Context(), p.timeout)
+	defer cancel()
+	slot, err := p.awaitSlot(ctx)
+	if errors.Is(err, filelock.ErrHeld) {
 		solo.Retry(t, fmt.Errorf("other tests held all %d slots in %s for %v", p.size, p.dir, p.timeout))
 	}
 	if err != nil {
@@ -73,23 +71,46 @@ func (p *pool) holds(test string) bool {
 	return i >= 0 && p.holds(test[:i])
 }
 
-// lockAny returns a free slot, or filelock.ErrHeld.
-func (p *pool) lockAny() (*os.File, error) {
+// awaitSlot returns a locked slot, or filelock.ErrHeld if ctx ends first. Only the holder of the turn
+// looks for one. Otherwise each package would pass its slot to its own next test, and starve the others.
+func (p *pool) awaitSlot(ctx context.Context) (*os.File, error) {
 	if err := os.MkdirAll(p.dir, 0o700); err != nil {
 		return nil, err
 	}
+	turn, err := p.await(ctx, func() (*os.File, error) { return p.lock("turn") })
+	if err != nil {
+		return nil, err
+	}
+	defer turn.Close()
+	return p.await(ctx, p.lockAny)
+}
+
+func (p *pool) await(ctx context.Context, lock func() (*os.File, error)) (file *os.File, err error) {
+	await.Every(ctx, 50*time.Millisecond, p.timeout, func() bool {
+		file, err = lock()
+		return !errors.Is(err, filelock.ErrHeld)
+	})
+	return file, err
+}
+
+// lockAny returns a free slot, or filelock.ErrHeld.
+func (p *pool) lockAny() (*os.File, error) {
 	for i := range p.size {
-		slot, err := os.OpenFile(filepath.Join(p.dir, strconv.Itoa(i)), os.O_CREATE|os.O_RDWR, 0o600)
-		if err != nil {
-			return nil, err
-		}
-		if err = filelock.Try(slot); err == nil {
-			return slot, nil
-		}
-		slot.Close()
-		if !errors.Is(err, filelock.ErrHeld) {
-			return nil, err
+		if slot, err := p.lock(strconv.Itoa(i)); !errors.Is(err, filelock.ErrHeld) {
+			return slot, err
 		}
 	}
 	return nil, filelock.ErrHeld
+}
+
+func (p *pool) lock(name string) (*os.File, error) {
+	file, err := os.OpenFile(filepath.Join(p.dir, name), os.O_CREATE|os.O_RDWR, 0o600)
+	if err != nil {
+		return nil, err
+	}
+	if err := filelock.Try(file); err != nil {
+		file.Close()
+		return nil, err
+	}
+	return file, nil
 }

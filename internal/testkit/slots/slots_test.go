@@ -1,6 +1,7 @@
 package slots
 
 import (
+	"context"
 	"errors"
 	"testing"
 	"time"
@@ -60,5 +61,19 @@ func TestTakeWaitsForAFreeSlot(t *testing.T) {
 	case <-released:
 	default:
 		t.Error("took a slot that another holder had")
+	}
+}
+
+func TestNewcomerDoesNotOvertakeAWaitingTest(t *testing.T) {
+	p := &pool{dir: t.TempDir(), size: 1, timeout: await.Limit}
+	waiting, err := p.lock("turn")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer waiting.Close()
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	if _, err := p.awaitSlot(ctx); !errors.Is(err, filelock.ErrHeld) {
+		t.Errorf("got %v, want %v", err, filelock.ErrHeld)
 	}
 }
