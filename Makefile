@@ -28,20 +28,23 @@ GOVULNCHECK        := v1.11.0
 # Static binaries without the build machine's paths or gRPC's trace pages (a third of each adapter).
 # The commit comes from here and not from Go's VCS stamp, which fails in a checkout that another
 # user owns. The flags are exported so that binaries, tests and the builds that tests start all
-# share one compilation.
-BUILD_FLAGS := -buildvcs=false -trimpath -tags=grpcnotrace
+# share one compilation. It leaves out debug information, which the linker would strip anyway.
+BUILD_FLAGS := -buildvcs=false -trimpath -tags=grpcnotrace -gcflags=all=-dwarf=false
 export GOFLAGS := $(strip $(filter-out $(BUILD_FLAGS),$(shell $(GO) env GOFLAGS)) $(BUILD_FLAGS))
 export CGO_ENABLED := 0
-BUILD := $(GO) build -ldflags '-s -w -X main.version=$(VERSION) -X main.commit=$(COMMIT)'
+# The compiler and linker trade memory for time.
+TOOLCHAIN := GOGC=400 $(GO)
+LDFLAGS   := -ldflags '-s -w -X main.version=$(VERSION) -X main.commit=$(COMMIT)'
+BUILD     := $(TOOLCHAIN) build $(LDFLAGS)
 
 # internal/testkit/testrun chooses the tests, and gotestsum runs them. `make lint` runs vet.
 export GOTESTSUM := $(TOOLS)/gotestsum-$(GOTESTSUM_VERSION)
 TESTRUN := GO=$(GO) $(GO) run ./internal/testkit/testrun $(TESTFLAGS)
 
 .DEFAULT_GOAL := all
-.PHONY: all packages demo bench bench-report vuln generate fuzz chaos soak clean servers bin/fairlead
+.PHONY: all packages demo compile-demo bench bench-report vuln generate fuzz chaos soak clean servers gate-servers bin/fairlead
 .PHONY: image check-tag publish test-kubernetes test-ansible
-.PHONY: check test test-short test-all test-long test-protocol1 test-race lint lint-go lint-python lint-workflows
+.PHONY: check test test-short test-gate test-all test-long test-protocol1 test-race lint lint-go lint-python lint-workflows
 
 # all: bin/fairlead, and in bin/adapters one fairlead-adapter-NAME per folder in plugins/, the queue
 # server and the demo
@@ -49,34 +52,57 @@ all: bin/fairlead bin/adapters/fairlead-queue-server bin/adapters/fairlead-demo 
 
 # These targets always run, because Go's build cache decides what is up to date.
 bin/fairlead:
-	$(BUILD) -o $@ ./cmd/fairlead
+	$(call build,./cmd/fairlead)
 
 bin/adapters/fairlead-queue-server: FORCE
-	$(BUILD) -o $@ ./cmd/fairlead-queue-server
+	$(call build,./cmd/fairlead-queue-server)
 
 bin/adapters/fairlead-adapter-%: FORCE
-	$(BUILD) -o $@ ./plugins/$*
+	$(call build,./plugins/$*)
 
 bin/adapters/fairlead-demo: FORCE
-	$(BUILD) -o $@ ./cmd/fairlead-demo
+	$(call build,./cmd/fairlead-demo)
 
 .PHONY: FORCE
 FORCE:
 
+define build
+	@echo "Building $@"
+	@$(BUILD) -o $@ $(1)
+endef
+
+DEMO_ADAPTERS := ftp pop3 queue
+DEMO_PACKAGES := ./cmd/fairlead ./cmd/fairlead-demo $(DEMO_ADAPTERS:%=./plugins/%)
+
 # demo: three nodes move messages while the owner is killed, then check for loss and duplicates
-demo: all
+demo: compile-demo bin/fairlead bin/adapters/fairlead-demo $(DEMO_ADAPTERS:%=bin/adapters/fairlead-adapter-%)
 	bin/fairlead demo
+
+# Compiling for all five programs at once keeps every core busy. The builds that follow report errors.
+compile-demo:
+	@total=$$($(GO) list -deps $(DEMO_PACKAGES) | wc -l); n=0; \
+	$(TOOLCHAIN) list -export -v $(LDFLAGS) $(DEMO_PACKAGES) 2>&1 >/dev/null | while read -r package; do \
+		[ $$((n % 50)) != 0 ] || echo "Compiling package $$((n + 1)) of at most $$((total))"; \
+		n=$$((n + 1)); \
+	done
+
+# The short tests run these programs, and build any others that they need.
+TEST_PROGRAMS := bin/fairlead bin/adapters/fairlead-adapter-file
 
 # test: the short tests, the compatibility checks and one failover of real processes; needs no root
 # and installs nothing
-test: all $(GOTESTSUM)
+test: $(TEST_PROGRAMS) $(GOTESTSUM)
 	@$(TESTRUN) short
 
 test-short: test
 
-# test-race: the same, with the packages outside integration/ under the race detector; needs a C compiler
-test-race: all $(GOTESTSUM)
+# test-race: the same, with the short tests under the race detector; needs a C compiler
+test-race: $(TEST_PROGRAMS) $(GOTESTSUM)
 	@$(TESTRUN) -race short
+
+# test-gate: what .ci/run tests in addition to `make test`; see internal/testkit/testrun/gate.go
+test-gate: all gate-servers $(GOTESTSUM)
+	@$(TESTRUN) gate
 
 # test-long: the tests without -short, integration/ included
 test-long: all $(GOTESTSUM)
@@ -86,8 +112,14 @@ test-long: all $(GOTESTSUM)
 test-protocol1: $(GOTESTSUM)
 	@$(TESTRUN) protocol1
 
-# test-all: test-race, the tests that it skipped or shortened, and test-protocol1
+# test-all: the full suite: test-race, the tests that it skipped or shortened, and test-protocol1. It also
+# builds every release to confirm its recorded outputs. The generated tests add seeds
+# that follow from SUITE_SEED, which is new in every run unless it is set.
+SUITE_SEED ?= $(shell date +%s)
+test-all: export FAIRLEAD_FULL_SUITE := 1
+test-all: export FAIRLEAD_SUITE_SEED := $(SUITE_SEED)
 test-all: all servers $(GOTESTSUM)
+	@echo "make test-all SUITE_SEED=$$FAIRLEAD_SUITE_SEED repeats this run's seeds"
 	@$(TESTRUN) -race short long protocol1
 
 # test-kubernetes: the Helm chart on a real API server, and its pods in namespaces; needs root on Debian
@@ -107,12 +139,20 @@ check: lint all $(GOTESTSUM)
 	@$(TESTRUN) -base $(BASE) -count $(COUNT) affected
 
 # servers: unpack the real servers that tests use, from Debian's packages, where that is possible
-servers:
+GATE_SERVERS := vsftpd sshd samba seaweedfs azurite rclone dovecot exim rabbitmq postgres mariadb nginx nginx-stream xml
+servers: gate-servers
+	$(call servers,proftpd pureftpd pyftpd courier zeep nats kcat lftp archivers msi gnupg rabbitmq4 proton kdc pgtools pgbouncer languages prometheus haproxy helm keepalived mono msmq-relay hl7 openpyxl wine)
+
+gate-servers:
+	$(call servers,$(GATE_SERVERS))
+
+define servers
 	@if [ "$$(id -u)" = 0 ] && command -v apt-get >/dev/null; then \
-		integration/servers/install vsftpd proftpd pureftpd pyftpd dovecot courier exim nginx nginx-stream zeep nats kcat lftp archivers msi gnupg rabbitmq rabbitmq4 proton sshd samba kdc postgres pgtools pgbouncer mariadb seaweedfs azurite rclone languages prometheus haproxy helm keepalived xml mono msmq-relay hl7 openpyxl wine; \
+		integration/servers/install $(1); \
 	else \
-		echo "servers: not root, or no apt-get: tests against real servers are skipped if those are missing"; \
+		echo "$@: not root, or no apt-get: cannot install the servers that tests use"; \
 	fi
+endef
 
 # bench: every benchmark, with allocations
 bench: all
@@ -290,7 +330,7 @@ $(TOOLS)/govulncheck-$(GOVULNCHECK):
 
 define tool
 	@mkdir -p $(TOOLS)
-	GOBIN=$@.new $(GO) install $(1)
+	GOBIN=$@.new $(TOOLCHAIN) install $(1)
 	mv $@.new/* $@
 	@rmdir $@.new
 endef

@@ -39,7 +39,7 @@ jobs:
           init-shell: none
       - run: .ci/run
 
-  # The job above runs the same tests under Wine.
+  # The full suite runs the same tests under Wine.
   windows:
     runs-on: windows-latest
     timeout-minutes: 30
@@ -114,7 +114,7 @@ jobs:
         env:
           FAIRLEAD_TEST_KAFKA: localhost:9092
 
-  # The job ci runs the chart's pods in namespaces, without an API server.
+  # The full suite runs the chart's pods in namespaces, without an API server.
   automation:
     runs-on: ubuntu-latest
     timeout-minutes: 60

@@ -9,7 +9,11 @@ permissions:
   contents: read
 
 jobs:
+  full-suite:
+    uses: ./.github/workflows/full.yml
+
   release:
+    needs: full-suite
     runs-on: ubuntu-latest
     timeout-minutes: 120 # six platforms and the image, without a build cache
     permissions:

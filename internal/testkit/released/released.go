@@ -128,7 +128,7 @@ func (r Release) requireHistory(t testing.TB) {
 }
 
 // BuildFlags are the Makefile's flags. Builds that use them share its compiled packages.
-const BuildFlags = "-buildvcs=false -trimpath -tags=grpcnotrace"
+const BuildFlags = "-buildvcs=false -trimpath -tags=grpcnotrace -gcflags=all=-dwarf=false"
 
 // Run runs a program in dir with the Makefile's build environment, and returns its standard output.
 func Run(t testing.TB, dir, program string, args ...string) string {

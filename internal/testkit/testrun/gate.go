@@ -9,8 +9,8 @@ import (
 // core lists the trees whose short tests the gate repeats under the race detector.
 var core = []string{"runtime/ledger", "runtime/ownership", "runtime/exchange", "runtime/handler", "sdk"}
 
-// gateTests lists the long tests that the gate runs. A name includes its subtests, and an empty name
-// is the whole package. The servers that they need are in the Makefile's GATE_SERVERS.
+// gateTests lists the long tests that the gate runs. A name includes its subtests.
+// The servers that they need are in the Makefile's GATE_SERVERS.
 var gateTests = []test{
 	// Crash points.
 	{"integration/crash", "TestNodeCrashAtAnyStepDeliversOnce/ftp_to_queue"},
@@ -42,8 +42,13 @@ var gateTests = []test{
 	{"plugins/mllp", "TestLabBehindNginx"},
 
 	// Compatibility with every release.
-	{"integration/compat", ""},
-	{"integration/regression", ""},
+	{"integration/compat", "TestAdapterKeys"},
+	{"integration/compat", "TestEveryAdapterLinksGoPlugin"},
+	{"integration/upgrade", "TestStoredDataOfEveryReleaseOpensIntact"},
+	{"integration/regression", "TestMainDeliversWhatTheReleasesDid"},
+	{"integration/regression", "TestEveryExampleRunsOrSaysWhyNot"},
+	{"integration/regression", "TestReleasedExamplesValidateOnMain"},
+	{"integration/regression", "TestRecipesWithoutStandInsPassTheirOwnTestsOnMain"},
 
 	// The README and the manual.
 	{"integration/develop", "TestTheReadmesFirstFlow"},
@@ -58,7 +63,7 @@ var gateTests = []test{
 	{"integration/netns", "TestFiveNodesSurviveFaults/owner/it_is_cut_off_from_the_nodes_but_not_from_the_server"},
 	{"integration/netns", "TestFiveNodesSurviveFaults/leader_is_cut_off"},
 	{"integration/netns", "TestFiveNodesSurviveFaults/verdict"},
-	{"integration/upgrade", "TestRollingUpgradeUnderTraffic"},
+	{"integration/upgrade", "TestRollingUpgradeWithApplicationsAndBatches/0.5.0"},
 }
 
 // gatePass runs the tests that a change must pass in addition to the short pass.
@@ -80,16 +85,12 @@ func (r *runner) require(j job, tests []test) error {
 			r.results.add(listed, result{outcome: failed, tail: []string{"does not exist; update the list in internal/testkit/testrun"}})
 		}
 		for _, t := range r.results.with(skipped) {
-			if listed.includes(t) && r.results.outstanding(t) {
+			if t.dir == listed.dir && within(t.name, listed.name) && r.results.outstanding(t) {
 				r.results.add(t, result{outcome: failed, tail: []string{"was skipped: " + r.results.tests[t].reason}})
 			}
 		}
 	}
 	return err
-}
-
-func (t test) includes(other test) bool {
-	return t.dir == other.dir && (t.name == "" || within(other.name, t.name))
 }
 
 // within reports whether a directory or a test is the given parent, or lies below it.

@@ -22,8 +22,7 @@ func testSource(t *testing.T, dir string) string {
 func TestGateTestsExist(t *testing.T) {
 	for _, listed := range gateTests {
 		name, _, _ := strings.Cut(listed.name, "/")
-		source := testSource(t, listed.dir)
-		if source == "" || name != "" && !strings.Contains(source, "\nfunc "+name+"(") {
+		if !strings.Contains(testSource(t, listed.dir), "\nfunc "+name+"(") {
 			t.Errorf("%s does not exist; update gateTests in gate.go", listed)
 		}
 	}

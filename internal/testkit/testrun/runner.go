@@ -30,7 +30,7 @@ type job struct {
 	round solo.Round
 }
 
-// only narrows a job to some tests or whole packages.
+// only narrows a job to some tests.
 func (j job) only(tests []test) job {
 	names := map[string][]string{}
 	for _, t := range tests {
@@ -38,9 +38,7 @@ func (j job) only(tests []test) job {
 	}
 	j.dirs, j.filters = slowestFirst(slices.Sorted(maps.Keys(names))), map[string]string{}
 	for dir := range names {
-		if !slices.Contains(names[dir], "") {
-			j.filters[dir] = "-test.run=" + pattern(names[dir])
-		}
+		j.filters[dir] = "-test.run=" + pattern(names[dir])
 	}
 	return j
 }

@@ -1,0 +1,44 @@
+# The full suite, with new seeds. It runs every night, and the release workflow requires it.
+name: Full suite
+
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+  workflow_call:
+
+permissions:
+  contents: read
+
+jobs:
+  full:
+    runs-on: ubuntu-latest
+    timeout-minutes: 300 # with a cold build cache
+    # Steps run as root on Debian, whose packages provide the test servers. The tests need
+    # privileges to create namespaces, and an init process to reap the processes they kill.
+    container:
+      image: debian:bookworm
+      options: --privileged --init
+    steps:
+      - name: Install base packages
+        run: |
+          apt-get -qq update
+          apt-get -qq install -y --no-install-recommends bzip2 ca-certificates curl git openssl procps python3
+          git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # the compatibility and upgrade tests build released commits
+          persist-credentials: false
+      - uses: actions/setup-go@v6
+        with:
+          go-version-file: go.mod
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - run: .ci/run full
+      - name: Keep the results
+        if: always()
+        uses: actions/upload-artifact@v4
+        with:
+          name: test-results
+          path: bin/test
