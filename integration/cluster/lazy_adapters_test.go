@@ -209,3 +209,25 @@ func TestAdaptersSurviveRemovalBeforeTheyAreLoaded(t *testing.T) {
 		})
 	}
 }
+
+func TestAdapterThatIsOverwrittenDuringStartupLoadsWhenItIsComplete(t *testing.T) {
+	s := newGatedSite(t, 1, true)
+	s.deploy(true)
+	n := s.Nodes[0]
+	s.Stop(t, n)
+	s.must(os.Remove(filepath.Join(s.root, "gate")))
+	s.must(n.Start())
+	s.CLI(t, n).AwaitOutput("waiting for these adapters to load: discard", "node", "show", n.Name)
+
+	file := filepath.Join(s.adapters, "fairlead-adapter-discard")
+	complete, err := os.ReadFile(file)
+	s.must(err)
+	s.must(os.WriteFile(file, complete[:len("#!/bin/sh\n")], 0o700))
+	await.Until(t, "the node has tried the incomplete file", func() bool {
+		log, _ := os.ReadFile(n.LogFile())
+		return strings.Contains(string(log), "adapter cannot be used")
+	})
+	s.openGate()
+	s.must(os.WriteFile(file, complete, 0o700))
+	s.pass("complete")
+}

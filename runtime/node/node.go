@@ -248,6 +248,7 @@ func (n *Node) run() {
 		n.tasks.Go(func() { n.adapters.FollowRebuilt(n.ctx, n.deployed.Pinned) })
 	} else { // a node for development has nothing to copy, so it loads adapters only on demand
 		n.tasks.Go(func() { n.oncePrepared(n.loadRemainingAdapters)(n.ctx) })
+		n.tasks.Go(func() { n.adapters.RetryIncomplete(n.ctx) })
 	}
 	tenure, leave := context.WithCancel(context.Background())
 	n.leave = leave

@@ -26,6 +26,8 @@ type Binaries struct {
 	stored []handler.Binary
 	// pending has the installed adapters that are not in found yet, by name.
 	pending map[string]*pendingAdapter
+	// incomplete has the adapters that failed to load while their files were being overwritten.
+	incomplete []*pendingAdapter
 	// saved has the loaded adapters that went through copies, by name.
 	saved map[string]*savedAdapter
 	// changes counts the loads and reloads since startup. The next one closes changedCh, which is

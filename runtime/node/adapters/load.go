@@ -6,10 +6,12 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
+	"os"
 	"slices"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/control/adapterinfo"
+	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	"github.com/fairlead-io/fairlead/runtime/handler"
 	"github.com/fairlead-io/fairlead/runtime/internal/bincopy"
 )
@@ -21,21 +23,30 @@ import (
 // slowLoad is how long an adapter may take to load before the log mentions it.
 const slowLoad = 5 * time.Second
 
+// incompleteEvery is how often the node checks the file of an adapter that was being overwritten.
+const incompleteEvery = time.Second
+
 // pendingAdapter is an installed adapter that is not loaded yet.
 type pendingAdapter struct {
 	name, path string
-	// turn has an element while a caller is loading the adapter. It guards program.
+	// turn has an element while a caller is loading the adapter. It guards the fields below.
 	turn    chan struct{}
 	program bincopy.Program
+	// overwritten means that the version from the node's start is gone.
+	overwritten bool
 }
 
 // Find lists the adapters in the directories without loading them. copies may be nil.
 func Find(dirs []string, copies *bincopy.Store, log *slog.Logger) *Binaries {
 	b := &Binaries{dirs: dirs, copies: copies, log: log, pending: map[string]*pendingAdapter{}, saved: map[string]*savedAdapter{}}
 	for _, file := range adapterinfo.Files(dirs, log) {
-		b.pending[file.Name] = &pendingAdapter{name: file.Name, path: file.Path, program: copies.Hold(file.Path), turn: make(chan struct{}, 1)}
+		b.pending[file.Name] = newPending(file.Name, file.Path, copies)
 	}
 	return b
+}
+
+func newPending(name, path string, copies *bincopy.Store) *pendingAdapter {
+	return &pendingAdapter{name: name, path: path, program: copies.Hold(path), turn: make(chan struct{}, 1)}
 }
 
 // Pending returns the sorted names of the adapters that are not loaded yet, and that wanted selects
@@ -118,7 +129,42 @@ func (b *Binaries) load(ctx context.Context, a *pendingAdapter) {
 		b.log.Warn("adapter cannot be used", "path", a.path, "error", binary.Err)
 		b.copies.Release(a.program)
 		b.add(a, binary, bincopy.Program{})
+		if a.overwritten || a.program.Changed() {
+			b.mu.Lock()
+			defer b.mu.Unlock()
+			b.incomplete = append(b.incomplete, a)
+		}
 	}
+}
+
+// RetryIncomplete loads an adapter again whenever its file changes, if it failed to load while it was
+// being overwritten. It returns when ctx is done.
+func (b *Binaries) RetryIncomplete(ctx context.Context) {
+	pause.Every(ctx, incompleteEvery, func() {
+		b.mu.Lock()
+		incomplete := slices.Clone(b.incomplete)
+		b.mu.Unlock()
+		for _, failed := range incomplete {
+			info, err := os.Stat(failed.path)
+			exists := err == nil && info.Mode().IsRegular()
+			if exists && failed.program.Changed() {
+				b.load(ctx, b.makePending(failed))
+				b.announce()
+			}
+		}
+	})
+}
+
+// makePending forgets that an adapter has failed to load.
+func (b *Binaries) makePending(failed *pendingAdapter) *pendingAdapter {
+	a := newPending(failed.name, failed.path, b.copies)
+	a.overwritten = true
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.incomplete = slices.DeleteFunc(b.incomplete, func(other *pendingAdapter) bool { return other == failed })
+	b.found = slices.DeleteFunc(slices.Clone(b.found), func(binary handler.Binary) bool { return binary.Name == a.name })
+	b.pending[a.name] = a
+	return a
 }
 
 // describe returns the version that was installed when the node started. If that version is gone or
@@ -137,7 +183,7 @@ func (b *Binaries) describe(ctx context.Context, a *pendingAdapter) handler.Bina
 	}
 	if a.program.Changed() {
 		b.copies.Release(a.program)
-		a.program = b.copies.Hold(a.path)
+		a.program, a.overwritten = b.copies.Hold(a.path), true
 	}
 	return handler.Inspect(ctx, a.path, b.log)
 }
