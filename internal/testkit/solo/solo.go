@@ -9,6 +9,7 @@ package solo
 
 import (
 	"os"
+	"sync"
 	"testing"
 )
 
@@ -68,6 +69,16 @@ func Retry(t testing.TB, timeout error) {
 	if round == Last {
 		t.Fatal(timeout)
 	}
+	retried.Store(t.Name(), true)
 	t.Attr(Attr, TimedOut)
 	t.Skip(timeout)
+}
+
+// retried has the names of the tests that Retry has ended.
+var retried sync.Map
+
+// Retried reports whether [Retry] has ended the test, so that its cleanup can log the evidence.
+func Retried(t testing.TB) bool {
+	_, ok := retried.Load(t.Name())
+	return ok
 }

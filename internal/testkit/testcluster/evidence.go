@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/testkit/solo"
 )
 
 // TempDir returns a directory whose path is short enough for Unix sockets. It is removed unless
@@ -25,11 +27,11 @@ func TempDir(t testing.TB) string {
 	return dir
 }
 
-// LogOnFailure prints the end of a log file if the test fails, or skips itself after a timeout.
+// LogOnFailure prints the end of a log file if the test fails or times out.
 func LogOnFailure(t testing.TB, file string) {
 	const maxLines = 60
 	t.Cleanup(func() {
-		if !t.Failed() && !t.Skipped() {
+		if !t.Failed() && !solo.Retried(t) {
 			return
 		}
 		if data, err := os.ReadFile(file); err == nil {
