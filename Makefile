@@ -86,7 +86,7 @@ compile-demo:
 		n=$$((n + 1)); \
 	done
 
-# The short tests run these programs, and build any others that they need.
+# The failover test runs these programs. The short tests build what they need themselves.
 TEST_PROGRAMS := bin/fairlead bin/adapters/fairlead-adapter-file
 
 # test: the short tests, the compatibility checks and one failover of real processes; needs no root
@@ -113,8 +113,8 @@ test-protocol1: $(GOTESTSUM)
 	@$(TESTRUN) protocol1
 
 # test-all: the full suite: test-race, the tests that it skipped or shortened, and test-protocol1. It also
-# builds every release to confirm its recorded outputs. The generated tests add seeds
-# that follow from SUITE_SEED, which is new in every run unless it is set.
+# builds every release to confirm its recorded outputs. The generated tests add seeds that follow from
+# SUITE_SEED, which is new in every run unless it is set.
 SUITE_SEED ?= $(shell date +%s)
 test-all: export FAIRLEAD_FULL_SUITE := 1
 test-all: export FAIRLEAD_SUITE_SEED := $(SUITE_SEED)

@@ -85,13 +85,16 @@ func (r *runner) require(j job, tests []test) error {
 			r.results.add(listed, result{outcome: failed, tail: []string{"does not exist; update the list in internal/testkit/testrun"}})
 		}
 		for _, t := range r.results.with(skipped) {
-			if t.dir == listed.dir && within(t.name, listed.name) && r.results.outstanding(t) {
+			if listed.includes(t) && r.results.outstanding(t) {
 				r.results.add(t, result{outcome: failed, tail: []string{"was skipped: " + r.results.tests[t].reason}})
 			}
 		}
 	}
 	return err
 }
+
+// includes reports whether other is the test or one of its subtests.
+func (t test) includes(other test) bool { return t.dir == other.dir && within(other.name, t.name) }
 
 // within reports whether a directory or a test is the given parent, or lies below it.
 func within(name, parent string) bool { return strings.HasPrefix(name+"/", parent+"/") }

@@ -96,3 +96,11 @@ func TestRequiredTestFailsIfMissingOrSkipped(t *testing.T) {
 		t.Errorf("got failures %q, want %q", got, want)
 	}
 }
+
+func TestPostponedParentRunsOnlyTheListedSubtests(t *testing.T) {
+	listed := job{}.only([]test{{"p", "TestA/x"}, {"p", "TestB"}, {"p", "TestC"}})
+	later := listed.only([]test{{"p", "TestA"}, {"p", "TestB/y"}})
+	if got, want := later.filters["p"], "-test.run=^TestA$/^x$|^TestB$/^y$"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}

@@ -26,14 +26,25 @@ type job struct {
 	// filters holds a flag for the test binary of each directory. The flags of go test itself
 	// would apply to all packages, which have tests of the same name.
 	filters map[string]string
+	// tests is the result of only, or nil.
+	tests []test
 	// round is the first round to run, by default solo.Shared.
 	round solo.Round
 }
 
-// only narrows a job to some tests.
+// only narrows a job to some tests. A test of which the job runs only some subtests keeps that limit.
 func (j job) only(tests []test) job {
-	names := map[string][]string{}
+	var narrowed []test
 	for _, t := range tests {
+		subtests := slices.DeleteFunc(slices.Clone(j.tests), func(listed test) bool { return !t.includes(listed) })
+		if len(subtests) == 0 {
+			subtests = []test{t}
+		}
+		narrowed = append(narrowed, subtests...)
+	}
+	j.tests = narrowed
+	names := map[string][]string{}
+	for _, t := range j.tests {
 		names[t.dir] = append(names[t.dir], t.name)
 	}
 	j.dirs, j.filters = slowestFirst(slices.Sorted(maps.Keys(names))), map[string]string{}
