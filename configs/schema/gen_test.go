@@ -24,8 +24,8 @@ func TestSchemasAreCurrent(t *testing.T) {
 }
 
 func TestAdapterReferencesAreCurrent(t *testing.T) {
-	if _, err := os.Stat(binaries); err != nil {
-		t.Skip("needs the adapters: run make")
+	if _, err := os.Stat(binaries); err != nil || testing.Short() {
+		t.Skip("needs all the adapters: run make, and test without -short")
 	}
 	pages, err := adapterReferences(t.Context())
 	if err != nil {

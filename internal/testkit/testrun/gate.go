@@ -43,6 +43,7 @@ var gateTests = []test{
 
 	// Compatibility with every release.
 	{"integration/compat", "TestAdapterKeys"},
+	{"integration/compat", "TestAPICheckRefusesUnlistedExportsUnderRuntime"},
 	{"integration/compat", "TestEveryAdapterLinksGoPlugin"},
 	{"integration/upgrade", "TestStoredDataOfEveryReleaseOpensIntact"},
 	{"integration/regression", "TestMainDeliversWhatTheReleasesDid"},
@@ -51,6 +52,7 @@ var gateTests = []test{
 	{"integration/regression", "TestRecipesWithoutStandInsPassTheirOwnTestsOnMain"},
 
 	// The README and the manual.
+	{"configs/schema", "TestAdapterReferencesAreCurrent"},
 	{"integration/develop", "TestTheReadmesFirstFlow"},
 	{"integration/manual", "TestCommandLinesUseRealCommandsAndFlags"},
 	{"integration/manual", "TestExampleDeploymentsValidate"},
