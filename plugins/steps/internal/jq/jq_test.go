@@ -11,8 +11,8 @@ import (
 )
 
 // evaluate returns the results, separated by spaces, or the error.
-func evaluate(source, input string) string {
-	p, err := Compile(source)
+func evaluate(source, input string, order Order) string {
+	p, err := Compile(source, order)
 	if err != nil {
 		return "error: " + err.Error()
 	}
@@ -33,7 +33,7 @@ func evaluate(source, input string) string {
 
 func check(t *testing.T, source, input, want string) {
 	t.Helper()
-	got := evaluate(source, input)
+	got := evaluate(source, input, Written)
 	reason, fails := strings.CutPrefix(want, "error: ")
 	if got != want && !(fails && strings.Contains(got, reason)) {
 		t.Errorf("%s:\n got %s\nwant %s", source, got, want)
@@ -101,6 +101,23 @@ func TestValuesFollowTheListedNames(t *testing.T) {
 	}
 }
 
+func TestInferredOrder(t *testing.T) {
+	for source, want := range map[string]string{
+		`{price: 0, qty: 1} + .`:            `{"sku":"A","qty":2,"price":1.50}`,
+		`{z: 0.10} + . | .y = 1 | .b = 2`:   `{"sku":"A","qty":2,"price":1.50,"z":0.10,"y":1,"b":2}`,
+		`del(.sku) | .sku = 1`:              `{"sku":1,"qty":2,"price":1.50}`,
+		`{z: 1, a: 2}, {a: 1, z: 2}`:        `{"z":1,"a":2} {"a":1,"z":2}`,
+		`{z: 1, qty} | .sku = 3`:            `{"z":1,"qty":2,"sku":3}`,
+		`with_entries(.key |= "x" + .)`:     `{"xsku":"A","xqty":2,"xprice":1.50}`,
+		`keys_unsorted, [{z: 1, a: 2}[]]`:   `["sku","qty","price"] [2,1]`,
+		`order_keys(["price"]) | del(.sku)`: `{"qty":2,"price":1.50}`,
+	} {
+		if got := evaluate(source, `{"sku":"A","qty":2,"price":1.50}`, Inferred); got != want {
+			t.Errorf("%s:\n got %s\nwant %s", source, got, want)
+		}
+	}
+}
+
 func TestRoundTripsKeepOrder(t *testing.T) {
 	const input = `{"z":1.50,"a":[{"y":"\"","b":{}},[],null]}`
 	for _, source := range []string{
@@ -112,7 +129,7 @@ func TestRoundTripsKeepOrder(t *testing.T) {
 }
 
 func TestDiscardedObjectsAreForgotten(t *testing.T) {
-	p, _ := Compile(`reduce range(300) as $i ({}; .["\($i)"] = 1) | length`)
+	p, _ := Compile(`reduce range(300) as $i ({}; .["\($i)"] = 1) | length`, Written)
 	for range p.Run(nil, 1) {
 	}
 	await.Until(t, "the discarded objects to be forgotten", func() bool {

@@ -19,16 +19,23 @@ var updates = map[gojq.Operator]gojq.Operator{
 	gojq.OpUpdateDiv: gojq.OpDiv, gojq.OpUpdateMod: gojq.OpMod, gojq.OpUpdateAlt: gojq.OpAlt,
 }
 
-// prepare rewrites a program so that its objects keep their order, and its decimal literals are exact.
+// keepDecimalsExact rewrites a program so that its decimal literals keep every digit.
+func keepDecimalsExact(query *gojq.Query) {
+	for _, t := range find[*gojq.Term](query) {
+		if strings.Contains(t.Number, ".") && json.Valid([]byte(t.Number)) {
+			replace(t, call("_number", stringQuery(t.Number)))
+		}
+	}
+}
+
+// prepare rewrites a program so that its objects keep the order in which they are written.
 func (p *Program) prepare(query *gojq.Query) {
 	walk(reflect.ValueOf(query), func(node any) {
 		switch n := node.(type) {
 		case *gojq.Query:
 			rewriteOperator(n)
 		case *gojq.Term:
-			if strings.Contains(n.Number, ".") && json.Valid([]byte(n.Number)) {
-				replace(n, call("_number", stringQuery(n.Number)))
-			} else if n.Object != nil && len(n.Object.KeyVals) > 1 {
+			if n.Object != nil && len(n.Object.KeyVals) > 1 {
 				replace(n, p.orderedLiteral(n.Object.KeyVals))
 			}
 			rewriteIteration(n)

@@ -1,6 +1,6 @@
 // Package jq runs jq programs on gojq, with exact numbers, ordered keys and repeatable results.
 //
-// Objects keep their keys as written. Functions that list or serialize values sort them by key,
+// By default, objects keep their keys as written. Functions that list or serialize values sort them by key,
 // unless the program also lists the names unsorted, or reads the serialized form back. If it may
 // list names in both orders, listing values fails.
 //
@@ -26,14 +26,31 @@ import (
 var (
 	//go:embed core.jq
 	coreSource string
+	//go:embed written.jq
+	writtenSource string
+	//go:embed inferred.jq
+	inferredSource string
 	//go:embed prelude.jq
 	preludeSource string
+)
+
+// Order selects how the keys of new and changed objects are ordered.
+type Order string
+
+const (
+	// Written is the order in which the keys were first written, as in jq.
+	Written Order = "written"
+	// Inferred is the order of the input object or literal with the most similar keys. Values are
+	// always listed sorted by key.
+	Inferred Order = "inferred"
 )
 
 // Program is a compiled program. It is not safe for concurrent use.
 type Program struct {
 	// RepeatedKeys are set twice in one object literal, which discards the first value.
 	RepeatedKeys []string
+	// MayMisalign means that the program lists names unsorted, but gets values sorted by key.
+	MayMisalign bool
 
 	code       *gojq.Code
 	order      *keyOrder
@@ -49,29 +66,40 @@ type Program struct {
 }
 
 // Compile compiles a program without running any of it.
-func Compile(source string) (*Program, error) {
+func Compile(source string, order Order) (*Program, error) {
 	query, err := gojq.Parse(source)
 	if syntax, ok := errors.AsType[*gojq.ParseError](err); ok {
 		return nil, fmt.Errorf("line %d: %w", 1+strings.Count(source[:min(syntax.Offset, len(source))], "\n"), err)
 	} else if err != nil {
 		return nil, err
 	}
-	core, err := gojq.Parse(coreSource)
-	if err != nil {
-		return nil, err
+	p := &Program{tables: map[string]any{}, order: newKeyOrder(), RepeatedKeys: repeatedKeys(query)}
+	keepDecimalsExact(query)
+	if order == Inferred {
+		p.MayMisalign = valueOrderOf(query) != sortedByKey
+		p.order.inference = &inference{}
+		p.order.inference.prepare(query)
+		prepend(query, inferredSource, preludeSource)
+	} else {
+		p.valueOrder = valueOrderOf(query)
+		keepOrderInRoundTrips(query)
+		prepend(query, writtenSource, preludeSource)
+		p.prepare(query)
+		prepend(query, coreSource)
 	}
-	prelude, err := gojq.Parse(preludeSource)
-	if err != nil {
-		return nil, err
-	}
-	p := &Program{tables: map[string]any{}, order: newKeyOrder(), valueOrder: valueOrderOf(query)}
-	p.RepeatedKeys = repeatedKeys(query)
-	keepOrderInRoundTrips(query)
-	p.prepare(prelude)
-	p.prepare(query)
-	query.FuncDefs = slices.Concat(core.FuncDefs, prelude.FuncDefs, query.FuncDefs)
 	p.code, err = p.compileWithRequest(source, query, "$context", "$filename", "$record", "$tables")
 	return p, err
+}
+
+// prepend puts the definitions of embedded files before those of a query.
+func prepend(query *gojq.Query, sources ...string) {
+	for _, source := range slices.Backward(sources) {
+		file, err := gojq.Parse(source)
+		if err != nil {
+			panic(err) // the sources are part of the binary
+		}
+		query.FuncDefs = slices.Concat(file.FuncDefs, query.FuncDefs)
+	}
 }
 
 // AddTable adds a lookup table, which must be a JSON object.

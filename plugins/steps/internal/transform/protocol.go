@@ -3,6 +3,7 @@ package transform
 import (
 	"time"
 
+	"github.com/fairlead-io/fairlead/plugins/steps/internal/jq"
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
@@ -18,6 +19,7 @@ const (
 
 type setup struct {
 	Program       string
+	KeyOrder      jq.Order
 	Tables        map[string][]byte
 	UsesRequest   bool
 	Skip          bool

@@ -25,6 +25,8 @@ type settings struct {
 	Output   string `json:"output,omitempty" jsonschema:"enum=document,enum=lines,enum=array,enum=text" jsonschema_description:"How results are written: exactly one as a document, as JSON Lines, as an array, or strings as lines of text. Default: the same as input."`
 	Encoding string `json:"encoding,omitempty" jsonschema_description:"Character set of the input. The output is always UTF-8. Default: UTF-8, or as detected."`
 
+	KeyOrder jq.Order `json:"key_order" jsonschema:"enum=written,enum=inferred,default=written" defaults:"0.4=inferred" jsonschema_description:"Order of the keys in a merged or changed object: as first written, like jq, or inferred from their names, with the input's keys first."`
+
 	OnNoOutput string `json:"on_no_output" jsonschema:"enum=fail,enum=skip,default=fail" jsonschema_description:"Whether a record without a result fails the message, or is skipped and counted. A message is dropped if all its records are skipped."`
 	OnEmpty    string `json:"on_empty" jsonschema:"enum=fail,enum=drop,enum=keep,default=fail" jsonschema_description:"Whether a message without records fails, is dropped with a reason in its history, or continues without records."`
 
@@ -57,7 +59,7 @@ func (s settings) ValidateFiles(files map[string][]byte) error {
 
 // setup checks and returns what a worker needs.
 func (s settings) setup(files map[string][]byte) (setup, error) {
-	c := setup{Program: s.Program, Tables: map[string][]byte{}, Skip: s.OnNoOutput == "skip", MaxMemory: s.MaxMemory, RecordTimeout: time.Duration(s.RecordTimeout)}
+	c := setup{Program: s.Program, KeyOrder: s.KeyOrder, Tables: map[string][]byte{}, Skip: s.OnNoOutput == "skip", MaxMemory: s.MaxMemory, RecordTimeout: time.Duration(s.RecordTimeout)}
 	property := "program"
 	if s.ProgramFile != "" {
 		source, err := listedFile(files, s.ProgramFile)
@@ -65,7 +67,7 @@ func (s settings) setup(files map[string][]byte) (setup, error) {
 			return c, &sdk.PropertyError{Property: property, Problem: err.Error()}
 		}
 	}
-	program, err := jq.Compile(c.Program)
+	program, err := jq.Compile(c.Program, c.KeyOrder)
 	if err != nil {
 		return c, &sdk.PropertyError{Property: property, Problem: "is not a valid jq program: " + err.Error()}
 	}
@@ -75,6 +77,10 @@ func (s settings) setup(files map[string][]byte) (setup, error) {
 	if len(program.RepeatedKeys) > 0 && os.Getenv(checkwarning.Env) != "" {
 		problems = append(problems, sdk.PropertyErrorf(property, "%ssets %s more than once in one object, so only the last value is kept; to repeat a segment or element, use an array",
 			checkwarning.Prefix, strings.Join(program.RepeatedKeys, ", ")))
+	}
+	if program.MayMisalign && os.Getenv(checkwarning.Env) != "" {
+		problems = append(problems, sdk.PropertyErrorf(property, "%slists unsorted keys, but key_order: inferred sorts values by key, so a header may not match its rows; select values by name, or set key_order: written",
+			checkwarning.Prefix))
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.Tables)) {
 		if c.Tables[name], err = readTable(files, s.Tables[name]); err == nil {

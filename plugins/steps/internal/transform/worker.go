@@ -46,7 +46,7 @@ func serve(parentPID string) error {
 	if err := w.decoder.Decode(&c); err != nil {
 		return err
 	}
-	program, err := jq.Compile(c.Program)
+	program, err := jq.Compile(c.Program, c.KeyOrder)
 	if err != nil {
 		return err
 	}
