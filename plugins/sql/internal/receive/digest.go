@@ -21,6 +21,9 @@ func (p Properties) isVersioned() bool {
 	return len(p.Version)+len(p.Volatile) > 0 || p.Outbox != ""
 }
 
+// sendsEdits reports whether a row is delivered again if a compared column changes during delivery.
+func (p Properties) sendsEdits() bool { return p.isVersioned() || p.OnChange == "send" }
+
 // isCompared reports whether a column is part of a row's digest.
 func (p Properties) isCompared(column string, volatile []string) bool {
 	switch {

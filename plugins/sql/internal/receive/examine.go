@@ -61,7 +61,7 @@ func (t *table) examineVersion(ctx context.Context, x *sdk.Examination) error {
 		return t.db.Mark("read the query's columns", err)
 	}
 	columns := sets[0].Columns
-	if t.p.isVersioned() {
+	if t.p.sendsEdits() {
 		_, err := pick(sets[0], make([]database.Value, len(columns)), t.p.Version...)
 		return err
 	}

@@ -64,7 +64,7 @@ func (m *marked) List(ctx context.Context) ([]sdk.Item, error) {
 	items = slices.CompactFunc(items, func(a, b sdk.Item) bool { return a.Key == b.Key }) // Open reports them
 	m.listed(items)
 	complete := !more && m.from == nil
-	if err := m.edits.listed(ctx, items, complete, m.p.isVersioned()); err != nil {
+	if err := m.edits.listed(ctx, items, complete, m.p.sendsEdits()); err != nil {
 		return nil, err
 	}
 	if !complete {
@@ -80,8 +80,10 @@ func (m *marked) Open(ctx context.Context, it sdk.Item) (*sdk.Content, error) {
 		return m.table.Open(ctx, it)
 	}
 	reason := "changed during delivery, and either after would destroy the change or the changed columns are unknown"
-	if m.p.isVersioned() {
+	if m.p.sendsEdits() {
 		reason = fmt.Sprintf("changed during every delivery (%d so far)", maxEdits)
+	} else if m.p.OnChange == "suspend" {
+		reason = "changed during delivery"
 	}
 	return nil, sdk.Permanent(fmt.Errorf("row %s %s; resume this message to send the current version to every port, even one that already has it, or discard it to run after; "+
 		"to prevent this, set version to columns that only an edit changes", it.Key, reason))

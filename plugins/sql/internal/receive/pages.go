@@ -185,7 +185,7 @@ func (t *table) Open(ctx context.Context, it sdk.Item) (*sdk.Content, error) {
 	version := t.versionOf(set)
 	t.pages.opened(it.Key, version)
 	content.Digest = version.digest
-	content.Unversioned = !t.p.isVersioned()
+	content.Unversioned = !t.p.sendsEdits()
 	return content, nil
 }
 

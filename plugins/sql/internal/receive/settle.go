@@ -205,12 +205,12 @@ func (m *marked) checkVersion(it sdk.Item, set database.Set) error {
 		return errEdited
 	case len(changed) == 0:
 		return nil
-	case m.p.isVersioned():
+	case m.p.sendsEdits():
 		return errEdited
 	}
 	m.env.Log.Warn("row changed during delivery, and the change was not sent", "row", it.Key, "columns", changed)
 	m.edits.report(&m.edits.Changed, it.Key)
-	if slices.ContainsFunc(changed, m.statement.Destroys) {
+	if m.p.OnChange == "suspend" || slices.ContainsFunc(changed, m.statement.Destroys) {
 		m.edits.count(it.Key, maxEdits)
 		return errEdited
 	}

@@ -67,6 +67,24 @@ func TestChangeWithoutVersionIsReportedAndNeverDestroyed(t *testing.T) {
 	}
 }
 
+func TestOnChangeKeepsAChangedRowPending(t *testing.T) {
+	for onChange, deliveries := range map[string]int{"suspend": 1, "send": maxEdits} {
+		t.Run(onChange, func(t *testing.T) {
+			db := sqltest.New(t, database.SQLite)
+			createOrders(t, db, 1)
+			src := openMarked(t, db.Properties(with(pending, props{"query": "SELECT * FROM orders WHERE done = 0", "on_change": onChange})))
+			for edit := range deliveries {
+				items := readAll(t, src, list(t, src))
+				db.Run(t, fmt.Sprintf("UPDATE orders SET note = 'edit %d'", edit))
+				wantGone(t, src, items, "1")
+			}
+			_, err := src.Open(t.Context(), list(t, src)[0])
+			wantError(t, err, "changed during")
+			wantGone(t, src, readAll(t, src, list(t, src)), "") // resumed
+		})
+	}
+}
+
 func TestNewOwnerCannotTellWhichColumnsChanged(t *testing.T) {
 	db := sqltest.New(t, database.SQLite)
 	createOrders(t, db, 1)
