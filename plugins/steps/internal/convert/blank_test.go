@@ -8,15 +8,15 @@ import (
 )
 
 func TestMissingValuesDoNotBecomeSpaces(t *testing.T) {
-	const fields = "fields: [{name: account, width: 2}, {name: amount, type: number, width: 2}, {name: fee, type: number, width: 2, pad: '0', optional: true}]"
-	for _, record := range []string{`{"account":null,"amount":1}`, `{"account":"a","amount":null}`, `{"account":"a","amount":""}`} {
+	const fields = "fields: [{name: account, width: 2}, {name: amount, type: number, width: 2, pad: '0'}, {name: fee, type: number, width: 2, pad: '0', optional: true}]"
+	for _, record := range []string{`{"account":"a","amount":null}`, `{"account":"a","amount":""}`} {
 		_, err := run(t, "from: json, to: fixed, "+fields, steptest.Input{Content: []byte("[" + record + "]")})
 		if err == nil || !strings.Contains(err.Error(), "is null or empty") {
 			t.Errorf("%s: got %v, want an error about the missing value", record, err)
 		}
 	}
 	out, err := run(t, "from: json, to: fixed, "+fields, steptest.Input{Content: []byte(`[{"account":"","amount":1,"fee":null}]`)})
-	if string(out.Content) != "   1  \n" {
+	if string(out.Content) != "  01  \n" {
 		t.Errorf("empty text and an optional number: got %q, %v", out.Content, err)
 	}
 
@@ -27,6 +27,16 @@ func TestMissingValuesDoNotBecomeSpaces(t *testing.T) {
 	}
 	if string(out.Content) != file {
 		t.Errorf("round trip: got %q, %v, want %q", out.Content, err, file)
+	}
+}
+
+func TestSpacePaddedFieldsMayBeBlank(t *testing.T) {
+	const fields = "fields: [{name: street, width: 2}, {name: discount, type: number, width: 2}, {name: id, width: 1}]"
+	for from, content := range map[string]string{"json": `{"street":null,"discount":null,"id":1}`, "csv": "street,discount,id\n,,1\n"} {
+		out, err := run(t, "from: "+from+", to: fixed, "+fields, steptest.Input{Content: []byte(content)})
+		if string(out.Content) != "    1\n" {
+			t.Errorf("%s: got %q, %v", from, out.Content, err)
+		}
 	}
 }
 
@@ -41,7 +51,7 @@ func TestEmptyCellsOfAccountsAndAmountsFail(t *testing.T) {
 }
 
 func TestBlankFieldMayBeRenamedButNotMultiplied(t *testing.T) {
-	const settings = "from: json, to: fixed, fields: [{name: id, width: 1}, {name: sum, source: amount, type: number, width: 2}]"
+	const settings = "from: json, to: fixed, fields: [{name: id, width: 1}, {name: sum, source: amount, type: number, width: 2, pad: '0'}]"
 	for _, blank := range []string{"amount=1", "due=2,sum=1"} {
 		in := steptest.Input{Content: []byte(`[{"id":"a","amount":null}]`), Context: map[string]string{"flat.blank_fields": blank}}
 		if out, err := run(t, settings, in); string(out.Content) != "a  \n" {

@@ -76,7 +76,6 @@ func (s settings) project(values []value, columns []column, record []value) erro
 		if v.kind == kindAbsent && !c.Optional && c.Name != "" {
 			return fmt.Errorf("the record has no field %q; check the spelling in fields, and mark the field as optional only if some records lack it", c.source())
 		}
-		null := v.kind == kindNull
 		if c.Type != "" && v.kind > kindNull {
 			var err error
 			if v, err = s.typed(v, c.field); err != nil {
@@ -84,7 +83,7 @@ func (s settings) project(values []value, columns []column, record []value) erro
 			}
 		}
 		if v.isBlank() {
-			if err := s.checkBlank(c.field, v, null); err != nil {
+			if err := s.checkBlank(c.field, v); err != nil {
 				return err
 			}
 		}
@@ -100,12 +99,10 @@ func (v value) isBlank() bool {
 	return v.kind == kindNull || v.kind == kindString && strings.TrimSpace(v.text) == ""
 }
 
-// checkBlank keeps a null, or an empty number, from becoming spaces in a fixed-width file. A field
-// may stay blank if the message was read from such a file, unless it has not_blank. null means that
-// the input had a null, before v was converted to the field's type.
-func (s settings) checkBlank(f field, v value, null bool) error {
+// checkBlank keeps a zero-padded or not_blank field from becoming spaces in a fixed-width file. A
+// zero-padded field may stay blank if it is optional, or was blank in the file that was read.
+func (s settings) checkBlank(f field, v value) error {
 	isNumber := f.cell().Numeric() || f.Pad == "0"
-	missing := null || isNumber
 	if s.From == "fixed" && (v.kind == kindNull || isNumber) {
 		s.blanks.Add(f.Name)
 	}
@@ -115,7 +112,7 @@ func (s settings) checkBlank(f field, v value, null bool) error {
 	if f.NotBlank {
 		return fmt.Errorf("field %q is null or empty, but has not_blank; add its value to the record", f.Name)
 	}
-	if !missing || f.Optional {
+	if f.Pad != "0" || f.Optional {
 		return nil
 	}
 	if s.blanks.Take(f.Name) || s.blanks.Take(f.source()) {

@@ -45,11 +45,13 @@ func (w *writer) valueOf(n *node, it item) (string, error) {
 		return it.text, nil
 	}
 	value, ok := w.substitute(n)
-	if !ok && n.NotBlank {
+	switch {
+	case ok:
+		return value, nil
+	case n.NotBlank:
 		return "", fmt.Errorf("%s is null or empty, but has not_blank; add its value to the document", n)
-	}
-	if !ok {
+	case n.Pad == "0" || n.summed:
 		return "", fmt.Errorf(`%s is null or empty; add its value to the document, or give the field a default in the layout (default: "" writes a blank)`, n)
 	}
-	return value, nil
+	return it.text, nil
 }

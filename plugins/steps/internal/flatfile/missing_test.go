@@ -11,16 +11,17 @@ import (
 func TestMissingValues(t *testing.T) {
 	const fails = "fails"
 	for _, c := range []struct{ top, keys, null, empty string }{
-		{"", "", fails, "[  ]"},
+		{"", "", "[  ]", "[  ]"},
 		{"", "not_blank: true", fails, fails},
 		{"", "pad: '0'", fails, fails},
-		{"", "type: number", fails, fails},
-		{"", "type: date, format: dd", fails, "[  ]"},
+		{"", "type: number", "[  ]", "[  ]"},
+		{"", "type: number, pad: '0'", fails, fails},
+		{"", "type: date, format: dd", "[  ]", "[  ]"},
 		{"", "type: number, default: 7", "[ 7]", "[ 7]"},
 		{"", "type: number, default: ''", "[  ]", "[  ]"},
 		{"", "type: number, occurs: 0..1", "[  ]", "[  ]"},
 		{"", "default: x", "[x ]", "[  ]"},
-		{"", "values: [x, '']", fails, "[  ]"},
+		{"", "values: [x, '']", "[  ]", "[  ]"},
 		{"omit_empty: true", "type: number", "[  ]", "[  ]"},
 		{"omit_empty: true", "not_blank: true", fails, fails},
 	} {
@@ -46,8 +47,8 @@ func TestMissingValues(t *testing.T) {
 const nilElement = `<file xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"><a xsi:nil="true"/></file>`
 
 func TestNilIsEmptyInTheBizTalkDialect(t *testing.T) {
-	l := layout("dialect: biztalk\nfields: [{name: a, width: 2}]")
-	l.convert(t, "xml", "flat").gives(nilElement, "  ")
+	l := layout("dialect: biztalk\nfields: [{name: a, width: 2, pad: '0'}]")
+	l.convert(t, "xml", "flat").gives(nilElement, "00")
 	l.convert(t, "json", "flat").fails(`{"a":null}`, "a is null or empty")
 }
 
@@ -58,7 +59,7 @@ records:
     occurs: 0..*
     fields:
       - {name: bank, width: 2}
-      - {name: amount, type: number, width: 2}
+      - {name: amount, type: number, width: 2, pad: "0"}
       - {name: due, type: date, format: yyMMdd, width: 6}
       - {name: count, type: integer, width: 1, default: 1}
   - {name: end, tag: T, fields: [{name: hash, type: integer, width: 2, control: {hash: [bank]}}]}
@@ -69,7 +70,7 @@ func TestTotalsDoNotCountMissingTextAsZero(t *testing.T) {
 }
 
 func TestBlankFieldsSurviveARoundTrip(t *testing.T) {
-	const file = "R12 52601022\nR           \nT12\n"
+	const file = "R12052601022\nR           \nT12\n"
 	for _, format := range []string{"json", "xml"} {
 		document := payments.convert(t, "flat", format).outputs(file)[0]
 		if got := string(payments.convert(t, format, "flat").after(document)[0].Content); got != file {
@@ -80,7 +81,7 @@ func TestBlankFieldsSurviveARoundTrip(t *testing.T) {
 
 func TestBlankFieldsPassToAnotherLayout(t *testing.T) {
 	from := layout("fields: [{name: id, width: 1}, {name: fee, type: number, width: 2, default: ''}]")
-	to := layout("fields: [{name: fee, type: number, width: 3}, {name: id, width: 1}]")
+	to := layout("fields: [{name: fee, type: number, width: 3, pad: '0'}, {name: id, width: 1}]")
 	document := from.convert(t, "flat", "json").outputs("a  ")[0]
 	if got := string(to.convert(t, "json", "flat").after(document)[0].Content); got != "   a" {
 		t.Errorf("got %q", got)
@@ -89,8 +90,8 @@ func TestBlankFieldsPassToAnotherLayout(t *testing.T) {
 
 func TestBlankFieldDoesNotExcuseAnother(t *testing.T) {
 	for name, file := range map[string]string{
-		"another field":  "R12 5      2\nT12\n",
-		"another record": "R12 52601022\nR12  2601022\nT24\n",
+		"another field":  "R1205      2\nT12\n",
+		"another record": "R12052601022\nR12  2601022\nT24\n",
 	} {
 		document := payments.convert(t, "flat", "json").outputs(file)[0]
 		content := strings.Replace(string(document.Content), `"amount":5`, `"amount":null`, 1)
