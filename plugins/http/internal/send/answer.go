@@ -1,11 +1,9 @@
 package send
 
 import (
-	"mime"
 	"net/http"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/fairlead-io/fairlead/sdk"
@@ -38,30 +36,18 @@ func refusesTLS(resp *response) bool {
 // hasHTTPCaller reports whether the response goes to a caller that sees its status and body.
 func hasHTTPCaller(m *sdk.Message) bool { return m.SenderWaits() && m.Context["http.method"] != "" }
 
-// javaDefaultAccept starts the header that HttpURLConnection sends if the program sets none.
-const javaDefaultAccept = "text/html, image/gif, image/jpeg, *"
-
-// relaysPages reports whether an HTML page is for the caller to judge, because the caller has asked for
-// HTML and the port for nothing else. Programs send */* by default, and check only the status.
+// relaysPages reports whether an HTML page is for the caller to judge, because neither the port nor
+// the caller has asked for anything else.
 func (s *sink) relaysPages(m *sdk.Message) bool {
 	e := s.props.Expect
 	if !hasHTTPCaller(m) || s.props.SOAP != "" || e.ReadsBody() || e.ContentType != "" || len(e.Status) > 0 {
 		return false
 	}
-	accept := m.Context[headerPrefix+"accept"]
-	if strings.HasPrefix(accept, javaDefaultAccept) {
-		return false
-	}
-	for accepted := range strings.SplitSeq(accept, ",") {
-		media, params, _ := mime.ParseMediaType(accepted)
-		weight, err := strconv.ParseFloat(params["q"], 64)
-		refused := err == nil && weight == 0
-		if strings.Contains(media, "html") && !refused {
-			return true
-		}
-	}
-	return false
+	accept := strings.ToLower(m.Context[headerPrefix+"accept"])
+	return accept == "" || acceptsHTML.MatchString(accept)
 }
+
+var acceptsHTML = regexp.MustCompile(`html|\*/\*|text/\*`)
 
 // accessDenied returns the outcome of a refusal that new credentials could reverse. A waiting sender
 // must be able to repeat its request with the same key.

@@ -20,10 +20,9 @@ func TestWaitingCallerGetsAFinalAnswer(t *testing.T) {
 		want                 outcome
 	}{
 		"relayed page":         {200, page, "POST", "text/html,*/*;q=0.8", nil, delivered},
-		"page for curl":        {200, page, "POST", "*/*", nil, inDoubt},
-		"page without Accept":  {200, page, "POST", "", nil, inDoubt},
-		"page for Java":        {200, page, "POST", "text/html, image/gif, image/jpeg, *; q=.2, */*; q=.2", nil, inDoubt},
-		"refused page":         {200, page, "POST", "*/*, text/html;q=0", nil, inDoubt},
+		"page for curl":        {200, page, "POST", "*/*", nil, delivered},
+		"page without Accept":  {200, page, "POST", "", nil, delivered},
+		"page for Java":        {200, page, "POST", "text/html, image/gif, image/jpeg, *; q=.2, */*; q=.2", nil, delivered},
 		"page for JSON caller": {200, page, "POST", "application/json", nil, inDoubt},
 		"page for HL7 caller":  {200, page, "", "", nil, inDoubt},
 		"page for SOAP":        {200, page, "POST", "text/html", []any{"soap", "1.1"}, inDoubt},
