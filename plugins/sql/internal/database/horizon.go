@@ -36,19 +36,26 @@ type Horizon struct {
 	Hidden string
 
 	db    *DB
-	asked bool
-	open  map[string]openTransaction
+	query *Statement
+	// byTable means that only the writers of the query's tables hold rows back.
+	byTable bool
+	asked   bool
+	open    map[string]openTransaction
 }
 
 type openTransaction struct {
 	session string
 	writes  bool
+	// elsewhere means that it has written only to other tables so far.
+	elsewhere bool
 	// since is the time of the first listing that waits for it, or zero once that wait has expired.
 	since time.Time
 }
 
-// NewHorizon returns a horizon without transactions.
-func (db *DB) NewHorizon() *Horizon { return &Horizon{db: db, open: map[string]openTransaction{}} }
+// NewHorizon returns a horizon for the rows of a query.
+func (db *DB) NewHorizon(query *Statement) *Horizon {
+	return &Horizon{db: db, query: query, open: map[string]openTransaction{}}
+}
 
 // RemoveEnded must precede each listing. Its first call sets Hidden.
 func (h *Horizon) RemoveEnded(ctx context.Context) error {
@@ -65,6 +72,9 @@ func (h *Horizon) RemoveEnded(ctx context.Context) error {
 			delete(h.open, id)
 		case !current.writes && time.Since(tx.since) > maxReaderWait:
 			h.open[id] = openTransaction{}
+		default:
+			tx.elsewhere = current.elsewhere
+			h.open[id] = tx
 		}
 	}
 	return nil
@@ -75,6 +85,7 @@ func (h *Horizon) AddOpen(ctx context.Context, listed time.Time, cursor Kind) er
 	// PostgreSQL's now() is the start of the transaction, which can be long before its first write.
 	isTime := cursor == Instant || cursor == Timestamp
 	readersCount := isTime && h.db.Connection.Driver == Postgres
+	h.byTable = (cursor == Integer || cursor == Decimal) && h.db.Connection.Driver == Postgres
 	now, err := h.ask(ctx)
 	for id, tx := range now {
 		before, known := h.open[id]
@@ -83,6 +94,9 @@ func (h *Horizon) AddOpen(ctx context.Context, listed time.Time, cursor Kind) er
 		if newWriter || newReader {
 			tx.since = listed
 			h.open[id] = tx
+		} else if known {
+			before.elsewhere = tx.elsewhere
+			h.open[id] = before
 		}
 	}
 	return err
@@ -91,7 +105,7 @@ func (h *Horizon) AddOpen(ctx context.Context, listed time.Time, cursor Kind) er
 // Oldest returns the session of the transaction that has held rows back the longest, if any.
 func (h *Horizon) Oldest() (session string, since time.Time) {
 	for _, tx := range h.open {
-		if tx.since.IsZero() {
+		if tx.since.IsZero() || tx.elsewhere {
 			continue
 		}
 		if session == "" || tx.since.Before(since) {
@@ -141,6 +155,9 @@ func (h *Horizon) ask(ctx context.Context) (map[string]openTransaction, error) {
 			h.Hidden = "the cursor has stopped waiting for " + row[1].Text + ", whose transaction has only read so far; end that transaction"
 		}
 		open[row[0].Text] = openTransaction{session: row[1].Text, writes: row[2].Text == "1"}
+	}
+	if h.byTable {
+		h.markOtherWriters(ctx, open)
 	}
 	return open, nil
 }

@@ -49,6 +49,46 @@ func TestCursorWaitsOnlyForOlderTransactions(t *testing.T) {
 	}, database.Postgres, database.MySQL)
 }
 
+func TestIDCursorWaitsOnlyForWritersOfItsTables(t *testing.T) {
+	const otherTable = "INSERT INTO report DEFAULT VALUES"
+	for name, tt := range map[string]struct {
+		from, statement string
+		waits           bool
+	}{
+		"another table":        {"orders", otherTable, false},
+		"a new table":          {"orders", "CREATE TABLE scratch (id serial)", false},
+		"beside a view":        {"export", otherTable, false},
+		"behind a view":        {"export", insertion(1), true},
+		"a partition":          {"orders", "INSERT INTO rest (id) VALUES (1)", true},
+		"behind a function":    {"all_orders()", insertion(1), true},
+		"the table's sequence": {"orders", "SELECT nextval('orders_id_seq')", true},
+		"a free sequence":      {"orders", "SELECT nextval('ids')", true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			db := sqltest.New(t, database.Postgres)
+			db.Run(t, "CREATE TABLE orders (id serial PRIMARY KEY, note text) PARTITION BY RANGE (id)")
+			db.Run(t, "CREATE TABLE rest PARTITION OF orders DEFAULT")
+			db.Run(t, "CREATE TABLE report (id serial)")
+			db.Run(t, "CREATE SEQUENCE ids")
+			db.Run(t, "CREATE VIEW export AS TABLE orders")
+			db.Run(t, "GRANT SELECT ON export TO PUBLIC")
+			db.Run(t, "CREATE FUNCTION all_orders() RETURNS SETOF orders LANGUAGE sql AS 'TABLE orders'")
+			c := drive(t, with(reader(t, db), props{"query": "SELECT * FROM " + tt.from}))
+			older := begin(t, db.DB, tt.statement)
+			insert(t, db, 3)
+			if got := c.waits("3"); got != tt.waits {
+				t.Fatalf("row 3 waits: %t, want %t", got, tt.waits)
+			}
+			if _, err := older.Exec(insertion(2)); err != nil {
+				t.Fatal(err)
+			}
+			if !c.waits("3") {
+				t.Error("row 3 does not wait once the transaction has written to its table")
+			}
+		})
+	}
+}
+
 func TestCursorWaitsForASessionOfAnotherDatabase(t *testing.T) {
 	db, other := sqltest.New(t, database.MySQL), sqltest.New(t, database.MySQL)
 	createOrders(t, db)

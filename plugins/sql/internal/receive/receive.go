@@ -75,7 +75,7 @@ func openPolled(ctx context.Context, p Properties, env sdk.Env) (sdk.PolledSourc
 	warnOfZone := func(text string) { t.warnings.set("zone", text) }
 	if after == nil {
 		db.WatchZone(warnOfZone, query)
-		return &cursor{table: t, horizon: db.NewHorizon(), failingSince: map[string]time.Time{}, taken: map[string]bool{}}, nil
+		return &cursor{table: t, horizon: db.NewHorizon(query), failingSince: map[string]time.Time{}, taken: map[string]bool{}}, nil
 	}
 	db.WatchZone(warnOfZone, query, after)
 	return &marked{
