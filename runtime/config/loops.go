@@ -2,6 +2,7 @@ package config
 
 import (
 	"regexp"
+	"slices"
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/internal/control/overlap"
@@ -94,18 +95,35 @@ func (d *Deployment) triggers() func(location string) map[string]overlap.Trigger
 		}
 		raise(reach(location), overlap.Indirect)
 		if to := d.ReceiveLocations[location].To; len(to) > 0 {
-			raise(to, overlap.Unconditional)
+			raise(d.withCertainResponses(to), overlap.Unconditional)
 			return triggers
 		}
 		for i, r := range d.Routes {
 			switch {
 			case r.Application() != appname.Of(location), only[i] != "" && only[i] != location:
 			case r.When == "" || onlyLocationTest.MatchString(r.When):
-				raise(r.To, overlap.Unconditional)
+				raise(d.withCertainResponses(r.To), overlap.Unconditional)
 			default:
 				raise(r.To, overlap.Conditional)
 			}
 		}
 		return triggers
 	}
+}
+
+// withCertainResponses adds the ports that get a response for every message to the given ports.
+func (d *Deployment) withCertainResponses(ports []string) []string {
+	all := slices.Clone(ports)
+	for i := 0; i < len(all); i++ {
+		p := d.SendPorts[all[i]]
+		if len(p.AllSteps()) > 0 || len(p.ResponseRoutes) > 0 {
+			continue
+		}
+		for _, next := range p.ResponseTo {
+			if !slices.Contains(all, next) {
+				all = append(all, next)
+			}
+		}
+	}
+	return all
 }

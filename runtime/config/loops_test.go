@@ -44,6 +44,7 @@ func loopFacts(t *testing.T) Facts {
 	source := func(values map[string]any) string { return fmt.Sprint(values["server"]) }
 	return Facts{Adapters: map[string]AdapterFacts{
 		"file": {Source: source, ReceiveSchema: receive, SendSchema: send, Steps: []StepFacts{{Name: "map", Schema: []byte(`{}`)}}},
+		"web":  {SendSchema: []byte(`{"x-fairlead-responds": true}`)},
 		"bus": {
 			Source:        source,
 			ReceiveSchema: []byte(`{"x-fairlead-reads": {"topic": "about", "wildcards": "#"}, "properties": {"broker": {"x-fairlead-reach": true}}}`),
@@ -135,6 +136,9 @@ func TestLoopsFollowTheFlow(t *testing.T) {
 		"backup":            {`a: {@a}, to: [p]}`, `p: {@b}, backup: q}, q: {@a}}`, "", "warned"},
 		"failed_to":         {`a: {@a}, to: [p], failed_to: q}`, `p: {@b}}, q: {@a}}`, "", "warned"},
 		"steps":             {`a: {@a}, to: [p]}`, `p: {@a}, steps: [{step: map}]}`, "", "warned"},
+		"response":          {`a: {@a}, to: [p]}`, `p: {adapter: web, response_to: [q]}, q: {@a}}`, "", "refused"},
+		"second response":   {`a: {@a}, to: [p]}`, `p: {adapter: web, response_to: [q]}, q: {adapter: web, response_to: [r]}, r: {@a}}`, "", "refused"},
+		"response steps":    {`a: {@a}, to: [p]}`, `p: {adapter: web, response_steps: [{step: map}], response_to: [q]}, q: {@a}}`, "", "warned"},
 		"batch":             {`a: {@a}, to: [p]}`, `p: {@a}, batch: {max_messages: 2}}`, "", "refused"},
 		"queue":             {`a: {` + bus + `x}, to: [p]}`, `p: {` + bus + `x}}`, "", "refused"},
 		"same broker":       {`a: {` + bus + `x, broker: one}, to: [p]}`, `p: {` + bus + `x, broker: one}}`, "", "refused"},
@@ -173,7 +177,7 @@ func TestLoopsAcrossApplications(t *testing.T) {
 	}
 }
 
-func TestAFileGoesThroughAPortTwiceAtMost(t *testing.T) {
+func TestAFilesThirdRoundIsReported(t *testing.T) {
 	facts := loopFacts(t)
 	const steps = `steps: [{step: map}]`
 	d, err := ParseDeployment("app.yaml", []byte(flowSource(
@@ -185,8 +189,8 @@ func TestAFileGoesThroughAPortTwiceAtMost(t *testing.T) {
 	// A visit is one version of a file at a location, and the copy that a port makes of it.
 	type visit struct{ location, file, modified, port, copy string }
 	for name, c := range map[string]struct {
-		visits  []visit
-		stopped bool
+		visits   []visit
+		reported bool
 	}{
 		"unpacked in place": {[]visit{{"a", "x.gz", "1", "p", "old/x"}, {"a", "old/x", "2", "", ""}}, false},
 		"a nested archive": {[]visit{
@@ -210,9 +214,10 @@ func TestAFileGoesThroughAPortTwiceAtMost(t *testing.T) {
 		var trails overlap.Trails
 		for i, v := range c.visits {
 			item := overlap.Item{Location: v.location, Properties: map[string]string{"file.path": v.file, "file.modified": v.modified}}
-			want := c.stopped && i == len(c.visits)-1
-			if err := trails.Check(flows, item, []string{v.port}); (err != nil) != want {
-				t.Errorf("%s: %+v: got %v, want stopped = %t", name, v, err, want)
+			want := c.reported && i == len(c.visits)-1
+			err := trails.Check(flows, item, []string{v.port})
+			if warning := trails.Warning(flows, v.location); err != nil || (warning != "") != want {
+				t.Errorf("%s: %+v: got %v and %q, want reported = %t", name, v, err, warning, want)
 			}
 			if v.copy != "" {
 				directory, _ := d.SendPorts[v.port].Endpoint["directory"].(string)
@@ -222,7 +227,7 @@ func TestAFileGoesThroughAPortTwiceAtMost(t *testing.T) {
 	}
 }
 
-func TestATwoWaySyncIsNotStopped(t *testing.T) {
+func TestATwoWaySyncIsNotReported(t *testing.T) {
 	facts := loopFacts(t)
 	const mirror = `, name: "{{filename}}", if_exists: replace, keep_time: true}}`
 	source := flowSource(`a: {@a, after_delivery: keep}, to: [p]}, b: {@b, after_delivery: keep}, to: [q]}`, `p: {@b`+mirror+`, q: {@a`+mirror, "")
@@ -235,8 +240,9 @@ func TestATwoWaySyncIsNotStopped(t *testing.T) {
 	for edit := range 5 {
 		for _, hop := range []struct{ location, port, copy string }{{"a", "p", "/b/x"}, {"b", "q", "/a/x"}} {
 			item := overlap.Item{Location: hop.location, Properties: map[string]string{"file.path": "x", "file.modified": fmt.Sprint(edit)}}
-			if err := trails.Check(flows, item, []string{hop.port}); err != nil {
-				t.Fatalf("edit %d: %v", edit, err)
+			err := trails.Check(flows, item, []string{hop.port})
+			if warning := trails.Warning(flows, hop.location); err != nil || warning != "" {
+				t.Fatalf("edit %d: got %v and %q", edit, err, warning)
 			}
 			trails.Wrote(flows, item, hop.port, hop.copy)
 		}

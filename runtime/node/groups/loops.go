@@ -82,16 +82,19 @@ func (g loopGuard) Wrote(properties map[string]string, port, written string) {
 	g.trails.Wrote(g.flows(), g.item(properties), port, written)
 }
 
-// reportLoops warns of the plan's locations that are in a certain loop, which only a deployment
-// from an earlier version can have.
+func (g loopGuard) Responded(properties map[string]string, port, messageID string) {
+	g.trails.Responded(g.flows(), g.item(properties), port, messageID)
+}
+
+// reportLoops warns of the plan's locations that read their own output.
 func (gs *Groups) reportLoops(to *view.Report, p *plan) {
 	flows := gs.flows()
 	if flows == nil {
 		return
 	}
 	for name := range p.locations {
-		if loop, _ := flows.LoopOf(name); loop.Certain {
-			to.AddWarning(name, true, loop.Problem()+"; "+overlap.LoopRemedy)
+		if warning := gs.trails.Warning(flows, name); warning != "" {
+			to.AddWarning(name, true, warning)
 		}
 	}
 }

@@ -13,7 +13,13 @@ type LoopGuard interface {
 	Wrote(properties map[string]string, port, written string)
 }
 
-// stopLoop suspends a message that keeps coming back, and then returns an error. The message does not
+// responseGuard is a LoopGuard that also follows responses.
+type responseGuard interface {
+	// Responded is called before a port's response to a message becomes an item.
+	Responded(properties map[string]string, port, messageID string)
+}
+
+// stopLoop suspends a message that the guard refuses, and then returns an error. The message does not
 // go to a failed_to port, which may be part of the loop. Resuming it sends it once more.
 func (d *Delivery) stopLoop(ctx context.Context, ports []string) error {
 	guard := d.journal.to.Loops

@@ -167,6 +167,9 @@ func fileNameOf(m *Message) string {
 func (p *responses) storeItem(ctx context.Context, s *portSend, properties map[string]string, content *adapterpb.Content) error {
 	id := p.responseID(s.port)
 	p.journal.traceResponse(s.m, properties)
+	if guard, ok := p.journal.to.Loops.(responseGuard); ok {
+		guard.Responded(p.journal.sourceItem.GetContext(), s.port, s.m.GetId())
+	}
 	item := &adapterpb.Item{Key: items.ResendKeyPrefix + id, Size: content.GetParts()[0].GetSize(), Context: properties}
 	stored := kept.Copy{Message: id, Item: item, Content: content, Only: true}
 	stored.MayInline = properties[itemcontext.ResponseCall] != "" // older releases cannot deliver a call anyway
