@@ -46,9 +46,17 @@ type export struct {
 	seen map[string]bool
 }
 
-func (e *export) offer(matcher *api.MessageMatcher, m *api.Message, mayRecur bool) error {
-	if ok, err := matcher.Matches(m); !ok || err != nil || e.seen[m.ID] {
+// offer emits a message if it matches the filter.
+func (e *export) offer(m *api.Message, mayRecur bool) error {
+	if ok, err := e.matcher.Matches(m); !ok || err != nil {
 		return err
+	}
+	return e.emitOnce(m, mayRecur)
+}
+
+func (e *export) emitOnce(m *api.Message, mayRecur bool) error {
+	if e.seen[m.ID] {
+		return nil
 	}
 	if mayRecur {
 		e.seen[m.ID] = true
@@ -62,7 +70,7 @@ func (e *export) fromLedger(ctx context.Context) error {
 	flush := func() error {
 		err := e.v.describeIf(ctx, batch, func(m *api.Message) bool { return isUnnamed(m) || m.Received == nil && m.ID != "" })
 		for i := 0; i < len(batch) && err == nil; i++ {
-			err = e.offer(e.matcher, &batch[i], true)
+			err = e.offer(&batch[i], true)
 		}
 		batch = batch[:0]
 		return err
@@ -85,7 +93,10 @@ func (e *export) fromLedger(ctx context.Context) error {
 func (e *export) fromHistory(ctx context.Context) error {
 	r := requestOf(&e.matcher.Filter)
 	r.ByArrival, r.Limit = true, exportPage
-	inHistory := e.v.historyMatcher(e.matcher)
+	inHistory, err := newHistoryMatcher(e.matcher.Filter, e.v.renames())
+	if err != nil {
+		return err
+	}
 	for q := queryOf(r); ; {
 		page, err := e.v.histories(ctx, r)
 		if err != nil {
@@ -102,7 +113,11 @@ func (e *export) fromHistory(ctx context.Context) error {
 		records := slices.DeleteFunc(page.Records, func(r tracking.Record) bool { return q.Position(&r).Before(next) })
 		slices.SortStableFunc(records, func(a, b tracking.Record) int { return q.Position(&b).Compare(q.Position(&a)) })
 		for i, m := range e.v.items().messagesOf(ctx, &e.matcher.Filter, records) {
-			if err := e.offer(inHistory, &m, records[i].MayRecur() || len(m.Notices) > 0); err != nil {
+			ok, err := inHistory.matches(m, &records[i])
+			if ok {
+				err = e.emitOnce(&m, records[i].MayRecur() || len(m.Notices) > 0)
+			}
+			if err != nil {
 				return err
 			}
 		}
@@ -117,7 +132,7 @@ func (e *export) fromHistory(ctx context.Context) error {
 func (e *export) fromNotices(ctx context.Context) error {
 	x := e.v.items()
 	for _, m := range x.messagesOf(ctx, &e.matcher.Filter, x.noticedOnly(nil)) {
-		if err := e.offer(e.matcher, &m, false); err != nil {
+		if err := e.offer(&m, false); err != nil {
 			return err
 		}
 	}

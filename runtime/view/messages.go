@@ -123,7 +123,10 @@ func (v *View) withHistory(ctx context.Context, matcher *api.MessageMatcher, x *
 	f := &matcher.Filter
 	r := requestOf(f)
 	q := queryOf(r)
-	inHistory := v.historyMatcher(matcher)
+	inHistory, err := newHistoryMatcher(*f, v.renames())
+	if err != nil {
+		return nil, nil, err
+	}
 	for limit := f.Limit + 1; ; limit *= historyGrowth {
 		r.Limit = int32(min(limit, tracking.MaxLimit))
 		page, err := v.histories(ctx, r)
@@ -136,9 +139,15 @@ func (v *View) withHistory(ctx context.Context, matcher *api.MessageMatcher, x *
 		certain := 0 // matches that no omitted record can precede
 		for i, m := range x.messagesOf(ctx, f, records) {
 			seen[m.ID] = true
-			if ok, err := s.addIf(inHistory, m); err != nil {
+			ok, err := inHistory.matches(m, &records[i])
+			if err != nil {
 				return nil, nil, err
-			} else if ok && !q.Position(&records[i]).Before(page.Horizon) {
+			}
+			if !ok {
+				continue
+			}
+			s.keep(m)
+			if !q.Position(&records[i]).Before(page.Horizon) {
 				certain++
 			}
 		}

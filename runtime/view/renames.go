@@ -2,6 +2,7 @@ package view
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
@@ -37,16 +38,44 @@ func isFormerName(name string, renames ledger.Renames) bool {
 	return renames.Follow(name, time.Now()) != name
 }
 
-// historyMatcher returns the matcher for the messages that the nodes find in their histories. These
-// have their location's current name, so only the nodes can match a former one.
-func (v *View) historyMatcher(matcher *api.MessageMatcher) *api.MessageMatcher {
+// historyMatcher matches the messages that the nodes find in their histories. These have their
+// location's current name, but a filter may use the name under which they were recorded.
+type historyMatcher struct {
+	// condition has the filter's Where, and scope has the rest.
+	scope, condition *api.MessageMatcher
+	renames          ledger.Renames
+}
+
+func newHistoryMatcher(f api.MessageFilter, renames ledger.Renames) (h historyMatcher, err error) {
 	// Bulk commands select suspended messages, and must not follow a name into another application.
-	if matcher.Filter.State == api.MessageSuspended || !isFormerName(matcher.Filter.Location, v.renames()) {
-		return matcher
+	if f.State != api.MessageSuspended {
+		h.renames = renames
 	}
-	anyLocation := *matcher
-	anyLocation.Filter.Location = ""
-	return &anyLocation
+	if isFormerName(f.Location, h.renames) {
+		f.Location = "" // the nodes have matched it
+	}
+	if h.condition, err = (api.MessageFilter{Where: f.Where, History: true}).Matcher(); err != nil {
+		return h, err
+	}
+	f.Where = ""
+	h.scope, err = f.Matcher()
+	return h, err
+}
+
+// matches gives the condition a former name only if it has that name as a string. Trying every name
+// would make location != "new" select the location's own messages.
+func (h historyMatcher) matches(m api.Message, r *tracking.Record) (bool, error) {
+	if ok, err := h.scope.Matches(&m); !ok || err != nil {
+		return false, err
+	}
+	where := strings.ReplaceAll(h.condition.Filter.Where, "'", `"`)
+	for _, step := range r.Steps {
+		if strings.Contains(where, `"`+step.Location+`"`) && isFormerName(step.Location, h.renames) {
+			m.Location = step.Location
+			break
+		}
+	}
+	return h.condition.Matches(&m)
 }
 
 // localQuery returns the query that answers a request from this node's stores. The caller filters

@@ -24,19 +24,20 @@ func outside(f *api.MessageFilter, ms int64) bool {
 }
 
 // add adds the message if it matches the filter, and reports whether it does.
-func (s *selection) add(m api.Message) (bool, error) { return s.addIf(s.matcher, m) }
-
-// addIf is like add, with another matcher.
-func (s *selection) addIf(matcher *api.MessageMatcher, m api.Message) (bool, error) {
-	ok, err := matcher.Matches(&m)
-	if err != nil || !ok {
-		return false, err
+func (s *selection) add(m api.Message) (bool, error) {
+	ok, err := s.matcher.Matches(&m)
+	if ok {
+		s.keep(m)
 	}
+	return ok, err
+}
+
+// keep adds a message that is known to match.
+func (s *selection) keep(m api.Message) {
 	summarize(&m)
 	if s.found = append(s.found, m); len(s.found) > 2*s.matcher.Filter.Limit {
 		s.cut()
 	}
-	return true, nil
 }
 
 // cut sorts the collected messages and drops those beyond the limit.
