@@ -59,7 +59,7 @@ func listAlerts(ctx context.Context, n *api.Client) (*alertList, error) {
 	} else if err != nil {
 		return nil, err
 	}
-	return &alertList{Alerts: alertsOf(s), Mutes: list.Mutes}, nil
+	return &alertList{Alerts: alerts.WithoutSymptoms(alertsOf(s)), Mutes: list.Mutes}, nil
 }
 
 func renderAlertList(p *page, list *alertList) {

@@ -13,6 +13,7 @@ func alertsOf(s *api.Status) []api.Attention { return alerts.Listed(s) }
 
 // renderAlerts prints the headline and the alerts. Piped output has one line per alert, for grep.
 func renderAlerts(p *page, raised []api.Attention) {
+	raised = alerts.WithoutSymptoms(raised)
 	switch len(raised) {
 	case 0:
 		p.linef(good, "nothing needs attention")

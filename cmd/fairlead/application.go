@@ -89,15 +89,11 @@ func (c *cli) impliedApplication(names []string) (name string, ok bool) {
 }
 
 func severalApplications(names []string, command string) error {
-	problem := api.NotFound // scripts rely on this exit status when default is missing
-	if slices.Contains(names, appname.Default) {
-		problem = api.Conflict
-	}
-	return problem("there are several applications (%s); name one: `fairlead application %s`", strings.Join(names, ", "), command)
+	return api.NotFound("there are several applications (%s); name one: `fairlead application %s`", strings.Join(names, ", "), command)
 }
 
 // rollbackVersion returns the version to restore. Version numbers are unique in the cluster, so a
-// version needs no name. Without either, there must be only one application.
+// version needs no name. Without either, it selects default, or else the only application.
 func (s *applicationScope) rollbackVersion(ctx context.Context, n *api.Client, version uint64) (uint64, error) {
 	if s.name != "" || version != 0 {
 		return s.version(ctx, n, version, 1)
@@ -106,10 +102,10 @@ func (s *applicationScope) rollbackVersion(ctx context.Context, n *api.Client, v
 	switch {
 	case err != nil:
 		return 0, err
+	case len(names) == 0, slices.Contains(names, appname.Default):
+		return 0, nil
 	case len(names) > 1:
 		return 0, severalApplications(names, "rollback NAME [VERSION]")
-	case len(names) == 0:
-		return 0, nil
 	}
 	return previousVersion(ctx, n, names[0])
 }
@@ -117,9 +113,6 @@ func (s *applicationScope) rollbackVersion(ctx context.Context, n *api.Client, v
 // previousVersion returns the version that rolls back the only application. That is normally 0, which
 // lets the node refuse if another application was just removed. On a 0.4 node, 0 always means default.
 func previousVersion(ctx context.Context, n *api.Client, application string) (uint64, error) {
-	if application == appname.Default {
-		return 0, nil
-	}
 	preview, err := n.Restore(ctx, 0, true)
 	if p, ok := errors.AsType[*api.Problem](err); ok && p.Status == http.StatusConflict {
 		return 0, err

@@ -213,7 +213,7 @@ func deploymentRollback(c *cli, scope *applicationScope) *cobra.Command {
 deployment. The rollback is validated like any other deployment and gets a new version number.
 The delivery state of items carries over.
 
-Without arguments, the command rolls back the only application. If there are several, it changes nothing.`,
+Without arguments, the command rolls back the application named default, or else the only application.`,
 		Example: "  fairlead application rollback billing --dry-run\n  fairlead application rollback billing 7",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -95,8 +95,8 @@ var flagsTestedWithAdapters = map[string][]string{
 	"fairlead dev":  {"values", "set", "application", "secret", "adapters", "command-dir", "listen", "debug"},
 	"fairlead test": {"values", "set", "application", "secret", "adapters", "command-dir", "run", "update", "junit"},
 
-	"fairlead import bindings": {"culture", "unenlisted"}, // shared with import biztalk
-	"fairlead import biztalk":  {"dir", "application", "environment", "bindings", "adapters", "timezone", "clustered", "drive", "broker", "culture", "plain-xml", "unenlisted"},
+	"fairlead import bindings": {"culture", "unenlisted", "require-flow"}, // shared with import biztalk
+	"fairlead import biztalk":  {"dir", "application", "environment", "bindings", "adapters", "timezone", "clustered", "drive", "broker", "culture", "plain-xml", "unenlisted", "require-flow"},
 	"fairlead import tests":    {"values", "set", "application", "secret", "adapters", "command-dir", "received", "sent", "ignore", "ignore-port", "name"},
 }
 

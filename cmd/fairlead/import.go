@@ -26,13 +26,14 @@ func newImportCommand(c *cli) *cobra.Command {
 
 // bindingsOptions are the flags that import bindings and import biztalk share.
 type bindingsOptions struct {
-	timezone   string
-	clustered  []string
-	unenlisted []string
-	drives     map[string]string
-	broker     string
-	culture    string
-	plainXML   bool
+	timezone    string
+	clustered   []string
+	unenlisted  []string
+	drives      map[string]string
+	broker      string
+	culture     string
+	plainXML    bool
+	requireFlow bool
 }
 
 func newImportBindingsCommand(c *cli) *cobra.Command {
@@ -48,7 +49,7 @@ directory, so save the deployment file there. To convert schemas, pipelines and 
 fairlead import biztalk.
 
 A summary on standard error lists what each incomplete endpoint lacks. Incomplete locations are
-disabled, and so are the locations whose messages an incomplete port would get. The exit status is 1
+disabled, and so are the locations whose messages an incomplete port would get. The command warns
 if every flow is blocked or disabled. Flows with XML pipelines run, but are not ready until the
 schemas confirm them.
 
@@ -73,6 +74,7 @@ func (o *bindingsOptions) flags(cmd *cobra.Command) {
 	f.StringVar(&o.broker, "broker", "", "broker that replaces MSMQ, such as embedded: or nats://10.0.0.21:4222")
 	f.StringVar(&o.culture, "culture", "", "culture of the BizTalk hosts' service account, such as en-GB, for maps that parse dates or numbers")
 	f.BoolVar(&o.plainXML, "plain-xml", false, "confirm that missing schemas define no envelopes and fill no fields from properties, and that XML of any type may pass")
+	f.BoolVar(&o.requireFlow, "require-flow", false, "exit with status 1 if every flow is blocked or disabled")
 }
 
 func (c *cli) importBindings(cmd *cobra.Command, flags *bindingsOptions, paths []string) error {
@@ -103,11 +105,11 @@ func (c *cli) importBindings(cmd *cobra.Command, flags *bindingsOptions, paths [
 	if err := c.printImport(made); err != nil {
 		return err
 	}
-	return c.checkRunnable(made)
+	return flags.checkRunnable(c, made)
 }
 
-// checkRunnable fails an import whose result would move nothing, so that a script does not deploy it.
-func (c *cli) checkRunnable(r *bindings.Result) error {
+// checkRunnable warns of a result that would move nothing, and fails with --require-flow.
+func (o *bindingsOptions) checkRunnable(c *cli, r *bindings.Result) error {
 	switch {
 	case len(r.Flows) == 0:
 		c.warnf("the bindings have no receive locations, so the result would move no messages; export the deployed bindings with BTSTask ExportBindings, and import those")
@@ -118,7 +120,10 @@ func (c *cli) checkRunnable(r *bindings.Result) error {
 	default:
 		return nil
 	}
-	return &statusError{exitFailed}
+	if o.requireFlow {
+		return &statusError{exitFailed}
+	}
+	return nil
 }
 
 func (c *cli) readBindings(paths []string) (*bindings.Export, error) {

@@ -45,8 +45,7 @@ disabled and lists its blockers. report.html in the directory has the details.
 app.yaml uses local folders, and values/production.yaml has BizTalk's addresses. Passwords become
 references to secrets. Importing again updates the directory, but never overwrites your edits.
 Choose replacements for custom pipeline components in import/components.yaml, and import again.
-The exit status is 1 if the result is invalid or no flow is both ready and enabled; the directory is
-still written.`,
+The exit status is 1 if the result is invalid; the directory is still written.`,
 		Example: "  fairlead import biztalk Orders.msi Common.msi --dir orders --drive D=/srv/edi\n  fairlead import biztalk src/Orders --bindings Production.xml --dir orders",
 		Args:    cobra.MinimumNArgs(1),
 		RunE:    func(cmd *cobra.Command, args []string) error { return i.run(c, cmd, args) },
@@ -175,5 +174,5 @@ func (i *biztalkImport) write(c *cli, report *migration.Report) error {
 	if len(report.Errors) > 0 {
 		return &statusError{exitFailed}
 	}
-	return c.checkRunnable(report.Result)
+	return i.checkRunnable(c, report.Result)
 }

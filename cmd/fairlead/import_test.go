@@ -66,7 +66,7 @@ func lineByLine(texts ...string) io.Reader {
 	return io.MultiReader(readers...)
 }
 
-func TestImportFailsIfNothingWouldMove(t *testing.T) {
+func TestImportWarnsIfNothingWouldMove(t *testing.T) {
 	const out = `<SendPortCollection><SendPort Name="out"><PrimaryTransport><Address>/out/%MessageID%</Address><TransportType Name="FILE"/></PrimaryTransport>
 <Filter><Group><Statement Property="BTS.ReceivePortName" Operator="0" Value="in"/></Group></Filter></SendPort></SendPortCollection>`
 	for want, ports := range map[string]string{
@@ -75,9 +75,11 @@ func TestImportFailsIfNothingWouldMove(t *testing.T) {
 		"disabled in BizTalk": `<ReceivePort Name="in"><ReceiveLocations><ReceiveLocation Name="in"><Address>/in/*</Address>
 <ReceiveLocationTransportType Name="FILE"/><Enable>false</Enable></ReceiveLocation></ReceiveLocations></ReceivePort>`,
 	} {
-		in := strings.NewReader("<BindingInfo>" + out + "<ReceivePortCollection>" + ports + "</ReceivePortCollection></BindingInfo>")
-		if r := fairleadIn(t, environment{in: in}, "import", "bindings", "-"); r.code != 1 || !strings.Contains(r.err, want) {
-			t.Errorf("exit %d, %q, want 1 and %q", r.code, r.err, want)
+		for command, code := range map[string]int{"import bindings -": exitOK, "import bindings --require-flow -": exitFailed} {
+			in := strings.NewReader("<BindingInfo>" + out + "<ReceivePortCollection>" + ports + "</ReceivePortCollection></BindingInfo>")
+			if r := fairleadIn(t, environment{in: in}, strings.Fields(command)...); r.code != code || !strings.Contains(r.err, want) {
+				t.Errorf("%s: exit %d, %q, want %d and %q", command, r.code, r.err, code, want)
+			}
 		}
 	}
 }

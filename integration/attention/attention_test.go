@@ -163,6 +163,11 @@ func TestEveryStallRaisesAlertWithFix(t *testing.T) {
 			w.cause(p, folder)
 			line := p.await(w.alert)
 			t.Log(line)
+			if strings.HasPrefix(w.alert, "as a result") {
+				if out, _ := p.run("status", "-o", "json"); !strings.Contains(out, `"caused_by"`) {
+					t.Errorf("scripts cannot see the absorbed alert:\n%s", out)
+				}
+			}
 			words := suggestedCommand(line)
 			if len(words) == 0 && !strings.Contains(line, "change ") && !strings.Contains(line, "automatically") {
 				t.Errorf("the alert suggests no fix: %s", line)

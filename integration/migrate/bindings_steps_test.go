@@ -99,7 +99,7 @@ func TestImportedStepsRouteByMessageType(t *testing.T) {
 
 	// Without the stylesheet, the import is valid, but lets nothing through.
 	d.write("inferred.xml", inferredBindings)
-	d.write("app.yaml", d.fairlead(1, mappedBindings, "import", "bindings", "--plain-xml", "-", "inferred.xml"))
+	d.write("app.yaml", d.fairlead(1, mappedBindings, "import", "bindings", "--plain-xml", "--require-flow", "-", "inferred.xml"))
 	d.fairlead(0, "", "validate", "app.yaml")
 	d.try("--location=orders", "<Ping/>", 1, "failed a.1.xml [] step 1 (set)")
 

@@ -21,7 +21,7 @@ func TestSecondImportAppliesTheComponentsFile(t *testing.T) {
 	t.Parallel()
 	d := importDir{t, t.TempDir()}
 	d.write("bindings.xml", customPipeline)
-	args := []string{"import", "biztalk", "bindings.xml", "--dir", "acme"}
+	args := []string{"import", "biztalk", "bindings.xml", "--dir", "acme", "--require-flow"}
 	if report := d.fairlead(1, "", args...); strings.Contains(report, "fairlead deploy") {
 		t.Errorf("the report suggests deploying a blocked flow:\n%s", report)
 	}

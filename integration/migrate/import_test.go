@@ -102,5 +102,5 @@ func TestMissingBindingsOfOneMSIAreReported(t *testing.T) {
 	a := biztalktest.Export{Name: "A", Environments: map[string]string{"Prod": bindingsOf("orders")}}.MSI(t)
 	b := biztalktest.Export{Name: "B", Environments: map[string]string{"Live": bindingsOf("copies")}}.MSI(t)
 	c := biztalktest.Export{Name: "C"}.MSI(t)
-	u.run("import biztalk --dir shop --environment prod "+a+" "+b+" "+c, 1, "--environment Live", "C.msi: the MSI has no bindings")
+	u.run("import biztalk --dir shop --require-flow --environment prod "+a+" "+b+" "+c, 1, "--environment Live", "C.msi: the MSI has no bindings")
 }

@@ -139,7 +139,7 @@ func TestInexactProceduresBlockTheirFlow(t *testing.T) {
 	u := newSQLUser(t, "")
 	for action, reason := range map[string]string{"TypedProcedure/dbo/Sum": "precision of output parameter", "Procedure/dbo/Pay": "DataSets"} {
 		u.write("b.xml", callBindings(action))
-		u.run("import biztalk --dir bank b.xml "+bank.Folder(t), 1, "0 of 1")
+		u.run("import biztalk --dir bank --require-flow b.xml "+bank.Folder(t), 1, "0 of 1")
 		u.contains(u.read("bank/app.yaml"), reason)
 	}
 }

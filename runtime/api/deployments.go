@@ -21,7 +21,7 @@ type DeploymentStore interface {
 	// newest.
 	Compare(ctx context.Context, before, after uint64) ([]string, error)
 	// Restore redeploys the file of an earlier deployment. Version 0 is the previous deployment
-	// of the only application, and is refused if the caller has several.
+	// of default, or else of the caller's only application.
 	Restore(ctx context.Context, version uint64, dryRun bool) (*DeployReply, error)
 }
 
@@ -123,7 +123,7 @@ var compareDeployments = newRoute(routes.Route{
 var restoreDeployment = newRoute(routes.Route{
 	Pattern: "POST /v1/deployments/{version}/restore", ID: "restoreDeployment", Role: RoleAdmin, Access: routes.Filtered,
 	Summary: "Roll back to a version.",
-	Details: "Here `newest` means the previous version of your only application; with several, it is refused. A number rolls back the application that it belongs to.",
+	Details: "Here `newest` means the previous version of `default`, or else of your only application. A number rolls back the application that it belongs to.",
 	Body:    RestoreRequest{}, Reply: DeployReply{},
 	NoSessionKey: true, // it can only redeploy what an admin has deployed before
 }, change(func(r *http.Request, store DeploymentStore) (any, error) {

@@ -2380,7 +2380,7 @@ paths:
       operationId: restoreDeployment
       tags: [Deployments]
       summary: Roll back to a version.
-      description: Here `newest` means the previous version of your only application; with several, it is refused. A number rolls back the application that it belongs to.
+      description: Here `newest` means the previous version of `default`, or else of your only application. A number rolls back the application that it belongs to.
       x-required-role: admin
       security:
         - token: [admin]
@@ -3765,6 +3765,9 @@ components:
         muted:
           $ref: '#/components/schemas/Mute'
           description: '`muted` is the mute that covers the alert, if any. A muted alert sends no notification.'
+        caused_by:
+          type: string
+          description: '`caused_by` is the key of the outage that explains this alert, if any. That outage''s alert mentions this one, which is not displayed or sent by itself.'
         type:
           type: string
           description: '`type` names the condition, such as "node-dead". docs/reference/alerts.md has an entry for each type. `type`, `title`, `cause` and `action` are empty in responses from older nodes: show `text` then.'

@@ -17,7 +17,7 @@ func TestARollbackIsRefusedAfterAnUnreviewedDeployment(t *testing.T) {
 	c.expect(admin, "POST /v1/deployments/newest/restore", `{"base": 3}`, http.StatusOK, `"version":4`)
 }
 
-func TestARollbackWithoutAVersionNeedsASingleApplication(t *testing.T) {
+func TestARollbackWithoutAVersionSelectsDefaultOrTheOnlyApplication(t *testing.T) {
 	t.Parallel()
 	c := startWithHTTP(t, "tray", func(*Node) {}, longLease)
 	admin, team := c.token("admin"), c.token("team", "orders:deploy")
@@ -29,14 +29,19 @@ func TestARollbackWithoutAVersionNeedsASingleApplication(t *testing.T) {
 	const rollback = "POST /v1/deployments/newest/restore"
 	deployTwice("orders")
 	c.expect(admin, rollback, "{}", http.StatusOK, `"application":"orders"`)
-	deployTwice("default")
-	c.expect(admin, rollback, "{}", http.StatusConflict, "(default, orders)")
+	deployTwice("hr")
+	c.expect(admin, rollback, "{}", http.StatusConflict, "(hr, orders)")
 	c.expect(team, rollback, "{}", http.StatusOK, `"application":"orders"`)
 	c.expect(c.token("viewer", "orders:view", "other:deploy"), rollback, "{}", http.StatusForbidden, "")
 
 	// The user may want to undo the removal.
 	c.expect(admin, "POST /v1/applications/orders/remove", "{}", http.StatusOK, "")
-	c.expect(admin, rollback, "{}", http.StatusConflict, "(default, orders)")
-	deployTwice("default")
+	c.expect(admin, rollback, "{}", http.StatusConflict, "(hr, orders)")
+	deployTwice("hr")
 	c.expect(admin, rollback, "{}", http.StatusOK, `"changed":true`)
+
+	deployTwice("default")
+	deployTwice("hr")
+	c.expect(admin, rollback, "{}", http.StatusOK, `"changed":true`)
+	c.expect(admin, "GET /v1/applications/default/deployments", "", http.StatusOK, `"rollback_to"`)
 }

@@ -16,26 +16,23 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/planning"
 )
 
-// Status implements api.Backend.
-func (v *View) Status(ctx context.Context) (*api.Status, error) {
-	s, _, err := v.status(ctx)
-	return s, err
-}
-
-// StatusWithSymptoms is like Status, but its alerts include those that outages have absorbed.
+// StatusWithSymptoms is like Status, but the alerts that outages have absorbed have the type under
+// which the ledger records them.
 func (v *View) StatusWithSymptoms(ctx context.Context) (*api.Status, error) {
-	s, symptoms, err := v.status(ctx)
+	s, err := v.Status(ctx)
 	if err != nil {
 		return nil, err
 	}
-	mutes := v.mutes()
-	for i := range symptoms {
-		s.Attention = append(s.Attention, symptoms[i].Record(s, mutes))
+	for i := range s.Attention {
+		if a := &s.Attention[i]; a.CausedBy != "" {
+			a.Type = alerts.TypeSymptom
+		}
 	}
 	return s, nil
 }
 
-func (v *View) status(ctx context.Context) (*api.Status, []alerts.Symptom, error) {
+// Status implements api.Backend.
+func (v *View) Status(ctx context.Context) (*api.Status, error) {
 	reports := v.reportsAndTotals(ctx)
 	s := &api.Status{
 		Cluster:          api.ClusterStatus{Name: v.cfg.Cluster, Leader: v.cfg.Ledger.Leader()},
@@ -48,7 +45,7 @@ func (v *View) status(ctx context.Context) (*api.Status, []alerts.Symptom, error
 	// Without a majority there is no leader, or no lease.
 	quorum, err := v.cfg.Quorum(func(node string) bool { _, answers := reports[node]; return answers })
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	s.Cluster.Quorum, s.Cluster.QuorumText, s.Cluster.Refused = quorum.OK, quorum.Text, quorum.Refused
 	if reports[v.cfg.Node].LeaseMS == 0 && quorum.OK && reports[v.cfg.Node].Unfit == "" {
@@ -56,7 +53,7 @@ func (v *View) status(ctx context.Context) (*api.Status, []alerts.Symptom, error
 	}
 	voters, err := v.cfg.Ledger.Voters()
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	s.Cluster.Voters = voters
 	undecided := v.cfg.Ledger.Undecided()
@@ -100,9 +97,13 @@ func (v *View) status(ctx context.Context) (*api.Status, []alerts.Symptom, error
 	s.AlertsListed = true
 	var symptoms []alerts.Symptom
 	s.Attention, symptoms = alerts.WithSymptoms(s, facts)
+	mutes := v.mutes()
+	mutes.Mark(s)
+	for i := range symptoms {
+		s.Attention = append(s.Attention, symptoms[i].Alert(s, mutes))
+	}
 	setStartTimes(s.Attention, since)
-	v.mutes().Mark(s)
-	return s, symptoms, nil
+	return s, nil
 }
 
 // setStartTimes sets the start time of alerts that have none to the time recorded in the ledger.

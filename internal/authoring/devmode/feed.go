@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
+	"github.com/fairlead-io/fairlead/internal/control/alerts"
 	"github.com/fairlead-io/fairlead/internal/lib/humanize"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
@@ -214,7 +215,7 @@ func skippedItems(l *api.LocationStatus) (lines []string) {
 
 func (f *feed) reportAlerts(status *api.Status) {
 	now := map[string]string{}
-	for _, a := range f.withoutBriefStart(status.Attention, time.Now()) {
+	for _, a := range f.withoutBriefStart(alerts.WithoutSymptoms(status.Attention), time.Now()) {
 		// A host's alert keeps its key when a slow start turns into a failure.
 		changed := a.Kind == "host" && f.alerts[a.Key] != a.Title
 		if now[a.Key] = a.Title; f.alerts[a.Key] == "" || changed {

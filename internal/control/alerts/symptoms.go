@@ -38,16 +38,17 @@ const maxEffects = 5
 // TypeSymptom is the type of a [Symptom] in the ledger. It never appears in a status.
 const TypeSymptom = "symptom"
 
-// Symptom is an alert that an outage's alert has absorbed. It is neither listed nor sent, but the
-// ledger records it, so that it counts in metrics and is resolved only when its condition ends.
+// Symptom is an alert that an outage's alert has absorbed. It is neither displayed nor sent. The status
+// lists it for scripts, and the ledger records it, so that it counts in metrics and is resolved only
+// when its condition ends.
 type Symptom struct {
 	alert   api.Attention
 	outages []string // keys
 }
 
-// Record returns the alert to record. It is also muted or planned if one of its outages is, so the
+// Alert returns the alert with its cause. It is also muted or planned if one of its outages is, so the
 // status must have been through [Mutes.Mark].
-func (y *Symptom) Record(s *api.Status, mutes Mutes) api.Attention {
+func (y *Symptom) Alert(s *api.Status, mutes Mutes) api.Attention {
 	a := y.alert
 	a.Muted = mutes.CoveringAll(MuteTargets(s, &a))
 	for i := range s.Attention {
@@ -56,8 +57,13 @@ func (y *Symptom) Record(s *api.Status, mutes Mutes) api.Attention {
 			a.Planned = a.Planned || outage.Planned
 		}
 	}
-	a.Type = TypeSymptom
+	a.CausedBy = slices.Min(y.outages)
 	return a
+}
+
+// WithoutSymptoms returns the alerts to display.
+func WithoutSymptoms(all []api.Attention) []api.Attention {
+	return slices.DeleteFunc(slices.Clone(all), func(a api.Attention) bool { return a.CausedBy != "" })
 }
 
 // impact holds the effects of one outage, and the applications that they concern.

@@ -187,11 +187,11 @@ func TestAbsorbedAlertKeepsItsKeyAndSharesTheOutagesMute(t *testing.T) {
 		if i < 0 {
 			t.Fatalf("%s is not among the symptoms %v", key, symptoms)
 		}
-		if a := symptoms[i].Record(&s.Status, nil); a.Type != TypeSymptom || a.Muted != nil {
+		if a := symptoms[i].Alert(&s.Status, nil); a.Type != alertsAfter(c.symptom)[0].Type || a.CausedBy == "" || a.Muted != nil {
 			t.Errorf("got %+v, want a symptom that is not muted", a)
 		}
 		c.mutes.Mark(&s.Status)
-		if symptoms[i].Record(&s.Status, c.mutes).Muted == nil {
+		if symptoms[i].Alert(&s.Status, c.mutes).Muted == nil {
 			t.Errorf("%s is not muted with its outage", key)
 		}
 	}

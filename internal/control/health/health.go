@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fairlead-io/fairlead/internal/control/alerts"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 )
 
@@ -99,7 +100,7 @@ type Index struct {
 // NewIndex indexes a status, which must not change afterward.
 func NewIndex(s *apitypes.Status) *Index {
 	x := &Index{quorum: s.Cluster.Quorum, alerts: map[[2]string][]apitypes.Attention{}, hosts: map[string]*apitypes.HostStatus{}}
-	for _, a := range s.Attention {
+	for _, a := range alerts.WithoutSymptoms(s.Attention) {
 		key := [2]string{a.Kind, a.Name}
 		x.alerts[key] = append(x.alerts[key], a)
 	}

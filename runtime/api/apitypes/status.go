@@ -45,6 +45,9 @@ type Attention struct {
 	Planned bool `json:"planned"`
 	// Muted is the mute that covers the alert, if any. A muted alert sends no notification.
 	Muted *Mute `json:"muted,omitempty"`
+	// CausedBy is the key of the outage that explains this alert, if any. That outage's alert mentions
+	// this one, which is not displayed or sent by itself.
+	CausedBy string `json:"caused_by,omitempty"`
 	// Type names the condition, such as "node-dead". docs/reference/alerts.md has an entry for
 	// each type. Type, Title, Cause and Action are empty in responses from older nodes: show Text then.
 	Type string `json:"type,omitempty"`

@@ -23,8 +23,8 @@ func (dp *Deployer) Restore(ctx context.Context, version uint64, dryRun bool) (*
 	return dp.deploy(ctx, r, origin{rollbackTo: d.GetVersion(), removes: d.GetRemoved(), files: storedFiles(d)})
 }
 
-// rollbackTarget returns the deployment with a version. Version 0 is the previous deployment of the
-// caller's only application.
+// rollbackTarget returns the deployment with a version. Version 0 is the previous deployment of
+// default, or else of the caller's only application.
 func (dp *Deployer) rollbackTarget(ctx context.Context, version uint64) (*pb.Deployment, error) {
 	if version != 0 {
 		return dp.storedDeployment(version)
@@ -32,6 +32,9 @@ func (dp *Deployer) rollbackTarget(ctx context.Context, version uint64) (*pb.Dep
 	visible := api.ApplicationsWith(ctx, appname.View)
 	s := &pb.State{Deployments: slices.DeleteFunc(dp.retained(), func(d *pb.Deployment) bool { return !visible.Has(ledger.ApplicationOf(d)) })}
 	choices := rollbackChoices(s)
+	if slices.Contains(choices, appname.Default) {
+		choices = []string{appname.Default}
+	}
 	if len(choices) == 0 {
 		return nil, api.NotFound("nothing to roll back: no application is deployed")
 	}
