@@ -40,7 +40,7 @@ func (p *pages) newRequest(httpRequest *http.Request) (*request, error) {
 	r.traffic = sync.OnceValue(r.loadTraffic)
 	status, err := p.backend.Status(alerts.WithZone(r.Context(), r.zone))
 	if err == nil {
-		r.status = status
+		*r.status = *status
 		r.status.Attention = alerts.WithoutSymptoms(status.Attention)
 		r.filterStatus()
 		r.events, err = p.backend.Events(r.Context(), 0)
