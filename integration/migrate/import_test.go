@@ -27,7 +27,7 @@ func TestImportingAgainKeepsEdits(t *testing.T) {
 	u.write("src/dev.xml", bindingsOf("orders:Missing"))
 	u.write("src/live.xml", bindingsOf("orders"))
 	u.run("import biztalk src --dir shop", 2, "differs", "--bindings")
-	const command = "import biztalk src --dir shop --application sales --bindings src/live.xml --drive D=/srv/old"
+	const command = "import biztalk src --dir shop --require-flow --application sales --bindings src/live.xml --drive D=/srv/old"
 	u.run(command+" --timezone Nowhere", 2, "time zone")
 	u.run(command, 1, "0 of 1 flow ready", "application sales")
 	u.write("shop/values/production.yaml", strings.ReplaceAll(u.read("shop/values/production.yaml"), "/old/", "/new/"))
