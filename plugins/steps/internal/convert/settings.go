@@ -39,7 +39,8 @@ type settings struct {
 	// blanks belongs to the current message.
 	blanks flatfile.Blanks
 
-	Layout string `json:"layout,omitempty" jsonschema_description:"Layout of a flat file with several record types. It must be listed under the step's files."`
+	Layout     string `json:"layout,omitempty" jsonschema_description:"Layout of a flat file with several record types. It must be listed under the step's files."`
+	KeepBlanks bool   `json:"keep_blanks,omitempty" defaults:"0.4=true" jsonschema_description:"When writing with a layout, leave a null or empty value blank instead of using the field's default. Zero-padded, totaled and not_blank fields still get theirs."`
 
 	Path      string `json:"path,omitempty" jsonschema_description:"Path to the records in JSON input, such as data.orders. Default: the whole document."`
 	JSONStyle string `json:"json_style,omitempty" jsonschema:"enum=array,enum=lines,enum=object" jsonschema_description:"JSON output: an array of objects, one object per line, or a single object, which requires exactly one record. Default: array, or object from X12, EDIFACT and HL7."`

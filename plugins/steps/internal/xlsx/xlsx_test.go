@@ -195,6 +195,12 @@ func TestNumericHeaderBelowEmptyRow(t *testing.T) {
 	check(t, with{"skip_rows": 3}, sheets(rows("sku,qty", "A,1", "", "B,2", "C,3")), "error: lower skip_rows")
 }
 
+func TestNumericHeaderBelowFullRow(t *testing.T) {
+	sizes := sheets(rows("Item,Small,Large", "sku,36,38", "A,1,2"))
+	check(t, with{"skip_rows": 1}, sizes, "error: lower skip_rows")
+	check(t, with{"skip_rows": 1, "numeric_header": true}, sizes, "sku,36,38|A,1,2")
+}
+
 func TestListWithNote(t *testing.T) {
 	check(t, nil, sheets(rows("name", "a", "b,check", "c")), "name,column_B|a,|b,check|c,")
 	check(t, nil, sheets(rows("ACME", "List", "sku,name", "A,bolt")), "error: skip_rows")
