@@ -64,6 +64,11 @@ type Env struct {
 	// PollEvery is a receive location's poll interval, or 0 if it is polled at fixed times. The SDK
 	// polls a [PolledSource] itself.
 	PollEvery time.Duration
+	// Cron means that a receive location is polled at fixed times, and paused in between.
+	Cron bool
+	// HoldsClaims means that the endpoint reads or writes the content of claim checks. The runtime finds
+	// that content by the port's name property, and verifies it by checksum.
+	HoldsClaims bool
 	// GrantedDirectories lists the directories on the node that the endpoint may access. It must
 	// not follow a link out of them. If the list is empty, access is not restricted. The SDK checks
 	// the paths in the properties before each operation; the adapter must check paths below those.

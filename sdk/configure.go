@@ -157,7 +157,8 @@ func (s *session) callOpen(o *opening) (l location, p *port, err error) {
 	e.debug = c.GetDebug()
 	o.endpoint = e
 	env := Env{Endpoint: ec.GetName(), Host: c.GetHost(), Node: c.GetNode(), Log: e.log, metrics: &o.scope.metrics,
-		Cluster: c.GetCluster(), Epoch: c.GetEpoch(), FormerNames: ec.GetFormerNames(), GrantedDirectories: ec.GetGrantedDirectories(),
+		HoldsClaims: ec.GetHoldsClaims(),
+		Cluster:     c.GetCluster(), Epoch: c.GetEpoch(), FormerNames: ec.GetFormerNames(), GrantedDirectories: ec.GetGrantedDirectories(),
 		Ordered: ec.GetReceive() && ec.GetOrdered(), MaxInFlight: int(max(1, ec.GetMaxInFlight())), note: e.note, warn: e.warn, reportError: e.reportError, reportFull: e.reportFull}
 	ctx, cancel := context.WithTimeout(o.scope.ctx, e.timeout(openEndpointTimeout))
 	defer cancel()
@@ -257,6 +258,7 @@ func (s *session) openLocation(ctx context.Context, e *endpoint, ec *adapterpb.E
 	env.listeners = &s.listeners
 	env.checkpoints = e
 	env.PollEvery = time.Duration(max(0, ec.GetPollEveryMs())) * time.Millisecond
+	env.Cron = env.PollEvery == 0 && ec.GetPaused()
 	err = e.recoverPanic("open", func() error {
 		if k.isPushed(ec.GetProperties()) {
 			src, err := k.openPushed(ctx, ec.GetProperties(), env)
@@ -269,6 +271,7 @@ func (s *session) openLocation(ctx context.Context, e *endpoint, ec *adapterpb.E
 		polled := newPolled(e, src, ec)
 		polled.changedCh = changedCh
 		polled.mayTruncate = s.config.GetTruncatedListings()
+		polled.sendsUnstableKeys = s.config.GetUnstableKeys()
 		polled.inOrder = env.Ordered
 		l = polled
 		return checkOpened(err, src == nil)

@@ -81,6 +81,19 @@ func fieldsWithDefaults(given map[string]json.RawMessage, t reflect.Type, s *jso
 	return all
 }
 
+// markUnset sets the fields whose unset tag names a property that is not given.
+func markUnset(properties reflect.Value, given map[string]json.RawMessage) {
+	for _, f := range reflect.VisibleFields(properties.Type()) {
+		name, tagged := f.Tag.Lookup("unset")
+		if !tagged || f.Type.Kind() != reflect.Bool {
+			continue
+		}
+		if field, err := properties.FieldByIndexErr(f.Index); err == nil && field.CanSet() {
+			field.SetBool(given[name] == nil || string(given[name]) == "null")
+		}
+	}
+}
+
 // fieldTypes returns the types of a struct's fields by their JSON names.
 func fieldTypes(t reflect.Type) map[string]reflect.Type {
 	types := map[string]reflect.Type{}

@@ -2,7 +2,6 @@ package sdk
 
 import (
 	"cmp"
-	"fmt"
 	"iter"
 	"slices"
 	"strings"
@@ -10,6 +9,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/fairlead-io/fairlead/internal/contract/leftout"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -95,10 +95,7 @@ func (o *omissions) next(location string, omitted []Omission, now time.Time) *ad
 func (l *polled) reportOmissions(held []Item) {
 	omitted := make([]Omission, 0, len(held))
 	for _, it := range held[:min(len(held), maxOmissions)] {
-		// The runtime recognizes this reason by the prefix "not the same for ". Do not change it.
-		omitted = append(omitted, Omission{
-			Name: commonName(it), Reason: fmt.Sprintf("not the same for the required %v yet: still being written, or its time or size changes on every poll", it.StableFor),
-		})
+		omitted = append(omitted, Omission{Name: commonName(it), Reason: leftout.Unstable(it.StableFor)})
 	}
 	if src, ok := l.src.(Omitter); ok {
 		_ = l.recoverPanic("list skipped entries", func() error {

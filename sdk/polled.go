@@ -33,7 +33,9 @@ type polled struct {
 	batch *batch
 	// mayTruncate means that the runtime can use truncated listings of this location.
 	mayTruncate bool
-	inOrder     bool // see Env.Ordered
+	// sendsUnstableKeys means that the runtime supports Listing.unstable_keys.
+	sendsUnstableKeys bool
+	inOrder           bool // see Env.Ordered
 
 	pollCh      chan struct{}
 	positionCh  chan *adapterpb.SetPosition
@@ -69,7 +71,9 @@ type polled struct {
 	// active is the number of items being read or settled, including those waiting for a slot.
 	active int
 
-	omissions omissions // used by run only
+	// These are used by run only.
+	omissions omissions
+	request   pollRequest
 
 	polling    bool
 	listErr    error
@@ -168,6 +172,7 @@ func (l *polled) run() {
 		case <-changed:
 			paused, changed = l.pausing.get()
 			timer.setPaused(paused)
+			l.request = pollRequest{}
 			l.setListErr(nil) // the next listing shows whether the error persists
 			continue
 		case err := <-l.sourceErrCh:
@@ -188,6 +193,7 @@ func (l *polled) run() {
 			}
 		case <-l.pollCh:
 			timer.onDemand = true
+			l.request = pollRequest{duringPause: paused}
 		case <-timer.timer.C:
 		}
 		timer.schedule(l.listOnce(), l.isAwaited())
@@ -280,6 +286,9 @@ func (l *polled) listOnce() pollResult {
 			err = fmt.Errorf("adapter bug: item %d in the listing has no key", i)
 		}
 	}
+	if err == nil && truncation == nil {
+		items = l.request.withoutLateArrivals(items)
+	}
 	var m mergeResult
 	l.mu.Lock()
 	if err == nil {
@@ -340,7 +349,7 @@ func (l *polled) untilNext(started time.Time, wake time.Duration) time.Duration 
 	switch {
 	case wake == never:
 		return next
-	case next == never:
+	case next == never, wake <= l.every: // a listing just before wake would have to be repeated
 		return wake
 	default:
 		return min(next, wake)
@@ -362,6 +371,7 @@ type mergeResult struct {
 	// offer holds the entries for the runtime in source order, including those held back.
 	offer     []*entry
 	held      []Item        // items that StableFor holds back
+	unstable  []string      // keys of the held items that may have a fate
 	complete  bool          // the runtime may treat missing items as removed
 	truncated bool          // see ErrTruncated
 	wake      time.Duration // time until an extra listing is needed, or never
@@ -370,8 +380,9 @@ type mergeResult struct {
 // mergeLocked merges a listing into the known items. A new item is not offered until StableFor
 // has passed. Such an item usually has no fate yet, so a complete listing may omit it. But an
 // item in this handler's first listing may have a fate from a previous owner, which a complete
-// listing without the item would erase. So no listing is complete, or sent, until those items
-// are stable or have changed. The same holds for items that a truncated listing omitted.
+// listing without the item would erase. So its key is reported as unstable, or else no listing is
+// sent until the item is stable or has changed. The same holds for items that a truncated listing
+// omitted.
 func (l *polled) mergeLocked(items []Item, started time.Time, truncated bool) mergeResult {
 	now := time.Now()
 	m := mergeResult{complete: !truncated, truncated: truncated, wake: never}
@@ -428,7 +439,11 @@ func (l *polled) mergeLocked(items []Item, started time.Time, truncated bool) me
 		if m.wake == never || left < m.wake {
 			m.wake = left
 		}
-		if e.mayHaveFate && !l.complete {
+		switch {
+		case !e.mayHaveFate:
+		case it.WaitsAlone && l.sendsUnstableKeys:
+			m.unstable = append(m.unstable, key)
+		case !l.complete:
 			m.complete = false
 		}
 	}
@@ -505,6 +520,10 @@ func (l *polled) publish(m mergeResult) {
 		// In an ordered location, the runtime needs held items to block the items behind them.
 		return e.held && !l.inOrder
 	})
+	for keys := range slices.Chunk(m.unstable, chunkItems) {
+		listing := &adapterpb.Listing{Location: l.name, UnstableKeys: keys, Truncated: m.truncated}
+		l.emit(&adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Listing{Listing: listing}})
+	}
 	for first := true; first || len(rest) > 0; first = false {
 		held, n := nextChunk(rest)
 		listing := &adapterpb.Listing{Location: l.name, Final: n == len(rest), Truncated: m.truncated}

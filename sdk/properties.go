@@ -33,7 +33,8 @@ import (
 // its unit. Unknown properties are rejected.
 //
 // Defaults also apply in nested structs, including those in lists and maps. A pointer to a struct
-// stays nil unless the deployment sets it.
+// stays nil unless the deployment sets it. A bool field with the tags json:"-" and unset:"NAME" is
+// true if the deployment omits the top-level property NAME.
 //
 // # Server addresses
 //
@@ -197,6 +198,7 @@ func decodeInto(p any, data []byte) error {
 			problems = append(problems, err)
 		}
 	}
+	markUnset(reflect.ValueOf(p).Elem(), given)
 	for _, name := range schema.Required {
 		if _, ok := given[name]; !ok {
 			problems = append(problems, &PropertyError{name, "is required"})

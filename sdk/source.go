@@ -39,8 +39,12 @@ type Item struct {
 	// files that are still being written. If it is 0, the item is picked up immediately.
 	//
 	// A new process does not know how old the items in its first listing are, so the whole
-	// location waits until they are stable. Use a few seconds at most.
+	// location waits until they are stable. Use a few seconds at most, or set WaitsAlone.
 	StableFor time.Duration
+	// WaitsAlone means that the wait for StableFor says nothing about other items. It then does not
+	// delay a new process's first listing, and does not prolong a cron poll that began before the
+	// item arrived. Context must have the item's path or name.
+	WaitsAlone bool
 	// Version must also stay unchanged during StableFor. Use it if the key is the same for all
 	// versions of an item. It has no other effect.
 	Version string

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/fairlead-io/fairlead/internal/contract/leftout"
 	"github.com/fairlead-io/fairlead/internal/control/alerts"
 	"github.com/fairlead-io/fairlead/internal/lib/errtext"
 	"github.com/fairlead-io/fairlead/runtime/api"
@@ -129,6 +130,7 @@ func renderStatus(p *page, s *api.Status) {
 	}
 	p.section("RECEIVE LOCATIONS", []string{"NAME", "HOST", "ADAPTER", "NODE", "STATE", "RECEIVED", "IN-FLIGHT",
 		"IN-DOUBT", "SUSPENDED", "LAST-ITEM", "LAST-ERROR", "UNDELIVERED"}, rows)
+	renderUnstable(p, s.ReceiveLocations)
 
 	rows = nil
 	for _, l := range s.SendPorts {
@@ -221,4 +223,20 @@ func numberOrNone(n uint64) string {
 		return "none"
 	}
 	return fmt.Sprint(n)
+}
+
+// renderUnstable shows the items that wait because they may still be growing.
+func renderUnstable(p *page, locations []api.LocationStatus) {
+	var rows [][]cell
+	for _, l := range locations {
+		for _, g := range l.Left {
+			if leftout.IsUnstable(g.Reason) {
+				// The count comes first, because scripts find a location's row by its first word.
+				rows = append(rows, []cell{count(g.Count, plain), {l.Name, bold}, {text: leftout.Brief(g.Reason)}, {text: strings.Join(g.Names, ", ")}})
+			}
+		}
+	}
+	if len(rows) > 0 {
+		p.section("WAITING AT THE SOURCE", []string{"COUNT", "LOCATION", "REASON", "EXAMPLES"}, rows)
+	}
 }

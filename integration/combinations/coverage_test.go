@@ -118,6 +118,9 @@ var excluded = map[string][]string{
 	"it only adds a property for a step; the producer writes no signatures": {
 		`(file|ftp|s3|azureblob)\.receive\.read_done_file`,
 	},
+	"it only applies without stable_for, which every location sets": {
+		`(file|ftp|azureblob)\.receive\.max_write_pause`,
+	},
 	"the producer does not preserve modification times": {
 		`(file|ftp|s3|azureblob)\.receive\.done_file_time`,
 	},

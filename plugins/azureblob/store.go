@@ -126,9 +126,11 @@ func isFolder(b *container.BlobItem) bool {
 
 func objectOf(b *container.BlobItem) objects.Object {
 	p := value(b.Properties)
+	inDataLake := value(p.ResourceType) == "file"
 	return objects.Object{
 		Key: value(b.Name), Size: value(p.ContentLength), Modified: value(p.LastModified), ETag: unquoted(p.ETag),
 		Archived: value(p.AccessTier) == blob.AccessTierArchive, Incomplete: p.CopyStatus != nil && *p.CopyStatus != blob.CopyStatusTypeSuccess,
+		Grows: inDataLake || value(p.BlobType) == blob.BlobTypeAppendBlob || value(p.BlobType) == blob.BlobTypePageBlob,
 	}
 }
 

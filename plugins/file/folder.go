@@ -33,6 +33,8 @@ type folder struct {
 	// cacheWarned limits the warning about a long attribute cache to one.
 	cacheWarned sync.Once
 	mount       *mount
+	// writers is nil unless the location relies on seeing that a file is open for writing.
+	writers *writerDetector
 	// removals batches the directory syncs that make removals durable.
 	removals *groupCommit[string]
 }
@@ -58,6 +60,14 @@ func (f *folder) checkLinks(paths ...string) error {
 		if err := confine.Check(f.granted, path); err != nil {
 			return sdk.Disconnected(err)
 		}
+	}
+	return nil
+}
+
+// checkClosed returns an error if the location must wait for the file's writer.
+func (f *folder) checkClosed(path string) error {
+	if f.writers != nil && f.writers.isWriting(path) {
+		return files.InUse(errors.New("waiting for another program to close the file; if it never does, set stable_for"))
 	}
 	return nil
 }
@@ -163,6 +173,9 @@ func (f *folder) Open(ctx context.Context, path string, offset int64) (io.ReadCl
 		return nil, err
 	}
 	path = native(path)
+	if err := f.checkClosed(path); err != nil {
+		return nil, err
+	}
 	file, err := openReceived(path)
 	if err == nil && offset > 0 {
 		_, err = file.Seek(offset, io.SeekStart)
@@ -245,6 +258,9 @@ func (f *folder) Rename(_ context.Context, from, to string, replace bool) error 
 		return err
 	}
 	from, to = native(from), native(to)
+	if err := f.checkClosed(from); err != nil {
+		return err
+	}
 	rename := moveNoReplace
 	if replace {
 		rename = os.Rename

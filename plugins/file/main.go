@@ -40,12 +40,18 @@ func openSource(_ context.Context, p receiveProperties, env sdk.Env) (sdk.Polled
 	}
 	p = p.slashed()
 	directory := path.Clean(p.Directory)
-	return files.NewSource(files.Location{
+	l := files.Location{
 		Protocol: "file", Directory: directory, Selection: p.Selection, Taking: p.PickupOptions, Marker: p.Marker,
 		SizeIs: sdk.Exact, Near: true, IgnoresCase: onWindows, NativePath: localpath.Native,
 		Keys:       files.Keys{Path: keyPath(directory), Version: versionText},
-		ChangeTime: files.LocalChangeTime,
-	}, newFolder(native(directory), p.StableFor.D(), env), env)
+		ChangeTime: files.LocalChangeTime, Local: true, Checkpoint: true,
+	}
+	f := newFolder(native(directory), l.Wait(env), env)
+	if p.StableForUnset && p.MaxWritePause > 0 {
+		f.writers = &writerDetector{}
+		l.Guarded = f.writers.covers
+	}
+	return files.NewSource(l, f, env)
 }
 
 func openSink(_ context.Context, p sendProperties, env sdk.Env) (sdk.Sink, error) {

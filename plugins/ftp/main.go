@@ -45,7 +45,7 @@ func (p receiveProperties) server(ctx context.Context, env sdk.Env) (*server, er
 	if err != nil {
 		return nil, err
 	}
-	s.directory, s.filesStay, s.times.stableFor = p.Directory, p.AfterDelivery == files.AfterKeep, p.StableFor.D()
+	s.directory, s.filesStay, s.times.stableFor = p.Directory, p.AfterDelivery == files.AfterKeep, p.location().Wait(env)
 	return s, nil
 }
 
@@ -53,7 +53,7 @@ func (p receiveProperties) location() files.Location {
 	return files.Location{
 		Protocol: "ftp", Directory: p.Directory, Selection: p.Selection, Taking: p.PickupOptions,
 		SizeIs: p.sizeKind(), Far: true, TimePrecision: time.Second, // the resolution of FTP timestamps
-		Keys: files.Keys{Path: files.Quoted, Version: versionText},
+		Keys: files.Keys{Path: files.Quoted, Version: versionText}, Checkpoint: true,
 	}
 }
 

@@ -39,7 +39,7 @@ type file struct {
 // If the server supports neither MLSD nor MDTM, the listed time is used.
 type mtimeCache struct {
 	now func() time.Time
-	// stableFor is the location's stable_for.
+	// stableFor is how long a file must stay unchanged before it is picked up.
 	stableFor time.Duration
 
 	mu    sync.Mutex

@@ -9,7 +9,7 @@ import (
 // mtimeCaches holds one mtimeCache per directory that a location reads. Its methods take full
 // file paths.
 type mtimeCaches struct {
-	stableFor time.Duration // the location's stable_for
+	stableFor time.Duration // see mtimeCache
 
 	mu     sync.Mutex
 	caches map[string]*mtimeCache

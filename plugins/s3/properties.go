@@ -4,6 +4,8 @@ import (
 	"errors"
 	"regexp"
 
+	"github.com/invopop/jsonschema"
+
 	"github.com/fairlead-io/fairlead/plugins/internal/objects"
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -27,6 +29,12 @@ type connection struct {
 type receiveProperties struct {
 	connection
 	objects.Location
+}
+
+// JSONSchemaExtend removes max_write_pause, because every S3 object appears complete.
+func (p receiveProperties) JSONSchemaExtend(s *jsonschema.Schema) {
+	p.Location.JSONSchemaExtend(s)
+	s.Properties.Delete("max_write_pause")
 }
 
 type sendProperties struct {

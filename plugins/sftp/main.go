@@ -50,7 +50,7 @@ func openSource(ctx context.Context, p receiveProperties, env sdk.Env) (sdk.Poll
 	return files.NewSource(files.Location{
 		Protocol: "sftp", Directory: p.Directory, Selection: p.Selection, Taking: p.PickupOptions, IgnoreSizes: p.IgnoreSizes,
 		GivesOnce: true, // some mailbox servers allow only one download per file
-		Keys:      files.Keys{Path: files.Quoted},
+		Keys:      files.Keys{Path: files.Quoted}, Checkpoint: true,
 	}, server, env)
 }
 

@@ -45,7 +45,7 @@ func openSource(ctx context.Context, p receiveProperties, env sdk.Env) (sdk.Poll
 	}
 	return files.NewSource(files.Location{
 		Protocol: "smb", Directory: p.Directory, Selection: p.Selection, Taking: p.PickupOptions,
-		IgnoresCase: true, WindowsNames: true, SizeIs: sdk.Exact, ChangeTime: changeTime,
+		IgnoresCase: true, WindowsNames: true, SizeIs: sdk.Exact, ChangeTime: changeTime, Checkpoint: true,
 	}, server, env)
 }
 

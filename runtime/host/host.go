@@ -106,6 +106,8 @@ type Endpoint struct {
 	MaxInFlight int
 	Rate        float64 // sends per second; 0 means no limit
 	Ordered     bool
+	// HoldsClaims means that the endpoint reads or writes the content of claim checks.
+	HoldsClaims bool
 	// Paused reports whether a location is paused at the given time. It is nil for ports.
 	Paused func(time.Time) bool
 	// Fingerprint changes whenever the endpoint has to be reopened; see Host.Update.

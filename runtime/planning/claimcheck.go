@@ -33,15 +33,15 @@ func parseTemplate(value any, otherwise string) sdk.Template {
 	return t
 }
 
-// addClaims sets Claims and HoldsClaims of the locations: which location reads the files of claims,
-// and for which other locations.
-func addClaims(locations []exchange.Location, d *config.Deployment) {
-	holds := map[string]bool{}
+// claimHolders returns the locations that read the content of claim checks, and the ports that write it.
+func claimHolders(d *config.Deployment) (locations, ports map[string]bool) {
+	locations = map[string]bool{}
 	for _, l := range d.ReceiveLocations {
-		holds[l.Claims] = true
+		locations[l.Claims] = true
 	}
-	for i := range locations {
-		l := &locations[i]
-		l.Claims, l.HoldsClaims = d.ReceiveLocations[l.Name].Claims, holds[l.Name]
+	ports = map[string]bool{}
+	for _, p := range d.SendPorts {
+		ports[p.ClaimCheck.Port] = true
 	}
+	return locations, ports
 }

@@ -52,7 +52,7 @@ func timetable(s config.Schedule) (t exchange.Timetable) {
 func locationEndpoint(name string, l config.ReceiveLocation, of *exchange.Location) host.Endpoint {
 	e := host.Endpoint{
 		Name: name, Receive: true, Properties: l.Endpoint, Source: l.Source, PollEvery: time.Duration(l.Schedule.Every), MaxInFlight: of.MaxInFlight,
-		Ordered: l.Ordered, Paused: of.Paused,
+		Ordered: l.Ordered, Paused: of.Paused, HoldsClaims: of.HoldsClaims,
 	}
 	if l.Schedule.Cron != "" {
 		e.PollEvery = 0 // the exchange triggers the polls

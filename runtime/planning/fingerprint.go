@@ -35,7 +35,7 @@ func (g *Group) fingerprint(d *config.Deployment, secrets map[string]uint64, n N
 				if e.Receive {
 					e.Fingerprint = locationFingerprint(d.ReceiveLocations[e.Name], locations[e.Name], used, g.LocationSteps[e.Name])
 				} else {
-					e.Fingerprint = hash(e.Name, e.Properties, e.MaxInFlight, e.Rate, e.Ordered, e.Destination, used)
+					e.Fingerprint = hash(e.Name, e.Properties, e.MaxInFlight, e.Rate, e.Ordered, e.Destination, e.HoldsClaims, used)
 				}
 				handlers[adapter] = append(handlers[adapter], e.Fingerprint)
 			}

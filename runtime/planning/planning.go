@@ -171,7 +171,6 @@ func Of(group string, f Facts, v *deployed.Version, n Node) (*Group, error) {
 			g.Foreign = append(g.Foreign, location)
 		}
 	}
-	addClaims(g.Locations, d)
 	for i := range g.Locations {
 		l := &g.Locations[i]
 		l.Record, l.LookingSince, l.Waiting = f.records[l.Name].Key, f.records[l.Name].Since, f.records[l.Name].waiting
@@ -217,6 +216,7 @@ func (g *Group) addHost(routes *route.Table, d *config.Deployment, name string, 
 		Memory:  d.Hosts[name].Limits.Memory, StartTimeout: d.Hosts[name].StartTimeout.D(),
 	}
 	g.DrainTimeout = cmp.Or(max(time.Duration(d.Hosts[name].DrainTimeout), 0), g.DrainTimeout)
+	readsClaims, writesClaims := claimHolders(d)
 	for _, location := range slices.Sorted(maps.Keys(d.ReceiveLocations)) {
 		l := d.ReceiveLocations[location]
 		if l.Host != name || !l.Enabled || !held(location) {
@@ -224,12 +224,14 @@ func (g *Group) addHost(routes *route.Table, d *config.Deployment, name string, 
 		}
 		of := exchangeLocation(location, l, routes)
 		of.Stopped, of.Shared = n.Stopped(location, true), d.IsShared(location)
+		of.Claims, of.HoldsClaims = l.Claims, readsClaims[location]
 		g.Locations = append(g.Locations, of)
 		h.Endpoints[l.Adapter] = append(h.Endpoints[l.Adapter], locationEndpoint(location, l, &of))
 	}
 	for _, port := range slices.Sorted(maps.Keys(d.SendPorts)) {
 		if p := d.SendPorts[port]; p.Host == name {
 			e := portEndpoint(port, p)
+			e.HoldsClaims = writesClaims[port]
 			e.Destination = g.Ports[port].Destination.Recorded(port)
 			h.Endpoints[p.Adapter] = append(h.Endpoints[p.Adapter], e)
 		}

@@ -12,6 +12,12 @@ const (
 	doneStem = "{{stem}}"
 )
 
+// Values of the done_file_time property.
+const (
+	doneTimeCompare = "compare"
+	doneTimeIgnore  = "ignore"
+)
+
 // doneFiles is the parsed done_file property.
 type doneFiles struct {
 	text string

@@ -19,12 +19,13 @@ const (
 	reasonRewriting = "still being written after its done file; waiting for a new done file"
 )
 
-// minTolerance is how much later than its done file a file may be modified if stable_for is shorter.
-const minTolerance = time.Second
+// timeResolution is the precision of most servers' timestamps.
+const timeResolution = time.Second
 
 // doneGroup is a done file and its data files, as of one listing. A done file releases one version
-// of each file, and never one that is newer than itself. It is retired when the location has taken
-// its files, by claiming them or else by removing them after delivery.
+// of each file. A file that is newer than it must first pass the wait of a file without a done
+// file. The done file is retired when the location has taken its files, by claiming them or else by
+// removing them after delivery.
 type doneGroup struct {
 	done listed
 	use  *doneUse
@@ -41,16 +42,18 @@ func (g *doneGroup) tag() string {
 	return versionOf(versionText("", g.done.size, g.done.modified))
 }
 
-// isNewer reports whether a file was modified too long after the done file to be part of its upload.
-// The tolerance allows for writers that send both files together, in any order.
+// isNewer reports whether done_file_time: compare holds a file.
 func (s *source) isNewer(l listed, g *doneGroup) bool {
+	if s.Selection.DoneFileTime != doneTimeCompare {
+		return false
+	}
 	made, handover := parseHandover(path.Base(g.done.name))
 	// Without a claim, a handover by name can outlive its file and meet the next upload.
 	usedOnce := s.Taking.Claim || strings.Contains(made.version, handoverTag(l))
 	if handover && usedOnce {
 		return false // the location that wrote the handover has compared the times
 	}
-	return g.use.lag(l) > max(s.stableFor(l), minTolerance)
+	return g.use.lag(l) > max(s.allowForTimestamps(l, s.Taking.StableFor.D()), timeResolution)
 }
 
 // claimedEarlier reports whether a provisional claim shows that the done file belongs to an earlier
@@ -108,7 +111,7 @@ func (s *source) releaseFiles(g *doneGroup, selected map[string]*listed, now tim
 		held := !l.claimed() && (s.isNewer(l, g) || g.claimedEarlier(l))
 		unstable := false
 		if !l.claimed() && !held {
-			age, replaced := g.use.observe(l, now, max(s.stableFor(l), minAge, minTolerance))
+			age, replaced := g.use.observe(l, now, max(s.stableFor(l), minAge, timeResolution))
 			young := minAge > 0 && now.Sub(l.modified) < minAge
 			held = replaced
 			unstable = young || age < s.stableFor(l)
@@ -150,6 +153,10 @@ func (s *source) doneGroups(ctx context.Context, dir string, entries []fs.FileIn
 		}
 	}
 	isSelected := func(base string) bool { return selected[path.Join(dir, base)] != nil }
+	inherits := s.removesDoneLast() && s.doneHistory.previous == nil && len(s.facts.saved) > 0
+	mayBeLeftOver := func(base string) bool {
+		return inherits && s.filter.done.is(base) && !slices.ContainsFunc(sharing[base], isSelected)
+	}
 	var doneNames, handovers []string
 	needsStat := map[string]bool{}
 	for _, base := range names {
@@ -160,7 +167,7 @@ func (s *source) doneGroups(ctx context.Context, dir string, entries []fs.FileIn
 			continue
 		case handover:
 			handovers = append(handovers, base)
-		case unretired || slices.ContainsFunc(sharing[base], isSelected):
+		case unretired, mayBeLeftOver(base), slices.ContainsFunc(sharing[base], isSelected):
 			doneNames = append(doneNames, base)
 		default:
 			continue
@@ -181,18 +188,15 @@ func (s *source) doneGroups(ctx context.Context, dir string, entries []fs.FileIn
 		if done == nil {
 			continue
 		}
-		use := s.doneHistory.useOf(*done, s.Taking.AfterDelivery == AfterKeep, s.Selection.DoneFileTime == "ignore")
+		use := s.doneHistory.useOf(*done, s.Taking.AfterDelivery == AfterKeep, s.Selection.DoneFileTime)
 		g := &doneGroup{done: *done, use: use}
 		for _, file := range sharing[base] {
 			if l := known[path.Join(dir, file)]; l != nil && doneCovers(base, *l) {
 				g.files = append(g.files, *l)
 			}
 		}
-		_, handover := parseHandover(base)
-		undeclared := !handover && s.Selection.DoneFileTime == ""
-		if undeclared && s.doneHistory.allowPreservedTimes(g) {
-			s.env.Warn(Text(done.name) + " released a file that is much newer than itself, so check that the file was complete; " +
-				"set done_file_time: ignore if the sender preserves times and never overwrites a file, or done_file_time: compare to hold such files")
+		if mayBeLeftOver(base) && s.facts.saved[s.usedFact(*done)] {
+			use.leftOver.Store(true)
 		}
 		groups = append(groups, g)
 	}
@@ -212,6 +216,7 @@ func (s *source) statEntries(ctx context.Context, dir string, entries []fs.FileI
 		}
 		at := path.Join(dir, entries[i].Name())
 		l := newListed(at, at, info)
+		l.guarded = s.isGuarded(at, info)
 		if s.trustsChangeTimes() {
 			l.changed = s.ChangeTime(info)
 		}
@@ -226,7 +231,10 @@ func (s *source) statEntries(ctx context.Context, dir string, entries []fs.FileI
 // trustsChangeTimes reports whether a done file that is new in this listing counts from its change
 // time. At startup, it may instead be left over from a crash between the removal of its file and its own.
 func (s *source) trustsChangeTimes() bool {
-	removesDoneLast := !s.Taking.Claim && s.Taking.AfterDelivery != AfterKeep
-	maybeUsed := removesDoneLast && s.doneHistory.previous == nil
+	maybeUsed := s.removesDoneLast() && s.doneHistory.previous == nil
 	return s.ChangeTime != nil && !maybeUsed
+}
+
+func (s *source) removesDoneLast() bool {
+	return !s.Taking.Claim && s.Taking.AfterDelivery != AfterKeep
 }

@@ -2,7 +2,6 @@ package files
 
 import (
 	"cmp"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -16,16 +15,11 @@ type doneHistory struct {
 	current, previous map[string]*doneUse
 	// held and heldBefore have the held files of those two listings, by name.
 	held, heldBefore map[string]listed
-	// names and namesBefore have all their entries.
-	names, namesBefore map[string]bool
-	// previousAt is when the previous listing began, or zero unless it was complete.
-	previousAt time.Time
 }
 
 // listed keeps the history of an entry that still exists, and reports whether it is a done file
 // that awaits retirement.
 func (h *doneHistory) listed(name string) bool {
-	h.names[name] = true
 	u := cmp.Or(h.current[name], h.previous[name])
 	if u == nil {
 		return false
@@ -35,7 +29,7 @@ func (h *doneHistory) listed(name string) bool {
 }
 
 // useOf returns the history of this version of a done file. kept means that it is never retired.
-func (h *doneHistory) useOf(done listed, kept, ignoresTime bool) *doneUse {
+func (h *doneHistory) useOf(done listed, kept bool, times string) *doneUse {
 	was := h.current[done.name]
 	alike := was != nil && !was.retired.Load() && was.done.sameVersion(done)
 	if alike && was.done.stamp == done.stamp {
@@ -44,30 +38,9 @@ func (h *doneHistory) useOf(done listed, kept, ignoresTime bool) *doneUse {
 	if alike && !kept {
 		done.changed = was.done.changed // a chmod must not release a file that would then be removed
 	}
-	u := &doneUse{done: done, ignoresTime: ignoresTime, released: map[string]*releasedVersion{}}
+	u := &doneUse{done: done, times: times, released: map[string]*releasedVersion{}}
 	h.current[done.name] = u
 	return u
-}
-
-// listingLag is how long a server's caches may hide a new file from listings.
-const listingLag = 10 * time.Minute
-
-// allowPreservedTimes makes a new done file count from the newest of its files, if their times are
-// further apart than the done file has existed. No write since its arrival can explain that, so the
-// sender has set one of the times. It reports whether that is so.
-func (h *doneHistory) allowPreservedTimes(g *doneGroup) bool {
-	was := h.previous[g.done.name]
-	replaced := was != nil && was.retired.Load()
-	arrived := replaced || !h.namesBefore[g.done.name]
-	if !arrived || h.previousAt.IsZero() {
-		return false
-	}
-	maxAge := time.Since(h.previousAt) + listingLag
-	preserved := slices.ContainsFunc(g.files, func(l listed) bool { return g.use.lag(l) > maxAge })
-	if preserved {
-		g.use.done.changed = slices.MaxFunc(g.files, func(a, b listed) int { return a.modified.Compare(b.modified) }).modified
-	}
-	return preserved
 }
 
 // hold records a held file and returns why it waits. An upload in progress needs no early alert.
@@ -89,16 +62,17 @@ func (h *doneHistory) endListing() {
 	*h = doneHistory{
 		current: map[string]*doneUse{}, previous: h.current,
 		held: map[string]listed{}, heldBefore: h.held,
-		names: map[string]bool{}, namesBefore: h.names,
 	}
 }
 
 // doneUse is the history of one version of a done file.
 type doneUse struct {
-	done        listed
-	ignoresTime bool
+	done  listed
+	times string // done_file_time
 	// retired means that the done file has been deleted or renamed, and stuck that it cannot be.
 	retired, stuck atomic.Bool
+	// leftOver means that a previous owner listed the done file with files that are gone now.
+	leftOver atomic.Bool
 
 	mu       sync.Mutex
 	released map[string]*releasedVersion // by listed path
@@ -111,17 +85,13 @@ func (u *doneUse) lag(l listed) time.Duration {
 		written = u.done.changed
 	}
 	switch {
-	case written.IsZero(), u.ignoresTime:
+	case written.IsZero(), u.times == doneTimeIgnore:
 		return 0
 	case u.done.coarse:
 		return l.modified.Truncate(time.Minute).Sub(written)
 	}
 	return l.modified.Sub(written)
 }
-
-// doneSlack is how long after its done file a write may still continue a version that was listed as
-// older than the done file. It covers timestamps in whole seconds.
-const doneSlack = 2 * time.Second
 
 // releasedVersion is the version of a data file that a done file belongs to.
 type releasedVersion struct {
@@ -133,7 +103,7 @@ type releasedVersion struct {
 	taken bool
 }
 
-// observe records a listed file that is not newer than the done file. It returns how long the file
+// observe records a listed file that the done file may release. It returns how long the file
 // has been unchanged, and whether it replaces the version that the done file belongs to.
 func (u *doneUse) observe(l listed, now time.Time, stableFor time.Duration) (age time.Duration, replaced bool) {
 	u.mu.Lock()
@@ -143,14 +113,15 @@ func (u *doneUse) observe(l listed, now time.Time, stableFor time.Duration) (age
 		timeWasCached := sameBytes && !l.trailing && l.modified.After(v.file.modified)
 		vagueTime := l.coarse || l.modified.IsZero()
 		truncated := l.size < v.file.size && (l.trailing || vagueTime)
-		reopened := !v.file.trailing && u.lag(l) > doneSlack
 		switch {
 		case v.taken:
 			return now.Sub(v.since), !l.sameVersion(v.file)
 		case sameBytes && sameMoment(v.file.modified, l.modified):
 			v.stable = now.Sub(v.since) >= stableFor
 			return now.Sub(v.since), false
-		case v.stable && !timeWasCached, truncated, reopened:
+		case v.file.trailing && u.times != doneTimeCompare: // the done file came first, and the upload continues
+		case v.stable && !timeWasCached, truncated:
+			v.stable = true // the new version stays held when it outgrows the old one
 			return 0, true
 		}
 	}
@@ -178,5 +149,15 @@ func (u *doneUse) taken() map[string]string {
 }
 
 func (u *doneUse) awaitsRetirement() bool {
-	return !u.retired.Load() && !u.stuck.Load() && len(u.taken()) > 0
+	filesTaken := u.leftOver.Load() || len(u.taken()) > 0
+	return filesTaken && !u.retired.Load() && !u.stuck.Load()
+}
+
+// isUsed reports whether the done file has released a file and still exists. Without a time, it could
+// not be told from the next done file.
+func (u *doneUse) isUsed() bool {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	hadFiles := u.leftOver.Load() || len(u.released) > 0
+	return hadFiles && !u.retired.Load() && !u.done.modified.IsZero()
 }

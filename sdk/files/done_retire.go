@@ -114,6 +114,9 @@ func (s *source) retireDoneFile(ctx context.Context, g *doneGroup) error {
 		return fmt.Errorf("check done file %q: %w", Text(g.done.name), err)
 	}
 	if !g.done.is(info) {
+		if g.use.leftOver.Load() {
+			return nil
+		}
 		for _, name := range slices.AppendSeq(slices.Clone(g.held), maps.Values(g.use.taken())) {
 			if err := isFree(ctx, s.server, s.join(name)); errors.Is(err, fs.ErrExist) {
 				return nil

@@ -14,6 +14,8 @@ import (
 
 func withoutClaim(l *files.Location) { l.Taking.Claim = false }
 
+func compareTimes(l *files.Location) { l.Selection.DoneFileTime = "compare" }
+
 // deliverFirst delivers the first of n listed files.
 func (d doneFolder) deliverFirst(src sdk.PolledSource, n int) {
 	d.t.Helper()
@@ -28,7 +30,7 @@ func TestDoneFileStaysForItsLastFile(t *testing.T) {
 	for _, next := range []string{"same process", "new owner", "other node"} {
 		t.Run(next, func(t *testing.T) {
 			d := doneFolder{newDisk(t), t}
-			first, second := d.location("*", withoutClaim), d.location("*", withoutClaim)
+			first, second := d.location("*", withoutClaim), d.location("*", withoutClaim, compareTimes)
 			if next == "same process" {
 				second = first
 			}
@@ -69,10 +71,10 @@ func TestRewrittenDoneFileOutlivesItsEarlierFiles(t *testing.T) {
 	d.drain(src, 1)
 }
 
-func TestDoneFileLeftByACrashReleasesNothing(t *testing.T) {
+func TestDoneFileLeftByACrashReleasesNothingIfTimesAreCompared(t *testing.T) {
 	for _, listsFirst := range []bool{false, true} {
 		d := doneFolder{newDisk(t), t}
-		src := d.location("xml", withoutClaim)
+		src := d.location("xml", withoutClaim, compareTimes)
 		d.upload(1, "a.ok")
 		if listsFirst {
 			d.list(src, 0)
@@ -102,10 +104,13 @@ func (f *stickyFolder) Remove(ctx context.Context, name string) error {
 	return f.folder.Remove(ctx, name)
 }
 
-func (f *stickyFolder) source(t *testing.T, claim bool) sdk.PolledSource {
+func (f *stickyFolder) source(t *testing.T, claim bool, edits ...func(*files.Location)) sdk.PolledSource {
 	t.Helper()
 	l := files.Location{Protocol: "file", Directory: ".", Taking: files.Taking{Claim: claim, AfterDelivery: files.AfterDelete}}
 	l.Selection = files.Selection{Pattern: "*", DoneFile: "{{stem}}.ok", Sort: files.SortName}
+	for _, edit := range edits {
+		edit(&l)
+	}
 	src, err := files.NewSource(l, f, env(t))
 	if err != nil {
 		t.Fatal(err)
@@ -126,7 +131,7 @@ func TestUndeletableDoneFileReleasesOneUpload(t *testing.T) {
 					d.deliver(src)
 					d.upload(minute+1, "a.xml")
 					d.list(src, 0)
-					d.list(server.source(t, claim), 0)
+					d.list(server.source(t, claim, compareTimes), 0)
 				}
 			})
 		}
@@ -154,7 +159,7 @@ func TestDoneFileWithTooManyFilesForAHandover(t *testing.T) {
 		d.deliver(xml)
 		d.upload(2, "a.xml")
 		d.list(xml, 0)
-		d.list(d.location("xml", edit), 0)
-		d.drain(d.location("0*", edit), 40, "a.xml")
+		d.list(d.location("xml", edit, compareTimes), 0)
+		d.drain(d.location("0*", edit, compareTimes), 40, "a.xml")
 	}
 }

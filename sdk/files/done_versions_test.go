@@ -31,25 +31,29 @@ func TestDoneFileDoesNotReleaseAnOverwrite(t *testing.T) {
 	modes := map[string]func(*files.Location){"delete": withoutClaim, "keep": keepFiles, "claim": func(*files.Location) {}}
 	for mode, edit := range modes {
 		for name, c := range map[string]struct {
-			polls, second, size int
-			deleted, released   bool
+			polls, second, size        int
+			deleted, released, compare bool
 		}{
 			"while waiting":            {polls: 2, second: 30, size: 20},
 			"same size":                {polls: 2, second: 30, size: 10},
 			"older time":               {polls: 2, second: -30, size: 20},
 			"deleted first":            {polls: 2, second: 30, size: 20, deleted: true},
-			"listed once":              {polls: 1, second: 30, size: 20},
+			"listed once":              {polls: 1, second: 30, size: 20, compare: true},
 			"truncated immediately":    {polls: 1, second: 1, size: 5},
 			"listed during the upload": {polls: 1, size: 20, released: true},
 			"parallel upload":          {polls: 1, second: 1, size: 20, released: true},
-			"between two polls":        {second: 2, size: 20},
+			"between two polls":        {second: 2, size: 20, compare: true},
 			"done file just before":    {second: 1, size: 20, released: true},
+			"just before, compared":    {second: 1, size: 20, compare: true, released: true},
 			"cached time":              {polls: 2, size: 10, released: true},
 		} {
 			t.Run(mode+", "+name, func(t *testing.T) {
 				race.Synctest(t, func(t *testing.T) {
 					d := doneFolder{newDisk(t), t}
 					src := d.location("xml", edit)
+					if c.compare {
+						src = d.location("xml", edit, compareTimes)
+					}
 					d.list(src, 0)
 					d.writeXML(-1, 10)
 					d.upload(1, "a.ok")
@@ -97,7 +101,7 @@ func (d doneFolder) checkHeld(src sdk.PolledSource) {
 
 func TestDoneFileOfAnOverwriteOutlivesASibling(t *testing.T) {
 	d := doneFolder{newDisk(t), t}
-	src := d.location("*", withoutClaim)
+	src := d.location("*", withoutClaim, compareTimes)
 	d.list(src, 0)
 	d.upload(1, "a.pdf", "a.xml", "a.ok")
 	d.list(src, 2)
@@ -114,7 +118,7 @@ func TestDoneFileOfAnOverwriteOutlivesASibling(t *testing.T) {
 func TestHeldFileStaysListedIfItIsKept(t *testing.T) {
 	for _, retake := range []string{files.RetakeChanged, files.RetakeNever} {
 		d := doneFolder{newDisk(t), t}
-		src := d.location("xml", keepFiles, func(l *files.Location) { l.Taking.Retake = retake })
+		src := d.location("xml", keepFiles, compareTimes, func(l *files.Location) { l.Taking.Retake = retake })
 		d.upload(1, "a.ok")
 		d.upload(2, "a.xml")
 		d.list(src, 1)
@@ -164,29 +168,32 @@ func TestCopiedDoneFileCountsFromItsArrival(t *testing.T) {
 	d := doneFolder{newDisk(t), t}
 	d.upload(0, "a.ok")
 	d.upload(2, "a.xml")
-	d.checkHeld(d.location("xml", copiedAt(1)))
-	d.checkHeld(d.location("xml", copiedAt(2), withoutClaim)) // it may be left over from a crash
-	d.drain(d.location("xml", copiedAt(2)), 1)
+	d.checkHeld(d.location("xml", compareTimes, copiedAt(1)))
+	d.checkHeld(d.location("xml", compareTimes, copiedAt(2), withoutClaim)) // it may be left over from a crash
+	d.drain(d.location("xml", compareTimes, copiedAt(2)), 1)
 }
 
-func TestFileWithinTheToleranceMustBeStable(t *testing.T) {
-	for stableFor, seconds := range map[time.Duration]int{0: 1, 10 * time.Second: 10} {
-		d := doneFolder{newDisk(t), t}
-		src := d.location("xml", func(l *files.Location) { l.Taking.StableFor = sdk.Duration(stableFor) })
-		d.upload(1, "a.ok")
-		d.writeXML(seconds, 10)
-		if got := d.list(src, 1)[0].StableFor; got != time.Duration(seconds)*time.Second {
-			t.Errorf("the file must be stable for %v, want %ds", got, seconds)
-		}
-		d.writeXML(seconds+1, 20)
-		d.checkHeld(src)
+func TestUploadMayContinueAfterItsDoneFile(t *testing.T) {
+	for _, claim := range []bool{false, true} {
+		race.Synctest(t, func(t *testing.T) {
+			d := doneFolder{newDisk(t), t}
+			src := d.location("xml", func(l *files.Location) { l.Taking.Claim = claim })
+			d.upload(1, "a.ok")
+			for _, second := range []int{5, 60, 3600} {
+				d.writeXML(second, second)
+				d.list(src, 1)
+				time.Sleep(time.Minute)
+				d.list(src, 1)
+			}
+			d.drain(src, 1)
+		})
 	}
 }
 
 func TestHeldFileIsStaleWhileItIsUnchanged(t *testing.T) {
 	for _, claim := range []bool{false, true} {
 		d := doneFolder{newDisk(t), t}
-		src := d.location("*", func(l *files.Location) { l.Taking.Claim = claim })
+		src := d.location("*", compareTimes, func(l *files.Location) { l.Taking.Claim = claim })
 		d.upload(1, "a.ok", "a.pdf")
 		d.writeXML(10, 10)
 		d.deliver(src)
@@ -213,12 +220,6 @@ func TestNewDoneFileReleasesAFileWithAPreservedTime(t *testing.T) {
 			d.upload(0, "a.ok")
 			d.drain(src, 1)
 		}
-
-		// A done file that was there before the upload may be left over.
-		d.upload(0, "a.ok")
-		d.list(src, 0)
-		d.upload(180, "a.xml")
-		d.checkHeld(src)
 	}
 }
 

@@ -36,7 +36,7 @@ func (f *Filter) Examine(ctx context.Context, x *sdk.Examination, prefix string,
 		held = max(held, item.StableFor)
 	}
 	if held > 0 {
-		x.Warn("each file is picked up only after it has been unchanged for %v (stable_for)", held)
+		x.Warn("each file is picked up only after it has been unchanged for up to %v (stable_for, max_write_pause)", held)
 	}
 	return items, nil
 }

@@ -29,13 +29,17 @@ const (
 // what happens to it after delivery. Embed it in the properties struct next to a [Selection],
 // and call Problems from Validate.
 type PickupOptions struct {
-	StableFor      sdk.Duration `json:"stable_for" jsonschema:"default=2s" jsonschema_description:"How long a file's size and modification time must stay unchanged before it is picked up. Use 0s only if writers rename complete files into place."`
+	StableFor      sdk.Duration `json:"stable_for" jsonschema:"default=2s" jsonschema_description:"How long a file's size and modification time must stay unchanged before it is picked up. If unset, a file that may be incomplete waits for max_write_pause instead. Use 0s only if writers rename complete files into place."`
+	MaxWritePause  sdk.Duration `json:"max_write_pause,omitzero" defaults:"0.6=30s" jsonschema_description:"How long a file must stay unchanged if nothing else, such as a done file, shows that it is complete. Ignored if stable_for is set. If unset, it is the poll interval, from 2s to 30s, or 2s with the file adapter."`
 	AfterDelivery  string       `json:"after_delivery" jsonschema:"enum=delete,enum=move,enum=keep,default=delete" jsonschema_description:"What to do with a file after delivery: delete it, move it to move_to, or keep it in place."`
 	MoveTo         sdk.Template `json:"move_to,omitzero" jsonschema_description:"Target directory for after_delivery: move. It must be on the same file system, and is created if missing. A relative path is resolved against directory. May contain {{now:2006/01/02}}, the time of the move. Subdirectory structure is preserved."`
 	MoveName       sdk.Template `json:"move_name,omitzero" jsonschema_description:"File name in move_to. May contain {{filename}}, {{now:LAYOUT}} and the file's context properties. Defaults to the original name. An existing file is never overwritten; the moved file gets a suffix instead."`
 	Claim          bool         `json:"claim" jsonschema:"default=false" jsonschema_description:"Rename each file in place before reading it, to a name that contains the owner's epoch. This keeps other readers and former owners away from the file, and a writer that reuses the name creates a new file. A new owner adopts the claims of a failed one. Requires permission to rename; not allowed with after_delivery: keep."`
 	Retake         string       `json:"retake" jsonschema:"enum=changed,enum=never,default=changed" jsonschema_description:"With after_delivery: keep, when to pick up a file again: changed (when its size or modification time changes) or never (not while a file with that name exists)."`
 	RetakeInterval sdk.Duration `json:"retake_interval" jsonschema:"default=0s" jsonschema_description:"With after_delivery: keep, pick up every file again at this interval, aligned to the Unix epoch in UTC. 0s disables this."`
+
+	// StableForUnset means that StableFor is the default, and not the user's choice.
+	StableForUnset bool `json:"-" unset:"stable_for"`
 }
 
 // Problems returns the validation errors, each an [sdk.PropertyError]. directory is the

@@ -52,6 +52,15 @@ type Location struct {
 	// ChangeTime, if set, returns when a file was put in place, even if its writer preserved an older
 	// modification time. It returns the zero time if that is unknown. It is used for done files.
 	ChangeTime func(fs.FileInfo) time.Time
+	// Local means that the directory is mounted on the node. Its files wait for max_write_pause only
+	// if that is set.
+	Local bool
+	// Guarded, if set, reports whether a file cannot be read while it is incomplete, because it appears
+	// atomically or because Open detects its writer. Such a file does not wait for max_write_pause.
+	Guarded func(path string, info fs.FileInfo) bool
+	// Checkpoint lets the source use the location's checkpoint, so that a new owner does not repeat
+	// long waits, and deletes leftover done files. Set it unless the adapter saves its own.
+	Checkpoint bool
 	// Marker, if set, names a file that must exist in Directory. It guards against an unmounted
 	// file system.
 	Marker string
@@ -112,6 +121,7 @@ type location struct {
 	// doneLocks serializes the work on files that share a done file.
 	doneLocks   KeyedMutex
 	doneHistory doneHistory
+	facts       factStore
 }
 
 var (
@@ -137,7 +147,9 @@ func NewSource(l Location, server FileSystem, env sdk.Env) (sdk.PolledSource, er
 		l.Keys.Version = versionText
 	}
 	s := &source{location: &location{Location: l, env: env, filter: filter, claims: NewClaims(env), reads: newReadCache()}, server: server}
-	s.doneHistory = doneHistory{current: map[string]*doneUse{}, held: map[string]listed{}, names: map[string]bool{}}
+	s.doneHistory = doneHistory{current: map[string]*doneUse{}, held: map[string]listed{}}
+	hasFacts := filter.done != nil || l.Wait(env) > shortWait
+	s.facts = factStore{env: env, enabled: l.Checkpoint && env.Epoch > 0 && hasFacts}
 	s.claims.readsHandovers = filter.done != nil && filter.done.own
 	s.claims.consumesDone = l.Taking.Claim && s.claims.readsHandovers
 	if _, ok := server.(Sessions); ok {
@@ -165,6 +177,7 @@ type listed struct {
 	pending  bool      // see [sdk.Item]
 	held     bool      // its done file does not release it
 	trailing bool      // modified after its done file
+	guarded  bool      // see [Location.Guarded]
 	// group is set if claiming or removing the file must delete a done file.
 	group *doneGroup
 }
@@ -228,10 +241,15 @@ func (s *source) path(l listed) string { return s.join(s.claims.Now(l.name, l.at
 // List returns the regular files that pass the filter. It skips symbolic links, which can point
 // anywhere; deleting one would also not delete the delivered file.
 func (s *source) List(ctx context.Context) (items []sdk.Item, err error) {
+	s.facts.load(ctx)
+	started := time.Now()
 	err = session(ctx, s.server, true, func(on FileSystem) (bool, error) {
 		items, err = s.on(on).list(ctx)
 		return true, err
 	})
+	if err == nil || errors.Is(err, sdk.ErrTruncated) {
+		s.syncFacts(ctx, items, started)
+	}
 	return items, err
 }
 
@@ -248,7 +266,6 @@ func (s *source) list(ctx context.Context) ([]sdk.Item, error) {
 	}
 	s.doneHistory.endListing()
 	if s.truncation == nil {
-		s.doneHistory.previousAt = now
 		s.sizes.keep(taken, s.versioned)
 	}
 	Sort(s.filter, taken, listed.file)
@@ -417,6 +434,7 @@ func (s *source) sift(ctx context.Context, dir string, entries []fs.FileInfo, no
 		}
 		l := newListed(n.Path, n.At, info)
 		l.pending = n.Rejected != ""
+		l.guarded = s.isGuarded(n.At, info)
 		taken = append(taken, l)
 	}
 	return taken, below, nil
@@ -449,16 +467,18 @@ func (s *source) item(l listed, now time.Time) sdk.Item {
 	if !l.modified.IsZero() {
 		properties[s.Protocol+".modified"] = l.modified.UTC().Format(time.RFC3339Nano)
 	}
+	wait := s.stableFor(l)
 	return sdk.Item{
-		Key:       key,
-		Context:   properties,
-		Size:      s.sizeOf(l, versioned),
-		SizeIs:    s.SizeIs,
-		Kept:      s.Taking.AfterDelivery == AfterKeep,
-		Recurring: s.Taking.RetakeInterval.D() > 0,
-		StableFor: s.stableFor(l),
-		Version:   version,
-		Handle:    l,
+		Key:        key,
+		Context:    properties,
+		Size:       s.sizeOf(l, versioned),
+		SizeIs:     s.SizeIs,
+		Kept:       s.Taking.AfterDelivery == AfterKeep,
+		Recurring:  s.Taking.RetakeInterval.D() > 0,
+		StableFor:  wait,
+		WaitsAlone: wait > shortWait,
+		Version:    version,
+		Handle:     l,
 	}
 }
 
@@ -467,24 +487,6 @@ func (s *source) shown(path string) string {
 		return path
 	}
 	return s.NativePath(path)
-}
-
-// minuteHold is the minimum wait for a file whose time is accurate only to the minute. It
-// ensures that a later file with the same name and size gets a different key.
-const minuteHold = 61 * time.Second
-
-func (s *source) stableFor(l listed) time.Duration {
-	stable := s.Taking.StableFor.D()
-	if l.coarse && stable > 0 {
-		stable = max(stable, minuteHold)
-	}
-	if l.trailing { // its done file does not show that it is complete
-		stable = max(stable, minTolerance)
-	}
-	if l.tag != "" && time.Since(l.modified) < 2*s.TimePrecision {
-		stable = max(stable, s.TimePrecision) // the next upload may have the same content and tag
-	}
-	return stable
 }
 
 func listedOf(item sdk.Item) (listed, error) {

@@ -2522,7 +2522,9 @@ type Configure struct {
 	Listeners         *Listeners `protobuf:"bytes,9,opt,name=listeners,proto3" json:"listeners,omitempty"`
 	// A debugger may stop the process, so the adapter should lift its own timeouts.
 	// Never set in a cluster.
-	Debug         bool `protobuf:"varint,10,opt,name=debug,proto3" json:"debug,omitempty"`
+	Debug bool `protobuf:"varint,10,opt,name=debug,proto3" json:"debug,omitempty"`
+	// The runtime supports Listing.unstable_keys.
+	UnstableKeys  bool `protobuf:"varint,11,opt,name=unstable_keys,json=unstableKeys,proto3" json:"unstable_keys,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2609,6 +2611,13 @@ func (x *Configure) GetListeners() *Listeners {
 func (x *Configure) GetDebug() bool {
 	if x != nil {
 		return x.Debug
+	}
+	return false
+}
+
+func (x *Configure) GetUnstableKeys() bool {
+	if x != nil {
+		return x.UnstableKeys
 	}
 	return false
 }
@@ -2741,6 +2750,9 @@ type Endpoint struct {
 	// The paths in the properties that lie in granted_directories, up to their first placeholder.
 	// The runtime has checked them, but a link can appear while the endpoint is open.
 	ConfinedPaths []string `protobuf:"bytes,11,rep,name=confined_paths,json=confinedPaths,proto3" json:"confined_paths,omitempty"`
+	// The endpoint reads or writes the content of claim checks. The runtime finds that content by the
+	// port's name property, and verifies it by checksum.
+	HoldsClaims   bool `protobuf:"varint,12,opt,name=holds_claims,json=holdsClaims,proto3" json:"holds_claims,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2850,6 +2862,13 @@ func (x *Endpoint) GetConfinedPaths() []string {
 		return x.ConfinedPaths
 	}
 	return nil
+}
+
+func (x *Endpoint) GetHoldsClaims() bool {
+	if x != nil {
+		return x.HoldsClaims
+	}
+	return false
 }
 
 // Ready answers Configure.
@@ -3803,7 +3822,10 @@ type Listing struct {
 	// With final: the source did not return all of its items. The runtime takes the listed ones,
 	// and does not treat others as gone. Allowed only with Configure.truncated_listings, and not
 	// for kept items. An ordered location may omit only items that follow the listed ones.
-	Truncated     bool `protobuf:"varint,5,opt,name=truncated,proto3" json:"truncated,omitempty"`
+	Truncated bool `protobuf:"varint,5,opt,name=truncated,proto3" json:"truncated,omitempty"`
+	// Keys of items that are not yet stable, and that a previous owner may have picked up. The runtime
+	// does not take them, and does not treat them as gone. Allowed only with Configure.unstable_keys.
+	UnstableKeys  []string `protobuf:"bytes,6,rep,name=unstable_keys,json=unstableKeys,proto3" json:"unstable_keys,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3871,6 +3893,13 @@ func (x *Listing) GetTruncated() bool {
 		return x.Truncated
 	}
 	return false
+}
+
+func (x *Listing) GetUnstableKeys() []string {
+	if x != nil {
+		return x.UnstableKeys
+	}
+	return nil
 }
 
 // Checkpoint loads or saves a receive location's position in a source that cannot store it. The
@@ -7099,7 +7128,7 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"sourceFull\x12B\n" +
 	"\vsender_left\x18\x1e \x01(\v2\x1f.fairlead.adapter.v1.SenderLeftH\x00R\n" +
 	"senderLeftB\x06\n" +
-	"\x04kind\"\xa3\x02\n" +
+	"\x04kind\"\xc8\x02\n" +
 	"\tConfigure\x12\x12\n" +
 	"\x04host\x18\x01 \x01(\tR\x04host\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12;\n" +
@@ -7109,12 +7138,13 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\x12truncated_listings\x18\x06 \x01(\bR\x11truncatedListings\x12<\n" +
 	"\tlisteners\x18\t \x01(\v2\x1e.fairlead.adapter.v1.ListenersR\tlisteners\x12\x14\n" +
 	"\x05debug\x18\n" +
-	" \x01(\bR\x05debug\"F\n" +
+	" \x01(\bR\x05debug\x12#\n" +
+	"\runstable_keys\x18\v \x01(\bR\funstableKeys\"F\n" +
 	"\tListeners\x129\n" +
 	"\bdeployed\x18\x01 \x03(\v2\x1d.fairlead.adapter.v1.ListenerR\bdeployed\"6\n" +
 	"\bListener\x12\x16\n" +
 	"\x06listen\x18\x01 \x01(\tR\x06listen\x12\x12\n" +
-	"\x04path\x18\x02 \x01(\tR\x04path\"\xf7\x02\n" +
+	"\x04path\x18\x02 \x01(\tR\x04path\"\x9a\x03\n" +
 	"\bEndpoint\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\areceive\x18\x02 \x01(\bR\areceive\x12\x1e\n" +
@@ -7129,7 +7159,8 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\fformer_names\x18\t \x03(\tR\vformerNames\x12/\n" +
 	"\x13granted_directories\x18\n" +
 	" \x03(\tR\x12grantedDirectories\x12%\n" +
-	"\x0econfined_paths\x18\v \x03(\tR\rconfinedPaths\"\x91\x02\n" +
+	"\x0econfined_paths\x18\v \x03(\tR\rconfinedPaths\x12!\n" +
+	"\fholds_claims\x18\f \x01(\bR\vholdsClaims\"\x91\x02\n" +
 	"\x05Ready\x12>\n" +
 	"\brejected\x18\x01 \x03(\v2\".fairlead.adapter.v1.EndpointStateR\brejected\x12\x1c\n" +
 	"\tfollowers\x18\x02 \x03(\tR\tfollowers\x12\x18\n" +
@@ -7204,13 +7235,14 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a:\n" +
 	"\fSummaryEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xc2\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xe7\x01\n" +
 	"\aListing\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12/\n" +
 	"\x05items\x18\x02 \x03(\v2\x19.fairlead.adapter.v1.ItemR\x05items\x12\x14\n" +
 	"\x05final\x18\x03 \x01(\bR\x05final\x126\n" +
 	"\theld_back\x18\x04 \x03(\v2\x19.fairlead.adapter.v1.ItemR\bheldBack\x12\x1c\n" +
-	"\ttruncated\x18\x05 \x01(\bR\ttruncated\"|\n" +
+	"\ttruncated\x18\x05 \x01(\bR\ttruncated\x12#\n" +
+	"\runstable_keys\x18\x06 \x03(\tR\funstableKeys\"|\n" +
 	"\n" +
 	"Checkpoint\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12\x0e\n" +

@@ -2568,6 +2568,16 @@ func (m *Configure) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.UnstableKeys {
+		i--
+		if m.UnstableKeys {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x58
+	}
 	if m.Debug {
 		i--
 		if m.Debug {
@@ -2760,6 +2770,16 @@ func (m *Endpoint) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.HoldsClaims {
+		i--
+		if m.HoldsClaims {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x60
 	}
 	if len(m.ConfinedPaths) > 0 {
 		for iNdEx := len(m.ConfinedPaths) - 1; iNdEx >= 0; iNdEx-- {
@@ -3758,6 +3778,15 @@ func (m *Listing) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if len(m.UnstableKeys) > 0 {
+		for iNdEx := len(m.UnstableKeys) - 1; iNdEx >= 0; iNdEx-- {
+			i -= len(m.UnstableKeys[iNdEx])
+			copy(dAtA[i:], m.UnstableKeys[iNdEx])
+			i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.UnstableKeys[iNdEx])))
+			i--
+			dAtA[i] = 0x32
+		}
 	}
 	if m.Truncated {
 		i--
@@ -7528,6 +7557,9 @@ func (m *Configure) SizeVT() (n int) {
 	if m.Debug {
 		n += 2
 	}
+	if m.UnstableKeys {
+		n += 2
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -7615,6 +7647,9 @@ func (m *Endpoint) SizeVT() (n int) {
 			l = len(s)
 			n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 		}
+	}
+	if m.HoldsClaims {
+		n += 2
 	}
 	n += len(m.unknownFields)
 	return n
@@ -7982,6 +8017,12 @@ func (m *Listing) SizeVT() (n int) {
 	}
 	if m.Truncated {
 		n += 2
+	}
+	if len(m.UnstableKeys) > 0 {
+		for _, s := range m.UnstableKeys {
+			l = len(s)
+			n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+		}
 	}
 	n += len(m.unknownFields)
 	return n
@@ -14650,6 +14691,26 @@ func (m *Configure) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Debug = bool(v != 0)
+		case 11:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field UnstableKeys", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.UnstableKeys = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -15180,6 +15241,26 @@ func (m *Endpoint) UnmarshalVT(dAtA []byte) error {
 			}
 			m.ConfinedPaths = append(m.ConfinedPaths, string(dAtA[iNdEx:postIndex]))
 			iNdEx = postIndex
+		case 12:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field HoldsClaims", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.HoldsClaims = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -17679,6 +17760,38 @@ func (m *Listing) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Truncated = bool(v != 0)
+		case 6:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field UnstableKeys", wireType)
+			}
+			var stringLen uint64
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				stringLen |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			intStringLen := int(stringLen)
+			if intStringLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + intStringLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.UnstableKeys = append(m.UnstableKeys, string(dAtA[iNdEx:postIndex]))
+			iNdEx = postIndex
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -74,12 +74,12 @@
     + in/~$prices.xlsx: untouched
 
 - case: done-file-older-than-data
-  releases: [0.1.0, 0.2.0, 0.3.0]
-  corrects: An old done file released a file that was still being overwritten.
+  releases: [0.4.0, 0.5.0]
+  corrects: A complete file that was uploaded after its done file was never delivered.
   diff: |
-    - out/a.csv: "being overwritten"
-    + in/a.csv.done: untouched
-    + in/a.csv: untouched
+    - in/a.csv.done: untouched
+    - in/a.csv: untouched
+    + out/a.csv: "being overwritten"
 
 - case: parts-through-a-queue
   releases: [0.3.0]

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
+	"github.com/fairlead-io/fairlead/internal/contract/leftout"
 	"github.com/fairlead-io/fairlead/internal/control/alerts"
 	"github.com/fairlead-io/fairlead/internal/lib/humanize"
 	"github.com/fairlead-io/fairlead/runtime/api"
@@ -183,18 +184,37 @@ func (f *feed) reportStatus(ctx context.Context) {
 	f.reportAlerts(status)
 }
 
-// reportSkipped prints the items that a location's filters exclude, once each.
+// reportSkipped prints the items that a location excludes or waits for, once each.
 func (f *feed) reportSkipped(locations []api.LocationStatus) {
 	now := map[string]bool{}
-	for _, l := range locations {
-		for _, text := range skippedItems(&l) {
+	report := func(kind string, lines []string) {
+		for _, text := range lines {
 			now[text] = true
 			if !f.skipped[text] {
-				f.print.printf(Skipped, "%s", text)
+				f.print.printf(kind, "%s", text)
 			}
 		}
 	}
+	for _, l := range locations {
+		report(Skipped, skippedItems(&l))
+		report(Waiting, waitingItems(&l))
+	}
 	f.skipped = now
+}
+
+// waitGrace keeps the two seconds that every file waits out of the output.
+const waitGrace = 3 * time.Second
+
+func waitingItems(l *api.LocationStatus) (lines []string) {
+	for _, group := range l.Left {
+		if group.Unwanted || time.Since(group.Since) < waitGrace {
+			continue
+		}
+		for _, name := range group.Names {
+			lines = append(lines, fmt.Sprintf("%s/%s: %s", appname.Local(l.Name), name, leftout.Brief(group.Reason)))
+		}
+	}
+	return lines
 }
 
 func skippedItems(l *api.LocationStatus) (lines []string) {

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/leftout"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
@@ -59,11 +60,12 @@ func TestSkippedItemsArePrintedOnce(t *testing.T) {
 	f := newFeed(nil, func(l Line) { got = append(got, l.Text) })
 	locations := []api.LocationStatus{{Name: "shop.inbox", Left: []api.Left{
 		{Reason: "no match", Count: 3, Names: []string{"a.csv"}, Unwanted: true},
-		{Reason: "still growing", Count: 1, Names: []string{"b.txt"}},
+		{Reason: "still growing", Count: 1, Names: []string{"b.txt"}, Since: time.Now()},
+		{Reason: leftout.Unstable(30 * time.Second), Count: 1, Names: []string{"c.txt"}, Since: time.Now().Add(-waitGrace)},
 	}}}
 	f.reportSkipped(locations)
 	f.reportSkipped(locations)
-	if want := []string{"inbox/a.csv is excluded: no match", "inbox excludes 2 more: no match"}; !slices.Equal(got, want) {
+	if want := []string{"inbox/a.csv is excluded: no match", "inbox excludes 2 more: no match", "inbox/c.txt: waiting until unchanged for 30s"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -25,6 +25,7 @@ const (
 	Reloaded  = "reloaded"
 	Debug     = "debug"
 	Watching  = "watching"
+	Waiting   = "waiting"
 	Delivered = "delivered"
 	Dropped   = "dropped"
 	Skipped   = "skipped"

@@ -31,6 +31,7 @@ func (s Service) NewSource(ctx context.Context, l Location, store Store, env sdk
 	location := files.Location{
 		Protocol: s.Name, Directory: "/" + keyOf(l.Directory), Selection: l.Selection, Taking: l.PickupOptions,
 		SizeIs: sdk.Exact, Far: true, NativePath: func(dir string) string { return keyOf(dir) },
+		Guarded: appearsComplete, Checkpoint: true,
 	}
 	if s.ContentETags {
 		location.TimePrecision = time.Second
@@ -81,14 +82,20 @@ type tree struct {
 
 type objectInfo struct {
 	files.Info
-	etag string
+	etag  string
+	grows bool
+}
+
+func appearsComplete(_ string, info fs.FileInfo) bool {
+	i, ok := info.(objectInfo)
+	return ok && !i.grows
 }
 
 func (i objectInfo) Tag() string { return i.etag }
 
 func infoOf(name string, o Object) objectInfo {
 	// Some listings have milliseconds, but headers never do.
-	return objectInfo{files.Info{Base: name, Bytes: o.Size, Modified: o.Modified.UTC().Truncate(time.Second)}, o.ETag}
+	return objectInfo{files.Info{Base: name, Bytes: o.Size, Modified: o.Modified.UTC().Truncate(time.Second)}, o.ETag, o.Grows}
 }
 
 func (t tree) IfMatch(tag string) files.FileSystem {

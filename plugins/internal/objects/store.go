@@ -79,6 +79,8 @@ type Object struct {
 	ETag string
 	// These are set only by List. Incomplete is for the target of an unfinished copy.
 	Directory, Archived, Incomplete bool
+	// Grows means that the object is visible while it is being written. It is set only by List.
+	Grows bool
 	// Metadata has lowercase names, and is set only by Stat.
 	Metadata map[string]string
 }

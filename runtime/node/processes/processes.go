@@ -144,7 +144,7 @@ func (l *Launcher) Resolve(ctx context.Context, h Handler, e host.Endpoint) (*ad
 	out := &adapterpb.Endpoint{
 		Name: e.Name, Receive: e.Receive, Properties: properties,
 		PollEveryMs: e.PollEvery.Milliseconds(), MaxInFlight: int32(e.MaxInFlight), Ordered: e.Ordered,
-		GrantedDirectories: confined.Directories, ConfinedPaths: confined.Paths,
+		GrantedDirectories: confined.Directories, ConfinedPaths: confined.Paths, HoldsClaims: e.HoldsClaims,
 	}
 	if !e.Receive {
 		l.cfg.Ledger.View(func(s *pb.State) { out.FormerNames = planning.FormerPortNames(s, e.Name) })

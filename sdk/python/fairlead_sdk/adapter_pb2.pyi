@@ -117,7 +117,7 @@ class Closed(_message.Message):
     def __init__(self, endpoint: _Optional[str] = ..., receive: bool = ...) -> None: ...
 
 class Configure(_message.Message):
-    __slots__ = ["cluster", "debug", "endpoints", "epoch", "host", "listeners", "node", "truncated_listings"]
+    __slots__ = ["cluster", "debug", "endpoints", "epoch", "host", "listeners", "node", "truncated_listings", "unstable_keys"]
     CLUSTER_FIELD_NUMBER: _ClassVar[int]
     DEBUG_FIELD_NUMBER: _ClassVar[int]
     ENDPOINTS_FIELD_NUMBER: _ClassVar[int]
@@ -126,6 +126,7 @@ class Configure(_message.Message):
     LISTENERS_FIELD_NUMBER: _ClassVar[int]
     NODE_FIELD_NUMBER: _ClassVar[int]
     TRUNCATED_LISTINGS_FIELD_NUMBER: _ClassVar[int]
+    UNSTABLE_KEYS_FIELD_NUMBER: _ClassVar[int]
     cluster: str
     debug: bool
     endpoints: _containers.RepeatedCompositeFieldContainer[Endpoint]
@@ -134,7 +135,8 @@ class Configure(_message.Message):
     listeners: Listeners
     node: str
     truncated_listings: bool
-    def __init__(self, host: _Optional[str] = ..., node: _Optional[str] = ..., endpoints: _Optional[_Iterable[_Union[Endpoint, _Mapping]]] = ..., cluster: _Optional[str] = ..., epoch: _Optional[int] = ..., truncated_listings: bool = ..., listeners: _Optional[_Union[Listeners, _Mapping]] = ..., debug: bool = ...) -> None: ...
+    unstable_keys: bool
+    def __init__(self, host: _Optional[str] = ..., node: _Optional[str] = ..., endpoints: _Optional[_Iterable[_Union[Endpoint, _Mapping]]] = ..., cluster: _Optional[str] = ..., epoch: _Optional[int] = ..., truncated_listings: bool = ..., listeners: _Optional[_Union[Listeners, _Mapping]] = ..., debug: bool = ..., unstable_keys: bool = ...) -> None: ...
 
 class Content(_message.Message):
     __slots__ = ["context", "digest", "dropped", "gone", "key", "location", "parts", "unversioned"]
@@ -200,10 +202,11 @@ class Dropped(_message.Message):
     def __init__(self, name: _Optional[str] = ..., reason: _Optional[str] = ...) -> None: ...
 
 class Endpoint(_message.Message):
-    __slots__ = ["confined_paths", "former_names", "granted_directories", "max_in_flight", "name", "offer_inline_max", "ordered", "paused", "poll_every_ms", "properties", "receive"]
+    __slots__ = ["confined_paths", "former_names", "granted_directories", "holds_claims", "max_in_flight", "name", "offer_inline_max", "ordered", "paused", "poll_every_ms", "properties", "receive"]
     CONFINED_PATHS_FIELD_NUMBER: _ClassVar[int]
     FORMER_NAMES_FIELD_NUMBER: _ClassVar[int]
     GRANTED_DIRECTORIES_FIELD_NUMBER: _ClassVar[int]
+    HOLDS_CLAIMS_FIELD_NUMBER: _ClassVar[int]
     MAX_IN_FLIGHT_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
     OFFER_INLINE_MAX_FIELD_NUMBER: _ClassVar[int]
@@ -215,6 +218,7 @@ class Endpoint(_message.Message):
     confined_paths: _containers.RepeatedScalarFieldContainer[str]
     former_names: _containers.RepeatedScalarFieldContainer[str]
     granted_directories: _containers.RepeatedScalarFieldContainer[str]
+    holds_claims: bool
     max_in_flight: int
     name: str
     offer_inline_max: int
@@ -223,7 +227,7 @@ class Endpoint(_message.Message):
     poll_every_ms: int
     properties: bytes
     receive: bool
-    def __init__(self, name: _Optional[str] = ..., receive: bool = ..., properties: _Optional[bytes] = ..., poll_every_ms: _Optional[int] = ..., max_in_flight: _Optional[int] = ..., offer_inline_max: _Optional[int] = ..., paused: bool = ..., ordered: bool = ..., former_names: _Optional[_Iterable[str]] = ..., granted_directories: _Optional[_Iterable[str]] = ..., confined_paths: _Optional[_Iterable[str]] = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., receive: bool = ..., properties: _Optional[bytes] = ..., poll_every_ms: _Optional[int] = ..., max_in_flight: _Optional[int] = ..., offer_inline_max: _Optional[int] = ..., paused: bool = ..., ordered: bool = ..., former_names: _Optional[_Iterable[str]] = ..., granted_directories: _Optional[_Iterable[str]] = ..., confined_paths: _Optional[_Iterable[str]] = ..., holds_claims: bool = ...) -> None: ...
 
 class EndpointState(_message.Message):
     __slots__ = ["endpoint", "error", "receive", "state"]
@@ -481,18 +485,20 @@ class Listeners(_message.Message):
     def __init__(self, deployed: _Optional[_Iterable[_Union[Listener, _Mapping]]] = ...) -> None: ...
 
 class Listing(_message.Message):
-    __slots__ = ["final", "held_back", "items", "location", "truncated"]
+    __slots__ = ["final", "held_back", "items", "location", "truncated", "unstable_keys"]
     FINAL_FIELD_NUMBER: _ClassVar[int]
     HELD_BACK_FIELD_NUMBER: _ClassVar[int]
     ITEMS_FIELD_NUMBER: _ClassVar[int]
     LOCATION_FIELD_NUMBER: _ClassVar[int]
     TRUNCATED_FIELD_NUMBER: _ClassVar[int]
+    UNSTABLE_KEYS_FIELD_NUMBER: _ClassVar[int]
     final: bool
     held_back: _containers.RepeatedCompositeFieldContainer[Item]
     items: _containers.RepeatedCompositeFieldContainer[Item]
     location: str
     truncated: bool
-    def __init__(self, location: _Optional[str] = ..., items: _Optional[_Iterable[_Union[Item, _Mapping]]] = ..., final: bool = ..., held_back: _Optional[_Iterable[_Union[Item, _Mapping]]] = ..., truncated: bool = ...) -> None: ...
+    unstable_keys: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, location: _Optional[str] = ..., items: _Optional[_Iterable[_Union[Item, _Mapping]]] = ..., final: bool = ..., held_back: _Optional[_Iterable[_Union[Item, _Mapping]]] = ..., truncated: bool = ..., unstable_keys: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class Mark(_message.Message):
     __slots__ = ["action", "call", "marker", "port", "receipt"]

@@ -61,3 +61,13 @@ func (a *lookahead) interruptedFirst(candidates []items.Candidate) {
 	}
 	copy(candidates, append(started, fresh...))
 }
+
+// anyUnfinished reports whether the delivery of one of these items has started and not ended.
+func (a *lookahead) anyUnfinished(keys map[string]bool) bool {
+	for key := range keys {
+		if a.fates.Of(key).GetState() == pb.Fate_INTENDED {
+			return true
+		}
+	}
+	return false
+}

@@ -20,6 +20,7 @@ type listing struct {
 	// These describe the listing in progress.
 	keys       map[string]uint64 // with their metadata hashes
 	unopened   map[string]bool   // mails whose parts are not known yet
+	unstable   map[string]bool   // items that are present, but cannot be picked up yet
 	candidates []items.Candidate
 	released   map[string]bool // mutable items that were settled after an earlier chunk had listed them
 	surveyed   []SourceItem
@@ -36,6 +37,7 @@ type listing struct {
 
 func (s *listing) end() {
 	s.keys = nil
+	s.unstable = nil
 	s.candidates = nil
 	s.surveyed = nil
 	s.released = nil
@@ -50,7 +52,7 @@ func (s *listing) hasKey(key string) bool {
 // the item is part of. The fates of a mail's parts must last as long as the mail, because a part
 // whose fate was forgotten would be delivered again.
 func (s *listing) has(key string) bool {
-	if s.hasKey(key) {
+	if s.hasKey(key) || s.unstable[key] {
 		return true
 	}
 	end := strings.LastIndexByte(key, '/')
@@ -69,11 +71,15 @@ func (m *Machine) listed(l *adapterpb.Listing) {
 	if s.keys == nil {
 		s.keys = map[string]uint64{}
 		s.unopened = map[string]bool{}
+		s.unstable = map[string]bool{}
 		s.order.EndListing() // the previous one, which may have been cut short
 		s.versions = versions{}
 		if m.cfg.Replaces != nil && m.cfg.Replaces(m.cfg.Ports) {
 			s.versions = versions{first: map[uint64]string{}, behind: map[string][]items.Candidate{}}
 		}
+	}
+	for _, key := range l.GetUnstableKeys() {
+		s.unstable[key] = true
 	}
 	m.Listing.addHeld(l)
 	if m.Holds.IsRestored() {
@@ -187,6 +193,9 @@ func (m *Machine) queueListing() {
 	m.clearQueue()
 	m.Store.enqueueAll() // first, because these items are older than the listed ones
 	if m.cfg.Ordered {
+		if m.ahead.anyUnfinished(s.unstable) {
+			return
+		}
 		m.ahead.interruptedFirst(s.candidates)
 	}
 	for _, c := range s.candidates {
@@ -236,5 +245,7 @@ func (s *listing) trimBacklog() {
 	s.backlog.dropMissing(func(key string) bool {
 		return s.hasKey(key) || s.flights.has(key) || s.cfg.Store.Has(key)
 	})
-	clear(s.backlog.earlier) // entries that only a previous owner saw are gone
+	if len(s.unstable) == 0 {
+		clear(s.backlog.earlier) // entries that only a previous owner saw are gone
+	}
 }

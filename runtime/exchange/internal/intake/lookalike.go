@@ -26,7 +26,7 @@ func (s *listing) findReplaced() {
 			continue
 		}
 		all++
-		if _, listed := s.keys[key]; !listed {
+		if !s.hasKey(key) && !s.unstable[key] {
 			missing++
 			gone[k.metadataHash] = append(gone[k.metadataHash], key)
 		}

@@ -37,7 +37,11 @@ func (s *schedule) restart(unfinished bool) {
 // listed records a complete listing and resets the poll limit.
 func (s *schedule) listed() {
 	s.pollFailed = false
-	s.limit = s.poll.listed(s.limit, pollLimit{items: s.limit.items, bytes: s.limit.bytes})
+	fresh := pollLimit{items: s.limit.items, bytes: s.limit.bytes}
+	if s.times.next != nil && !s.poll.listing {
+		fresh = s.limit // the adapter repeats the listing of a cron poll until its files are stable
+	}
+	s.limit = s.poll.listed(s.limit, fresh)
 }
 
 // Schedule returns the pause and poll requests that are due, which must be sent in order, and the time

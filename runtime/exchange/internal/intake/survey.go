@@ -2,17 +2,13 @@ package intake
 
 import (
 	"slices"
-	"strings"
 
+	"github.com/fairlead-io/fairlead/internal/contract/leftout"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
-
-// unstableReason is the prefix of the reason that the SDKs give for excluding unstable items. A survey
-// already counts those among its items.
-const unstableReason = "not the same for "
 
 // SourceItem is an item at the source of a location that is held after a restore.
 type SourceItem struct {
@@ -65,7 +61,7 @@ func (t *fateTable) Undecided(listed []SourceItem) (undecided []SourceItem) {
 // LeftOut returns the wanted entries that a survey does not include.
 func (l *backlog) LeftOut() (all []apitypes.Left) {
 	for _, g := range l.reported {
-		if !g.GetUnwanted() && !strings.HasPrefix(g.GetReason(), unstableReason) {
+		if !g.GetUnwanted() && !leftout.IsUnstable(g.GetReason()) {
 			all = append(all, describeGroup(g))
 		}
 	}

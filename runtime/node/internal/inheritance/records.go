@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
+	"github.com/fairlead-io/fairlead/internal/contract/checkpoint"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -34,7 +35,7 @@ func RecordsOf(s *pb.State) *Records {
 	for _, key := range slices.Sorted(maps.Keys(s.GetRecords())) {
 		r := s.GetRecords()[key]
 		all.state.Records[key] = withSource(r, r.GetSource())
-		remembers := len(s.GetLocations()[key].GetFates()) > 0 || r.GetCheckpoint() != nil
+		remembers := len(s.GetLocations()[key].GetFates()) > 0 || hasPosition(r)
 		all.used[key] = remembers || r.GetTakenMs() != 0
 		if _, unused := ledger.LocationOf(s, key); unused {
 			all.unused = append(all.unused, key)
@@ -55,12 +56,16 @@ func withSource(r *pb.Record, identity string) *pb.Record {
 	}
 }
 
+func hasPosition(r *pb.Record) bool {
+	return r.GetCheckpoint() != nil && !checkpoint.IsCache(r.GetCheckpoint().GetData())
+}
+
 // hasItems reports whether a location could repeat or miss items without an unused record.
 func hasItems(s *pb.State, key string) bool {
 	r := s.GetRecords()[key]
 	_, deployed := ledger.Current(s, appname.Of(r.GetLocation())).GetSources()[r.GetLocation()]
 	stopping := !deployed && s.GetHolders()[r.GetLocation()] != ""
-	if stopping || r.GetCheckpoint() != nil {
+	if stopping || hasPosition(r) {
 		return true
 	}
 	for _, f := range s.GetLocations()[key].GetFates() {

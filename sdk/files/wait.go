@@ -1,0 +1,66 @@
+package files
+
+import (
+	"io/fs"
+	"time"
+
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+const (
+	// shortWait and longWait limit the default of max_write_pause.
+	shortWait = 2 * time.Second
+	longWait  = 30 * time.Second
+	// minuteHold is the minimum wait for a file whose time is accurate only to the minute. It
+	// ensures that a later file with the same name and size gets a different key.
+	minuteHold = 61 * time.Second
+)
+
+// Wait returns how long a file must stay unchanged if nothing else shows that it is complete.
+func (l Location) Wait(env sdk.Env) time.Duration {
+	if l.Taking.StableForUnset && !env.HoldsClaims {
+		return l.maxWritePause(env)
+	}
+	return l.Taking.StableFor.D()
+}
+
+func (l Location) maxWritePause(env sdk.Env) time.Duration {
+	switch {
+	case l.Taking.MaxWritePause > 0:
+		return max(l.Taking.MaxWritePause.D(), shortWait)
+	case l.Local:
+		return shortWait
+	case env.Cron, env.Examining: // an examination does not know the schedule
+		return longWait
+	}
+	return min(max(env.PollEvery, shortWait), longWait)
+}
+
+// stableFor returns how long a file must stay unchanged before it is picked up.
+func (s *source) stableFor(l listed) time.Duration {
+	wait := s.Taking.StableFor.D()
+	declaredComplete := s.filter.done != nil && !l.trailing
+	switch {
+	case l.guarded, declaredComplete:
+	case l.trailing && wait == 0: // stable_for: 0s relies on a done file that is written last
+		wait = s.maxWritePause(s.env)
+	default:
+		wait = s.Wait(s.env)
+	}
+	return s.allowForTimestamps(l, wait)
+}
+
+// allowForTimestamps extends a wait until the file's next version would get another key.
+func (s *source) allowForTimestamps(l listed, wait time.Duration) time.Duration {
+	if l.coarse && wait > 0 {
+		wait = max(wait, minuteHold)
+	}
+	if l.tag != "" && time.Since(l.modified) < 2*s.TimePrecision {
+		wait = max(wait, s.TimePrecision) // the next upload may have the same content and tag
+	}
+	return wait
+}
+
+func (s *source) isGuarded(at string, info fs.FileInfo) bool {
+	return s.Guarded != nil && s.Guarded(s.join(at), info)
+}
