@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"github.com/invopop/jsonschema"
+
+	"github.com/fairlead-io/fairlead/internal/contract/defaults"
 )
 
 // Properties are the settings under an endpoint's `endpoint:` key in a deployment. An adapter
@@ -35,6 +37,11 @@ import (
 // Defaults also apply in nested structs, including those in lists and maps. A pointer to a struct
 // stays nil unless the deployment sets it. A bool field with the tags json:"-" and unset:"NAME" is
 // true if the deployment omits the top-level property NAME.
+//
+// Changing a default would change existing flows. Instead, the tag defaults:"0.6=true" on a top-level
+// property gives it another value in deployments that have the line defaults: "0.6", or a later
+// version. The runtime passes that value as if the file had set it, so it must be valid beside any
+// other property.
 //
 // # Server addresses
 //
@@ -150,7 +157,7 @@ func reflectSchema(t reflect.Type) (*jsonschema.Schema, error) {
 		RequiredFromJSONSchemaTags: true,
 	}
 	s := r.ReflectFromType(t)
-	return s, errors.Join(markReach(s, t), markIdentities(s, t), markMultipart(s, t), markReads(s, t), markWrites(s, t), markInFlight(s, t))
+	return s, errors.Join(markReach(s, t), markIdentities(s, t), markMultipart(s, t), markReads(s, t), markWrites(s, t), markInFlight(s, t), defaults.Mark(s, t))
 }
 
 // DecodeProperties decodes an endpoint's properties from JSON and applies the defaults of P. It
