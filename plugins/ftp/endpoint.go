@@ -46,6 +46,9 @@ func newEndpoint(ctx context.Context, props connection, log *slog.Logger, direct
 	if err != nil {
 		return nil, sdk.PropertyErrorf("address", "%v", err)
 	}
+	if props.TLS == netconf.TLSAuto {
+		props.TLS = props.AutoTLS(host, props.Password != "" || props.Account != "")
+	}
 	zone, err := props.zone()
 	if err != nil {
 		return nil, err

@@ -117,6 +117,9 @@ func (se *session) greet(ctx context.Context, p receiveProperties, cfg *tls.Conf
 	case mail.TLSStart:
 		// Never fall back to plain text.
 		se.client, err = imapclient.NewStartTLS(se.conn, opts)
+		if _, refused := errors.AsType[*imap.Error](err); refused {
+			return fmt.Errorf("STARTTLS: %w; if the server has no TLS, tls: none allows an unencrypted login", err)
+		}
 		if err != nil {
 			return fmt.Errorf("STARTTLS: %w", err)
 		}

@@ -58,7 +58,7 @@ type ref struct {
 }
 
 func openSource(ctx context.Context, p receiveProperties, env sdk.Env) (sdk.PolledSource, error) {
-	if err := p.Prepare(ctx, &p.Tokens); err != nil {
+	if err := p.Prepare(ctx, p.User, &p.Tokens); err != nil {
 		return nil, err
 	}
 	if p.AfterDelivery == afterKeep && p.Search != searchAll {

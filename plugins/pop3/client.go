@@ -137,7 +137,7 @@ func (c *client) startTLS(ctx context.Context, cfg *tls.Config) error {
 		return nil
 	}
 	if _, err := c.command("STLS"); err != nil {
-		return fmt.Errorf("%w; the server may require tls: implicit", err)
+		return fmt.Errorf("%w; the server may require tls: implicit; if it has no TLS, tls: none allows an unencrypted login", err)
 	}
 	if c.r.Buffered() > 0 {
 		// This data was sent before encryption started, so an attacker may have injected it.

@@ -99,7 +99,7 @@ func decode(t testing.TB, props map[string]any) receiveProperties {
 func openTestSource(t testing.TB, props map[string]any, idle time.Duration) *source {
 	t.Helper()
 	p := decode(t, props)
-	if err := p.Prepare(t.Context(), &p.Tokens); err != nil {
+	if err := p.Prepare(t.Context(), p.User, &p.Tokens); err != nil {
 		t.Fatal(err)
 	}
 	return newSource(p, sdk.Env{Log: slog.New(slog.NewTextHandler(io.Discard, nil))}, idle)

@@ -73,7 +73,7 @@ type source struct {
 var _ sdk.Batcher = (*source)(nil)
 
 func openSource(ctx context.Context, p receiveProperties, env sdk.Env) (sdk.PolledSource, error) {
-	if err := p.Prepare(ctx, &p.Tokens); err != nil {
+	if err := p.Prepare(ctx, p.User, &p.Tokens); err != nil {
 		return nil, err
 	}
 	s := newSource(p, env, idleTimeout)

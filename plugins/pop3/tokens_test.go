@@ -100,7 +100,7 @@ func TestRejectedTokensAreReplaced(t *testing.T) {
 				}
 				logs := &bytes.Buffer{}
 				p := decode(t, props)
-				if err := p.Prepare(t.Context(), &p.Tokens); err != nil {
+				if err := p.Prepare(t.Context(), p.User, &p.Tokens); err != nil {
 					t.Fatal(err)
 				}
 				s := newSource(p, sdk.Env{Log: slog.New(slog.NewTextHandler(logs, nil))}, longIdle)

@@ -28,7 +28,7 @@ type sink struct {
 }
 
 func openSink(ctx context.Context, p sendProperties, _ sdk.Env) (sdk.Sink, error) {
-	if err := p.Prepare(ctx, &p.Tokens); err != nil {
+	if err := p.Prepare(ctx, p.User, &p.Tokens); err != nil {
 		return nil, err
 	}
 	return &sink{props: p}, nil

@@ -39,7 +39,7 @@ func requestTLS(conn net.Conn, helloName string) error {
 		return fmt.Errorf("EHLO %s: %w", helloName, err)
 	}
 	if !containsWord(extensions, "STARTTLS") {
-		return errors.New("the server does not offer STARTTLS; check address and tls")
+		return errors.New("the server does not offer STARTTLS; check address and tls; if the server has no TLS, tls: none allows an unencrypted login")
 	}
 	if _, err := exchange("STARTTLS", 220); err != nil {
 		return err

@@ -13,6 +13,7 @@ import (
 	"crypto/tls"
 	"fmt"
 	"net"
+	"strings"
 	"time"
 
 	"github.com/fairlead-io/fairlead/sdk"
@@ -23,6 +24,8 @@ import (
 const (
 	TLSNone     = "none"
 	TLSRequired = "required"
+	// TLSAuto stands for one of the others; see [Client.AutoTLS].
+	TLSAuto = "auto"
 )
 
 // Proxy holds the proxy properties. A protocol without TLS embeds it instead of [Client].
@@ -38,6 +41,16 @@ type Client struct {
 // Problems returns the errors that the schema cannot express. It reads no files, because any node
 // may validate a deployment.
 func (c Client) Problems() []error { return append(c.ClientTLS.Problems(), c.Proxy.Problems()...) }
+
+// AutoTLS returns the meaning of tls: auto for a host. TLS is required if a TLS property is set, or if
+// something confidential, such as a password, would leave this machine.
+func (c Client) AutoTLS(host string, confidential bool) string {
+	local := !c.Proxy.Used() && isLoopback(strings.ToLower(host))
+	if len(c.TLSProperties()) > 0 || confidential && !local {
+		return TLSRequired
+	}
+	return TLSNone
+}
 
 // DialFunc opens a connection, like [net.Dialer.DialContext].
 type DialFunc = func(ctx context.Context, network, address string) (net.Conn, error)

@@ -34,7 +34,7 @@ const (
 // Connection holds the properties of a connection to a mail server.
 type Connection struct {
 	Address string       `json:"address" jsonschema:"required,minLength=1" jsonschema_description:"Server address, as host or host:port. The default port is 143 for IMAP, 110 for POP3 and 25 for SMTP, or 993, 995 and 465 with tls: implicit. Authenticated SMTP often uses 587."`
-	TLS     string       `json:"tls" jsonschema:"enum=none,enum=required,enum=starttls,enum=implicit,default=none" jsonschema_description:"Encryption: none, required or starttls (upgrade to TLS before logging in, and never fall back to plain text), or implicit (TLS from the start of the connection)."`
+	TLS     string       `json:"tls" jsonschema:"enum=none,enum=required,enum=starttls,enum=implicit,enum=auto,default=none" defaults:"0.6=auto" jsonschema_description:"Encryption: none, required or starttls (upgrade to TLS before logging in, and never fall back to plain text), or implicit (TLS from the start of the connection). With auto, it is required if a password or token would leave this machine, or if a TLS property is set."`
 	Timeout sdk.Duration `json:"timeout" jsonschema:"default=30s" jsonschema_description:"How long a connection attempt, reply or transfer may go without progress. An SMTP server gets at least ten minutes to accept a complete email."`
 	netconf.Client
 
@@ -87,7 +87,7 @@ func (s Server) LoginProblems() []error {
 
 // Problems returns the errors that the schema cannot express.
 func (s Connection) Problems() []error {
-	errs := append(s.Client.Problems(), OneOf("tls", s.TLS, TLSNone, TLSStart, TLSImplicit, netconf.TLSRequired))
+	errs := append(s.Client.Problems(), OneOf("tls", s.TLS, TLSNone, TLSStart, TLSImplicit, netconf.TLSRequired, netconf.TLSAuto))
 	if _, _, err := s.hostPort(Ports{"0", "0"}); err != nil {
 		errs = append(errs, sdk.PropertyErrorf("address", "%v; use host or host:port", err))
 	}
@@ -132,8 +132,12 @@ func (s Connection) HostPort(ports Ports) (string, error) {
 }
 
 // Prepare sets up the dialer for the server and for tokens. Call it when the endpoint opens, before
-// the properties are copied.
-func (s *Connection) Prepare(ctx context.Context, tokens *Tokens) (err error) {
+// the properties are copied. user is empty if there is no login.
+func (s *Connection) Prepare(ctx context.Context, user string, tokens *Tokens) (err error) {
+	if s.TLS == netconf.TLSAuto {
+		host, _, _ := s.hostPort(Ports{"0", "0"}) // validation reports an error
+		s.TLS = s.AutoTLS(host, user != "")
+	}
 	if s.TLS == netconf.TLSRequired {
 		s.TLS = TLSStart
 	}

@@ -189,7 +189,7 @@ func StartTLS(conn net.Conn, cfg *tls.Config, wrap func(net.Conn) net.Conn) (*Co
 		return nil, err
 	}
 	if _, err := plain.replyOf(ftpclient.StatusAuthOK); err != nil {
-		return nil, err
+		return nil, fmt.Errorf("AUTH TLS: %w; if the server has no TLS, tls: none allows an unencrypted login", err)
 	}
 	// These bytes were not protected by TLS and could have been injected by an attacker.
 	if plain.in.R.Buffered() > 0 {

@@ -120,8 +120,7 @@ func (c Connection) servers() ([]server, error) {
 
 // tlsConfig returns the TLS configuration for a host, or nil if TLS is off.
 func (c Connection) tlsConfig(host string) (*tls.Config, error) {
-	local := !c.Proxy.Used() && (strings.EqualFold(host, "localhost") || net.ParseIP(host).IsLoopback())
-	if c.TLS == netconf.TLSNone || c.TLS != netconf.TLSRequired && local && len(c.TLSProperties()) == 0 {
+	if c.TLS == netconf.TLSNone || c.TLS != netconf.TLSRequired && c.AutoTLS(host, true) == netconf.TLSNone {
 		return nil, nil
 	}
 	return c.TLSConfig(host)
