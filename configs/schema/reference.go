@@ -9,6 +9,7 @@ import (
 
 	orderedmap "github.com/pb33f/ordered-map/v2"
 
+	"github.com/fairlead-io/fairlead/internal/contract/defaults"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/sdk"
 )
@@ -23,6 +24,8 @@ type described struct {
 	Required    []string        `json:"required"`
 	Type        json.RawMessage `json:"type"` // a string or a list of strings
 	Items       *described      `json:"items"`
+	// Versions has the values in other versions of the defaults.
+	Versions defaults.Row `json:"x-fairlead-defaults"`
 	// Secret marks a value that should come from a reference.
 	Secret bool `json:"writeOnly"`
 	// Context lists the context properties that an adapter sets.
@@ -104,6 +107,7 @@ func (s *described) rows(page *strings.Builder, prefix string) error {
 	for p := s.Properties.Oldest(); p != nil; p = p.Next() {
 		key, v := prefix+p.Key, p.Value
 		value, meaning := v.defaultValue()
+		value = withVersions(value, v.Versions)
 		if slices.Contains(s.Required, p.Key) {
 			value = "required"
 		}

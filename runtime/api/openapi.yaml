@@ -2914,6 +2914,42 @@ paths:
         "503": {$ref: '#/components/responses/Unavailable'}
         "504": {$ref: '#/components/responses/TimedOut'}
         default: {$ref: '#/components/responses/Problem'}
+  /v1/cluster/upgrade/finish:
+    post:
+      operationId: finishUpgrade
+      tags: [Cluster administration]
+      summary: Finish an upgrade.
+      description: Raises the ledger's version once every node supports it. The previous release can then no longer run in the cluster.
+      x-required-role: admin
+      security:
+        - token: [admin]
+        - certificate: [admin]
+        - {}
+      parameters:
+        - {$ref: '#/components/parameters/timeout'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              properties: {}
+              additionalProperties: false
+              type: object
+      responses:
+        "200":
+          description: Success.
+          headers:
+            Fairlead-No-Quorum: {$ref: '#/components/headers/Fairlead-No-Quorum'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/FinishedUpgrade'}
+        "400": {$ref: '#/components/responses/BadRequest'}
+        "401": {$ref: '#/components/responses/Unauthorized'}
+        "403": {$ref: '#/components/responses/Forbidden'}
+        "409": {$ref: '#/components/responses/Conflict'}
+        "503": {$ref: '#/components/responses/Unavailable'}
+        "504": {$ref: '#/components/responses/TimedOut'}
+        default: {$ref: '#/components/responses/Problem'}
   /v1/adapter-versions:
     get:
       operationId: listAdapterVersions
@@ -3930,6 +3966,10 @@ components:
           items: {$ref: '#/components/schemas/ExpiringToken'}
           type: array
           description: '`expiring_tokens` are the tokens and client certificates that are in use and expire soon.'
+        upgrade_finishes:
+          type: string
+          format: date-time
+          description: '`upgrade_finishes` is when an unfinished upgrade finishes by itself. Until then, the previous release can be put back. It is set only while every node runs the new release.'
       type: object
       required: [name, leader, quorum, deployment, id, quorum_text, voters]
       description: ClusterStatus describes the cluster's quorum and current deployment.
@@ -4459,6 +4499,15 @@ components:
       type: object
       required: [name, expires]
       description: ExpiringToken is a token or client certificate that must be replaced soon.
+    FinishedUpgrade:
+      properties:
+        ledger_version: {type: integer}
+        changed:
+          type: boolean
+          description: '`changed` is false if the ledger was already at that version.'
+      type: object
+      required: [ledger_version, changed]
+      description: FinishedUpgrade is the result of finishing an upgrade.
     FormerSource:
       properties:
         location:

@@ -21,7 +21,7 @@ type SettingsEditor interface {
 	EditSettings(ctx context.Context, e SettingsEdit) (*ClusterSettings, error)
 }
 
-var settingsRoutes = []*route{getSettings, setProfile, editSettings}
+var settingsRoutes = []*route{getSettings, setProfile, editSettings, finishUpgrade}
 
 var getSettings = newRoute(routes.Route{
 	Pattern: "GET /v1/cluster/settings", ID: "getSettings", Role: RoleViewer, Access: routes.Cluster,

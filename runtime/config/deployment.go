@@ -16,6 +16,7 @@ import (
 // defaults set. Equal deployments have the same JSON encoding.
 type Deployment struct {
 	Application      string                     `json:"application,omitempty" jsonschema_description:"Name of the application. Deploying it replaces only its own hosts, endpoints and routes, which the cluster names APPLICATION.NAME. Default: default, whose names have no prefix."`
+	Defaults         string                     `json:"defaults,omitempty" jsonschema:"enum=0.4,enum=0.5,enum=0.6" jsonschema_description:"Version of the default settings. Use the latest in new files. Without this key, an application has the defaults of 0.5, or those of 0.4 if it was upgraded directly from release 0.4.0 or earlier."`
 	Hosts            map[string]Host            `json:"hosts,omitempty" jsonschema_description:"Hosts by name. A host is a set of adapter processes that run, move and restart together."`
 	ReceiveLocations map[string]ReceiveLocation `json:"receive_locations,omitempty" jsonschema_description:"Receive locations by name. Each reads items from one source."`
 	SendPorts        map[string]SendPort        `json:"send_ports,omitempty" jsonschema_description:"Send ports by name. Each sends messages to one destination."`
@@ -37,6 +38,8 @@ type Deployment struct {
 
 	// Warnings are findings that do not prevent deployment.
 	Warnings Findings `json:"-"`
+
+	unionDefaults map[string]string // in the result of [Union]: Defaults by application
 }
 
 // Host is a set of adapter handlers that run and move together.
@@ -85,7 +88,7 @@ type ReceiveLocation struct {
 	OnFailure   string         `json:"on_failure" jsonschema:"enum=suspend,enum=hold,default=suspend" jsonschema_description:"What an ordered location does when an item is suspended. With hold, later items wait until an operator resolves it. With suspend, they continue."`
 	Delivery    string         `json:"delivery" jsonschema:"enum=exactly-once,enum=at-least-once,default=exactly-once" jsonschema_description:"With at-least-once, successful deliveries are not recorded in the ledger. That is faster, but items in flight during a crash may be delivered twice."`
 	Track       string         `json:"track" jsonschema:"enum=none,enum=headers,enum=content,default=headers" jsonschema_description:"What the message history stores on the nodes, for a limited time. With headers, it stores each message's events and properties; with content, also its content."`
-	Keep        string         `json:"keep,omitempty" jsonschema:"enum=suspended,enum=cluster" jsonschema_description:"Extra copies of message content. With suspended, a suspended message's content is copied in case the source loses it, and retained as long as the history. With cluster, content is stored on three nodes' queue servers before it is sent, until every port has it or an operator discards it; use this for sources that offer each item only once. Default: no copies."`
+	Keep        string         `json:"keep,omitempty" jsonschema:"enum=none,enum=suspended,enum=cluster" defaults:"0.6=suspended" jsonschema_description:"Extra copies of message content. With suspended, a suspended message's content is copied so that it can be read and replaced, and is retained as long as the history. With cluster, content is stored on three nodes' queue servers before it is sent, until every port has it or an operator discards it; use this for sources that offer each item only once. Default: none."`
 	Attention   sdk.Duration   `json:"attention_after" jsonschema:"default=1h" jsonschema_description:"How long an item may stay undelivered before an alert is raised. 0s disables the alert."`
 	Expect      []expect.Spec  `json:"expect,omitempty" jsonschema_description:"Items that are expected to arrive. An alert is raised when they are overdue. An expectation applies from the first period that starts after it is deployed."`
 	Steps       []Step         `json:"steps,omitempty" jsonschema_description:"Processing steps that run in order on every item, before routing. At most 32."`

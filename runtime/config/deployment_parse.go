@@ -102,6 +102,7 @@ func ParseDeployment(name string, data []byte, facts Facts) (*Deployment, error)
 	if err := c.loadUsedAdapters(); err != nil {
 		return nil, err
 	}
+	c.applyDefaults()
 	if err := c.shape(); err != nil {
 		return nil, err
 	}
@@ -197,6 +198,7 @@ func Reconsider(name string, data []byte, facts Facts) (Findings, error) {
 	if err := c.loadUsedAdapters(); err != nil {
 		return nil, err
 	}
+	c.applyDefaults()
 	c.findings, c.errors = nil, 0
 	e := newEndpointCheck(c)
 	for _, section := range []string{"receive_locations", "send_ports"} {

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/fairlead-io/fairlead/internal/contract/credential"
+	"github.com/fairlead-io/fairlead/internal/contract/defaults"
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
@@ -33,6 +34,9 @@ func Difference(before, after *Deployment, adapters map[string]AdapterFacts) ([]
 		return nil, err
 	}
 	c := comparison{adapters: adapters, schemas: map[string]*schema{}}
+	if before != nil {
+		c.compare("", defaults.Key, was[defaults.Key], is[defaults.Key], shown)
+	}
 	for _, section := range []string{"hosts", "receive_locations", "send_ports", "counters", "adapters"} {
 		old, current := object(was, section), object(is, section)
 		for _, name := range unionKeys(old, current) {

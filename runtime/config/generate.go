@@ -6,6 +6,8 @@ import (
 	"reflect"
 
 	"github.com/invopop/jsonschema"
+
+	"github.com/fairlead-io/fairlead/internal/contract/defaults"
 )
 
 // generate builds a file's JSON Schema from its Go type. The same schema validates files,
@@ -23,6 +25,13 @@ func generate[T any](title, about string) ([]byte, error) {
 		// The keys of top-level maps must be valid names.
 		if at.Value.AdditionalProperties != nil && at.Value.Properties.Len() == 0 {
 			at.Value.PropertyNames = &jsonschema.Schema{Pattern: namePattern}
+		}
+	}
+	for key, entry := range map[string]reflect.Type{"receive_locations": reflect.TypeFor[ReceiveLocation](), "send_ports": reflect.TypeFor[SendPort]()} {
+		if section, ok := s.Properties.Get(key); ok {
+			if err := defaults.Mark(section.AdditionalProperties, entry); err != nil {
+				return nil, err
+			}
 		}
 	}
 	data, err := json.MarshalIndent(s, "", "  ")

@@ -21,9 +21,10 @@ const (
 	gatheringInFlight = 256
 )
 
-// WithAdapterDefaults returns the deployment with the adapters' defaults for max_in_flight where the
-// file sets none. Only messages that are in flight together share a ledger commit, so the general
-// default starves a fast broker. The result shares values with d, which may be nil.
+// WithAdapterDefaults returns the deployment with the defaults that its adapters declare: those for
+// its version of the defaults, and those for max_in_flight. Only messages that are in flight together
+// share a ledger commit, so the general max_in_flight starves a fast broker. The result shares values
+// with d, which may be nil.
 func (d *Deployment) WithAdapterDefaults(adapters map[string]AdapterFacts) *Deployment {
 	if d == nil {
 		return nil
@@ -60,6 +61,7 @@ func (d *Deployment) WithAdapterDefaults(adapters map[string]AdapterFacts) *Depl
 		l.MaxInFlight = max(generalInFlight, n)
 		out.ReceiveLocations[name] = l
 	}
+	out.addVersionedDefaults(adapters)
 	return &out
 }
 

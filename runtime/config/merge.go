@@ -11,6 +11,8 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/fairlead-io/fairlead/internal/contract/defaults"
 )
 
 // Part is one file of a multi-file deployment.
@@ -124,6 +126,9 @@ func (m *merger) join(into, from *tree, path, file string) bool {
 	if path == "application" {
 		name, ok := into.value.(string)
 		return ok && from.value == name
+	}
+	if path == defaults.Key {
+		return versionIn(into) == versionIn(from)
 	}
 	if path != "routes" || into.kind != listKind || from.kind != listKind {
 		return false

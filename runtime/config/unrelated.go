@@ -12,6 +12,8 @@ import (
 
 	"github.com/knadh/koanf/parsers/toml/v2"
 	"go.yaml.in/yaml/v3"
+
+	"github.com/fairlead-io/fairlead/internal/contract/defaults"
 )
 
 // maxUnrelatedBytes is large enough for lock files and API descriptions.
@@ -19,6 +21,8 @@ const maxUnrelatedBytes = 16 << 20
 
 // entryKey finds endpoints and routes that have lost their section's heading, and sections in a list.
 var entryKey = regexp.MustCompile(`(?m)(^|[{,])[ \t-]*"?(adapter|to|receive_locations|send_ports)"?[ \t]*[:=]`)
+
+var defaultsLine = regexp.MustCompile(`(?m)^\x{feff}?"?defaults"?[ \t]*[:=][ \t]*["']?[0-9]+\.[0-9]`)
 
 // IsUnrelatedFile reports whether a file in an application's directory belongs to another tool, as
 // azure-pipelines.yml does. Skipping a deployment file would remove its endpoints, so the result is
@@ -39,8 +43,10 @@ func IsUnrelatedFile(path string) bool {
 	// CI pipelines have variables too, so that key decides nothing.
 	keys := slices.DeleteFunc(topLevelKeys(path, data), func(key string) bool { return key == variablesKey })
 	known := append(sortedKeys(object(s.raw, "properties")), "<<") // a YAML merge can supply any key
+	// Other tools have defaults too, so that key counts only with a version.
+	known = slices.DeleteFunc(known, func(key string) bool { return key == defaults.Key })
 	hasDeploymentKey := slices.ContainsFunc(keys, func(key string) bool { return didYouMean(key, known) != "" })
-	return len(keys) > 0 && !hasDeploymentKey && !entryKey.Match(data)
+	return len(keys) > 0 && !hasDeploymentKey && !entryKey.Match(data) && !defaultsLine.Match(data)
 }
 
 // IsEmptyFile reports whether a file has nothing but comments and white space. It may be a

@@ -69,6 +69,9 @@ var keyVersions = []keyVersion{
 	{7, "receive_locations.*.schedule", "holidays"},
 	{7, "hosts.*.drill", "holidays"},
 	{7, "hosts.*.failback", "holidays"},
+	{8, "", "defaults"},
+	{8, "defaults", "0.4 0.5 0.6"},
+	{8, "receive_locations.*.keep", "none"},
 	{6, "", "variables base_directory"}, // never stored
 }
 

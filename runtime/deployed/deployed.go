@@ -56,6 +56,22 @@ type Version struct {
 	stepIDs stepIDs
 	// applications are the parts of a union, by name.
 	applications map[string]*Version
+	// ledgerVersion is the one at which a union was assembled. It affects the inherited defaults.
+	ledgerVersion uint32
+}
+
+// deploymentsIn returns the part of a state that decoding needs. It may be used outside the ledger's
+// lock, because deployments are immutable.
+func deploymentsIn(s *pb.State) *pb.State {
+	return &pb.State{Version: s.GetVersion(), Deployments: slices.Clone(s.GetDeployments())}
+}
+
+// compare reports whether a union is older (-1) or newer (+1) than a state. v may be nil.
+func (v *Version) compare(s *pb.State) int {
+	if v == nil {
+		return -1
+	}
+	return cmp.Or(cmp.Compare(v.Number, newestDeployment(s).GetVersion()), cmp.Compare(v.ledgerVersion, s.GetVersion()))
 }
 
 // Expectation is a rule together with the text that identifies it in the ledger.
@@ -102,57 +118,58 @@ func newestDeployment(s *pb.State) *pb.Deployment {
 }
 
 func (c *Cache) isStale(s *pb.State) bool {
-	d, now := newestDeployment(s), c.newest.Load()
-	return d != nil && (now == nil || now.Number < d.GetVersion())
+	return newestDeployment(s) != nil && c.newest.Load().compare(s) < 0
 }
 
 // refresh decodes the current deployment, unless another caller has done so.
 func (c *Cache) refresh() {
 	c.refreshing.Lock()
 	defer c.refreshing.Unlock()
-	var number uint64
-	var stored map[string]*pb.Deployment // immutable once they are in the ledger
+	var stored *pb.State
 	c.ledger.View(func(s *pb.State) {
 		if c.isStale(s) {
-			number, stored = newestDeployment(s).GetVersion(), ledger.Applications(s)
+			stored = deploymentsIn(s)
 		}
 	})
 	if stored != nil {
-		c.assemble(number, stored)
+		c.assemble(stored)
 	}
 }
 
 // assemble builds the cluster's deployment. It decodes only the applications that have changed.
-func (c *Cache) assemble(number uint64, stored map[string]*pb.Deployment) *Version {
+func (c *Cache) assemble(s *pb.State) *Version {
 	c.decoding.Lock()
 	defer c.decoding.Unlock()
 	now := c.newest.Load()
-	if now != nil && now.Number == number {
+	if now.compare(s) == 0 {
 		return now
 	}
+	stored := ledger.Applications(s)
 	applications := make(map[string]*Version, len(stored))
 	for name, d := range stored {
 		v := now.Application(name)
-		if v == nil || v.Number != d.GetVersion() {
-			v = c.decode(d)
+		if v == nil || v.Number != d.GetVersion() || now.ledgerVersion != s.GetVersion() {
+			v = c.decode(s, d)
 		}
 		applications[name] = v
 	}
-	next := union(number, applications)
-	if now == nil || now.Number < next.Number {
+	next := union(newestDeployment(s).GetVersion(), applications)
+	next.ledgerVersion = s.GetVersion()
+	if now.compare(s) < 0 {
 		c.newest.Store(next)
 	}
 	return next
 }
 
 // decode decodes one application.
-func (c *Cache) decode(from *pb.Deployment) *Version {
+func (c *Cache) decode(s *pb.State, from *pb.Deployment) *Version {
 	d, err := config.DecodeDeployment(from.GetParsed())
 	if err != nil {
 		// A newer version accepted the deployment. This node runs none of it.
 		c.log.Error("this deployment requires a newer version of Fairlead; upgrade this node", "deployment", from.GetVersion(), "error", err)
 		d = &config.Deployment{Application: from.GetApplication()}
 	}
+	d.Defaults = cmp.Or(d.Defaults, ledger.InheritedDefaults(s, from))
 	d = d.Qualified()
 	return &Version{
 		Number: from.GetVersion(), Deployment: d, Groups: d.Groups(), Paths: d.PathProperties(), Routes: sync.OnceValues(d.RouteTable),
@@ -166,14 +183,13 @@ func (c *Cache) Newest() *Version { return c.newest.Load() }
 // Now returns the state's current deployment, decoded, or nil if there is none. Call it only
 // from a [Cache.View] callback.
 func (c *Cache) Now(s *pb.State) *Version {
-	d := newestDeployment(s)
-	if d == nil {
+	if newestDeployment(s) == nil {
 		return nil
 	}
-	if now := c.newest.Load(); now != nil && now.Number == d.GetVersion() {
+	if now := c.newest.Load(); now.compare(s) == 0 {
 		return now
 	}
-	return c.assemble(d.GetVersion(), ledger.Applications(s))
+	return c.assemble(s)
 }
 
 // Of is like Now, but returns only the deployment's configuration.

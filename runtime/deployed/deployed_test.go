@@ -77,3 +77,17 @@ func TestCurrentDeploymentFollowsState(t *testing.T) {
 		}
 	}
 }
+
+// A restarted node replays the log, and passes through the ledger's earlier versions.
+func TestInheritedDefaultsFollowTheLedgerVersion(t *testing.T) {
+	r := &replica{state: &pb.State{Version: 6, Deployments: []*pb.Deployment{deployment(t, 1, "hosts: {a: {}}")}}}
+	c := New(r, slog.New(slog.DiscardHandler))
+	for _, want := range []string{"0.4", ""} {
+		c.View(func(s *pb.State) {
+			if got := c.Of(s).Defaults; got != want {
+				t.Errorf("ledger version %d: got defaults %q, want %q", s.GetVersion(), got, want)
+			}
+			s.Version++
+		})
+	}
+}

@@ -56,17 +56,17 @@ func (c *Cache) FindRetained(match func(*Version) bool) bool { return c.FindReta
 // FindRetainedIn is like FindRetained. If applications are given, only they are searched.
 func (c *Cache) FindRetainedIn(match func(*Version) bool, applications ...string) bool {
 	wanted := func(name string) bool { return len(applications) == 0 || slices.Contains(applications, name) }
-	var retained []*pb.Deployment
-	c.View(func(s *pb.State) { retained = slices.Clone(s.GetDeployments()) })
+	var retained *pb.State
+	c.View(func(s *pb.State) { retained = deploymentsIn(s) })
 	cached := c.earlier.Load()
 	if cached != nil && wanted(cached.Deployment.ApplicationName()) && match(cached) {
 		return true
 	}
-	for _, d := range slices.Backward(retained) {
+	for _, d := range slices.Backward(retained.GetDeployments()) {
 		if !wanted(ledger.ApplicationOf(d)) {
 			continue
 		}
-		if v := c.decode(d); match(v) {
+		if v := c.decode(retained, d); match(v) {
 			c.earlier.Store(v)
 			return true
 		}

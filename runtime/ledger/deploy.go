@@ -35,7 +35,7 @@ func (m *Machine) deploy(d *pb.Deploy) error {
 	m.appendDeployment(&pb.Deployment{
 		Version: d.GetVersion(), Name: d.GetName(), Source: d.GetSource(), Parsed: d.GetParsed(),
 		AtMs: m.at, Groups: d.GetGroups(), Locations: d.GetLocations(), Sources: d.GetSources(),
-		Application: d.GetApplication(), Removed: d.GetRemoved(),
+		Application: d.GetApplication(), Removed: d.GetRemoved(), InheritedDefaults: m.defaultsToInherit(d),
 	})
 	if m.s.Version < VersionOfRecords {
 		m.current().Sources = nil // nodes of earlier versions do not store sources

@@ -201,6 +201,9 @@ func (m *Machine) upgrade(u *pb.Upgrade) error {
 	if m.s.Version < versionOfNameSpans && u.GetVersion() >= versionOfNameSpans {
 		m.migrateToSpans()
 	}
+	if u.GetVersion() >= versionOfInheritedDefaults {
+		m.recordInheritedDefaults()
+	}
 	m.s.Version = u.GetVersion()
 	// The migration may have replaced every fate, and their hash depends on the version.
 	m.fatesDigest = digestFates(m.s)

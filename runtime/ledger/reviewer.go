@@ -2,7 +2,6 @@ package ledger
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -24,7 +23,7 @@ const (
 
 // KeepVoters manages cluster membership while this node is the leader, until ctx is done. It
 // adds, promotes and removes servers, assigns a new cluster its ID, and raises the state machine
-// version once every node supports it. Every node runs KeepVoters. peers returns the nodes known
+// version once that is due. Every node runs KeepVoters. peers returns the nodes known
 // through gossip.
 func (l *Ledger) KeepVoters(ctx context.Context, peers func() []Peer) {
 	changes, stop := l.LeaderChanges()
@@ -97,7 +96,7 @@ func (r *reviewer) review(ctx context.Context, peers []Peer) {
 		delete(r.logged, c.server.Node)
 		log.Info("ledger membership changed")
 	}
-	r.upgrade(ctx, servers)
+	r.upgrade(ctx)
 }
 
 // observe updates the observations and returns the input for the next decision.
@@ -222,42 +221,21 @@ func (r *reviewer) found(ctx context.Context) {
 	r.persistClusterID()
 }
 
-// upgrade raises the state machine's version when every node supports it.
-func (r *reviewer) upgrade(ctx context.Context, servers []Server) {
-	var version uint32
-	var deployments []*pb.Deployment
-	r.View(func(s *pb.State) {
-		version = nextVersion(s, servers)
-		if s.GetVersion() < VersionOfRecords && version >= VersionOfRecords {
-			deployments = slices.Clone(s.GetDeployments()) // deployments are never modified
-		}
-	})
-	if version == 0 {
+// upgrade raises the state machine's version once that is due.
+func (r *reviewer) upgrade(ctx context.Context) {
+	version, due := r.PendingUpgrade()
+	if version == 0 || r.now().Before(due) {
 		return
 	}
-	sources, err := r.sourcesOf(deployments)
+	command, err := r.UpgradeCommand(version)
 	if err == nil {
-		err = r.submit(ctx, &pb.Command{Kind: &pb.Command_Upgrade{Upgrade: &pb.Upgrade{Version: version, Deployments: sources}}})
+		err = r.submit(ctx, command)
 	}
 	if err != nil {
 		r.log.Debug("ledger not upgraded yet", "version", version, "error", err)
 		return
 	}
 	r.log.Info("ledger upgraded; nodes that do not support this version can no longer join", "version", version)
-}
-
-// sourcesOf returns the sources of deployments that predate stored sources.
-func (r *reviewer) sourcesOf(deployments []*pb.Deployment) (all []*pb.DeploymentSources, err error) {
-	for _, d := range deployments {
-		of := &pb.DeploymentSources{Version: d.GetVersion()}
-		if r.cfg.Sources != nil {
-			if of.Sources, err = r.cfg.Sources(d.GetParsed()); err != nil {
-				return nil, fmt.Errorf("sources of deployment %d: %w", d.GetVersion(), err)
-			}
-		}
-		all = append(all, of)
-	}
-	return all, nil
 }
 
 func (r *reviewer) submit(ctx context.Context, c *pb.Command) error {

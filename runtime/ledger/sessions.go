@@ -37,7 +37,7 @@ func (m *Machine) register(r *pb.Register) error {
 		Incarnation: in.Incarnation, Node: in.Node, Role: in.Role, Version: in.Version,
 		Adapters: in.Adapters, Certifier: in.Certifier, Lock: in.Lock, Machine: in.Machine, Recipient: in.Recipient,
 		Profile: in.Profile, FileProfile: in.FileProfile, FileSettings: in.FileSettings, AddressRefusal: in.AddressRefusal,
-		AdapterStore: in.AdapterStore, Registered: m.index, RegisteredAtMs: m.at,
+		AdapterStore: in.AdapterStore, Registered: m.index, RegisteredAtMs: m.at, MachineSinceMs: m.earlierSupport(in),
 	}
 	m.event(&pb.Event{Kind: "node-registered", Node: in.Node, Text: fmt.Sprintf("%s registered as incarnation %s", in.Node, in.Incarnation)})
 	n := m.node(in.Node)

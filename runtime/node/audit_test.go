@@ -192,6 +192,7 @@ func TestEveryCommandIsRecorded(t *testing.T) {
 		"/v1/counters/{name}/forget":                {nil, "counter-forgotten"}, // see integration/operations
 		"/v1/credentials/rotate":                    {nil, "secret-set"},        // see TestClientCertificateAccess
 		"/v1/adapter-versions/push":                 {nil, "adapter-pushed"},    // see TestRefusedPushChangesNothing
+		"/v1/cluster/upgrade/finish":                {nil, "upgraded"},          // see integration/upgrade
 		"/v1/join-tokens":                           {nil, "token-made"},
 		"/v1/queues/{name}/put":                     {nil, "queue-put"}, // integration/queues has all three
 		"/v1/queues/{name}/purge":                   {nil, "queue-purged"},

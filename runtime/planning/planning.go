@@ -176,7 +176,7 @@ func Of(group string, f Facts, v *deployed.Version, n Node) (*Group, error) {
 		l.Record, l.LookingSince, l.Waiting = f.records[l.Name].Key, f.records[l.Name].Since, f.records[l.Name].waiting
 		l.Succession = f.records[l.Name].succession
 	}
-	g.addSteps(v, f.secrets, n)
+	g.addSteps(v, d, f.secrets, n)
 	g.fingerprint(d, f.secrets, n)
 	return g, err
 }

@@ -35,29 +35,31 @@ type Steps struct {
 // stepPlanner plans the steps of one deployment.
 type stepPlanner struct {
 	version *deployed.Version
-	secrets map[string]uint64
-	node    Node
+	// resolved is the version's deployment with the adapters' defaults.
+	resolved *config.Deployment
+	secrets  map[string]uint64
+	node     Node
 }
 
 func (p stepPlanner) location(name string) *Steps {
-	l := p.version.Deployment.ReceiveLocations[name]
+	l := p.resolved.ReceiveLocations[name]
 	return p.complete(&Steps{Endpoint: name, Host: l.Host, Receive: true, Own: true, Adapter: l.Adapter, List: l.Steps})
 }
 
 func (p stepPlanner) port(name string, own bool) *Steps {
-	port := p.version.Deployment.SendPorts[name]
+	port := p.resolved.SendPorts[name]
 	return p.complete(&Steps{Endpoint: name, Host: port.Host, Own: own, List: port.Steps})
 }
 
 func (p stepPlanner) responses(name string, own bool) *Steps {
-	port := p.version.Deployment.SendPorts[name]
+	port := p.resolved.SendPorts[name]
 	s := p.complete(&Steps{Endpoint: name, Host: port.Host, Response: true, Own: own, List: port.ResponseSteps})
 	s.Fingerprint = hash(s.Fingerprint, p.version.ResponseStepsID(name))
 	return s
 }
 
 func (p stepPlanner) complete(s *Steps) *Steps {
-	d := p.version.Deployment
+	d := p.resolved
 	s.Files, s.Memory = d.Files, d.Hosts[s.Host].Limits.Memory
 	s.Binaries = map[string]string{}
 	secrets := map[string]uint64{}
@@ -75,8 +77,8 @@ func (p stepPlanner) complete(s *Steps) *Steps {
 
 // addSteps plans the steps of the group's locations and of all ports. A port's steps run in the
 // group that received the message, and a resend can go to any port.
-func (g *Group) addSteps(v *deployed.Version, secrets map[string]uint64, n Node) {
-	p, d := stepPlanner{v, secrets, n}, v.Deployment
+func (g *Group) addSteps(v *deployed.Version, d *config.Deployment, secrets map[string]uint64, n Node) {
+	p := stepPlanner{v, d, secrets, n}
 	g.LocationSteps, g.PortSteps = map[string]*Steps{}, map[string]*Steps{}
 	g.ResponseSteps = map[string]*Steps{}
 	for i := range g.Locations {
@@ -103,12 +105,12 @@ func (g *Group) addSteps(v *deployed.Version, secrets map[string]uint64, n Node)
 func StepsWithID(id uint64, f Facts, v *deployed.Version, n Node) *Steps {
 	for _, name := range slices.Sorted(maps.Keys(v.Deployment.ReceiveLocations)) {
 		if id != 0 && v.StepsID(name, true) == id {
-			return stepPlanner{v, f.secrets, n}.location(name)
+			return stepPlanner{v, v.Deployment.WithAdapterDefaults(n.Schemas), f.secrets, n}.location(name)
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(v.Deployment.SendPorts)) {
 		if id != 0 && v.ResponseStepsID(name) == id {
-			return stepPlanner{v, f.secrets, n}.responses(name, true)
+			return stepPlanner{v, v.Deployment.WithAdapterDefaults(n.Schemas), f.secrets, n}.responses(name, true)
 		}
 	}
 	return nil

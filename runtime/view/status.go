@@ -56,6 +56,9 @@ func (v *View) Status(ctx context.Context) (*api.Status, error) {
 		return nil, err
 	}
 	s.Cluster.Voters = voters
+	if pending, due := v.cfg.Ledger.PendingUpgrade(); pending != 0 {
+		s.Cluster.UpgradeFinishes = api.Time(due)
+	}
 	undecided := v.cfg.Ledger.Undecided()
 	kept := keptOf(undecided, time.Now())
 	since := map[string]time.Time{}

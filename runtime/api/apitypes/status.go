@@ -84,6 +84,16 @@ type ClusterStatus struct {
 	AbsentNodes []string `json:"absent_nodes,omitempty"`
 	// ExpiringTokens are the tokens and client certificates that are in use and expire soon.
 	ExpiringTokens []ExpiringToken `json:"expiring_tokens,omitempty"`
+	// UpgradeFinishes is when an unfinished upgrade finishes by itself. Until then, the previous
+	// release can be put back. It is set only while every node runs the new release.
+	UpgradeFinishes *time.Time `json:"upgrade_finishes,omitempty"`
+}
+
+// FinishedUpgrade is the result of finishing an upgrade.
+type FinishedUpgrade struct {
+	LedgerVersion uint32 `json:"ledger_version"`
+	// Changed is false if the ledger was already at that version.
+	Changed bool `json:"changed"`
 }
 
 // ExpiringToken is a token or client certificate that must be replaced soon.

@@ -8544,10 +8544,13 @@ type Session struct {
 	// a replica of an older version may lack it.
 	AddressRefusal string `protobuf:"bytes,180,opt,name=address_refusal,json=addressRefusal,proto3" json:"address_refusal,omitempty"`
 	// The results of the node's checks of host dependencies, by ID. Since version 6.
-	Dependencies  map[string]*DependencyState `protobuf:"bytes,240,rep,name=dependencies,proto3" json:"dependencies,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	AdapterStore  *AdapterStore               `protobuf:"bytes,400,opt,name=adapter_store,json=adapterStore,proto3" json:"adapter_store,omitempty"` // since version 7
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Dependencies map[string]*DependencyState `protobuf:"bytes,240,rep,name=dependencies,proto3" json:"dependencies,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	AdapterStore *AdapterStore               `protobuf:"bytes,400,opt,name=adapter_store,json=adapterStore,proto3" json:"adapter_store,omitempty"` // since version 7
+	// Since when the node has supported its machine version without interruption, if that was before
+	// this session. A replica of an older version may lack it, which only postpones an upgrade.
+	MachineSinceMs int64 `protobuf:"varint,800,opt,name=machine_since_ms,json=machineSinceMs,proto3" json:"machine_since_ms,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Session) Reset() {
@@ -8760,6 +8763,13 @@ func (x *Session) GetAdapterStore() *AdapterStore {
 		return x.AdapterStore
 	}
 	return nil
+}
+
+func (x *Session) GetMachineSinceMs() int64 {
+	if x != nil {
+		return x.MachineSinceMs
+	}
+	return 0
 }
 
 // AdapterStore lists the binaries that a node runs only for deployments that pin them.
@@ -9452,9 +9462,12 @@ type Deployment struct {
 	Commit string `protobuf:"bytes,161,opt,name=commit,proto3" json:"commit,omitempty"`
 	Note   string `protobuf:"bytes,162,opt,name=note,proto3" json:"note,omitempty"`
 	// Since version 6: this deployment removed the application.
-	Removed       bool `protobuf:"varint,163,opt,name=removed,proto3" json:"removed,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Removed bool `protobuf:"varint,163,opt,name=removed,proto3" json:"removed,omitempty"`
+	// Since version 8: the version of the defaults that applies if the file names none. It is empty
+	// unless the application comes from a release with other defaults.
+	InheritedDefaults string `protobuf:"bytes,800,opt,name=inherited_defaults,json=inheritedDefaults,proto3" json:"inherited_defaults,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *Deployment) Reset() {
@@ -9583,6 +9596,13 @@ func (x *Deployment) GetRemoved() bool {
 		return x.Removed
 	}
 	return false
+}
+
+func (x *Deployment) GetInheritedDefaults() string {
+	if x != nil {
+		return x.InheritedDefaults
+	}
+	return ""
 }
 
 type Location struct {
@@ -11695,7 +11715,7 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\x04host\x18\f \x01(\tR\x04host\x12\x0e\n" +
 	"\x02by\x18\x1e \x01(\tR\x02by\x12!\n" +
 	"\vapplication\x18\xa0\x01 \x01(\tR\vapplication\x12#\n" +
-	"\fapplications\x18\xa1\x01 \x03(\tR\fapplications\"\xe9\b\n" +
+	"\fapplications\x18\xa1\x01 \x03(\tR\fapplications\"\x94\t\n" +
 	"\aSession\x12 \n" +
 	"\vincarnation\x18\x01 \x01(\tR\vincarnation\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x12\n" +
@@ -11725,7 +11745,8 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\rfile_settings\x18\x8c\x01 \x03(\v2-.fairlead.ledger.v1.Session.FileSettingsEntryR\ffileSettings\x12(\n" +
 	"\x0faddress_refusal\x18\xb4\x01 \x01(\tR\x0eaddressRefusal\x12R\n" +
 	"\fdependencies\x18\xf0\x01 \x03(\v2-.fairlead.ledger.v1.Session.DependenciesEntryR\fdependencies\x12F\n" +
-	"\radapter_store\x18\x90\x03 \x01(\v2 .fairlead.ledger.v1.AdapterStoreR\fadapterStore\x1a?\n" +
+	"\radapter_store\x18\x90\x03 \x01(\v2 .fairlead.ledger.v1.AdapterStoreR\fadapterStore\x12)\n" +
+	"\x10machine_since_ms\x18\xa0\x06 \x01(\x03R\x0emachineSinceMs\x1a?\n" +
 	"\x11FileSettingsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1ad\n" +
@@ -11796,7 +11817,7 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\aFailure\x12\x13\n" +
 	"\x05at_ms\x18\x01 \x01(\x03R\x04atMs\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x16\n" +
-	"\x06reason\x18\x03 \x01(\tR\x06reason\"\xe0\x04\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\"\x90\x05\n" +
 	"\n" +
 	"Deployment\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\x04R\aversion\x12\x12\n" +
@@ -11813,7 +11834,8 @@ const file_runtime_ledger_ledgerpb_ledger_proto_rawDesc = "" +
 	"\vapplication\x18\xa0\x01 \x01(\tR\vapplication\x12\x17\n" +
 	"\x06commit\x18\xa1\x01 \x01(\tR\x06commit\x12\x13\n" +
 	"\x04note\x18\xa2\x01 \x01(\tR\x04note\x12\x19\n" +
-	"\aremoved\x18\xa3\x01 \x01(\bR\aremoved\x1a<\n" +
+	"\aremoved\x18\xa3\x01 \x01(\bR\aremoved\x12.\n" +
+	"\x12inherited_defaults\x18\xa0\x06 \x01(\tR\x11inheritedDefaults\x1a<\n" +
 	"\x0eLocationsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1aV\n" +

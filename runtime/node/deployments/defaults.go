@@ -1,11 +1,14 @@
 package deployments
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
 
 	"github.com/fairlead-io/fairlead/runtime/config"
+	"github.com/fairlead-io/fairlead/runtime/ledger"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	"github.com/fairlead-io/fairlead/runtime/node/adapters"
 )
 
@@ -34,4 +37,12 @@ func changedDefaults(binaries *adapters.Binaries, before, after *config.Deployme
 		check("send_ports."+name, p.Adapter, false, p.Endpoint)
 	}
 	return warnings
+}
+
+// withInheritedDefaults returns a deployment with the version of the defaults that it runs with. stored is
+// the deployment itself or its predecessor, and may be nil.
+func (dp *Deployer) withInheritedDefaults(d *config.Deployment, stored *pb.Deployment) *config.Deployment {
+	out := *d
+	dp.cfg.Ledger.View(func(s *pb.State) { out.Defaults = cmp.Or(d.Defaults, ledger.InheritedDefaults(s, stored)) })
+	return &out
 }

@@ -130,12 +130,9 @@ func (dp *Deployer) deploy(ctx context.Context, r api.DeployRequest, from origin
 	}
 	ch.warnings = slices.Concat(unconfined, dp.warnings(ch.qualified))
 	if r.Commit+r.Note != "" && dp.cfg.Peers.Version() < ledger.VersionOfApplications {
-		ch.warnings = append(ch.warnings, "warning: the commit and note are not recorded until every node is upgraded")
+		ch.warnings = append(ch.warnings, "warning: the commit and note are not recorded until the upgrade is finished")
 	}
-	if ch.encoded, err = dp.encode(ctx, d); err != nil {
-		return nil, err
-	}
-	if err := dp.checkSyntax(ctx, r); err != nil {
+	if err := dp.encode(ctx, ch); err != nil {
 		return nil, err
 	}
 	reply, err := dp.submit(ctx, ch)
@@ -150,15 +147,6 @@ func (dp *Deployer) deploy(ctx context.Context, r api.DeployRequest, from origin
 		reply.Warnings = append(reply.Warnings, dp.lateBatches(ctx, ch)...)
 	}
 	return reply, nil
-}
-
-// checkSyntax refuses a file that some nodes cannot parse. They could run the deployment, but could
-// neither redact the file nor roll back to it.
-func (dp *Deployer) checkSyntax(ctx context.Context, r api.DeployRequest) error {
-	if needs := config.SyntaxAfter(dp.cfg.Peers.Version(), r.Name, []byte(r.Source)); needs != nil {
-		return dp.cfg.Peers.AwaitVersion(ctx, needs.Version, needs.Key)
-	}
-	return nil
 }
 
 // admit parses a request's file, if the caller may deploy it.
@@ -197,23 +185,6 @@ func (dp *Deployer) warnings(d *config.Deployment) (all []string) {
 		all = append(all, dp.cfg.QueueWarnings(d)...)
 	}
 	return all
-}
-
-// encode encodes a deployment in a format that every node in the cluster understands.
-func (dp *Deployer) encode(ctx context.Context, d *config.Deployment) ([]byte, error) {
-	facts, end := dp.cfg.Adapters.With(d.Adapters).Facts()
-	end()
-	d = d.WithAdapterDefaults(facts.Adapters) // for nodes of earlier releases, which do not resolve them
-	for {
-		data, err := d.EncodeFor(dp.cfg.Peers.Version())
-		var needs *config.NeedsVersionError
-		if !errors.As(err, &needs) {
-			return data, err
-		}
-		if err := dp.cfg.Peers.AwaitVersion(ctx, needs.Version, needs.Key); err != nil {
-			return nil, err
-		}
-	}
 }
 
 // parse parses a deployment and validates it against this node's adapters and the cluster's

@@ -99,23 +99,24 @@ func (dp *Deployer) Compare(ctx context.Context, before, after uint64) ([]string
 	if err != nil {
 		return nil, api.Conflict("deployment %d: %v", to.GetVersion(), err)
 	}
-	return dp.differences(ctx, from.GetParsed(), d)
+	return dp.differences(ctx, from, dp.withInheritedDefaults(d, to))
 }
 
-// differences describes how a deployment differs from an encoded earlier one. before is nil if
+// differences describes how a deployment differs from a stored earlier one. before is nil if
 // there is no earlier one.
-func (dp *Deployer) differences(ctx context.Context, before []byte, after *config.Deployment) ([]string, error) {
+func (dp *Deployer) differences(ctx context.Context, before *pb.Deployment, after *config.Deployment) ([]string, error) {
 	var was *config.Deployment
 	if before != nil {
 		var err error
-		if was, err = config.DecodeDeployment(before); err != nil {
+		if was, err = config.DecodeDeployment(before.GetParsed()); err != nil {
 			return nil, api.Conflict("cannot compare with the previous deployment: %v", err)
 		}
+		was = dp.withInheritedDefaults(was, before)
 	}
 	if err := dp.loadAdapters(ctx, adapterinfo.UsedBy(was, after)); err != nil {
 		return nil, err
 	}
-	old, endOld := dp.cfg.Adapters.WithOnly(config.DecodePins(before)).Facts()
+	old, endOld := dp.cfg.Adapters.WithOnly(config.DecodePins(before.GetParsed())).Facts()
 	defer endOld()
 	facts, end := dp.cfg.Adapters.WithOnly(after.Adapters).Facts()
 	defer end()

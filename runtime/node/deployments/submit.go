@@ -21,6 +21,8 @@ type change struct {
 	written, qualified *config.Deployment
 	encoded            []byte
 	warnings           []string
+	// finishesUpgrade means that the change needs a ledger version that is supported but not active.
+	finishesUpgrade bool
 	// before is the qualified deployment that the change replaces, or nil. prepare sets it.
 	before *config.Deployment
 }
@@ -41,6 +43,13 @@ func (dp *Deployer) submit(ctx context.Context, ch *change) (*api.DeployReply, e
 		reply, c, err := dp.prepare(ctx, ch, current, newest)
 		if err != nil || !reply.Changed {
 			return reply, err
+		}
+		if ch.finishesUpgrade && !ch.request.DryRun { // only now, so that a refused change leaves the way back open
+			if _, err := dp.cfg.Peers.FinishUpgrade(ctx); err != nil {
+				return nil, err
+			}
+			ch.finishesUpgrade = false
+			continue // the command depends on the ledger's version
 		}
 		if err := dp.flushBatches(ctx, ch, reply); err != nil || ch.request.DryRun {
 			return reply, err
@@ -99,7 +108,7 @@ func (dp *Deployer) prepare(ctx context.Context, ch *change, current *pb.Deploym
 		return nil, nil, err
 	}
 	reply.Warnings = append(reply.Warnings, warnings...)
-	if reply.Differences, err = dp.differences(ctx, current.GetParsed(), ch.written); err != nil { // they are only informational
+	if reply.Differences, err = dp.differences(ctx, current, dp.withInheritedDefaults(ch.written, current)); err != nil { // they are only informational
 		dp.cfg.Log.Warn("cannot compute the deployment's differences", "error", err)
 	}
 	if err := dp.describePins(reply, config.DecodePins(current.GetParsed()), ch); err != nil {

@@ -112,6 +112,9 @@ func (g *group) earlierSteps(id uint64) (exchange.Pipeline, func()) {
 		_ = g.cfg.Adapters.Load(g.ctx, adapterinfo.UsedBy(v.Deployment)) // fails only if the group is killed
 		node := g.node()
 		node.Binary = chosenBinaries{}.chooser(g.cfg.Adapters, v, nil)
+		adapters, end := g.cfg.Adapters.With(v.Deployment.Adapters).Facts()
+		end() // planning does not run the adapters
+		node.Schemas = adapters.Adapters
 		steps = planning.StepsWithID(id, facts, v, node)
 		return steps != nil
 	}, applications...) {

@@ -12,8 +12,8 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// upgradeWithin is how long an operation waits for an imminent ledger upgrade, such as in a new
-// cluster or right after the last node was upgraded.
+// upgradeWithin is how long an operation waits for an imminent ledger upgrade, as in a new cluster,
+// or for the last upgraded node to register.
 const upgradeWithin = 5 * time.Second
 
 // Version returns the version of the ledger's state, which all nodes support.
@@ -22,12 +22,44 @@ func (p *Peers) Version() uint32 { return p.cfg.Ledger.Version() }
 // AwaitVersion waits until the ledger has reached the version, or returns the reason why it
 // cannot. what names the operation that needs the version.
 func (p *Peers) AwaitVersion(ctx context.Context, version uint32, what string) error {
+	if err := p.awaitSupport(ctx, version, what); err != nil || p.Version() >= version {
+		return err
+	}
+	return api.Conflict("%s needs the upgrade to be finished: run `fairlead upgrade finish`, after which you cannot return to the previous release", what)
+}
+
+// FinishUpgrade raises the ledger to this program's version, and reports whether it was lower.
+func (p *Peers) FinishUpgrade(ctx context.Context) (raised bool, err error) {
+	if err := p.awaitSupport(ctx, ledger.MachineVersion, "finishing the upgrade"); err != nil || p.Version() >= ledger.MachineVersion {
+		return false, err
+	}
+	command, err := p.cfg.Ledger.UpgradeCommand(ledger.MachineVersion)
+	if err == nil {
+		err = p.ProposeAndApply(ctx, command)
+	}
+	if err == nil {
+		return true, nil
+	}
+	// Another node may have finished the upgrade first.
+	ctx, cancel := context.WithTimeout(ctx, upgradeWithin)
+	defer cancel()
+	if p.Await(ctx, func() bool { return p.Version() >= ledger.MachineVersion }) != nil {
+		return false, api.Unavailable("cannot finish the upgrade: %v; check `fairlead status`, then try again", err)
+	}
+	return false, nil
+}
+
+// awaitSupport waits until the ledger has reached the version, or only an operator's decision is missing.
+func (p *Peers) awaitSupport(ctx context.Context, version uint32, what string) error {
 	ctx, cancel := context.WithTimeout(ctx, upgradeWithin)
 	defer cancel()
 	var older, away []string
 	var err error
 	late := p.Await(ctx, func() bool {
 		if p.Version() >= version {
+			return true
+		}
+		if pending, due := p.cfg.Ledger.PendingUpgrade(); pending >= version && !due.IsZero() {
 			return true
 		}
 		older, away, err = p.behind(version)
@@ -46,14 +78,14 @@ func (p *Peers) AwaitVersion(ctx context.Context, version uint32, what string) e
 	return nil
 }
 
-// AwaitUpgrade waits briefly for the ledger to reach the nodes' version, if all of them are
-// upgraded. Items received before that have no recorded source, which matters if their location
+// AwaitUpgrade waits briefly for the ledger of a new cluster to reach the nodes' version.
+// Items received before that have no recorded source, which matters if their location
 // later points to another server.
 func (p *Peers) AwaitUpgrade(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, upgradeWithin)
 	defer cancel()
 	_ = p.Await(ctx, func() bool {
-		if p.Version() >= ledger.MachineVersion {
+		if _, due := p.cfg.Ledger.PendingUpgrade(); !due.IsZero() {
 			return true
 		}
 		older, _, err := p.behind(ledger.MachineVersion)

@@ -1,0 +1,126 @@
+package config
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/fairlead-io/fairlead/internal/contract/defaults"
+)
+
+func versionedFacts() Facts {
+	schema := func(properties string) []byte {
+		return []byte(`{"type": "object", "additionalProperties": false, "properties": {"id": {"type": "string"}, ` + properties + `}}`)
+	}
+	return Facts{Adapters: map[string]AdapterFacts{"box": {
+		ReceiveSchema: schema(`"wait": {"type": "integer", "x-fairlead-defaults": {"0.6": 30}}`),
+		SendSchema:    schema(`"safe": {"type": "boolean", "x-fairlead-defaults": {"0.6": true}}`),
+		Steps:         []StepFacts{{Name: "sort", Schema: schema(`"order": {"type": "string", "x-fairlead-defaults": {"0.4": "input"}}`)}},
+	}}}
+}
+
+// The location and the port share an endpoint, but not its defaults.
+const versionedFlow = `
+receive_locations:
+  in: {adapter: box, endpoint: &shared {id: a}, steps: [{step: sort}], to: [out]}
+  own: {adapter: box, endpoint: {id: b, wait: 0}, keep: none, to: [out]}
+send_ports:
+  out: {adapter: box, endpoint: *shared}
+`
+
+func parseVersioned(t *testing.T, head string) *Deployment {
+	t.Helper()
+	d, err := ParseDeployment("a.yaml", []byte(head+versionedFlow), versionedFacts())
+	if err != nil {
+		t.Fatalf("%s: %v", head, err)
+	}
+	return d
+}
+
+func TestDefaultsLineStandsForOrdinarySettings(t *testing.T) {
+	const released = `["",{"id":"a"},null,{"id":"a"}]`
+	const latest = `["suspended",{"id":"a","wait":30},null,{"id":"a","safe":true}]`
+	for line, want := range map[string]string{
+		"":                released,
+		`defaults: "0.5"`: released,
+		`defaults: "0.4"`: `["",{"id":"a"},{"order":"input"},{"id":"a"}]`,
+		`defaults: "0.6"`: latest,
+		`defaults: 0.6`:   latest,
+		`defaults: 0.6.0`: latest,
+	} {
+		d := parseVersioned(t, line)
+		in, own := d.ReceiveLocations["in"], d.ReceiveLocations["own"]
+		if got := asJSON(t, []any{in.Keep, in.Endpoint, in.Steps[0].With, d.SendPorts["out"].Endpoint}); got != want {
+			t.Errorf("%q: got %s, want %s", line, got, want)
+		}
+		if got := asJSON(t, []any{own.Keep, own.Endpoint["wait"]}); got != `["none",0]` {
+			t.Errorf("%q overrides the file's own settings: %s", line, got)
+		}
+	}
+}
+
+func TestEveryVersionOfTheDefaultsNeedsLedger8(t *testing.T) {
+	for _, version := range defaults.Versions {
+		_, err := parseVersioned(t, "defaults: "+version).EncodeFor(7)
+		if needs, ok := errors.AsType[*NeedsVersionError](err); !ok || *needs != (NeedsVersionError{Key: "defaults", Version: 8}) {
+			t.Errorf("version %s: got %v", version, err)
+		}
+	}
+}
+
+func TestUnknownDefaultsAreRefused(t *testing.T) {
+	for _, value := range []string{`"0.9"`, "latest", "{retry: 3}", ""} {
+		_, err := ParseDeployment("a.yaml", []byte("defaults: "+value+versionedFlow), versionedFacts())
+		if found, _ := errors.AsType[Findings](err); len(found) != 1 || found[0].Line != 1 || !strings.Contains(found[0].Remedy, defaults.Line) {
+			t.Errorf("%q: got %v, want one error that shows the line", value, err)
+		}
+	}
+}
+
+func TestInheritedDefaultsApplyOnlyToTheirApplication(t *testing.T) {
+	old, recent := parseVersioned(t, "application: old"), parseVersioned(t, "application: recent")
+	old.Defaults = defaults.Oldest
+	all := Union([]*Deployment{old.Qualified(), recent.Qualified()})
+	resolved := all.WithAdapterDefaults(versionedFacts().Adapters).ReceiveLocations
+	if got := asJSON(t, []any{resolved["old.in"].Steps[0].With, resolved["recent.in"].Steps[0].With}); got != `[{"order":"input"},null]` {
+		t.Errorf("got %s, want a setting only in the old application", got)
+	}
+	if with := all.ReceiveLocations["old.in"].Steps[0].With; with != nil {
+		t.Errorf("the stored step has changed, and so has its ID: %v", with)
+	}
+}
+
+func TestDifferenceShowsWhatTheDefaultsChange(t *testing.T) {
+	got, err := Difference(parseVersioned(t, ""), parseVersioned(t, defaults.Line), versionedFacts().Adapters)
+	want := []string{
+		"defaults is 0.6, was not set", "receive location in: endpoint.wait is 30, was not set",
+		"receive location in: keep is suspended, was not set", "send port out: endpoint.safe is true, was not set",
+	}
+	if err != nil || !slices.Equal(got, want) {
+		t.Errorf("got %q, %v, want %q", got, err, want)
+	}
+}
+
+func TestFilesOfOneApplicationMustAgreeOnDefaults(t *testing.T) {
+	for second, agrees := range map[string]bool{"defaults: 0.6": true, `defaults: "0.5"`: false} {
+		_, err := Merge([]Part{{Name: "a.yaml", Data: []byte(`defaults: "0.6"`)}, {Name: "b.yaml", Data: []byte(second)}}, nil)
+		if (err == nil) != agrees {
+			t.Errorf("%s: got %v", second, err)
+		}
+	}
+}
+
+func TestDefaultsOfOtherToolsStayUnrelated(t *testing.T) {
+	for content, want := range map[string]bool{"defaults:\n  run: {shell: bash}\n": true, "default:\n  image: go\n": true, defaults.Line: false} {
+		path := filepath.Join(t.TempDir(), "a.yaml")
+		if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if got := IsUnrelatedFile(path); got != want {
+			t.Errorf("%q: unrelated = %t, want %t", content, got, want)
+		}
+	}
+}
