@@ -1,4 +1,4 @@
-// Package fairlead embeds the manual's recipes for fairlead init. It is at the module's root because
+// Package fairlead embeds the parts of the manual that commands use. It is at the module's root because
 // a package can embed only the files below it. The packages for import are under sdk and runtime.
 package fairlead
 
@@ -8,3 +8,13 @@ import "embed"
 //
 //go:embed docs/recipes configs/recipes
 var Recipes embed.FS
+
+// UpgradeSteps is the upgrade guide, for fairlead upgrade preview. Its layout may change.
+//
+//go:embed docs/how-to/upgrade.md
+var UpgradeSteps string
+
+// BehaviorChanges is like [UpgradeSteps] for the list of behavior changes.
+//
+//go:embed docs/reference/compatibility.md
+var BehaviorChanges string

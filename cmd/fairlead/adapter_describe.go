@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fairlead-io/fairlead/internal/contract/defaults"
 	"github.com/fairlead-io/fairlead/internal/control/overlap"
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
@@ -79,6 +80,7 @@ type schema struct {
 	Type        string          `json:"type"`
 	Description string          `json:"description"`
 	Default     any             `json:"default"`
+	Versions    defaults.Row    `json:"x-fairlead-defaults"`
 	Enum        []any           `json:"enum"`
 	Examples    []any           `json:"examples"`
 	Required    []string        `json:"required"`
@@ -133,7 +135,7 @@ func properties(prefix string, raw json.RawMessage) ([]property, error) {
 			kind:        inner.kind(),
 			required:    slices.Contains(s.Required, named.name),
 			value:       literal(inner.Default),
-			description: inner.description(),
+			description: inner.description() + describeVersions(inner.Versions),
 		})
 		below, raw := prefix+named.name+".", named.raw
 		if item, err := parseSchema(inner.Items); err == nil && len(item.Properties) > 0 {
@@ -225,4 +227,14 @@ func literal(v any) string {
 		}
 		return string(data)
 	}
+}
+
+// describeVersions returns a sentence for each version of the defaults that changes a property.
+func describeVersions(row defaults.Row) (text string) {
+	for _, version := range defaults.Versions {
+		if value, ok := row[version]; ok {
+			text += fmt.Sprintf(" With defaults: %q, the default is %v.", version, value)
+		}
+	}
+	return text
 }

@@ -131,6 +131,7 @@ var flagCases = []flagCase{
 		"--items=1": "and 1 more", "--only=other": "send port other", "--write-test": "write test: wrote", "--endpoint-timeout=1ns": "1ns",
 	}},
 	{command: "validate", args: "${APP} --live", setup: withFileAdapter, effects: map[string]string{"--adapters=${ADAPTERS}": "a.edi"}},
+	{command: "upgrade preview", setup: withFileAdapter, effects: map[string]string{"--adapters=${ADAPTERS}": "GET /v1/applications"}},
 	{command: "adapter install", args: "--source=. --dir=bin", effects: map[string]string{"--source=checkout": "built in checkout", "--dir=other": "file other/fairlead-adapter-ftp"}},
 	{command: "adapter list", effects: map[string]string{"--adapters=.": "!GET /v1/adapters"}},
 	{command: "adapter create", args: "webdav", effects: map[string]string{

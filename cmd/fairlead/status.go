@@ -112,6 +112,7 @@ func renderStatus(p *page, s *api.Status) {
 		p.paragraph(bad, "", text)
 	}
 	renderAlerts(p, alertsOf(s))
+	renderPendingUpgrade(p, s.Cluster)
 
 	rows := make([][]cell, 0, len(s.Nodes))
 	for _, n := range s.Nodes {

@@ -33,6 +33,7 @@ type fileResult struct {
 	Findings config.Findings `json:"findings"`
 	// Live has the results of the --live checks.
 	Live []endpointResult `json:"live,omitempty"`
+	otherDefaults
 	// runsWithDev means that the file's only errors are relative paths without a base_directory.
 	runsWithDev bool
 }
@@ -52,7 +53,8 @@ argument, the command validates the application in the current directory.
 
 Endpoints are validated by starting their adapters. The adapters are looked up in --adapters, or
 else in node.adapter_dirs of the first node file, or else next to this binary. A warning lists
-anything that could not be checked.
+anything that could not be checked. For a deployment without a defaults line, a note lists the safer
+settings that the line would apply.
 
 --live also connects to each endpoint of a valid deployment, logs in, and shows which items would
 be picked up and why the others would not. Run it on a machine where the host will run. Nothing is
@@ -90,6 +92,9 @@ role or the node's socket, and is recorded as an event.`,
 					return err
 				}
 				verdicts = append(verdicts, found)
+				if c.output == "table" {
+					c.noteOtherDefaults(found)
+				}
 			}
 			if err := c.print(verdicts, func(p *page) { renderFileResults(p, verdicts) }); err != nil {
 				return err
@@ -216,6 +221,7 @@ func (v *validator) validate(path string) (fileResult, error) {
 			if v.live.on {
 				found.Live = v.examine(d)
 			}
+			found.otherDefaults, err = v.otherDefaults(d)
 		}
 		found.runsWithDev = lacksOnlyBaseDirectory(name, data, facts, err)
 	}

@@ -31,7 +31,7 @@ func TestApplicationsWaitForTheRollingUpgrade(t *testing.T) {
 		refuseLimitedTokens(t, f.Nodes[0], f.Nodes[2])
 		f.MustDeploy(t, strings.Replace(source, "200ms", "300ms", 1), "edi")
 		f.replace(t, f.Nodes[2], now)
-		f.awaitNewestLedger(t)
+		f.finishUpgrade(t)
 
 		f.CLI(t, f.Nodes[0]).AwaitSuccess("application", "remove", "default")
 		f.MustDeploy(t, "application: hr\n"+source, "hr.edi")
@@ -83,7 +83,7 @@ func TestRollingUpgradeWithApplicationsAndBatches(t *testing.T) {
 			f.replace(t, b, withAdapters(now, before)) // adapters may be upgraded later
 			f.replace(t, c, now)
 			f.replace(t, a, now)
-			f.awaitNewestLedger(t)
+			f.finishUpgrade(t)
 			moveBoth(b)
 		})
 		billing.wantTokenLimited(t, c)

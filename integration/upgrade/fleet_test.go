@@ -1,6 +1,7 @@
 package upgrade
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -13,6 +14,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/testkit/await"
 	"github.com/fairlead-io/fairlead/internal/testkit/released"
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
+	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 )
 
@@ -119,10 +121,14 @@ func (f *fleet) moveHost(t *testing.T, host, node string) {
 	})
 }
 
-// awaitNewestLedger waits until the upgrade is complete.
-func (f *fleet) awaitNewestLedger(t *testing.T) {
+// finishUpgrade finishes the upgrade as soon as every node has registered.
+func (f *fleet) finishUpgrade(t *testing.T) {
 	t.Helper()
 	await.Success(t, testcluster.Timeout, func() error {
+		_, err := ask(t, f.Nodes[0], func(ctx context.Context, c *api.Client) (any, error) { return c.FinishUpgrade(ctx) })
+		if err != nil {
+			return err
+		}
 		text, err := ledgerVersion(t, f.Nodes[0])
 		if err == nil && !strings.Contains(text, fmt.Sprintf("version %d", ledger.MachineVersion)) {
 			err = fmt.Errorf("the ledger is not at the newest version: %q", text)

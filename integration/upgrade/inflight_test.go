@@ -28,7 +28,7 @@ func TestRollingUpgradeWithMessagesInFlight(t *testing.T) {
 			for _, n := range []*cluster.Node{b, c, a} {
 				f.replace(t, n, now)
 			}
-			f.awaitNewestLedger(t)
+			f.finishUpgrade(t)
 		})
 	})
 }
@@ -41,7 +41,7 @@ func TestReleasedMessagesInFlightOpenIntact(t *testing.T) {
 		w.inFlightDuring(t, "node", func() {
 			must(t, n.Kill())
 			f.replace(t, n, withAdapters(now, before))
-			f.awaitNewestLedger(t)
+			f.finishUpgrade(t)
 		})
 		w.inFlightDuring(t, "adapters", func() { f.replace(t, n, now) })
 	})

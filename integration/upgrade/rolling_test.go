@@ -102,7 +102,7 @@ func TestRollingUpgradeUnderTraffic(t *testing.T) {
 	f.replace(t, c, now)
 	f.replace(t, b, now)
 	f.replace(t, a, now)
-	f.awaitNewestLedger(t)
+	f.finishUpgrade(t)
 	if s, err := setProfile(t, a, "lan"); err != nil || s.Profile != "lan" || s.Nodes[0].Profile != testcluster.LongLeaseProfile {
 		t.Errorf("a profile change after the upgrade: %+v, %v", s, err)
 	}

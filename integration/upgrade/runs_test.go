@@ -47,7 +47,7 @@ func TestRollingUpgradeWithRunsInFlight(t *testing.T) {
 		f.replace(t, b, now)
 		f.awaitQueueServers(t)
 		f.replace(t, c, now)
-		f.awaitNewestLedger(t)
+		f.finishUpgrade(t)
 		f.awaitQueueServers(t)
 		f.deliverThrough(t, a.Name, out)
 		arrived(t, out, orders.finish(t))

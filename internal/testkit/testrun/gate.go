@@ -66,6 +66,7 @@ var gateTests = []test{
 	{"integration/netns", "TestFiveNodesSurviveFaults/leader_is_cut_off"},
 	{"integration/netns", "TestFiveNodesSurviveFaults/verdict"},
 	{"integration/upgrade", "TestRollingUpgradeWithApplicationsAndBatches/0.5.0"},
+	{"integration/upgrade", "TestUpgradeCanBeUndoneUntilADeploymentNeedsIt/0.5.0"},
 }
 
 // gatePass runs the tests that a change must pass in addition to the short pass.
