@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
+	"github.com/fairlead-io/fairlead/internal/contract/defaults"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
@@ -28,6 +29,9 @@ func (editorView) APIPaths() (string, error) {
 	data, err := json.Marshal(apiPaths)
 	return string(data), err
 }
+
+// DefaultsLine returns the line that a new file starts with.
+func (editorView) DefaultsLine() string { return defaults.Line }
 
 // fileWatcher is a backend that may deploy a file automatically.
 type fileWatcher interface{ WatchedDeployment() string }

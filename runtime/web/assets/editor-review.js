@@ -1,5 +1,6 @@
 // The page that shows the draft with its differences and effects, and deploys it.
 import { call } from "./api.js";
+import { withDefaults } from "./editor-defaults.js";
 import { apiPath, banner, bullets, button, card, element, link, plural, show, task, tools, workspace } from "./editor-dom.js";
 import { deploy, deployed, discard, download, draft, edit, findingsOf, isEdited, kinds, load, notes, parseFinding, preview, rebase, valueAt } from "./editor-draft.js";
 import { consequences } from "./editor-groups.js";
@@ -65,9 +66,10 @@ async function deployDraft() {
 async function additions(content) {
   const shown = ["directory", "share", "mailbox", "queue", "topic", "stream", "pattern", "name", "host_keys", "after_delivery", "move_to", "if_exists"];
   const [before, adapters] = await Promise.all([edit(deployed), call(apiPath("listAdapters")).then((r) => r.json())]);
+  const described = withDefaults(adapters, content);
   return [kinds.locations, kinds.ports].flatMap(({ section, side, noun }) =>
     Object.entries(content[section] ?? {}).filter(([name]) => !valueAt(before.content, [section, name])).flatMap(([name, { adapter, endpoint }]) => {
-      const schema = adapters.find((a) => a.name === adapter)?.[side]?.schema;
+      const schema = described.find((a) => a.name === adapter)?.[side]?.schema;
       const isShown = (key) => shown.includes(key) && schema?.properties?.[key] && !schema.properties[key].writeOnly;
       const settings = Object.entries(endpoint ?? {}).map(([key, value]) => (isShown(key) ? `${key}: ${value}` : `${key} is set`));
       return [...part(`New ${noun} ${name}`, bullets(["adapter: " + adapter, ...settings], "settings")), ...consequences(schema, endpoint).map((text) => banner("warning", text))];
@@ -107,7 +109,7 @@ export async function reviewPage() {
   const { content } = await edit(draft);
   const start = deployed.version > 0 ? `The draft is the same as version ${deployed.version}.` : "A flow needs a receive location and a send port.";
   const summary = isEdited() ? await changes(content) : card("No changes", element("p", { class: "dim", tabindex: -1 }, start + " Edits are collected in this browser tab until you deploy them together."));
-  tools.replaceChildren(link("Edit as YAML", "/edit/file"), draft.source && button(isEdited() ? "Download draft" : "Download", () => download(draft)));
+  tools.replaceChildren(link("Edit as YAML", "/edit/file"), button(isEdited() ? "Download draft" : "Download", () => download(draft)));
   workspace.replaceChildren(
     ...notes().map((note) => element("p", { class: "banner warning" }, note)),
     summary,
