@@ -4,6 +4,7 @@
 #   fairlead validate configs/steps.yaml
 #   fairlead test step -f configs/steps.yaml --location partner --secret pgp-key=key.asc batch.xml
 #
+defaults: "0.6"
 hosts:
   intake: {clustered: true}
 

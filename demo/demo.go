@@ -19,6 +19,7 @@ import (
 	"github.com/fairlead-io/fairlead/demo/natsd"
 	"github.com/fairlead-io/fairlead/demo/options"
 	"github.com/fairlead-io/fairlead/demo/popd"
+	"github.com/fairlead-io/fairlead/internal/contract/defaults"
 )
 
 // Options holds the demo's flags and environment.
@@ -186,7 +187,8 @@ func (s *stage) say(format string, args ...any) {
 
 // deployment returns the demo's deployment file.
 func (s *stage) deployment() string {
-	return fmt.Sprintf(`hosts:
+	return fmt.Sprintf(defaults.Line+`
+hosts:
   %s: {clustered: true, group: %s}
   mail: {clustered: true, group: %s}
   outbound: {clustered: false}

@@ -1,4 +1,5 @@
 # Run a BizTalk map with C# functoids. README.md explains how to install Mono and allow scripts.
+defaults: "0.6"
 hosts:
   orders: {clustered: true}
 receive_locations:

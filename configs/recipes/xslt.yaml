@@ -1,4 +1,5 @@
 # Transform XML with XSLT 1.0. README.md explains how to install xsltproc.
+defaults: "0.6"
 hosts:
   orders: {clustered: true}
 receive_locations:

@@ -1,4 +1,5 @@
 # Read and write NACHA files. README.md explains how to try it.
+defaults: "0.6"
 hosts:
   payments: {clustered: true}
 receive_locations:
