@@ -81,7 +81,7 @@ func (a access) check(p receiveProperties) error {
 	}
 	help := "after_delivery: keep"
 	for _, other := range []string{afterMark, afterDelete} {
-		if a.allows(other) && (other != afterMark || p.Search == searchUnseen) {
+		if a.allows(other) && (other != afterMark || p.Search != searchAll) {
 			help += " or " + other
 		}
 	}

@@ -15,6 +15,7 @@ import (
 const (
 	searchUnseen = "unseen"
 	searchAll    = "all"
+	searchAuto   = "auto"
 )
 
 // Values of the after_delivery property.
@@ -33,18 +34,28 @@ type receiveProperties struct {
 	mail.Server   `reach:"address:143,tls=implicit:993"`
 	Mailbox       string   `json:"mailbox" jsonschema:"minLength=1,default=INBOX" jsonschema_description:"Full name of the mailbox to read, using the server's hierarchy separator."`
 	Mailboxes     []string `json:"mailboxes,omitempty" jsonschema_description:"Additional mailboxes to read."`
-	Search        string   `json:"search" jsonschema:"enum=unseen,enum=all,default=unseen" jsonschema_description:"Which emails to receive: unseen (not marked as seen by any client) or all. Emails marked as deleted are always skipped."`
+	Search        string   `json:"search" defaults:"0.6=auto" jsonschema:"enum=unseen,enum=all,enum=auto,default=unseen" jsonschema_description:"Which emails to receive: unseen (not marked as seen by any client), all, or auto (unseen with after_delivery: mark, and otherwise all). Emails marked as deleted are always skipped."`
 	SearchFrom    string   `json:"search_from,omitempty" jsonschema_description:"Receive only emails whose sender name or address contains this text."`
 	SearchSubject string   `json:"search_subject,omitempty" jsonschema_description:"Receive only emails whose subject contains this text."`
 	SearchFlag    string   `json:"search_flag,omitempty" jsonschema:"example=\\Flagged" jsonschema_description:"Receive only emails that have this IMAP flag or keyword."`
 	SearchDays    int      `json:"search_days" jsonschema:"minimum=0,default=0" jsonschema_description:"Receive only emails that arrived within this many days. 0 means no limit."`
-	AfterDelivery string   `json:"after_delivery" jsonschema:"enum=mark,enum=delete,enum=move,enum=keep,default=mark" jsonschema_description:"What to do with an email after delivery: mark (mark it as seen; requires search: unseen), delete, move (to the mailbox move_to) or keep (leave it unchanged). A kept email is not delivered again as long as the search keeps returning it."`
+	AfterDelivery string   `json:"after_delivery" jsonschema:"enum=mark,enum=delete,enum=move,enum=keep,default=mark" jsonschema_description:"What to do with an email after delivery: mark (mark it as seen; not allowed with search: all), delete, move (to the mailbox move_to) or keep (leave it unchanged). A kept email is not delivered again as long as the search keeps returning it."`
 	MoveTo        string   `json:"move_to,omitempty" jsonschema_description:"Mailbox to which delivered emails are moved. It is created if missing. Required with after_delivery: move."`
 	CopyTo        string   `json:"copy_to,omitempty" jsonschema_description:"Mailbox to which each delivered email is copied before it is marked or deleted. It is created if missing. Requires after_delivery: mark or delete."`
 	Auth          string   `json:"auth" jsonschema:"enum=auto,enum=plain,enum=login,enum=xoauth2,enum=oauthbearer,default=auto" jsonschema_description:"Authentication method: plain, login, xoauth2, oauthbearer, or auto to choose from those that the server offers. xoauth2 and oauthbearer require an access token."`
 	Idle          bool     `json:"idle" jsonschema:"default=true" jsonschema_description:"Use IMAP IDLE, if the server supports it, to pick up new emails between polls. Only the mailbox named by the mailbox property is watched."`
 	Content       string   `json:"content" several:"parts" several_refused_with:"body_index,body_type,text_charset" jsonschema:"enum=raw,enum=parts,enum=body,default=raw" jsonschema_description:"Form of the message: raw (the whole email, byte for byte), parts (its decoded MIME parts, body first) or body (only the body). An email that cannot be parsed is always delivered raw."`
 	mail.PartOptions
+
+	SearchUnset bool `json:"-" unset:"search"`
+}
+
+// skipsSeen reports whether the location ignores emails that are marked as seen.
+func (p receiveProperties) skipsSeen() bool {
+	if p.Search == searchAuto {
+		return p.AfterDelivery == afterMark
+	}
+	return p.Search == searchUnseen
 }
 
 // Reads declares which emails a location reads.
@@ -64,7 +75,7 @@ var _ sdk.Properties = receiveProperties{}
 func (p receiveProperties) Validate() error {
 	errs := append(p.Server.Problems(), p.PartOptions.Problems(p.Content)...)
 	errs = append(errs,
-		mail.OneOf("search", p.Search, searchUnseen, searchAll),
+		mail.OneOf("search", p.Search, searchUnseen, searchAll, searchAuto),
 		mail.OneOf("after_delivery", p.AfterDelivery, afterMark, afterDelete, afterMove, afterKeep),
 	)
 	if p.Mailbox == "" || strings.ContainsFunc(p.Mailbox, unicode.IsControl) {

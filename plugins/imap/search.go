@@ -17,12 +17,12 @@ import (
 // search only to narrow the candidates.
 
 // search finds the matching emails in the selected mailbox. It records its verdicts in matches.
-func (s *source) search(se *session, matches map[ref]bool) ([]ref, error) {
+func (s *source) search(se *session, criteria imap.SearchCriteria, matches map[ref]bool) ([]ref, error) {
 	// A server may omit emails that it has not yet announced to this session.
 	if err := se.client.Noop().Wait(); err != nil {
 		return nil, err
 	}
-	uids, err := se.find(s.props.criteria())
+	uids, err := se.find(criteria)
 	if err != nil {
 		return nil, err
 	}
@@ -50,7 +50,7 @@ func (s *source) search(se *session, matches map[ref]bool) ([]ref, error) {
 
 func (p receiveProperties) criteria() imap.SearchCriteria {
 	criteria := imap.SearchCriteria{NotFlag: []imap.Flag{imap.FlagDeleted}}
-	if p.Search == searchUnseen {
+	if p.skipsSeen() {
 		criteria.NotFlag = append(criteria.NotFlag, imap.FlagSeen)
 	}
 	if p.SearchFlag != "" {

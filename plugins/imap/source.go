@@ -43,6 +43,9 @@ type source struct {
 	// copied holds the emails that have been copied but not yet marked or deleted.
 	copied map[ref]bool
 
+	// opened has the emails that the latest listing skipped only because they are marked as seen.
+	opened []ref
+
 	watch       *watch // nil if IDLE is disabled
 	onNewMail   func()
 	reportError func(error)
@@ -60,9 +63,6 @@ type ref struct {
 func openSource(ctx context.Context, p receiveProperties, env sdk.Env) (sdk.PolledSource, error) {
 	if err := p.Prepare(ctx, p.User, &p.Tokens); err != nil {
 		return nil, err
-	}
-	if p.AfterDelivery == afterKeep && p.Search != searchAll {
-		env.Log.Warn("emails that another client reads first are not received; set search: all if the mailbox is shared")
 	}
 	s := &source{
 		props: p, log: env.Log, onNewMail: env.Changed, reportError: env.ReportError,
@@ -166,11 +166,12 @@ func (s *source) list(se *session) ([]sdk.Item, error) {
 	var items []sdk.Item
 	sizes, matches := map[ref]int64{}, map[ref]bool{}
 	s.unmatchable = nil
+	s.opened = nil
 	for _, mailbox := range s.props.mailboxes() {
 		if err := se.open(s.props, mailbox); err != nil {
 			return nil, err
 		}
-		refs, err := s.search(se, matches)
+		refs, err := s.search(se, s.props.criteria(), matches)
 		if err != nil {
 			return nil, err
 		}
@@ -179,6 +180,9 @@ func (s *source) list(se *session) ([]sdk.Item, error) {
 		}
 		for _, r := range refs {
 			items = append(items, s.item(r, sizes))
+		}
+		if err := s.findOpened(se, matches); err != nil {
+			return nil, err
 		}
 	}
 	s.sizes, s.matches = sizes, matches
