@@ -104,7 +104,7 @@ receive_locations:
       password: ${env:FTP_PASSWORD}
       directory: /out
       pattern: "*.edi"
-      stable_for: 2s             # skip files that are still being written
+      max_write_pause: 30s       # a file must be unchanged for this long
       after_delivery: delete     # delete, move (to move_to) or keep
 
     # Poll interval, at least 100ms. Default: 30s. You can also poll at fixed times, restrict
