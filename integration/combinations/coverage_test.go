@@ -121,6 +121,9 @@ var excluded = map[string][]string{
 	"it only applies without stable_for, which every location sets": {
 		`(file|ftp|azureblob)\.receive\.max_write_pause`,
 	},
+	"it only adds to a name that is unique without it": {
+		`(file|ftp|s3|azureblob)\.send\.attachment_names`,
+	},
 	"the producer does not preserve modification times": {
 		`(file|ftp|s3|azureblob)\.receive\.done_file_time`,
 	},

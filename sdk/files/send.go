@@ -37,6 +37,7 @@ type Placement struct {
 	Mode              string `json:"mode,omitempty" jsonschema_description:"File permissions in octal, such as \"0640\", set before the file gets its final name. By default, the destination decides. Not supported by smb."`
 	KeepTime          bool   `json:"keep_time" jsonschema:"default=false" jsonschema_description:"Give the file the modification time of the source file, from a context property such as ftp.modified. Has no effect on messages that did not come from a file."`
 	Checksum          string `json:"checksum" jsonschema:"enum=none,enum=sha256,enum=sha512,enum=md5,default=none" jsonschema_description:"Write a checksum file in sha256sum format before the file gets its final name. It is named NAME.sha256, NAME.sha512 or NAME.md5, according to the algorithm."`
+	AttachmentNaming
 }
 
 // Problems returns the validation errors, each an [sdk.PropertyError].
@@ -151,6 +152,7 @@ func (p Placement) Target(directory, name sdk.Template, m *sdk.Message) (Target,
 	if t.Name, err = FinalName(name, m); err != nil {
 		return Target{}, err
 	}
+	t.Name = p.WithAttachmentName(t.Name, m)
 	if p.IfExists == ExistsRename {
 		t.addFallback(m.DeliveryID())
 	}

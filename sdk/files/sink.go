@@ -103,6 +103,9 @@ var (
 // all. Closing the sink closes server.
 func NewSink(p Port, server FileSystem, env sdk.Env) sdk.Sink {
 	p.TimePrecision = max(p.TimePrecision, 1)
+	if env.HoldsClaims {
+		p.Placement.AttachmentNames = false
+	}
 	if p.Placement.TemporaryNames == NamesShort {
 		// Short names do not contain the message's ID, so all attempts at a message must have the
 		// same name to find its file.

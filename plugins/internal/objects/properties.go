@@ -76,6 +76,7 @@ type Port struct {
 	WriteOnly   bool                    `json:"write_only" jsonschema:"default=false" jsonschema_description:"Set if the credentials can write objects but cannot see them. Each message is then one plain upload of at most 5000 MiB. Arrival cannot be checked after a failure, so the port's in_doubt setting decides. Requires if_exists: replace."`
 	ContentType sdk.Template            `json:"content_type,omitzero" jsonschema_description:"Content type of each object. May contain placeholders. Defaults to the message's content type, or else application/octet-stream."`
 	Metadata    map[string]sdk.Template `json:"metadata,omitempty" jsonschema_description:"User metadata of each object, by lowercase name. Values may contain placeholders. A value that is not printable ASCII is encoded as in RFC 2047."`
+	files.AttachmentNaming
 }
 
 // Writes declares where a port writes its objects.

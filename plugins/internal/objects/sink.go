@@ -60,6 +60,9 @@ var (
 
 // NewSink returns a sink for the port. Closing the sink closes store.
 func (s Service) NewSink(p Port, store Store, env sdk.Env) sdk.Sink {
+	if env.HoldsClaims {
+		p.AttachmentNames = false
+	}
 	k := &sink{Port: p, service: s, store: store, env: env, buffers: make(chan struct{}, partsPerPort)}
 	k.latest, _ = lru.New[string, string](maxRemembered) // fails only for a size below 1
 	k.unsent, _ = lru.New[string, time.Time](maxRemembered)
@@ -192,7 +195,7 @@ func (k *sink) lock(ctx context.Context, key string) (unlock func(), err error) 
 
 // keys returns the keys that a message may get, the preferred one first.
 func (k *sink) keys(m *sdk.Message) (keys []string, err error) {
-	target, err := files.Placement{IfExists: k.IfExists}.Target(k.Directory, k.Name, m)
+	target, err := files.Placement{IfExists: k.IfExists, AttachmentNaming: k.AttachmentNaming}.Target(k.Directory, k.Name, m)
 	if err != nil {
 		return nil, err
 	}
