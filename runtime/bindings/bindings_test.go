@@ -11,6 +11,7 @@ import (
 	"time"
 	"unicode/utf16"
 
+	"github.com/fairlead-io/fairlead/internal/contract/defaults"
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
 
@@ -38,6 +39,9 @@ func imported(t testing.TB, o Options, files ...File) (*Result, *config.Deployme
 	if err != nil {
 		t.Fatalf("%v\n%s", err, made.Deployment)
 	}
+	if d.Defaults != defaults.Latest {
+		t.Errorf("got defaults %q, want the latest", d.Defaults)
+	}
 	return made, d
 }
 
@@ -61,14 +65,14 @@ func TestEveryAdapterIsConverted(t *testing.T) {
 	}
 	for name, want := range map[string]string{
 		"orders-from-disk": "file map[claim:true directory:/srv/edi/orders ignore_case:true pattern:*.xml] every 5s 06:35-05:55 false",
-		"orders-by-ftp":    "ftp map[address:ftp.supplier.example after_delivery:keep directory:/out listing:nlst max_size:10485760 password:${secret:orders-at-ftp-supplier-example} pattern:*.edi user:orders] every 2m0s  false",
+		"orders-by-ftp":    "ftp map[address:ftp.supplier.example after_delivery:keep directory:/out listing:nlst max_size:10485760 password:${secret:orders-at-ftp-supplier-example} pattern:*.edi tls:none user:orders] every 2m0s  false",
 		"shared":           "smb map[address:files01 directory:out/orders password:${secret:password-at-files01} share:warehouse user:${secret:user-at-files01}] every 5s  false",
 		"payments":         "ftp map[address:bank.example client_certificate:${secret:certificate-for-bank-example} client_key:${secret:key-for-bank-example} directory:pay password:${secret:acme-at-bank-example} tls:implicit user:acme] every 1s  true",
 		"mails":            "pop3 map[address:pop.example body_type:text/xml content:body password:${secret:shop-at-pop-example} tls:implicit user:shop] every 5m0s Mon 00:00-24:00, Wed 00:00-24:00 false",
 		"queue-in":         "queue map[broker:nats://10.0.0.21:4222 consumer:fairlead stream:OUT subject:out] every 30s  false",
 		"archive-orders":   "file map[directory:/srv/edi/archive if_exists:replace name:{{filename}}] 12×10m0s 06:00-22:00 backup archive-orders-backup false",
 		"partner":          "sftp map[address:sftp.partner.example:2222 connections:5 directory:/in known_hosts:/etc/fairlead/known_hosts name:{{now:2006-01-02T150405}}-{{fairlead.id}}.edi password:${secret:acme-at-sftp-partner-example} user:acme] 3×5m0s  backup  true",
-		"notify":           "smtp map[address:mail.example.com from:biztalk@example.com password:${secret:biztalk-at-mail-example-com} subject:{{filename}} text:See the attachment to:ops@example.com, night@example.com user:biztalk] 3×5m0s  backup  false",
+		"notify":           "smtp map[address:mail.example.com from:biztalk@example.com password:${secret:biztalk-at-mail-example-com} subject:{{filename}} text:See the attachment tls:none to:ops@example.com, night@example.com user:biztalk] 3×5m0s  backup  false",
 		"queue-out":        "queue map[broker:nats://10.0.0.21:4222 create:true stream:ORDERS-IN subject:orders-in] 3×5m0s  backup  false",
 		"by-type":          "smb map[address:files02 directory:in domain:EXAMPLE if_exists:fail name:{{fairlead.id}}.xml password:${secret:svc-at-files02} share:types user:svc] 3×5m0s  backup  false",
 	} {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/biztalk"
+	"github.com/fairlead-io/fairlead/internal/contract/defaults"
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
 
@@ -164,6 +165,7 @@ func (c *converter) convert() (*Result, error) {
 func (c *converter) result() (*Result, error) {
 	flows, blockers, plan := c.flows()
 	root, locations := &section{}, c.locationSections()
+	root.add(defaults.Key, defaults.Latest, "")
 	if c.isApplication() {
 		c.variables.declare(root, c.options.Name)
 	}

@@ -258,6 +258,8 @@ func ftpCommon(e *entry) {
 		if p.off("useDataProtection") {
 			e.note("BizTalk left the data connection unencrypted; with tls, Fairlead always encrypts it")
 		}
+	} else {
+		e.withoutTLS()
 	}
 	if hash := p.text("clientCertificateHash"); hash != "" {
 		e.secret("client_certificate", "certificate-for-"+host, "client certificate "+shortened(hash)+" in PEM format, from a file")

@@ -22,6 +22,8 @@ func receivePOP3(e *entry, _ *section) (string, time.Duration) {
 	}
 	if usual == "995" {
 		e.set("tls", "implicit")
+	} else {
+		e.withoutTLS()
 	}
 	switch auth := strings.ToLower(p.text("authenticationScheme")); auth {
 	case "digest":
@@ -55,6 +57,7 @@ func sendSMTP(e *entry) string {
 	switch p.text("SMTPAuthenticate") {
 	case "1":
 		e.login(p.text("Username"), host)
+		e.withoutTLS()
 	case "2":
 		e.lacks("authentication as the BizTalk host's Windows account has no equivalent; set user and password if the server requires a login")
 	}
@@ -81,6 +84,11 @@ func sendSMTP(e *entry) string {
 	e.mailBody()
 	p.ignore("Username", "Password", "uri")
 	return "smtp"
+}
+
+// withoutTLS keeps an unencrypted login, because the server may support no other.
+func (e *entry) withoutTLS() {
+	e.settings.add("tls", "none", "as in BizTalk; remove this line to encrypt the login")
 }
 
 func (e *entry) mailBody() {
