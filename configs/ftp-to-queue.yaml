@@ -164,7 +164,7 @@ receive_locations:
     # What the message history stores: none, headers or content. Default: headers.
     track: headers
 
-    # Keep a copy of suspended messages in case the source loses them. Default: no copies.
+    # Keep a copy of suspended messages, so that they can be read and replaced. Default: suspended.
     #   keep: suspended
 
     # Process every item before routing (see steps.yaml and `fairlead step list`). Default: none.
