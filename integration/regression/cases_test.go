@@ -8,6 +8,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -22,9 +23,10 @@ import (
 // testCase is a configuration and its input, as a file in testdata describes them. The package
 // comment explains the keys. They are omitted when empty, so that a new key changes no fingerprint.
 type testCase struct {
-	About string `yaml:"about,omitempty"`
-	Since string `yaml:"since,omitempty"`
-	Until string `yaml:"until,omitempty"`
+	About    string            `yaml:"about,omitempty"`
+	Since    string            `yaml:"since,omitempty"`
+	Until    string            `yaml:"until,omitempty"`
+	Defaults map[string]string `yaml:"defaults,omitempty"`
 
 	Location    object            `yaml:"location,omitempty"`
 	Port        object            `yaml:"port,omitempty"`
@@ -50,6 +52,7 @@ type testCase struct {
 func (c testCase) fingerprint(t *testing.T) string {
 	t.Helper()
 	c.About, c.Since, c.Until = "", "", ""
+	c.Defaults = nil // no release sees them
 	return fmt.Sprintf("%.5x", sha256.Sum256([]byte(c.Name+"\n"+format(t, c))))
 }
 
@@ -117,6 +120,15 @@ func (c testCase) complete(t *testing.T, examples fs.FS) testCase {
 		c.Deployment = parse(t, fmt.Sprintf(folderFlow, name))
 		merge(child(c.Deployment, "receive_locations", "in"), c.Location)
 		merge(child(c.Deployment, "send_ports", "out"), c.Port)
+	}
+	return c
+}
+
+// onMain returns the case as main runs it for a comparison with a release.
+func (c testCase) onMain(r released.Release) testCase {
+	if version := c.Defaults[r.Version]; version != "" {
+		c.Deployment = maps.Clone(c.Deployment)
+		c.Deployment["defaults"] = version
 	}
 	return c
 }

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/fairlead-io/fairlead/internal/testkit/released"
 )
 
 const differencesFile = "testdata/differences.yaml"
@@ -16,10 +18,11 @@ const differencesFile = "testdata/differences.yaml"
 type difference struct {
 	Case     string   `yaml:"case"`
 	Releases []string `yaml:"releases"`
-	// Exactly one of Corrects and OpenRegression explains the entry.
-	Corrects       string `yaml:"corrects"`
-	OpenRegression string `yaml:"open_regression"`
-	Diff           string `yaml:"diff"`
+	// Corrects describes the release's wrong result.
+	Corrects string `yaml:"corrects"`
+	// Neighbor is a similar case, or a file that this case delivers, which was right and must stay so.
+	Neighbor string `yaml:"neighbor"`
+	Diff     string `yaml:"diff"`
 }
 
 // caseOnRelease identifies a comparison.
@@ -31,9 +34,8 @@ func readDifferences(t *testing.T) map[caseOnRelease]string {
 	readYAML(t, differencesFile, &entries)
 	listed := map[caseOnRelease]string{}
 	for _, d := range entries {
-		explainedOnce := (d.Corrects == "") != (d.OpenRegression == "")
-		if !explainedOnce || d.Diff == "" || len(d.Releases) == 0 {
-			t.Fatalf("%s: %s needs releases, diff, and either corrects or open_regression", differencesFile, d.Case)
+		if d.Corrects == "" || d.Diff == "" || len(d.Releases) == 0 {
+			t.Fatalf("%s: %s needs releases, corrects and diff", differencesFile, d.Case)
 		}
 		for _, version := range d.Releases {
 			key := caseOnRelease{d.Case, version}
@@ -44,6 +46,45 @@ func readDifferences(t *testing.T) map[caseOnRelease]string {
 		}
 	}
 	return listed
+}
+
+// A fix for one wrong input easily becomes a stricter rule for all. A neighbor shows where it stops.
+func TestEveryCorrectionHasAnUnchangedNeighbor(t *testing.T) {
+	var entries []difference
+	readYAML(t, differencesFile, &entries)
+	listed := readDifferences(t)
+	for _, r := range released.All {
+		rec := readRecording(t, r)
+		for _, d := range entries {
+			if slices.Contains(d.Releases, r.Version) && !d.hasNeighbor(rec, listed[caseOnRelease{d.Neighbor, r.Version}]) {
+				t.Errorf("%s: the neighbor of %s must be a case or a delivered file that is the same on %s and on main; got %q",
+					differencesFile, d.Case, r.Version, d.Neighbor)
+			}
+		}
+	}
+}
+
+// hasNeighbor reports whether a release delivers the neighbor, and main must do the same.
+func (d difference) hasNeighbor(rec recording, neighborsDiff string) bool {
+	if other, isCase := rec.Cases[d.Neighbor]; isCase {
+		return other.Arrived > 0 && neighborsDiff == ""
+	}
+	file := d.Neighbor + `: "`
+	return strings.Contains("\n"+rec.Cases[d.Case].Lines, "\n"+file) && !strings.Contains(d.Diff, file)
+}
+
+func TestANeighborMustBeDeliveredAndUnchanged(t *testing.T) {
+	rec := recording{Cases: map[string]result{
+		"fixed": {Arrived: 2, Lines: "in/c: untouched\nout/a: \"a\"\nout/b: \"b\"\n"},
+		"other": {Arrived: 1},
+	}}
+	listed := map[string]string{"fixed": "- out/b: \"b\"\n"}
+	for neighbor, want := range map[string]bool{"other": true, "out/a": true, "": false, "fixed": false, "unknown": false, "out/b": false, "in/c": false} {
+		d := difference{Case: "fixed", Neighbor: neighbor, Diff: listed["fixed"]}
+		if got := d.hasNeighbor(rec, listed[neighbor]); got != want {
+			t.Errorf("%q: got %t, want %t", neighbor, got, want)
+		}
+	}
 }
 
 var (

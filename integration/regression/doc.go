@@ -33,6 +33,7 @@
 //	about         what the case covers
 //	since         the first release that can run it; default: all releases
 //	until         the last release on which it delivers anything; default: the latest
+//	defaults      where releases conflict, the defaults line that gives main a release's result, by release
 //	location      changes to the location "in", which reads /in and sends to "out"
 //	port          changes to the port "out", which writes to /out under the original name
 //	deployment    a whole deployment instead, or changes to example; null removes a key
@@ -69,5 +70,9 @@
 // The test prints the lines that only the release has (-) and those that only main has (+), and keeps
 // the node's files and logs. Repair main. If the release's result was wrong, copy the lines to
 // testdata/differences.yaml instead, and describe that result. The entry must match exactly, so it
-// fails again when the difference changes or disappears.
+// fails again when the difference changes or disappears. It also needs a neighbor: a similar case, or
+// a file that the same case delivers, which the release got right and main still does.
+//
+// If two releases conflict and both were right, make each behavior a value of a setting, and give
+// the case defaults, such as {0.4.0: "0.4"}.
 package regression

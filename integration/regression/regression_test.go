@@ -47,7 +47,7 @@ func (s *suite) addRelease(t *testing.T, r released.Release, differences map[cas
 			continue
 		}
 		recorded := rec.outcomeOf(t, r, c)
-		s.add(t, r, c, recorded, listed)
+		s.add(t, r, c.onMain(r), recorded, listed)
 		if c.Name == plantedBase {
 			s.plantFaults(t, r, c, recorded)
 		}

@@ -104,10 +104,11 @@ func (r *run) source(t *testing.T) string {
 }
 
 // isApplication reports whether the run is deployed by itself. If it were combined with others, a
-// deployment without hosts would lose its default host, and one with counters would share them.
+// deployment without hosts would lose its default host, and one with counters or defaults would share them.
 func (r *run) isApplication() bool {
 	d := r.deployment
-	return r.refusal == "" && (d["application"] != nil || d["hosts"] == nil || d["counters"] != nil)
+	hasOwnSettings := d["application"] != nil || d["counters"] != nil || d["defaults"] != nil
+	return r.refusal == "" && (hasOwnSettings || d["hosts"] == nil)
 }
 
 func (r *run) isOrdered() bool {

@@ -1,5 +1,6 @@
 about: A row is edited during its delivery, and is then to be marked. The location has no version columns.
 since: 0.3.0
+defaults: {0.4.0: "0.4"}
 location:
   adapter: sql
   endpoint:

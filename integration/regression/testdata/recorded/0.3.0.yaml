@@ -36,6 +36,11 @@ cases:
     lines: |
       out/no-title.json: "[\n{"17":"18","2":"1"}\n]\n"
       out/title.json: "[\n{"id":"17","qty":"2"},\n{"id":"18","qty":"1"}\n]\n"
+  csv-sparse-rows:
+    case: 81bdac5cf4
+    arrived: 1
+    lines: |
+      out/orders.json: "[\n{"id":"17","qty":"2","note":""},\n{"id":"","qty":"","note":"later"},\n{"id":"18","qty":"1","note":"rush"}\n]\n"
   csv-split:
     case: f739281816
     arrived: 2
@@ -233,12 +238,29 @@ cases:
     arrived: 1
     lines: |
       POST /orders (application/octet-stream): "{"id": 17}"
+  http-answer-in-xml:
+    case: e47a905067
+    arrived: 1
+    lines: |
+      POST /orders (application/octet-stream): "{"id": 17}"
   http-compressed-request:
     case: c752b67b0b
     arrived: 1
     lines: |
       out/{id}: gzip of "order 17"
       responses: [202]
+  http-gzip-file:
+    case: f5ab19dd70
+    arrived: 1
+    lines: |
+      out/{id}: gzip of "order 17"
+      responses: [202]
+  http-page-for-browser:
+    case: d2f8df2ced
+    arrived: 1
+    lines: |
+      POST /orders (application/octet-stream): "browser"
+      responses: [200]
   http-page-relayed:
     case: dceb3349a6
     arrived: 2
@@ -267,6 +289,11 @@ cases:
     lines: |
       out/good.csv: "id,qty\n1,2\n"
       out/other.csv: "id,qty\n,\n"
+  json-nested-source:
+    case: 7af0f1abd7
+    arrived: 1
+    lines: |
+      out/order.csv: "id,sku\n1,A\n2,\n"
   json-split:
     case: 266be2bebe
     arrived: 3
@@ -296,6 +323,12 @@ cases:
     lines: |
       out/good.txt: "42   001250    \n"
       out/null.txt: "43         rent\n"
+  json-to-fixed-null-text:
+    case: 9db896ac6d
+    arrived: 2
+    lines: |
+      out/full.txt: "Rear    5Oslo \n"
+      out/short.txt: "         Oslo \n"
   ordered-by-name-appended:
     case: c63b70abc9
     arrived: 1
@@ -489,11 +522,21 @@ cases:
       table lines: 1, bolt
       table lines: 1, nut
       table orders: 1, sent
+  whole-file-through-a-queue:
+    case: a9cd42a43e
+    arrived: 1
+    lines: |
+      out/orders.txt: "same\nsame\n"
   xml-extract:
     case: d617576abf
     arrived: 1
     lines: |
       out/17-2-false.xml: "<Order id="17"><Line/><Line/></Order>"
+  xml-extract-not-of-nodes:
+    case: 20922cf94e
+    arrived: 1
+    lines: |
+      out/17-2-true.xml: "<Order id="17"><Line/><Line/></Order>"
   xml-split:
     case: 0959aeea11
     arrived: 2

@@ -38,6 +38,11 @@ cases:
       in/no-title.csv: untouched
       location in: 1 suspended
       out/title.json: "[\n{"id":"17","qty":"2"},\n{"id":"18","qty":"1"}\n]\n"
+  csv-sparse-rows:
+    case: 81bdac5cf4
+    arrived: 1
+    lines: |
+      out/orders.json: "[\n{"id":"17","qty":"2","note":""},\n{"id":"","qty":"","note":"later"},\n{"id":"18","qty":"1","note":"rush"}\n]\n"
   csv-split:
     case: f739281816
     arrived: 2
@@ -247,12 +252,29 @@ cases:
       POST /orders (application/octet-stream): "{"id": 17}"
       in/order.json: untouched
       location in: 1 suspended
+  http-answer-in-xml:
+    case: e47a905067
+    arrived: 1
+    lines: |
+      POST /orders (application/octet-stream): "{"id": 17}"
   http-compressed-request:
     case: c752b67b0b
     arrived: 1
     lines: |
       out/{id}: "order 17"
       responses: [202]
+  http-gzip-file:
+    case: f5ab19dd70
+    arrived: 1
+    lines: |
+      out/{id}: gzip of "order 17"
+      responses: [202]
+  http-page-for-browser:
+    case: d2f8df2ced
+    arrived: 1
+    lines: |
+      POST /orders (application/octet-stream): "browser"
+      responses: [200]
   http-page-relayed:
     case: dceb3349a6
     arrived: 2
@@ -289,6 +311,11 @@ cases:
       in/other.json: untouched
       location in: 1 suspended
       out/good.csv: "id,qty\n1,2\n"
+  json-nested-source:
+    case: 7af0f1abd7
+    arrived: 1
+    lines: |
+      out/order.csv: "id,sku\n1,A\n2,\n"
   json-split:
     case: 266be2bebe
     arrived: 2
@@ -314,6 +341,13 @@ cases:
       in/null.json: untouched
       location in: 1 suspended
       out/good.txt: "42   001250    \n"
+  json-to-fixed-null-text:
+    case: 9db896ac6d
+    arrived: 1
+    lines: |
+      in/short.json: untouched
+      location in: 1 suspended
+      out/full.txt: "Rear    5Oslo \n"
   nacha-round-trip:
     case: 88585fc1c7
     arrived: 1
@@ -624,8 +658,23 @@ cases:
       table lines: 1, bolt
       table lines: 1, nut
       table orders: 1, sent
+  transform-key-order:
+    case: 9e768c9b06
+    arrived: 1
+    lines: |
+      out/order.json: 1087 bytes, SHA-256 3946e83e26f62fda
+  whole-file-through-a-queue:
+    case: a9cd42a43e
+    arrived: 1
+    lines: |
+      out/orders.txt: "same\nsame\n"
   xml-extract:
     case: d617576abf
+    arrived: 1
+    lines: |
+      out/17-2-true.xml: "<Order id="17"><Line/><Line/></Order>"
+  xml-extract-not-of-nodes:
+    case: 20922cf94e
     arrived: 1
     lines: |
       out/17-2-true.xml: "<Order id="17"><Line/><Line/></Order>"

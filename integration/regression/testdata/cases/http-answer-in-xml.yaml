@@ -1,0 +1,9 @@
+about: An HTTP service answers 200 with XML that it labels as HTML.
+since: 0.3.0
+port:
+  adapter: http
+  endpoint: {url: "http://erp.example/orders", directory: null, name: null}
+  retry: {attempts: 0}
+service:
+  /orders: {content_type: text/html, body: <accepted/>}
+files: {in/order.json: '{"id": 17}'}

@@ -1,0 +1,11 @@
+about: A caller sends a gzip file without Content-Encoding.
+since: 0.3.0
+location:
+  adapter: http
+  endpoint: {listen: ":8080", path: /orders, directory: null, auth: bearer, callers: [{name: acme, token: "${secret:caller}"}]}
+port:
+  endpoint: {name: "{{fairlead.id}}"}
+requests:
+  - path: /orders
+    headers: {Content-Type: application/gzip, Authorization: "Bearer ${secret:caller}"}
+    body: !!binary H4sIAAAAAAACA8svSkktUjA0BwBHlTJSCAAAAA== # "order 17"

@@ -1,0 +1,9 @@
+about: An XPath test for a missing element names the file.
+since: 0.3.0
+location:
+  steps:
+    - {step: extract, with: {format: xml, properties: {id: /Order/@id, lines: count(/Order/Line), empty: not(/Order/Note)}}}
+port:
+  endpoint: {name: "{{custom.id}}-{{custom.lines}}-{{custom.empty}}.xml", if_exists: rename}
+files:
+  in/order.xml: <Order id="17"><Line/><Line/></Order>
