@@ -21,7 +21,7 @@ func Mark(s *jsonschema.Schema, t reflect.Type) error {
 		name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
 		property, ok := s.Properties.Get(name)
 		if !ok {
-			return fmt.Errorf("`defaults` tag on %s.%s: the field is not a property", t, f.Name)
+			continue // the adapter embeds a shared struct, and has removed this property
 		}
 		row, err := parseRow(tag, property)
 		if err != nil {
