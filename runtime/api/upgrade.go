@@ -24,5 +24,5 @@ var finishUpgrade = newRoute(routes.Route{
 
 // FinishUpgrade raises the ledger to the version of the nodes' release. That cannot be undone.
 func (c *Client) FinishUpgrade(ctx context.Context) (*apitypes.FinishedUpgrade, error) {
-	return post[apitypes.FinishedUpgrade](ctx, c, finishUpgrade.path(), nil)
+	return post[apitypes.FinishedUpgrade](ctx, c, finishUpgrade.path(), struct{}{})
 }
