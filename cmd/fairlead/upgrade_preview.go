@@ -83,13 +83,27 @@ func previewUpgrade(ctx context.Context, n *api.Client, installed *installedAdap
 	if err != nil {
 		return nil, err
 	}
-	files, err := runningFiles(ctx, n, status.Cluster.Deployment)
-	if err != nil {
-		return nil, err
-	}
 	result := &upgradePreview{From: oldestRelease(status.Nodes), To: product.Version, Applications: []applicationPreview{}}
-	for _, file := range files {
-		a, err := previewApplication(file, result.From, installed)
+	if status.Cluster.Deployment == 0 {
+		return result, nil
+	}
+	inherited := ""
+	applications, err := n.Applications(ctx)
+	problem, refused := errors.AsType[*api.Problem](err)
+	switch {
+	case refused && problem.Status == http.StatusNotFound: // releases before 0.4.0 have only one application
+		applications = []api.Application{{Version: status.Cluster.Deployment}}
+	case err != nil:
+		return nil, err
+	case result.From == preview.Earliest:
+		inherited = defaults.Oldest
+	}
+	for _, running := range applications {
+		file, err := n.DeploymentFile(ctx, running.Version)
+		if err != nil {
+			return nil, err
+		}
+		a, err := previewApplication(file, result.From, inherited, installed)
 		if err != nil {
 			return nil, fmt.Errorf("application %s: %w", a.Name, err)
 		}
@@ -116,32 +130,11 @@ func oldestRelease(nodes []api.NodeStatus) preview.Release {
 	return oldest
 }
 
-// runningFiles returns the file of each application. newest is the cluster's deployment version.
-func runningFiles(ctx context.Context, n *api.Client, newest uint64) (files []*api.DeploymentFile, err error) {
-	if newest == 0 {
-		return nil, nil
-	}
-	applications, err := n.Applications(ctx)
-	if p, ok := errors.AsType[*api.Problem](err); ok && p.Status == http.StatusNotFound {
-		applications, err = []api.Application{{Version: newest}}, nil // releases before 0.4.0 have only one
-	}
-	if err != nil {
-		return nil, err
-	}
-	for _, a := range applications {
-		file, err := n.DeploymentFile(ctx, a.Version)
-		if err != nil {
-			return nil, err
-		}
-		files = append(files, file)
-	}
-	return files, nil
-}
-
-func previewApplication(file *api.DeploymentFile, from preview.Release, installed *installedAdapters) (applicationPreview, error) {
+func previewApplication(file *api.DeploymentFile, from preview.Release, inherited string, installed *installedAdapters) (applicationPreview, error) {
 	a := applicationPreview{Name: cmp.Or(file.Application, appname.Default)}
 	// A release does not include the user's own adapters.
-	facts := config.Facts{Load: installed.Load, Partial: true, Files: config.FilesIn(file.Files.Map(), errors.New("is not stored with the deployment"))}
+	facts := config.Facts{Load: installed.Load, Partial: true, InheritedDefaults: inherited}
+	facts.Files = config.FilesIn(file.Files.Map(), errors.New("is not stored with the deployment"))
 	d, err := config.ParseDeployment(file.Name, []byte(file.Source), facts)
 	if errors.As(err, &a.Errors) {
 		a.Errors = slices.DeleteFunc(a.Errors, func(f config.Finding) bool { return f.Severity != config.Error })
@@ -158,9 +151,7 @@ func previewApplication(file *api.DeploymentFile, from preview.Release, installe
 	if a.Changes, err = preview.Changes(manual.BehaviorChanges, d, from); err != nil {
 		return a, err
 	}
-	if from == preview.Earliest {
-		a.KeptDefaults, err = preview.Settings(d, installed.facts, defaults.Oldest)
-	}
+	a.KeptDefaults, err = preview.Settings(d, installed.facts, inherited)
 	return a, err
 }
 

@@ -76,6 +76,13 @@ func (t defaultsTable) page() ([]byte, error) {
 			return nil, err
 		}
 	}
+	var port struct{ Properties map[string]json.RawMessage }
+	if err := json.Unmarshal(root.Properties.Value("send_ports").AdditionalProperties, &port); err != nil {
+		return nil, err
+	}
+	if err := t.add("Ports", "the [`batch` section](configuration.md#send_ports)", port.Properties["batch"]); err != nil {
+		return nil, err
+	}
 	var lines []string
 	for row, users := range t {
 		lines = append(lines, fmt.Sprintf("| %s: %s | `%s` | %s |\n", row.kind, strings.Join(users, ", "), row.key, row.values))

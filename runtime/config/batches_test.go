@@ -128,7 +128,11 @@ func TestBatchHasTheFormatOfThePortsSteps(t *testing.T) {
 	f.Adapters["file"] = adapter
 	head, _, _ := strings.Cut(batchDeployment, "steps:")
 	const convert = "step: convert, with: {to: csv, delimiter: semicolon, line_endings: crlf, bom: true}"
-	for _, c := range []struct{ location, port, batch, want string }{
+	for _, c := range []struct{ inherited, line, location, port, batch, want string }{
+		{inherited: "0.4", port: "{" + convert + "}", batch: "csv", want: `[null,null]`},
+		{line: "defaults: 0.4", port: "{" + convert + "}", batch: "csv", want: `[null,null]`},
+		{inherited: "0.4", line: "defaults: 0.6", port: "{" + convert + "}", batch: "csv", want: `[";","crlf","charset"]`},
+		{inherited: "0.4", port: "{" + convert + "}", batch: "csv, own_format: false", want: `[";","crlf","charset"]`},
 		{port: "{" + convert + "}, {step: set}", batch: "csv, steps: [{step: whole}]", want: `[";","crlf","charset","whole"]`},
 		{port: "{" + convert + "}", batch: "csv, delimiter: tab, line_endings: lf, steps: [{step: charset}]", want: `["tab","lf","charset"]`},
 		{port: "{" + convert + "}, {step: charset, with: {to: UTF-8}}", batch: "lines", want: `[null,"crlf"]`},
@@ -139,7 +143,8 @@ func TestBatchHasTheFormatOfThePortsSteps(t *testing.T) {
 		{location: "{" + convert + "}", batch: "csv", want: `[null,null,"send_ports.daily.batch"]`},
 	} {
 		source := strings.Replace(head, "to: [daily]", "to: [daily], steps: ["+c.location+"]", 1)
-		d, err := ParseDeployment("app.yaml", file(source+"steps: ["+c.port+"]\n    batch: {format: "+c.batch+"}\n"), f)
+		f.InheritedDefaults = c.inherited
+		d, err := ParseDeployment("app.yaml", file(source+"steps: ["+c.port+"]\n    batch: {format: "+c.batch+"}\n"+c.line), f)
 		if err != nil {
 			t.Fatalf("%+v: %v", c, err)
 		}

@@ -54,6 +54,30 @@ func versionIn(line *tree) string {
 	return strings.TrimSuffix(fmt.Sprint(line.value), ".0")
 }
 
+// defaultsAt returns the table of a section of the deployment schema.
+func (s *schema) defaultsAt(path ...string) defaults.Table {
+	data, _ := json.Marshal(subschema(s.raw, path...)) // it came from JSON
+	return defaults.Of(data)
+}
+
+// applyBatchDefaults comes before applyDefaults, because batch sections determine which endpoints exist.
+func (d *document) applyBatchDefaults(s *schema, inherited string) {
+	version := inherited
+	if line := d.root.child(defaults.Key); line != nil {
+		version = versionIn(line)
+	}
+	ports := d.root.child("send_ports")
+	if ports == nil {
+		return
+	}
+	table := s.defaultsAt("send_ports", "*", "batch")
+	for _, port := range ports.fields {
+		if batch := port.child("batch"); batch != nil {
+			port.set("batch", batch.withDefaults(table, version))
+		}
+	}
+}
+
 // applyDefaults adds the settings of the file's defaults line to the tree. The adapters must be loaded.
 func (c *deploymentCheck) applyDefaults() {
 	line := c.root.child(defaults.Key)
@@ -71,8 +95,7 @@ func (c *deploymentCheck) applyDefaults() {
 
 	tables := newDefaultTables(c.facts.Adapters)
 	for _, section := range []string{"receive_locations", "send_ports"} {
-		schema, _ := json.Marshal(subschema(c.schema.raw, section, "*")) // it came from JSON
-		own := defaults.Of(schema)
+		own := c.schema.defaultsAt(section, "*")
 		for _, name := range c.names(section) {
 			entry := c.root.child(section).child(name)
 			if entry.kind != mapKind {

@@ -39,6 +39,8 @@ type Facts struct {
 	Secrets []string
 	// NoNotifications means that the notify section will not be used, so its secrets need not exist.
 	NoNotifications bool
+	// InheritedDefaults is the version of the defaults that the application has if its file names none.
+	InheritedDefaults string
 	// Files provides the files that steps list. nil: they are not read, and Deployment.Files is empty.
 	Files FileSource
 }
@@ -177,6 +179,7 @@ func readDeployment(name string, data []byte, facts Facts, s *schema) *deploymen
 		d.root.fill(s.raw)
 		d.addDefaultHost()
 		d.addEmptyEndpoints()
+		d.applyBatchDefaults(s, facts.InheritedDefaults)
 		batchPorts = d.expandBatches()
 		d.value = d.root.plain().(map[string]any)
 	}

@@ -32,6 +32,8 @@ type document struct {
 	wide map[int]int
 	// relocations has the values that expandBatches has moved. The first match applies.
 	relocations []relocation
+	// ownFormats lists the ports whose batch section has own_format.
+	ownFormats []string
 }
 
 // keyPath is the path to a value, as map keys and list indexes.

@@ -10,8 +10,9 @@ import (
 // Release 0.5.0 changed some defaults, and a file does not say which release it was written for. The
 // ledger's version does say which release last ran it, so an upgrade records that before it is lost.
 const (
-	// versionOfImpliedDefaults is that of release 0.5.0.
-	versionOfImpliedDefaults = 7
+	// versionOfOldestDefaults is that of release 0.4.0. Earlier releases agree with 0.5.0 on those
+	// settings, or lack their features.
+	versionOfOldestDefaults = 6
 	// versionOfInheritedDefaults is the first version that stores Deployment.inherited_defaults.
 	versionOfInheritedDefaults = 8
 )
@@ -19,7 +20,7 @@ const (
 // InheritedDefaults returns the version of the defaults that a deployment has if its file names none,
 // or "" for the usual ones. d is nil for a new application.
 func InheritedDefaults(s *pb.State, d *pb.Deployment) string {
-	if !isNewCluster(s) && s.GetVersion() < versionOfImpliedDefaults {
+	if s.GetVersion() == versionOfOldestDefaults {
 		return defaults.Oldest
 	}
 	return d.GetInheritedDefaults()

@@ -59,6 +59,7 @@ func TestApplicationKeepsTheDefaultsOfTheReleaseThatLastRanIt(t *testing.T) {
 		"new cluster":         {[]*pb.Command{first}, ""},
 		"unfinished upgrade":  {[]*pb.Command{upgrade(6), first}, "0.4"},
 		"from 0.4.0":          {[]*pb.Command{upgrade(6), first, upgrade(8)}, "0.4"},
+		"from 0.3.0":          {[]*pb.Command{upgrade(5), first, upgrade(8)}, ""},
 		"through 0.5.0":       {[]*pb.Command{upgrade(6), first, upgrade(7), upgrade(8)}, ""},
 		"deployed again":      {[]*pb.Command{upgrade(6), first, upgrade(8), second}, "0.4"},
 		"another application": {[]*pb.Command{upgrade(6), first, upgrade(8), change(&pb.Deploy{Version: 2, Application: "new"})}, ""},

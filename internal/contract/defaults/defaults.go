@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// Oldest also stands for all releases before it.
+	// Oldest is inherited by the applications that last ran on release 0.4.0.
 	Oldest = "0.4"
 	// Implied applies to a file without the line.
 	Implied = "0.5"

@@ -46,3 +46,15 @@ func (dp *Deployer) withInheritedDefaults(d *config.Deployment, stored *pb.Deplo
 	dp.cfg.Ledger.View(func(s *pb.State) { out.Defaults = cmp.Or(d.Defaults, ledger.InheritedDefaults(s, stored)) })
 	return &out
 }
+
+// inheritedDefaults returns config.Facts.InheritedDefaults. rollbackTo is 0 unless the file is an earlier version.
+func (dp *Deployer) inheritedDefaults(application string, rollbackTo uint64) (version string) {
+	dp.cfg.Ledger.View(func(s *pb.State) {
+		stored := ledger.Current(s, application)
+		if rollbackTo != 0 {
+			stored = ledger.CurrentAt(s, application, rollbackTo)
+		}
+		version = ledger.InheritedDefaults(s, stored)
+	})
+	return version
+}

@@ -159,7 +159,7 @@ func (dp *Deployer) admit(ctx context.Context, r api.DeployRequest, from origin)
 		from.files = dp.filesOf(application, r)
 	}
 	dp.prepareAdapters(ctx, config.PinsIn(r.Name, []byte(r.Source)))
-	d, err := dp.parse(ctx, r, from.files)
+	d, err := dp.parse(ctx, r, from.files, dp.inheritedDefaults(application, from.rollbackTo))
 	if err != nil {
 		return nil, err
 	}
@@ -189,7 +189,7 @@ func (dp *Deployer) warnings(d *config.Deployment) (all []string) {
 
 // parse parses a deployment and validates it against this node's adapters and the cluster's
 // nodes and secrets.
-func (dp *Deployer) parse(ctx context.Context, r api.DeployRequest, files config.FileSource) (*config.Deployment, error) {
+func (dp *Deployer) parse(ctx context.Context, r api.DeployRequest, files config.FileSource, inheritedDefaults string) (*config.Deployment, error) {
 	f, end := dp.facts(ctx, dp.cfg.Adapters.With, config.PinsIn(r.Name, []byte(r.Source)))
 	defer end()
 	f.MemberOS, f.NodeAddresses = map[string]string{}, map[netip.Addr]string{}
@@ -202,6 +202,7 @@ func (dp *Deployer) parse(ctx context.Context, r api.DeployRequest, files config
 			f.MemberOS[m.Name] = m.OS
 		}
 	}
+	f.InheritedDefaults = inheritedDefaults
 	f.NoNotifications = dp.cfg.NoNotifications
 	f.AddressRefusals = dp.addressRefusals()
 	f.Secrets, f.Files = dp.cfg.Secrets.Names(), files
