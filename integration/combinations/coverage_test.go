@@ -22,6 +22,9 @@ var excluded = map[string][]string{
 	"it acts only on items that predate the first deployment; integration/cluster tests it": {
 		`receive_locations\.\*\.start`,
 	},
+	"it takes effect when the file is parsed; runtime/config and integration/week test it": {
+		`defaults|send_ports\.\*\.(implicit_overwrite|batch\.own_format)`,
+	},
 	"it only chooses who gets alerts; runtime/node tests it": {
 		`notify(\..*)?`,
 	},

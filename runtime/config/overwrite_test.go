@@ -27,5 +27,8 @@ func TestNamesThatCanRepeatNeedAnExplicitPolicy(t *testing.T) {
 		if got := strings.Contains(fmt.Sprint(d.Warnings), "is not unique per message, and if_exists defaults to replace"); got != want {
 			t.Errorf("%s: got warnings %v, want the warning: %t", endpoint, d.Warnings, want)
 		}
+		if _, err := ParseDeployment("app.yaml", file(placing+endpoint+"}\ndefaults: 0.6"), facts); (err != nil) != want {
+			t.Errorf("%s: got %v with the defaults of 0.6, want an error: %t", endpoint, err, want)
+		}
 	}
 }

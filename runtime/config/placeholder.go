@@ -31,10 +31,15 @@ func (e *endpointCheck) placeholders(section, name string, s *schema, values map
 				e.warnf(p.with(property), "remove it", "has no effect with %s: %v", other, valueOr(s, values, other))
 			}
 		case !confirmed && !e.isSuspect(p.with(named)):
+			_, explicit := values[other]
+			risk := e.warnf
+			if !explicit && e.text(section, name, "implicit_overwrite") == "refuse" {
+				risk = e.errorf
+			}
 			before := len(e.findings)
-			e.sameName(s, values, p, named, property)
-			if _, explicit := values[other]; !explicit && len(e.findings) == before {
-				e.repeatedName(s, values, p, named, other)
+			e.sameName(s, values, p, named, property, risk)
+			if !explicit && len(e.findings) == before {
+				e.repeatedName(s, values, p, named, other, risk)
 			}
 		}
 	}
@@ -48,9 +53,12 @@ func valueOr(s *schema, values map[string]any, property string) any {
 	return subschema(s.raw, property)["default"]
 }
 
+// reportFunc adds a warning or an error.
+type reportFunc func(p keyPath, remedy, problem string, args ...any)
+
 // sameName refuses a name that is equal for all messages, because each message would replace the
-// one before, and warns of a name that only differs by time. The property confirm allows such names.
-func (e *endpointCheck) sameName(s *schema, values map[string]any, p keyPath, named, confirm string) {
+// one before, and reports a name that only differs by time. The property confirm allows such names.
+func (e *endpointCheck) sameName(s *schema, values map[string]any, p keyPath, named, confirm string, risk reportFunc) {
 	text, _ := valueOr(s, values, named).(string)
 	if refs, _ := references(text); len(refs) > 0 {
 		return // the name is not known until run time
@@ -65,13 +73,13 @@ func (e *endpointCheck) sameName(s *schema, values map[string]any, p keyPath, na
 	if t, err := sdk.ParseTemplate(text); err == nil && !t.Varies() {
 		e.errorf(p.with(named), remedy, "%s is the same for all messages: each would overwrite the previous one", quoted(text))
 	} else if err == nil {
-		e.warnf(p.with(named), remedy, "%s is the same for messages sent at the same time: each would overwrite the previous one", quoted(text))
+		risk(p.with(named), remedy, "%s is the same for messages sent at the same time: each would overwrite the previous one", quoted(text))
 	}
 }
 
-// repeatedName warns if two messages can get the same name, and the policy for that case was left
+// repeatedName reports if two messages can get the same name, and the policy for that case was left
 // at its default, which overwrites the earlier message.
-func (e *endpointCheck) repeatedName(s *schema, values map[string]any, p keyPath, named, policy string) {
+func (e *endpointCheck) repeatedName(s *schema, values map[string]any, p keyPath, named, policy string, risk reportFunc) {
 	for _, property := range properties(s.raw) {
 		text, _ := valueOr(s, values, property).(string)
 		if refs, _ := references(text); property == named && len(refs) > 0 {
@@ -85,7 +93,7 @@ func (e *endpointCheck) repeatedName(s *schema, values map[string]any, p keyPath
 	}
 	name, _ := valueOr(s, values, named).(string)
 	overwrites := valueOr(s, values, policy)
-	e.warnf(p.with(named), fmt.Sprintf("add {{fairlead.id}} to it, or set %s explicitly; %s: %v accepts the risk", policy, policy, overwrites),
+	risk(p.with(named), fmt.Sprintf("add {{fairlead.id}} to it, or set %s explicitly; %s: %v accepts the risk", policy, policy, overwrites),
 		"%s is not unique per message, and %s defaults to %v: a message can overwrite an earlier one that no consumer has fetched", quoted(name), policy, overwrites)
 }
 

@@ -72,6 +72,8 @@ var keyVersions = []keyVersion{
 	{8, "", "defaults"},
 	{8, "defaults", "0.4 0.5 0.6"},
 	{8, "receive_locations.*.keep", "none"},
+	{8, "send_ports.*", "implicit_overwrite"},
+	{8, "send_ports.*.implicit_overwrite", "warn refuse"},
 	{8, "send_ports.*.batch", "own_format"}, // never stored
 	{6, "", "variables base_directory"},     // never stored
 }

@@ -63,6 +63,7 @@ func TestEachSettingIsListedOnce(t *testing.T) {
 	adapters := map[string]config.AdapterFacts{"ftp": {ReceiveSchema: schema, SendSchema: schema, Steps: []config.StepFacts{{Name: "sort", Schema: schema}}}}
 	want := []Setting{
 		{"endpoint.wait", "30s", []string{"location plain", "port out"}},
+		{"implicit_overwrite", "refuse", []string{"port out"}},
 		{"keep", "suspended", []string{"location plain"}},
 		{"sort.wait", "30s", []string{"location plain"}},
 	}
