@@ -1,5 +1,5 @@
-// Package delayproxy puts a local test server at a distance. Its TCP proxy adds latency and counts
-// round trips. It does not model bandwidth, loss or slow start.
+// Package delayproxy puts a local test server at a distance. Its TCP proxy adds latency, counts
+// round trips and simulates outages. It does not model bandwidth, loss or slow start.
 package delayproxy
 
 import (
@@ -35,6 +35,12 @@ type Proxy struct {
 	ctx        context.Context
 	running    sync.WaitGroup
 	roundTrips atomic.Int64
+	rtt        atomic.Int64
+
+	mu sync.Mutex
+	// up is the lifetime of connections. An outage cancels it.
+	up     context.Context
+	cancel context.CancelFunc
 }
 
 // Start starts a proxy that stops when the test ends.
@@ -46,6 +52,8 @@ func Start(t testing.TB, cfg Config) *Proxy {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	p := &Proxy{Address: l.Addr().String(), cfg: cfg, ctx: ctx}
+	p.up, p.cancel = context.WithCancel(ctx)
+	p.SetRTT(cfg.RTT)
 	t.Cleanup(func() {
 		cancel()
 		l.Close()
@@ -67,9 +75,28 @@ func Start(t testing.TB, cfg Config) *Proxy {
 // TCP handshakes. Requests that are sent before the same reply arrives count as one.
 func (p *Proxy) RoundTrips() int64 { return p.roundTrips.Load() }
 
+// SetRTT changes the latency, also for open connections.
+func (p *Proxy) SetRTT(rtt time.Duration) { p.rtt.Store(int64(rtt)) }
+
+func (p *Proxy) oneWay() time.Duration { return time.Duration(p.rtt.Load()) / 2 }
+
+// SetDown starts or ends an outage. During an outage, the proxy closes all connections.
+func (p *Proxy) SetDown(down bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if down {
+		p.cancel()
+	} else if p.up.Err() != nil {
+		p.up, p.cancel = context.WithCancel(p.ctx)
+	}
+}
+
 func (p *Proxy) serve(client net.Conn, target string, ftp bool) {
+	p.mu.Lock()
+	up := p.up
+	p.mu.Unlock()
 	defer client.Close()
-	defer context.AfterFunc(p.ctx, func() { client.Close() })()
+	defer context.AfterFunc(up, func() { client.Close() })()
 	p.roundTrips.Add(1)
 
 	// answered is the last round trip whose reply has reached the client, and requested the last
@@ -78,8 +105,8 @@ func (p *Proxy) serve(client net.Conn, target string, ftp bool) {
 	requests, replies := make(chan chunk, maxChunks), make(chan chunk, maxChunks)
 	p.running.Go(func() { p.read(client, requests, false, func() int64 { return answered.Load() + 1 }) })
 
-	time.Sleep(p.cfg.RTT * 3 / 2) // the server accepts after the third segment of the handshake
-	server, err := new(net.Dialer).DialContext(p.ctx, "tcp", target)
+	time.Sleep(3 * p.oneWay()) // the server accepts after the third segment of the handshake
+	server, err := new(net.Dialer).DialContext(up, "tcp", target)
 	if err != nil {
 		client.Close()
 		for range requests { // until the reader has stopped
@@ -87,7 +114,7 @@ func (p *Proxy) serve(client net.Conn, target string, ftp bool) {
 		return
 	}
 	defer server.Close()
-	defer context.AfterFunc(p.ctx, func() { server.Close() })()
+	defer context.AfterFunc(up, func() { server.Close() })()
 
 	var both sync.WaitGroup
 	both.Go(func() { p.read(server, replies, ftp, requested.Load) })
@@ -115,7 +142,7 @@ func (p *Proxy) read(from net.Conn, out chan<- chunk, ftpReplies bool, trip func
 			n, _ := r.Read(buffer)
 			data = buffer[:n]
 		}
-		out <- chunk{bytes.Clone(data), time.Now().Add(p.cfg.RTT / 2), trip()}
+		out <- chunk{bytes.Clone(data), time.Now().Add(p.oneWay()), trip()}
 		if len(data) == 0 {
 			return
 		}

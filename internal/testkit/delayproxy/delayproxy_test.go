@@ -1,11 +1,30 @@
 package delayproxy
 
 import (
+	"fmt"
 	"io"
 	"net"
+	"net/http"
+	"net/http/httptest"
 	"testing"
 	"time"
+
+	"github.com/fairlead-io/fairlead/internal/testkit/await"
 )
+
+func TestOutageClosesConnectionsUntilItEnds(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	defer server.Close()
+	p := Start(t, Config{Target: server.Listener.Addr().String()})
+	client := &http.Client{Timeout: time.Minute} // it keeps its connection open
+	for _, down := range []bool{false, true, false} {
+		p.SetDown(down)
+		await.Until(t, fmt.Sprint("down is ", down), func() bool {
+			_, err := client.Head("http://" + p.Address)
+			return (err != nil) == down
+		})
+	}
+}
 
 func TestEachRoundTripIsDelayedAndCounted(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
