@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -120,6 +121,14 @@ func (s *Server) Restart(t testing.TB) {
 			s.Info[name] = value
 		}
 	}
+}
+
+// ChangePassword restarts the server with another password for its user.
+func (s *Server) ChangePassword(t testing.TB, password string) {
+	t.Helper()
+	s.Stop(t)
+	s.settings = append(slices.Clip(s.settings), "SERVER_PASSWORD="+password)
+	s.Restart(t)
 }
 
 // Stop stops the server. It does nothing if the server is not running.
