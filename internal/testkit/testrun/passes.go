@@ -16,11 +16,12 @@ var slowest = []string{
 	"plugins/queue/kafka", "plugins/queue/internal/natsjs",
 }
 
-// shortPass runs the short tests, the compatibility checks and one failover of real processes.
+// shortPass runs the short tests, the compatibility checks, the week suite's checks of its own tables,
+// and one failover of real processes.
 func shortPass(r *runner, all packages, race bool) error {
 	failover := test{"integration/crash", "TestANewOwnerKnowsWhatWasDone"}
 	return errors.Join(
-		r.run(job{name: "short", dirs: slowestFirst(append(all.unit().dirs(), "integration/compat")), race: race, flags: []string{"-short"}}),
+		r.run(job{name: "short", dirs: slowestFirst(append(all.unit().dirs(), "integration/compat", "integration/week")), race: race, flags: []string{"-short"}}),
 		r.require(job{name: "failover", round: solo.Alone}, []test{failover}),
 	)
 }

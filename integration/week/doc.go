@@ -1,0 +1,16 @@
+// Package week tests an ordinary week of operation. It deploys every recipe and README example side by
+// side on three nodes, with only addresses and credentials changed, and runs them in real time.
+//
+// Start with the two tables, flows and mishaps. The oracle compares what partners sent with what the
+// destinations received, and status_test.go checks what an operator sees. Both produce findings, which
+// must match testdata/known-failures.yaml.
+//
+// The servers are real, with these exceptions:
+//
+//   - Local HTTPS services stand in for web APIs, and Azurite for Azure Blob Storage.
+//   - Kafka is simulated, because integration/servers has no broker.
+//
+// An operator triggers what would take too long: polls that are over a minute apart, the daily batch, and
+// the first poll of most mishaps.
+// Alerts that take an hour or a time of day, such as those of expect, are not tested.
+package week

@@ -1,0 +1,76 @@
+# Failures that open issues cover. This list only shrinks: remove an entry with its fix.
+#
+# The suite names a failure FLOW/MISHAP/CHECK. An entry lists its flows under one of these keys:
+#
+#   always     Each of these flows must fail the checks.
+#   some       The failure depends on timing, but at least one of these flows must have it.
+#   sometimes  The failure depends on timing, and a run may not have it at all.
+
+- issue: 73
+  behavior: After an outage, the old version of a file arrives after its correction.
+  mishap: outage
+  checks: [stale]
+  some: [
+    biztalk-map, blob-to-folder, daily-file, enrich-from-api, enrich-from-table, excel-to-json, file-to-mail, folder-to-folder,
+    folder-to-webhook, ftp-to-sftp, hl7-to-json, json-to-xml, nacha, readme-1, readme-2, readme-3, reshape-json-order,
+    route-by-name, scheduled-pickup, sftp-to-folder, sftp-to-s3, x12-850-810, xsd, xslt,
+  ]
+
+- issue: 73
+  behavior: >
+    The correction of a split file is suspended instead of waiting for the old version, although no part was delivered.
+    Resuming it reports a possible duplicate.
+  mishap: outage
+  checks: [suspended, "alert:possible-duplicate"]
+  sometimes: [hl7-to-json, nacha, x12-850-810]
+
+- issue: 73
+  behavior: A request that gets 504 is repeated in a burst, more often than the default retry setting allows.
+  mishap: gateway-timeout
+  checks: [calls]
+  some: [enrich-from-api, folder-to-webhook]
+
+- issue: 75
+  behavior: The alert of a port that is down counts only the messages in flight as waiting.
+  mishap: outage
+  checks: [backlog-alert]
+  always: [
+    acknowledge-x12, file-to-mail, folder-to-webhook, github-to-folder, graphql-to-folder, microsoft-graph-to-folder,
+    queue-to-folder, readme-2, salesforce-to-folder, sftp-to-s3,
+  ]
+
+- issue: 75
+  behavior: The number of undelivered items omits the messages that are still at the broker.
+  mishap: outage
+  checks: [backlog]
+  always: [queue-to-folder]
+
+- issue: 75
+  behavior: A suspended email without a matching attachment cannot be read.
+  mishap: bad-message
+  checks: [unreadable]
+  always: [mail-attachments-to-folder]
+
+- issue: 75
+  behavior: A crash that harms no message leaves an alert to acknowledge, if the consumer has already taken the file.
+  mishap: kill
+  checks: ["alert:delivery-inferred"]
+  sometimes: [ftp-to-sftp, sftp-to-s3]
+
+- issue: 76
+  behavior: Orders of a batch that was open at the backup are delivered again, and not every repeat is reported.
+  mishap: restore
+  checks: [duplicate]
+  sometimes: [daily-file]
+
+- issue: 76
+  behavior: A polled record that was waiting for its turn at the backup is delivered again without a notice.
+  mishap: restore
+  checks: [duplicate]
+  always: [github-to-folder, graphql-to-folder, microsoft-graph-to-folder, salesforce-to-folder]
+
+- issue: 76
+  behavior: A message from a broker or a caller stays in doubt if it was in flight at the backup and was delivered later.
+  mishap: restore
+  checks: [unfinished, "alert:messages-in-doubt"]
+  always: [broker-bridge, queue-to-folder, uploads-to-folder]
