@@ -20,8 +20,9 @@ const (
 	// Latest is the version for new files.
 	Latest = "0.6"
 
-	// Key is the line's key, and Line is the whole line for a new YAML file.
-	Key  = "defaults"
+	// Key is the line's key.
+	Key = "defaults"
+	// Line is the whole line for a new YAML file.
 	Line = Key + `: "` + Latest + `"`
 
 	// Keyword holds the [Row] of a top-level property in a JSON Schema.
