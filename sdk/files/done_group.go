@@ -44,7 +44,7 @@ func (g *doneGroup) tag() string {
 
 // isNewer reports whether done_file_time: compare holds a file.
 func (s *source) isNewer(l listed, g *doneGroup) bool {
-	if s.Selection.DoneFileTime != doneTimeCompare {
+	if g.use.times != doneTimeCompare {
 		return false
 	}
 	made, handover := parseHandover(path.Base(g.done.name))
@@ -162,6 +162,9 @@ func (s *source) doneGroups(ctx context.Context, dir string, entries []fs.FileIn
 	for _, base := range names {
 		made, handover := parseHandover(base)
 		unretired := s.doneHistory.listed(path.Join(dir, base))
+		if len(sharing[base]) == 0 && s.filter.done.is(base) {
+			s.doneHistory.listedAlone(path.Join(dir, base))
+		}
 		switch {
 		case handover && (made.process != s.filter.done.tag() || made.version == usedUp):
 			continue

@@ -122,6 +122,7 @@ type location struct {
 	doneLocks   KeyedMutex
 	doneHistory doneHistory
 	facts       factStore
+	rewrites    rewrites
 }
 
 var (
@@ -147,7 +148,8 @@ func NewSource(l Location, server FileSystem, env sdk.Env) (sdk.PolledSource, er
 		l.Keys.Version = versionText
 	}
 	s := &source{location: &location{Location: l, env: env, filter: filter, claims: NewClaims(env), reads: newReadCache()}, server: server}
-	s.doneHistory = doneHistory{current: map[string]*doneUse{}, held: map[string]listed{}}
+	s.doneHistory = doneHistory{current: map[string]*doneUse{}, held: map[string]listed{}, alone: map[string]span{}}
+	s.rewrites = rewrites{warn: env.Warn}
 	hasFacts := filter.done != nil || l.Wait(env) > shortWait
 	s.facts = factStore{env: env, enabled: l.Checkpoint && env.Epoch > 0 && hasFacts}
 	s.claims.readsHandovers = filter.done != nil && filter.done.own
@@ -249,6 +251,7 @@ func (s *source) List(ctx context.Context) (items []sdk.Item, err error) {
 	})
 	if err == nil || errors.Is(err, sdk.ErrTruncated) {
 		s.syncFacts(ctx, items, started)
+		s.rewrites.observe(items, time.Now())
 	}
 	return items, err
 }

@@ -18,18 +18,21 @@ const (
 
 // Wait returns how long a file must stay unchanged if nothing else shows that it is complete.
 func (l Location) Wait(env sdk.Env) time.Duration {
-	if l.Taking.StableForUnset && !env.HoldsClaims {
-		return l.maxWritePause(env)
+	// A kept file is delivered again once it is complete, and one that is refreshed often must get its turn.
+	retaken := l.Taking.AfterDelivery == AfterKeep && l.Taking.Retake != RetakeNever
+	switch {
+	case !l.Taking.StableForUnset, env.HoldsClaims:
+		return l.Taking.StableFor.D()
+	case l.Taking.MaxWritePause == 0 && (l.Local || retaken):
+		return shortWait
 	}
-	return l.Taking.StableFor.D()
+	return l.maxWritePause(env)
 }
 
 func (l Location) maxWritePause(env sdk.Env) time.Duration {
 	switch {
 	case l.Taking.MaxWritePause > 0:
 		return max(l.Taking.MaxWritePause.D(), shortWait)
-	case l.Local:
-		return shortWait
 	case env.Cron, env.Examining: // an examination does not know the schedule
 		return longWait
 	}
@@ -39,10 +42,11 @@ func (l Location) maxWritePause(env sdk.Env) time.Duration {
 // stableFor returns how long a file must stay unchanged before it is picked up.
 func (s *source) stableFor(l listed) time.Duration {
 	wait := s.Taking.StableFor.D()
-	declaredComplete := s.filter.done != nil && !l.trailing
+	// A done file with a fixed name is never deleted, so it says nothing about later uploads.
+	declaredComplete := s.filter.done != nil && s.filter.done.own && !l.trailing
 	switch {
 	case l.guarded, declaredComplete:
-	case l.trailing && wait == 0: // stable_for: 0s relies on a done file that is written last
+	case l.trailing && (wait == 0 || s.Taking.StableForUnset): // stable_for: 0s relies on a done file that is written last
 		wait = s.maxWritePause(s.env)
 	default:
 		wait = s.Wait(s.env)

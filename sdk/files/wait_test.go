@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/fairlead-io/fairlead/sdk"
@@ -44,6 +45,11 @@ func TestWaitForACompleteFile(t *testing.T) {
 		"pause":               {properties: pause, env: every(time.Second), seconds: 30},
 		"pause, local":        {properties: pause, local: true, seconds: 30},
 		"pause, guarded":      {properties: pause, guarded: true, seconds: 2},
+		"kept":                {properties: `"after_delivery": "keep"`, env: every(time.Hour), seconds: 2},
+		"kept, taken once":    {properties: `"after_delivery": "keep", "retake": "never"`, env: every(time.Hour), seconds: 30},
+		"pause, kept":         {properties: pause + `, "after_delivery": "keep"`, seconds: 30},
+		"fixed done file":     {properties: pause + `, "done_file": "a.last"`, seconds: 30},
+		"first, local":        {properties: doneFirst, env: every(time.Hour), local: true, seconds: 30},
 		"claim checks":        {properties: pause, env: sdk.Env{HoldsClaims: true}, seconds: 2},
 		"stable_for":          {properties: pause + `, "stable_for": "2s"`, seconds: 2},
 		"no wait":             {properties: pause + `, "stable_for": "0s"`},
@@ -146,4 +152,31 @@ func TestNewOwnerDeletesOnlyUsedDoneFiles(t *testing.T) {
 	if got, want := d.names(t), []string{"early.ok", "rewritten.ok", "waiting.ok", "waiting.xml"}; !slices.Equal(got, want) {
 		t.Errorf("%q are left, want %q", got, want)
 	}
+}
+
+func TestLeftoverDoneFileDoesNotReleaseTheNextUpload(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d := doneFolder{newDisk(t), t}
+		p, err := sdk.DecodeProperties[pickupProperties]([]byte(`{"done_file": "{{stem}}.ok"}`))
+		if err != nil {
+			t.Fatal(err)
+		}
+		src, err := files.NewSource(p.location(), folder{d.dir}, sdk.Env{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		d.upload(1, "leftover.ok")
+		d.list(src, 0)
+		<-time.After(time.Minute)
+		d.upload(1, "first.ok")
+		d.list(src, 0)
+		d.upload(100, "leftover.xml", "first.xml")
+		for range 2 {
+			if got := d.list(src, 1)[0].Context["test.name"]; got != "first.xml" {
+				t.Errorf("%s was released, want first.xml", got)
+			}
+		}
+		d.upload(101, "leftover.ok")
+		d.list(src, 2)
+	})
 }

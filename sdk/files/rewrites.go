@@ -1,0 +1,62 @@
+package files
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+const (
+	// maxRewrites allows for one upload that is restarted.
+	maxRewrites = 1
+	// rewriteAlertFor is how long the alert outlasts the latest rewrite.
+	rewriteAlertFor = time.Hour
+)
+
+// rewrites raises an alert for a file that keeps being replaced before its wait is over. Its earlier
+// versions are never delivered. Only listings use it, and they do not overlap.
+type rewrites struct {
+	warn    func(text string)
+	waiting map[string]waitingFile // by name, as of the previous listing
+	alerted time.Time
+}
+
+type waitingFile struct {
+	size            int64
+	modified, since time.Time
+	rewrites        int
+	ready           bool
+}
+
+func (r *rewrites) observe(items []sdk.Item, now time.Time) {
+	waiting := map[string]waitingFile{}
+	for _, item := range items {
+		if item.StableFor <= shortWait || item.Pending {
+			continue
+		}
+		l := item.Handle.(listed)
+		was, known := r.waiting[l.name]
+		is := waitingFile{size: l.size, modified: l.modified, since: now, rewrites: was.rewrites}
+		switch {
+		case known && l.size == was.size && !l.modified.After(was.modified):
+			is.since = was.since
+			is.ready = now.Sub(was.since) >= item.StableFor
+		case !known, was.ready:
+			is.rewrites = 0
+		case l.size <= was.size: // an upload that continues only grows
+			is.rewrites++
+		}
+		if is.rewrites > max(was.rewrites, maxRewrites) {
+			r.alerted = now
+			r.warn(fmt.Sprintf("%s keeps being rewritten before it has been unchanged for %v, so its earlier versions were not delivered; "+
+				"have the writer use unique names, or set a shorter stable_for", Text(l.name), item.StableFor))
+		}
+		waiting[l.name] = is
+	}
+	r.waiting = waiting
+	if !r.alerted.IsZero() && now.Sub(r.alerted) > rewriteAlertFor {
+		r.alerted = time.Time{}
+		r.warn("")
+	}
+}

@@ -1,0 +1,38 @@
+package files
+
+import (
+	"testing"
+	"time"
+
+	"github.com/fairlead-io/fairlead/sdk"
+)
+
+func TestFileThatKeepsBeingReplacedRaisesAnAlert(t *testing.T) {
+	for name, c := range map[string]struct {
+		sizes []int64
+		lasts int // in polls of ten seconds
+		alert bool
+	}{
+		"replaced":                {[]int64{5, 5, 4}, 2, true},
+		"replaced after its wait": {[]int64{5, 5, 4, 4}, 4, false},
+		"slow upload":             {[]int64{1, 2, 3, 4}, 2, false},
+		"restarted upload":        {[]int64{1, 2, 1, 2, 3}, 1, false},
+	} {
+		var alert string
+		r := rewrites{warn: func(text string) { alert = text }}
+		now := time.Now()
+		for _, size := range c.sizes {
+			item := sdk.Item{StableFor: longWait, Handle: listed{name: "rates.csv", size: size, modified: now}}
+			for range c.lasts {
+				r.observe([]sdk.Item{item}, now)
+				now = now.Add(10 * time.Second)
+			}
+		}
+		if (alert != "") != c.alert {
+			t.Errorf("%s: got alert %q, want one: %t", name, alert, c.alert)
+		}
+		if r.observe(nil, now.Add(rewriteAlertFor)); alert != "" {
+			t.Errorf("%s: the alert has not ended", name)
+		}
+	}
+}
