@@ -35,7 +35,7 @@ func (c *cli) noteOtherDefaults(r fileResult) {
 		c.warnf("  %s", describeSetting(s))
 	}
 	for _, s := range r.Older {
-		c.warnf("%s: warning: if this application was upgraded directly from 0.4.0, it keeps %s; add defaults: %q so that tests and new clusters match, or name a later version",
+		c.warnf("%s: warning: if this application was upgraded directly from 0.4.0, it keeps %s; once the upgrade is finished, add defaults: %q so that tests and new clusters match, or name a later version",
 			r.File, describeSetting(s), defaults.Oldest)
 	}
 }

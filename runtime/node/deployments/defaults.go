@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
@@ -57,4 +58,23 @@ func (dp *Deployer) inheritedDefaults(application string, rollbackTo uint64) (ve
 		version = ledger.InheritedDefaults(s, stored)
 	})
 	return version
+}
+
+// widenedLocations warns of running locations whose endpoints change with the defaults line. The
+// differences list the settings, but do not say that old items can be sent.
+func widenedLocations(before, after *config.Deployment) []string {
+	if after.Defaults == "" || after.Defaults == before.Defaults {
+		return nil
+	}
+	var names []string
+	for _, name := range slices.Sorted(maps.Keys(before.ReceiveLocations)) {
+		if len(after.ReceiveLocations[name].Endpoint) > len(before.ReceiveLocations[name].Endpoint) {
+			names = append(names, name)
+		}
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	return []string{"warning: with the new defaults, these locations may also pick up old items that they have passed over: " +
+		strings.Join(names, ", ") + "; `fairlead validate --live` lists what they would pick up"}
 }

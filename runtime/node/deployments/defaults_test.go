@@ -27,3 +27,17 @@ func TestPinThatChangesADefaultWarns(t *testing.T) {
 		t.Errorf("got %q, want one warning for the location without a table", got)
 	}
 }
+
+func TestNewDefaultsWarnOfOldItemsOnce(t *testing.T) {
+	before := &config.Deployment{ReceiveLocations: map[string]config.ReceiveLocation{"files": {}, "queue": {}}}
+	after := &config.Deployment{Defaults: "0.6", ReceiveLocations: map[string]config.ReceiveLocation{
+		"files": {Endpoint: map[string]any{"ignore_case": true}}, "queue": {},
+	}}
+	if got := widenedLocations(before, after); len(got) != 1 || !strings.Contains(got[0], ": files;") {
+		t.Errorf("got %q, want a warning about the location files", got)
+	}
+	before.Defaults = after.Defaults
+	if got := widenedLocations(before, after); got != nil {
+		t.Errorf("the same defaults: got %q", got)
+	}
+}

@@ -101,6 +101,7 @@ func (dp *Deployer) prepare(ctx context.Context, ch *change, current *pb.Deploym
 		ch.before = before.Deployment
 		reply.Removals = removals(before.Deployment, ch.qualified)
 		reply.Warnings = append(reply.Warnings, changedDefaults(dp.cfg.Adapters, before.Deployment, ch.qualified)...)
+		reply.Warnings = append(reply.Warnings, widenedLocations(before.Deployment, ch.qualified)...)
 	}
 	c := ch.command(reply.Version)
 	warnings, err := dp.addDestinations(ctx, c, ch.qualified)
