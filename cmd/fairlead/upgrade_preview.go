@@ -48,7 +48,7 @@ from the cluster, which needs the admin role, and changes nothing.
 
 It validates each application with the new adapters, and lists the required steps and behavior
 changes that can affect its endpoints. The exit status is 2 if an application is no longer valid.`,
-		Example: "  ./fairlead upgrade preview -c /etc/fairlead/node.yaml",
+		Example: "  fairlead upgrade preview -c /etc/fairlead/node.yaml",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if dirs = c.adapterDirs(dirs); !hasAdapters(dirs) {
