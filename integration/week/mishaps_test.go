@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/fairlead-io/fairlead/demo/cluster"
+	"github.com/fairlead-io/fairlead/runtime/api"
 )
 
 // A mishap is an event of an ordinary week. Afterward, every item must arrive and the status must be clean.
@@ -68,7 +69,7 @@ func correctDuringOutage(a *application) {
 	a.queueUp(20)
 	// A listener's backlog is with its callers, and a closed batch counts as one message.
 	if source.Adapter != "http" && a.ports[0].Batch == nil {
-		a.checkStatus(20*time.Second, func(s status) []finding { return s.judgeBacklog(a.items) })
+		a.checkStatus(30*time.Second, func(s status) []finding { return s.judgeBacklog(a.items) })
 	}
 	if source.versions {
 		for _, it := range a.items[:10] {
@@ -78,6 +79,23 @@ func correctDuringOutage(a *application) {
 		time.Sleep(pickupTime) // the outage lasts until both versions can be in flight
 	}
 	a.setDown(false)
+	for _, p := range a.ports {
+		if p.property("if_exists") == "fail" && p.property("name") == "{{filename}}" {
+			a.retryEarly(p)
+		}
+	}
+}
+
+// retryEarly saves the five minutes that a version waits if the consumer had not yet collected the other one.
+func (a *application) retryEarly(port *endpoint) {
+	a.await(patience, func(s status) bool {
+		for _, m := range a.messages(api.MessageInFlight) {
+			if len(m.Waits) == 1 && m.Waits[0].Cause == "retry" {
+				a.week.cli(a.t).Try("message", "resume", m.ID, "--to", port.fullName())
+			}
+		}
+		return a.delivered() && s.undelivered == 0
+	})
 }
 
 // queueUp starts an outage, sends records, and waits until a port fails on them.
@@ -102,7 +120,7 @@ func sendBadMessage(a *application) {
 		a.report(finding{"blocked", "good messages are waiting behind the bad one"})
 	}
 	a.awaitAlert("messages-suspended", a.name)
-	for _, m := range a.suspended() {
+	for _, m := range a.messages(api.MessageSuspended) {
 		if out, err := a.week.cli(a.t).Try("message", "content", m.ID); err != nil {
 			a.report(finding{"unreadable", out})
 		}

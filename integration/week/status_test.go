@@ -155,7 +155,7 @@ func (a *application) resolveSuspended(s status) {
 	if s.suspended == 0 {
 		return
 	}
-	for _, m := range a.suspended() {
+	for _, m := range a.messages(api.MessageSuspended) {
 		if !a.mishap.suspends {
 			a.report(finding{"suspended", m.Name + ": " + m.Reason})
 		}
@@ -167,9 +167,9 @@ func (a *application) resolveSuspended(s status) {
 	}
 }
 
-func (a *application) suspended() (messages []api.Message) {
+func (a *application) messages(state string) (messages []api.Message) {
 	must(a.t, a.week.call(func(ctx context.Context, c *api.Client) error {
-		list, err := c.Messages(ctx, api.MessageFilter{Application: a.name, State: api.MessageSuspended})
+		list, err := c.Messages(ctx, api.MessageFilter{Application: a.name, State: state})
 		if err == nil {
 			messages = list.Messages
 		}

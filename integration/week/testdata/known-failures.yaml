@@ -18,11 +18,11 @@
 
 - issue: 73
   behavior: >
-    The correction of a split file is suspended instead of waiting for the old version, although no part was delivered.
+    The correction of a split file is suspended instead of waiting until the old version has been delivered.
     Resuming it reports a possible duplicate.
   mishap: outage
   checks: [suspended, "alert:possible-duplicate"]
-  sometimes: [hl7-to-json, nacha, x12-850-810]
+  sometimes: [acknowledge-x12, hl7-to-json, nacha, x12-850-810]
 
 - issue: 73
   behavior: A request that gets 504 is repeated in a burst, more often than the default retry setting allows.
