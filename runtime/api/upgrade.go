@@ -14,7 +14,7 @@ type upgradeFinisher interface {
 }
 
 var finishUpgrade = newRoute(routes.Route{
-	Pattern: "POST /v1/cluster/upgrade/finish", ID: "finishUpgrade", Role: RoleAdmin,
+	Pattern: "POST /v1/cluster/upgrade/finish", ID: "finishUpgrade", Role: RoleAdmin, Access: routes.Cluster,
 	Summary: "Finish an upgrade.",
 	Details: "Raises the ledger's version once every node supports it. The previous release can then no longer run in the cluster.",
 	Reply:   apitypes.FinishedUpgrade{},
