@@ -67,7 +67,7 @@
   behavior: A polled record that was waiting for its turn at the backup is delivered again without a notice.
   mishap: restore
   checks: [duplicate]
-  always: [github-to-folder, graphql-to-folder, microsoft-graph-to-folder, salesforce-to-folder]
+  sometimes: [github-to-folder, graphql-to-folder, microsoft-graph-to-folder, salesforce-to-folder]
 
 - issue: 76
   behavior: A message from a broker or a caller stays in doubt if it was in flight at the backup and was delivered later.
