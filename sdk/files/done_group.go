@@ -163,7 +163,7 @@ func (s *source) doneGroups(ctx context.Context, dir string, entries []fs.FileIn
 		made, handover := parseHandover(base)
 		unretired := s.doneHistory.listed(path.Join(dir, base))
 		if len(sharing[base]) == 0 && s.filter.done.is(base) {
-			s.doneHistory.listedAlone(path.Join(dir, base))
+			s.doneHistory.alone[path.Join(dir, base)] = true
 		}
 		switch {
 		case handover && (made.process != s.filter.done.tag() || made.version == usedUp):
@@ -191,15 +191,19 @@ func (s *source) doneGroups(ctx context.Context, dir string, entries []fs.FileIn
 		if done == nil {
 			continue
 		}
-		use := s.doneHistory.useOf(*done, s.Taking.AfterDelivery == AfterKeep, s.Selection.DoneFileTime)
-		g := &doneGroup{done: *done, use: use}
+		g := &doneGroup{done: *done}
 		for _, file := range sharing[base] {
 			if l := known[path.Join(dir, file)]; l != nil && doneCovers(base, *l) {
 				g.files = append(g.files, *l)
 			}
 		}
+		times := s.Selection.DoneFileTime
+		if times == "" && s.doneHistory.isLeftover(*done, g.files) {
+			times = doneTimeCompare
+		}
+		g.use = s.doneHistory.useOf(*done, s.Taking.AfterDelivery == AfterKeep, times)
 		if mayBeLeftOver(base) && s.facts.saved[s.usedFact(*done)] {
-			use.leftOver.Store(true)
+			g.use.leftOver.Store(true)
 		}
 		groups = append(groups, g)
 	}

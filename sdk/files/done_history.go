@@ -2,6 +2,7 @@ package files
 
 import (
 	"cmp"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -16,16 +17,14 @@ type doneHistory struct {
 	// held and heldBefore have the held files of those two listings, by name.
 	held, heldBefore map[string]listed
 	// alone and aloneBefore have their done files that have no data file, by name.
-	alone, aloneBefore map[string]span
+	alone, aloneBefore map[string]bool
 }
 
-// span is the time from the first to the last listing that showed something.
-type span struct{ first, last time.Time }
-
-// listedAlone records a done file that has no data file.
-func (h *doneHistory) listedAlone(name string) {
-	now := time.Now()
-	h.alone[name] = span{cmp.Or(h.aloneBefore[name].first, now), now}
+// isLeftover reports whether a done file belongs to an earlier upload than these files: it was
+// listed without them, and they did not follow it promptly.
+func (h *doneHistory) isLeftover(done listed, files []listed) bool {
+	isLate := func(l listed) bool { return l.modified.Sub(done.modified) > longWait }
+	return h.aloneBefore[done.name] && slices.ContainsFunc(files, isLate)
 }
 
 // listed keeps the history of an entry that still exists, and reports whether it is a done file
@@ -48,10 +47,6 @@ func (h *doneHistory) useOf(done listed, kept bool, times string) *doneUse {
 	}
 	if alike && !kept {
 		done.changed = was.done.changed // a chmod must not release a file that would then be removed
-	}
-	// A done file that came this long before its file belongs to an earlier upload.
-	if alone := h.aloneBefore[done.name]; alone.last.Sub(alone.first) > longWait {
-		times = cmp.Or(times, doneTimeCompare)
 	}
 	u := &doneUse{done: done, times: times, released: map[string]*releasedVersion{}}
 	h.current[done.name] = u
@@ -77,7 +72,7 @@ func (h *doneHistory) endListing() {
 	*h = doneHistory{
 		current: map[string]*doneUse{}, previous: h.current,
 		held: map[string]listed{}, heldBefore: h.held,
-		alone: map[string]span{}, aloneBefore: h.alone,
+		alone: map[string]bool{}, aloneBefore: h.alone,
 	}
 }
 

@@ -8,13 +8,13 @@ import (
 )
 
 const (
-	// maxRewrites allows for one upload that is restarted.
+	// maxRewrites allows for a server that updates the time when an upload ends.
 	maxRewrites = 1
 	// rewriteAlertFor is how long the alert outlasts the latest rewrite.
 	rewriteAlertFor = time.Hour
 )
 
-// rewrites raises an alert for a file that keeps being replaced before its wait is over. Its earlier
+// rewrites raises an alert for a file that is replaced before its wait is over. Its earlier
 // versions are never delivered. Only listings use it, and they do not overlap.
 type rewrites struct {
 	warn    func(text string)
@@ -44,13 +44,15 @@ func (r *rewrites) observe(items []sdk.Item, now time.Time) {
 			is.ready = now.Sub(was.since) >= item.StableFor
 		case !known, was.ready:
 			is.rewrites = 0
-		case l.size <= was.size: // an upload that continues only grows
+		case l.size < was.size: // an upload that continues never shrinks
+			is.rewrites += maxRewrites + 1
+		case l.size == was.size:
 			is.rewrites++
 		}
 		if is.rewrites > max(was.rewrites, maxRewrites) {
 			r.alerted = now
-			r.warn(fmt.Sprintf("%s keeps being rewritten before it has been unchanged for %v, so its earlier versions were not delivered; "+
-				"have the writer use unique names, or set a shorter stable_for", Text(l.name), item.StableFor))
+			r.warn(fmt.Sprintf("%s was rewritten before it had been unchanged for %v, so an earlier version may not have been delivered; "+
+				"unless this was one upload, have the writer use unique names, or set a shorter stable_for", Text(l.name), item.StableFor))
 		}
 		waiting[l.name] = is
 	}

@@ -13,10 +13,11 @@ func TestFileThatKeepsBeingReplacedRaisesAnAlert(t *testing.T) {
 		lasts int // in polls of ten seconds
 		alert bool
 	}{
-		"replaced":                {[]int64{5, 5, 4}, 2, true},
-		"replaced after its wait": {[]int64{5, 5, 4, 4}, 4, false},
-		"slow upload":             {[]int64{1, 2, 3, 4}, 2, false},
-		"restarted upload":        {[]int64{1, 2, 1, 2, 3}, 1, false},
+		"replaced":                  {[]int64{5, 5, 5}, 2, true},
+		"replaced after its wait":   {[]int64{5, 5, 4, 4}, 4, false},
+		"slow upload":               {[]int64{1, 2, 3, 4}, 2, false},
+		"time set at the end":       {[]int64{1, 2, 2}, 1, false},
+		"replaced by a smaller one": {[]int64{5, 4}, 2, true},
 	} {
 		var alert string
 		r := rewrites{warn: func(text string) { alert = text }}

@@ -148,7 +148,7 @@ func NewSource(l Location, server FileSystem, env sdk.Env) (sdk.PolledSource, er
 		l.Keys.Version = versionText
 	}
 	s := &source{location: &location{Location: l, env: env, filter: filter, claims: NewClaims(env), reads: newReadCache()}, server: server}
-	s.doneHistory = doneHistory{current: map[string]*doneUse{}, held: map[string]listed{}, alone: map[string]span{}}
+	s.doneHistory = doneHistory{current: map[string]*doneUse{}, held: map[string]listed{}, alone: map[string]bool{}}
 	s.rewrites = rewrites{warn: env.Warn}
 	hasFacts := filter.done != nil || l.Wait(env) > shortWait
 	s.facts = factStore{env: env, enabled: l.Checkpoint && env.Epoch > 0 && hasFacts}

@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/fairlead-io/fairlead/sdk"
@@ -155,28 +154,26 @@ func TestNewOwnerDeletesOnlyUsedDoneFiles(t *testing.T) {
 }
 
 func TestLeftoverDoneFileDoesNotReleaseTheNextUpload(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		d := doneFolder{newDisk(t), t}
-		p, err := sdk.DecodeProperties[pickupProperties]([]byte(`{"done_file": "{{stem}}.ok"}`))
-		if err != nil {
-			t.Fatal(err)
+	d := doneFolder{newDisk(t), t}
+	p, err := sdk.DecodeProperties[pickupProperties]([]byte(`{"done_file": "{{stem}}.ok"}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	src, err := files.NewSource(p.location(), folder{d.dir}, sdk.Env{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	d.upload(1, "leftover.ok")
+	d.upload(100, "first.ok")
+	d.list(src, 0)
+	d.upload(100, "leftover.xml", "first.xml")
+	d.list(src, 1)
+	d.upload(200, "leftover.xml", "first.xml") // both uploads continue
+	for range 2 {
+		if got := d.list(src, 1)[0].Context["test.name"]; got != "first.xml" {
+			t.Errorf("%s was released, want first.xml", got)
 		}
-		src, err := files.NewSource(p.location(), folder{d.dir}, sdk.Env{})
-		if err != nil {
-			t.Fatal(err)
-		}
-		d.upload(1, "leftover.ok")
-		d.list(src, 0)
-		<-time.After(time.Minute)
-		d.upload(1, "first.ok")
-		d.list(src, 0)
-		d.upload(100, "leftover.xml", "first.xml")
-		for range 2 {
-			if got := d.list(src, 1)[0].Context["test.name"]; got != "first.xml" {
-				t.Errorf("%s was released, want first.xml", got)
-			}
-		}
-		d.upload(101, "leftover.ok")
-		d.list(src, 2)
-	})
+	}
+	d.upload(201, "leftover.ok")
+	d.list(src, 2)
 }
