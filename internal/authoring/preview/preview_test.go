@@ -71,3 +71,11 @@ func TestEachSettingIsListedOnce(t *testing.T) {
 		t.Errorf("got %v, %v, want %v", got, err, want)
 	}
 }
+
+func TestSettingsOfBatchSectionsAreListed(t *testing.T) {
+	d := &config.Deployment{SendPorts: map[string]config.SendPort{"daily": {Adapter: "fairlead-batch", Steps: []config.Step{{Step: "convert"}}}}}
+	want := []Setting{{"batch.own_format", true, []string{"port daily"}}}
+	if got, err := Settings(d, nil, "0.4"); err != nil || !reflect.DeepEqual(got, want) {
+		t.Errorf("got %v, %v, want %v", got, err, want)
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/fairlead-io/fairlead/internal/contract/defaults"
+	"github.com/fairlead-io/fairlead/internal/queue/batchconfig"
 	"github.com/fairlead-io/fairlead/runtime/config"
 )
 
@@ -43,6 +44,9 @@ func Settings(d *config.Deployment, adapters map[string]config.AdapterFacts, ver
 		}
 		add(p.endpoint, prefix, tables[id].Missing(version, p.settings))
 		add(p.endpoint, "", own[p.kind].Missing(version, p.keys))
+		if p.name == batchconfig.Adapter && p.keys["steps"] != nil {
+			add(p.endpoint, "batch.", own[batch].Missing(version, p.settings))
+		}
 	}
 	var all []Setting
 	for _, id := range slices.Sorted(maps.Keys(found)) {
@@ -53,7 +57,9 @@ func Settings(d *config.Deployment, adapters map[string]config.AdapterFacts, ver
 	return all, nil
 }
 
-// ownTables returns the tables for the keys of locations and ports, by kind.
+const batch = "batch"
+
+// ownTables returns the tables for the keys of locations, ports and batch sections.
 func ownTables() (map[string]defaults.Table, error) {
 	data, err := config.DeploymentSchema()
 	if err != nil {
@@ -65,7 +71,12 @@ func ownTables() (map[string]defaults.Table, error) {
 	if err := json.Unmarshal(data, &schema); err != nil {
 		return nil, fmt.Errorf("read the deployment schema: %w", err)
 	}
+	var ports struct{ Properties map[string]json.RawMessage }
+	if err := json.Unmarshal(schema.Properties["send_ports"].AdditionalProperties, &ports); err != nil {
+		return nil, fmt.Errorf("read the schema of send ports: %w", err)
+	}
 	return map[string]defaults.Table{
+		batch:    defaults.Of(ports.Properties[batch]),
 		location: defaults.Of(schema.Properties["receive_locations"].AdditionalProperties),
 		port:     defaults.Of(schema.Properties["send_ports"].AdditionalProperties),
 	}, nil

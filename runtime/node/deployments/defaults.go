@@ -76,5 +76,5 @@ func widenedLocations(before, after *config.Deployment) []string {
 		return nil
 	}
 	return []string{"warning: with the new defaults, these locations may also pick up old items that they have passed over: " +
-		strings.Join(names, ", ") + "; `fairlead validate --live` lists what they would pick up"}
+		strings.Join(names, ", ") + "; `fairlead validate --live` lists the items that they select, including delivered ones"}
 }

@@ -14,7 +14,8 @@ function valueIn(row, version) {
 export function withDefaults(value, content) {
   const version = String(content.defaults ?? implied).replace(/\.0$/, "");
   return JSON.parse(JSON.stringify(value), (_, v) => {
-    const row = v?.["x-fairlead-defaults"];
-    return row ? { ...v, default: valueIn(row, version) ?? v.default } : v;
+    const chosen = valueIn(v?.["x-fairlead-defaults"] ?? {}, version);
+    if (chosen === undefined) return v;
+    return { ...v, default: chosen, description: v.description?.replace(/ Default: \w+\.$/, "") };
   });
 }
