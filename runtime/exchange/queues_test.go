@@ -29,7 +29,7 @@ func deliveryGoroutines() (n int) {
 	return n
 }
 
-func TestWaitingMessagesHaveAReasonAndNoGoroutine(t *testing.T) {
+func TestWaitingMessagesHaveAReasonAndParkedOnesNoGoroutine(t *testing.T) {
 	for cause, c := range map[string]struct {
 		err    error
 		reason string
@@ -41,7 +41,7 @@ func TestWaitingMessagesHaveAReasonAndNoGoroutine(t *testing.T) {
 	} {
 		t.Run(cause, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				w, policies := nightWorld(t, func(*Location) {})
+				w, policies := nightWorld(t, func(l *Location) { l.MaxInFlight = 4 })
 				if c.err != nil {
 					policies["night"] = defaultRetry
 					w.failPrefix("n", c.err)
@@ -51,8 +51,8 @@ func TestWaitingMessagesHaveAReasonAndNoGoroutine(t *testing.T) {
 				defer e.Close()
 				s.listEvery(time.Second, 10)
 				synctest.Wait()
-				if n := deliveryGoroutines(); n != 0 {
-					t.Errorf("%d goroutines are waiting", n)
+				if n := deliveryGoroutines(); n > 4*4+1 {
+					t.Errorf("%d goroutines are waiting, want only those of the loaded messages and a trial", n)
 				}
 				for _, key := range keys {
 					m, _ := e.Describe("in", key)

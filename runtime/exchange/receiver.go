@@ -22,7 +22,6 @@ type receiver struct {
 	drained      chan struct{}              // closed when the location is stopping and nothing is in flight
 	running      map[string]runningDelivery // by key; guarded by the intake's lock
 
-	runner     *delivery.Runner
 	scheduler  *scheduler
 	waker      *waker
 	janitor    *janitor
@@ -114,7 +113,7 @@ func (r *receiver) perform(effect intake.Effect) {
 	case intake.Proceed:
 		r.running[e.Key].Proceed()
 	case intake.Resume:
-		r.delivery.Go(e.Resume)
+		e.Ready <- struct{}{}
 	case intake.WakeAt:
 		r.waker.timer.Reset(time.Until(e.Time))
 	case intake.CountActive:
@@ -169,7 +168,8 @@ func (r *receiver) start(job items.Job) {
 		active = 0 // its commits wait for those of the item before it
 	}
 	committer.CountActive(active)
-	finished := func(outcome items.Outcome) {
+	r.delivery.Go(func() {
+		outcome := d.Run(r.tasks.ctx)
 		committer.CountActive(-active)
 		r.handler.Close(session)
 		r.intake.do(func(m *intake.Machine) {
@@ -177,8 +177,7 @@ func (r *receiver) start(job items.Job) {
 			m.Finished(key, outcome)
 		})
 		close(d.done) // last, so that a resume right after Suspend is not skipped as in flight
-	}
-	r.runner.Start(d.Delivery, finished)
+	})
 }
 
 // stopIntake returns a channel that is closed once nothing is in flight. It is idempotent.

@@ -77,7 +77,6 @@ func (e *Exchange) newReceiver(l *Location, fates map[string]*pb.Fate) *receiver
 		in.do(func(m *intake.Machine) { m.CountSenders(by) })
 	})
 	r.janitor = &janitor{intake: in, idle: r.idle, kept: r.kept, recaller: r.recaller, scheduler: r.scheduler, locker: r.locker, delivery: r.delivery}
-	r.runner = delivery.NewRunner(r.tasks.ctx, r.delivery)
 	if l.Ordered {
 		r.delivery.Newest = new(delivery.NewestID)
 	}

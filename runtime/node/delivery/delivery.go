@@ -57,18 +57,7 @@ var _ exchange.BatchCaller = (*Sender)(nil)
 
 // CallBatch implements exchange.BatchCaller.
 func (s *Sender) CallBatch(ctx context.Context, t ownership.Tenure, batch []exchange.Request) []exchange.Result {
-	if slices.ContainsFunc(batch, s.isRemote) {
-		return exchange.CallEach(batch, func(r exchange.Request) (exchange.Reply, error) { return s.Call(ctx, t, r) })
-	}
-	ctx, cancel := context.WithTimeout(ctx, sendLimit)
-	defer cancel()
-	return s.Ports.CallBatch(ctx, batch)
-}
-
-// isRemote reports whether a request's port runs on another node, or on none.
-func (s *Sender) isRemote(r exchange.Request) bool {
-	where, err := s.nodeOf(r.Port)
-	return err != nil || where != s.Node
+	return exchange.CallEach(batch, func(r exchange.Request) (exchange.Reply, error) { return s.Call(ctx, t, r) })
 }
 
 // Call passes one request to the node that runs its port.

@@ -1,8 +1,10 @@
 package delivery
 
 import (
+	"context"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
@@ -42,11 +44,62 @@ func (a *activity) add(n int) {
 	}
 }
 
-// watch reports all further changes to the scheduler. Call it before a send counts as waiting.
-func (a *activity) watch() {
-	if !a.watched.Swap(true) {
-		a.halt.afterFunc(func() { a.scheduler.Review(a.key) })
+// runAll runs tasks concurrently, the first in the calling goroutine, and waits for them.
+func (a *activity) runAll(tasks []func(), spawn func(func())) {
+	if len(tasks) == 0 {
+		return
 	}
+	var running atomic.Int64
+	var all sync.WaitGroup
+	run := func(task func()) {
+		defer all.Done()
+		task()
+		if running.Add(-1) > 0 { // the last one stays counted, because the caller continues
+			a.add(-1)
+		}
+	}
+	running.Store(int64(len(tasks)))
+	all.Add(len(tasks))
+	a.add(len(tasks) - 1)
+	for _, task := range tasks[1:] {
+		spawn(func() { run(task) })
+	}
+	run(tasks[0])
+	all.Wait()
+}
+
+// newTicket returns a send's ticket for its port's queue. The scheduler's EndSend must follow.
+func (a *activity) newTicket(port string, attempts *ports.Attempts) *items.Ticket {
+	return &items.Ticket{Key: a.key, Port: port, Attempts: attempts, Limited: a.routed, Delivery: a, Ready: make(chan struct{}, 1)}
+}
+
+// wait blocks in the port's queue until the ticket's turn has come. It returns ports.ErrHalted if the
+// delivery is halted.
+func (a *activity) wait(ctx context.Context, t *items.Ticket) error {
+	a.watched.Store(true)
+	a.scheduler.Wait(t)
+	select {
+	case <-t.Ready:
+	case <-a.halt.closed:
+	case <-ctx.Done():
+	}
+	if ctx.Err() == nil && a.IsHalted() {
+		return ports.ErrHalted
+	}
+	return ctx.Err()
+}
+
+// reportIfSlow starts the timer after which an attempt counts as waiting for its port. Waiting items may
+// be read twice, which costs no throughput if the port's rate is the limit.
+func (a *activity) reportIfSlow(t *items.Ticket, policy *ports.Policy) *time.Timer {
+	after := 3 * time.Second
+	if policy.HasRate {
+		after = 100 * time.Millisecond
+	}
+	return time.AfterFunc(after, func() {
+		a.watched.Store(true)
+		a.scheduler.SendIsSlow(t)
+	})
 }
 
 // isPortFull reports whether a send would have to wait for the location's other sends.

@@ -49,11 +49,11 @@ func isTemporary(err error) bool {
 }
 
 // takeAnswer ends the attempts after an answer. It returns nil if the answer is to be committed.
-func (s *portSend) takeAnswer(port *ports.Port, attempts *ports.Attempts, err error) error {
+func (s *portSend) takeAnswer(port *ports.Port, err error) error {
 	port.Failed(err)
 	// A refusal shows the breaker that the port works. A series of them raises an alert.
-	port.Breaker.Report(attempts, &ports.AdapterError{Kind: adapterpb.Error_PERMANENT}, time.Now())
-	s.journal.noteAttempt(s.port, attempts.Counted(), err, 0)
+	port.Breaker.Report(s.attempts, &ports.AdapterError{Kind: adapterpb.Error_PERMANENT}, time.Now())
+	s.journal.noteAttempt(s.port, s.attempts.Counted(), err, 0)
 	err = fmt.Errorf("send port %q: %w", s.port, err)
 	switch {
 	case isTemporary(err):
@@ -75,8 +75,8 @@ func (f *fanOut) commitRefusal(ctx context.Context, s *portSend) error {
 			return err
 		}
 	}
-	if err := f.fate.commit(ctx, f.finishedChange(s)); err != nil {
-		return fmt.Errorf("commit delivery: %w", err)
+	if err := f.commitFinished(ctx, s.port, f.responses.outcomeOf(s, false)); err != nil {
+		return err
 	}
 	f.journal.countFailed()
 	f.journal.addEvent(Event{Kind: "discarded", Port: s.port, Text: "the sender was told that the request failed: " + s.refusal.Error()})

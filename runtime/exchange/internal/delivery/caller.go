@@ -16,39 +16,14 @@ type portCaller struct {
 	answered answeredBy
 }
 
-// portCall is a call that has begun. Whoever passes its request to the port sets its result.
-type portCall struct {
-	request ports.Request
-	result  ports.Result
-	endSpan func(failure string) // nil unless the call is traced
-}
-
 func (c *portCaller) call(ctx context.Context, r ports.Request) (ports.Reply, error) {
-	call := c.begin(r)
-	c.ports.callAlone(ctx, call)
-	return c.end(call)
-}
-
-func (c *portCaller) begin(r ports.Request) *portCall {
 	r.Message = withDeliveryID(r.Message, c.fate.current(), r.Port)
 	r.Port = c.portFor(r)
 	loops := c.journal.to.Loops
 	if loops != nil && r.Op.NeedsContent() {
 		loops.Sending(c.journal.sourceItem.GetContext(), r.Port, cmp.Or(r.Message.GetDeliveryId(), r.Message.GetId()))
 	}
-	call := &portCall{request: r}
-	c.journal.traceCall(call)
-	return call
-}
-
-func (c *portCaller) end(call *portCall) (ports.Reply, error) {
-	r := &call.request
-	reply := call.result.Reply
-	err := call.result.Err
-	if call.endSpan != nil {
-		call.endSpan(spanFailure(err))
-	}
-	loops := c.journal.to.Loops
+	reply, err := c.tracedCall(ctx, r)
 	if err == nil && r.Op.NeedsContent() { // a staged message stays where it was staged, whoever publishes it
 		c.answered.note(r.Port, reply.Destination)
 		c.journal.recordDropped(r.Port, reply.Dropped)
@@ -81,6 +56,7 @@ func (p *Ports) ifOpen(name string) *ports.Port {
 	return nil
 }
 
-func (p *Ports) callAlone(ctx context.Context, call *portCall) {
-	call.result = p.Caller.CallBatch(ctx, p.Tenure, []ports.Request{call.request})[0]
+func (p *Ports) call(ctx context.Context, r ports.Request) (ports.Reply, error) {
+	result := p.Caller.CallBatch(ctx, p.Tenure, []ports.Request{r})[0]
+	return result.Reply, result.Err
 }

@@ -45,53 +45,42 @@ type claim struct {
 // contentSend is a send through a port that stores claim content. It is shared, because several
 // ports may need the same content in the same place, and the message may also be routed there.
 type contentSend struct {
-	owner *portSend     // the one that makes the attempts
-	done  chan struct{} // closed when err is set
-	err   error
+	done chan struct{} // closed when err is set
+	err  error
 	// output describes the content that is stored, if steps have produced it.
 	output *pb.Output
 }
 
-// claiming is the state of a send through a port with a claim check.
-type claiming struct {
-	check   *ports.ClaimCheck
-	inDoubt bool      // when the send began
-	content *portSend // nil until the message has turned out to be too large
-}
+// errContentRouted ends a waiting send of claim content, because a route has delivered the message to that port.
+var errContentRouted = errors.New("the port already has the content")
 
 // errTooLarge ends the attempts to send a message without a claim.
 var errTooLarge = &suspension{reason: "the message is too large"}
 
 // sendWithClaimCheck sends the message, or its content and then a claim if it is too large.
-func (f *fanOut) sendWithClaimCheck(ctx context.Context, s *portSend, c *claiming) error {
-	check := c.check
+func (f *fanOut) sendWithClaimCheck(ctx context.Context, s *portSend, check *ports.ClaimCheck, inDoubt bool) error {
 	failed := func(why string, final bool) error {
 		reason := fmt.Sprintf("send port %q: message is too large, and storing its content through port %q failed: %s", s.port, check.Port, why)
 		return cmp.Or(s.recordDoubt(ctx), error(&suspension{reason: reason, final: final}))
 	}
-	if c.content == nil {
-		// If the message is in doubt, probe the port first: a consumer that received the claim may
-		// already have taken the content.
-		triesPortFirst := c.inDoubt || !s.needsClaim(check)
-		if triesPortFirst || s.queued {
-			if err := s.sendWithRetries(ctx); !errors.Is(err, errTooLarge) {
-				return err
-			}
-		}
-		if _, err := claimFor(check, s.m); err != nil {
-			return failed(err.Error(), false)
-		}
-		// The ledger does not record whether an earlier delivery sent the content. However, no
-		// consumer can have taken the content before its claim was sent.
-		c.content = f.newSend(check.Port, s.m, nil, c.inDoubt || !f.first)
-		c.content.doubt.harmless = !c.content.tracked && !s.mayHaveArrived()
-		c.content.output = sentOutput{current: s.output.current, recorded: s.output.recorded, trackedBy: s}
-	}
-	content := c.content
-	if err := f.sendContent(ctx, content); err != nil {
-		if isWaiting(err) {
+	// If the message is in doubt, probe the port first: a consumer that received the claim may
+	// already have taken the content.
+	if inDoubt || !s.needsClaim(check) {
+		if err := s.sendWithRetries(ctx); !errors.Is(err, errTooLarge) {
 			return err
 		}
+	}
+	if _, err := claimFor(check, s.m); err != nil {
+		return failed(err.Error(), false)
+	}
+	// The ledger does not record whether an earlier delivery sent the content. However, no
+	// consumer can have taken the content before its claim was sent.
+	content := f.newSend(check.Port, s.m, nil, inDoubt || !f.first)
+	content.doubt.harmless = !content.tracked && !s.mayHaveArrived()
+	content.output = sentOutput{current: s.output.current, recorded: s.output.recorded, trackedBy: s}
+	content.state = storingContent
+	content.afterWait = f.checkContentRouted
+	if err := f.sendContent(ctx, content); err != nil {
 		if given, ok := errors.AsType[*suspension](err); ok {
 			return failed(given.reason, given.final)
 		}
@@ -103,9 +92,9 @@ func (f *fanOut) sendWithClaimCheck(ctx context.Context, s *portSend, c *claimin
 		return failed(err.Error(), false)
 	}
 	s.m = small
-	s.claim = true
+	s.state = sendingClaim
 	s.output.current = content.output.recorded
-	if err := s.recordOutput(ctx, s.state, s.receipt, s.output.current); err != nil {
+	if err := s.recordOutput(ctx, s.progress, s.receipt, s.output.current); err != nil {
 		return err
 	}
 	return s.sendWithRetries(ctx)
@@ -126,8 +115,7 @@ func (s *portSend) needsClaim(check *ports.ClaimCheck) bool {
 // sendContent runs a send through a port that stores claim content. The send runs once, however
 // many ports need it.
 func (f *fanOut) sendContent(ctx context.Context, s *portSend) error {
-	delivered := slices.Contains(f.fate.current().GetDelivered(), s.port) // the message was routed there, too
-	if delivered && !s.queued {
+	if f.checkContentRouted(ctx, s) != nil {
 		return nil
 	}
 	f.mu.Lock()
@@ -136,11 +124,11 @@ func (f *fanOut) sendContent(ctx context.Context, s *portSend) error {
 		if f.contents == nil {
 			f.contents = map[string]*contentSend{}
 		}
-		send = &contentSend{owner: s, done: make(chan struct{})}
+		send = &contentSend{done: make(chan struct{})}
 		f.contents[s.port] = send
 	}
 	f.mu.Unlock()
-	if send.owner != s {
+	if begun {
 		f.activity.add(-1)
 		defer f.activity.add(1)
 		select {
@@ -151,21 +139,15 @@ func (f *fanOut) sendContent(ctx context.Context, s *portSend) error {
 			return ctx.Err()
 		}
 	}
-	if delivered { // while this send was waiting
-		s.endAttempts()
-		send.output = s.output.recorded
-		close(send.done)
-		return nil
-	}
 	err := s.sendWithRetries(ctx)
-	if isWaiting(err) {
-		return err
-	}
 	// A failure is cached until the next pass over the ports, because any send that was set up
 	// before this one ended has stale progress.
 	defer close(send.done)
-	send.err = err
 	send.output = s.output.recorded
+	if errors.Is(err, errContentRouted) {
+		return nil
+	}
+	send.err = err
 	// A routed port counts when its delivery is committed. Content that may be from an earlier
 	// delivery was counted then.
 	if err != nil || slices.Contains(f.fate.current().GetPending(), s.port) {
@@ -173,6 +155,13 @@ func (f *fanOut) sendContent(ctx context.Context, s *portSend) error {
 	}
 	if !s.doubt.inherited || s.doubt.absent {
 		s.countSent()
+	}
+	return nil
+}
+
+func (f *fanOut) checkContentRouted(_ context.Context, s *portSend) error {
+	if slices.Contains(f.fate.current().GetDelivered(), s.port) {
+		return errContentRouted
 	}
 	return nil
 }

@@ -156,7 +156,7 @@ type Scheduler interface {
 	// NextAction chooses how an item continues after a failure.
 	NextAction(c items.Candidate, f *pb.Fate) items.Action
 	// BeginSend reports whether a port has room for a limited send, and Wait queues a send until its
-	// ticket is resumed. After either, EndSend must follow the send's last attempt.
+	// ticket is ready. After either, EndSend must follow the send's last attempt.
 	BeginSend(*items.Ticket) bool
 	Wait(*items.Ticket)
 	EndSend(*items.Ticket)

@@ -45,13 +45,7 @@ type Delivery struct {
 	m      *Message
 	stream *stream
 	// steps holds the result of running the location's steps on m.
-	steps processing
-	// failures counts how often the sequence has failed.
-	failures int
-	// afterPass continues the delivery with the result of send, once that has returned errHandedOver.
-	afterPass func(error)
-	finished  func(items.Outcome)
-
+	steps         processing
 	repeatNoticed bool // see items.Outcome
 }
 
@@ -114,88 +108,16 @@ func (d *Delivery) Suspend(reason string) { d.halt.signal(&suspension{reason: re
 // Missing tells the delivery that a complete listing lacks its item.
 func (d *Delivery) Missing(ctx context.Context) { d.copy.handleMissing(ctx) }
 
-// conclude ends the delivery with the result of perform, unless another goroutine takes it over.
-func (d *Delivery) conclude(ctx context.Context, err error) {
+// Run delivers the item, and returns once it has released everything that it held.
+func (d *Delivery) Run(ctx context.Context) items.Outcome {
+	err := d.perform(ctx, d.job.Action)
+	smooth := err == nil && d.reader.stayed && !d.halt.waited.Load()
 	err = d.retryInLane(ctx, err)
-	if !errors.Is(err, errHandedOver) {
-		d.finished(d.end(ctx, err))
-	}
-}
-
-// end releases everything that the delivery holds.
-func (d *Delivery) end(ctx context.Context, err error) items.Outcome {
-	decided := d.fate.isDelivered() || d.fate.current().GetState() == pb.Fate_SUSPENDED
-	if decided && !d.sends.turn.isAhead() {
-		d.cfg.Newest.note(d.journal.id)
-	}
-	d.origin.End(ctx, err)
-	d.copy.saveIfOnly(ctx)
-	d.reader.room.Free()
-	d.steps.room.Free()
-	d.responses.free()
-	d.fate.unlock(ctx)
-	delayed := d.failures > 0 || d.halt.waited.Load()
-	smooth := err == nil && d.reader.stayed && !delayed
+	d.end(ctx, err)
 	return items.Outcome{
 		Delivered: d.fate.isDelivered(), Attempts: d.activity.attempts, Smooth: smooth, Confirmed: err == nil,
 		RepeatNoticed: d.repeatNoticed,
 	}
-}
-
-// retryInLane handles the result of perform. After an error, the item is retried on the next listing or
-// offer, or by the next owner. An ordered lane retries in place, because no other item may overtake.
-func (d *Delivery) retryInLane(ctx context.Context, err error) error {
-	for !errors.Is(err, errHandedOver) {
-		if err == nil && d.fate.isDelivered() {
-			d.cfg.Store.Drop(d.journal.key())
-		}
-		if !isFailure(ctx, err) {
-			return err
-		}
-		if err := d.sends.awaitLane(ctx); err != nil {
-			return err
-		}
-		d.failures++
-		d.journal.to.Status.Note(d.journal.name(), err)
-		if !d.fate.isDelivered() {
-			d.journal.noteUndelivered(err.Error())
-		}
-		d.journal.log().Warn("item not delivered", "error", err)
-		if !d.blocksLane(err) {
-			return err
-		}
-		if d.halt.sleep(ctx, ports.OutageDelay(d.failures-1)) != nil {
-			return errEnded
-		}
-		action := d.cfg.Scheduler.NextAction(d.job.Candidate, d.fate.current())
-		if action == items.NoAction {
-			return errEnded
-		}
-		err = d.perform(ctx, action)
-	}
-	return err
-}
-
-// isFailure reports whether a delivery that ended with err needs another try.
-func isFailure(ctx context.Context, err error) bool {
-	if err == nil || ctx.Err() != nil {
-		return false
-	}
-	halted := errors.Is(err, items.ErrDraining) || errors.Is(err, errParked) || errors.Is(err, errSenderLeft)
-	return !halted && !errors.Is(err, errEnded)
-}
-
-// blocksLane reports whether this item must be retried before the next item in its lane may
-// start.
-func (d *Delivery) blocksLane(err error) bool {
-	if d.halt.reclaimed.Load() {
-		return false
-	}
-	state := d.fate.current().GetState()
-	ordered := d.cfg.Ordered || d.job.Lane != ""
-	finished := state == pb.Fate_DELIVERED || state == pb.Fate_DISCARDED
-	needsNewOffer := errors.Is(err, errGone) || errors.Is(err, ports.ErrInterrupted)
-	return ordered && !finished && !needsNewOffer
 }
 
 func (d *Delivery) perform(ctx context.Context, a items.Action) error {
@@ -214,18 +136,30 @@ func (d *Delivery) perform(ctx context.Context, a items.Action) error {
 	return err
 }
 
-// transfer is the delivery sequence for every message: read, process, route and commit the
-// intent, send to every pending port, and settle. For a large item the read step may return
-// early, and the rest of the content streams in while the ports write it. If processing splits
-// the item, each part is routed and sent like a message; see parts.go.
+// transfer is the sequence that every message takes: read, process, route, send and settle.
 func (d *Delivery) transfer(ctx context.Context) error {
-	if err := d.prepare(ctx); err != nil {
-		return err
+	for {
+		err := d.prepare(ctx)
+		if err != nil {
+			return err
+		}
+		if d.steps.parts != nil {
+			err = d.sendParts(ctx) // calls send for each part
+		} else {
+			err = d.send(ctx, d.steps.m)
+		}
+		if edit, ok := errors.AsType[*editedItem](err); ok {
+			if err := d.accept(ctx, edit.content); err != nil {
+				return err
+			}
+			continue
+		}
+		if err != nil || !d.fate.isDelivered() {
+			return err
+		}
+		d.journal.at(AtDelivered)
+		return d.settle(ctx)
 	}
-	if d.steps.parts != nil {
-		return d.settleIfDelivered(ctx, d.sendParts(ctx))
-	}
-	return d.settleIfDelivered(ctx, d.send(ctx, d.steps.m))
 }
 
 // prepare reads the item and runs the location's steps.
@@ -265,15 +199,6 @@ func (d *Delivery) prepare(ctx context.Context) error {
 	return err
 }
 
-// settleIfDelivered ends transfer. err is the result of sending.
-func (d *Delivery) settleIfDelivered(ctx context.Context, err error) error {
-	if err != nil || !d.fate.isDelivered() {
-		return err
-	}
-	d.journal.at(AtDelivered)
-	return d.settle(ctx)
-}
-
 // send routes a processed message, or one part of it, and sends it to its ports. If it returns nil,
 // the message is delivered or suspended.
 func (d *Delivery) send(ctx context.Context, m *Message) error {
@@ -285,7 +210,7 @@ func (d *Delivery) send(ctx context.Context, m *Message) error {
 			return errors.Join(err, d.finishReading(ctx))
 		}
 	}
-	return beginPass(ctx, d, m).run(ctx)
+	return d.sendToPorts(ctx, m)
 }
 
 // deliveredBefore returns the key under which a new item's content was already delivered, if any.
@@ -296,28 +221,68 @@ func (d *Delivery) deliveredBefore() (key string, alike bool) {
 	return d.cfg.Source.DeliveredAs(d.journal.item, items.ContentHash(d.m.GetParts()))
 }
 
-// recordPartial commits the fate of an at-least-once message that reached only some of its
-// ports. Otherwise those ports would get it again after a drain. A parked message also needs its fate.
-func (d *Delivery) recordPartial(ctx context.Context) error {
-	needed := len(d.fate.current().GetDelivered()) > 0 || errors.Is(d.halt.err(), errParked)
-	missing := needed && d.fate.skipsLedger()
-	if !missing || ctx.Err() != nil {
-		return nil
-	}
-	if err := d.fate.commit(ctx, d.missingChanges()...); err != nil {
-		return fmt.Errorf("record partial delivery: %w", err)
-	}
-	d.journal.countReceived(&d.fate, d.m)
-	return nil
-}
-
-// sendError returns the first error that is not a suspension. If there is none, every failed
-// port has given up, and it returns their suspensions joined.
-func sendError(errs []error) error {
-	for _, err := range errs {
-		if _, gaveUp := errors.AsType[*suspension](err); err != nil && !gaveUp {
+// retryInLane handles the result of perform. After an error, the item is retried on the next listing or
+// offer, or by the next owner. An ordered lane retries in place, because no other item may overtake.
+func (d *Delivery) retryInLane(ctx context.Context, err error) error {
+	for failures := 0; isFailure(ctx, err); failures++ {
+		if err := d.sends.awaitLane(ctx); err != nil {
 			return err
 		}
+		d.journal.to.Status.Note(d.journal.name(), err)
+		if !d.fate.isDelivered() {
+			d.journal.noteUndelivered(err.Error())
+		}
+		d.journal.log().Warn("item not delivered", "error", err)
+		if !d.blocksLane(err) {
+			return err
+		}
+		if d.halt.sleep(ctx, ports.OutageDelay(failures)) != nil {
+			return errEnded
+		}
+		action := d.cfg.Scheduler.NextAction(d.job.Candidate, d.fate.current())
+		if action == items.NoAction {
+			return errEnded
+		}
+		err = d.perform(ctx, action)
 	}
-	return errors.Join(errs...)
+	return err
+}
+
+// isFailure reports whether a delivery that ended with err needs another try.
+func isFailure(ctx context.Context, err error) bool {
+	if err == nil || ctx.Err() != nil {
+		return false
+	}
+	halted := errors.Is(err, items.ErrDraining) || errors.Is(err, errParked) || errors.Is(err, errSenderLeft)
+	return !halted && !errors.Is(err, errEnded)
+}
+
+// blocksLane reports whether this item must be retried before the next item in its lane may
+// start.
+func (d *Delivery) blocksLane(err error) bool {
+	if d.halt.reclaimed.Load() {
+		return false
+	}
+	state := d.fate.current().GetState()
+	ordered := d.cfg.Ordered || d.job.Lane != ""
+	finished := state == pb.Fate_DELIVERED || state == pb.Fate_DISCARDED
+	needsNewOffer := errors.Is(err, errGone) || errors.Is(err, ports.ErrInterrupted)
+	return ordered && !finished && !needsNewOffer
+}
+
+// end releases everything that the delivery holds.
+func (d *Delivery) end(ctx context.Context, err error) {
+	if err == nil && d.fate.isDelivered() {
+		d.cfg.Store.Drop(d.journal.key())
+	}
+	decided := d.fate.isDelivered() || d.fate.current().GetState() == pb.Fate_SUSPENDED
+	if decided && !d.sends.turn.isAhead() {
+		d.cfg.Newest.note(d.journal.id)
+	}
+	d.origin.End(ctx, err)
+	d.copy.saveIfOnly(ctx)
+	d.reader.room.Free()
+	d.steps.room.Free()
+	d.responses.free()
+	d.fate.unlock(ctx)
 }

@@ -1,6 +1,7 @@
 package delivery
 
 import (
+	"strings"
 	"testing"
 
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -102,6 +103,55 @@ func TestASuspendedMessageLeavesNothingStaged(t *testing.T) {
 		f.port.on("publish a", refused)
 		f.start()
 		f.expect("read, INTEND, stage a, STAGED, publish a, abort a, UNSENT, SUSPEND")
+		f.expectEnd(pb.Fate_SUSPENDED)
+	})
+}
+
+func TestNothingFollowsAFailedCommit(t *testing.T) {
+	for _, c := range []struct {
+		rejected string
+		stages   bool
+		want     string
+	}{
+		{"INTEND", false, "read"},
+		{"DELIVERED", false, "read, INTEND, send a"},
+		{"STAGED", true, "read, INTEND, stage a"},
+		{"DELIVERED", true, "read, INTEND, stage a, STAGED, publish a"},
+	} {
+		scenario(t, "a", policies{"a": {}}, func(f *fixture) {
+			f.ledger.rejects = c.rejected
+			f.port.stages = c.stages
+			f.start()
+			f.expect(c.want)
+			if o := <-f.outcomes; o.Delivered || o.Confirmed {
+				f.t.Errorf("without %s: got the outcome %+v", c.rejected, o)
+			}
+		})
+	}
+}
+
+func TestAnItemStaysAtItsSourceUntilEveryPortHasIt(t *testing.T) {
+	scenario(t, "a b", policies{"a": {}, "b": {}}, func(f *fixture) {
+		f.port.on("send b", busy)
+		f.start()
+		got := f.advance()
+		f.delivery.Drain()
+		if got += f.advance(); strings.Contains(got, "settle") {
+			f.t.Errorf("the item was settled without port b: %s", got)
+		}
+		f.expectEnd(pb.Fate_INTENDED)
+	})
+}
+
+func TestADeliveredItemStaysAtItsSourceForANewPort(t *testing.T) {
+	scenario(t, "a", policies{"a": {}, "b": {}}, func(f *fixture) {
+		f.start()
+		f.advance()
+		f.expectEnd(pb.Fate_SETTLED)
+		f.ledger.rewind("DELIVERED")
+		f.cfg.Router = NewRouter([]string{"a", "b"}, nil)
+		f.start()
+		f.expect("read, SUSPEND, UNSENT")
 		f.expectEnd(pb.Fate_SUSPENDED)
 	})
 }

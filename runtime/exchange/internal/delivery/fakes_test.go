@@ -23,9 +23,11 @@ import (
 type fakeLedger struct {
 	trace *trace
 
-	mu    sync.Mutex
-	fate  *pb.Fate
-	after sync.Map // the fate that each commit in the trace has produced
+	mu   sync.Mutex
+	fate *pb.Fate
+	// rejects names the change that the ledger refuses, if any.
+	rejects string
+	after   sync.Map // the fate that each commit in the trace has produced
 }
 
 func (l *fakeLedger) current() *pb.Fate {
@@ -49,6 +51,9 @@ func (l *fakeLedger) propose(_ context.Context, c *pb.Command) error {
 		if notice := change.GetNotice(); notice != nil {
 			l.trace.add(strings.ToUpper(notice.GetKind()))
 			continue
+		}
+		if nameOf(change) == l.rejects {
+			return ledger.ErrFenced
 		}
 		next, err := ledger.NextFate(l.fate, change, 1, c.GetAtMs())
 		if err != nil {
@@ -165,8 +170,6 @@ func (p *fakePorts) CallBatch(_ context.Context, _ ownership.Tenure, batch []por
 
 // fakeScheduler resumes a send only when the test says so, or when its delivery is halted.
 type fakeScheduler struct {
-	start func(func())
-
 	mu      sync.Mutex
 	waiting map[*items.Ticket]bool // has every ticket that still needs EndSend
 }
@@ -211,7 +214,7 @@ func (s *fakeScheduler) resumeIf(matches func(*items.Ticket) bool) {
 	for t, waits := range s.waiting {
 		if waits && matches(t) {
 			s.waiting[t] = false
-			s.start(t.Resume)
+			t.Ready <- struct{}{}
 		}
 	}
 }

@@ -79,25 +79,18 @@ func (f *fanOut) capabilitiesIfReady(ctx context.Context, name string) ports.Cap
 }
 
 // deliver sends the message through a branch's port and commits its arrival. If the port gives up, the
-// message goes to the backup port or the failed_to port. After mustWait, or errInRun before the port's call,
-// another call continues the send.
-func (f *fanOut) deliver(ctx context.Context, b *branch, stop stopPoint) error {
-	if b.send == nil {
-		if err := f.awaitSending(ctx, b.port); err != nil {
-			return err
-		}
+// message goes to the backup port or the failed_to port.
+func (f *fanOut) deliver(ctx context.Context, b *branch) error {
+	if err := f.awaitSending(ctx, b.port); err != nil {
+		return err
 	}
 	for {
-		if b.send == nil {
-			b.send = f.newSend(b.port, withFailure(b.m, f.fate.current().FailureAt(b.port)), b.stream, b.inDoubt)
+		s := f.newSend(b.port, withFailure(b.m, f.fate.current().FailureAt(b.port)), b.stream, b.inDoubt)
+		if len(b.leftovers) == 0 { // starting over would lose them
+			s.afterWait = b.afterWait
 		}
-		s := b.send
-		err := f.run(ctx, s, stop == beforeCall)
-		if isWaiting(err) {
-			return err
-		}
+		err := f.run(ctx, s)
 		s.room.Free()
-		b.send = nil
 		if err := f.turn.await(ctx); err != nil { // a step may have ended the send early
 			return err
 		}
@@ -105,13 +98,38 @@ func (f *fanOut) deliver(ctx context.Context, b *branch, stop stopPoint) error {
 			return f.commitRefusal(ctx, s)
 		}
 		if err == nil {
-			return f.commitDelivered(ctx, s, stop == beforeCommit)
+			return f.commitDelivered(ctx, s)
 		}
-		stop = nowhere // a run serves one port
 		if again, err := f.reroute(ctx, b, s, err); !again {
 			return err
 		}
 	}
+}
+
+// run returns nil when the message has arrived, and a *suspension if the port has given up.
+func (f *fanOut) run(ctx context.Context, s *portSend) error {
+	inDoubt := s.doubt.open
+	if inDoubt && f.responses.hasResponse(s.port) {
+		s.state = answeredEarlier
+		f.journal.addEvent(Event{Kind: "sent", Port: s.port, Text: "an earlier attempt arrived and was answered"})
+		if f.responses.becomesItem(s.port) { // the failed owner's history may be lost
+			f.responses.recordResponse(s.port)
+		}
+		return nil
+	}
+	err := s.process(ctx, f.runner, cmp.Or(f.source, s.m))
+	if err != nil || s.state != sendingMessage {
+		return err
+	}
+	switch policy := f.ports.Policy(s.port); {
+	case s.hasOutdatedSteps(&policy):
+		return errStepsChanged
+	case policy.HoldsContent:
+		return f.sendContent(ctx, s)
+	case policy.ClaimCheck != nil:
+		return f.sendWithClaimCheck(ctx, s, policy.ClaimCheck, inDoubt)
+	}
+	return s.sendWithRetries(ctx)
 }
 
 // reroute handles a send that has ended with an error. It reports whether the branch continues with
@@ -180,36 +198,34 @@ func (f *fanOut) fallback(port string, given *suspension) *pb.Redirect {
 	return nil
 }
 
-func (f *fanOut) commitDelivered(ctx context.Context, s *portSend, inRun bool) error {
-	if s.dropped {
+func (f *fanOut) commitDelivered(ctx context.Context, s *portSend) error {
+	chained := false // the stored response will answer the sender
+	switch {
+	case s.state == dropped:
 		f.responses.dropped.Store(s.port, nil)
-	}
-	sentNow := !s.dropped && !s.responded
-	if sentNow && f.responses.wantsResponse(s.port) {
-		if err := f.responses.handleResponse(ctx, s); err != nil {
+	case s.state == answeredEarlier:
+		chained = f.responses.passesSenderOn(s.port)
+	case f.responses.wantsResponse(s.port):
+		chained = f.responses.passesSenderOn(s.port)
+		if err := f.responses.handleResponse(ctx, s, chained); err != nil {
 			return err
 		}
 	}
-	if inRun {
-		return errInRun
-	}
-	return f.delivered(ctx, s, f.fate.commit(ctx, f.finishedChange(s)))
-}
-
-// delivered ends a send whose message has arrived. err is the result of committing that.
-func (f *fanOut) delivered(ctx context.Context, s *portSend, err error) error {
-	if err != nil {
-		return fmt.Errorf("commit delivery: %w", err)
+	if err := f.commitFinished(ctx, s.port, f.responses.outcomeOf(s, chained)); err != nil {
+		return err
 	}
 	s.countSent()
 	return f.release(ctx, s.port)
 }
 
-// finishedChange records that a port needs no further attempt.
-func (f *fanOut) finishedChange(s *portSend) *pb.FateChange {
-	change := f.caller.answered.correct(f.ports.DeliveredTo(s.port))
-	change.GetDelivered().Reply = f.responses.outcomeOf(s)
-	return change
+// commitFinished records that a port needs no further attempt. reply may be nil.
+func (f *fanOut) commitFinished(ctx context.Context, port string, reply *pb.Reply) error {
+	change := f.caller.answered.correct(f.ports.DeliveredTo(port))
+	change.GetDelivered().Reply = reply
+	if err := f.fate.commit(ctx, change); err != nil {
+		return fmt.Errorf("commit delivery: %w", err)
+	}
+	return nil
 }
 
 // redirect commits that another port replaces the port of a send. sends is false if that port
@@ -249,60 +265,4 @@ func (f *fanOut) redirect(ctx context.Context, from *portSend, r *pb.Redirect, g
 
 func redirection(from, to string) *pb.FateChange {
 	return &pb.FateChange{Change: &pb.FateChange_Redirect{Redirect: &pb.Redirect{From: from, To: to}}}
-}
-
-// newSend resumes from the progress recorded in the item's fate. inDoubt applies if none is
-// recorded.
-func (f *fanOut) newSend(port string, m *Message, stream *stream, inDoubt bool) *portSend {
-	fate := f.fate.current()
-	p := fate.ProgressAt(port)
-	s := &portSend{
-		journal: f.journal, fate: f.fate, halt: f.halt, ports: f.ports, activity: f.activity, caller: f.caller, responses: f.responses,
-		port: port, m: m, original: m, stream: stream, state: p.GetState(), receipt: p.GetReceipt(), stagedAt: p.GetDestination(), tried: inDoubt,
-		turn: f.turn, stayedInOrder: f.stayedInOrder, marker: p.GetMarker(), marked: p.GetMarker() != "" && p.GetState() == pb.Progress_STAGED,
-	}
-	s.tracked = slices.Contains(fate.GetPending(), port) && f.fate.hasProgress()
-	if p != nil {
-		inDoubt = s.state != pb.Progress_UNSENT
-	}
-	s.doubt = doubt{open: inDoubt, inherited: inDoubt, permitted: s.state == pb.Progress_RESUMED, repeat: f.repeatsOriginal(port)}
-	s.tried = s.tried || inDoubt
-	s.unrecorded = s.tried && s.state == pb.Progress_UNSENT
-	s.output.recorded = cmp.Or(p.GetOutput(), fate.GetOutput())
-	s.output.lost = inDoubt && s.receipt == "" && p.GetOutput() == nil && f.fate.gap() != pb.FateDetails_NONE
-	return s
-}
-
-// run returns nil when the message has arrived, and a *suspension if the port has given up.
-func (f *fanOut) run(ctx context.Context, s *portSend, inRun bool) (err error) {
-	if !s.processed {
-		s.responded = s.doubt.open && f.responses.hasResponse(s.port)
-		if s.responded {
-			s.chained = f.responses.passesSenderOn(s.port)
-			f.journal.addEvent(Event{Kind: "sent", Port: s.port, Text: "an earlier attempt arrived and was answered"})
-			if f.responses.becomesItem(s.port) { // the failed owner's history may be lost
-				f.responses.recordResponse(s.port)
-			}
-			return nil
-		}
-		policy := f.ports.Policy(s.port)
-		s.holdsContent = policy.HoldsContent
-		s.claiming = nil // the port may have changed during a wait for its steps
-		if policy.ClaimCheck != nil {
-			s.claiming = &claiming{check: policy.ClaimCheck, inDoubt: s.doubt.open}
-		}
-		var finished bool
-		s.room, finished, err = s.process(ctx, f.runner, cmp.Or(f.source, s.m), policy.Steps)
-		if finished || err != nil {
-			return err
-		}
-	}
-	switch {
-	case s.holdsContent:
-		return f.sendContent(ctx, s)
-	case s.claiming != nil && !s.claim:
-		return f.sendWithClaimCheck(ctx, s, s.claiming)
-	}
-	s.inRun = inRun
-	return s.sendWithRetries(ctx)
 }

@@ -72,31 +72,22 @@ func (f *itemFate) commit(ctx context.Context, changes ...*pb.FateChange) error 
 	if f.part != nil {
 		return f.commitPart(ctx, changes)
 	}
-	if !f.address(changes) {
-		return f.apply(changes)
-	}
-	return f.endCommit(changes, f.store.Committer.Commit(ctx, changes...))
-}
-
-// address names the item in its changes, and reports whether they belong in the ledger.
-func (f *itemFate) address(changes []*pb.FateChange) (durable bool) {
+	durable := !f.skipsLedger()
 	for _, change := range changes {
 		change.Location = f.store.Record
 		change.Key = f.journal.key()
 		change.Token = f.token
 	}
-	return !f.skipsLedger()
-}
-
-// endCommit handles the ledger's answer to changes.
-func (f *itemFate) endCommit(changes []*pb.FateChange, err error) error {
-	if errors.Is(err, ledger.ErrIllegal) {
-		f.store.Table.ReloadFate(f.journal.key())
+	if durable {
+		err := f.store.Committer.Commit(ctx, changes...)
+		if errors.Is(err, ledger.ErrIllegal) {
+			f.store.Table.ReloadFate(f.journal.key())
+		}
+		if err != nil {
+			return err
+		}
+		f.confirmKept()
 	}
-	if err != nil {
-		return err
-	}
-	f.confirmKept()
 	return f.apply(changes)
 }
 

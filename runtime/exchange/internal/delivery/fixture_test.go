@@ -58,7 +58,7 @@ func scenario(t *testing.T, to string, deployed policies, test func(*fixture)) {
 		f.source = fakeSource{trace: &f.trace, handler: sources.NewHandler("in", log), content: "x"}
 		f.source.handler.Attach(&f.source)
 		f.port = fakePorts{trace: &f.trace, script: map[string][]func() error{}}
-		f.scheduler = fakeScheduler{start: f.spawn, waiting: map[*items.Ticket]bool{}}
+		f.scheduler = fakeScheduler{waiting: map[*items.Ticket]bool{}}
 		unmerged := func() uint32 { return 0 } // the fake ledger reads one item per change
 		committer := commit.New(t.Context(), ownership.Tenure{Epoch: 1}, f.ledger.propose, unmerged, func(error) {}, log)
 		f.cfg = &Config{
@@ -98,7 +98,7 @@ func (f *fixture) start() {
 	f.cancel = cancel
 	d := New(f.cfg, job, f.source.handler.Open(itemKey))
 	f.delivery = d
-	NewRunner(ctx, f.cfg).Start(d, func(o items.Outcome) { f.outcomes <- o })
+	f.spawn(func() { f.outcomes <- d.Run(ctx) })
 }
 
 // advance lets a second of simulated time pass, and returns the trace since the last call.
@@ -123,6 +123,9 @@ func (f *fixture) expectEnd(want pb.Fate_State) items.Outcome {
 	}
 	if n := f.scheduler.tickets(); n != 0 {
 		f.t.Errorf("%d tickets got no EndSend", n)
+	}
+	if n := f.goroutines.Load(); n != 0 {
+		f.t.Errorf("%d goroutines are still running", n)
 	}
 	if n := f.cfg.Spool.Used(); n != 0 {
 		f.t.Errorf("%d bytes of the spool are still reserved", n)

@@ -12,7 +12,6 @@ type halt struct {
 	once   sync.Once
 	closed chan struct{}
 	cause  error // set before closed is closed
-	notify atomic.Pointer[func()]
 	// waited means that the delivery has had to wait for a port, a step or a retry.
 	waited atomic.Bool
 	// reclaimed is set by Delivery.Reclaim.
@@ -26,18 +25,7 @@ func (h *halt) signal(cause error) {
 	h.once.Do(func() {
 		h.cause = cause
 		close(h.closed)
-		if notify := h.notify.Load(); notify != nil {
-			go (*notify)() // the caller may hold the scheduler's lock
-		}
 	})
-}
-
-// afterFunc sets the function that runs, at least once, when the delivery is halted.
-func (h *halt) afterFunc(notify func()) {
-	h.notify.Store(&notify)
-	if isClosed(h.closed) {
-		notify()
-	}
 }
 
 // err returns the cause, or nil if the delivery is not halted.

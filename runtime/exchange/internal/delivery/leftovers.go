@@ -109,7 +109,7 @@ func (all *Leftovers) removeDue(ctx context.Context) {
 			l.giveUp(errors.New("the removal has waited for a day"))
 			continue
 		}
-		if failed[l.request.Port] != nil || l.mustWait() {
+		if failed[l.request.Port] != nil || l.isBlocked() {
 			all.add(l)
 			continue
 		}
@@ -132,9 +132,9 @@ func isPassing(err error) bool {
 	return !answered || a.Kind == adapterpb.Error_DISCONNECTED || a.Kind == adapterpb.Error_BUSY
 }
 
-// mustWait reports whether the port is paused, or the message may still need the files: another
+// isBlocked reports whether the port is paused, or the message may still need the files: another
 // attempt can have the same names.
-func (l *leftover) mustWait() bool {
+func (l *leftover) isBlocked() bool {
 	name := l.portName()
 	if port := l.ports.Get(name); port != nil && port.IsPaused(time.Now()) {
 		return true
@@ -167,28 +167,28 @@ func (l *leftover) portName() string {
 func (l *leftover) remove(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, cleanUpTimeout)
 	defer cancel()
-	call := portCall{request: l.request}
-	call.request.Port = l.portName()
-	port := l.ports.Get(call.request.Port)
+	r := l.request
+	r.Port = l.portName()
+	port := l.ports.Get(r.Port)
 	if port == nil || port.Policy().Destination.ID != l.destination {
 		return &ports.AdapterError{Kind: adapterpb.Error_PERMANENT, Text: "the destination is no longer deployed"}
 	}
-	can := l.ports.Caller.Capabilities(ctx, call.request.Port)
+	can := l.ports.Caller.Capabilities(ctx, r.Port)
 	if !can.Running {
-		return ports.Unreachable("send port %s is not running", call.request.Port)
+		return ports.Unreachable("send port %s is not running", r.Port)
 	}
 	stages := l.request.Op == ports.OpStage
 	usesRate := stages && port.Policy().HasRate
 	if !can.Stages || usesRate {
 		return nil
 	}
-	l.ports.callAlone(ctx, &call)
-	switch err := call.result.Err; {
+	reply, err := l.ports.call(ctx, r)
+	switch {
 	case !stages:
 		return err
 	case err == nil:
 		l.request.Op = ports.OpAbort
-		l.request.Receipt = call.result.Reply.Receipt
+		l.request.Receipt = reply.Receipt
 		return l.remove(ctx)
 	case isPassing(err):
 		return err
@@ -251,13 +251,22 @@ func (c *portCaller) removeSoon(ctx context.Context, r ports.Request) {
 	}
 }
 
+// strayUpload says whether an interrupted attempt may have staged something without a receipt.
+type strayUpload uint8
+
+const (
+	noStray        strayUpload = iota
+	inheritedStray             // from an earlier delivery, if the port stages at all
+	ownStray
+)
+
 // leftovers returns the removals that a send needs after it has given up.
 func (s *portSend) leftovers(ctx context.Context) []*leftover {
 	switch {
 	case s.receipt != "":
 		return []*leftover{s.caller.leftover(s.caller.abortRequest(s.port, s.receipt))}
-	case s.unrecorded:
-		if s.stages || s.ports.Caller.Capabilities(ctx, s.port).Stages { // an adapter that has exited has no capabilities
+	case s.stray != noStray:
+		if s.stray == ownStray || s.ports.Caller.Capabilities(ctx, s.port).Stages { // an adapter that has exited has no capabilities
 			s.caller.reportLeftovers(ctx, s.port)
 		}
 		return []*leftover{s.caller.leftover(emptyAttempt(s.port, s.m))}

@@ -242,6 +242,9 @@ func (c *portCaller) leaveMarker(ctx context.Context, port, marker, receipt stri
 
 // leaveUnusedMarker is called when a send has ended. A message that is still staged keeps its marker.
 func (f *fanOut) leaveUnusedMarker(ctx context.Context, joined *pb.Progress) {
+	if joined.GetMarker() == "" {
+		return
+	}
 	if ctx.Err() != nil { // a receipt may have been committed without a reply
 		return
 	}
@@ -283,25 +286,41 @@ func (f *fanOut) releaseMarker(ctx context.Context, p *pb.Progress, aborts bool)
 	return removed || !aborts, err
 }
 
-// useMarker reports whether the message can be staged with its batch's marker. A retry cannot, because
+// markerUse is how far a send has come with its batch's marker.
+type markerUse uint8
+
+const (
+	markerUnused markerUse = iota
+	stagedWithMarker
+	markerLeft // the message will never be staged with it
+)
+
+// useMarker decides whether the message is staged with its batch's marker. A retry is not, because
 // it removes what earlier attempts have staged.
-func (s *portSend) useMarker(ctx context.Context) bool {
-	return s.marker != "" && !s.tried && s.ports.Markers.ensure(s.marker, s.journal.id, func() error {
+func (s *portSend) useMarker(ctx context.Context) {
+	if s.marker == "" || s.markerUse == markerLeft {
+		return
+	}
+	create := func() error {
 		r := markerRequest(ports.OpMark, s.port, s.marker, "")
 		r.Withdraw = s.halt.closed
 		_, err := s.caller.call(ctx, r)
 		return err
-	})
+	}
+	s.markerUse = markerUnused
+	if !s.tried && s.ports.Markers.ensure(s.marker, s.journal.id, create) {
+		s.markerUse = stagedWithMarker
+	}
 }
 
 // leaveEarly is for a message that has failed or must wait before it is staged. A port that is being
 // replaced can then still remove the marker.
 func (s *portSend) leaveEarly(ctx context.Context) {
-	if s.marker == "" || s.left {
+	if s.marker == "" || s.markerUse == markerLeft {
 		return
 	}
 	if s.receipt == "" && ctx.Err() == nil {
-		s.left = true
+		s.markerUse = markerLeft
 		s.caller.leaveMarker(ctx, s.port, s.marker, "")
 	}
 }
@@ -309,7 +328,7 @@ func (s *portSend) leaveEarly(ctx context.Context) {
 // evidence returns the marker that counts for the staged message, or "". A restored ledger may have
 // missed an abort.
 func (s *portSend) evidence() string {
-	if !s.marked || s.fate.gap() != pb.FateDetails_NONE {
+	if s.markerUse != stagedWithMarker || s.fate.gap() != pb.FateDetails_NONE {
 		return ""
 	}
 	return s.marker
@@ -331,6 +350,6 @@ func (s *portSend) leaveBatch(ctx context.Context) (arrived bool, err error) {
 			return true, nil
 		}
 	}
-	s.marked = false
+	s.markerUse = markerUnused
 	return false, s.record(ctx, pb.Progress_STAGED, s.receipt)
 }

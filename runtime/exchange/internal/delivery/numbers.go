@@ -15,9 +15,6 @@ import (
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
-// counterUnavailable means that a counter gives out no number now, for example because it is on hold.
-type counterUnavailable struct{ error }
-
 // number adds the numbers of the port's counters to the properties of s.m. It fails and waits like
 // a step. finished means that there is nothing left to send.
 func (s *portSend) number(ctx context.Context) (finished bool, _ error) {
@@ -42,9 +39,9 @@ func (s *portSend) number(ctx context.Context) (finished bool, _ error) {
 	if err == nil {
 		err = s.drawMissing(ctx, wanted)
 	}
-	if errors.As(err, new(counterUnavailable)) {
+	if errors.As(err, new(stepsUnavailable)) {
 		s.halt.waited.Store(true)
-		return false, s.waitForSteps(err)
+		return false, err
 	}
 	if err != nil {
 		return true, s.stepsFailed(ctx, err)
@@ -104,7 +101,7 @@ func (f *itemFate) draw(ctx context.Context, wanted []*pb.Number) error {
 	case errors.Is(err, ledger.ErrExhausted): // waiting would block the messages of other keys
 		return &suspension{reason: err.Error() + "; see `fairlead status`, then resume the message", final: true}
 	case err != nil:
-		return counterUnavailable{err}
+		return stepsUnavailable{err}
 	}
 	draw := &pb.Draw{MessageId: f.current().GetMessageId(), Numbers: wanted}
 	var err error
@@ -117,7 +114,7 @@ func (f *itemFate) draw(ctx context.Context, wanted []*pb.Number) error {
 		return fmt.Errorf("number the message: %w", err)
 	}
 	if missing := ledger.MissingNumbers(f.current(), wanted); len(missing) > 0 {
-		return counterUnavailable{fmt.Errorf("counter %s has no number available", missing[0].Counter)}
+		return stepsUnavailable{fmt.Errorf("counter %s has no number available", missing[0].Counter)}
 	}
 	return nil
 }

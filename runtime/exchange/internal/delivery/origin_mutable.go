@@ -17,7 +17,7 @@ import (
 //
 //   - A message is one version of the item. Its fate holds that version's digest, and the source
 //     compares the item with it before settling.
-//   - An item that has waited for its only port is read again before it is sent; see refresh.go.
+//   - An item that has waited for its only port is read again before it is sent; see checkForEdit.
 //   - If the version is lost before every port has it, the current one goes to all ports as a new message.
 //     An unversioned item is never repeated: the remaining ports get it, and its source reports the change.
 //   - The source's confirmation frees the key, so the fate is forgotten instead of being marked as

@@ -43,7 +43,7 @@ func Withdraw(ctx context.Context, cfg *Config, key string, fate *pb.Fate) error
 	d := newDelivery(cfg, job, newHalt(), nil)
 	for _, port := range fate.GetPending() {
 		s := d.sends.newSend(port, nil, nil, true)
-		s.withdrawing = true
+		s.state = withdrawing
 		if s.receipt != "" && cfg.Ports.ifOpen(port) == nil {
 			return ports.Unreachable("send port %s is paused or unreachable", port)
 		}

@@ -180,7 +180,10 @@ func (s *partSender) startAll(ctx context.Context) error {
 			s.log.start(index)
 		}
 		s.window.begin(weight)
-		s.cfg.Go(func() { s.deliver(ctx, s.newPart(o, index, fate), o, weight) })
+		s.cfg.Go(func() {
+			defer s.window.end(weight)
+			s.deliver(ctx, s.newPart(o, index, fate), o)
+		})
 		if index%flushEvery == flushEvery-1 { // parts that are dropped commit nothing themselves
 			if err := s.log.flush(ctx); err != nil {
 				return err
@@ -221,28 +224,18 @@ func (s *partSender) newPart(o pipeline.Outcome, index uint32, fate *pb.Fate) *D
 	return d
 }
 
-func (s *partSender) deliver(ctx context.Context, d *Delivery, o pipeline.Outcome, weight int64) {
+// deliver sends a part. It settles one that is delivered or dropped, and counts any other.
+func (s *partSender) deliver(ctx context.Context, d *Delivery, o pipeline.Outcome) {
 	needsPorts := d.fate.current() == nil && o.Failure == nil
 	if s.catchingUp && needsPorts {
 		routed, _ := s.cfg.Router.portsOf(o.Message) // as in portsOfParts
 		d.choice.chosen = slices.DeleteFunc(slices.Clone(s.ports), func(port string) bool { return !slices.Contains(routed, port) })
 		if len(d.choice.chosen) == 0 {
 			d.fate.part.finish()
-			s.window.end(weight)
 			return
 		}
 	}
-	d.afterPass = func(err error) {
-		s.finish(ctx, d, err)
-		s.window.end(weight)
-	}
-	if err := d.sendPart(ctx, o); !errors.Is(err, errHandedOver) {
-		d.afterPass(err)
-	}
-}
-
-// finish settles a part that is delivered or dropped, and counts any other.
-func (s *partSender) finish(ctx context.Context, d *Delivery, err error) {
+	err := d.sendPart(ctx, o)
 	suspended := d.fate.current().GetState() == pb.Fate_SUSPENDED
 	if err == nil && !suspended {
 		err = d.sends.releaseAll(ctx)

@@ -10,16 +10,13 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-func TestAWaitingSendHasNoGoroutineAndRepeatsNoWork(t *testing.T) {
+func TestAWaitingSendRepeatsNoWork(t *testing.T) {
 	scenario(t, "a", nil, func(f *fixture) {
 		f.cfg.Steps = &wordSteps{trace: &f.trace}
 		f.cfg.Ports.Update(policies{"a": {Steps: f.cfg.Steps}})
 		f.port.on("send a", busy)
 		f.start()
 		f.expect("read, steps, INTEND, steps, IN-DOUBT, send a, UNSENT")
-		if n := f.goroutines.Load(); n != 0 {
-			f.t.Errorf("%d goroutines wait for the port", n)
-		}
 		f.scheduler.resume("a")
 		f.expect("IN-DOUBT, send a, DELIVERED, settle, SETTLED")
 		f.expectEnd(pb.Fate_SETTLED)
@@ -51,10 +48,6 @@ func TestABranchResumesWhileAnotherIsSending(t *testing.T) {
 }
 
 func TestAHaltEndsAWaitWithoutAnotherAttempt(t *testing.T) {
-	cancel := func(f *fixture) {
-		f.cancel()
-		f.delivery.Drain()
-	}
 	for name, c := range map[string]struct {
 		halt  func(*fixture)
 		want  string
@@ -64,7 +57,7 @@ func TestAHaltEndsAWaitWithoutAnotherAttempt(t *testing.T) {
 		"drain":   {func(f *fixture) { f.delivery.Drain() }, "", pb.Fate_INTENDED, 1},
 		"park":    {func(f *fixture) { f.delivery.Park() }, "", pb.Fate_INTENDED, 1},
 		"suspend": {func(f *fixture) { f.delivery.Suspend("by an operator") }, "SUSPEND", pb.Fate_SUSPENDED, 1},
-		"cancel":  {cancel, "", pb.Fate_INTENDED, 0},
+		"cancel":  {func(f *fixture) { f.cancel() }, "", pb.Fate_INTENDED, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			scenario(t, "a", policies{"a": {}}, func(f *fixture) {

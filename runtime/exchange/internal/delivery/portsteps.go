@@ -6,12 +6,12 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
-	"github.com/fairlead-io/fairlead/runtime/exchange/internal/spool"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
@@ -19,35 +19,41 @@ import (
 // result could, for example, use a revoked key or no encryption at all.
 var errStepsChanged = errors.New("the port's steps have changed")
 
-// process runs the port's steps, which may be nil, and replaces s.m with their result. finished
-// means that there is nothing left to send. The caller must free the reservation.
-func (s *portSend) process(ctx context.Context, runner *stepRunner, source *Message, steps ports.Pipeline) (room *spool.Reservation, finished bool, err error) {
-	defer func() {
-		s.processed = !isWaiting(err)
-		if s.processed {
-			s.endAttempts()
+// process replaces s.m with the result of the port's counters and steps, and waits while they cannot run.
+// There is something to send only if it leaves the state sendingMessage. The caller must free s.room.
+func (s *portSend) process(ctx context.Context, runner *stepRunner, source *Message) error {
+	defer s.leaveQueue()
+	for {
+		finished, err := s.number(ctx)
+		if !finished && err == nil {
+			err = s.runSteps(ctx, runner, source)
 		}
-	}()
-	if halted := s.halt.err(); halted != nil && s.ticket != nil {
-		return nil, true, s.stepsFailed(ctx, halted)
+		if !errors.As(err, new(stepsUnavailable)) {
+			return err
+		}
+		if err := s.waitForSteps(ctx, err); err != nil {
+			return s.stepsFailed(ctx, cmp.Or(s.halt.err(), err))
+		}
 	}
-	if finished, err := s.number(ctx); finished || err != nil {
-		return nil, finished, err
-	}
-	s.steps = steps
-	if steps == nil {
+}
+
+// runSteps runs the steps that the port has now, if any.
+func (s *portSend) runSteps(ctx context.Context, runner *stepRunner, source *Message) error {
+	s.steps = s.ports.Policy(s.port).Steps
+	if s.steps == nil {
 		s.output.track(source, s.m)
-		return nil, false, nil
+		s.state = sendingMessage
+		return nil
 	}
 	if s.stream != nil {
-		return nil, false, errStepsChanged
+		return errStepsChanged
 	}
-	result, room, err := runner.try(ctx, steps, s.m, pipeline.Options{})
-	if errors.As(err, new(stepsUnavailable)) {
-		return nil, false, s.waitForSteps(err)
-	}
+	result, room, err := runner.try(ctx, s.steps, s.m, pipeline.Options{})
+	s.room = room
 	only := pipeline.Outcome{Message: s.m}
 	switch {
+	case errors.As(err, new(stepsUnavailable)):
+		return err
 	case err != nil:
 	case result.Split:
 		err = &pipeline.Failure{Step: "steps", Reason: "the message was split, which only a receive location's steps may do"}
@@ -55,24 +61,34 @@ func (s *portSend) process(ctx context.Context, runner *stepRunner, source *Mess
 		s.journal.recordCounts(s.port, result)
 		only, err = result.Only()
 		if err != nil {
-			return room, false, err
+			return err
 		}
 	}
 	s.journal.recordProcessed(s.port, s.m, only.Message)
 	s.m = only.Message
 	s.output.track(source, s.m)
-	if err != nil {
-		return room, true, s.stepsFailed(ctx, err)
-	}
-	if only.Dropped != "" && !s.abort(ctx) {
-		s.dropped = true
+	switch {
+	case err != nil:
+		return s.stepsFailed(ctx, err)
+	case only.Dropped == "":
+		s.state = sendingMessage
+	case !s.abort(ctx):
+		s.state = dropped
 		s.journal.addEvent(Event{Kind: "dropped", Port: s.port, Text: only.Dropped})
 	}
-	return room, only.Dropped != "", nil
+	return nil
 }
 
-// waitForSteps queues a send whose steps cannot run. It continues with the steps that the port has by then.
-func (s *portSend) waitForSteps(cause error) error {
+// hasOutdatedSteps reports whether the message must be processed again before its next attempt.
+func (s *portSend) hasOutdatedSteps(policy *ports.Policy) bool {
+	if s.state == storingContent || s.receipt != "" {
+		return false
+	}
+	return s.steps != policy.Steps || !slices.Equal(s.counters, policy.Counters)
+}
+
+// waitForSteps blocks in the port's queue until it is time to try the counters and steps again.
+func (s *portSend) waitForSteps(ctx context.Context, cause error) error {
 	s.journal.noteUndelivered("waiting for send port " + s.port + ": " + cause.Error())
 	if s.ticket == nil {
 		s.attempts = &ports.Attempts{}
@@ -81,7 +97,7 @@ func (s *portSend) waitForSteps(cause error) error {
 	if port := s.ports.Get(s.port); port != nil {
 		port.Breaker.Postpone(s.attempts, cause, time.Now())
 	}
-	return mustWait{s.ticket}
+	return s.activity.wait(ctx, s.ticket)
 }
 
 // stepsFailed ends a send whose steps have no result. It returns nil if an earlier attempt turns

@@ -42,7 +42,7 @@ type reader struct {
 	digest  uint64
 	// unversioned means that another digest need not be an edit.
 	unversioned bool
-	readAt      time.Time // see refresh
+	readAt      time.Time // see checkForEdit
 	// file is the name of the claim file, if the message was redeemed from a claim.
 	file string
 	// gone means that reading has removed the item, and stayed that the source had it until it was settled.

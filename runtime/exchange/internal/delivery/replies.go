@@ -30,8 +30,8 @@ func (p *responses) canRecord() bool { return p.fate.store.Version() >= ledger.V
 
 // outcomeOf returns what the ledger records of a finished send, or nil. An empty Reply means that
 // a step has dropped the message, so that there was no response to lose.
-func (p *responses) outcomeOf(s *portSend) *pb.Reply {
-	if s.chained {
+func (p *responses) outcomeOf(s *portSend, chained bool) *pb.Reply {
+	if chained {
 		return &pb.Reply{Summary: map[string]string{chainedSummary: "true"}}
 	}
 	if !p.repliesFrom(s.port) || !p.canRecord() {
@@ -48,7 +48,7 @@ func (p *responses) outcomeOf(s *portSend) *pb.Reply {
 		outcome.ContentType = r.GetContentType()
 		outcome.Summary = r.GetSummary()
 	}
-	if s.dropped || negative {
+	if s.state == dropped || negative {
 		return outcome
 	}
 	if p.hasKey() && !isEmptyReply(outcome) {

@@ -96,15 +96,14 @@ func (p *responses) hasResponse(port string) bool {
 }
 
 // handleResponse stores the response of a send that has arrived.
-func (p *responses) handleResponse(ctx context.Context, s *portSend) error {
+func (p *responses) handleResponse(ctx context.Context, s *portSend, chained bool) error {
 	r := s.last.Response
 	if r == nil {
 		r = &adapterpb.Response{Lost: "an earlier attempt arrived without being answered, or the adapter gave no response"}
 	}
 	policy := p.ports.Policy(s.port)
-	s.chained = p.passesSenderOn(s.port)
-	if s.chained || policy.ResponseRoute != nil {
-		return p.storeCall(ctx, s, r)
+	if chained || policy.ResponseRoute != nil {
+		return p.storeCall(ctx, s, r, chained)
 	}
 	if p.repliesFrom(s.port) {
 		p.reply.Store(r)
@@ -128,7 +127,7 @@ const responseLost = "the message has arrived, but its response is lost: "
 
 // storeCall stores a response together with its request. If the response is lost, the message is
 // suspended, because it has not reached the end of its flow.
-func (p *responses) storeCall(ctx context.Context, s *portSend, r *adapterpb.Response) (err error) {
+func (p *responses) storeCall(ctx context.Context, s *portSend, r *adapterpb.Response, chained bool) (err error) {
 	lost := func(why string) error {
 		return &suspension{reason: fmt.Sprintf("send port %q: %s%s; resume the message to repeat the call, or discard it", s.port, responseLost, why), final: true}
 	}
@@ -144,7 +143,7 @@ func (p *responses) storeCall(ctx context.Context, s *portSend, r *adapterpb.Res
 	properties := itemcontext.OfResponse(s.m.GetContext(), s.m.GetId(), s.port, fileNameOf(request))
 	properties[itemcontext.ResponseCall] = itemcontext.NextCall(request.GetContext())
 	properties[items.LaneProperty] = p.lane
-	if s.chained {
+	if chained {
 		properties[senderProperty] = p.senderAt(s.port)
 	}
 	content := contentOfResponse(r)

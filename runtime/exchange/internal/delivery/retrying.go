@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/commit"
@@ -14,125 +13,68 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// retry makes attempts according to the port's policy until one succeeds, or the send must wait.
-func (s *portSend) retry(ctx context.Context) (err error) {
-	send := items.Send{Message: s.journal.id, Port: s.port}
-	if !s.queued {
-		if err := s.suspendRepeat(); err != nil {
-			return err
-		}
-		s.attempts = s.activity.takeAttempts(send)
-	}
-	again := true
-	betweenAttempts := s.queued && s.attempting == nil
-	if betweenAttempts && cmp.Or(s.halt.err(), ctx.Err()) != nil {
-		again = false
-		err = cmp.Or(ctx.Err(), ports.ErrHalted)
-	}
-	for again {
-		again, err = s.attempt(ctx, s.attempts)
-	}
-	if _, waits := errors.AsType[mustWait](err); waits && s.tried {
-		err = cmp.Or(s.recordDoubt(ctx), err)
-	}
-	if isWaiting(err) {
-		s.queued = true
+// sendWithRetries returns nil once the message has arrived, and a *suspension if the port has given up.
+func (s *portSend) sendWithRetries(ctx context.Context) error {
+	if err := s.stageAhead(ctx); err != nil {
 		return err
 	}
-	s.endAttempts()
-	if errors.Is(err, ports.ErrHalted) && s.attempts.HasFailed() {
+	send := items.Send{Message: s.journal.id, Port: s.port}
+	s.attempts = s.activity.takeAttempts(send)
+	err := s.retry(ctx)
+	s.leaveQueue()
+
+	continuesLater := errors.Is(err, ports.ErrHalted) || errors.As(err, new(*editedItem))
+	if continuesLater && s.attempts.HasFailed() {
 		s.activity.saveAttempts(send, s.attempts)
 	}
-	return err
+	withdrawn := errors.Is(err, errReclaimed)
+	if errors.Is(err, ports.ErrHalted) {
+		err = cmp.Or(s.halt.err(), err)                // nil would mean arrival
+		_, withdrawn = errors.AsType[*suspension](err) // by an operator
+	}
+	published := withdrawn && s.abort(ctx)
+	switch {
+	case err == nil, published:
+		return s.reportArrival(ctx)
+	case ctx.Err() != nil, errors.Is(err, errTooLarge), errors.Is(err, errContentRouted):
+		return err
+	}
+	return cmp.Or(s.recordDoubt(ctx), err)
 }
 
-// enlist returns the send's ticket, which the caller must pass to the scheduler.
-func (s *portSend) enlist() *items.Ticket {
-	if s.ticket == nil {
-		a := s.activity
-		s.ticket = &items.Ticket{Key: a.key, Port: s.port, Attempts: s.attempts, Limited: a.routed, Delivery: a}
+// retry makes attempts until one succeeds, the port gives up or the delivery is halted.
+func (s *portSend) retry(ctx context.Context) error {
+	if err := s.suspendRepeat(); err != nil {
+		return err
 	}
-	return s.ticket
-}
-
-// endAttempts removes the send from its port's queue.
-func (s *portSend) endAttempts() {
-	if s.ticket != nil {
-		s.activity.scheduler.EndSend(s.ticket)
-	}
-	s.ticket = nil
-	s.queued = false
-}
-
-// beginAttempt sets s.attempting if the port takes the message now. Otherwise it returns the result of attempt.
-func (s *portSend) beginAttempt(ctx context.Context, attempts *ports.Attempts) (again bool, err error) {
-	port := s.ports.Get(s.port)
-	if port == nil {
-		return false, &suspension{reason: fmt.Sprintf("send port %q is no longer deployed", s.port)}
-	}
-	switch err := s.takeTurn(ctx, port, attempts); {
-	case errors.Is(err, ports.ErrOutage):
-		return false, s.giveUp(ctx, fmt.Sprintf("unreachable for longer than backup_after (%v)", port.Policy().BackupAfter))
-	case err != nil:
-		return errors.Is(err, ports.ErrRemoved), err
-	}
-	if err := s.admit(port); err != nil {
-		port.Breaker.Cancel(attempts)
-		return false, err
-	}
-	s.attempting = port
-	return false, nil
-}
-
-// admit makes the last checks before an attempt that the breaker has allowed.
-func (s *portSend) admit(port *ports.Port) error {
-	if s.isUnwanted(port) {
-		return errReclaimed
-	}
-	unchanged := s.steps == port.Policy().Steps && slices.Equal(s.counters, port.Policy().Counters)
-	outdated := s.processed && !unchanged
-	if outdated && s.receipt == "" {
-		return errStepsChanged
-	}
-	if s.activity.routed && s.stream == nil { // the source of a streamed item may be the slow one
-		if !s.activity.scheduler.BeginSend(s.enlist()) {
-			if s.activity.awaited {
-				s.halt.waited.Store(true) // so that SenderLeft ends this wait
-			}
-			return mustWait{s.ticket}
+	for {
+		port, err := s.awaitPort(ctx)
+		if errors.Is(err, ports.ErrOutage) {
+			return s.giveUp(ctx, fmt.Sprintf("unreachable for longer than backup_after (%v)", port.Policy().BackupAfter))
 		}
-		s.slow = s.reportIfSlow(port.Policy())
-	}
-	return nil
-}
-
-func (s *portSend) endAttempt(attempts *ports.Attempts) {
-	if s.slow != nil {
-		s.slow.Stop()
-	}
-	s.attempting.Breaker.Cancel(attempts) // unless it is reported
-	s.attempting = nil
-}
-
-// attempt tries once, if the port's breaker allows it, and reports whether to try again.
-func (s *portSend) attempt(ctx context.Context, attempts *ports.Attempts) (again bool, err error) {
-	if s.attempting == nil {
-		if again, err := s.beginAttempt(ctx, attempts); s.attempting == nil {
-			return again, err
+		if err != nil {
+			return err
+		}
+		if again, err := s.attempt(ctx, port); !again {
+			return err
 		}
 	}
-	port := s.attempting
+}
+
+// attempt tries once, tells the port's breaker the result, and reports whether to try again.
+func (s *portSend) attempt(ctx context.Context, port *ports.Port) (again bool, _ error) {
+	defer port.Breaker.Cancel(s.attempts) // unless it is reported
+	if s.isLimited() {
+		slow := s.activity.reportIfSlow(s.ticket, port.Policy())
+		defer slow.Stop()
+	}
 	early := s.stream != nil
-	err = s.try(ctx)
-	if errors.Is(err, errInRun) {
-		return false, err
-	}
-	defer s.endAttempt(attempts)
+	err := s.try(ctx)
 	err = cmp.Or(s.awaitContent(ctx), err)
 	if err == nil {
-		port.Breaker.Report(attempts, nil, time.Now())
+		port.Breaker.Report(s.attempts, nil, time.Now())
 		port.Succeeded()
-		s.journal.addEvent(Event{Kind: "sent", Port: s.port, Written: s.last.Written, Attempt: attempts.Counted() + 1})
+		s.journal.addEvent(Event{Kind: "sent", Port: s.port, Written: s.last.Written, Attempt: s.attempts.Counted() + 1})
 		return false, nil
 	}
 	s.tried = true
@@ -148,19 +90,19 @@ func (s *portSend) attempt(ctx context.Context, attempts *ports.Attempts) (again
 	case errors.Is(err, ports.ErrWithdrawn):
 		return false, ports.ErrHalted
 	case s.isAnswer(port.Policy(), err):
-		return false, s.takeAnswer(port, attempts, err)
+		return false, s.takeAnswer(port, err)
 	case early && ports.KindOf(err) != adapterpb.Error_PERMANENT:
 		s.journal.log().Info("send failed while the item was still being read", "port", s.port, "error", err)
 		return true, nil // the source may be at fault, so the attempt does not count
 	}
-	return s.failed(ctx, port, attempts, err)
+	return s.failed(ctx, port, err)
 }
 
 // failed applies the breaker's decision about a failed attempt.
-func (s *portSend) failed(ctx context.Context, port *ports.Port, attempts *ports.Attempts, err error) (again bool, _ error) {
+func (s *portSend) failed(ctx context.Context, port *ports.Port, err error) (again bool, _ error) {
 	port.Failed(err)
-	before := attempts.Counted()
-	next := port.Breaker.Report(attempts, err, time.Now())
+	before := s.attempts.Counted()
+	next := port.Breaker.Report(s.attempts, err, time.Now())
 	s.journal.noteAttempt(s.port, before, err, next.Wait)
 	switch {
 	case next.Suspend != "":
@@ -176,39 +118,114 @@ func (s *portSend) failed(ctx context.Context, port *ports.Port, attempts *ports
 	return true, nil
 }
 
-// takeTurn returns mustWait unless the message's retry is due and the port takes it.
-func (s *portSend) takeTurn(ctx context.Context, port *ports.Port, attempts *ports.Attempts) error {
+// giveUp ends the attempts at this port. It returns nil if an attempt turns out to have arrived.
+// A message in doubt is probed one last time before it goes to the backup port; otherwise it
+// could arrive at both.
+func (s *portSend) giveUp(ctx context.Context, reason string) error {
+	policy := s.ports.Policy(s.port)
+	arrived := s.abort(ctx)
+	unresolved := !arrived && s.doubt.open
+	needsProbe := unresolved && s.receipt == ""
+	if needsProbe && policy.HasFallback() {
+		reply, err := s.caller.call(ctx, ports.Request{Op: ports.OpProbe, Port: s.port, Message: s.output.asRecorded(s.m)})
+		arrived = err == nil && reply.Arrival == adapterpb.Arrival_ARRIVAL_ARRIVED
+		s.doubt.absent = err == nil && reply.Arrival == adapterpb.Arrival_ARRIVAL_ABSENT
+	}
+	given := &suspension{reason: fmt.Sprintf("send port %q: %s", s.port, reason)}
+	switch {
+	case ctx.Err() != nil:
+		return ctx.Err()
+	case arrived:
+		// The response and the refusal belong to a later attempt.
+		s.last.Response = nil
+		s.refusal = nil
+		s.journal.addEvent(Event{Kind: "sent", Port: s.port, Written: s.last.Written, Text: "an attempt that appeared to fail did arrive"})
+		return nil
+	case s.mayHaveArrived() && policy.HasFallback() && s.doubt.suspends(policy):
+		given.reason += "; the message may have arrived, but the adapter cannot confirm it, and in_doubt is suspend"
+		given.final = true
+	}
+	return given
+}
+
+// awaitPort blocks until the message's retry is due and its port takes it.
+func (s *portSend) awaitPort(ctx context.Context) (*ports.Port, error) {
+	for {
+		port := s.ports.Get(s.port)
+		if port == nil {
+			return nil, &suspension{reason: fmt.Sprintf("send port %q is no longer deployed", s.port)}
+		}
+		granted, err := s.takeTurn(ctx, port)
+		if errors.Is(err, ports.ErrRemoved) {
+			continue
+		}
+		if granted || err != nil {
+			return port, err
+		}
+		if err := s.wait(ctx); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// takeTurn reports whether an attempt may begin now.
+func (s *portSend) takeTurn(ctx context.Context, port *ports.Port) (granted bool, err error) {
 	if s.tried {
 		s.leaveEarly(ctx)
 	}
-	if attempts.Due().After(time.Now()) {
-		return mustWait{s.enlist()}
+	if s.attempts.Due().After(time.Now()) {
+		return false, nil
 	}
-	turn := port.Breaker.Begin(attempts, time.Now())
-	if turn.Wait == 0 && turn.Err == nil {
-		return nil
+	if turn := port.Breaker.Begin(s.attempts, time.Now()); turn.Wait > 0 || turn.Err != nil {
+		if err := s.awaitContent(ctx); err != nil {
+			return false, err
+		}
+		s.leaveEarly(ctx)
+		s.halt.waited.Store(true)
+		return false, turn.Err
 	}
-	if err := s.awaitContent(ctx); err != nil {
-		return err
+	switch {
+	case s.isUnwanted(port):
+		err = errReclaimed
+	case s.hasOutdatedSteps(port.Policy()):
+		err = errStepsChanged
+	case !s.isLimited(), s.activity.scheduler.BeginSend(s.enlist()):
+		return true, nil
+	case s.activity.awaited:
+		s.halt.waited.Store(true) // so that SenderLeft ends this wait
 	}
-	s.leaveEarly(ctx)
-	s.halt.waited.Store(true)
-	if turn.Err != nil {
-		return turn.Err
-	}
-	return mustWait{s.enlist()}
+	port.Breaker.Cancel(s.attempts)
+	return false, err
 }
 
-// reportIfSlow starts the timer after which an attempt counts as waiting for its port. Waiting items may
-// be read twice, which costs no throughput if the port's rate is the limit.
-func (s *portSend) reportIfSlow(policy *ports.Policy) *time.Timer {
-	after := 3 * time.Second
-	if policy.HasRate {
-		after = 100 * time.Millisecond
+// isLimited reports whether an attempt counts against the location's share of the port. That of a streamed
+// item does not, because its source may be the slow side.
+func (s *portSend) isLimited() bool { return s.activity.routed && s.stream == nil }
+
+// wait blocks in the port's queue.
+func (s *portSend) wait(ctx context.Context) error {
+	if s.tried {
+		if err := s.recordDoubt(ctx); err != nil {
+			return err
+		}
 	}
-	ticket := s.ticket
-	return time.AfterFunc(after, func() {
-		s.activity.watch()
-		s.activity.scheduler.SendIsSlow(ticket)
-	})
+	if err := s.activity.wait(ctx, s.enlist()); err != nil || s.afterWait == nil {
+		return err
+	}
+	return s.afterWait(ctx, s)
+}
+
+// enlist returns the send's ticket. leaveQueue must follow.
+func (s *portSend) enlist() *items.Ticket {
+	if s.ticket == nil {
+		s.ticket = s.activity.newTicket(s.port, s.attempts)
+	}
+	return s.ticket
+}
+
+func (s *portSend) leaveQueue() {
+	if s.ticket != nil {
+		s.activity.scheduler.EndSend(s.ticket)
+		s.ticket = nil
+	}
 }

@@ -5,7 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"time"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -17,7 +17,21 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// portSend sends one message through one port, with retries. See try for the steps of an attempt.
+// sendState is what a portSend is doing, or why it needs no attempt.
+type sendState uint8
+
+const (
+	preparing      sendState = iota // the port's counters and steps have no result yet
+	sendingMessage                  // m is that result
+	sendingClaim                    // m is a claim for that result, which was too large
+	storingContent                  // m is the content for another port's claim
+	withdrawing                     // the send only takes back what was staged ahead; see Withdraw
+
+	dropped         // by one of the port's steps
+	answeredEarlier // an earlier delivery has stored the port's response
+)
+
+// portSend sends one message through one port. It belongs to one goroutine.
 type portSend struct {
 	journal       *journal
 	fate          *itemFate
@@ -29,98 +43,74 @@ type portSend struct {
 	turn          *turn
 	stayedInOrder bool
 
-	port   string
-	m      *Message
-	stream *stream // nil if m is complete
-	// original is m as it was before the port's steps.
-	original *Message
+	port  string
+	state sendState
 
-	// tracked means that the ledger records this send's progress, and state is the recorded value.
-	tracked bool
-	state   pb.Progress_State
+	// m is what the port gets. The port's counters and steps have made it from original, in room.
+	m, original *Message
+	stream      *stream // nil if m is complete
+	counters    []counter.Counter
+	steps       ports.Pipeline
+	room        *spool.Reservation
+	output      sentOutput
+
+	// tracked means that the ledger records this send's progress, receipt and marker.
+	tracked  bool
+	progress pb.Progress_State
 	// receipt identifies the staged message. It is empty if nothing is staged.
-	receipt  string
-	stagedAt uint64 // the destination that issued the receipt
-	doubt    doubt
-	// marker is the batch marker that the ledger has for this send. marked means that the message was
-	// staged with it, and left that it never will be.
-	marker       string
-	marked, left bool
-	// unrecorded means that an interrupted attempt may have staged something without a receipt.
-	unrecorded bool
-	// stages means that this send has asked the port to stage the message.
-	stages bool
-	// withdrawing means that the send only takes back what was staged ahead; see Withdraw.
-	withdrawing bool
+	receipt   string
+	stagedAt  uint64 // the destination that issued the receipt
+	marker    string
+	markerUse markerUse
+	stray     strayUpload
 	// failedAhead is a permanent error from staging before the message's turn.
 	failedAhead error
-	// tried means that an earlier attempt may have left something at the destination.
-	tried    bool
+
 	attempts *ports.Attempts
-	// ticket is set while the port's queue knows the send. queued means that the send has waited there.
-	ticket *items.Ticket
-	queued bool
-	// attempting is the port during an attempt, and slow the timer of reportIfSlow.
-	attempting *ports.Port
-	slow       *time.Timer
-	// inRun means that the send leaves its call to its run. call is set until the send has its result.
-	inRun bool
-	call  *portCall
-	// room has the output of the port's steps.
-	room *spool.Reservation
-	// claiming is set if the port has a claim check. holdsContent means that it stores other ports' content.
-	claiming     *claiming
-	holdsContent bool
-	// claim means that m is a claim rather than the content itself.
-	claim bool
+	ticket   *items.Ticket // nil until the send needs its port's queue
+	// afterWait, if not nil, returns an error if a wait for the port has made the send obsolete.
+	afterWait func(context.Context, *portSend) error
+	// tried means that an earlier attempt may have left something at the destination.
+	tried bool
+	doubt doubt
+
 	// last is the answer that confirmed the arrival.
 	last ports.Reply
-	// counters are the port's counters that have numbered m.
-	counters []counter.Counter
-
-	// steps are the port's steps that have produced m, if processed is set. dropped means that one
-	// of them has dropped the message.
-	steps              ports.Pipeline
-	processed, dropped bool
-	output             sentOutput
-	// responded means that an earlier delivery has stored the port's response.
-	responded bool
-	// chained means that the stored response will answer the sender; see chains.go.
-	chained bool
 	// refusal is the destination's final negative answer, or nil.
 	refusal error
 }
 
-func (s *portSend) sendWithRetries(ctx context.Context) error {
-	if err := s.stageAhead(ctx); err != nil {
-		return err
+// newSend resumes from the progress recorded in the item's fate. inDoubt applies if none is
+// recorded.
+func (f *fanOut) newSend(port string, m *Message, stream *stream, inDoubt bool) *portSend {
+	fate := f.fate.current()
+	p := fate.ProgressAt(port)
+	s := &portSend{
+		journal: f.journal, fate: f.fate, halt: f.halt, ports: f.ports, activity: f.activity, caller: f.caller, responses: f.responses,
+		port: port, m: m, original: m, stream: stream, progress: p.GetState(), receipt: p.GetReceipt(), stagedAt: p.GetDestination(), tried: inDoubt,
+		turn: f.turn, stayedInOrder: f.stayedInOrder, marker: p.GetMarker(),
 	}
-	err := s.retry(ctx)
-	if isWaiting(err) {
-		return err
+	if s.marker != "" && s.progress == pb.Progress_STAGED {
+		s.markerUse = stagedWithMarker
 	}
-	withdrawn := errors.Is(err, errReclaimed)
-	if errors.Is(err, ports.ErrHalted) {
-		err = cmp.Or(s.halt.err(), ctx.Err(), err)     // a canceled wait has no halt, and nil would mean arrival
-		_, withdrawn = errors.AsType[*suspension](err) // by an operator
+	s.tracked = slices.Contains(fate.GetPending(), port) && f.fate.hasProgress()
+	if p != nil {
+		inDoubt = s.progress != pb.Progress_UNSENT
 	}
-	published := withdrawn && s.abort(ctx)
-	if err == nil || published {
-		return s.reportArrival(ctx)
+	s.doubt = doubt{open: inDoubt, inherited: inDoubt, permitted: s.progress == pb.Progress_RESUMED, repeat: f.repeatsOriginal(port)}
+	s.tried = s.tried || inDoubt
+	if s.tried && s.progress == pb.Progress_UNSENT {
+		s.stray = inheritedStray
 	}
-	if ctx.Err() != nil || errors.Is(err, errTooLarge) {
-		return err
-	}
-	return cmp.Or(s.recordDoubt(ctx), err)
+	s.output.recorded = cmp.Or(p.GetOutput(), fate.GetOutput())
+	s.output.lost = inDoubt && s.receipt == "" && p.GetOutput() == nil && f.fate.gap() != pb.FateDetails_NONE
+	return s
 }
 
 // try performs one attempt. It publishes anything already staged, resolves the outcome of
 // earlier attempts, and then stages and publishes, or sends in one step if the port cannot
 // stage.
 func (s *portSend) try(ctx context.Context) error {
-	if s.call != nil {
-		return s.sendDirectly(ctx)
-	}
 	s.journal.at(AtSending)
 	s.last.Response = nil // it belongs to a failed attempt
 	if err := s.failedAhead; err != nil {
@@ -168,7 +158,6 @@ func (s *portSend) sendDirectly(ctx context.Context) (err error) {
 	switch {
 	case err == nil:
 		s.journal.at(AtSent)
-	case errors.Is(err, errInRun):
 	case mayHaveTakenEffect(err):
 		s.doubt.raise()
 	}
@@ -179,22 +168,14 @@ func (s *portSend) sendDirectly(ctx context.Context) (err error) {
 // the port has a claim check.
 func (s *portSend) write(ctx context.Context, op ports.Op, staging *adapterpb.Staging) (ports.Reply, error) {
 	check := s.ports.Policy(s.port).ClaimCheck
-	if s.claim {
+	if s.state == sendingClaim {
 		check = nil
 	}
-	if s.call == nil {
-		if check != nil && s.needsClaim(check) {
-			return ports.Reply{}, errTooLarge
-		}
-		s.call = s.caller.begin(s.request(op, staging))
-		if s.inRun && op == ports.OpSend {
-			return ports.Reply{}, errInRun
-		}
-		s.ports.callAlone(ctx, s.call)
+	if check != nil && s.needsClaim(check) {
+		return ports.Reply{}, errTooLarge
 	}
-	r := &s.call.request
-	reply, err := s.caller.end(s.call)
-	s.call = nil
+	r := s.request(op, staging)
+	reply, err := s.caller.call(ctx, r)
 	if r.WantsResponse {
 		s.responses.hold(s.port, r.ResponseRoom, reply.Response)
 	}
@@ -249,7 +230,7 @@ func (s *portSend) record(ctx context.Context, state pb.Progress_State, receipt 
 // recordAttempt is record for an attempt that lets the current content arrive.
 func (s *portSend) recordAttempt(ctx context.Context, state pb.Progress_State, receipt string) error {
 	if owner := s.output.trackedBy; owner != nil {
-		if err := owner.recordOutput(ctx, owner.state, owner.receipt, s.output.current); err != nil {
+		if err := owner.recordOutput(ctx, owner.progress, owner.receipt, s.output.current); err != nil {
 			return err
 		}
 	}
@@ -258,18 +239,18 @@ func (s *portSend) recordAttempt(ctx context.Context, state pb.Progress_State, r
 
 func (s *portSend) recordOutput(ctx context.Context, state pb.Progress_State, receipt string, output *pb.Output) error {
 	marker := s.marker
-	stagedAlone := receipt != "" && !s.marked
+	stagedAlone := receipt != "" && s.markerUse != stagedWithMarker
 	if marker != "" && stagedAlone { // it must not count as evidence for this receipt
 		s.caller.leaveMarker(ctx, s.port, marker, s.receipt)
 		marker = ""
 	}
 	sameStaging := receipt == s.receipt && marker == s.marker
-	unchanged := state == s.state && sameStaging && sameOutput(output, s.output.recorded)
+	unchanged := state == s.progress && sameStaging && sameOutput(output, s.output.recorded)
 	if s.tracked && !unchanged {
 		change := s.fate.progress(s.port, state, receipt)
 		change.GetProgress().Output = output
 		change.GetProgress().Marker = marker
-		change.GetProgress().Early = s.withdrawing || s.turn.isAhead()
+		change.GetProgress().Early = s.state == withdrawing || s.turn.isAhead()
 		if receipt != "" {
 			change.GetProgress().Destination = s.stagedAt
 		}
@@ -277,7 +258,7 @@ func (s *portSend) recordOutput(ctx context.Context, state pb.Progress_State, re
 			return fmt.Errorf("record progress: %w", err)
 		}
 	}
-	s.state = state
+	s.progress = state
 	s.receipt = receipt
 	s.marker = marker
 	s.output.recorded = output
@@ -296,36 +277,6 @@ func (s *portSend) reportArrival(ctx context.Context) error {
 		return s.fate.report(ctx, "file-replaced", s.port, "a message was overwritten before a consumer took it: "+s.last.Replaced)
 	}
 	return nil
-}
-
-// giveUp ends the attempts at this port. It returns nil if an attempt turns out to have arrived.
-// A message in doubt is probed one last time before it goes to the backup port; otherwise it
-// could arrive at both.
-func (s *portSend) giveUp(ctx context.Context, reason string) error {
-	policy := s.ports.Policy(s.port)
-	arrived := s.abort(ctx)
-	unresolved := !arrived && s.doubt.open
-	needsProbe := unresolved && s.receipt == ""
-	if needsProbe && policy.HasFallback() {
-		reply, err := s.caller.call(ctx, ports.Request{Op: ports.OpProbe, Port: s.port, Message: s.output.asRecorded(s.m)})
-		arrived = err == nil && reply.Arrival == adapterpb.Arrival_ARRIVAL_ARRIVED
-		s.doubt.absent = err == nil && reply.Arrival == adapterpb.Arrival_ARRIVAL_ABSENT
-	}
-	given := &suspension{reason: fmt.Sprintf("send port %q: %s", s.port, reason)}
-	switch {
-	case ctx.Err() != nil:
-		return ctx.Err()
-	case arrived:
-		// The response and the refusal belong to a later attempt.
-		s.last.Response = nil
-		s.refusal = nil
-		s.journal.addEvent(Event{Kind: "sent", Port: s.port, Written: s.last.Written, Text: "an attempt that appeared to fail did arrive"})
-		return nil
-	case s.mayHaveArrived() && policy.HasFallback() && s.doubt.suspends(policy):
-		given.reason += "; the message may have arrived, but the adapter cannot confirm it, and in_doubt is suspend"
-		given.final = true
-	}
-	return given
 }
 
 // reportDuplicate reports a possible duplicate. It must be called before the send, so that a

@@ -18,42 +18,34 @@ var errDeferred = fmt.Errorf("removal deferred: %w", errEnded)
 
 // settle makes the origin let go of an item that no port needs anymore.
 func (d *Delivery) settle(ctx context.Context) error {
-	if removable, err := d.beginSettling(ctx); !removable {
-		return err
-	}
-	return d.remove(ctx)
-}
-
-// beginSettling reports whether the item may now be removed from its origin.
-func (d *Delivery) beginSettling(ctx context.Context) (removable bool, _ error) {
 	state := d.fate.current().GetState()
 	if state != pb.Fate_DELIVERED && state != pb.Fate_DISCARDED {
-		return false, nil
+		return nil
 	}
 	if !d.cfg.Source.IsRemovalDeferred(d.journal.key()) { // otherwise these steps are done
 		if err := d.sends.releaseAll(ctx); err != nil || d.journal.item.GetKept() {
-			return false, err
+			return err
 		}
 		if state == pb.Fate_DELIVERED && d.origin.Retains() {
 			if held, err := d.suspendIfChanged(ctx); held || err != nil {
-				return false, err
+				return err
 			}
 			if d.reader.isSuperseded(d.fate.current()) && !d.reader.unversioned { // the source keeps the new version, which is routed on its own
-				return false, d.origin.Settle(ctx)
+				return d.origin.Settle(ctx)
 			}
 			if held, err := d.suspendIfUndelivered(ctx); held || err != nil {
-				return false, err
+				return err
 			}
 			// An earlier delivery may have settled this version. Report that first, or a crash could lose the report.
 			if d.reader.mutable && d.job.Action == items.SettleItem {
 				if err := d.fate.reportAmbiguous(ctx); err != nil {
-					return false, err
+					return err
 				}
 			}
 		}
 	}
 	d.journal.at(AtSettling)
-	return true, nil
+	return d.remove(ctx)
 }
 
 // remove settles the item at its origin.

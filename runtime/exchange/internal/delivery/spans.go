@@ -1,6 +1,7 @@
 package delivery
 
 import (
+	"context"
 	"errors"
 	"maps"
 	"strings"
@@ -39,16 +40,14 @@ func (j *journal) traceResponse(m *Message, properties map[string]string) {
 	}
 }
 
-// traceCall begins a call's span, and names it in the message's traceparent.
-func (j *journal) traceCall(call *portCall) {
-	tracer := j.to.Tracer
-	r := &call.request
+// tracedCall calls a port within a span, which the message's traceparent names.
+func (c *portCaller) tracedCall(ctx context.Context, r ports.Request) (ports.Reply, error) {
+	tracer := c.journal.to.Tracer
 	if tracer == nil || spanNames[r.Op] == "" {
-		return
+		return c.ports.call(ctx, r)
 	}
 	m := r.Message
-	traceparent, end := tracer.Send(j.traced(m), spanNames[r.Op], r.Port)
-	call.endSpan = end
+	traceparent, end := tracer.Send(c.journal.traced(m), spanNames[r.Op], r.Port)
 	if r.Op.Writes() {
 		properties := make(map[string]string, len(m.GetContext())+1) // other ports share the original
 		maps.Copy(properties, m.GetContext())
@@ -56,14 +55,14 @@ func (j *journal) traceCall(call *portCall) {
 		r.Message = ports.ShallowCopy(m)
 		r.Message.Context = properties
 	}
-}
-
-func spanFailure(err error) string {
+	reply, err := c.ports.call(ctx, r)
 	switch {
 	case err == nil:
-		return ""
+		end("")
 	case errors.Is(err, ports.ErrInterrupted):
-		return "interrupted"
+		end("interrupted")
+	default:
+		end(strings.ToLower(ports.KindOf(err).String()))
 	}
-	return strings.ToLower(ports.KindOf(err).String())
+	return reply, err
 }

@@ -44,7 +44,7 @@ func (s *portSend) stage(ctx context.Context) error {
 		s.doubt.open = false
 	}
 	s.stagedAt = s.ports.Policy(s.port).Destination.ID
-	s.marked = s.useMarker(ctx)
+	s.useMarker(ctx)
 	staging := &adapterpb.Staging{Marker: s.evidence(), InSequence: s.turn != nil}
 	own, previous := s.sequence()
 	if previous != nil {
@@ -53,13 +53,14 @@ func (s *portSend) stage(ctx context.Context) error {
 	if own != nil {
 		own.begun.fire()
 	}
-	s.stages = true
 	reply, err := s.write(ctx, ports.OpStage, staging)
 	if err != nil {
-		s.unrecorded = s.unrecorded || isPassing(err)
+		if s.stray != noStray || isPassing(err) {
+			s.stray = ownStray
+		}
 		return err
 	}
-	s.unrecorded = false
+	s.stray = noStray
 	if n := len(reply.Receipt); n == 0 || n > maxReceipt {
 		return &ports.AdapterError{Kind: adapterpb.Error_PERMANENT, Text: fmt.Sprintf("the adapter returned a receipt of %d bytes; the protocol allows 1 to %d", n, maxReceipt)}
 	}

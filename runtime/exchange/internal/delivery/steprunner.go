@@ -32,7 +32,8 @@ func (j *journal) recordCounts(port string, result *pipeline.Result) {
 	}
 }
 
-// stepsUnavailable means that steps cannot run now, for example because a program is missing.
+// stepsUnavailable means that steps cannot run now, for example because a program is missing or a
+// counter is on hold.
 type stepsUnavailable struct{ error }
 
 // run is like try, but waits while the steps cannot run: returning the item to a broker would use up

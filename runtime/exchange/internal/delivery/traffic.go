@@ -54,7 +54,7 @@ func (j *journal) countCompleted() {
 }
 
 func (s *portSend) countSent() {
-	if s.dropped {
+	if s.state == dropped {
 		return
 	}
 	s.journal.to.Traffic.Sent(s.journal.to.Record, s.port, ports.SizeOf(s.m), time.Since(s.journal.pickedUp))

@@ -47,7 +47,7 @@ type turn struct {
 }
 
 // Follow places the delivery in an ordered flow, behind previous. If that is nil, it has its turn already.
-// It must be called before Runner.Start.
+// It must be called before Run.
 func (d *Delivery) Follow(previous *Delivery) {
 	t := &turn{halt: d.halt, granted: newSignal(), own: &milestones{processed: newSignal(), routed: newSignal()}}
 	d.sends.turn = t

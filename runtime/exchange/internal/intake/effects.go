@@ -48,7 +48,7 @@ type (
 	Send struct{ Message *adapterpb.ToAdapter }
 	// Proceed gives its turn to a delivery that has started before it.
 	Proceed struct{ Key string }
-	// Resume calls a ticket's Resume function in a goroutine.
+	// Resume ends a ticket's wait.
 	Resume struct{ *items.Ticket }
 	// WakeAt asks for a call of Queues.Wake, and replaces the previous request.
 	WakeAt struct{ time.Time }

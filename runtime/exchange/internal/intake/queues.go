@@ -12,8 +12,7 @@ import (
 )
 
 // A message that cannot be sent now is an entry in its port's queue, whatever the cause: a retry that is
-// not due, or a port that is down, paused or busy. No goroutine waits for it. The queue resumes the send
-// when its turn comes.
+// not due, or a port that is down, paused or busy. Its send blocks until the queue resumes it.
 //
 // An item is idle while all its sends wait. It then gives its slot to the next item, if that one could fare
 // better. Idle items still hold their content, so their number is limited: parking.go leaves further ones
@@ -90,7 +89,8 @@ func (s *queues) BeginSend(t *items.Ticket) bool {
 	return true
 }
 
-// Wait queues a send until its Resume effect. Another Wait, or EndSend, must follow that.
+// Wait queues a send until its Resume effect. Another Wait, or EndSend, must follow that. EndSend also
+// cancels the wait.
 func (m *Machine) Wait(t *items.Ticket) {
 	e, item := m.Queues.entryOf(t)
 	m.cfg.Watch(t.Port)

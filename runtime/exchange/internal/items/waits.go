@@ -11,9 +11,10 @@ type Ticket struct {
 	Limited bool
 	// ForSteps means that the port's steps cannot run.
 	ForSteps bool
-	// Delivery and Resume are nil once the item is parked. Resume continues the send.
+	// Delivery and Ready are nil once the item is parked. Ready has capacity 1, and gets one value when
+	// a wait ends.
 	Delivery Activity
-	Resume   func()
+	Ready    chan struct{}
 }
 
 // Activity is what a queue needs to know about an item's delivery. Its methods must not block.

@@ -195,8 +195,7 @@ func (p *Local) Handle(link Link, m *adapterpb.FromAdapter) {
 	}
 	p.mu.Unlock()
 	if ok {
-		c.answer = m
-		c.answers <- c
+		c.answer <- m
 	}
 }
 
@@ -302,20 +301,6 @@ func (p *localPort) acquire(ctx context.Context, semaphore chan struct{}, r *Req
 	default:
 		return nil
 	}
-}
-
-// tryAcquire acquires a slot for a send, if that needs no wait.
-func (p *localPort) tryAcquire() bool {
-	select {
-	case p.slots <- struct{}{}:
-	default:
-		return false
-	}
-	if isClosed(p.retiring) { // checked last, because Retire waits only for the slots that are taken
-		<-p.slots
-		return false
-	}
-	return true
 }
 
 // refusal returns the reason why a request stopped waiting for the port.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
 	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/internal/crashes"
@@ -15,12 +14,8 @@ import (
 type call struct {
 	request Request
 	port    *localPort
-	result  *Result
 	number  uint64
-	// Handle sets answer, and then sends the call to answers, which has room for it.
-	answer   *adapterpb.FromAdapter
-	answers  chan *call
-	released bool
+	answer  chan *adapterpb.FromAdapter // capacity 1
 }
 
 func (r *Request) messageAtPort() messageAtPort { return messageAtPort{r.Port, r.Message.GetId()} }
@@ -30,7 +25,6 @@ func (r *Request) isPaused() bool { return r.Through != nil && r.Through.IsPause
 // Call passes a request to a port on this node, and returns the answer.
 func (p *Local) Call(ctx context.Context, r Request) (reply Reply, err error) {
 	name := r.Port
-	r.Waiter = nil // the caller gets the result
 	if r.Op != OpSend && r.Op != OpProbe {
 		defer func() { p.noteStagingStep(&r, err) }()
 	}
@@ -62,144 +56,64 @@ func (p *Local) Call(ctx context.Context, r Request) (reply Reply, err error) {
 		p.unlockMessage(r.messageAtPort())
 		return Reply{}, err
 	}
-	var result Result
-	p.ask(ctx, []call{{request: r, port: port, result: &result}})
-	return result.Reply, result.Err
+	reply, err = p.ask(ctx, &call{request: r, port: port, answer: make(chan *adapterpb.FromAdapter, 1)})
+	reply.Destination = port.destination
+	return reply, err
 }
 
-// CallBatch passes requests to the ports on this node; see [Caller]. Those that need not wait reach the
-// handler together, and each of the others waits by itself.
+// CallBatch passes requests to the ports on this node; see [Caller]. A handler's link combines concurrent
+// calls into one write, whether or not they are in a batch.
 func (p *Local) CallBatch(ctx context.Context, batch []Request) []Result {
-	calls := p.admitReady(batch)
-	callAlone := func(r Request) (Reply, error) { return p.Call(ctx, r) }
-	if len(calls) == 0 {
-		return CallEach(batch, callAlone)
-	}
-	results := make([]Result, len(batch))
-	var others sync.WaitGroup
-	defer others.Wait()
-	if n := len(calls); n < len(batch) {
-		others.Go(func() { copy(results[n:], CallEach(batch[n:], callAlone)) })
-	}
-	for i := range calls {
-		calls[i].result = &results[i]
-	}
-	p.ask(ctx, calls)
-	return results
+	return CallEach(batch, func(r Request) (Reply, error) { return p.Call(ctx, r) })
 }
 
-// admitReady admits the sends at the start of a batch for which their port has room now.
-func (p *Local) admitReady(batch []Request) []call {
-	if len(batch) == 0 || batch[0].Op != OpSend {
-		return nil
-	}
+// ask sends a call to its port's handler. The call is released when the handler replies or exits, which
+// may be after ctx is done.
+func (p *Local) ask(ctx context.Context, c *call) (Reply, error) {
+	link := c.port.link
 	p.mu.Lock()
-	defer p.mu.Unlock()
-	port := p.byName[batch[0].Port]
-	if port == nil || port.rate != nil {
-		return nil
-	}
-	calls := make([]call, 0, len(batch))
-	for _, r := range batch {
-		_, locked := p.messageLocks[r.messageAtPort()]
-		ready := r.Op == OpSend && r.Port == port.name && !locked
-		if !ready || !port.tryAcquire() {
-			break
-		}
-		p.messageLocks[r.messageAtPort()] = nil
-		calls = append(calls, call{request: r, port: port})
-	}
-	return calls
-}
-
-// ask sends calls to their port's handler, and sets their results. A call is released when the handler
-// replies or exits, which may be after ctx is done.
-func (p *Local) ask(ctx context.Context, calls []call) {
-	link := calls[0].port.link
-	answers := make(chan *call, len(calls))
-	p.mu.Lock()
-	for i := range calls {
-		p.next++
-		calls[i].number = p.next
-		calls[i].answers = answers
-		p.calls[p.next] = &calls[i]
-	}
+	p.next++
+	c.number = p.next
+	p.calls[c.number] = c
 	p.mu.Unlock()
 
-	open := 0
-	for i := range calls {
-		c := &calls[i]
-		if err := link.Send(ctx, c.request.toAdapter(c.number)); err != nil {
-			p.release(c)
-			c.notSent(err)
-			continue
-		}
-		open++
-		if g := c.request.Growth; g != nil {
-			following, stop := context.WithCancelCause(ctx)
-			defer stop(errAnswered)
-			p.tasks.Go(func() { reportGrowth(following, g, link, c.number) })
-		}
+	if err := link.Send(ctx, c.request.toAdapter(c.number)); err != nil {
+		p.release(c)
+		return c.notSent(err)
 	}
-	open = p.collect(calls, open, ctx.Done())
-	if open == 0 {
-		return
+	if g := c.request.Growth; g != nil {
+		following, stop := context.WithCancelCause(ctx)
+		defer stop(errAnswered)
+		p.tasks.Go(func() { reportGrowth(following, g, link, c.number) })
 	}
-	var abandoned []*call
-	for i := range calls {
-		if c := &calls[i]; !c.released {
-			c.interrupt(ctx.Err())
-			abandoned = append(abandoned, c)
+	select {
+	case answer := <-c.answer:
+		p.release(c)
+		return replyOf(answer)
+	case <-link.Done():
+		p.release(c)
+		if len(c.answer) > 0 { // an answer counts even if the handler has exited since
+			return replyOf(<-c.answer)
 		}
+		return Reply{}, fmt.Errorf("send port %s: its adapter exited (`fairlead events` has the cause): %w", c.request.Port, ErrInterrupted)
+	case <-ctx.Done():
+		p.tasks.Go(func() { p.releaseAbandoned(c) })
+		return Reply{}, c.interrupted(ctx.Err())
 	}
-	// The handler is still working on these messages. Keep their locks until it has finished.
-	p.tasks.Go(func() {
-		p.collect(calls, open, nil)
-		for _, c := range abandoned {
-			c.request.ResponseRoom.Clear() // the handler may spool a response after the caller has freed the room
-		}
-	})
 }
 
-// collect finishes the open calls as the handler answers them. It returns how many are left when stop is closed.
-func (p *Local) collect(calls []call, open int, stop <-chan struct{}) (left int) {
-	answers := calls[0].answers
-	exited := calls[0].port.link.Done()
-	for open > 0 {
-		var c *call
-		if len(answers) > 0 { // an answer counts even if the handler has exited since
-			c = <-answers
-		} else {
-			select {
-			case c = <-answers:
-			case <-exited:
-				p.releaseUnanswered(calls)
-				return 0
-			case <-stop:
-				return open
-			}
-		}
-		if !c.released {
-			open--
-			p.release(c)
-			c.finish(replyOf(c.answer))
-		}
+// releaseAbandoned keeps a message locked for as long as the handler works on it.
+func (p *Local) releaseAbandoned(c *call) {
+	select {
+	case <-c.answer:
+	case <-c.port.link.Done():
 	}
-	return 0
-}
-
-func (p *Local) releaseUnanswered(calls []call) {
-	for i := range calls {
-		if c := &calls[i]; !c.released {
-			p.release(c)
-			c.finish(Reply{}, fmt.Errorf("send port %s: its adapter exited (`fairlead events` has the cause): %w", c.request.Port, ErrInterrupted))
-		}
-	}
+	p.release(c)
+	c.request.ResponseRoom.Clear() // the handler may spool a response after the caller has freed the room
 }
 
 // release frees a call's slot and its message's lock.
 func (p *Local) release(c *call) {
-	c.released = true
 	<-c.port.slotsFor(&c.request)
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -207,30 +121,20 @@ func (p *Local) release(c *call) {
 	p.unlockMessageLocked(c.request.messageAtPort())
 }
 
-// notSent finishes a call that the link did not take.
-func (c *call) notSent(err error) {
+// notSent returns the result of a call that the link did not take.
+func (c *call) notSent(err error) (Reply, error) {
 	_, refused := errors.AsType[*crashes.RefusedError](err)
 	switch {
 	case refused && c.request.Op == OpProbe: // in_doubt decides, as for a port that cannot probe
-		c.finish(Reply{Arrival: adapterpb.Arrival_ARRIVAL_UNKNOWN}, nil)
+		return Reply{Arrival: adapterpb.Arrival_ARRIVAL_UNKNOWN}, nil
 	case refused:
-		c.finish(Reply{}, &AdapterError{Kind: adapterpb.Error_PERMANENT, Text: err.Error()})
+		return Reply{}, &AdapterError{Kind: adapterpb.Error_PERMANENT, Text: err.Error()}
 	case errors.Is(err, crashes.ErrNotSent):
-		c.finish(Reply{}, Unreachable("send port %s: %v", c.request.Port, err))
-	default:
-		c.interrupt(err)
+		return Reply{}, Unreachable("send port %s: %v", c.request.Port, err)
 	}
+	return Reply{}, c.interrupted(err)
 }
 
-func (c *call) interrupt(cause error) {
-	c.finish(Reply{}, fmt.Errorf("send port %s: %w: %w", c.request.Port, ErrInterrupted, cause))
-}
-
-// finish sets the call's result, unless its caller has given up.
-func (c *call) finish(reply Reply, err error) {
-	if c.result != nil {
-		reply.Destination = c.port.destination
-		*c.result = c.request.answered(reply, err)
-		c.result = nil
-	}
+func (c *call) interrupted(cause error) error {
+	return fmt.Errorf("send port %s: %w: %w", c.request.Port, ErrInterrupted, cause)
 }

@@ -56,17 +56,25 @@ func TestBatchKeepsToTheSlotsAndAnswersEachCallOnce(t *testing.T) {
 		if len(h.sends) != 2 {
 			t.Fatalf("the handler has %d sends, want 2", len(h.sends))
 		}
-		<-h.sends // never answered
-		for _, id := range []string{"b", "c"} {
-			h.answer(<-h.sends)
+		unanswered := (<-h.sends).GetMessage().GetId()
+		for range 2 {
+			send := <-h.sends
+			id := send.GetMessage().GetId()
+			h.answer(send)
 			if got := <-h.answered; got.Reply.Written != id {
 				t.Errorf("the waiter got %+v, want the answer for %s", got, id)
 			}
 		}
 		close(h.exited)
 		got := <-results
-		if !errors.Is(got[0].Err, ErrInterrupted) || got[1].Reply.Written != "b" || got[2].Reply.Written != "c" {
-			t.Errorf("got %+v, want only the first call interrupted", got)
+		for i, id := range []string{"a", "b", "c"} {
+			ok := got[i].Reply.Written == id
+			if id == unanswered {
+				ok = errors.Is(got[i].Err, ErrInterrupted)
+			}
+			if !ok {
+				t.Errorf("got %+v, want only %s interrupted", got, unanswered)
+			}
 		}
 		if len(h.answered) != 1 || len(h.local.messageLocks)+len(h.local.calls) != 0 {
 			t.Errorf("got %d more answers, locks %v and calls %v, want one and none", len(h.answered), h.local.messageLocks, h.local.calls)
@@ -79,8 +87,11 @@ func TestAbandonedBatchKeepsItsMessagesLocked(t *testing.T) {
 		h := newManualHandler()
 		ctx, cancel := context.WithCancel(t.Context())
 		abandoned := h.call(ctx, "a", "b")
-		first := <-h.sends
-		h.answer(<-h.sends)
+		first, second := <-h.sends, <-h.sends
+		if first.GetMessage().GetId() != "a" {
+			first, second = second, first
+		}
+		h.answer(second)
 		cancel()
 		if got := <-abandoned; !errors.Is(got[0].Err, ErrInterrupted) || got[1].Err != nil {
 			t.Errorf("got %+v, want only the first call interrupted", got)

@@ -32,9 +32,6 @@ type Session struct {
 	link          ports.Link
 	replies       chan *adapterpb.FromAdapter
 	growth        atomic.Pointer[growing.Content] // the progress of the current read, if it is wanted
-	// settling means that BeginSettle has sent the next request. early is its answer, once Await has seen it.
-	settling bool
-	early    *adapterpb.FromAdapter
 }
 
 // Read returns the item's content. It fills in the location, key and inline limit of t.
@@ -70,35 +67,8 @@ func contentOf(reply *adapterpb.FromAdapter, err error) (*adapterpb.Content, err
 
 // Settle tells the source what to do with the item, and waits for its confirmation or refusal.
 func (s *Session) Settle(ctx context.Context, v adapterpb.Verdict, reason string) (refusal *adapterpb.Error, err error) {
-	if !s.settling {
-		err = s.send(ctx, items.Verdict(s.location, s.key, v, reason, nil))
-	}
-	reply := s.early
-	s.settling = false
-	s.early = nil
-	if err == nil && reply == nil {
-		reply, err = s.answer(ctx)
-	}
+	reply, err := s.ask(ctx, items.Verdict(s.location, s.key, v, reason, nil))
 	return reply.GetSettled().GetError(), err
-}
-
-// BeginSettle sends the verdict for a delivered item without waiting, so that several items can share
-// a round trip. Settle must follow with the same verdict, and reports any error.
-func (s *Session) BeginSettle(ctx context.Context) {
-	s.settling = s.send(ctx, items.Verdict(s.location, s.key, adapterpb.Verdict_VERDICT_DELIVERED, "", nil)) == nil
-}
-
-// AwaitSettled reports whether the source confirms BeginSettle before ctx is done.
-func (s *Session) AwaitSettled(ctx context.Context) bool {
-	if !s.settling {
-		return false
-	}
-	select {
-	case s.early = <-s.replies:
-		return s.early.GetSettled().GetError() == nil
-	case <-ctx.Done():
-		return false
-	}
 }
 
 // SettleVersion is Settle for the delivered version of a mutable item.

@@ -6,20 +6,18 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
-	"github.com/fairlead-io/fairlead/runtime/exchange/internal/delivery"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
-// runWorld has a broker with the given messages, each of which contains its key.
-func runWorld(t *testing.T, keys string) *world {
+// brokerWith has a broker with the given messages, each of which contains its key.
+func brokerWith(t *testing.T, keys string) *world {
 	w := newWorld(t)
 	for key := range strings.FieldsSeq(keys) {
 		w.put(key, key)
@@ -28,12 +26,8 @@ func runWorld(t *testing.T, keys string) *world {
 	return w
 }
 
-// offerRun offers all items with their content. The location's goroutines start a moment late, as on a
-// busy node, so that whatever is ready at the same time forms one run.
-func (s *source) offerRun(link Link) {
-	r := s.e.receivers.get("in")
-	r.delivery.Go = func(job func()) { s.e.work(func() { time.Sleep(time.Microsecond); job() }) }
-	r.runner = delivery.NewRunner(r.tasks.ctx, r.delivery)
+// offerAll offers all items with their content.
+func (s *source) offerAll(link Link) {
 	s.w.mu.Lock()
 	keys := slices.Sorted(maps.Keys(s.w.items))
 	s.w.mu.Unlock()
@@ -45,31 +39,14 @@ func (s *source) offerRun(link Link) {
 	}
 }
 
-// batchRecorder records the batches for a world's ports. The message "slow" takes a minute.
-type batchRecorder struct {
-	singleCaller
-	ignoresWaiters bool
+// slowCaller takes a minute for the message "slow".
+type slowCaller struct{ singleCaller }
 
-	mu      sync.Mutex
-	batches []string
+func useSlowCaller(w *world) {
+	w.configure = func(cfg *Config) { cfg.BatchCaller = slowCaller{singleCaller{w}} }
 }
 
-func recordBatches(w *world) *batchRecorder {
-	c := &batchRecorder{singleCaller: singleCaller{w}}
-	w.configure = func(cfg *Config) { cfg.BatchCaller = c }
-	return c
-}
-
-func (c *batchRecorder) CallBatch(ctx context.Context, t Tenure, batch []Request) []Result {
-	c.mu.Lock()
-	c.batches = append(c.batches, fmt.Sprint(batch[0].Port, ":", len(batch)))
-	c.mu.Unlock()
-	if c.ignoresWaiters {
-		batch = slices.Clone(batch)
-		for i := range batch {
-			batch[i].Waiter = nil
-		}
-	}
+func (c slowCaller) CallBatch(ctx context.Context, t Tenure, batch []Request) []Result {
 	return CallEach(batch, func(r Request) (Reply, error) {
 		if string(r.Message.GetParts()[0].GetInline()) == "slow" {
 			pause.For(ctx, time.Minute)
@@ -85,38 +62,31 @@ func (w *world) wantSorted(when, port, want string) {
 	}
 }
 
-func TestRunMakesOneCallPerPort(t *testing.T) {
-	for _, ignoresWaiters := range []bool{false, true} {
-		synctest.Test(t, func(t *testing.T) {
-			w := runWorld(t, "a b c d e")
-			caller := recordBatches(w)
-			caller.ignoresWaiters = ignoresWaiters
-			e, s := w.owner(map[string]PortPolicy{"out": {}, "copy": {}})
-			defer e.Close()
-			s.offerRun(s)
-			waitIdle()
-			if slices.Sort(caller.batches); !slices.Equal(caller.batches, []string{"copy:5", "out:5"}) {
-				t.Errorf("got the batches %v, want one for each port", caller.batches)
+func TestEachOfferHasOneVerdictAndItsOwnHistory(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := brokerWith(t, "a b c d e")
+		e, s := w.owner(map[string]PortPolicy{"out": {}, "copy": {}})
+		defer e.Close()
+		s.offerAll(s)
+		waitIdle()
+		if w.settles != 5 || w.left() != 0 {
+			t.Errorf("got %d verdicts and %d items left, want 5 and 0", w.settles, w.left())
+		}
+		history := map[string]string{}
+		for _, event := range w.happened {
+			history[event.Key] += event.Kind + " "
+		}
+		for key := range strings.FieldsSeq("a b c d e") {
+			if history[key] != "received routed routed sent sent settled " {
+				t.Errorf("%s has the history %q", key, history[key])
 			}
-			if w.batches != 3 || w.settles != 5 || w.left() != 0 {
-				t.Errorf("got %d ledger entries, %d verdicts and %d items left, want 3, 5 and 0", w.batches, w.settles, w.left())
-			}
-			history := map[string]string{}
-			for _, event := range w.happened {
-				history[event.Key] += event.Kind + " "
-			}
-			for key := range strings.FieldsSeq("a b c d e") {
-				if history[key] != "received routed routed sent sent settled " {
-					t.Errorf("%s has the history %q", key, history[key])
-				}
-			}
-		})
-	}
+		}
+	})
 }
 
-func TestMessageLeavesItsRunWithoutDelayingIt(t *testing.T) {
+func TestAnOfferThatWaitsDelaysNoOther(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := runWorld(t, "a bad night slow unrouted z")
+		w := brokerWith(t, "a bad night slow unrouted z")
 		_, policies := nightWorld(t, nil)
 		policies["out"] = PortPolicy{Attempts: 2, Interval: time.Minute, Backoff: 1}
 		w.location = func(l *Location) {
@@ -128,11 +98,11 @@ func TestMessageLeavesItsRunWithoutDelayingIt(t *testing.T) {
 				return []string{"out"}, nil
 			}
 		}
-		recordBatches(w)
+		useSlowCaller(w)
 		w.failPrefix("bad", errChecked)
 		e, s := w.owner(policies)
 		defer e.Close()
-		s.offerRun(s)
+		s.offerAll(s)
 		time.Sleep(time.Second)
 		for key, want := range map[string]pb.Fate_State{
 			"a": pb.Fate_SETTLED, "z": pb.Fate_SETTLED, "unrouted": pb.Fate_SUSPENDED,
@@ -152,12 +122,12 @@ func TestMessageLeavesItsRunWithoutDelayingIt(t *testing.T) {
 	})
 }
 
-func TestRunIsDeliveredOnceAtEveryCut(t *testing.T) {
+func TestOffersAreDeliveredOnceAtEveryCut(t *testing.T) {
 	const keys = "a b failed lost z"
 	policies := map[string]PortPolicy{"out": retrying(3), "copy": retrying(3)}
 	for cutAt, cut := 1, true; cut && !t.Failed(); cutAt++ {
 		synctest.Test(t, func(t *testing.T) {
-			w := runWorld(t, keys)
+			w := brokerWith(t, keys)
 			once := func(key string) func(string, *Message) error {
 				return func(port string, m *Message) error {
 					if port != "out" || m.GetAttempted() || string(m.GetParts()[0].GetInline()) != key {
@@ -171,7 +141,7 @@ func TestRunIsDeliveredOnceAtEveryCut(t *testing.T) {
 			for _, w.cutAt = range []int{cutAt, 0} {
 				cut = w.steps >= cutAt // by the first owner
 				e, s := w.owner(policies)
-				s.offerRun(s)
+				s.offerAll(s)
 				time.Sleep(10 * time.Second)
 				s.end()
 				e.Close()
@@ -188,14 +158,14 @@ func TestRunIsDeliveredOnceAtEveryCut(t *testing.T) {
 
 func TestRejectedIntentFailsOnlyItsOwnMessage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := runWorld(t, "a b c")
+		w := brokerWith(t, "a b c")
 		e, s := w.owner(map[string]PortPolicy{"out": {}})
 		defer e.Close()
 		earlier := &pb.Intend{MessageId: "earlier", Ports: []string{"out"}}
 		if err := e.committer.Commit(t.Context(), &pb.FateChange{Location: "in", Key: "b", Change: &pb.FateChange_Intend{Intend: earlier}}); err != nil {
 			t.Fatal(err)
 		}
-		s.offerRun(s)
+		s.offerAll(s)
 		time.Sleep(time.Second)
 		w.wantSorted("at first", "out", "a c")
 		e.Handle(s, offerOf("b", 1))
@@ -206,20 +176,20 @@ func TestRejectedIntentFailsOnlyItsOwnMessage(t *testing.T) {
 	})
 }
 
-// A halt must not discard the result of a call that the run has made.
-func TestDrainRecordsTheOutcomeOfARunsCall(t *testing.T) {
+// A halt must not discard the result of a call that has reached its port.
+func TestDrainRecordsTheOutcomeOfACall(t *testing.T) {
 	for _, c := range []struct {
 		err    error
 		want   pb.Fate_State
 		unsent bool
 	}{{nil, pb.Fate_SETTLED, false}, {errTimeout, pb.Fate_INTENDED, false}, {ports.ErrWithdrawn, pb.Fate_INTENDED, true}} {
 		synctest.Test(t, func(t *testing.T) {
-			w := runWorld(t, "a slow")
-			recordBatches(w)
+			w := brokerWith(t, "a slow")
+			useSlowCaller(w)
 			w.failPrefix("slow", c.err)
 			e, s := w.owner(map[string]PortPolicy{"out": retrying(3)})
 			defer e.Close()
-			s.offerRun(s)
+			s.offerAll(s)
 			waitIdle()
 			<-e.receivers.get("in").stopIntake()
 			waitIdle()
@@ -241,14 +211,13 @@ func (s silentSource) Send(_ context.Context, m *adapterpb.ToAdapter) error {
 	return nil
 }
 
-func TestUnconfirmedVerdictDoesNotHoldItsRun(t *testing.T) {
+func TestUnconfirmedVerdictDelaysNoOther(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := runWorld(t, "a b c")
-		recordBatches(w).ignoresWaiters = true // keeps "a" first
+		w := brokerWith(t, "a b c")
 		e, s := w.owner(map[string]PortPolicy{"out": {}})
 		defer e.Close()
 		e.Attach(silentSource{s}, []string{"in"})
-		s.offerRun(silentSource{s})
+		s.offerAll(silentSource{s})
 		time.Sleep(time.Second)
 		got := []pb.Fate_State{w.fate("a"), w.fate("b"), w.fate("c")}
 		if want := []pb.Fate_State{pb.Fate_DELIVERED, pb.Fate_SETTLED, pb.Fate_SETTLED}; !slices.Equal(got, want) {
