@@ -9,7 +9,7 @@ import (
 	"github.com/fairlead-io/fairlead/internal/testkit/testcluster"
 )
 
-// relayApplication has a flow from queue to queue, whose messages travel in runs.
+// relayApplication has a flow from queue to queue, whose messages share changes in the ledger.
 const relayApplication = `
 hosts: {edi: {clustered: true}}
 receive_locations:

@@ -1,6 +1,3 @@
-// Package delivery takes one item from its origin to its ports; see Delivery.transfer for the steps.
-// It is given the item, a fate store and the ports. It does not decide which items run or when, and
-// reaches the rest of the location only through the interfaces in this file.
 package delivery
 
 import (

@@ -7,7 +7,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 )
 
-// A location with a single lane starts the next files before their turn; see delivery/turn.go. These
+// A location with a single lane starts the next files before their turn; see delivery/ordering.go. These
 // followers stay in the lane's queue, so the queue alone decides the order. A follower gets its turn only
 // if it is next in the queue and the item before it had no trouble. Otherwise all followers are parked,
 // and start again when the queue reaches them.

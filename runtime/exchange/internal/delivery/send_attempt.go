@@ -278,12 +278,3 @@ func (s *portSend) reportArrival(ctx context.Context) error {
 	}
 	return nil
 }
-
-// reportDuplicate reports a possible duplicate. It must be called before the send, so that a
-// crash cannot leave a duplicate unreported.
-func (s *portSend) reportDuplicate(ctx context.Context, text string) error {
-	if state := s.ports.Get(s.port); state != nil {
-		state.PossibleDuplicates.Add(1)
-	}
-	return s.fate.report(ctx, "possible-duplicate", s.port, text)
-}

@@ -5,8 +5,12 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync/atomic"
 
+	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
+	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
+	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
@@ -192,4 +196,147 @@ func (c *portChoice) portsOf(m *Message) ([]string, error) {
 		return c.chosen, nil
 	}
 	return c.router.portsOf(m)
+}
+
+// RouteFunc returns the ports for a message's properties.
+type RouteFunc = func(properties map[string]string) ([]string, error)
+
+// Router chooses a location's ports under the current deployment. Safe for concurrent use.
+type Router struct {
+	fixed []string
+	route atomic.Pointer[RouteFunc]
+}
+
+// NewRouter returns a Router that uses route, or the fixed ports if route is nil.
+func NewRouter(fixed []string, route RouteFunc) *Router {
+	r := &Router{fixed: fixed}
+	if route != nil {
+		r.route.Store(&route)
+	}
+	return r
+}
+
+// HasRoutes reports whether the ports depend on the message.
+func (r *Router) HasRoutes() bool { return r.route.Load() != nil }
+
+// Replace replaces the routes of a Router that has some.
+func (r *Router) Replace(route RouteFunc) {
+	if route != nil && r.HasRoutes() {
+		r.route.Store(&route)
+	}
+}
+
+func (r *Router) portsOf(m *Message) ([]string, error) {
+	if route := r.route.Load(); route != nil {
+		return (*route)(m.GetContext())
+	}
+	return r.fixed, nil
+}
+
+// portsOfParts returns the ports to which any of the parts is routed.
+func (r *Router) portsOfParts(parts *partSet) (all []string, _ error) {
+	for o, err := range parts.outcomes {
+		if err != nil {
+			return nil, err
+		}
+		if o.Dropped == "" && o.Failure == nil {
+			to, _ := r.portsOf(o.Message) // a part that cannot be routed needs no port
+			all = slices.Compact(slices.Sorted(slices.Values(append(all, to...))))
+		}
+	}
+	return all, nil
+}
+
+// LoopGuard follows the messages of a location that may read its own output. In each method,
+// properties are those of the item at the source.
+type LoopGuard interface {
+	// Check returns an error if the item must not go to these ports.
+	Check(properties map[string]string, ports []string) error
+	// Sending is called before a port gets the item's content.
+	Sending(properties map[string]string, port, deliveryID string)
+	// Wrote is called when a port reports where it has stored the item.
+	Wrote(properties map[string]string, port, written string)
+}
+
+// responseGuard is a LoopGuard that also follows responses.
+type responseGuard interface {
+	// Responded is called before a port's response to a message becomes an item.
+	Responded(properties map[string]string, port, messageID string)
+}
+
+// stopLoop suspends a message that the guard refuses, and then returns an error. The message does not
+// go to a failed_to port, which may be part of the loop. Resuming it sends it once more.
+func (d *Delivery) stopLoop(ctx context.Context, ports []string) error {
+	guard := d.journal.to.Loops
+	if guard == nil || d.fate.wasResumed() {
+		return nil
+	}
+	if err := guard.Check(d.journal.sourceItem.GetContext(), d.cfg.Ports.Reachable(ports)); err != nil {
+		return d.suspendFor(ctx, err.Error())
+	}
+	return nil
+}
+
+// wasResumed reports whether the item, or the item that this part belongs to, was suspended before.
+func (f *itemFate) wasResumed() bool {
+	fate := f.current()
+	if f.part != nil {
+		fate = f.part.log.item.current()
+	}
+	return fate.GetSuspensions() > 0
+}
+
+// Ports may share a stream, a table or a temporary directory, so each delivery of a message needs
+// its own ID. The ID is derived from the message ID and a seed. The intent fixes the seeds, so
+// later owners, deployments and upgrades cannot change the ID of a send that may have arrived.
+
+// seeds returns the seeds for an intent with the given ports. It returns nil while a node that
+// ignores them may take over.
+func (f *itemFate) seeds(deployed *Ports, ports []string) *pb.DeliverySeeds {
+	if fate := f.current(); len(fate.GetPending())+len(fate.GetDelivered()) > 0 {
+		return fate.GetSeeds() // an at-least-once message is recorded after its first sends
+	}
+	if f.store.Version() < ledger.VersionOfDeliveryIDs {
+		return nil
+	}
+	seeds := &pb.DeliverySeeds{}
+	if round := f.catchUpRound(); round > 0 {
+		for _, port := range ports {
+			seeds.Set(port, fmt.Sprintf("%s/%d", port, round))
+		}
+	} else if len(ports) == 1 {
+		seeds.Set(ports[0], "")
+	}
+	if ignores := deployed.IgnoresDeliveryID; ignores != nil {
+		for _, port := range deployed.Reachable(ports) {
+			if seeds.Of(port) != "" && ignores(port) {
+				seeds.Set(port, "")
+			}
+		}
+	}
+	return seeds
+}
+
+// catchUpRound returns 0, except for a part that may have been finished before and now goes to
+// further destinations. Its earlier seeds are gone, so each round has a number to keep them apart.
+func (f *itemFate) catchUpRound() uint32 {
+	if f.part == nil {
+		return 0
+	}
+	if item := f.part.log.item.current(); len(item.GetPending()) > 0 && ledger.HasPartDeliveries(item) {
+		return item.GetSuspensions()
+	}
+	return 0
+}
+
+// withDeliveryID returns m with its delivery ID at a port. It does not modify m, which other
+// ports share.
+func withDeliveryID(m *Message, fate *pb.Fate, port string) *Message {
+	seed := fate.SeedOf(port)
+	if seed == "" {
+		return m
+	}
+	own := ports.ShallowCopy(m)
+	own.DeliveryId = pipeline.DeliveryID(m.GetId(), seed)
+	return own
 }

@@ -42,7 +42,7 @@ type responses struct {
 	unavailable atomic.Bool
 	// relay answers the sender without waiting for the other ports. It is nil unless one has waited.
 	relay func(context.Context)
-	// declined is the error of a temporary answer for the sender; see answers.go.
+	// declined is the error of a temporary answer for the sender; see respond_reply.go.
 	declined atomic.Pointer[error]
 
 	// These are for chains of calls. deadline is set for a request whose sender waits, and sender for a

@@ -5,13 +5,16 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
 	"github.com/fairlead-io/fairlead/internal/steps/pipeline"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
+	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
@@ -172,4 +175,141 @@ func outputOf(m *Message) *pb.Output {
 
 func sameOutput(a, b *pb.Output) bool {
 	return a.GetFilename() == b.GetFilename() && a.GetSize() == b.GetSize() && bytes.Equal(a.GetSha256(), b.GetSha256())
+}
+
+// number adds the numbers of the port's counters to the properties of s.m. It fails and waits like
+// a step. finished means that there is nothing left to send.
+func (s *portSend) number(ctx context.Context) (finished bool, _ error) {
+	s.counters = s.ports.Policy(s.port).Counters
+	if len(s.counters) == 0 {
+		return false, nil
+	}
+	if s.stream != nil {
+		return false, errStepsChanged
+	}
+	// A message that is ahead of its turn may be overtaken or withdrawn.
+	if err := s.turn.await(ctx); err != nil {
+		return false, err
+	}
+	wanted, err := s.wantedNumbers()
+	if s.receipt != "" && s.isRenumbered(wanted) { // the staged content has the old number
+		if s.abort(ctx) {
+			return true, s.reportArrival(ctx)
+		}
+		err = s.recordDoubt(ctx)
+	}
+	if err == nil {
+		err = s.drawMissing(ctx, wanted)
+	}
+	if errors.As(err, new(stepsUnavailable)) {
+		s.halt.waited.Store(true)
+		return false, err
+	}
+	if err != nil {
+		return true, s.stepsFailed(ctx, err)
+	}
+	numbered := ports.ShallowCopy(s.m) // other ports share the original
+	numbered.Context = maps.Clone(s.m.GetContext())
+	for i, c := range s.counters {
+		numbered.Context[c.Property()] = c.Format(ledger.FindNumber(s.fate.current(), wanted[i]).GetValue())
+	}
+	s.journal.recordProcessed(s.port, s.m, numbered)
+	s.m = numbered
+	return false, nil
+}
+
+// wantedNumbers returns the message's sequence in each of the port's counters.
+func (s *portSend) wantedNumbers() (wanted []*pb.Number, _ error) {
+	for _, c := range s.counters {
+		key, err := c.KeyOf(s.m)
+		if err != nil {
+			return nil, &pipeline.Failure{Step: "counter " + appname.Local(c.Name), Reason: err.Error()}
+		}
+		wanted = append(wanted, &pb.Number{Port: s.port, Counter: c.Name, Key: key})
+	}
+	return wanted, nil
+}
+
+// isRenumbered reports whether the port's counters or their keys have changed since it numbered the message.
+func (s *portSend) isRenumbered(wanted []*pb.Number) bool {
+	fate := s.fate.current()
+	numbered := slices.ContainsFunc(fate.GetNumbers(), func(n *pb.Number) bool { return n.Port == s.port })
+	return numbered && len(ledger.MissingNumbers(fate, wanted)) > 0
+}
+
+// drawMissing returns nil once the message's fate has all wanted numbers.
+func (s *portSend) drawMissing(ctx context.Context, wanted []*pb.Number) error {
+	missing := ledger.MissingNumbers(s.fate.current(), wanted)
+	mayBeLost := s.fate.gap() != pb.FateDetails_NONE
+	inDoubt := s.doubt.open && !s.doubt.permitted
+	var problem string
+	switch {
+	case len(missing) == 0:
+		return nil
+	case s.fate.skipsLedger(): // suspending it records the fate
+		problem = "the port has counters, but the message was picked up with delivery: at-least-once; resume it"
+	case inDoubt && (mayBeLost || s.isRenumbered(wanted)): // a probe would look for the wrong number
+		problem = "the message may have been sent with another number before a restore, a recovery or a change of its counters; " +
+			"check the destination, then discard the message, or resume it to send it with a new number"
+	default:
+		return s.fate.draw(ctx, missing)
+	}
+	return &suspension{reason: fmt.Sprintf("send port %q: %s", s.port, problem), final: true}
+}
+
+// draw has the ledger choose numbers, and copies them from the replica to this owner's fate.
+func (f *itemFate) draw(ctx context.Context, wanted []*pb.Number) error {
+	switch err := f.store.CheckDraw(wanted); {
+	case errors.Is(err, ledger.ErrExhausted): // waiting would block the messages of other keys
+		return &suspension{reason: err.Error() + "; see `fairlead status`, then resume the message", final: true}
+	case err != nil:
+		return stepsUnavailable{err}
+	}
+	draw := &pb.Draw{MessageId: f.current().GetMessageId(), Numbers: wanted}
+	var err error
+	if f.part != nil {
+		err = f.drawForPart(ctx, draw)
+	} else {
+		_, err = f.commitDraws(ctx, []*pb.Draw{draw})
+	}
+	if err != nil {
+		return fmt.Errorf("number the message: %w", err)
+	}
+	if missing := ledger.MissingNumbers(f.current(), wanted); len(missing) > 0 {
+		return stepsUnavailable{fmt.Errorf("counter %s has no number available", missing[0].Counter)}
+	}
+	return nil
+}
+
+func (f *itemFate) drawForPart(ctx context.Context, draw *pb.Draw) error {
+	p := f.part
+	// A commit for another port would overwrite the part's fate with one that lacks the numbers.
+	p.committing.Lock()
+	defer p.committing.Unlock()
+	draw.Part = p.index + 1
+	batch := p.log.draw(draw)
+	if err := p.log.await(ctx, batch); err != nil {
+		return err
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.committed = ledger.WithNumbers(f.committed, batch.drawn[draw.Part])
+	return nil
+}
+
+// commitDraws commits an item's draws together with other changes, and returns the numbers by part.
+func (f *itemFate) commitDraws(ctx context.Context, draws []*pb.Draw, changes ...*pb.FateChange) (drawn map[uint32][]*pb.Number, _ error) {
+	slices.SortFunc(draws, func(a, b *pb.Draw) int { return cmp.Compare(a.Part, b.Part) })
+	for _, draw := range draws {
+		changes = append(changes, &pb.FateChange{Change: &pb.FateChange_Draw{Draw: draw}})
+	}
+	if err := f.commit(ctx, changes...); err != nil || len(draws) == 0 {
+		return nil, err
+	}
+	replica := f.store.Replica(f.store.Record, f.journal.key())
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.committed, drawn = ledger.CopyNumbers(f.committed, replica, draws)
+	f.shareLocked()
+	return drawn, nil
 }

@@ -177,12 +177,3 @@ func (p *partEntry) finish() {
 		p.log.finish(p.index, nil)
 	}
 }
-
-func isClosed(c <-chan struct{}) bool {
-	select {
-	case <-c:
-		return true
-	default:
-		return false
-	}
-}
