@@ -35,13 +35,23 @@ type ConnectionChecker interface {
 }
 
 // Unanswered marks a plain send error for which the destination gave no answer. The message may
-// have arrived, and the cause is more likely an outage than the message. Errors that wrap a
-// standard timeout or a broken connection need no mark.
+// have arrived. It is sent again before the retry interval only if staging or a probe shows that this
+// is harmless. Errors that wrap a standard timeout or a broken connection need no mark.
 func Unanswered(err error) error {
 	if err == nil {
 		return nil
 	}
 	return &kindError{kind: kindRetryable, err: err, unanswered: true}
+}
+
+// Interrupted is like [Unanswered], for a protocol whose clients repeat unconfirmed transfers once they
+// have reconnected, such as a broker's. The runtime then applies in_doubt without waiting for the retry
+// interval, as after a failover. Do not use it for a request that makes the server act, such as an order.
+func Interrupted(err error) error {
+	if err == nil {
+		return nil
+	}
+	return &kindError{kind: kindRetryable, err: err, unanswered: true, interrupted: true}
 }
 
 // IsUnanswered reports whether err is a plain error that is marked by [Unanswered] or needs no mark.

@@ -45,6 +45,7 @@ func TestFailedSendCarriesTheConnectionCheck(t *testing.T) {
 			}{
 				{errTest, nil, "sc", &adapterpb.Error{Check: passed}},
 				{Unanswered(errTest), errors.ErrUnsupported, "sc", &adapterpb.Error{Unanswered: true}},
+				{Interrupted(errTest), nil, "sc", &adapterpb.Error{Check: passed, Unanswered: true, Interrupted: true}},
 				{Permanent(timeout), errTest, "s", &adapterpb.Error{Kind: adapterpb.Error_PERMANENT}},
 				{timeout, Disconnected(errTest), "sc", &adapterpb.Error{Check: failed, Unanswered: true}},
 				{nil, Permanent(errTest), "c", &adapterpb.Error{Kind: disconnected, Check: failed}},

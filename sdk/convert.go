@@ -96,6 +96,7 @@ func wireError(err error) *adapterpb.Error {
 		e.Largest = marked.largest
 		e.Unreached = marked.unreached
 		e.Throttled = marked.throttled
+		e.Interrupted = marked.interrupted
 	}
 	if checked, ok := errors.AsType[*checkedError](err); ok {
 		e.Check = checked.result

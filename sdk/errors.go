@@ -12,10 +12,10 @@ import (
 type kindError struct {
 	kind errorKind
 	err  error
-	// The other fields are set by TooLarge, Unreached, Unanswered, Throttled and NotSent.
-	largest                                   int64
-	unreached, unanswered, throttled, notSent bool
-	wait                                      time.Duration
+	// The other fields are set by TooLarge, Unreached, Unanswered, Interrupted, Throttled and NotSent.
+	largest                                                int64
+	unreached, unanswered, interrupted, throttled, notSent bool
+	wait                                                   time.Duration
 }
 
 type errorKind int
@@ -33,6 +33,7 @@ func (e *kindError) Unwrap() error { return e.err }
 
 // NotSent marks a failure of one message that certainly did not arrive, such as a missing customer
 // directory. It uses up an attempt like a plain error, but does not leave the message in doubt.
+// If the destination is unavailable, use [Disconnected] instead.
 func NotSent(err error) error {
 	if err == nil {
 		return nil

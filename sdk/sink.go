@@ -13,9 +13,13 @@ type Sink interface {
 	// under a final name. If possible, Send should be idempotent: sending the same delivery ID
 	// again has no further effect.
 	//
-	// Send is called from up to max_in_flight goroutines. A plain error is retryable and means
-	// that the message may have arrived, so the runtime probes before it resends. [Disconnected]
-	// and [Permanent] mean that the message did not arrive. The timeout is one hour.
+	// Send is called from up to max_in_flight goroutines. The timeout is one hour. It ends in one
+	// of four ways:
+	//   - nil: the message is delivered.
+	//   - [Disconnected]: it was not sent. The port is down, and its messages use no attempt.
+	//   - [Permanent]: it is refused for good, and is not retried.
+	//   - A plain error: it failed, and may have arrived. This uses an attempt, and the runtime
+	//     probes before it resends.
 	Send(ctx context.Context, m *Message) error
 
 	// Close releases the sink's resources. It is called once, after all other methods.

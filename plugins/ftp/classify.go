@@ -25,7 +25,7 @@ func classify(err error) error {
 	case outage(err) != nil: // a server that runs out of space also breaks the data connection
 		return outage(err)
 	case !isRefusal(err) && replyCode(err) == 0 && !sdk.IsPermanent(err):
-		return files.Counted(sdk.Unanswered(err))
+		return files.Counted(sdk.Interrupted(err))
 	case !isRefusal(err):
 		return files.Counted(err)
 	case isMissing(err):

@@ -54,7 +54,7 @@ func (k *sink) appendTo(ctx context.Context, m *sdk.Message, target string) erro
 		if err := removeIfThere(ctx, k.server, target); err != nil {
 			err = fmt.Errorf("remove %s, left by an earlier attempt: %w", target, err)
 			if !isRefusal(err) {
-				err = sdk.Unanswered(err)
+				err = sdk.Interrupted(err)
 			}
 			return err
 		}

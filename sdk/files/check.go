@@ -60,7 +60,7 @@ func (k *sink) provesOutage(err error) bool {
 // unless the server refused it.
 func inDoubtAfter(cause, err error) error {
 	if !isRefusal(cause) {
-		err = sdk.Unanswered(err)
+		err = sdk.Interrupted(err)
 	}
 	return inDoubt(err)
 }

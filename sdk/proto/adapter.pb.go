@@ -6533,7 +6533,10 @@ type Error struct {
 	// With DISCONNECTED: the server wants the client to slow down, whatever the message.
 	Throttled bool `protobuf:"varint,7,opt,name=throttled,proto3" json:"throttled,omitempty"`
 	// With RETRYABLE: this attempt had no effect, so it leaves the message in no doubt.
-	NotSent       bool `protobuf:"varint,8,opt,name=not_sent,json=notSent,proto3" json:"not_sent,omitempty"`
+	NotSent bool `protobuf:"varint,8,opt,name=not_sent,json=notSent,proto3" json:"not_sent,omitempty"`
+	// With unanswered: the protocol expects a client to repeat the send once it has reconnected, so the
+	// runtime does not wait for the retry interval. in_doubt still applies.
+	Interrupted   bool `protobuf:"varint,9,opt,name=interrupted,proto3" json:"interrupted,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6620,6 +6623,13 @@ func (x *Error) GetThrottled() bool {
 func (x *Error) GetNotSent() bool {
 	if x != nil {
 		return x.NotSent
+	}
+	return false
+}
+
+func (x *Error) GetInterrupted() bool {
+	if x != nil {
+		return x.Interrupted
 	}
 	return false
 }
@@ -7466,7 +7476,7 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\areceive\x18\x02 \x01(\bR\areceive\x12\x12\n" +
 	"\x04name\x18\x03 \x01(\tR\x04name\x12\x18\n" +
 	"\acounter\x18\x04 \x01(\bR\acounter\x12\x14\n" +
-	"\x05value\x18\x05 \x01(\x01R\x05value\"\xa2\x03\n" +
+	"\x05value\x18\x05 \x01(\x01R\x05value\"\xc4\x03\n" +
 	"\x05Error\x123\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1f.fairlead.adapter.v1.Error.KindR\x04kind\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x18\n" +
@@ -7477,7 +7487,8 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"unanswered\x18\x06 \x01(\bR\n" +
 	"unanswered\x12\x1c\n" +
 	"\tthrottled\x18\a \x01(\bR\tthrottled\x12\x19\n" +
-	"\bnot_sent\x18\b \x01(\bR\anotSent\"J\n" +
+	"\bnot_sent\x18\b \x01(\bR\anotSent\x12 \n" +
+	"\vinterrupted\x18\t \x01(\bR\vinterrupted\"J\n" +
 	"\x04Kind\x12\r\n" +
 	"\tRETRYABLE\x10\x00\x12\r\n" +
 	"\tPERMANENT\x10\x01\x12\x10\n" +

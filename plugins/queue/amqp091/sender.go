@@ -165,7 +165,7 @@ func (s *sender) end(reason *amqp.Error) {
 			w.doneCh <- sdk.Disconnected(fmt.Errorf("the broker refused the message to %s: %w; check that it exists and that the user has the write permission", s.target(), reason))
 			continue
 		}
-		w.doneCh <- sdk.Unanswered(fmt.Errorf("message not confirmed: %w", err))
+		w.doneCh <- sdk.Interrupted(fmt.Errorf("message not confirmed: %w", err))
 	}
 }
 
@@ -283,7 +283,7 @@ func (s *sender) confirmation(ctx context.Context, w *pendingConfirm, tag uint64
 		s.mu.Lock()
 		delete(s.waiting, tag)
 		s.mu.Unlock()
-		return sdk.Unanswered(fmt.Errorf("message to %s: no confirmation from the broker: %w", s.target(), err))
+		return sdk.Interrupted(fmt.Errorf("message to %s: no confirmation from the broker: %w", s.target(), err))
 	}
 }
 
@@ -309,7 +309,7 @@ func (s *sender) write(w *pendingConfirm, m *mq.Message) (tag uint64, err error)
 	if errors.Is(err, amqp.ErrClosed) {
 		return 0, sdk.Disconnected(s.c.cause())
 	}
-	return 0, sdk.Unanswered(fmt.Errorf("publish to %s: %w", s.target(), err)) // the message may have been partly sent
+	return 0, sdk.Interrupted(fmt.Errorf("publish to %s: %w", s.target(), err)) // the message may have been partly sent
 }
 
 // checkEncodable returns an error for a message that the protocol cannot encode. Sending it

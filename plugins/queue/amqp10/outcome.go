@@ -61,7 +61,7 @@ func (s *sender) rejectionError(why *amqp.Error, size int64) error {
 		amqp.ErrCondUnauthorizedAccess, amqp.ErrCondConnectionForced, amqp.ErrCondDetachForced, entityDisabled:
 		return sdk.Disconnected(err)
 	case serverTimeout, cancelled:
-		return sdk.Unanswered(err)
+		return sdk.Interrupted(err)
 	case amqp.ErrCondInternalError:
 		return err // the broker may have stored the message anyway
 	case artemisFailed:

@@ -168,7 +168,7 @@ func (s *sender) Publish(ctx context.Context, m *mq.Message) error {
 				return mq.TooLarge(size, 0, limit)
 			}
 		}
-		return sdk.Unanswered(fmt.Errorf("message to %q: no confirmation from the broker: %w", s.address, err))
+		return sdk.Interrupted(fmt.Errorf("message to %q: no confirmation from the broker: %w", s.address, err))
 	}
 	return s.outcome(state, int64(len(m.Body)))
 }
@@ -222,7 +222,7 @@ func (s *sender) classifySendError(err error, begun bool) error {
 	switch {
 	case begun: // the whole message may have been sent
 		s.end(err)
-		return sdk.Unanswered(fmt.Errorf("message to %q: %w", s.address, err))
+		return sdk.Interrupted(fmt.Errorf("message to %q: %w", s.address, err))
 	case lost:
 		s.end(err)
 		return sdk.Disconnected(s.c.lost(err))

@@ -277,7 +277,7 @@ func (s *sender) result(a attempt, err error) error {
 		return sdk.ConnectFailed(wrapped) // the client connects to a partition's leader on demand
 	}
 	if !certain || isUnavailable(err) {
-		return sdk.Unanswered(wrapped)
+		return sdk.Interrupted(wrapped)
 	}
 	return wrapped
 }

@@ -174,7 +174,7 @@ func (t *splitter) transact(all []*queuedMessage) error {
 		}
 		if !isAny(err, kerr.OperationNotAttempted, kerr.TransactionAbortable) {
 			t.end()
-			return sdk.Unanswered(fmt.Errorf("transaction in topic %q: no confirmation from the broker: %w", t.topic, err))
+			return sdk.Interrupted(fmt.Errorf("transaction in topic %q: no confirmation from the broker: %w", t.topic, err))
 		}
 	}
 	err = fmt.Errorf("transaction in topic %q: %w", t.topic, err)

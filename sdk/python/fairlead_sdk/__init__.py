@@ -25,6 +25,7 @@ from .errors import (
     Disconnected,
     GivenOnce,
     Gone,
+    Interrupted,
     LoginRefused,
     Permanent,
     PropertyError,
@@ -73,7 +74,7 @@ from .step_output import MAX_STEP_PROPERTY_BYTES, StepOutput
 from .steps import Step, StepEnv, StepFileValidator, StepType, StepWarner, step
 
 __all__ = [
-    "DESTINATION", "DESTINATION_PATH", "Dropped", "Throttled", "ConnectionChecker", "Unanswered", "is_unanswered",
+    "DESTINATION", "DESTINATION_PATH", "Dropped", "Throttled", "ConnectionChecker", "Unanswered", "Interrupted", "is_unanswered",
     "Adapter", "AdapterError", "Arrival", "Busy", "Content", "Deliver", "Delivery", "Disconnected", "Duration",
     "Env", "Examination", "Examiner", "GivenOnce", "Gone", "Item", "Keywords", "Message", "MessagePart", "Omission",
     "Omitter", "Part", "Permanent", "PolledSource", "Prober", "PropertyError", "PropertyErrors", "PushedSource",

@@ -250,7 +250,7 @@ class EndpointState(_message.Message):
     def __init__(self, endpoint: _Optional[str] = ..., receive: bool = ..., state: _Optional[_Union[EndpointState.State, str]] = ..., error: _Optional[_Union[Error, _Mapping]] = ...) -> None: ...
 
 class Error(_message.Message):
-    __slots__ = ["check", "kind", "largest", "not_sent", "text", "throttled", "unanswered", "unreached"]
+    __slots__ = ["check", "interrupted", "kind", "largest", "not_sent", "text", "throttled", "unanswered", "unreached"]
     class Check(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
         __slots__ = []
     class Kind(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
@@ -262,6 +262,7 @@ class Error(_message.Message):
     CHECK_PASSED: Error.Check
     DISCONNECTED: Error.Kind
     GONE: Error.Kind
+    INTERRUPTED_FIELD_NUMBER: _ClassVar[int]
     KIND_FIELD_NUMBER: _ClassVar[int]
     LARGEST_FIELD_NUMBER: _ClassVar[int]
     NOT_SENT_FIELD_NUMBER: _ClassVar[int]
@@ -272,6 +273,7 @@ class Error(_message.Message):
     UNANSWERED_FIELD_NUMBER: _ClassVar[int]
     UNREACHED_FIELD_NUMBER: _ClassVar[int]
     check: Error.Check
+    interrupted: bool
     kind: Error.Kind
     largest: int
     not_sent: bool
@@ -279,7 +281,7 @@ class Error(_message.Message):
     throttled: bool
     unanswered: bool
     unreached: bool
-    def __init__(self, kind: _Optional[_Union[Error.Kind, str]] = ..., text: _Optional[str] = ..., largest: _Optional[int] = ..., unreached: bool = ..., check: _Optional[_Union[Error.Check, str]] = ..., unanswered: bool = ..., throttled: bool = ..., not_sent: bool = ...) -> None: ...
+    def __init__(self, kind: _Optional[_Union[Error.Kind, str]] = ..., text: _Optional[str] = ..., largest: _Optional[int] = ..., unreached: bool = ..., check: _Optional[_Union[Error.Check, str]] = ..., unanswered: bool = ..., throttled: bool = ..., not_sent: bool = ..., interrupted: bool = ...) -> None: ...
 
 class Examination(_message.Message):
     __slots__ = ["count", "items", "rejected", "steps", "warnings"]

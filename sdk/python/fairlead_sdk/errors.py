@@ -1,7 +1,7 @@
 """Exceptions that determine what the runtime does next.
 
 Any other exception is retried according to the port's or location's policy. From a send, it means
-that the message may have arrived, and so does Unanswered. The others defined here mean that it did not.
+that the message may have arrived, and so do Unanswered and Interrupted. The others mean that it did not.
 """
 
 from __future__ import annotations
@@ -41,8 +41,15 @@ class Throttled(Disconnected):
 
 
 class Unanswered(AdapterError):
-    """The destination gave no answer to a send. The message may have arrived, and the cause is more likely
-    an outage than the message. Standard timeouts and broken connections need not be converted."""
+    """The destination gave no answer to a send. The message may have arrived. It is sent again before the
+    retry interval only if staging or a probe shows that this is harmless. Standard timeouts and broken
+    connections need not be converted."""
+
+
+class Interrupted(Unanswered):
+    """For a protocol whose clients repeat unconfirmed transfers once they have reconnected, such as a
+    broker's. The runtime then applies in_doubt without waiting for the retry interval, as after a failover.
+    Do not raise it for a request that makes the server act, such as an order."""
 
 
 _NO_ANSWER = (Unanswered, TimeoutError, EOFError, BrokenPipeError, ConnectionResetError, ConnectionAbortedError)

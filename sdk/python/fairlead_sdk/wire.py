@@ -10,7 +10,7 @@ from typing import Callable, Iterable, Mapping, Optional
 
 from . import adapter_pb2 as pb
 from .dropped import Dropped
-from .errors import AdapterError, Busy, Disconnected, Gone, LoginRefused, Permanent, PropertyErrors, Throttled, is_unanswered
+from .errors import AdapterError, Busy, Disconnected, Gone, Interrupted, LoginRefused, Permanent, PropertyErrors, Throttled, is_unanswered
 
 MAX_KEY_BYTES = 1024
 MAX_ERROR_BYTES = 4096
@@ -88,6 +88,7 @@ def classify(err: BaseException) -> pb.Error:
         if isinstance(err, of):
             kind = its
     error = pb.Error(kind=kind, text=error_text(err), unanswered=is_unanswered(err), throttled=isinstance(err, Throttled))
+    error.interrupted = isinstance(err, Interrupted)
     if isinstance(err, LoginRefused):
         error.check = pb.Error.CHECK_FAILED  # no message is to blame
     return error

@@ -37,6 +37,7 @@ class Connections(unittest.TestCase):
         for number, (send, check, calls, want) in enumerate((
             (OSError(), None, "send check", pb.Error(check=PASSED)),
             (sdk.Unanswered(), NotImplementedError(), "send check", pb.Error(unanswered=True)),
+            (sdk.Interrupted(), None, "send check", pb.Error(check=PASSED, unanswered=True, interrupted=True)),
             (sdk.Permanent(), OSError(), "send", pb.Error(kind=pb.Error.PERMANENT)),
             (TimeoutError(), sdk.Disconnected(), "send check", pb.Error(check=FAILED, unanswered=True)),
             (None, sdk.Permanent(), "check", pb.Error(kind=DISCONNECTED, check=FAILED)),

@@ -182,7 +182,7 @@ func (b *Broker) publishError(err error) error {
 	var api *jetstream.APIError
 	switch {
 	case errors.Is(err, errInDoubt), errors.Is(err, errLeaderChanged):
-		return sdk.Unanswered(err)
+		return sdk.Interrupted(err)
 	case errors.Is(err, nats.ErrMaxPayload):
 		// A reconnect lowered the limit after the size check.
 		return sdk.TooLarge(fmt.Errorf("%w; raise max_payload in the broker's configuration", err), 0)
@@ -194,9 +194,9 @@ func (b *Broker) publishError(err error) error {
 	case errors.As(err, &api):
 		return b.classifyAPIError(err, api)
 	case errors.Is(err, context.DeadlineExceeded):
-		return sdk.Unanswered(fmt.Errorf("%w: no confirmation within %s", err, b.cfg.Timeout))
+		return sdk.Interrupted(fmt.Errorf("%w: no confirmation within %s", err, b.cfg.Timeout))
 	case errors.Is(err, errLost), errors.Is(err, nats.ErrConnectionClosed):
-		return sdk.Unanswered(err)
+		return sdk.Interrupted(err)
 	}
 	return err
 }
@@ -214,7 +214,7 @@ func (b *Broker) classifyAPIError(err error, api *jetstream.APIError) error {
 	case codeTooManyRequests:
 		return sdk.Throttled(fmt.Errorf("%w: stream %q receives messages faster than it can store them", err, b.cfg.Stream), 0)
 	case codeUnavailable, codeStreamOffline, codeStillReplicating:
-		return sdk.Unanswered(err) // the server has no answer from the stream's replicas
+		return sdk.Interrupted(err) // the server has no answer from the stream's replicas
 	case codeAccountResources, codeInsufficient, codeMemoryExceeded, codeStorageExceeded:
 		return sdk.Throttled(err, 0)
 	case codeStreamSealed, jetstream.JSErrCodeJetStreamNotEnabled, jetstream.JSErrCodeJetStreamNotEnabledForAccount:
