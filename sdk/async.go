@@ -158,10 +158,9 @@ func (l *pushed) offerOf(key string, item Delivery) *adapterpb.FromAdapter {
 		Name: escapeInvalid(b.Name), ContentType: escapeInvalid(b.ContentType), Size: b.Size, Sha256: b.SHA256,
 		Content: &adapterpb.Part_Inline{Inline: b.inline},
 	}
-	return &adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Offer{Offer: &adapterpb.Offer{
-		Location: l.name, Item: wireItem(key, item.Item), Widens: l.widener != nil,
-		Content: &adapterpb.Content{Location: l.name, Key: key, Parts: []*adapterpb.Part{part}, Dropped: l.wireDropped(item.Item.Dropped)},
-	}}}
+	offer := l.newOffer(key, item.Item)
+	offer.Content = &adapterpb.Content{Location: l.name, Key: key, Parts: []*adapterpb.Part{part}, Dropped: l.wireDropped(item.Item.Dropped)}
+	return &adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Offer{Offer: offer}}
 }
 
 // asyncDelivery is the state of a delivery begun by StartDelivery.

@@ -209,10 +209,19 @@ func (l *pushed) run() {
 			retry.reset()
 		}
 		l.report(adapterpb.EndpointState_BACKING_OFF, err)
-		if l.sleepUnpaused(max(retry.next(), l.throttle.left())) != nil {
+		if l.sleepUnpaused(max(reconnectDelay(&retry, err), l.throttle.left())) != nil {
 			return
 		}
 	}
+}
+
+// reconnectDelay returns the delay after Run has failed with err. It does not grow while the broker
+// is unreachable, so that the location continues soon after a restart.
+func reconnectDelay(retry *backoff, err error) time.Duration {
+	if marked, ok := errors.AsType[*kindError](err); ok && marked.unreached {
+		retry.reset()
+	}
+	return retry.next()
 }
 
 // awaitUnpaused waits while the location is paused. It returns false on drain.
@@ -319,7 +328,8 @@ func (l *pushed) reportReclaimed(key string) {
 // buildOffer returns the offer for a delivery, with the content if that is small.
 func (l *pushed) buildOffer(ctx context.Context, key string, d *delivery) *adapterpb.Offer {
 	item := &d.item
-	offer := &adapterpb.Offer{Location: l.name, Item: wireItem(key, item.Item), Widens: l.widener != nil, Fresh: item.Fresh}
+	offer := l.newOffer(key, item.Item)
+	offer.Fresh = item.Fresh
 	if item.FormerKey != "" {
 		offer.FormerKey = wireKey(item.FormerKey)
 	}

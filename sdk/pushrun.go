@@ -120,7 +120,7 @@ func (r *pushRun) noteSettleFailure(err error) {
 	finished := r.finished
 	r.mu.Unlock()
 	stopping := finished || r.accepting.Err() != nil
-	if stopping || IsGone(err) {
+	if stopping || IsGone(err) || IsBusy(err) {
 		return
 	}
 	r.settleFailed.Store(true)

@@ -11,6 +11,7 @@ import (
 
 // Widener is a PushedSource that can have more than max_in_flight items in flight. Items that wait
 // for a port or a retry then do not block the others. An ordered location is never widened.
+// If redeliveries count toward a limit, the source needs the method LimitsRedelivery() bool.
 //
 // Deprecated: For Fairlead's own use. Other adapters use [UnlimitedRedelivery].
 type Widener interface {
@@ -30,6 +31,22 @@ func widenerOf(src PushedSource) func(extra int) {
 		return func(int) {} // its Run waits for the slots themselves
 	}
 	return nil
+}
+
+// limitsRedelivery reports whether a Widener declares that redeliveries count toward a limit.
+func limitsRedelivery(src PushedSource) bool {
+	s, ok := implementation(src).(interface{ LimitsRedelivery() bool })
+	return ok && s.LimitsRedelivery()
+}
+
+// newOffer returns an offer without content.
+func (l *pushed) newOffer(key string, item Item) *adapterpb.Offer {
+	offer := &adapterpb.Offer{Location: l.name, Item: wireItem(key, item)}
+	if l.widener != nil {
+		offer.WidensWithLimit = limitsRedelivery(l.src)
+		offer.Widens = !offer.WidensWithLimit
+	}
+	return offer
 }
 
 // ReportFull is for a source that may exceed max_in_flight; see [UnlimitedRedelivery]. It

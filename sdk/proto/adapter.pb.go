@@ -4257,10 +4257,13 @@ type Offer struct {
 	Fresh bool `protobuf:"varint,5,opt,name=fresh,proto3" json:"fresh,omitempty"`
 	// With Item.request: how long the sender waits for its answer.
 	TimeoutMs int64 `protobuf:"varint,6,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
-	// The location supports Widen.
-	Widens        bool `protobuf:"varint,7,opt,name=widens,proto3" json:"widens,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// The location supports Widen, and its broker has no delivery limit.
+	Widens bool `protobuf:"varint,7,opt,name=widens,proto3" json:"widens,omitempty"`
+	// The location supports Widen, but redeliveries are not free, so the runtime must still pause it
+	// during an outage. A runtime that does not know this field never widens the location.
+	WidensWithLimit bool `protobuf:"varint,8,opt,name=widens_with_limit,json=widensWithLimit,proto3" json:"widens_with_limit,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Offer) Reset() {
@@ -4342,9 +4345,16 @@ func (x *Offer) GetWidens() bool {
 	return false
 }
 
+func (x *Offer) GetWidensWithLimit() bool {
+	if x != nil {
+		return x.WidensWithLimit
+	}
+	return false
+}
+
 // Widen allows a location more outstanding offers than max_in_flight, because some of them only
 // wait for a port or a retry. It replaces the previous Widen, and has no reply. The runtime sends
-// it only after an Offer with widens.
+// it only after an Offer with widens or widens_with_limit.
 type Widen struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Location string                 `protobuf:"bytes,1,opt,name=location,proto3" json:"location,omitempty"`
@@ -7282,7 +7292,7 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\x05count\x18\x02 \x01(\x03R\x05count\x12\x14\n" +
 	"\x05names\x18\x03 \x03(\tR\x05names\x12\x19\n" +
 	"\bsince_ms\x18\x04 \x01(\x03R\asinceMs\x12\x1a\n" +
-	"\bunwanted\x18\x05 \x01(\bR\bunwanted\"\xf6\x01\n" +
+	"\bunwanted\x18\x05 \x01(\bR\bunwanted\"\xa2\x02\n" +
 	"\x05Offer\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12-\n" +
 	"\x04item\x18\x02 \x01(\v2\x19.fairlead.adapter.v1.ItemR\x04item\x126\n" +
@@ -7292,7 +7302,8 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\x05fresh\x18\x05 \x01(\bR\x05fresh\x12\x1d\n" +
 	"\n" +
 	"timeout_ms\x18\x06 \x01(\x03R\ttimeoutMs\x12\x16\n" +
-	"\x06widens\x18\a \x01(\bR\x06widens\"9\n" +
+	"\x06widens\x18\a \x01(\bR\x06widens\x12*\n" +
+	"\x11widens_with_limit\x18\b \x01(\bR\x0fwidensWithLimit\"9\n" +
 	"\x05Widen\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12\x14\n" +
 	"\x05extra\x18\x02 \x01(\x05R\x05extra\"<\n" +

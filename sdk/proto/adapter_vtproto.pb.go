@@ -4241,6 +4241,16 @@ func (m *Offer) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.WidensWithLimit {
+		i--
+		if m.WidensWithLimit {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x40
+	}
 	if m.Widens {
 		i--
 		if m.Widens {
@@ -8214,6 +8224,9 @@ func (m *Offer) SizeVT() (n int) {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.TimeoutMs))
 	}
 	if m.Widens {
+		n += 2
+	}
+	if m.WidensWithLimit {
 		n += 2
 	}
 	n += len(m.unknownFields)
@@ -18993,6 +19006,26 @@ func (m *Offer) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Widens = bool(v != 0)
+		case 8:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field WidensWithLimit", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.WidensWithLimit = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

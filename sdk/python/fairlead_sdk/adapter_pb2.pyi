@@ -563,7 +563,7 @@ class Metric(_message.Message):
     def __init__(self, endpoint: _Optional[str] = ..., receive: bool = ..., name: _Optional[str] = ..., counter: bool = ..., value: _Optional[float] = ...) -> None: ...
 
 class Offer(_message.Message):
-    __slots__ = ["content", "former_key", "fresh", "item", "location", "timeout_ms", "widens"]
+    __slots__ = ["content", "former_key", "fresh", "item", "location", "timeout_ms", "widens", "widens_with_limit"]
     CONTENT_FIELD_NUMBER: _ClassVar[int]
     FORMER_KEY_FIELD_NUMBER: _ClassVar[int]
     FRESH_FIELD_NUMBER: _ClassVar[int]
@@ -571,6 +571,7 @@ class Offer(_message.Message):
     LOCATION_FIELD_NUMBER: _ClassVar[int]
     TIMEOUT_MS_FIELD_NUMBER: _ClassVar[int]
     WIDENS_FIELD_NUMBER: _ClassVar[int]
+    WIDENS_WITH_LIMIT_FIELD_NUMBER: _ClassVar[int]
     content: Content
     former_key: str
     fresh: bool
@@ -578,7 +579,8 @@ class Offer(_message.Message):
     location: str
     timeout_ms: int
     widens: bool
-    def __init__(self, location: _Optional[str] = ..., item: _Optional[_Union[Item, _Mapping]] = ..., content: _Optional[_Union[Content, _Mapping]] = ..., former_key: _Optional[str] = ..., fresh: bool = ..., timeout_ms: _Optional[int] = ..., widens: bool = ...) -> None: ...
+    widens_with_limit: bool
+    def __init__(self, location: _Optional[str] = ..., item: _Optional[_Union[Item, _Mapping]] = ..., content: _Optional[_Union[Content, _Mapping]] = ..., former_key: _Optional[str] = ..., fresh: bool = ..., timeout_ms: _Optional[int] = ..., widens: bool = ..., widens_with_limit: bool = ...) -> None: ...
 
 class Open(_message.Message):
     __slots__ = ["endpoint"]
