@@ -57,6 +57,8 @@ type Env struct {
 	// Ordered asks a source to keep its items in order: a polled source lists them in order, and a
 	// pushed source delivers the next item only after the verdict on the previous one.
 	Ordered bool
+	// SupportsRecords means that the node supports [Item].Record, which 0.5.0 and earlier ignore.
+	SupportsRecords bool
 	// MaxInFlight is the maximum number of items or sends in flight.
 	MaxInFlight int
 	// Examining means that the endpoint is opened only for its [Examiner], and will not run.
@@ -221,6 +223,8 @@ type receiverKind struct {
 	openPolled func(context.Context, []byte, Env) (PolledSource, error)
 	openPushed func(context.Context, []byte, Env) (PushedSource, error)
 	pushes     func(properties []byte) bool // nil unless openPolled and openPushed are both set
+
+	unnamedRecords func(properties []byte) string
 }
 
 // isPushed reports whether the endpoint with these properties has a PushedSource.
@@ -239,7 +243,7 @@ type senderKind struct {
 }
 
 func newReceiverKind[P any](opts []Option) *receiverKind {
-	k := &receiverKind{check: checkProperties[P]}
+	k := &receiverKind{check: checkProperties[P], unnamedRecords: unnamedRecords[P]}
 	k.schema = sync.OnceValues(func() ([]byte, error) {
 		schema, err := Schema[P]()
 		return withFlag(schema, protocol.ListensKeyword, k.listens), err

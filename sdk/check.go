@@ -60,3 +60,17 @@ func nearest(name string, candidates []string) string {
 	}
 	return best
 }
+
+// unnamedRecords returns the result of the properties' UnnamedRecords method, or ""; see [Item].Record.
+func unnamedRecords[P any](data []byte) string {
+	var p P
+	explainer, ok := any(&p).(interface{ UnnamedRecords() string })
+	if !ok {
+		return ""
+	}
+	p, err := DecodeProperties[P](data)
+	if err != nil {
+		return ""
+	}
+	return escapeInvalid(explainer.UnnamedRecords())
+}

@@ -82,7 +82,10 @@ func wireContext(context map[string]string) map[string]string {
 }
 
 func wireItem(key string, it Item) *adapterpb.Item {
-	return &adapterpb.Item{Key: key, Context: wireContext(it.Context), Size: it.Size, Kept: it.Kept, Unopened: it.Unopened, Recurring: it.Recurring, Mutable: it.Mutable}
+	return &adapterpb.Item{
+		Key: key, Record: wireKey(it.Record), Context: wireContext(it.Context), Size: it.Size,
+		Kept: it.Kept, Unopened: it.Unopened, Recurring: it.Recurring, Mutable: it.Mutable,
+	}
 }
 
 // wireError converts an error for the runtime; nil stays nil.

@@ -96,11 +96,21 @@ func (p *pulled) Run(ctx context.Context, _ Deliver) error {
 			release()
 			return err
 		}
+		offeredCh := make(chan struct{})
+		d.Offered = sync.OnceFunc(func() { close(offeredCh) })
 		go func() {
 			defer r.end()
 			defer release()
+			defer d.Offered()
 			p.deliver(context.WithoutCancel(ctx), r, d)
 		}()
+		if d.Item.Record == "" {
+			continue
+		}
+		select {
+		case <-offeredCh: // the next message may be a newer version
+		case <-ctx.Done():
+		}
 	}
 	return ctx.Err()
 }
@@ -136,7 +146,7 @@ var errOnceKey = Permanent(errors.New(`adapter bug: a Queue cannot use "once:" k
 
 // deliver passes a message to the runtime, and returns it to the broker if it gets no verdict.
 func (p *pulled) deliver(ctx context.Context, r *pushRun, d Delivery) {
-	unlock := p.lockKey(d.Item.Key)
+	unlock := p.lockKey(d.Item.Key, d.Offered) // the first copy has its place in the order
 	defer unlock()
 
 	settled := trackSettle(&d)
@@ -176,11 +186,12 @@ func trackSettle(d *Delivery) func() bool {
 }
 
 // lockKey waits for earlier deliveries of a key. A broker can redeliver a message before Settle
-// has returned, and the runtime accepts only one offer per key.
-func (p *pulled) lockKey(key string) (unlock func()) {
+// has returned, and the runtime accepts only one offer per key. It calls beforeWait if it has to wait.
+func (p *pulled) lockKey(key string, beforeWait func()) (unlock func()) {
 	doneCh := make(chan struct{})
 	previous, _ := p.newest.Swap(key, doneCh)
 	if previousCh, ok := previous.(chan struct{}); ok {
+		beforeWait()
 		<-previousCh // closed when the session ends, at the latest
 	}
 	return func() {

@@ -234,3 +234,36 @@ func TestPulledReturnsItsMessagesWhenItsLocationCloses(t *testing.T) {
 		q.wantVerdicts(t, delivered{"a", Retry, nil})
 	})
 }
+
+// versionQueue hands out versions of one record. The one named "slow" takes a second to open.
+type versionQueue struct{ *fakeQueue }
+
+func (q versionQueue) Next(ctx context.Context) (Delivery, error) {
+	d, err := q.fakeQueue.Next(ctx)
+	d.Item.Record = "account"
+	if open := d.Open; d.Item.Key == "slow" {
+		d.Open = func(ctx context.Context) (*Content, error) {
+			time.Sleep(time.Second)
+			return open(ctx)
+		}
+	}
+	return d, err
+}
+
+func TestPulledOffersVersionsInOrder(t *testing.T) {
+	race.Synctest(t, func(t *testing.T) {
+		r := newSideOf(t, pulling(versionQueue{queueOf("slow", "slow", "fast")}), &adapterpb.Configure{Endpoints: []*adapterpb.Endpoint{
+			{Name: "in", Receive: true, Properties: []byte("{}"), MaxInFlight: 4, OfferInlineMax: 1024},
+		}})
+		defer r.end()
+		r.lease(time.Hour)
+		time.Sleep(time.Minute)
+		var got []string
+		for _, o := range all(r, (*adapterpb.FromAdapter).GetOffer) {
+			got = append(got, o.GetItem().GetRecord()+" "+o.GetItem().GetKey())
+		}
+		if want := []string{"account slow", "account fast"}; !slices.Equal(got, want) {
+			t.Errorf("offers %v, want %v", got, want)
+		}
+	})
+}

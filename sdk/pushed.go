@@ -273,6 +273,9 @@ func (l *pushed) deliverOne(ctx, accepting context.Context, item Delivery) (Verd
 	if err := l.s.out.put(ctx, &adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Offer{Offer: offer}}); err != nil {
 		return 0, err
 	}
+	if item.Offered != nil {
+		item.Offered()
+	}
 	var left <-chan struct{}
 	if item.request != nil {
 		if sender := item.request.sender; sender != nil {

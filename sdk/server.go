@@ -124,13 +124,16 @@ func appendKeyword(schema []byte, keyword string, value []byte) []byte {
 // Check validates an endpoint's properties.
 func (s *server) Check(_ context.Context, r *adapterpb.CheckRequest) (*adapterpb.CheckResponse, error) {
 	check := func([]byte) error { return errors.New("the adapter does not support this direction") }
+	reply := &adapterpb.CheckResponse{}
 	switch {
 	case r.GetReceive() && s.adapter.Receive != nil:
 		check = s.adapter.Receive.receiver().check
+		reply.UnnamedRecords = s.adapter.Receive.receiver().unnamedRecords(r.GetProperties())
 	case !r.GetReceive() && s.adapter.Send != nil:
 		check = s.adapter.Send.sender().check
 	}
-	return &adapterpb.CheckResponse{Problems: problems(r.GetProperties(), check(r.GetProperties()))}, nil
+	reply.Problems = problems(r.GetProperties(), check(r.GetProperties()))
+	return reply, nil
 }
 
 // Run serves the process's only session.

@@ -18,6 +18,16 @@ type Item struct {
 	// new UUIDv7 for each delivery by the broker and a hash of the content, and set [Delivery].Fresh.
 	// The runtime then reports a redelivery that may be a duplicate. A [Queue] cannot use such keys.
 	Key string
+	// Record names the record that this item is a version of, such as a path, a row's key or a
+	// message key. It is optional. The runtime delivers the versions of one record one at a time, and
+	// different records in parallel. List versions oldest first. A [Queue] must return them in that
+	// order, also on redelivery, and a [PushedSource] must wait for [Delivery].Offered between them.
+	//
+	// A listed item without a Record is identified by its path or name property, unless it is Mutable.
+	// A source that cannot name its records can say why in validation, with a method on its properties:
+	//
+	//	func (receiveProperties) UnnamedRecords() string
+	Record string
 	// Context becomes the message's properties, such as "ftp.name".
 	Context map[string]string
 	// Size is the size in bytes, or -1 if it is unknown before reading. If the content has a
@@ -222,6 +232,9 @@ type Delivery struct {
 	// it. It is called at most once: after an error, the broker must redeliver the item. The
 	// timeout is one minute. For a suspension, the context carries the [Reason].
 	Settle func(ctx context.Context, v Verdict) error
+	// Offered is optional, and only for [Deliver], which calls it once no later item can reach the
+	// runtime first. It is not called if Deliver fails before that. It must not block.
+	Offered func()
 
 	// Body and Acknowledge are used only by [StartDelivery]. Body is the complete content, in
 	// memory; see [InlinePart]. Acknowledge is a non-blocking Settle with [Delivered]. It must

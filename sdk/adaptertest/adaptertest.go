@@ -134,6 +134,9 @@ type SourceFixture struct {
 	MakeOrdered func(t testing.TB)
 	// Put creates an item atomically.
 	Put func(t testing.TB, name string, content []byte)
+	// PutVersion is like Put, for a source that holds several versions of a record side by side, such
+	// as messages with one key. If it is set, the items must have an [sdk.Item].Record.
+	PutVersion func(t testing.TB, record, name string, content []byte)
 	// Remaining returns the names of the items still at the source, in any order. For a queue,
 	// these are the unacknowledged messages.
 	Remaining func(t testing.TB) []string

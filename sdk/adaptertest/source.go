@@ -93,6 +93,8 @@ func SourceChecks(c SourceCase) []Check {
 		(*sourceCheck).recalls, settles)
 	add("keeps the order when asked", "An ordered location must return items in order. A pushed source must offer the next item only after the previous one is settled.",
 		(*sourceCheck).preservesOrder, declared[SourceFixture]("the case does not set Ordered", c.Ordered))
+	add("versions share a record", "If items name their record, all versions of a record must have the same name, and come oldest first. "+
+		"Different records need different names, or they cannot be delivered in parallel.", (*sourceCheck).namesRecords)
 	add("drain takes up nothing new", "After a drain begins, do not list or offer new items, so that the process can be replaced.",
 		(*sourceCheck).drains)
 	add("backs off while unreachable", "While the source is unreachable, report the error and retry with backoff. Never report it as empty.",

@@ -275,6 +275,9 @@ func (s *source) list(ctx context.Context) ([]sdk.Item, error) {
 	if interval := s.Taking.RetakeInterval.D(); interval > 0 {
 		s.retakes.sort(taken, now, interval)
 	}
+	if s.Taking.Claim {
+		sortVersions(taken)
+	}
 	items, last := make([]sdk.Item, len(taken)), make(map[string]sdk.Item, len(taken))
 	retold := s.unchangedItems(taken)
 	for i, l := range taken {
@@ -287,6 +290,32 @@ func (s *source) list(ctx context.Context) ([]sdk.Item, error) {
 	}
 	s.last = last
 	return items, s.truncation
+}
+
+// sortVersions puts the files that share a path in the order of their arrival, whatever the sort
+// property says. Claimed files arrived before the one that has the name now. Other files keep their places.
+func sortVersions(taken []listed) {
+	places := map[string][]int{}
+	for i, l := range taken {
+		places[l.name] = append(places[l.name], i)
+	}
+	for _, indexes := range places {
+		if len(indexes) == 1 {
+			continue
+		}
+		var claimed, unclaimed []listed
+		for _, i := range indexes {
+			if taken[i].claimed() {
+				claimed = append(claimed, taken[i])
+			} else {
+				unclaimed = append(unclaimed, taken[i])
+			}
+		}
+		slices.SortStableFunc(claimed, func(a, b listed) int { return a.modified.Compare(b.modified) })
+		for n, l := range slices.Concat(claimed, unclaimed) {
+			taken[indexes[n]] = l
+		}
+	}
 }
 
 // cachedItem returns the file's item from the last listing if the file is unchanged, which is
@@ -473,6 +502,7 @@ func (s *source) item(l listed, now time.Time) sdk.Item {
 	wait := s.stableFor(l)
 	return sdk.Item{
 		Key:        key,
+		Record:     Text(l.name),
 		Context:    properties,
 		Size:       s.sizeOf(l, versioned),
 		SizeIs:     s.SizeIs,

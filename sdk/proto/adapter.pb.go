@@ -1447,10 +1447,13 @@ func (x *CheckRequest) GetProperties() []byte {
 }
 
 type CheckResponse struct {
-	state         protoimpl.MessageState   `protogen:"open.v1"`
-	Problems      []*CheckResponse_Problem `protobuf:"bytes,1,rep,name=problems,proto3" json:"problems,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state    protoimpl.MessageState   `protogen:"open.v1"`
+	Problems []*CheckResponse_Problem `protobuf:"bytes,1,rep,name=problems,proto3" json:"problems,omitempty"`
+	// Receive only: why this location's items have no Item.record, although they may be versions of
+	// one record. Validation shows it as a note.
+	UnnamedRecords string `protobuf:"bytes,2,opt,name=unnamed_records,json=unnamedRecords,proto3" json:"unnamed_records,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *CheckResponse) Reset() {
@@ -1488,6 +1491,13 @@ func (x *CheckResponse) GetProblems() []*CheckResponse_Problem {
 		return x.Problems
 	}
 	return nil
+}
+
+func (x *CheckResponse) GetUnnamedRecords() string {
+	if x != nil {
+		return x.UnnamedRecords
+	}
+	return ""
 }
 
 type ExamineRequest struct {
@@ -2524,7 +2534,9 @@ type Configure struct {
 	// Never set in a cluster.
 	Debug bool `protobuf:"varint,10,opt,name=debug,proto3" json:"debug,omitempty"`
 	// The runtime supports Listing.unstable_keys.
-	UnstableKeys  bool `protobuf:"varint,11,opt,name=unstable_keys,json=unstableKeys,proto3" json:"unstable_keys,omitempty"`
+	UnstableKeys bool `protobuf:"varint,11,opt,name=unstable_keys,json=unstableKeys,proto3" json:"unstable_keys,omitempty"`
+	// The runtime supports Item.record.
+	Records       bool `protobuf:"varint,12,opt,name=records,proto3" json:"records,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2618,6 +2630,13 @@ func (x *Configure) GetDebug() bool {
 func (x *Configure) GetUnstableKeys() bool {
 	if x != nil {
 		return x.UnstableKeys
+	}
+	return false
+}
+
+func (x *Configure) GetRecords() bool {
+	if x != nil {
+		return x.Records
 	}
 	return false
 }
@@ -3472,7 +3491,12 @@ type Item struct {
 	Request *Request `protobuf:"bytes,7,opt,name=request,proto3" json:"request,omitempty"`
 	// A listed item whose content can change under its key, such as a row; see Content.digest. Once it
 	// is settled, the same key is a new item. The adapter creates Take.spool_dir if it needs it.
-	Mutable       bool `protobuf:"varint,8,opt,name=mutable,proto3" json:"mutable,omitempty"`
+	Mutable bool `protobuf:"varint,8,opt,name=mutable,proto3" json:"mutable,omitempty"`
+	// Names the record that this item is a version of, such as a path, a row's key or a message key.
+	// Optional; at most 1,024 bytes. The runtime delivers the versions of one record one at a time, so
+	// the source must list or offer them oldest first. A listed item without a record that is not
+	// mutable is identified by its path or name property.
+	Record        string `protobuf:"bytes,9,opt,name=record,proto3" json:"record,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3561,6 +3585,13 @@ func (x *Item) GetMutable() bool {
 		return x.Mutable
 	}
 	return false
+}
+
+func (x *Item) GetRecord() string {
+	if x != nil {
+		return x.Record
+	}
+	return ""
 }
 
 // Request describes an item of a listener. The runtime answers it with a Settle that has an answer.
@@ -7061,9 +7092,10 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\areceive\x18\x01 \x01(\bR\areceive\x12\x1e\n" +
 	"\n" +
 	"properties\x18\x02 \x01(\fR\n" +
-	"properties\"\x98\x01\n" +
+	"properties\"\xc1\x01\n" +
 	"\rCheckResponse\x12F\n" +
-	"\bproblems\x18\x01 \x03(\v2*.fairlead.adapter.v1.CheckResponse.ProblemR\bproblems\x1a?\n" +
+	"\bproblems\x18\x01 \x03(\v2*.fairlead.adapter.v1.CheckResponse.ProblemR\bproblems\x12'\n" +
+	"\x0funnamed_records\x18\x02 \x01(\tR\x0eunnamedRecords\x1a?\n" +
 	"\aProblem\x12\x1a\n" +
 	"\bproperty\x18\x01 \x01(\tR\bproperty\x12\x18\n" +
 	"\aproblem\x18\x02 \x01(\tR\aproblem\"~\n" +
@@ -7148,7 +7180,7 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"sourceFull\x12B\n" +
 	"\vsender_left\x18\x1e \x01(\v2\x1f.fairlead.adapter.v1.SenderLeftH\x00R\n" +
 	"senderLeftB\x06\n" +
-	"\x04kind\"\xc8\x02\n" +
+	"\x04kind\"\xe2\x02\n" +
 	"\tConfigure\x12\x12\n" +
 	"\x04host\x18\x01 \x01(\tR\x04host\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12;\n" +
@@ -7159,7 +7191,8 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\tlisteners\x18\t \x01(\v2\x1e.fairlead.adapter.v1.ListenersR\tlisteners\x12\x14\n" +
 	"\x05debug\x18\n" +
 	" \x01(\bR\x05debug\x12#\n" +
-	"\runstable_keys\x18\v \x01(\bR\funstableKeys\"F\n" +
+	"\runstable_keys\x18\v \x01(\bR\funstableKeys\x12\x18\n" +
+	"\arecords\x18\f \x01(\bR\arecords\"F\n" +
 	"\tListeners\x129\n" +
 	"\bdeployed\x18\x01 \x03(\v2\x1d.fairlead.adapter.v1.ListenerR\bdeployed\"6\n" +
 	"\bListener\x12\x16\n" +
@@ -7217,7 +7250,7 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\bRecalled\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x120\n" +
-	"\x05error\x18\x03 \x01(\v2\x1a.fairlead.adapter.v1.ErrorR\x05error\"\xca\x02\n" +
+	"\x05error\x18\x03 \x01(\v2\x1a.fairlead.adapter.v1.ErrorR\x05error\"\xe2\x02\n" +
 	"\x04Item\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12@\n" +
 	"\acontext\x18\x02 \x03(\v2&.fairlead.adapter.v1.Item.ContextEntryR\acontext\x12\x12\n" +
@@ -7226,7 +7259,8 @@ const file_sdk_proto_adapter_proto_rawDesc = "" +
 	"\bunopened\x18\x05 \x01(\bR\bunopened\x12\x1c\n" +
 	"\trecurring\x18\x06 \x01(\bR\trecurring\x126\n" +
 	"\arequest\x18\a \x01(\v2\x1c.fairlead.adapter.v1.RequestR\arequest\x12\x18\n" +
-	"\amutable\x18\b \x01(\bR\amutable\x1a:\n" +
+	"\amutable\x18\b \x01(\bR\amutable\x12\x16\n" +
+	"\x06record\x18\t \x01(\tR\x06record\x1a:\n" +
 	"\fContextEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xbd\x01\n" +

@@ -30,7 +30,7 @@ class Folder:
         at = path.stat()
         return sdk.Item(
             f"{path.name}|{at.st_size}|{at.st_mtime_ns}", at.st_size, {"folder.name": path.name},
-            size_is=sdk.SizeKind.EXACT, stable_for=self.stable_for, handle=path,
+            size_is=sdk.SizeKind.EXACT, stable_for=self.stable_for, handle=path, record=path.name,
         )  # fmt: skip
 
 

@@ -50,7 +50,7 @@ class CheckRequest(_message.Message):
     def __init__(self, receive: bool = ..., properties: _Optional[bytes] = ...) -> None: ...
 
 class CheckResponse(_message.Message):
-    __slots__ = ["problems"]
+    __slots__ = ["problems", "unnamed_records"]
     class Problem(_message.Message):
         __slots__ = ["problem", "property"]
         PROBLEM_FIELD_NUMBER: _ClassVar[int]
@@ -59,8 +59,10 @@ class CheckResponse(_message.Message):
         property: str
         def __init__(self, property: _Optional[str] = ..., problem: _Optional[str] = ...) -> None: ...
     PROBLEMS_FIELD_NUMBER: _ClassVar[int]
+    UNNAMED_RECORDS_FIELD_NUMBER: _ClassVar[int]
     problems: _containers.RepeatedCompositeFieldContainer[CheckResponse.Problem]
-    def __init__(self, problems: _Optional[_Iterable[_Union[CheckResponse.Problem, _Mapping]]] = ...) -> None: ...
+    unnamed_records: str
+    def __init__(self, problems: _Optional[_Iterable[_Union[CheckResponse.Problem, _Mapping]]] = ..., unnamed_records: _Optional[str] = ...) -> None: ...
 
 class Checkpoint(_message.Message):
     __slots__ = ["data", "id", "location", "position", "save"]
@@ -117,7 +119,7 @@ class Closed(_message.Message):
     def __init__(self, endpoint: _Optional[str] = ..., receive: bool = ...) -> None: ...
 
 class Configure(_message.Message):
-    __slots__ = ["cluster", "debug", "endpoints", "epoch", "host", "listeners", "node", "truncated_listings", "unstable_keys"]
+    __slots__ = ["cluster", "debug", "endpoints", "epoch", "host", "listeners", "node", "records", "truncated_listings", "unstable_keys"]
     CLUSTER_FIELD_NUMBER: _ClassVar[int]
     DEBUG_FIELD_NUMBER: _ClassVar[int]
     ENDPOINTS_FIELD_NUMBER: _ClassVar[int]
@@ -125,6 +127,7 @@ class Configure(_message.Message):
     HOST_FIELD_NUMBER: _ClassVar[int]
     LISTENERS_FIELD_NUMBER: _ClassVar[int]
     NODE_FIELD_NUMBER: _ClassVar[int]
+    RECORDS_FIELD_NUMBER: _ClassVar[int]
     TRUNCATED_LISTINGS_FIELD_NUMBER: _ClassVar[int]
     UNSTABLE_KEYS_FIELD_NUMBER: _ClassVar[int]
     cluster: str
@@ -134,9 +137,10 @@ class Configure(_message.Message):
     host: str
     listeners: Listeners
     node: str
+    records: bool
     truncated_listings: bool
     unstable_keys: bool
-    def __init__(self, host: _Optional[str] = ..., node: _Optional[str] = ..., endpoints: _Optional[_Iterable[_Union[Endpoint, _Mapping]]] = ..., cluster: _Optional[str] = ..., epoch: _Optional[int] = ..., truncated_listings: bool = ..., listeners: _Optional[_Union[Listeners, _Mapping]] = ..., debug: bool = ..., unstable_keys: bool = ...) -> None: ...
+    def __init__(self, host: _Optional[str] = ..., node: _Optional[str] = ..., endpoints: _Optional[_Iterable[_Union[Endpoint, _Mapping]]] = ..., cluster: _Optional[str] = ..., epoch: _Optional[int] = ..., truncated_listings: bool = ..., listeners: _Optional[_Union[Listeners, _Mapping]] = ..., debug: bool = ..., unstable_keys: bool = ..., records: bool = ...) -> None: ...
 
 class Content(_message.Message):
     __slots__ = ["context", "digest", "dropped", "gone", "key", "location", "parts", "unversioned"]
@@ -419,7 +423,7 @@ class Growth(_message.Message):
     def __init__(self, call: _Optional[int] = ..., available: _Optional[int] = ..., sha256: _Optional[bytes] = ..., broken: _Optional[str] = ...) -> None: ...
 
 class Item(_message.Message):
-    __slots__ = ["context", "kept", "key", "mutable", "recurring", "request", "size", "unopened"]
+    __slots__ = ["context", "kept", "key", "mutable", "record", "recurring", "request", "size", "unopened"]
     class ContextEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -431,6 +435,7 @@ class Item(_message.Message):
     KEPT_FIELD_NUMBER: _ClassVar[int]
     KEY_FIELD_NUMBER: _ClassVar[int]
     MUTABLE_FIELD_NUMBER: _ClassVar[int]
+    RECORD_FIELD_NUMBER: _ClassVar[int]
     RECURRING_FIELD_NUMBER: _ClassVar[int]
     REQUEST_FIELD_NUMBER: _ClassVar[int]
     SIZE_FIELD_NUMBER: _ClassVar[int]
@@ -439,11 +444,12 @@ class Item(_message.Message):
     kept: bool
     key: str
     mutable: bool
+    record: str
     recurring: bool
     request: Request
     size: int
     unopened: bool
-    def __init__(self, key: _Optional[str] = ..., context: _Optional[_Mapping[str, str]] = ..., size: _Optional[int] = ..., kept: bool = ..., unopened: bool = ..., recurring: bool = ..., request: _Optional[_Union[Request, _Mapping]] = ..., mutable: bool = ...) -> None: ...
+    def __init__(self, key: _Optional[str] = ..., context: _Optional[_Mapping[str, str]] = ..., size: _Optional[int] = ..., kept: bool = ..., unopened: bool = ..., recurring: bool = ..., request: _Optional[_Union[Request, _Mapping]] = ..., mutable: bool = ..., record: _Optional[str] = ...) -> None: ...
 
 class Lease(_message.Message):
     __slots__ = ["deadline_ns"]

@@ -488,5 +488,11 @@ def _chunk_end(entries: list[_Entry], begin: int) -> int:
 def wire_item(key: str, item: Item) -> pb.Item:
     context = wire_context(item.context)
     return pb.Item(
-        key=key, context=context, size=item.size, kept=item.kept, unopened=item.unopened, recurring=item.recurring
+        key=key,
+        record=wire_key(item.record),
+        context=context,
+        size=item.size,
+        kept=item.kept,
+        unopened=item.unopened,
+        recurring=item.recurring,
     )

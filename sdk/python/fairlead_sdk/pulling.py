@@ -24,6 +24,8 @@ _ONCE_KEY = re.compile(r"once:[0-9a-fA-F-]{32,36}(#|$)")
 # The delay before a failed offer returns to its broker, which may redeliver it immediately.
 _REQUEUE_SECONDS = 1.0
 
+_STOP_CHECK_SECONDS = 0.1
+
 
 class PulledLocation(OfferingLocation[Queue]):
     def __init__(self, session: Scope, config: pb.Endpoint, source: Queue) -> None:
@@ -40,7 +42,16 @@ class PulledLocation(OfferingLocation[Queue]):
                 if delivery is None:
                     self._release_slot(stop)
             if delivery is not None:
-                self.workers.submit(functools.partial(self._deliver, delivery, stop, retry))
+                self._start_delivery(delivery, stop, retry)
+
+    def _start_delivery(self, delivery: Delivery, stop: threading.Event, retry: Backoff) -> None:
+        """Waits for the offer of an item that has a record, because the next message may be a newer version."""
+        offered = threading.Event()
+        delivery = dataclasses.replace(delivery, offered=offered.set)
+        self.workers.submit(functools.partial(self._deliver, delivery, stop, retry))
+        while delivery.item.record and not stop.is_set():
+            if offered.wait(_STOP_CHECK_SECONDS):
+                return
 
     def _next(self, stop: threading.Event) -> Optional[Delivery]:
         delivery = self.call_unless_throttled("next", lambda: self._source.next(stop))
@@ -61,7 +72,7 @@ class PulledLocation(OfferingLocation[Queue]):
             settled = True
             delivery.settle(verdict, reason)
 
-        with self._lock_key(delivery.item.key):
+        with self._lock_key(delivery):
             try:
                 self._deliver_in_slot(dataclasses.replace(delivery, settle=settle), stop, retry)
             except Exception as err:
@@ -70,13 +81,17 @@ class PulledLocation(OfferingLocation[Queue]):
                 if not settled:
                     self._requeue(delivery)
             finally:
+                delivery.offered()
                 self._release_slot(stop)
 
     @contextlib.contextmanager
-    def _lock_key(self, key: str) -> Iterator[None]:
+    def _lock_key(self, delivery: Delivery) -> Iterator[None]:
         """Waits for other deliveries of a key, which end with the session at the latest. A broker can redeliver
         a message before settle has returned, and the runtime accepts only one offer per key."""
+        key = delivery.item.key
         with self._cond:
+            if key in self._locked_keys:
+                delivery.offered()  # the first copy has its place in the order
             self._cond.wait_for(lambda: key not in self._locked_keys)
             self._locked_keys.add(key)
         try:

@@ -241,6 +241,7 @@ class OfferingLocation(Location, Generic[S]):
             if (stop is not None and stop.is_set()) or self.session.draining.is_set():
                 raise Disconnected("the location is not accepting new items")
             self.session.out.put(pb.FromAdapter(offer=offer))
+            delivery.offered()
             return self._serve_requests(key, held, taken=offer.HasField("content"))
         finally:
             self._drop(key, held)

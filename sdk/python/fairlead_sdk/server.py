@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import functools
 import threading
 from concurrent import futures
@@ -50,7 +51,12 @@ class Server:
         if side is None:
             problem = pb.CheckResponse.Problem(problem="the adapter does not support this direction")
             return pb.CheckResponse(problems=[problem])
-        return check_response(request.properties, functools.partial(decode, side.properties, request.properties))
+        properties = functools.partial(decode, side.properties, request.properties)
+        response = check_response(request.properties, properties)
+        if request.receive and hasattr(side.properties, "unnamed_records"):
+            with contextlib.suppress(Exception):  # the properties are invalid, or have unresolved references
+                response.unnamed_records = properties().unnamed_records()
+        return response
 
     def examine(self, request: pb.ExamineRequest, context: Any) -> pb.Examination:
         with self._lock:

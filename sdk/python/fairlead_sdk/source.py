@@ -58,6 +58,11 @@ class Item:
     pending: bool = False
     """The item waits for something other than stable_for, such as a done file. It is treated as unlisted.
     In an ordered location it blocks the items behind it, as does an item that stable_for holds back."""
+    record: str = ""
+    """Names the record that this item is a version of, such as a path, a row's key or a message key. Versions of
+    one record are delivered one at a time, so return them oldest first. A listed item without a record is
+    identified by its path or name property. A source that cannot name its records can say why in validation,
+    with a method unnamed_records() -> str on its properties."""
 
 
 @dataclass
@@ -157,6 +162,9 @@ class Delivery:
     """Passes the verdict, and the reason for a suspension, to the broker. Called at most once."""
     withdraw: Callable[[], None] = field(default=lambda: None, init=False)
     """A PushedSource calls this when the broker reclaims the item. The pending deliver call then raises."""
+    offered: Callable[[], None] = field(default=lambda: None)
+    """Called once no later item can reach the runtime first. A PushedSource waits for this call, or for deliver
+    to raise, before it delivers the next version of a record."""
 
 
 Deliver = Callable[[Delivery], Verdict]

@@ -80,6 +80,23 @@ class Pulled(unittest.TestCase):
             self.assertIsNone(settle(r, "taken", pb.VERDICT_DELIVERED))
             self.assertEqual(source.left, ["later"])
 
+    def test_versions_of_a_record_are_offered_in_order(self) -> None:
+        newer_opened = threading.Event()
+
+        class Versions(Keys):
+            def recall(self, key: str) -> sdk.Delivery:
+                def read() -> sdk.Content:
+                    if key == "old":
+                        newer_opened.wait(0.2)  # a chance to overtake
+                    newer_opened.set()
+                    return sdk.body(io.BytesIO(b"x"))
+
+                return sdk.Delivery(sdk.Item(key, 1, record="account"), read, super().recall(key).settle)
+
+        r = self.start(Versions("old", "old", "new"), max_in_flight=4, offer_inline_max=100)
+        items = [r.expect("offer").item for _ in range(2)]
+        self.assertEqual([(item.record, item.key) for item in items], [("account", "old"), ("account", "new")])
+
     def test_a_redelivery_waits_for_the_first_copy(self) -> None:
         source = Keys(*"aab")
         r = self.start(source)
