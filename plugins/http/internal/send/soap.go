@@ -100,10 +100,41 @@ func declaredCharset(part *sdk.MessagePart) string {
 
 // fault is a SOAP fault of either version.
 type fault struct {
-	Code11   string `xml:"faultcode"`
-	Reason11 string `xml:"faultstring"`
-	Code12   string `xml:"Code>Value"`
-	Reason12 string `xml:"Reason>Text"`
+	Code11   string       `xml:"faultcode"`
+	Reason11 string       `xml:"faultstring"`
+	Code12   string       `xml:"Code>Value"`
+	Reason12 string       `xml:"Reason>Text"`
+	Detail11 *faultDetail `xml:"detail"`
+	Detail12 *faultDetail `xml:"Detail"`
+
+	damaged bool
+}
+
+type faultDetail struct {
+	Text    string                       `xml:",chardata"`
+	Entries []struct{ XMLName xml.Name } `xml:",any"`
+}
+
+// diagnosticNamespaces are those in which frameworks describe any unhandled exception.
+var diagnosticNamespaces = []string{
+	"http://xml.apache.org/axis/",
+	"http://jax-ws.dev.java.net/",
+	"http://cxf.apache.org/fault",
+	"http://schemas.datacontract.org/2004/07/System.ServiceModel",
+}
+
+// isDeclared reports whether the fault is complete and has a detail from the application.
+func (f *fault) isDeclared() bool {
+	detail := cmp.Or(f.Detail11, f.Detail12)
+	if detail == nil || f.damaged {
+		return false
+	}
+	for _, entry := range detail.Entries {
+		if !slices.Contains(diagnosticNamespaces, entry.XMLName.Space) {
+			return true
+		}
+	}
+	return strings.TrimSpace(detail.Text) != ""
 }
 
 func (f *fault) code() string { return strings.TrimSpace(cmp.Or(f.Code11, f.Code12)) }
@@ -175,9 +206,10 @@ func parseBody(d *xml.Decoder, partial, ended bool) (f *fault, valid bool) {
 		case xml.StartElement:
 			if t.Name.Local == "Fault" {
 				f = new(fault)
-				_ = d.DecodeElement(f, &t) // the code comes first, so a damaged detail does not matter
+				f.damaged = d.DecodeElement(f, &t) != nil // the code comes first, so it is still usable
+				hasText := cmp.Or(f.Code11, f.Code12, f.Reason11, f.Reason12) != ""
 				// Some servers omit the namespace, but a result may be named Fault too.
-				if isSOAPElement(t, "Fault") || t.Name.Space == "" && *f != (fault{}) {
+				if isSOAPElement(t, "Fault") || t.Name.Space == "" && hasText {
 					return f, true
 				}
 				hasResult = true

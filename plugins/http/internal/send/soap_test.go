@@ -67,6 +67,42 @@ func TestSOAPFaults(t *testing.T) {
 	}
 }
 
+func TestSOAPFaultWithADetailIsARefusal(t *testing.T) {
+	server := serve(t, func(w http.ResponseWriter, r *http.Request) {
+		status, _ := strconv.Atoi(r.URL.Path[1:])
+		w.WriteHeader(status)
+		io.Copy(w, r.Body)
+	})
+	with := func(fault, detail string) string { return strings.Replace(fault, "</s:Fault>", detail+"</s:Fault>", 1) }
+	plain := fault11("s:Server")
+	declared := with(plain, `<detail><UnknownArticle xmlns="urn:erp"/></detail>`)
+	cutOff, _, _ := strings.Cut(declared, "</detail>")
+	for name, c := range map[string]struct {
+		status   int
+		body     string
+		settings []any
+		want     outcome
+	}{
+		"1.1":          {500, declared, nil, permanent},
+		"1.2":          {500, with(fault12("s:Receiver"), "<s:Detail><a/></s:Detail>"), nil, permanent},
+		"text":         {500, with(plain, "<detail>E17</detail>"), nil, permanent},
+		"with 200":     {200, declared, nil, permanent},
+		"with 503":     {503, declared, nil, pause},
+		"with 504":     {504, declared, nil, inDoubt},
+		"empty":        {500, with(plain, "<detail> </detail>"), nil, inDoubt},
+		"diagnostics":  {500, with(plain, `<detail><hostname xmlns="http://xml.apache.org/axis/">erp1</hostname></detail>`), nil, inDoubt},
+		"cut off":      {500, cutOff, nil, inDoubt},
+		"retry_faults": {200, declared, []any{"retry_faults", true}, inDoubt},
+		"idempotent":   {500, declared, []any{"idempotent", true}, inDoubt},
+		"on_status":    {500, declared, []any{"on_status", object{"retry": []int{500}}}, retry},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newSink(t, fmt.Sprintf("%s/%d", server.URL, c.status), append([]any{"soap", "1.1"}, c.settings...)...)
+			expect(t, s, message(c.body), c.want)
+		})
+	}
+}
+
 func TestSOAPHeaders(t *testing.T) {
 	server := serve(t, nil)
 	for _, c := range []struct{ version, action, body, want string }{

@@ -70,6 +70,8 @@ func (s *sink) classify(m *sdk.Message, resp *response, f *fault) outcome {
 		return permanent
 	case configured != "":
 		return configured
+	case s.isRefusedByFault(m, resp, f):
+		return permanent
 	case refusesTLS(resp):
 		return pause
 	case resp.status == http.StatusNotModified && s.builder.method == http.MethodGet && hasHTTPCaller(m):
@@ -80,6 +82,16 @@ func (s *sink) classify(m *sdk.Message, resp *response, f *fault) outcome {
 		return s.confirm(m, resp)
 	}
 	return byDefault
+}
+
+// isRefusedByFault reports whether the service has refused a message with a declared fault. A waiting
+// sender gets every fault instead, and an idempotent service can safely be asked again.
+func (s *sink) isRefusedByFault(m *sdk.Message, resp *response, f *fault) bool {
+	if s.props.RetryFaults || s.props.Idempotent || m.SenderWaits() {
+		return false
+	}
+	fromService := resp.status == http.StatusInternalServerError || resp.status/100 == 2
+	return fromService && f != nil && f.isDeclared()
 }
 
 func (s *sink) defaultOutcome(m *sdk.Message, status int) outcome {
