@@ -176,7 +176,11 @@ func (g *partnerGenerator) addPortAt(place string) string {
 			p[pick(g.generator, "failed_to", "backup")] = g.addPortAt(g.name("file-errors"))
 		}
 	} else if adapter == "nats" || g.chance(40) {
-		set(p, "retry.interval", "5m") // the product's default, which must not apply after an outage
+		// The product's default must not apply after an outage, except to a request that may have arrived.
+		sendsRequests := slices.Contains([]string{"http", "mllp", "smtp", "sql"}, adapter)
+		if !sendsRequests || p["in_doubt"] == "suspend" {
+			set(p, "retry.interval", "5m")
+		}
 	}
 	return id
 }

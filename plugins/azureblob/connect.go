@@ -131,7 +131,7 @@ func (s *store) convert(err error) error {
 	if err == nil || sdk.IsDisconnected(err) {
 		return err
 	}
-	return sdk.Unanswered(errors.New(s.redact(err.Error())))
+	return sdk.Interrupted(errors.New(s.redact(err.Error())))
 }
 
 func (s *store) redact(text string) string {

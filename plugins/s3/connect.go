@@ -132,7 +132,7 @@ func (s *store) convert(err error) error {
 	}
 	api, ok := errors.AsType[smithy.APIError](err)
 	if !ok {
-		return sdk.Unanswered(fmt.Errorf("cannot read a response with status %d: %.300s", resp.HTTPStatusCode(), s.redact(resp.Err.Error())))
+		return sdk.Interrupted(fmt.Errorf("cannot read a response with status %d: %.300s", resp.HTTPStatusCode(), s.redact(resp.Err.Error())))
 	}
 	// The SDK derives this code from the status if the body has none.
 	if api.ErrorCode() == "NotFound" && resp.Response.Request.Method != http.MethodHead {

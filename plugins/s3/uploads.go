@@ -21,7 +21,7 @@ import (
 )
 
 // errUnconfirmed is for status 200 without a result. S3 sends the status before it knows the outcome.
-var errUnconfirmed = sdk.Unanswered(errors.New("the server's response has no result; check url"))
+var errUnconfirmed = sdk.Interrupted(errors.New("the server's response has no result; check url"))
 
 // hashOnce skips the SHA-256 of a body whose signed Content-MD5 already protects it.
 var hashOnce = s3.WithAPIOptions(v4.SwapComputePayloadSHA256ForUnsignedPayloadMiddleware)

@@ -90,6 +90,21 @@ func (e *Exchange) release(location string, run func(context.Context, *releaser)
 	}
 }
 
+// PortStarted immediately retries the messages that wait for a port. Unlike RetryPort, it keeps their
+// retry counts.
+func (e *Exchange) PortStarted(name string) {
+	if p := e.sendPorts.Get(name); p != nil {
+		p.Breaker.RetryNow(time.Now())
+	}
+}
+
+// Retry immediately retries a message that is waiting for a retry or for a port that is down.
+func (e *Exchange) Retry(location, key string) error {
+	err := fmt.Errorf("location %s is not running on this node", location)
+	e.update(location, func(m *intake.Machine) { err = m.RetryNow(key) })
+	return err
+}
+
 // Suspend suspends a message that is waiting for a port or for a retry, so that an operator can
 // redirect or discard it. A send in progress finishes first. Suspend fails if that send delivers
 // the message, or if this exchange does not know the message.

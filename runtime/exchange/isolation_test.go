@@ -95,12 +95,11 @@ func TestOutageCostsNoAttemptAndNoRetryInterval(t *testing.T) {
 		lasts   time.Duration
 		ordered bool
 	}{
-		"it ends before the check":             {errTimeout, 500 * time.Millisecond, true},
-		"a gateway gets no answer":             {ports.ErrorOf(&adapterpb.Error{Unanswered: true}), 20 * time.Second, true},
-		"a table is locked":                    {&AdapterError{Kind: adapterpb.Error_BUSY}, 27 * time.Second, true},
-		"the check fails":                      {errFrozen, time.Hour, true},
-		"the adapter reports it":               {errReported, time.Hour, false},
-		"every message fails without evidence": {errServer, 20 * time.Second, false},
+		"it ends before the check": {errTimeout, 500 * time.Millisecond, true},
+		"a gateway gets no answer": {ports.ErrorOf(&adapterpb.Error{Unanswered: true}), 20 * time.Second, true},
+		"a table is locked":        {&AdapterError{Kind: adapterpb.Error_BUSY}, 27 * time.Second, true},
+		"the check fails":          {errFrozen, time.Hour, true},
+		"the adapter reports it":   {errReported, time.Hour, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

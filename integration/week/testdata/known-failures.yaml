@@ -24,12 +24,6 @@
   checks: [suspended, "alert:possible-duplicate"]
   sometimes: [acknowledge-x12, hl7-to-json, nacha, x12-850-810]
 
-- issue: 73
-  behavior: A request that gets 504 is repeated in a burst, more often than the default retry setting allows.
-  mishap: gateway-timeout
-  checks: [calls]
-  some: [enrich-from-api, folder-to-webhook]
-
 - issue: 75
   behavior: The alert of a port that is down counts only the messages in flight as waiting.
   mishap: outage

@@ -40,7 +40,7 @@ func (c *Client) Do(r *http.Request) (*http.Response, error) {
 	if netconf.IsRefusedHandshake(err) { // with TLS 1.3, this follows a request that the server never reads
 		return nil, sdk.ConnectFailed(fmt.Errorf("the server refused the TLS connection: %w%s", err, netconf.Hint(err)))
 	}
-	return resp, sdk.Unanswered(err)
+	return resp, sdk.Interrupted(err)
 }
 
 // Close closes the idle connections.

@@ -106,7 +106,7 @@ func ResponseError(resp *http.Response, cause Cause, text string) error {
 // GatewayError returns the error for a response that is not from the service, such as a maintenance
 // page. It must not count as a missing upload, because that would imply delivery.
 func GatewayError(status int) error {
-	return sdk.Unanswered(fmt.Errorf("a response with status %d is not from the storage service; check url, and any proxy or gateway", status))
+	return sdk.Interrupted(fmt.Errorf("a response with status %d is not from the storage service; check url, and any proxy or gateway", status))
 }
 
 // outage marks a failure of the server or the network. The request must be unable to publish a message.

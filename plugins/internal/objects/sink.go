@@ -116,7 +116,7 @@ func (k *sink) conclude(r *receipt, m *sdk.Message, err error) error {
 		err = sdk.Busy(err) // the next attempt applies if_exists again
 	}
 	if isServerError(err) {
-		err = sdk.Unanswered(err) // the runtime then probes without waiting for the retry interval
+		err = sdk.Interrupted(err) // the runtime then probes without waiting for the retry interval
 	}
 	if err != nil {
 		return k.explain(fmt.Errorf("write %s: %w", r.Key, err))

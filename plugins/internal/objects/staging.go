@@ -225,7 +225,7 @@ func (k *sink) completeAgain(ctx context.Context, r *receipt, m *sdk.Message, ca
 			break
 		}
 	}
-	return lost, sdk.Unanswered(cause)
+	return lost, sdk.Interrupted(cause)
 }
 
 func (k *sink) Abort(ctx context.Context, text string) (sdk.Arrival, error) {

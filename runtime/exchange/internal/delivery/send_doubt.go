@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
@@ -74,6 +75,12 @@ func (s *portSend) resolveDoubt(ctx context.Context) (arrived bool, err error) {
 	s.doubt.absent = safeToRepeat || unseen
 	s.doubt.redelivered = !s.doubt.absent
 	s.journal.log().Info("message in doubt", "port", s.port, "probe", reply.Arrival)
+	unknown := !arrived && !s.doubt.absent
+	if unknown && !s.doubt.suspends(policy) {
+		if next := s.attempts.CountRepeat(&policy, time.Now()); next != (ports.Decision{}) {
+			return false, &repeatRefused{next}
+		}
+	}
 	s.recordProbeResult(arrived, policy)
 	switch {
 	case arrived, s.doubt.absent:

@@ -13,6 +13,11 @@ import (
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
+// repeatRefused ends an attempt before its send, which could duplicate the message and is not due.
+type repeatRefused struct{ next ports.Decision }
+
+func (*repeatRefused) Error() string { return "the retry policy does not allow a repeat now" }
+
 // sendWithRetries returns nil once the message has arrived, and a *suspension if the port has given up.
 func (s *portSend) sendWithRetries(ctx context.Context) error {
 	if err := s.stageAhead(ctx); err != nil {
@@ -24,7 +29,8 @@ func (s *portSend) sendWithRetries(ctx context.Context) error {
 	s.leaveQueue()
 
 	continuesLater := errors.Is(err, ports.ErrHalted) || errors.As(err, new(*editedItem))
-	if continuesLater && s.attempts.HasFailed() {
+	hasHistory := s.attempts.HasFailed() || s.attempts.Counted() > 0
+	if continuesLater && hasHistory {
 		s.activity.saveAttempts(send, s.attempts)
 	}
 	withdrawn := errors.Is(err, errReclaimed)
@@ -79,9 +85,13 @@ func (s *portSend) attempt(ctx context.Context, port *ports.Port) (again bool, _
 	}
 	s.tried = true
 	s.halt.waited.Store(true)
+	var repeat *repeatRefused
 	switch {
 	case ctx.Err() != nil, errors.Is(err, errUnread), commit.Refused(err):
 		return false, err
+	case errors.As(err, &repeat):
+		s.journal.log().Info("message may have arrived; following the retry policy", "port", s.port, "again_in", repeat.next.Wait)
+		return s.follow(ctx, repeat.next, err)
 	case errors.As(err, new(*suspension)), errors.Is(err, errReclaimed):
 		port.Breaker.Answered()
 		return false, err
@@ -93,17 +103,23 @@ func (s *portSend) attempt(ctx context.Context, port *ports.Port) (again bool, _
 		return false, s.takeAnswer(port, err)
 	case early && ports.KindOf(err) != adapterpb.Error_PERMANENT:
 		s.journal.log().Info("send failed while the item was still being read", "port", s.port, "error", err)
-		return true, nil // the source may be at fault, so the attempt does not count
+		s.attempts.Excuse(err, time.Now()) // the source may be at fault
+		return true, nil
 	}
 	return s.failed(ctx, port, err)
 }
 
-// failed applies the breaker's decision about a failed attempt.
+// failed reports a failed attempt to the breaker, which decides what follows.
 func (s *portSend) failed(ctx context.Context, port *ports.Port, err error) (again bool, _ error) {
 	port.Failed(err)
 	before := s.attempts.Counted()
 	next := port.Breaker.Report(s.attempts, err, time.Now())
 	s.journal.noteAttempt(s.port, before, err, next.Wait)
+	return s.follow(ctx, next, err)
+}
+
+// follow gives up if the decision says so. Otherwise awaitPort waits for the next attempt.
+func (s *portSend) follow(ctx context.Context, next ports.Decision, err error) (again bool, _ error) {
 	switch {
 	case next.Suspend != "":
 		if ports.KindOf(err) != adapterpb.Error_PERMANENT {

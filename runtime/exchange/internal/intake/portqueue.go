@@ -2,6 +2,7 @@ package intake
 
 import (
 	"cmp"
+	"math"
 	"time"
 
 	"github.com/google/btree"
@@ -40,6 +41,7 @@ type entry struct {
 	in *entries // nil unless the message waits
 	// These order the entry, and do not change while it waits.
 	due      time.Time
+	rank     int // the attempts that it has used, or the maximum if an operator wants it sent
 	failures int
 	serial   uint64
 	// sending means that portQueue.sending counts it, and slow that its attempt is taking long.
@@ -52,7 +54,7 @@ func newPortQueue(limit int, turn func(*ports.Attempts) ports.Turn) *portQueue {
 		return cmp.Or(a.due.Compare(b.due), cmp.Compare(a.serial, b.serial)) < 0
 	}
 	retriesFirst := func(a, b *entry) bool {
-		return cmp.Or(cmp.Compare(b.failures, a.failures), cmp.Compare(a.serial, b.serial)) < 0
+		return cmp.Or(cmp.Compare(b.rank, a.rank), cmp.Compare(b.failures, a.failures), cmp.Compare(a.serial, b.serial)) < 0
 	}
 	return &portQueue{
 		limit: limit, turn: turn, sending: map[string]int{},
@@ -68,6 +70,10 @@ func (q *portQueue) add(e *entry, now time.Time) {
 	e.serial = q.serial
 	e.due = e.Attempts.Due()
 	e.failures = e.Attempts.Failures()
+	e.rank = e.Attempts.Counted()
+	if e.Attempts.IsUrgent() {
+		e.rank = math.MaxInt
+	}
 	switch {
 	case e.due.After(now):
 		e.in = q.delayed
@@ -212,7 +218,7 @@ func (q *portQueue) ask(e *entry, now time.Time) ports.Turn {
 func (q *portQueue) bestTrial(from *entries) *entry {
 	best, _ := from.Max()
 	if q.trials%2 == 1 {
-		from.AscendGreaterOrEqual(&entry{failures: best.failures}, func(oldest *entry) bool {
+		from.AscendGreaterOrEqual(&entry{rank: best.rank, failures: best.failures}, func(oldest *entry) bool {
 			best = oldest
 			return false
 		})

@@ -1,102 +1,136 @@
 package ports
 
 import (
-	"math/rand/v2"
+	"errors"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
 const (
-	// While a port is unreachable, the delay between trial sends doubles up to maxOutageDelay.
-	// Trials do not count against a message's retries.
-	minOutageDelay = 500 * time.Millisecond
-	maxOutageDelay = 30 * time.Second
-	// While the server cannot be reached at all, the delay is capped at the outage's duration
-	// divided by this number, so a broker that returns after 30 seconds is noticed within a
-	// second or two. A partner's server that does respond gets the full backoff, because it may
-	// count failed logins.
-	outageDelayDivisor = 20
-	// untriedSpeedup shortens that delay for different messages, if the server answers with errors.
-	untriedSpeedup = 10
+	// maxSuspects is the number of messages that must fail in a row for a port without a connection check
+	// to count as down.
+	maxSuspects = 5
+	// maxBreakerWait is the longest that a message waits before it checks its port again.
+	maxBreakerWait = time.Minute
 	// minRefusals is the number of requests that a port must refuse in a row to be reported, and
 	// refusalsFor how long that lasts. A refused request leaves no suspended message to raise an alert.
 	minRefusals = 3
 	refusalsFor = 24 * time.Hour
 )
 
-// OutageDelay returns the delay after n consecutive failures.
-func OutageDelay(n int) time.Duration { return pause.Doubling(minOutageDelay, maxOutageDelay, n) }
+// ErrRemoved means that a deployment has removed the port that a message was waiting for.
+var ErrRemoved = errors.New("the port was removed")
+
+// ErrHalted ends the attempts of a delivery that is halted.
+var ErrHalted = errors.New("halted")
 
 // Breaker is the circuit breaker of a send port (Nygard, Release It!, 2007). While the port is down, one
 // message at a time is sent as a trial, with exponential backoff, and the others wait.
+//
+// One rule tells an outage from a bad message: the port works if its connection check passes or a later
+// message arrives. A message that keeps failing at a working port is bad, and uses its attempts.
 type Breaker struct {
 	policy func() *Policy
 	backup atomic.Pointer[Port] // nil if the port has none
 
 	mu      sync.Mutex
 	removed bool // the port is no longer deployed
-	// clock orders sends and failures. provenAt is when the latest successful send began.
+	// clock orders the sends. provenAt is when the latest successful one began.
 	clock, provenAt uint64
 	outage          outage
-	suspects        int  // messages that have failed without evidence since the port last worked
+	suspects        int  // messages that have failed since the port last worked
 	trial           bool // a trial is in flight
 	refusals        int  // consecutive refused requests
 	refusedAt       time.Time
 
 	watchers  map[chan<- struct{}]bool
 	wasPaused atomic.Bool // a message has found the port paused
-	// changed is closed when the port's settings change, and recovered by the success of a send that began
-	// after doubtedAt. The latter is nil unless a send waits for it.
-	changed, recovered chan struct{}
-	doubtedAt          uint64
-}
-
-// outage describes a port that is down. The zero value means that it is up.
-type outage struct {
-	cause   blame
-	since   time.Time
-	trials  int
-	trialAt time.Time // when the last trial began
-	// retryAt is when the next trial may begin, and untriedAt the same for a message that has not failed.
-	retryAt, untriedAt time.Time
-}
-
-func (o *outage) isDown() bool { return o.cause != blameNothing }
-
-// extend starts or prolongs the outage after a failure. untried means that it was the message's first.
-func (o *outage) extend(cause blame, err error, untried bool, p *Policy, now time.Time) {
-	if !o.isDown() {
-		o.since = now
-		o.trialAt = now
-	}
-	slow := OutageDelay(o.trials)
-	quick := min(slow, max(minOutageDelay, now.Sub(o.since)/outageDelayDivisor, now.Sub(o.trialAt)))
-	if isUnreached(err) {
-		slow = quick
-	}
-	after := func(d time.Duration) time.Time { return now.Add(d/2 + rand.N(d/2+1)) }
-	if cause != blameMessage || !o.isDown() {
-		o.cause = cause
-	}
-	o.retryAt = after(slow)
-	o.trials++
-	switch {
-	case untried && cause == blameUnknown: // the server answers, so the next message may well arrive
-		if !p.SuspendInDoubt { // otherwise each failed trial may need an operator
-			quick /= untriedSpeedup
-		}
-		o.untriedAt = after(quick)
-	case untried, cause == blameOutage:
-		o.untriedAt = o.retryAt
-	}
+	// reset closes and replaces changed, and RetryNow does that with retryNow.
+	changed, retryNow chan struct{}
 }
 
 func newBreaker(policy func() *Policy) *Breaker {
-	return &Breaker{policy: policy, watchers: map[chan<- struct{}]bool{}, changed: make(chan struct{})}
+	return &Breaker{policy: policy, watchers: map[chan<- struct{}]bool{}, changed: make(chan struct{}), retryNow: make(chan struct{})}
+}
+
+// Turn is a port's answer to a message that is ready to be sent. The zero value lets it go.
+type Turn struct {
+	// Wait is the time after which to ask again, unless the port changes earlier.
+	Wait time.Duration
+	// Trial means that the port is down, and takes only this message.
+	Trial bool
+	// Err is why the message must leave the port: ErrOutage or ErrRemoved.
+	Err error
+}
+
+// Begin starts a send, unless the result has a wait or an error. The caller must then call Report or Cancel.
+func (b *Breaker) Begin(a *Attempts, now time.Time) Turn {
+	return b.unlessBackupIsClosed(b.begin(a, now), now)
+}
+
+func (b *Breaker) begin(a *Attempts, now time.Time) Turn {
+	paused, until := b.checkPause(now)
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	turn := b.turnLocked(a, now, paused, until)
+	if turn.Wait > 0 || turn.Err != nil {
+		return turn
+	}
+	if turn.Trial {
+		a.trial = true
+		b.trial = true
+		b.outage.trialAt = now
+		b.notifyLocked() // the other messages may now be due for the backup port
+	}
+	if isClosed(a.changed) { // the earlier attempts used different settings
+		*a = Attempts{Awaited: a.Awaited, trial: a.trial}
+	}
+	b.clock++
+	a.began = b.clock
+	if !a.HasFailed() {
+		a.firstBegan = b.clock
+		a.retryNow = b.retryNow
+	}
+	a.changed = b.changed
+	a.due = time.Time{}
+	return turn
+}
+
+// Peek returns what Begin would, without starting a send.
+func (b *Breaker) Peek(a *Attempts, now time.Time) Turn {
+	return b.unlessBackupIsClosed(b.peek(a, now), now)
+}
+
+func (b *Breaker) peek(a *Attempts, now time.Time) Turn {
+	paused, until := b.checkPause(now)
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.turnLocked(a, now, paused, until)
+}
+
+func (b *Breaker) turnLocked(a *Attempts, now time.Time, paused bool, until time.Time) Turn {
+	newRequest := a.Awaited && !a.HasFailed()
+	switch {
+	case b.removed:
+		return Turn{Err: ErrRemoved}
+	case paused && until.IsZero():
+		return Turn{Wait: maxBreakerWait}
+	case paused:
+		return Turn{Wait: min(maxBreakerWait, max(until.Sub(now), time.Millisecond))}
+	case !b.outage.isDown(), a.urgent:
+		return Turn{}
+	case newRequest && b.outage.cause == failed: // the server answers, and the sender cannot wait for a trial
+		return Turn{}
+	case b.trial:
+		return b.waitOrDivertLocked(a, maxBreakerWait, now)
+	}
+	if wait := b.outage.nextTrial(a, b.policy()).Sub(now); wait > 0 {
+		return b.waitOrDivertLocked(a, wait, now)
+	}
+	return Turn{Trial: true}
 }
 
 // Report records the result of a send that Begin has allowed, and decides how it continues.
@@ -105,71 +139,74 @@ func (b *Breaker) Report(a *Attempts, err error, now time.Time) Decision {
 	defer b.mu.Unlock()
 	defer b.endTrialLocked(a)
 	if err == nil {
-		b.succeededLocked(a)
+		b.provenAt = max(b.provenAt, a.began)
+		b.refusals = 0
+		b.upLocked()
 		return Decision{}
 	}
-	policy := b.policy()
-	otherArrived := a.HasFailed() && b.provenAt > a.failedAt
-	overtaken := otherArrived && !b.outage.isDown()
-	cause := a.judge(policy, err, overtaken, now)
-	b.failedLocked(a, cause, err, now)
-	b.clock++
-	a.failedAt = b.clock
-	a.failures++
-	a.lastError = err.Error()
-	next := a.decide(policy, cause, err, b.outage.isDown())
-	if next.Wait > 0 {
-		a.due = now.Add(next.Wait)
-	}
-	longWait := next.Wait > maxOutageDelay || b.outage.isDown()
-	if cause == blameUnknown && longWait {
-		if b.recovered == nil {
-			b.recovered = make(chan struct{})
+	b.updateOutageLocked(a, err, now)
+	own := b.isOwnFailureLocked(a, err)
+	b.recordLocked(a, err, now)
+	if own {
+		a.own++
+		if a.own > maxExcuses {
+			return a.useAttempt(b.policy(), err, now)
 		}
-		a.recovered = b.recovered
-		b.doubtedAt = b.clock
 	}
-	return next
+	return a.decide(b.policy(), err, b.outage.isDown(), now)
 }
 
-func (b *Breaker) succeededLocked(a *Attempts) {
-	b.provenAt = max(b.provenAt, a.began)
-	b.refusals = 0
-	if b.recovered != nil && a.began > b.doubtedAt {
-		close(b.recovered)
-		b.recovered = nil
-		b.notifyLocked()
-	}
-	b.upLocked()
-}
-
-func (b *Breaker) failedLocked(a *Attempts, cause blame, err error, now time.Time) {
-	if cause == blameRefusal && a.Awaited {
+// updateOutageLocked decides whether the port is down after a failure.
+func (b *Breaker) updateOutageLocked(a *Attempts, err error, now time.Time) {
+	r := resultOf(err)
+	if r == refused && a.Awaited {
 		b.refusals++
 		b.refusedAt = now
 	}
 	switch down := b.outage.isDown(); {
 	case down && !a.trial:
-	// The send began before the port was known to be down. Sends that fail together count as one outage;
-	// otherwise each would double the delay.
-	case cause == blameRefusal, cause == blameBusy, ToWire(err).GetCheck() == adapterpb.Error_CHECK_PASSED:
+		// Sends that fail together count once; otherwise each would double the delay.
+	case r == refused, r == busy, checkPassed(err):
 		b.upLocked() // the destination has answered
-	case cause == blameOutage, cause == blameReportedOutage, down:
-		b.outage.extend(cause, err, !a.HasFailed(), b.policy(), now)
+	case r == unreachable, down:
+		b.outage.extend(a, err, b.policy(), now)
+	case b.provenAt > a.firstBegan:
+		// A later message has arrived, so this one's failures are no evidence of an outage.
+	case r == unavailable:
+		b.outage.extend(a, err, b.policy(), now)
 	case !a.HasFailed():
 		b.suspects++
 		if b.suspects >= maxSuspects {
-			b.outage.extend(cause, err, true, b.policy(), now)
+			b.outage.extend(a, err, b.policy(), now)
 		}
 	}
 }
 
-func (b *Breaker) upLocked() {
-	b.suspects = 0
-	if b.outage.isDown() {
-		b.outage = outage{}
-		b.notifyLocked()
+// isOwnFailureLocked reports whether a failure looks like an outage, although the port has worked since
+// the message's previous failure.
+func (b *Breaker) isOwnFailureLocked(a *Attempts, err error) bool {
+	if r := resultOf(err); r != unavailable && r != unanswered {
+		return false
 	}
+	laterArrived := a.HasFailed() && b.provenAt > a.failedAt
+	worked := laterArrived || checkPassed(err)
+	return worked && !b.outage.isDown()
+}
+
+func checkPassed(err error) bool { return ToWire(err).GetCheck() == adapterpb.Error_CHECK_PASSED }
+
+// recordLocked adds a failure to a message's history.
+func (b *Breaker) recordLocked(a *Attempts, err error, now time.Time) {
+	if b.outage.isDown() {
+		a.failingSince = time.Time{}
+	} else if a.failingSince.IsZero() {
+		a.failingSince = now
+	}
+	a.failures++
+	a.failedAt = b.clock
+	a.lastError = err.Error()
+	a.urgent = false
+	a.retryNow = b.retryNow
 }
 
 // Postpone delays a message that could not be prepared for the port. It blames neither of them.
@@ -178,8 +215,15 @@ func (b *Breaker) Postpone(a *Attempts, cause error, now time.Time) {
 	defer b.mu.Unlock()
 	a.due = now.Add(OutageDelay(a.failures))
 	a.changed = b.changed
-	a.failures++
-	a.lastError = cause.Error()
+	b.recordLocked(a, cause, now)
+}
+
+func (b *Breaker) upLocked() {
+	b.suspects = 0
+	if b.outage.isDown() {
+		b.outage = outage{}
+		b.notifyLocked()
+	}
 }
 
 // Answered records that the destination has answered without getting a message.
@@ -207,23 +251,12 @@ func (b *Breaker) endTrialLocked(a *Attempts) {
 	}
 }
 
-// reset discards what was learned under the port's previous settings, and ends the retry waits.
-func (b *Breaker) reset() {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.upLocked()
-	close(b.changed)
-	b.notifyLocked()
-	b.changed = make(chan struct{})
-	b.refusals = 0
-}
-
 // Outage returns since when the port is down, or the zero time. confirmed means that trying a different
 // message cannot help.
 func (b *Breaker) Outage() (since time.Time, confirmed bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.outage.since, b.outage.cause == blameOutage
+	return b.outage.since, b.outage.cause == unreachable
 }
 
 func (b *Breaker) state(now time.Time) State {

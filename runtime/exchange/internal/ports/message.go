@@ -103,3 +103,30 @@ func SizeOf(m *Message) (n int64) {
 	}
 	return n
 }
+
+// isUnreached reports whether a send failed on its way to the destination.
+func isUnreached(err error) bool {
+	return errors.Is(err, ErrInterrupted) || ToWire(err).GetUnreached()
+}
+
+// isConnectFailure reports whether a dial, login or connection check failed before the message was sent.
+func isConnectFailure(e *adapterpb.Error) bool {
+	return e.GetKind() == adapterpb.Error_DISCONNECTED && e.GetCheck() == adapterpb.Error_CHECK_FAILED
+}
+
+// ProbeError converts a probe's error. Nothing was sent, so the message waits until it can be probed,
+// unless the connection check shows that only this message's probe fails.
+func ProbeError(err error) error {
+	e := ToWire(err)
+	probe := &adapterpb.Error{Text: "probe: " + err.Error(), Throttled: e.GetThrottled()}
+	if e.GetCheck() == adapterpb.Error_CHECK_PASSED && !e.GetUnanswered() {
+		probe.Check = adapterpb.Error_CHECK_PASSED
+		return ErrorOf(probe)
+	}
+	probe.Kind = adapterpb.Error_DISCONNECTED
+	probe.Unreached = isUnreached(err) || e.GetUnanswered()
+	if isConnectFailure(e) {
+		probe.Check = adapterpb.Error_CHECK_FAILED
+	}
+	return ErrorOf(probe)
+}

@@ -63,6 +63,8 @@ type Policy struct {
 // HasFallback reports whether another port gets the messages on which this port gives up.
 func (p Policy) HasFallback() bool { return p.Backup != "" || p.FailedTo != "" }
 
+func (p *Policy) divertsOutages() bool { return p.Backup != "" && p.BackupAfter > 0 }
+
 // maxRetryDelay is the maximum delay between two attempts.
 const maxRetryDelay = 24 * time.Hour
 

@@ -15,6 +15,9 @@ func TestWaitingSenderBypassesOnlyAnUnprovenOutage(t *testing.T) {
 		for range maxSuspects {
 			b.Report(&Attempts{}, err, now)
 		}
+		if first := (&Attempts{}); !want && b.Admit(first, now) { // the first trial is immediate
+			b.Report(first, err, now)
+		}
 		if b.Admit(&Attempts{}, now) || b.Admit(&Attempts{Awaited: true}, now) != want {
 			t.Errorf("%v: want a file to wait, and admission of a request to be %v", err, want)
 		}
