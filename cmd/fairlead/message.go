@@ -286,6 +286,7 @@ func renderMessage(p *page, m *api.Message) {
 		p.linef(dim, "Correct:  fairlead message replace %s FILE", m.ID)
 		p.linef(dim, "Discard:  fairlead message discard %s", m.ID)
 	case m.State == api.MessageInFlight, m.State == api.MessageInDoubt:
+		p.linef(dim, "Retry:    fairlead message resume %s", m.ID)
 		p.linef(dim, "Redirect: fairlead message resume %s --to PORT", m.ID)
 		p.linef(dim, "Discard:  fairlead message discard %s", m.ID)
 	}

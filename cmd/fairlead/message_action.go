@@ -32,12 +32,12 @@ type messageAction struct {
 
 func newResumeCommand(c *cli) *cobra.Command {
 	o := &messageAction{c: c, verb: "resume", done: "resumed", call: (*api.Client).ResumeMessages}
-	cmd := o.command("Retry suspended messages, or redirect messages to another port", `Send suspended messages again to the ports that have not confirmed them, with a full set of retries.
+	cmd := o.command("Retry messages, or redirect them to another port", `Send suspended messages again to the ports that have not confirmed them, with a full set of retries.
 With --to, send them to another port instead. A message that matched no route is routed again
 with the current deployment.
 
-With --to, you can also name a message that is in flight or in doubt. Its owner stops retrying
-and sends it to that port instead.
+You can also name a message that is in flight or in doubt. Its owner makes the next attempt
+immediately, or with --to, stops retrying and sends it to that port instead.
 `+selectionHelp)
 	cmd.Example = `  fairlead message resume 0199a0b0-0000-7000-8000-000000000001
   fairlead message resume --all --location supplier-orders --to archive`

@@ -43,9 +43,10 @@ func newPortCommand(c *cli) *cobra.Command {
 			},
 		},
 		newPortTrafficCommand(c),
-		newPortActionCommand(c, api.PortStart, "Start a stopped send port",
+		newPortActionCommand(c, api.PortStart, "Start a send port, and retry its waiting messages",
 			`Start sending again through a port that an operator stopped. Waiting messages are sent first.
-The command also retries a refused login, even if the endpoint is not stopped.`),
+The command also retries waiting messages and a refused login immediately, even if the port is
+not stopped.`),
 		newPortActionCommand(c, api.PortStop, "Stop sending through a port until it is started again",
 			`Stop sending through a port. Sends in progress finish. Other messages wait without using up their
 retries, and their locations stop receiving when they reach their in-flight limit. The port stays

@@ -15,7 +15,7 @@ type Exchange interface {
 	// Message returns a message with its context and history. It works after delivery too, for
 	// as long as the history is retained. It returns a NotFound problem for an unknown message.
 	Message(ctx context.Context, id string) (*Message, error)
-	// ResumeMessages retries suspended messages and returns once the command is committed.
+	// ResumeMessages retries suspended or waiting messages, and returns once the command is committed.
 	// Messages that are unknown or cannot be resumed are listed in the reply and are not an
 	// error. If a port is given, in-flight and in-doubt messages can also be selected by ID.
 	ResumeMessages(ctx context.Context, o MessageCommand) (*CommandReply, error)

@@ -105,7 +105,7 @@ func (n *Node) openBackend(context.Context) error {
 	})
 	b.Runner = commands.New(commands.Config{
 		Node: n.name, Ledger: n.ledger, Deployed: n.deployed, Peers: n.peers, Succession: n.succession, Groups: n.groups,
-		Messages: messageClients{n}, Examiner: examiner{n}, Lifetime: n.ctx, History: n.history, View: b.View, Log: n.log,
+		Messages: messageClients{n}, Retrier: messageClients{n}, Examiner: examiner{n}, Lifetime: n.ctx, History: n.history, View: b.View, Log: n.log,
 	})
 	b.Manager = n.queues.Manager()
 	b.Finder = content.New(content.Config{
@@ -151,6 +151,7 @@ func (n *Node) openAPI(context.Context) error {
 	peerpb.RegisterMessageWaitsServer(n.transport.Server(), &waitsServer{n: n})
 	peerpb.RegisterMessageHistoryServer(n.transport.Server(), &historyServer{n: n})
 	peerpb.RegisterCorrectionsServer(n.transport.Server(), &historyServer{n: n})
+	peerpb.RegisterRetriesServer(n.transport.Server(), &retriesServer{n: n})
 	peerpb.RegisterDrillsServer(n.transport.Server(), &drillsServer{n: n})
 	peerpb.RegisterDraftsServer(n.transport.Server(), &draftsServer{n: n})
 	peerpb.RegisterVaultServer(n.transport.Server(), vault.SecretServer{Vault: n.vault})

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/fairlead-io/fairlead/runtime/api"
 )
@@ -97,6 +98,48 @@ func TestInFlightRedirectAndDiscardFromAnyNode(t *testing.T) {
 		m, err := other.Message(t.Context(), discarded)
 		return err == nil && m.Settled != nil && len(m.Delivered) == 0
 	})
+}
+
+func TestResumeAndPortStartRetryFromAnyNode(t *testing.T) {
+	c := startTrays(t, 2)
+	c.deploy(`
+hosts: {h: {clustered: true}}
+receive_locations:
+  in: {host: h, @in}, schedule: {every: 100ms}, to: [out]}
+send_ports:
+  out: {host: h, @out, tag: broken}, retry: {attempts: 10, interval: 1h}}
+`)
+	c.put("in", 1)
+	var id string
+	var due time.Time
+	awaitNextRetry := func(client *api.Client) {
+		t.Helper()
+		until(t, "the message waits for another retry", func() bool {
+			list, err := client.Messages(t.Context(), api.MessageFilter{})
+			if err != nil || len(list.Messages) != 1 {
+				return false
+			}
+			id = list.Messages[0].ID
+			m, err := client.Message(t.Context(), id)
+			if err != nil || len(m.Waits) != 1 || m.Waits[0].Cause != "retry" || m.Waits[0].NextAttempt.Equal(due) {
+				return false
+			}
+			due = *m.Waits[0].NextAttempt
+			return true
+		})
+	}
+	for _, n := range c.nodes {
+		client := clientOf(t, n)
+		awaitNextRetry(client)
+		if _, err := client.SetPort(t.Context(), "out", api.PortStart); err != nil {
+			t.Fatal(err)
+		}
+		awaitNextRetry(client)
+		if reply, err := client.ResumeMessages(t.Context(), api.MessageCommand{IDs: []string{id}}); err != nil || reply.Done != 1 {
+			t.Fatalf("resume on %s: got %+v, %v", n.name, reply, err)
+		}
+	}
+	awaitNextRetry(clientOf(t, c.nodes[0]))
 }
 
 func TestGivingUpOnAnUnconfirmedSendWarns(t *testing.T) {

@@ -112,7 +112,11 @@ func (r *request) portActions(p *api.PortStatus) []action {
 	case p.Stopped:
 		return []action{command("Start", "startPort", p.Name)}
 	}
-	return []action{command("Stop", "stopPort", p.Name).asking("Stop port %s? Its messages wait until you start it again.", p.Name)}
+	stop := command("Stop", "stopPort", p.Name).asking("Stop port %s? Its messages wait until you start it again.", p.Name)
+	if p.Retrying > 0 && p.State != "outside-window" {
+		return []action{command("Retry now", "startPort", p.Name), stop}
+	}
+	return []action{stop}
 }
 
 func (r *request) hostActions(h *api.HostStatus) (all []action) {

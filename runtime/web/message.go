@@ -74,7 +74,7 @@ func (r *request) offerCommands(v *messageView) {
 		canSend := v.CanDiscard && !v.Former
 		suspended := v.State == api.MessageSuspended
 		v.CanRedirect = canSend && !v.isGone()
-		v.CanResume = v.CanRedirect && suspended
+		v.CanResume = v.CanRedirect
 		if canSend && suspended && r.mayDeploy(appname.Of(v.Location)) {
 			r.offerReplace(v)
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+	"github.com/fairlead-io/fairlead/runtime/node/internal/starts"
 	"github.com/fairlead-io/fairlead/runtime/ownership"
 	"github.com/fairlead-io/fairlead/runtime/planning"
 )
@@ -61,6 +62,7 @@ func (g *group) followCommands(ctx context.Context, locations []exchange.Locatio
 		stopped, since := map[string]bool{}, map[string]time.Time{}
 		held := map[string]*pb.Hold{}
 		var now commandMarks
+		var startedPorts []string
 		g.cfg.Ledger.View(func(s *pb.State) {
 			now = commandMarksOf(s, g.tenure.Group)
 			if known.event != 0 && !isAffected(s, g.tenure.Group, known.event) {
@@ -68,6 +70,9 @@ func (g *group) followCommands(ctx context.Context, locations []exchange.Locatio
 			}
 			if now == known {
 				return
+			}
+			if known.event != 0 {
+				startedPorts = starts.Ports(s, known.event)
 			}
 			for _, l := range locations {
 				stopped[l.Name] = planning.EndpointStopped(s, l.Name, true)
@@ -101,6 +106,9 @@ func (g *group) followCommands(ctx context.Context, locations []exchange.Locatio
 			}
 			for name, since := range since {
 				g.exchange.SetLookingSince(name, since)
+			}
+			for _, name := range startedPorts {
+				g.exchange.PortStarted(name)
 			}
 			g.exchange.Refresh()
 		}

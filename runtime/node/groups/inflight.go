@@ -54,3 +54,13 @@ func (gs *Groups) exchangeRunning(location string) (*exchange.Exchange, error) {
 	}
 	return nil, fmt.Errorf("location %s is not running on %s; check `fairlead location show %[1]s`", location, gs.cfg.Node)
 }
+
+// Retry immediately retries a message that is waiting on this node.
+func (gs *Groups) Retry(location, key string) error {
+	for _, e := range gs.exchanges() {
+		if e.Runs(location) {
+			return e.Retry(location, key)
+		}
+	}
+	return fmt.Errorf("location %s is not running on %s; try again", location, gs.cfg.Node)
+}

@@ -2,12 +2,11 @@ package processes
 
 import (
 	"context"
-	"slices"
-	"strings"
 	"sync"
 
 	"github.com/fairlead-io/fairlead/runtime/ledger"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
+	"github.com/fairlead-io/fairlead/runtime/node/internal/starts"
 )
 
 // RetryLogin lets an endpoint try a refused login once without waiting.
@@ -37,7 +36,7 @@ func (l *Launcher) followStarts(ctx context.Context) {
 	for {
 		var started []string
 		l.cfg.Ledger.View(func(s *pb.State) {
-			started = startedAfter(s, known)
+			started = append(starts.Ports(s, known), starts.Locations(s, known)...)
 			known = ledger.LastEvent(s)
 		})
 		for _, name := range started {
@@ -49,18 +48,4 @@ func (l *Launcher) followStarts(ctx context.Context) {
 			return
 		}
 	}
-}
-
-// startedAfter returns the endpoints that were started after the event with this index.
-func startedAfter(s *pb.State, index uint64) (names []string) {
-	for _, e := range slices.Backward(s.GetEvents()) {
-		if e.GetIndex() <= index {
-			break
-		}
-		if e.GetKind() == "port-started" || e.GetKind() == "location-started" {
-			name, _, _ := strings.Cut(e.GetText(), ",")
-			names = append(names, name)
-		}
-	}
-	return names
 }

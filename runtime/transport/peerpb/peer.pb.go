@@ -86,7 +86,104 @@ func (x ProposeReply_Refusal) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ProposeReply_Refusal.Descriptor instead.
 func (ProposeReply_Refusal) EnumDescriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{20, 0}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{22, 0}
+}
+
+type RetryRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Location      string                 `protobuf:"bytes,1,opt,name=location,proto3" json:"location,omitempty"`
+	Key           string                 `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RetryRequest) Reset() {
+	*x = RetryRequest{}
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[0]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RetryRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RetryRequest) ProtoMessage() {}
+
+func (x *RetryRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[0]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RetryRequest.ProtoReflect.Descriptor instead.
+func (*RetryRequest) Descriptor() ([]byte, []int) {
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{0}
+}
+
+func (x *RetryRequest) GetLocation() string {
+	if x != nil {
+		return x.Location
+	}
+	return ""
+}
+
+func (x *RetryRequest) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+type RetryReply struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Why the message is not retried; empty if it is.
+	Refusal       string `protobuf:"bytes,1,opt,name=refusal,proto3" json:"refusal,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RetryReply) Reset() {
+	*x = RetryReply{}
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RetryReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RetryReply) ProtoMessage() {}
+
+func (x *RetryReply) ProtoReflect() protoreflect.Message {
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RetryReply.ProtoReflect.Descriptor instead.
+func (*RetryReply) Descriptor() ([]byte, []int) {
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *RetryReply) GetRefusal() string {
+	if x != nil {
+		return x.Refusal
+	}
+	return ""
 }
 
 type ExamineRequest struct {
@@ -100,7 +197,7 @@ type ExamineRequest struct {
 
 func (x *ExamineRequest) Reset() {
 	*x = ExamineRequest{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[0]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -112,7 +209,7 @@ func (x *ExamineRequest) String() string {
 func (*ExamineRequest) ProtoMessage() {}
 
 func (x *ExamineRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[0]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -125,7 +222,7 @@ func (x *ExamineRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExamineRequest.ProtoReflect.Descriptor instead.
 func (*ExamineRequest) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{0}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *ExamineRequest) GetHosts() []string {
@@ -152,7 +249,7 @@ type ExamineReply struct {
 
 func (x *ExamineReply) Reset() {
 	*x = ExamineReply{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[1]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -164,7 +261,7 @@ func (x *ExamineReply) String() string {
 func (*ExamineReply) ProtoMessage() {}
 
 func (x *ExamineReply) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[1]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -177,7 +274,7 @@ func (x *ExamineReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExamineReply.ProtoReflect.Descriptor instead.
 func (*ExamineReply) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{1}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *ExamineReply) GetJson() []byte {
@@ -198,7 +295,7 @@ type SuspendRequest struct {
 
 func (x *SuspendRequest) Reset() {
 	*x = SuspendRequest{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[2]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -210,7 +307,7 @@ func (x *SuspendRequest) String() string {
 func (*SuspendRequest) ProtoMessage() {}
 
 func (x *SuspendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[2]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -223,7 +320,7 @@ func (x *SuspendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuspendRequest.ProtoReflect.Descriptor instead.
 func (*SuspendRequest) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{2}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *SuspendRequest) GetLocation() string {
@@ -257,7 +354,7 @@ type SuspendReply struct {
 
 func (x *SuspendReply) Reset() {
 	*x = SuspendReply{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[3]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -269,7 +366,7 @@ func (x *SuspendReply) String() string {
 func (*SuspendReply) ProtoMessage() {}
 
 func (x *SuspendReply) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[3]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -282,7 +379,7 @@ func (x *SuspendReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuspendReply.ProtoReflect.Descriptor instead.
 func (*SuspendReply) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{3}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *SuspendReply) GetRefusal() string {
@@ -303,7 +400,7 @@ type AppliedRequest struct {
 
 func (x *AppliedRequest) Reset() {
 	*x = AppliedRequest{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[4]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -315,7 +412,7 @@ func (x *AppliedRequest) String() string {
 func (*AppliedRequest) ProtoMessage() {}
 
 func (x *AppliedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[4]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -328,7 +425,7 @@ func (x *AppliedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppliedRequest.ProtoReflect.Descriptor instead.
 func (*AppliedRequest) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{4}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *AppliedRequest) GetDeployment() uint64 {
@@ -357,7 +454,7 @@ type AppliedReply struct {
 
 func (x *AppliedReply) Reset() {
 	*x = AppliedReply{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[5]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -369,7 +466,7 @@ func (x *AppliedReply) String() string {
 func (*AppliedReply) ProtoMessage() {}
 
 func (x *AppliedReply) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[5]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -382,7 +479,7 @@ func (x *AppliedReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppliedReply.ProtoReflect.Descriptor instead.
 func (*AppliedReply) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{5}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *AppliedReply) GetMissing() []string {
@@ -410,7 +507,7 @@ type DiedRequest struct {
 
 func (x *DiedRequest) Reset() {
 	*x = DiedRequest{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[6]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -422,7 +519,7 @@ func (x *DiedRequest) String() string {
 func (*DiedRequest) ProtoMessage() {}
 
 func (x *DiedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[6]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -435,7 +532,7 @@ func (x *DiedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiedRequest.ProtoReflect.Descriptor instead.
 func (*DiedRequest) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{6}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *DiedRequest) GetNode() string {
@@ -469,7 +566,7 @@ type DiedReply struct {
 
 func (x *DiedReply) Reset() {
 	*x = DiedReply{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[7]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -481,7 +578,7 @@ func (x *DiedReply) String() string {
 func (*DiedReply) ProtoMessage() {}
 
 func (x *DiedReply) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[7]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -494,7 +591,7 @@ func (x *DiedReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiedReply.ProtoReflect.Descriptor instead.
 func (*DiedReply) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{7}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *DiedReply) GetExpired() int32 {
@@ -517,7 +614,7 @@ type PollRequest struct {
 
 func (x *PollRequest) Reset() {
 	*x = PollRequest{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[8]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -529,7 +626,7 @@ func (x *PollRequest) String() string {
 func (*PollRequest) ProtoMessage() {}
 
 func (x *PollRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[8]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -542,7 +639,7 @@ func (x *PollRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PollRequest.ProtoReflect.Descriptor instead.
 func (*PollRequest) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{8}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *PollRequest) GetLocation() string {
@@ -579,7 +676,7 @@ type PollReply struct {
 
 func (x *PollReply) Reset() {
 	*x = PollReply{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[9]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -591,7 +688,7 @@ func (x *PollReply) String() string {
 func (*PollReply) ProtoMessage() {}
 
 func (x *PollReply) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[9]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -604,7 +701,7 @@ func (x *PollReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PollReply.ProtoReflect.Descriptor instead.
 func (*PollReply) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{9}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *PollReply) GetAsked() bool {
@@ -652,7 +749,7 @@ type HistoryRequest struct {
 
 func (x *HistoryRequest) Reset() {
 	*x = HistoryRequest{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[10]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -664,7 +761,7 @@ func (x *HistoryRequest) String() string {
 func (*HistoryRequest) ProtoMessage() {}
 
 func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[10]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -677,7 +774,7 @@ func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryRequest.ProtoReflect.Descriptor instead.
 func (*HistoryRequest) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{10}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *HistoryRequest) GetMessage() string {
@@ -768,7 +865,7 @@ type MessageRef struct {
 
 func (x *MessageRef) Reset() {
 	*x = MessageRef{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[11]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -780,7 +877,7 @@ func (x *MessageRef) String() string {
 func (*MessageRef) ProtoMessage() {}
 
 func (x *MessageRef) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[11]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -793,7 +890,7 @@ func (x *MessageRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MessageRef.ProtoReflect.Descriptor instead.
 func (*MessageRef) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{11}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *MessageRef) GetId() string {
@@ -828,7 +925,7 @@ type HistoryReply struct {
 
 func (x *HistoryReply) Reset() {
 	*x = HistoryReply{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[12]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -840,7 +937,7 @@ func (x *HistoryReply) String() string {
 func (*HistoryReply) ProtoMessage() {}
 
 func (x *HistoryReply) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[12]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -853,7 +950,7 @@ func (x *HistoryReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryReply.ProtoReflect.Descriptor instead.
 func (*HistoryReply) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{12}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *HistoryReply) GetJson() []byte {
@@ -886,7 +983,7 @@ type ContentRequest struct {
 
 func (x *ContentRequest) Reset() {
 	*x = ContentRequest{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[13]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -898,7 +995,7 @@ func (x *ContentRequest) String() string {
 func (*ContentRequest) ProtoMessage() {}
 
 func (x *ContentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[13]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -911,7 +1008,7 @@ func (x *ContentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContentRequest.ProtoReflect.Descriptor instead.
 func (*ContentRequest) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{13}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ContentRequest) GetMessage() string {
@@ -977,7 +1074,7 @@ type ContentReply struct {
 
 func (x *ContentReply) Reset() {
 	*x = ContentReply{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[14]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -989,7 +1086,7 @@ func (x *ContentReply) String() string {
 func (*ContentReply) ProtoMessage() {}
 
 func (x *ContentReply) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[14]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1002,7 +1099,7 @@ func (x *ContentReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContentReply.ProtoReflect.Descriptor instead.
 func (*ContentReply) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{14}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ContentReply) GetName() string {
@@ -1058,7 +1155,7 @@ type ReachRequest struct {
 
 func (x *ReachRequest) Reset() {
 	*x = ReachRequest{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[15]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1070,7 +1167,7 @@ func (x *ReachRequest) String() string {
 func (*ReachRequest) ProtoMessage() {}
 
 func (x *ReachRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[15]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1083,7 +1180,7 @@ func (x *ReachRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReachRequest.ProtoReflect.Descriptor instead.
 func (*ReachRequest) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{15}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ReachRequest) GetEndpoint() string {
@@ -1111,7 +1208,7 @@ type ReachReply struct {
 
 func (x *ReachReply) Reset() {
 	*x = ReachReply{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[16]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1123,7 +1220,7 @@ func (x *ReachReply) String() string {
 func (*ReachReply) ProtoMessage() {}
 
 func (x *ReachReply) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[16]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1136,7 +1233,7 @@ func (x *ReachReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReachReply.ProtoReflect.Descriptor instead.
 func (*ReachReply) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{16}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ReachReply) GetReachable() bool {
@@ -1177,7 +1274,7 @@ type RenewRequest struct {
 
 func (x *RenewRequest) Reset() {
 	*x = RenewRequest{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[17]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1189,7 +1286,7 @@ func (x *RenewRequest) String() string {
 func (*RenewRequest) ProtoMessage() {}
 
 func (x *RenewRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[17]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1202,7 +1299,7 @@ func (x *RenewRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewRequest.ProtoReflect.Descriptor instead.
 func (*RenewRequest) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{17}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *RenewRequest) GetIncarnation() string {
@@ -1261,7 +1358,7 @@ type RenewReply struct {
 
 func (x *RenewReply) Reset() {
 	*x = RenewReply{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[18]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1273,7 +1370,7 @@ func (x *RenewReply) String() string {
 func (*RenewReply) ProtoMessage() {}
 
 func (x *RenewReply) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[18]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1286,7 +1383,7 @@ func (x *RenewReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewReply.ProtoReflect.Descriptor instead.
 func (*RenewReply) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{18}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *RenewReply) GetIndex() uint64 {
@@ -1320,7 +1417,7 @@ type ProposeRequest struct {
 
 func (x *ProposeRequest) Reset() {
 	*x = ProposeRequest{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[19]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1332,7 +1429,7 @@ func (x *ProposeRequest) String() string {
 func (*ProposeRequest) ProtoMessage() {}
 
 func (x *ProposeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[19]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1345,7 +1442,7 @@ func (x *ProposeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProposeRequest.ProtoReflect.Descriptor instead.
 func (*ProposeRequest) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{19}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ProposeRequest) GetCommand() []byte {
@@ -1367,7 +1464,7 @@ type ProposeReply struct {
 
 func (x *ProposeReply) Reset() {
 	*x = ProposeReply{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[20]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1379,7 +1476,7 @@ func (x *ProposeReply) String() string {
 func (*ProposeReply) ProtoMessage() {}
 
 func (x *ProposeReply) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[20]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1392,7 +1489,7 @@ func (x *ProposeReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProposeReply.ProtoReflect.Descriptor instead.
 func (*ProposeReply) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{20}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ProposeReply) GetIndex() uint64 {
@@ -1429,7 +1526,7 @@ type DeliverRequest struct {
 
 func (x *DeliverRequest) Reset() {
 	*x = DeliverRequest{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[21]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1441,7 +1538,7 @@ func (x *DeliverRequest) String() string {
 func (*DeliverRequest) ProtoMessage() {}
 
 func (x *DeliverRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[21]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1454,7 +1551,7 @@ func (x *DeliverRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliverRequest.ProtoReflect.Descriptor instead.
 func (*DeliverRequest) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{21}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *DeliverRequest) GetKind() isDeliverRequest_Kind {
@@ -1507,7 +1604,7 @@ type FollowsRequest struct {
 
 func (x *FollowsRequest) Reset() {
 	*x = FollowsRequest{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[22]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1519,7 +1616,7 @@ func (x *FollowsRequest) String() string {
 func (*FollowsRequest) ProtoMessage() {}
 
 func (x *FollowsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[22]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1532,7 +1629,7 @@ func (x *FollowsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowsRequest.ProtoReflect.Descriptor instead.
 func (*FollowsRequest) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{22}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *FollowsRequest) GetPort() string {
@@ -1555,7 +1652,7 @@ type FollowsReply struct {
 
 func (x *FollowsReply) Reset() {
 	*x = FollowsReply{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[23]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1567,7 +1664,7 @@ func (x *FollowsReply) String() string {
 func (*FollowsReply) ProtoMessage() {}
 
 func (x *FollowsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[23]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1580,7 +1677,7 @@ func (x *FollowsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowsReply.ProtoReflect.Descriptor instead.
 func (*FollowsReply) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{23}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *FollowsReply) GetFollows() bool {
@@ -1628,7 +1725,7 @@ type WithdrawRequest struct {
 
 func (x *WithdrawRequest) Reset() {
 	*x = WithdrawRequest{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[24]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1640,7 +1737,7 @@ func (x *WithdrawRequest) String() string {
 func (*WithdrawRequest) ProtoMessage() {}
 
 func (x *WithdrawRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[24]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1653,7 +1750,7 @@ func (x *WithdrawRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithdrawRequest.ProtoReflect.Descriptor instead.
 func (*WithdrawRequest) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{24}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *WithdrawRequest) GetPort() string {
@@ -1678,7 +1775,7 @@ type WithdrawReply struct {
 
 func (x *WithdrawReply) Reset() {
 	*x = WithdrawReply{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[25]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1690,7 +1787,7 @@ func (x *WithdrawReply) String() string {
 func (*WithdrawReply) ProtoMessage() {}
 
 func (x *WithdrawReply) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[25]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1703,7 +1800,7 @@ func (x *WithdrawReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithdrawReply.ProtoReflect.Descriptor instead.
 func (*WithdrawReply) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{25}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{27}
 }
 
 type DeliverReply struct {
@@ -1729,7 +1826,7 @@ type DeliverReply struct {
 
 func (x *DeliverReply) Reset() {
 	*x = DeliverReply{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[26]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1741,7 +1838,7 @@ func (x *DeliverReply) String() string {
 func (*DeliverReply) ProtoMessage() {}
 
 func (x *DeliverReply) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[26]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1754,7 +1851,7 @@ func (x *DeliverReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliverReply.ProtoReflect.Descriptor instead.
 func (*DeliverReply) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{26}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *DeliverReply) GetError() *proto.Error {
@@ -1842,7 +1939,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[27]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1854,7 +1951,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[27]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1867,7 +1964,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{27}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{29}
 }
 
 type StatusReply struct {
@@ -1879,7 +1976,7 @@ type StatusReply struct {
 
 func (x *StatusReply) Reset() {
 	*x = StatusReply{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[28]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1891,7 +1988,7 @@ func (x *StatusReply) String() string {
 func (*StatusReply) ProtoMessage() {}
 
 func (x *StatusReply) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[28]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1904,7 +2001,7 @@ func (x *StatusReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusReply.ProtoReflect.Descriptor instead.
 func (*StatusReply) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{28}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *StatusReply) GetJson() []byte {
@@ -1941,7 +2038,7 @@ type DeliverRequest_Head struct {
 
 func (x *DeliverRequest_Head) Reset() {
 	*x = DeliverRequest_Head{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[29]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1953,7 +2050,7 @@ func (x *DeliverRequest_Head) String() string {
 func (*DeliverRequest_Head) ProtoMessage() {}
 
 func (x *DeliverRequest_Head) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[29]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1966,7 +2063,7 @@ func (x *DeliverRequest_Head) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliverRequest_Head.ProtoReflect.Descriptor instead.
 func (*DeliverRequest_Head) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{21, 0}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{23, 0}
 }
 
 func (x *DeliverRequest_Head) GetPort() string {
@@ -2073,7 +2170,7 @@ type DeliverRequest_Chunk struct {
 
 func (x *DeliverRequest_Chunk) Reset() {
 	*x = DeliverRequest_Chunk{}
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[30]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2085,7 +2182,7 @@ func (x *DeliverRequest_Chunk) String() string {
 func (*DeliverRequest_Chunk) ProtoMessage() {}
 
 func (x *DeliverRequest_Chunk) ProtoReflect() protoreflect.Message {
-	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[30]
+	mi := &file_runtime_transport_peerpb_peer_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2098,7 +2195,7 @@ func (x *DeliverRequest_Chunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliverRequest_Chunk.ProtoReflect.Descriptor instead.
 func (*DeliverRequest_Chunk) Descriptor() ([]byte, []int) {
-	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{21, 1}
+	return file_runtime_transport_peerpb_peer_proto_rawDescGZIP(), []int{23, 1}
 }
 
 func (x *DeliverRequest_Chunk) GetPart() int32 {
@@ -2133,7 +2230,13 @@ var File_runtime_transport_peerpb_peer_proto protoreflect.FileDescriptor
 
 const file_runtime_transport_peerpb_peer_proto_rawDesc = "" +
 	"\n" +
-	"#runtime/transport/peerpb/peer.proto\x12\x10fairlead.peer.v1\x1a\x17sdk/proto/adapter.proto\"F\n" +
+	"#runtime/transport/peerpb/peer.proto\x12\x10fairlead.peer.v1\x1a\x17sdk/proto/adapter.proto\"<\n" +
+	"\fRetryRequest\x12\x1a\n" +
+	"\blocation\x18\x01 \x01(\tR\blocation\x12\x10\n" +
+	"\x03key\x18\x02 \x01(\tR\x03key\"&\n" +
+	"\n" +
+	"RetryReply\x12\x18\n" +
+	"\arefusal\x18\x01 \x01(\tR\arefusal\"F\n" +
 	"\x0eExamineRequest\x12\x14\n" +
 	"\x05hosts\x18\x01 \x03(\tR\x05hosts\x12\x1e\n" +
 	"\n" +
@@ -2308,7 +2411,9 @@ const file_runtime_transport_peerpb_peer_proto_rawDesc = "" +
 	"\x05Reach\x12\x1e.fairlead.peer.v1.ReachRequest\x1a\x1c.fairlead.peer.v1.ReachReply\x12K\n" +
 	"\aApplied\x12 .fairlead.peer.v1.AppliedRequest\x1a\x1e.fairlead.peer.v1.AppliedReply2W\n" +
 	"\bMessages\x12K\n" +
-	"\aSuspend\x12 .fairlead.peer.v1.SuspendRequest\x1a\x1e.fairlead.peer.v1.SuspendReply2U\n" +
+	"\aSuspend\x12 .fairlead.peer.v1.SuspendRequest\x1a\x1e.fairlead.peer.v1.SuspendReply2P\n" +
+	"\aRetries\x12E\n" +
+	"\x05Retry\x12\x1e.fairlead.peer.v1.RetryRequest\x1a\x1c.fairlead.peer.v1.RetryReply2U\n" +
 	"\x06Drills\x12K\n" +
 	"\aExamine\x12 .fairlead.peer.v1.ExamineRequest\x1a\x1e.fairlead.peer.v1.ExamineReplyB:Z8github.com/fairlead-io/fairlead/runtime/transport/peerpbb\x06proto3"
 
@@ -2325,86 +2430,90 @@ func file_runtime_transport_peerpb_peer_proto_rawDescGZIP() []byte {
 }
 
 var file_runtime_transport_peerpb_peer_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_runtime_transport_peerpb_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
+var file_runtime_transport_peerpb_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 33)
 var file_runtime_transport_peerpb_peer_proto_goTypes = []any{
 	(ProposeReply_Refusal)(0),    // 0: fairlead.peer.v1.ProposeReply.Refusal
-	(*ExamineRequest)(nil),       // 1: fairlead.peer.v1.ExamineRequest
-	(*ExamineReply)(nil),         // 2: fairlead.peer.v1.ExamineReply
-	(*SuspendRequest)(nil),       // 3: fairlead.peer.v1.SuspendRequest
-	(*SuspendReply)(nil),         // 4: fairlead.peer.v1.SuspendReply
-	(*AppliedRequest)(nil),       // 5: fairlead.peer.v1.AppliedRequest
-	(*AppliedReply)(nil),         // 6: fairlead.peer.v1.AppliedReply
-	(*DiedRequest)(nil),          // 7: fairlead.peer.v1.DiedRequest
-	(*DiedReply)(nil),            // 8: fairlead.peer.v1.DiedReply
-	(*PollRequest)(nil),          // 9: fairlead.peer.v1.PollRequest
-	(*PollReply)(nil),            // 10: fairlead.peer.v1.PollReply
-	(*HistoryRequest)(nil),       // 11: fairlead.peer.v1.HistoryRequest
-	(*MessageRef)(nil),           // 12: fairlead.peer.v1.MessageRef
-	(*HistoryReply)(nil),         // 13: fairlead.peer.v1.HistoryReply
-	(*ContentRequest)(nil),       // 14: fairlead.peer.v1.ContentRequest
-	(*ContentReply)(nil),         // 15: fairlead.peer.v1.ContentReply
-	(*ReachRequest)(nil),         // 16: fairlead.peer.v1.ReachRequest
-	(*ReachReply)(nil),           // 17: fairlead.peer.v1.ReachReply
-	(*RenewRequest)(nil),         // 18: fairlead.peer.v1.RenewRequest
-	(*RenewReply)(nil),           // 19: fairlead.peer.v1.RenewReply
-	(*ProposeRequest)(nil),       // 20: fairlead.peer.v1.ProposeRequest
-	(*ProposeReply)(nil),         // 21: fairlead.peer.v1.ProposeReply
-	(*DeliverRequest)(nil),       // 22: fairlead.peer.v1.DeliverRequest
-	(*FollowsRequest)(nil),       // 23: fairlead.peer.v1.FollowsRequest
-	(*FollowsReply)(nil),         // 24: fairlead.peer.v1.FollowsReply
-	(*WithdrawRequest)(nil),      // 25: fairlead.peer.v1.WithdrawRequest
-	(*WithdrawReply)(nil),        // 26: fairlead.peer.v1.WithdrawReply
-	(*DeliverReply)(nil),         // 27: fairlead.peer.v1.DeliverReply
-	(*StatusRequest)(nil),        // 28: fairlead.peer.v1.StatusRequest
-	(*StatusReply)(nil),          // 29: fairlead.peer.v1.StatusReply
-	(*DeliverRequest_Head)(nil),  // 30: fairlead.peer.v1.DeliverRequest.Head
-	(*DeliverRequest_Chunk)(nil), // 31: fairlead.peer.v1.DeliverRequest.Chunk
-	(*proto.Error)(nil),          // 32: fairlead.adapter.v1.Error
-	(proto.Arrival)(0),           // 33: fairlead.adapter.v1.Arrival
-	(*proto.Dropped)(nil),        // 34: fairlead.adapter.v1.Dropped
-	(*proto.Response)(nil),       // 35: fairlead.adapter.v1.Response
-	(*proto.Message)(nil),        // 36: fairlead.adapter.v1.Message
+	(*RetryRequest)(nil),         // 1: fairlead.peer.v1.RetryRequest
+	(*RetryReply)(nil),           // 2: fairlead.peer.v1.RetryReply
+	(*ExamineRequest)(nil),       // 3: fairlead.peer.v1.ExamineRequest
+	(*ExamineReply)(nil),         // 4: fairlead.peer.v1.ExamineReply
+	(*SuspendRequest)(nil),       // 5: fairlead.peer.v1.SuspendRequest
+	(*SuspendReply)(nil),         // 6: fairlead.peer.v1.SuspendReply
+	(*AppliedRequest)(nil),       // 7: fairlead.peer.v1.AppliedRequest
+	(*AppliedReply)(nil),         // 8: fairlead.peer.v1.AppliedReply
+	(*DiedRequest)(nil),          // 9: fairlead.peer.v1.DiedRequest
+	(*DiedReply)(nil),            // 10: fairlead.peer.v1.DiedReply
+	(*PollRequest)(nil),          // 11: fairlead.peer.v1.PollRequest
+	(*PollReply)(nil),            // 12: fairlead.peer.v1.PollReply
+	(*HistoryRequest)(nil),       // 13: fairlead.peer.v1.HistoryRequest
+	(*MessageRef)(nil),           // 14: fairlead.peer.v1.MessageRef
+	(*HistoryReply)(nil),         // 15: fairlead.peer.v1.HistoryReply
+	(*ContentRequest)(nil),       // 16: fairlead.peer.v1.ContentRequest
+	(*ContentReply)(nil),         // 17: fairlead.peer.v1.ContentReply
+	(*ReachRequest)(nil),         // 18: fairlead.peer.v1.ReachRequest
+	(*ReachReply)(nil),           // 19: fairlead.peer.v1.ReachReply
+	(*RenewRequest)(nil),         // 20: fairlead.peer.v1.RenewRequest
+	(*RenewReply)(nil),           // 21: fairlead.peer.v1.RenewReply
+	(*ProposeRequest)(nil),       // 22: fairlead.peer.v1.ProposeRequest
+	(*ProposeReply)(nil),         // 23: fairlead.peer.v1.ProposeReply
+	(*DeliverRequest)(nil),       // 24: fairlead.peer.v1.DeliverRequest
+	(*FollowsRequest)(nil),       // 25: fairlead.peer.v1.FollowsRequest
+	(*FollowsReply)(nil),         // 26: fairlead.peer.v1.FollowsReply
+	(*WithdrawRequest)(nil),      // 27: fairlead.peer.v1.WithdrawRequest
+	(*WithdrawReply)(nil),        // 28: fairlead.peer.v1.WithdrawReply
+	(*DeliverReply)(nil),         // 29: fairlead.peer.v1.DeliverReply
+	(*StatusRequest)(nil),        // 30: fairlead.peer.v1.StatusRequest
+	(*StatusReply)(nil),          // 31: fairlead.peer.v1.StatusReply
+	(*DeliverRequest_Head)(nil),  // 32: fairlead.peer.v1.DeliverRequest.Head
+	(*DeliverRequest_Chunk)(nil), // 33: fairlead.peer.v1.DeliverRequest.Chunk
+	(*proto.Error)(nil),          // 34: fairlead.adapter.v1.Error
+	(proto.Arrival)(0),           // 35: fairlead.adapter.v1.Arrival
+	(*proto.Dropped)(nil),        // 36: fairlead.adapter.v1.Dropped
+	(*proto.Response)(nil),       // 37: fairlead.adapter.v1.Response
+	(*proto.Message)(nil),        // 38: fairlead.adapter.v1.Message
 }
 var file_runtime_transport_peerpb_peer_proto_depIdxs = []int32{
-	12, // 0: fairlead.peer.v1.HistoryRequest.describe:type_name -> fairlead.peer.v1.MessageRef
+	14, // 0: fairlead.peer.v1.HistoryRequest.describe:type_name -> fairlead.peer.v1.MessageRef
 	0,  // 1: fairlead.peer.v1.ProposeReply.refusal:type_name -> fairlead.peer.v1.ProposeReply.Refusal
-	30, // 2: fairlead.peer.v1.DeliverRequest.head:type_name -> fairlead.peer.v1.DeliverRequest.Head
-	31, // 3: fairlead.peer.v1.DeliverRequest.chunk:type_name -> fairlead.peer.v1.DeliverRequest.Chunk
-	32, // 4: fairlead.peer.v1.DeliverReply.error:type_name -> fairlead.adapter.v1.Error
-	33, // 5: fairlead.peer.v1.DeliverReply.arrival:type_name -> fairlead.adapter.v1.Arrival
-	34, // 6: fairlead.peer.v1.DeliverReply.dropped:type_name -> fairlead.adapter.v1.Dropped
-	35, // 7: fairlead.peer.v1.DeliverReply.response:type_name -> fairlead.adapter.v1.Response
-	36, // 8: fairlead.peer.v1.DeliverRequest.Head.message:type_name -> fairlead.adapter.v1.Message
-	18, // 9: fairlead.peer.v1.Peer.Renew:input_type -> fairlead.peer.v1.RenewRequest
-	20, // 10: fairlead.peer.v1.Peer.Propose:input_type -> fairlead.peer.v1.ProposeRequest
-	22, // 11: fairlead.peer.v1.Peer.Deliver:input_type -> fairlead.peer.v1.DeliverRequest
-	23, // 12: fairlead.peer.v1.Peer.Follows:input_type -> fairlead.peer.v1.FollowsRequest
-	25, // 13: fairlead.peer.v1.Peer.Withdraw:input_type -> fairlead.peer.v1.WithdrawRequest
-	28, // 14: fairlead.peer.v1.Peer.Status:input_type -> fairlead.peer.v1.StatusRequest
-	7,  // 15: fairlead.peer.v1.Peer.Died:input_type -> fairlead.peer.v1.DiedRequest
-	9,  // 16: fairlead.peer.v1.Peer.Poll:input_type -> fairlead.peer.v1.PollRequest
-	11, // 17: fairlead.peer.v1.Peer.History:input_type -> fairlead.peer.v1.HistoryRequest
-	14, // 18: fairlead.peer.v1.Peer.Content:input_type -> fairlead.peer.v1.ContentRequest
-	16, // 19: fairlead.peer.v1.Peer.Reach:input_type -> fairlead.peer.v1.ReachRequest
-	5,  // 20: fairlead.peer.v1.Peer.Applied:input_type -> fairlead.peer.v1.AppliedRequest
-	3,  // 21: fairlead.peer.v1.Messages.Suspend:input_type -> fairlead.peer.v1.SuspendRequest
-	1,  // 22: fairlead.peer.v1.Drills.Examine:input_type -> fairlead.peer.v1.ExamineRequest
-	19, // 23: fairlead.peer.v1.Peer.Renew:output_type -> fairlead.peer.v1.RenewReply
-	21, // 24: fairlead.peer.v1.Peer.Propose:output_type -> fairlead.peer.v1.ProposeReply
-	27, // 25: fairlead.peer.v1.Peer.Deliver:output_type -> fairlead.peer.v1.DeliverReply
-	24, // 26: fairlead.peer.v1.Peer.Follows:output_type -> fairlead.peer.v1.FollowsReply
-	26, // 27: fairlead.peer.v1.Peer.Withdraw:output_type -> fairlead.peer.v1.WithdrawReply
-	29, // 28: fairlead.peer.v1.Peer.Status:output_type -> fairlead.peer.v1.StatusReply
-	8,  // 29: fairlead.peer.v1.Peer.Died:output_type -> fairlead.peer.v1.DiedReply
-	10, // 30: fairlead.peer.v1.Peer.Poll:output_type -> fairlead.peer.v1.PollReply
-	13, // 31: fairlead.peer.v1.Peer.History:output_type -> fairlead.peer.v1.HistoryReply
-	15, // 32: fairlead.peer.v1.Peer.Content:output_type -> fairlead.peer.v1.ContentReply
-	17, // 33: fairlead.peer.v1.Peer.Reach:output_type -> fairlead.peer.v1.ReachReply
-	6,  // 34: fairlead.peer.v1.Peer.Applied:output_type -> fairlead.peer.v1.AppliedReply
-	4,  // 35: fairlead.peer.v1.Messages.Suspend:output_type -> fairlead.peer.v1.SuspendReply
-	2,  // 36: fairlead.peer.v1.Drills.Examine:output_type -> fairlead.peer.v1.ExamineReply
-	23, // [23:37] is the sub-list for method output_type
-	9,  // [9:23] is the sub-list for method input_type
+	32, // 2: fairlead.peer.v1.DeliverRequest.head:type_name -> fairlead.peer.v1.DeliverRequest.Head
+	33, // 3: fairlead.peer.v1.DeliverRequest.chunk:type_name -> fairlead.peer.v1.DeliverRequest.Chunk
+	34, // 4: fairlead.peer.v1.DeliverReply.error:type_name -> fairlead.adapter.v1.Error
+	35, // 5: fairlead.peer.v1.DeliverReply.arrival:type_name -> fairlead.adapter.v1.Arrival
+	36, // 6: fairlead.peer.v1.DeliverReply.dropped:type_name -> fairlead.adapter.v1.Dropped
+	37, // 7: fairlead.peer.v1.DeliverReply.response:type_name -> fairlead.adapter.v1.Response
+	38, // 8: fairlead.peer.v1.DeliverRequest.Head.message:type_name -> fairlead.adapter.v1.Message
+	20, // 9: fairlead.peer.v1.Peer.Renew:input_type -> fairlead.peer.v1.RenewRequest
+	22, // 10: fairlead.peer.v1.Peer.Propose:input_type -> fairlead.peer.v1.ProposeRequest
+	24, // 11: fairlead.peer.v1.Peer.Deliver:input_type -> fairlead.peer.v1.DeliverRequest
+	25, // 12: fairlead.peer.v1.Peer.Follows:input_type -> fairlead.peer.v1.FollowsRequest
+	27, // 13: fairlead.peer.v1.Peer.Withdraw:input_type -> fairlead.peer.v1.WithdrawRequest
+	30, // 14: fairlead.peer.v1.Peer.Status:input_type -> fairlead.peer.v1.StatusRequest
+	9,  // 15: fairlead.peer.v1.Peer.Died:input_type -> fairlead.peer.v1.DiedRequest
+	11, // 16: fairlead.peer.v1.Peer.Poll:input_type -> fairlead.peer.v1.PollRequest
+	13, // 17: fairlead.peer.v1.Peer.History:input_type -> fairlead.peer.v1.HistoryRequest
+	16, // 18: fairlead.peer.v1.Peer.Content:input_type -> fairlead.peer.v1.ContentRequest
+	18, // 19: fairlead.peer.v1.Peer.Reach:input_type -> fairlead.peer.v1.ReachRequest
+	7,  // 20: fairlead.peer.v1.Peer.Applied:input_type -> fairlead.peer.v1.AppliedRequest
+	5,  // 21: fairlead.peer.v1.Messages.Suspend:input_type -> fairlead.peer.v1.SuspendRequest
+	1,  // 22: fairlead.peer.v1.Retries.Retry:input_type -> fairlead.peer.v1.RetryRequest
+	3,  // 23: fairlead.peer.v1.Drills.Examine:input_type -> fairlead.peer.v1.ExamineRequest
+	21, // 24: fairlead.peer.v1.Peer.Renew:output_type -> fairlead.peer.v1.RenewReply
+	23, // 25: fairlead.peer.v1.Peer.Propose:output_type -> fairlead.peer.v1.ProposeReply
+	29, // 26: fairlead.peer.v1.Peer.Deliver:output_type -> fairlead.peer.v1.DeliverReply
+	26, // 27: fairlead.peer.v1.Peer.Follows:output_type -> fairlead.peer.v1.FollowsReply
+	28, // 28: fairlead.peer.v1.Peer.Withdraw:output_type -> fairlead.peer.v1.WithdrawReply
+	31, // 29: fairlead.peer.v1.Peer.Status:output_type -> fairlead.peer.v1.StatusReply
+	10, // 30: fairlead.peer.v1.Peer.Died:output_type -> fairlead.peer.v1.DiedReply
+	12, // 31: fairlead.peer.v1.Peer.Poll:output_type -> fairlead.peer.v1.PollReply
+	15, // 32: fairlead.peer.v1.Peer.History:output_type -> fairlead.peer.v1.HistoryReply
+	17, // 33: fairlead.peer.v1.Peer.Content:output_type -> fairlead.peer.v1.ContentReply
+	19, // 34: fairlead.peer.v1.Peer.Reach:output_type -> fairlead.peer.v1.ReachReply
+	8,  // 35: fairlead.peer.v1.Peer.Applied:output_type -> fairlead.peer.v1.AppliedReply
+	6,  // 36: fairlead.peer.v1.Messages.Suspend:output_type -> fairlead.peer.v1.SuspendReply
+	2,  // 37: fairlead.peer.v1.Retries.Retry:output_type -> fairlead.peer.v1.RetryReply
+	4,  // 38: fairlead.peer.v1.Drills.Examine:output_type -> fairlead.peer.v1.ExamineReply
+	24, // [24:39] is the sub-list for method output_type
+	9,  // [9:24] is the sub-list for method input_type
 	9,  // [9:9] is the sub-list for extension type_name
 	9,  // [9:9] is the sub-list for extension extendee
 	0,  // [0:9] is the sub-list for field type_name
@@ -2415,7 +2524,7 @@ func file_runtime_transport_peerpb_peer_proto_init() {
 	if File_runtime_transport_peerpb_peer_proto != nil {
 		return
 	}
-	file_runtime_transport_peerpb_peer_proto_msgTypes[21].OneofWrappers = []any{
+	file_runtime_transport_peerpb_peer_proto_msgTypes[23].OneofWrappers = []any{
 		(*DeliverRequest_Head_)(nil),
 		(*DeliverRequest_Chunk_)(nil),
 	}
@@ -2425,9 +2534,9 @@ func file_runtime_transport_peerpb_peer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_runtime_transport_peerpb_peer_proto_rawDesc), len(file_runtime_transport_peerpb_peer_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   31,
+			NumMessages:   33,
 			NumExtensions: 0,
-			NumServices:   3,
+			NumServices:   4,
 		},
 		GoTypes:           file_runtime_transport_peerpb_peer_proto_goTypes,
 		DependencyIndexes: file_runtime_transport_peerpb_peer_proto_depIdxs,

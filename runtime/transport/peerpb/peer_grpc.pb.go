@@ -682,6 +682,114 @@ var Messages_ServiceDesc = grpc.ServiceDesc{
 }
 
 const (
+	Retries_Retry_FullMethodName = "/fairlead.peer.v1.Retries/Retry"
+)
+
+// RetriesClient is the client API for Retries service.
+//
+// For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
+//
+// Retries is separate from Messages for the same reason.
+type RetriesClient interface {
+	// Retry ends a message's wait for its next attempt.
+	Retry(ctx context.Context, in *RetryRequest, opts ...grpc.CallOption) (*RetryReply, error)
+}
+
+type retriesClient struct {
+	cc grpc.ClientConnInterface
+}
+
+func NewRetriesClient(cc grpc.ClientConnInterface) RetriesClient {
+	return &retriesClient{cc}
+}
+
+func (c *retriesClient) Retry(ctx context.Context, in *RetryRequest, opts ...grpc.CallOption) (*RetryReply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(RetryReply)
+	err := c.cc.Invoke(ctx, Retries_Retry_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+// RetriesServer is the server API for Retries service.
+// All implementations must embed UnimplementedRetriesServer
+// for forward compatibility.
+//
+// Retries is separate from Messages for the same reason.
+type RetriesServer interface {
+	// Retry ends a message's wait for its next attempt.
+	Retry(context.Context, *RetryRequest) (*RetryReply, error)
+	mustEmbedUnimplementedRetriesServer()
+}
+
+// UnimplementedRetriesServer must be embedded to have
+// forward compatible implementations.
+//
+// NOTE: this should be embedded by value instead of pointer to avoid a nil
+// pointer dereference when methods are called.
+type UnimplementedRetriesServer struct{}
+
+func (UnimplementedRetriesServer) Retry(context.Context, *RetryRequest) (*RetryReply, error) {
+	return nil, status.Error(codes.Unimplemented, "method Retry not implemented")
+}
+func (UnimplementedRetriesServer) mustEmbedUnimplementedRetriesServer() {}
+func (UnimplementedRetriesServer) testEmbeddedByValue()                 {}
+
+// UnsafeRetriesServer may be embedded to opt out of forward compatibility for this service.
+// Use of this interface is not recommended, as added methods to RetriesServer will
+// result in compilation errors.
+type UnsafeRetriesServer interface {
+	mustEmbedUnimplementedRetriesServer()
+}
+
+func RegisterRetriesServer(s grpc.ServiceRegistrar, srv RetriesServer) {
+	// If the following call panics, it indicates UnimplementedRetriesServer was
+	// embedded by pointer and is nil.  This will cause panics if an
+	// unimplemented method is ever invoked, so we test this at initialization
+	// time to prevent it from happening at runtime later due to I/O.
+	if t, ok := srv.(interface{ testEmbeddedByValue() }); ok {
+		t.testEmbeddedByValue()
+	}
+	s.RegisterService(&Retries_ServiceDesc, srv)
+}
+
+func _Retries_Retry_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(RetryRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(RetriesServer).Retry(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Retries_Retry_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(RetriesServer).Retry(ctx, req.(*RetryRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+// Retries_ServiceDesc is the grpc.ServiceDesc for Retries service.
+// It's only intended for direct use with grpc.RegisterService,
+// and not to be introspected or modified (even as a copy)
+var Retries_ServiceDesc = grpc.ServiceDesc{
+	ServiceName: "fairlead.peer.v1.Retries",
+	HandlerType: (*RetriesServer)(nil),
+	Methods: []grpc.MethodDesc{
+		{
+			MethodName: "Retry",
+			Handler:    _Retries_Retry_Handler,
+		},
+	},
+	Streams:  []grpc.StreamDesc{},
+	Metadata: "runtime/transport/peerpb/peer.proto",
+}
+
+const (
 	Drills_Examine_FullMethodName = "/fairlead.peer.v1.Drills/Examine"
 )
 

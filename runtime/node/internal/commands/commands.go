@@ -33,6 +33,7 @@ type Config struct {
 	History    *tracking.Store
 	Messages   MessageClients
 	Examiner   Examiner
+	Retrier    Retrier
 	// Lifetime is canceled when the node stops.
 	Lifetime context.Context //nolint:containedctx // the node's own
 	// View is used to observe the effect of a command.
@@ -46,6 +47,11 @@ type Runner struct{ cfg Config }
 // MessageClients returns the clients for commands about other nodes' messages.
 type MessageClients interface {
 	MessagesOf(node string) (peerpb.MessagesClient, error)
+}
+
+// Retrier has a message's owner retry it immediately.
+type Retrier interface {
+	Retry(ctx context.Context, owner, location, key string) error
 }
 
 // New returns a Runner.

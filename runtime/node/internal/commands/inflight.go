@@ -30,11 +30,7 @@ func (rn *Runner) suspendInFlight(ctx context.Context, chosen []api.Message, com
 	errs := make([]error, len(chosen))
 	var calls sync.WaitGroup // at most api.MaxMessageIDs: filters select only suspended messages
 	for i := range chosen {
-		switch m := &chosen[i]; {
-		case m.State == api.MessageSuspended || m.Former:
-		case command.GetOrder() == pb.OrderItems_RESUME && command.GetPort() == "":
-			errs[i] = fmt.Errorf("it is %s and is retried automatically; to redirect it, name another port with --to", m.State)
-		default:
+		if m := &chosen[i]; m.State != api.MessageSuspended && !m.Former {
 			calls.Go(func() {
 				errs[i] = rn.suspendAtOwner(ctx, m, reason)
 				if errs[i] == nil {
@@ -58,7 +54,7 @@ func (rn *Runner) suspendInFlight(ctx context.Context, chosen []api.Message, com
 func (rn *Runner) suspendAtOwner(ctx context.Context, m *api.Message, reason string) error {
 	switch m.Node {
 	case "":
-		return fmt.Errorf("it is %s, and no node runs location %s; try again when one does", m.State, m.Location)
+		return noOwnerError(m)
 	case rn.cfg.Node:
 		return rn.cfg.Groups.Suspend(ctx, m.Location, m.Key, reason)
 	}
@@ -76,4 +72,40 @@ func (rn *Runner) suspendAtOwner(ctx context.Context, m *api.Message, reason str
 		return fmt.Errorf("%s: %s", m.Node, reply.GetRefusal())
 	}
 	return nil
+}
+
+// retryInFlight has the owners retry the messages that are not suspended, and records the results in
+// reply. It returns the suspended messages.
+func (rn *Runner) retryInFlight(ctx context.Context, chosen []api.Message, reply *api.CommandReply) (suspended []api.Message) {
+	ctx, cancel := context.WithTimeout(ctx, suspendTimeout)
+	defer cancel()
+	errs := make([]error, len(chosen))
+	began := time.Now()      // the history must have the command before the attempt's result
+	var calls sync.WaitGroup // limited as in suspendInFlight
+	for i := range chosen {
+		switch m := &chosen[i]; {
+		case m.State == api.MessageSuspended:
+		case m.Node == "", rn.cfg.Retrier == nil:
+			errs[i] = noOwnerError(m)
+		default:
+			calls.Go(func() { errs[i] = rn.cfg.Retrier.Retry(ctx, m.Node, m.Location, m.Key) })
+		}
+	}
+	calls.Wait()
+	for i, m := range chosen {
+		switch {
+		case m.State == api.MessageSuspended:
+			suspended = append(suspended, m)
+		case errs[i] != nil:
+			reply.Skipped = append(reply.Skipped, api.SkippedMessage{ID: m.ID, Reason: errs[i].Error()})
+		default:
+			reply.Done++
+			rn.note(ctx, chosen[i:i+1], &pb.OrderItems{Order: pb.OrderItems_RESUME}, began)
+		}
+	}
+	return suspended
+}
+
+func noOwnerError(m *api.Message) error {
+	return fmt.Errorf("it is %s, and no node runs location %s; try again when one does", m.State, m.Location)
 }

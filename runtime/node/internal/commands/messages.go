@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/fairlead-io/fairlead/internal/contract/appname"
 	"github.com/fairlead-io/fairlead/runtime/api"
@@ -58,11 +59,14 @@ func (rn *Runner) messages(ctx context.Context, command api.MessageCommand, kind
 			return reason != ""
 		})
 	}
-	chosen = rn.suspendInFlight(ctx, chosen, &pb.OrderItems{Order: kind, Port: command.Port}, &skipped)
 	reply := &api.CommandReply{Skipped: skipped}
 	if kind == pb.OrderItems_DISCARD || command.Port != "" {
+		chosen = rn.suspendInFlight(ctx, chosen, &pb.OrderItems{Order: kind, Port: command.Port}, &reply.Skipped)
 		reply.Warnings = rn.unconfirmedWarnings(chosen, command.Port)
+	} else {
+		chosen = rn.retryInFlight(ctx, chosen, reply)
 	}
+	total := reply.Done + len(chosen)
 	for batch := range slices.Chunk(chosen, itemsPerEntry) {
 		items := &pb.OrderItems{Order: kind, Port: command.Port}
 		for _, m := range batch {
@@ -70,7 +74,7 @@ func (rn *Runner) messages(ctx context.Context, command api.MessageCommand, kind
 		}
 		err := rn.cfg.Peers.ProposeAndApply(ctx, &pb.Command{Kind: &pb.Command_OrderItems{OrderItems: items}})
 		if err != nil {
-			return nil, api.Unavailable("the command is committed for %d of %d messages: %v; it is safe to run it again", reply.Done, len(chosen), err)
+			return nil, api.Unavailable("the command is committed for %d of %d messages: %v; it is safe to run it again", reply.Done, total, err)
 		}
 		batch = slices.DeleteFunc(batch, func(m api.Message) bool {
 			reason := whySuperseded(rn.fateOf(&m), m.ID, kind)
@@ -80,7 +84,7 @@ func (rn *Runner) messages(ctx context.Context, command api.MessageCommand, kind
 			return reason != ""
 		})
 		reply.Done += len(batch)
-		rn.note(ctx, batch, kind, command.Port)
+		rn.note(ctx, batch, items, time.Now())
 	}
 	return reply, nil
 }
@@ -119,13 +123,16 @@ func (rn *Runner) authorizedMessages(ctx context.Context, chosen []api.Message, 
 }
 
 // note records a command in the messages' history.
-func (rn *Runner) note(ctx context.Context, messages []api.Message, command pb.OrderItems_Order, port string) {
+func (rn *Runner) note(ctx context.Context, messages []api.Message, command *pb.OrderItems, at time.Time) {
 	kind := tracking.Resumed
-	if command == pb.OrderItems_DISCARD {
+	if command.GetOrder() == pb.OrderItems_DISCARD {
 		kind = tracking.Discarded
 	}
 	for _, m := range messages {
-		rn.cfg.History.Note(tracking.Entry{Message: m.ID, Location: m.Location, Key: m.Key, Kind: kind, Node: rn.cfg.Node, Port: port, Text: "by " + cmp.Or(api.Caller(ctx), "an operator")})
+		rn.cfg.History.Note(tracking.Entry{
+			At: at, Message: m.ID, Location: m.Location, Key: m.Key, Kind: kind, Node: rn.cfg.Node,
+			Port: command.GetPort(), Text: "by " + cmp.Or(api.Caller(ctx), "an operator"),
+		})
 	}
 }
 
