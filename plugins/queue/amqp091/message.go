@@ -18,14 +18,17 @@ const maxTimeToLive = 10 * 365 * 24 * time.Hour
 const binaryID = "base64"
 
 // raw identifies a received message on its channel.
-type raw struct{ tag uint64 }
+type raw struct {
+	tag  uint64
+	from *consumer // nil for a browser's message
+}
 
 func received(d *amqp.Delivery) *mq.Message {
 	m := &mq.Message{
 		ID: d.MessageId, CorrelationID: d.CorrelationId, ReplyTo: d.ReplyTo, ContentType: d.ContentType,
 		ContentEncoding: d.ContentEncoding, Type: d.Type, AppID: d.AppId, UserID: d.UserId, Timestamp: d.Timestamp,
 		Destination: d.RoutingKey, Headers: mq.UnescapeRouting(fromTable(d.Headers)), Body: d.Body,
-		Raw: raw{d.DeliveryTag}, Fresh: !d.Redelivered,
+		Raw: raw{tag: d.DeliveryTag}, Fresh: !d.Redelivered,
 	}
 	if !utf8.ValidString(d.CorrelationId) {
 		m.CorrelationID, m.CorrelationType = mq.Text([]byte(d.CorrelationId)), binaryID

@@ -3,23 +3,27 @@ package amqp091
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
+	"time"
 
 	amqp "github.com/rabbitmq/amqp091-go"
 
 	"github.com/fairlead-io/fairlead/plugins/queue/mq"
 )
 
-// consumerTag names the channel's only consumer.
+// consumerTag names the channel's first consumer.
 const consumerTag = "fairlead"
 
 // receiver consumes from one queue.
 type receiver struct {
 	*acker
-	c          *conn
-	queue      string
-	deliveries <-chan amqp.Delivery
-	closedCh   <-chan *amqp.Error // gets the reason before deliveries is closed
+	c        *conn
+	queue    string
+	timeout  time.Duration
+	first    *consumer
+	wide     widening
+	closedCh <-chan *amqp.Error // gets the reason before the deliveries end
 	// ordered means that only Close ends the consumer and returns its message. After a cancellation, the
 	// broker would give the next message to another consumer while this one still holds its own.
 	ordered bool
@@ -56,35 +60,80 @@ func (b *broker) consume(ctx context.Context, c *conn, limit int, ordered bool) 
 		return nil, err
 	}
 	r := &receiver{acker: newAcker(c, ch, limit), c: c, queue: name, ordered: ordered, closedCh: ch.NotifyClose(make(chan *amqp.Error, 1))}
-	return r, c.call(ctx, func() error {
-		if err := ch.Qos(limit, 0, false); err != nil {
-			return fmt.Errorf("queue %q: %w", name, err)
+	r.timeout = b.cfg.Servers.Timeout
+	r.wide.wakeCh = make(chan struct{}, 1)
+	r.first, err = r.subscribe(ctx, consumerTag, limit, exclusive)
+	return r, err
+}
+
+// subscribe starts a consumer.
+func (r *receiver) subscribe(ctx context.Context, tag string, prefetch int, exclusive bool) (*consumer, error) {
+	c := &consumer{tag: tag, prefetch: prefetch}
+	err := r.request(ctx, func() (err error) {
+		if err := r.ch.Qos(prefetch, 0, false); err != nil {
+			return err
 		}
-		r.deliveries, err = ch.Consume(name, consumerTag, false, exclusive, false, false, nil)
-		if err != nil {
-			return fmt.Errorf("consume from queue %q: %w", name, err)
-		}
-		return nil
+		c.deliveries, err = r.ch.Consume(r.queue, tag, false, exclusive, false, false, nil)
+		return err
 	})
+	if err != nil {
+		return nil, fmt.Errorf("consume from queue %q: %w", r.queue, err)
+	}
+	return c, nil
+}
+
+// cancel ends a consumer, and returns its messages that Next has not seen.
+func (r *receiver) cancel(ctx context.Context, c *consumer) (unseen []*mq.Message) {
+	if err := r.request(ctx, func() error { return r.ch.Cancel(c.tag, false) }); err != nil {
+		r.c.kill(err)
+	}
+	for d := range c.deliveries { // the library buffers them, and then closes the channel
+		unseen = append(unseen, r.hold(c, &d))
+	}
+	return unseen
 }
 
 // Next implements mq.Receiver.
 func (r *receiver) Next(ctx context.Context) (*mq.Message, error) {
-	select {
-	case d, ok := <-r.deliveries:
-		if ok {
-			return received(&d), nil
+	w := &r.wide
+	for len(w.pending) == 0 {
+		w.scheduleResize()
+		select {
+		case d, ok := <-r.first.deliveries:
+			if !ok {
+				return nil, r.failure()
+			}
+			return r.hold(r.first, &d), nil
+		case d, ok := <-w.deliveries():
+			if !ok {
+				return nil, r.failure()
+			}
+			return r.hold(w.second, &d), nil
+		case <-w.wakeCh:
+		case <-w.resizeCh:
+			w.resizeCh = nil
+			if err := r.resize(ctx); err != nil {
+				r.c.kill(err)
+				return nil, err
+			}
+		case <-ctx.Done():
+			return nil, ctx.Err()
 		}
-		if r.c.c.IsClosed() {
-			<-r.c.lostCh // does not block for long
-			return nil, r.c.cause()
-		}
-		err := r.whyCanceled()
-		r.c.kill(err)
-		return nil, err
-	case <-ctx.Done():
-		return nil, ctx.Err()
 	}
+	m := w.pending[0]
+	w.pending = slices.Delete(w.pending, 0, 1)
+	return m, nil
+}
+
+// failure closes the connection after a consumer has ended, and returns the reason.
+func (r *receiver) failure() error {
+	if r.c.c.IsClosed() {
+		<-r.c.lostCh // does not block for long
+		return r.c.cause()
+	}
+	err := r.whyCanceled()
+	r.c.kill(err)
+	return err
 }
 
 // whyCanceled returns the reason why the deliveries ended while the connection is up.
@@ -104,20 +153,31 @@ func (r *receiver) Stop(ctx context.Context) {
 	if r.ordered {
 		return
 	}
-	doneCh := make(chan struct{})
-	go func() {
-		defer close(doneCh)
-		for d := range r.deliveries { // closed when the broker confirms the cancellation
-			_ = r.ch.Nack(d.DeliveryTag, false, true)
-		}
-	}()
-	_ = r.request(ctx, func() error { return r.ch.Cancel(consumerTag, false) })
-	<-doneCh
+	unseen := r.wide.pending
+	if r.wide.second != nil { // first, or it could become the single active consumer
+		unseen = append(unseen, r.cancel(ctx, r.wide.second)...)
+	}
+	for _, m := range append(unseen, r.cancel(ctx, r.first)...) {
+		r.Return(m)
+	}
+}
+
+// Accept implements mq.Receiver.
+func (r *receiver) Accept(ctx context.Context, m *mq.Message) error {
+	r.count(m, -1)
+	return r.acker.Accept(ctx, m)
+}
+
+// Reject implements mq.Receiver.
+func (r *receiver) Reject(ctx context.Context, m *mq.Message) error {
+	r.count(m, -1)
+	return r.acker.Reject(ctx, m)
 }
 
 // Return implements mq.Receiver.
 func (r *receiver) Return(m *mq.Message) {
 	if !r.ordered {
+		r.count(m, -1)
 		r.acker.Return(m)
 	}
 }

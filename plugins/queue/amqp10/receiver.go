@@ -30,7 +30,9 @@ type receiver struct {
 
 	mu      sync.Mutex
 	limit   int
-	owed    int // credit not yet reissued for settled messages
+	extra   int // see Widen
+	held    int // messages that Next has returned and that are not settled
+	owed    int // credit not yet issued; negative after the window has shrunk
 	stopped bool
 }
 
@@ -147,6 +149,9 @@ func (r *receiver) Next(ctx context.Context) (*mq.Message, error) {
 	if err != nil {
 		return nil, r.failure(err)
 	}
+	r.mu.Lock()
+	r.held++
+	r.mu.Unlock()
 	return r.hold(m), nil
 }
 
@@ -166,6 +171,7 @@ func (r *receiver) failure(err error) error {
 // hold keeps renewing the message's lock, if it has one, until the message is settled.
 func (r *receiver) hold(m *amqp.Message) *mq.Message {
 	out := fromAMQP(m, r.queue)
+	out.Uncounted = r.c.rabbit == 3 && !out.Fresh
 	held, first := r.locks.add(m)
 	if out.Held = held; first {
 		r.wg.Go(func() { r.locks.renewLoop(r.stopCh) })
@@ -202,13 +208,39 @@ func (r *receiver) answer(ctx context.Context, m *mq.Message, send func(*amqp.Me
 	return nil
 }
 
-// free reissues credit for settled messages, in batches.
+// free reissues the credit of a settled message.
 func (r *receiver) free() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.owed++; !r.stopped && r.owed >= max(1, r.limit/4) && r.link.IssueCredit(uint32(r.owed)) == nil {
+	r.held--
+	r.addCreditLocked(1)
+}
+
+// maxCreditBatch is less than the margin between mq.MaxHeld and the runtime's limit on waiting messages.
+const maxCreditBatch = 16
+
+// addCreditLocked issues credit in batches.
+func (r *receiver) addCreditLocked(n int) {
+	r.owed += n
+	batch := min(max(1, r.limit/4), maxCreditBatch)
+	if !r.stopped && r.owed >= batch && r.link.IssueCredit(uint32(r.owed)) == nil {
 		r.owed = 0
 	}
+}
+
+// Widen implements mq.Widener.
+func (r *receiver) Widen(extra int) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.addCreditLocked(extra - r.extra)
+	r.extra = extra
+}
+
+// IsFull implements mq.Widener.
+func (r *receiver) IsFull() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.held+r.owed >= r.limit+r.extra
 }
 
 // Return implements mq.Receiver.

@@ -41,6 +41,7 @@ type sessions struct {
 	c     *conn
 	queue string
 	idle  time.Duration
+	limit int // of sessions
 	// messages come from the sessions that are held.
 	messages chan *mq.Message
 	// taking is canceled when no more messages are wanted.
@@ -66,7 +67,7 @@ func (b *broker) receiveSessions(ctx context.Context, c *conn, n int) (*sessions
 	if err := c.hasSessions(ctx, b.cfg.Queue); err != nil {
 		return nil, err
 	}
-	s := &sessions{c: c, queue: b.cfg.Queue, idle: b.cfg.SessionIdle, messages: make(chan *mq.Message), held: map[*amqp.Message]*heldMessage{}}
+	s := &sessions{c: c, queue: b.cfg.Queue, idle: b.cfg.SessionIdle, limit: n, messages: make(chan *mq.Message), held: map[*amqp.Message]*heldMessage{}}
 	s.taking, s.stop = context.WithCancel(context.WithoutCancel(ctx))
 	for range n {
 		s.wg.Go(s.hold)
@@ -254,6 +255,16 @@ func (s *sessions) answer(m *mq.Message, send func(*amqp.Receiver, *amqp.Message
 	}
 	one.answer()
 	return nil
+}
+
+// Widen implements mq.Widener. It does nothing, because the user has chosen the number of sessions.
+func (*sessions) Widen(int) {}
+
+// IsFull implements mq.Widener.
+func (s *sessions) IsFull() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return len(s.held) >= s.limit
 }
 
 // Stop implements mq.Receiver.

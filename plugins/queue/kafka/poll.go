@@ -40,16 +40,6 @@ func (r *receiver) awaitRoom() bool {
 	return false
 }
 
-func (r *receiver) hasRoom() bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return r.hasRoomLocked()
-}
-
-func (r *receiver) hasRoomLocked() bool {
-	return r.held < r.limit && (r.batch == nil || r.heldBytes < maxHeldBytes)
-}
-
 // poll fetches records, waiting no longer than until the first partial batch is due.
 func (r *receiver) poll() error {
 	ctx, cancel, limit := r.reading, context.CancelFunc(func() {}), r.limit

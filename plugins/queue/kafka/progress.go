@@ -47,10 +47,11 @@ type message struct {
 	*recordGroup
 	part *partitionState
 	size int
-	// offered: Next has returned the message. settled: the offset after the message may be
-	// committed. committed: that offset is committed. released: the message no longer counts as
-	// held.
-	offered, settled, committed, released bool
+	// offeredAt is when Next returned the message, or zero.
+	offeredAt time.Time
+	// settled: the offset after the message may be committed. deferred: Accept has stopped waiting
+	// for that. committed: that offset is committed. released: the message no longer counts as held.
+	settled, deferred, committed, released bool
 	// done is called when the offset is committed.
 	done func(error)
 }
@@ -248,7 +249,7 @@ func (r *receiver) stillOwned(number int32, c offsetCommit) bool {
 }
 
 // loseLocked drops a partition and returns the messages whose pending Accept must fail. Messages
-// that Next has returned are released by their own deliveries.
+// that Next has returned are released by their own deliveries, unless they are deferred.
 func (r *receiver) loseLocked(number int32) (unsettled []*message) {
 	p := r.parts[number]
 	if p == nil {
@@ -257,7 +258,7 @@ func (r *receiver) loseLocked(number int32) (unsettled []*message) {
 	delete(r.parts, number)
 	p.lose()
 	for _, m := range slices.Concat(p.done, p.open) {
-		if !m.offered {
+		if m.offeredAt.IsZero() || m.deferred {
 			r.releaseLocked(m)
 		}
 		if m.done != nil {

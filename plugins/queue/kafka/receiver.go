@@ -46,9 +46,11 @@ type receiver struct {
 	ready []*message
 	// held and heldBytes count the messages that are formed and not yet released.
 	held, heldBytes int
+	// extra and deferred are added to limit; see widening.go.
+	extra, deferred int
 }
 
-// maxHeldBytes limits the total size of held batches. The last batch may exceed it.
+// maxHeldBytes limits the total size of held batches, and ends widening. The last message may exceed it.
 const maxHeldBytes = 64 << 20
 
 var (
@@ -121,23 +123,33 @@ func (r *receiver) takeReady() *message {
 		m := r.ready[0]
 		r.ready[0], r.ready = nil, r.ready[1:]
 		if m.part.ctx.Err() == nil {
-			m.offered = true
+			m.offeredAt = time.Now()
 			return m
 		}
 	}
 	return nil
 }
 
-// Accept implements mq.Receiver. It waits until all earlier messages of the partition are settled.
+// Accept implements mq.Receiver. It waits until all earlier messages of the partition are settled, or
+// the message is deferred.
 func (r *receiver) Accept(ctx context.Context, m *mq.Message) error {
-	doneCh := make(chan error, 1)
-	r.accept(m.Raw.(*message), func(err error) { doneCh <- err })
-	select {
-	case err := <-doneCh:
-		return err
-	case <-ctx.Done():
-		return fmt.Errorf("the offset is not committed yet, because earlier messages in the partition are not settled or the broker has not accepted it: %w", ctx.Err())
+	raw := m.Raw.(*message)
+	var result error
+	doneCh := make(chan struct{})
+	r.accept(raw, func(err error) {
+		result = err
+		close(doneCh)
+	})
+	for !r.tryDefer(raw) {
+		select {
+		case <-doneCh:
+			return result
+		case <-time.After(deferAfter / 4):
+		case <-ctx.Done():
+			return fmt.Errorf("the offset is not committed yet, because earlier messages in the partition are not settled or the broker has not accepted it: %w", ctx.Err())
+		}
 	}
+	return &mq.DeferredError{Done: doneCh}
 }
 
 // accept calls done once the offset after the message is committed or can no longer be committed.
@@ -190,6 +202,9 @@ func (r *receiver) releaseLocked(m *message) {
 	}
 	m.released = true
 	r.held--
+	if m.deferred {
+		r.deferred--
+	}
 	r.heldBytes -= m.size
 	signal(r.roomCh)
 }

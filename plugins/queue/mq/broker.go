@@ -142,6 +142,8 @@ type Message struct {
 	Number int64
 	// Deliveries is the number of previous deliveries, if the broker counts them.
 	Deliveries int64
+	// Uncounted means that the broker has delivered the message before, and hides how often.
+	Uncounted bool
 	// Fresh means that the broker has never delivered the message before. False means unknown.
 	Fresh bool
 	// Held is canceled if the broker reassigns the message to another consumer while the

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"strings"
@@ -27,7 +28,7 @@ type delivery struct {
 	up context.Context
 	// settling is set once the runtime has given its verdict.
 	settling atomic.Bool
-	// settled is set once the broker has confirmed the acknowledgment.
+	// settled is set once the message needs no further offer.
 	settled atomic.Bool
 	// deadLettered is set once the dead-letter queue has the message. Only settle uses it.
 	deadLettered bool
@@ -101,7 +102,7 @@ func (d *delivery) run(ctx context.Context, deliver sdk.Deliver) {
 			return
 		}
 		if ctx.Err() == nil {
-			d.pause(ctx, d.ses.s.cfg.RetryDelay)
+			d.awaitRetry(ctx, err)
 		}
 		if ctx.Err() != nil {
 			d.ses.in.Return(d.m)
@@ -110,12 +111,19 @@ func (d *delivery) run(ctx context.Context, deliver sdk.Deliver) {
 	}
 }
 
-// pause sleeps for delay, or until ctx is done or the connection is lost.
-func (d *delivery) pause(ctx context.Context, delay time.Duration) {
-	timer := time.NewTimer(delay)
-	defer timer.Stop()
+// awaitRetry waits until the message should be offered again after err, or until ctx is done or the
+// connection is lost.
+func (d *delivery) awaitRetry(ctx context.Context, err error) {
+	var delayCh <-chan time.Time
+	var confirmedCh <-chan struct{}
+	if deferred, ok := errors.AsType[*DeferredError](err); ok {
+		confirmedCh = deferred.Done
+	} else {
+		delayCh = time.After(d.ses.s.cfg.RetryDelay)
+	}
 	select {
-	case <-timer.C:
+	case <-delayCh:
+	case <-confirmedCh:
 	case <-ctx.Done():
 	case <-d.up.Done():
 	}
@@ -141,6 +149,11 @@ func (d *delivery) settle(ctx context.Context, v sdk.Verdict) error {
 		return nil
 	default:
 		return fmt.Errorf("settle %s: unknown verdict %d", d.item.Key, v)
+	}
+	if errors.As(err, new(*DeferredError)) {
+		// A suspended message is not offered again, because it may be resumed and forgotten by then.
+		d.settled.Store(v == sdk.Suspended)
+		return sdk.Busy(err)
 	}
 	if err != nil {
 		return fmt.Errorf("settle %s: %w", d.item.Key, err)

@@ -23,7 +23,7 @@ type LeaseReceiver interface {
 }
 
 // start is the asynchronous form of run, for a leased message. Once started, the delivery ends by
-// calling deliveries.Done.
+// calling session.finish.
 func (d *delivery) start(ctx context.Context) (started bool) {
 	if d.ses.leases == nil || d.ses.s.env.Ordered {
 		return false
@@ -36,7 +36,7 @@ func (d *delivery) start(ctx context.Context) (started bool) {
 		} else {
 			d.endLease(ctx, err)
 		}
-		d.ses.deliveries.Done()
+		d.ses.finish(d.m)
 	})
 }
 

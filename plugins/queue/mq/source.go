@@ -19,8 +19,12 @@ type SourceConfig struct {
 	DeadLetters string
 	// IDHeader names the header that identifies a message, instead of its message ID.
 	IDHeader string
-	// Most is the maximum number of messages held at a time.
-	Most int
+	// Most is the maximum number of messages held at a time. Unless Fixed is set, messages that wait
+	// for a port or a retry raise it, up to MaxHeld.
+	Most  int
+	Fixed bool
+	// UnlimitedRedelivery means that a reconnect costs the held messages nothing.
+	UnlimitedRedelivery bool
 	// RetryDelay is the delay before a message is retried.
 	RetryDelay time.Duration
 	// Timeout limits each connection attempt and each acknowledgment.
@@ -42,10 +46,15 @@ type Source struct {
 	deadLetters   deadLetterIndex
 	// sessions end with their last delivery.
 	sessions sync.WaitGroup
+
+	mu     sync.Mutex
+	extra  int     // see Widen
+	window *window // of the latest session
 }
 
 var (
 	_ sdk.Recaller = (*Source)(nil)
+	_ sdk.Widener  = (*Source)(nil)
 	_ sdk.Examiner = (*Source)(nil)
 )
 
@@ -73,7 +82,7 @@ func (s *Source) Run(ctx context.Context, deliver sdk.Deliver) error {
 	if err != nil {
 		return disconnected(err)
 	}
-	ses := &session{s: s, in: in}
+	ses := &session{s: s, in: in, window: s.openWindow(in)}
 	ses.leases, _ = in.(LeaseReceiver)
 	ses.up, ses.down = context.WithCancelCause(context.WithoutCancel(ctx))
 	s.sessions.Go(ses.watch)
@@ -113,8 +122,9 @@ func (s *Source) receiver(ctx context.Context) (Receiver, error) {
 
 // session holds the state of one connection.
 type session struct {
-	s  *Source
-	in Receiver
+	s      *Source
+	in     Receiver
+	window *window
 	// leases is in, or nil if it is not a LeaseReceiver.
 	leases LeaseReceiver
 	// up is canceled when the connection is lost.
@@ -123,12 +133,27 @@ type session struct {
 	deliveries sync.WaitGroup
 }
 
+// watch follows the receiver's state until the session ends.
 func (ses *session) watch() {
-	select {
-	case <-ses.in.Lost():
-		ses.down(errLost)
-	case <-ses.up.Done():
+	ticker := time.NewTicker(fullCheckInterval)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ticker.C:
+			ses.s.reportFull(ses.window)
+		case <-ses.in.Lost():
+			ses.down(errLost)
+			return
+		case <-ses.up.Done():
+			return
+		}
 	}
+}
+
+// finish ends a message's delivery.
+func (ses *session) finish(m *Message) {
+	ses.window.remove(m)
+	ses.deliveries.Done()
 }
 
 // receive delivers messages until the receiver fails. It returns nil when ctx is done.
@@ -149,12 +174,13 @@ func (ses *session) receive(ctx context.Context, deliver sdk.Deliver) error {
 		}
 		d := ses.delivery(m)
 		ses.deliveries.Add(1)
+		ses.window.add(m)
 		if d.start(ctx) {
 			continue
 		}
 		endCh := make(chan struct{})
 		job := func() {
-			defer ses.deliveries.Done()
+			defer ses.finish(m)
 			defer close(endCh)
 			d.run(ctx, deliver)
 		}

@@ -122,10 +122,7 @@ func (q *amqpDriver) openSource(ctx context.Context, p receiveProperties, env sd
 	if err != nil {
 		return nil, err
 	}
-	return amqpSource{mq.NewSource(b, mq.SourceConfig{
-		DeadLetters: p.DeadLetterQueue, IDHeader: p.MessageIDHeader,
-		Most: p.maxHeld(env), RetryDelay: p.RetryDelay.D(), Timeout: p.Timeout.D(),
-	}, env), n}, nil
+	return amqpSource{mq.NewSource(b, p.sourceConfig(env), env), n}, nil
 }
 
 // openSink implements driver.

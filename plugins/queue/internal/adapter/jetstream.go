@@ -20,24 +20,8 @@ func (jetStream) openSource(ctx context.Context, p receiveProperties, env sdk.En
 	cfg := p.streamConfig()
 	cfg.Warn = env.Warn
 	broker := natsjs.New(ctx, cfg, env)
-	source := mq.NewSource(broker, p.streamSourceConfig(env), env)
-	if p.Prefetch > 0 {
-		return source, nil
-	}
-	return wideningSource{source, broker}, nil
+	return mq.NewSource(broker, p.streamSourceConfig(env), env), nil
 }
-
-// wideningSource prefetches past the messages that wait. This is safe because the consumer has no
-// delivery limit, and acknowledges each message separately.
-type wideningSource struct {
-	*mq.Source
-	broker *natsjs.Broker
-}
-
-var _ sdk.Widener = wideningSource{}
-
-// Widen implements sdk.Widener.
-func (s wideningSource) Widen(extra int) { s.broker.Widen(extra) }
 
 func (p *receiveProperties) streamConfig() natsjs.Config {
 	cfg := p.connection.streamConfig()
@@ -47,7 +31,10 @@ func (p *receiveProperties) streamConfig() natsjs.Config {
 }
 
 func (p *receiveProperties) streamSourceConfig(env sdk.Env) mq.SourceConfig {
-	return mq.SourceConfig{DeadLetters: p.DeadLetterSubject, Most: p.maxHeld(env), RetryDelay: p.RetryDelay.D(), Timeout: p.Timeout.D()}
+	cfg := p.sourceConfig(env)
+	cfg.DeadLetters = p.DeadLetterSubject
+	cfg.UnlimitedRedelivery = true // a consumer with max_deliver is refused
+	return cfg
 }
 
 func (c connection) streamConfig() natsjs.Config {
@@ -89,9 +76,6 @@ func (s *streamSink) Probe(ctx context.Context, m *sdk.Message) (sdk.Arrival, er
 	}
 	return s.broker.Find(ctx, m.DeliveryID(), made)
 }
-
-// The driver's duplicate detection is sized for MaxPrefetch.
-const _ uint = natsjs.MaxPrefetch - maxPrefetch
 
 // minDuplicateWindow is the smallest window that the broker accepts.
 const minDuplicateWindow = 100 * time.Millisecond

@@ -78,9 +78,7 @@ func (k kafkaDriver) openSource(ctx context.Context, p receiveProperties, env sd
 	cfg.Group, cfg.FromStart, cfg.Alone, cfg.Partitions = p.Consumer, p.Create, !p.Partitions.IsZero(), p.Partitions.numbers
 	cfg.Batch = p.Batch.config()
 	cfg.Compression = "none" // for dead letters; every broker accepts it
-	return mq.NewSource(kafka.New(cfg), mq.SourceConfig{
-		DeadLetters: p.DeadLetterQueue, Most: p.maxHeld(env), RetryDelay: p.RetryDelay.D(), Timeout: p.Timeout.D(),
-	}, env), nil
+	return mq.NewSource(kafka.New(cfg), p.sourceConfig(env), env), nil
 }
 
 // openSink implements driver.

@@ -68,7 +68,7 @@ type receiveProperties struct {
 	Create            bool         `json:"create" jsonschema:"default=true" jsonschema_description:"Start at the oldest message if the JetStream consumer does not exist or the Kafka group has no offsets. If false, the location waits until you create the consumer or set the offsets, so that a deleted consumer never causes old messages to be delivered again."`
 	Subject           string       `json:"subject,omitempty" jsonschema_description:"Receive only messages published to this subject. The wildcards * and > are allowed. JetStream only. Default: the whole stream."`
 	AckWait           sdk.Duration `json:"ack_wait" jsonschema:"default=60s" jsonschema_description:"How long the broker waits for a heartbeat before it redelivers a message. This is how long a failed node's in-flight messages take to reach another node. Applies only when the consumer is created. JetStream only."`
-	Prefetch          int          `json:"prefetch" jsonschema:"default=0,minimum=0,maximum=1024" jsonschema_description:"Maximum number of messages held in memory. 0 means 1.5 times the location's max_in_flight, clamped to between 16 and 1024. JetStream does not go beyond 384 or max_in_flight, whichever is larger. JetStream and embedded queues add the messages that wait for a port or a retry. A JetStream consumer created with prefetch: 1 allows only one message in flight across all nodes."`
+	Prefetch          int          `json:"prefetch" jsonschema:"default=0,minimum=0,maximum=1024" jsonschema_description:"Maximum number of messages held in memory. 0 means 1.5 times the location's max_in_flight, clamped to between 16 and 1024. JetStream does not go beyond 384 or max_in_flight, whichever is larger. Messages that wait for a port or a retry raise the default to at most 1024. A JetStream consumer created with prefetch: 1 allows only one message in flight across all nodes."`
 	RetryDelay        sdk.Duration `json:"retry_delay" jsonschema:"default=5s" jsonschema_description:"Delay before a message that could not be delivered is retried."`
 	DeadLetterSubject string       `json:"dead_letter_subject,omitempty" jsonschema_description:"Subject to which a suspended message is published before it is acknowledged. It must belong to a stream. If unset, a suspended message stays in its stream and is not redelivered, which requires a stream with limits retention. JetStream only."`
 	DeadLetterQueue   string       `json:"dead_letter_queue,omitempty" jsonschema_description:"Queue (AMQP) or topic (Kafka) that receives a copy of each suspended message, with the reason. Required for AMQP unless allow_loss is true; without it, a suspended message is rejected, and is lost unless the broker dead-letters it. Optional for Kafka."`
@@ -88,6 +88,13 @@ func (receiveProperties) Reads() sdk.Reads {
 		Requires: "partitions", Refuse: true, Solitary: []string{"partitions"},
 		Problem: "reads {{shared}}, which {{other}} also reads with the same consumer, so its messages would be delivered twice",
 		Remedy:  "assign each partition to only one location, or use a different consumer",
+	}
+}
+
+func (p *receiveProperties) sourceConfig(env sdk.Env) mq.SourceConfig {
+	return mq.SourceConfig{
+		DeadLetters: p.DeadLetterQueue, IDHeader: p.MessageIDHeader,
+		Most: p.maxHeld(env), Fixed: p.Prefetch > 0, RetryDelay: p.RetryDelay.D(), Timeout: p.Timeout.D(),
 	}
 }
 
@@ -111,7 +118,7 @@ var (
 
 const (
 	// minPrefetch and maxPrefetch clamp the default prefetch.
-	minPrefetch, maxPrefetch = 16, 1024
+	minPrefetch, maxPrefetch = 16, mq.MaxHeld
 	// streamWindow is JetStream's default max_in_flight, which needs no reserve of messages. With one, every
 	// message of a backlog waits for a slot, and that doubles the adapter's CPU time.
 	streamWindow = 384

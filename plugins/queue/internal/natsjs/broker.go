@@ -76,9 +76,6 @@ type Broker struct {
 
 	searches searches
 	losses   lossMonitor
-
-	extra  atomic.Int64           // see Widen
-	puller atomic.Pointer[puller] // of the latest receiver
 }
 
 var (

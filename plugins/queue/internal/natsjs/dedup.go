@@ -3,15 +3,15 @@ package natsjs
 import (
 	"sync"
 	"time"
+
+	"github.com/fairlead-io/fairlead/plugins/queue/mq"
 )
 
 const (
-	// MaxPrefetch is the maximum number of messages that a location may hold.
-	MaxPrefetch = 1024
 	// ackedLimit is the number of acknowledged keys to remember. While a redelivery travels from
 	// the connection to the source, only the messages already held and those that arrived before
 	// it can be acknowledged, so this is enough.
-	ackedLimit = 2 * MaxPrefetch
+	ackedLimit = 2 * mq.MaxHeld
 	// ackedFor is how long a key is remembered, which is far longer than that trip takes. A
 	// later redelivery is intentional: an operator has rewound the consumer.
 	ackedFor = 10 * time.Second

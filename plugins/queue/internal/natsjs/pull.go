@@ -50,8 +50,8 @@ type puller struct {
 	subject string // subject for pull requests
 	// largest is the maximum possible message size.
 	largest int
-	// extra is added to the session's prefetch. It may be nil.
-	extra *atomic.Int64
+	// extra is added to the session's prefetch.
+	extra atomic.Int64
 	// take is called for every message, in stream order, and must not block. It must arrange for
 	// release to be called when the message is no longer held.
 	take func(m *nats.Msg)
@@ -139,7 +139,6 @@ func (p *puller) run(ctx context.Context) error {
 		select {
 		case <-p.wakeCh:
 		case <-look.C:
-			p.ses.env.ReportFull(p.isFull())
 		case <-ctx.Done():
 		case <-p.ses.over.Done():
 			return sdk.Disconnected(p.errorf("%w", errRecreated))
@@ -193,11 +192,7 @@ func (p *puller) room() (n, bytes int, err error) {
 // message, so it is only issued when none is pending or a quarter of the capacity is free. A
 // single message is always allowed, whatever its size.
 func (p *puller) roomLocked() (n, bytes int) {
-	most := p.ses.prefetch
-	if p.extra != nil {
-		most = min(most+int(p.extra.Load()), MaxPrefetch)
-	}
-	n, bytes = most-p.held-p.asked, min(maxRequested, maxHeld-p.heldBytes)-p.askedBytes
+	n, bytes = p.limit()-p.held-p.asked, min(maxRequested, maxHeld-p.heldBytes)-p.askedBytes
 	if p.held == 0 && p.asked == 0 {
 		n, bytes = max(n, 1), max(bytes, p.largest)
 	}
@@ -214,11 +209,14 @@ func (p *puller) roomLocked() (n, bytes int) {
 	return n, bytes
 }
 
-// isFull reports whether a byte limit or the consumer's max_ack_pending holds back the next message.
+// limit returns the maximum number of messages to hold.
+func (p *puller) limit() int { return p.ses.prefetch + int(p.extra.Load()) }
+
+// isFull reports whether a limit of the puller or the consumer's max_ack_pending holds back the next message.
 func (p *puller) isFull() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.full || p.heldBytes >= maxHeld || p.ses.saturated.Load()
+	return p.full || p.held >= p.limit() || p.heldBytes >= maxHeld || p.ses.saturated.Load()
 }
 
 // dueLocked reports whether it is time for another request.

@@ -40,8 +40,6 @@ func (b *Broker) Receive(ctx context.Context, limit int, _ bool) (mq.Receiver, e
 	}
 	r := &receiver{ses: ses, pulledCh: make(chan struct{}), readyCh: make(chan struct{}, 1)}
 	r.puller = newPuller(ses, r.take)
-	r.puller.extra = &b.extra
-	b.puller.Store(r.puller)
 	var pulling context.Context
 	pulling, r.stopPulling = context.WithCancel(context.WithoutCancel(ctx))
 	r.tasks.Go(ses.beat)
@@ -56,13 +54,14 @@ func (b *Broker) Receive(ctx context.Context, limit int, _ bool) (mq.Receiver, e
 	return r, nil
 }
 
-// Widen raises the limit given to Receive by extra messages, up to MaxPrefetch. It does not block.
-func (b *Broker) Widen(extra int) {
-	b.extra.Store(int64(extra))
-	if p := b.puller.Load(); p != nil {
-		notify(p.wakeCh)
-	}
+// Widen implements mq.Widener.
+func (r *receiver) Widen(extra int) {
+	r.puller.extra.Store(int64(extra))
+	notify(r.puller.wakeCh)
 }
+
+// IsFull implements mq.Widener.
+func (r *receiver) IsFull() bool { return r.puller.isFull() }
 
 // take queues a message for Next, unless it is a delete marker or the redelivery of a known
 // message. It does not block.

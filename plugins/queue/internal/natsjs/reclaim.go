@@ -11,6 +11,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/fairlead-io/fairlead/internal/queue/queuestore"
+	"github.com/fairlead-io/fairlead/plugins/queue/mq"
 	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
@@ -21,7 +22,7 @@ const (
 	reclaimChecks = int((pullExpiry + time.Second) / reclaimEvery)
 	// reclaimSpan is the number of most recent messages that are checked, since the broker does not
 	// list the unacknowledged ones. Older orphans wait for ack_wait.
-	reclaimSpan = 2 * MaxPrefetch
+	reclaimSpan = 2 * mq.MaxHeld
 )
 
 // reclaimer finds orphans: messages that the broker sent to a former owner, or that were lost with a

@@ -52,7 +52,7 @@ type Delivery struct {
 // New returns the delivery for a job. session must stay open until the delivery has finished.
 func New(cfg *Config, job items.Job, session *sources.Session) *Delivery {
 	h := newHalt()
-	a := &activity{key: job.Key(), scheduler: cfg.Scheduler, halt: h, routed: cfg.Router.HasRoutes(), attempts: job.Attempts}
+	a := &activity{key: job.Key(), scheduler: cfg.Scheduler, halt: h, limited: cfg.Router.HasRoutes() || job.SharesSlots, attempts: job.Attempts}
 	if isCall(job.Candidate) {
 		cfg = cfg.forCall(job.Item)
 	}

@@ -216,7 +216,7 @@ func (s *portSend) takeTurn(ctx context.Context, port *ports.Port) (granted bool
 
 // isLimited reports whether an attempt counts against the location's share of the port. That of a streamed
 // item does not, because its source may be the slow side.
-func (s *portSend) isLimited() bool { return s.activity.routed && s.stream == nil }
+func (s *portSend) isLimited() bool { return s.activity.limited && s.stream == nil }
 
 // wait blocks in the port's queue.
 func (s *portSend) wait(ctx context.Context) error {

@@ -16,8 +16,8 @@ type activity struct {
 	key       string
 	scheduler Scheduler
 	halt      *halt
-	// routed means that the location has routes, so that one port must not take all its slots.
-	routed bool
+	// limited means that one port must not take all of the location's slots.
+	limited bool
 	// awaited means that a sender is waiting, and large that the delivery holds spool space or parts.
 	awaited, large bool
 	size           int64 // of the content, in bytes
@@ -70,7 +70,7 @@ func (a *activity) runAll(tasks []func(), spawn func(func())) {
 
 // newTicket returns a send's ticket for its port's queue. The scheduler's EndSend must follow.
 func (a *activity) newTicket(port string, attempts *ports.Attempts) *items.Ticket {
-	return &items.Ticket{Key: a.key, Port: port, Attempts: attempts, Limited: a.routed, Delivery: a, Ready: make(chan struct{}, 1)}
+	return &items.Ticket{Key: a.key, Port: port, Attempts: attempts, Limited: a.limited, Delivery: a, Ready: make(chan struct{}, 1)}
 }
 
 // wait blocks in the port's queue until the ticket's turn has come. It returns ports.ErrHalted if the
@@ -103,7 +103,7 @@ func (a *activity) reportIfSlow(t *items.Ticket, policy *ports.Policy) *time.Tim
 }
 
 // isPortFull reports whether a send would have to wait for the location's other sends.
-func (a *activity) isPortFull(port string) bool { return a.routed && a.scheduler.IsPortFull(port) }
+func (a *activity) isPortFull(port string) bool { return a.limited && a.scheduler.IsPortFull(port) }
 
 // takeAttempts returns the history of a send, which continues if the item was parked.
 func (a *activity) takeAttempts(s items.Send) *ports.Attempts {

@@ -111,7 +111,7 @@ func (m *Machine) Absent(now time.Time) []*pb.FateChange {
 	due := map[string]absence{}
 	m.Expiries.forgetting = map[string]bool{}
 	longConnected := !m.Source.connected.IsZero() && now.Sub(m.Source.connected) >= PushedGrace
-	brokerCaughtUp := m.Source.pushed && longConnected
+	brokerCaughtUp := m.Source.pushed && longConnected && now.Sub(m.Source.stalled) >= redeliveryWait
 	for key, k := range m.Fates.byKey {
 		state := k.fate.GetState()
 		if m.flights.has(key) || state == pb.Fate_SETTLED {

@@ -117,6 +117,7 @@ func (m *Machine) begin(c items.Candidate) bool {
 	}
 	_, hasNext := m.lanes.peek(0)
 	followed := job.Sequenced && hasNext
+	job.SharesSlots = m.window.widens && m.cfg.SeveralPorts
 	job.Backlog = len(m.flights.byKey) > 1 || m.lanes.mayHaveNext() || followed
 	m.effects.emit(Start{job})
 	return true

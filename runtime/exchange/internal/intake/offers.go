@@ -11,7 +11,7 @@ import (
 func (m *Machine) offered(o *adapterpb.Offer) {
 	m.Source.pushed = true
 	m.outage.offered = !o.GetWidens()
-	m.window.widens = o.GetWidens() && m.cfg.gainsFromWidening(o.GetItem())
+	m.window.offered(o)
 	m.Expiries.ExpireAgain(m.Removals.dropAll()...)
 	item := o.GetItem()
 	key := item.GetKey()
@@ -52,7 +52,7 @@ func (m *Machine) needsFormerKey(o *adapterpb.Offer) bool {
 func (m *Machine) observeRedeliveries(othersStalled bool) {
 	slotsFull := !m.hasCapacity() && m.Queues.isAnyWaiting()
 	windowFull := m.Source.pushed && m.window.isFull()
-	backedUp := slotsFull || windowFull || othersStalled
+	backedUp := slotsFull || windowFull || m.window.mayWithhold() || othersStalled
 	offline := m.schedule.paused || m.Source.connected.IsZero()
 	if backedUp || offline {
 		m.Source.stalled = m.cfg.Now()

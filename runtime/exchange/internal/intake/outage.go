@@ -19,8 +19,8 @@ const (
 // The deliveries in flight have their content and keep trying the port.
 //
 // The hold does not begin with the outage, because returning prefetched messages also counts as a
-// delivery: a port that flaps would use up their limit. A source that widens has no delivery limit,
-// so it is never paused.
+// delivery: a port that flaps would use up their limit. A source that declares that it has no
+// delivery limit is never paused.
 type outageHold struct {
 	cfg     *Config
 	sharing *sharing

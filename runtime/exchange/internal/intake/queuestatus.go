@@ -113,6 +113,9 @@ func (m *Machine) blockedReason() string {
 	if m.window.widens {
 		remedy = "route"
 	}
+	if m.window.unsafeToRedeliver() > 0 {
+		remedy = "have the sender set message IDs, or route"
+	}
 	return fmt.Sprintf("not receiving for any port, because %d messages are waiting for send port %s; %s these messages through a queue of their own",
 		len(m.Queues.yielded)+len(m.Parking.parked), strings.Join(names, ", "), remedy)
 }

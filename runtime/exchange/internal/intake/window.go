@@ -1,6 +1,9 @@
 package intake
 
-import adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
+import (
+	"github.com/fairlead-io/fairlead/internal/contract/oncekey"
+	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
+)
 
 // A broker's message or a sender's request stays outstanding while it waits. A source that supports
 // it may make one more offer for each idle delivery, and for each message that the broker redelivered
@@ -9,6 +12,8 @@ import adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 const (
 	// maxWindow limits the outstanding offers of a widened source.
 	maxWindow = 1000
+	// nearlyFull counts as maxWindow, because a slow port always has a few sends that have just begun.
+	nearlyFull = maxWindow * 95 / 100
 	// maxIdleBytes is the size of the idle deliveries at which the window returns to max_in_flight.
 	maxIdleBytes = 32 << 20
 	// minLargeBytes is the minimum that a delivery with spool space or parts counts toward
@@ -23,10 +28,13 @@ type offerWindow struct {
 	flights *flights
 	sharing *sharing
 	queues  *queues
+	fates   *fateTable
 
-	widens bool // the handler supports Widen
-	full   bool // the source has reached a limit of its own
-	extra  int  // as last sent
+	widens   bool // the handler supports Widen
+	limited  bool // its redeliveries are not free
+	lacksIDs bool // it has offered a message without an ID
+	full     bool // the source has reached a limit of its own
+	extra    int  // as last sent
 }
 
 // gainsFromWidening reports whether further offers like this item could pass those that wait.
@@ -39,6 +47,13 @@ func (c *Config) gainsFromWidening(item *adapterpb.Item) bool {
 	}
 	// A sender waits for all its ports, or for none if its request is stored first.
 	return c.Routed && !c.StoresFirst
+}
+
+// offered learns from an offer what the source supports.
+func (w *offerWindow) offered(o *adapterpb.Offer) {
+	w.limited = o.GetWidensWithLimit()
+	w.widens = (o.GetWidens() || w.limited) && w.cfg.gainsFromWidening(o.GetItem())
+	w.lacksIDs = w.lacksIDs || oncekey.Is(o.GetItem().GetKey())
 }
 
 // reset prepares for a new handler.
@@ -61,7 +76,29 @@ func (w *offerWindow) extraOffers() int {
 	if !w.widens || w.queues.yieldedBytes >= maxIdleBytes {
 		return 0
 	}
-	return max(0, min(w.waitingOffers(), maxWindow-w.cfg.MaxInFlight))
+	return max(0, min(w.waitingOffers()-w.unsafeToRedeliver(), maxWindow-w.cfg.MaxInFlight))
+}
+
+// unsafeToRedeliver counts the waiting messages that have no ID and go to several ports or in several
+// parts. They earn no further offer, because each reconnect would duplicate all that has arrived.
+func (w *offerWindow) unsafeToRedeliver() (n int) {
+	if !w.lacksIDs {
+		return 0
+	}
+	for key := range w.queues.yielded {
+		fate := w.fates.Of(key)
+		several := len(fate.GetPending())+len(fate.GetDelivered()) > 1 || fate.GetParts().IsSplit()
+		unrecorded := fate == nil && w.cfg.SeveralPorts
+		if oncekey.Is(key) && (several || unrecorded) {
+			n++
+		}
+	}
+	return n
+}
+
+// mayWithhold reports whether the source may keep a redelivery back until the waiting messages are settled.
+func (w *offerWindow) mayWithhold() bool {
+	return w.limited && (w.waitingOffers() > 0 || w.queues.isAnyWaiting())
 }
 
 func (w *offerWindow) needsWiden() bool { return !w.holds.draining && w.extraOffers() != w.extra }
@@ -77,5 +114,6 @@ func (w *offerWindow) isFull() bool {
 	idle := len(w.queues.yielded)
 	allIdle := idle > 0 && idle == len(w.flights.byKey)
 	atSourceLimit := w.full && allIdle
-	return atSourceLimit || w.waitingOffers() >= w.cfg.MaxInFlight+w.extraOffers()
+	atLimit := w.widens && w.waitingOffers() >= max(nearlyFull, w.cfg.MaxInFlight)
+	return atSourceLimit || atLimit || w.waitingOffers() >= w.cfg.MaxInFlight+w.extraOffers()
 }

@@ -93,6 +93,8 @@ type Job struct {
 	RepeatNoticed bool
 	// Backlog means that other items are waiting or in flight.
 	Backlog bool
+	// SharesSlots means that further messages can reach other ports while one port is slow, even without routes.
+	SharesSlots bool
 	// Sequenced means that the job may overlap with others in its lane. If it starts before its turn,
 	// After is the key of the previous one.
 	Sequenced bool
