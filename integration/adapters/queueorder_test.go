@@ -58,7 +58,7 @@ func TestMessagesOfAQueueKeepTheirOrderThroughTheDeathsOfTheirOwners(t *testing.
 			}
 		}
 		await.Until(t, "the broker has confirmed all messages", func() bool { return js.PublishAsyncPending() == 0 })
-		keepsOrder(t, b, fmt.Sprintf("{broker: %q, user: tester, password: secret, stream: IN, consumer: fairlead, ack_wait: 5s}", "nats://"+b.Address(0)))
+		keepsOrder(t, b, fmt.Sprintf("{broker: %q, user: tester, password: secret, stream: IN, consumer: fairlead}", "nats://"+b.Address(0)))
 	})
 	t.Run("RabbitMQ", func(t *testing.T) {
 		if os.Getenv("FAIRLEAD_SOAK") == "" {

@@ -18,7 +18,9 @@ var _ driver = jetStream{}
 // openSource implements driver.
 func (jetStream) openSource(ctx context.Context, p receiveProperties, env sdk.Env) (sdk.PushedSource, error) {
 	cfg := p.streamConfig()
-	cfg.Warn = env.Warn
+	n := newNotes(env.Warn)
+	cfg.Warn = func(text string) { n.set("stream", text) }
+	cfg.WarnSkipped = func(text string) { n.set("subject", text) }
 	broker := natsjs.New(ctx, cfg, env)
 	return mq.NewSource(broker, p.streamSourceConfig(env), env), nil
 }

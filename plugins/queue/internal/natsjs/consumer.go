@@ -12,15 +12,22 @@ import (
 // openConsumer finds or creates the consumer.
 func (b *Broker) openConsumer(ctx context.Context, c *conn, stream jetstream.Stream) (jetstream.Consumer, error) {
 	consumer, err := c.consumer(ctx, b.cfg)
+	if errors.Is(err, jetstream.ErrConsumerNotFound) {
+		if consumer, err = b.createConsumer(ctx, stream); !errors.Is(err, jetstream.ErrConsumerExists) {
+			return consumer, err
+		}
+		consumer, err = c.consumer(ctx, b.cfg) // another location has created it first
+	}
 	switch {
-	case errors.Is(err, jetstream.ErrConsumerNotFound):
-		return b.createConsumer(ctx, stream)
 	case errors.Is(err, jetstream.ErrNotPullConsumer):
 		return nil, errors.New("is a push consumer; use a durable pull consumer")
 	case err != nil:
 		return nil, err
 	}
 	if consumer, err = b.syncOrdering(ctx, stream, consumer); err != nil {
+		return nil, err
+	}
+	if consumer, err = b.syncSubject(ctx, stream, consumer); err != nil {
 		return nil, err
 	}
 	if err := b.checkConsumer(consumer.CachedInfo().Config); err != nil {
@@ -100,6 +107,9 @@ func (b *Broker) consumerConfig() jetstream.ConsumerConfig {
 		AckWait:       b.cfg.AckWait,
 		MaxDeliver:    -1,
 	}
+	if !b.cfg.Embedded {
+		cfg.Metadata = b.ownMetadata(nil)
+	}
 	if b.cfg.OneAtATime || b.env.Ordered {
 		cfg.MaxAckPending = 1
 	}
@@ -122,7 +132,7 @@ func (b *Broker) checkConsumer(cfg jetstream.ConsumerConfig) error {
 	case b.env.Ordered && cfg.MaxAckPending != 1:
 		return fmt.Errorf("allows %s messages in flight (max_ack_pending), which breaks ordering; run `nats consumer edit %s %s --max-pending=1`, or set ordered: false on the location", pendingText(cfg.MaxAckPending), b.cfg.Stream, b.cfg.Consumer)
 	case b.cfg.Subject != "" && (len(filters) != 1 || filters[0] != b.cfg.Subject):
-		return fmt.Errorf("has subject filter %q, but the location's subject is %q; change one of them", filters, b.cfg.Subject)
+		return fmt.Errorf("has subject filter %q, but the location's subject is %q; change one of them, for example with `nats consumer edit %s %s --filter=%q`", filters, b.cfg.Subject, b.cfg.Stream, b.cfg.Consumer, b.cfg.Subject)
 	}
 	return nil
 }

@@ -33,6 +33,10 @@ type delivery struct {
 	storedMessage
 	ses *session
 	msg *nats.Msg // its reply subject takes the acknowledgments
+	// number counts the consumer's deliveries to all of its clients.
+	number uint64
+	// unanswered means that the last acknowledgment failed, so the message may become an orphan.
+	unanswered atomic.Bool
 
 	// lastBeat is the boot clock time of the last heartbeat.
 	lastBeat atomic.Int64
@@ -55,7 +59,7 @@ func (ses *session) deliveryOf(msg *nats.Msg) *delivery {
 			stream: meta.Stream, seq: meta.Sequence.Stream, stored: meta.Timestamp,
 			subject: msg.Subject, header: msg.Header, data: msg.Data,
 		},
-		ses: ses, msg: msg,
+		ses: ses, msg: msg, number: meta.Sequence.Consumer,
 	}
 	d.id = d.key()
 	d.lastBeat.Store(int64(bootclock.Now()))
@@ -79,6 +83,7 @@ func (d *delivery) acknowledge(done func(error)) (started bool) {
 			return
 		}
 		if err != nil {
+			d.unanswered.Store(true)
 			done(d.unconfirmed(ackOK, err))
 			return
 		}
@@ -112,7 +117,8 @@ func nak(delay time.Duration) string {
 
 // respond sends an acknowledgment of any type and waits for the broker to confirm it. If the
 // client is reconnecting, it waits for that first.
-func (d *delivery) respond(ctx context.Context, text string) error {
+func (d *delivery) respond(ctx context.Context, text string) (err error) {
+	defer func() { d.unanswered.Store(err != nil) }()
 	if err := d.ses.c.waitConnected(ctx); err != nil {
 		return err
 	}

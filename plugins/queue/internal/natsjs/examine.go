@@ -40,6 +40,12 @@ func (b *Broker) ExamineSource(ctx context.Context, x *sdk.Examination) error {
 		return fmt.Errorf("consumer %q: %w", b.cfg.Consumer, err)
 	}
 	info := consumer.CachedInfo()
+	if b.mayChangeFilter(info) {
+		x.Step("subject", fmt.Sprintf("the consumer's filter will change from %q to %q if this location created it", info.Config.FilterSubject, b.cfg.Subject))
+		if info.Config, err = b.withNewFilter(stream.CachedInfo().Config, info); err != nil {
+			return fmt.Errorf("consumer %q %w", b.cfg.Consumer, err)
+		}
+	}
 	if !b.cfg.Embedded { // embedded consumers are updated to match the location
 		if err := b.checkConsumer(info.Config); err != nil {
 			return fmt.Errorf("consumer %q %w", b.cfg.Consumer, err)

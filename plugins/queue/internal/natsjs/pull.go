@@ -132,7 +132,7 @@ func (p *puller) run(ctx context.Context) error {
 		if err != nil {
 			p.ses.env.Log.Debug("retrying pull request", "reason", err)
 			p.abandon()
-			notify(p.ses.reclaimer.wakeCh)
+			p.ses.reclaimer.wake()
 			pause(ctx, pullPause)
 			continue
 		}
@@ -217,6 +217,12 @@ func (p *puller) isFull() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.full || p.held >= p.limit() || p.heldBytes >= maxHeld || p.ses.saturated.Load()
+}
+
+func (p *puller) pendingRequests() int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return len(p.requests)
 }
 
 // dueLocked reports whether it is time for another request.

@@ -11,6 +11,7 @@ import (
 
 // receiver consumes from one durable consumer. It outlasts reconnects.
 type receiver struct {
+	broker *Broker
 	ses    *session
 	puller *puller
 
@@ -38,15 +39,15 @@ func (b *Broker) Receive(ctx context.Context, limit int, _ bool) (mq.Receiver, e
 	if err != nil {
 		return nil, c.explain(err)
 	}
-	r := &receiver{ses: ses, pulledCh: make(chan struct{}), readyCh: make(chan struct{}, 1)}
+	r := &receiver{broker: b, ses: ses, pulledCh: make(chan struct{}), readyCh: make(chan struct{}, 1)}
 	r.puller = newPuller(ses, r.take)
 	var pulling context.Context
 	pulling, r.stopPulling = context.WithCancel(context.WithoutCancel(ctx))
 	r.tasks.Go(ses.beat)
 	if c.elections != nil {
 		c.elections.puller.Store(r.puller)
-		r.tasks.Go(func() { ses.reclaim(pulling) })
 	}
+	r.tasks.Go(func() { r.reclaim(pulling) })
 	r.tasks.Go(func() {
 		defer close(r.pulledCh)
 		r.pullErr = r.puller.run(pulling)
@@ -75,7 +76,7 @@ func (r *receiver) take(msg *nats.Msg) {
 	if !d.isMarker() {
 		is, answer = r.ses.dedup.arrived(d)
 	}
-	r.ses.reclaimer.received(d.seq)
+	r.ses.reclaimer.received(d)
 	switch is {
 	case arrivalNew:
 		r.ses.beats.add(d)
@@ -166,6 +167,9 @@ func (r *receiver) Release(m *mq.Message) { r.release(m.Raw.(*delivery)) }
 func (r *receiver) release(d *delivery) {
 	d.stopBeat()
 	r.ses.dedup.release(d)
+	if d.unanswered.Load() {
+		r.ses.reclaimer.wake()
+	}
 	r.puller.release(d.msg)
 }
 

@@ -4,15 +4,12 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"os"
 	"sync"
 	"time"
 
 	"github.com/nats-io/nats.go/jetstream"
 
-	"github.com/fairlead-io/fairlead/internal/queue/queuestore"
 	"github.com/fairlead-io/fairlead/plugins/queue/mq"
-	"github.com/fairlead-io/fairlead/sdk/protocol"
 )
 
 const (
@@ -28,60 +25,90 @@ const (
 // reclaimer finds orphans: messages that the broker sent to a former owner, or that were lost with a
 // leader or a connection. A NAK makes the broker redeliver an orphan without waiting for ack_wait.
 //
-// A wrong guess is harmless. The broker ignores a NAK for an acknowledged message, and the deduper
-// drops a second copy. Unlike a consumer reset, a NAK never brings back a settled message.
+// It acts only for a consumer's sole reader, where a wrong guess is harmless. The broker ignores a NAK
+// for an acknowledged message, and the deduper drops a second copy. Unlike a consumer reset, a NAK
+// never brings back a settled message.
 type reclaimer struct {
-	// wakeCh signals that messages may have been lost.
-	wakeCh chan struct{}
+	// wakeCh signals that messages may have been lost, and sharedCh that another client has received one.
+	wakeCh, sharedCh chan struct{}
 
 	mu sync.Mutex
-	// seen has the sequence numbers that have reached this process. It is nil between runs of checks.
+	// seen has the sequence numbers that have reached this process. It is nil between searches.
 	seen map[uint64]bool
+	// next is the number of the consumer's next delivery, or 0 if a failure could explain a gap.
+	next uint64
+	// sharedAt is when a gap last revealed another client.
+	sharedAt time.Time
 }
 
-// isSoleReader reports whether no other client may hold the consumer's messages. That cannot be
-// known on an external broker.
-func (ses *session) isSoleReader() bool {
-	reader := queuestore.SoleReader{Location: ses.env.Endpoint, Queue: ses.cfg.Stream, Reader: ses.cfg.Consumer}
-	return ses.cfg.Embedded && ses.env.Epoch > 0 && reader.Listed(os.Getenv(protocol.QueueServerEnv))
+// begin prepares for the first message. mayInherit means that open messages may be a former owner's.
+func (r *reclaimer) begin(info *jetstream.ConsumerInfo, mayInherit bool) {
+	r.wakeCh = make(chan struct{}, 1)
+	r.sharedCh = make(chan struct{}, 1)
+	r.next = info.Delivered.Consumer + 1
+	if mayInherit && info.NumAckPending+info.NumWaiting > 0 {
+		r.wake()
+	}
 }
 
-// reclaim has orphans redelivered, at the start and after each failed pull, until ctx is done.
-func (ses *session) reclaim(ctx context.Context) {
-	r := &ses.reclaimer
-	for ctx.Err() == nil {
-		r.mu.Lock()
-		r.seen = ses.dedup.heldSequences()
-		r.mu.Unlock()
-		// Messages sent since the previous check may still be in transit.
-		var sent uint64
-		for i := 0; i < reclaimChecks && ctx.Err() == nil; i++ {
-			sent = ses.reclaimUpTo(ctx, sent)
-			pause(ctx, reclaimEvery)
-		}
-		r.mu.Lock()
-		r.seen = nil
-		r.mu.Unlock()
+// wake starts a new search for orphans.
+func (r *reclaimer) wake() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.next = 0
+	if r.seen == nil {
+		r.seen = map[uint64]bool{}
+	}
+	notify(r.wakeCh)
+}
+
+// reclaim has orphans redelivered, and keeps the consumer's metadata current, until ctx is done.
+func (r *receiver) reclaim(ctx context.Context) {
+	r.broker.register(ctx, r.ses, false)
+	for {
 		select {
-		case <-r.wakeCh:
+		case <-r.ses.reclaimer.wakeCh:
+			r.searchOrphans(ctx)
+		case <-r.ses.reclaimer.sharedCh:
+			r.broker.register(ctx, r.ses, r.ses.env.Epoch > 0)
 		case <-ctx.Done():
+			return
 		}
 	}
+}
+
+// searchOrphans makes reclaimChecks checks. It ends early if a new search is due.
+func (r *receiver) searchOrphans(ctx context.Context) {
+	state := &r.ses.reclaimer
+	state.mu.Lock()
+	state.seen = r.ses.dedup.heldSequences()
+	state.mu.Unlock()
+	// Messages sent since the previous check may still be in transit.
+	var sent uint64
+	for range reclaimChecks {
+		sent = r.reclaimUpTo(ctx, sent)
+		if pause(ctx, reclaimEvery); ctx.Err() != nil || len(state.wakeCh) > 0 {
+			return
+		}
+	}
+	state.mu.Lock()
+	state.seen = nil
+	state.mu.Unlock()
 }
 
 // reclaimUpTo has the orphans up to last redelivered. It returns the latest message that the broker
 // has sent. The puller reports any problem with the consumer.
-func (ses *session) reclaimUpTo(ctx context.Context, last uint64) (sent uint64) {
-	if !ses.isSoleReader() {
-		return 0
-	}
-	ctx, cancel := context.WithTimeout(ctx, ses.cfg.Timeout)
-	defer cancel()
-	consumer, err := ses.c.consumer(ctx, ses.cfg)
-	if err != nil || !consumer.CachedInfo().Created.Equal(ses.created) {
+func (r *receiver) reclaimUpTo(ctx context.Context, last uint64) (sent uint64) {
+	ses := r.ses
+	info, err := ses.consumerInfo(ctx)
+	if err != nil {
 		return last
 	}
-	info := consumer.CachedInfo()
+	// On an external broker, a pull request may be the first sign of another program.
+	othersPull := !ses.cfg.Embedded && info.NumWaiting > r.puller.pendingRequests()
+	if othersPull || !r.broker.isSoleReader(info.Config) {
+		return 0
+	}
 	for _, seq := range ses.reclaimer.candidates(info, last) {
 		// The tokens are the delivery count, both sequence numbers, a time and the backlog (NATS ADR-15).
 		subject := fmt.Sprintf("$JS.ACK.%s.%s.1.%d.%d.0.0", info.Stream, info.Name, seq, info.Delivered.Consumer)
@@ -105,10 +132,20 @@ func (r *reclaimer) candidates(info *jetstream.ConsumerInfo, last uint64) (all [
 }
 
 // received records that a message has reached this process.
-func (r *reclaimer) received(seq uint64) {
+func (r *reclaimer) received(d *delivery) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.seen != nil {
-		r.seen[seq] = true
+		r.seen[d.seq] = true
+		return
+	}
+	gap := r.next != 0 && d.number > r.next
+	r.next = d.number + 1
+	if !gap || time.Since(r.sharedAt) < sharedRefresh {
+		return
+	}
+	if reconnected := d.ses.c.generation() != d.ses.generation.Load(); !reconnected {
+		r.sharedAt = time.Now()
+		notify(r.sharedCh)
 	}
 }

@@ -80,7 +80,7 @@ func (b *Broker) open(ctx context.Context, c *conn, prefetch int) (*session, err
 	ses.verified, ses.reconnects = time.Now(), before
 	ses.over, ses.expire = context.WithCancel(context.Background())
 	ses.prefetch = prefetch
-	ses.reclaimer.wakeCh = make(chan struct{}, 1)
+	ses.reclaimer.begin(info, b.cfg.Embedded || b.isSoleReader(info.Config)) // the node may list its readers late
 	ses.maxMsgSize = stream.CachedInfo().Config.MaxMsgSize
 	ses.maxBatch, ses.maxExpires = info.Config.MaxRequestBatch, info.Config.MaxRequestExpires
 	ses.maxBytes = info.Config.MaxRequestMaxBytes
@@ -174,25 +174,33 @@ func (ses *session) verifySince(ctx context.Context, age time.Duration) error {
 	}
 	reconnects := ses.c.generation()
 	began := time.Now()
-	ctx, cancel := context.WithTimeout(ctx, ses.cfg.Timeout)
-	defer cancel()
-	ctx, done := ses.c.whileUp(ctx)
-	defer done()
-	now, err := ses.c.consumer(ctx, ses.cfg)
+	info, err := ses.consumerInfo(ctx)
 	if err != nil {
-		return fmt.Errorf("look up consumer: %w", requestError(ctx, err))
+		return err
 	}
-	if !now.CachedInfo().Created.Equal(ses.created) {
-		ses.expire()
-		return errRecreated
-	}
-	info := now.CachedInfo()
 	ses.reportPause(info)
 	ses.saturated.Store(info.Config.MaxAckPending > 0 && info.NumAckPending >= info.Config.MaxAckPending)
 	ses.mu.Lock()
 	ses.verified, ses.reconnects = began, reconnects
 	ses.mu.Unlock()
 	return nil
+}
+
+// consumerInfo returns the consumer's state. It ends the session if the consumer was recreated.
+func (ses *session) consumerInfo(ctx context.Context) (*jetstream.ConsumerInfo, error) {
+	ctx, cancel := context.WithTimeout(ctx, ses.cfg.Timeout)
+	defer cancel()
+	ctx, done := ses.c.whileUp(ctx)
+	defer done()
+	now, err := ses.c.consumer(ctx, ses.cfg)
+	if err != nil {
+		return nil, fmt.Errorf("look up consumer: %w", requestError(ctx, err))
+	}
+	if !now.CachedInfo().Created.Equal(ses.created) {
+		ses.expire()
+		return nil, errRecreated
+	}
+	return now.CachedInfo(), nil
 }
 
 // invalidate makes the next verify query the broker.

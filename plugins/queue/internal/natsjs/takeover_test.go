@@ -111,12 +111,12 @@ func TestNewOwnerGetsMessagesThatFrozenOwnerPullsLater(t *testing.T) {
 func TestSharedReaderIsNotReclaimed(t *testing.T) {
 	s := newServer(t, jetstream.LimitsPolicy)
 	for name, change := range map[string]func(*Broker){
-		"on every node":   func(b *Broker) { b.env.Epoch = 0 },
-		"not listed":      func(b *Broker) { b.env.Endpoint = "other" },
-		"external broker": func(b *Broker) { b.cfg.Embedded = false },
+		"on every node":    func(b *Broker) { b.env.Epoch = 0 },
+		"not listed":       func(b *Broker) { b.env.Endpoint = "other" },
+		"foreign consumer": func(b *Broker) { b.cfg.Embedded = false },
 	} {
 		b := s.embedded(t)
-		if change(b); (&session{cfg: b.cfg, env: b.env}).isSoleReader() {
+		if change(b); b.isSoleReader(jetstream.ConsumerConfig{}) {
 			t.Errorf("%s: the location would take other clients' messages", name)
 		}
 	}

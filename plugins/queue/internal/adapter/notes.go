@@ -11,7 +11,7 @@ import (
 	"github.com/fairlead-io/fairlead/sdk"
 )
 
-// notes combines the warnings of an AMQP driver into the endpoint's one alert.
+// notes combines the warnings of a driver into the endpoint's one alert.
 type notes struct {
 	show func(text string)
 
