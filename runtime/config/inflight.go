@@ -66,10 +66,10 @@ func (d *Deployment) WithAdapterDefaults(adapters map[string]AdapterFacts) *Depl
 }
 
 // mayRaiseInFlight reports whether more messages in flight are harmless. They would multiply the
-// memory of steps and the duplicates of at-least-once delivery, and keep work from the other nodes of a
+// memory of steps, and keep work from the other nodes of a
 // shared location. With routes, the value would depend on them, and editing one would restart the location.
 func (d *Deployment) mayRaiseInFlight(l ReceiveLocation) bool {
-	return d.Hosts[l.Host].Clustered && len(l.To) > 0 && len(l.Steps) == 0 && !l.Ordered && l.Delivery != AtLeastOnce
+	return d.Hosts[l.Host].Clustered && len(l.To) > 0 && len(l.Steps) == 0 && !l.Ordered
 }
 
 // inFlightSchemas caches the decoded schemas of one direction, by adapter. A schema that declares no

@@ -25,7 +25,7 @@ func TestAdaptersRaiseTheDefaultInFlight(t *testing.T) {
 		{"a rate", direct, fast + ", rate: 5/s", [2]int{16, 16}},
 		{"a slow backup", direct, fast + ", backup: slow", [2]int{16, 256}},
 		{"ordered", direct + ", ordered: true", fast, [2]int{16, 256}},
-		{"at least once", direct + ", delivery: at-least-once", fast, [2]int{16, 256}},
+		{"at least once", direct + ", delivery: at-least-once", fast, [2]int{256, 256}},
 		{"routes", "host: h, " + fast, fast, [2]int{16, 256}},
 		{"on every node", "host: all, to: [out], " + fast, fast, [2]int{16, 256}},
 	} {
