@@ -69,13 +69,7 @@ func takeovers() []takeover {
 		{
 			name: "plugin-killed",
 			inject: func(_ context.Context, _ *takeoverStage, owner *cluster.Node) error {
-				all, err := owner.Processes()
-				for _, p := range all {
-					if p.Adapter == "ftp" {
-						return p.Signal(syscall.SIGKILL)
-					}
-				}
-				return errors.Join(errors.New("no ftp handler"), err)
+				return killAdapter(owner, "ftp")
 			},
 			heal: nothing,
 		},
@@ -93,6 +87,16 @@ func takeovers() []takeover {
 	}
 }
 
+func killAdapter(owner *cluster.Node, adapter string) error {
+	all, err := owner.Processes()
+	for _, p := range all {
+		if p.Adapter == adapter {
+			return p.Signal(syscall.SIGKILL)
+		}
+	}
+	return errors.Join(fmt.Errorf("no %s handler", adapter), err)
+}
+
 // BenchmarkTakeover measures, for each cause, the time from the fault to the new owner's first
 // FTP command. It uses three nodes on one machine, an idle host and the lan profile. Times come
 // from the server's journal, on the clock of the process that injects the fault. One iteration
@@ -101,13 +105,18 @@ func BenchmarkTakeover(b *testing.B) {
 	if testing.Short() {
 		b.Skip("needs the built binaries and some minutes")
 	}
+	b.Run("ordered", func(b *testing.B) {
+		for _, kind := range []string{"jetstream", "rabbitmq", "embedded"} {
+			b.Run(kind, func(b *testing.B) { benchmarkOrderedTakeover(b, kind) })
+		}
+	})
 	for _, standby := range []string{"cold", "warm"} {
 		b.Run(standby, func(b *testing.B) {
 			for _, cause := range takeovers() {
 				b.Run(cause.name, func(b *testing.B) {
 					s := newTakeoverStage(b, "lan", standby, cause.restarts)
 					for b.Loop() {
-						s.measure(cause, takeoverTrials(b))
+						measureTakeovers(b, func() (time.Duration, error) { return s.trial(cause) })
 					}
 				})
 			}
@@ -121,7 +130,7 @@ func BenchmarkFastProfile(b *testing.B) {
 		b.Run(cause.name, func(b *testing.B) {
 			s := newTakeoverStage(b, "fast", "cold", cause.restarts)
 			for b.Loop() {
-				s.measure(cause, takeoverTrials(b))
+				measureTakeovers(b, func() (time.Duration, error) { return s.trial(cause) })
 			}
 		})
 	}
@@ -229,13 +238,14 @@ func (s *takeoverStage) loginAfter(ctx context.Context, session uint32) (time.Ti
 	}
 }
 
-// measure runs the trials and reports their distribution.
-func (s *takeoverStage) measure(cause takeover, trials int) {
+// measureTakeovers runs the trials and reports their distribution.
+func measureTakeovers(b *testing.B, trial func() (time.Duration, error)) {
+	trials := takeoverTrials(b)
 	gaps := make([]time.Duration, 0, trials)
 	for len(gaps) < trials {
-		gap, err := s.trial(cause)
+		gap, err := trial()
 		if err != nil {
-			s.b.Fatalf("trial %d: %v", len(gaps)+1, err)
+			b.Fatalf("trial %d: %v", len(gaps)+1, err)
 		}
 		gaps = append(gaps, gap)
 	}
@@ -246,10 +256,10 @@ func (s *takeoverStage) measure(cause takeover, trials int) {
 	}{{"min", 0}, {"median", 0.5}, {"p95", 0.95}, {"max", 1}} {
 		// Nearest-rank percentile.
 		i := max(0, int(q.at*float64(len(gaps))+0.999999)-1)
-		s.b.ReportMetric(float64(gaps[i].Microseconds())/1000, q.name+"-ms")
+		b.ReportMetric(float64(gaps[i].Microseconds())/1000, q.name+"-ms")
 	}
-	s.b.ReportMetric(0, "ns/op") // not meaningful, since an iteration has many trials
-	s.b.ReportMetric(float64(len(gaps)), "trials")
+	b.ReportMetric(0, "ns/op") // not meaningful, since an iteration has many trials
+	b.ReportMetric(float64(len(gaps)), "trials")
 }
 
 // trial injects the fault once and then restores the cluster.
