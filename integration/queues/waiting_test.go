@@ -105,7 +105,7 @@ routes:
 	for range 1100 {
 		check(js.Publish(t.Context(), "orders", []byte("order")))
 	}
-	for name, limit := range map[string]int{"default": 1000, "limited": 40, "prefetch": 16} {
+	for name, limit := range map[string]int{"default": 1000, "limited": 40, "prefetch": 24} {
 		reason := fmt.Sprintf("because %d messages are waiting for send port late", limit)
 		s.AwaitStatus(t, name+" is blocked "+reason, func(status *api.Status) bool {
 			return slices.ContainsFunc(status.ReceiveLocations, func(l api.LocationStatus) bool {

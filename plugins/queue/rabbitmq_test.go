@@ -214,6 +214,7 @@ func (r *rabbit) runIndependent(t *testing.T) {
 		"requeues held messages when it stops": r.requeuesWhenPaused,
 		"dead-letters suspended messages":      r.deadLettersWithReason,
 		"retries within the delivery limit":    r.retriesWithoutRequeue,
+		"narrows before the delivery limit":    r.narrowsBeforeTheDeliveryLimit,
 		"waits for room in a full queue":       r.waitsForRoom,
 		"waits for its queue to be created":    r.isMissingAtFirst,
 		"waits for room for dead letters":      r.waitsForDeadLetterRoom,

@@ -151,6 +151,7 @@ func (r *receiver) Next(ctx context.Context) (*mq.Message, error) {
 	}
 	r.mu.Lock()
 	r.held++
+	r.addCreditLocked(0)
 	r.mu.Unlock()
 	return r.hold(m), nil
 }
@@ -171,7 +172,7 @@ func (r *receiver) failure(err error) error {
 // hold keeps renewing the message's lock, if it has one, until the message is settled.
 func (r *receiver) hold(m *amqp.Message) *mq.Message {
 	out := fromAMQP(m, r.queue)
-	out.Uncounted = r.c.rabbit == 3 && !out.Fresh
+	out.Uncounted = r.c.rabbit != 0 && !out.Fresh // released messages count toward the limit, but not in the header
 	held, first := r.locks.add(m)
 	if out.Held = held; first {
 		r.wg.Go(func() { r.locks.renewLoop(r.stopCh) })
@@ -222,6 +223,10 @@ const maxCreditBatch = 16
 // addCreditLocked issues credit in batches.
 func (r *receiver) addCreditLocked(n int) {
 	r.owed += n
+	// RabbitMQ 3 miscounts credit that crosses messages in transit, which can stall the link.
+	if r.c.rabbit == 3 && r.unusedCreditLocked() > 0 {
+		return
+	}
 	batch := min(max(1, r.limit/4), maxCreditBatch)
 	if !r.stopped && r.owed >= batch && r.link.IssueCredit(uint32(r.owed)) == nil {
 		r.owed = 0
@@ -240,8 +245,10 @@ func (r *receiver) Widen(extra int) {
 func (r *receiver) IsFull() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.held+r.owed >= r.limit+r.extra
+	return r.unusedCreditLocked() <= 0
 }
+
+func (r *receiver) unusedCreditLocked() int { return r.limit + r.extra - r.held - r.owed }
 
 // Return implements mq.Receiver.
 func (r *receiver) Return(m *mq.Message) {

@@ -21,11 +21,15 @@ func newFanOut(t *testing.T, ordered bool) *simulation {
 // offerWaiting offers the queue's first n messages. Those that start wait for the port "late".
 func (s *simulation) offerWaiting(n int, widens bool) {
 	for i := range n {
-		s.offered(&adapterpb.Offer{Item: &adapterpb.Item{Key: strconv.Itoa(i)}, Widens: widens})
-		for _, effect := range slices.Clone(s.Ready()) {
-			if start, ok := effect.(Start); ok {
-				s.wait(start.Key(), "late", &ports.Attempts{}, oneSend{})
-			}
+		s.offerForLatePort(&adapterpb.Offer{Item: &adapterpb.Item{Key: strconv.Itoa(i)}, Widens: widens})
+	}
+}
+
+func (s *simulation) offerForLatePort(o *adapterpb.Offer) {
+	s.offered(o)
+	for _, effect := range slices.Clone(s.Ready()) {
+		if start, ok := effect.(Start); ok {
+			s.wait(start.Key(), "late", &ports.Attempts{}, oneSend{})
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
 )
 
@@ -83,5 +84,53 @@ func TestFullWindowIsReportedIfAFallbackBlocksTheOnlyPort(t *testing.T) {
 	s.Tick(false)
 	if s.now = s.now.Add(blockedAfter); !s.reportsLatePort() {
 		t.Error("no alert")
+	}
+}
+
+func TestSourceWithADeliveryLimitWidensAndStillPauses(t *testing.T) {
+	s := newFanOut(t, false)
+	for range MaxReclaims {
+		if s.isPaused() {
+			t.Fatal("paused too early")
+		}
+		s.offerLimited(50, strconv.Itoa)
+		s.disconnect()
+	}
+	if !s.isPaused() || s.window.extra != 50 {
+		t.Errorf("paused=%v with %d extra offers, want a pause and 50", s.isPaused(), s.window.extra)
+	}
+}
+
+func TestMessagesWithoutAnIDWidenOnlyForOnePort(t *testing.T) {
+	for want, pending := range map[int][]string{2: {"late"}, 0: {"ok", "late"}} {
+		s := newFanOut(t, false)
+		s.offerLimited(2, func(i int) string { return "once:" + strconv.Itoa(i) })
+		for key := range s.flights.byKey {
+			s.SetFate(key, &pb.Fate{State: pb.Fate_INTENDED, Pending: pending}, false)
+		}
+		if got := s.window.extraOffers(); got != want {
+			t.Errorf("ports %v: %d extra offers, want %d", pending, got, want)
+		}
+	}
+}
+
+func TestDeliveredMessageIsRememberedWhileAnEarlierOneWaits(t *testing.T) {
+	s := newFanOut(t, false)
+	s.Attached()
+	s.offerLimited(1, strconv.Itoa)
+	s.SetFate("behind", &pb.Fate{State: pb.Fate_DELIVERED}, false)
+	s.now = s.now.Add(2 * PushedGrace)
+	if s.Tick(false); len(s.Absent(s.now)) > 0 {
+		t.Error("the fate is forgotten, so the message would be delivered again")
+	}
+	if len(s.Absent(s.now.Add(redeliveryWait))) == 0 {
+		t.Error("the fate is never forgotten")
+	}
+}
+
+// offerLimited is offerWaiting for a source that widens and has a delivery limit.
+func (s *simulation) offerLimited(n int, key func(int) string) {
+	for i := range n {
+		s.offerForLatePort(&adapterpb.Offer{Item: &adapterpb.Item{Key: key(i)}, WidensWithLimit: true})
 	}
 }
