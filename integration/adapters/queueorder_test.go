@@ -106,8 +106,7 @@ send_ports:
   out: {host: carrier, adapter: queue, endpoint: %s, retry: {attempts: 50, interval: 1s}}
 `, endpoint, b.Endpoint("out.x")), "carrier")
 	want, rng := orderedMessages(), testcluster.Rand(t)
-	// After each kill, the broker withholds the in-flight message for ack_wait. Without a pause
-	// between faults, few messages would be delivered.
+	// Without a pause between faults, few messages would be delivered.
 	have := 0
 	for end := time.Now().Add(orderedFor()); have < want && time.Now().Before(end); {
 		disruptOwner(t, c, rng, "carrier", 3)
