@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"testing"
 
+	"github.com/fairlead-io/fairlead/internal/contract/oncekey"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/ports"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 	adapterpb "github.com/fairlead-io/fairlead/sdk/proto"
@@ -104,7 +105,7 @@ func TestSourceWithADeliveryLimitWidensAndStillPauses(t *testing.T) {
 func TestMessagesWithoutAnIDWidenOnlyForOnePort(t *testing.T) {
 	for want, pending := range map[int][]string{2: {"late"}, 0: {"ok", "late"}} {
 		s := newFanOut(t, false)
-		s.offerLimited(2, func(i int) string { return "once:" + strconv.Itoa(i) })
+		s.offerLimited(2, func(i int) string { return oncekey.New(strconv.Itoa(i)) })
 		for key := range s.flights.byKey {
 			s.SetFate(key, &pb.Fate{State: pb.Fate_INTENDED, Pending: pending}, false)
 		}
