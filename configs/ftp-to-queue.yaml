@@ -134,6 +134,9 @@ receive_locations:
     #   on_failure: hold
     ordered: false
 
+    # Versions of one file arrive in order. With ignore, they may overtake each other.
+    #   record_order: ignore
+
     # at-least-once is faster, but items in flight during a crash may be delivered twice.
     # Default: exactly-once.
     delivery: exactly-once

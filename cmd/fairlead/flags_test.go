@@ -87,8 +87,8 @@ var sameCommand = map[string]string{
 	"route test": "test route", "step test": "test step", "deployment graph": "application graph", "cluster token": "cluster token create",
 }
 
-// flagsTestedElsewhere are covered by TestRunFlagsTakeEffect and TestGeneratedPythonStep.
-var flagsTestedElsewhere = []string{"fairlead step check --only", "fairlead run --config", "fairlead run --node.data-dir", "fairlead run --stop-timeout", "fairlead run --no-guardian"}
+// flagsTestedElsewhere are covered by TestRunFlagsTakeEffect, TestGeneratedPythonStep and the tests of prompts.
+var flagsTestedElsewhere = []string{"fairlead message resume --yes", "fairlead step check --only", "fairlead run --config", "fairlead run --node.data-dir", "fairlead run --stop-timeout", "fairlead run --no-guardian"}
 
 // flagsTestedWithAdapters are covered by integration/develop and integration/migrate.
 var flagsTestedWithAdapters = map[string][]string{

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -38,10 +39,14 @@ with the current deployment.
 
 You can also name a message that is in flight or in doubt. Its owner makes the next attempt
 immediately, or with --to, stops retrying and sends it to that port instead.
+
+A message that a newer version of its record has overtaken may overwrite that version. On a terminal
+the command lists such messages and asks first; elsewhere it resumes them and prints a warning.
 `+selectionHelp)
 	cmd.Example = `  fairlead message resume 0199a0b0-0000-7000-8000-000000000001
   fairlead message resume --all --location supplier-orders --to archive`
 	cmd.Flags().StringVar(&o.to, "to", "", "send to this port instead of the ports that have not confirmed delivery")
+	cmd.Flags().BoolVarP(&o.yes, "yes", "y", false, "do not ask before resuming an overtaken version")
 	must(cmd.RegisterFlagCompletionFunc("to", c.completeFlag(portNames)))
 	return cmd
 }
@@ -143,6 +148,11 @@ func (o *messageAction) run(cmd *cobra.Command, ids []string) error {
 		// Act only on the messages that were shown, not on any suspended since.
 		request = api.MessageCommand{IDs: idsOf(chosen)}
 	}
+	if !o.irreversible && !o.yes && o.c.canPrompt() {
+		if agreed, err := o.confirmOvertaken(cmd, client, ids); err != nil || !agreed {
+			return err
+		}
+	}
 	ctx, cancel := o.c.withTimeout(cmd, changeTimeout)
 	defer cancel()
 	reply, err := o.call(client, ctx, request)
@@ -189,6 +199,30 @@ func (o *messageAction) confirm(ctx context.Context, chosen []api.Message) (bool
 	renderMessages(p, chosen)
 	fmt.Fprintf(p, "%s %s? This cannot be undone. [y/N] ", o.verb, plural(len(chosen), "message"))
 	return o.c.confirmMessages(ctx, p, o.done)
+}
+
+// confirmOvertaken asks before resuming messages that may overwrite a newer version of their record.
+func (o *messageAction) confirmOvertaken(cmd *cobra.Command, client *api.Client, ids []string) (bool, error) {
+	// The command itself reports any message that cannot be looked up.
+	var chosen []api.Message
+	if len(ids) == 0 {
+		chosen, _ = o.selected(cmd, client, nil)
+	}
+	ctx, cancel := o.c.withTimeout(cmd, readTimeout)
+	defer cancel()
+	for _, id := range ids {
+		if m, err := client.Message(ctx, id); err == nil {
+			chosen = append(chosen, *m)
+		}
+	}
+	overtaken := slices.DeleteFunc(chosen, func(m api.Message) bool { return !m.Overtaken })
+	if len(overtaken) == 0 {
+		return true, nil
+	}
+	p := o.c.newPage()
+	renderMessages(p, overtaken)
+	fmt.Fprintf(p, "%s may overwrite a newer version of the same record. Resume anyway? [y/N] ", plural(len(overtaken), "message"))
+	return o.c.confirmMessages(cmd.Context(), p, o.done)
 }
 
 // confirmMessages shows a page that ends with a question, and reports whether the user agreed.

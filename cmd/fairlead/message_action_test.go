@@ -208,3 +208,25 @@ func TestTimeFlagFormats(t *testing.T) {
 		}
 	}
 }
+
+func TestResumeAsksAboutAnOvertakenVersionOnlyOnATerminal(t *testing.T) {
+	for name, tt := range map[string]struct {
+		args, typed           string
+		script, asks, resumes bool
+	}{
+		"declined": {args: suspendedID, typed: "n\n", asks: true},
+		"agreed":   {args: "--all", typed: "y\n", asks: true, resumes: true},
+		"--yes":    {args: "--all --yes", resumes: true},
+		"script":   {args: "--all", script: true, resumes: true},
+	} {
+		node := healthyNode()
+		node.messages[0].Overtaken = true
+		env := environment{in: strings.NewReader(tt.typed), terminal: !tt.script, keyboard: !tt.script}
+		r := fairleadIn(t, env, append([]string{"message", "resume", "--address", serve(t, node)}, strings.Fields(tt.args)...)...)
+		asked := strings.Contains(r.err, "may overwrite a newer version")
+		resumed := len(node.messageCommands()) > 0
+		if r.code != exitOK || asked != tt.asks || resumed != tt.resumes {
+			t.Errorf("%s: exit status %d, resumed: %v, stderr %q", name, r.code, resumed, r.err)
+		}
+	}
+}

@@ -33,6 +33,8 @@ type fileResult struct {
 	Findings config.Findings `json:"findings"`
 	// Live has the results of the --live checks.
 	Live []endpointResult `json:"live,omitempty"`
+	// Notes describe behavior that is valid but may be unexpected.
+	Notes []string `json:"notes,omitempty"`
 	otherDefaults
 	// runsWithDev means that the file's only errors are relative paths without a base_directory.
 	runsWithDev bool
@@ -94,6 +96,7 @@ role or the node's socket, and is recorded as an event.`,
 				verdicts = append(verdicts, found)
 				if c.output == "table" {
 					c.noteOtherDefaults(found)
+					c.printNotes(found)
 				}
 			}
 			if err := c.print(verdicts, func(p *page) { renderFileResults(p, verdicts) }); err != nil {
@@ -218,6 +221,7 @@ func (v *validator) validate(path string) (fileResult, error) {
 		v.c.stopProgress()
 		if err == nil {
 			found.Findings = d.Warnings
+			found.Notes = v.recordNotes(d)
 			if v.live.on {
 				found.Live = v.examine(d)
 			}

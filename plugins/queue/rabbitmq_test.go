@@ -305,7 +305,7 @@ func (r *rabbit) properties(p *queuetest.Proxy, scheme string, more map[string]a
 
 func (r *rabbit) receives(t *testing.T, scheme string) {
 	adaptertest.Source(t, adaptertest.SourceCase{
-		Adapter: queuetest.Adapter(), NameProperty: "file.name", Recalls: true, Concurrent: true, Ordered: scheme == "amqp", Immutable: true,
+		Adapter: queuetest.Adapter(), NameProperty: "file.name", Recalls: true, Concurrent: true, Ordered: true, Immutable: true,
 		SecondProcess: true,
 		New: func(t testing.TB) adaptertest.SourceFixture {
 			cuts := adaptertest.NewProxy(t, r.s.Address(0))

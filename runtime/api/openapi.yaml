@@ -3985,7 +3985,7 @@ components:
         warnings:
           items: {type: string}
           type: array
-          description: '`warnings` name the ports that may already have a discarded or redirected message.'
+          description: '`warnings` name the ports that may already have a discarded or redirected message, and the resumed messages that a newer version has overtaken.'
       type: object
       required: [done, skipped]
       description: CommandReply is the result of a MessageCommand.
@@ -4862,6 +4862,9 @@ components:
         replaced_by:
           type: string
           description: '`replaces` is the `id` of the message that this one corrects, and `replaced_by` is the `id` of its own correction. `replaced_by` is returned only for a single message.'
+        overtaken:
+          type: boolean
+          description: '`overtaken` means that the message is suspended, and a newer version of its record has gone ahead of it. Resuming the message may overwrite that version.'
         where:
           type: string
           description: '`where` describes where the content is stored, for display.'

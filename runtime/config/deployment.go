@@ -85,6 +85,7 @@ type ReceiveLocation struct {
 	Enabled     bool           `json:"enabled" jsonschema:"default=true" jsonschema_description:"If false, the location is deployed but receives nothing."`
 	Ordered     bool           `json:"ordered" jsonschema:"default=false" jsonschema_description:"If true, items are delivered one at a time in the source's order. With order_by, this applies to items with the same key."`
 	OrderBy     string         `json:"order_by,omitempty" jsonschema_description:"CEL expression that computes an ordering key from an item's listed properties, such as context[\"ftp.directory\"]. Items with different keys may overtake each other."`
+	RecordOrder string         `json:"record_order,omitempty" jsonschema:"enum=keep,enum=ignore" jsonschema_description:"With keep, the versions of one record, such as a file's path, a row or a Kafka key, are delivered one at a time in the source's order. With ignore, they may overtake each other. Default: keep."`
 	OnFailure   string         `json:"on_failure" jsonschema:"enum=suspend,enum=hold,default=suspend" jsonschema_description:"What an ordered location does when an item is suspended. With hold, later items wait until an operator resolves it. With suspend, they continue."`
 	Delivery    string         `json:"delivery" jsonschema:"enum=exactly-once,enum=at-least-once,default=exactly-once" jsonschema_description:"With at-least-once, successful deliveries are not recorded in the ledger. That is faster, but items in flight during a crash may be delivered twice."`
 	Track       string         `json:"track" jsonschema:"enum=none,enum=headers,enum=content,default=headers" jsonschema_description:"What the message history stores on the nodes, for a limited time. With headers, it stores each message's events and properties; with content, also its content."`
@@ -98,6 +99,9 @@ type ReceiveLocation struct {
 
 	defaultInFlight bool // the file sets no max_in_flight; see [Deployment.WithAdapterDefaults]
 }
+
+// IgnoresRecords reports whether the versions of a record may overtake each other.
+func (l ReceiveLocation) IgnoresRecords() bool { return l.RecordOrder == "ignore" }
 
 // Schedule defines when a source is polled.
 type Schedule struct {

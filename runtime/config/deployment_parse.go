@@ -63,6 +63,8 @@ type AdapterFacts struct {
 	// references unresolved, and ctx ends after ten seconds at the latest. An error
 	// means that the check could not be made.
 	Check func(ctx context.Context, receive bool, properties []byte) ([]Problem, error)
+	// UnnamedRecords returns why a receive location's items do not name their records, or "". It may be nil.
+	UnnamedRecords func(ctx context.Context, properties []byte) (string, error)
 	// Steps are the processing steps that the adapter's binary provides.
 	Steps []StepFacts
 	// CheckStep is like Check for a step's settings and files, with twice the time; may be nil.

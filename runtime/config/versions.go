@@ -71,6 +71,8 @@ var keyVersions = []keyVersion{
 	{7, "hosts.*.failback", "holidays"},
 	{8, "", "defaults"},
 	{8, "defaults", "0.4 0.5 0.6"},
+	{8, "receive_locations.*", "record_order"},
+	{8, "receive_locations.*.record_order", "keep ignore"},
 	{8, "receive_locations.*.keep", "none"},
 	{8, "send_ports.*", "implicit_overwrite"},
 	{8, "send_ports.*.implicit_overwrite", "warn refuse"},

@@ -136,6 +136,8 @@ type Location struct {
 	// lane.
 	Ordered bool
 	Lane    func(properties map[string]string) (string, error)
+	// IgnoresRecords lets the versions of a record overtake each other.
+	IgnoresRecords bool
 	// Hold means that a suspended item of an ordered location blocks its lane.
 	Hold bool
 	// AtLeastOnce means that delivered items leave no fate in the ledger. After a crash, an item

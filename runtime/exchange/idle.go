@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/commit"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/intake"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
@@ -63,6 +64,8 @@ func (t *idleItems) apply(change *pb.FateChange) {
 		t.removeOrphans(key, was)
 	}
 	switch {
+	case change.GetSuspend().GetContext()[itemcontext.Overtaken] != "":
+		t.addEvent(key, was, "suspended", change.GetSuspend().GetReason()+"; a newer version has overtaken it")
 	case change.GetSuspend() != nil:
 		t.addEvent(key, was, "suspended", change.GetSuspend().GetReason())
 	case change.GetSettled() != nil:
@@ -72,6 +75,12 @@ func (t *idleItems) apply(change *pb.FateChange) {
 	case change.GetForget() != nil && items.IsOrphan(key, was):
 		t.addEvent(key, was, "settled", "returned to the broker; it has no message ID, so its redelivery is a new message")
 	}
+}
+
+// markOvertaken commits the mark of a version that a newer one has passed.
+func (t *idleItems) markOvertaken(ctx context.Context, change *pb.FateChange) {
+	t.commit(ctx, []*pb.FateChange{change})
+	t.intake.do(func(m *intake.Machine) { m.Marked(change.GetKey()) })
 }
 
 // resume resumes a suspended item whose content has arrived again.

@@ -107,6 +107,8 @@ func (r *receiver) perform(effect intake.Effect) {
 			r.idle.commit(ctx, e.Changes)
 			r.intake.do(func(m *intake.Machine) { m.Recalls.RecallEnded(e.Key) })
 		})
+	case intake.MarkOvertaken:
+		r.tasks.start(func(ctx context.Context) { r.idle.markOvertaken(ctx, e.Change) })
 	case intake.Send:
 		link := r.handler.Link()
 		r.tasks.start(func(ctx context.Context) { _ = link.Send(ctx, e.Message) }) // a new handler starts over

@@ -17,6 +17,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	"github.com/fairlead-io/fairlead/runtime/api/apitypes"
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/commit"
@@ -283,9 +284,10 @@ func (c *replacer) commit(ctx context.Context, item *adapterpb.Item, content *ad
 
 // WithoutMarkers returns a fate's properties without those that only the exchange uses.
 func WithoutMarkers(properties map[string]string) map[string]string {
-	if _, marked := properties[items.PushedProperty]; marked {
+	if properties[items.PushedProperty] != "" || properties[itemcontext.Overtaken] != "" {
 		properties = maps.Clone(properties)
 		delete(properties, items.PushedProperty)
+		delete(properties, itemcontext.Overtaken)
 	}
 	return properties
 }

@@ -52,16 +52,13 @@ func (e *Exchange) newReceiver(l *Location, fates map[string]*pb.Fate) *receiver
 	limitsPolls := l.PollItems != 0 || l.PollBytes != 0
 	settings := intake.Config{
 		Name: l.Name, Record: record, MaxInFlight: l.MaxInFlight, PollItems: l.PollItems, PollBytes: l.PollBytes,
-		Ordered: l.Ordered, Hold: l.Hold, Lane: l.Lane, Timetable: l.Timetable,
+		Ordered: l.Ordered, Hold: l.Hold, Lane: l.Lane, IgnoresRecords: l.IgnoresRecords, Timetable: l.Timetable,
 		ReadsAhead: oneLane && !l.KeepShared && !limitsPolls,
 		Ports:      l.Ports, Routed: l.Route != nil, SeveralPorts: l.Route != nil || len(l.Ports) > 1,
 		StoresFirst: l.storesFirst(), HoldsClaims: l.HoldsClaims, CompleteLedger: l.CompleteLedger, Epoch: cfg.Tenure.Epoch,
 		SharesStore: l.KeepShared || l.SharedStore != nil, AtLeastOnce: l.AtLeastOnce,
 		Now: time.Now, Version: cfg.LedgerVersion, Store: store, Canceled: r.tasks.isStopped, Log: log,
 		Port: r.waker.view, Turn: r.waker.turn, Watch: r.waker.watch, Replica: in.replica,
-	}
-	if !l.Ordered && !l.Shared {
-		settings.Replaces = e.sendPorts.Replaces
 	}
 	if l.Shared {
 		r.locker = &locker{record: record, incarnation: cfg.Tenure.Incarnation, locks: &e.locks, allFates: cfg.AllFates, intake: in, idle: r.idle}

@@ -43,6 +43,17 @@ func (c *Checks) Check(ctx context.Context, receive bool, properties []byte) ([]
 	})
 }
 
+// UnnamedRecords returns why a receive location's items do not name their records, or "" if the adapter
+// gives no reason.
+func (c *Checks) UnnamedRecords(ctx context.Context, properties []byte) (reason string, err error) {
+	_, err = c.check(ctx, func(ctx context.Context, i *instance) (*adapterpb.CheckResponse, error) {
+		r, err := i.adapter.Check(ctx, &adapterpb.CheckRequest{Receive: true, Properties: properties})
+		reason = r.GetUnnamedRecords()
+		return r, err
+	})
+	return reason, err
+}
+
 // CheckStep is like Check for the settings and files of a step.
 func (c *Checks) CheckStep(ctx context.Context, step string, properties []byte, files map[string][]byte) ([]Problem, error) {
 	return c.check(ctx, func(ctx context.Context, i *instance) (*adapterpb.CheckResponse, error) {

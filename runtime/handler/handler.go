@@ -268,7 +268,7 @@ func open(inst *instance, s Spec) (*Handler, error) {
 func (h *Handler) configuration() *adapterpb.ToAdapter {
 	return &adapterpb.ToAdapter{Kind: &adapterpb.ToAdapter_Configure{Configure: &adapterpb.Configure{
 		Host: h.spec.Host, Node: h.spec.Node, Cluster: h.spec.Cluster, Epoch: h.spec.Epoch, Endpoints: h.spec.Endpoints,
-		TruncatedListings: true, UnstableKeys: true, Listeners: h.spec.Listeners, Debug: h.spec.Debug,
+		TruncatedListings: true, UnstableKeys: true, Records: true, Listeners: h.spec.Listeners, Debug: h.spec.Debug,
 	}}}
 }
 

@@ -7,7 +7,6 @@ import (
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
 	"github.com/fairlead-io/fairlead/runtime/host"
-	"github.com/fairlead-io/fairlead/runtime/internal/propertyrole"
 	"github.com/fairlead-io/fairlead/runtime/route"
 )
 
@@ -16,7 +15,7 @@ import (
 func exchangeLocation(name string, l config.ReceiveLocation, routes *route.Table) exchange.Location {
 	out := exchange.Location{
 		Name: name, Adapter: l.Adapter, Ports: l.To, MaxInFlight: concurrencyLimit(l.MaxInFlight, l.Ordered && l.OrderBy == ""),
-		Ordered: l.Ordered, Hold: l.OnFailure == config.FailureHolds,
+		Ordered: l.Ordered, Hold: l.OnFailure == config.FailureHolds, IgnoresRecords: l.IgnoresRecords(),
 		AtLeastOnce: l.Delivery == config.AtLeastOnce, Keep: l.Track == config.TrackContent, Quiet: l.Track == config.TrackNone,
 		KeepSuspended: l.Keep == config.KeepSuspended, KeepShared: l.Keep == config.KeepCluster,
 		PollItems: l.Schedule.MaxItems, PollBytes: l.Schedule.MaxBytes,
@@ -79,24 +78,13 @@ func concurrencyLimit(maxInFlight int, serial bool) int {
 	return maxInFlight
 }
 
-// sendRoles returns the property roles of the deployment's send ports, by adapter.
-func sendRoles(d *config.Deployment, schemas map[string]config.AdapterFacts) map[string]propertyrole.Roles {
-	roles := map[string]propertyrole.Roles{}
-	for _, p := range d.SendPorts {
-		if _, parsed := roles[p.Adapter]; !parsed {
-			roles[p.Adapter] = propertyrole.Parse(schemas[p.Adapter].SendSchema)
-		}
-	}
-	return roles
-}
-
 // portPolicy returns how the exchange handles a port's failures, and when it may send to the port.
-func portPolicy(name string, p config.SendPort, roles propertyrole.Roles, stopped func(name string, receive bool) bool) exchange.PortPolicy {
+func portPolicy(name string, p config.SendPort, stopped func(name string, receive bool) bool) exchange.PortPolicy {
 	hours, _ := p.Hours()
 	return exchange.PortPolicy{
 		Attempts: p.Retry.Attempts, Interval: time.Duration(p.Retry.Interval), Backoff: p.Retry.Backoff, Jitter: p.Retry.Jitter,
 		Backup: p.Backup, BackupAfter: time.Duration(p.BackupAfter), SuspendInDoubt: p.InDoubt == "suspend",
-		FailedTo: p.FailedTo, ResponseTo: p.ResponsePorts(), Replaces: roles.Replaces(p.Endpoint), HasRate: p.Rate != "",
+		FailedTo: p.FailedTo, ResponseTo: p.ResponsePorts(), HasRate: p.Rate != "",
 		Shut: func(now time.Time) (string, time.Time) {
 			if stopped(name, false) {
 				return "stopped by an operator", time.Time{}

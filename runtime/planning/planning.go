@@ -68,7 +68,7 @@ type Node struct {
 	Adapter func(name string) (sha256 string, ok bool)
 	// Binary, if not nil, replaces Adapter. It applies the pins of a host's application.
 	Binary func(host, adapter string) (sha256 string, ok bool)
-	// Schemas has the schemas of the node's adapters, which may declare defaults and property roles.
+	// Schemas has the schemas of the node's adapters, which may declare defaults.
 	Schemas map[string]config.AdapterFacts
 	// Stopped reports whether an operator has stopped an endpoint. Ports keep calling it for as
 	// long as the plan is in use.
@@ -146,9 +146,8 @@ func Of(group string, f Facts, v *deployed.Version, n Node) (*Group, error) {
 		d, hosts = &config.Deployment{}, nil
 	}
 	destinations := f.ports.DestinationsWhere(func(port string) bool { _, ok := d.SendPorts[port]; return ok })
-	roles := sendRoles(d, n.Schemas)
 	for name, p := range d.SendPorts {
-		policy := portPolicy(name, p, roles[p.Adapter], n.Stopped)
+		policy := portPolicy(name, p, n.Stopped)
 		policy.Destination = destinations[name]
 		policy.Counters = d.CountersOf(name)
 		policy.ResponseRoute = responseRoute(d, p)

@@ -140,30 +140,6 @@ func TestPlanUsesTheDefaultsOfTheNodesAdapters(t *testing.T) {
 	}
 }
 
-func TestPlanKnowsWhichPortsReplaceFiles(t *testing.T) {
-	const declaring = `{"properties": {"mode": {"x-fairlead-replaces": "overwrite"}}}`
-	for _, test := range []struct {
-		name, schema, setting string
-		want                  bool
-	}{
-		{"declared", declaring, "mode: overwrite", true},
-		{"another value", declaring, "mode: keep", false},
-		{"undeclared", `{"properties": {"if_exists": {}}}`, "if_exists: replace", true},
-		{"not installed", "", "if_exists: replace", true},
-	} {
-		p := place{source: strings.Replace(source, "/out", "/out, "+test.setting, 1), state: &pb.State{}}
-		before := p.plan(t, "edi")
-		p.schemas = map[string]config.AdapterFacts{"file": {SendSchema: []byte(test.schema)}}
-		g := p.plan(t, "edi")
-		if got := g.Ports["out"].Replaces; got != test.want {
-			t.Errorf("%s: Replaces = %v, want %v", test.name, got, test.want)
-		}
-		if g.Fingerprint != before.Fingerprint {
-			t.Errorf("%s: the schema changes the fingerprint, which restarts endpoints", test.name)
-		}
-	}
-}
-
 func TestDescriptionRestartsNothing(t *testing.T) {
 	p := place{source: source, state: &pb.State{Holders: map[string]string{"in": "edi"}}}
 	before := p.plan(t, "edi")

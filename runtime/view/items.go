@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fairlead-io/fairlead/internal/contract/itemcontext"
 	"github.com/fairlead-io/fairlead/runtime/api"
 	"github.com/fairlead-io/fairlead/runtime/config"
 	"github.com/fairlead-io/fairlead/runtime/exchange"
@@ -167,6 +168,7 @@ func (x *items) message(i ledger.Item) api.Message {
 		Pending: slices.Clip(f.GetPending()), Delivered: slices.Clip(f.GetDelivered()), Reason: f.GetReason(),
 		Since: time.UnixMilli(i.SinceMs).UTC(), Context: x.v.hideCredentials(exchange.WithoutMarkers(details.GetContext())), Notices: x.noticesOf(f.GetMessageId()),
 	}
+	m.Overtaken = details.GetContext()[itemcontext.Overtaken] != ""
 	m.Size, _ = api.SizeIn(m.Context)
 	switch f.GetState() {
 	case pb.Fate_SUSPENDED:

@@ -100,14 +100,19 @@ func (src *source) List(context.Context) ([]sdk.Item, error) {
 	var out []sdk.Item
 	for name, it := range src.s.items {
 		size := int64(len(it.content))
+		record := name
 		switch src.broken {
+		case "one record":
+			record = "all"
+		case "version in record":
+			record = src.key(name, it)
 		case "no sizes":
 			size = 0
 		case "blind open":
 			size = -1 // otherwise the SDK would detect the size mismatch
 		}
 		out = append(out, sdk.Item{
-			Key: src.key(name, it), Size: size, Kept: src.keep, Handle: name,
+			Key: src.key(name, it), Record: record, Size: size, Kept: src.keep, Handle: name,
 			Context: map[string]string{"custom.name": name},
 		})
 	}

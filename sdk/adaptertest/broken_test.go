@@ -57,6 +57,8 @@ func TestKitFindsBrokenAdapters(t *testing.T) {
 		{"process:start time", "keys_are_the_same_in_a_new_process"},
 		{"source:no settle", "settle_takes_only_what_was_delivered"},
 		{"source:blind settle", "settle_spares_an_item_that_changed"},
+		{"source:one record", "versions_share_a_record"},
+		{"source:version in record", "versions_share_a_record"},
 		{"source:leak", "leaves_no_goroutines"},
 		{"queue:backwards", "keeps_the_order_when_asked"},
 		{"queue:recalls another", "brings_suspended_items_back"},

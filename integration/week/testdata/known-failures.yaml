@@ -6,24 +6,6 @@
 #   some       The failure depends on timing, but at least one of these flows must have it.
 #   sometimes  The failure depends on timing, and a run may not have it at all.
 
-- issue: 73
-  behavior: After an outage, the old version of a file arrives after its correction.
-  mishap: outage
-  checks: [stale]
-  some: [
-    biztalk-map, blob-to-folder, daily-file, enrich-from-api, enrich-from-table, excel-to-json, file-to-mail, folder-to-folder,
-    folder-to-webhook, ftp-to-sftp, hl7-to-json, json-to-xml, nacha, readme-1, readme-2, readme-3, reshape-json-order,
-    route-by-name, scheduled-pickup, sftp-to-folder, sftp-to-s3, x12-850-810, xsd, xslt,
-  ]
-
-- issue: 73
-  behavior: >
-    The correction of a split file is suspended instead of waiting until the old version has been delivered.
-    Resuming it reports a possible duplicate.
-  mishap: outage
-  checks: [suspended, "alert:possible-duplicate"]
-  sometimes: [acknowledge-x12, hl7-to-json, nacha, x12-850-810]
-
 - issue: 75
   behavior: The alert of a port that is down counts only the messages in flight as waiting.
   mishap: outage

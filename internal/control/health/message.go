@@ -40,6 +40,10 @@ func ReasonOf(m *apitypes.Message, now time.Time) Reason {
 	if text := errtext.Readable(m.Reason); text != "" {
 		r.Causes = append(r.Causes, Cause{state.Level, text, text})
 	}
+	if m.Overtaken {
+		const summary = "overtaken by a newer version"
+		r.Causes = append(r.Causes, Cause{Warning, summary, summary + "; this message does not resume automatically, and resuming or replacing it may overwrite that version"})
+	}
 	for _, n := range m.Notices {
 		r.Causes = append(r.Causes, describeNotice(n, now))
 	}

@@ -36,11 +36,9 @@ type receiver struct {
 	stopped bool
 }
 
-// Receive implements mq.Broker.
-func (b *broker) Receive(ctx context.Context, limit int, ordered bool) (mq.Receiver, error) {
-	if ordered && b.cfg.Sessions == 0 {
-		return nil, errors.New("AMQP 1.0 cannot guarantee ordering, because other consumers may receive the next message; use sessions if the broker supports them, use amqp:// for RabbitMQ, or set ordered: false on the location")
-	}
+// Receive implements mq.Broker. Without sessions, AMQP 1.0 cannot exclude other consumers, so an ordered
+// location relies on its limit of one message.
+func (b *broker) Receive(ctx context.Context, limit int, _ bool) (mq.Receiver, error) {
 	c, err := b.dial(ctx)
 	if err != nil {
 		return nil, err

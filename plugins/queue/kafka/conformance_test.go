@@ -38,6 +38,11 @@ func TestKafkaSourceConformance(t *testing.T) {
 					k.Put(t, &kgo.Record{Topic: "orders", Partition: next % 64, Value: content,
 						Headers: []kgo.RecordHeader{{Key: "Fairlead-Context-file.name", Value: []byte(name)}}})
 				},
+				PutVersion: func(t testing.TB, record, name string, content []byte) {
+					t.Helper()
+					k.Put(t, &kgo.Record{Topic: "orders", Key: []byte(record), Value: content,
+						Headers: []kgo.RecordHeader{{Key: "Fairlead-Context-file.name", Value: []byte(name)}}})
+				},
 				Remaining: func(t testing.TB) []string {
 					t.Helper()
 					left := []string{}

@@ -48,6 +48,7 @@ func fromRecord(r *kgo.Record) *mq.Message {
 	}
 	if r.Key != nil {
 		m.Headers[headerKey] = headerValue(r.Key)
+		m.Record = string(r.Key)
 	}
 	return m
 }

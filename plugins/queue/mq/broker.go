@@ -132,6 +132,8 @@ type Message struct {
 	// replace the values that this package derives from the other fields.
 	Key, PartName string
 	Context       map[string]string
+	// Record names the record that the message is a version of. The default is GroupID.
+	Record string
 	// Properties are context properties that the driver sets.
 	Properties map[string]string
 	Body       []byte

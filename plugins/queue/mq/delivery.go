@@ -26,6 +26,8 @@ type delivery struct {
 	formerKey string
 	// up is canceled once the broker may redeliver the message.
 	up context.Context
+	// offered is nil unless the next message waits for this one's offer.
+	offered func()
 	// settling is set once the runtime has given its verdict.
 	settling atomic.Bool
 	// settled is set once the message needs no further offer.
@@ -47,7 +49,7 @@ func (ses *session) delivery(m *Message) *delivery {
 }
 
 func itemOf(key string, m *Message) sdk.Item {
-	item := sdk.Item{Key: cmp.Or(m.Key, key), Context: m.Context, Size: int64(len(m.Body)), SizeIs: sdk.Exact}
+	item := sdk.Item{Key: cmp.Or(m.Key, key), Record: cmp.Or(m.Record, m.GroupID), Context: m.Context, Size: int64(len(m.Body)), SizeIs: sdk.Exact}
 	if item.Context == nil {
 		item.Context = decode(m)
 	}
@@ -79,12 +81,12 @@ func (m *Message) open(context.Context) (*sdk.Content, error) {
 // message that reaches their delivery limit.
 func (d *delivery) run(ctx context.Context, deliver sdk.Deliver) {
 	if d.ses.leases != nil {
-		_, err := deliver(d.up, sdk.Delivery{Item: d.item, Open: d.m.open, Settle: d.settle})
+		_, err := deliver(d.up, sdk.Delivery{Item: d.item, Open: d.m.open, Settle: d.settle, Offered: d.offered})
 		d.endLease(ctx, err)
 		return
 	}
 	for {
-		v, err := deliver(d.up, sdk.Delivery{Item: d.item, Open: d.m.open, Settle: d.settle, FormerKey: d.formerKey, Fresh: d.m.Fresh})
+		v, err := deliver(d.up, sdk.Delivery{Item: d.item, Open: d.m.open, Settle: d.settle, Offered: d.offered, FormerKey: d.formerKey, Fresh: d.m.Fresh})
 		if v == sdk.UseFormerKey {
 			d.item.Key, d.formerKey = d.formerKey, ""
 			continue

@@ -178,20 +178,24 @@ func (ses *session) receive(ctx context.Context, deliver sdk.Deliver) error {
 		if d.start(ctx) {
 			continue
 		}
-		endCh := make(chan struct{})
+		nextCh := make(chan struct{})
+		allowNext := sync.OnceFunc(func() { close(nextCh) })
+		if d.item.Record != "" && !ses.s.env.Ordered { // the next message may be a newer version
+			d.offered = allowNext
+		}
 		job := func() {
 			defer ses.finish(m)
-			defer close(endCh)
+			defer allowNext()
 			d.run(ctx, deliver)
 		}
 		if !pool.Take(job) {
 			go pool.Work(working, job)
 		}
-		if !ses.s.env.Ordered {
+		if d.item.Record == "" && !ses.s.env.Ordered {
 			continue
 		}
 		select {
-		case <-endCh:
+		case <-nextCh:
 		case <-ctx.Done():
 		}
 	}

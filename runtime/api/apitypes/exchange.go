@@ -108,7 +108,8 @@ type CommandReply struct {
 	Done int `json:"done"`
 	// Skipped lists the messages that it was not applied to.
 	Skipped []SkippedMessage `json:"skipped"`
-	// Warnings name the ports that may already have a discarded or redirected message.
+	// Warnings name the ports that may already have a discarded or redirected message, and the resumed
+	// messages that a newer version has overtaken.
 	Warnings []string `json:"warnings,omitempty"`
 }
 

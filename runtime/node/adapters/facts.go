@@ -70,6 +70,7 @@ func (b *Binaries) Facts() (f config.Facts, end func()) {
 			}
 			return problems, err
 		}
+		a.UnnamedRecords = checks.UnnamedRecords
 		stepconfig.AddFacts(&a, binary, checks)
 		f.Adapters[binary.Name] = a
 	}

@@ -54,7 +54,7 @@ type feed struct {
 	records map[string]record
 	// untilPoll counts the settles until an early poll, if the latest one left pages unread.
 	untilPoll int
-	// blocking has the keys of the listed items that hold back a later version of their record.
+	// blocking has the keys of the listed items that hold back a later version; see holdLaterVersions.
 	blocking map[string]bool
 }
 
@@ -293,7 +293,9 @@ func (d *feed) list(ctx context.Context, failure error) (items []sdk.Item, _ err
 		_, unsettled := d.records[item.Key]
 		return !unsettled
 	})
-	items = d.holdLaterVersions(items)
+	if !d.env.SupportsRecords {
+		items = d.holdLaterVersions(items)
+	}
 	if errors.Is(failure, errBacklog) && d.env.PollEvery > 0 {
 		d.env.Note(failure.Error())
 		return items, nil
@@ -303,26 +305,6 @@ func (d *feed) list(ctx context.Context, failure error) (items []sdk.Item, _ err
 		return items, fmt.Errorf("%w: %w", sdk.ErrTruncatedInOrder, failure)
 	}
 	return items, failure
-}
-
-// holdLaterVersions keeps only the oldest version of each record, so that no later one can overtake it.
-// That takes an early poll for each version, which a location that is polled at fixed times cannot ask for.
-func (d *feed) holdLaterVersions(items []sdk.Item) (listed []sdk.Item) {
-	if d.env.Ordered || d.env.PollEvery == 0 || d.p.storesPage() {
-		return items
-	}
-	d.blocking = map[string]bool{}
-	oldest := map[string]string{} // item keys by identity
-	for _, item := range items {
-		identity := identityOf(d.records[item.Key].key)
-		if key, held := oldest[identity]; held {
-			d.blocking[key] = true
-			continue
-		}
-		oldest[identity] = item.Key
-		listed = append(listed, item)
-	}
-	return listed
 }
 
 // Open implements [sdk.PolledSource].

@@ -124,3 +124,11 @@ func (p properties) sinceProblem() error {
 	}
 	return nil
 }
+
+// UnnamedRecords implements the method that [sdk.Item].Record describes.
+func (p properties) UnnamedRecords() string {
+	if len(p.Key) < 2 || p.Since.isSet() || p.Paging.Delta != "" {
+		return ""
+	}
+	return "without since or paging.delta, every combination of values in key is a separate record"
+}

@@ -34,7 +34,7 @@ type record struct {
 
 func (r record) item(prefix string) sdk.Item {
 	return sdk.Item{
-		Key: prefix + r.key, Handle: r.key, Size: r.body.size, SizeIs: sdk.Estimated, // a later poll may replace the content
+		Key: prefix + r.key, Record: identityOf(r.key), Handle: r.key, Size: r.body.size, SizeIs: sdk.Estimated, // a later poll may replace the content
 		Context: map[string]string{nameProperty: r.name + ".json", keyProperty: r.name},
 	}
 }

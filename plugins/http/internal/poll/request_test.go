@@ -74,7 +74,7 @@ func TestStoredLinkOmitsTheBearerToken(t *testing.T) {
 	}
 }
 
-func TestLaterVersionWaitsForTheEarlierOne(t *testing.T) {
+func TestVersionsShareARecordOrWaitOnOldNodes(t *testing.T) {
 	pages := map[string]string{
 		"":  `{"data":[{"id":1,"v":1},{"id":1,"v":2},{"id":2}],"sync":"a"}`,
 		"a": `{"data":[],"sync":"a"}`,
@@ -85,4 +85,11 @@ func TestLaterVersionWaitsForTheEarlierOne(t *testing.T) {
 	l.delivers(`{"id":1,"v":1}`, `{"id":2}`)
 	l.failOver()
 	l.delivers(`{"id":1,"v":2}`)
+
+	l = start(t, settings)
+	l.env.SupportsRecords = true
+	l.reset()
+	if got := l.items(); len(got) != 3 || got[0].Record != got[1].Record || got[0].Record == got[2].Record {
+		t.Errorf("got %v, want two versions of one record, and another record", got)
+	}
 }

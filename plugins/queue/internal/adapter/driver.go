@@ -58,6 +58,15 @@ func schemes() string {
 	return strings.Join(all[:last], ", ") + " and " + all[last]
 }
 
+// UnnamedRecords implements the method that [sdk.Item].Record describes.
+func (p receiveProperties) UnnamedRecords() string {
+	switch schemeOf(p.Broker) {
+	case "kafka", "kafkas", "amqp1", "amqps1":
+		return ""
+	}
+	return "this broker's messages have no key or group"
+}
+
 func openSource(ctx context.Context, p receiveProperties, env sdk.Env) (sdk.PushedSource, error) {
 	return driverOf(p.Broker).openSource(ctx, p, env)
 }

@@ -55,6 +55,9 @@ func (p Properties) itemKey(table string, k key) string {
 func (p Properties) item(table string, columns []string, row []database.Value) sdk.Item {
 	k := key(row[:len(p.Key)])
 	it := sdk.Item{Key: p.itemKey(table, k), Size: -1, Mutable: true, Handle: k}
+	if len(p.Cursor) > 1 { // without a cursor, all versions of a row have the same key
+		it.Record = identity(k)
+	}
 	it.Context = map[string]string{nameProperty: strings.ReplaceAll(it.Key, ":", "-")} // valid as a Windows file name
 	for i, v := range row {
 		if text := v.String(); v.Kind != database.Null && propertyFits(text) {

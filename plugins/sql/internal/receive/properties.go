@@ -54,6 +54,19 @@ func (Properties) Reads() sdk.Reads {
 	}
 }
 
+// UnnamedRecords implements the method that [sdk.Item].Record describes.
+func (p Properties) UnnamedRecords() string {
+	switch {
+	case p.Outbox != "":
+		return "each row of an outbox is a separate event"
+	case p.Procedure != "":
+		return "each row or result of procedure is a separate request"
+	case len(p.Cursor) == 1:
+		return "cursor has no second column that identifies a row"
+	}
+	return ""
+}
+
 // withDefaults expands outbox, and makes the cursor the key.
 func (p Properties) withDefaults() Properties {
 	if len(p.Cursor) > 0 {

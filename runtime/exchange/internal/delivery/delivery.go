@@ -193,6 +193,9 @@ func (d *Delivery) prepare(ctx context.Context) error {
 	if key, alike := d.deliveredBefore(); alike {
 		return d.suspendFor(ctx, "this item was already delivered under the key "+key+" (a mailbox may have been restored, or files touched); resume the message to send it again, or discard it")
 	}
+	if d.job.SaveOnly {
+		return d.saveForTurn(ctx)
+	}
 	err := d.process(ctx)
 	d.activity.size = max(ports.SizeOf(d.m), ports.SizeOf(d.steps.m))
 	d.activity.large = d.steps.parts != nil || ports.SizeOf(d.m) > spool.InlineMax

@@ -202,6 +202,8 @@ func (j *journal) recordRetake(f *itemFate, shared bool) {
 	case fate.GetSuspensions() == 0 && fate.GetCorrection() != nil:
 		j.recordCorrection(fate.GetCorrection().GetReplaces())
 		return
+	case items.IsOnlySaved(fate):
+		why = "it has waited for an earlier version"
 	case fate.GetRecall():
 		why = "the message was resumed"
 	case !shared && fate.GetEpoch() != 0 && fate.GetEpoch() != f.store.Epoch:

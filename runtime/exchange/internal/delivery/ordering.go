@@ -255,3 +255,30 @@ func (d *Delivery) renewOvertakenID(ctx context.Context) error {
 	d.copy.setID(id)
 	return nil
 }
+
+// versionOfRecordKeys is the first ledger version whose nodes all expect a record in an order key.
+const versionOfRecordKeys = 8
+
+// orderKey returns the order key for the item's fate.
+func (d *Delivery) orderKey() string {
+	if d.cfg.Hold && d.job.Record != 0 && d.fate.store.Version() < versionOfRecordKeys {
+		return d.job.Lane // an older node would hold the wrong lane
+	}
+	return items.OrderKey(d.job.Lane, d.job.Record)
+}
+
+// saveForTurn stores a file that waits for an earlier version, so that the next version cannot overwrite
+// it. The intent comes first: if the content is lost after all, the message is suspended.
+func (d *Delivery) saveForTurn(ctx context.Context) error {
+	if d.fate.current() != nil || len(d.predecessors.fates()) > 0 { // an intent would hide what they have sent
+		return errEnded
+	}
+	if err := d.fate.commit(ctx, d.missingChanges()...); err != nil {
+		return d.intentFailed(err)
+	}
+	d.journal.reportArrival(&d.fate, d.m)
+	if err := d.copy.keep(ctx); err != nil {
+		d.journal.log().Warn("cannot store a version that waits for an earlier one; it stays at its source", "error", err)
+	}
+	return errEnded
+}

@@ -48,7 +48,7 @@ type rejection struct {
 func (d *Delivery) setOrigin(c items.Candidate, session *sources.Session) {
 	base := wholeItem{
 		journal: &d.journal, fate: &d.fate, reader: &d.reader, copy: &d.copy, session: session,
-		content: c.Content, lane: c.Lane, archives: d.cfg.ArchiveSuspended && !d.cfg.ArchiveAll,
+		content: c.Content, orderKey: d.orderKey(), archives: d.cfg.ArchiveSuspended && !d.cfg.ArchiveAll,
 	}
 	switch c.Kind {
 	case items.Listed:
@@ -95,13 +95,13 @@ func (d *Delivery) setOrigin(c items.Candidate, session *sources.Session) {
 
 // wholeItem has the behavior that all origins except a part share.
 type wholeItem struct {
-	journal *journal
-	fate    *itemFate
-	reader  *reader
-	copy    *keptCopy
-	session *sources.Session
-	content *adapterpb.Content // nil unless the source has already provided it
-	lane    string
+	journal  *journal
+	fate     *itemFate
+	reader   *reader
+	copy     *keptCopy
+	session  *sources.Session
+	content  *adapterpb.Content // nil unless the source has already provided it
+	orderKey string
 	// archives means that a suspension stores a copy of the content for operators.
 	archives bool
 }
@@ -122,7 +122,7 @@ func (o *wholeItem) Read(ctx context.Context, _ func(*adapterpb.Content) bool) (
 }
 
 func (o *wholeItem) Describe(i *pb.Intend, m *Message) {
-	i.OrderKey = o.lane
+	i.OrderKey = o.orderKey
 	i.KeptOn = o.copy.keptOn()
 	if item := o.journal.item; item.GetKept() {
 		i.Likeness = items.MetadataHash(item)

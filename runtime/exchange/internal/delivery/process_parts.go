@@ -370,7 +370,7 @@ func (d *Delivery) checkReplacement(ctx context.Context) error {
 	}
 	parts := was.GetParts()
 	text := reasonPrefixEdited + fmt.Sprintf("%s, of which %d of %d parts are finished", was.GetMessageId(), parts.Finished(), parts.GetCount())
-	if d.fate.current() == nil {
+	if fate := d.fate.current(); fate == nil || items.IsOnlySaved(fate) {
 		return d.suspendFor(ctx, text+"; resume this message to send all of its parts, including any that were already delivered, "+
 			"or submit only the missing parts under another file name and discard this message; in both cases, discard the earlier message if it is still suspended")
 	}

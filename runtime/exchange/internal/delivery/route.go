@@ -95,7 +95,7 @@ func (d *Delivery) wasNeverRouted() bool {
 		return false
 	case d.fate.gap() != pb.FateDetails_NONE, fate.GetParts().IsSplit(): // the fate may lack a send
 		return false
-	case items.IsCorrection(d.job.Item): // it has had this fate from the start
+	case items.IsCorrection(d.job.Item), items.IsOnlySaved(fate): // it has had this fate from the start
 	case d.cfg.AtLeastOnce: // the ledger may lack a send
 		return false
 	case fate.GetKeptOn() != "": // stored content can outlive an earlier fate

@@ -9,6 +9,7 @@ import (
 
 // clearQueue removes all candidates. The stored items among them must be queued again, oldest first.
 func (m *Machine) clearQueue() {
+	m.records.dropWaiting()
 	m.lanes.clear()
 	clear(m.Store.queued)
 	m.Store.backlogQueued = false
@@ -25,7 +26,7 @@ func (m *Machine) admit() {
 		if !ok && m.Holds.draining {
 			return
 		}
-		if !ok {
+		if !ok || m.awaitsTurn(&next) {
 			continue
 		}
 		key := next.Key()
@@ -119,6 +120,7 @@ func (m *Machine) begin(c items.Candidate) bool {
 	followed := job.Sequenced && hasNext
 	job.SharesSlots = m.window.widens && m.cfg.SeveralPorts
 	job.Backlog = len(m.flights.byKey) > 1 || m.lanes.mayHaveNext() || followed
+	m.overtaken.passedBy(job)
 	m.effects.emit(Start{job})
 	return true
 }
@@ -164,20 +166,19 @@ func (m *Machine) Finished(key string, o items.Outcome) {
 	}
 	awaited := f.Kind == items.Awaited
 	refused := awaited && k == nil && !m.cfg.Store.Has(key)
+	saved := f.SaveOnly && k != nil
 	if o.Delivered || refused {
 		m.Backlog.remove(key)
-	} else if !isDecided(k) && m.Removals.byKey[key] == nil {
+	} else if !saved && !isDecided(k) && m.Removals.byKey[key] == nil {
 		m.schedule.poll.failed = true
 	}
 	m.Parking.finished(f, o)
 	if oncekey.Is(key) {
 		m.redeliveries.finished(f, o)
 	}
-	decided := o.Delivered || isDecided(k)
-	if decided && !m.Holds.stopped {
-		if c, ok := m.Listing.versions.next(key); ok {
-			m.Enqueuer.Enqueue(c)
-		}
+	m.endTurn(f, o)
+	if saved {
+		m.Enqueuer.Enqueue(items.Candidate{Item: f.Item})
 	}
 	follower := m.ahead.leaveSequence(key, o)
 	if !follower {

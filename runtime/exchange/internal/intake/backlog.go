@@ -79,6 +79,13 @@ func (l *backlog) setReason(i *backlogItem, why string) {
 	}
 }
 
+// clearReason removes an item's reason if it is the given one.
+func (l *backlog) clearReason(key, why string) {
+	if i := l.items[key]; i != nil && i.why == why {
+		l.setReason(i, "")
+	}
+}
+
 func (l *backlog) addToGroup(i *backlogItem) {
 	i.group = cmp.Or(i.why, waitsForTurn)
 	if l.groups[i.group] == nil {

@@ -20,6 +20,8 @@ type Config struct {
 	Lane          func(properties map[string]string) (string, error)
 	Timetable     Timetable
 	Ports         []string
+	// IgnoresRecords lets the versions of a record overtake each other.
+	IgnoresRecords bool
 	// ReadsAhead lets a single lane start items before their turn.
 	ReadsAhead bool
 	// Routed means that the ports depend on the message, and SeveralPorts that there is more than one.
@@ -38,8 +40,6 @@ type Config struct {
 	// at the port's next change.
 	Turn  func(port string, a *ports.Attempts) ports.Turn
 	Watch func(port string)
-	// Replaces reports whether one of the ports, or any if none is named, overwrites files. It may be nil.
-	Replaces func(ports []string) bool
 	// Replica returns an item's fate in this node's replica, or nil.
 	Replica func(key string) *pb.Fate
 	// SharesStore means that the store is on the queue servers. AtLeastOnce means that items are sent without a fate.

@@ -44,6 +44,8 @@ type (
 		Key     string
 		Changes []*pb.FateChange
 	}
+	// MarkOvertaken commits the mark of a version that a newer one has passed. Machine.Marked must follow.
+	MarkOvertaken struct{ Change *pb.FateChange }
 	// Send sends a message to the handler.
 	Send struct{ Message *adapterpb.ToAdapter }
 	// Proceed gives its turn to a delivery that has started before it.
@@ -80,6 +82,7 @@ func (SenderLeft) effect()      {}
 func (Reclaim) effect()         {}
 func (Inherit) effect()         {}
 func (EndRecall) effect()       {}
+func (MarkOvertaken) effect()   {}
 func (Send) effect()            {}
 func (Proceed) effect()         {}
 func (Resume) effect()          {}

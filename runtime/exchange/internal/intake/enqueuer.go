@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
+	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
 // enqueuer assigns candidates to their lanes, and shows in the status what holds them back.
@@ -15,6 +16,7 @@ type enqueuer struct {
 	lanes   *lanes
 	fates   *fateTable
 	parking *parking
+	records *records
 }
 
 // Enqueue queues a candidate in its lane.
@@ -25,7 +27,7 @@ func (q *enqueuer) Enqueue(c items.Candidate) {
 	switch {
 	case oneLane:
 	case items.IsCorrection(c.Item):
-		c.Lane = q.fates.ofAnyNode(c.Key()).GetOrderKey()
+		c.Lane, _ = items.OrderOf(q.fates.ofAnyNode(c.Key()))
 	case inherited && c.IsResponse():
 		c.Lane = lane
 	case q.cfg.Ordered:
@@ -37,6 +39,13 @@ func (q *enqueuer) Enqueue(c items.Candidate) {
 		c.Lane = lane
 	case storedRequest:
 		c.Lane = c.Item.GetRequest().GetFeed() // a sender that waits for the ports keeps its own order
+	}
+	c.Record = q.records.recordOf(c)
+	if c.Record != 0 {
+		// The fate may be another node's, or from a release that stored no record.
+		if f := q.fates.ofAnyNode(c.Key()); f.GetState() == pb.Fate_INTENDED {
+			q.records.rejoin(c.Key(), c.Record, f.GetMessageId())
+		}
 	}
 	if q.cfg.isShared() && c.Seen.IsZero() {
 		c.Seen = q.cfg.Now()

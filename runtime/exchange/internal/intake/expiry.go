@@ -93,7 +93,7 @@ func (m *Machine) Tick(othersStalled bool) {
 	} else {
 		m.Progress.blockedSince = time.Time{}
 	}
-	m.Fates.forgetVanished(now)
+	m.overtaken.markDue()
 	m.observeRedeliveries(othersStalled)
 	m.redeliveries.pruneReplaced()
 	m.Requests.refuseQueued("earlier messages are still being delivered", func(c items.Candidate) bool {
@@ -102,6 +102,7 @@ func (m *Machine) Tick(othersStalled bool) {
 	if !m.Source.pushed {
 		return
 	}
+	m.tickOffers(now)
 	// Drop the failed offers that the broker has dropped, or that another node or consumer has received.
 	m.Backlog.dropMissing(func(key string) bool {
 		if m.cfg.isShared() {

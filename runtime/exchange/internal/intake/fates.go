@@ -15,9 +15,8 @@ type fateTable struct {
 	cfg    *Config
 	source *sourceState
 
-	byKey    map[string]*knownItem
-	counts   fateCounts
-	vanished map[uint64]*vanishedFile // by path hash
+	byKey  map[string]*knownItem
+	counts fateCounts
 	// partial has the path hashes of the split items that have unfinished parts, by key.
 	partial map[string]uint64
 }
@@ -49,6 +48,7 @@ type knownItem struct {
 	discarded       bool     // the fate is discarded, or was before it was settled
 	repeatNoticed   bool     // a repeat has had a notice since the fate's state last changed
 	beforeDiscard   *pb.Fate // the previous fate of a discarded item, if this node has seen it
+	overtaken       bool     // a newer version of its record has started before it
 	counted         countedAs
 	// entry is the listing entry of a suspended item; see rememberEntry.
 	entry *adapterpb.Item
@@ -79,6 +79,7 @@ func (t *fateTable) set(key string, f *pb.Fate, inDoubt bool, now time.Time) *kn
 		t.byKey[key] = k
 	}
 	k.noteState(f.GetState())
+	k.overtaken = k.overtaken && isUndelivered(f)
 	k.fate = f
 	k.inDoubt = inDoubt
 	k.absent = 0
@@ -112,10 +113,12 @@ func (m *Machine) SetFate(key string, f *pb.Fate, inDoubt bool) {
 	m.lanes.holdSuspended(key, was, false)
 	k := m.Fates.set(key, f, inDoubt, m.cfg.Now())
 	m.redeliveries.track(key, f, was == nil)
+	m.records.track(key, was, f)
 	m.Queues.trackRedirect(key, f)
 	m.lanes.holdSuspended(key, f, true)
 	if was.GetState() == pb.Fate_SUSPENDED && f.GetState() != pb.Fate_SUSPENDED {
 		k.entry = nil
+		k.overtaken = k.overtaken || isUndelivered(f) && items.IsOvertaken(was)
 		m.adoptReplacement(f)
 	}
 	if isDecided(k) {

@@ -59,6 +59,22 @@ func (q *lanes) add(c items.Candidate) {
 	q.enqueue(l)
 }
 
+// putBack returns a candidate that next has taken, and frees its lane. A broker's message gets its old
+// position, because newer ones could fill every slot with acknowledgments that wait for it.
+func (q *lanes) putBack(c items.Candidate) {
+	if c.Kind != items.Pushed || q.isLane(c.Lane) {
+		q.add(c)
+		q.moveToFront(c.Lane, c.Key())
+		q.done(c.Lane)
+		return
+	}
+	at := slices.IndexFunc(q.unordered, func(other items.Candidate) bool { return other.Serial == 0 || other.Serial > c.Serial })
+	if at < 0 {
+		at = len(q.unordered)
+	}
+	q.unordered = slices.Insert(q.unordered, at, c)
+}
+
 // moveToFront moves a lane's last candidate to its front, if it is the given item.
 func (q *lanes) moveToFront(lane, key string) {
 	if l := q.byKey[lane]; l != nil {
@@ -260,6 +276,7 @@ func (q *lanes) holdSuspended(key string, f *pb.Fate, on bool) {
 	}
 	resumed := f.GetState() == pb.Fate_INTENDED && f.GetRecall()
 	if resumed || f.GetState() == pb.Fate_SUSPENDED {
-		q.hold(f.GetOrderKey(), key, on)
+		lane, _ := items.OrderOf(f)
+		q.hold(lane, key, on)
 	}
 }

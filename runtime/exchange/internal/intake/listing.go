@@ -32,7 +32,6 @@ type listing struct {
 	// replaced holds the keys of items that were replaced by similar items, by metadata hash.
 	replaced map[uint64][]string
 	order    heldBack
-	versions versions
 }
 
 func (s *listing) end() {
@@ -73,10 +72,6 @@ func (m *Machine) listed(l *adapterpb.Listing) {
 		s.unopened = map[string]bool{}
 		s.unstable = map[string]bool{}
 		s.order.EndListing() // the previous one, which may have been cut short
-		s.versions = versions{}
-		if m.cfg.Replaces != nil && m.cfg.Replaces(m.cfg.Ports) {
-			s.versions = versions{first: map[uint64]string{}, behind: map[string][]items.Candidate{}}
-		}
 	}
 	for _, key := range l.GetUnstableKeys() {
 		s.unstable[key] = true
@@ -164,7 +159,6 @@ func (m *Machine) listedItem(item *adapterpb.Item) {
 	}
 	if undelivered {
 		m.Backlog.add(key, item)
-		m.Listing.noteVersion(item)
 	}
 	if m.Listing.waitsForHeld(item, action) {
 		return
@@ -191,6 +185,7 @@ func (m *Machine) queueListing() {
 		m.effects.emit(Reschedule{}) // to record the poll
 	}
 	m.clearQueue()
+	m.trimLines(s.has)
 	m.Store.enqueueAll() // first, because these items are older than the listed ones
 	if m.cfg.Ordered {
 		if m.ahead.anyUnfinished(s.unstable) {
@@ -202,9 +197,7 @@ func (m *Machine) queueListing() {
 		if c.Item.GetMutable() && m.isTaken(c.Key()) {
 			continue
 		}
-		if m.Fates.Of(c.Key()) != nil || !s.versions.follows(c) {
-			m.Enqueuer.Enqueue(c)
-		}
+		m.Enqueuer.Enqueue(c)
 	}
 }
 
@@ -226,7 +219,6 @@ func (m *Machine) noteMissing() {
 	}
 	for key := range m.flights.byKey {
 		if !m.Listing.has(key) && !m.ahead.has(key) { // a follower that has been withdrawn is not sent
-			m.Fates.noteVanished(key, m.cfg.Now())
 			m.effects.emit(Missing{key})
 		}
 	}

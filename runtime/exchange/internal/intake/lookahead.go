@@ -96,6 +96,7 @@ func (m *Machine) startFollowers() {
 		}
 		m.flights.byKey[key] = &flight{Candidate: c}
 		a.followers = append(a.followers, key)
+		m.overtaken.passedBy(job)
 		m.effects.emit(Start{job})
 	}
 }

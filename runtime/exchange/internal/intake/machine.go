@@ -38,6 +38,8 @@ type Machine struct {
 	reads        readFailures
 	schedule     *schedule
 	lanes        *lanes
+	records      *records
+	overtaken    *overtaken
 	flights      *flights
 	ahead        *lookahead
 	redeliveries *redeliveries
@@ -89,6 +91,7 @@ func (m *Machine) Attached() {
 	m.ahead.parkFollowers()
 	m.Listing.end()
 	m.clearQueue()
+	m.trimLines(func(string) bool { return true })
 	m.redeliveries.reclaimAll()
 	clear(m.flights.reoffered)
 	clear(m.Sharing.blocked)

@@ -28,6 +28,7 @@ type simulation struct {
 	running      []string
 	idle, parked map[string]bool
 	parks        int
+	namesRecords bool // an item's LANE is also its record
 	tickets      map[string]*items.Ticket
 }
 
@@ -81,7 +82,8 @@ func newSimulation(t *testing.T, ordered bool) *simulation {
 
 // isNext reports whether no undelivered item must go before this one.
 func (s *simulation) isNext(key string) bool {
-	return !s.cfg.Ordered || key == s.source[slices.IndexFunc(s.source, func(k string) bool { return field(k, 0) == field(key, 0) })]
+	inOrder := s.cfg.Ordered || s.namesRecords
+	return !inOrder || key == s.source[slices.IndexFunc(s.source, func(k string) bool { return field(k, 0) == field(key, 0) })]
 }
 
 func (s *simulation) perform() {
@@ -105,6 +107,9 @@ func (s *simulation) list() {
 	l := &adapterpb.Listing{Final: true}
 	for _, key := range s.source {
 		l.Items = append(l.Items, &adapterpb.Item{Key: key, Context: map[string]string{"lane": field(key, 0)}})
+		if s.namesRecords {
+			l.Items[len(l.Items)-1].Record = field(key, 0)
+		}
 	}
 	s.Handle(&adapterpb.FromAdapter{Kind: &adapterpb.FromAdapter_Listing{Listing: l}})
 }
@@ -149,9 +154,10 @@ func (s *simulation) checkProgress() {
 
 func TestRandomEventsKeepOrderLimitsAndProgress(t *testing.T) {
 	parks := 0
-	for seed := range uint64(100) {
+	for seed := range uint64(130) {
 		r, s := rand.New(rand.NewPCG(seed, 0)), newSimulation(t, seed%2 == 0)
 		t.Log("seed", seed)
+		s.namesRecords = seed >= 100
 		for i := range 1000 {
 			switch n, port := r.IntN(100), strconv.Itoa(r.IntN(3)); {
 			case n < 15:
@@ -179,7 +185,7 @@ func TestRandomEventsKeepOrderLimitsAndProgress(t *testing.T) {
 		for _, q := range s.Queues.byPort {
 			entries += q.len()
 		}
-		if entries+len(s.Queues.loaded)+len(s.Queues.yielded)+len(s.Parking.parked)+len(s.lanes.byKey) != 0 {
+		if entries+len(s.Queues.loaded)+len(s.Queues.yielded)+len(s.Parking.parked)+len(s.lanes.byKey)+len(s.records.lines) != 0 {
 			t.Fatalf("left behind: %d entries, %+v, %+v, %d lanes", entries, s.Queues, s.Parking, len(s.lanes.byKey))
 		}
 		parks += s.parks
@@ -218,35 +224,14 @@ func (s *simulation) listVersions(keys ...string) {
 
 var samePath = map[string]string{"file.path": "/in/a", "file.name": "a"}
 
-func TestVersionsOfAFileReachAReplacingPortInOrder(t *testing.T) {
+func TestFilesOfAnAdapterWithoutRecordsStayInOrder(t *testing.T) {
 	s := newSimulation(t, false)
-	s.cfg.Replaces = func([]string) bool { return true }
-	s.SetFate("/p/1", &pb.Fate{State: pb.Fate_INTENDED, Pending: []string{"p"}}, true)
+	s.SetFate("/p/1", &pb.Fate{State: pb.Fate_INTENDED, MessageId: "1", Pending: []string{"p"}}, true)
 	s.listVersions("/p/2", "/p/1", "/p/3")
 	for _, want := range []string{"/p/1", "/p/2", "/p/3"} {
 		if !slices.Equal(s.running, []string{want}) {
 			t.Fatalf("%v are running, want %s", s.running, want)
 		}
 		s.advance(want)
-	}
-}
-
-func TestFileReplacedInFlightIsPartlyDelivered(t *testing.T) {
-	s, path := newSimulation(t, false), items.PathHash(samePath)
-	s.listVersions("old")
-	f, err := ledger.NextFate(&pb.Fate{State: pb.Fate_INTENDED}, &pb.FateChange{Change: &pb.FateChange_Parts{Parts: &pb.PartsChange{
-		Parts: &pb.Parts{Digest: []byte{1}, Count: 9, Next: 3, Serial: 1, Path: path},
-	}}}, 1, 1)
-	if err != nil {
-		t.Fatal(err)
-	}
-	s.SetFate("old", f, false)
-	if s.listVersions("old", "new"); s.Fates.PartlyDelivered("new", path) != nil {
-		t.Error("a second upload beside a claimed file counts as its replacement")
-	}
-	s.listVersions() // the replacement is not stable yet
-	s.SetFate("old", &pb.Fate{State: pb.Fate_SETTLED}, false)
-	if s.listVersions("new"); s.Fates.PartlyDelivered("new", path) != f {
-		t.Error("the replacement was not noticed")
 	}
 }

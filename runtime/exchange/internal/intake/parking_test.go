@@ -80,7 +80,9 @@ func TestWaitingFollowerDoesNotOvertake(t *testing.T) {
 func TestEndedDeliveryReturnsItsTurnAtThePort(t *testing.T) {
 	s := newSimulation(t, false)
 	s.cfg.Turn = func(string, *ports.Attempts) ports.Turn { return ports.Turn{Trial: true} }
-	s.listVersions("a", "b")
+	s.source = []string{"a", "b"}
+	s.list()
+	s.perform()
 	for _, key := range s.source {
 		s.wait(key, "out", &ports.Attempts{}, oneSend{})
 		s.perform()

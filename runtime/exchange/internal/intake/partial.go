@@ -1,10 +1,6 @@
 package intake
 
 import (
-	"cmp"
-	"maps"
-	"time"
-
 	"github.com/fairlead-io/fairlead/runtime/exchange/internal/items"
 	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
@@ -25,40 +21,10 @@ func (t *fateTable) indexPartial(key string, f *pb.Fate) {
 	}
 }
 
-// vanishedFor is how long a replacement may take to become stable.
-const vanishedFor = 5 * time.Minute
-
-// vanishedFile is a file that left its source while its parts were being delivered. That delivery
-// continues, and may end before the replacement is listed.
-type vanishedFile struct {
-	key, successor string
-	fate           *pb.Fate
-	at             time.Time
-}
-
-func (t *fateTable) noteVanished(key string, now time.Time) {
-	if path := t.partial[key]; path != 0 && items.IsPartlySent(t.Of(key)) {
-		t.vanished[path] = &vanishedFile{key: key, fate: t.Of(key), at: now}
-	}
-}
-
-// forgetVanished keeps the files whose replacement is undelivered, so that resuming it is reported.
-func (t *fateTable) forgetVanished(now time.Time) {
-	maps.DeleteFunc(t.vanished, func(_ uint64, v *vanishedFile) bool {
-		return now.Sub(v.at) > vanishedFor && t.Of(v.successor) == nil
-	})
-}
-
 // PartlyDelivered returns the fate of another file with the given path hash that was suspended or
-// replaced after some of its parts, or nil. A discarded file counts until it is forgotten, because in an
+// lost after some of its parts, or nil. A discarded file counts until it is forgotten, because in an
 // ordered location its replacement starts only then.
 func (t *fateTable) PartlyDelivered(key string, path uint64) *pb.Fate {
-	if v := t.vanished[path]; v != nil && v.key != key {
-		v.successor = cmp.Or(v.successor, key)
-		if v.successor == key {
-			return v.fate
-		}
-	}
 	for other, was := range t.partial {
 		if was != path || other == key {
 			continue

@@ -117,5 +117,5 @@ func (m *Machine) blockedReason() string {
 		remedy = "have the sender set message IDs, or route"
 	}
 	return fmt.Sprintf("not receiving for any port, because %d messages are waiting for send port %s; %s these messages through a queue of their own",
-		len(m.Queues.yielded)+len(m.Parking.parked), strings.Join(names, ", "), remedy)
+		len(m.Queues.yielded)+len(m.Parking.parked)+m.records.offers, strings.Join(names, ", "), remedy)
 }

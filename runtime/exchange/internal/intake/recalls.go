@@ -36,6 +36,9 @@ func (k *knownItem) isRecalled() bool {
 // has resumed or discarded it.
 func (m *Machine) ApplyCommand(key string, replica *pb.Fate) bool {
 	k := m.Fates.byKey[key]
+	if m.overtaken.marking[key] { // applying that commit would undo the command
+		return false
+	}
 	if !m.Fates.isSuspended(key) || replica.GetMessageId() != k.fate.GetMessageId() {
 		return false
 	}
@@ -63,6 +66,7 @@ type recalls struct {
 	status  *status
 	fates   *fateTable
 	flights *flights
+	records *records
 }
 
 // DueRecalls returns the resumed and discarded items for which the source must be asked now.
@@ -71,6 +75,7 @@ func (r *recalls) DueRecalls() (keys []string) {
 	for key, k := range r.fates.byKey {
 		switch f := k.fate; {
 		case !f.GetRecall():
+		case r.records.isBehind(key): // it could take the recall slot that an earlier version needs
 		case f.GetRequest() != nil, items.IsResend(key, f.GetMessageId()) && r.cfg.Store.Has(key): // see StoreChecked
 		case f.GetState() != pb.Fate_SUSPENDED && !r.flights.has(key) && now.Sub(k.recalled) >= recallRetryInterval:
 			k.recalled = now

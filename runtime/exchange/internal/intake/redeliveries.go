@@ -35,6 +35,7 @@ type redeliveries struct {
 	lanes   *lanes
 	fates   *fateTable
 	flights *flights
+	records *records
 	sharing *sharing
 
 	// expected has the keys of these items, by fingerprint.
@@ -80,6 +81,7 @@ func (r *redeliveries) expectAll() {
 
 // reclaimed handles an item without an ID that its broker has taken back.
 func (r *redeliveries) reclaimed(key string) {
+	r.records.abandon(key)
 	r.lanes.remove(func(c items.Candidate) bool { return c.Key() == key })
 	delete(r.flights.reoffered, key)
 	r.backlog.remove(key)

@@ -17,6 +17,7 @@ type storedItems struct {
 	fates    *fateTable
 	holds    *holds
 	flights  *flights
+	records  *records
 	parking  *parking
 	enqueuer *enqueuer
 
@@ -55,7 +56,7 @@ func (s *storedItems) CheckStored(stored kept.Item) (unneeded bool, resumable *p
 		return fate == nil, nil
 	case fate == nil && stored.Known, isFinished(fate, stored.Item), s.isAbandoned(stored):
 		return true, nil
-	case items.AwaitsContent(fate):
+	case items.AwaitsContent(fate) && !items.IsOvertaken(fate):
 		return false, fate
 	}
 	return false, nil
@@ -108,6 +109,9 @@ func (s *storedItems) enqueue(stored kept.Item) {
 	}
 	if fate == nil && s.awaitsFirstIntent(c, stored.Direct) {
 		s.unsent[key] = true
+	}
+	if fate == nil {
+		s.records.rejoin(key, s.records.recordOf(c), stored.Message)
 	}
 	s.queued[key] = true
 	s.enqueuer.Enqueue(c)

@@ -26,6 +26,7 @@ type offerWindow struct {
 	cfg     *Config
 	holds   *holds
 	flights *flights
+	records *records
 	sharing *sharing
 	queues  *queues
 	fates   *fateTable
@@ -66,14 +67,14 @@ func (w *offerWindow) reset() {
 // waitingOffers returns the number of outstanding offers that only wait.
 func (w *offerWindow) waitingOffers() int {
 	if !w.widens {
-		return len(w.queues.yielded)
+		return len(w.queues.yielded) + w.records.offers
 	}
-	return len(w.queues.yielded) + len(w.sharing.blocked)
+	return len(w.queues.yielded) + w.records.offers + len(w.sharing.blocked)
 }
 
 // extraOffers returns how many offers the source may have outstanding beyond max_in_flight.
 func (w *offerWindow) extraOffers() int {
-	if !w.widens || w.queues.yieldedBytes >= maxIdleBytes {
+	if !w.widens || w.queues.yieldedBytes+w.records.offerBytes >= maxIdleBytes {
 		return 0
 	}
 	return max(0, min(w.waitingOffers()-w.unsafeToRedeliver(), maxWindow-w.cfg.MaxInFlight))

@@ -15,10 +15,18 @@ func (m *Machine) connect(from Inherited) {
 	m.lanes = &lanes{cfg: cfg, byKey: map[string]*lane{}, holding: map[string]*lane{}}
 	m.Fates = &fateTable{
 		cfg: cfg, source: m.Source,
-		byKey: make(map[string]*knownItem, len(from.Fates)), vanished: map[uint64]*vanishedFile{},
+		byKey: make(map[string]*knownItem, len(from.Fates)),
 	}
 	m.Holds = &holds{cfg: cfg, emit: emit, source: m.Source, stopped: from.Stopped, restored: from.Restored}
 	m.flights = &flights{lanes: m.lanes, byKey: map[string]*flight{}, reoffered: map[string]items.Candidate{}}
+	m.overtaken = &overtaken{
+		cfg: cfg, emit: emit, fates: m.Fates, flights: m.flights,
+		watched: map[items.RecordID][]string{}, recordOf: map[string]items.RecordID{}, due: map[string]bool{}, marking: map[string]bool{},
+	}
+	m.records = &records{
+		cfg: cfg, emit: emit, lanes: m.lanes, fates: m.Fates, flights: m.flights, overtaken: m.overtaken,
+		lines: map[items.RecordID][]*version{}, byKey: map[string]*version{},
+	}
 	m.Removals = &removals{cfg: cfg, backlog: m.Backlog, fates: m.Fates, byKey: map[string]*removal{}}
 	m.Sharing = &sharing{
 		cfg: cfg, emit: emit, holds: m.Holds,
@@ -37,17 +45,17 @@ func (m *Machine) connect(from Inherited) {
 		byPort: map[string]*portQueue{}, changed: map[string]*portQueue{}, reloadable: map[string]*portQueue{},
 		loaded: map[string]*loadedItem{}, yielded: map[string]*loadedItem{}, redirected: map[string]bool{},
 	}
-	m.Recalls = &recalls{cfg: cfg, emit: emit, source: m.Source, status: m.Progress, fates: m.Fates, flights: m.flights}
+	m.Recalls = &recalls{cfg: cfg, emit: emit, source: m.Source, status: m.Progress, fates: m.Fates, flights: m.flights, records: m.records}
 	m.Expiries = &expiries{fates: m.Fates, removals: m.Removals}
 	m.redeliveries = &redeliveries{
 		cfg: cfg, emit: emit, source: m.Source, backlog: m.Backlog, lanes: m.lanes, fates: m.Fates,
-		flights: m.flights, sharing: m.Sharing,
+		flights: m.flights, sharing: m.Sharing, records: m.records,
 		expected: map[string]map[string]bool{}, replaced: map[string]bool{},
 	}
 	m.Listing = &listing{
 		cfg: cfg, source: m.Source, backlog: m.Backlog, fates: m.Fates, flights: m.flights, ahead: m.ahead,
 	}
-	m.window = &offerWindow{cfg: cfg, fates: m.Fates, holds: m.Holds, flights: m.flights, sharing: m.Sharing, queues: m.Queues}
+	m.window = &offerWindow{cfg: cfg, fates: m.Fates, holds: m.Holds, flights: m.flights, sharing: m.Sharing, queues: m.Queues, records: m.records}
 	m.Parking = &parking{
 		cfg: cfg, emit: emit, lanes: m.lanes, fates: m.Fates, holds: m.Holds, ahead: m.ahead,
 		queues: m.Queues,
@@ -55,11 +63,11 @@ func (m *Machine) connect(from Inherited) {
 	}
 	m.outage = &outageHold{cfg: cfg, sharing: m.Sharing, queues: m.Queues, window: m.window}
 	m.Enqueuer = &enqueuer{
-		cfg: cfg, status: m.Progress, backlog: m.Backlog, lanes: m.lanes, fates: m.Fates, parking: m.Parking,
+		cfg: cfg, status: m.Progress, backlog: m.Backlog, lanes: m.lanes, fates: m.Fates, parking: m.Parking, records: m.records,
 	}
 	m.Store = &storedItems{
 		cfg: cfg, source: m.Source, fates: m.Fates, holds: m.Holds, flights: m.flights, parking: m.Parking,
-		backlog: m.Backlog, enqueuer: m.Enqueuer,
+		backlog: m.Backlog, enqueuer: m.Enqueuer, records: m.records,
 		queued: map[string]bool{}, unsent: map[string]bool{},
 	}
 	m.Requests = &requests{

@@ -23,6 +23,11 @@ const (
 	ReplaceItem                // sent again after it was discarded: it becomes a new message
 )
 
+// Sends reports whether the action sends the item to its ports.
+func (a Action) Sends() bool {
+	return a == DeliverNew || a == DeliverRest || a == DeliverAgain || a == ReplaceItem
+}
+
 // ActionFor chooses an item's next step from its fate.
 func ActionFor(f *pb.Fate, staysAtSource, pushed bool) Action {
 	switch f.GetState() {

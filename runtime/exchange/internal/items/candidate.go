@@ -31,6 +31,12 @@ type Candidate struct {
 	Content *adapterpb.Content // from the offer; nil if it must still be read
 	Kind    Kind
 	Lane    string // the value of order_by, or the feed of a stored request
+	// Record is 0 unless the item stays in order with the other versions of a record.
+	Record RecordID
+	// Serial orders the candidates that have waited for an earlier version. It is 0 for all others.
+	Serial uint64
+	// SaveOnly means that the item must wait for an earlier version. It is read and stored, but not sent.
+	SaveOnly bool
 	// Recalled means that the offer follows a recall, so it may be a copy such as a dead letter.
 	Recalled bool
 	// Fresh means that the broker has never delivered this message before.

@@ -46,10 +46,14 @@ func ContentHash(parts []*adapterpb.Part) uint64 {
 func PathHash(properties map[string]string) uint64 {
 	for _, last := range []string{"path", "name"} {
 		if path, ok := itemcontext.Find(properties, last); ok {
-			h := fnv.New64a()
-			h.Write([]byte(path))
-			return h.Sum64()
+			return hashText(path)
 		}
 	}
 	return 0
+}
+
+func hashText(text string) uint64 {
+	h := fnv.New64a()
+	h.Write([]byte(text))
+	return h.Sum64()
 }

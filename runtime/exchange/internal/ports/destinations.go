@@ -74,17 +74,6 @@ func (s *Set) Reachable(ports []string) []string {
 	return all
 }
 
-// Replaces reports whether one of the named ports, or any if none is named, overwrites files.
-func (s *Set) Replaces(names []string) bool {
-	for name, p := range s.All() {
-		named := len(names) == 0 || slices.Contains(names, name)
-		if named && p.Policy().Replaces {
-			return true
-		}
-	}
-	return false
-}
-
 // ResponsesReach reports whether a port's responses, or the responses to those, can get to another port.
 func (s *Set) ResponsesReach(from, to string) bool {
 	all := slices.Clone(s.Policy(from).ResponseTo)

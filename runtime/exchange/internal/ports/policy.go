@@ -34,7 +34,9 @@ type Policy struct {
 	SuspendInDoubt bool
 	// HasRate means that the port limits its sends per second.
 	HasRate bool `json:"-"`
-	// Replaces means that the port overwrites files without an alert.
+	// Replaces has no effect.
+	//
+	// Deprecated: The versions of a file stay in order at every port.
 	Replaces bool `json:"-"`
 	// ClaimCheck handles messages that are too large for the port. If it is nil, the port gives
 	// up on them.

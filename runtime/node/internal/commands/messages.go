@@ -66,6 +66,9 @@ func (rn *Runner) messages(ctx context.Context, command api.MessageCommand, kind
 	} else {
 		chosen = rn.retryInFlight(ctx, chosen, reply)
 	}
+	if kind == pb.OrderItems_RESUME {
+		reply.Warnings = append(reply.Warnings, overtakenWarnings(chosen)...)
+	}
 	total := reply.Done + len(chosen)
 	for batch := range slices.Chunk(chosen, itemsPerEntry) {
 		items := &pb.OrderItems{Order: kind, Port: command.Port}
@@ -145,4 +148,18 @@ func whyNotResumable(m api.Message, port string) string {
 		return "port " + port + " belongs to another application: choose a port of " + appname.Of(m.Location)
 	}
 	return ""
+}
+
+// overtakenWarnings reports the resumed messages that may overwrite a newer version of their record.
+func overtakenWarnings(messages []api.Message) []string {
+	var ids []string
+	for i := range messages {
+		if messages[i].Overtaken {
+			ids = append(ids, messages[i].ID)
+		}
+	}
+	if len(ids) == 0 {
+		return nil
+	}
+	return []string{nameMessages(ids) + " may overwrite a newer version of the same record; check the destination"}
 }

@@ -25,14 +25,18 @@ func (rn *Runner) unconfirmedWarnings(messages []api.Message, target string) (wa
 	}
 	delete(byPort, target)
 	for _, port := range slices.Sorted(maps.Keys(byPort)) {
-		ids := byPort[port]
-		which := "message " + ids[0]
-		if len(ids) > 1 {
-			which += fmt.Sprintf(" and %d more", len(ids)-1)
-		}
+		which := nameMessages(byPort[port])
 		warnings = append(warnings, fmt.Sprintf("%s may have arrived through port %s, because a send was never confirmed; check that destination", which, port))
 	}
 	return warnings
+}
+
+// nameMessages names the first of the messages, and counts the others.
+func nameMessages(ids []string) string {
+	if len(ids) == 1 {
+		return "message " + ids[0]
+	}
+	return fmt.Sprintf("message %s and %d more", ids[0], len(ids)-1)
 }
 
 // unconfirmedPorts returns the pending ports that may have a message or one of its parts.
