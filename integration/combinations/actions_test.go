@@ -25,6 +25,7 @@ var actions = map[string]func(*run, event) error{
 	// Partners.
 	"put":     (*run).put,
 	"rewrite": (*run).rewrite,
+	"revise":  (*run).revise,
 	"upload":  (*run).upload,
 	"repeat":  (*run).repeat,
 	"answers": (*run).awaitAnswers,

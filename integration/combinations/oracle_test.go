@@ -15,7 +15,7 @@ import (
 const (
 	lost        = "lost"        // an input left its source and did not reach a destination
 	duplicated  = "duplicated"  // without a fault that allows it, or without a report
-	reordered   = "reordered"   // at a destination of an ordered location
+	reordered   = "reordered"   // at a destination of an ordered location, or among the versions of a record
 	misrouted   = "misrouted"   // an input reached a destination that was never meant to get it
 	corrupted   = "corrupted"   // a consumer received data that matches no input, or has the wrong encoding
 	misnamed    = "misnamed"    // a file arrived under the wrong name
@@ -53,6 +53,8 @@ type input struct {
 	line, lines int
 	// batch is shared by inputs that appeared at their source at the same instant. 0: none.
 	batch int
+	// isVersion: it must arrive after the earlier inputs with its name.
+	isVersion bool
 	// growing: its file was listed while it was still being written.
 	growing bool
 	// restored: it was at its source during a restore. forgotten: the backup may not have known it.
@@ -311,6 +313,9 @@ func (h *history) judge(final bool) (found []violation) {
 		}
 	}
 	for _, place := range keys(h.arrivals) {
+		if a, b := h.staleVersion(place); a != nil {
+			add(reordered, "%v arrived at %s after its newer version, %v", a, place, b)
+		}
 		if a, b := h.overtaken(place); a != nil {
 			add(reordered, "%v arrived at %s after %v", a, place, b)
 		}

@@ -26,6 +26,7 @@ const (
 	crashSeeds       = 30000
 	pushSeeds        = 32000
 	accountSeeds     = 34000
+	versionSeeds     = 36000
 )
 
 const (
@@ -131,6 +132,13 @@ var seedRanges = []seedRange{
 		first:    accountSeeds,
 		generate: generateAccounts,
 		sample:   []uint64{0},
+	},
+	{
+		name:     "versions",
+		about:    "files are overwritten during an outage and a restart, deployment or failover; their versions must arrive in order",
+		first:    versionSeeds,
+		generate: generateVersions,
+		sample:   []uint64{0, 1},
 	},
 }
 
