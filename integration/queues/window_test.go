@@ -176,6 +176,10 @@ func TestJetStreamWindow(t *testing.T) {
 }
 
 func newKafkaQueue(t *testing.T) brokerQueue {
+	return newKeyedKafkaQueue(t, func(string) []byte { return nil })
+}
+
+func newKeyedKafkaQueue(t *testing.T, key func(body string) []byte) brokerQueue {
 	broker, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(1, "orders"))
 	must(t, err)
 	t.Cleanup(broker.Close)
@@ -183,13 +187,20 @@ func newKafkaQueue(t *testing.T) brokerQueue {
 	must(t, err)
 	t.Cleanup(producer.Close)
 	return brokerQueue{fmt.Sprintf(`{broker: "kafka://%s", topic: orders, consumer: c}`, broker.ListenAddrs()[0]), func(body string) error {
-		return producer.ProduceSync(t.Context(), &kgo.Record{Topic: "orders", Value: []byte(body)}).FirstErr()
+		return producer.ProduceSync(t.Context(), &kgo.Record{Topic: "orders", Key: key(body), Value: []byte(body)}).FirstErr()
 	}}
 }
 
 func TestKafkaWindow(t *testing.T) {
 	t.Parallel()
 	testWindow(t, newKafkaQueue)
+	t.Run("versions behind a bad one", func(t *testing.T) {
+		t.Parallel()
+		f := startBrokerFlow(t, newKeyedKafkaQueue(t, func(body string) []byte { return []byte(body[len(body)-1:]) }), "picky")
+		f.publish(500) // all bad orders have the key 5
+		f.awaitOrders("picky", 450)
+		f.finish("picky")
+	})
 	t.Run("uncommitted records", func(t *testing.T) {
 		t.Parallel()
 		f := startBrokerFlow(t, newKafkaQueue(t), "picky")

@@ -34,6 +34,8 @@ type receiver struct {
 	held    int // messages that Next has returned and that are not settled
 	owed    int // credit not yet issued; negative after the window has shrunk
 	stopped bool
+	// lastActive is when a message last arrived, or credit was issued.
+	lastActive time.Time
 }
 
 // Receive implements mq.Broker. Without sessions, AMQP 1.0 cannot exclude other consumers, so an ordered
@@ -119,7 +121,7 @@ func drain(ctx context.Context, link *amqp.Receiver) error {
 	return link.DrainCredit(ctx, nil)
 }
 
-// watch kills the connection if the queue is deleted.
+// watch kills the connection if the queue is deleted. It also issues the credit that was held back.
 func (r *receiver) watch() {
 	ticker := time.NewTicker(receiverCheckInterval)
 	defer ticker.Stop()
@@ -129,6 +131,10 @@ func (r *receiver) watch() {
 			return
 		case <-r.c.c.Done():
 			return
+		case <-time.After(quietInterval):
+			r.mu.Lock()
+			r.addCreditLocked(0)
+			r.mu.Unlock()
 		case <-ticker.C:
 			ctx, cancel := context.WithTimeout(context.Background(), receiverCheckInterval)
 			err := r.c.exists(ctx, r.queue)
@@ -149,6 +155,7 @@ func (r *receiver) Next(ctx context.Context) (*mq.Message, error) {
 	}
 	r.mu.Lock()
 	r.held++
+	r.lastActive = time.Now()
 	r.addCreditLocked(0)
 	r.mu.Unlock()
 	return r.hold(m), nil
@@ -218,16 +225,24 @@ func (r *receiver) free() {
 // maxCreditBatch is less than the margin between mq.MaxHeld and the runtime's limit on waiting messages.
 const maxCreditBatch = 16
 
+// quietInterval is how long a link must be quiet before it is assumed that no message is in transit.
+const quietInterval = 250 * time.Millisecond
+
 // addCreditLocked issues credit in batches.
 func (r *receiver) addCreditLocked(n int) {
 	r.owed += n
-	// RabbitMQ 3 miscounts credit that crosses messages in transit, which can stall the link.
-	if r.c.rabbit == 3 && r.unusedCreditLocked() > 0 {
+	unused := r.unusedCreditLocked()
+	// RabbitMQ 3 sends too many messages if credit crosses those in transit. It can also send too few,
+	// so a quiet link gets credit without having used it up.
+	inTransit := unused > 0 && time.Since(r.lastActive) < quietInterval
+	if r.stopped || r.c.rabbit == 3 && inTransit {
 		return
 	}
-	batch := min(max(1, r.limit/4), maxCreditBatch)
-	if !r.stopped && r.owed >= batch && r.link.IssueCredit(uint32(r.owed)) == nil {
+	overdrawn := max(0, -unused) // the library's count would wrap around unless the batch covers this
+	batch := min(max(1, r.limit/4), maxCreditBatch) + overdrawn
+	if r.owed >= batch && r.link.IssueCredit(uint32(r.owed)) == nil {
 		r.owed = 0
+		r.lastActive = time.Now()
 	}
 }
 
