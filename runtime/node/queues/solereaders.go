@@ -9,7 +9,6 @@ import (
 	"github.com/fairlead-io/fairlead/internal/lib/pause"
 	"github.com/fairlead-io/fairlead/internal/queue/queuestore"
 	"github.com/fairlead-io/fairlead/runtime/config"
-	pb "github.com/fairlead-io/fairlead/runtime/ledger/ledgerpb"
 )
 
 // soleReadersInterval is how often the deployment is checked. It is shorter than the time for which
@@ -22,16 +21,37 @@ func (q *Queues) publishSoleReaders(ctx context.Context, accessFile string) {
 	path := queuestore.SoleReadersFile(accessFile)
 	_ = os.Remove(path)
 	defer os.Remove(path)
-	var current, published *config.Deployment
+	list := soleReaderList{path: path, usageOf: func(d *config.Deployment) usage { return usageOf(d, nil, q.lookupFor(d)) }}
 	for pause.For(ctx, soleReadersInterval) {
-		q.cfg.Deployed.View(func(s *pb.State) { current = q.cfg.Deployed.Of(s) })
-		if current == published {
-			continue
-		}
-		data, err := json.Marshal(usageOf(current, nil, q.lookupFor(current)).soleReaders())
-		if err == nil && os.WriteFile(path, data, 0o600) == nil { // the directory may not exist yet
-			published = current
-		}
+		list.update(q.deployment(), time.Now())
+	}
+}
+
+// incompleteInterval is how often an incomplete list is rebuilt. A node that has just started may not
+// have loaded its adapters yet.
+const incompleteInterval = time.Second
+
+// soleReaderList is the file that lists the sole readers.
+type soleReaderList struct {
+	path    string
+	usageOf func(*config.Deployment) usage
+
+	published  *config.Deployment
+	incomplete bool
+	writtenAt  time.Time
+}
+
+func (l *soleReaderList) update(d *config.Deployment, now time.Time) {
+	retry := l.incomplete && now.Sub(l.writtenAt) >= incompleteInterval
+	if d == l.published && !retry {
+		return
+	}
+	u := l.usageOf(d)
+	data, err := json.Marshal(u.soleReaders())
+	if err == nil && os.WriteFile(l.path, data, 0o600) == nil { // the directory may not exist yet
+		l.published = d
+		l.incomplete = u.incomplete
+		l.writtenAt = now
 	}
 }
 

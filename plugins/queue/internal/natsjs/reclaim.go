@@ -46,7 +46,10 @@ func (r *reclaimer) begin(info *jetstream.ConsumerInfo, mayInherit bool) {
 	r.wakeCh = make(chan struct{}, 1)
 	r.sharedCh = make(chan struct{}, 1)
 	r.next = info.Delivered.Consumer + 1
-	if mayInherit && info.NumAckPending+info.NumWaiting > 0 {
+	// During an election, a replica may answer without the open messages.
+	electing := info.Cluster != nil && info.Cluster.Leader == ""
+	unused := !electing && info.NumAckPending+info.NumWaiting == 0
+	if mayInherit && !unused {
 		r.wake()
 	}
 }
