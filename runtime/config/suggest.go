@@ -60,7 +60,7 @@ func (d *document) suggestion(word string, known []string, what, otherwise strin
 
 // list joins words with commas, truncating long lists.
 func list(words []string) string {
-	const most = 24
+	const most = 32
 	words = slices.Clone(words)
 	if len(words) > most {
 		words = append(words[:most], "...")
