@@ -37,6 +37,7 @@ func (s source) List(ctx context.Context) ([]sdk.Item, error) {
 			"batch.group": b.Group, "batch.date": b.Date, "batch.count": strconv.Itoa(b.Count),
 			"batch.opened": b.Opened.Format(time.RFC3339), "batch.closed": b.Closed.Format(time.RFC3339), "batch.reason": b.Reason,
 		}}
+		items[i].Record = "group:" + b.Group // a later batch may have corrections of this one's messages
 		if b.Envelope.Format == layout.Zip {
 			items[i].Size = -1
 		}

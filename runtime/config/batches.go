@@ -90,6 +90,26 @@ func (d *document) canExpand(port string) bool {
 	return true
 }
 
+// feedersIgnoreRecords reports whether every location that may send to a port has turned off the order of
+// records. The port's batches then need no order either.
+func (d *document) feedersIgnoreRecords(port string) (found bool) {
+	locations := d.root.child("receive_locations")
+	if locations == nil {
+		return false
+	}
+	for _, l := range locations.fields {
+		to := l.child("to")
+		if to != nil && !slices.ContainsFunc(to.items, func(name *tree) bool { return name.value == port }) {
+			continue
+		}
+		if order := l.child("record_order"); order == nil || order.value != ignoreRecords {
+			return false
+		}
+		found = true
+	}
+	return found
+}
+
 func (d *document) expandBatch(name string) {
 	ports := d.root.child("send_ports")
 	port := ports.child(name)
@@ -116,6 +136,9 @@ func (d *document) expandBatch(name string) {
 	location.set("to", &tree{kind: listKind, at: batch.where(), items: []*tree{scalar(senderName)}})
 	if ordered := port.child("ordered"); ordered != nil && ordered.value == true {
 		location.set("on_failure", scalar(FailureHolds))
+	}
+	if d.feedersIgnoreRecords(name) {
+		location.set("record_order", scalar(ignoreRecords))
 	}
 	if port.child("response_to") != nil || port.child("response_routes") != nil {
 		location.set("keep", scalar(KeepCluster))

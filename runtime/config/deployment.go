@@ -100,8 +100,11 @@ type ReceiveLocation struct {
 	defaultInFlight bool // the file sets no max_in_flight; see [Deployment.WithAdapterDefaults]
 }
 
+// ignoreRecords is a value of record_order.
+const ignoreRecords = "ignore"
+
 // IgnoresRecords reports whether the versions of a record may overtake each other.
-func (l ReceiveLocation) IgnoresRecords() bool { return l.RecordOrder == "ignore" }
+func (l ReceiveLocation) IgnoresRecords() bool { return l.RecordOrder == ignoreRecords }
 
 // Schedule defines when a source is polled.
 type Schedule struct {
